@@ -52,7 +52,7 @@ struct cluster_statuses {
 	size_t n_peers;
 
 	/* The transaction, size limit in bytes, and output of the current cluster_statuses_next. */
-	const struct store_txn *t;
+	const struct store_txn *txn;
 	size_t max;
 	struct buf *out;
 };
@@ -118,7 +118,7 @@ static int statuses_page_of_others(struct cluster_statuses *statuses)
 
 		r = cluster_replies_next(statuses->replies, &statuses->other, &cid);
 		if (r == 0)
-			r = rpc_status_of(&statuses->walk.status, statuses->t, &cid, &info);
+			r = rpc_status_of(&statuses->walk.status, statuses->txn, &cid, &info);
 		if (r == 0)
 			r = statuses_write(statuses, &info, statuses->out);
 	}
@@ -134,7 +134,7 @@ static int statuses_page_of_lists(struct cluster_statuses *statuses)
 
 	for (unsigned n = 0; r >= 0 && n < PINSET_TURN_ROWS && statuses->out->len < statuses->max;
 	     n++) {
-		r = status_walk_next(&statuses->walk, statuses->t, &info);
+		r = status_walk_next(&statuses->walk, statuses->txn, &info);
 		if (r == 1)
 			r = statuses_write(statuses, &info, statuses->out);
 	}
@@ -147,7 +147,7 @@ static int statuses_write_row(void *arg, const struct pin_row *row)
 {
 	struct cluster_statuses *statuses = arg;
 	struct rpc_pin_info info;
-	int r = rpc_status_of_pin(&statuses->walk.status, statuses->t, row, &info);
+	int r = rpc_status_of_pin(&statuses->walk.status, statuses->txn, row, &info);
 
 	if (r == 0)
 		r = statuses_write(statuses, &info, statuses->out);
@@ -173,11 +173,11 @@ int cluster_statuses_next(struct cluster_statuses *statuses, size_t max, struct 
 			  struct err *e)
 {
 	struct store_txn *txn;
-	int r = store_read(statuses->walk.status.c->opt.store, &txn);
+	int r = store_read(statuses->walk.status.cluster->opt.store, &txn);
 
 	if (r < 0)
 		return err_sys(e, r, "reading the pinset");
-	statuses->t = txn;
+	statuses->txn = txn;
 	statuses->max = max;
 	statuses->out = out;
 	if (!statuses->others)

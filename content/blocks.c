@@ -179,7 +179,8 @@ static bool request_remote(struct content *content, struct block *block)
 		content->arrived = true;
 		return true;
 	}
-	r = content->cluster.ask_room(content->cluster.arg, (running + 1) * USUAL_BLOCK_MAX, &e);
+	r = content->cluster.request_room(content->cluster.arg, (running + 1) * USUAL_BLOCK_MAX,
+					  &e);
 	if (r == 0 || content->stopping) {
 		send_request(content, block);
 	} else if (r == -ENOSPC && running == 0) {

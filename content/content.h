@@ -73,7 +73,7 @@ struct content_cluster {
 	void (*uncount_removal)(void *arg);
 	/* Returns 0 if Kubo has disk space for @bytes more, -EAGAIN if it must collect garbage
 	 * first, or -ENOSPC. */
-	int (*ask_room)(void *arg, uint64_t bytes, struct err *e);
+	int (*request_room)(void *arg, uint64_t bytes, struct err *e);
 	/* Returns the bytes that the redo log must leave free on its disk, beyond its own
 	 * reserve. */
 	uint64_t (*disk_floor)(void *arg);

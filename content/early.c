@@ -164,7 +164,7 @@ static int send_leaves(struct content *content, struct upload *upload, struct ea
 {
 	struct buf bytes = BUF_INIT(0), block = BUF_INIT(0);
 	struct cid cid;
-	int r = content->cluster.ask_room(
+	int r = content->cluster.request_room(
 	    content->cluster.arg, SENDERS * batch->n_leaves * content->overlay.limits.leaf_bytes,
 	    NULL);
 

@@ -224,7 +224,7 @@ static void merger_run(void *arg)
 
 	pthread_setname_np(pthread_self(), "merger");
 	publisher->kubo.block_timeout_ms = CONTENT_TIMEOUT_MS;
-	publisher->kubo.check_room = content->cluster.ask_room;
+	publisher->kubo.check_room = content->cluster.request_room;
 	publisher->kubo.room_arg = content->cluster.arg;
 	r = r < 0 ? err_sys(&publisher->error, r, "cannot ask Kubo") : merge_heads(merger);
 	publisher_end(publisher);

@@ -94,9 +94,9 @@ static int check_room(struct publisher *publisher, size_t n)
 
 	while (!publisher->upload.is_running && !atomic_load(&publisher->content->stopping) &&
 	       (publisher->sent == 0 || begins) &&
-	       cluster->ask_room(cluster->arg, wanted + n, &e) == -EAGAIN)
+	       cluster->request_room(cluster->arg, wanted + n, &e) == -EAGAIN)
 		uv_sleep(ROOM_MS);
-	r = cluster->ask_room(cluster->arg, n + (repeats ? publisher->needed : 0), &e);
+	r = cluster->request_room(cluster->arg, n + (repeats ? publisher->needed : 0), &e);
 	publisher->sent += n;
 	publisher->lacks_room = r < 0;
 	return r < 0 ? err_set(&publisher->error, -ENOSPC, "%s", e.msg) : 0;

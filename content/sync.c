@@ -190,8 +190,8 @@ int sync_await_room(struct content_task *task, int result)
 			expects_room |= r == OVERLAY_WAIT;
 		}
 	}
-	expects_room |= content->cluster.ask_room(content->cluster.arg,
-						  3 * overlay->log.segment_bytes, NULL) == -EAGAIN;
+	expects_room |= content->cluster.request_room(
+			    content->cluster.arg, 3 * overlay->log.segment_bytes, NULL) == -EAGAIN;
 	if (expects_room && task_may_wait(task) == 0) {
 		publish_wake(content);
 		durable_clean_soon(content);

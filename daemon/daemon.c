@@ -220,7 +220,7 @@ static struct store_options store_options(struct daemon *daemon)
 				       .map_size = daemon->config->store.map_size,
 				       .max_readers = READERS_MAX,
 				       .read_only = daemon->no_writing,
-				       .log_in_front = daemon->config->consensus == CONFIG_RAFT,
+				       .external_wal = daemon->config->consensus == CONFIG_RAFT,
 				       .broken = &daemon->broken,
 				       .costly = &daemon->costly };
 }

@@ -256,7 +256,7 @@ static struct tracker *tracker_of(void *arg)
 	return atomic_load(&((struct fs *)arg)->flushed) ? NULL : cluster_tracker(cluster_of(arg));
 }
 
-static int ask_room(void *arg, uint64_t bytes, struct err *e)
+static int request_room(void *arg, uint64_t bytes, struct err *e)
 {
 	struct tracker *tracker = tracker_of(arg);
 
@@ -331,7 +331,7 @@ void files_cluster(struct fs *fs, struct content_cluster *ret)
 					 .count_removal = count_removal,
 					 .check_removal = check_removal,
 					 .uncount_removal = uncount_removal,
-					 .ask_room = ask_room,
+					 .request_room = request_room,
 					 .disk_floor = disk_floor,
 					 .check_room_of = check_room_of,
 					 .is_up = is_up,

@@ -12,9 +12,9 @@ int lsm_unsupported(const struct lsm_file *file, struct err *e, const char *fmt,
 	va_start(ap, fmt);
 	vsnprintf(what, sizeof(what), fmt, ap);
 	va_end(ap);
-	if (scan_salvages(file->s))
-		return scan_damaged(file->s, e, file->name, "%s is not supported", what);
-	return err_set(e, -ENOTSUP, "%s/%s has %s, which is not supported", scan_folder(file->s),
+	if (scan_salvages(file->scan))
+		return scan_damaged(file->scan, e, file->name, "%s is not supported", what);
+	return err_set(e, -ENOTSUP, "%s/%s has %s, which is not supported", scan_folder(file->scan),
 		       file->name, what);
 }
 
@@ -36,8 +36,8 @@ int lsm_report(const struct lsm_file *file, const struct lsm_entry *entry, struc
 	default:
 		return lsm_unsupported(file, e, "an entry of kind %u", entry->kind);
 	}
-	r = scan_entry(file->s, entry->key, entry->version, flags);
+	r = scan_entry(file->scan, entry->key, entry->version, flags);
 	if (r > 0)
-		r = scan_value(file->s, entry->value);
+		r = scan_value(file->scan, entry->value);
 	return r < 0 ? r : 0;
 }

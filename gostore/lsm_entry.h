@@ -10,7 +10,7 @@
 
 /* A mapped file of the store, and the scan that receives its entries. */
 struct lsm_file {
-	struct scan *s;
+	struct scan *scan;
 	const char *name; /* the file name, for error messages */
 	struct span bytes;
 };

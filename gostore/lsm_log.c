@@ -110,12 +110,12 @@ static int skip_gap(const struct lsm_file *file, size_t *at, uint32_t number, en
 		state = CHUNK_BAD;
 	if (next == CHUNK_OLD || (next == CHUNK_END && state != CHUNK_BAD))
 		return 0;
-	r = scan_damaged(file->s, e, file->name, "the log cannot be read at byte %zu", from);
+	r = scan_damaged(file->scan, e, file->name, "the log cannot be read at byte %zu", from);
 	return r < 0 ? r : next == CHUNK_GOOD;
 }
 
 struct records {
-	const struct lsm_file *f;
+	const struct lsm_file *file;
 	lsm_record_fn fn;
 	void *arg;
 	struct buf parts; /* the data of the incomplete record so far */
@@ -130,7 +130,7 @@ static int add_chunk(struct records *records, const struct chunk *chunk, struct 
 	int r = 0;
 
 	if (begins == records->inside && !records->gap)
-		r = scan_damaged(records->f->s, e, records->f->name,
+		r = scan_damaged(records->file->scan, e, records->file->name,
 				 "a part of a record is missing");
 	records->gap = skip;
 	records->inside = false;
@@ -151,7 +151,7 @@ static int add_chunk(struct records *records, const struct chunk *chunk, struct 
 int lsm_log_records(const struct lsm_file *file, uint64_t number, lsm_record_fn fn, void *arg,
 		    struct err *e)
 {
-	struct records records = { .f = file, .fn = fn, .arg = arg };
+	struct records records = { .file = file, .fn = fn, .arg = arg };
 	size_t at = 0;
 	int r = 0;
 
@@ -181,7 +181,7 @@ int lsm_log_records(const struct lsm_file *file, uint64_t number, lsm_record_fn 
 /* ---- changes ---- */
 
 struct changes {
-	const struct lsm_file *f;
+	const struct lsm_file *file;
 	uint64_t *first;
 };
 
@@ -211,14 +211,14 @@ static int read_batch(void *arg, struct span record, struct err *e)
 	int r = 0;
 
 	if (entry.version > *changes->first)
-		r = scan_damaged(changes->f->s, e, changes->f->name,
+		r = scan_damaged(changes->file->scan, e, changes->file->name,
 				 "changes before this log are missing");
 	*changes->first = LSM_ANY_VERSION;
 	while (r == 0 && cursor.p < cursor.end)
-		r = read_change(changes->f, &cursor, &entry, e);
-	return r == 0 && cursor.bad
-		   ? scan_damaged(changes->f->s, e, changes->f->name, "a record is malformed")
-		   : r;
+		r = read_change(changes->file, &cursor, &entry, e);
+	return r == 0 && cursor.bad ? scan_damaged(changes->file->scan, e, changes->file->name,
+						   "a record is malformed")
+				    : r;
 }
 
 int lsm_log_read(const struct lsm_file *file, uint64_t number, uint64_t *first, struct err *e)

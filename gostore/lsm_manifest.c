@@ -32,7 +32,7 @@ struct step {
 };
 
 struct manifest {
-	const struct lsm_file *f;
+	const struct lsm_file *file;
 	struct lsm_live live;
 	struct step *steps;
 	size_t n;
@@ -73,7 +73,7 @@ static int read_table(struct manifest *manifest, struct cursor *cursor, uint64_t
 	while (field >= FIELD_TABLE_4 && !cursor->bad &&
 	       (detail = cursor_varint(cursor)) != DETAILS_END) {
 		if (detail & DETAIL_NEEDED)
-			return lsm_unsupported(manifest->f, e, "a table with property %llu",
+			return lsm_unsupported(manifest->file, e, "a table with property %llu",
 					       (unsigned long long)detail);
 		cursor_string(cursor);
 	}
@@ -114,7 +114,7 @@ static int read_field(struct manifest *manifest, struct cursor *cursor, struct e
 	case FIELD_TABLE_5:
 		return read_table(manifest, cursor, field, e);
 	default:
-		return lsm_unsupported(manifest->f, e, "field %llu", (unsigned long long)field);
+		return lsm_unsupported(manifest->file, e, "field %llu", (unsigned long long)field);
 	}
 }
 
@@ -127,9 +127,9 @@ static int read_record(void *arg, struct span record, struct err *e)
 	manifest->used = true;
 	while (r == 0 && cursor.p < cursor.end)
 		r = read_field(manifest, &cursor, e);
-	return r == 0 && cursor.bad
-		   ? scan_damaged(manifest->f->s, e, manifest->f->name, "a record is malformed")
-		   : r;
+	return r == 0 && cursor.bad ? scan_damaged(manifest->file->scan, e, manifest->file->name,
+						   "a record is malformed")
+				    : r;
 }
 
 /* By table and level, the last step first. */
@@ -167,11 +167,11 @@ static int choose_tables(struct manifest *manifest)
 
 int lsm_manifest_read(const struct lsm_file *file, struct lsm_live *ret, struct err *e)
 {
-	struct manifest manifest = { .f = file };
+	struct manifest manifest = { .file = file };
 	int r = lsm_log_records(file, 0, read_record, &manifest, e);
 
 	if (r == 0 && !manifest.used)
-		r = scan_damaged(file->s, e, file->name, "it is empty");
+		r = scan_damaged(file->scan, e, file->name, "it is empty");
 	if (r == 0)
 		r = choose_tables(&manifest);
 	free(manifest.steps);

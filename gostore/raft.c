@@ -17,7 +17,7 @@
 
 /* One pass over the store. */
 struct reading {
-	struct scan *s;
+	struct scan *scan;
 	struct buf key, text, value;
 	struct pin pin;
 };
@@ -32,9 +32,10 @@ static int report(struct reading *reading, const uint8_t *cid, size_t n, uint64_
 	r = buf_str(&reading->key, "/s/k/");
 	r = r < 0 ? r : buf_append(&reading->key, cid, n);
 	r = r < 0 ? r : buf_str(&reading->key, "/v");
-	return r < 0 ? r
-		     : scan_entry(reading->s, (struct span){ reading->key.data, reading->key.len },
-				  version, flags);
+	return r < 0
+		   ? r
+		   : scan_entry(reading->scan, (struct span){ reading->key.data, reading->key.len },
+				version, flags);
 }
 
 static int report_snapshot(struct reading *reading, const struct snapshot *from, struct err *e)
@@ -46,11 +47,12 @@ static int report_snapshot(struct reading *reading, const struct snapshot *from,
 	while ((r = snapshot_next(&cursor, &pin)) == 1) {
 		r = report(reading, pin.key.p, pin.key.n, 0, 0);
 		if (r == 1)
-			r = scan_value(reading->s, pin.value);
+			r = scan_value(reading->scan, pin.value);
 		if (r < 0)
 			return r;
 	}
-	return r < 0 ? scan_damaged(reading->s, e, from->name, "state.bin has an invalid pin") : 0;
+	return r < 0 ? scan_damaged(reading->scan, e, from->name, "state.bin has an invalid pin")
+		     : 0;
 }
 
 static int report_command(struct reading *reading, uint64_t index, bool unpin)
@@ -67,7 +69,7 @@ static int report_command(struct reading *reading, uint64_t index, bool unpin)
 		return r;
 	r = pin_pb_encode(&reading->pin, &reading->value);
 	return r < 0 ? r
-		     : scan_value(reading->s,
+		     : scan_value(reading->scan,
 				  (struct span){ reading->value.data, reading->value.len });
 }
 
@@ -83,7 +85,7 @@ static int report_log(struct reading *reading, const struct raft_store *from, st
 		if (r == 1)
 			r = report_command(reading, at->index, unpin);
 		else if (r < 0 && r != -ENOMEM)
-			r = scan_damaged(reading->s, e, RAFT_LOG_FILE, "entry %llu: %s",
+			r = scan_damaged(reading->scan, e, RAFT_LOG_FILE, "entry %llu: %s",
 					 (unsigned long long)at->index, why.msg);
 	}
 	return r < 0 ? r : 0;
@@ -91,7 +93,7 @@ static int report_log(struct reading *reading, const struct raft_store *from, st
 
 int raft_read(struct scan *scan, struct err *e)
 {
-	struct reading reading = { .s = scan };
+	struct reading reading = { .scan = scan };
 	struct raft_store from;
 	int r = raft_store_open(scan, &from, e);
 

@@ -31,7 +31,7 @@ struct mark {
 };
 
 struct scan {
-	const struct scan_query *q;
+	const struct scan_query *query;
 	bool second; /* this is the second pass */
 	struct mark *marks;
 	size_t n_marks;
@@ -47,17 +47,17 @@ struct scan {
 
 const char *scan_folder(const struct scan *scan)
 {
-	return scan->q->folder;
+	return scan->query->folder;
 }
 
 void *scan_arg(const struct scan *scan)
 {
-	return scan->q->arg;
+	return scan->query->arg;
 }
 
 bool scan_salvages(const struct scan *scan)
 {
-	return scan->q->salvage;
+	return scan->query->salvage;
 }
 
 /* ---- files ---- */
@@ -65,16 +65,16 @@ bool scan_salvages(const struct scan *scan)
 static void count_bytes(struct scan *scan, uint64_t n)
 {
 	scan->bytes += n;
-	if (scan->q->progress)
-		scan->q->progress(scan->q->progress_arg,
-				  scan->second && scan->total > 0
-				      ? (unsigned)(scan->bytes * 100 / scan->total)
-				      : 0);
+	if (scan->query->progress)
+		scan->query->progress(scan->query->progress_arg,
+				      scan->second && scan->total > 0
+					  ? (unsigned)(scan->bytes * 100 / scan->total)
+					  : 0);
 }
 
 int scan_open(struct scan *scan, const char *name, struct span *ret, struct err *e)
 {
-	int fd = open(path_in(scan->q->folder, name).s, O_RDONLY | O_CLOEXEC), r = 0;
+	int fd = open(path_in(scan->query->folder, name).s, O_RDONLY | O_CLOEXEC), r = 0;
 	struct stat st;
 	void *map = NULL;
 
@@ -98,7 +98,7 @@ out:
 	if (fd >= 0)
 		close(fd);
 	if (r < 0)
-		err_sys(e, r, "%s/%s", scan->q->folder, name);
+		err_sys(e, r, "%s/%s", scan->query->folder, name);
 	return r;
 }
 
@@ -122,10 +122,10 @@ int scan_damaged(struct scan *scan, struct err *e, const char *file, const char 
 	va_start(ap, fmt);
 	vsnprintf(why, sizeof(why), fmt, ap);
 	va_end(ap);
-	if (!scan->q->salvage)
-		return err_set(e, -EBADMSG, "%s/%s is damaged: %s", scan->q->folder, file, why);
+	if (!scan->query->salvage)
+		return err_set(e, -EBADMSG, "%s/%s is damaged: %s", scan->query->folder, file, why);
 	if (!scan->second && ++scan->damages <= WARNINGS_MAX)
-		log_warn("%s/%s is damaged: %s", scan->q->folder, file, why);
+		log_warn("%s/%s is damaged: %s", scan->query->folder, file, why);
 	return 0;
 }
 
@@ -148,10 +148,10 @@ static int remember(struct scan *scan, struct span key, uint64_t version, unsign
 
 bool scan_wants(const struct scan *scan, struct span key)
 {
-	size_t n = strlen(scan->q->suffix);
+	size_t n = strlen(scan->query->suffix);
 
-	return bytes_begin_with(key, scan->q->prefix) && key.n >= n &&
-	       memcmp(key.p + key.n - n, scan->q->suffix, n) == 0;
+	return bytes_begin_with(key, scan->query->prefix) && key.n >= n &&
+	       memcmp(key.p + key.n - n, scan->query->suffix, n) == 0;
 }
 
 int scan_entry(struct scan *scan, struct span key, uint64_t version, unsigned flags)
@@ -162,8 +162,8 @@ int scan_entry(struct scan *scan, struct span key, uint64_t version, unsigned fl
 	scan->is_lost = false;
 	if (!scan_wants(scan, key))
 		return 0;
-	if (scan->q->key_fn)
-		return scan->q->key_fn(scan->q->arg, key);
+	if (scan->query->key_fn)
+		return scan->query->key_fn(scan->query->arg, key);
 	if (i == ENTRIES_MAX)
 		return -EFBIG;
 	if (!scan->second) {
@@ -186,9 +186,9 @@ bool scan_is_lost(const struct scan *scan)
 
 int scan_value(struct scan *scan, struct span value)
 {
-	if (scan->lost > 0 && !scan->q->salvage)
+	if (scan->lost > 0 && !scan->query->salvage)
 		return 0; /* this pass only finds the file to name in the error */
-	return scan->q->fn(scan->q->arg, scan->key, value);
+	return scan->query->fn(scan->query->arg, scan->key, value);
 }
 
 /* ---- choosing the live entries ---- */
@@ -217,7 +217,7 @@ static bool choose_any(struct scan *scan, const struct mark *mark, const struct 
 	for (; mark < end; mark++) {
 		unsigned flags = mark->place & (SCAN_DELETED | SCAN_COPY | SCAN_UNREADABLE);
 
-		if (flags == SCAN_DELETED && !scan->q->constant)
+		if (flags == SCAN_DELETED && !scan->query->constant)
 			return false;
 		if (!(flags & (SCAN_DELETED | SCAN_UNREADABLE))) {
 			set_live(scan, mark);
@@ -232,7 +232,7 @@ static void choose(struct scan *scan, const struct mark *mark, const struct mark
 {
 	const struct mark *newest = mark, *lost = NULL;
 
-	if (scan->q->salvage && scan->q->constant && choose_any(scan, mark, end))
+	if (scan->query->salvage && scan->query->constant && choose_any(scan, mark, end))
 		return;
 	while (newest < end && newest->place & SCAN_COPY)
 		newest++;
@@ -250,7 +250,7 @@ static void choose(struct scan *scan, const struct mark *mark, const struct mark
 	}
 	set_live(scan, lost ? lost : newest);
 	scan->lost++;
-	if (scan->q->salvage)
+	if (scan->query->salvage)
 		choose_any(scan, mark, end);
 }
 
@@ -274,10 +274,10 @@ static int choose_live(struct scan *scan)
 
 static int report_lost(struct scan *scan, struct err *e)
 {
-	if (!scan->q->salvage)
+	if (!scan->query->salvage)
 		return err_set(e, -EBADMSG, "%s is damaged: number of missing values: %llu",
-			       scan->q->folder, (unsigned long long)scan->lost);
-	log_warn("%s: number of missing values: %llu", scan->q->folder,
+			       scan->query->folder, (unsigned long long)scan->lost);
+	log_warn("%s: number of missing values: %llu", scan->query->folder,
 		 (unsigned long long)scan->lost);
 	/* If damage has been reported, this loss is its consequence and is not counted. */
 	if (scan->damages == 0)
@@ -305,13 +305,13 @@ static int run_both_passes(struct scan *scan, scan_reader read, struct err *e)
 	if (r != 0)
 		return r;
 	if (scan->entries != first_entries)
-		return err_set(e, -EBUSY, "%s has changed while it was read", scan->q->folder);
+		return err_set(e, -EBUSY, "%s has changed while it was read", scan->query->folder);
 	return scan->lost > 0 ? report_lost(scan, e) : 0;
 }
 
 int scan_run(const struct scan_query *query, scan_reader read, uint64_t *ret_damages, struct err *e)
 {
-	struct scan scan = { .q = query };
+	struct scan scan = { .query = query };
 	int r = run_both_passes(&scan, read, e);
 
 	free(scan.marks);
@@ -324,7 +324,7 @@ int scan_run(const struct scan_query *query, scan_reader read, uint64_t *ret_dam
 
 int scan_once(const struct scan_query *query, scan_reader read, struct err *e)
 {
-	struct scan scan = { .q = query, .second = true }; /* scan_run reports damage */
+	struct scan scan = { .query = query, .second = true }; /* scan_run reports damage */
 	int r = read(&scan, e);
 
 	return r < 0 && (!e || e->code == 0) ? err_sys(e, r, "reading %s", query->folder) : r;

@@ -23,7 +23,7 @@ enum compression {
 
 int table_damaged(const struct table *table, struct err *e, struct table_place at, const char *why)
 {
-	return scan_damaged(table->f->s, e, table->f->name, "the block at byte %llu %s",
+	return scan_damaged(table->file->scan, e, table->file->name, "the block at byte %llu %s",
 			    (unsigned long long)at.at, why);
 }
 
@@ -42,7 +42,7 @@ static int unpack_sized(const struct table *table, struct span block, struct buf
 	r = unpack_zstd((struct span){ cursor.p, (size_t)(cursor.end - cursor.p) }, size, out);
 	if (r == -ENOTSUP)
 		return err_set(e, r, "%s/%s needs libzstd.so.1, which is not installed",
-			       scan_folder(table->f->s), table->f->name);
+			       scan_folder(table->file->scan), table->file->name);
 	return r;
 }
 
@@ -62,14 +62,14 @@ int table_block(struct table *table, struct table_place at, struct buf *unpacked
 	uint8_t compression;
 	int r;
 
-	if (!table_has_block(table->f->bytes, at))
+	if (!table_has_block(table->file->bytes, at))
 		return table_damaged(table, e, at, "has no correct checksum");
-	*ret = (struct span){ table->f->bytes.p + at.at, at.n };
+	*ret = (struct span){ table->file->bytes.p + at.at, at.n };
 	compression = ret->p[at.n];
 	if (compression == NONE)
 		return 1;
 	if (compression != SNAPPY && compression != ZSTD)
-		return lsm_unsupported(table->f, e, "compression %u", compression);
+		return lsm_unsupported(table->file, e, "compression %u", compression);
 	unpacked->max = BLOCK_MAX;
 	r = compression == SNAPPY ? unpack_snappy(*ret, unpacked)
 				  : unpack_sized(table, *ret, unpacked, e);
@@ -139,7 +139,7 @@ static int take_special_block(struct table *table, struct span name, struct span
 	struct cursor cursor = cursor_of(value);
 
 	if (bytes_begin_with(name, "rocksdb.range_del") || bytes_equal(name, "pebble.range_key"))
-		return lsm_unsupported(table->f, e, "a change of a range of keys");
+		return lsm_unsupported(table->file, e, "a change of a range of keys");
 	if (!bytes_equal(name, "rocksdb.properties"))
 		return 0;
 	table->properties.at = cursor_varint(&cursor);
@@ -160,7 +160,7 @@ static int take_property(struct table *table, struct span name, struct span valu
 struct places {
 	bool in_columns;
 	struct rows rows;
-	struct columns c;
+	struct columns columns;
 	struct numbers at, n;
 	size_t i;
 };
@@ -173,10 +173,10 @@ static struct places places_open(const struct table *table, struct span block)
 		places.rows = rows_open(block, NULL);
 		return places;
 	}
-	places.c = columns_open(block, 0);
-	if (places.c.rows > 0) {
-		places.at = columns_numbers(&places.c, 1);
-		places.n = columns_numbers(&places.c, 2);
+	places.columns = columns_open(block, 0);
+	if (places.columns.rows > 0) {
+		places.at = columns_numbers(&places.columns, 1);
+		places.n = columns_numbers(&places.columns, 2);
 	}
 	return places;
 }
@@ -189,8 +189,8 @@ static int places_next(struct places *places, struct table_place *ret)
 	int r;
 
 	if (places->in_columns) {
-		if (places->c.bad || places->i == places->c.rows)
-			return places->c.bad ? -EBADMSG : 0;
+		if (places->columns.bad || places->i == places->columns.rows)
+			return places->columns.bad ? -EBADMSG : 0;
 		ret->at = columns_number(&places->at, places->i);
 		ret->n = columns_number(&places->n, places->i++);
 		return 1;
@@ -241,7 +241,7 @@ static int read_place(struct table *table, struct table_place at, unsigned level
 /* Sets the table's format. Returns the offset of the footer, or 0 if there is none. */
 static size_t find_footer(struct table *table)
 {
-	struct span file = table->f->bytes;
+	struct span file = table->file->bytes;
 	const uint8_t *magic;
 	bool rocksdb;
 	size_t footer_len;
@@ -271,22 +271,23 @@ static size_t find_footer(struct table *table)
 
 static int read_footer(struct table *table, struct table_place *special, struct err *e)
 {
-	struct span file = table->f->bytes;
+	struct span file = table->file->bytes;
 	size_t at = find_footer(table);
 	struct cursor cursor = { file.p + at, file.p + file.n, false };
 
 	if (at == 0)
-		return scan_damaged(table->f->s, e, table->f->name, "its end is missing");
+		return scan_damaged(table->file->scan, e, table->file->name, "its end is missing");
 	if (table->format > TABLE_LAST)
-		return lsm_unsupported(table->f, e, "an unknown format");
+		return lsm_unsupported(table->file, e, "an unknown format");
 	if (table->format != TABLE_LEVELDB && *cursor.p++ != CRC32C)
-		return lsm_unsupported(table->f, e, "an unknown kind of checksums");
+		return lsm_unsupported(table->file, e, "an unknown kind of checksums");
 	special->at = cursor_varint(&cursor);
 	special->n = cursor_varint(&cursor);
 	table->index.at = cursor_varint(&cursor);
 	table->index.n = cursor_varint(&cursor);
-	return cursor.bad ? scan_damaged(table->f->s, e, table->f->name, "its end is malformed")
-			  : 1;
+	return cursor.bad
+		   ? scan_damaged(table->file->scan, e, table->file->name, "its end is malformed")
+		   : 1;
 }
 
 /* Reads the table through its index. Returns 1; in salvage mode, warns and returns 0 if some blocks
@@ -307,7 +308,7 @@ static int read_table(struct table *table, struct err *e)
 
 int table_read(const struct lsm_file *file, unsigned format, struct err *e)
 {
-	struct table table = { .f = file, .format = format, .levels = 1, .key.max = KEY_MAX };
+	struct table table = { .file = file, .format = format, .levels = 1, .key.max = KEY_MAX };
 	int r = read_table(&table, e);
 
 	if (r == 0)

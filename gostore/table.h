@@ -29,7 +29,7 @@ struct table_place {
 
 /* The state of reading one table. */
 struct table {
-	const struct lsm_file *f;
+	const struct lsm_file *file;
 	unsigned format;
 	unsigned levels; /* the depth of the index */
 	struct table_place properties, index;

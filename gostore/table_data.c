@@ -34,7 +34,7 @@ static int report_row(struct table *table, struct span key, struct span value, s
 		entry.elsewhere = value.p[0] & VALUE_ELSEWHERE;
 		entry.value = (struct span){ value.p + 1, value.n - 1 };
 	}
-	return lsm_report(table->f, &entry, e);
+	return lsm_report(table->file, &entry, e);
 }
 
 /* Returns 1, or 0 if the block is malformed. */
@@ -59,7 +59,7 @@ static int report_rows(struct table *table, struct span block, struct err *e)
 /* ---- columns ---- */
 
 struct data {
-	struct columns c;
+	struct columns columns;
 	struct keys keys;
 	struct strings rests, values;
 	struct numbers trailers;
@@ -70,14 +70,14 @@ struct data {
 
 static struct data open_data(struct span block)
 {
-	struct data data = { .c = columns_open(block, COLUMNS_DATA) };
+	struct data data = { .columns = columns_open(block, COLUMNS_DATA) };
 
-	if (data.c.bad || data.c.rows == 0)
+	if (data.columns.bad || data.columns.rows == 0)
 		return data;
-	data.keys = columns_keys(&data.c, COLUMN_KEY);
-	data.rests = columns_strings(&data.c, COLUMN_KEY_REST);
-	data.trailers = columns_numbers(&data.c, COLUMN_TRAILER);
-	data.values = columns_strings(&data.c, COLUMN_VALUE);
+	data.keys = columns_keys(&data.columns, COLUMN_KEY);
+	data.rests = columns_strings(&data.columns, COLUMN_KEY_REST);
+	data.trailers = columns_numbers(&data.columns, COLUMN_TRAILER);
+	data.values = columns_strings(&data.columns, COLUMN_VALUE);
 	return data;
 }
 
@@ -88,7 +88,7 @@ static int next_key(struct data *data, size_t i, struct buf *key)
 	int r = 0;
 
 	if ((i & ((1u << data->keys.shift) - 1)) == 0) { /* a new bundle */
-		part = columns_string(&data->c, &data->keys.parts, data->part++);
+		part = columns_string(&data->columns, &data->keys.parts, data->part++);
 		buf_reset(key);
 		r = buf_append(key, data->keys.common.p, data->keys.common.n);
 		if (r == 0)
@@ -96,13 +96,13 @@ static int next_key(struct data *data, size_t i, struct buf *key)
 		data->in_common = key->len;
 		data->own.n = 0;
 	}
-	part = columns_string(&data->c, &data->keys.parts, data->part++);
+	part = columns_string(&data->columns, &data->keys.parts, data->part++);
 	if (part.n > 0) /* otherwise the key is the same as before */
 		data->own = part;
 	key->len = data->in_common;
 	if (r == 0)
 		r = buf_append(key, data->own.p, data->own.n);
-	part = columns_string(&data->c, &data->rests, i);
+	part = columns_string(&data->columns, &data->rests, i);
 	return r < 0 ? r : buf_append(key, part.p, part.n);
 }
 
@@ -113,18 +113,18 @@ static int report_columns(struct table *table, struct span block, struct err *e)
 	struct lsm_entry entry;
 	int r = 0;
 
-	for (size_t i = 0; r == 0 && !data.c.bad && i < data.c.rows; i++) {
+	for (size_t i = 0; r == 0 && !data.columns.bad && i < data.columns.rows; i++) {
 		r = next_key(&data, i, &table->key);
 		if (r < 0)
 			return r == -EFBIG ? 0 : r;
 		entry.key = (struct span){ table->key.data, table->key.len };
-		entry.value = columns_string(&data.c, &data.values, i);
-		entry.elsewhere = columns_bit(&data.c, COLUMN_ELSEWHERE, i);
+		entry.value = columns_string(&data.columns, &data.values, i);
+		entry.elsewhere = columns_bit(&data.columns, COLUMN_ELSEWHERE, i);
 		set_trailer(&entry, columns_number(&data.trailers, i));
-		if (!data.c.bad)
-			r = lsm_report(table->f, &entry, e);
+		if (!data.columns.bad)
+			r = lsm_report(table->file, &entry, e);
 	}
-	return r < 0 ? r : !data.c.bad;
+	return r < 0 ? r : !data.columns.bad;
 }
 
 int table_data(struct table *table, struct table_place at, struct err *e)

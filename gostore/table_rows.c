@@ -4,7 +4,7 @@
 
 struct rows rows_open(struct span block, struct buf *key)
 {
-	struct rows rows = { .c.bad = true, .key = key };
+	struct rows rows = { .cursor.bad = true, .key = key };
 	uint64_t tail; /* the size of the restart offsets and their count */
 
 	if (block.n < 4)
@@ -12,7 +12,7 @@ struct rows rows_open(struct span block, struct buf *key)
 	tail = (bytes_le32(block.p + block.n - 4) + 1ull) * 4;
 	if (tail > block.n)
 		return rows;
-	rows.c = cursor_of((struct span){ block.p, block.n - tail });
+	rows.cursor = cursor_of((struct span){ block.p, block.n - tail });
 	if (key)
 		buf_reset(key);
 	return rows;
@@ -23,14 +23,14 @@ int rows_next(struct rows *rows, struct span *key, struct span *value)
 	uint64_t shared, own, n;
 	int err;
 
-	if (rows->c.p == rows->c.end)
-		return rows->c.bad ? -EBADMSG : 0;
-	shared = cursor_varint(&rows->c);
-	own = cursor_varint(&rows->c);
-	n = cursor_varint(&rows->c);
-	*key = cursor_take(&rows->c, own);
-	*value = cursor_take(&rows->c, n);
-	if (rows->c.bad)
+	if (rows->cursor.p == rows->cursor.end)
+		return rows->cursor.bad ? -EBADMSG : 0;
+	shared = cursor_varint(&rows->cursor);
+	own = cursor_varint(&rows->cursor);
+	n = cursor_varint(&rows->cursor);
+	*key = cursor_take(&rows->cursor, own);
+	*value = cursor_take(&rows->cursor, n);
+	if (rows->cursor.bad)
 		return -EBADMSG;
 	if (!rows->key)
 		return 1;

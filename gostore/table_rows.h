@@ -10,7 +10,7 @@
 
 /* An iterator over the rows of a block. */
 struct rows {
-	struct cursor c;
+	struct cursor cursor;
 	struct buf *key; /* the current key, or NULL if keys are not needed */
 };
 

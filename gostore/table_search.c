@@ -63,7 +63,7 @@ static bool is_data(const struct table *table, struct span block)
 		return begins_data(table, block);
 	rows = rows_open(block, NULL);
 	for (int i = 0; i < ROWS_TRIED && rows_next(&rows, &key, &value) > 0; i++)
-		if (names_block(table->f->bytes, value))
+		if (names_block(table->file->bytes, value))
 			return false;
 	return true;
 }
@@ -84,7 +84,7 @@ static struct span first_literal(struct span bytes)
 /* Finds the next place behind @at where a data block may start. */
 static uint64_t find_start(const struct table *table, uint64_t at)
 {
-	struct span file = table->f->bytes;
+	struct span file = table->file->bytes;
 
 	while (++at < file.n) {
 		struct span bytes = { file.p + at, file.n - at };
@@ -101,8 +101,8 @@ int table_search(struct table *table, struct err *e)
 	struct span block;
 	int attempts = 0, r = 0;
 
-	while (r == 0 && at.at < table->f->bytes.n && attempts < ATTEMPTS_MAX) {
-		if (!find_end(table->f->bytes, &at)) {
+	while (r == 0 && at.at < table->file->bytes.n && attempts < ATTEMPTS_MAX) {
+		if (!find_end(table->file->bytes, &at)) {
 			if (attempts++ == 0)
 				r = table_damaged(table, e, at, "is not readable");
 			at.at = find_start(table, at.at);

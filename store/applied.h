@@ -57,7 +57,7 @@ int store_applied_write(struct store *store, const struct store_applied *applied
 /* ---- staged parts of a load ---- */
 
 /* Stages the @n bytes at @data as part number @part of the load @load. The store must have been
- * opened with log_in_front. Returns 0 or -errno. */
+ * opened with external_wal. Returns 0 or -errno. */
 int staged_put(struct store_txn *txn, uint64_t load, uint32_t part, const void *data, size_t n);
 
 /* Reads part number @part of the load @load. *ret is valid until the transaction ends. Returns 0,

@@ -96,9 +96,9 @@ int bulk_load(struct store *store, struct bulk *bulk, const struct bulk_check *c
 
 /* A pin that differs between the current pinset and the new one. */
 struct bulk_change {
-	const struct store_txn *t; /* snapshot of the current pinset */
-	bool gone;                 /* the pin is only in the current pinset */
-	bool is_new;               /* the pin is only in the new pinset */
+	const struct store_txn *txn; /* snapshot of the current pinset */
+	bool gone;                   /* the pin is only in the current pinset */
+	bool is_new;                 /* the pin is only in the new pinset */
 	struct cid cid;
 	/* Protobuf of the new pin, valid until the callback returns. NULL if @gone is set. */
 	const uint8_t *value;

@@ -90,7 +90,7 @@ struct bulk_row {
 /* Everything that a bulk load will write, computed before the first table is changed. */
 struct bulk_plan {
 	struct bulk *bulk;
-	const struct store_txn *t; /* snapshot of the current pinset; NULL after planning */
+	const struct store_txn *txn; /* snapshot of the current pinset; NULL after planning */
 	/* The first new serial. Row i gets base + i as its serial and as its key number. */
 	uint64_t base;
 	struct spool rows; /* one struct bulk_row per pin, in key order */

@@ -27,7 +27,7 @@ struct filler {
 	struct bulk_plan *plan;
 	const struct bulk_check *check;
 	struct generation *gen; /* the new generation */
-	struct store_txn *t;
+	struct store_txn *txn;
 	MDB_cursor *cursors[TABLE_NR]; /* cursors of the current transaction */
 	size_t dirty;                  /* bytes written in the present transaction, approximately */
 	uint64_t next_number, next_block, first_block;
@@ -37,19 +37,19 @@ struct filler {
 
 static int fill_begin(struct filler *filler)
 {
-	int r = store_write(filler->store, &filler->t);
+	int r = store_write(filler->store, &filler->txn);
 
 	if (r == 0)
-		filler->t->gen = filler->gen;
+		filler->txn->gen = filler->gen;
 	filler->dirty = 0;
 	return r;
 }
 
 static int fill_commit(struct filler *filler)
 {
-	struct store_txn *txn = filler->t;
+	struct store_txn *txn = filler->txn;
 
-	filler->t = NULL;
+	filler->txn = NULL;
 	memset(filler->cursors, 0, sizeof(filler->cursors)); /* the commit closes them */
 	return store_commit(txn);
 }
@@ -73,7 +73,7 @@ static int bulk_load_append(struct filler *filler, enum table table, MDB_val key
 	int r = 0;
 
 	if (!filler->cursors[table])
-		r = lmdb_errno(mdb_cursor_open(filler->t->txn, filler->gen->dbi[table],
+		r = lmdb_errno(mdb_cursor_open(filler->txn->txn, filler->gen->dbi[table],
 					       &filler->cursors[table]));
 	filler->dirty += key.mv_size + val->mv_size + 16;
 	return r < 0 ? r
@@ -95,7 +95,7 @@ static int fill_open(struct filler *filler)
 	if (r == 0)
 		r = fill_begin(filler);
 	if (r == 0)
-		filler->first_block = filler->next_block = filler->t->info.next_block;
+		filler->first_block = filler->next_block = filler->txn->info.next_block;
 	return r;
 }
 
@@ -318,7 +318,7 @@ static int fill_blocks(struct filler *filler)
 		r = cid_from_bytes(next, block.cid_len, &cid, NULL);
 		next += block.cid_len;
 		if (r == 0)
-			r = blocks_put_reserved(filler->t, filler->next_block++, &cid, next,
+			r = blocks_put_reserved(filler->txn, filler->next_block++, &cid, next,
 						block.len, block.height);
 		next += block.len;
 		height = block.height;
@@ -327,7 +327,7 @@ static int fill_blocks(struct filler *filler)
 			r = fill_cut(filler);
 	}
 	if (r == 0 && filler->next_block > filler->first_block)
-		r = heads_put(filler->t, filler->next_block - 1, height);
+		r = heads_put(filler->txn, filler->next_block - 1, height);
 	return r;
 }
 
@@ -399,8 +399,8 @@ static int fill_and_switch(struct filler *filler, struct bulk_counts *ret)
 		r = fill_all(filler);
 	if (r == 0)
 		r = fill_commit(filler);
-	if (filler->t)
-		store_abort(filler->t);
+	if (filler->txn)
+		store_abort(filler->txn);
 	sync_at_once(filler->store, true);
 	if (r == 0)
 		r = make_current(filler, ret);

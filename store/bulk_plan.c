@@ -8,7 +8,7 @@
 #include "util/clock.h"
 
 struct planner {
-	struct bulk_plan *p;
+	struct bulk_plan *plan;
 	struct pin a, b; /* decoded for comparison */
 	int64_t now_ns;
 };
@@ -40,8 +40,8 @@ static int plan_gone(struct planner *planner, const struct bulk_step *step)
 
 	if (len == 0)
 		return 0;
-	r = spool_append(&planner->p->gone, &len, sizeof(len));
-	return r < 0 ? r : spool_append(&planner->p->gone, step->old.cid, len);
+	r = spool_append(&planner->plan->gone, &len, sizeof(len));
+	return r < 0 ? r : spool_append(&planner->plan->gone, step->old.cid, len);
 }
 
 static int plan_status(struct planner *planner, const struct bulk_step *step,
@@ -54,7 +54,7 @@ static int plan_status(struct planner *planner, const struct bulk_step *step,
 	row->since_ns = planner->now_ns;
 	if (!step->is_old)
 		return 0;
-	r = status_get(planner->p->t, step->old.serial, &old);
+	r = status_get(planner->plan->txn, step->old.serial, &old);
 	if (r < 0)
 		return r == -ENOENT ? 0 : r;
 	row->held = old.held || old.status == STATUS_PINNED;
@@ -69,7 +69,7 @@ static int plan_status(struct planner *planner, const struct bulk_step *step,
 /* Plans the row of one pin of the new pinset, with its status and its index entries. */
 static int plan_row(struct planner *planner, const struct bulk_step *step)
 {
-	struct bulk_plan *plan = planner->p;
+	struct bulk_plan *plan = planner->plan;
 	struct bulk_row row = { .record = step->record,
 				.more_blocks = (uint32_t)step->n_blocks - 1 };
 	uint64_t serial = plan->base + plan->counts.pins;
@@ -121,9 +121,9 @@ static int plan_step(void *arg, const struct bulk_step *step)
 
 	if (step->is_new)
 		return plan_row(planner, step);
-	r = step->is_old ? notes_keeps(planner->p->t, &step->old, &note) : 0;
+	r = step->is_old ? notes_keeps(planner->plan->txn, &step->old, &note) : 0;
 	if (r == 1) {
-		r = spool_append(&planner->p->kept, note.data, note.len);
+		r = spool_append(&planner->plan->kept, note.data, note.len);
 		buf_deinit(&note);
 		return r;
 	}
@@ -133,12 +133,12 @@ static int plan_step(void *arg, const struct bulk_step *step)
 int bulk_plan(struct bulk *bulk, const struct store_txn *txn, const atomic_bool *abort,
 	      struct bulk_plan *plan)
 {
-	struct planner planner = { .p = plan, .now_ns = clock_now_ns() };
+	struct planner planner = { .plan = plan, .now_ns = clock_now_ns() };
 	const char *folder = bulk->records.folder;
 	int r;
 
 	plan->bulk = bulk;
-	plan->t = txn;
+	plan->txn = txn;
 	plan->base = store_info(txn)->next_serial;
 	pin_init(&planner.a);
 	pin_init(&planner.b);
@@ -148,7 +148,7 @@ int bulk_plan(struct bulk *bulk, const struct store_txn *txn, const atomic_bool 
 	r = bulk_walk(bulk, txn, abort, plan_step, &planner, &plan->counts);
 	pin_deinit(&planner.a);
 	pin_deinit(&planner.b);
-	plan->t = NULL;
+	plan->txn = NULL;
 	if (r == 0)
 		r = sorter_seal(&plan->names);
 	if (r == 0)

@@ -8,7 +8,7 @@
 
 struct walk {
 	const struct bulk *bulk;
-	const struct store_txn *t;
+	const struct store_txn *txn;
 	struct sort_merge merge;
 	struct sort_item item; /* next entry of the new set */
 	bool has_item;
@@ -99,7 +99,7 @@ static int take_new(struct walk *walk, struct bulk_step *step)
 
 static int take_old(struct walk *walk, struct bulk_step *step)
 {
-	int r = pinset_raw(walk->t, walk->old_row.serial, &step->old);
+	int r = pinset_raw(walk->txn, walk->old_row.serial, &step->old);
 
 	if (r < 0)
 		return r == -ENOENT ? -EBADMSG : r;
@@ -148,7 +148,7 @@ int bulk_walk(const struct bulk *bulk, const struct store_txn *txn, const atomic
 	      int (*fn)(void *arg, const struct bulk_step *step), void *arg,
 	      struct bulk_counts *ret)
 {
-	struct walk walk = { .bulk = bulk, .t = txn };
+	struct walk walk = { .bulk = bulk, .txn = txn };
 	struct bulk_step step;
 	uint64_t n = 0;
 	int r = sort_merge_open(&bulk->keys, &walk.merge);
@@ -183,7 +183,7 @@ out_merge:
 
 struct diff {
 	const struct bulk *bulk;
-	const struct store_txn *t;
+	const struct store_txn *txn;
 	int (*fn)(void *arg, const struct bulk_change *change);
 	void *arg;
 };
@@ -191,7 +191,7 @@ struct diff {
 static int diff_step(void *arg, const struct bulk_step *step)
 {
 	struct diff *diff = arg;
-	struct bulk_change change = { .t = diff->t,
+	struct bulk_change change = { .txn = diff->txn,
 				      .gone = !step->is_new,
 				      .is_new = !step->is_old };
 	struct bulk_view view;
@@ -220,7 +220,7 @@ int bulk_diff(struct store *store, struct bulk *bulk, const atomic_bool *abort,
 
 	if (r < 0)
 		return r;
-	diff.t = txn;
+	diff.txn = txn;
 	r = bulk_walk(bulk, txn, abort, diff_step, &diff, ret);
 	store_read_end(txn);
 	return r;

@@ -70,7 +70,7 @@ static int check_schema(struct store_txn *txn, struct err *e)
 static int open_staged(struct store *store, MDB_txn *txn)
 {
 	int r = lmdb_errno(
-	    mdb_dbi_open(txn, "staged", store->log_in_front ? MDB_CREATE : 0, &store->staged));
+	    mdb_dbi_open(txn, "staged", store->external_wal ? MDB_CREATE : 0, &store->staged));
 
 	if (r == -ENOENT)
 		store->staged = 0;
@@ -137,7 +137,7 @@ out_abort:
 
 void sync_at_once(struct store *store, bool yes)
 {
-	mdb_env_set_flags(store->env, MDB_NOMETASYNC, !yes && store->log_in_front);
+	mdb_env_set_flags(store->env, MDB_NOMETASYNC, !yes && store->external_wal);
 }
 
 static int mark_running(struct store *store)
@@ -246,7 +246,7 @@ int store_open(const struct store_options *opt, struct mbox *loop, struct store 
 	if (!store)
 		return err_sys(e, -ENOMEM, "opening the data file");
 	store->loop = loop;
-	store->log_in_front = opt->log_in_front;
+	store->external_wal = opt->external_wal;
 	store->read_only = opt->read_only;
 	store->temporary = opt->temporary;
 	store->queue_tail = &store->queue;

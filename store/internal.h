@@ -92,7 +92,7 @@ struct store {
 	MDB_dbi meta, unpins;
 	MDB_dbi unpin_keys; /* index of @unpins by CID; 0 if the table does not exist */
 	MDB_dbi staged;     /* parts of raft loads (applied.h); 0 if the table does not exist */
-	bool log_in_front;
+	bool external_wal;
 	bool read_only, temporary;
 	size_t map_size; /* maximum size of data.mdb */
 	size_t page_bytes;
@@ -308,7 +308,7 @@ void reads_note_commit(struct store *store, int status);
 void reads_check_cost(struct store *store);
 
 /* Makes the following commits fully synced if @yes is true. Otherwise restores the default, which
- * store_options.log_in_front determines. Runs on the writer thread. */
+ * store_options.external_wal determines. Runs on the writer thread. */
 void sync_at_once(struct store *store, bool yes);
 
 /* Tests whether the disk accepts writes, if the periodic check is due, and updates the result of

@@ -170,13 +170,13 @@ static int cursor_open(const struct store_txn *txn, enum table table, void **ret
 
 int pinset_iter_serials(const struct store_txn *txn, uint64_t after, struct pinset_iter *ret)
 {
-	*ret = (struct pinset_iter){ .t = txn, .after = after };
+	*ret = (struct pinset_iter){ .txn = txn, .after = after };
 	return cursor_open(txn, TABLE_PINS, &ret->cursor);
 }
 
 int pinset_iter_back(const struct store_txn *txn, uint64_t before, struct pinset_iter *ret)
 {
-	*ret = (struct pinset_iter){ .t = txn, .after = before, .back = true };
+	*ret = (struct pinset_iter){ .txn = txn, .after = before, .back = true };
 	return cursor_open(txn, TABLE_PINS, &ret->cursor);
 }
 
@@ -186,7 +186,7 @@ int pinset_iter_keys(const struct store_txn *txn, const struct sortkey *from,
 	MDB_val key, val;
 	int r;
 
-	*ret = (struct pinset_iter){ .t = txn, .by_key = true };
+	*ret = (struct pinset_iter){ .txn = txn, .by_key = true };
 	r = cursor_open(txn, TABLE_KEYS, &ret->cursor);
 	if (r < 0)
 		return r;

@@ -78,7 +78,7 @@ int pinset_read(const struct store_txn *txn, const struct cid *cid, struct pin *
 
 /* An iterator over the readable rows of the pinset. Its fields are private. */
 struct pinset_iter {
-	const struct store_txn *t;
+	const struct store_txn *txn;
 	void *cursor; /* LMDB cursor on the table that determines the order */
 	/* LMDB cursor on the table of rows, used when iterating by key. It saves a search when
 	 * adjacent keys have adjacent rows. */

@@ -54,7 +54,7 @@ struct store_options {
 	/* True if a synced write-ahead log, that of raft, contains all changes of the pinset. The
 	 * store then does not sync the end of each commit, so a power cut may undo the last
 	 * transaction as a whole. */
-	bool log_in_front;
+	bool external_wal;
 	/* If true, the database files are unlinked as soon as they are open, so that they disappear
 	 * even if the process is killed. */
 	bool temporary;
@@ -223,7 +223,7 @@ struct store_batch {
 	int (*fn)(struct store_txn *txn, struct store_batch *batch);
 	/* Reports the result on the loop thread. If the changes were committed, @status is the
 	 * result of @fn; otherwise it is -errno. Committed changes are durable, except as
-	 * store_options.log_in_front describes. */
+	 * store_options.external_wal describes. */
 	void (*done)(struct store_batch *batch, int status);
 
 	/* The remaining fields are private to the store. */

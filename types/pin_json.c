@@ -10,8 +10,8 @@
 #include "util/utf8.h"
 
 struct decoder {
-	struct scan s;
-	struct pin_options o;
+	struct scan scan;
+	struct pin_options options;
 	const char *key; /* the current key, for messages */
 	bool nested;     /* in the object "pin" of an entry */
 	/* The error for the first value that is invalid in a pin, but may be valid in another
@@ -24,7 +24,7 @@ static int read_member(struct decoder *decoder, const struct scan_token *key);
 /* Reports that the value at the offset @at is invalid. */
 static int fail_value(struct decoder *decoder, size_t at, const char *what)
 {
-	return scan_fail(&decoder->s, -EINVAL, at, "%s: %s", decoder->key, what);
+	return scan_fail(&decoder->scan, -EINVAL, at, "%s: %s", decoder->key, what);
 }
 
 /* Calls @read for each member of an object, positioned at its value. */
@@ -35,7 +35,7 @@ static int read_object(struct decoder *decoder,
 	bool first = true;
 	int r;
 
-	while ((r = scan_member(&decoder->s, &first, &key)) > 0)
+	while ((r = scan_member(&decoder->scan, &first, &key)) > 0)
 		if ((r = read(decoder, &key)) < 0)
 			return r;
 	return r;
@@ -44,8 +44,8 @@ static int read_object(struct decoder *decoder,
 static int skip_or_read(struct decoder *decoder,
 			int (*read)(struct decoder *decoder, const struct scan_token *key))
 {
-	return scan_peek(&decoder->s) == SCAN_OBJECT ? read_object(decoder, read)
-						     : scan_skip(&decoder->s);
+	return scan_peek(&decoder->scan) == SCAN_OBJECT ? read_object(decoder, read)
+							: scan_skip(&decoder->scan);
 }
 
 static bool is_key(const struct scan_token *key, const char *name)
@@ -58,20 +58,20 @@ static bool is_key(const struct scan_token *key, const char *name)
 /* Copies the value of a token into the pin's memory. */
 static int keep(struct decoder *decoder, const struct scan_token *token, struct pin_text *ret)
 {
-	size_t at = (size_t)(token->p - decoder->s.text);
+	size_t at = (size_t)(token->p - decoder->scan.text);
 	char *copy;
 
 	if (!token->plain && utf8_span(token->p, token->n) < token->n)
-		return scan_fail(&decoder->s, -EINVAL, at + utf8_span(token->p, token->n),
+		return scan_fail(&decoder->scan, -EINVAL, at + utf8_span(token->p, token->n),
 				 "invalid UTF-8");
 	if (scan_is_cut(token))
 		return scan_fail(
-		    &decoder->s, -EINVAL, at,
+		    &decoder->scan, -EINVAL, at,
 		    "half a surrogate pair (\\uD800 to \\uDFFF): the text was truncated");
 	/* The memory is zeroed, which terminates the text. */
-	copy = pin_alloc(decoder->o.pin, token->n + 1);
+	copy = pin_alloc(decoder->options.pin, token->n + 1);
 	if (!copy)
-		return err_set(decoder->s.e, -ENOMEM, "out of memory");
+		return err_set(decoder->scan.e, -ENOMEM, "out of memory");
 	ret->p = copy;
 	ret->n = token->n;
 	if (!token->plain)
@@ -84,20 +84,20 @@ static int keep(struct decoder *decoder, const struct scan_token *token, struct 
 /* Reads a string, number or boolean as text. */
 static int read_text(struct decoder *decoder, struct pin_text *ret)
 {
-	enum scan_kind kind = scan_peek(&decoder->s);
-	struct scan_token token = { .p = decoder->s.text + decoder->s.at };
+	enum scan_kind kind = scan_peek(&decoder->scan);
+	struct scan_token token = { .p = decoder->scan.text + decoder->scan.at };
 	int r;
 
 	if (kind == SCAN_STRING) {
-		r = scan_string(&decoder->s, &token);
+		r = scan_string(&decoder->scan, &token);
 		return r < 0 ? r : keep(decoder, &token, ret);
 	}
 	if (kind != SCAN_NUMBER && kind != SCAN_BOOL)
-		return fail_value(decoder, decoder->s.at, "neither a text nor a number");
-	r = scan_skip(&decoder->s);
-	if (r == 0 && pin_copy_text(decoder->o.pin, ret, token.p,
-				    (size_t)(decoder->s.text + decoder->s.at - token.p)) < 0)
-		r = err_set(decoder->s.e, -ENOMEM, "out of memory");
+		return fail_value(decoder, decoder->scan.at, "neither a text nor a number");
+	r = scan_skip(&decoder->scan);
+	if (r == 0 && pin_copy_text(decoder->options.pin, ret, token.p,
+				    (size_t)(decoder->scan.text + decoder->scan.at - token.p)) < 0)
+		r = err_set(decoder->scan.e, -ENOMEM, "out of memory");
 	return r;
 }
 
@@ -105,11 +105,11 @@ static int read_text(struct decoder *decoder, struct pin_text *ret)
 static int read_link(struct decoder *decoder, struct pin_text *ret)
 {
 	bool first = true, found = false;
-	size_t at = decoder->s.at;
+	size_t at = decoder->scan.at;
 	struct scan_token key;
 	int r;
 
-	while ((r = scan_member(&decoder->s, &first, &key)) > 0) {
+	while ((r = scan_member(&decoder->scan, &first, &key)) > 0) {
 		if (key.n != 1 || key.p[0] != '/')
 			return fail_value(decoder, at, "not a CID");
 		r = read_text(decoder, ret);
@@ -132,23 +132,23 @@ static int read_one(struct decoder *decoder, const struct pin_option *option)
 {
 	struct pin_text text = { 0 };
 	struct err why = { 0 };
-	size_t at = scan_value_at(&decoder->s);
-	int r = (option->key & CIDS) && scan_peek(&decoder->s) == SCAN_OBJECT
+	size_t at = scan_value_at(&decoder->scan);
+	int r = (option->key & CIDS) && scan_peek(&decoder->scan) == SCAN_OBJECT
 		    ? read_link(decoder, &text)
 		    : read_text(decoder, &text);
 
 	/* An empty text leaves the option unset, like an empty cell of a table. */
 	if (r < 0 || (text.n == 0 && !(option->key & (PIN_KEY_NAME | PIN_KEY_CID))))
 		return r;
-	r = pin_option_set(&decoder->o, option, text.p, text.n, &why);
+	r = pin_option_set(&decoder->options, option, text.p, text.n, &why);
 	if (r == -ENOMEM)
-		return err_set(decoder->s.e, r, "out of memory");
+		return err_set(decoder->scan.e, r, "out of memory");
 	if (r == 0 || (decoder->doubt.code && (option->flags & PIN_OPTION_LOOSE)))
 		return 0;
-	r = scan_fail(&decoder->s, r, at, "%s: %s", decoder->key, why.msg);
+	r = scan_fail(&decoder->scan, r, at, "%s: %s", decoder->key, why.msg);
 	if (!(option->flags & PIN_OPTION_LOOSE))
 		return r;
-	decoder->doubt = *decoder->s.e;
+	decoder->doubt = *decoder->scan.e;
 	return 0;
 }
 
@@ -157,10 +157,10 @@ static int read_list(struct decoder *decoder, const struct pin_option *option)
 	bool first = true;
 	int r;
 
-	if (scan_peek(&decoder->s) != SCAN_ARRAY)
-		return fail_value(decoder, decoder->s.at, "not a list");
-	decoder->o.keys->given |= option->key;
-	while ((r = scan_element(&decoder->s, &first)) > 0)
+	if (scan_peek(&decoder->scan) != SCAN_ARRAY)
+		return fail_value(decoder, decoder->scan.at, "not a list");
+	decoder->options.keys->given |= option->key;
+	while ((r = scan_element(&decoder->scan, &first)) > 0)
 		if ((r = read_one(decoder, option)) < 0)
 			return r;
 	return r;
@@ -173,19 +173,20 @@ static int read_pair(struct decoder *decoder, const struct scan_token *token)
 	int r = keep(decoder, token, &key);
 
 	if (r == 0)
-		r = scan_peek(&decoder->s) == SCAN_NULL ? scan_null(&decoder->s)
-							: read_text(decoder, &value);
+		r = scan_peek(&decoder->scan) == SCAN_NULL ? scan_null(&decoder->scan)
+							   : read_text(decoder, &value);
 	if (r < 0)
 		return r;
-	r = pin_option_add_metadata(&decoder->o, &key, &value, &why);
-	return r < 0 ? scan_fail(&decoder->s, r, decoder->s.at, "%s: %s", decoder->key, why.msg)
-		     : 0;
+	r = pin_option_add_metadata(&decoder->options, &key, &value, &why);
+	return r < 0
+		   ? scan_fail(&decoder->scan, r, decoder->scan.at, "%s: %s", decoder->key, why.msg)
+		   : 0;
 }
 
 /* Detects Pinata's metadata object, which has a name, and the actual metadata in "keyvalues". */
 static bool has_key_values(const struct decoder *decoder)
 {
-	struct scan scan = decoder->s;
+	struct scan scan = decoder->scan;
 	struct scan_token key;
 	bool first = true;
 
@@ -202,23 +203,23 @@ static bool has_key_values(const struct decoder *decoder)
 
 static int read_name_or_values(struct decoder *decoder, const struct scan_token *key)
 {
-	if (is_key(key, "name") && scan_peek(&decoder->s) == SCAN_STRING) {
-		decoder->o.keys->given |= PIN_KEY_NAME;
-		return read_text(decoder, &decoder->o.pin->name);
+	if (is_key(key, "name") && scan_peek(&decoder->scan) == SCAN_STRING) {
+		decoder->options.keys->given |= PIN_KEY_NAME;
+		return read_text(decoder, &decoder->options.pin->name);
 	}
-	if (!is_key(key, "keyvalues") || scan_peek(&decoder->s) != SCAN_OBJECT)
-		return scan_skip(&decoder->s);
-	decoder->o.keys->given |= PIN_KEY_METADATA;
+	if (!is_key(key, "keyvalues") || scan_peek(&decoder->scan) != SCAN_OBJECT)
+		return scan_skip(&decoder->scan);
+	decoder->options.keys->given |= PIN_KEY_METADATA;
 	return read_object(decoder, read_pair);
 }
 
 static int read_metadata(struct decoder *decoder)
 {
-	if (scan_peek(&decoder->s) != SCAN_OBJECT)
-		return fail_value(decoder, decoder->s.at, "not an object");
+	if (scan_peek(&decoder->scan) != SCAN_OBJECT)
+		return fail_value(decoder, decoder->scan.at, "not an object");
 	if (has_key_values(decoder))
 		return read_object(decoder, read_name_or_values);
-	decoder->o.keys->given |= PIN_KEY_METADATA;
+	decoder->options.keys->given |= PIN_KEY_METADATA;
 	return read_object(decoder, read_pair);
 }
 
@@ -226,31 +227,32 @@ static int read_metadata(struct decoder *decoder)
  * programs put under such keys. */
 static int read_entry(struct decoder *decoder, const struct pin_text *key)
 {
-	enum scan_kind kind = scan_peek(&decoder->s);
+	enum scan_kind kind = scan_peek(&decoder->scan);
 	struct pin_text value = { 0 };
 	struct err why = { 0 };
 	int r;
 
 	if (kind == SCAN_NULL || kind == SCAN_OBJECT || kind == SCAN_ARRAY)
-		return scan_skip(&decoder->s);
+		return scan_skip(&decoder->scan);
 	r = read_text(decoder, &value);
 	if (r == 0)
-		r = pin_option_set_text(&decoder->o, key->p, value.p, value.n, &why);
-	return r < 0 && why.code ? scan_fail(&decoder->s, r, decoder->s.at, "%s", why.msg) : r;
+		r = pin_option_set_text(&decoder->options, key->p, value.p, value.n, &why);
+	return r < 0 && why.code ? scan_fail(&decoder->scan, r, decoder->scan.at, "%s", why.msg)
+				 : r;
 }
 
 static int read_option(struct decoder *decoder, const struct pin_option *option,
 		       const struct pin_text *name)
 {
-	bool null = scan_peek(&decoder->s) == SCAN_NULL;
+	bool null = scan_peek(&decoder->scan) == SCAN_NULL;
 
-	decoder->o.keys->present |= option->key;
+	decoder->options.keys->present |= option->key;
 	if (option->flags & PIN_OPTION_ENTRY)
 		return read_entry(decoder, name);
 	if (null || (option->flags & PIN_OPTION_LIST))
-		pin_option_clear(&decoder->o, option);
+		pin_option_clear(&decoder->options, option);
 	if (null)
-		return scan_null(&decoder->s);
+		return scan_null(&decoder->scan);
 	if (option->key == PIN_KEY_METADATA)
 		return read_metadata(decoder);
 	return option->flags & PIN_OPTION_LIST ? read_list(decoder, option)
@@ -269,13 +271,13 @@ static int read_option(struct decoder *decoder, const struct pin_option *option,
 /* Reads the status that one peer reports. */
 static int read_status(struct decoder *decoder)
 {
-	struct pin_json_keys *keys = decoder->o.keys;
+	struct pin_json_keys *keys = decoder->options.keys;
 	struct pin_text text = { 0 };
 	uint32_t set;
 	int r;
 
-	if (scan_peek(&decoder->s) != SCAN_STRING)
-		return scan_skip(&decoder->s);
+	if (scan_peek(&decoder->scan) != SCAN_STRING)
+		return scan_skip(&decoder->scan);
 	r = read_text(decoder, &text);
 	if (r < 0)
 		return r;
@@ -288,7 +290,7 @@ static int read_status(struct decoder *decoder)
 
 static int read_of_peer(struct decoder *decoder, const struct scan_token *key)
 {
-	return is_key(key, "status") ? read_status(decoder) : scan_skip(&decoder->s);
+	return is_key(key, "status") ? read_status(decoder) : scan_skip(&decoder->scan);
 }
 
 static int read_peer(struct decoder *decoder, const struct scan_token *id)
@@ -298,16 +300,16 @@ static int read_peer(struct decoder *decoder, const struct scan_token *id)
 
 static int read_peer_map(struct decoder *decoder)
 {
-	decoder->o.keys->is_status = true;
+	decoder->options.keys->is_status = true;
 	return skip_or_read(decoder, read_peer);
 }
 
 /* Pinata lists what was unpinned, too. */
 static int read_date_unpinned(struct decoder *decoder)
 {
-	decoder->o.keys->is_status = true;
-	decoder->o.keys->peers_gone += scan_peek(&decoder->s) == SCAN_STRING;
-	return scan_skip(&decoder->s);
+	decoder->options.keys->is_status = true;
+	decoder->options.keys->peers_gone += scan_peek(&decoder->scan) == SCAN_STRING;
+	return scan_skip(&decoder->scan);
 }
 
 /* Reads the object "pin", which pinning services nest in a status object. */
@@ -315,7 +317,7 @@ static int read_pin(struct decoder *decoder)
 {
 	int r;
 
-	decoder->o.keys->is_status = true;
+	decoder->options.keys->is_status = true;
 	decoder->nested = true;
 	r = skip_or_read(decoder, read_member);
 	decoder->nested = false;
@@ -338,8 +340,8 @@ static int read_other(struct decoder *decoder, const struct pin_text *key)
 			decoder->key = keys[i].name;
 			return keys[i].read(decoder);
 		}
-	pin_option_note_unknown(decoder->o.keys, key->p, key->n);
-	return scan_skip(&decoder->s);
+	pin_option_note_unknown(decoder->options.keys, key->p, key->n);
+	return scan_skip(&decoder->scan);
 }
 
 /* ---- the object ---- */
@@ -361,31 +363,31 @@ static int read_member(struct decoder *decoder, const struct scan_token *token)
  * program. */
 static int decode(struct decoder *decoder, bool loose)
 {
-	struct pin_json_keys *keys = decoder->o.keys;
+	struct pin_json_keys *keys = decoder->options.keys;
 	struct err why = { 0 };
 	bool is_pin;
 	int r;
 
 	*keys = (struct pin_json_keys){ 0 };
-	*decoder->o.mode = PIN_MODE_RECURSIVE;
-	pin_reset(decoder->o.pin);
-	if (decoder->s.n > PIN_BYTES_MAX)
-		return scan_fail(&decoder->s, -EFBIG, 0, "pin is larger than %u bytes",
+	*decoder->options.mode = PIN_MODE_RECURSIVE;
+	pin_reset(decoder->options.pin);
+	if (decoder->scan.n > PIN_BYTES_MAX)
+		return scan_fail(&decoder->scan, -EFBIG, 0, "pin is larger than %u bytes",
 				 PIN_BYTES_MAX);
 	r = read_object(decoder, read_member);
 	if (r == 0)
-		r = scan_finish(&decoder->s);
+		r = scan_finish(&decoder->scan);
 	if (r < 0)
 		return r;
 	is_pin = (keys->present & OF_PINS) || (!decoder->doubt.code && keys->unknown == 0);
 	if (decoder->doubt.code && (!loose || is_pin)) {
-		*decoder->s.e = decoder->doubt;
+		*decoder->scan.e = decoder->doubt;
 		return decoder->doubt.code;
 	}
-	r = pin_options_finish(&decoder->o, &why);
+	r = pin_options_finish(&decoder->options, &why);
 	keys->is_listed |= keys->is_status || !is_pin;
 	if (r < 0)
-		return scan_fail(&decoder->s, r, 0, "%s", why.code ? why.msg : "out of memory");
+		return scan_fail(&decoder->scan, r, 0, "%s", why.code ? why.msg : "out of memory");
 	return 0;
 }
 
@@ -395,8 +397,8 @@ static int decode_at(const char *text, size_t n, uint64_t line, uint64_t column,
 {
 	struct err why = { 0 };
 	struct decoder decoder = {
-		.s = { .text = text, .n = n, .line = line, .column = column, .e = &why },
-		.o = { .pin = pin, .mode = mode, .keys = keys },
+		.scan = { .text = text, .n = n, .line = line, .column = column, .e = &why },
+		.options = { .pin = pin, .mode = mode, .keys = keys },
 	};
 	int r = decode(&decoder, loose);
 

@@ -38,7 +38,7 @@ bool cluster_is_participant(const struct cluster *cluster, const struct peerid *
 }
 
 struct others {
-	const struct cluster *c;
+	const struct cluster *cluster;
 	size_t n;
 };
 
@@ -47,14 +47,14 @@ static bool count_other(void *arg, const struct peerid *peer, const struct multi
 {
 	struct others *others = arg;
 
-	others->n += !peerid_equal(peer, &others->c->opt.self) &&
-		     consensus_trusts(others->c->consensus, peer);
+	others->n += !peerid_equal(peer, &others->cluster->opt.self) &&
+		     consensus_trusts(others->cluster->consensus, peer);
 	return true;
 }
 
 size_t cluster_known_others(const struct cluster *cluster)
 {
-	struct others others = { .c = cluster };
+	struct others others = { .cluster = cluster };
 
 	if (cluster->host)
 		host_each_known(cluster->host, count_other, &others);

@@ -54,7 +54,8 @@ struct cluster {
 	 * only counts the unpins of other members, so that a mass removal causes a backup. */
 	struct removal_limit *removal_limit, *removals_by_others;
 	struct surveys *surveys; /* The pending remote calls to other members. */
-	struct list kubo_asks;   /* The pending calls to Kubo, as struct kubo_ask. */
+	struct list
+	    pending_kubo_calls; /* The pending calls to Kubo, as struct pending_kubo_call. */
 	/* Limits the rate of log lines about peers that are not listed in trusted_peers. */
 	struct rate stranger_lines;
 	/* The backup before a mass removal has failed. The next tick clears this flag, which allows
@@ -101,8 +102,8 @@ struct cluster {
 };
 
 /* A pending call to Kubo that is cancelled when the peer shuts down. */
-struct kubo_ask {
-	struct list item; /* Links the call into cluster.kubo_asks. */
+struct pending_kubo_call {
+	struct list item; /* Links the call into cluster.pending_kubo_calls. */
 	struct kubo_call *call;
 };
 

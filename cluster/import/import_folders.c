@@ -297,10 +297,10 @@ static int note_difference(void *arg, const struct bulk_change *change)
 		r = pin_pb_decode(change->value, change->value_len, &scan->dumped, NULL);
 	cid_copy(&scan->dumped.cid, &change->cid);
 	if (r == 0 && !change->is_new)
-		r = pinset_read(change->t, &change->cid, &scan->stored, NULL);
+		r = pinset_read(change->txn, &change->cid, &scan->stored, NULL);
 	if (r < 0)
 		return r == -ENOMEM ? r : 0;
-	r = change->is_new ? note_new(scan) : note_stored(scan, change->t, change->gone);
+	r = change->is_new ? note_new(scan) : note_stored(scan, change->txn, change->gone);
 	if (r < 0)
 		return r;
 	return import_marks_note_difference(&scan->marks, change->is_new ? NULL : &scan->stored,

@@ -28,7 +28,7 @@ static bool add_sender(void *arg, const struct metric *ping)
 
 void link_view_init(struct link_view *view, const struct cluster *cluster)
 {
-	*view = (struct link_view){ .c = cluster, .senders = BUF_INIT(0) };
+	*view = (struct link_view){ .cluster = cluster, .senders = BUF_INIT(0) };
 	cluster_each_metric(cluster, MONITOR_PING, false, add_sender, &view->senders);
 }
 
@@ -69,7 +69,7 @@ static void note_connected(void *arg, const struct member *member)
 static bool are_connected(const struct link_view *view, const struct peerid *a,
 			  const struct peerid *b)
 {
-	const struct peerid *self = &view->c->opt.self;
+	const struct peerid *self = &view->cluster->opt.self;
 	const struct link_report *of_a = report_of(view, a), *of_b = report_of(view, b);
 	bool is_connected = false;
 
@@ -77,7 +77,8 @@ static bool are_connected(const struct link_view *view, const struct peerid *a,
 		return true;
 	if (!peerid_equal(a, self) && !peerid_equal(b, self))
 		return of_a && of_b && link_report_allows(of_a, a, of_b, b);
-	cluster_find_member(view->c, peerid_equal(a, self) ? b : a, note_connected, &is_connected);
+	cluster_find_member(view->cluster, peerid_equal(a, self) ? b : a, note_connected,
+			    &is_connected);
 	return is_connected;
 }
 

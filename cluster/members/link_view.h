@@ -11,7 +11,7 @@ struct cluster;
 
 /* A snapshot of the link reports. Its fields are private to link_view.c. */
 struct link_view {
-	const struct cluster *c;
+	const struct cluster *cluster;
 	struct buf senders; /* the reports, sorted by the IDs of their senders */
 };
 

@@ -282,7 +282,7 @@ static enum gap_rank rank_of(const struct member_link *link)
 }
 
 struct reporting {
-	const struct cluster *c;
+	const struct cluster *cluster;
 	enum gap_rank rank;
 	struct link_report *report;
 };
@@ -290,7 +290,7 @@ struct reporting {
 static bool report_member(void *arg, const struct member *member)
 {
 	const struct reporting *reporting = arg;
-	const struct member_link *link = find(reporting->c->links, &member->peer);
+	const struct member_link *link = find(reporting->cluster->links, &member->peer);
 	struct link_gap gap = { .peer = member->peer };
 
 	if (!member->alive || (link ? rank_of(link) : RANK_OTHER) != reporting->rank)
@@ -303,7 +303,7 @@ static bool report_member(void *arg, const struct member *member)
 	if (!gap.is_missing[LINK_CLUSTER] && !gap.is_missing[LINK_KUBO])
 		return true;
 	if (link && reporting->report->n < LINK_REPORT_MAX)
-		find_places(reporting->c, link, &gap);
+		find_places(reporting->cluster, link, &gap);
 	link_report_add(reporting->report, &gap);
 	return !reporting->report->has_more;
 }
@@ -311,7 +311,7 @@ static bool report_member(void *arg, const struct member *member)
 /* The order of the members is that of their IDs, so the report changes only with the facts. */
 static void make_report(const struct cluster *cluster, struct link_report *ret)
 {
-	struct reporting reporting = { .c = cluster, .report = ret };
+	struct reporting reporting = { .cluster = cluster, .report = ret };
 
 	*ret = (struct link_report){ .is_given = true };
 	for (reporting.rank = 0; reporting.rank < RANKS && !ret->has_more; reporting.rank++)

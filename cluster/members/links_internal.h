@@ -56,7 +56,7 @@ struct links {
 
 	/* The poll: a request for Kubo's list of connections. It is running while poll.call is
 	 * set. */
-	struct kubo_ask poll;
+	struct pending_kubo_call poll;
 	int64_t poll_ms;     /* when the next poll is due */
 	bool is_silent;      /* the last poll has failed */
 	bool is_poll_wanted; /* poll once, even if no member is known */

@@ -23,8 +23,8 @@
 #define PEER_DIALS 3
 
 struct link_call {
-	struct kubo_ask ask;
-	struct cluster *c;
+	struct pending_kubo_call kubo;
+	struct cluster *cluster;
 	struct member_link *link; /* It is NULL after links_cancel. */
 };
 
@@ -81,17 +81,17 @@ void links_cancel(struct member_link *link)
 		return;
 	link->call = NULL;
 	call->link = NULL;
-	kubo_cancel(call->ask.call);
+	kubo_cancel(call->kubo.call);
 }
 
 static void end_call(struct link_call *call)
 {
-	struct cluster *cluster = call->c;
+	struct cluster *cluster = call->cluster;
 
 	assert(!call->link || call->link->call == call);
 	if (call->link)
 		call->link->call = NULL;
-	list_del(&call->ask.item);
+	list_del(&call->kubo.item);
 	free(call);
 	cluster->links->calls--;
 	work_end(cluster);
@@ -101,10 +101,10 @@ static void on_dialled(void *arg, int status, const struct err *e)
 {
 	struct link_call *call = arg;
 	struct member_link *link = call->link;
-	const int64_t most_ms = call->c->opt.kubo_config->connect_swarms_delay_ms;
+	const int64_t most_ms = call->cluster->opt.kubo_config->connect_swarms_delay_ms;
 
 	if (link && status == 0) {
-		set_connected(call->c->links, link, true);
+		set_connected(call->cluster->links, link, true);
 	} else if (link && !link->is_connected) {
 		if (link->failing_ms == 0)
 			link->failing_ms = clock_mono_ms();
@@ -120,7 +120,7 @@ static void on_tested(void *arg, int status, const struct err *e)
 {
 	struct link_call *call = arg;
 
-	call->c->links->poll_ms = 0;
+	call->cluster->links->poll_ms = 0;
 	end_call(call);
 }
 
@@ -130,9 +130,9 @@ static void on_early_checked(void *arg, int status, const struct err *e)
 {
 	struct link_call *call = arg;
 
-	if (status != -ENODATA || !call->link || call->c->closing ||
-	    kubo_swarm_disconnect(call->c->opt.kubo, &call->link->node, on_tested, call,
-				  &call->ask.call) < 0)
+	if (status != -ENODATA || !call->link || call->cluster->closing ||
+	    kubo_swarm_disconnect(call->cluster->opt.kubo, &call->link->node, on_tested, call,
+				  &call->kubo.call) < 0)
 		end_call(call);
 }
 
@@ -149,9 +149,9 @@ static int start_dial(struct link_call *call)
 
 	links_candidates(call->link, &addresses);
 	if (addresses.len > 0)
-		r = kubo_swarm_connect(call->c->opt.kubo, (const void *)addresses.data,
+		r = kubo_swarm_connect(call->cluster->opt.kubo, (const void *)addresses.data,
 				       addresses.len / sizeof(struct multiaddr), on_dialled, call,
-				       &call->ask.call);
+				       &call->kubo.call);
 	buf_deinit(&addresses);
 	return r;
 }
@@ -168,13 +168,13 @@ static void start_call(struct cluster *cluster, struct member_link *link, int64_
 	link->again_ms = now + LINK_PAUSE_MIN_MS;
 	if (!call)
 		return;
-	*call = (struct link_call){ .c = cluster, .link = link };
+	*call = (struct link_call){ .cluster = cluster, .link = link };
 	if (needs_early_check(link)) {
 		link->is_early = false;
 		r = kubo_has_received(cluster->opt.kubo, &link->node, on_early_checked, call,
-				      &call->ask.call);
+				      &call->kubo.call);
 	} else if (link->is_connected) {
-		r = kubo_ping(cluster->opt.kubo, &link->node, on_tested, call, &call->ask.call);
+		r = kubo_ping(cluster->opt.kubo, &link->node, on_tested, call, &call->kubo.call);
 	} else {
 		r = start_dial(call);
 	}
@@ -183,7 +183,7 @@ static void start_call(struct cluster *cluster, struct member_link *link, int64_
 		return;
 	}
 	link->call = call;
-	list_add_tail(&cluster->kubo_asks, &call->ask.item);
+	list_add_tail(&cluster->pending_kubo_calls, &call->kubo.item);
 	cluster->links->calls++;
 	work_begin(cluster);
 }
@@ -269,7 +269,7 @@ static void poll_if_due(struct cluster *cluster, int64_t now)
 		return;
 	links->poll_ms = now;
 	links->is_poll_wanted = false;
-	list_add_tail(&cluster->kubo_asks, &links->poll.item);
+	list_add_tail(&cluster->pending_kubo_calls, &links->poll.item);
 	work_begin(cluster);
 }
 

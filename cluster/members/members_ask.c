@@ -50,7 +50,7 @@ static void members_learn(struct members *members, const struct rpc_id *id)
 /* False: the answer is malformed, or describes another peer. */
 static bool process_id(struct entry *entry, const uint8_t *data, size_t n)
 {
-	struct members *members = entry->m;
+	struct members *members = entry->members;
 	struct bump bump = { .left = RPC_ID_MEMORY_MAX };
 	struct err e = { 0 };
 	struct rpc_id id;
@@ -72,7 +72,7 @@ static bool process_id(struct entry *entry, const uint8_t *data, size_t n)
 static void on_id(void *arg, const uint8_t *data, size_t n)
 {
 	struct entry *entry = arg;
-	struct members *members = entry->m;
+	struct members *members = entry->members;
 
 	if (!process_id(entry, data, n))
 		return;
@@ -91,9 +91,9 @@ static void on_id_done(void *arg, const struct gorpc_result *result)
 	entry->request = NULL;
 	if (result->status == 0)
 		return;
-	pthread_mutex_lock(&entry->m->lock);
+	pthread_mutex_lock(&entry->members->lock);
 	snprintf(entry->error, sizeof(entry->error), "%s", result->text);
-	pthread_mutex_unlock(&entry->m->lock);
+	pthread_mutex_unlock(&entry->members->lock);
 }
 
 /* Among many members the interval varies by up to a quarter, which spreads the requests. */

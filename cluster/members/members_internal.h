@@ -15,7 +15,7 @@
 /* Another peer that is alive, connected or in the raft peerset. struct members owns the entry. */
 struct entry {
 	struct list item; /* in members.entries, ordered by the bytes of the IDs */
-	struct members *m;
+	struct members *members;
 	struct peerid peer;
 	bool alive, connected, trusted;
 	bool enrolled;       /* the peer is in the raft peerset */

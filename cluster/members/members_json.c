@@ -127,7 +127,7 @@ json_t *cluster_id_json(const struct cluster *cluster)
 /* ---- the graph ---- */
 
 struct graph {
-	const struct cluster *c;
+	const struct cluster *cluster;
 	char self[PEERID_TEXT_MAX];
 	bool self_done;
 	json_t *names, *ipfs_links, *links, *trust, *to_ipfs;
@@ -155,10 +155,11 @@ static void add_self(struct graph *graph)
 
 	graph->self_done = true;
 	json_object_set_new(graph->trust, graph->self, json_true());
-	json_object_set_new(
-	    graph->names, graph->self,
-	    shown_text(graph->c->opt.config->peername ? graph->c->opt.config->peername : ""));
-	if (graph->c->tracker && (tracker_kubo(graph->c->tracker, &kubo), kubo.up))
+	json_object_set_new(graph->names, graph->self,
+			    shown_text(graph->cluster->opt.config->peername
+					   ? graph->cluster->opt.config->peername
+					   : ""));
+	if (graph->cluster->tracker && (tracker_kubo(graph->cluster->tracker, &kubo), kubo.up))
 		add_ipfs(graph, graph->self, kubo.id);
 }
 
@@ -204,9 +205,9 @@ static void graph_add_members(struct graph *graph)
 {
 	struct buf peers = BUF_INIT(0);
 
-	cluster_each_member(graph->c, graph_note_peer, &peers);
+	cluster_each_member(graph->cluster, graph_note_peer, &peers);
 	for (size_t at = 0; at < peers.len; at += sizeof(struct peerid))
-		cluster_find_member(graph->c, (const struct peerid *)(peers.data + at),
+		cluster_find_member(graph->cluster, (const struct peerid *)(peers.data + at),
 				    graph_add_member, graph);
 	buf_deinit(&peers);
 }
@@ -229,14 +230,14 @@ static void graph_complete_member(struct graph *graph, const struct link_view *v
 	json_object_set_new(graph->links, id, links);
 	if (json_object_get(graph->names, id))
 		return;
-	cluster_peer_name(graph->c, &member, name);
+	cluster_peer_name(graph->cluster, &member, name);
 	if (name[0])
 		json_object_set_new(graph->names, id, shown_text(name));
 }
 
 json_t *cluster_graph_json(const struct cluster *cluster)
 {
-	struct graph graph = { .c = cluster,
+	struct graph graph = { .cluster = cluster,
 			       .names = json_object(),
 			       .ipfs_links = json_object(),
 			       .links = json_object(),

@@ -369,7 +369,7 @@ static size_t find_alerts(struct monitor *monitor, int64_t now_ns)
 }
 
 struct disposal {
-	const struct monitor *m;
+	const struct monitor *monitor;
 	int64_t now_ns;
 };
 
@@ -382,7 +382,7 @@ static bool is_disposable(const struct latest *latest, const void *arg)
 	if (is_over(&latest->metric, disposal->now_ns))
 		return !latest->metric.kept && (latest->alerted || !latest->metric.valid);
 	return latest->metric.stranger &&
-	       !has_valid(disposal->m, MONITOR_PING, &latest->metric.peer, disposal->now_ns);
+	       !has_valid(disposal->monitor, MONITOR_PING, &latest->metric.peer, disposal->now_ns);
 }
 
 /* Returns whether the monitor is so full that it refuses metrics of untrusted peers. */
@@ -395,7 +395,7 @@ static bool is_half_full(const struct monitor *monitor)
 
 void monitor_check(struct monitor *monitor, int64_t now_ns)
 {
-	const struct disposal disposal = { .m = monitor, .now_ns = now_ns };
+	const struct disposal disposal = { .monitor = monitor, .now_ns = now_ns };
 	struct monitor_alert alert;
 	size_t n, first;
 

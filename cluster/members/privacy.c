@@ -167,7 +167,7 @@ static void read_repository(struct cluster *cluster, struct shown *next)
 /* ---- the members ---- */
 
 struct hearing {
-	struct cluster *c;
+	struct cluster *cluster;
 	const struct privacy_claim *own;
 	struct privacy_tally tally;
 	size_t counted;
@@ -177,12 +177,12 @@ struct hearing {
 static bool hear_ping(void *arg, const struct metric *ping)
 {
 	struct hearing *hearing = arg;
-	struct privacy *privacy = hearing->c->privacy;
+	struct privacy *privacy = hearing->cluster->privacy;
 	const struct suspect *before = find_suspect(privacy, &ping->peer);
 	struct suspect suspect = { .peer = ping->peer, .since_ms = clock_mono_ms() };
 	json_t *value;
 
-	if (ping->stranger || peerid_equal(&ping->peer, &hearing->c->opt.self))
+	if (ping->stranger || peerid_equal(&ping->peer, &hearing->cluster->opt.self))
 		return true;
 	if (privacy->heard_ms == 0)
 		privacy->heard_ms = suspect.since_ms;
@@ -192,7 +192,7 @@ static bool hear_ping(void *arg, const struct metric *ping)
 	suspect.claim = privacy_claim_read(value);
 	if (hearing->own->kubo_runs && suspect.claim.kubo_runs &&
 	    privacy_keys_may_differ(&hearing->own->key, &suspect.claim.key)) {
-		suspect.connected = links_is_kubo_connected(hearing->c, &ping->peer);
+		suspect.connected = links_is_kubo_connected(hearing->cluster, &ping->peer);
 		if (before && !suspect.connected && suspect.claim.mode != PRIVACY_UNDECIDED)
 			suspect.since_ms = before->since_ms;
 		buf_append(&hearing->suspects, &suspect, sizeof(suspect));
@@ -309,7 +309,9 @@ void privacy_tick(struct cluster *cluster)
 {
 	struct privacy *privacy = cluster->privacy;
 	struct shown next = { 0 };
-	struct hearing hearing = { .c = cluster, .own = &next.claim, .suspects = BUF_INIT(0) };
+	struct hearing hearing = { .cluster = cluster,
+				   .own = &next.claim,
+				   .suspects = BUF_INIT(0) };
 	struct tracker_kubo kubo;
 	bool changed;
 

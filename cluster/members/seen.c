@@ -53,7 +53,7 @@ void seen_free(struct cluster *cluster)
 }
 
 struct noting {
-	struct cluster *c;
+	struct cluster *cluster;
 	struct buf news; /* struct peer_entry */
 };
 
@@ -62,16 +62,17 @@ static bool note_ping(void *arg, const struct metric *ping)
 	struct noting *update = arg;
 	const struct peer_entry heard = { .peer = ping->peer,
 					  .time_s = ping->received_ns / NS_PER_S };
-	const struct peer_entry *known = peer_list_find(&update->c->seen->list, &ping->peer);
+	const struct peer_entry *known = peer_list_find(&update->cluster->seen->list, &ping->peer);
 
-	if (ping->stranger || ping->noted || peerid_equal(&ping->peer, &update->c->opt.self) ||
+	if (ping->stranger || ping->noted ||
+	    peerid_equal(&ping->peer, &update->cluster->opt.self) ||
 	    (known && llabs(heard.time_s - known->time_s) < NOTE_S))
 		return true;
 	return buf_append(&update->news, &heard, sizeof(heard)) == 0;
 }
 
 struct search {
-	const struct cluster *c;
+	const struct cluster *cluster;
 	struct peerid found;
 };
 
@@ -79,8 +80,8 @@ static bool check_ping(void *arg, const struct metric *ping)
 {
 	struct search *search = arg;
 
-	if (peerid_equal(&ping->peer, &search->c->opt.self) ||
-	    !consensus_trusts(search->c->consensus, &ping->peer))
+	if (peerid_equal(&ping->peer, &search->cluster->opt.self) ||
+	    !consensus_trusts(search->cluster->consensus, &ping->peer))
 		return true;
 	search->found = ping->peer;
 	return false;
@@ -90,7 +91,7 @@ static bool check_ping(void *arg, const struct metric *ping)
  * a trusted peer that has connected. */
 static bool find_member(const struct cluster *cluster, struct peerid *ret)
 {
-	struct search search = { .c = cluster };
+	struct search search = { .cluster = cluster };
 	struct peerid peerset[CONSENSUS_PEERS_MAX];
 	const size_t n = cluster_peerset(cluster, peerset, CONSENSUS_PEERS_MAX);
 
@@ -113,7 +114,7 @@ bool seen_had_member(const struct cluster *cluster)
 
 void seen_tick(struct cluster *cluster)
 {
-	struct noting update = { .c = cluster, .news = BUF_INIT(0) };
+	struct noting update = { .cluster = cluster, .news = BUF_INIT(0) };
 	struct peer_entry first = { .time_s = 0 }; /* it was not heard yet */
 	const struct peer_entry *news;
 	size_t n;

@@ -60,7 +60,7 @@ struct balance {
 	uint64_t serial;
 	struct peer_entry *to;
 	int64_t size;
-	struct kubo_ask ask;
+	struct pending_kubo_call kubo;
 	struct cluster_request *change;
 };
 
@@ -308,8 +308,8 @@ static void on_size(void *arg, int status, uint64_t size, bool folder, const str
 	struct balance *balance = cluster->balance;
 	struct candidates_view *view;
 
-	list_del(&balance->ask.item);
-	balance->ask.call = NULL;
+	list_del(&balance->kubo.item);
+	balance->kubo.call = NULL;
 	if (status == 0 && size < INT64_MAX && !cluster->closing &&
 	    cluster_candidates(cluster, &view) == 0) {
 		balance->size = (int64_t)size;
@@ -399,9 +399,9 @@ static void move_next(struct cluster *cluster)
 	if (r == -ENOENT)
 		end_search(cluster);
 	if (r == 1 && kubo_size(cluster->opt.kubo, &balance->pin.cid, on_size, cluster,
-				&balance->ask.call) == 0) {
+				&balance->kubo.call) == 0) {
 		work_begin(cluster);
-		list_add_tail(&cluster->kubo_asks, &balance->ask.item);
+		list_add_tail(&cluster->pending_kubo_calls, &balance->kubo.item);
 	}
 }
 
@@ -415,7 +415,7 @@ void balance_tick(struct cluster *cluster)
 		return;
 	if (balance->unsaved)
 		plan_changed(cluster);
-	if (!balance->change && !balance->ask.call)
+	if (!balance->change && !balance->kubo.call)
 		move_next(cluster);
 }
 

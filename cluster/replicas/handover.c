@@ -48,7 +48,7 @@
 #define READ_MAX 4096 /* Maximum number of kept copies that one transaction reads. */
 
 struct handover {
-	struct cluster *c;
+	struct cluster *cluster;
 	uint64_t after; /* serial of the last copy that was read; 0: the next pass starts */
 	int64_t began_ms, next_ms;
 	/* The copies whose holders are being queried. Each has its serial, and as its time the
@@ -111,7 +111,7 @@ void cluster_kept(struct cluster *cluster, struct cluster_kept *ret)
 
 static void handover_count(struct handover *handover, const struct confirm *question)
 {
-	int64_t interval_ms = handover->c->opt.config->pin_recover_interval_ms;
+	int64_t interval_ms = handover->cluster->opt.config->pin_recover_interval_ms;
 	struct cluster_kept *found = &handover->found;
 
 	if (is_replaced(question))
@@ -129,9 +129,9 @@ static void handover_count(struct handover *handover, const struct confirm *ques
 /* Publishes the result of a pass for health/problems. */
 static void handover_publish(struct handover *handover)
 {
-	pthread_mutex_lock(&handover->c->lock);
+	pthread_mutex_lock(&handover->cluster->lock);
 	handover->published = handover->found;
-	pthread_mutex_unlock(&handover->c->lock);
+	pthread_mutex_unlock(&handover->cluster->lock);
 	handover->found = (struct cluster_kept){ 0 };
 }
 
@@ -154,7 +154,7 @@ static void released(struct tracker_batch *batch, int status)
 			 strerror(-status));
 	confirms_clear(&handover->group);
 	if (status == 0)
-		handover_tick(handover->c);
+		handover_tick(handover->cluster);
 }
 
 /* Starts to release the copies of the group that enough holders have confirmed. Returns false if
@@ -169,10 +169,10 @@ static bool end_group(struct handover *handover)
 	}
 	if (handover->after == 0) /* this was the last group of the pass */
 		handover_publish(handover);
-	if (any && !handover->c->closing) {
+	if (any && !handover->cluster->closing) {
 		handover->batch.fn = handover_release;
 		handover->batch.done = released;
-		tracker_submit(handover->c->tracker, &handover->batch);
+		tracker_submit(handover->cluster->tracker, &handover->batch);
 		return true;
 	}
 	confirms_clear(&handover->group);
@@ -184,7 +184,7 @@ static void on_answered(void *arg)
 	struct handover *handover = arg;
 
 	if (!end_group(handover))
-		handover_tick(handover->c);
+		handover_tick(handover->cluster);
 }
 
 /* Reads the next kept copy, and adds it to the group if it has enough holders. Returns -ENOENT
@@ -203,7 +203,7 @@ static int next_copy(struct handover *handover, const struct store_txn *txn)
 	    status_get(txn, handover->after, &status) < 0 || pinset_decode(&row, pin, NULL) < 0 ||
 	    pin->replication_min > (int64_t)pin->n_allocations)
 		return 0;
-	question = confirms_add_pin(&handover->group, handover->c, pin);
+	question = confirms_add_pin(&handover->group, handover->cluster, pin);
 	if (!question)
 		return 0; /* the next pass tries again */
 	question->serial = row.serial;
@@ -214,7 +214,7 @@ static int next_copy(struct handover *handover, const struct store_txn *txn)
 static int handover_collect(struct handover *handover)
 {
 	struct store_txn *txn;
-	int r = store_read(handover->c->opt.store, &txn);
+	int r = store_read(handover->cluster->opt.store, &txn);
 
 	if (r < 0)
 		return r;
@@ -229,7 +229,7 @@ static void ask_some(struct handover *handover)
 	assert(handover->group.n == 0);
 	if (handover_collect(handover) < 0)
 		end_pass(handover);
-	if (!confirms_ask(&handover->group, handover->c, on_answered, handover))
+	if (!confirms_ask(&handover->group, handover->cluster, on_answered, handover))
 		/* No peer has to be queried. The next tick continues the pass. */
 		end_group(handover);
 }
@@ -261,7 +261,7 @@ int handover_new(struct cluster *cluster)
 	cluster->handover = calloc(1, sizeof(*cluster->handover));
 	if (!cluster->handover)
 		return -ENOMEM;
-	cluster->handover->c = cluster;
+	cluster->handover->cluster = cluster;
 	pin_init(&cluster->handover->pin);
 	return 0;
 }

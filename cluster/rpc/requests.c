@@ -438,7 +438,7 @@ void repo_ask_start(struct cluster_request *rq)
  */
 
 struct graph_query {
-	struct kubo_ask kubo;
+	struct pending_kubo_call kubo;
 	struct cluster_request *rq;
 	json_t *graph;
 	unsigned open; /* A reference count: the request ends when it reaches 0. */
@@ -527,7 +527,7 @@ void graph_ask_start(struct cluster_request *rq)
 	if (kubo.up &&
 	    kubo_swarm_peers(cluster->opt.kubo, graph_on_own, query, &query->kubo.call) == 0) {
 		query->open++;
-		list_add_tail(&cluster->kubo_asks, &query->kubo.item);
+		list_add_tail(&cluster->pending_kubo_calls, &query->kubo.item);
 	}
 	json_object_foreach (json_object_get(query->graph, "cluster_to_ipfs"), id, node) {
 		struct peerid member;

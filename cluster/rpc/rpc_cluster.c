@@ -12,9 +12,9 @@ void rpc_cluster_id(void *arg, struct gorpc_call *call, const uint8_t *data, siz
 	const struct rpc_server *server = arg;
 	struct buf out = BUF_INIT(0);
 
-	if (server->c->members) /* a new peer learns from this answer where the others are */
-		net_state_take(members_net(server->c->members));
-	rpc_answer(call, cluster_self_id(server->c, &out), &out);
+	if (server->cluster->members) /* a new peer learns from this answer where the others are */
+		net_state_take(members_net(server->cluster->members));
+	rpc_answer(call, cluster_self_id(server->cluster, &out), &out);
 }
 
 void rpc_cluster_id_stream(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n)
@@ -51,9 +51,9 @@ void rpc_cluster_peers(void *arg, struct gorpc_call *call, const uint8_t *data, 
 
 	if (data)
 		return;
-	if (server->c->members)
-		members_each(server->c->members, add_id, &ids);
-	r = cluster_self_id(server->c, &out);
+	if (server->cluster->members)
+		members_each(server->cluster->members, add_id, &ids);
+	r = cluster_self_id(server->cluster, &out);
 	for (size_t at = 0; r == 0 && at < ids.len; at += sizeof(struct rpc_id)) {
 		r = gorpc_reply(call, out.data, out.len);
 		buf_reset(&out);
@@ -89,7 +89,7 @@ void rpc_cluster_peer_add(void *arg, struct gorpc_call *call, const uint8_t *dat
 
 struct join {
 	struct rpc_wait wait;
-	struct cluster *c;
+	struct cluster *cluster;
 	struct cluster_request *rq;
 };
 
@@ -108,7 +108,7 @@ static void on_joined(struct cluster_request *rq, int status)
 	if (call && status < 0)
 		rpc_fail(call, "%s", rq->error.msg);
 	else if (call)
-		rpc_answer(call, cluster_self_id(join->c, &out), &out);
+		rpc_answer(call, cluster_self_id(join->cluster, &out), &out);
 	cluster_request_free(rq);
 	free(join);
 }
@@ -118,18 +118,19 @@ void rpc_cluster_join(void *arg, struct gorpc_call *call, const uint8_t *data, s
 	const struct rpc_server *server = arg;
 	struct cluster_request *rq =
 	    cluster_request_for_peer(CLUSTER_PEER_ADD, gorpc_call_peer(call));
-	struct join *join = rq && !server->c->closing ? calloc(1, sizeof(*join)) : NULL;
+	struct join *join = rq && !server->cluster->closing ? calloc(1, sizeof(*join)) : NULL;
 
 	if (!join) {
-		rpc_fail(call, server->c->closing ? "the peer is shutting down" : "out of memory");
+		rpc_fail(call,
+			 server->cluster->closing ? "the peer is shutting down" : "out of memory");
 		cluster_request_free(rq);
 		return;
 	}
-	join->c = server->c;
+	join->cluster = server->cluster;
 	join->rq = rq;
 	rq->who.peer = *gorpc_call_peer(call);
 	rq->done = on_joined;
 	rq->arg = join;
 	rpc_wait_begin(&join->wait, call, on_gone);
-	cluster_post(server->c, rq);
+	cluster_post(server->cluster, rq);
 }

@@ -22,7 +22,7 @@
 #define RPC_REPLY_MAX (GORPC_VALUE_MAX - 65536)
 
 struct rpc_server {
-	struct cluster *c;
+	struct cluster *cluster;
 	struct host *host;
 	struct gorpc *gorpc;
 	struct gorpc_config config;
@@ -90,7 +90,7 @@ void rpc_wait_begin(struct rpc_wait *wait, struct gorpc_call *call,
 /* Scratch memory into which the resulting struct rpc_pin_info of a status lookup points. The next
  * lookup overwrites it. */
 struct rpc_status {
-	struct cluster *c;
+	struct cluster *cluster;
 	struct pin pin;
 	struct unpin_row unpin;
 	char error[STATUS_ERROR_MAX];

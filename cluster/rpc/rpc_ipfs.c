@@ -20,8 +20,8 @@ void rpc_ipfs_repo_stat(void *arg, struct gorpc_call *call, const uint8_t *data,
 	struct buf out = BUF_INIT(0);
 	struct rpc_repo_stat stat;
 
-	if (server->c->tracker)
-		tracker_kubo(server->c->tracker, &kubo);
+	if (server->cluster->tracker)
+		tracker_kubo(server->cluster->tracker, &kubo);
 	if (!kubo.up || kubo.repo_ns == 0) {
 		rpc_fail(call, "%s", kubo.error[0] ? kubo.error : "Kubo has not answered yet");
 		return;
@@ -63,7 +63,7 @@ void rpc_ipfs_swarm_peers(void *arg, struct gorpc_call *call, const uint8_t *dat
 
 	if (r == 0) {
 		rpc_wait_begin(&query->wait, call, swarm_gone);
-		r = kubo_swarm_peers(server->c->opt.kubo, on_peers, query, &query->asking);
+		r = kubo_swarm_peers(server->cluster->opt.kubo, on_peers, query, &query->asking);
 	}
 	if (r < 0) {
 		free(query);
@@ -77,7 +77,7 @@ void rpc_ipfs_swarm_peers(void *arg, struct gorpc_call *call, const uint8_t *dat
 
 struct blocks {
 	struct rpc_wait wait;
-	struct cluster *c;
+	struct cluster *cluster;
 	struct kubo_call *putting; /* The call that stores a block in Kubo, or NULL. */
 	uint8_t *data;             /* The bytes of the block that is being stored. */
 };
@@ -87,7 +87,7 @@ struct blocks {
 static void blocks_end(struct blocks *upload)
 {
 	upload->wait.call = NULL;
-	kubo_activity_changed(upload->c);
+	kubo_activity_changed(upload->cluster);
 	if (upload->putting)
 		kubo_cancel(upload->putting);
 	else
@@ -133,7 +133,7 @@ static int put_block(struct blocks *upload, const uint8_t *data, size_t n, struc
 		return -ENOMEM;
 	if (node.len > 0)
 		memcpy(upload->data, node.data, node.len);
-	r = kubo_block_put(upload->c->opt.kubo, &node.cid, upload->data, node.len,
+	r = kubo_block_put(upload->cluster->opt.kubo, &node.cid, upload->data, node.len,
 			   rpc_blocks_on_put, upload, &upload->putting);
 	if (r < 0)
 		free(upload->data);
@@ -153,7 +153,7 @@ void rpc_ipfs_block_stream(void *arg, struct gorpc_call *call, const uint8_t *da
 		upload = rpc_new(call, sizeof(*upload));
 		if (!upload)
 			return;
-		upload->c = server->c;
+		upload->cluster = server->cluster;
 		rpc_wait_begin(&upload->wait, call, blocks_gone);
 	}
 	if (!data) {
@@ -173,7 +173,7 @@ void rpc_ipfs_block_stream(void *arg, struct gorpc_call *call, const uint8_t *da
 struct gc {
 	struct rpc_wait wait;
 	struct tracker_gc_watch watch;
-	struct rpc_server *s;
+	struct rpc_server *server;
 	struct buf keys;
 	size_t n_keys, left_out;
 };
@@ -197,7 +197,7 @@ static void on_key(struct tracker_gc_watch *watch, const char *key, const char *
 
 static void answer_gc(const struct gc *collection, const struct err *e)
 {
-	const struct cluster_options *opt = &collection->s->c->opt;
+	const struct cluster_options *opt = &collection->server->cluster->opt;
 	const char *name = opt->config->peername ? opt->config->peername : "";
 	struct rpc_repo_gc result = { .peer = opt->self,
 				      .peername = rpc_text(name),
@@ -232,12 +232,13 @@ void rpc_cluster_repo_gc_local(void *arg, struct gorpc_call *call, const uint8_t
 
 	if (!collection)
 		return;
-	collection->s = server;
+	collection->server = server;
 	collection->watch = (struct tracker_gc_watch){ .each = on_key, .done = on_collected };
 	buf_init(&collection->keys, RPC_REPLY_MAX);
 	rpc_wait_begin(&collection->wait, call, NULL);
-	r = server->c->tracker ? tracker_gc(server->c->tracker, &collection->watch) : -EROFS;
-	audit_line(server->c, &who, "gc", NULL, r, NULL);
+	r = server->cluster->tracker ? tracker_gc(server->cluster->tracker, &collection->watch)
+				     : -EROFS;
+	audit_line(server->cluster, &who, "gc", NULL, r, NULL);
 	if (r == 0)
 		return;
 	free(collection);

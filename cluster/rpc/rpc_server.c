@@ -49,8 +49,8 @@ static bool allowed(void *arg, const struct peerid *peer, const struct gorpc_met
 	const struct rpc_server *server = arg;
 
 	return method->access == RPC_OPEN ||
-	       (consensus_trusts(server->c->consensus, peer) &&
-		(method->access == RPC_TRUSTED || cluster_has_peerset(server->c)));
+	       (consensus_trusts(server->cluster->consensus, peer) &&
+		(method->access == RPC_TRUSTED || cluster_has_peerset(server->cluster)));
 }
 
 int rpc_server_new(struct cluster *cluster, struct host *host, struct rpc_server **ret,
@@ -61,7 +61,7 @@ int rpc_server_new(struct cluster *cluster, struct host *host, struct rpc_server
 
 	if (!server)
 		return err_sys(e, -ENOMEM, "starting the RPC server");
-	server->c = cluster;
+	server->cluster = cluster;
 	server->host = host;
 	server->config = (struct gorpc_config){ .methods = methods,
 						.n_methods = ARRAY_LEN(methods),

@@ -15,7 +15,7 @@ int rpc_status_init(struct rpc_status *lookup, struct cluster *cluster)
 {
 	struct tracker_kubo kubo = { 0 };
 
-	*lookup = (struct rpc_status){ .c = cluster };
+	*lookup = (struct rpc_status){ .cluster = cluster };
 	pin_init(&lookup->pin);
 	if (cluster->tracker)
 		tracker_kubo(cluster->tracker, &kubo);
@@ -49,7 +49,7 @@ static struct rpc_time time_ns(int64_t ns)
 /* Sets the fields that are the same in every answer. */
 static void rpc_status_begin(const struct rpc_status *lookup, struct rpc_pin_info *ret)
 {
-	const struct cluster_options *opt = &lookup->c->opt;
+	const struct cluster_options *opt = &lookup->cluster->opt;
 
 	*ret = (struct rpc_pin_info){
 		.peer = opt->self,
@@ -90,7 +90,7 @@ int rpc_status_of_pin(struct rpc_status *lookup, const struct store_txn *txn,
 		      const struct pin_row *row, struct rpc_pin_info *ret)
 {
 	struct status_row st = { .status = STATUS_PIN_QUEUED, .error = "" };
-	int r = cluster_pin_status(lookup->c, txn, row->serial, &st);
+	int r = cluster_pin_status(lookup->cluster, txn, row->serial, &st);
 
 	if (r == 0 || r == -ENOENT)
 		r = pinset_decode(row, &lookup->pin, NULL);
@@ -102,7 +102,7 @@ int rpc_status_of_pin(struct rpc_status *lookup, const struct store_txn *txn,
 	ret->since =
 	    has_creation_time(st.status) || st.since_ns == 0 ? ret->created : time_ns(st.since_ns);
 	ret->error = (struct pin_text){ st.error, st.error_len };
-	if (st.error_len == 0 && cluster_pin_waits(lookup->c, st.status, lookup->error))
+	if (st.error_len == 0 && cluster_pin_waits(lookup->cluster, st.status, lookup->error))
 		ret->error = rpc_text(lookup->error);
 	ret->attempts = st.attempts;
 	ret->priority = !(st.rank & RANK_LATE) &&
@@ -117,7 +117,7 @@ void rpc_status_of_unpin(struct rpc_status *lookup, const struct unpin_row *row,
 
 	rpc_status_begin(lookup, ret);
 	cid_copy(&ret->cid, &row->cid);
-	ret->status = cluster_unpin_status(lookup->c, row, &error);
+	ret->status = cluster_unpin_status(lookup->cluster, row, &error);
 	ret->since = time_ns(row->since_ns);
 	ret->error = rpc_text(error);
 	ret->attempts = row->attempts;
@@ -210,7 +210,8 @@ static int status_walk_next_serial(struct status_walk *walk, const struct store_
 		return status_next(txn, list, &walk->place);
 	if (status_walk_selects(walk, STATUS_PIN_QUEUED))
 		return -ENOENT;
-	return cluster_next_pinning(walk->status.c, txn, walk->place.serial, &walk->place.serial);
+	return cluster_next_pinning(walk->status.cluster, txn, walk->place.serial,
+				    &walk->place.serial);
 }
 
 static int status_walk_lists(struct status_walk *walk, const struct store_txn *txn,

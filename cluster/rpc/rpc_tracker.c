@@ -22,14 +22,14 @@ static int encode_status(struct rpc_server *server, const struct cid *cid, struc
 	struct rpc_status st;
 	struct rpc_pin_info info;
 	struct store_txn *txn;
-	int r = store_read(server->c->opt.store, &txn);
+	int r = store_read(server->cluster->opt.store, &txn);
 
 	if (r < 0)
 		return r;
-	r = rpc_status_init(&st, server->c);
+	r = rpc_status_init(&st, server->cluster);
 	if (r == 0)
 		r = rpc_status_of(&st, txn, cid, &info);
-	if (r == 0 && info.status == STATUS_PINNED && !cluster_confirms_pinned(server->c))
+	if (r == 0 && info.status == STATUS_PINNED && !cluster_confirms_pinned(server->cluster))
 		info.error = rpc_text(UNCONFIRMED);
 	if (r == 0)
 		r = rpc_pin_info_encode(&info, out);
@@ -74,7 +74,7 @@ void rpc_tracker_status(void *arg, struct gorpc_call *call, const uint8_t *data,
 
 struct status_feed {
 	struct rpc_wait wait;
-	struct rpc_server *s;
+	struct rpc_server *server;
 	struct list link; /* in rpc_server.going, or in no list */
 	struct status_walk walk;
 	struct buf value;         /* An encoded status that waits for room in the stream. */
@@ -153,7 +153,7 @@ static bool feed_send_page(struct status_feed *feed, const struct store_txn *txn
 	for (unsigned n = 0; r >= 0 && n < PAGE_VALUES && bytes < PAGE_BYTES; n++)
 		r = feed_send_next(feed, txn, &bytes);
 	if (r >= 0) /* Let the other streams send a page first. */
-		list_add_tail(&feed->s->going, &feed->link);
+		list_add_tail(&feed->server->going, &feed->link);
 	else if (r == -ENOENT && feed->recovers)
 		r = feed_recover(feed);
 	if (r >= 0 || r == -EAGAIN)
@@ -170,7 +170,7 @@ static void send_pages(uv_idle_t *idle)
 	struct rpc_server *server = container_of(idle, struct rpc_server, idle);
 	struct list now;
 	struct store_txn *txn;
-	int r = store_read(server->c->opt.store, &txn);
+	int r = store_read(server->cluster->opt.store, &txn);
 
 	list_init(&now);
 	list_move_all(&server->going, &now);
@@ -192,8 +192,8 @@ static void send_pages(uv_idle_t *idle)
 static void feed_go(struct status_feed *feed)
 {
 	list_del(&feed->link);
-	list_add_tail(&feed->s->going, &feed->link);
-	uv_idle_start(&feed->s->idle, send_pages);
+	list_add_tail(&feed->server->going, &feed->link);
+	uv_idle_start(&feed->server->idle, send_pages);
 }
 
 static void on_writable(void *arg, struct gorpc_call *call)
@@ -206,12 +206,12 @@ static void feed_begin(struct rpc_server *server, struct gorpc_call *call, uint3
 {
 	struct status_feed *feed = calloc(1, sizeof(*feed));
 
-	if (!feed || status_walk_init(&feed->walk, server->c, filter) < 0) {
+	if (!feed || status_walk_init(&feed->walk, server->cluster, filter) < 0) {
 		free(feed);
 		rpc_fail(call, "out of memory");
 		return;
 	}
-	feed->s = server;
+	feed->server = server;
 	feed->recovers = recovers;
 	feed->recovery.done = feed_recovered;
 	list_init(&feed->link);
@@ -229,7 +229,7 @@ void rpc_tracker_status_all(void *arg, struct gorpc_call *call, const uint8_t *d
 
 	if (gorpc_call_arg(call)) /* Arguments after the first filter are ignored. */
 		return;
-	if (cluster_complete(server->c, &e) < 0)
+	if (cluster_complete(server->cluster, &e) < 0)
 		rpc_fail(call, "%s", e.msg);
 	else if (data && rpc_filter_decode(data, n, &filter, &e) < 0)
 		rpc_bad_argument(call, &e);
@@ -244,8 +244,8 @@ void rpc_cluster_recover_all_local(void *arg, struct gorpc_call *call, const uin
 
 	if (data)
 		return;
-	if (server->c->tracker)
-		feed_begin(server, call, RPC_STATUS_FAILED, server->c->tracker);
+	if (server->cluster->tracker)
+		feed_begin(server, call, RPC_STATUS_FAILED, server->cluster->tracker);
 	else
 		gorpc_finish(call);
 }
@@ -254,7 +254,7 @@ void rpc_cluster_recover_all_local(void *arg, struct gorpc_call *call, const uin
 
 struct pin_retry {
 	struct rpc_wait wait;
-	struct rpc_server *s;
+	struct rpc_server *server;
 	struct cid cid;
 	struct tracker_recovery recovery;
 };
@@ -266,7 +266,7 @@ static void one_done(struct tracker_recovery *recovery, int status)
 	if (retry->wait.call && status < 0)
 		rpc_fail(retry->wait.call, "could not queue the pin again: %s", strerror(-status));
 	else if (retry->wait.call)
-		answer_status(retry->s, retry->wait.call, &retry->cid);
+		answer_status(retry->server, retry->wait.call, &retry->cid);
 	free(retry);
 }
 
@@ -279,18 +279,18 @@ void rpc_tracker_recover(void *arg, struct gorpc_call *call, const uint8_t *data
 
 	if (!take_cid(call, data, n, &cid))
 		return;
-	if (!server->c->tracker) {
+	if (!server->cluster->tracker) {
 		answer_status(server, call, &cid);
 		return;
 	}
 	retry = rpc_new(call, sizeof(*retry));
 	if (!retry)
 		return;
-	retry->s = server;
+	retry->server = server;
 	cid_copy(&retry->cid, &cid);
 	retry->recovery.done = one_done;
 	rpc_wait_begin(&retry->wait, call, NULL);
-	r = tracker_recover_cid(server->c->tracker, &cid, &retry->recovery);
+	r = tracker_recover_cid(server->cluster->tracker, &cid, &retry->recovery);
 	if (r == 0)
 		return;
 	free(retry);
@@ -307,8 +307,8 @@ void rpc_tracker_present(void *arg, struct gorpc_call *call, const uint8_t *data
 
 	if (data)
 		return;
-	if (server->c->tracker)
-		r = tracker_pack_present(server->c->tracker, &filter);
+	if (server->cluster->tracker)
+		r = tracker_pack_present(server->cluster->tracker, &filter);
 	if (r == 0)
 		r = rpc_node_encode(&(struct rpc_node){ .data = filter.data, .len = filter.len },
 				    &out);

@@ -36,7 +36,7 @@
 
 /* The contents of a dump. */
 struct content {
-	const struct store_txn *t;
+	const struct store_txn *txn;
 	const struct removed *removed; /* may be NULL */
 	struct removed_dump is;
 };
@@ -58,7 +58,7 @@ struct backups {
 
 /* A file in the folder. */
 struct entry {
-	struct backup b;
+	struct backup backup;
 	char file[FILE_NAME_MAX];
 	int64_t change_ns; /* time of the last change of the pinset */
 	bool named;        /* named by a user: never rotated */
@@ -86,8 +86,8 @@ static bool parse_file_name(const char *file, struct entry *ret)
 	if (!isdigit((unsigned char)file[0]) || strlen(file) >= FILE_NAME_MAX)
 		return false;
 	errno = 0;
-	ret->b.serial = strtoull(file, &end, 10);
-	if (errno || ret->b.serial == 0 || (*end != '=' && *end != '-'))
+	ret->backup.serial = strtoull(file, &end, 10);
+	if (errno || ret->backup.serial == 0 || (*end != '=' && *end != '-'))
 		return false;
 	ret->named = *end == '=';
 	if (ret->named)
@@ -95,7 +95,7 @@ static bool parse_file_name(const char *file, struct entry *ret)
 	if (!is_name(shown))
 		return false;
 	strcpy(ret->file, file);
-	strcpy(ret->b.name, shown);
+	strcpy(ret->backup.name, shown);
 	return true;
 }
 
@@ -106,8 +106,8 @@ static bool read_entry(struct backups *backups, const char *file, struct entry *
 	if (!parse_file_name(file, ret) ||
 	    fstatat(backups->fd, file, &st, AT_SYMLINK_NOFOLLOW) < 0 || !S_ISREG(st.st_mode))
 		return false;
-	ret->b.size = (uint64_t)st.st_size;
-	ret->b.time_ns = ns_of(st.st_ctim);
+	ret->backup.size = (uint64_t)st.st_size;
+	ret->backup.time_ns = ns_of(st.st_ctim);
 	ret->change_ns = ns_of(st.st_mtim);
 	return true;
 }
@@ -133,7 +133,7 @@ static int compare_serials(const void *a, const void *b)
 {
 	const struct entry *x = a, *y = b;
 
-	return (x->b.serial > y->b.serial) - (x->b.serial < y->b.serial);
+	return (x->backup.serial > y->backup.serial) - (x->backup.serial < y->backup.serial);
 }
 
 static int read_folder(struct backups *backups)
@@ -182,7 +182,7 @@ static size_t first_after(const struct backups *backups, uint64_t after)
 	while (low < high) {
 		size_t middle = (low + high) / 2;
 
-		if (backups->list[middle].b.serial > after)
+		if (backups->list[middle].backup.serial > after)
 			high = middle;
 		else
 			low = middle + 1;
@@ -196,7 +196,8 @@ static int find_entry(struct backups *backups, uint64_t after, const char *name,
 	int r = list_lock(backups);
 	size_t i = first_after(backups, after);
 
-	while (r == 0 && name && i < backups->n_list && strcmp(backups->list[i].b.name, name) != 0)
+	while (r == 0 && name && i < backups->n_list &&
+	       strcmp(backups->list[i].backup.name, name) != 0)
 		i++;
 	if (r == 0 && i == backups->n_list)
 		r = -ENOENT;
@@ -212,7 +213,7 @@ int backups_next(struct backups *backups, uint64_t after, struct backup *ret)
 	int r = find_entry(backups, after, NULL, &entry);
 
 	if (r == 0)
-		*ret = entry.b;
+		*ret = entry.backup;
 	return r;
 }
 
@@ -222,7 +223,7 @@ int backups_find(struct backups *backups, const char *name, struct backup *ret)
 	int r = find_entry(backups, 0, name, &entry);
 
 	if (r == 0)
-		*ret = entry.b;
+		*ret = entry.backup;
 	return r;
 }
 
@@ -230,7 +231,7 @@ static int find_serial(struct backups *backups, uint64_t serial, struct entry *r
 {
 	int r = serial ? find_entry(backups, serial - 1, NULL, ret) : -ENOENT;
 
-	return r == 0 && ret->b.serial != serial ? -ENOENT : r;
+	return r == 0 && ret->backup.serial != serial ? -ENOENT : r;
 }
 
 static int remove_file(struct backups *backups, const char *file)
@@ -276,8 +277,8 @@ static int write_temporary(struct backups *backups, const struct content *conten
 	if (fd < 0)
 		return -errno;
 	fsetxattr(fd, PINS, &content->is.pins, sizeof(content->is.pins), 0);
-	r = content->removed ? removed_write(content->removed, content->t, fd, NULL)
-			     : export_write(content->t, fd, NULL);
+	r = content->removed ? removed_write(content->removed, content->txn, fd, NULL)
+			     : export_write(content->txn, fd, NULL);
 	if (r == 0)
 		r = path_set_mtime(fd, content->is.changed_ns);
 	if (r == 0 && (fchmod(fd, 0400) < 0 || fsync(fd) < 0))
@@ -322,7 +323,7 @@ static int write_new(struct backups *backups, const struct content *content, con
 		remove_file(backups, file);
 		return -EIO;
 	}
-	*ret = entry.b;
+	*ret = entry.backup;
 	return 0;
 }
 
@@ -339,18 +340,18 @@ void backups_rotate(struct backups *backups)
 		const struct entry *entry = &backups->list[i];
 
 		ours += !entry->named;
-		if (entry->b.time_ns <= aged_ns) {
-			spared = entry->b.serial;
+		if (entry->backup.time_ns <= aged_ns) {
+			spared = entry->backup.serial;
 			next = 0;
 		} else if (next == 0 && !entry->named) {
-			next = entry->b.serial;
+			next = entry->backup.serial;
 		}
 	}
 	for (size_t i = 0; r == 0 && i < backups->n_list && ours > backups->rotate; i++) {
 		const struct entry *entry = &backups->list[i];
 
 		ours -= !entry->named;
-		if (entry->named || entry->b.serial == spared || entry->b.serial == next)
+		if (entry->named || entry->backup.serial == spared || entry->backup.serial == next)
 			continue;
 		backups->listed = false;
 		r = unlinkat(backups->fd, entry->file, 0) < 0 ? -errno : 0;
@@ -369,9 +370,9 @@ static int find_content(struct backups *backups, const struct removed_dump *dump
 	for (size_t i = 0; r == 0 && i < backups->n_list; i++) {
 		const struct entry *entry = &backups->list[i];
 
-		if (entry->change_ns != dump->changed_ns || entry->b.size != dump->bytes)
+		if (entry->change_ns != dump->changed_ns || entry->backup.size != dump->bytes)
 			continue;
-		*ret = entry->b;
+		*ret = entry->backup;
 		r = 1;
 	}
 	pthread_mutex_unlock(&backups->list_lock);
@@ -400,7 +401,7 @@ int backups_make(struct backups *backups, const struct store_txn *txn,
 		 const struct removed *removed, const char *name, struct backup *ret, struct err *e)
 {
 	static const struct removed none;
-	struct content content = { .t = txn,
+	struct content content = { .txn = txn,
 				   .removed = removed && removed->n > 0 ? removed : NULL };
 	int r;
 
@@ -451,7 +452,8 @@ int backups_open(const char *folder, unsigned rotate_at, struct backups **ret, s
 		backups_close(backups);
 		return r;
 	}
-	backups->next = backups->n_list > 0 ? backups->list[backups->n_list - 1].b.serial + 1 : 1;
+	backups->next =
+	    backups->n_list > 0 ? backups->list[backups->n_list - 1].backup.serial + 1 : 1;
 	unlinkat(backups->fd, TEMPORARY, 0);
 	*ret = backups;
 	return 0;
@@ -539,7 +541,7 @@ int backups_remove(struct backups *backups, uint64_t serial, struct err *e)
 	struct entry entry;
 	int r = find_serial(backups, serial, &entry);
 
-	if (r == 0 && clock_now_ns() - entry.b.time_ns < BACKUP_KEEP_S * NS_PER_S)
+	if (r == 0 && clock_now_ns() - entry.backup.time_ns < BACKUP_KEEP_S * NS_PER_S)
 		r = -EPERM;
 	if (r == 0)
 		r = remove_file(backups, entry.file);
@@ -547,6 +549,6 @@ int backups_remove(struct backups *backups, uint64_t serial, struct err *e)
 		r = -errno;
 	if (r == -EPERM)
 		return err_set(e, r, "%s is less than 24 hours old: it can be removed later",
-			       entry.b.name);
+			       entry.backup.name);
 	return r < 0 ? err_sys(e, r, "could not remove the backup") : 0;
 }

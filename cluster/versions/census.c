@@ -58,9 +58,9 @@ void census_deinit(struct census *census)
 /* ---- the pins ---- */
 
 struct reading {
-	struct cluster *c;
+	struct cluster *cluster;
 	const struct candidates_view *members;
-	struct store_txn *t;
+	struct store_txn *txn;
 	struct pin pin;
 };
 
@@ -68,7 +68,7 @@ struct reading {
 static int read_pin(struct reading *reading, uint64_t serial)
 {
 	struct pin_row row;
-	int r = pinset_row(reading->t, serial, &row);
+	int r = pinset_row(reading->txn, serial, &row);
 
 	pin_reset(&reading->pin);
 	if (r == 0)
@@ -97,9 +97,10 @@ static int add_pin(struct census *census, struct reading *reading, uint64_t seri
 		.is_version = present_is_version(pin, &info),
 		.is_update = cid_defined(&pin->pin_update),
 		.suffixed = info.suffixed,
-		.is_allocated = cluster_is_holder(reading->c, pin, &reading->c->opt.self),
-		.is_complete =
-		    status_get(reading->t, serial, &status) == 0 && status.status == STATUS_PINNED,
+		.is_allocated =
+		    cluster_is_holder(reading->cluster, pin, &reading->cluster->opt.self),
+		.is_complete = status_get(reading->txn, serial, &status) == 0 &&
+			       status.status == STATUS_PINNED,
 	};
 	census->n_pins++;
 	r = lineage_read(pin, &ret->lineage);
@@ -224,13 +225,13 @@ static int rank_holders(struct split *split, struct reading *reading)
 		for (size_t k = 0; r == 1 && k < n; k++) {
 			const struct peerid *member = &reading->members->members[k];
 
-			if (cluster_is_holder(reading->c, &reading->pin, member) &&
+			if (cluster_is_holder(reading->cluster, &reading->pin, member) &&
 			    !peerid_is_among(holders.members, holders.n_members, member))
 				holders.members[holders.n_members++] = *member;
 		}
 	}
 	if (r >= 0)
-		split->rank = responsible_rank(reading->c, &holders, true, &key);
+		split->rank = responsible_rank(reading->cluster, &holders, true, &key);
 	free(holders.members);
 	return r < 0 ? r : 0;
 }
@@ -238,7 +239,7 @@ static int rank_holders(struct split *split, struct reading *reading)
 int census_take(struct census *census, struct cluster *cluster,
 		const struct candidates_view *members, bool is_in_step)
 {
-	struct reading reading = { .c = cluster, .members = members };
+	struct reading reading = { .cluster = cluster, .members = members };
 	struct buf notable = BUF_INIT(0);
 	int r = present_notable(&census->index, &notable);
 	const uint64_t *serials = (const uint64_t *)(const void *)notable.data;
@@ -247,7 +248,7 @@ int census_take(struct census *census, struct cluster *cluster,
 	if (r < 0 || n == 0)
 		goto out;
 	census->pins = calloc(n, sizeof(*census->pins));
-	r = census->pins ? store_read(cluster->opt.store, &reading.t) : -ENOMEM;
+	r = census->pins ? store_read(cluster->opt.store, &reading.txn) : -ENOMEM;
 	if (r < 0)
 		goto out;
 	pin_init(&reading.pin);
@@ -260,7 +261,7 @@ int census_take(struct census *census, struct cluster *cluster,
 		r = rank_holders(&census->splits[i], &reading);
 	}
 	pin_deinit(&reading.pin);
-	store_read_end(reading.t);
+	store_read_end(reading.txn);
 out:
 	buf_deinit(&notable);
 	return r;

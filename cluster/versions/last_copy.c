@@ -33,7 +33,7 @@ struct ending {
 };
 
 struct last_copy {
-	struct cluster *c;
+	struct cluster *cluster;
 	struct note_place place;
 	int64_t started_ms, next_ask_ms;
 	int64_t awaited_move; /* at the start of the step */
@@ -132,7 +132,7 @@ static void end_step(struct last_copy *last_copy)
 static void on_ended(struct tracker_batch *batch, int status)
 {
 	struct last_copy *last_copy = container_of(batch, struct last_copy, batch);
-	struct cluster *cluster = last_copy->c;
+	struct cluster *cluster = last_copy->cluster;
 
 	if (status < 0)
 		log_warn("could not queue earlier versions to be unpinned: %s; retrying",
@@ -153,14 +153,14 @@ static void on_answered(void *arg)
 
 		any |= !question || question->pinned >= question->needed;
 	}
-	if (!any || last_copy->c->closing) {
+	if (!any || last_copy->cluster->closing) {
 		last_copy->again = false;
 		on_ended(&last_copy->batch, 0);
 		return;
 	}
 	last_copy->batch.fn = end_notes;
 	last_copy->batch.done = on_ended;
-	tracker_submit(last_copy->c->tracker, &last_copy->batch);
+	tracker_submit(last_copy->cluster->tracker, &last_copy->batch);
 }
 
 /* Adds the question whether the holders have the present version. NULL: not now. */
@@ -171,13 +171,13 @@ static const struct confirm *add_question(struct last_copy *last_copy, const str
 	struct cid cid;
 	struct pin pin;
 
-	if (!last_copy->c->rpc || last_copy->questions.n == CONFIRMS_MAX ||
+	if (!last_copy->cluster->rpc || last_copy->questions.n == CONFIRMS_MAX ||
 	    clock_mono_ms() < last_copy->next_ask_ms)
 		return NULL;
 	history_cid(history, history_newest(history, NULL), &cid);
 	pin_init(&pin);
 	if (pinset_read(txn, &cid, &pin, NULL) == 0)
-		question = confirms_add_pin(&last_copy->questions, last_copy->c, &pin);
+		question = confirms_add_pin(&last_copy->questions, last_copy->cluster, &pin);
 	pin_deinit(&pin);
 	return question;
 }
@@ -186,7 +186,7 @@ static const struct confirm *add_question(struct last_copy *last_copy, const str
 static void spare_bases(struct last_copy *last_copy)
 {
 	struct buf bases = BUF_INIT(0);
-	const int r = versions_unstored_bases(last_copy->c, &bases);
+	const int r = versions_unstored_bases(last_copy->cluster, &bases);
 	const struct cid *cids = (const void *)bases.data;
 	size_t kept = 0;
 
@@ -268,7 +268,7 @@ int last_copy_new(struct cluster *cluster)
 	cluster->last_copy = calloc(1, sizeof(*cluster->last_copy));
 	if (!cluster->last_copy)
 		return -ENOMEM;
-	cluster->last_copy->c = cluster;
+	cluster->last_copy->cluster = cluster;
 	cluster->last_copy->started_ms = clock_mono_ms();
 	return 0;
 }

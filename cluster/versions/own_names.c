@@ -44,7 +44,7 @@ enum stage {
 };
 
 struct own_names {
-	struct cluster *c;
+	struct cluster *cluster;
 	int (*save)(void *cluster);
 	struct own_limits limits;
 	bool is_marked;
@@ -173,13 +173,13 @@ static int choose_name(struct own_names *names, const struct store_txn *txn, con
 		       const struct name_sides *sides, struct rename *ret)
 {
 	const struct unstored_name *unstored = find_unstored(names, from);
-	const bool as_file = unstored ? unstored->is_file : is_file(names->c, &sides->sample);
-	const char *host = names->c->opt.config->peername;
+	const bool as_file = unstored ? unstored->is_file : is_file(names->cluster, &sides->sample);
+	const char *host = names->cluster->opt.config->peername;
 	char id[PEERID_TEXT_MAX];
 	uint64_t taken;
 	int r = 0;
 
-	peerid_format(&names->c->opt.self, id);
+	peerid_format(&names->cluster->opt.self, id);
 	if (!host || !host[0])
 		host = id + strlen(id) - ID_END_LEN;
 	*ret = (struct rename){ .kind = as_file ? RENAME_FILE : RENAME_FOLDER };
@@ -231,7 +231,7 @@ static int search_shared(struct own_names *names, const struct own_view *view)
 	struct pin_sides sides;
 	struct rename same;
 	struct pin_row row;
-	int r = pinset_iter_serials(view->t, 0, &iter);
+	int r = pinset_iter_serials(view->txn, 0, &iter);
 
 	if (r < 0)
 		return r;
@@ -259,7 +259,7 @@ static int add_unstored(const struct own_view *view, const struct unstored_name 
 	struct pin_sides base;
 	struct pin_row row;
 	int r =
-	    cid_defined(&unstored->base) ? pinset_find(view->t, &unstored->base, &row) : -ENOENT;
+	    cid_defined(&unstored->base) ? pinset_find(view->txn, &unstored->base, &row) : -ENOENT;
 
 	pin_sides_init(&base);
 	if (r == 0)
@@ -287,8 +287,9 @@ static int search_name(struct own_names *names, const struct own_view *view, con
 	r = own_pins_of_name(view, name, &sides);
 	if (r == 0 && unstored)
 		r = add_unstored(view, unstored, &sides);
-	return r == 0 && own_pins_clash(&sides) ? choose_name(names, view->t, name, &sides, &rename)
-						: r;
+	return r == 0 && own_pins_clash(&sides)
+		   ? choose_name(names, view->txn, name, &sides, &rename)
+		   : r;
 }
 
 static int list_pins_of(struct own_names *names, const struct store_txn *txn, const char *name)
@@ -310,7 +311,7 @@ static int search_names(struct own_names *names, const struct own_view *view)
 	size_t n;
 	int r = 0;
 
-	while (r == 0 && (r = names_next(view->t, number, &number, &folder, &n, &count)) == 0) {
+	while (r == 0 && (r = names_next(view->txn, number, &number, &folder, &n, &count)) == 0) {
 		if (n == strlen(NAME_UNNAMED) && memcmp(folder, NAME_UNNAMED, n) == 0)
 			continue;
 		name_shown(folder, n, shown);
@@ -321,7 +322,7 @@ static int search_names(struct own_names *names, const struct own_view *view)
 		r = 0;
 	for (size_t i = 0; r == 0 && rename_at(names, i, &rename); i++)
 		if (rename.kind != RENAME_SAME)
-			r = list_pins_of(names, view->t, rename.from);
+			r = list_pins_of(names, view->txn, rename.from);
 	return r;
 }
 
@@ -329,10 +330,10 @@ static void search(uv_work_t *work)
 {
 	struct own_names *names = container_of(work, struct own_names, work);
 	struct store_txn *txn;
-	int r = store_read(names->c->opt.store, &txn);
+	int r = store_read(names->cluster->opt.store, &txn);
 
 	if (r == 0) {
-		const struct own_view view = { names->c, txn, names->limits };
+		const struct own_view view = { names->cluster, txn, names->limits };
 
 		r = names->stage == STAGE_SHARED ? search_shared(names, &view)
 						 : search_names(names, &view);
@@ -346,13 +347,13 @@ static void searched(uv_work_t *work, int status)
 {
 	struct own_names *names = container_of(work, struct own_names, work);
 	const int r =
-	    names->error.code == 0 && own_names_have_begun(names) ? names->save(names->c) : 0;
+	    names->error.code == 0 && own_names_have_begun(names) ? names->save(names->cluster) : 0;
 
 	if (r < 0)
 		err_sys(&names->error, r, "cannot save the new names");
 	names->is_busy = false;
 	names->has_searched = names->error.code == 0;
-	work_end(names->c);
+	work_end(names->cluster);
 }
 
 /* Whether the peer has brought any pin. */
@@ -373,7 +374,7 @@ static bool has_own_pins(const struct own_names *names, const struct store_txn *
  * has brought nothing does not wait for it. */
 static int prepare_names(struct own_names *names, struct err *e)
 {
-	const struct cluster_events *events = &names->c->events;
+	const struct cluster_events *events = &names->cluster->events;
 	struct store_txn *txn;
 	int r = 0;
 
@@ -381,7 +382,7 @@ static int prepare_names(struct own_names *names, struct err *e)
 	if (events->list_unstored)
 		r = events->list_unstored(events->arg, &names->unstored);
 	if (r == 0)
-		r = store_read(names->c->opt.store, &txn);
+		r = store_read(names->cluster->opt.store, &txn);
 	if (r < 0)
 		return r == -EAGAIN ? -EINPROGRESS : err_sys(e, r, "cannot list the own folders");
 	if (store_info(txn)->names_after > 0 &&
@@ -398,11 +399,11 @@ static int begin_search(struct own_names *names, struct err *e)
 	if (r < 0)
 		return r;
 	buf_reset(&names->serials);
-	r = uv_queue_work(names->c->opt.loop, &names->work, search, searched);
+	r = uv_queue_work(names->cluster->opt.loop, &names->work, search, searched);
 	if (r < 0)
 		return err_sys(e, r, "cannot search the pinset");
 	names->is_busy = true;
-	work_begin(names->c);
+	work_begin(names->cluster);
 	return -EINPROGRESS;
 }
 
@@ -436,7 +437,7 @@ static int fill(struct change_plan *plan, struct cluster_request *rq, const stru
 {
 	const struct fitting *fitting = container_of(plan, struct fitting, plan);
 	struct own_names *names = fitting->names;
-	const struct own_view view = { names->c, txn, names->limits };
+	const struct own_view view = { names->cluster, txn, names->limits };
 	const uint64_t *serials = (const void *)names->serials.data;
 	struct pin_sides sides;
 	int r = 0;
@@ -489,10 +490,10 @@ static int begin_change(struct own_names *names, struct err *e)
 	}
 	if (!rq)
 		return err_sys(e, -ENOMEM, "cannot change the own pins");
-	rq->who.peer = names->c->opt.self;
+	rq->who.peer = names->cluster->opt.self;
 	rq->done = changed;
 	names->is_busy = true;
-	request_start_own(names->c, rq);
+	request_start_own(names->cluster, rq);
 	return -EINPROGRESS;
 }
 
@@ -500,7 +501,7 @@ static int begin_change(struct own_names *names, struct err *e)
 
 static int rename_unstored(struct own_names *names, struct err *e)
 {
-	const struct cluster_events *events = &names->c->events;
+	const struct cluster_events *events = &names->cluster->events;
 	struct rename rename;
 	int r = 0;
 
@@ -511,14 +512,14 @@ static int rename_unstored(struct own_names *names, struct err *e)
 		return r == -EAGAIN ? -EINPROGRESS
 				    : err_sys(e, r, "cannot rename unstored changes");
 	for (size_t i = 0; rename_at(names, i, &rename); i++)
-		log_rename(names->c, &rename);
+		log_rename(names->cluster, &rename);
 	names->stage = STAGE_DONE;
 	return 0;
 }
 
 int own_names_fit(struct own_names *names, struct err *e)
 {
-	if (names->c->opt.config->follower_mode) /* It changes no pin. */
+	if (names->cluster->opt.config->follower_mode) /* It changes no pin. */
 		return 0;
 	if (names->is_busy)
 		return -EINPROGRESS;
@@ -540,7 +541,7 @@ static void set_limits(struct own_names *names, struct own_limits limits)
 {
 	names->is_marked = true;
 	names->limits = limits;
-	if (cluster_has_peerset(names->c))
+	if (cluster_has_peerset(names->cluster))
 		names->limits.serial = names->limits.block = 0;
 }
 
@@ -548,7 +549,7 @@ bool own_names_mark(struct own_names *names)
 {
 	struct store_info info;
 
-	if (names->is_marked || store_info_read(names->c->opt.store, &info) < 0)
+	if (names->is_marked || store_info_read(names->cluster->opt.store, &info) < 0)
 		return false;
 	set_limits(names, (struct own_limits){ info.next_serial, info.next_block, clock_now_s() });
 	return true;
@@ -573,7 +574,7 @@ static int fit_name(struct own_names *names, const struct own_view *view, struct
 	cid_copy(&sides.sample, &pin->cid);
 	if (r < 0 || !own_pins_clash(&sides))
 		return r;
-	r = choose_name(names, view->t, shown, &sides, ret);
+	r = choose_name(names, view->txn, shown, &sides, ret);
 	if (r == 0)
 		r = own_pins_rename(pin, ret->to);
 	return r < 0 ? r : 1;
@@ -585,7 +586,7 @@ int own_names_fit_pin(struct own_names *names, struct pin *pin)
 	struct rename rename;
 	struct pin stored;
 	bool is_added = true;
-	int r = store_read(names->c->opt.store, &txn);
+	int r = store_read(names->cluster->opt.store, &txn);
 
 	if (r < 0)
 		return r;
@@ -598,12 +599,12 @@ int own_names_fit_pin(struct own_names *names, struct pin *pin)
 	if (!is_added)
 		r = note_same(names, pin, &stored, &rename);
 	else if (r == 0 && pin->name.n > 0)
-		r = fit_name(names, &(struct own_view){ names->c, txn, names->limits }, pin,
+		r = fit_name(names, &(struct own_view){ names->cluster, txn, names->limits }, pin,
 			     &rename);
 	pin_deinit(&stored);
 	store_read_end(txn);
 	if (r == 1)
-		log_rename(names->c, &rename);
+		log_rename(names->cluster, &rename);
 	return r < 0 ? r : is_added;
 }
 
@@ -677,7 +678,7 @@ int own_names_new(struct cluster *cluster, int (*save)(void *cluster), struct ow
 
 	if (!names)
 		return -ENOMEM;
-	names->c = cluster;
+	names->cluster = cluster;
 	names->save = save;
 	buf_init(&names->unstored, 0);
 	buf_init(&names->serials, 0);

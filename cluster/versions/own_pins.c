@@ -42,7 +42,8 @@ static bool is_written_here(const struct own_view *view, const uint8_t *value, s
 	if (pin_pb_decode(value, n, &pin, NULL) == 0)
 		version_info_read(&pin, &info);
 	pin_deinit(&pin);
-	return peerid_equal(&info.writer, &view->c->opt.self) && info.stored >= view->limits.time_s;
+	return peerid_equal(&info.writer, &view->cluster->opt.self) &&
+	       info.stored >= view->limits.time_s;
 }
 
 struct best_values {
@@ -80,7 +81,7 @@ static int decode_value(const struct consensus_value *value, const struct pin_ro
 int own_pins_read(const struct own_view *view, const struct pin_row *row, struct pin_sides *ret)
 {
 	const struct consensus_value stored = { .p = row->value, .n = row->value_len };
-	struct consensus *engine = view->c->consensus;
+	struct consensus *engine = view->cluster->consensus;
 	struct best_values values = { .view = view };
 	int r = 0;
 
@@ -90,7 +91,8 @@ int own_pins_read(const struct own_view *view, const struct pin_row *row, struct
 		else
 			values.theirs = stored;
 	} else {
-		r = engine->ops->each_value(view->t, row, view->limits.block, offer_value, &values);
+		r = engine->ops->each_value(view->txn, row, view->limits.block, offer_value,
+					    &values);
 		if (!values.theirs.p) /* The stored value may be pending, and in no block yet. */
 			values.own = stored;
 	}
@@ -151,14 +153,14 @@ int own_pins_of_name(const struct own_view *view, const char *shown, struct name
 	uint64_t number, serial = 0;
 	struct pin_sides sides;
 	struct pin_row row;
-	int r = own_pins_find_name(view->t, shown, &number);
+	int r = own_pins_find_name(view->txn, shown, &number);
 
 	*ret = (struct name_sides){ .are_related = false };
 	pin_sides_init(&sides);
-	while (r == 0 && (r = names_next_pin(view->t, number, serial, &serial)) == 0) {
+	while (r == 0 && (r = names_next_pin(view->txn, number, serial, &serial)) == 0) {
 		const struct pin *pin;
 
-		if (pinset_row(view->t, serial, &row) < 0)
+		if (pinset_row(view->txn, serial, &row) < 0)
 			continue;
 		r = own_pins_read(view, &row, &sides);
 		pin = own_pins_choose(&sides);

@@ -25,8 +25,8 @@ struct own_limits {
 
 /* A transaction on the pinset, with the limits that identify the newcomer's pins in it. */
 struct own_view {
-	struct cluster *c;
-	const struct store_txn *t;
+	struct cluster *cluster;
+	const struct store_txn *txn;
 	struct own_limits limits;
 };
 

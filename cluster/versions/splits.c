@@ -51,7 +51,7 @@ struct attempt {
 };
 
 struct splits {
-	struct cluster *c;
+	struct cluster *cluster;
 	struct pass pass;
 	bool running, retiring;
 	bool has_searched, restart_due, is_due;
@@ -76,7 +76,7 @@ int splits_new(struct cluster *cluster)
 
 	if (!splits)
 		return -ENOMEM;
-	splits->c = cluster;
+	splits->cluster = cluster;
 	splits->first_new_serial = cluster_next_serial(cluster);
 	atomic_store(&splits->due_ms, INT64_MAX);
 	pthread_mutex_init(&splits->lock, NULL);
@@ -136,8 +136,9 @@ static int64_t merge_time(const struct splits *splits, const struct split *split
 /* Sets splits.due_ms, and returns the split that is due then, or NULL. */
 static struct split *schedule(struct splits *splits)
 {
-	const size_t n =
-	    splits->c->opt.merge && may_change_pins(splits->c) ? splits->census.n_splits : 0;
+	const size_t n = splits->cluster->opt.merge && may_change_pins(splits->cluster)
+			     ? splits->census.n_splits
+			     : 0;
 	int64_t first_ms = INT64_MAX;
 	struct split *first = NULL;
 
@@ -161,7 +162,7 @@ static void on_retired(struct cluster_request *rq, int status)
 
 	splits->retiring = false;
 	splits->retire_again_ms = status < 0 ? clock_mono_ms() + RETRY_MS : 0;
-	if (status < 0 && status != splits->failure && !splits->c->closing)
+	if (status < 0 && status != splits->failure && !splits->cluster->closing)
 		log_warn("could not retire outdated versions: %s; retrying", rq->error.msg);
 	splits->failure = status < 0 ? status : 0;
 	cluster_request_free(rq);
@@ -193,13 +194,13 @@ static void retire_covered(struct splits *splits)
 	size_t n;
 
 	if (splits->census.n_splits == 0 || splits->retiring ||
-	    clock_mono_ms() < splits->retire_again_ms || !may_change_pins(splits->c) ||
-	    cluster_importing(splits->c))
+	    clock_mono_ms() < splits->retire_again_ms || !may_change_pins(splits->cluster) ||
+	    cluster_importing(splits->cluster))
 		return;
 	pins = malloc(RETIRE_PINS_MAX * sizeof(*pins));
 	n = pins ? list_covered(splits, pins) : 0;
 	if (n > 0) {
-		clock = versions_clock(splits->c);
+		clock = versions_clock(splits->cluster);
 		rq = retire_covered_new(pins, n, &clock);
 	}
 	free(pins);
@@ -208,7 +209,7 @@ static void retire_covered(struct splits *splits)
 	rq->done = on_retired;
 	rq->arg = splits;
 	splits->retiring = true;
-	cluster_post(splits->c, rq);
+	cluster_post(splits->cluster, rq);
 }
 
 /* ---- passes ---- */
@@ -220,10 +221,10 @@ static void pass_work(uv_work_t *work)
 	struct pass *pass = &splits->pass;
 
 	pass->status = present_update(&splits->census.index, &pass->changed, pass->restarts,
-				      splits->c->opt.store, &pass->census.index);
+				      splits->cluster->opt.store, &pass->census.index);
 	if (pass->status == 0)
 		pass->status =
-		    census_take(&pass->census, splits->c, pass->members, pass->is_in_step);
+		    census_take(&pass->census, splits->cluster, pass->members, pass->is_in_step);
 	pass->took_ms = clock_mono_ms() - began_ms;
 }
 
@@ -268,10 +269,10 @@ static bool is_kubo_up(struct cluster *cluster)
 /* Exchanges the census of the pass for the present one. */
 static void use_pass(struct splits *splits, struct pass *pass)
 {
-	const bool is_up = is_kubo_up(splits->c);
+	const bool is_up = is_kubo_up(splits->cluster);
 	struct census old;
 
-	census_announce_conflicts(splits->c, &splits->census, &pass->census,
+	census_announce_conflicts(splits->cluster, &splits->census, &pass->census,
 				  splits->census_pass == 0 ? splits->first_new_serial : 0);
 	pthread_mutex_lock(&splits->lock);
 	carry_over(&splits->census, &pass->census);
@@ -302,13 +303,13 @@ static void pass_done(uv_work_t *work, int cancelled)
 	if (cancelled || pass->status < 0) {
 		splits->is_due = true;
 		splits->rest_until_ms = now_ms + RETRY_MS;
-	} else if (!splits->c->closing) {
+	} else if (!splits->cluster->closing) {
 		use_pass(splits, pass);
 	}
 	census_deinit(&pass->census);
 	candidates_view_free(pass->members);
 	begin_pass(splits);
-	work_end(splits->c);
+	work_end(splits->cluster);
 }
 
 static bool is_in_step(const struct cluster *cluster)
@@ -319,7 +320,7 @@ static bool is_in_step(const struct cluster *cluster)
 /* If a pass is due but cannot begin, the next tick tries again. */
 static void begin_pass(struct splits *splits)
 {
-	struct cluster *cluster = splits->c;
+	struct cluster *cluster = splits->cluster;
 	struct pass *pass = &splits->pass;
 
 	if (!splits->is_due || !splits->has_searched || splits->running || cluster->closing ||

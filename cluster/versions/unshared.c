@@ -26,7 +26,7 @@
 #define ALLOCATE_MS 10000
 
 struct unshared {
-	struct cluster *c;
+	struct cluster *cluster;
 	struct note_place place;
 	bool running, again, allocating;
 	unsigned adding; /* notes that wait for the writer */
@@ -89,7 +89,7 @@ uint64_t versions_unshared(const struct store_txn *txn)
 
 struct addition {
 	struct tracker_batch batch;
-	struct cluster *c;
+	struct cluster *cluster;
 	struct note note;
 };
 
@@ -101,7 +101,7 @@ static int add_note(struct store_txn *txn, struct tracker_batch *batch)
 static void on_added(struct tracker_batch *batch, int status)
 {
 	struct addition *addition = container_of(batch, struct addition, batch);
-	struct cluster *cluster = addition->c;
+	struct cluster *cluster = addition->cluster;
 
 	if (status < 0)
 		log_warn("could not note that no other peer has files/%s yet: %s",
@@ -145,7 +145,7 @@ void unshared_note(struct cluster *cluster, const struct cid *cid)
 		free(addition);
 		return;
 	}
-	addition->c = cluster;
+	addition->cluster = cluster;
 	addition->batch.fn = add_note;
 	addition->batch.done = on_added;
 	cluster->unshared->adding++;
@@ -171,7 +171,7 @@ static void end_step(struct tracker_batch *batch, int status)
 {
 	struct unshared *unshared = container_of(batch, struct unshared, batch);
 	const bool continues = status == 0 && unshared->again && unshared->ended.len > 0;
-	struct cluster *cluster = unshared->c;
+	struct cluster *cluster = unshared->cluster;
 
 	buf_deinit(&unshared->ended);
 	unshared->running = false;
@@ -193,13 +193,13 @@ static void on_answered(void *arg)
 				   sizeof(unshared->asked[i]));
 	}
 	confirms_clear(&unshared->questions);
-	if (unshared->ended.len == 0 || unshared->c->closing) {
+	if (unshared->ended.len == 0 || unshared->cluster->closing) {
 		end_step(&unshared->batch, 0);
 		return;
 	}
 	unshared->batch.fn = delete_notes;
 	unshared->batch.done = end_step;
-	tracker_submit(unshared->c->tracker, &unshared->batch);
+	tracker_submit(unshared->cluster->tracker, &unshared->batch);
 }
 
 static void on_allocated(struct cluster_request *rq, int status)
@@ -252,7 +252,7 @@ static void collect(struct unshared *unshared, const struct store_txn *txn,
 		    struct cluster_request **allocate)
 {
 	struct buf up = BUF_INIT(0);
-	const bool is_alone = seen_holders(unshared->c, &up, NULL) == 0;
+	const bool is_alone = seen_holders(unshared->cluster, &up, NULL) == 0;
 	struct note note;
 	struct pin pin;
 	int r = 0;
@@ -322,7 +322,7 @@ int unshared_new(struct cluster *cluster)
 	cluster->unshared = calloc(1, sizeof(*cluster->unshared));
 	if (!cluster->unshared)
 		return -ENOMEM;
-	cluster->unshared->c = cluster;
+	cluster->unshared->cluster = cluster;
 	return 0;
 }
 

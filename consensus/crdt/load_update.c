@@ -84,7 +84,7 @@ static int write_op(void *arg, const struct bulk_change *change)
 
 	if (!change->gone)
 		return put_op(writing, &change->cid, false, change->value, change->value_len);
-	return writing->merge ? 0 : put_removal(writing, change->t, &change->cid);
+	return writing->merge ? 0 : put_removal(writing, change->txn, &change->cid);
 }
 
 /* Syncs the list to disk, if @r says that it was written completely. */
@@ -176,7 +176,7 @@ static int apply_op(struct local_delta *local, const uint8_t *record, size_t n,
 	if (r == 0)
 		r = head.unpin ? apply_removal(local, &cid, value, head.value_len, &serial)
 			       : local_put(local, &cid, value, head.value_len, 1, &serial);
-	page_budget_spend(pages, local->t, serial, len);
+	page_budget_spend(pages, local->txn, serial, len);
 	return r < 0 ? r : (int)len;
 }
 

@@ -23,7 +23,7 @@ int local_begin(struct local_delta *local, struct store_txn *txn)
 	struct block_row row;
 	int r = heads_count(txn, &n);
 
-	*local = (struct local_delta){ .t = txn, .height = 1 };
+	*local = (struct local_delta){ .txn = txn, .height = 1 };
 	cid_set_init(&local->seen);
 	if (r < 0)
 		return r;
@@ -77,7 +77,7 @@ static int add_entry(struct local_delta *local, const struct cid *cid, bool tomb
 		return r;
 	/* The number is reserved with the first entry, so that an empty delta changes nothing. */
 	if (local->draft.n == 1)
-		local->number = blocks_reserve(local->t);
+		local->number = blocks_reserve(local->txn);
 	r = cid_set_add(&local->seen, cid);
 	return r < 0 ? r : 0;
 }
@@ -125,7 +125,7 @@ static int height_of(const struct store_txn *txn, const struct sortkey *sortkey,
 static int raise_height(struct local_delta *local, const struct sortkey *sortkey)
 {
 	uint64_t height;
-	int r = height_of(local->t, sortkey, &height);
+	int r = height_of(local->txn, sortkey, &height);
 
 	if (r < 0 || height < local->height)
 		return r;
@@ -159,13 +159,13 @@ int local_put(struct local_delta *local, const struct cid *cid, const void *valu
 	r = add_entry(local, cid, false, value, len);
 	if (r < 0)
 		return r;
-	r = pinset_key_make(local->t, &key, &row);
+	r = pinset_key_make(local->txn, &key, &row);
 	if (r < 0)
 		return r;
-	r = elements_add(local->t, row.kid, local->number);
+	r = elements_add(local->txn, row.kid, local->number);
 	if (r < 0)
 		return r;
-	r = pinset_set(local->t, &key, &row, cid, value, len, local->height, 0, rank);
+	r = pinset_set(local->txn, &key, &row, cid, value, len, local->height, 0, rank);
 	if (r < 0)
 		return r;
 	*ret_serial = row.serial;
@@ -198,7 +198,7 @@ static int living_add(struct local_delta *local, uint64_t number, struct living 
 		return -ENOMEM;
 	elements = *list;
 	elements[*n] = (struct living){ .number = number };
-	r = blocks_row(local->t, number, &block);
+	r = blocks_row(local->txn, number, &block);
 	if (r == 0)
 		r = block_element_id(&block.cid, &elements[*n].id);
 	(*n)++;
@@ -228,7 +228,7 @@ static int living_of(struct local_delta *local, uint64_t kid, const struct buf *
 		int r;
 
 		memcpy(&number, seen->data + at, sizeof(number));
-		r = tombstones_has(local->t, kid, number);
+		r = tombstones_has(local->txn, kid, number);
 		if (r == 0)
 			r = living_add(local, number, list, n);
 		if (r < 0)
@@ -246,7 +246,7 @@ static int tombstone_put(struct local_delta *local, const struct cid *cid, uint6
 
 	if (r == 0)
 		r = add_entry(local, cid, true, element->id.data, element->id.len);
-	return r < 0 ? r : tombstones_add(local->t, kid, element->number);
+	return r < 0 ? r : tombstones_add(local->txn, kid, element->number);
 }
 
 /* Recomputes the value of the key from the remaining elements. */
@@ -276,10 +276,10 @@ int local_del(struct local_delta *local, const struct cid *cid, const struct buf
 	int r;
 
 	sortkey_of_cid(cid->bytes, cid->len, &sortkey);
-	r = pinset_key(local->t, &sortkey, &row);
+	r = pinset_key(local->txn, &sortkey, &row);
 	if (r < 0)
 		return r == -ENOENT ? 0 : r;
-	r = only ? 0 : local_seen(local->t, row.kid, &all);
+	r = only ? 0 : local_seen(local->txn, row.kid, &all);
 	if (r == 0)
 		r = living_of(local, row.kid, only ? only : &all, &list, &n);
 	buf_deinit(&all);
@@ -289,7 +289,7 @@ int local_del(struct local_delta *local, const struct cid *cid, const struct buf
 		r = tombstone_put(local, cid, row.kid, &list[i]);
 	*ret_serial = row.serial;
 	if (r == 0)
-		r = only ? recompute(local->t, cid) : pinset_unset(local->t, &sortkey, &row);
+		r = only ? recompute(local->txn, cid) : pinset_unset(local->txn, &sortkey, &row);
 	for (size_t i = 0; i < n; i++)
 		buf_deinit(&list[i].id);
 	free(list);
@@ -303,11 +303,11 @@ int local_del(struct local_delta *local, const struct cid *cid, const struct buf
 static int heads_replace(struct local_delta *local)
 {
 	uint64_t number = 0, height;
-	int r = heads_put(local->t, local->number, local->height);
+	int r = heads_put(local->txn, local->number, local->height);
 
-	while (r == 0 && (r = heads_next(local->t, &number, &height)) == 0)
+	while (r == 0 && (r = heads_next(local->txn, &number, &height)) == 0)
 		if (number != local->number && number <= local->last_link)
-			r = heads_del(local->t, number);
+			r = heads_del(local->txn, number);
 	return r == -ENOENT ? 0 : r;
 }
 
@@ -319,8 +319,8 @@ static int element_move(struct local_delta *local, const struct delta_entry *ent
 	int r;
 
 	sortkey_of_delta_key(entry->key, entry->key_len, &sortkey, &cid);
-	r = pinset_key(local->t, &sortkey, &row);
-	return r < 0 ? r : elements_del(local->t, row.kid, local->number);
+	r = pinset_key(local->txn, &sortkey, &row);
+	return r < 0 ? r : elements_del(local->txn, row.kid, local->number);
 }
 
 /* Handles a block that another peer has also created, by making the same change on the same heads.
@@ -335,9 +335,9 @@ static int finish_known(struct local_delta *local, const struct delta *delta, co
 	for (size_t i = 0; r == 0 && i < delta->n_elements; i++)
 		r = element_move(local, &delta->elements[i]);
 	if (r == 0)
-		r = merge_block(local->t, cid, block->data, block->len, NULL, NULL);
+		r = merge_block(local->txn, cid, block->data, block->len, NULL, NULL);
 	for (size_t i = 0; r >= 0 && i < delta->n_elements; i++)
-		r = set_recompute(local->t, &delta->elements[i], NULL, &read);
+		r = set_recompute(local->txn, &delta->elements[i], NULL, &read);
 	return r < 0 ? r : 0;
 }
 
@@ -360,11 +360,11 @@ int local_finish(struct local_delta *local, struct cid *ret_head)
 		goto out_free;
 	block_cid(block.data, block.len, ret_head);
 	block_id_of_cid(ret_head, &id);
-	r = blocks_find(local->t, &id, &row);
+	r = blocks_find(local->txn, &id, &row);
 	if (r == 0) {
 		r = finish_known(local, &delta, ret_head, &block);
 	} else if (r == -ENOENT) {
-		r = blocks_put_reserved(local->t, local->number, ret_head, block.data, block.len,
+		r = blocks_put_reserved(local->txn, local->number, ret_head, block.data, block.len,
 					local->height);
 		if (r == 0)
 			r = heads_replace(local);
@@ -377,7 +377,7 @@ out_free:
 
 int local_cut(struct local_delta *local)
 {
-	struct store_txn *txn = local->t;
+	struct store_txn *txn = local->txn;
 	const uint64_t nonce = local->nonce;
 	struct cid head;
 	int r = local_finish(local, &head);

@@ -19,7 +19,7 @@
 
 /* A delta that is being built, with the properties of its future block. */
 struct local_delta {
-	struct store_txn *t;
+	struct store_txn *txn;
 	uint64_t number;   /* number of the future block; assigned with the first entry */
 	uint64_t height;   /* height of the future block, and so the priority of its values */
 	uint64_t nonce;    /* value for delta.nonce; the caller may set it after local_begin */

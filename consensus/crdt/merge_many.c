@@ -22,7 +22,7 @@ struct merge_many {
 	struct store *store;
 	struct merge *set[GROUP_BLOCKS_MAX];
 	size_t n, bytes;
-	struct store_txn *t; /* the transaction of @delta, or NULL */
+	struct store_txn *txn; /* the transaction of @delta, or NULL */
 	struct local_delta delta;
 	unsigned pins; /* in @delta */
 };
@@ -118,8 +118,8 @@ static int end_pins(struct merge_many *many, int r, struct err *e)
 	if (r == 0)
 		r = local_finish(&many->delta, &head);
 	local_clear(&many->delta);
-	r = store_write_end(many->t, r);
-	many->t = NULL;
+	r = store_write_end(many->txn, r);
+	many->txn = NULL;
 	many->pins = 0;
 	return r < 0 ? err_sys(e, r, "restoring pins") : 0;
 }
@@ -132,16 +132,16 @@ int merge_many_pin(struct merge_many *many, const struct cid *cid, const void *v
 	uint64_t serial;
 	int r = 0;
 
-	if (!many->t) {
-		r = store_write(many->store, &many->t);
+	if (!many->txn) {
+		r = store_write(many->store, &many->txn);
 		if (r < 0)
 			return err_sys(e, r, "restoring pins");
-		r = local_begin(&many->delta, many->t);
+		r = local_begin(&many->delta, many->txn);
 		if (r < 0)
 			return end_pins(many, r, e);
 	}
 	sortkey_of_cid(cid->bytes, cid->len, &key);
-	r = pinset_key(many->t, &key, &row);
+	r = pinset_key(many->txn, &key, &row);
 	if (r != -ENOENT)
 		return r < 0 ? end_pins(many, r, e) : 0;
 	r = local_put(&many->delta, cid, value, n, 0, &serial);
@@ -154,14 +154,14 @@ int merge_many_finish(struct merge_many *many, struct err *e)
 {
 	int r = merge_group(many, e);
 
-	return r < 0 || !many->t ? r : end_pins(many, 0, e);
+	return r < 0 || !many->txn ? r : end_pins(many, 0, e);
 }
 
 void merge_many_free(struct merge_many *many)
 {
 	if (many) {
 		drop_group(many);
-		if (many->t)
+		if (many->txn)
 			end_pins(many, -ECANCELED, NULL);
 	}
 	free(many);

@@ -161,7 +161,7 @@ static int cut_one(struct local_delta *delta, uint64_t seq)
 	uint64_t found, serial;
 	const void *bytes;
 	size_t len;
-	int r = pending_next(delta->t, seq - 1, &found, &bytes, &len);
+	int r = pending_next(delta->txn, seq - 1, &found, &bytes, &len);
 
 	if (r < 0)
 		return r;

@@ -26,7 +26,7 @@
 struct beginning {
 	struct raft_node *node;
 	struct bulk *bulk;
-	struct consensus_load *ld;
+	struct consensus_load *load;
 	struct store_applied applied;
 	/* The members of the former cluster, in libraft's encoding. Empty means only this peer. */
 	struct buf members;
@@ -77,18 +77,18 @@ static int set_import_applied(struct store_txn *txn, void *arg)
 static int fill_store(void *arg)
 {
 	struct beginning *beginning = arg;
-	const struct bulk_check check = { .abort = beginning->ld->abort,
+	const struct bulk_check check = { .abort = beginning->load->abort,
 					  .with = set_import_applied,
 					  .arg = beginning };
 
 	return bulk_load(beginning->node->opt.store, beginning->bulk, &check,
-			 &beginning->ld->counts, beginning->e);
+			 &beginning->load->counts, beginning->e);
 }
 
 static int import_and_bootstrap(struct raft_node *node, void *arg, struct err *e)
 {
 	struct beginning *beginning = arg;
-	bool keep = beginning->ld->peerset == CONSENSUS_PEERSET_KEEP;
+	bool keep = beginning->load->peerset == CONSENSUS_PEERSET_KEEP;
 	struct err why = { 0 };
 	int status = 0;
 
@@ -125,7 +125,7 @@ static int import_and_bootstrap(struct raft_node *node, void *arg, struct err *e
 int bootstrap_import(struct raft_node *node, struct bulk *bulk, struct consensus_load *load,
 		     struct err *e)
 {
-	struct beginning beginning = { .node = node, .bulk = bulk, .ld = load };
+	struct beginning beginning = { .node = node, .bulk = bulk, .load = load };
 	int status = bulk_diff(node->opt.store, bulk, load->abort, NULL, NULL, &load->counts);
 
 	if (status < 0)
@@ -154,7 +154,7 @@ int bootstrap_take_over(struct raft_node *node, void *none, struct err *e)
 {
 	const struct raft_former *former = node->opt.former;
 	struct consensus_load load = { .peerset = CONSENSUS_PEERSET_SINGLE };
-	struct beginning beginning = { .node = node, .ld = &load };
+	struct beginning beginning = { .node = node, .load = &load };
 	int status;
 
 	if (!folder_is_blank(&node->stored)) /* by an import that ran meanwhile */

@@ -138,7 +138,7 @@ static void init_load_spool(struct raft_node *node, struct load_spool *spool)
 
 struct importing { /* arguments of decide_import */
 	struct loader *loader;
-	struct consensus_load *ld;
+	struct consensus_load *load;
 	struct load_spool *merge; /* the differences; NULL: the pinset is replaced */
 };
 
@@ -149,14 +149,14 @@ static int decide_import(void *arg, struct err *e)
 
 	if (importing->merge)
 		load_spool_reset(importing->merge);
-	r = compare_loader(importing->loader, importing->ld,
+	r = compare_loader(importing->loader, importing->load,
 			   importing->merge ? add_difference : NULL, importing->merge, e);
 	if (r == 0 && importing->merge)
 		r = load_spool_seal(importing->merge);
 	if (r == 0 && importing->merge)
 		r = check_size(importing->merge, importing->loader->node->load_bytes_max, e);
-	if (r == 0 && importing->ld->allow)
-		r = importing->ld->allow(importing->ld->arg, &importing->ld->counts, e);
+	if (r == 0 && importing->load->allow)
+		r = importing->load->allow(importing->load->arg, &importing->load->counts, e);
 	if (r < 0)
 		return r;
 	/* without pins there is nothing to merge, and an empty pinset stays empty */
@@ -180,7 +180,7 @@ static int merge_pinset(struct loader *loader, struct consensus_load *load, stru
 
 static int replace_pinset(struct loader *loader, struct consensus_load *load, struct err *e)
 {
-	struct importing importing = { .loader = loader, .ld = load };
+	struct importing importing = { .loader = loader, .load = load };
 	const struct replication replication = { .spool = &loader->spool,
 						 .replace = true,
 						 .abort = load->abort,

@@ -154,9 +154,9 @@ void bitswap_lost(struct bitswap *bitswap, const struct peerid *peer, uint64_t n
 /* ---- receiving ---- */
 
 struct incoming {
-	struct bitswap *b;
+	struct bitswap *bitswap;
 	const struct peerid *from;
-	struct bpeer *p; /* NULL: the peer was removed meanwhile */
+	struct bpeer *peer; /* NULL: the peer was removed meanwhile */
 	unsigned n_wants;
 };
 
@@ -164,8 +164,8 @@ static void on_full(void *arg)
 {
 	struct incoming *in = arg;
 
-	if (in->p)
-		ledger_clear(in->b, in->p);
+	if (in->peer)
+		ledger_clear(in->bitswap, in->peer);
 }
 
 /* Applies a wantlist entry. Wants beyond BITSWAP_PEER_WANTS_MAX in one message are ignored. */
@@ -173,36 +173,38 @@ static void on_entry(void *arg, const struct bitswap_entry *entry)
 {
 	struct incoming *in = arg;
 
-	if (in->p && (entry->cancel || in->n_wants++ < BITSWAP_PEER_WANTS_MAX))
-		ledger_apply(in->b, in->p, entry);
+	if (in->peer && (entry->cancel || in->n_wants++ < BITSWAP_PEER_WANTS_MAX))
+		ledger_apply(in->bitswap, in->peer, entry);
 }
 
 static void on_block(void *arg, const struct cid *cid, const uint8_t *data, size_t n)
 {
 	struct incoming *in = arg;
-	struct bitswap *bitswap = in->b;
+	struct bitswap *bitswap = in->bitswap;
 
-	if (!in->p || !wants_block(bitswap, in->p, cid)) {
+	if (!in->peer || !wants_block(bitswap, in->peer, cid)) {
 		bitswap->counts.unwanted++;
 		return;
 	}
 	bitswap->counts.received++;
 	bitswap->cfg.block(bitswap->cfg.arg, cid, in->from, data, n);
-	in->p = bpeer_find(bitswap, in->from);
+	in->peer = bpeer_find(bitswap, in->from);
 }
 
 static void on_presence(void *arg, const struct cid *cid, bool have)
 {
 	struct incoming *in = arg;
 
-	if (in->p)
-		wants_presence(in->b, in->p, cid, have);
+	if (in->peer)
+		wants_presence(in->bitswap, in->peer, cid, have);
 }
 
 int bitswap_feed(struct bitswap *bitswap, const struct peerid *from, const uint8_t *message,
 		 size_t n, uint64_t now_ms, struct err *e)
 {
-	struct incoming in = { .b = bitswap, .from = from, .p = bpeer_find(bitswap, from) };
+	struct incoming in = { .bitswap = bitswap,
+			       .from = from,
+			       .peer = bpeer_find(bitswap, from) };
 	const struct bitswap_visitor visitor = { .full = on_full,
 						 .entry = on_entry,
 						 .block = on_block,
@@ -211,9 +213,9 @@ int bitswap_feed(struct bitswap *bitswap, const struct peerid *from, const uint8
 	int r;
 
 	bitswap->now_ms = now_ms;
-	if (!in.p)
+	if (!in.peer)
 		return 0;
-	in.p->moved_ms = now_ms;
+	in.peer->moved_ms = now_ms;
 	r = bitswap_read(message, n, &visitor, e);
 	bitswap->counts.malformed += r < 0;
 	flush_all(bitswap);

@@ -17,7 +17,7 @@ static const char *const protocol[] = { EXCHANGE_PROTOCOL };
 /* A peer that takes part in bitswap. */
 struct partner {
 	struct list item;
-	struct exchange *x;
+	struct exchange *exchange;
 	struct peerid id;
 	bool speaks;        /* it supports the protocol */
 	unsigned inbound;   /* number of the peer's streams to us */
@@ -65,7 +65,7 @@ static struct partner *exchange_get(struct exchange *exchange, const struct peer
 		bitswap_peer_down(exchange->bitswap, id, exchange_now_ms(exchange));
 		return NULL;
 	}
-	partner->x = exchange;
+	partner->exchange = exchange;
 	partner->id = *id;
 	list_add_tail(&exchange->partners, &partner->item);
 	return partner;
@@ -83,7 +83,7 @@ static void partner_free(struct partner *partner)
 static void free_if_unused(struct partner *partner)
 {
 	const struct peerid id = partner->id;
-	struct exchange *exchange = partner->x;
+	struct exchange *exchange = partner->exchange;
 
 	if (partner->speaks || partner->inbound > 0)
 		return;
@@ -124,15 +124,16 @@ static void on_out_drained(void *arg, struct stream *stream)
 {
 	struct partner *partner = arg;
 
-	bitswap_writable(partner->x->bitswap, &partner->id, exchange_now_ms(partner->x));
-	exchange_schedule(partner->x);
+	bitswap_writable(partner->exchange->bitswap, &partner->id,
+			 exchange_now_ms(partner->exchange));
+	exchange_schedule(partner->exchange);
 }
 
 /* Our wantlist is sent again, on a new stream. Answers are lost; peers that miss them ask again. */
 static void on_out_ended(void *arg, struct stream *stream, int why)
 {
 	struct partner *partner = arg;
-	struct exchange *exchange = partner->x;
+	struct exchange *exchange = partner->exchange;
 
 	partner->out = NULL;
 	bitswap_lost(exchange->bitswap, &partner->id, exchange_now_ms(exchange));

@@ -131,7 +131,7 @@ struct stream {
 	struct conn *conn;
 	/* The underlying yamux stream. It is NULL if the stream has ended while one of its
 	 * callbacks is still running. */
-	struct yamux_stream *y;
+	struct yamux_stream *muxed;
 	/* The owner's callbacks, or NULL while the stream has no owner. */
 	const struct stream_ops *ops;
 	void *arg;

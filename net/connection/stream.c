@@ -16,7 +16,7 @@ static struct stream *stream_new(struct conn *conn, struct yamux_stream *muxed)
 	if (!stream)
 		return NULL;
 	stream->conn = conn;
-	stream->y = muxed;
+	stream->muxed = muxed;
 	yamux_stream_set_arg(muxed, stream);
 	list_add_tail(&conn->streams, &stream->all);
 	stream->deadline = stream->owner_deadline = UINT64_MAX;
@@ -28,8 +28,8 @@ static struct stream *stream_new(struct conn *conn, struct yamux_stream *muxed)
 /* From now on no event arrives, and calls of the owner have no effect. */
 static void connection_stream_detach(struct stream *stream)
 {
-	yamux_stream_release(stream->y);
-	stream->y = NULL;
+	yamux_stream_release(stream->muxed);
+	stream->muxed = NULL;
 	stream->conn->n_opened -= stream->opener;
 	list_del(&stream->all);
 	list_del(&stream->refused);
@@ -47,7 +47,7 @@ void stream_enter(struct stream *stream)
 
 bool stream_leave(struct stream *stream)
 {
-	bool alive = stream->y != NULL;
+	bool alive = stream->muxed != NULL;
 
 	if (--stream->busy == 0 && !alive)
 		free(stream);
@@ -75,7 +75,7 @@ static void end_and_notify(struct stream *stream, int why)
 
 void stream_fail(struct stream *stream, uint32_t code, int why)
 {
-	yamux_reset(stream->y, code);
+	yamux_reset(stream->muxed, code);
 	end_and_notify(stream, why);
 }
 
@@ -143,7 +143,7 @@ void streams_expire(struct conn *conn, uint64_t now_ms)
 
 void stream_close(struct stream *stream)
 {
-	if (!stream->y)
+	if (!stream->muxed)
 		return;
 	stream_unhold(stream);
 	list_del(&stream->refused);
@@ -157,10 +157,10 @@ void stream_close(struct stream *stream)
 
 void stream_reset(struct stream *stream, uint32_t code)
 {
-	if (!stream->y)
+	if (!stream->muxed)
 		return;
 	conn_wake(stream->conn);
-	yamux_reset(stream->y, code);
+	yamux_reset(stream->muxed, code);
 	stream_drop(stream);
 }
 
@@ -173,10 +173,10 @@ void stream_hold(struct stream *stream)
 
 void stream_unhold(struct stream *stream)
 {
-	if (!stream->y || !stream->held)
+	if (!stream->muxed || !stream->held)
 		return;
 	stream->held = false;
-	yamux_consumed(stream->y, stream->n_held);
+	yamux_consumed(stream->muxed, stream->n_held);
 	stream->n_held = 0;
 	conn_wake(stream->conn);
 }
@@ -193,7 +193,7 @@ static void on_opened(void *arg, struct yamux_stream *muxed)
 	}
 	stream_enter(stream);
 	conn->ctx->inbound(conn->ctx->arg, conn, stream);
-	if (stream->y && !stream->dialogue)
+	if (stream->muxed && !stream->dialogue)
 		stream_reset(stream, YAMUX_RESET_NEGOTIATION);
 	stream_leave(stream);
 }
@@ -208,12 +208,12 @@ static void connection_stream_on_data(void *arg, struct yamux_stream *muxed, con
 	stream_enter(stream);
 	if (stream->dialogue)
 		used = dialogue_feed(stream, data, n);
-	if (stream->ops && stream->y && used < n)
+	if (stream->ops && stream->muxed && used < n)
 		stream->ops->data(stream->arg, stream, data + used, n - used);
 	if (stream->held)
 		stream->n_held += n;
-	else if (stream->y)
-		yamux_consumed(stream->y, n);
+	else if (stream->muxed)
+		yamux_consumed(stream->muxed, n);
 	stream_leave(stream);
 }
 

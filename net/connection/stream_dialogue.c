@@ -91,7 +91,7 @@ static void stream_dialogue_agreed(struct stream *stream)
 	if (!offer)
 		return;
 	offer->accepted(offer->arg, stream);
-	if (stream->y && !stream->ops && !stream->let_go)
+	if (stream->muxed && !stream->ops && !stream->let_go)
 		stream_reset(stream, YAMUX_RESET_NEGOTIATION);
 }
 
@@ -123,7 +123,7 @@ size_t dialogue_feed(struct stream *stream, const uint8_t *data, size_t n)
 		stream_dialogue_agreed(stream);
 	else if (stream->lazy && mss->proposal > 0)
 		handle_first_rejection(stream);
-	if (stream->y)
+	if (stream->muxed)
 		stream_pump(stream);
 	return used;
 }

@@ -66,7 +66,7 @@ static size_t send_some(struct stream *stream, struct fifo *queue)
 	size_t took = 0;
 
 	if (fifo_len(queue) > 0) {
-		took = yamux_write(stream->y, fifo_front(queue), fifo_len(queue));
+		took = yamux_write(stream->muxed, fifo_front(queue), fifo_len(queue));
 		fifo_take(queue, took);
 	}
 	return took;
@@ -106,7 +106,7 @@ void stream_pump(struct stream *stream)
 	    fifo_len(&stream->tokens) + fifo_len(&stream->queue) == 0 &&
 	    (!stream->dialogue || stream->lazy)) {
 		stream->sent_fin = true;
-		yamux_shut(stream->y);
+		yamux_shut(stream->muxed);
 		n++;
 	}
 	if (!stream->let_go || stream->dialogue)
@@ -146,7 +146,7 @@ int stream_write(struct stream *stream, const void *data, size_t n)
 {
 	int r;
 
-	if (!stream->y || stream->shut)
+	if (!stream->muxed || stream->shut)
 		return -EPIPE;
 	if (n > STREAM_QUEUE_MAX)
 		return -EFBIG;
@@ -175,7 +175,7 @@ size_t stream_queued(const struct stream *stream)
 
 void stream_shut(struct stream *stream)
 {
-	if (!stream->y || stream->shut)
+	if (!stream->muxed || stream->shut)
 		return;
 	stream->shut = true;
 	stream_pump(stream);

@@ -205,7 +205,7 @@ static int handle_data(struct yamux *yamux, const struct yamux_frame *frame)
 
 static void add_send_credit(struct yamux_stream *stream, uint32_t n)
 {
-	struct yamux *yamux = stream->y;
+	struct yamux *yamux = stream->yamux;
 
 	if (__builtin_add_overflow(stream->send_credit, n, &stream->send_credit)) {
 		yamux_stream_refuse(stream, YAMUX_RESET_PROTOCOL);

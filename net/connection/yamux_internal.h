@@ -23,7 +23,7 @@ enum yamux_flag {
 };
 
 struct yamux_stream {
-	struct yamux *y;
+	struct yamux *yamux;
 	void *arg;
 	uint32_t id;
 	uint32_t send_credit; /* The number of bytes that the local side may still send. */

@@ -6,7 +6,7 @@
 
 static bool is_inbound(const struct yamux_stream *stream)
 {
-	return (stream->id % 2 == 1) != stream->y->dialer;
+	return (stream->id % 2 == 1) != stream->yamux->dialer;
 }
 
 struct yamux_stream *yamux_stream_find(struct yamux *yamux, uint32_t id)
@@ -23,7 +23,7 @@ struct yamux_stream *yamux_stream_new(struct yamux *yamux, uint32_t id)
 
 	if (!stream)
 		return NULL;
-	stream->y = yamux;
+	stream->yamux = yamux;
 	stream->id = id;
 	stream->send_credit = YAMUX_WINDOW;
 	stream->recv_credit = YAMUX_WINDOW;
@@ -41,15 +41,15 @@ struct yamux_stream *yamux_stream_new(struct yamux *yamux, uint32_t id)
 static void yamux_stream_forget(struct yamux_stream *stream)
 {
 	stream->gone = true;
-	hash_table_remove(&stream->y->by_id, &stream->by_id);
+	hash_table_remove(&stream->yamux->by_id, &stream->by_id);
 	list_del(&stream->waiting);
-	if (stream->y->current == stream)
-		stream->y->current = NULL;
+	if (stream->yamux->current == stream)
+		stream->yamux->current = NULL;
 }
 
 static void drop_unconsumed(struct yamux_stream *stream)
 {
-	stream->y->buffered -= stream->unconsumed;
+	stream->yamux->buffered -= stream->unconsumed;
 	stream->unconsumed = 0;
 }
 
@@ -92,7 +92,7 @@ static size_t min_size(size_t a, size_t b)
 /* Queues one data frame with as much of @data as credit and room allow; returns the bytes taken. */
 static size_t write_frame(struct yamux_stream *stream, const uint8_t *data, size_t n)
 {
-	struct yamux *yamux = stream->y;
+	struct yamux *yamux = stream->yamux;
 	struct yamux_frame frame = { .type = YAMUX_DATA, .id = stream->id };
 	uint8_t head[YAMUX_HEADER];
 
@@ -114,7 +114,7 @@ static size_t write_frame(struct yamux_stream *stream, const uint8_t *data, size
 
 size_t yamux_write(struct yamux_stream *stream, const void *data, size_t n)
 {
-	struct yamux *yamux = stream->y;
+	struct yamux *yamux = stream->yamux;
 	size_t done = 0, took = 1;
 
 	if (stream->gone || stream->sent_fin)
@@ -138,11 +138,11 @@ void yamux_consumed(struct yamux_stream *stream, size_t n)
 		n = stream->unconsumed;
 	}
 	stream->unconsumed -= (uint32_t)n;
-	stream->y->buffered -= n;
+	stream->yamux->buffered -= n;
 	stream->consumed += (uint32_t)n;
 	if (stream->consumed < YAMUX_CREDIT_AT || stream->got_fin || stream->gone)
 		return;
-	yamux_queue(stream->y, YAMUX_WINDOW_UPDATE, 0, stream->id, stream->consumed);
+	yamux_queue(stream->yamux, YAMUX_WINDOW_UPDATE, 0, stream->id, stream->consumed);
 	stream->recv_credit += stream->consumed;
 	stream->consumed = 0;
 }
@@ -153,7 +153,7 @@ void yamux_shut(struct yamux_stream *stream)
 		return;
 	stream->sent_fin = true;
 	list_del(&stream->waiting);
-	yamux_queue(stream->y, YAMUX_WINDOW_UPDATE, YAMUX_FIN, stream->id, 0);
+	yamux_queue(stream->yamux, YAMUX_WINDOW_UPDATE, YAMUX_FIN, stream->id, 0);
 	if (stream->got_fin)
 		yamux_stream_forget(stream);
 }
@@ -162,7 +162,7 @@ void yamux_reset(struct yamux_stream *stream, uint32_t code)
 {
 	if (stream->gone)
 		return;
-	yamux_queue(stream->y, YAMUX_WINDOW_UPDATE, YAMUX_RST, stream->id, code);
+	yamux_queue(stream->yamux, YAMUX_WINDOW_UPDATE, YAMUX_RST, stream->id, code);
 	yamux_stream_forget(stream);
 	drop_unconsumed(stream);
 }
@@ -171,8 +171,8 @@ void yamux_stream_release(struct yamux_stream *stream)
 {
 	yamux_reset(stream, YAMUX_RESET_NONE);
 	drop_unconsumed(stream);
-	stream->y->n_streams--;
-	stream->y->n_inbound -= is_inbound(stream);
+	stream->yamux->n_streams--;
+	stream->yamux->n_inbound -= is_inbound(stream);
 	list_del(&stream->all);
 	free(stream);
 }
@@ -184,7 +184,7 @@ size_t yamux_streams(const struct yamux *yamux)
 
 void yamux_stream_got_fin(struct yamux_stream *stream)
 {
-	struct yamux *yamux = stream->y;
+	struct yamux *yamux = stream->yamux;
 
 	if (stream->got_fin)
 		return;
@@ -196,7 +196,7 @@ void yamux_stream_got_fin(struct yamux_stream *stream)
 
 void yamux_stream_got_reset(struct yamux_stream *stream, uint32_t code)
 {
-	struct yamux *yamux = stream->y;
+	struct yamux *yamux = stream->yamux;
 
 	yamux_stream_forget(stream);
 	drop_unconsumed(stream);
@@ -205,6 +205,6 @@ void yamux_stream_got_reset(struct yamux_stream *stream, uint32_t code)
 
 void yamux_stream_refuse(struct yamux_stream *stream, uint32_t code)
 {
-	yamux_queue(stream->y, YAMUX_WINDOW_UPDATE, YAMUX_RST, stream->id, code);
+	yamux_queue(stream->yamux, YAMUX_WINDOW_UPDATE, YAMUX_RST, stream->id, code);
 	yamux_stream_got_reset(stream, code);
 }

@@ -21,7 +21,7 @@
 
 struct port {
 	struct list item;
-	struct mdns *m;
+	struct mdns *mdns;
 	uv_udp_t udp;
 	/* The multicast address. For IPv6, it includes the interface as its scope. */
 	struct sockaddr_storage group;
@@ -100,7 +100,7 @@ static void on_alloc(uv_handle_t *handle, size_t wanted, uv_buf_t *ret)
 {
 	struct port *port = container_of((uv_udp_t *)handle, struct port, udp);
 
-	*ret = uv_buf_init(port->m->in, sizeof(port->m->in));
+	*ret = uv_buf_init(port->mdns->in, sizeof(port->mdns->in));
 }
 
 /* Queries from other ports expect unicast responses, which we do not send. */
@@ -108,7 +108,7 @@ static void on_packet(uv_udp_t *udp, ssize_t n, const uv_buf_t *buffer, const st
 		      unsigned flags)
 {
 	struct port *port = container_of(udp, struct port, udp);
-	struct mdns *mdns = port->m;
+	struct mdns *mdns = port->mdns;
 	const struct mdns_listener to = {
 		.self = &mdns->self, .peers = &mdns->peers, .found = mdns_found, .arg = mdns
 	};
@@ -193,7 +193,7 @@ static void check_closed(struct mdns *mdns)
 static void on_port_closed(uv_handle_t *handle)
 {
 	struct port *port = container_of((uv_udp_t *)handle, struct port, udp);
-	struct mdns *mdns = port->m;
+	struct mdns *mdns = port->mdns;
 
 	free(port);
 	mdns->n_handles--;
@@ -203,7 +203,7 @@ static void on_port_closed(uv_handle_t *handle)
 static void port_close(struct port *port)
 {
 	list_del(&port->item);
-	port->m->n_ports--;
+	port->mdns->n_ports--;
 	uv_close((uv_handle_t *)&port->udp, on_port_closed);
 }
 
@@ -226,7 +226,7 @@ static int port_open(struct mdns *mdns, unsigned index, sa_family_t family)
 
 	if (!port)
 		return -ENOMEM;
-	port->m = mdns;
+	port->mdns = mdns;
 	port->index = index;
 	port->seen = true;
 	set_group(port, family);

@@ -12,7 +12,7 @@ void gossip_control_ihave(void *arg, struct gossip_bytes topic, const struct gos
 	}
 	if (peer->ihave_rpcs > GOSSIP_IHAVE_RPCS_MAX || peer->asked >= GOSSIP_IHAVE_IDS_MAX)
 		return;
-	if (gossip_topic_find(turn->g, topic) < 0 || gossip_seen_has(&turn->g->seen, id))
+	if (gossip_topic_find(turn->gossip, topic) < 0 || gossip_seen_has(&turn->gossip->seen, id))
 		return;
 	if (buf_append(&turn->iwant, id, sizeof(*id)) == 0)
 		peer->asked++;
@@ -32,21 +32,21 @@ void gossip_control_past(struct gossip_turn *turn, const struct peerid *author,
 {
 	const struct gossip_peer *peer = turn->peer;
 
-	if (peer->up && is_past_wanted(turn->g, author))
-		gossip_past_ask(&turn->g->past, id, &turn->iwant);
+	if (peer->up && is_past_wanted(turn->gossip, author))
+		gossip_past_ask(&turn->gossip->past, id, &turn->iwant);
 }
 
 static void send_answer(struct gossip_turn *turn)
 {
 	if (turn->answer.len > 0)
-		gossip_send(turn->g, turn->peer, &turn->answer);
+		gossip_send(turn->gossip, turn->peer, &turn->answer);
 	buf_reset(&turn->answer);
 }
 
 void gossip_control_iwant(void *arg, const struct gossip_id *id)
 {
 	struct gossip_turn *turn = arg;
-	struct gossip *gossip = turn->g;
+	struct gossip *gossip = turn->gossip;
 	struct gossip_cached *cached = gossip_cache_find(&gossip->cache, id);
 
 	if (!cached || !turn->peer->up || turn->peer->given >= GOSSIP_GIVEN_BYTES_MAX)
@@ -62,7 +62,7 @@ void gossip_control_graft(void *arg, struct gossip_bytes topic)
 {
 	struct gossip_turn *turn = arg;
 	struct gossip_peer *peer = turn->peer;
-	int topic_index = gossip_topic_find(turn->g, topic);
+	int topic_index = gossip_topic_find(turn->gossip, topic);
 	uint32_t bit;
 
 	if (topic_index < 0)
@@ -71,7 +71,7 @@ void gossip_control_graft(void *arg, struct gossip_bytes topic)
 	if (peer->mesh & bit)
 		return;
 	if (turn->now_ms < peer->backoff_ms[topic_index] ||
-	    (gossip_mesh_size(turn->g, (unsigned)topic_index) >= turn->g->d_high &&
+	    (gossip_mesh_size(turn->gossip, (unsigned)topic_index) >= turn->gossip->d_high &&
 	     !peer->outbound)) {
 		gossip_mesh_leave(peer, (unsigned)topic_index,
 				  turn->now_ms + GOSSIP_PRUNE_BACKOFF_MS);
@@ -84,7 +84,7 @@ void gossip_control_graft(void *arg, struct gossip_bytes topic)
 void gossip_control_prune(void *arg, struct gossip_bytes topic, uint64_t backoff_s)
 {
 	struct gossip_turn *turn = arg;
-	int topic_index = gossip_topic_find(turn->g, topic);
+	int topic_index = gossip_topic_find(turn->gossip, topic);
 	uint64_t backoff_ms = GOSSIP_PRUNE_BACKOFF_MS;
 
 	if (topic_index < 0)
@@ -106,5 +106,5 @@ void gossip_control_answer(struct gossip_turn *turn)
 	if (!turn->peer->up)
 		return;
 	send_answer(turn);
-	gossip_mesh_send_control(turn->g, turn->peer, turn->graft, turn->prune, &control);
+	gossip_mesh_send_control(turn->gossip, turn->peer, turn->graft, turn->prune, &control);
 }

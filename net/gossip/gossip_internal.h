@@ -71,7 +71,7 @@ struct gossip {
 
 /* The state during the processing of one received frame, including the reply being collected. */
 struct gossip_turn {
-	struct gossip *g;
+	struct gossip *gossip;
 	struct gossip_peer *peer;
 	uint64_t now_ms;
 	bool subscribed, ihave; /* Whether the frame contained subscriptions, and IHAVE. */

@@ -22,7 +22,7 @@ static const char *const protocol[] = { PUBSUB_PROTOCOL };
 
 struct peer {
 	struct list item;
-	struct pubsub *p;
+	struct pubsub *pubsub;
 	struct peerid id;
 	bool connected;
 	struct stream *out; /* our stream to the peer */
@@ -69,7 +69,7 @@ static struct peer *pubsub_get(struct pubsub *pubsub, const struct peerid *id)
 	peer = calloc(1, sizeof(*peer));
 	if (!peer)
 		return NULL;
-	peer->p = pubsub;
+	peer->pubsub = pubsub;
 	peer->id = *id;
 	list_add_tail(&pubsub->peers, &peer->item);
 	return peer;
@@ -104,11 +104,11 @@ static void pubsub_schedule(struct pubsub *pubsub)
 static void out_failed(struct peer *peer)
 {
 	peer->out = NULL;
-	gossip_peer_down(peer->p->gossip, &peer->id);
+	gossip_peer_down(peer->pubsub->gossip, &peer->id);
 	if (!peer->connected)
 		return;
-	peer->retry_ms = uv_now(peer->p->loop) + 1 + randombytes_uniform(PUBSUB_REOPEN_MS);
-	pubsub_schedule(peer->p);
+	peer->retry_ms = uv_now(peer->pubsub->loop) + 1 + randombytes_uniform(PUBSUB_REOPEN_MS);
+	pubsub_schedule(peer->pubsub);
 }
 
 /* The peer must not send on our stream: received data is dropped. */
@@ -138,7 +138,7 @@ static void open_stream(struct peer *peer)
 		.eof = on_out_eof,
 		.ended = on_out_ended,
 	};
-	struct pubsub *pubsub = peer->p;
+	struct pubsub *pubsub = peer->pubsub;
 
 	peer->retry_ms = 0;
 	if (!host_speaks(pubsub->host, &peer->id, PUBSUB_PROTOCOL))

@@ -62,7 +62,7 @@ void identify_reader_clear(struct identify_reader *reader)
 }
 
 struct frame_sink {
-	struct identify_reader *r;
+	struct identify_reader *reader;
 	struct err *e;
 };
 
@@ -70,7 +70,7 @@ struct frame_sink {
 static int take_frame(void *arg, const uint8_t *frame, size_t n)
 {
 	struct frame_sink *sink = arg;
-	struct identify_reader *reader = sink->r;
+	struct identify_reader *reader = sink->reader;
 	int err;
 
 	if (reader->n_frames == IDENTIFY_FRAMES_MAX)

@@ -110,7 +110,7 @@ static int look_up_host(struct targets *targets, const struct multiaddr *address
 /* Addresses found so far, with the number of nested records that led to them. */
 struct trail {
 	struct {
-		struct multiaddr a;
+		struct multiaddr address;
 		unsigned depth;
 	} v[TARGETS_ADDRESSES_MAX];
 	size_t n;
@@ -123,9 +123,9 @@ static void trail_add(struct trail *trail, const struct multiaddr *address, unsi
 	if (trail->n == TARGETS_ADDRESSES_MAX)
 		return;
 	for (size_t i = 0; i < trail->n; i++)
-		if (multiaddr_equal(&trail->v[i].a, address))
+		if (multiaddr_equal(&trail->v[i].address, address))
 			return;
-	trail->v[trail->n].a = *address;
+	trail->v[trail->n].address = *address;
 	trail->v[trail->n++].depth = depth;
 }
 
@@ -135,7 +135,7 @@ static int look_up_dnsaddr(struct trail *trail, size_t i, const struct peerid *p
 	char name[NAME_MAX_BYTES], full[NAME_MAX_BYTES + sizeof("_dnsaddr.")];
 	int n;
 
-	if (multiaddr_dnsaddr(&trail->v[i].a, name, sizeof(name)) < 0)
+	if (multiaddr_dnsaddr(&trail->v[i].address, name, sizeof(name)) < 0)
 		return -EINVAL;
 	if (trail->v[i].depth == TARGETS_DEPTH_MAX)
 		return err_set(e, -ENOENT, "_dnsaddr.%s: too many nested dnsaddr records", name);
@@ -178,7 +178,7 @@ int targets_look_up(struct targets *targets, const struct multiaddr *address,
 	set_query_timeout();
 	trail_add(trail, address, 0);
 	for (size_t i = 0; i < trail->n; i++) {
-		const struct multiaddr *next = &trail->v[i].a;
+		const struct multiaddr *next = &trail->v[i].address;
 
 		if (targets_add_ip(targets, next) == 0 || !targets_is_name(next) ||
 		    queries == TARGETS_QUERIES_MAX)

@@ -10,7 +10,7 @@
 
 struct gorpc_request {
 	struct list item; /* in gorpc->requests */
-	struct gorpc *g;
+	struct gorpc *rpc;
 	struct stream *stream; /* NULL: ended */
 	struct gorpc_frames frames;
 	struct gorpc_handler handler;
@@ -193,7 +193,7 @@ static struct gorpc_request *request_new(struct gorpc *gorpc, bool streaming, ui
 
 	if (!request)
 		return NULL;
-	request->g = gorpc;
+	request->rpc = gorpc;
 	request->streaming = streaming;
 	request->handler = *handler;
 	request->may_not_idle = streaming && timeout_ms == 0;

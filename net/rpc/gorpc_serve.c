@@ -32,7 +32,7 @@ struct caller {
 
 struct gorpc_call {
 	struct list item; /* in caller->calls */
-	struct gorpc *g;
+	struct gorpc *rpc;
 	struct caller *caller; /* NULL: ended */
 	struct peerid peer;
 	struct stream *stream; /* NULL: ended */
@@ -94,7 +94,7 @@ static void gorpc_serve_detach(struct gorpc_call *call)
 	call->busy++;
 	call->stream = NULL;
 	caller->waiting -= call->waiting;
-	call->g->waiting -= call->waiting;
+	call->rpc->waiting -= call->waiting;
 	list_del(&call->item);
 	caller->n_calls--;
 	caller_free_if_unused(caller);
@@ -110,7 +110,7 @@ static void cancel(struct gorpc_call *call)
 	call->busy++;
 	gorpc_serve_detach(call);
 	if (method && method->cancelled)
-		method->cancelled(call->g->cfg->arg, call);
+		method->cancelled(call->rpc->cfg->arg, call);
 	gorpc_serve_leave(call);
 }
 
@@ -177,7 +177,7 @@ static const struct gorpc_method *method_find(const struct gorpc_config *cfg,
 /* The error texts are those of the reference. */
 static void gorpc_serve_choose(struct gorpc_call *call)
 {
-	const struct gorpc_config *cfg = call->g->cfg;
+	const struct gorpc_config *cfg = call->rpc->cfg;
 	const struct gorpc_method *method = method_find(cfg, &call->id);
 	const struct gorpc_id *id = &call->id;
 	char why[2 * GORPC_NAME_MAX + 64];
@@ -221,7 +221,7 @@ static void take_argument(struct gorpc_call *call, const uint8_t *data, size_t n
 	call->begun = true;
 	call->complete = !call->method->streaming || !data;
 	stream_end_within(call->stream, 0);
-	call->method->argument(call->g->cfg->arg, call, data, n);
+	call->method->argument(call->rpc->cfg->arg, call, data, n);
 }
 
 /* The caller has closed its direction. A unary caller that does so before its answer has
@@ -258,7 +258,7 @@ static struct gorpc_call *find_largest_call(const struct gorpc *gorpc,
 /* Updates the counts of buffered data and enforces their limits. */
 static void update_buffered(struct gorpc_call *call)
 {
-	struct gorpc *gorpc = call->g;
+	struct gorpc *gorpc = call->rpc;
 	struct caller *caller = call->caller;
 	size_t waiting = gorpc_frames_waiting(&call->frames);
 	struct gorpc_call *large;
@@ -330,7 +330,7 @@ static void on_drained(void *arg, struct stream *stream)
 	struct gorpc_call *call = arg;
 
 	if (call->writable)
-		call->writable(call->g->cfg->arg, call);
+		call->writable(call->rpc->cfg->arg, call);
 }
 
 static void on_ended(void *arg, struct stream *stream, int why)
@@ -351,7 +351,7 @@ static struct gorpc_call *call_new(struct gorpc *gorpc, struct caller *caller,
 
 	if (!call)
 		return NULL;
-	call->g = gorpc;
+	call->rpc = gorpc;
 	call->caller = caller;
 	call->peer = caller->peer;
 	call->stream = stream;

@@ -83,7 +83,7 @@ static void write_to(struct stream *s, size_t n)
 {
 	int r = stream_write(s, zeros, n);
 
-	check(r == 0 || r == -EAGAIN || (r == -EPIPE && (s->shut || !s->y)));
+	check(r == 0 || r == -EAGAIN || (r == -EPIPE && (s->shut || !s->muxed)));
 }
 
 static void in_event(struct owner *o, struct stream *s)
@@ -196,7 +196,7 @@ static void check_streams(struct owner *o)
 		n++;
 		owned += s->ops != NULL;
 		opened += s->opener;
-		check(s->y && s->busy == 0 && yamux_stream_arg(s->y) == s);
+		check(s->muxed && s->busy == 0 && yamux_stream_arg(s->muxed) == s);
 		check(!s->let_go || (!s->ops && s->shut));
 		check(s->ops || s->deadline < UINT64_MAX);
 		check(stream_queued(s) <= STREAM_QUEUE_MAX);

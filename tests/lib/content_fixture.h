@@ -356,7 +356,7 @@ static inline int setup(void **state)
 						    .release = cluster_note,
 						    .count_removal = cluster_allow_removal,
 						    .check_removal = cluster_allow_removal,
-						    .ask_room = cluster_has_room,
+						    .request_room = cluster_has_room,
 						    .disk_floor = cluster_no_floor,
 						    .is_up = cluster_is_up,
 						    .wants_stamps = cluster_wants_stamps } };

@@ -24,7 +24,7 @@ struct store_fix {
 	uv_loop_t loop;
 	struct mbox mbox;
 	struct store *store;
-	bool log_in_front;
+	bool external_wal;
 };
 
 static inline void store_fix_open(struct store_fix *f)
@@ -32,16 +32,16 @@ static inline void store_fix_open(struct store_fix *f)
 	struct store_options opt = { .folder = f->folder,
 				     .map_size = 1u << 28,
 				     .max_readers = 64,
-				     .log_in_front = f->log_in_front };
+				     .external_wal = f->external_wal };
 	struct err e = { 0 };
 
 	if (store_open(&opt, &f->mbox, &f->store, &e) < 0)
 		fail_msg("%s", e.msg);
 }
 
-static inline void store_fix_setup_as(struct store_fix *f, bool log_in_front)
+static inline void store_fix_setup_as(struct store_fix *f, bool external_wal)
 {
-	*f = (struct store_fix){ .folder = "store-XXXXXX", .log_in_front = log_in_front };
+	*f = (struct store_fix){ .folder = "store-XXXXXX", .external_wal = external_wal };
 	assert_true(sodium_init() >= 0);
 	assert_non_null(mkdtemp(f->folder));
 	assert_int_equal(0, uv_loop_init(&f->loop));

@@ -138,7 +138,7 @@ struct run {
 struct snapshot {
 	/* This field must come first, because callers of disk_snapshot_read free the whole struct
 	 * through it. */
-	struct disk_snapshot s;
+	struct disk_snapshot info;
 	uint64_t number; /* The number in the file's name. */
 	uint64_t check;  /* Checksum of the file's header. */
 	uint64_t at;     /* File offset of the snapshot's data. */

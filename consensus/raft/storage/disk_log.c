@@ -166,11 +166,11 @@ int log_load(struct disk *disk, struct err *e)
 	    (disk->next > first && (disk->n_runs == 0 || disk->runs[0].first > first)))
 		return err_set(e, -EBADMSG, "%s: the log does not begin with entry %" PRIu64,
 			       disk->folder, first);
-	if (snapshot && snapshot->s.index >= disk->next)
+	if (snapshot && snapshot->info.index >= disk->next)
 		return err_set(e, -EBADMSG,
 			       "%s: the log ends with entry %" PRIu64
 			       ", before that of the snapshot, %" PRIu64,
-			       disk->folder, disk->next - 1, snapshot->s.index);
+			       disk->folder, disk->next - 1, snapshot->info.index);
 	return 0;
 }
 
@@ -356,7 +356,7 @@ int disk_truncate(struct disk *disk, uint64_t index)
 		return -EIO;
 	if (index >= disk->next)
 		return 0;
-	if (index < disk->state.first || (disk->snapshot && index <= disk->snapshot->s.index))
+	if (index < disk->state.first || (disk->snapshot && index <= disk->snapshot->info.index))
 		return -EINVAL; /* entries in a snapshot are committed */
 	r = write_truncation(disk, index);
 	if (r == 0)

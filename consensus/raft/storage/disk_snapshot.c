@@ -43,12 +43,12 @@ static struct snapshot *snapshot_new(const struct disk_snapshot *description, ui
 
 	if (!snapshot)
 		return NULL;
-	*snapshot = (struct snapshot){ .s = *description, .number = number };
-	snapshot->s.len = len;
+	*snapshot = (struct snapshot){ .info = *description, .number = number };
+	snapshot->info.len = len;
 	if (description->configuration_len > 0)
 		memcpy(snapshot->configuration, description->configuration,
 		       description->configuration_len);
-	snapshot->s.configuration = snapshot->configuration;
+	snapshot->info.configuration = snapshot->configuration;
 	snapshot->at = sizeof(struct snapshot_head) + description->configuration_len;
 	return snapshot;
 }
@@ -58,11 +58,11 @@ static struct snapshot *snapshot_new(const struct disk_snapshot *description, ui
 static int put_head(int fd, struct snapshot *snapshot)
 {
 	struct snapshot_head head = {
-		.index = snapshot->s.index,
-		.term = snapshot->s.term,
-		.configuration_index = snapshot->s.configuration_index,
-		.configuration_len = snapshot->s.configuration_len,
-		.len = snapshot->s.len,
+		.index = snapshot->info.index,
+		.term = snapshot->info.term,
+		.configuration_index = snapshot->info.configuration_index,
+		.configuration_len = snapshot->info.configuration_len,
+		.len = snapshot->info.len,
 	};
 	struct buf out = BUF_INIT(0);
 	int r;
@@ -70,9 +70,9 @@ static int put_head(int fd, struct snapshot *snapshot)
 	memcpy(head.magic, SNAPSHOT_MAGIC, sizeof(head.magic));
 	r = buf_append(&out, &head, sizeof(head));
 	if (r == 0)
-		r = buf_append(&out, snapshot->configuration, snapshot->s.configuration_len);
+		r = buf_append(&out, snapshot->configuration, snapshot->info.configuration_len);
 	if (r == 0) {
-		snapshot->check = head_check(out.data, snapshot->s.configuration_len);
+		snapshot->check = head_check(out.data, snapshot->info.configuration_len);
 		memcpy(out.data + offsetof(struct snapshot_head, check), &snapshot->check,
 		       sizeof(snapshot->check));
 		r = path_write_all(fd, out.data, out.len);
@@ -86,7 +86,7 @@ static int put_data(int fd, const struct snapshot *snapshot, const uint8_t *data
 	uint64_t at = snapshot->at, i = 0;
 	int r = 0;
 
-	for (uint64_t left = snapshot->s.len; r == 0 && left > 0; i++) {
+	for (uint64_t left = snapshot->info.len; r == 0 && left > 0; i++) {
 		const size_t n = left < PIECE_BYTES ? left : PIECE_BYTES;
 		const uint64_t check = piece_check(snapshot, i, data, n);
 
@@ -164,7 +164,7 @@ int disk_snapshot_write(struct disk *disk, const struct disk_snapshot *descripti
 
 const struct disk_snapshot *disk_snapshot(const struct disk *disk)
 {
-	return disk->snapshot ? &disk->snapshot->s : NULL;
+	return disk->snapshot ? &disk->snapshot->info : NULL;
 }
 
 /* Computes the state after adopting @snapshot. */
@@ -175,12 +175,12 @@ static int plan(const struct disk *disk, const struct snapshot *snapshot, uint64
 
 	state.snapshot = snapshot->number;
 	if (first == 0) {
-		state.first = snapshot->s.index + 1;
+		state.first = snapshot->info.index + 1;
 		state.from = state.to + 1;
 	} else {
 		if (first > state.first)
 			state.first = first;
-		if (state.first > snapshot->s.index + 1 || snapshot->s.index >= disk->next)
+		if (state.first > snapshot->info.index + 1 || snapshot->info.index >= disk->next)
 			return -EINVAL; /* entries between snapshot and log would be missing */
 		state.from = log_first_segment(disk, state.first);
 	}
@@ -275,7 +275,7 @@ static int read_data(int fd, const struct snapshot *snapshot, uint8_t *to, bool 
 	uint64_t at = snapshot->at, check, i = 0;
 	int r = 0;
 
-	for (uint64_t left = snapshot->s.len; r == 0 && left > 0; i++) {
+	for (uint64_t left = snapshot->info.len; r == 0 && left > 0; i++) {
 		const size_t n = left < PIECE_BYTES ? left : PIECE_BYTES;
 
 		r = path_read_at(fd, to, n, at);
@@ -299,7 +299,7 @@ static int check_file(int fd, uint64_t number, struct snapshot **ret)
 	r = read_head(fd, number, &snapshot);
 	if (r < 0)
 		return r;
-	piece = malloc(snapshot->s.len < PIECE_BYTES ? snapshot->s.len + 1 : PIECE_BYTES);
+	piece = malloc(snapshot->info.len < PIECE_BYTES ? snapshot->info.len + 1 : PIECE_BYTES);
 	r = piece ? read_data(fd, snapshot, piece, false) : -ENOMEM;
 	free(piece);
 	if (r == 0)
@@ -365,13 +365,13 @@ int disk_snapshot_read(struct disk *disk, struct disk_snapshot **ret, void **ret
 		return err_set(e, -ENOENT, "there is no snapshot");
 	r = fd < 0 ? fd : read_head(fd, number, &snapshot);
 	if (r == 0) {
-		data = raft_malloc(snapshot->s.len ? snapshot->s.len : 1);
+		data = raft_malloc(snapshot->info.len ? snapshot->info.len : 1);
 		r = data ? read_data(fd, snapshot, data, true) : -ENOMEM;
 	}
 	if (fd >= 0)
 		close(fd);
 	if (r == 0) {
-		*ret = &snapshot->s;
+		*ret = &snapshot->info;
 		*ret_data = data;
 		return 0;
 	}

@@ -455,7 +455,7 @@ TEST_WITH(our_deltas_of_real_pins_are_the_recorded_blocks, setup, NULL)
 					deliver(t[k], blocks, t[r]);
 			continue;
 		}
-		if (!d[r].t)
+		if (!d[r].txn)
 			assert_int_equal(0, local_begin(&d[r], t[r]));
 		if (strcmp(what, "batch_commit") != 0)
 			replay_op(t[r], op, &d[r]);

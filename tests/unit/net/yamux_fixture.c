@@ -37,7 +37,7 @@ static void opened(void *arg, struct yamux_stream *s)
 static void check_window(const struct yamux_stream *s)
 {
 	assert_int_equal(YAMUX_WINDOW,
-			 s->recv_credit + s->y->payload_left + s->unconsumed + s->consumed);
+			 s->recv_credit + s->yamux->payload_left + s->unconsumed + s->consumed);
 }
 
 static void data(void *arg, struct yamux_stream *s, const uint8_t *p, size_t n)

@@ -21,7 +21,7 @@
 static void member_init(struct members *f, struct member *m, struct node *n)
 {
 	struct store_options so = {
-		.folder = m->folder, .map_size = 1u << 28, .max_readers = 64, .log_in_front = true
+		.folder = m->folder, .map_size = 1u << 28, .max_readers = 64, .external_wal = true
 	};
 	struct err e = { 0 };
 

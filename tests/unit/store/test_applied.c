@@ -116,10 +116,10 @@ TEST_WITH(parts_of_other_loads_are_dropped_in_steps, begin, store_fix_end)
 	assert_false(atomic_load(&f->store->unswept));
 }
 
-static void reopen(struct store_fix *f, bool log_in_front)
+static void reopen(struct store_fix *f, bool external_wal)
 {
 	store_close(f->store);
-	f->log_in_front = log_in_front;
+	f->external_wal = external_wal;
 	store_fix_open(f);
 }
 
