@@ -54,8 +54,8 @@ void cluster_statuses_join(struct cluster_statuses *statuses, struct cluster_rep
  * Takes ownership of @replies. */
 void cluster_statuses_of(struct cluster_statuses *statuses, struct cluster_replies *replies);
 
-/* Appends the next lines to @out, until it has about @max bytes at most. Returns 1 if more lines
- * may follow, 0 at the end of the list, or -errno. */
+/* Appends the next lines to @out, and stops at the latest when @out has about @max bytes. Returns 1
+ * if more lines may follow, 0 at the end of the list, or -errno. */
 int cluster_statuses_next(struct cluster_statuses *statuses, size_t max, struct buf *out,
 			  struct err *e);
 

@@ -54,8 +54,8 @@ struct cluster {
 	 * only counts the unpins of other members, so that a mass removal causes a backup. */
 	struct removal_limit *removal_limit, *removals_by_others;
 	struct surveys *surveys; /* The pending remote calls to other members. */
-	struct list
-	    pending_kubo_calls; /* The pending calls to Kubo, as struct pending_kubo_call. */
+	/* The pending calls to Kubo, as struct pending_kubo_call. */
+	struct list pending_kubo_calls;
 	/* Limits the rate of log lines about peers that are not listed in trusted_peers. */
 	struct rate stranger_lines;
 	/* The backup before a mass removal has failed. The next tick clears this flag, which allows

@@ -14,8 +14,8 @@ struct cluster;
 struct cluster_who;
 
 /* Records the operation @what in the audit log. @who is its author, or NULL for the peer itself.
- * @more is the text of further JSON members. A negative @status is recorded as the error, and
- * @reason explains it. @more and @reason may be NULL. */
+ * @more has further members of the line's JSON object, as text such as "key":"value". A negative
+ * @status is recorded as the error, and @reason explains it. @more and @reason may be NULL. */
 void audit_line(struct cluster *cluster, const struct cluster_who *who, const char *what,
 		const char *more, int status, const char *reason);
 
@@ -31,8 +31,8 @@ struct audit_place {
 struct audit_place audit_lines(struct cluster *cluster, const struct cluster_who *who,
 			       const char *what, struct buf *more, int status, const char *reason);
 
-/* Records @event in the event log. @more is a json_print format for further JSON members, or
- * NULL. */
+/* Records @event in the event log. @more is a json_print format (util/json_write.h) for further
+ * JSON members, or NULL. */
 void event_line(struct cluster *cluster, const char *event, const char *more, ...);
 
 /* Returns whether a rotation of the audit log keeps @line. It keeps successful operations from the

@@ -54,13 +54,15 @@ struct cluster_item {
 
 	/* With @unpin or @replaces, skip the item instead of failing if the CID is not pinned. */
 	bool if_pinned;
-	/* The item undoes an earlier change, and is skipped if the pin was changed again since:
-	 * change_state of the stored pin must equal @left. */
+	/* The item undoes an earlier change, and is skipped if the pin was changed again since.
+	 * @left is the hash (change_state in pins/change.h) of the pin as the earlier change left
+	 * it, or 0 if that change removed the pin. */
 	bool reverts;
 	uint64_t left;
-	/* A serial number of the store, or 0. With @unpin, it identifies the pin that the caller
-	 * has seen, but the unpin does not depend on it. With @as_it_was, it identifies the removed
-	 * pin, which is not restored if the CID was pinned again after it. */
+	/* The serial number that the store gave to the pin, or 0. With @as_it_was, the removed pin
+	 * with this number is not restored if the CID was pinned again after it. With @unpin, the
+	 * number is no condition. It matters only if a single unpin fails with -ENOENT: with 0,
+	 * that attempt prevents the restore of any earlier pin of the CID (pins/latest.h). */
 	uint64_t serial;
 
 	/* ---- options of an unpin ---- */
@@ -85,7 +87,8 @@ struct cluster_item {
 	struct pin *removed;
 	/* Store @pin unchanged, without choosing defaults, allocations or a timestamp again. */
 	bool as_it_was;
-	/* Like @as_it_was, unless a peer to which @pin was allocated has left the cluster. */
+	/* Like @as_it_was, unless a peer to which @pin was allocated is neither a live member nor
+	 * in maintenance. The pin is then allocated again, and too few peers are no error. */
 	bool undoes;
 	/* The pin is for content that a client has added. If the CID is pinned already, its options
 	 * can only be extended (added.h). */
@@ -192,9 +195,9 @@ void cluster_request_free(struct cluster_request *rq);
 void cluster_post(struct cluster *cluster, struct cluster_request *rq);
 
 /* Cancels a posted request whose @done has not been called yet. Returns true if request_begin has
- * not claimed the request; it then ends with -EINTR, unless a handler that never calls
- * request_begin has already started. Otherwise the request continues, except that an import aborts
- * if it has not switched to the new pinset yet. */
+ * not been called for the request. The request then ends with -EINTR, unless a handler that never
+ * calls request_begin has already started. Returns false if the request has begun. It then
+ * continues, except that an import aborts if it has not switched to the new pinset yet. */
 bool cluster_request_cancel(struct cluster_request *rq);
 
 /* ---- private to cluster/ ---- */

@@ -134,8 +134,10 @@ struct release_args {
 
 /* The results of CLUSTER_ERRORS and CLUSTER_MISSING, beside the lines in the answer. */
 struct errors_result {
-	/* The request adds the number of pins for which the answer has no line, because it was
-	 * full. The caller may begin with a count of its own. */
+	/* The number of reported pins that have no line, because the answer was full or their
+	 * status could not be decoded. The request adds to the value that the caller has set. For
+	 * CLUSTER_MISSING it is a lower bound, because that request stops reading when the answer
+	 * is full. */
 	uint64_t n_unlisted;
 	/* Which members have replied: {"answered":[ID],"silent":[ID],"reasons":{ID:TEXT}}. It is
 	 * NULL if memory was short. */
@@ -167,6 +169,6 @@ struct resolve_args {
 
 /* The arguments of CLUSTER_REPO_STAT. */
 struct repo_stat_args {
-	uint64_t
-	    timeout_ms; /* How long to wait for the members. 0 selects the default, SURVEY_MS. */
+	/* How long to wait for the members. 0 selects the default, SURVEY_MS (members/survey.h). */
+	uint64_t timeout_ms;
 };

@@ -12,16 +12,17 @@
 
 struct cluster_request;
 
-/* A maintenance ends early once its peer has run again for this many monitor_ping_intervals. It
- * does not end at the start, because some upgrades restart the host several times. */
+/* A maintenance ends early once its peer has run again for this many monitor_ping_intervals. The
+ * maintenance does not end as soon as the peer starts, because some upgrades restart the host
+ * several times. */
 #define AWAY_PINGS 20
 
-/* Loads the maintenances and marks (marks.h) that away_save has stored, and starts the wait of
- * AWAY_PINGS. Called once at the start. */
+/* Loads the maintenances and marks (marks.h) that away_save has stored, and sets the time at which
+ * away_tick ends this peer's maintenance. Called once at the start. */
 void away_begin(struct members *members);
 
-/* Ends this peer's maintenance from before its start, once the wait of AWAY_PINGS is over. Called
- * each second. */
+/* Ends the maintenance that was announced for this peer before it started, once the peer has run
+ * for AWAY_PINGS ping intervals. Called each second. */
 void away_tick(struct members *members);
 
 /* Writes the known maintenances and marks (marks.h) to a file. A failure is only logged. */

@@ -46,8 +46,10 @@ void clocks_clear(struct clocks *clocks);
 void clocks_heard(struct clocks *clocks, const struct peerid *peer, int64_t expire_ns,
 		  int64_t boot_ms);
 
-/* Returns how far our wall clock is ahead of cluster time, or 0 if it is not. Cluster time is the
- * median clock; with an even number of clocks, it is the earlier of the two middle ones. */
+/* Returns how far our wall clock is ahead of cluster time, or 0 if it is not ahead by more than
+ * CLOCKS_TOLERANCE_NS. Cluster time is the median clock; with an even number of clocks, it is the
+ * earlier of the two middle ones. A clock that is behind ours no longer counts after a day without
+ * a ping. */
 int64_t clocks_ahead_ns(const struct clocks *clocks, int64_t wall_ns, int64_t boot_ms);
 
 /* Returns the median clock minus our wall clock, or 0 within the tolerance. With an even number of

@@ -59,8 +59,9 @@ struct confirms {
 	void *arg;
 };
 
-/* Adds a query about @cid to the batch, which must not be full, and copies the @n @holders. Returns
- * the query, or NULL if out of memory. Any thread may call it. */
+/* Adds a query about @cid to the batch, which must not be full, and copies the @n @holders, of
+ * which @needed must have the content. Returns the query, or NULL if out of memory. Any thread may
+ * call it. */
 struct confirm *confirms_add(struct confirms *all, const struct cid *cid,
 			     const struct peerid *holders, size_t n, int64_t needed);
 
@@ -70,9 +71,9 @@ struct confirm *confirms_add(struct confirms *all, const struct cid *cid,
 struct confirm *confirms_add_pin(struct confirms *all, struct cluster *cluster,
 				 const struct pin *pin);
 
-/* Sends each query that lacks confirmations to its holders, except this peer. Returns true if @done
- * will be called later, when all have answered or failed. Returns false, without calling @done, if
- * no answer is awaited. */
+/* Sends each query whose confirm.pinned is below confirm.needed to its holders, except this peer.
+ * Returns true if @done will be called later, when all have answered or failed. Returns false,
+ * without calling @done, if no answer is awaited. */
 bool confirms_ask(struct confirms *all, struct cluster *cluster, void (*done)(void *arg),
 		  void *arg);
 

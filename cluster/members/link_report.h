@@ -54,7 +54,7 @@ bool link_report_is_complete(const struct link_report *report);
 
 /* Returns whether the members @a and @b count as connected, given their reports @of_a and @of_b.
  * They do if neither report lists the connection as missing. If one report is truncated, the other
- * one must also be complete. */
+ * one must be complete (link_report_is_complete). */
 bool link_report_allows(const struct link_report *of_a, const struct peerid *a,
 			const struct link_report *of_b, const struct peerid *b);
 

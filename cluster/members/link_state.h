@@ -53,16 +53,17 @@ void link_add_address(struct buf *list, const struct multiaddr *address, const s
 
 /* Guesses an address for a member's Kubo whose port is forwarded, or that does not announce its
  * address. The guess combines the IP address of @from, where the member's peer connected from, with
- * the TCP port of Kubo's @n announced addresses @addresses. Returns false if @from has no IP
- * address. */
+ * the TCP port of Kubo's @n announced @addresses, or with LINK_KUBO_PORT if none of them is a plain
+ * TCP address. Returns false if @from has no IP address. */
 bool link_guess_address(const struct multiaddr *addresses, size_t n, const struct multiaddr *from,
 			struct multiaddr *ret);
 
 /* Size of a buffer for a place, which is a text "host:port", including the final zero. */
 #define LINK_PLACE_MAX 80
 /* Selects the TCP address in @addresses that other machines are most likely to reach, and writes it
- * as "10.1.0.2:4001" or "[fd00::2]:4001". @own has the addresses of this machine. Returns false if
- * @addresses has no usable address. */
+ * as "10.1.0.2:4001" or "[fd00::2]:4001". @own has the addresses of this machine: an address close
+ * to them is preferred among equally reachable ones, but one with the same IP address is the last
+ * choice. Returns false if @addresses has no usable address. */
 bool link_place(const struct multiaddr *addresses, size_t n, const struct multiaddr *own,
 		size_t n_own, char ret[LINK_PLACE_MAX]);
 

@@ -37,9 +37,9 @@ void link_view_each_fault(const struct link_view *view,
 bool link_view_lacks_kubo(const struct link_view *view, const struct peerid *member);
 
 /* Returns a new JSON list with the IDs of @member and of the members connected to it. If the link
- * report of @member is incomplete, only the IDs in @peers are considered: the live members that it
- * has last listed, or NULL. Must not be called from a callback of cluster_each_member or
- * cluster_find_member. */
+ * report of @member is missing or incomplete, only the IDs in @peers are considered. @peers is a
+ * JSON list of the live members that @member has last reported, and may be NULL. Must not be called
+ * from a callback of cluster_each_member or cluster_find_member. */
 json_t *link_view_connected(const struct link_view *view, const struct peerid *member,
 			    const json_t *peers);
 

@@ -23,6 +23,8 @@ struct member_link {
 	/* The member's pings contain a link report. Such a member dials without delay, as this peer
 	 * does. */
 	bool gives_reports;
+	/* The state of each of the two connections while it is missing, indexed by enum
+	 * link_kind. */
 	struct outage outages[LINK_KINDS];
 	/* The remote address of the last connection to the member's peer; empty if there was
 	 * none. */

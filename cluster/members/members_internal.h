@@ -1,7 +1,7 @@
 /*
  * The state shared by members.c (the list of members, our own metrics) and members_ask.c (ID
- * requests). Only the loop's thread changes it. Times without a unit in their name are values of
- * members_now_ms.
+ * requests). Only the loop's thread changes it. Points in time are values of members_now_ms, except
+ * for those that end in _ns, which are Unix times.
  */
 #pragma once
 

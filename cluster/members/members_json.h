@@ -37,7 +37,7 @@ json_t *cluster_graph_json(const struct cluster *cluster);
 /* Returns the bytes exchanged with other peers for each protocol, in total and per second. */
 json_t *cluster_bandwidth_json(void);
 
-/* Returns the metric @metric as a JSON object. */
+/* Returns @metric as a JSON object. */
 json_t *cluster_metric_json(const struct metric *metric);
 
 /* Returns the list of alerts about expired metrics, newest first. *ret_newest_ns gets the Unix time

@@ -64,5 +64,9 @@ struct privacy_tally {
 	bool short_wait_over, long_wait_over;
 };
 
-/* Returns the mode that the peer is to have from now on, or PRIVACY_UNDECIDED if it has to wait. */
+/* Returns the mode that the peer is to have from now on, or PRIVACY_UNDECIDED if it has to wait.
+ * The peer keeps its mode if any member shares it. Otherwise, if a member has the opposite mode,
+ * the peer adopts that mode after the short wait. If no member has either mode, the peer decides
+ * after the long wait: it becomes open if it was not invited and a member states no mode, and
+ * otherwise keeps its mode. */
 enum privacy_mode privacy_decide(const struct privacy_tally *tally);

@@ -74,7 +74,8 @@ struct cluster_change {
 	 * timeout. */
 	bool refused;
 	/* Result: the number of items with each outcome, also after a dry run. An item is skipped
-	 * if its pin has changed meanwhile (see cluster_item.reverts and if_pinned). */
+	 * if its pin has changed meanwhile (cluster_item.reverts, or cluster_item.replaces with
+	 * if_pinned). An unpin with if_pinned that finds no pin counts as unchanged. */
 	uint64_t pinned, unpinned, unchanged, skipped;
 	/* Result: the number of added CIDs whose existing pin has kept other options than those
 	 * asked for (added.h). */

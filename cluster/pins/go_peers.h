@@ -5,8 +5,9 @@
  * So the Go peer keeps a temporary allocation at the end of the list (go_peers_keep).
  * replicas/repin.c removes it once replication_factor_min of the other holders report `pinned`. An
  * allocation is temporary if it exceeds replication_factor_max, or is on a Go peer that was written
- * to peers/remove (candidates_leaves). The holders of the old version of a pin also get temporary
- * allocations if none of them is to hold the new one (keep_replaced in pinning.c).
+ * to peers/remove no later than the pin's last change (candidates_leaves). The holders of the old
+ * version of a pin also get temporary allocations if none of them is to hold the new one
+ * (keep_replaced in pinning.c).
  *
  * In crdt mode, every peer counts as a Go peer until it has connected as pinfs, because this peer
  * may never have met a member that is down. A file in the data folder lists the peers that have

@@ -40,8 +40,8 @@ int pinning_repin(const struct store_txn *txn, const struct candidates_view *can
 		  const struct copies *copies, const struct peerid *drained, const struct cid *cid,
 		  struct pin *stored, struct pin *ret, struct err *e);
 
-/* Makes @ret a copy of the stored pin with the allocations of @item. Returns 1, 0 if the pin was
- * removed or no longer has the timestamp of @item, or a negative errno. */
+/* Makes @ret a copy of the stored pin with the allocations of @item and a new timestamp. Returns 1,
+ * 0 if the pin was removed or no longer has the timestamp of @item, or a negative errno. */
 int pinning_leave(const struct store_txn *txn, const struct cluster_item *item, struct pin *stored,
 		  struct pin *ret);
 

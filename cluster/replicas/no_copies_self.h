@@ -15,10 +15,10 @@ struct cluster;
 struct pin;
 struct store_txn;
 
-/* Makes the local Kubo keep @pin, a new version for all peers that was written here while no peer
- * that holds copies is reachable. @serial is the pin's serial number. Returns 1 once Kubo has
- * pinned all content, 0 if the caller must retry later, -EIO if Kubo lacks some content, or another
- * -errno. */
+/* Makes the local Kubo keep @pin, a new version of files/ that was written on this peer and is to
+ * be replicated on all peers. This is needed while no peer that holds copies is reachable. @serial
+ * is the pin's serial number. Returns 1 once Kubo has pinned all content, 0 if the caller must
+ * retry later, -EIO if Kubo lacks some content, or another -errno. */
 int no_copies_keep(struct cluster *cluster, const struct store_txn *txn, uint64_t serial,
 		   const struct pin *pin, struct err *e);
 

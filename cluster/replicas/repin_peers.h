@@ -87,7 +87,8 @@ bool repin_expects(const struct cluster *cluster, const struct peerid *peer);
  * partition is suspected. */
 bool repin_sees_all(const struct cluster *cluster);
 
-/* Records which grace periods have ended at the start of a pass. If @any is true, adds the peers
+/* Records which grace periods have ended at the start of a pass. @any is true for an automatic
+ * pass, and false for one that a user has requested. If it is true, the function adds the peers
  * that are still in their grace period to view->away, so that their copies count as live. Returns 0
  * or -ENOMEM. */
 int repin_await(struct cluster *cluster, bool any, struct candidates_view *view);

@@ -30,7 +30,8 @@ struct replicas_scan {
 	/* Since when pins have waited for their responsible member, in monotonic seconds. Other
 	 * members take over after some time (pins/responsible.h). */
 	int64_t lacking_s;
-	/* If it is set, the scan lists only the pins that are allocated to this member. */
+	/* The member whose pins are to be moved away, or empty. If a member is set, the scan lists
+	 * only the pins that are allocated to it. */
 	struct peerid drained;
 	/* With @gives_all, the scan also lists all pins that are allocated to this peer, because it
 	 * should hold no copies. With @gives_failed, it also lists those that this peer has failed
@@ -80,5 +81,5 @@ int replicas_scan(struct replicas_scan *scan);
 
 /* Marks the failed pins that the last part has moved away, so that this peer moves each of them
  * only once. Otherwise a pin that no peer can fetch would circulate forever. Call it on the writer
- * thread, for a scan with @gives_failed. Returns 0 or -errno. */
+ * thread, for a scan with scan->gives_failed. Returns 0 or -errno. */
 int replicas_mark_passed_on(const struct replicas_scan *scan, struct store_txn *txn);

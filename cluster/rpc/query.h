@@ -13,8 +13,8 @@ struct cluster_replies;
 /* A request with the verb CLUSTER_STATUSES or CLUSTER_RECOVER_ALL. */
 struct cluster_query {
 	struct cluster_request rq;
-	struct cluster_replies
-	    *replies; /* The result, which the query owns, or NULL after a failure. */
+	/* The result, which the query owns, or NULL after a failure. */
+	struct cluster_replies *replies;
 };
 
 /* ---- constructors. They return NULL if memory is short ---- */

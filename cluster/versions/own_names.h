@@ -26,9 +26,8 @@ struct cluster;
 struct own_names;
 
 /* Creates the state, without any renames. The module calls @save with @cluster to persist the
- * state:
- * @save must put the output of own_names_write on disk before it returns 0. Returns 0 or
- * -ENOMEM. */
+ * state. That callback must put the output of own_names_write on disk before it returns 0. Returns
+ * 0 or -ENOMEM. */
 int own_names_new(struct cluster *cluster, int (*save)(void *cluster), struct own_names **ret);
 
 /* Frees @names, which may be NULL. */

@@ -36,8 +36,10 @@ int removed_names_add(struct removed_names *names, const struct store_txn *txn,
  * the last removed_names_add. Returns 0 or a negative errno. */
 int removed_names_count(struct removed_names *names, struct store *store);
 
-/* Appends a warning for health/problems if many names were removed in a burst. Call it after
- * removed_names_count. Returns 0 or a negative errno. */
+/* Appends a warning for health/problems if many names were removed in a burst, which is a series of
+ * removals less than a minute apart. Many means more than 100 names, or more than two if that is
+ * also more than a tenth of all names. Call it after removed_names_count. Returns 0 or a negative
+ * errno. */
 int removed_names_explain(const struct removed_names *names, struct buf *out);
 
 /* Frees the recorded removals, and zeroes @names. */

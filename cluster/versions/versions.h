@@ -9,7 +9,9 @@
  *   base: the version that a user has edited to make a new one
  *   unstored changes: edits in this peer's overlay that are not in a version yet
  *   lineage: the version vector in the metadata of a pin. A pin that has one is stamped
- *   writer: an entry of that vector. Versions that share a writer are related: they are one folder
+ *   writer: a random ID under which one peer makes a series of versions. The vector has an entry
+ *     for each writer. Versions that share a writer are related: they are one folder
+ *   stamp: the logical timestamp of a version, which is a number and a writer (types/stamp.h)
  *   to cover, to supersede: a version covers another one if it includes all of its edits. It then
  *     supersedes it; if each covers the other, the later stamp wins
  *   head: a present stamped pin that no other one supersedes. The heads of a folder are merged
@@ -19,11 +21,13 @@
  *   new_version.c: the requests that store an edit, a removal or a merge
  *   retire.c: the part of such requests that makes present pins earlier versions
  *   retention.c: the rules for how long a version stays, as pure functions
- *   sweep.c: applies them as time passes, and finds what health/problems has to say
+ *   sweep.c: applies these rules as time passes, and collects lines for health/problems
  *   present.c: an index of the present versions, by writer and by name
  *   census.c, census_text.c: the folders with several pins or conflict copies, and their reports
- *   splits.c: keeps those up to date, and decides when this peer merges
+ *   splits.c: keeps the census up to date, and decides when this peer merges
  *   last_copy.c: unpins the versions that Kubo has kept beyond the pinset (store/history.h)
+ *   removed_names.c: the warning that many names were removed
+ *   are_stamped.c: whether new versions get stamps
  *   unshared.c: versions that no other member has yet
  *   folder_copies.c, copies_line.c: the numbers that users write to status/copies
  *   newcomer_steps.c, own_names.c, own_pins.c: joining a cluster with own folders
@@ -129,7 +133,7 @@ bool versions_have_relative(struct cluster *cluster, const struct lineage *linea
 int versions_conflicts(struct cluster *cluster, struct buf *out);
 
 /* Appends the path of each conflict copy, relative to files/ and ended by a zero byte. Returns 0, 1
- * if some folder has more copies than its pin lists, or a negative errno. */
+ * if some folder has more conflict copies than its pin lists, or a negative errno. */
 int versions_conflict_paths(struct cluster *cluster, struct buf *out);
 
 /* Protects the versions retired at or after the Unix time @since from expiry and eviction, because
