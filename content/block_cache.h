@@ -15,7 +15,7 @@
 
 struct unixfs_index;
 
-/* The size to which the cache is reduced after waiting tasks have run. */
+/* The size in bytes to which the cache is reduced after waiting tasks have run. */
 #define CONTENT_CACHE_BYTES ((size_t)64 << 20)
 
 /* How far the search for a block goes, from the widest search to the narrowest. */
@@ -109,8 +109,8 @@ void block_put_built(struct content *content, const struct cid *cid, const uint8
 /* Returns whether the bytes of the block are in the cache, so that block_get will not wait. */
 bool block_is_cached(struct content *content, const struct cid *cid);
 
-/* Appends the block to @out if it is cached, or if its bytes follow from its CID. Returns whether
- * it was appended. */
+/* Appends the block to @out if it is cached, or if the CID alone determines its bytes (cid_block).
+ * Returns whether it was appended. */
 bool block_copy(struct content *content, const struct cid *cid, struct buf *out);
 
 /* Moves the blocks for which the task waits to the front of the queue for other IPFS nodes, so that

@@ -12,8 +12,9 @@
 
 struct node;
 
-/* Returns the value for node.bulk_after of a folder that was listed: the number of the lookup that
- * is to start the bulk request. Returns 0 if the folder has too few files, or is too large. */
+/* Returns the value for node.bulk_after of a folder that was listed: a countdown of lookups in the
+ * folder, which starts the bulk request when it reaches 1. Returns 0 if the folder has too few
+ * files, or if their total or average size is too large. */
 uint32_t bulk_after(const struct folder_listing *listing);
 
 /* Starts the bulk request for @folder if it is due. While that request runs, the task waits for it

@@ -39,7 +39,9 @@ struct client_entry {
 	mode_t mode;
 	uint64_t size; /* in bytes; 0 for a folder */
 	int64_t mtime_ns;
-	bool is_guess;     /* The first block has not arrived, so the type or size may be wrong. */
+	/* The first block (the root of the entry's tree of blocks) has not arrived, so the type or
+	 * size may be wrong. */
+	bool is_guess;
 	bool is_read_only; /* The entry is in an earlier version, or was found through a CID. */
 	struct cid cid;    /* undefined while the entry has changes in the overlay */
 };

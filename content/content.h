@@ -56,7 +56,7 @@ struct content_cluster {
 
 	/* ---- callbacks that return at once ---- */
 
-	/* Keeps the versions that were replaced since the Unix time @since from expiring, because
+	/* Prevents the expiry of versions that were replaced since @since (Unix seconds), because
 	 * unstored changes may refer to their blocks. INT64_MAX means that all changes are safe. */
 	void (*keep)(void *arg, int64_t since);
 	/* Registers a hold: a temporary pin of @cid in the local Kubo, which lasts until @release
@@ -85,7 +85,8 @@ struct content_cluster {
 	bool (*wants_stamps)(void *arg);
 	/* Returns whether storing versions is suspended, as during a join. It may be NULL. */
 	bool (*is_paused)(void *arg);
-	/* Returns whether a present pin, under any name, is a version of the folder of @lineage. */
+	/* Returns whether a present pin, under any name, is a version of the same folder as
+	 * @lineage, the version vector of a version (types/lineage.h). */
 	bool (*has_relative)(void *arg, const struct lineage *lineage);
 	/* Takes the next merge job: an array of the concurrent versions of one folder, with this
 	 * peer's version first. The caller frees the array and calls @end_merge. Returns false if
@@ -116,8 +117,9 @@ struct content_options {
  * objects that @opt points to must outlive the tree. Returns 0 or -errno. */
 int content_new(const struct content_options *opt, struct content **ret, struct err *e);
 
-/* Has all changes stored now, for a shutdown that began at @began_ms (clock_mono_ms). Does not
- * wait: call it repeatedly. Returns true when each name is safe or has failed to be stored. */
+/* Requests that all changes are stored now, for a shutdown that began at @began_ms (clock_mono_ms).
+ * Does not wait: call it repeatedly. Returns true when each name is safe or has failed to be
+ * stored. */
 bool content_flush(struct content *content, int64_t began_ms);
 
 /* Begins the shutdown: from now on, tasks fail with -ESHUTDOWN instead of waiting. The kernel's
@@ -151,7 +153,8 @@ bool content_is_used(struct content *content);
 int content_progress(struct content *content, struct buf *out);
 
 /* Returns whether the top-level @name exists in the overlay, so that the pinset may not have it
- * yet. Also returns true if the disk is too busy to find out. */
+ * yet. Also returns true if the lock stays busy for 100 ms, or the redo log has not been replayed
+ * yet. */
 bool content_has_unstored(struct content *content, const char *name);
 
 /* Appends the lines of health/problems about files/ to @out, such as names that could not be stored

@@ -41,8 +41,8 @@ void durable_init(struct content *content);
 /* Requests a sync of all changes so far, without waiting for it. */
 void durable_sync_soon(struct content *content);
 
-/* Makes the task wait until the changes before its first call of this function are on disk. Returns
- * 0, CONTENT_WAIT, -ESHUTDOWN, or the error of the disk. */
+/* Makes the task wait until all changes are on disk that existed when the task first called this
+ * function. Returns 0, CONTENT_WAIT, -ESHUTDOWN, or the error of the disk. */
 int durable_sync_task(struct content_task *task);
 
 /* Blocks the calling thread until all changes so far are on disk, and releases the lock meanwhile.

@@ -26,8 +26,8 @@ struct early {
 	size_t n_queued;
 	struct list batches; /* the batches that are being uploaded, or that Kubo holds */
 	unsigned senders;    /* number of running sender threads */
-	int64_t
-	    paused_until_ms;   /* After a failure, no leaf is queued before this monotonic time. */
+	/* After a failure, no leaf is queued before this monotonic time. */
+	int64_t paused_until_ms;
 	uv_cond_t wake;        /* wakes a sender thread */
 	uv_cond_t batch_ended; /* is signalled when an upload has succeeded or failed */
 };
@@ -42,8 +42,8 @@ void early_deinit(struct content *content);
 void early_note_append(struct content *content, const struct node *file, size_t n);
 
 /* Claims an uploaded leaf for a version; each leaf can be claimed once. Returns true with its CID
- * and block size, and adds its struct hold to @holds unless it is there. The caller must release
- * those holds. Returns false if the caller has to build the leaf. If the leaf is being uploaded and
- * *@may_wait is set, waits without the lock; a timeout clears *@may_wait. */
+ * and block size, and adds its struct hold to @holds unless that array already contains it. The
+ * caller must release those holds. Returns false if the caller has to build the leaf. If the leaf
+ * is being uploaded and *@may_wait is set, waits without the lock; a timeout clears *@may_wait. */
 bool early_take(struct content *content, const struct leaf *leaf, bool *may_wait, struct buf *holds,
 		struct cid *ret, size_t *ret_bytes);

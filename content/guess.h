@@ -38,7 +38,8 @@ struct miss_budget {
 };
 
 /* Gets the attributes of the pin at @place, or guesses them if its first block is overdue. @reach
- * applies unless the caller has recent misses. Returns 0, CONTENT_WAIT or -errno. */
+ * limits the search for that block. If the calling thread has recent misses, its struct miss_budget
+ * sets the limit instead. Returns 0, CONTENT_WAIT or -errno. */
 int guess_pin_attr(struct content_task *task, const struct place *place, enum block_reach reach,
 		   struct attr *ret);
 

@@ -13,7 +13,8 @@
 struct content;
 
 /* Reads the lineage of the version @cid, even if it has left the pinset. Leaves @ret empty if
- * @shown ends with the CID's mark, as in "NAME~k3q7xyza". Returns 0 or -errno. */
+ * @shown is an alias that ends with the last characters of @cid, as in "NAME~k3q7xyza" (names.h).
+ * Returns 0 or -errno. */
 int heads_read_lineage(struct content *content, const char *shown, const struct cid *cid,
 		       struct lineage *ret);
 

@@ -73,8 +73,8 @@ int leases_await_expiry(struct content_task *task);
 void leases_note_version(struct content *content, const char *name, const struct cid *base,
 			 const struct cid *version);
 
-/* Ends the leases that a rename affects: that of a moved file, or the whole group if a folder has
- * left its top-level name. */
+/* Call it after @name in @folder was renamed to @to_name in @to_folder. Ends the affected leases:
+ * that of a moved file, or the whole group if a folder has left its top-level name. */
 void leases_note_move(struct content *content, uint64_t folder, const char *name,
 		      uint64_t to_folder, const char *to_name);
 

@@ -10,7 +10,8 @@
  *   - Until concurrent versions of a folder are merged, a peer gives the plain name to the
  *     version with its own last edit, and hides the versions that another one includes.
  *   - While the present version cannot be fetched, a peer falls back to the last version that it
- *     has completely. That happens if the peer that wrote it is down, or a block has stalled.
+ *     has completely. That happens if the peer that wrote it is down, or fetching a block
+ *     has stalled.
  *
  * Threads: functions that take a struct content need content.lock.
  */
@@ -64,8 +65,8 @@ int name_find(struct content *content, const char *versions, const char *name,
  * -ENOENT, or an error of the store. */
 int name_present(struct content *content, const char *name, struct named_pin *ret);
 
-/* Returns how the pin @cid relates to the top-level @name: whether it is a version of that name,
- * belongs to another name, or does not exist. */
+/* Returns how the CID @cid relates to the top-level @name: whether it is a version of that name,
+ * belongs to another name, or is not pinned. */
 enum name_use name_use(struct content *content, const char *name, const struct cid *cid);
 
 /* Returns whether the pin @cid was written through files/ of this peer, whatever its name is. */

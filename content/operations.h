@@ -4,7 +4,8 @@
  *
  * An operation acts on the target of its task: task->node, or the entry task->name of that folder.
  * A node is a file, folder or symbolic link that is identified by a number, and stays in memory
- * while a front end holds references to it.
+ * while a front end holds references to it. Its "first block" is the root of its tree of blocks,
+ * and has its attributes. names.h explains NAME~versions, and sync.h explains NAME~stored.
  *
  * Unless its comment says otherwise, each operation returns one of these results:
  *
@@ -111,8 +112,7 @@ int content_read(struct content_task *task, struct content_open *open, uint64_t 
 int content_list(struct content_task *task, struct content_open *open, uint64_t first);
 
 /* Gets the name and the type (S_IFMT bits, or 0 if unknown) of an entry that content_list has
- * loaded. The indexes 0 and 1 are "." and "..". Returns false if @index is beyond the last entry.
- */
+ * loaded. The indexes 0 and 1 are "." and "..". Returns false if @index is past the end. */
 bool content_entry(const struct content_open *open, uint64_t index, char name[NAME_MAX + 1],
 		   mode_t *ret_type);
 
@@ -181,5 +181,7 @@ int content_set_attr(struct content_task *task, const struct content_new_attr *a
 int content_flush_file(struct content_task *task, struct content_open *open);
 
 /* Waits until all changes are on the local disk. If sync(1) has opened @open, and storing the
- * changes in the cluster failed during that open, returns that error instead. */
+ * changes in the cluster failed during that open, returns that error instead. An unidentified
+ * program may be sync(1), so its fsync of the root or a top-level name also waits for the cluster,
+ * except for names with files that are open for writing. */
 int content_fsync(struct content_task *task, struct content_open *open);

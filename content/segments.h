@@ -49,8 +49,8 @@ int segments_open(struct segments *segments, bool create, struct err *e);
 /* Closes all file descriptors, without a sync. */
 void segments_close(struct segments *segments);
 
-/* Returns the size for segments, in bytes: a 64th of the disk, but at least 256 KiB and at most
- * SEGMENT_BYTES_MAX. */
+/* Returns the size in bytes at which the log starts a new segment: a 64th of the disk, but at least
+ * 256 KiB and at most SEGMENT_BYTES_MAX. */
 uint64_t segments_size(const struct segments *segments);
 
 /* Creates a ballast file of @bytes, or deletes it if @bytes is 0. Releases the lock meanwhile, and

@@ -2,9 +2,9 @@
  * Lets tasks wait until changes are safe, which means that they are pinned and that a peer which is
  * to store the pin has all its content.
  *
- * fsync(2) waits only for the local disk. The program sync(1) and readers of the virtual file
- * NAME~stored wait for the cluster. They do so in open, because the kernel locks the file or folder
- * during fsync. Writers wait for the cluster if the disk or the memory is full.
+ * fsync(2) normally waits only for the local disk. The program sync(1) and readers of the virtual
+ * file NAME~stored wait for the cluster. They do so in open, because the kernel locks the file or
+ * folder during fsync. Writers wait for the cluster if the disk or the memory is full.
  *
  * Threads: call the functions from a task, except for sync_disk_floor.
  */
@@ -15,8 +15,9 @@
 struct change;
 struct node;
 
-/* Has the top-level name of @change stored now, and waits until the changes that existed at the
- * task's first call are safe. Returns 0, CONTENT_WAIT, or -errno if storing has failed. */
+/* Requests that the top-level name of @change is stored now, and waits until the changes that
+ * existed at the task's first call are safe. Returns 0, CONTENT_WAIT, or -errno if storing has
+ * failed. */
 int sync_await_name(struct content_task *task, struct change *change);
 
 /* Waits, if the caller is sync(1), until the top-level name that contains the task's node is safe;

@@ -81,8 +81,8 @@ struct task_progress {
 
 	/* The following objects are allocated on demand, and freed when the task ends. */
 
-	struct folder_listing
-	    *listing;                 /* the entries read so far to check that a folder is empty */
+	/* The entries that were read so far to check that a folder is empty. */
+	struct folder_listing *listing;
 	struct partial_read *reading; /* the bytes that a read has collected so far */
 	struct unpin *unpin;          /* the request that unpins an earlier version (earlier.c) */
 };
@@ -130,8 +130,8 @@ struct content_task {
 
 /* ---- for the files of content/, which hold content.lock ---- */
 
-/* How long a failure to get a block also answers new tasks. The kernel repeats each failed read,
- * and the second read is not to wait again. */
+/* How long a failed fetch of a block is cached, so that new tasks get its error without a retry.
+ * The kernel repeats each failed read, and the second read must not wait again. */
 #define CONTENT_FAILED_MS 1000
 
 /* A read of a file that waits for a block, with the bytes that it has so far. */

@@ -14,7 +14,8 @@ struct err;
 struct inode;
 
 /* Sets @e to a message that says why @draft, an incompletely written file, is not stored, and what
- * the user can do. Returns -ENOSPC if a failed write has cut the file, and otherwise -EIO. */
+ * the user can do. Returns -ENOSPC if a failed write has left the file incomplete, and otherwise
+ * -EIO. */
 int unstored_explain_draft(struct content *content, const struct inode *draft, struct err *e);
 
 /* Writes the text that status/files shows for a top-level name to @out, or "" if it shows none. */

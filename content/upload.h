@@ -12,8 +12,9 @@
 #include "content/content.h"
 #include "util/bump.h"
 
-/* The request starts only when this many bytes are buffered, or at the commit. A version that
- * proves to be needless is seldom larger, so it costs no request. */
+/* The request starts only when this many bytes are buffered, or at the commit. The upload of a
+ * version that turns out to be unnecessary is seldom larger, so it is discarded without a
+ * request. */
 #define UPLOAD_FIRST_BYTES ((size_t)1 << 20)
 
 struct upload {

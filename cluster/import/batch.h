@@ -27,7 +27,7 @@ struct batch;
  * that string must outlive the batch. */
 struct batch *batch_new(const char *folder);
 
-/* Frees a struct batch. Accepts NULL. */
+/* Frees @batch, which points to a struct batch or is NULL. */
 void batch_free(void *batch);
 
 /* Selects the rules for text from the web page: "- CID" is a list item to pin, and unpinning a CID

@@ -18,7 +18,7 @@ struct restore_version {
 	bool is_present; /* true for a current version, false for an earlier one */
 };
 
-/* An array of versions. It may omit those of other folders than the restored one. */
+/* An array of versions. It only needs to contain the versions of the restored folder. */
 struct restore_versions {
 	struct restore_version *v;
 	size_t n;
@@ -28,7 +28,7 @@ struct restore_versions {
 struct restore {
 	const struct lineage *pin; /* the lineage of the imported pin, a current version */
 	struct restore_versions dumped, stored; /* the versions in the dump, and in the pinset */
-	int64_t now_s;
+	int64_t now_s;                          /* the current Unix time */
 	uint64_t random_bits; /* randomness for the writer ID in the new lineage */
 	const char *host;     /* the name of this peer */
 };

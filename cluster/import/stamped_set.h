@@ -1,7 +1,8 @@
 /*
  * A set of stamped pins: versions of folders in files/ that have a lineage (a version vector, see
- * types/lineage.h). It finds the versions of one folder by the writers that their lineages share.
- * For each pin, it stores only a copy of the lineage and whether the version is current.
+ * types/lineage.h). It finds the versions of one folder by the writer IDs (types/stamp.h) that
+ * their lineages share. For each pin, it stores only a copy of the lineage and whether the version
+ * is current.
  *
  * One thread at a time uses a set.
  */

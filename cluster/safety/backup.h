@@ -38,14 +38,14 @@ void backups_close(struct backups *backups);
 
 /* Writes a dump of the pinset in @txn and syncs it. The dump also includes the pins in @removed,
  * which may be NULL. If @name is "" or NULL, the name consists of serial and time, and an existing
- * dump of the same pinset is reused. Returns 0, -EEXIST if @name is taken, or an error such as
- * -ENOSPC, which leaves no file behind. */
+ * dump of the same pinset is reused. Returns 0, -EINVAL if @name is invalid (it must end in .json),
+ * -EEXIST if @name is taken, or an error such as -ENOSPC, which leaves no file behind. */
 int backups_make(struct backups *backups, const struct store_txn *txn,
 		 const struct removed *removed, const char *name, struct backup *ret,
 		 struct err *e);
 
 /* Deletes the oldest dumps beyond the configured number. Spares dumps that a user has named, the
- * newest dump that is over 24 hours old, and its successor. */
+ * newest dump that is over 24 hours old, and the next automatically named dump after that one. */
 void backups_rotate(struct backups *backups);
 
 /* Finds the dump with the lowest serial above @after. Returns 0, or -ENOENT if there is none. */

@@ -77,7 +77,8 @@ void complete_tick(struct cluster *cluster);
 /* Records that the open store has the pinset, for example after an import. */
 void complete_confirm(struct cluster *cluster);
 
-/* Forgets that this peer had a pinset. Call it after the user has emptied the peer. */
+/* Forgets that this peer had a pinset. Call it after the user has emptied the pinset
+ * (CLUSTER_CLEAN). */
 void complete_reset(struct cluster *cluster);
 
 /* Resets a raft peer that has no pins left because it was removed from its cluster. Call it after

@@ -1,7 +1,7 @@
 /*
  * Compares the pins of this crdt peer with those of its trusted peers. Each of them is asked for
- * its list of pins, which ipfs-cluster-service provides too, and the heads that it has announced
- * are looked up in the local history. complete_rules.h evaluates the results.
+ * its list of pins, which ipfs-cluster-service provides too, and the heads (newest CRDT blocks)
+ * that it has announced are looked up in the local history. complete_rules.h evaluates the results.
  *
  * This header also has the state that the comparison shares with complete.c. The cluster owns it.
  * Only the loop's thread changes it; other threads read the atomic and the constant fields.

@@ -34,7 +34,7 @@ enum complete_state {
 enum complete_event {
 	/* An import has succeeded, or a comparison with the other peers found no missing pins. */
 	COMPLETE_ON_CONFIRMED,
-	/* The user has emptied this peer. */
+	/* The user has emptied the pinset (CLUSTER_CLEAN). */
 	COMPLETE_ON_CLEANED,
 	/* The consensus engine has replaced the whole pinset. */
 	COMPLETE_ON_REPLACED,

@@ -65,7 +65,8 @@ struct removal_limit_removals {
 	/* The changes of the request, including its unpins, or NULL if there is no such list. */
 	const struct consensus_change *changes;
 	size_t n_changes;
-	/* The number of removals that the user has confirmed. If it covers @n, no limit applies. */
+	/* The number of removals that the user has confirmed. If it is at least @n, no limit
+	 * applies. */
 	uint64_t allowed;
 };
 

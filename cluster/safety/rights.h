@@ -14,7 +14,7 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-/* Stands for the group of a right for which none is configured. */
+/* The value in rights.groups for a right that has no configured group. */
 #define RIGHTS_NO_GROUP ((gid_t)-1)
 
 /* What a user can be allowed to do. RIGHT_WRITE and RIGHT_BACKUP also require RIGHT_READ. */
@@ -60,8 +60,8 @@ bool rights_hold(const struct rights *rights, enum right what, const struct righ
  * of the owner. */
 gid_t rights_content_group(const struct rights *rights);
 
-/* Returns whether a file in files/ with @mode grants @user all bits of @wanted (R_OK, X_OK), as the
- * kernel would decide it. Root and the owner can read everything. */
+/* Returns whether a file in files/ with @mode grants @user all bits of @wanted (R_OK, W_OK, X_OK),
+ * as the kernel would decide it. Always returns true for root and the owner. */
 bool rights_mode_allows(const struct rights *rights, const struct rights_user *user, mode_t mode,
 			unsigned wanted);
 

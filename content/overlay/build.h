@@ -40,7 +40,8 @@ struct built {
 	uint64_t size;    /* file size in bytes */
 	struct link link; /* the content of the entry in the new version */
 	/* Equal to @link, except for a folder whose only change is an mtime caused by temporary
-	 * entries. For such a folder, this links to its base. */
+	 * entries, which were added and removed again. For such a folder, @untouched links to its
+	 * base. */
 	struct link untouched;
 	bool is_folder;
 	bool keeps_base; /* the version keeps the entry that the parent folder's base has */
@@ -60,8 +61,8 @@ struct build {
 	/* Makes build_send also upload the blocks that build_load has read, because Kubo may have
 	 * lost blocks that only the previous version has. */
 	bool resends;
-	/* The top-level name is a single file, whose first block is cached like that of a
-	 * folder. */
+	/* The snapshot has no entries below the top-level name, as for a single file. The first
+	 * block of a file is then cached like that of a folder. */
 	bool is_one_file;
 
 	struct buf early_holds; /* array of the struct hold that version_io.take_leaf has added */

@@ -64,7 +64,8 @@ struct change {
 	/* The times of the first and the last change since the last snapshot. All times in
 	 * milliseconds are by the monotonic clock. */
 	int64_t first_ms, last_ms;
-	int64_t pinned_ms;  /* when the pending version was pinned, or until then, built */
+	/* When the pending version was pinned, or when it was built if it is not pinned yet. */
+	int64_t pinned_ms;
 	int64_t tried_ms;   /* when the last attempt ended */
 	int64_t asked_ms;   /* when a program last began to wait for a version */
 	int64_t failing_ms; /* when attempts began to fail; 0: they are not failing */
@@ -145,8 +146,8 @@ int64_t changes_safe_until(const struct overlay *overlay);
  * NULL, with INT64_MAX, if no attempt is scheduled. */
 struct change *change_next(struct overlay *overlay, int64_t *ret_due_ms);
 
-/* Returns whether a new version of the name is due, and does not have to wait for the other name of
- * a move. */
+/* Returns whether a new version of the name is due, and does not have to wait for @change->partner,
+ * to or from which content was moved. */
 bool change_may_build(const struct overlay *overlay, const struct change *change);
 
 /* Requests that the changes of the name before the sequence number @seq are stored at once, for a

@@ -31,7 +31,7 @@
  *   schedule.c          when a name is stored
  *   rebase.c            moving an idle name to the version of another peer
  * File operations
- *   drafts.c            files that are written in one go
+ *   drafts.c            files that are being written from scratch
  *   overlay.c           path resolution, attributes and copy-up
  *   files.c             open, read, write and truncate
  *   entries.c           create, link, remove and rename
@@ -95,8 +95,8 @@ int name_read_lineage(const struct overlay *overlay, const char *name, enum line
 void name_put_lineage(struct overlay *overlay, const char *name, enum lineage_of which,
 		      const struct lineage *lineage);
 
-/* Adds records to the open batch that move a lineage to another name or role. Does nothing if @from
- * lacks the lineage. */
+/* Adds records to the open batch that make the lineage @from_which of the name @from the lineage
+ * @to_which of the name @to, and delete the source. Does nothing if @from lacks the lineage. */
 void name_move_lineage(struct overlay *overlay, const char *from, enum lineage_of from_which,
 		       const char *to, enum lineage_of to_which);
 
@@ -142,11 +142,12 @@ int change_note_move(struct overlay *overlay, struct change *to, struct change *
 void change_read_state(const struct overlay *overlay, const struct change *change,
 		       struct name_state *ret);
 
-/* Writes @state as the ITEM_NAME of the name, in a batch of its own. Returns 0 or -errno. */
+/* Writes @state as the ITEM_NAME of the name, in a batch of its own (see change_end_batch).
+ * Returns 0 or -errno. */
 int change_commit(struct overlay *overlay, struct change *change, struct name_state *state);
 
-/* Adds @state as the ITEM_NAME of the name to the open batch, and commits the batch. Returns 0 or
- * -errno. */
+/* Adds @state as the ITEM_NAME of the name to the open batch, and commits the batch. First sets
+ * @state->uid to the user in @change->caller. Returns 0 or -errno. */
 int change_end_batch(struct overlay *overlay, struct change *change, struct name_state *state);
 
 /* Returns whether all changes of the name are safe, and no attempt is running. */
@@ -155,18 +156,19 @@ bool change_is_idle(const struct change *change);
 /* ---- rebase.c ---- */
 
 /* Moves an idle top-level name to the version that the pinset has now, if that differs from its
- * base. Returns 0, OVERLAY_WAIT, -EINTR or -ESHUTDOWN. After a conflict or another error, it
- * returns 0, and the rebase is retried after a minute. */
+ * base. Returns 0, OVERLAY_WAIT, -EINTR, -ESHUTDOWN, or the error of looking up the name's pin.
+ * After a conflict or another error, it returns 0, and the rebase is retried after a minute. */
 int overlay_rebase(struct overlay *overlay, const char *name);
 
 /* ---- drafts.c ---- */
 
 /* Returns whether a file becomes a draft when it is created or emptied through a descriptor with
- * these open(2) flags. */
+ * these open(2) flags: O_TRUNC or O_WRONLY, and not O_APPEND. */
 bool draft_begins_with(int flags);
 
 /* Makes @inode a draft, and adds its ITEM_DRAFT to the open batch. @previous is the content that
- * versions get until the draft ends, or NULL for a new file. The caller puts the inode. */
+ * versions get until the draft ends, or NULL for a new file. The caller adds @inode to the batch
+ * with redo_put_inode. */
 void draft_begin(struct overlay *overlay, struct inode *inode, const struct inode *previous);
 
 /* Calls change_touch for the name whose versions contain @inode, if any do. Call it before
@@ -181,7 +183,7 @@ void inode_count_bytes(struct overlay *overlay, const struct inode *inode, uint6
 int draft_prepare_end(struct overlay *overlay, const struct inode *inode);
 
 /* Turns a draft into an ordinary file, and adds the records for that to the open batch. The caller
- * puts the inode. Does nothing if @inode is no draft. */
+ * adds @inode to the batch with redo_put_inode. Does nothing if @inode is no draft. */
 void draft_end(struct overlay *overlay, struct inode *inode);
 
 /* Turns a draft into an ordinary file, in a batch of its own. Returns 0 or -errno. */

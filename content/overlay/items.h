@@ -56,8 +56,8 @@ enum draft_flaw {
 	DRAFT_DAMAGED, /* a part of the log could not be read */
 };
 
-/* The state of a draft: a file that a program writes in one go, and that versions omit until it is
- * complete. */
+/* The state of a draft: a file that a program writes from scratch. Until it is complete, versions
+ * have the previous content, or omit the file if it is new. */
 struct draft {
 	int64_t since_ns; /* wall-clock time at which the draft began; 0: the file is no draft */
 	bool closed;      /* a descriptor of the file was closed after the last write */

@@ -3,8 +3,8 @@
  * The log never overwrites the bytes of an extent, so equal positions mean equal blocks. This lets
  * a leaf be uploaded while the file is still being written, and be reused by the next version.
  *
- * Any thread that may read the map. A struct leaf is a plain value, and does not keep its bytes in
- * the log.
+ * Any thread that may read the map may call the functions. A struct leaf is a plain value, and does
+ * not keep its bytes in the log.
  */
 #pragma once
 

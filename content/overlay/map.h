@@ -27,13 +27,15 @@ enum item_kind {
  * use are 0 or "". */
 struct key {
 	enum item_kind kind;
+	/* @id is the first number of the key (see enum item_kind), and @end the end offset of an
+	 * extent. */
 	uint64_t id, end;
 	const char *name;
 };
 
 /* A key with its encoded value. Neither changes once the item is in a map. */
 struct item {
-	uint64_t id, end;
+	uint64_t id, end;    /* as in struct key */
 	uint64_t seq;        /* sequence number of the change that created the item */
 	uint32_t segment;    /* the oldest log segment that has the item's record or data */
 	uint32_t references; /* number of tree nodes that share the item */
@@ -65,8 +67,9 @@ struct map *map_snapshot(struct map *map);
 /* Drops a reference to a map or snapshot, and frees the items that no other one shares. */
 void map_release(struct map *map);
 
-/* Adds or replaces the item with @key, copying key and value. Pointers to a replaced item become
- * invalid unless a snapshot has it. Returns 0, or -ENOMEM with the items unchanged. */
+/* Adds or replaces the item with @key, copying key and value. @seq and @segment become item.seq and
+ * item.segment. Pointers to a replaced item become invalid unless a snapshot has it. Returns 0, or
+ * -ENOMEM with the items unchanged. */
 int map_put(struct map **map, const struct key *key, uint64_t seq, uint32_t segment,
 	    const void *value, size_t size);
 

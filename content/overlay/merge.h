@@ -13,8 +13,8 @@ struct unit {
 	struct stamped_entry files[UNIT_FILES];
 };
 
-/* Returns the latest entry_stamps.born among the files of @unit. Its number is 0 if the unit has no
- * file. */
+/* Returns the stamp of the last version that wrote a file of @unit (entry_stamps.born). The stamp's
+ * number is 0 if the unit has no file. */
 struct stamp unit_born(const struct unit *unit);
 
 /* Returns 1 if both units have the same files with the same bytes, 0 if not, or -errno. @names are

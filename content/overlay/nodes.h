@@ -72,7 +72,7 @@ struct node {
 	/* A folder NAME~versions exists until this monotonic time even if it is empty. */
 	int64_t stays_until_ms;
 	/* Read-ahead for a listed folder of small files: the number of lookups until all its blocks
-	 * are fetched with one request. 0 if none is planned. */
+	 * are fetched with one request (content/bulk.h). 0 if no such request is planned. */
 	uint32_t bulk_after;
 	bool bulk; /* the read-ahead request for all blocks of this folder is running */
 	/* The number of bytes in the folder's block after the entry that was last looked up. It

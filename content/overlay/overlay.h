@@ -15,8 +15,12 @@
  *   safe             A version is safe when a peer that is to keep it has all of its blocks.
  *   retire           to drop the changes that a safe version includes from the overlay
  *   pending          A version is pending from its build until it is retired.
- *   draft            a file that a program writes in one go. Until it is complete, versions have
- *                    the previous content.
+ *   draft            a file that a program has created or emptied, and writes from scratch. Until
+ *                    it is complete, versions have the previous content, or omit a new file.
+ *   first block      the root of the tree of blocks of a file or folder; it has the attributes
+ *   stamp            the logical timestamp of a version, which merging needs (types/stamp.h)
+ *   lineage          the version vector of a version: the edits it includes (types/lineage.h)
+ *   rebase           to make another peer's version the base of a name whose changes are safe
  *
  * This folder has no FUSE, threads, clock or system calls. The caller owns the struct overlay,
  * holds one lock during all functions, sets the time, and supplies the disk (struct redo_disk), the
@@ -185,8 +189,8 @@ void overlay_deinit(struct overlay *overlay);
  * afterwards. */
 void overlay_forget(struct overlay *overlay);
 
-/* Returns the mode that programs see for a stored or requested @mode. The owner can always read a
- * file and enter a folder, so that copying works. */
+/* Returns the mode that programs see for a stored or requested @mode, without the setuid, setgid
+ * and sticky bits. The owner can always read a file and enter a folder, so that copying works. */
 mode_t overlay_mode(mode_t mode);
 
 /* Derives the attributes of a file, folder or symbolic link from its first block. @untimed_ns is
@@ -261,11 +265,11 @@ int overlay_relabel(struct overlay *overlay, const char *from, const char *to);
 int overlay_open(struct overlay *overlay, struct node *node, int flags, struct overlay_file *ret);
 
 /* Handles each close(2) of a descriptor: marks a draft as closed, so that the recovery after a
- * crash counts it as complete. */
+ * crash counts it as complete. Does nothing if @file is read-only, or @file->failed is set. */
 int overlay_flush(struct overlay *overlay, struct overlay_file *file);
 
-/* Handles fsync(2): ends the file's draft, so that the next version includes the file. The caller
- * syncs the log afterwards. */
+/* Handles fsync(2): ends the file's draft, so that the next version includes the file. Does nothing
+ * if @file is read-only, or @file->failed is set. The caller syncs the log afterwards. */
 int overlay_fsync(struct overlay *overlay, struct overlay_file *file);
 
 /* Releases @file after its last descriptor was closed. The last writer ends a draft, unless one of

@@ -6,7 +6,7 @@
  *
  * Invariants:
  *   1. Replaying the segments gives the map.
- *   2. After a power failure, the map is as it was after some batch, not before redo.synced.
+ *   2. After a power failure, the map is as it was after the batch redo.synced or a later one.
  *   3. A file is deleted only when the batches that made it garbage are on disk, and no snapshot
  *      needs it.
  *
@@ -204,7 +204,8 @@ int redo_read(const struct redo *log, const struct extent *extent, uint64_t off,
 int redo_sync(struct redo *log);
 
 /* Syncs the log at shutdown, and starts a new segment, which lets the next replay detect that the
- * previous one was truncated. May release the lock. Returns 0 or -errno. */
+ * previous one was truncated. Starts no segment if the map is empty. May release the lock. Returns
+ * 0 or -errno. */
 int redo_seal(struct redo *log);
 
 /* ---- redo_clean.c ---- */

@@ -5,12 +5,13 @@
  * other one includes. docs/merging.md has the rules.
  *
  * The functions read and write blocks only through a struct build, in which the caller sets
- * @limits, @io, @stamps and the limit of @memory. Returned links are valid as long as the build,
- * and the caller uploads their blocks with build_send. Any thread, without the lock of the overlay.
+ * build.limits, build.io, build.stamps and build.memory.left. Returned links are valid as long as
+ * the build, and the caller uploads their blocks with build_send. Any thread may call the
+ * functions, without the lock of the overlay.
  *
  * Invariants of a merge, which merge_check_invariants checks:
  *   1. The result includes all edits of each head.
- *   2. The result adds no edit. So merges of the same edits cover each other, and peers converge.
+ *   2. The result adds no edit. So merges of the same edits are equivalent, and peers converge.
  *   3. The result has the stamp of the merge, which is later than the stamp of each head.
  *   4. An entry in which two heads differ keeps its entry_stamps.changed only if it comes from a
  *      head that has seen the other head's entry. Otherwise it gets the stamp of the merge, even if

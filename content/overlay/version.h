@@ -4,7 +4,7 @@
  *
  *   freeze   Take a snapshot of the overlay. Its sequence number identifies the version.
  *   build    Upload the blocks in which the snapshot differs from its bases to Kubo.
- *   stamp    If the folder can need a merge, stamp what differs from the previous version.
+ *   stamp    If the folder may have to be merged, stamp the changed entries (stamping.h).
  *   note     Record the new CIDs in inode.built, and sync the log.
  *   pin      Add the version to the pinset.
  *   retire   Once the version is safe, make its CIDs the bases, and drop the items it includes.
@@ -129,7 +129,8 @@ struct version_io {
 	bool (*wants_stamps)(void *arg);
 
 	/* Sets @ret to the lineage of the last version of @name, if that version is stamped, and
-	 * its folder was removed and lives on under no other name. Otherwise @ret stays empty. */
+	 * its folder was removed and does not exist under another name. Otherwise @ret stays
+	 * empty. */
 	int (*removed_lineage)(void *arg, const char *name, struct lineage *ret);
 };
 
