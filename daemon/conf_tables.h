@@ -38,6 +38,8 @@ extern const struct conf_codec conf_multiaddr;
 
 /* Parses a string into a struct peerid. The wildcard "*" gives an ID of length 0. */
 extern const struct conf_codec conf_peerid;
+
+/* The ranges of numbers from 1 upwards, and from 0 upwards. */
 extern const struct conf_range conf_positive, conf_not_negative;
 
 /* Describes the key named @key. Its value is validated, and only kept in the JSON document. */

@@ -50,6 +50,8 @@ struct daemon {
 	/* A descriptor of /proc/self/mountinfo, which is polled to detect an unmount. It is -1
 	 * without a mount or without /proc. */
 	int mounts;
+	/* Runs the periodic work, whose runs @ticks counts. During the shutdown, it polls
+	 * fs_flush. */
 	uv_timer_t tick;
 	unsigned ticks;
 	struct spare spare;

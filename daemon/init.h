@@ -59,6 +59,7 @@ struct init_options {
 struct init_result {
 	bool new_identity; /* True if an identity was created, false if one existed. */
 	bool kept_config;  /* True if an existing service.json was left unchanged. */
+	/* True if the peerstore file was written. */
 	bool new_peerstore;
 	size_t n_peers; /* The number of addresses written to the peerstore. */
 	char id[PEERID_TEXT_MAX];

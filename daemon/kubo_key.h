@@ -4,8 +4,8 @@
  */
 #pragma once
 
-/* Prints the path of the configuration @folder, and writes the swarm key there, which is derived
- * from the cluster secret. It writes nothing if the configuration is invalid. An existing key also
- * stays if a peer is running or no secret is set, because the peer's environment may have another
- * secret. */
+/* Prints the path of the configuration @folder, derives the swarm key from the cluster secret, and
+ * writes the key to a file in @folder. It writes no file if the configuration is invalid. An
+ * existing key also stays if a peer is running or no secret is set, because the peer's environment
+ * may have another secret. */
 void kubo_key_tell(const char *folder);

@@ -35,8 +35,9 @@ struct mountpoint {
  * there. The caller frees the path. Returns 0 or -errno. */
 int mountpoint_find(const struct options *options, struct mountpoint *ret, struct err *e);
 
-/* Writes the absolute @path to @ret, with symbolic links resolved. Returns the number of missing
- * folders at its end, or -errno if it is invalid or those folders could not be created. */
+/* Writes the absolute @path to @ret, with symbolic links resolved, and creates nothing. Returns the
+ * number of missing folders at its end, or -errno if @path is invalid or this user may not create
+ * those folders. */
 int mountpoint_resolve(const char *path, char ret[PATH_MAX], struct err *e);
 
 /* Creates the mount point if it is missing, and records it in @data_folder. It also removes another

@@ -37,8 +37,10 @@ struct options {
 	/* The text given to --join, or empty. It contains the secret, so it is wiped in argv. */
 	struct buf invitation;
 	unsigned invitation_words; /* The number of arguments that made up the invitation. */
+	/* --on-demand: hold no copies, and fetch content only when it is read. */
 	bool on_demand;
 	bool no_trust; /* Do not add the bootstrap peers to the trusted peers. */
+	/* The options -f and -d, and -o offline, ro, fresh and salvage; see options_help. */
 	bool foreground, debug, offline, read_only, fresh, salvage;
 	bool no_mount; /* Serve only the HTTP interfaces, without a FUSE mount. */
 	bool by_mount; /* True if the arguments show that mount(8) has started pinfs. */

@@ -43,6 +43,7 @@ struct welcome {
 	/* @has_explained is true once the reasons for a slow join were logged. */
 	bool is_running, has_joined, has_explained;
 	size_t n_failed; /* The number of bootstrap peers whose dial has failed. */
+	/* The loop times (uv_now) of welcome_start, and at which the peer had joined. */
 	uint64_t start_ms, joined_ms;
 	struct buf said; /* The lines that were already printed, to avoid repeating them. */
 };

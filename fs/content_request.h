@@ -34,6 +34,7 @@ struct content_request {
 	/* The arguments of the operation. Only the member with the operation's name is valid. */
 	union {
 		struct {
+			/* The kernel may cache the name for a long time (content/leases.h). */
 			bool may_lease;
 		} lookup;
 		struct {

@@ -4,8 +4,8 @@
  *
  * Owners are not stored. A guest is a user other than root and the user who runs pinfs. Files that
  * a guest creates belong to the group that may change pins, and that group gets the owner's
- * permissions. Only an owner may set modes and times, so a guest is reported as the owner of group-
- * writable files, and of the files that this guest has just created.
+ * permissions. Only an owner may set modes and times, so a guest is reported as the owner of
+ * group-writable files, and of the files that this guest has just created.
  *
  * Threads: any, until the kernel request @req is answered, unless a function says otherwise.
  */

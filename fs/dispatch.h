@@ -73,7 +73,8 @@ void do_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t newparent, const char *n
 /* Answers with the target of a symbolic link. */
 void do_readlink(fuse_req_t req, fuse_ino_t ino);
 
-/* Opens a folder. A folder that shows pins needs the right to list them. */
+/* Opens a folder. A folder that lists pins is refused while the pinset is incomplete
+ * (call_may_list). */
 void do_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 
 /* Answers with at most @size bytes of the folder entries after the position @off. */

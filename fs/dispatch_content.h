@@ -56,7 +56,7 @@ void do_content_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *f
 /* Handles fsync(2) of a file or folder: answers when all changes are on the local disk. */
 void do_content_fsync(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 
-/* Opens a folder. The root of files/ needs the right to list pins. */
+/* Opens a folder. The root of files/ is refused while the pinset is incomplete (call_may_list). */
 void do_content_opendir(fuse_req_t req, fuse_ino_t ino);
 
 /* Answers with at most @size bytes of folder entries, starting at the index @off.

@@ -19,8 +19,9 @@
  * invalid; unlike ipfs-cluster-service, pinfs then pins nothing. */
 int rest_pin_options(const struct http_query *query, struct cluster_item *item, struct err *e);
 
-/* Appends a warning for the client if content that @change has added was already pinned, and its
- * pins have kept options other than the requested ones. Otherwise appends nothing. */
+/* Appends a warning for the client about each item of @change that adds content (cluster_item.adds)
+ * which was already pinned, if the existing pin has kept other options than the requested ones.
+ * After the first few items, the rest are only counted. */
 void rest_explain_added(const struct http_request *rq, const struct cluster_request *change,
 			struct buf *out);
 
@@ -37,8 +38,8 @@ bool rest_read_statuses(const char *filter, uint32_t *ret);
 /* ---- the parameters of POST /add ---- */
 
 struct add_options {
-	/* The options for Kubo. Their strings point into the query, and the caller sets their
-	 * member type. */
+	/* The options for Kubo, whose strings point into the query. The caller sets kubo.type to
+	 * the Content-Type of the request. */
 	struct kubo_add_options kubo;
 	bool no_pin;
 	bool wrap;   /* wrap all uploaded files in a new folder */

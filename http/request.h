@@ -23,7 +23,7 @@
  *     http_reply_raw      any other type of content
  *
  * Routes use the peer only through the public headers of cluster/:
- *  - To read, call its functions for any thread, or begin a store_read and end it before returning.
+ *  - To read, call their thread-safe functions, or begin a store_read and end it before returning.
  *  - To change something or to ask other members, call http_ask. It posts a cluster_request without
  *    blocking, and calls back on the HTTP thread with the result. `rq` lives until then.
  *  - To use the content of files/, start a job (http/web/job.h), which has a thread of its own.
@@ -100,8 +100,8 @@ struct http_route {
 	 * arrived, and may reply to refuse the request. */
 	void (*begin)(struct http_request *rq);
 	/* Consumes a piece of a streamed request body, and returns the number of bytes accepted.
-	 * For backpressure, it calls http_pause and returns 0; it gets the rest after http_resume.
-	 * @handle runs after the last piece. */
+	 * For backpressure, it calls http_pause and returns less than @n; it gets the rest after
+	 * http_resume. @handle runs after the last piece. */
 	size_t (*take)(struct http_request *rq, const void *data, size_t n);
 };
 
@@ -148,6 +148,7 @@ struct http_request {
 	void (*on_turn)(struct http_request *rq);
 	struct http_asked *asked; /* the pending cluster request of http_ask, or NULL */
 	void (*on_answer)(struct http_request *rq, struct cluster_request *peer_rq, int status);
+	/* the callback of http_ask_replacement */
 	void (*on_replaced)(struct http_request *rq, struct cluster_request *peer_rq, int status);
 	struct http_groups *groups; /* the groups of @uid; NULL if they were not looked up */
 	http_next next;             /* the producer of a streamed reply */
@@ -156,11 +157,14 @@ struct http_request {
 	struct buf page; /* the last chunk from @next; the bytes before @page_at were sent */
 	size_t page_at;
 	int stream_end; /* last result of @next: 1 if more follows, 0 at the end, or -errno */
+	/* an empty stream gets the status 200 instead of 204 */
 	bool stream_always;
 	struct err stream_error;
 	uint64_t bytes; /* size of the reply's body so far, for the access log */
 	char *text;     /* the request's path and query, normalised but not decoded */
 	char *storage;  /* the buffer that @vars point into */
+	/* The request's headers were processed; the complete request was dispatched; http_pause is
+	 * in effect; sending of the reply has begun. */
 	bool begun, handled, suspended, sent;
 	bool is_public;  /* the request needs no password, such as GET /health */
 	bool taking;     /* the body is being received */

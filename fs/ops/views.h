@@ -28,8 +28,8 @@ struct view_row {
 	char text[STATUS_ERROR_MAX]; /* storage for an error text */
 };
 
-/* Finds the pin or pending unpin with this serial. Returns 0, -ESTALE if it no longer exists, or
- * another -errno. */
+/* Finds the pin or pending unpin with this serial, its sequence number in the store. Returns 0,
+ * -ESTALE if it no longer exists, or another -errno. */
 int view_row(struct call *call, uint64_t serial, struct view_row *ret);
 
 /* Finds the pin or pending unpin with the file name "<cid>.json". Returns 0, -ENOENT if there is

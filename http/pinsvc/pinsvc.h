@@ -34,8 +34,9 @@ void pinsvc_delegates_clear(struct pinsvc_delegates *delegates);
 int pinsvc_delegates_write(const struct pin *pin, const struct pinsvc_delegates *delegates,
 			   struct buf *out);
 
-/* Returns the overall status of a pin. @holders has the bit 1 << enum status for the status of each
- * peer to which the pin is allocated. */
+/* Returns the overall status of a pin: the first of failed, queued, pinning and pinned that applies
+ * to any peer, or else queued. @holders has the bit 1 << enum status for the status of each peer to
+ * which the pin is allocated. */
 enum pinsvc_status pinsvc_status_of(uint32_t holders);
 
 /* Appends the specification's PinStatus object for @pin, without a newline. @why explains why the

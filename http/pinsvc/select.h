@@ -32,6 +32,7 @@ struct pinsvc_selection {
 
 	/* private */
 	const struct store_txn *txn; /* read transaction of the current step */
+	/* the current stage of the selection: an enum stage of select.c */
 	unsigned stage;
 	/* Serials of the pins whose creation times the query gives as "before" and "after". 0 if
 	 * the time is absent or belongs to no pin. */

@@ -1,6 +1,6 @@
 /*
- * The IPFS proxy. It offers Kubo's RPC API, but applies the pin and repository commands to the
- * cluster, and forwards all others to Kubo.
+ * The IPFS proxy. It offers Kubo's RPC API, but applies pin/{add,ls,rm,update} and repo/{gc,stat}
+ * to the cluster, and forwards all others to Kubo.
  *
  * Private to http/proxy/. Everything runs on the HTTP thread, and the state of a command belongs to
  * its request.
@@ -154,13 +154,14 @@ int proxy_write_cid(const struct http_request *rq, const struct cid *cid, struct
 /* Handles pin/add: pins the arguments in the cluster. */
 void proxy_pin_add(struct http_request *rq);
 
-/* Handles pin/ls: lists the cluster's pins in Kubo's format. */
+/* Handles pin/ls: lists the cluster's pins, or only those in the arguments, in Kubo's format. */
 void proxy_pin_ls(struct http_request *rq);
 
-/* Handles pin/rm: removes the arguments from the cluster's pinset. */
+/* Handles pin/rm: removes the arguments from the cluster's pinset, either all of them or none. */
 void proxy_pin_rm(struct http_request *rq);
 
-/* Handles pin/update: pins the second argument as an update of the first one. */
+/* Handles pin/update: pins the second argument as an update of the first one. Then unpins the first
+ * one, unless the option "unpin" is false. Equal arguments change nothing. */
 void proxy_pin_update(struct http_request *rq);
 
 /* Handles repo/gc: collects garbage in the Kubo of every member. */

@@ -24,6 +24,8 @@ struct add_pins {
 	struct buf roots;  /* array of struct add_root */
 
 	size_t next; /* index of the root being pinned, or of the guard being unpinned */
+	/* @done is the callback of add_pins_secure, and @ended that of add_pins_end_guards. Each
+	 * gets @arg. */
 	kubo_done done;
 	void *arg;
 	struct http_front *front;
@@ -53,8 +55,9 @@ void add_pins_lend(const struct add_pins *pins);
  * cluster does not need. */
 void add_pins_end(struct add_pins *pins);
 
-/* Unpins the guards, or leaves that to the tracker, and calls @ended, possibly before it returns.
- * Call it at the end of the upload, after closing @pins->kubo. */
+/* Hands the guards to the tracker for unpinning or, if unpin_disable is set, unpins them directly.
+ * During a shutdown, it does neither. Calls @ended, possibly before it returns. Call it at the end
+ * of the upload, after closing @pins->kubo. */
 void add_pins_end_guards(struct add_pins *pins, struct http_front *front, void (*ended)(void *arg),
 			 void *arg);
 

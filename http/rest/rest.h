@@ -12,7 +12,7 @@
 
 #define REST_NOT_PINNED "pin is not part of the pinset"
 
-/* Returns whether the query has local=true, which limits the request to this peer. */
+/* Returns whether the parameter "local" is true, which asks only about this peer. */
 bool rest_is_local(const struct http_request *rq);
 
 /* ---- pins.c: the pinset ---- */
@@ -25,12 +25,14 @@ int rest_write_stored(struct cluster *cluster, const struct cid *cid, struct buf
 /* Handles GET /allocations/{cid}: replies with the pin as the pinset stores it. */
 void rest_get_allocation(struct http_request *rq);
 
-/* Handles GET /allocations: streams the pins of the pinset. */
+/* Handles GET /allocations: streams the pins of the pinset. "filter" selects their types. */
 void rest_get_allocations(struct http_request *rq);
 
 /* ---- network.c ---- */
 
-/* Handles DELETE /peers/{peer}: removes a member from the cluster. */
+/* Handles DELETE /peers/{peer}: removes a member in raft mode. In crdt mode, it reallocates the
+ * peer's pins unless disable_repinning is set, and replies 500 in either case, as
+ * ipfs-cluster-service does. */
 void rest_delete_peer(struct http_request *rq);
 
 /* Handles GET /health/alerts: lists the alerts about members whose metrics have expired. */
@@ -45,16 +47,19 @@ void rest_get_graph(struct http_request *rq);
 /* Handles GET /id: describes this peer and its Kubo. */
 void rest_get_id(struct http_request *rq);
 
-/* Handles GET /monitor/metrics/{name}: lists the members' latest values of the metric. */
+/* Handles GET /monitor/metrics/{name}: lists each member's latest value of the metric, unless that
+ * value is expired or invalid. */
 void rest_get_metric(struct http_request *rq);
 
 /* Handles GET /monitor/metrics: lists the names of the metrics. */
 void rest_get_metric_names(struct http_request *rq);
 
-/* Handles GET /peers: describes each member of the cluster. */
+/* Handles GET /peers: describes each member on one line, starting with this peer. In crdt mode,
+ * members that are down are omitted. */
 void rest_get_peers(struct http_request *rq);
 
-/* Handles POST /ipfs/gc: collects garbage in the members' Kubo nodes. */
+/* Handles POST /ipfs/gc: collects garbage in the Kubo of every member or, with "local", only in
+ * this peer's Kubo. */
 void rest_post_gc(struct http_request *rq);
 
 /* Handles POST /peers/{maintenance|remove|balance}/{text}, which acts like writing the text to that
@@ -64,39 +69,46 @@ void rest_post_order(struct http_request *rq);
 /* Handles POST /peers/repin, which acts like a write to peers/repin in the mount. */
 void rest_post_repin(struct http_request *rq);
 
-/* Handles GET /peers/balance: reports the progress of rebalancing pins between members. */
+/* Handles GET /peers/balance: reports whether the members are balancing their disks, and how many
+ * bytes they still have to move, or would move if balancing were started. */
 void rest_get_balance(struct http_request *rq);
 
-/* Handles POST /state/allow/{number}: allows that many unpins despite the mass-removal limit. */
+/* Handles POST /state/allow/{number}: writes a backup, and then allows that many unpins beyond the
+ * mass-removal limit. */
 void rest_post_allowance(struct http_request *rq);
 
-/* Handles POST /peers: adds a peer in raft mode. In crdt mode, only checks that the peer is
- * connected. */
+/* Handles POST /peers: adds the peer "peer_id" in raft mode, and replies with its description. In
+ * crdt mode, it changes nothing, and fails unless that peer is a live member. */
 void rest_post_peer(struct http_request *rq);
 
-/* Handles GET /version: replies with the version that this peer announces. */
+/* Handles GET /version: replies with the version of pinfs. */
 void rest_get_version(struct http_request *rq);
 
 /* ---- pins.c: statuses ---- */
 
-/* Handles GET /pins/{cid}: replies with the status of the pin on each member. */
+/* Handles GET /pins/{cid}: replies with the status of the pin on each member or, with "local", only
+ * on this peer. */
 void rest_get_pin(struct http_request *rq);
 
-/* Handles GET /pins: streams the statuses of the pins that match the filters. */
+/* Handles GET /pins: streams the statuses of pins, as rest_get_pin reports them. The lists "filter"
+ * (of statuses) and "cids" select the pins. */
 void rest_get_pins(struct http_request *rq);
 
-/* Handles POST /pins/{cid}/recover: retries the pin if it has failed. */
+/* Handles POST /pins/{cid}/recover: retries a failed pin on all peers to which it is allocated, and
+ * replies as rest_get_pin does. "local" limits only the reply, not the retry. */
 void rest_recover_pin(struct http_request *rq);
 
-/* Handles POST /pins/recover: retries all failed pins. */
+/* Handles POST /pins/recover: retries the failed pins of all members or, with "local", of this
+ * peer. Streams the new statuses of those pins. */
 void rest_recover_pins(struct http_request *rq);
 
 /* ---- pins_change.c ---- */
 
-/* Handles DELETE /pins/...: unpins a CID or IPFS path. */
+/* Handles DELETE /pins/...: unpins a CID or IPFS path, and replies with the removed pin. */
 void rest_delete_pin(struct http_request *rq);
 
-/* Handles POST /pins/...: pins a CID or IPFS path. */
+/* Handles POST /pins/...: adds a CID or IPFS path to the pinset, and replies with the pin. It does
+ * not wait until Kubo has the content. */
 void rest_post_pin(struct http_request *rq);
 
 /* ---- add.c: POST /add, which uploads content to Kubo and pins it in the cluster ---- */
@@ -108,7 +120,8 @@ void rest_begin_add(struct http_request *rq);
  * http_route.take. */
 size_t rest_take_add(struct http_request *rq, const void *data, size_t n);
 
-/* Finishes POST /add after the last piece of the body. Implements http_route.handle. */
+/* Ends the upload to Kubo after the last piece of the body. The content is pinned in the cluster
+ * later, when Kubo has responded. Implements http_route.handle. */
 void rest_post_add(struct http_request *rq);
 
 /* ---- rest.c ---- */

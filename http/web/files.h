@@ -72,8 +72,9 @@ void files_set_copies(struct job *job, const struct buf *pins, json_t *objects);
 
 /* ---- download.c ---- */
 
-/* Sends a file, or a folder as a tar archive whose top folder is called @folder_name. The browser
- * saves the download as @name. Returns 0 or -errno. */
+/* Sends a file, the target of a symbolic link as text, or a folder as a tar archive whose top
+ * folder is called @folder_name. The browser gets the file name @name, with ".tar" for a folder.
+ * Returns 0 or -errno. */
 int files_download(struct job *job, const struct client_entry *entry, const char *name,
 		   const char *folder_name);
 

@@ -46,6 +46,7 @@ struct job {
 	struct http_front *front;
 	struct list link;
 	uv_thread_t thread;
+	/* The thread was joined; the HTTP thread has seen the job's result; the reply has begun. */
 	bool is_joined, has_ended, has_replied;
 
 	/* Private members that do not change while the thread runs. */
@@ -57,6 +58,8 @@ struct job {
 	pthread_cond_t changed;
 	struct mbox_msg news; /* tells the HTTP thread that the job has made progress */
 	struct buf in, out;   /* buffered bytes of the request body, and of the reply */
+	/* @news is queued; the request body is complete; job_send was called; the request has
+	 * ended; @work has returned @result. */
 	bool has_news, has_whole_body, has_sent, is_cancelled, has_result;
 	int result;
 };

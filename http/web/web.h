@@ -12,6 +12,7 @@
 
 /* A static file of the page, which the build embeds from http/web/. */
 struct web_file {
+	/* The file name, the Content-Type, and a hash of the content that serves as the ETag. */
 	const char *name, *type, *hash;
 	/* The plain and the compressed content. They are never written, but libmicrohttpd takes no
 	 * const pointers. */
@@ -55,17 +56,18 @@ void web_get_state(struct http_request *rq);
  * ones. */
 void web_get_events(struct http_request *rq);
 
-/* Handles GET /web/pins: lists the pins that match a search, sorted and with their status in the
- * whole cluster. */
+/* Handles GET /web/pins: lists the pins that match "search" and "status", sorted and with their
+ * status in the whole cluster. The statuses of other members come from a cache. With cids=true, it
+ * lists only the CIDs. */
 void web_get_pins(struct http_request *rq);
 
 /* Handles GET /web/content/{cid}: sends a file, or a folder as a tar archive. With the parameter
  * "list", lists a folder in the format of Kubo's ls instead. "path" selects an entry inside the
- * CID, and "name" names the download. */
+ * CID, and "name" names the download. A CID that is not in the pinset needs the right to write. */
 void web_get_content(struct http_request *rq);
 
 /* Handles GET /web/content/{cid}/info: replies with the size of the content, and whether it is a
- * folder. */
+ * folder. It needs the same right as web_get_content. */
 void web_get_content_info(struct http_request *rq);
 
 /* ---- the view "Files"; docs/http.md describes its routes in detail ---- */
@@ -79,16 +81,19 @@ void web_post_entries(struct http_request *rq);
 /* Handles GET /web/files/content: sends a file, or a folder as a tar archive. */
 void web_get_download(struct http_request *rq);
 
-/* Handles GET /web/files/history: lists the versions of a path, newest first. */
+/* Handles GET /web/files/history: lists the versions of a path, newest first. Consecutive versions
+ * in which the path has the same CID are listed once. */
 void web_get_history(struct http_request *rq);
 
-/* Handles GET /web/files/removed: lists removed top-level names that can still be restored. */
+/* Handles GET /web/files/removed: lists removed or moved top-level names that can still be
+ * restored. */
 void web_get_removed(struct http_request *rq);
 
 /* Handles GET /web/files/conflicts: lists the conflict copies, each with its original. */
 void web_get_conflicts(struct http_request *rq);
 
-/* Begins PUT /web/files/content: starts a job that stores the request body as a file. */
+/* Begins PUT /web/files/content: starts a job (job.h) that stores the request body as a file, and
+ * creates its missing parent folders. An existing file is replaced only with replace=true. */
 void web_begin_upload(struct http_request *rq);
 
 /* Handles POST /web/files/folder: creates a folder and its missing parents. */
@@ -100,7 +105,8 @@ void web_post_rename(struct http_request *rq);
 /* Handles POST /web/files/remove: deletes the files and folders that the body names. */
 void web_post_remove(struct http_request *rq);
 
-/* Handles POST /web/files/restore: restores a path from an earlier version. */
+/* Handles POST /web/files/restore: restores "path", which has the form NAME~versions/TIME/REST, to
+ * NAME/REST, and replaces what is there. */
 void web_post_restore(struct http_request *rq);
 
 /* Handles POST /web/files/resolve: resolves a conflict by keeping the copy or the original. */
@@ -108,10 +114,13 @@ void web_post_resolve(struct http_request *rq);
 
 /* ---- this peer and the other members ---- */
 
-/* Handles POST /web/invitation: replies with the invitation that lets another machine join. */
+/* Handles POST /web/invitation: replies with the command that lets another machine join. The
+ * command contains the cluster secret, so a client gets 403 unless http_is_owner is true. */
 void web_post_invitation(struct http_request *rq);
 
-/* Handles GET /web/sharing: tells whether Kubo's network lets others open a link to content. */
+/* Handles GET /web/sharing: tells whether a public gateway can find the content. The reply's "mode"
+ * is "public" if so, "private" if Kubo is in a private network, "open" if it is not but announces
+ * no content, or "unknown" if Kubo could not be queried. */
 void web_get_sharing(struct http_request *rq);
 
 /* Returns whether this client cannot change pins, because the peer is read-only or a follower, or
@@ -134,7 +143,8 @@ void web_get_peers(struct http_request *rq);
 /* Handles GET /web/backups: lists the dumps in backups/. */
 void web_get_backups(struct http_request *rq);
 
-/* Handles POST /web/backups: writes a new dump of the pinset to backups/. */
+/* Handles POST /web/backups: writes a dump of the pinset to backups/kept-TIME.json, which is not
+ * deleted automatically. */
 void web_post_backup(struct http_request *rq);
 
 /* Handles GET /web/backup: sends the dump that the parameter "name" selects in backups/, or else a
@@ -142,12 +152,13 @@ void web_post_backup(struct http_request *rq);
 void web_get_backup(struct http_request *rq);
 
 /* Begins POST /web/restore, which imports a dump, or POST /web/check, its dry run. The dump is the
- * request body, or the file that the parameter "backup" names. "allow" is the number of permitted
- * removals. A check replies with a value "since"; a restore that passes it back keeps the pins made
- * after the check. */
+ * request body, or the file in backups/ that the parameter "backup" names. "allow" is the number of
+ * removals that the user has confirmed despite the mass-removal limit; a check ignores it. A check
+ * replies with a value "since"; a restore that passes it back keeps the pins made after the
+ * check. */
 void web_begin_dump(struct http_request *rq);
 
-/* Passes a piece of an uploaded dump to the import. Returns the number of bytes accepted. */
+/* Passes a piece of an uploaded dump to the import, and replies 400 if that fails. Returns @n. */
 size_t web_take_dump(struct http_request *rq, const void *data, size_t n);
 
 /* Runs the check or restore once the request body is complete, and replies with the result. */
@@ -155,29 +166,32 @@ void web_post_dump(struct http_request *rq);
 
 /* ---- changes of pins ---- */
 
-/* Returns the query parameter @option as a number, or 0 if it is absent. */
+/* Returns the query parameter @option as a number, or 0 if it is absent, negative or no number. */
 uint64_t web_number(const struct http_request *rq, const char *option);
 
 /* Checks the parameter "allow", which overrides the mass-removal limit and needs the backup right.
  * Returns false after replying 403 if the client uses it without that right. */
 bool web_may_allow(struct http_request *rq);
 
-/* Replies with the result of a change of pins; pass it to http_ask as @done. The reply's key
- * "change" identifies the change for POST /web/undo. */
+/* Replies with the result of a change of pins; it is a callback for http_ask. The reply's key
+ * "change" identifies the change for POST /web/undo. A change that is too large for one transaction
+ * has the key "backup" instead, which names the dump made before it. If the mass-removal limit
+ * refuses the change, the reply is 403 with the value of "allow" that a retry needs. */
 void web_on_changed(struct http_request *rq, struct cluster_request *peer_rq, int status);
 
 /* Handles GET /web/changes: lists the latest changes of pins from the audit log. The parameter
  * "before" is the log position for paging. */
 void web_get_changes(struct http_request *rq);
 
-/* Handles POST /web/undo: reverts the change that the parameter "change" identifies. */
+/* Handles POST /web/undo: reverts the change that the parameter "change" identifies. Replies 409 if
+ * the audit log does not have the pins of that change. */
 void web_post_undo(struct http_request *rq);
 
 /* Begins POST /web/batch, which changes many pins atomically. Pin options in the query are the
- * defaults for the lines of the body. */
+ * defaults for the lines of the body. With the parameter "edit", only existing pins change. */
 void web_begin_batch(struct http_request *rq);
 
-/* Parses a piece of the body of POST /web/batch. Returns the number of bytes accepted. */
+/* Parses a piece of the body of POST /web/batch, and replies 400 if that fails. Returns @n. */
 size_t web_take_batch(struct http_request *rq, const void *data, size_t n);
 
 /* Commits the batch once the request body is complete, and replies with the result. */
