@@ -8,6 +8,7 @@
  * - A run is long work, such as an import, that consensus_ops.run executes outside the loop thread.
  * - The peerset is the list of members of a raft cluster.
  * - The heads are the latest blocks of a peer's history in crdt mode (docs/crdt.md).
+ * - A serial is the number of a pin's row in the store (store/pinset.h).
  *
  * An operation takes this path: submit queues it; the store's writer thread calls its decide
  * callback; the engine applies the changes and makes them durable; the loop thread calls
@@ -73,7 +74,7 @@ struct consensus_op {
 	/* The remaining fields are private to the engine. */
 	struct consensus_op *next;
 	int status;
-	int64_t since_ms; /* time of submission */
+	int64_t since_ms; /* time of submission (clock_mono_ms) */
 	/* True if the next call of @decide will see every change that the cluster had committed
 	 * when the operation was submitted. */
 	bool up_to_date;
@@ -90,15 +91,15 @@ struct consensus_events {
 	 * import, the deletion of the pinset, or very many changes at once. */
 	void (*all_changed)(void *arg);
 	/* Reports the changes that other members made, after pin_put and pin_del have reported
-	 * them. @lines has one line of pin_json_change per pin, or is NULL if too many pins changed
-	 * to list them. The callback may be NULL. */
+	 * them. @lines has one line of JSON per pin, in the format of pin_json_change, or is NULL
+	 * if too many pins changed to list them. The callback may be NULL. */
 	void (*others_changed)(void *arg, struct buf *lines);
 	/* Warns, on the writer thread, that @txn is about to apply a mass removal of about @n pins
 	 * that other members requested. Returns 0, or -errno to postpone the removal. The callback
 	 * may be NULL. */
 	int (*removing)(void *arg, const struct store_txn *txn, uint64_t n);
-	/* Adds a JSON object to the event log. @event is the name of the event, and @more is JSON
-	 * text with further members of the object. */
+	/* Adds a JSON object to the event log. @event is the name of the event, and @more has
+	 * further fields of the object as JSON text without braces, such as `"term":3`. */
 	void (*happened)(void *arg, const char *event, const char *more);
 	/* Reports that @peer was removed from the peerset. */
 	void (*removed)(void *arg, const struct peerid *peer);
@@ -217,8 +218,8 @@ struct consensus_load {
 	enum consensus_method used;
 	/* Set by the engine: the numbers of added, changed and removed pins. */
 	struct bulk_counts counts;
-	/* Set by the crdt engine: the head block after the import; undefined if there is no
-	 * block. */
+	/* Set by the crdt engine: the head block after the import; undefined (length 0) if there is
+	 * no block. */
 	struct cid head;
 	uint64_t height; /* height of @head in the DAG */
 };

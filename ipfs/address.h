@@ -7,7 +7,7 @@
 #include "types/multiaddr.h"
 #include "util/err.h"
 
-#define ADDRESS_HOST_MAX 256
+#define ADDRESS_HOST_MAX 256   /* size of a buffer for a host name or an IP address */
 #define ADDRESS_SOCKET_MAX 108 /* size of sockaddr_un.sun_path, including the terminating zero */
 
 /* Where an HTTP client reaches Kubo. */

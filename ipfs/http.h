@@ -2,9 +2,9 @@
  * An HTTP client on the libuv loop: curl's multi interface with one uv_poll per socket, and one
  * uv_timer for all timeouts. Use it only on the loop's thread.
  *
- * The client owns its requests. Each started request ends with exactly one call of its callback
- * done. The functions that start, cancel and close never run callbacks themselves, and callbacks
- * may call them.
+ * The client owns its requests. Each started request ends with exactly one call of http_ops.done.
+ * The functions that start, cancel and close never run callbacks themselves, and callbacks may call
+ * these functions.
  */
 #pragma once
 
@@ -40,8 +40,8 @@ struct http_ops {
 	 * A negative result ends the request with that status, and with @e if it was set. */
 	int (*body)(void *arg, int code, const void *data, size_t n, struct err *e);
 	/* Reports the end of the request. @status is 0 for a complete response with any HTTP
-	 * status. Otherwise it is -ETIMEDOUT, -ECANCELED, -EFBIG, -EBADMSG (not HTTP), the error of
-	 * the callback body, or the reason why the connection failed. */
+	 * status. Otherwise it is -ETIMEDOUT, -ECANCELED, -EFBIG, -EBADMSG (not HTTP), the error
+	 * that @body returned, or the reason why the connection failed. */
 	void (*done)(void *arg, int status, const struct http_answer *answer, const struct err *e);
 };
 
@@ -57,6 +57,7 @@ struct http_limits {
  * line for all requests. Pass "" for each string that is not used. Returns 0 or -errno. */
 int http_new(uv_loop_t *loop, const char *socket, const char *connect_to, const char *authorization,
 	     struct http **ret);
+
 /* Cancels all requests, calls their callbacks, closes all handles, frees the client, and calls
  * @closed. */
 void http_close(struct http *http, void (*closed)(void *arg), void *arg);

@@ -97,15 +97,16 @@ int kubo_id(struct kubo *kubo, kubo_id_done done, void *arg, struct kubo_call **
  * them can be added without overflow. */
 #define KUBO_NO_LIMIT (UINT64_C(1) << 53)
 
-/* The size of Kubo's repository and its limit in bytes, and the number of its blocks. */
+/* The size of Kubo's repository and its limit in bytes, and the field NumObjects of the response.
+ * Do not use @num_objects as the number of blocks: kubo_repo_stat does not make Kubo count them. */
 struct kubo_repo {
 	uint64_t repo_size, storage_max, num_objects;
 };
 typedef void (*kubo_repo_done)(void *arg, int status, const struct kubo_repo *repo,
 			       const struct err *e);
 
-/* Asks for the size of the repository (repo/stat with size-only, which is fast even if it is
- * large). */
+/* Asks for the size of the repository (repo/stat). The option size-only skips counting the blocks,
+ * so the call is fast even for a large repository. */
 int kubo_repo_stat(struct kubo *kubo, kubo_repo_done done, void *arg, struct kubo_call **ret_call);
 
 /* Receives the value of IPFS_PATH, or "" if it is not set. */
@@ -119,20 +120,22 @@ int kubo_ipfs_path(struct kubo *kubo, kubo_path_done done, void *arg, struct kub
 typedef void (*kubo_progress)(void *arg, uint64_t nodes);
 
 /* Pins @cid (pin/add): recursively if @depth is -1, or directly if it is 0. With @local, Kubo does
- * not use the network, and the call ends with -ENOENT if it lacks the root block. Each progress
- * restarts pin_timeout. @name and @progress may be NULL. */
+ * not use the network, and the call ends with -ENOENT if it lacks the root block. Any progress
+ * restarts the timeout pin_timeout_ms. A positive @depth gives -EINVAL. @name and @progress may be
+ * NULL. */
 int kubo_pin_add(struct kubo *kubo, const struct cid *cid, int32_t depth, bool local,
 		 const char *name, kubo_progress progress, kubo_done done, void *arg,
 		 struct kubo_call **ret_call);
 
 /* Pins @to, reusing the recursive pin @from, which stays pinned (pin/update with unpin=false). Kubo
- * reports no progress, so pin_timeout limits the whole call. */
+ * reports no progress, so pin_timeout_ms limits the whole call. */
 int kubo_pin_update(struct kubo *kubo, const struct cid *from, const struct cid *to, kubo_done done,
 		    void *arg, struct kubo_call **ret_call);
-/* Makes Kubo fetch the blocks of @to that differ from those of @from, many at the same time, and
- * pins nothing. pin/update would fetch one after the other, and need 40 ms for each. The call
- * follows only the links of UnixFS, and ends with -EFBIG at its limits of memory. pin_timeout
- * limits the time for each block. @progress can be NULL. */
+
+/* Makes Kubo fetch the blocks of @to that differ from those of @from, without pinning them. The
+ * blocks are requested in parallel, whereas pin/update fetches them one by one, at 40 ms each. The
+ * call follows only the links of UnixFS, and ends with -EFBIG if it would have to track too many
+ * blocks. pin_timeout_ms limits the time for each block. @progress can be NULL. */
 int kubo_fetch_diff(struct kubo *kubo, const struct cid *from, const struct cid *to,
 		    kubo_progress progress, kubo_done done, void *arg, struct kubo_call **ret_call);
 
@@ -140,12 +143,13 @@ int kubo_fetch_diff(struct kubo *kubo, const struct cid *from, const struct cid 
 int kubo_pin_rm(struct kubo *kubo, const struct cid *cid, kubo_done done, void *arg,
 		struct kubo_call **ret_call);
 
-/* The CID of the empty inline block, which the two probes below use as a harmless argument. */
+/* The CID of the empty inline block, which kubo_pin_lock and kubo_pins_ready use as a harmless
+ * argument. */
 #define KUBO_LOCK_CID "bafkqaaa"
 
-/* Waits until Kubo can change pins, and then calls @done. Kubo cannot while a garbage collection
- * runs or waits to run. The probe is a pin/update from KUBO_LOCK_CID to the same CID, which needs
- * Kubo's pin lock but changes nothing. */
+/* Waits until Kubo can change pins, and then calls @done. Pins cannot change while a garbage
+ * collection runs or waits to run. The probe is a pin/update from KUBO_LOCK_CID to the same CID,
+ * which needs Kubo's pin lock but changes nothing. */
 int kubo_pin_lock(struct kubo *kubo, kubo_done done, void *arg, struct kubo_call **ret_call);
 
 /* Tests whether Kubo answers queries about pins. The call ends with -ECONNABORTED while Kubo shuts
@@ -175,13 +179,12 @@ typedef void (*kubo_pin_each)(void *arg, const struct cid *cid);
 int kubo_pin_ls(struct kubo *kubo, enum kubo_pin_kind kind, kubo_pin_each each, kubo_done done,
 		void *arg, struct kubo_call **ret_call);
 
-/* Connects Kubo to the node of @addresses[0], which must end with /p2p/ID. Kubo tries
- * all addresses of that node in @addresses at the same time; addresses of other nodes are skipped.
- */
+/* Connects Kubo to the node of @addresses[0], which must end with /p2p/ID. Kubo tries all addresses
+ * of that node in @addresses at the same time; addresses of other nodes are skipped. */
 int kubo_swarm_connect(struct kubo *kubo, const struct multiaddr *addresses, size_t n,
 		       kubo_done done, void *arg, struct kubo_call **ret_call);
 
-/* Closes all connections to @node. */
+/* Closes all of Kubo's connections to @node. */
 int kubo_swarm_disconnect(struct kubo *kubo, const struct peerid *node, kubo_done done, void *arg,
 			  struct kubo_call **ret_call);
 
@@ -190,7 +193,7 @@ int kubo_swarm_disconnect(struct kubo *kubo, const struct peerid *node, kubo_don
 int kubo_has_received(struct kubo *kubo, const struct peerid *node, kubo_done done, void *arg,
 		      struct kubo_call **ret_call);
 
-/* Sends one ping to @node. The status does not tell whether it was answered. */
+/* Makes Kubo send one ping to @node. The status does not tell whether it was answered. */
 int kubo_ping(struct kubo *kubo, const struct peerid *node, kubo_done done, void *arg,
 	      struct kubo_call **ret_call);
 
@@ -206,9 +209,9 @@ int kubo_swarm_peers(struct kubo *kubo, kubo_peers_done done, void *arg,
 #define KUBO_FOLDERS_MAX 64
 typedef void (*kubo_folders_done)(void *arg, int status, const char *settings, const struct err *e);
 
-/* Reads Kubo's settings for sharding large folders, as a text such as "256KiB links". The
- * parameters of "add" cannot override them, so nodes with different settings give the same folder
- * different CIDs. */
+/* Reads Kubo's settings for sharding large folders, as a text such as "256KiB links": the size
+ * threshold, and the method of estimating a folder's size. The parameters of "add" cannot override
+ * these settings, so nodes with different settings give the same folder different CIDs. */
 int kubo_folders(struct kubo *kubo, kubo_folders_done done, void *arg, struct kubo_call **ret_call);
 
 typedef void (*kubo_routing_done)(void *arg, int status, const char *type, const struct err *e);
@@ -295,8 +298,8 @@ typedef void (*kubo_data_done)(void *arg, int status, struct buf *data, const st
 int kubo_block_get(struct kubo *kubo, const struct cid *cid, bool local, int64_t timeout_ms,
 		   kubo_data_done done, void *arg, struct kubo_call **ret_call);
 
-/* Makes Kubo fetch the block @cid from other nodes without sending it here. @done gets the response
- * of block/stat. */
+/* Makes Kubo fetch the block @cid from other nodes without sending it to pinfs. @done gets the
+ * response of block/stat. */
 int kubo_block_fetch(struct kubo *kubo, const struct cid *cid, int64_t timeout_ms,
 		     kubo_data_done done, void *arg, struct kubo_call **ret_call);
 

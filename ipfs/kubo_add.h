@@ -23,7 +23,7 @@ struct kubo_add_options {
 /* A message from Kubo during an upload: a finished file or folder, or a progress report. */
 struct kubo_added {
 	const char *name; /* the path within the upload, or "" for CAR files */
-	struct cid cid;   /* undefined in a progress report */
+	struct cid cid;   /* undefined (length 0) in a progress report */
 	uint64_t bytes;   /* the bytes added so far; for CAR files, the size of all blocks */
 	uint64_t size;    /* the size of a finished entry in bytes, as Kubo reports it */
 };
@@ -43,7 +43,7 @@ struct kubo_add_ops {
 int kubo_add(struct kubo *kubo, const struct kubo_add_options *opt, const struct kubo_add_ops *ops,
 	     void *arg, struct kubo_call **ret_call);
 
-/* Resumes an upload whose callback read has returned -EAGAIN. */
+/* Resumes an upload after kubo_add_ops.read has returned -EAGAIN. */
 void kubo_add_continue(struct kubo_call *call);
 
 /* Stops sending the form. Kubo gets a few seconds to report what it has pinned so far. */

@@ -3,8 +3,8 @@
  * thread.
  *
  * Each call is a struct whose first member is a struct kubo_call. Create it with kubo_call_new,
- * complete its path and fields, and pass it to kubo_call_start. It is freed after its callback
- * done.
+ * complete its path and fields, and pass it to kubo_call_start. It is freed after its `done`
+ * callback has returned.
  */
 #pragma once
 

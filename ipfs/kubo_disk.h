@@ -1,7 +1,8 @@
 /*
  * Reads blocks directly from the files of Kubo's repository, if it is on this machine and readable.
- * That is several times as fast as the RPC (see docs/decisions/, 0024), and also works while Kubo
- * is stopped. After any failure, callers fall back to the RPC.
+ * That is several times as fast as the RPC
+ * (docs/decisions/0024-blocks-are-read-from-the-files-of-kubo.md), and also works while Kubo is
+ * stopped. After any failure, callers fall back to the RPC.
  *
  * Any thread may call the functions, which wait for the disk.
  */
@@ -32,7 +33,8 @@ enum kubo_disk kubo_disk_find(const struct kubo_config *cfg, struct path *ret_re
 json_t *kubo_disk_document(const char *repository, const char *name);
 
 /* Returns the bytes of the block @cid, which the caller frees, and their number in *@ret_n. Returns
- * NULL if no file has the block, or if its hash function is not sha2-256. */
+ * NULL if no file has the block, if the file does not match the hash in @cid, or if the hash
+ * function is not sha2-256. */
 uint8_t *kubo_disk_read(const struct path *repository, const struct cid *cid, size_t *ret_n);
 
 /* Returns whether the command pinfs-kubo has created the repository. */

@@ -1,13 +1,15 @@
 /*
  * Writes Kubo's content to disk. Kubo does not sync its blocks, so a power failure could otherwise
- * take content that is pinned. A sync of all file systems waits for every disk of the machine, also
- * for a network file system that hangs, so it is the last resort:
+ * destroy pinned content. A sync of all file systems waits for every disk of the machine, even for
+ * a network file system that hangs, so it is the last resort:
  *
- *   the repository is found: the file systems of its datastores are synced (syncfs)
- *   otherwise, if Kubo can be on this machine: all file systems are synced (sync)
- *   otherwise: nothing is done, since this machine does not have the content
+ * - If the repository is found, the file systems of its datastores are synced (syncfs). If that
+ *   fails, all file systems are synced (sync).
+ * - Otherwise, if Kubo may be on this machine, all file systems are synced.
+ * - Otherwise nothing is done, since this machine does not have the content.
  *
- * One thread at a time, which is not the loop's: kubo_sync waits for the disk and for DNS.
+ * One thread at a time may call kubo_sync. It must not be the loop thread, because the function
+ * waits for the disk and for DNS.
  */
 #pragma once
 

@@ -1,6 +1,7 @@
 /*
  * Splits a response of Kubo, which is a sequence of JSON values (with or without line breaks), into
- * single values as bytes arrive. Stores at most one value. One owner, no I/O; any thread.
+ * single values as bytes arrive. The parser buffers at most one value, and does no I/O. The caller
+ * owns it, and uses it from one thread at a time.
  */
 #pragma once
 

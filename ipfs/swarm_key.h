@@ -1,6 +1,7 @@
 /*
- * The key of Kubo's private network, which is the file swarm.key of its repository. Any thread; the
- * functions for files wait for the disk. Source: "The key of Kubo's network" in docs/formats.md.
+ * The key of Kubo's private network, which is the file swarm.key of its repository. Any thread may
+ * call the functions; swarm_key_read and swarm_key_write wait for the disk. Source: "The key of
+ * Kubo's network" in docs/formats.md.
  */
 #pragma once
 
@@ -34,9 +35,9 @@ struct swarm_key swarm_key_of_secret(const uint8_t secret[SWARM_KEY_BYTES]);
  * SWARM_KEY_UNKNOWN unless the text is valid and uses base16. */
 struct swarm_key swarm_key_parse(const char *text, size_t n);
 
-/* Returns the description of the key of the Kubo that started on @repository at the Unix time
- * @started_ns. The key is unknown if the file has changed since, because Kubo reads it only at
- * startup. */
+/* Returns the description of the key of the Kubo that started on @repository at the Unix
+ * time @started_ns. The key is unknown if the file has changed since, because Kubo reads it only at
+ * startup. A missing file always gives SWARM_KEY_NONE. */
 struct swarm_key swarm_key_read(const char *repository, int64_t started_ns);
 
 /* Writes the key that is derived from @secret to SWARM_KEY_FILE in @folder, unless the file has it

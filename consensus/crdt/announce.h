@@ -5,8 +5,8 @@
  * All heads are announced after a local change, and to each peer that connects. A periodic
  * announcement repeats the heads that no other peer has announced.
  *
- * The engine owns both objects of this header. Only the loop thread calls the functions, except for
- * heard_get. See "Broadcasts" in docs/crdt.md.
+ * The engine owns the struct announce and the struct heard. Only the loop thread calls the
+ * functions, except for heard_get. See "Broadcasts" in docs/crdt.md.
  */
 #pragma once
 
@@ -39,7 +39,7 @@ int announce_new(struct store *store, uv_loop_t *loop, const struct crdt_config 
 /* Stops the timer, frees @announce asynchronously, and then calls @closed. */
 void announce_close(struct announce *announce, void (*closed)(void *arg), void *arg);
 
-/* Announces all heads at once. Call it after a local change. A failure is only logged. */
+/* Announces all heads immediately. Call it after a local change. A failure is only logged. */
 void announce_now(struct announce *announce);
 
 /* Appends to @out an announcement of all heads, for a peer that has just connected. Appends nothing

@@ -6,7 +6,7 @@
  * broadcast_* functions do no I/O, and any thread may call them.
  *
  * See "Broadcasts" in docs/crdt.md and "Bitswap" in docs/network.md. The test vectors are in
- * vectors/cluster-deltas.json.
+ * tests/vectors/cluster-deltas.json.
  */
 #pragma once
 
@@ -24,8 +24,8 @@
 struct crdt_host;
 
 /* Attaches @engine, which crdt_new has created, to the network. Call it before @host connects to
- * other peers. The other arguments must outlive the adapter. Returns 0 or -errno. A late failure
- * still sets *ret, and the caller must then close the adapter. */
+ * other peers. The other arguments must outlive the adapter. Returns 0 or -errno. If subscribing to
+ * the topic or crdt_attach fails, *ret is still set, and the caller must close the adapter. */
 int crdt_host_new(struct consensus *engine, struct store *store, const struct crdt_config *cfg,
 		  struct host *host, struct pubsub *pubsub, uv_loop_t *loop, struct crdt_host **ret,
 		  struct err *e);
@@ -43,6 +43,8 @@ void crdt_host_close(struct crdt_host *crdt_host, void (*closed)(void *arg), voi
 
 /* Maximum number of heads in one broadcast. A message with more heads is rejected. */
 #define BROADCAST_HEADS_MAX 4096
+
+/* Size of the buffer for the name of a gossip topic. */
 #define TOPIC_TEXT_MAX 64
 
 /* Writes the gossip topic of a cluster to @out as a string. The topic is the base58 of the MD5

@@ -48,12 +48,14 @@ bool crdt_trusts(const struct crdt_config *cfg, const struct peerid *self,
 void crdt_receive_heads(struct consensus *base, const struct peerid *author,
 			const struct peerid *from, const uint8_t *data, size_t n);
 
-/* Queues a requested block to be merged. The caller has checked that its bytes match @cid. */
+/* Queues a requested block to be merged. The caller has checked that its bytes match @cid. The
+ * sender @from is not used. */
 void crdt_receive_block(struct consensus *base, const struct cid *cid, const struct peerid *from,
 			const uint8_t *data, size_t n);
 
 /* Handles a newly connected subscriber @peer: appends an announcement of the heads to @out, unless
- * there are none or crdt_withholds is true, and requests unavailable blocks again. */
+ * there are none or crdt_withholds is true, and requests unavailable blocks again. If @peer is
+ * trusted, also has the effect of crdt_note_others. */
 void crdt_greet(struct consensus *base, const struct peerid *peer, struct buf *out);
 
 /* Reads the block @cid for another peer: sets *ret_size, and appends the bytes to @out unless @out

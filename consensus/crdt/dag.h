@@ -26,8 +26,8 @@
  * announced heads. */
 #define DAG_FLIGHT_LINKED_MAX 48
 
-/* Maximum number of requests in flight for the heads that one peer announced, so that this peer
- * cannot starve the others. */
+/* Maximum number of requests in flight for the heads that one peer announced, so that no single
+ * peer can starve the others. */
 #define DAG_FLIGHT_OF_ONE_MAX 12
 
 /* No further block is requested while this many received blocks wait to be merged. */
@@ -43,14 +43,15 @@
 /* Maximum number of changed pins that one transaction reports individually. */
 #define DAG_PART 2048
 
-/* Approximate bytes of pages that one merge transaction may dirty. */
+/* Approximate total size of the database pages that one merge transaction may modify. */
 #define DAG_PART_BYTES (8u << 20)
 
 /* Memory limit for the decoded blocks that are merged together. A larger block is merged alone. */
 #define DAG_SET_BYTES_MAX (24u << 20)
 
 /* A block with more entries than this is reported through consensus_events.all_changed, instead of
- * pin by pin. */
+ * pin by pin. If the blocks that are merged together have more tombstones than this,
+ * consensus_events.removing is called first. */
 #define DAG_FLOOD 256
 
 /* Delay before a failed merge is retried, for example on a full disk. */

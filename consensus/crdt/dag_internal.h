@@ -62,8 +62,8 @@ void dag_refill(struct dag *dag);
 /* Logs that the block @fetch is malformed for the reason @why, and moves it to FETCH_BAD. */
 void dag_bad(struct dag *dag, struct fetch *fetch, const struct err *why);
 
-/* Adds @merged and @failed blocks to the counters in dag->state, and recounts the missing blocks.
- */
+/* Adds @merged and @failed to the counters of the same names in dag->state, and recounts the
+ * missing blocks. */
 void dag_count(struct dag *dag, unsigned merged, unsigned failed);
 
 /* Continues closing @dag, if dag_close was called and no batch is running. */

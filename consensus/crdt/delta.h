@@ -7,7 +7,7 @@
  * written.
  *
  * The functions do no I/O, and any thread may call them. The caller owns all structs. See "Blocks
- * and deltas" in docs/crdt.md, and vectors/cluster-deltas.json.
+ * and deltas" in docs/crdt.md, and tests/vectors/cluster-deltas.json.
  */
 #pragma once
 
@@ -25,6 +25,8 @@
 
 /* Maximum size of a block. Bitswap cannot transfer larger blocks. */
 #define BLOCK_BYTES_MAX (2u << 20)
+
+/* Maximum number of links in a block. */
 #define BLOCK_LINKS_MAX 16384
 
 /* Maximum encoded size of delta.nonce, including its protobuf tag. */
@@ -86,8 +88,8 @@ void delta_draft_reset(struct delta_draft *draft);
 /* Frees the memory of the draft and leaves it empty. */
 void delta_draft_deinit(struct delta_draft *draft);
 
-/* Appends a block with @links and the delta @delta to @out. Sorts @links in place by their bytes.
- * Returns 0, -EFBIG if the block exceeds BLOCK_BYTES_MAX or BLOCK_LINKS_MAX, or -ENOMEM. */
+/* Appends a block with @links and @delta to @out. Sorts @links in place by their bytes. Returns 0,
+ * -EFBIG if the block exceeds BLOCK_BYTES_MAX or BLOCK_LINKS_MAX, or -ENOMEM. */
 int block_encode(const struct delta *delta, struct cid *links, size_t n_links, struct buf *out);
 
 /* Computes the CID of a block's bytes (v1, dag-pb, sha2-256). */

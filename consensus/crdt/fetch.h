@@ -82,7 +82,7 @@ void fetches_init(struct fetches *fs);
 void fetches_clear(struct fetches *fs);
 
 /* Converts the CID of a block to version 1, so that each block has only one CID. Returns 0, or
- * -EINVAL if @cid is not dag-pb with sha2-256, as all blocks of the CRDT are. */
+ * -EINVAL if @cid cannot name a block of the CRDT because it is not dag-pb with sha2-256. */
 int fetch_normalise(const struct cid *cid, struct cid *ret);
 
 /* Returns the fetch of @cid, or NULL if there is none. @cid must be normalised

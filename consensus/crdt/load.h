@@ -10,7 +10,8 @@
  * A failure before the mark is set changes nothing. A later failure returns -EINPROGRESS, and the
  * rest is applied by a retry or by the next start.
  *
- * The caller owns a loader or a chain, and uses it from one thread at a time.
+ * A struct bulk holds the collected pins (store/bulk.h), and a job is work that store_submit_job
+ * runs. The caller owns a loader or a chain, and uses it from one thread at a time.
  */
 #pragma once
 
@@ -73,5 +74,5 @@ int chain_add(struct chain *chain, const struct cid *pin, const void *value, siz
 	      uint64_t *ret_block);
 
 /* Finishes the last block, and sets *ret_head and *ret_height to its CID and height. If no pin was
- * added, the CID is undefined and the height is 0. Returns 0 or -errno. */
+ * added, the CID is undefined (length 0) and the height is 0. Returns 0 or -errno. */
 int chain_finish(struct chain *chain, struct cid *ret_head, uint64_t *ret_height);

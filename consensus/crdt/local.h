@@ -51,8 +51,9 @@ int local_put(struct local_delta *local, const struct cid *cid, const void *valu
 	      uint8_t rank, uint64_t *ret_serial);
 
 /* Appends to @ret, as uint64_t values, the numbers of the blocks that have an element without a
- * tombstone for the key number @kid. A deferred unpin passes this list to local_del, so that it
- * does not remove pins that arrive in between. Returns 0 or -errno. */
+ * tombstone for the key number @kid (store/pinset.h). A pending unpin (pending.h) later passes this
+ * list to local_del, so that it does not remove pins that arrive in between. Returns 0 or
+ * -errno. */
 int local_seen(const struct store_txn *txn, uint64_t kid, struct buf *ret);
 
 /* Unpins @cid by adding a tombstone for each of its elements. If @only is not NULL, it is a list

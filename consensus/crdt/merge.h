@@ -78,7 +78,6 @@ int merge_was_done(const struct store_txn *txn, const struct cid *cid, struct bl
 
 /* Merges a whole block in the one transaction @txn, and reports changed pins to @observer, which
  * may be NULL. Returns 1, 0 if the block was merged before, -EBADMSG if it is malformed or does not
- * match
- * @cid, or another -errno. */
+ * match @cid, or another -errno. */
 int merge_block(struct store_txn *txn, const struct cid *cid, const uint8_t *bytes, size_t n,
 		const struct set_observer *observer, struct err *e);

@@ -3,8 +3,8 @@
  * of blocks, in any order, in groups of bounded size. Blocks that are merged already are skipped,
  * so the work can be repeated after a crash.
  *
- * Call the functions from a job on the writer thread, before the engine runs. The caller owns the
- * struct merge_many.
+ * Call the functions from a job on the writer thread (store_submit_job), before the engine runs.
+ * The caller owns the struct merge_many.
  */
 #pragma once
 

@@ -1,7 +1,7 @@
 /*
  * The rules of the replicated set, which determine the visible value of each key from its elements
  * and tombstones (delta.h). Among the elements without a tombstone, the highest priority wins, and
- * among equal priorities the value with the greatest bytes.
+ * among equal priorities the value that is greatest in a bytewise comparison.
  *
  * merge.c applies a delta in three steps: set_tombstone for each tombstone, set_recompute for each
  * key that got a tombstone, and set_key for each key that has elements. ipfs-cluster-service
@@ -36,9 +36,9 @@ struct set_observer {
 int set_tombstone(struct store_txn *txn, const struct delta_entry *entry);
 
 /* Sets the pin of entry->key to the winning value among its elements without a tombstone, or
- * removes the pin if there is none. A pending local change (pending.h) is not overwritten.
- * @observer may be NULL. Sets *ret_read to the bytes of blocks that were read. Returns 0 or -errno.
- */
+ * removes the pin if there is none. A pending local change (pending.h) is not
+ * overwritten. @observer may be NULL. Sets *ret_read to the total size in bytes of the blocks that
+ * were read. Returns 0 or -errno. */
 int set_recompute(struct store_txn *txn, const struct delta_entry *entry,
 		  const struct set_observer *observer, size_t *ret_read);
 

@@ -16,5 +16,5 @@ uint8_t availability_disk_error(const struct raft_node *node);
 int availability_explain(const struct raft_node *node, struct err *e);
 
 /* Updates node->disks_full, and makes the pending proposals time out early if disk errors have
- * blocked them for WAIT_MS. Call it periodically. */
+ * blocked them for 10 seconds (WAIT_MS in availability.c). Call it periodically. */
 void availability_update(struct raft_node *node);

@@ -18,17 +18,18 @@ int bootstrap_import(struct raft_node *node, struct bulk *bulk, struct consensus
 		     struct err *e);
 
 /* Bootstraps a cluster with the pins of ipfs-cluster-service (node->opt.former). Call it while
- * libraft is stopped, on the worker thread or before the loop runs. Returns 0, -EINPROGRESS if the
- * pins are stored but the bootstrap must be retried, or another -errno. */
+ * libraft is stopped, on the worker thread or before the loop runs. Does nothing if the peer
+ * already has a cluster. @none is not used. Returns 0, -EINPROGRESS if the pins are stored but the
+ * bootstrap must be retried, or another -errno. */
 int bootstrap_take_over(struct raft_node *node, void *none, struct err *e);
 
 /* Retries an unfinished bootstrap when node->resume_ms is reached, or starts one if the user has
  * created the file RAFT_NEW_CLUSTER. Call it periodically on the loop thread. */
 void bootstrap_import_retry(struct raft_node *node);
 
-/* Checks whether the @lineage of the member @from shows that the cluster was restarted from an
- * imported pinset. If so, this peer dumps its own pins and adopts the lineage. It does not stand
- * for election until it has the imported pinset, because its victory would undo the import. Call it
- * on the loop thread for each received frame. */
+/* Checks whether the @lineage (storage/folder.h) of the member @from shows that the cluster was
+ * restarted from an imported pinset. If so, this peer dumps its own pins and adopts the lineage. It
+ * does not stand for election until it has the imported pinset, because as the leader it would undo
+ * the import. Call it on the loop thread for each received frame. */
 void bootstrap_import_follow(struct raft_node *node, const struct peerid *from,
 			     const uint8_t lineage[16]);

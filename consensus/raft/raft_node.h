@@ -32,16 +32,17 @@ struct raft_former {
 };
 
 /* The name of an empty file in the configuration folder that permits the peer to bootstrap a
- * cluster, once. `pinfs --init` creates it, or the user does as health/problems advises. Without
- * this file, a peer that has no data assumes that it has lost them, and waits until its cluster
- * readmits it. */
+ * cluster, once. `pinfs --init` creates the file, and health/problems tells the user when to create
+ * it by hand. Without this file, a peer that has no data assumes that it has lost them, and waits
+ * until its cluster readmits it. */
 #define RAFT_NEW_CLUSTER "new-cluster"
 
 /* The settings of a raft node. Everything that they point to must outlive the node. */
 struct raft_node_options {
 	const struct raft_config *config;
 	const char *config_folder;
-	/* The path of raft/ in the configuration folder. Its backups are beside it. */
+	/* The path of the raft folder (storage/folder.h), by default raft/ in @config_folder. Its
+	 * backups are beside it. */
 	const char *folder;
 	struct peerid self;
 	struct store *store;

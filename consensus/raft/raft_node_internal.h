@@ -15,14 +15,17 @@
  * Each file calls only files that are listed before it:
  *
  *   node_base.c         wake-ups, tasks, members, the peer's identity and store
- *   availability.c      why changes are refused
+ *   availability.c      determines why changes are refused
  *   node_core.c         runs libraft
  *   peerset_gossip.c    keeps members connected, and exchanges states with them
- *   node_status.c       what the node shows
- *   reset.c             ends the peer's part in a cluster
- *   bootstrap.c, bootstrap_import.c, former_cluster.c  start clusters
- *   open_load.c, replicate.c, load.c             replicate whole pinsets
- *   peerset_change.c, peerset_join.c, peerset.c  change the membership
+ *   node_status.c       publishes the node's status to other threads
+ *   reset.c             resets the peer
+ *   bootstrap.c, bootstrap_import.c, former_cluster.c
+ *                       start clusters
+ *   open_load.c, replicate.c, load.c
+ *                       replicate whole pinsets
+ *   peerset_change.c, peerset_join.c, peerset.c
+ *                       change the membership
  *   raft_node.c         handles operations and frames, and implements consensus.h
  */
 #pragma once
@@ -351,8 +354,8 @@ struct folder_peer node_identity(struct raft_node *node);
  * Returns 0 or -errno. */
 int node_read_applied(const struct raft_node *node, struct store_applied *ret, uint64_t *ret_pins);
 
-/* Writes the applied state @applied to the store, and waits for the commit. Call it on the worker
- * thread, or before the loop runs. Returns 0 or -errno. */
+/* Writes @applied, which records how far the log was applied, to the store, and waits for the
+ * commit. Call it on the worker thread, or before the loop runs. Returns 0 or -errno. */
 int node_write_applied(struct raft_node *node, const struct store_applied *applied);
 
 /* Returns whether the configuration selects this peer to bootstrap the cluster: it is online, has
@@ -418,8 +421,9 @@ void raft_node_state(const struct raft_node *node, struct core_state *ret);
  * answers all queued changes with -EAGAIN. */
 void peerset_change_update(struct raft_node *node);
 
-/* Queues the removal of @peer, or its addition with the server ID @id. The result goes to the peer
- * @asker under the number @request. A peer that is not the leader answers -EAGAIN at once. */
+/* Queues the removal of @peer if @removal is true, and otherwise its addition with the server
+ * ID @id. The result goes to the peer @asker under the number @request. A peer that is not the
+ * leader answers -EAGAIN at once. */
 void peerset_request_change(struct raft_node *node, const struct peerid *asker, uint64_t request,
 			    bool removal, const struct peerid *peer, uint64_t id);
 
@@ -507,8 +511,8 @@ void peerset_set_connected(struct raft_node *node, const struct peerid *peer, bo
  * belongs to another cluster. */
 void peerset_note_peer(struct raft_node *node, const struct peerid *peer, bool elsewhere);
 
-/* Returns the record of @peer if it has sent a hello of another cluster within FOREIGN_MS, and
- * otherwise NULL. */
+/* Returns the record of @peer if it has sent a hello of another cluster within the last minute
+ * (FOREIGN_MS in peerset_gossip.c), and otherwise NULL. */
 const struct foreign_peer *peerset_find_foreign(const struct raft_node *node,
 						const struct peerid *peer);
 
@@ -541,9 +545,9 @@ int load_many(struct consensus *consensus, const struct consensus_many *many, st
  * loaded. */
 int load_is_open(const struct raft_node *node, struct err *e);
 
-/* Checks whether the entry @entry may be proposed now. During an import or large batch, no entry
- * may change other pins or begin another load. Returns 0 if the entry is allowed, and otherwise the
- * error of load_is_open. */
+/* Checks whether the encoded @entry of @n bytes may be proposed now. During an import or large
+ * batch, no entry may change other pins or begin another load. Returns 0 if the entry is allowed,
+ * and otherwise the error of load_is_open. */
 int load_forbids(const struct raft_node *node, const void *entry, size_t n, struct err *e);
 
 /* Aborts an import or large batch that its proposer has abandoned. Call it periodically while
@@ -556,9 +560,10 @@ void load_abort_orphans(struct raft_node *node);
  * or -errno. */
 int bootstrap_cluster(struct raft_node *node, struct err *e);
 
-/* Begins a bootstrap: records a new lineage in peer.json and in *a. @members is an encoded list of
- * members, or NULL or empty for this peer alone. The caller then stores *a and any new pins in one
- * transaction, and calls bootstrap_finish. Returns 0 or -errno. */
+/* Begins a bootstrap: records a new lineage in peer.json and in *applied. @members is a list of
+ * members from message_put_configuration, or NULL or empty for this peer alone. The caller then
+ * stores *applied and any new pins in one transaction, and calls bootstrap_finish. Returns 0 or
+ * -errno. */
 int bootstrap_prepare(struct raft_node *node, const struct buf *members,
 		      struct store_applied *applied, struct err *e);
 
@@ -567,7 +572,7 @@ int bootstrap_prepare(struct raft_node *node, const struct buf *members,
 int bootstrap_finish(struct raft_node *node, struct err *e);
 
 /* Completes an interrupted bootstrap if its pins have reached the store. Otherwise bootstraps again
- * if the peer is permitted to, or discards the attempt. Returns 0 or -errno. */
+ * if the peer is permitted to, or discards the attempt. @none is not used. Returns 0 or -errno. */
 int bootstrap_resume(struct raft_node *node, void *none, struct err *e);
 
 /* Implements consensus_ops.clean (rm -r state) by resetting the peer. A sole member then bootstraps
@@ -587,9 +592,9 @@ int raft_node_with_core_stopped(struct raft_node *node,
 				int (*fn)(struct raft_node *node, void *arg, struct err *e),
 				void *arg, struct err *e);
 
-/* Queues a task that runs @fn with libraft stopped, and then passes the result to @done. A failure
- * is logged as "could not @purpose". Call it on the loop thread while node->peerset.busy is false.
- */
+/* Queues a task that runs @fn with libraft stopped, and then passes the result to @done. @fn gets
+ * NULL as @none. A failure other than -EEXIST is logged as "could not @purpose". Call it on the
+ * loop thread while node->peerset.busy is false. */
 void raft_node_run_stopped(struct raft_node *node,
 			   int (*fn)(struct raft_node *node, void *none, struct err *e),
 			   const char *purpose, void (*done)(struct raft_node *node, int status));
@@ -611,11 +616,11 @@ int reset_archive(struct raft_node *node, bool begins, struct err *e);
 int reset_foreign_pinset(struct raft_node *node, const uint8_t cluster[16], struct err *e);
 
 /* Resets a peer that was removed from its cluster, without permission to bootstrap a new one.
- * libraft must be stopped. Returns 0 or -errno. */
+ * libraft must be stopped. @none is not used. Returns 0 or -errno. */
 int reset_removed(struct raft_node *node, void *none, struct err *e);
 
-/* Resets a peer without pins so that it can join another cluster. libraft must be stopped. Returns
- * 0, -EEXIST without any change if the peer has pins, or another -errno. */
+/* Resets a peer without pins so that it can join another cluster. libraft must be stopped. @none is
+ * not used. Returns 0, -EEXIST without any change if the peer has pins, or another -errno. */
 int reset_if_empty(struct raft_node *node, void *none, struct err *e);
 
 /* Writes to @e that the peer already belongs to a cluster, and returns -EEXIST. Any thread may call

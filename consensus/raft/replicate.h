@@ -23,8 +23,8 @@ struct replication {
 	const atomic_bool *abort; /* An optional flag that another thread sets to cancel. */
 	/* Checks the load against the current pinset, and fills @spool if its contents depend on
 	 * the pinset. It is called once the members refuse other changes, and again if pins have
-	 * still changed, for example under a new leader. Returns 1 to replicate the load, 0 if
-	 * there is nothing to do, or -errno to refuse it. */
+	 * changed nevertheless, for example under a new leader. Returns 1 to replicate the load, 0
+	 * if there is nothing to do, or -errno to refuse it. */
 	int (*decide)(void *arg, struct err *e);
 	void *arg;
 };

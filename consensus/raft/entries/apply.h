@@ -15,8 +15,7 @@ struct apply;
 
 /* The callbacks of the apply queue. They run on the loop thread, in log order. */
 struct apply_events {
-	/* Reports that the entry at @index was applied. The report @report is valid during the
-	 * call. */
+	/* Reports that the entry at @index was applied. @report is valid during the call. */
 	void (*applied)(void *arg, uint64_t index, struct fsm_report *report);
 	/* Reports that a snapshot was loaded. @changed is false if the store already had all
 	 * entries of the snapshot. */
@@ -35,8 +34,8 @@ struct apply_events {
 int apply_new(struct store *store, uv_loop_t *loop, const struct apply_events *events,
 	      struct apply **ret);
 
-/* Queues a copy of the committed entry @entry. @here tells whether this peer has already written
- * the entry to its own log. Returns 0 or -ENOMEM. */
+/* Queues a copy of the committed @entry of @n bytes. @here tells whether this peer has already
+ * written the entry to its own log. Returns 0 or -ENOMEM. */
 int apply_entry(struct apply *apply, uint64_t index, uint64_t term, bool here, const void *entry,
 		size_t n);
 
@@ -45,8 +44,8 @@ int apply_entry(struct apply *apply, uint64_t index, uint64_t term, bool here, c
  * @data, or returns -ENOMEM. */
 int apply_image(struct apply *apply, void *data, size_t n);
 
-/* Sets whether entries may be delayed briefly (BATCH_MS) so that more of them share a transaction.
- * Allow this only while no local operation waits for an entry. */
+/* Sets whether entries may be delayed briefly (BATCH_MS in apply.c) so that more of them share a
+ * transaction. Allow this only while no local operation waits for an entry. */
 void apply_allow_batching(struct apply *apply, bool may);
 
 /* Returns whether the caller should hold back further entries, because too many bytes are queued or

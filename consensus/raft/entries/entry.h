@@ -28,12 +28,12 @@
 
 #define ENTRY_ALIGN 8 /* Entries are padded to a multiple of this size, as libraft requires. */
 
+/* The kinds of entries. The value 5 was assigned once, but no version of pinfs has used it. */
 enum entry_kind {
 	ENTRY_CHANGES = 1, /* Holds operations, each of which is applied atomically. */
 	ENTRY_PART,        /* Stages one part of an imported pinset or of a large batch. */
 	ENTRY_COMMIT,      /* Applies all staged parts to the pinset. */
 	ENTRY_ABORT,       /* Discards the staged parts. */
-			   /* The value 5 was assigned once, but no version of pinfs has used it. */
 };
 
 /* Identifies an entry, so that duplicates can be detected. An entry is applied only if its number

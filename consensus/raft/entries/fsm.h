@@ -59,7 +59,7 @@ struct fsm_report {
 /* Frees the contents of the report and zeroes it. */
 void fsm_report_clear(struct fsm_report *report);
 
-/* Applies the entry @entry, which has @index and @term in the log, within the transaction @txn.
+/* Applies the encoded @entry, which has @index and @term in the log, within the transaction @txn.
  * Returns 0 or -errno. After an error, the caller must abort @txn, and retry this entry before any
  * later one. */
 int fsm_apply(struct store_txn *txn, uint64_t index, uint64_t term, const void *entry, size_t n,
@@ -69,7 +69,8 @@ int fsm_apply(struct store_txn *txn, uint64_t index, uint64_t term, const void *
 bool fsm_is_job(const void *entry, size_t n);
 
 /* Applies an ENTRY_COMMIT in several transactions, of which the last one sets the applied index.
- * After a crash, call it again with the same @index. Returns 0 or -errno. */
+ * Call it in a job of the writer thread (store_submit_job). After a crash, call it again with the
+ * same @index. Returns 0 or -errno. */
 int fsm_run(struct store *store, uint64_t index, uint64_t term, const void *entry, size_t n,
 	    struct fsm_report *ret, struct err *e);
 

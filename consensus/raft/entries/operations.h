@@ -33,9 +33,10 @@ void operations_init(struct operations *operations, struct store *store,
 /* Queues @op for a later operations_update. @op must stay valid until its done callback. */
 void operations_add(struct operations *operations, struct consensus_op *op);
 
-/* Starts the next group of operations if @why is 0 and no group is in progress. A negative @why
- * means that nothing can be proposed: queued operations then fail with @why and the message @reason
- * after wait_ms, or at once if @final is true. */
+/* Starts the next group of operations if @why is 0, no group is in progress, and
+ * proposals_have_room is true. A negative @why means that nothing can be proposed: queued
+ * operations then fail with @why and the message @reason after wait_ms, or at once if @final is
+ * true. */
 void operations_update(struct operations *operations, int why, const char *reason, bool final);
 
 /* Returns whether no operation is queued or in progress. */

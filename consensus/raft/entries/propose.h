@@ -48,7 +48,7 @@ struct proposal {
 struct proposals {
 	uint64_t origin; /* This peer's server ID. */
 	/* @next is the sequence number of the next proposal. It jumps by @skip if an earlier
-	 * process has used higher numbers. */
+	 * process has used higher numbers, and each jump doubles @skip. */
 	uint64_t next, skip;
 	struct list list; /* The pending proposals, ordered by sequence number. */
 	size_t n, bytes;  /* Number and total size of the pending proposals. */
@@ -59,7 +59,8 @@ struct proposals {
 	 * 0 if the entry was sent over the network;
 	 * 1 if the local libraft has accepted it, and will report a loss through proposals_lost;
 	 * -EAGAIN if there is no leader, or the previous copy is still in the send queue;
-	 * -EBUSY if the entry is not allowed now, which drops a proposal that no leader has.
+	 * -EBUSY if the entry is not allowed now, which drops the proposal unless a leader may
+	 *        already have a copy.
 	 */
 	int (*send)(void *arg, const struct buf *entry, uint64_t number, int64_t sent_ms);
 	void *arg;
@@ -96,8 +97,8 @@ int64_t proposals_waited_ms(const struct proposals *proposals);
 /* Shortens the deadlines of all pending proposals to at most @ms from now. */
 void proposals_limit_wait(struct proposals *proposals, int64_t ms);
 
-/* Completes the proposal whose entry the report @report describes, and drops earlier proposals,
- * which can no longer be applied. Ignores the entries of other peers. */
+/* Completes the proposal whose entry @report describes, and drops earlier proposals, which can no
+ * longer be applied. Ignores the entries of other peers. */
 void proposals_applied(struct proposals *proposals, const struct fsm_report *report);
 
 /* Completes the proposals up to @number with PROPOSAL_UNKNOWN. Call it when this peer has received

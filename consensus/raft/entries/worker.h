@@ -12,6 +12,7 @@
 #include "store/store.h"
 #include "util/mbox.h"
 
+/* The queue of tasks. Its fields are private to worker.c. */
 struct worker {
 	uv_loop_t *loop;
 	uv_work_t work;
@@ -41,8 +42,8 @@ struct loop_call {
 	uv_sem_t ended;
 };
 
-/* Posts call->fn to the mailbox @loop, and blocks until loop_call_end is called. Returns the status
- * that was passed to loop_call_end. */
+/* Posts call->fn to @loop, which is the mailbox of the loop thread, and blocks until loop_call_end
+ * is called. Returns the status that was passed to loop_call_end. */
 int loop_call(struct mbox *loop, struct loop_call *call);
 
 /* Makes the waiting loop_call return @status. Any thread may call it. */

@@ -56,8 +56,8 @@ struct core_events {
 struct core_options {
 	uv_loop_t *loop;
 	struct disk *disk; /* The stored log. It must stay open until core_close has finished. */
-	/* Index of the last entry that the store has applied. The start does not read the data of a
-	 * snapshot that has no later entries. */
+	/* Index of the last entry that the store has applied. If the stored snapshot ends at or
+	 * before this index, its data are not loaded when libraft starts. */
 	uint64_t applied;
 	uint64_t id;         /* This peer's server ID. */
 	const char *address; /* This peer's address for libraft: its peer ID as text. */
@@ -87,9 +87,10 @@ void core_forbid_candidacy(struct core *core, bool waits);
 /* Makes the leader step down as soon as another voter has the whole log. */
 void core_yield_leadership(struct core *core);
 
-/* Passes the encoded message @body from the server @from to libraft. Always takes ownership of
- * @data, the data of a snapshot or NULL. Returns 0, -EBADMSG if the message is invalid, or -ENOMEM.
- */
+/* Passes the encoded message @body of @n bytes to libraft. @from is the sender's server ID,
+ * and @address its peer ID as text. Always takes ownership of @data, which is NULL or the @len
+ * bytes of a snapshot from raft_malloc. Returns 0, -EBADMSG if the message is invalid, or
+ * -ENOMEM. */
 int core_received(struct core *core, uint64_t from, const char *address, const void *body, size_t n,
 		  void *data, size_t len, struct err *e);
 
@@ -103,8 +104,8 @@ bool core_leads(const struct core *core);
  * loop's next iteration. */
 const char *core_leader(const struct core *core);
 
-/* Appends a copy of the entry @entry to the log and replicates it. If replication fails, the
- * callback `lost` gets @number. Returns 0, -EAGAIN if core_leads is false, or another -errno. */
+/* Appends a copy of @entry to the log and replicates it. If replication fails, the callback `lost`
+ * gets @number. Returns 0, -EAGAIN if core_leads is false, or another -errno. */
 int core_apply(struct core *core, const void *entry, size_t n, uint64_t number);
 
 /* The steps of a membership change. */
@@ -129,9 +130,9 @@ int core_change(struct core *core, enum core_change what, uint64_t id, const cha
 /* Returns whether a membership change that core_change started is still in progress. */
 bool core_is_changing(const struct core *core);
 
-/* Calls @fn for each entry of pinfs after @index in the log, committed or not. Returns 0, or 1 if
- * some entries were left out because a snapshot has replaced them. Returns -EAGAIN without calling
- * @fn if that snapshot has not been restored yet. */
+/* Calls @fn for each RAFT_COMMAND entry (entries/entry.h) after @index in the log, committed or
+ * not. Returns 0, or 1 if some entries were left out because a snapshot has replaced them. Returns
+ * -EAGAIN without calling @fn if that snapshot has not been restored yet. */
 int core_read_log(struct core *core, uint64_t index,
 		  void (*fn)(void *arg, const void *entry, size_t n), void *arg);
 

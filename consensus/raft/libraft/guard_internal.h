@@ -54,8 +54,8 @@ raft_term guard_leader_term(const struct raft_message *message);
  * its contents. The caller has checked that the message need not be delayed. */
 void guard_deliver(struct guard *guard, struct raft_message *message);
 
-/* Sends a keep-alive reply to the leader whose message @message is delayed, at most once per
- * heartbeat interval. The reply acknowledges no entries. */
+/* Sends a keep-alive reply to the leader whose @message is delayed, at most once per heartbeat
+ * interval. The reply acknowledges no entries. */
 void guard_send_alive(struct guard *guard, const struct raft_message *message);
 
 /* Sends the leader's commit index to the up-to-date members if it is greater than @before, so that

@@ -20,8 +20,8 @@ struct core_io;
 struct core_io_options {
 	uv_loop_t *loop;
 	struct disk *disk; /* The stored log. It must outlive the backend. */
-	/* Index of the last entry that the state machine has applied. The start does not read the
-	 * data of a snapshot that has no later entries. */
+	/* Index of the last entry that the state machine has applied. If the stored snapshot ends
+	 * at or before this index, its data are not loaded when libraft starts. */
 	uint64_t applied;
 	/* Sends an encoded message to the member whose peer ID is the text @address. @data is NULL,
 	 * or the data of a snapshot, which stay valid until core_io_sent is called with @token.
@@ -43,10 +43,10 @@ int core_io_new(const struct core_io_options *opt, struct raft_io *io, struct co
 /* Frees the backend, which may be NULL. Call it after raft_close has finished. */
 void core_io_free(struct core_io *backend);
 
-/* Decodes the message @body from the server @from, and passes it to libraft. Always takes ownership
- * of
- * @data, which is NULL or the data of a snapshot from raft_malloc. Returns 0, -EBADMSG if the
- * message is invalid, or -ENOMEM. */
+/* Decodes the message @body of @n bytes, and passes it to libraft. @from is the sender's server ID,
+ * and @address its peer ID as text. Always takes ownership of @data, which is NULL or the @len
+ * bytes of a snapshot from raft_malloc. Returns 0, -EBADMSG if the message is invalid, or
+ * -ENOMEM. */
 int core_io_received(struct core_io *backend, raft_id from, const char *address,
 		     const uint8_t *body, size_t n, void *data, size_t len, struct err *e);
 

@@ -48,7 +48,7 @@ struct core_io {
 	struct job *running;
 	uv_work_t disk_work;
 	uint64_t term; /* The current term, which may not be durable yet. */
-	/* Numbers of the writes of term and vote that were queued, and that are durable. */
+	/* How many writes of term and vote were queued, and how many of them are durable. */
 	uint64_t votes, votes_done;
 
 	/* ---- used by io_send.c ---- */
@@ -134,8 +134,7 @@ int io_snapshot_get(struct raft_io *io, struct raft_io_snapshot_get *req,
 		    raft_io_snapshot_get_cb cb);
 
 /* Creates a struct raft_snapshot from the metadata @stored and from @data. Always takes ownership
- * of
- * @data, which must come from raft_malloc. Returns 0, -EBADMSG or -ENOMEM. */
+ * of @data, which must come from raft_malloc. Returns 0, -EBADMSG or -ENOMEM. */
 int io_snapshot_make(const struct disk_snapshot *stored, void *data, struct raft_snapshot **ret);
 
 /* ---- io_load.c ---- */

@@ -1,11 +1,11 @@
 /*
  * Hides the differences between libraft 0.15 (Debian 12) and 0.22 (later systems). All other files
- * use the names of 0.15 and the functions below, which are documented in the branch for 0.15. Both
- * versions exchange the same messages and read the same files. Only the loop thread may access a
- * struct raft.
+ * use the names of 0.15 and the functions below, which are documented in the #ifndef branch for
+ * 0.15. Both versions exchange the same messages and read the same files. Only the loop thread may
+ * access a struct raft.
  *
  * Version 0.22 hides two structs that the guard needs, so this header repeats their declarations.
- * No later version has this interface, so they will not change.
+ * No later version has this interface, so the two structs will not change.
  */
 #pragma once
 
@@ -18,9 +18,7 @@
 
 #define LIBRAFT_NEW 0 /* 0 with libraft 0.15, and 1 with 0.22. */
 
-/* Returns the index of the snapshot that is being sent to the member with @progress, or
- * 0. */
-
+/* Returns the index of the snapshot that is being sent to the member with @progress, or 0. */
 #define libraft_sent_snapshot(progress) ((progress)->snapshot_index)
 
 /* Names the field of @progress that holds the time when a snapshot was last sent. */
@@ -102,7 +100,6 @@ static inline void libraft_forget(struct raft *raft, const struct raft_change *r
 
 /* The in-memory log of libraft 0.22, a ring buffer. The layout must match libraft's private
  * struct. */
-
 struct raft_log {
 	struct raft_entry *entries;
 	size_t size;

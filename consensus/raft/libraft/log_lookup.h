@@ -24,8 +24,7 @@ struct snapshot_members {
 	raft_index index; /* Index of the log entry that set this list of members. */
 };
 
-/* Stores a copy of the configuration @configuration and its log index in @members. Returns 0 or
- * -ENOMEM. */
+/* Stores a copy of @configuration and its log index in @members. Returns 0 or -ENOMEM. */
 int snapshot_members_set(struct snapshot_members *members,
 			 const struct raft_configuration *configuration, raft_index index);
 

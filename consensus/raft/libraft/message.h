@@ -4,17 +4,17 @@
  *
  * A message begins with a byte for the format (1) and one for its type; numbers are little-endian:
  *
- *   1 AppendEntries    u64 term, u64 index and u64 term of the entry before, u64 committed index,
- *                      u32 n, n * { u64 term, u8 type, u32 length }, then the data of all
+ *   1 AppendEntries    u64 term, u64 index and u64 term of the previous entry, u64 commit index,
+ *                      u32 n, n * { u64 term, u8 type, u32 length }, then the data of all entries
  *   2 its result       u64 term, u64 refused index or 0, u64 last index
- *   3 RequestVote      u64 term, u64 candidate, u64 last index, u64 last term, u8 disrupt,
- *                      u8 pre-vote
+ *   3 RequestVote      u64 term, u64 candidate, u64 last index, u64 last term,
+ *                      u8 libraft's flag disrupt_leader, u8 pre-vote
  *   4 its result       u64 term, u8 granted, u8 pre-vote (0 not known, 1 yes, 2 no)
  *   5 InstallSnapshot  u64 term, u64 last index, u64 last term, u64 index of the configuration,
  *                      u64 length of the data, the configuration; the data follow the message
  *
- * Entries have type 1 (ours), 2 (barrier, without meaningful content) or 3 (a configuration, in a
- * form that libraft 0.15 also uses in its log).
+ * Entries have type 1 (a command of pinfs, see entries/entry.h), 2 (barrier, without meaningful
+ * content) or 3 (a configuration, in a form that libraft 0.15 also uses in its log).
  */
 #pragma once
 

@@ -57,9 +57,10 @@ struct transport_events {
 	 * in @e at a limited rate. */
 	bool (*accept)(void *arg, const struct peerid *from, const struct transport_hello *hello,
 		       struct err *e);
-	/* Receives a frame. The message @body is valid during the call. @data is the bulk data or
-	 * NULL, and the callback must free it with raft_free. The callback may call any function
-	 * except transport_close. Returning -errno resets the stream, and logs the reason in @e. */
+	/* Receives a frame. The message @body has @n bytes, and is valid during the call. @data is
+	 * NULL or @len bytes of bulk data, and the callback must free it with raft_free. The
+	 * callback may call any function except transport_close. Returning -errno resets the
+	 * stream, and logs the reason in @e. */
 	int (*frame)(void *arg, const struct peerid *from, const struct transport_hello *hello,
 		     uint8_t kind, const uint8_t *body, size_t n, void *data, size_t len,
 		     struct err *e);
@@ -85,13 +86,15 @@ int transport_new(uv_loop_t *loop, struct host *host, const struct transport_hel
 void transport_set_hello(struct transport *transport, const struct transport_hello *hello);
 
 /*
- * Queues a frame with a copy of the message @body. The optional bulk data @data are not copied: on
- * success, they must stay valid until the callback `sent` reports @token. Returns 0, -ENOMEM, or:
- * -ENOTCONN if the peer is not connected;
- * -EAGAIN if the queue is full, other bulk data are being sent to the peer, or its stream was reset
- * a moment ago;
- * -EFBIG if the frame exceeds the limits above or the queue of a stream;
- * -ECANCELED if the transport is closing.
+ * Queues a frame with a copy of the @n bytes at @body. @kind must not be TRANSPORT_KIND_HELLO. The
+ * optional @len bytes of bulk data at @data are not copied: on success, they must stay valid until
+ * the callback `sent` reports @token. Returns 0, -ENOMEM, or:
+ *
+ *   -ENOTCONN   if the peer is not connected;
+ *   -EAGAIN     if the queue is full, other bulk data are being sent to the peer, or its stream
+ *               was reset a moment ago;
+ *   -EFBIG      if the frame exceeds the limits above or the capacity of a stream's queue;
+ *   -ECANCELED  if the transport is closing.
  */
 int transport_send(struct transport *transport, const struct peerid *to, uint8_t kind,
 		   const void *body, size_t n, const void *data, size_t len, void *token);

@@ -39,9 +39,9 @@ struct disk_entry {
 };
 
 /*
- * Opens @folder, and creates it if it is missing. The process must hold cluster.lock, so that no
- * other process uses the folder. An incomplete write at the end of the log is removed, because it
- * was never acknowledged.
+ * Opens @folder, and creates it if it is missing. The process must hold the lock file cluster.lock,
+ * so that no other process uses the folder. An incomplete write at the end of the log is removed,
+ * because it was never acknowledged.
  *
  * Returns 0 or -errno. Any other damage gives -EBADMSG, with the file and position in @e. The files
  * are then unchanged, and libraft must not start from them.
@@ -94,7 +94,7 @@ struct disk_snapshot {
 	const void *configuration;    /* The list of members, in libraft's encoding. */
 	size_t configuration_len;
 	/* Length of the snapshot's data in bytes. disk_snapshot_write ignores this field, and
-	 * stores its own parameter. */
+	 * stores the value of its parameter @len. */
 	uint64_t len;
 };
 

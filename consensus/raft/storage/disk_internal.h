@@ -106,8 +106,8 @@ int segment_open(const char *folder, uint64_t number, struct segment *ret, struc
 void segment_close(struct segment *segment);
 
 /* Reads the batch at offset @at, verifies each entry, and passes it to @fn, which may be NULL.
- * Returns 1 if the batch is complete, 0 if there is no complete batch, or the -errno of reading or
- * of @fn. */
+ * Returns 1 with the batch's header in *ret if the batch is complete, 0 if there is no complete
+ * batch, or the -errno of reading or of @fn. */
 int segment_batch(struct segment *segment, uint64_t at, struct batch_head *ret,
 		  segment_entry_fn *fn, void *arg);
 
@@ -118,9 +118,8 @@ int segment_batch(struct segment *segment, uint64_t at, struct batch_head *ret,
 int segment_rest(struct segment *segment, uint64_t at, bool *ret_dirty);
 
 /* Encodes the @n entries in @entries as a batch for the file offset @at, and replaces the contents
- * of
- * @out with it. @first is the index of the first entry. Returns 0, -EFBIG if an entry is too large,
- * or -ENOMEM. */
+ * of @out with that batch. @first is the index of the first entry. Returns 0, -EFBIG if an entry is
+ * too large, or -ENOMEM. */
 int segment_render(const struct segment *segment, uint64_t at, uint64_t first,
 		   const struct disk_entry *entries, size_t n, struct buf *out);
 

@@ -4,11 +4,11 @@
  *
  * A lineage identifies one history of a cluster. It has 12 random bytes that identify the cluster,
  * and 4 bytes with the term in which the history started (big-endian). When members restart their
- * cluster from an imported pinset, they keep the first part, and the new term is above any that a
- * member can have seen.
+ * cluster from an imported pinset, they keep the 12 random bytes, and the new term is above any
+ * that a member can have seen.
  *
- * Functions that use files block, and one thread at a time may call them. The process must hold
- * cluster.lock.
+ * Functions that use files block, and one thread at a time may call them. The process must hold the
+ * lock file cluster.lock (daemon/lockfile.h).
  *
  * Source: ipfs-cluster 1.1.6 consensus/raft/data_helper.go; "Raft's files" in docs/formats.md.
  */
@@ -37,7 +37,6 @@
 #define FOLDER_GO_SNAPSHOTS "snapshots"
 
 /* The raft identity of this peer, as stored in peer.json. */
-
 struct folder_peer {
 	/* The server ID for libraft. Each new folder gets a random ID, so that a peer that has lost
 	 * its stored vote counts as another server. */
@@ -63,10 +62,11 @@ int folder_read(const char *folder, struct folder_peer *ret, struct err *e);
  * -errno. */
 int folder_write(const char *folder, const struct folder_peer *identity, struct err *e);
 
-/* Fills *ret with a new identity, which has a random server ID and no cluster. */
+/* Fills *ret with a new identity, which has a random server ID and no cluster. The ID is a hash of
+ * the peer ID @self and random bytes. */
 void folder_peer_new(const struct peerid *self, struct folder_peer *ret);
 
-/* Returns whether the identity @identity belongs to no cluster. */
+/* Returns whether @identity belongs to no cluster. */
 bool folder_is_blank(const struct folder_peer *identity);
 
 /* Returns whether @lineage is all zeroes, which means "no cluster". */
