@@ -22,7 +22,7 @@ struct store_applied {
 	/* Index of the last entry in this peer's raft log when this record was written. */
 	uint64_t logged;
 	/* ID of the raft log. An import in which the other members take no part starts a log with a
-	 * new ID. */
+	 * new ID. It is unrelated to the lineage of a version (types/lineage.h). */
 	uint8_t lineage[16];
 	/* Number of the load whose parts are being received, or 0 if there is none. */
 	uint64_t load;
@@ -33,7 +33,8 @@ struct store_applied {
 	/* The last applied proposal of each peer, so that a resent proposal is not applied
 	 * twice. */
 	struct store_origin {
-		/* The ID of the proposing peer, and the sequence number of its proposal. */
+		/* The raft server ID of the proposing peer, and the sequence number of its
+		 * proposal. */
 		uint64_t origin, number;
 	} origins[STORE_ORIGINS_MAX];
 };

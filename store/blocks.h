@@ -21,8 +21,9 @@
 #include "store/store.h"
 #include "types/cid.h"
 
-/* The key by which a block is found: a type byte, and the block's sha2-256 digest. If a peer has
- * referred to a block in any other way, a hash of that reference replaces the digest. */
+/* The key by which a block is found: a type byte, and the block's sha2-256 digest. If the block's
+ * CID has another hash, or a tombstone names the block by arbitrary text, the BLAKE2b hash of that
+ * multihash or text replaces the digest. */
 struct block_id {
 	uint8_t bytes[33];
 };
@@ -112,8 +113,8 @@ int elements_add(struct store_txn *txn, uint64_t kid, uint64_t block);
  * -errno. */
 int elements_del(struct store_txn *txn, uint64_t kid, uint64_t block);
 
-/* Marks the element that @block has for the key @kid as removed. The element need not have arrived
- * yet. Returns 0 or -errno. */
+/* Adds a tombstone for the element of the block number @block for the key @kid. The element need
+ * not have arrived yet. Returns 0 or -errno. */
 int tombstones_add(struct store_txn *txn, uint64_t kid, uint64_t block);
 
 /* Returns 1 if @block has an element for the key @kid, 0 if not, or -errno. */

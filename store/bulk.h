@@ -51,8 +51,9 @@ void bulk_free(struct bulk *bulk);
  * or -ENOMEM. */
 int bulk_add(struct bulk *bulk, const struct bulk_pin *pin);
 
-/* Decodes the protobuf @value, and adds it as a pin that belongs to no CRDT block. Returns 0,
- * -EBADMSG if @value is not a valid pin, or an error of bulk_add. */
+/* Decodes the protobuf @value, and adds it as a pin that belongs to no CRDT block. @priority is
+ * stored as bulk_pin.height. Returns 0, -EBADMSG if @value is not a valid pin, or an error of
+ * bulk_add. */
 int bulk_add_value(struct bulk *bulk, const struct cid *cid, const void *value, size_t len,
 		   uint64_t priority);
 
@@ -87,10 +88,10 @@ struct bulk_check {
 	const atomic_bool *abort;
 };
 
-/* Atomically replaces the pinset, blocks and heads by those of the sealed @bulk. A pin keeps the
- * status "pinned" if its type, depth, minimum replication and allocations are unchanged. Removed
- * CIDs are queued to be unpinned in Kubo. Call it from a job on the writer thread. Returns 0, or
- * -errno with the pinset unchanged. */
+/* Atomically replaces the pinset, blocks and heads by those of the sealed @bulk, and counts the
+ * differences in *ret. A pin keeps the status "pinned" if its type, depth, minimum replication and
+ * allocations are unchanged. Removed CIDs are queued to be unpinned in Kubo. Call it from a job on
+ * the writer thread. Returns 0, or -errno with the pinset unchanged. */
 int bulk_load(struct store *store, struct bulk *bulk, const struct bulk_check *check,
 	      struct bulk_counts *ret, struct err *e);
 
@@ -115,8 +116,8 @@ int bulk_diff(struct store *store, struct bulk *bulk, const atomic_bool *abort,
 /* The progress mark of an import that is applied in several transactions. While the mark is in the
  * store, the import cannot be undone and has to be completed. bulk_load deletes the mark. */
 struct bulk_mark {
-	/* The bytes of the import's file of operations that are applied, and the size of that
-	 * file. */
+	/* The import's pins and unpins are listed in a file of @end bytes. The first @offset bytes
+	 * have been applied. */
 	uint64_t offset, end;
 };
 

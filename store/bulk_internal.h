@@ -21,6 +21,7 @@ struct bulk_record {
 	struct pin_row_head head;
 	uint64_t block; /* index of the pin's CRDT block, or BULK_NO_BLOCK */
 	uint32_t value_len;
+	/* Bytes of the encoded name. */
 	uint16_t folder_len;
 	uint16_t zero;
 };
@@ -45,6 +46,7 @@ struct bulk {
 struct bulk_view {
 	struct bulk_record rec;
 	const uint8_t *cid, *value;
+	/* The encoded name of the pin, with rec.folder_len bytes. */
 	const char *folder;
 };
 

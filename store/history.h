@@ -2,10 +2,11 @@
  * The history of a name in files/ lists the versions with that name, and says which of them the
  * local Kubo has. A version is the state of a folder at one moment, stored as a pin.
  *
- * Invariant: a peer that has had a complete version of a name has one as long as the name exists. A
- * member could pin a new version and leave before any peer has copied it, while the earlier
- * versions expire. So each complete version that leaves the pinset stays pinned in Kubo as a kept
- * version (NOTE_KEPT), until history_fate allows its removal.
+ * Invariant: once a peer has all the content of a version, it keeps at least one complete version
+ * of that name as long as the name exists. Otherwise all content could be lost: a member could pin
+ * a new version and leave before any peer has copied it, while the earlier versions expire. So each
+ * complete version that leaves the pinset stays pinned in Kubo as a kept version (NOTE_KEPT in
+ * notes.h), until history_fate allows its removal.
  *
  * The caller owns a history, which does not point into the store. Any thread may call these
  * functions.
@@ -46,10 +47,11 @@ struct history_entry {
 	enum history_copy copy;
 	/* The timestamp of the pin in Unix seconds. It orders entries in HISTORY_PRESENT. */
 	int64_t timestamp;
-	/* Unix time at which the version was stored (version_info.stored). It orders the versions
-	 * of a name. */
+	/* Time in Unix seconds at which the version was stored (version_info.stored). It orders the
+	 * versions of a name. */
 	int64_t stored;
-	/* True if the version stays listed as NAME~CID, because the plain name was removed. */
+	/* True if files/ keeps listing the version as NAME~CID, because NAME was removed while the
+	 * version was listed with that suffix. */
 	bool suffixed;
 	bool made;    /* the pin was created through files/, not by another program */
 	bool removed; /* the version was the last one before its name was removed */
@@ -63,9 +65,10 @@ struct history {
 	struct history_entry *entries;
 	size_t n;
 	struct buf cids; /* the binary CIDs of all entries */
-	/* Input for history_fate, set by the caller: the time of the latest move of content between
-	 * names whose destination this peer should hold, but has not pinned yet. A kept version of
-	 * the source may be the only copy of that content. 0 if there is no such move. */
+	/* Input for history_fate, set by the caller. After mv has moved content to another name, a
+	 * kept version of the source may be the only copy until the destination is pinned. This is
+	 * the time in Unix seconds of the latest move whose destination this peer still has to pin.
+	 * It is 0 if there is no such move, and INT64_MAX if that is not known yet. */
 	int64_t awaited_move;
 };
 
@@ -101,8 +104,8 @@ const struct history_entry *history_newest(const struct history *history,
 					   const struct history_entry *except);
 
 /* Returns the version to show while the present one cannot be fetched: the latest version that the
- * local Kubo has. Returns NULL if Kubo has the present version, or has no version since the name
- * was last removed. */
+ * local Kubo has. Returns NULL if there is no present version, if that version is suffixed or Kubo
+ * has it, or if Kubo has no version since the name was last removed. */
 const struct history_entry *history_fallback(const struct history *history);
 
 /* What to do with a version that has left the pinset, but is still pinned in Kubo. */

@@ -26,8 +26,8 @@
  * the start reveals an unclean shutdown. */
 #define MARK_RUNNING "running"
 
-/* Bytes of pages that one transaction of long work may dirty. The limit is needed because LMDB
- * never frees the heap memory of dirty pages. */
+/* Work that is split into several transactions may dirty this many bytes of pages in each. The
+ * limit is needed because LMDB never frees the heap memory of dirty pages. */
 #define STORE_TXN_BYTES (6u << 20)
 
 /* The tables of one generation, each described as key -> value. "Store" in docs/formats.md has
@@ -39,7 +39,7 @@ enum table {
 	TABLE_BLOCKS,    /* block number -> struct block_head, bytes */
 	TABLE_BLOCK_IDS, /* block id -> block number */
 	TABLE_HEADS,     /* block number -> height */
-	TABLE_WANTED,    /* number of an unmerged block -> whether a block links to it */
+	TABLE_WANTED,    /* number of an unmerged block -> whether a merged one links to it */
 	TABLE_NAMES,     /* folder name -> name number */
 	TABLE_NAME_IDS,  /* name number -> number of pins, folder name */
 	TABLE_NAME_PINS, /* name number, serial -> nothing */
@@ -107,6 +107,7 @@ struct store {
 	atomic_bool unsettled; /* TABLE_GONE may contain CIDs that bulk_settle has to move */
 	atomic_bool unswept;   /* @staged may contain parts that staged_sweep has to delete */
 
+	/* The message store_options.broken, or NULL. */
 	struct mbox_msg *broken_msg;
 	/* The message that store_broken returns. It is written before @broken is set. */
 	char broken_why[BROKEN_MAX];
@@ -125,6 +126,7 @@ struct store {
 	atomic_bool no_copies; /* store_stop_copy was called */
 
 	struct list keepers; /* list of struct store_keeper; used only on the loop thread */
+	/* The message store_options.costly, or NULL. */
 	struct mbox_msg *costly_msg;
 	atomic_bool told_costly; /* @costly_msg was posted and has not been handled yet */
 
@@ -282,7 +284,8 @@ int generation_create(struct store *store, struct generation **ret);
 
 /* Schedules all generations on disk except @current to be dropped. It is called at the start, to
  * remove tables that an unfinished import or a reader left behind. Generations that find no slot in
- * store.gens wait for the next start. Returns 0 or -errno. */
+ * store.gens wait for the next start. @main_dbi is LMDB's unnamed database, which lists the tables.
+ * Returns 0 or -errno. */
 int generation_adopt(struct store *store, MDB_txn *txn, MDB_dbi main_dbi, uint64_t current);
 
 /* ---- the environment: map.c, env.c ---- */

@@ -27,8 +27,8 @@ enum note_kind {
 /* A local record about one version. */
 struct note {
 	enum note_kind kind;
-	/* Unix time at which the version was stored (version_info.stored). It orders the versions
-	 * of a name. */
+	/* Time in Unix seconds at which the version was stored (version_info.stored). It orders the
+	 * versions of a name. */
 	int64_t stored;
 	/* True if the version had the status "pinned". Otherwise Kubo's copy is unconfirmed. */
 	bool verified;
@@ -50,8 +50,8 @@ int notes_next(const struct store_txn *txn, enum note_kind kind, const char *fol
 	       struct note_place *place, struct note *ret);
 
 /* Reads the lineage (types/lineage.h) from the NOTE_KEPT of the version @cid with the name @folder.
- * A merge needs it for changes that are based on that version. Returns 0, or -ENOENT if there is no
- * such note or the version had no lineage. */
+ * A merge needs the lineage for changes that are based on that version. Returns 0, or -ENOENT if
+ * there is no such note or the version had no lineage. */
 int notes_read_lineage(const struct store_txn *txn, const char *folder, const struct cid *cid,
 		       struct lineage *ret);
 

@@ -9,8 +9,8 @@
  *   and directory offset. A CID gets a new serial when it is pinned again after an unpin.
  * - The key number (kid) identifies a key in the elements and tombstones of the CRDT. In crdt mode,
  *   a key therefore keeps its number after an unpin.
- * - A folder name is the name of a pin as name_folder encodes it for by-name/. Each folder name has
- *   a name number.
+ * - A folder name is the name of a pin as name_folder (types/name.h) encodes it for the folder
+ *   by-name/ of the mount. A name number identifies each folder name in the name index.
  *
  * Any thread may read; only the writer thread writes. Returned pointers are valid until the
  * transaction ends or makes its next change.
@@ -83,7 +83,12 @@ struct pinset_iter {
 	/* LMDB cursor on the table of rows, used when iterating by key. It saves a search when
 	 * adjacent keys have adjacent rows. */
 	void *rows;
+	/* @by_key selects key order instead of serial order, and @back descending order. @started
+	 * is true once pinset_next has moved to a row. */
 	bool by_key, back, started;
+	/* In serial order: the serial that was read last, or initially the exclusive bound. In key
+	 * order: where to start; 0 means the first key, 1 the position of @cursor, and 2 that no
+	 * key is left. */
 	uint64_t after;
 	uint64_t row; /* serial at which the cursor @rows stands; 0 if unknown */
 };
@@ -96,8 +101,8 @@ int pinset_iter_serials(const struct store_txn *txn, uint64_t after, struct pins
  * 0, starts at the last row. Returns 0 or -errno. */
 int pinset_iter_back(const struct store_txn *txn, uint64_t before, struct pinset_iter *ret);
 
-/* Begins to iterate over the rows in key order, starting at the key @from, or at the first key if
- * @from is NULL. Returns 0 or -errno. */
+/* Begins to iterate over the rows in key order, starting at the first key that is at least @from,
+ * or at the very first key if @from is NULL. Returns 0 or -errno. */
 int pinset_iter_keys(const struct store_txn *txn, const struct sortkey *from,
 		     struct pinset_iter *ret);
 
@@ -120,7 +125,7 @@ int pinset_turn(const struct store_txn *txn, bool back, uint64_t *at,
 
 /* ---- names ---- */
 
-/* Reads the first folder name whose name number is above @after. *ret is not terminated, and
+/* Reads the folder name with the lowest name number above @after. *ret is not NUL-terminated, and
  * *ret_count is the number of pins with that name. Returns 0, or -ENOENT at the end. */
 int names_next(const struct store_txn *txn, uint64_t after, uint64_t *ret_number, const char **ret,
 	       size_t *ret_len, uint64_t *ret_count);
@@ -133,8 +138,8 @@ int names_find(const struct store_txn *txn, const char *folder, size_t n, uint64
  * name was indexed in the background. Returns 0, or -ENOENT if the name is not indexed yet. */
 int pinset_name_number(const struct store_txn *txn, const struct pin_row *row, uint64_t *ret);
 
-/* Reads the folder name with the name number @number. *ret is not terminated, and *ret_count is the
- * number of pins with that name. Returns 0, or -ENOENT if the number is unknown. */
+/* Reads the folder name with the name number @number. *ret is not NUL-terminated, and *ret_count is
+ * the number of pins with that name. Returns 0, or -ENOENT if the number is unknown. */
 int names_get(const struct store_txn *txn, uint64_t number, const char **ret, size_t *ret_len,
 	      uint64_t *ret_count);
 
@@ -153,7 +158,7 @@ enum due_kind {
 
 /* Advances *second (Unix time) and *serial to the next scheduled event of @kind, in the order of
  * time. Start with zeros. Returns 0, or -ENOENT at the end. Events of other kinds are not scanned,
- * because they can pile up: a follower leaves expired pins to other peers. */
+ * because they can pile up: a peer in follower_mode leaves expired pins to other peers. */
 int due_next(const struct store_txn *txn, enum due_kind kind, int64_t *second, uint64_t *serial);
 
 /* ---- changes; write transactions only ---- */
@@ -189,8 +194,8 @@ int pinset_raw(const struct store_txn *txn, uint64_t serial, struct pin_row *ret
 
 /*
  * Adds or replaces the pin of @key, and updates the indexes, the counters and @key_row. The pin
- * gets the status pin_queued with @rank (status.h). @flags is 0 or PIN_ROW_PENDING. Returns 0 or
- * -errno.
+ * gets the status pin_queued with @rank (status.h). @priority becomes pin_row.priority. @flags is 0
+ * or PIN_ROW_PENDING. Returns 0 or -errno.
  *
  * If the row already has @value, only its priority and flags change. If @cid is undefined or @value
  * is not a valid pin, the row is stored as unreadable.

@@ -34,8 +34,8 @@ struct pin_row_head {
  *
  * Backup programs skip a file whose mtime has not advanced, and many compare whole seconds. The
  * mtime is normally the pin's timestamp, with the fraction of the second if the change was made in
- * that second. If that would not advance the mtime, the time of the change is used, but at least
- * the next second.
+ * that second. If the timestamp is not in a later second than the old mtime, the mtime is @now_ns
+ * or the start of the second after the old mtime, whichever is later.
  */
 void pin_row_date(struct pin_row_head *head, const struct pin_row *old, bool equal, int64_t now_ns);
 
@@ -118,8 +118,9 @@ static inline MDB_val element_key(uint8_t out[ELEMENT_KEY], uint64_t kid, enum e
 	return val_of(out, ELEMENT_KEY);
 }
 
-/* Adds the pin @serial to the name index under the pin name @name, unless it is listed there. Sets
- * *ret_name to the name number, which is assigned if the name is new. Returns 0 or -errno. */
+/* Adds the pin @serial to the name index under the pin name @name, unless the pin is already listed
+ * there. Sets *ret_name to the name number, which is assigned if the name is new. Returns 0 or
+ * -errno. */
 int names_add(struct store_txn *txn, const char *name, size_t n, uint64_t serial,
 	      uint64_t *ret_name);
 
@@ -128,7 +129,7 @@ int names_add(struct store_txn *txn, const char *name, size_t n, uint64_t serial
 int names_add_folder(struct store_txn *txn, const char *folder, size_t n, uint64_t serial,
 		     uint64_t *ret_name);
 
-/* Removes the pin @serial from the index entry with the name number @name, and deletes the name
- * with its last pin. Returns 0 even if the pin was not listed, or -ENOENT if the name does not
+/* Removes the pin @serial from the index entry with the name number @name, and deletes the name if
+ * that was its last pin. Returns 0 even if the pin was not listed, or -ENOENT if the name does not
  * exist. */
 int names_remove(struct store_txn *txn, uint64_t name, uint64_t serial);

@@ -74,8 +74,8 @@ int status_del(struct store_txn *txn, uint64_t serial);
  * upload has ended, or after a restart. */
 #define UNPIN_UPLOAD_NS INT64_MAX
 
-/* Special value of unpin_row.due_ns for content that a user has released. The unpin is due at once,
- * even if a pin that is being fetched could reuse the blocks. */
+/* Special value of unpin_row.due_ns for content that a user has released (notes_release). The unpin
+ * is due at once, even if a pin that is being fetched could reuse the blocks. */
 #define UNPIN_RELEASED_NS 1
 
 /* An entry of the unpin queue. */
@@ -84,6 +84,8 @@ struct unpin_row {
 	/* Earliest Unix time of the unpin, or UNPIN_UPLOAD_NS or UNPIN_RELEASED_NS. */
 	int64_t due_ns;
 	uint32_t attempts; /* number of failed attempts to unpin the CID */
+	/* Unix time of the last failed attempt or requested retry. Initially it is @due_ns, or the
+	 * time of queueing if @due_ns is a special value. */
 	int64_t since_ns;
 	struct cid cid;
 	char error[STATUS_ERROR_MAX]; /* why the last attempt failed, or an empty string */
@@ -94,8 +96,8 @@ struct unpin_row {
 int unpin_next(const struct store_txn *txn, uint64_t after, struct unpin_row *ret);
 
 /* Finds the entry of @cid in the unpin queue, even if the CID has been pinned again. If the queue
- * has no index, searches only its first 1024 entries. Returns 0, or -ENOENT if no entry is
- * found. */
+ * has no index (see unpins_index in internal.h), searches only its first 1024 entries. Returns 0,
+ * or -ENOENT if no entry is found. */
 int unpin_find(const struct store_txn *txn, const struct cid *cid, struct unpin_row *ret);
 
 /* Appends the binary CID @cid to the unpin queue, replacing an earlier entry for it.

@@ -14,10 +14,12 @@
  * - A serial is a number from a counter that only increases. Serials identify pins, names and other
  *   rows.
  * - The dump is the pinset as text, with one line of JSON per pin.
+ * - A large batch is not a batch in the above sense. It is a list of changes that a user wrote to
+ *   the file `batch` of the mount, and that is too long for one transaction (decision 0014).
  *
  * Threads: any thread may read, with a transaction of its own that ends before the thread waits for
  * anything. Only the writer thread writes. A change that depends on stored data, such as a counter
- * or a head, must read that data in the same batch.
+ * or a CRDT head, must read that data in the same batch.
  *
  * Ownership: the caller of store_open owns the store. Pointers to stored data are valid until the
  * transaction ends or makes its next change.
@@ -79,7 +81,7 @@ struct store_info {
 	uint64_t next_serial;
 	uint64_t next_block; /* the next number to assign to a CRDT block */
 	/* Number of the current generation of tables. It changes when the whole pinset is replaced
-	 * or deleted, which invalidates all serials and name numbers. */
+	 * or deleted, which invalidates all serials and name numbers (pinset.h). */
 	uint64_t generation;
 	uint64_t dirty; /* unused; always 0 */
 	/* Number of operations that wait to be written to a CRDT block (crdt.batching). */
@@ -186,7 +188,8 @@ void store_keeper_add(struct store *store, struct store_keeper *keeper);
 /* Unregisters @keeper. Does nothing if @keeper is zeroed and was never registered. */
 void store_keeper_del(struct store_keeper *keeper);
 
-/* Calls the release callback of each registered store_keeper. Runs on the loop thread. */
+/* Asks the holders of long-lived snapshots (views) to end those that retain too much disk space, by
+ * calling the release callback of each registered store_keeper. Runs on the loop thread. */
 void store_release_views(struct store *store);
 
 /* Returns the number of commits since the snapshot @txn began. */
@@ -259,7 +262,7 @@ void store_abort(struct store_txn *txn);
 int store_write_end(struct store_txn *txn, int r);
 
 /* Returns the counters of the write transaction @txn for modification; the commit stores them. Only
- * store/ and the merge code may change them. */
+ * store/ and tests may change them. */
 struct store_info *store_info_edit(struct store_txn *txn);
 
 /* Records that the pinset has changed: increments store_info.revision and updates
@@ -267,6 +270,7 @@ struct store_info *store_info_edit(struct store_txn *txn);
 void store_touch(struct store_txn *txn);
 
 /* Deletes the pinset, blocks, heads, statuses, notes and the unpin queue, by switching to empty
- * tables. The old tables are dropped after their last reader has ended. Call it from a job on the
- * writer thread. Returns 0 or -errno. */
+ * tables. Also deletes the position in the raft log (applied.h) and the progress mark of an
+ * unfinished import (bulk.h). The old tables are dropped after their last reader has ended. Call it
+ * from a job on the writer thread. Returns 0 or -errno. */
 int store_clean(struct store *store);

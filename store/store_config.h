@@ -1,5 +1,5 @@
 /*
- * The settings of the section datastore.lmdb in service.json. daemon/config fills and frees the
+ * The settings of the section datastore.lmdb in service.json. daemon/config.c fills and frees the
  * struct; all other code only reads it, on any thread.
  */
 #pragma once

@@ -2,7 +2,7 @@
  * Implements Bitswap 1.2: requests blocks by CID from connected peers, and serves their requests.
  * It does not interpret the content of blocks. A "want" is a request that stays open until the
  * block arrives or is cancelled. A want-block asks for the data, a want-have only whether the peer
- * has it.
+ * has it. The "wantlist" of a peer is the set of its open wants.
  *
  * The module does no I/O: received messages go into bitswap_feed, the `send` callback gets outgoing
  * messages, and the caller passes the time. Only bitswap_tick, bitswap_feed and bitswap_writable
@@ -29,6 +29,7 @@
 #define BITSWAP_MESSAGE_MAX (4u << 20) /* Maximum bytes of one message. */
 #define BITSWAP_BLOCK_MAX (2u << 20)   /* Blocks with more bytes are neither sent nor accepted. */
 #define BITSWAP_CID_MAX 168            /* Received CIDs with more bytes are ignored. */
+/* Maximum number of peers that bitswap_peer_up accepts. */
 #define BITSWAP_PEERS_MAX 512
 /* Maximum number of open block requests that are stored for one remote peer. */
 #define BITSWAP_PEER_WANTS_MAX 1024

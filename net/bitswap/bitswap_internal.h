@@ -24,7 +24,8 @@ struct bpeer {
 	uint64_t told;
 	/* The wants that must be sent to the peer, for the first time or again. */
 	uint64_t owed;
-	/* The wants whose block the peer was asked to send in the current round of the search. */
+	/* The wants whose block the peer was asked to send in the current round. A round is one
+	 * search among all peers; if it fails, the next begins after BITSWAP_AGAIN_MS. */
 	uint64_t tried;
 	uint64_t has;       /* The wants that the peer has answered with HAVE. */
 	struct buf cancels; /* Encoded cancel entries that have yet to be sent. */

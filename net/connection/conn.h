@@ -75,7 +75,7 @@ int conn_dial(const struct conn_context *ctx, const struct sockaddr *to,
 int conn_accept(const struct conn_context *ctx, uv_stream_t *listener, struct conn **ret,
 		struct err *e);
 
-/* Closes the connection, and sends a yamux go-away frame if it was open. Its streams end with
+/* Closes the connection. An open connection first sends a yamux go-away frame. The streams end with
  * -ECANCELED before this function returns, and their queued data is lost. The loop calls `closed`
  * later. Does nothing if the connection is already closing. */
 void conn_close(struct conn *conn);

@@ -81,8 +81,8 @@ struct conn {
 
 /* ---- conn.c ---- */
 
-/* Moves the connection to CONN_CLOSING, records @why, and notifies the owners of its streams. It
- * also serves for a regular close. Does nothing if the connection is already closing. */
+/* Moves the connection to CONN_CLOSING, records @why, and notifies the owners of its streams.
+ * conn_close uses this function too. Does nothing if the connection is already closing. */
 void conn_fail(struct conn *conn, const struct err *why);
 
 /* Starts closing the socket and the timer. The loop then calls `closed` and frees @conn. */
@@ -207,8 +207,8 @@ void stream_pump(struct stream *stream);
  * blocked streams that have room again. */
 void stream_count_dequeued(size_t n);
 
-/* Returns true if the stream only has a deadline because the send queues had reached their total
- * limit, and there is room again. */
+/* Returns true if the stream's deadline no longer applies: the deadline can only be that of
+ * STREAM_STUCK_MS, and the send queues have room again. */
 bool stream_deadline_is_obsolete(const struct stream *stream);
 
 /* Calls the pending `drained` callbacks of the connection's streams. */

@@ -34,5 +34,6 @@ void frame_reader_clear(struct frame_reader *reader);
 int frame_feed(struct frame_reader *reader, const uint8_t *data, size_t n,
 	       int (*fn)(void *arg, const uint8_t *frame, size_t n), void *arg, struct err *e);
 
-/* Appends a frame with the payload @data of @n bytes to @out. Returns 0, -EFBIG or -ENOMEM. */
+/* Appends a frame with the payload @data of @n bytes to @out. Returns 0, -ENOMEM, or -EFBIG if @n
+ * needs a prefix of more than 4 bytes or @out would exceed its limit. */
 int frame_write(const void *data, size_t n, struct buf *out);

@@ -85,8 +85,8 @@ int stream_open(struct conn *conn, const char *const *protocols, size_t n, bool 
 		const struct stream_ops *ops, void *arg, struct stream **ret);
 
 /* Starts negotiating one of the protocols @offers on a stream that the peer has opened. @offers
- * must outlive the connection. Call it from the connection's `inbound` callback, or the stream is
- * reset. Returns 0 or -ENOMEM. */
+ * must outlive the connection. The stream is reset unless the connection's `inbound` callback calls
+ * this function. Returns 0 or -ENOMEM. */
 int stream_accept(struct stream *stream, const struct stream_protocol *offers, size_t n);
 
 /* Takes ownership of @stream and sets its callbacks. Call it from the protocol's `accepted`

@@ -96,7 +96,8 @@ int yamux_tick(struct yamux *yamux, uint64_t now_ms);
 /* Makes the next yamux_tick send a keepalive ping, unless an earlier ping is still unanswered. */
 void yamux_hurry(struct yamux *yamux);
 
-/* Ends the session. It queues a go-away frame with @code, after which nothing more is sent. */
+/* Ends the session. It queues a go-away frame with the error @code (0 for a normal close), after
+ * which nothing more is sent. */
 void yamux_end(struct yamux *yamux, uint32_t code);
 
 /* Returns the round-trip time of the last answered keepalive ping, or 0 if there was none. */
@@ -113,7 +114,8 @@ void yamux_stream_set_arg(struct yamux_stream *stream, void *arg);
 void *yamux_stream_arg(const struct yamux_stream *stream);
 
 /* Queues as many of the @n bytes as flow control and the send queue allow, and returns their
- * number, which may be 0. After a short write, the `writable` callback tells when to continue. */
+ * number, which may be 0. After a short write, the `writable` callback tells when to continue.
+ * After yamux_shut or a reset, yamux_write returns 0 and that callback does not follow. */
 size_t yamux_write(struct yamux_stream *stream, const void *data, size_t n);
 
 /* Reports that the caller has processed @n received bytes, so that the peer may send more. */

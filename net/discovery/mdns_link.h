@@ -138,7 +138,7 @@ struct mdns_listener {
 };
 
 /* Processes a message from the mDNS port: schedules the response to a query, or reports the peers
- * in a response. @near means that this machine has sent it. Returns 0, -EBADMSG if the message is
- * malformed, or -EBUSY if it was dropped by the rate limit. */
+ * in a response. @near means that this machine has sent the message. Returns 0, -EBADMSG if the
+ * message is malformed, or -EBUSY if it was dropped by the rate limit. */
 int mdns_link_receive(struct mdns_link *link, const struct mdns_listener *to, const uint8_t *data,
 		      size_t n, bool near, uint64_t now_ms);

@@ -30,7 +30,8 @@ struct gossip_peer {
 	bool direct;
 	/* Bit masks of the topics that the peer subscribes to, and in whose mesh it is. */
 	uint32_t subscribed, mesh;
-	/* Bit mask of the topics for which gossip_peer_send_latest has served the peer. */
+	/* Bit mask of the topics for which gossip_peer_send_latest has already tried to send the
+	 * peer the retained messages and the greeting. */
 	uint32_t greeted;
 	/* For each topic, the time before which neither side may send GRAFT, or 0. */
 	uint64_t backoff_ms[GOSSIP_TOPICS_MAX];
@@ -125,14 +126,15 @@ void gossip_peers_shift(struct gossip *gossip, uint64_t now_ms);
 
 /* ---- gossip_control.c ---- */
 
-/* Handles one ID of a received IHAVE: adds an IWANT to the reply if the message is unknown. */
+/* Handles one ID of a received IHAVE: adds an IWANT to the reply if the message is unknown. Here
+ * and in the next three functions, @turn is the struct gossip_turn. */
 void gossip_control_ihave(void *turn, struct gossip_bytes topic, const struct gossip_id *id);
 
 /* Handles one ID of a received IWANT: adds the message to the reply if it is cached. */
 void gossip_control_iwant(void *turn, const struct gossip_id *id);
 
 /* Handles a received GRAFT: adds the peer to the mesh, or replies with PRUNE if a backoff is
- * running or the mesh is full. */
+ * running, or if the mesh is full and the connection is an incoming one. */
 void gossip_control_graft(void *turn, struct gossip_bytes topic);
 
 /* Handles a received PRUNE: removes the peer from the mesh, and starts a backoff of @backoff_s

@@ -28,8 +28,8 @@ void gossip_latest_init(struct gossip_latest *latest);
 void gossip_latest_deinit(struct gossip_latest *latest);
 
 /* Retains a copy of @frame until the time @until_ms, replacing the message with the same topic and
- * key. @reached tells whether the message was already sent to any peer. Stores nothing if memory is
- * short. */
+ * key. @topic is the topic's index, which is also its bit number in a mask of topics. @reached
+ * tells whether the message was already sent to any peer. Stores nothing if memory is short. */
 void gossip_latest_put(struct gossip_latest *latest, unsigned topic, const char *key,
 		       uint64_t until_ms, const struct buf *frame, bool reached);
 

@@ -17,7 +17,8 @@
 /* Maximum number of tracked authors. The author that has been silent longest is evicted. */
 #define GOSSIP_TWINS_AUTHORS_MAX 512
 /* Sequence numbers that differ by this much come from different processes, because no peer loses so
- * many messages in a row. The value equals one millisecond between the start times. */
+ * many messages in a row. Processes that start one millisecond apart begin with numbers that differ
+ * by this value. */
 #define GOSSIP_TWINS_GAP 1000000ull
 /* Messages of two processes must overlap for this time to prove that both are running. A shorter
  * overlap can follow a restart, because old messages are cached and forwarded for a minute or
@@ -37,6 +38,7 @@ struct gossip_series {
 struct gossip_twins {
 	struct gossip_twin {
 		struct peerid author;
+		/* The series of up to two processes that have used the ID @author. */
 		struct gossip_series one, other;
 		/* The last time at which both series were found active, or 0 for never. */
 		uint64_t proved_ms;

@@ -24,7 +24,7 @@
  * rate limit. */
 #define FLOOD_KNOWN_MAX 256
 
-/* The IPv4 address or IPv6 prefix to whose limits a connection counts. */
+/* The IPv4 address or IPv6 prefix under which a connection is counted. */
 struct flood_key {
 	uint8_t n; /* The number of bytes in @ip, or 0 if no limit applies. */
 	uint8_t ip[16];
@@ -48,5 +48,6 @@ bool flood_key_equal(const struct flood_key *a, const struct flood_key *b);
  * the connection exceeds a limit and must be rejected. */
 bool flood_admit(struct flood *flood, const struct flood_key *key, size_t n, uint64_t now_ms);
 
-/* Undoes the effect of one successful flood_admit on the rate limit of the address @key. */
+/* Undoes the effect of one successful flood_admit on the rate limit of the address @key. The host
+ * calls it when the connection turns out to come from a kept peer (host_keep). */
 void flood_excuse(struct flood *flood, const struct flood_key *key);

@@ -57,8 +57,8 @@ struct host_options {
 	const char *agent; /* The agent version sent to peers, for example "pinfs/1.0". */
 	/* Timeout for connecting to one address, including the handshake. */
 	uint64_t dial_timeout_ms;
-	/* With more than @high_water open connections, the host closes the least used ones until
-	 * @low_water remain. A @high_water of 0 disables this. */
+	/* With more than @high_water open connections, the host closes those with the fewest
+	 * streams until @low_water remain. A @high_water of 0 disables this. */
 	uint32_t low_water, high_water;
 	/* Connections younger than this are not closed because of @high_water. */
 	uint64_t grace_ms;
@@ -141,14 +141,14 @@ typedef void (*host_connect_done)(void *arg, const struct peerid *peer, int stat
 				  const struct err *why);
 
 /* Dials @peer at its known addresses, unless it is connected. Returns 0, and the loop later calls
- * @done once, unless it is NULL. Otherwise no callback follows, and the result is -EINVAL if @peer
- * is the local peer, -ECANCELED if the host is closing, or -ENOMEM. */
+ * @done once; @done may be NULL. After an error, no callback follows, and the result is -EINVAL if
+ * @peer is the local peer, -ECANCELED if the host is closing, or -ENOMEM. */
 int host_connect(struct host *host, const struct peerid *peer, host_connect_done done, void *arg);
 
 /* Keeps @peer connected: dials it at once, and redials after each failure or disconnect, with a
  * jittered backoff that doubles from 5 s to 5 minutes. The peer's connections are exempt from the
- * high-water mark, and its addresses do not expire. At HOST_KEPT_MAX, the peer replaces the newest
- * kept peer that is not connected. */
+ * high-water mark, and its addresses do not expire. If HOST_KEPT_MAX peers are already kept, @peer
+ * replaces the newest kept peer that is not connected. */
 void host_keep(struct host *host, const struct peerid *peer);
 
 /* Works like host_keep, for a peer that is likely to dial the local peer at the same time. To avoid
@@ -170,8 +170,8 @@ void host_each(struct host *host, bool (*fn)(void *arg, const struct peerid *pee
  * is valid until the caller returns to the event loop. */
 const char *host_agent(const struct host *host, const struct peerid *peer);
 
-/* Copies the local peer's public IP address, as @peer has observed it, to @ret. Returns its length
- * in bytes, or 0 if it is unknown. */
+/* Copies the local peer's public IP address, as @peer has observed it on a connection that the
+ * local peer dialled, to @ret. Returns its length in bytes, or 0 if it is unknown. */
 size_t host_seen_from(const struct host *host, const struct peerid *peer, uint8_t ret[16]);
 
 /* Stores the remote address of the connection to @peer in @ret. Returns false if @peer is not
@@ -201,6 +201,8 @@ int host_open(struct host *host, const struct peerid *peer, const char *const *p
 
 /* Statistics on connections since the host was created, for health reports. */
 struct host_counts {
+	/* @accepted counts incoming connections that passed the limits, even if their handshake
+	 * then failed. @dialled and @dial_failures count attempts, one for each socket address. */
 	uint64_t accepted, dialled, dial_failures;
 	uint64_t refused; /* Connections that were rejected, normally because of a limit. */
 	/* Connections whose first bytes were invalid, as with a wrong cluster secret. */

@@ -27,9 +27,11 @@
 #include "util/buf.h"
 
 #define HOST_PROTOCOLS_MAX 16 /* Maximum number of protocols registered with host_serve. */
+/* Maximum number of listening sockets. Further listen addresses are ignored. */
 #define HOST_LISTENERS_MAX 16
 #define HOST_ANNOUNCED_MAX 64       /* Maximum number of addresses that the host announces. */
 #define HOST_SPOKEN_BYTES_MAX 65536 /* Maximum bytes of protocol names stored for a peer. */
+/* The size of the buffer for a peer's agent version. Longer versions are truncated. */
 #define HOST_AGENT_BYTES_MAX 128
 /* If a connection attempt takes longer than this, the peer's next address is tried in parallel. */
 #define HOST_STAGGER_MS 250
@@ -53,7 +55,7 @@ struct link {
 	/* The remote peer, or NULL if the connection is not open yet or was rejected. */
 	struct peer *peer;
 	struct list of_peer; /* The entry in peer.links. */
-	/* The remote address to whose limits an incoming connection counts (flood.h). */
+	/* The remote address under which an incoming connection is counted (flood.h). */
 	struct flood_key from;
 	/* The dial that has started the connection, or NULL once it is open. */
 	struct dial *dial;
@@ -201,8 +203,8 @@ void links_init(struct host *host);
 /* Adds a connection that was just dialled or accepted to the host. Returns 0 or -ENOMEM. */
 int link_make(struct host *host, struct conn *conn, struct link **ret);
 
-/* Closes the least used connections if there are more than the high-water mark. The owners of their
- * streams get callbacks during the call. */
+/* Closes the connections with the fewest streams if there are more than the high-water mark. The
+ * owners of their streams get callbacks during the call. */
 void links_trim(struct host *host);
 
 /* ---- host_dial.c ---- */

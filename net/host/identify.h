@@ -1,8 +1,8 @@
 /*
  * Encodes and decodes the messages of libp2p's identify protocol, in which a peer reports its
  * protocols, addresses and agent version. On a new connection, each side opens an identify stream,
- * and the other side answers. After a change, a peer opens a push stream and sends the message by
- * itself. A message consists of length-prefixed frames, and ends with the stream.
+ * and the other side answers. After a change, a peer opens a push stream and sends the message
+ * unasked. A message consists of length-prefixed frames, and ends with the stream.
  *
  * The module does no I/O. One thread at a time may use a reader. The caller owns readers and
  * decoded messages, and clears them.
@@ -28,6 +28,7 @@
 #define IDENTIFY_OURS_MAX 4096   /* Maximum bytes of an outgoing message, which is one frame. */
 /* Maximum number of addresses read from a message. Further and malformed addresses are ignored. */
 #define IDENTIFY_ADDRS_MAX 500
+/* Maximum number of protocol names read from a message. Further names are ignored. */
 #define IDENTIFY_PROTOCOLS_MAX 1000
 #define IDENTIFY_TEXT_MAX 256 /* Protocol names and versions with more bytes are ignored. */
 

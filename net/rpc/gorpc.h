@@ -42,6 +42,7 @@
 enum gorpc_error {
 	GORPC_METHOD = 0, /* The method itself has returned an error. */
 	GORPC_SERVER = 1, /* The service or method is unknown, or an argument is invalid. */
+	/* An error on the caller's side. pinfs never sends this kind. */
 	GORPC_CLIENT = 2,
 	GORPC_FORBIDDEN = 3, /* The peer is not allowed to call the method. */
 };
@@ -93,10 +94,10 @@ void gorpc_call_set_arg(struct gorpc_call *call, void *arg);
 /* Returns the pointer that gorpc_call_set_arg has stored, or NULL. */
 void *gorpc_call_arg(const struct gorpc_call *call);
 
-/* Sends a result value, which must be one complete msgpack object. A unary method calls it only
- * once; if that fails, gorpc_finish resets the stream. Returns 0, or an error without sending
- * anything: -EAGAIN if the send queue is full (see gorpc_on_writable), -EFBIG if the value and its
- * header exceed STREAM_QUEUE_MAX, or -ENOMEM. */
+/* Sends a result value, which must be one complete msgpack object. A unary method may call this
+ * function only once; if sending fails, gorpc_finish resets the stream. Returns 0, or an error
+ * without sending anything: -EAGAIN if the send queue is full (see gorpc_on_writable), -EFBIG if
+ * the value and its header exceed STREAM_QUEUE_MAX, or -ENOMEM. */
 int gorpc_reply(struct gorpc_call *call, const void *value, size_t n);
 
 /* Sets the callback that runs when the send queue has room again, after gorpc_reply has returned
@@ -161,7 +162,8 @@ void gorpc_free(struct gorpc *gorpc);
  * for a streaming method. @timeout_ms limits the whole call. With 0 there is no limit, but a
  * streaming call fails after GORPC_IDLE_MS without data.
  *
- * Returns 0, and the loop later calls `done`. Otherwise no callback follows, and the result is
+ * On success, returns 0 and sets *ret to the handle for gorpc_cancel. The loop later calls `done`.
+ * After an error, no callback follows, and the result is one of these:
  * -ENOTCONN, -EFBIG if @n exceeds GORPC_VALUE_MAX, -EAGAIN if the send queue is full, -EMFILE if
  * there are too many streams, -ECANCELED after gorpc_close, or -ENOMEM.
  */
