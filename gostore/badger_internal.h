@@ -42,7 +42,9 @@ struct badger {
 	struct buf key, block; /* the current key and block of a table */
 	/* In version 1, the position in the value logs up to which the tables have all changes. */
 	struct {
-		uint64_t version; /* the version of the entry with this position, or 0 */
+		/* The version of the newest entry "!badger!head", whose value gives this position;
+		 * 0 if none has been read. */
+		uint64_t version;
 		uint64_t log, at; /* the ID of a value log, and the offset in it */
 	} head;
 };
@@ -51,7 +53,7 @@ struct badger {
 enum badger_meta {
 	BADGER_DELETED = 1,
 	BADGER_POINTER = 2, /* The value is the position of a record in a value log. */
-	BADGER_MERGE = 8,
+	BADGER_MERGE = 8,   /* The value is for Badger's merge operator, which is not supported. */
 	BADGER_IN_TRANSACTION = 64,
 	BADGER_END_OF_TRANSACTION = 128,
 };
@@ -60,14 +62,15 @@ enum badger_meta {
 struct badger_entry {
 	struct span key; /* the key, followed by its version number */
 	struct span value;
-	uint64_t expiry;
-	uint8_t meta; /* flags of enum badger_meta */
+	uint64_t expiry; /* 0 if the key never expires; other values are not supported */
+	uint8_t meta;    /* flags of enum badger_meta */
 	/* True if the entry comes from a *.mem file. In a copy of a running store, the value log
 	 * may lack the value of such an entry; the entry is then ignored. */
 	bool recent;
 };
 
-/* Reports an entry to the scan. If its value is a pointer, reads the value from the value log. */
+/* Reports an entry to the scan (scan.h). If its value is a pointer, reads the value from the value
+ * log. */
 int badger_report(struct badger *badger, const struct badger_entry *entry);
 
 /* Reports damage in the file that is being read. Returns -EBADMSG, or 0 when salvaging. */
@@ -103,11 +106,12 @@ int badger_read_table1(struct badger *badger, struct span file, const uint8_t *s
 /* Reports all entries of a table of version 3. */
 int badger_read_table3(struct badger *badger, struct span file);
 
-/* Parses the record at the offset @at of a value log or *.mem file. Returns 1 with the entry and
- * the offset of its @end; 0 if the log ends there, possibly in a partial record; or -EBADMSG. */
+/* Parses the record at the offset @at of a value log or *.mem file. Returns 1 with the entry in
+ * @ret and the offset after the record in *@end; 0 if the log ends there, possibly in a partial
+ * record; or -EBADMSG. */
 int badger_record(const struct badger *badger, struct span file, size_t at,
 		  struct badger_entry *ret, size_t *end);
 
-/* Reports all entries of a log from the offset @at on. With @last, the log may end in an unfinished
- * change; otherwise that is damage. */
+/* Reports all entries of a log from the offset @at on. If @last is true, the log may end in an
+ * incomplete record or transaction, as after a crash; otherwise that is damage. */
 int badger_read_log(struct badger *badger, struct span file, size_t at, bool last);

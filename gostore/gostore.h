@@ -1,7 +1,7 @@
 /*
  * Reads the stores that ipfs-cluster-service leaves in its folder: pebble/, leveldb/, badger/,
  * badger3/ and raft/. It never writes there. A store is read in two passes (scan.h), so that memory
- * grows only with the number of keys. See docs/go-stores.md.
+ * grows only with the number of entries, not with the size of their values. See docs/go-stores.md.
  *
  * Any thread may call the functions, which wait for the disk. The caller holds the file
  * cluster.lock, so that ipfs-cluster-service does not change the store meanwhile.
@@ -29,8 +29,8 @@ enum gostore_kind gostore_kind(const char *folder);
 /* Which store to read, and how. The strings are borrowed. */
 struct gostore {
 	const char *folder; /* for example ~/.ipfs-cluster/pebble */
-	/* The key prefix of a crdt store: its setting datastore_namespace. If that namespace is
-	 * empty and exactly one other has pins or blocks, the other one is read. */
+	/* The key prefix of a crdt store: its setting datastore_namespace. If that namespace has no
+	 * data and exactly one other has pins or blocks, the other one is read. */
 	const char *prefix;
 	/* True to read what is left of a damaged store. Otherwise damage fails with -EBADMSG and a
 	 * message that names the file. Do not salvage an intact store: obsolete data would be read
@@ -41,7 +41,7 @@ struct gostore {
 	void *arg; /* passed to @progress */
 };
 
-/* The findings of a salvage. */
+/* The damage that was skipped because gostore.salvage is true. */
 struct gostore_found {
 	uint64_t damages; /* the number of unreadable places; the first ones are logged */
 };

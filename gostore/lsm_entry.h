@@ -1,6 +1,7 @@
 /*
- * The entries and checksums that all files of the LSM stores pebble and leveldb have in common. The
- * structs borrow their bytes. Any thread may call the functions.
+ * The entries and checksums that all files of pebble and leveldb have in common. Both stores are
+ * log-structured merge trees (LSM). The structs borrow their bytes. Any thread may call the
+ * functions.
  */
 #pragma once
 
@@ -30,7 +31,9 @@ struct lsm_entry {
 	struct span key, value;
 	uint64_t version; /* the sequence number; higher is newer */
 	uint8_t kind;     /* the byte on disk, normally an enum lsm_kind */
-	bool elsewhere;   /* The value is stored out of line, so it counts as unreadable. */
+	/* True if the value is stored outside the entry's data block. This reader treats such a
+	 * value as unreadable. */
+	bool elsewhere;
 };
 
 /* Reports an entry to the scan. Returns 0, or -errno: -ENOTSUP for a kind that ipfs-cluster-service

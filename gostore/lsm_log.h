@@ -18,7 +18,7 @@ int lsm_log_records(const struct lsm_file *file, uint64_t number, lsm_record_fn 
 /* The value of *@first with which lsm_log_read does not check for missing changes. */
 #define LSM_ANY_VERSION UINT64_MAX
 
-/* Reports all entries of a write-ahead log to the scan. *@first is the highest version that the
- * first change may have; a higher one means that changes are missing. After that check, *@first is
- * set to LSM_ANY_VERSION. Returns 0 or -errno. */
+/* Reports all entries of a write-ahead log to the scan. @number is as for lsm_log_records. *@first
+ * is the highest sequence number that the log's first entry may have; a higher one means that
+ * changes are missing. After that check, *@first is set to LSM_ANY_VERSION. Returns 0 or -errno. */
 int lsm_log_read(const struct lsm_file *file, uint64_t number, uint64_t *first, struct err *e);

@@ -1,6 +1,7 @@
 /*
- * Finds fields in msgpack without decoding the rest. The files of a raft store are long rows of
- * small maps, of which only some fields are needed. Any thread.
+ * Finds fields in msgpack without decoding the rest. The files of a raft store are long sequences
+ * of small maps, of which only some fields are needed. Results point into the caller's bytes. Any
+ * thread may call the functions.
  * Source: the msgpack specification.
  */
 #pragma once

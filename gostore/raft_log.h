@@ -1,6 +1,6 @@
 /*
- * The log of a raft store, raft.db: its entries by index. The entries point into the mapped file.
- * One thread.
+ * Reads the log of a raft store, the file raft.db, into an array of entries. The entries point into
+ * the mapped file. One thread at a time may use a log.
  * Source: hashicorp/raft log.go, configuration.go; hashicorp/raft-boltdb bolt_store.go.
  */
 #pragma once
@@ -14,7 +14,7 @@ enum raft_log_type {
 };
 
 struct raft_log_entry {
-	uint64_t index, term, type;
+	uint64_t index, term, type; /* @type is an enum raft_log_type, or another number */
 	struct span data;
 };
 

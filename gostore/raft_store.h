@@ -28,14 +28,14 @@ struct raft_store {
 int raft_store_open(struct scan *scan, struct raft_store *ret, struct err *e);
 
 /* Switches to the oldest snapshot from which the log can be replayed. This avoids a bug of
- * ipfs-cluster-service: it adds a snapshot from the leader to its own pins, so removed pins
- * reappear in all later snapshots. Returns 0 or -errno. */
+ * ipfs-cluster-service: a follower merges a snapshot from the leader into its pinset instead of
+ * replacing the pinset, so removed pins reappear in all later snapshots. Returns 0 or -errno. */
 int raft_store_rebase(struct scan *scan, struct raft_store *store, struct err *e);
 
 /* Closes the snapshot and the log. */
 void raft_store_close(struct raft_store *store);
 
-/* Decodes a log entry. Returns 1 for a pin or unpin, which *@ret_unpin tells apart; 0 for any other
- * entry; or -EBADMSG or -ENOMEM. */
+/* Decodes a log entry. Returns 1 for a pin or unpin, with the pin in @ret and *@ret_unpin true for
+ * an unpin; 0 for any other entry; or -EBADMSG or -ENOMEM. */
 int raft_store_command(const struct raft_log_entry *entry, struct pin *ret, bool *ret_unpin,
 		       struct err *e);

@@ -16,5 +16,6 @@ int badger_read(struct scan *scan, struct err *e);
 bool badger_is_store(const char *folder);
 
 /* Reads a raft store: the pins of its snapshot and its log. They are reported like those of a crdt
- * store without a namespace: the key is "/s/k/<PIN>/v", and the value is protobuf. */
+ * store without a namespace: the key is "/s/k/<CID>/v" with the CID in base32, and the value is the
+ * pin as protobuf. */
 int raft_read(struct scan *scan, struct err *e);

@@ -18,13 +18,13 @@
 
 struct scan;
 
-/* Which keys a scan looks for, and who receives them. */
+/* Which keys a scan looks for, and the callbacks that receive them. */
 struct scan_query {
 	const char *folder;
 	const char *prefix, *suffix; /* Only keys with this prefix and suffix are reported. */
 	/* True if keys never change or get deleted, so that a salvage may use any version. */
 	bool constant;
-	bool salvage;
+	bool salvage; /* true to skip damaged data instead of failing */
 	/* Receives the progress in percent. May be NULL. */
 	void (*progress)(void *arg, unsigned percent);
 	void *progress_arg;
@@ -32,7 +32,7 @@ struct scan_query {
 	int (*fn)(void *arg, struct span key, struct span value);
 	/* Receives each key in scan_once. It must be NULL for scan_run. */
 	int (*key_fn)(void *arg, struct span key);
-	void *arg;
+	void *arg; /* passed to @fn and @key_fn */
 };
 
 /* Reports all entries of the store with scan_entry, in the same order in each pass. Returns 0 or
@@ -46,7 +46,7 @@ int scan_run(const struct scan_query *query, scan_reader read, uint64_t *ret_dam
 	     struct err *e);
 
 /* Calls @read once, and @query->key_fn for every entry that it reports, also for old versions and
- * removed keys. A negative result ends the reading, and is returned. */
+ * removed keys. A negative result of the callback ends the reading, and is returned. */
 int scan_once(const struct scan_query *query, scan_reader read, struct err *e);
 
 /* ---- for readers ---- */
@@ -78,13 +78,14 @@ enum scan_flags {
 /* Returns whether @key matches the query. Other keys need not be reported. */
 bool scan_wants(const struct scan *scan, struct span key);
 
-/* Reports an entry; among equal versions, the later report wins. Returns 1 if the reader must call
- * scan_value next, until when @key must stay valid. Returns 0 if the value is not needed, or
- * -errno. */
+/* Reports an entry, with @flags from enum scan_flags. The highest @version of a key wins, and among
+ * equal versions the later report. Returns 1 if the reader must call scan_value next; @key must
+ * stay valid until that call returns. Returns 0 if the value is not needed, or -errno. */
 int scan_entry(struct scan *scan, struct span key, uint64_t version, unsigned flags);
 
-/* Passes the value that scan_entry has asked for to the callback of the query, and returns its
- * result. */
+/* Passes the value that scan_entry has asked for to the callback of the query, and returns the
+ * callback's result. Returns 0 without calling it if the scan is going to fail because a live value
+ * is unreadable. */
 int scan_value(struct scan *scan, struct span value);
 
 /* Returns whether the entry just reported is live, but has no readable value anywhere. The reader

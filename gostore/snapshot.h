@@ -1,6 +1,7 @@
 /*
- * Snapshots of a raft store: snapshots/<term>-<index>-<ms>/ with state.bin, the pins, and
- * meta.json, which has a checksum. One thread.
+ * Reads the snapshots of a raft store. Each is a folder snapshots/<term>-<index>-<ms>/ with two
+ * files: state.bin has the pins, and meta.json has a checksum. A struct snapshot owns its mapped
+ * file, and one thread at a time may use it.
  * Source: hashicorp/raft file_snapshot.go; ipfs-cluster state/dsstate.
  */
 #pragma once

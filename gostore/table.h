@@ -12,7 +12,9 @@
 enum {
 	TABLE_LEVELDB = 0,
 	TABLE_PEBBLE_1 = 1,
-	TABLE_VALUE_PREFIX = 3,       /* Values begin with an extra byte. */
+	/* In row-oriented blocks, the value of an LSM_SET begins with a byte that tells whether it
+	 * is stored outside the block. */
+	TABLE_VALUE_PREFIX = 3,
 	TABLE_COLUMNS = 5,            /* Data and index blocks are stored in columns. */
 	TABLE_COLUMNS_META = 6,       /* The metaindex block is stored in columns. */
 	TABLE_COLUMNS_PROPERTIES = 7, /* The properties block is stored in columns. */
@@ -30,7 +32,7 @@ struct table_place {
 /* The state of reading one table. */
 struct table {
 	const struct lsm_file *file;
-	unsigned format;
+	unsigned format; /* the version of the table format, such as TABLE_COLUMNS */
 	unsigned levels; /* the depth of the index */
 	struct table_place properties, index;
 	struct buf key; /* the key of the current entry */
@@ -45,7 +47,7 @@ struct table {
  * without a footer is salvaged. Returns 0 or -errno. */
 int table_read(const struct lsm_file *file, unsigned format, struct err *e);
 
-/* ---- for the other files of table_* ---- */
+/* ---- shared by the files table*.c ---- */
 
 /* Returns whether @file has a block with a correct checksum at @at. */
 bool table_has_block(struct span file, struct table_place at);
@@ -55,8 +57,8 @@ bool table_has_block(struct span file, struct table_place at);
 int table_block(struct table *table, struct table_place at, struct buf *unpacked, struct span *ret,
 		struct err *e);
 
-/* Reports that the block at @at is damaged; @why is a predicate such as "is malformed". Returns
- * -EBADMSG, or 0 when salvaging. */
+/* Reports that the block at @at is damaged; @why completes the message, such as "is malformed".
+ * Returns -EBADMSG, or 0 when salvaging. */
 int table_damaged(const struct table *table, struct err *e, struct table_place at, const char *why);
 
 /* Reports the entries of the data block at @at to the scan. Returns 0 or -errno. */

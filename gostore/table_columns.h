@@ -19,7 +19,8 @@ struct columns {
 	size_t header; /* the offset of the column header */
 	/* The numbers of columns and rows. If there are no rows, the columns must not be read. */
 	size_t n, rows;
-	/* Set for good once malformed data is found. All further values are then empty. */
+	/* Set when malformed data is found, and never cleared. All further values are then
+	 * empty. */
 	bool bad;
 };
 

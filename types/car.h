@@ -14,13 +14,14 @@ struct car_block {
 	size_t n;
 };
 
-/* Reads the next block of a CAR file, and skips sections without a CID, such as the header. Returns
- * 1 for a block, 0 at the end, or -EBADMSG if the file is malformed or truncated. */
+/* Reads the next block at the cursor @car, which starts as pb_reader_of the whole file. Skips
+ * sections without a CID, such as the header. Returns 1 for a block, 0 at the end, or -EBADMSG if
+ * the file is malformed or truncated. */
 int car_next(struct pb_reader *car, struct car_block *ret);
 
 /* Appends the header of a CAR file with the root @root, or without roots if @root is undefined.
- * Returns 0, -ENOMEM, -EFBIG, or -EINVAL if @root is much shorter or longer than the CID of a usual
- * hash. */
+ * Returns 0, -ENOMEM, -EFBIG, or -EINVAL if a defined @root has fewer than 23 or more than 105
+ * bytes. */
 int car_put_head(struct buf *out, const struct cid *root);
 
 /* Appends a block and its CID to the struct buf at @out. @out is a void pointer so that this

@@ -1,8 +1,8 @@
 /*
  * Content identifiers (CIDs) in binary form. A CIDv0 is the 34 bytes of a sha2-256 multihash; a
  * CIDv1 consists of version, codec and multihash. Pure functions that allocate nothing.
- * Source: multiformats/cid; vectors/cid.json has examples that ipfs-cluster-service accepts and
- * rejects.
+ * Source: multiformats/cid; tests/vectors/cid.json has examples that ipfs-cluster-service accepts
+ * and rejects.
  */
 #pragma once
 

@@ -2,7 +2,7 @@
  * The Ed25519 key pair of this peer, and the text form of "id" and "private_key" in identity.json.
  * An identity owns its secret key, which is in guarded memory (sodium_malloc), until
  * identity_clear. The functions access no files, and any thread may call them after hash_init.
- * Source: libp2p crypto.proto; vectors/identity.json.
+ * Source: libp2p crypto.proto; tests/vectors/identity.json.
  */
 #pragma once
 

@@ -25,7 +25,8 @@ struct invitation {
 	uint8_t secret[INVITATION_SECRET_BYTES];
 	bool is_raft;    /* true in raft mode, false in crdt mode */
 	bool is_private; /* true if the Kubo nodes of the cluster use a swarm.key */
-	bool merges;     /* the value of the setting fuse.merge */
+	/* The setting fuse.merge: whether concurrent versions of a folder are merged. */
+	bool merges;
 
 	/* The inviting peer and its addresses. There is at least one address, and none has a /p2p
 	 * component. */

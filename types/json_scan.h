@@ -1,10 +1,10 @@
 /*
  * A JSON tokenizer with the rules of Go's decoder: strict RFC 8259 syntax, but invalid UTF-8 and
  * lone surrogates in strings become U+FFFD, \u0000 is allowed, and duplicate keys and numbers of
- * any size are reported as written, with their position. Used for documents from users and other
- * peers, because jansson rejects or hides these cases; all other JSON uses jansson.
+ * any size are reported as written, with their position. It is used for documents from users and
+ * other peers, because jansson rejects or hides these cases; all other JSON uses jansson.
  *
- * Neither allocates nor recurses. One thread at a time per scan.
+ * The functions neither allocate nor recurse. One thread at a time may use a struct scan.
  */
 #pragma once
 

@@ -66,8 +66,8 @@ static inline bool lineage_is_empty(const struct lineage *lineage)
 	return lineage->n_seen == 0;
 }
 
-/* Returns whether the lineage includes an edit. That is false for the empty lineage, and for one
- * that was derived from a pin without stamps. */
+/* Returns whether the lineage includes an edit, that is, a stamp of a WRITER_EDIT writer. That is
+ * false for the empty lineage, and for one that was derived from a pin without stamps. */
 bool lineage_is_stamped(const struct lineage *lineage);
 
 /* Returns whether the folder descends from a pin without stamps. */
@@ -106,13 +106,15 @@ struct own_writers {
 };
 
 /* Chooses the stamp for a new version on top of @base. Reuses a writer ID of this peer and this
- * @kind if @base includes the last stamp of that writer; otherwise creates a new ID. The caller
- * must record the stamp durably before it pins the version. Returns 0, or -E2BIG if the folder has
+ * @kind if @base includes the last stamp of that writer; otherwise creates a new ID. The stamp's
+ * number is one more than that of @base, or the Unix time @now_s if that is higher. The caller must
+ * record the stamp durably before it pins the version. Returns 0, or -E2BIG if the folder has
  * reached STAMP_WRITERS_MAX or STAMP_NUMBER_MAX. */
 int lineage_next_stamp(const struct lineage *base, enum writer_kind kind, int64_t now_s,
 		       const struct own_writers *own, struct stamp *ret);
 
-/* Returns whether the version includes the last edit that this peer has made to the folder. */
+/* Returns whether the version includes the last stamp of at least one of this peer's writers of the
+ * kind WRITER_EDIT. */
 bool lineage_has_own_edit(const struct lineage *lineage, const struct own_writers *own);
 
 /* Adds @stamp to the version vector. @host is the name of the writer's peer, and may be any text.

@@ -1,6 +1,6 @@
 /*
  * Encodes and decodes metrics, which peers publish on the topic monitor.metrics. Pure functions.
- * Source: "Metrics" in docs/formats.md; vectors/cluster-metrics.json.
+ * Source: "Metrics" in docs/formats.md; tests/vectors/cluster-metrics.json.
  */
 #pragma once
 
@@ -34,8 +34,8 @@ struct metric {
 	/* Set by the receiver to keep the metric after it expires, even when other metrics are
 	 * evicted. */
 	bool kept;
-	/* Set if the receiver made up the metric itself, for a connected peer that has sent
-	 * none. */
+	/* True for a ping that the receiver has created or renewed itself because the peer is
+	 * connected (monitor_note_connected). */
 	bool noted;
 };
 

@@ -6,8 +6,8 @@
  * ext. Reads all that ipfs-cluster-service reads: numbers of any width, bin, timestamps, nil for
  * any value, and structs encoded as arrays. Memory is allocated only for values that the table
  * names, and only from the caller's arena. Any thread may call these functions.
- * Source: the msgpack specification; "msgpack" in docs/formats.md; vectors/cluster-rpc-streams.json
- * and cluster-metrics.json.
+ * Source: the msgpack specification; "msgpack" in docs/formats.md;
+ * tests/vectors/cluster-rpc-streams.json and cluster-metrics.json.
  */
 #pragma once
 
@@ -53,7 +53,8 @@ enum mp_kind {
 	MP_UINT,   /* stored as uint64_t */
 	MP_UINT32, /* stored as uint32_t, but encoded as a signed integer */
 	MP_BOOL,
-	MP_STATUS,   /* an enum status, encoded as its bit; other values read as undefined */
+	/* An enum status, encoded as its status_bit. Other values are read as STATUS_UNDEFINED. */
+	MP_STATUS,
 	MP_PIN_TYPE, /* an enum pin_type, encoded as 1 << type */
 	MP_TIME,     /* stored as struct rpc_time */
 	MP_SECONDS,  /* a time, stored as int64_t Unix seconds; 0 means unset */
@@ -88,7 +89,9 @@ struct mp_field {
 	enum mp_kind kind;
 	/* Offsets in the C struct: of the member, and of the count if the member is a list. */
 	size_t at, n;
-	size_t size; /* size of the C value, which mp_read zeroes before reading */
+	/* The size of the C value in bytes. For the field passed to mp_read, this many bytes at the
+	 * start of the result are zeroed first. */
+	size_t size;
 	/* The fields of an MP_STRUCT, or the description of one element of an MP_STRUCTS. */
 	const struct mp_field *fields;
 	bool always; /* if true, the field is written even if it is zero */
@@ -97,7 +100,8 @@ struct mp_field {
 	bool checked;
 };
 
-/* Initialises an mp_field of the kind @k for @member of the struct @type. */
+/* Initialises an mp_field of the kind @k for @member of the struct @type. @key is its key in the
+ * msgpack map. */
 #define MP_VALUE(key, type, member, k)                                                             \
 	{                                                                                          \
 		.name = (key), .kind = (k), .at = offsetof(type, member)                           \

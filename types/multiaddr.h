@@ -1,7 +1,7 @@
 /*
  * Multiaddresses, such as /ip4/10.0.0.1/tcp/9096: converts between their text and binary forms as
  * go-multiaddr does, and extracts their components. Unknown protocols are rejected. Pure functions.
- * Source: multiformats/multiaddr; vectors/multiaddr.json.
+ * Source: multiformats/multiaddr; tests/vectors/multiaddr.json.
  */
 #pragma once
 

@@ -1,7 +1,7 @@
 /*
  * Converts between the name of a pin, which can be any text, and the file names that the mount
- * shows for it. by-name/ shows it percent-encoded and limited in length. files/ encodes only what a
- * file name cannot contain. Pure functions; all results are zero-terminated.
+ * shows for it. The folder by-name/ shows the name percent-encoded and limited in length. files/
+ * encodes only what a file name cannot contain. Pure functions; all results are zero-terminated.
  */
 #pragma once
 
@@ -21,8 +21,8 @@ size_t name_folder(const char *name, size_t n, char out[NAME_FOLDER_MAX + 1]);
 size_t name_cut(const char *name, size_t n, char out[NAME_FOLDER_MAX + 1]);
 
 /* Converts a folder name in by-name/ to the name in files/. Decodes all escapes except those for
- * "/", for the names "." and "..", and for a "%" that would look like the start of an encoded
- * "/". */
+ * "/" and a zero byte, for the names "." and "..", and for a "%" that would look like the start of
+ * an encoded "/". */
 void name_shown(const char *folder, size_t n, char out[NAME_FOLDER_MAX + 1]);
 
 /* Converts a name in files/ to the name of its pin. Returns the length. */

@@ -1,7 +1,7 @@
 /*
  * Peer IDs of libp2p: the multihash of a public key (38 bytes for Ed25519, which contain the key;
  * 34 for hashed keys). The text form is base58; the CID form is accepted too. Pure functions.
- * Source: libp2p specs peer-ids; vectors/identity.json.
+ * Source: libp2p specs peer-ids; tests/vectors/identity.json.
  */
 #pragma once
 
@@ -26,8 +26,8 @@ bool peerid_equal(const struct peerid *a, const struct peerid *b);
 /* Returns whether @id is one of the @n IDs in @list. */
 bool peerid_is_among(const struct peerid *list, size_t n, const struct peerid *id);
 
-/* Compares two IDs by their bytes, with a result like that of memcmp. `peers ls` lists peers in
- * this order. */
+/* Compares two IDs by their bytes, with a result like that of memcmp. `ipfs-cluster-ctl peers ls`
+ * lists peers in this order. */
 int peerid_compare(const struct peerid *a, const struct peerid *b);
 
 /* Parses a binary peer ID. Returns 0, or -EBADMSG unless the @n bytes are exactly one identity or

@@ -21,7 +21,8 @@
 struct pin_field {
 	struct pin_option option;    /* the field's name, PIN_KEY_* bit and flags */
 	char key[PIN_FIELD_KEY_MAX]; /* the JSON text that precedes the value, such as ,"name": */
-	/* The length of @key, and the field number in the protobuf. A @number of 0 means that the
+	/* The length of @key, and the protobuf field number: in the message PinOptions if
+	 * pin_field_is_option is true, otherwise in the message Pin. A @number of 0 means that the
 	 * field is not stored. */
 	uint8_t key_len, number;
 	/* The field's msgpack key, type, and offset and size in struct pin. For a list, the size is

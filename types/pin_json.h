@@ -2,7 +2,7 @@
  * Encodes and decodes a pin as JSON: as a compact line of a dump, or as the indented document shown
  * in pins/. The output has the same bytes as that of ipfs-cluster-service (order of keys, Go's
  * escapes), with times in UTC. Any thread may call these functions.
- * Source: "The dump" in docs/formats.md; vectors/cluster-pins.json.
+ * Source: "The dump" in docs/formats.md; tests/vectors/cluster-pins.json.
  */
 #pragma once
 
@@ -25,7 +25,8 @@ int pin_json_line(const struct pin *pin, struct buf *out);
 int pin_json_line_with(const struct pin *pin, struct peer_texts *texts, struct buf *out);
 
 /* Appends a change for the audit log, as "cid":CID,"before":PIN,"after":PIN and a newline. @before
- * is NULL for a new pin, and @after for a removed one. Returns 0 or -errno. */
+ * is NULL for a new pin, and @after for a removed one; NULL is written as null. Writes no enclosing
+ * braces. Returns 0 or -errno. */
 int pin_json_change(const struct pin *before, const struct pin *after, struct buf *out);
 
 /* Appends the pin as the document that pins/ shows: JSON indented by 4 spaces, with a final

@@ -32,7 +32,7 @@ enum {
 	PIN_KEY_MAX_DEPTH = 1 << 13,
 	PIN_KEY_REFERENCE = 1 << 14,
 	PIN_KEY_TIMESTAMP = 1 << 15,
-	PIN_KEY_ALL = (1 << 16) - 1,
+	PIN_KEY_ALL = (1 << 16) - 1, /* the keys that the JSON of every pin contains */
 	/* The fields that the cluster decides, and that clients cannot set. */
 	PIN_KEY_STATE = PIN_KEY_TYPE | PIN_KEY_ALLOCATIONS | PIN_KEY_MAX_DEPTH | PIN_KEY_REFERENCE |
 			PIN_KEY_TIMESTAMP,
@@ -103,8 +103,8 @@ void pin_option_note_unknown(struct pin_json_keys *keys, const char *name, size_
  * have written it. */
 int pin_option_check_unknown(const struct pin_json_keys *keys, bool strict, struct err *e);
 
-/* Checks the keys of a pin request like pin_option_check_unknown, and also rejects indirect pins
- * and entries of status listings. Returns 0 or -EINVAL. */
+/* Checks the keys of a pin request like pin_option_check_unknown, and also rejects input for which
+ * @keys->indirect or @keys->is_status is true. Returns 0 or -EINVAL. */
 int pin_option_check_request(const struct pin_json_keys *keys, bool strict, struct err *e);
 
 /* Parses the @n bytes at @text and sets @option; for a list, appends one entry. Returns 0, -ENOMEM,

@@ -21,7 +21,8 @@
 #include "util/json_place.h"
 #include "util/plain_text.h"
 
-/* Options for all pins of an import, from an optional first object {"import":{...}}. */
+/* Options for all pins of an import, from an optional first object {"import":{...}}. pinfs-tree(7)
+ * explains their values. */
 struct import_options {
 	bool given;       /* true if the file begins with an "import" object */
 	unsigned method;  /* the key "method": 0 if absent, 1 "replace", 2 "update", 3 "merge" */
@@ -81,7 +82,7 @@ struct pin_reader {
 	size_t line_len;
 
 	/* private */
-	const char *target; /* the name of the file being written, for error messages */
+	const char *target; /* the file that the user writes to, for error messages */
 	struct plain_text text;
 	struct buf partial;   /* the JSON value or line whose end has not arrived yet */
 	bool taken;           /* @partial is a long list whose first entries were consumed */
@@ -97,9 +98,11 @@ struct pin_reader {
 	 * NULL. */
 	const struct pin_heading *meanings[PIN_COLUMNS_MAX];
 	size_t n_columns;
-	bool has_cid;          /* a heading of the table names the column with the CIDs */
-	struct text_pos title; /* position of a skipped title line above the first entry */
-	bool title_is_cid;     /* the title line is just the word "cid" */
+	bool has_cid; /* a heading of the table names the column with the CIDs */
+	/* The position of a skipped title, which is a line without a CID above the first entry. Its
+	 * line number is 0 if there is none. */
+	struct text_pos title;
+	bool title_is_cid; /* the title line is just the word "cid" */
 	/* A title line contains a cell separator, so it is accepted only if column headings
 	 * follow. */
 	bool unclear;

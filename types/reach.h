@@ -26,5 +26,6 @@ enum reach reach_of(const struct multiaddr *address);
 unsigned reach_closeness(const struct multiaddr *address, const struct multiaddr *from);
 
 /* Returns whether the address @said, announced by a peer that connects from @remote, may be
- * reachable from here. That requires a scope at least as wide as that of @remote. */
+ * reachable from here. That requires a scope other than REACH_NOWHERE that is at least as wide as
+ * that of @remote. */
 bool reach_is_useful(const struct multiaddr *said, const struct multiaddr *remote);

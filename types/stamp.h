@@ -90,9 +90,9 @@ bool entry_stamps_equal(const struct entry_stamps *a, const struct entry_stamps 
 
 /* The stamps that apply to a whole block of a folder, not to one of its links. */
 struct block_stamps {
-	/* The creation stamp of the folder for which the block was written. In a folder with
-	 * another creation stamp, all stamps in the block are ignored. So a moved or restored
-	 * folder needs no new blocks. */
+	/* The creation stamp (entry_stamps.born) of the folder for which the block was written. In
+	 * a folder with another creation stamp, all stamps in the block are ignored. So a moved or
+	 * restored folder needs no new blocks. */
 	struct stamp born;
 	/* The value of entry_stamps.changed for entries that have no stamps of their own; their
 	 * creation stamp is that of the folder. It is read only from the folder's root block. */
@@ -109,7 +109,7 @@ int block_stamps_encode(const struct block_stamps *block, const struct entry_sta
  * bytes. */
 struct stamps_reader {
 	struct block_stamps block;
-	/* The encoded table of writer IDs, and the unread bytes. */
+	/* @writers is the encoded table of writer IDs. The bytes from @p to @end are unread. */
 	const uint8_t *writers, *p, *end;
 	size_t n_writers;
 	uint64_t skip; /* number of links before the next one with stamps; UINT64_MAX at the end */

@@ -38,7 +38,8 @@ struct version_info {
 	 * the pin is listed with that suffix. */
 	bool suffixed;
 	/* When the version was stored, which orders the versions of a name. Unlike the timestamp of
-	 * the pin, it does not change with options or allocations. */
+	 * the pin, it does not change with options or allocations. If the metadata lacks this time,
+	 * the pin's timestamp is used. */
 	int64_t stored;
 
 	/* The peer that stored the version through files/. If another program made the pin, the ID
@@ -51,8 +52,9 @@ struct version_info {
 	/* When content of another top-level name last came into this one, as by mv; 0 if never. */
 	int64_t borrowed;
 	uint64_t size; /* total bytes of the version's blocks; 0 if unknown */
-	/* True if an earlier version was already kept during the hour of @since because the content
-	 * shrank. */
+	/* True if the content has already shrunk substantially during the hour of @since. Only the
+	 * first such change in an hour makes the replaced version stay for days instead of an hour
+	 * (cluster/versions/retention.h). */
 	bool shrunk;
 	/* The modification time that files/ shows for entries that store none. 0 means the time of
 	 * the pin. */
@@ -65,9 +67,11 @@ struct version_info {
 	 * the value cannot be parsed. */
 	int64_t replaced;
 	/* The retention period in seconds, while the expiry cannot be set because no peer knows the
-	 * cluster's time. 0 once the expiry is decided. */
+	 * cluster time, the median of the members' clocks (cluster/members/clocks.h). 0 once the
+	 * expiry is decided. */
 	int64_t pending_s;
-	/* The cluster's time from which the pin's expiry was counted; 0 if it has no expiry. */
+	/* The cluster time from which the retention period was counted. It is 0 if the pin has no
+	 * expiry, or if no such period has begun. */
 	int64_t dated;
 };
 
@@ -77,7 +81,8 @@ static inline bool version_is_made(const struct version_info *info)
 	return info->writer.len > 0;
 }
 
-/* Returns whether the pin is an earlier version: one that was replaced, removed or moved. */
+/* Returns whether the pin is an earlier version: one that was replaced, removed, moved or displaced
+ * by an import. */
 static inline bool version_is_earlier(const struct version_info *info)
 {
 	return info->end != VERSION_PRESENT;

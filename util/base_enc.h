@@ -7,7 +7,7 @@
  * Decoders read the @n characters at @text and write at most @cap bytes to @out. They return the
  * number of bytes, -EFBIG if these do not fit, or -EINVAL for a character or a trailing bit that
  * the encoder would not have written. Only multibase_decode expects a prefix.
- * Source: multiformats/multibase, RFC 4648; vectors/cid.json.
+ * Source: multiformats/multibase, RFC 4648; tests/vectors/cid.json.
  */
 #pragma once
 

@@ -8,8 +8,8 @@
  * normalized JSON, so keys without a field in the struct are not lost.
  *
  * The rules are those of ipfs-cluster-service, whose files pinfs shares: null means absent, keys
- * are not case-sensitive, and a key missing from an existing section can have another value than in
- * a missing section (CONF_ZERO). Any thread may call these functions.
+ * are not case-sensitive, and some keys get their default only if their whole section is missing
+ * (CONF_ZERO). Any thread may call these functions.
  * Source: ipfs-cluster 1.1.6 config/util.go, envconfig (kelseyhightower), Go encoding/json.
  */
 #pragma once
@@ -154,7 +154,7 @@ void conf_each_idle(const struct conf_section *section, json_t *doc,
  * if there is no memory. The caller owns the copy. */
 json_t *conf_public(const struct conf_section *section, json_t *doc);
 
-#define CONF_HIDDEN "XXX_hidden_XXX"
+#define CONF_HIDDEN "XXX_hidden_XXX" /* shown in place of a secret */
 
 /* Calls @each with the name of each environment variable that the section reads. A name that ends
  * in "_" is a prefix, and stands for all variables that begin with it. */

@@ -19,8 +19,8 @@ struct conf_place {
 int conf_check(const struct conf_key *key, json_t *in, const struct conf_place *at, json_t **ret,
 	       struct err *e);
 
-/* Returns whether @value is the zero value for the type of the key @key: false, 0, "", [] or
- * null. */
+/* Returns whether @value is the zero value for the type of the key @key: false, 0, "", [] or null.
+ * For a duration, only "" counts, not the "0s" that conf_zero returns. */
 bool conf_is_zero(const struct conf_key *key, const json_t *value);
 
 /* Returns a new reference to the default of the key @key, or to its zero value if it has no
@@ -39,8 +39,8 @@ void conf_warn(const struct conf_source *src, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* Converts the @text of an environment variable to a new JSON value: an integer if the key @key
- * takes one and @text has one of Go's forms, such as 0x10; otherwise a string. Returns NULL if
- * there is no memory. */
+ * takes one and @text is a decimal, octal (010) or hexadecimal (0x10) number; otherwise a string.
+ * Returns NULL if there is no memory. */
 json_t *conf_env_value(const struct conf_key *key, const char *text);
 
 /* Converts a value that was written as a string ("3", "true", "a,b", "key:value", or JSON text), or

@@ -67,9 +67,9 @@ int path_refuse_link(const char *path, struct err *e);
  * or -errno. */
 int path_open_new(const char *path, int flags, mode_t mode);
 
-/* Checks that it is safe to write through @path. Returns -EPERM if @path is a symbolic link of
- * another user (not root) to a file that this user does not own: such a link could make a root
- * process overwrite any file. Otherwise returns 0. */
+/* Checks that it is safe to write through @path. Returns -EPERM if @path is a symbolic link whose
+ * owner is not root, not the user of this process, and not the owner of its target. Such a link
+ * could make a root process overwrite any file. Otherwise returns 0. */
 int path_check_link(const char *path, struct err *e);
 
 /* Syncs the folder @dir, which makes renames and unlinks in it durable. Returns 0 or -errno. */

@@ -24,10 +24,12 @@ const char *program_command(void);
 /* Returns the command that runs Kubo alone: "pinfs-kubo", or "./run --kubo". */
 const char *program_kubo_command(void);
 
-/* Returns the command that makes Kubo public: "pinfs-kubo public", or "./run --public". */
+/* Returns the command that connects Kubo to the public IPFS network: "pinfs-kubo public", or "./run
+ * --public". */
 const char *program_public_command(void);
 
-/* Returns the command that makes Kubo private: "pinfs-kubo private", or "./run --private". */
+/* Returns the command that restricts Kubo to the cluster's private network: "pinfs-kubo private",
+ * or "./run --private". */
 const char *program_private_command(void);
 
 /* Returns the command that shows a manual page, without the page's name: "man", or "./run

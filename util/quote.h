@@ -17,8 +17,8 @@
 /* Escapes the @n bytes at @data into one zero-terminated line in @out, and returns its length.
  * Control characters (C0 and C1), line separators, characters that change the text direction, and
  * invalid UTF-8 become \n, \t, \r, \xNN or \uNNNN. Printable UTF-8 and backslashes are unchanged,
- * so escaping twice has no effect. Text that does not fit into @cap bytes is truncated between
- * characters. */
+ * so escaping twice has no effect. Text that does not fit into @cap bytes (at least 1) is truncated
+ * between characters. */
 size_t quote_line(const void *data, size_t n, char *out, size_t cap);
 
 /* Appends @text to @out, escaped as by quote_line. Returns 0, -ENOMEM or -EFBIG. */
@@ -28,7 +28,7 @@ int quote_append(struct buf *out, const char *text);
 size_t quote_format(char *out, size_t cap, const char *fmt, va_list ap)
     __attribute__((format(printf, 3, 0)));
 
-/* Prints one formatted and escaped line, with a newline. The pinfs commands print all their output
+/* Prints one formatted and escaped line, with a newline. The pinfs commands print their messages
  * with it. */
 void quote_print(FILE *file, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 

@@ -28,7 +28,8 @@ int spelled_duration(const char *text, size_t n, int64_t *ret_ns);
 /* Tests whether @name (@n bytes) is probably a typo of @known. Returns their distance, or SIZE_MAX
  * if it is no typo. The distance is the number of letters left in both words after removing their
  * common prefix and suffix. A typo is a swap of two adjacent letters, or has a distance of at most
- * a quarter of the length of @known. */
+ * a quarter of the length of @known. Letter case is ignored, and "_", "-" and a space count as
+ * equal. */
 size_t spelled_distance(const char *name, size_t n, const char *known);
 
 #define SPELLED_FIX_MAX 128 /* buffer size for the advice that spelled_time writes */

@@ -1,6 +1,6 @@
 /*
  * Unsigned varints (LEB128) as multiformats and protobuf use them. Pure functions.
- * Source: multiformats unsigned-varint; vectors/varint.json.
+ * Source: multiformats unsigned-varint; tests/vectors/varint.json.
  */
 #pragma once
 
