@@ -13,7 +13,7 @@
  * Ownership: the caller stores the blocks. Pointers passed to callbacks are valid during the call.
  *
  * Source: libp2p specs, bitswap; boxo 0.39 as ipfs-cluster 1.1.6 runs it; "Bitswap" in
- * docs/network.md, vectors/bitswap.json.
+ * docs/network.md, tests/vectors/bitswap.json.
  */
 #pragma once
 

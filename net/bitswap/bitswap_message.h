@@ -4,7 +4,7 @@
  *
  * The functions keep no state, and any thread may call them. The caller owns all buffers.
  *
- * Source: libp2p specs, bitswap; vectors/bitswap.json.
+ * Source: libp2p specs, bitswap; tests/vectors/bitswap.json.
  */
 #pragma once
 

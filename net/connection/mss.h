@@ -7,7 +7,7 @@
  * buffer. One thread at a time may use a struct mss, which owns no memory.
  *
  * Source: multistream-select 1.0; "Connections and streams" in docs/network.md,
- * vectors/multistream.json.
+ * tests/vectors/multistream.json.
  */
 #pragma once
 

@@ -7,7 +7,7 @@
  * Ownership: the caller owns the channel and all buffers that it passes.
  *
  * Source: noiseprotocol.org, libp2p noise; "Connections and streams" in docs/network.md,
- * vectors/noise.json.
+ * tests/vectors/noise.json.
  */
 #pragma once
 

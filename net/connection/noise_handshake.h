@@ -74,7 +74,7 @@ void noise_handshake_finish(struct noise_handshake *handshake, bool dialer);
  * multiplexers that it supports. Any thread may call this function. Returns 0, or -EPROTO if the
  * payload is malformed, its signature is invalid, or it does not list yamux.
  *
- * Source: libp2p noise; vectors/noise.json.
+ * Source: libp2p noise; tests/vectors/noise.json.
  */
 int noise_payload_read(const uint8_t *data, size_t n, const uint8_t static_key[32],
 		       struct peerid *ret_peer, struct err *e);

@@ -5,8 +5,8 @@
  * The functions keep no state, and any thread may call them. Parsed records point into the caller's
  * message.
  *
- * Source: RFC 1035 section 4, RFC 6762 section 18, RFC 6763; libp2p specs, mdns; vectors/mdns.json;
- * "mDNS" in docs/network.md.
+ * Source: RFC 1035 section 4, RFC 6762 section 18, RFC 6763; libp2p specs, mdns;
+ * tests/vectors/mdns.json; "mDNS" in docs/network.md.
  */
 #pragma once
 

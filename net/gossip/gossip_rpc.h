@@ -5,7 +5,7 @@
  * the caller.
  *
  * Source: libp2p specs, pubsub (strict signing); ipfs-cluster defines the ids of messages;
- * vectors/gossipsub.json.
+ * tests/vectors/gossipsub.json.
  */
 #pragma once
 

@@ -8,7 +8,7 @@
  * decoded messages, and clears them.
  *
  * Source: libp2p specs, identify; "Connections and streams" in docs/network.md,
- * vectors/identify.json.
+ * tests/vectors/identify.json.
  */
 #pragma once
 
