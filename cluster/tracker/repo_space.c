@@ -348,6 +348,15 @@ void repo_space_note_pinned(const struct op *op)
 		*miss = space->misses[--space->n_misses];
 }
 
+void repo_space_forget_miss(struct tracker *tracker, uint64_t serial)
+{
+	struct repo_space *space = &tracker->space;
+
+	for (size_t i = space->n_misses; i-- > 0;)
+		if (space->misses[i].serial == serial)
+			space->misses[i] = space->misses[--space->n_misses];
+}
+
 static bool has_missed(const struct op *op)
 {
 	return op->kind == OP_PIN && op->attempts > 0 && find_miss(op->tracker, op->room.key);
@@ -396,6 +405,8 @@ enum admission repo_space_admit(struct op *op)
 	enum room_verdict verdict;
 	struct room room;
 
+	if (miss)
+		miss->serial = op->serial;
 	if (!(space->state.guarded || op->room.size > 0) || !measure(tracker, &room))
 		return ADMIT_FETCH;
 	verdict = room_admit(&room, op->room.size, miss && !is_requested ? &miss->known : &none);
@@ -449,6 +460,7 @@ static void stop_pins(struct tracker *tracker, const struct room *room)
 		if (!is_watched(op))
 			continue;
 		if (miss) {
+			miss->serial = op->serial;
 			miss->stopped = op->room;
 			miss->takers = takers + (op->room.user_requests !=
 						 atomic_load(&tracker->space.user_requests));

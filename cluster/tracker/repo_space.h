@@ -8,9 +8,9 @@
  * left. Near a limit, garbage is collected; no pin starts meanwhile.
  *
  * When the space is used up, the running pins are stopped and fail, and their blocks are collected.
- * The space that each pin has exceeded is remembered until pinfs restarts. Its retries fail without
- * a fetch until there is more, and then run one at a time. Failed pins are retried at once when the
- * free space has grown.
+ * The space that each pin has exceeded is remembered until it is pinned or pinfs restarts. Its
+ * retries fail without a fetch until there is more, and then run one at a time. Failed pins are
+ * retried at once when the free space has grown.
  */
 #pragma once
 
@@ -26,6 +26,7 @@
 /* The record of a pin that was stopped for lack of space. */
 struct miss {
 	uint64_t key;           /* Identifies the pin, as op_room.key does. */
+	uint64_t serial;        /* The pin with this key that was attempted last. */
 	struct room_miss known; /* The estimate of the space that the pin needs. */
 	uint64_t offered;       /* The bytes that were free for pins when its last retry began. */
 	struct op_room stopped; /* The accounting of the last attempt that was stopped. */
@@ -120,6 +121,11 @@ enum admission repo_space_admit(struct op *op);
 
 /* Records that the pin of @op has succeeded, and forgets that it may have lacked space before. */
 void repo_space_note_pinned(const struct op *op);
+
+/* Forgets that the pin @serial has lacked space. Call it when the pin is stored as pinned, which
+ * can happen without a successful fetch: a round can find it in Kubo, or its call can be
+ * interrupted at the last moment. */
+void repo_space_forget_miss(struct tracker *tracker, uint64_t serial);
 
 /* Records that Kubo has unpinned something, so that a garbage collection can free space. */
 void repo_space_note_unpinned(struct tracker *tracker);

@@ -5,9 +5,11 @@
 #include "cluster/tracker/tracker_internal.h"
 
 void runtime_init(struct tracker *tracker, uv_timer_cb on_work,
+		  void (*on_pinned)(struct tracker *tracker, uint64_t serial),
 		  void (*release)(struct tracker *tracker))
 {
 	tracker->runtime.on_work = on_work;
+	tracker->runtime.on_pinned = on_pinned;
 	tracker->runtime.release = release;
 	runtime_open_timer(tracker, &tracker->runtime.work);
 }
@@ -62,6 +64,8 @@ void runtime_schedule(struct tracker *tracker)
 void runtime_publish(struct tracker *tracker, const struct cid *cid, uint64_t serial,
 		     enum status status, const char *error)
 {
+	if (status == STATUS_PINNED)
+		tracker->runtime.on_pinned(tracker, serial);
 	if (tracker->opt.events.changed)
 		tracker->opt.events.changed(tracker->opt.events.arg, cid, serial, status,
 					    error ? error : "");

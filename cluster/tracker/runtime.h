@@ -12,13 +12,16 @@ struct tracker_runtime {
 	unsigned refs;
 	/* Frees a closing tracker when its last reference is dropped. */
 	void (*release)(struct tracker *tracker);
+	/* Is called whenever a pin has been stored as pinned, by an operation or by a round. */
+	void (*on_pinned)(struct tracker *tracker, uint64_t serial);
 	/* The timer that runtime_schedule starts, and its callback. */
 	uv_timer_t work;
 	uv_timer_cb on_work;
 };
 
-/* Initializes the runtime with the two callbacks of struct tracker_runtime. */
+/* Initializes the runtime with the callbacks of struct tracker_runtime. */
 void runtime_init(struct tracker *tracker, uv_timer_cb on_work,
+		  void (*on_pinned)(struct tracker *tracker, uint64_t serial),
 		  void (*release)(struct tracker *tracker));
 
 /* Takes a reference to the tracker. Each piece of asynchronous work holds one until it ends. */

@@ -153,7 +153,7 @@ int tracker_new(const struct tracker_options *opt, struct tracker **ret, struct 
 	pthread_mutex_init(&tracker->lock, NULL);
 	store_info_read(opt->store, &info);
 
-	runtime_init(tracker, on_work, on_last_reference);
+	runtime_init(tracker, on_work, repo_space_forget_miss, on_last_reference);
 	ops_init(tracker);
 	results_init(tracker);
 	round_init(tracker, info.generation);

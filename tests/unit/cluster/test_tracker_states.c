@@ -95,3 +95,33 @@ TEST_WITH(a_failed_pin_without_a_retry_violates_an_invariant, fix_setup, fix_tea
 	assert_int_equal(8, violated(f));
 	fix_del(f, 1);
 }
+
+/* Otherwise the next version of its folder would need the space of the whole folder again. */
+TEST_WITH(a_pin_that_did_not_fit_is_forgotten_however_it_becomes_pinned, fix_setup, fix_teardown)
+{
+	struct fix *f = *state;
+	struct repo_space *space;
+	uint64_t listed, queried;
+
+	fix_run(f);
+	space = &f->t->space;
+	kubo_fake_hold(f->kubo, KUBO_FAKE_LS_ONE, true);
+	listed = fix_add(f, 1);
+	queried = fix_add(f, 2);
+	fix_settle(f, 2);
+	space->misses[space->n_misses++] = (struct miss){ .serial = listed };
+	space->misses[space->n_misses++] = (struct miss){ .serial = queried };
+
+	fix_set_kubo(f, 1, KUBO_RECURSIVE);
+	tracker_round(f->t);
+	while (f->changed[STATUS_PINNED] == 0)
+		fix_step(f);
+	assert_int_equal(1, space->n_misses);
+	assert_int_equal(queried, space->misses[0].serial);
+
+	fix_set_kubo(f, 2, KUBO_RECURSIVE);
+	kubo_fake_hold(f->kubo, KUBO_FAKE_LS_ONE, false);
+	fix_settle(f, 0);
+	assert_int_equal(0, kubo_fake_calls(f->kubo, KUBO_FAKE_ADD));
+	assert_int_equal(0, space->n_misses);
+}
