@@ -4,9 +4,10 @@
  * a cost that does not depend on the number of pins. Call the functions on the loop's thread.
  *
  *   - An unpinned CID that should be pinned here is compared with Kubo.
- *   - If commands are missing from the list, a deferred round compares all pins.
+ *   - If the list omits commands since the previous poll, a deferred round (round_defer) compares
+ *     all pins, unless this peer's own calls account for all new commands.
  *   - If the numbers start again, or belong to other commands, Kubo was restarted between two
- * polls.
+ *     polls.
  */
 #pragma once
 

@@ -3,18 +3,20 @@
  * on the loop's thread.
  *
  * The monitor requests Kubo's ID at the start, and every 15 s while Kubo answers. A connection
- * error (refused, reset, closed, no HTTP) can concern Kubo or a single call. So the ID is requested
- * then, too, and the queue pauses until it arrives. A Kubo that is stopping still sends its ID, but
- * is unavailable because it does not answer requests for pins.
+ * error (refused, reset, closed, no HTTP) or a timeout can mean that Kubo is down, or that only one
+ * call has failed. So the monitor also requests the ID after such an error, and the queue pauses
+ * until this check has ended. A Kubo that is stopping still sends its ID, but is unavailable
+ * because it does not answer requests for pins.
  *
  * If Kubo is unavailable, the pins of unanswered calls are queued again, and all pins stay queued.
  * Only the ID is requested, at growing intervals. When Kubo returns, a round compares all pins with
- * it, and then the queue continues.
+ * it. Unpins and pins of rank 0 resume at once; other pins wait for that round.
  *
  * Kubo also collects garbage by itself when its disk is nearly full. It first waits for the running
  * pin/add requests, and answers no others until the collection ends. So while a pin is stalled, the
  * monitor makes a call each second that needs the same lock in Kubo. If that call takes two
- * seconds, no pin starts until it ends, and stalled pins start again then.
+ * seconds, the tracker assumes a collection: it cancels the stalled pins, which would block the
+ * collection, and pauses the queue until the call ends. The cancelled pins then start again.
  */
 #pragma once
 
@@ -49,8 +51,8 @@ struct kubo_monitor {
 	/* The monitor's calls to Kubo. Each is NULL unless it is running. */
 	struct kubo_call *id_call, *stat_call, *folders_call, *path_call, *lock_call;
 	int64_t lock_ms; /* The monotonic time at which @lock_call started. */
-	bool is_locked;  /* @lock_call has blocked for so long that Kubo must be collecting garbage.
-			  */
+	/* @lock_call has blocked for so long that Kubo must be collecting garbage. */
+	bool is_locked;
 };
 
 /* Initializes the monitor, and schedules the first request for Kubo's ID. @events is borrowed. */
@@ -59,11 +61,13 @@ void kubo_monitor_start(struct tracker *tracker, const struct kubo_monitor_event
 /* Cancels the monitor's calls, and closes its timer. */
 void kubo_monitor_stop(struct tracker *tracker);
 
-/* Returns whether the @status of a call means that no valid answer from Kubo has arrived. */
+/* Returns whether the @status of a call means a failed connection or a malformed answer. Returns
+ * false for -ETIMEDOUT. */
 bool kubo_monitor_is_connection_error(int status);
 
 /* Checks whether Kubo is available, after a call got no answer, and then finishes the unanswered
- * operations. If Kubo is known to be unavailable, they are finished, and maybe freed, at once. */
+ * operations. If Kubo is known to be unavailable, these operations are finished, and may be freed,
+ * before the function returns. */
 void kubo_monitor_suspect(struct tracker *tracker);
 
 /* Treats a restart of Kubo that no call has noticed as a short outage, so that a round follows. */

@@ -4,25 +4,31 @@
  * between their states, and limits how many run. Call the functions on the loop's thread.
  *
  * Unavailable content must not delay other content, and only Kubo's progress shows what is
- * available. So operations run in three lanes, which have separate concurrency limits:
+ * available. So operations run in three lanes, which have separate concurrency limits. A pin's
+ * *turn* is the time for which it may run without progress before it has to yield to other pins.
  *
- *   - In the first lane, each pin has a short turn, which ends after two seconds without progress.
- *   - In the later lane, pins take turns that were not found so soon, or that have failed. Each
- *     further turn of a pin can last four times as long as the one before. Once Kubo finds some of
+ *   - The first lane is for first attempts. Their turn is two seconds, or ten once content has
+ *     arrived.
+ *   - The later lane is for pins whose first turn is over, and for retries. A turn is about eight
+ *     seconds, and grows fourfold with each failed attempt after the first. Once Kubo finds some of
  *     the content, the pin returns to the first lane.
  *   - The local lane is for calls that need no other node: unpins, checks, and pins whose root
  *     block Kubo has already. While other pins wait for content, Kubo is asked for the root block
- *     of each new pin, which takes a millisecond. Pins without it stay queued for the first lane.
+ *     of each new pin, which takes a millisecond. Pins whose root block is missing stay queued for
+ *     the first lane.
  *
- * An operation whose turn is over is preempted only if its lane is full. The first preemption does
- * not count as a failure: content that is found slowly should not fail because other pins wait.
+ * A pin whose turn is over moves to the later lane. If both that lane and the pin's own lane are
+ * full, the pin is *preempted*: its call is cancelled. A preempted first attempt is queued again
+ * without the status pin_error: content that is found slowly should not fail because other pins
+ * wait.
  *
- * A lane has a number of slots. A call is *stalled* after a second without progress, or after ten
- * if it has received content. A lane with a stalled call can run eight calls per slot, but starts
- * no more once one call per slot makes progress. The number of slots is concurrent_pins at first.
- * It is halved when a pin/ls or pin/rm times out, or when a pin/ls takes over a second and four
- * times as long as usual; at most once a second, since concurrent calls fail for the same reason.
- * Each success adds one slot.
+ * A lane has a number of slots, and normally runs one call per slot. A call is *stalled* after a
+ * second without progress, or after ten if it has received content. A lane with a stalled call can
+ * run eight calls per slot, but starts no more once one call per slot makes progress. The number of
+ * slots is concurrent_pins at first. It is halved when a pin/ls or pin/rm times out, or when a
+ * pin/ls takes over a second and four times as long as usual; at most once a second, since
+ * concurrent calls fail for the same reason. Each successful pin/add, pin/update or pin/rm adds one
+ * slot, up to concurrent_pins.
  */
 #pragma once
 
@@ -83,10 +89,12 @@ enum fetch_limit {
 /* The disk space accounting of one attempt to pin, which repo_space.c maintains. */
 struct op_room {
 	enum fetch_limit limit;
-	uint64_t key;       /* A hash of the CID or, for a version of files/, of the pin's name. */
-	uint64_t size;      /* The size of the content in bytes, or 0 if it is unknown. */
-	uint64_t offered;   /* The bytes that were free for pins when the fetch began. */
-	uint64_t repo_size; /* The size of Kubo's repository in bytes when the fetch began. */
+	/* A hash of the CID or, for a version of files/, of the pin's name. The current version of
+	 * a folder has one key, and its earlier versions share another. */
+	uint64_t key;
+	uint64_t size;          /* The size of the content in bytes, or 0 if it is unknown. */
+	uint64_t offered;       /* The bytes that were free for pins when the fetch began. */
+	uint64_t repo_size;     /* The size of Kubo's repository in bytes when the fetch began. */
 	uint64_t user_requests; /* The value of repo_space.user_requests when the fetch began. */
 };
 
@@ -130,8 +138,8 @@ struct op {
 
 	/* The status to store. A successful OP_UNPIN has STATUS_UNPINNED. */
 	enum status result;
-	char error[STATUS_ERROR_MAX];
-	bool not_found; /* The last call did not find the content, or timed out. */
+	char error[STATUS_ERROR_MAX]; /* The error text to store with @result; may be empty. */
+	bool not_found; /* The last call did not find the content, timed out, or was preempted. */
 	bool is_stored; /* The batch has stored @result; it skips a result that is out of date. */
 };
 
@@ -178,16 +186,17 @@ void op_cancel(struct op *op);
  * STATUS_UNDEFINED or the tracker is closing, frees @op instead, and the stored state stays. */
 void op_finish(struct op *op, enum status result, const char *error);
 
-/* Returns the result that @op has if it fails: STATUS_UNDEFINED for a check, else an
- * error status. */
+/* Returns the result that @op has if it fails: STATUS_UNDEFINED for OP_CHECK, STATUS_UNPIN_ERROR
+ * for OP_UNPIN, and otherwise STATUS_PIN_ERROR. */
 enum status op_failure_status(const struct op *op);
 
 /* Returns the operation on the pin @serial or, with @unpin, on the unpin with that sequence number.
  * Returns NULL if there is none, or only an obsolete one. */
 struct op *ops_find(const struct tracker *tracker, bool unpin, uint64_t serial);
 
-/* Finishes all operations in OP_UNANSWERED. If Kubo is @available, their attempts count as failed;
- * otherwise their pins and unpins stay queued. */
+/* Finishes all operations in OP_UNANSWERED. If Kubo is @available, their attempts fail, except that
+ * a pin whose first attempt had a connection error is queued again. If Kubo is unavailable, their
+ * pins and unpins stay queued. */
 void ops_end_unanswered(struct tracker *tracker, bool available);
 
 /* ---- progress ---- */
@@ -195,12 +204,14 @@ void ops_end_unanswered(struct tracker *tracker, bool available);
 /* Restarts the clock that measures for how long @op has made no progress. */
 void op_reset_stall_clock(struct op *op);
 
-/* Records a progress report of Kubo for the operation @arg. When content begins to arrive, it
- * restarts a retry, so that users no longer see the error, or a pin that overfills the
- * first lane. */
+/* Records a progress report of Kubo for the operation @arg; @nodes is ignored. When content begins
+ * to arrive, the operation moves to the first lane. Unless its limit is FETCH_REFUSED, it is then
+ * restarted in two cases: if it is a retry, so that users no longer see the old error, or if more
+ * than two calls per slot are receiving content. */
 void op_on_progress(void *arg, uint64_t nodes);
 
-/* Returns whether the call of @op has made no progress recently. */
+/* Returns whether the call of @op is stalled, as defined at the top of this file. Outside
+ * OP_PINNING, the threshold is at least four times tracker_ops.usual_ms. */
 bool op_is_stalled(const struct op *op);
 
 /* Returns whether @op is stalled in the state OP_PINNING, and is not being interrupted. */
@@ -209,7 +220,8 @@ bool op_is_stalled_pin(const struct op *op);
 /* Returns whether op_is_stalled_pin is true for any operation. */
 bool ops_have_stalled_pin(const struct tracker *tracker);
 
-/* Returns whether a running pin needs blocks that Kubo does not have. */
+/* Returns whether an operation in OP_PINNING is fetching or stalled, which indicates that it needs
+ * blocks that Kubo does not have. */
 bool ops_wait_for_content(const struct tracker *tracker);
 
 /* ---- lanes ---- */

@@ -4,10 +4,11 @@
  * pin is added or changed.
  *
  * A pin that moves to other peers stays in Kubo as a kept copy until these peers have pinned it
- * (cluster/replicas/handover.c asks them). A dump can contain pins without allocations: their
- * copies stay until they have some. Each kept copy is checked first, and again when another user of
- * the same Kubo may have unpinned it: Kubo pins it again if it still has the content. Otherwise
- * there is no copy. A check that was preempted by other pins is repeated.
+ * (cluster/replicas/handover.c asks them). A dump can contain pins without allocations: the copy of
+ * such a pin stays until the pin has allocations. A copy is checked when it becomes a kept copy,
+ * and again when another user of the same Kubo may have unpinned it. If Kubo has lost the pin but
+ * still has the content, the check pins the CID again. If the content is not found, the copy is
+ * released. A check that was preempted by other pins is repeated.
  *
  * The module keeps nothing in memory. Functions that take a writable transaction run on the
  * writer's thread, and return 0 or an error of the store. Any thread may call the other functions.
@@ -20,16 +21,18 @@
 
 /* The maximum number of pins that one batch of retries, or of a round, changes. */
 #define TRACKER_PAGE 500
-/* The delay between the first failure of a pin and its retry. */
+/* The delay in seconds between the first failure of a pin and its retry. */
 #define TRACKER_RETRY_MIN_S (timer_ms("pin_retry", 10000) / 1000)
 /* The error text of a pin with the status unexpectedly_unpinned. */
 #define TRACKER_MISSING "the item should be pinned but it is not"
 
 /* What the pinset requires of this peer's Kubo for a CID. */
 enum want {
-	WANT_NOTHING,   /* The CID is not in the pinset, or its pin is unreadable. */
-	WANT_REMOTE,    /* The pin is allocated to other peers, or to none. */
-	WANT_SHARDED,   /* The pin only describes shards, which have pins of their own. */
+	WANT_NOTHING, /* The CID is not in the pinset, or its pin is unreadable. */
+	WANT_REMOTE,  /* The pin is allocated to other peers, or to none. */
+	/* The pin is a meta pin (PIN_TYPE_META): its content is split into shards, which have pins
+	 * of their own. */
+	WANT_SHARDED,
 	WANT_RECURSIVE, /* Kubo must pin the whole DAG. */
 	WANT_DIRECT     /* Kubo must pin only the root block. */
 };
@@ -101,14 +104,14 @@ int pin_state_retry(struct store_txn *txn, const struct tracker *tracker, uint64
 /* Returns whether @row is the status of a kept copy, checked or not. */
 bool pin_state_is_kept(const struct status_row *row);
 
-/* Stores the status `remote` or `sharded`, as @want says, for a pin whose status @old is a
- * different one. If Kubo has the content, a remote pin keeps it as a copy, and a sharded pin queues
- * its unpin. */
+/* Stores the status `remote` or `sharded`, as @want says, for a pin that does not have that status
+ * yet. @old is the pin's stored status. If Kubo has the content, a remote pin keeps it as a copy,
+ * and a sharded pin queues its unpin. */
 int pin_state_set_elsewhere(struct store_txn *txn, uint64_t serial, const struct cid *cid,
 			    enum want want, const struct status_row *old);
 
-/* Requests a new check of a kept copy that Kubo may have lost, or that an older release stored like
- * an ordinary remote pin. Does nothing if the pin has no such copy. */
+/* Requests a new check of a kept copy that Kubo may have lost, or that an older release of pinfs
+ * stored as PIN_STATE_REMOTE with the flag `held`. Does nothing if the pin has no such copy. */
 int pin_state_mark_unchecked(struct store_txn *txn, uint64_t serial);
 
 /* Stores the @result of a check of the kept copy with the status @old. STATUS_PINNED confirms the

@@ -1,20 +1,23 @@
 /*
  * Chooses the next operations from the queue in the store, and queues retries. Call the functions
- * on the loop's thread. As far as the lanes of ops.h have slots, the queue starts:
+ * on the loop's thread. The *rank* of a pin is its priority, with 0 as the highest
+ * (store/status.h). While the lanes of ops.h have free slots, the queue starts, in this order:
  *
  *   - Unpins, and checks of kept copies.
- *   - First attempts of pins, the newest and the oldest in turns: pins that were requested on this
- *     peer (rank 0), then pins from an import or another member (rank 1). The latter wait until a
- *     round has compared the pinset with Kubo, which may have most of them already.
+ *   - First attempts of pins, alternating between the newest and the oldest: pins that were
+ *     requested on this peer (rank 0), then pins from an import or another member (rank 1). The
+ *     latter wait until a round has compared the pinset with Kubo, which may have most of them
+ *     already.
  *   - While running pins wait for content: other new pins whose root blocks Kubo has, oldest first.
- *   - Retries, which take turns: first pins with up to priority_pin_max_retries attempts that are
- *     younger than priority_pin_max_age (rank 2), then all others (rank 3). A retry is due after
- *     pin_state_retry_delay_s, or at once on request.
+ *   - Retries, in round-robin order: first pins with up to priority_pin_max_retries attempts that
+ *     are younger than priority_pin_max_age (rank 2), then all others (rank 3). A retry is due
+ *     after pin_state_retry_delay_s, or at once on request.
  *
  * Only CIDs in the list of unpins are unpinned: 0.5 s after the removal, unless they have been
  * pinned again. While this peer lacks changes of other members, which can have pinned them again,
- * unpins wait for up to 10 minutes. If an unfinished pin names the CID in pin_update, the content
- * stays until that pin has its own, which may share most blocks.
+ * unpins wait for up to 10 minutes. An unpin also waits while a queued or failed pin names the CID
+ * in its option pin_update, because that pin may reuse most of the blocks. Unpins with
+ * UNPIN_RELEASED_NS do not wait for such a pin.
  */
 #pragma once
 
@@ -37,8 +40,8 @@ struct tracker_queue {
 	bool oldest_next;
 	/* The cursors of the local lane in the queued pins of rank 0 and rank 1. */
 	struct status_place local[2];
-	/* The cursors of the later lane: in the queued and the failed pins of rank 2, then
-	 * rank 3. */
+	/* The cursors of the later lane: [0] in the queued and [1] in the failed pins of rank 2;
+	 * [2] and [3] likewise for rank 3. */
 	struct status_place retries[4];
 	uint64_t checked_after; /* The cursor in the unchecked copies: the last serial visited. */
 	uint64_t unpin_after;   /* The cursor in the unpins: the last sequence number visited. */
@@ -48,7 +51,7 @@ struct tracker_queue {
 	int64_t started_ms; /* The monotonic time at which the tracker started. */
 	struct update_scan updates;
 
-	struct store_batch due; /* The batch that marks the retries whose time has come. */
+	struct store_batch due; /* The batch that calls pin_state_retry for due retries. */
 	bool due_busy;          /* The batch @due is submitted, and has not ended. */
 	/* The wall clock minus the monotonic clock at the last tick, to detect a clock change. */
 	int64_t clock_ahead_ms;
@@ -65,7 +68,8 @@ void queue_deinit(struct tracker *tracker);
 void queue_start_next(struct tracker *tracker);
 
 /* Rewinds the cursors of unpins and unchecked copies, so that skipped entries are visited again,
- * and marks the retries whose time has come. Call it each second. */
+ * and calls pin_state_retry, in a batch, for the pins whose retry delay has passed. Call it each
+ * second. */
 void queue_tick(struct tracker *tracker);
 
 /* Starts a check of the kept copy in @row, unless the pin has an operation already. @attempts is
@@ -73,6 +77,7 @@ void queue_tick(struct tracker *tracker);
 void queue_check_kept(struct tracker *tracker, const struct pin_row *row, uint32_t attempts);
 
 /* Returns whether @unpin must wait because an unfinished pin may name its CID in pin_update.
- * Advances the scan, and returns true until a scan that began after the unpin is complete. */
+ * Advances the scan (struct update_scan). The result is always true until a scan that began after
+ * @unpin was queued is complete. */
 bool queue_awaits_update(struct tracker *tracker, const struct store_txn *txn,
 			 const struct unpin_row *unpin);

@@ -3,14 +3,16 @@
  * disk, by the rules of room.h. The limits need access to the repository, so they do not apply to a
  * Kubo of another user or machine. Call the functions on the loop's thread.
  *
- * Normal path: before Kubo fetches a pin, repo_space_admit decides on it. While admitted pins run,
- * or users of this peer ask for space, a timer measures the disk, more often the less space is
- * left. Near a limit, garbage is collected; no pin starts meanwhile.
+ * Normal path: before Kubo fetches a pin, repo_space_admit decides whether there is space for it.
+ * While admitted pins run, or users of this peer ask for space, a timer measures the disk, at
+ * intervals that shrink with the free space. Near a limit, garbage is collected; no pin starts
+ * meanwhile.
  *
  * When the space is used up, the running pins are stopped and fail, and their blocks are collected.
- * The space that each pin has exceeded is remembered until it is pinned or pinfs restarts. Its
- * retries fail without a fetch until there is more, and then run one at a time. Failed pins are
- * retried at once when the free space has grown.
+ * An estimate of the space that each stopped pin needs (struct miss) is kept until the pin succeeds
+ * or pinfs restarts. Automatic retries of such pins fail without a fetch until that much space is
+ * free, and then run one at a time. A retry that a user requests ignores the estimate. Failed pins
+ * are retried at once when the free space has grown.
  */
 #pragma once
 
@@ -26,12 +28,13 @@
 /* The record of a pin that was stopped for lack of space. */
 struct miss {
 	uint64_t key;           /* Identifies the pin, as op_room.key does. */
-	uint64_t serial;        /* The pin with this key that was attempted last. */
+	uint64_t serial;        /* The serial of the last attempted pin with this key. */
 	struct room_miss known; /* The estimate of the space that the pin needs. */
 	uint64_t offered;       /* The bytes that were free for pins when its last retry began. */
 	struct op_room stopped; /* The accounting of the last attempt that was stopped. */
-	/* How many pins and users consumed space during the stopped attempt. It is reset to 0 once
-	 * @known includes that attempt. */
+	/* The number of pins that were fetching when the attempt was stopped, plus 1 if any user
+	 * asked for space during the attempt. The repository's growth is divided by this number. It
+	 * is reset to 0 once @known includes that attempt. */
 	unsigned takers;
 };
 
@@ -95,8 +98,8 @@ void repo_space_deinit(struct tracker *tracker);
  * has reported its path. */
 void repo_space_locate(struct tracker *tracker);
 
-/* Takes over the repository's size from the monitor. Call it whenever a request for it
- * has ended. */
+/* Copies the repository's size and limit from the monitor (kubo_monitor.h), and updates the
+ * estimates of stopped pins. Call it whenever a request for the size has ended. */
 void repo_space_note_size(struct tracker *tracker);
 
 /* Measures the disk, and then stops pins, collects garbage or retries pins as needed. Call it each

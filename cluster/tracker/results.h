@@ -11,7 +11,8 @@
 #include "util/list.h"
 
 /* A batch that stores the status `pinned`, and so must wait for a sync of Kubo's disk. The caller
- * embeds it, sets the callbacks of @batch, and keeps it valid until batch.done is called. */
+ * embeds it, sets the callbacks of @batch before each submission, and keeps it valid until
+ * batch.done is called. */
 struct pinned_batch {
 	struct store_batch batch;
 
@@ -23,7 +24,7 @@ struct pinned_batch {
 
 /* A group of operations whose results one batch commits. */
 struct result_group {
-	struct pinned_batch save;
+	struct pinned_batch save; /* The batch. The group `others` uses only save.batch. */
 	struct tracker *tracker;
 	struct list ops; /* The operations of the group, all in the state OP_COMMITTING. */
 	bool busy;       /* The batch is submitted, so no operation can join the group. */
@@ -47,7 +48,7 @@ struct tracker_results {
 void results_init(struct tracker *tracker);
 
 /* Starts to commit the results of finished operations. A result whose group is busy waits for a
- * later call. */
+ * later call of this function. */
 void results_commit(struct tracker *tracker);
 
 /* Submits @pinned to the store once all that Kubo has written so far is on disk. */

@@ -2,11 +2,12 @@
  * The rules for the space of Kubo's repository, as pure functions that any thread may call.
  * repo_space.c applies them.
  *
- * A repository that pinfs created is *guarded*. Its pins stop at Datastore.StorageMax, and at a
- * reserve of the disk. What users of this peer read or write may take a part of that reserve, down
- * to a floor, so that a member which is full of pins can still be used. Garbage is collected
- * shortly before these limits. In other repositories, only pins that seem larger than the disk are
- * stopped at the reserve, and nothing is collected.
+ * A repository that pinfs created is *guarded*. Pinning stops when its size reaches Kubo's setting
+ * Datastore.StorageMax, or when the free space of the disk falls to the *reserve*. Reads and writes
+ * by users of this peer may continue until the free space falls to the *floor*, which is lower, so
+ * that a peer which is full of pins can still be used. Garbage is collected shortly before these
+ * limits. In other repositories, only pins whose size exceeds the repository's size plus the free
+ * space are stopped at the reserve, and nothing is collected.
  */
 #pragma once
 
@@ -17,7 +18,7 @@
 struct room {
 	bool guarded; /* pinfs created the repository, so all limits apply. */
 	uint64_t disk_size, disk_free;
-	uint64_t repo_size, repo_max; /* A @repo_max of 0 means no limit. */
+	uint64_t repo_size, repo_max; /* @repo_max is Datastore.StorageMax; 0 means no limit. */
 
 	/* The remaining fields are 0 until the first garbage collection or unpin. */
 	uint64_t collected_size; /* The lowest @repo_size since the last collection ended. */
@@ -33,10 +34,12 @@ int64_t room_for_pins(const struct room *room);
  * their limit, and INT64_MAX if pinfs did not create the repository. */
 int64_t room_for_users(const struct room *room);
 
-/* Returns the reserve: the bytes that pins must leave free on the disk. */
+/* Returns the reserve: the bytes that pins must leave free on the disk. It is a fifth of the disk,
+ * and at most 1 GiB. */
 uint64_t room_reserve(const struct room *room);
 
-/* Returns the floor: the bytes that users' reads and writes must leave free on the disk. */
+/* Returns the floor: the bytes that users' reads and writes must leave free on the disk. It is a
+ * tenth of the disk, and at most 256 MiB. */
 uint64_t room_floor(const struct room *room);
 
 /* Returns the monotonic time from which garbage should be collected, or INT64_MAX if there is no
@@ -50,6 +53,7 @@ struct room_miss {
 	uint64_t size;     /* The content's size at the stopped attempt, or 0 if unknown. */
 };
 
+/* The result of room_admit. */
 enum room_verdict {
 	ROOM_FREE,    /* The pin is fetched without a limit. */
 	ROOM_WATCHED, /* The pin is fetched until room_for_pins is used up. */
@@ -58,12 +62,13 @@ enum room_verdict {
 
 /* Decides whether Kubo may fetch a pin of @size bytes (0 if unknown). The size alone refuses no
  * pin, because it counts equal blocks several times, and includes blocks that Kubo has already.
- * @miss is the estimate for this pin, or for another version of its folder. */
+ * @miss is the estimate for this pin, or for another version of its folder; pass a zeroed estimate,
+ * not NULL, if there is none. */
 enum room_verdict room_admit(const struct room *room, uint64_t size, const struct room_miss *miss);
 
 /* Updates the estimate @miss after an attempt to pin @size bytes was stopped. @offered bytes were
  * free at its start, and it consumed about @taken bytes. The estimate at least doubles each time
- * until it reaches @offered, which ends the attempts. */
+ * until it reaches @offered. room_admit then refuses the pin until more space is free. */
 void room_note_miss(struct room_miss *miss, uint64_t size, uint64_t offered, uint64_t taken);
 
 /* Returns the free bytes that are required to retry content which did not fit into

@@ -5,7 +5,8 @@
  * the loop's thread.
  *
  * An *epoch* is a period in which neither Kubo's availability nor the store's generation of the
- * pinset changes. The findings of a round count only for the epoch in which it began.
+ * pinset (store/store.h) changes. A round counts for round_has_surveyed and tracker_kubo.compared
+ * only in the epoch in which it began.
  */
 #pragma once
 
@@ -25,11 +26,13 @@ struct tracker_rounds {
 	bool is_deferred;  /* round_defer has requested a round that has not started yet. */
 	bool next_retries; /* The next round also retries all failed pins and unpins. */
 	bool next_adapts;  /* The next round also adapts the stored states to tracker.no_copies. */
-	bool old_kept_found; /* A round has converted the kept copies that older releases stored. */
+	/* Since the start, a round has converted the kept copies that older releases of pinfs
+	 * stored (see pin_state_mark_unchecked). */
+	bool old_kept_found;
 
 	uint64_t generation;     /* The store's generation of the pinset, as last seen. */
 	uint64_t n_generations;  /* How many generations the tracker has seen; at least 1. */
-	uint64_t surveyed_epoch; /* The last epoch in which a round surveyed Kubo, or 0. */
+	uint64_t surveyed_epoch; /* The last epoch in which round_has_surveyed was true, or 0. */
 };
 
 /* Initializes the rounds for a store whose pinset has the given @generation. */
@@ -41,8 +44,9 @@ void round_stop(struct tracker *tracker);
 /* Frees the filter of Kubo's pins. No round may be running. */
 void round_deinit(struct tracker *tracker);
 
-/* Starts a round, or makes a running round restart or repeat. Unlike tracker_round, it does not
- * retry failed pins. */
+/* Starts a round. If one is running, another round follows it; but a round from an earlier epoch
+ * that has not begun to list Kubo's pins restarts instead. Unlike tracker_round, this function does
+ * not retry failed pins. */
 void round_request(struct tracker *tracker);
 
 /* Requests a round that is not urgent, which round_start_deferred starts after a pause. */
@@ -58,9 +62,10 @@ void round_adapt_next(struct tracker *tracker);
 /* Records the store's @generation of the pinset. A different generation begins a new epoch. */
 void round_note_generation(struct tracker *tracker, uint64_t generation);
 
-/* Adds a CID that Kubo has just pinned to the filter of Kubo's pins. */
+/* Adds a CID that Kubo has just pinned to the Bloom filter tracker_rounds.present, if it exists.
+ * @want distinguishes recursive from direct pins. */
 void round_note_pinned(struct tracker *tracker, enum want want, const struct cid *cid);
 
 /* Returns whether a round of the current epoch has listed Kubo's pins, or has failed although Kubo
- * is available. Until then, only pins with the highest priority start. */
+ * is available. Until then, only pins with the highest priority (rank 0) start. */
 bool round_has_surveyed(const struct tracker *tracker);

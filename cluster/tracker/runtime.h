@@ -12,7 +12,8 @@ struct tracker_runtime {
 	unsigned refs;
 	/* Frees a closing tracker when its last reference is dropped. */
 	void (*release)(struct tracker *tracker);
-	/* Is called whenever a pin has been stored as pinned, by an operation or by a round. */
+	/* runtime_publish calls this whenever a pin has been stored as pinned, by an operation or
+	 * by a round. */
 	void (*on_pinned)(struct tracker *tracker, uint64_t serial);
 	/* The timer that runtime_schedule starts, and its callback. */
 	uv_timer_t work;
@@ -44,7 +45,8 @@ void runtime_schedule(struct tracker *tracker);
 /* Makes the loop commit results and start operations after at most @ms. */
 void runtime_schedule_in(struct tracker *tracker, int64_t ms);
 
-/* Reports the new status of a pin through the event `changed`. @error may be NULL. */
+/* Reports the new status of a pin through the event `changed`. For STATUS_PINNED, first calls
+ * on_pinned. @error may be NULL. */
 void runtime_publish(struct tracker *tracker, const struct cid *cid, uint64_t serial,
 		     enum status status, const char *error);
 

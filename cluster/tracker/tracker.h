@@ -1,8 +1,9 @@
 /*
  * The pin tracker makes Kubo pin what the pinset allocates to this peer, and records the status of
- * each pin. Its queue is in the store (the status pin_queued, and the list of unpins), so it
- * survives a crash, and memory does not grow with the pinset. Call the functions on the loop's
- * thread, except where noted. A tracker borrows all that its options point to until it is closed.
+ * each pin. Its queue is in the store (the status pin_queued, and the list of unpins, which is the
+ * unpin queue of store/status.h), so it survives a crash, and memory does not grow with the pinset.
+ * Call the functions on the loop's thread, except where noted. A tracker borrows all that its
+ * options point to until it is closed.
  *
  * The files, from the lowest to the highest. Each calls only files that are listed before it:
  *   runtime.c        reference count, scheduling, and the delivery of events
@@ -21,20 +22,23 @@
  *
  * Terms, which the other folders of cluster/ use too:
  *   serial     the number that identifies a pin in this peer's store
+ *   operation  one attempt to pin, check or unpin a CID (ops.h has its states)
  *   round      one comparison of the whole pinset with the pins that Kubo has
- *   held       Kubo pins the CID because of an earlier value of its pin
+ *   held       Kubo has pinned the CID for an earlier value of its pin, such as other allocations
  *   kept       a held copy that stays until the peers that the pin is allocated to have the content
  *   released   a kept copy that is no longer needed, and is unpinned
  *   uploading  Kubo pins the CID for a client that adds content (POST /add), until the pinset
- *              decides
+ *              decides whether the CID stays pinned here
+ *   origins    the addresses, listed in a pin, of IPFS nodes that have its content
  *
  * Invariants, which hold between two callbacks of the loop:
  *   1. Each operation is in the list that belongs to its state, and each uncommitted result is
- *      counted.
+ *      counted in tracker_ops.n_uncommitted.
  *   2. An operation has a call to Kubo if and only if it is in a running state.
- *   3. A pin, or an entry of the list of unpins, has at most one operation that is not obsolete.
+ *   3. A pin, or an entry of the list of unpins, has at most one operation that is not obsolete
+ *      (op.is_obsolete).
  *   4. An operation that pins a CID never runs together with one that unpins the same CID.
- *   5. While an operation is unanswered, the tracker is checking whether Kubo is available.
+ *   5. While an operation is in OP_UNANSWERED, the tracker is checking whether Kubo is available.
  *   6. A lane (ops.h) has between 1 and concurrent_pins slots.
  *   7. The result `pinned` is committed only by a batch that waits for a sync of Kubo's disk.
  *   8. Each pin that has failed, or that Kubo has lost, has a retry that is planned or due.
@@ -64,7 +68,8 @@ struct tracker;
 /* The tracker's callbacks, which run on the loop's thread. Each may be NULL; a predicate that is
  * NULL counts as false. */
 struct tracker_events {
-	/* Reports the new status of a pin. @serial is 0 for a CID that is being unpinned. */
+	/* Reports the new status of a pin. @serial is 0 for a CID that is being unpinned. @error is
+	 * empty, not NULL, if there is no error text. */
 	void (*changed)(void *arg, const struct cid *cid, uint64_t serial, enum status status,
 			const char *error);
 	/* Reports that Kubo has become available, or unavailable for the reason @error. */
@@ -77,8 +82,9 @@ struct tracker_events {
 	/* Returns whether Kubo pins @cid for a client's upload. An unpin of @cid then waits. */
 	bool (*is_uploading)(void *arg, const struct cid *cid);
 	/* Returns whether this peer lacks changes of other members. Unpins then wait, because these
-	 * changes may pin their CIDs again. With @started, a peer that has not heard from the
-	 * members since its start also counts as behind. */
+	 * changes may pin their CIDs again. @started is true for an unpin that was queued before
+	 * the tracker started. This peer then also counts as behind if it has not heard from the
+	 * other members since its start. */
 	bool (*is_behind)(void *arg, bool started);
 	/* Returns whether Kubo is in a private IPFS network. */
 	bool (*is_private)(void *arg);
@@ -91,9 +97,10 @@ struct tracker_options {
 	struct kubo *kubo;
 	const struct kubo_config *kubo_config;
 	const struct tracker_config *config;
-	/* The interval of periodic rounds (0 disables them), and the longest delay of a retry. */
+	/* The interval of periodic rounds (0 disables them), and the longest delay of a retry. For
+	 * retries, a value below 1 s, including 0, counts as 1 s. */
 	int64_t pin_recover_interval_ms;
-	struct peerid self;
+	struct peerid self; /* The ID of this peer. */
 	/* The initial value of the setting that tracker_set_no_copies changes. */
 	bool no_copies;
 	struct tracker_events events;
@@ -103,7 +110,7 @@ struct tracker_options {
 int tracker_new(const struct tracker_options *opt, struct tracker **ret, struct err *e);
 
 /* Cancels the running calls to Kubo, whose pins stay queued. When all work has ended, frees the
- * tracker and calls @closed. */
+ * tracker and calls @closed, which may be NULL. */
 void tracker_close(struct tracker *tracker, void (*closed)(void *arg), void *arg);
 
 /* Returns the text of the first violated invariant, or NULL if all hold. It reads all failed pins,
@@ -122,7 +129,8 @@ void tracker_pin_del(struct tracker *tracker, const struct cid *cid, uint64_t se
 void tracker_pinset_replaced(struct tracker *tracker);
 
 /* Sets whether this peer holds no copies. With @no_copies, pins for all peers count as allocated to
- * other peers. A round adapts the stored statuses after the first call, and after each change. */
+ * other peers. A change requests a round that adapts the stored statuses. After the first call, the
+ * next round adapts them even if the value is unchanged. */
 void tracker_set_no_copies(struct tracker *tracker, bool no_copies);
 
 /* A batch of changes to the store that can give the tracker work, such as unpins. The caller embeds
@@ -156,8 +164,8 @@ bool tracker_unpinning(struct tracker *tracker, const struct cid *cid);
  * there is none. Any thread may call it. */
 int tracker_next_pinning(struct tracker *tracker, uint64_t after, uint64_t *ret_serial);
 
-/* Returns whether a running pin has received no content for some seconds. Versions of files/ do not
- * count, because their content comes from members. */
+/* Returns whether a running pin has received no content for 4 s. Versions of files/ do not count,
+ * because their content comes from members. */
 bool tracker_pins_wait(struct tracker *tracker);
 
 /* The advice that ends messages about pins whose content is not found in a private network. It is a
@@ -177,7 +185,8 @@ void tracker_round(struct tracker *tracker);
 
 /* Puts the pin of @cid at the front of the queue, or retries a failed unpin of @cid. A pin with the
  * status `pinned` is compared with Kubo instead. If a call for the pin is running, the call
- * continues, and the pin is queued only if it has failed before, so that users see `pinning`. */
+ * continues, and the pin is queued only if its stored status is an error, so that users see
+ * `pinning` instead of that error. */
 void tracker_recover(struct tracker *tracker, const struct cid *cid);
 
 /* A request to retry pins, with a completion callback. The caller embeds it, zeroes it before the
@@ -243,15 +252,16 @@ struct tracker_kubo {
 	bool compared;
 	int64_t since_ns;             /* The Unix time at which @up last changed. */
 	char error[STATUS_ERROR_MAX]; /* Why Kubo is unavailable; empty while it is available. */
-	char id[PEERID_TEXT_MAX];
-	char agent[128];
+	char id[PEERID_TEXT_MAX];     /* Kubo's peer ID; empty until Kubo has reported it. */
+	char agent[128];              /* Kubo's agent string: its name and version. */
 	/* Kubo's settings for splitting large folders, from kubo_folders; empty if unknown. */
 	char folders[KUBO_FOLDERS_MAX];
 	/* @repo was read since Kubo last became available. Otherwise @repo is older, or zero. */
 	bool repo_known;
 	/* The size and the limit of Kubo's repository, refreshed at least every 15 s while @up. */
 	struct kubo_repo repo;
-	/* How many bytes of the limit in @repo pins cannot use, because the disk fills up first. */
+	/* The part of repo.storage_max, in bytes, that pins cannot use because the disk fills up
+	 * first. It is 0 unless pinfs created the repository. */
 	uint64_t beyond_disk;
 	int64_t repo_ns; /* The Unix time at which @repo was read. */
 	/* Why the last refresh of @repo failed; empty if it succeeded. */
@@ -299,7 +309,8 @@ int tracker_room_problems(struct tracker *tracker, struct buf *out);
  * called. */
 struct tracker_gc_watch {
 	struct list item; /* private */
-	/* Receives each removed block (@key) or error that Kubo reports. Either may be NULL. */
+	/* Receives each removed block (@key) or @error that Kubo reports. Either argument may be
+	 * NULL, but the callback must be set. */
 	void (*each)(struct tracker_gc_watch *watch, const char *key, const char *error);
 	/* Receives 0 or -errno when the collection has ended; never inside tracker_gc. */
 	void (*done)(struct tracker_gc_watch *watch, int status, const struct err *e);

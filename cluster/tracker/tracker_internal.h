@@ -26,7 +26,8 @@ struct tracker {
 	atomic_bool no_copies;
 	/* tracker_close has been called, so no new work starts. */
 	bool closing;
-	/* Protects the fields that other threads read. Each part names these fields. */
+	/* Protects the fields that other threads read. The header of each part names these
+	 * fields. */
 	pthread_mutex_t lock;
 	/* A scratch buffer into which any part decodes pins on the loop's thread. */
 	struct pin pin;
@@ -45,6 +46,7 @@ struct tracker {
 	uv_timer_t tick;    /* Calls tracker_tick each second. */
 	uv_timer_t recover; /* Requests a round every pin_recover_interval. */
 	bool role_known;    /* tracker_set_no_copies has been called. */
+	/* The callback that was passed to tracker_close, and its argument. */
 	void (*closed)(void *arg);
 	void *closed_arg;
 };
