@@ -36,8 +36,8 @@ int cluster_write_prometheus(struct cluster *cluster, struct store_txn *txn, boo
 			     const struct buf *problems, struct buf *out);
 
 /* An iterator that lists the statuses of pins as JSON lines, in the format GlobalPinInfo of
- * ipfs-cluster-service. Unless it is given replies of other members, each peer_map has only this
- * peer. */
+ * ipfs-cluster-service. In each line, the JSON object peer_map maps peers to their status of the
+ * pin. It has only this peer, unless the iterator is given the replies of other members. */
 struct cluster_statuses;
 struct cluster_replies;
 
@@ -67,7 +67,7 @@ void cluster_statuses_free(void *statuses);
 int cluster_status_line(struct cluster *cluster, const struct cid *cid,
 			struct cluster_replies *replies, struct buf *out, struct err *e);
 
-/* ---- one pin. @pin is the decoded @row, and the caller keeps ownership of @replies ---- */
+/* ---- one pin. @pin is decoded from its @row in the store, and @replies is only borrowed ---- */
 
 struct pin;
 struct pin_row;
@@ -90,14 +90,15 @@ struct cluster_copies {
 	/* Number of copies that should exist, or 0 if no single number applies, as for sharded
 	 * content. */
 	unsigned wanted;
-	/* There is no copy, or there are fewer than replication_factor_min. A pin for all peers is
-	 * compared with @wanted. */
+	/* There is no copy, or there are fewer than replication_factor_min. For a pin that is
+	 * replicated on all peers, the minimum is @wanted instead. */
 	bool too_few;
 };
 
-/* Counts the copies of a pin. @replies must cover this pin, or all unfinished pins, because a
- * holder that does not mention the pin counts as having a copy. If @replies is NULL, only this
- * peer's copy counts. Returns 0 or -errno. */
+/* Counts the copies of a pin. A peer that should hold the pin, and whose reply does not mention it,
+ * counts as having a copy. So @replies must come from a query for this pin, or for all pins that
+ * are not completely pinned yet. If @replies is NULL, only this peer's copy counts. Returns 0 or
+ * -errno. */
 int cluster_copies(const struct cluster *cluster, const struct store_txn *txn,
 		   const struct pin_row *row, const struct pin *pin,
 		   struct cluster_replies *replies, struct cluster_copies *ret);

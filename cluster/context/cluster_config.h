@@ -102,8 +102,8 @@ struct informer_config {
 	int64_t disk_ttl_ms;
 	char *disk_metric; /* The disk metric to publish: "freespace" or "reposize". */
 	int64_t pinqueue_ttl_ms;
-	/* The length of the pin queue is divided by this number to get the metric's weight. With 0,
-	 * it is not divided. */
+	/* When peers are ranked for a new pin, the length of their pin queue is divided by this
+	 * number, so that queues of similar length rank equally. With 0, it is not divided. */
 	int32_t pinqueue_bucket_size;
 	int64_t tags_ttl_ms;
 	struct conf_map tags;

@@ -58,17 +58,20 @@ struct cluster {
 	struct list pending_kubo_calls;
 	/* Limits the rate of log lines about peers that are not listed in trusted_peers. */
 	struct rate stranger_lines;
-	/* The backup before a mass removal has failed. The next tick clears this flag, which allows
-	 * a retry. */
+	/* The automatic backup of the pinset from before a mass removal has failed. The next tick
+	 * of the peer's timer clears this flag, which allows a retry. */
 	bool dump_failed;
-	/* When (uv_now) to back up the pins because the store's file was replaced while in use. It
-	 * is 0 if the file is in place, and UINT64_MAX once the backup has started. */
+	/* If the store's file was replaced on disk while in use, the pins would be lost at the next
+	 * stop. This is the time (uv_now) at which they are therefore dumped to backups/. It is 0
+	 * if the file is in place, and UINT64_MAX once the backup has started. */
 	uint64_t rescue_ms;
 
 	struct request_queue requests;
-	/* Number of running imports and large batches. Other changes wait while it is not 0. */
+	/* Number of running imports and large batches of pins and unpins. Other changes wait while
+	 * it is not 0. */
 	atomic_int large_changes;
-	/* Number of calls of pinset_invalidate, which reports that any pin may have changed. */
+	/* Grows whenever any pin may have changed, as by an import (pinset_invalidate). A module
+	 * that sees a new value knows that it has to scan the whole pinset again. */
 	uint64_t invalidations;
 	bool closing; /* cluster_close has been called. */
 	bool ended;   /* The shutdown has finished all requests, and no further one can start. */

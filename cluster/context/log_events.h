@@ -22,12 +22,14 @@ void audit_line(struct cluster *cluster, const struct cluster_who *who, const ch
 /* The location of consecutive lines in the audit log. */
 struct audit_place {
 	/* The lines occupy the byte positions from @from up to @to, which is 0 if the location is
-	 * unset. @start was the log's first position at that time, which journal_read needs. */
+	 * unset. @start is the position at which the log began when the lines were written. Pass it
+	 * to journal_read as @base. */
 	uint64_t start, from, to;
 };
 
-/* Calls audit_line once for each line of JSON members in @more, whose newlines it overwrites.
- * Returns the location of the new lines in the audit log. */
+/* Writes several audit lines that differ only in their further JSON members. @more has one line of
+ * text, such as "key":"value", for each of them. The newlines in @more are overwritten. Returns the
+ * location of the new lines in the audit log. */
 struct audit_place audit_lines(struct cluster *cluster, const struct cluster_who *who,
 			       const char *what, struct buf *more, int status, const char *reason);
 
@@ -35,8 +37,9 @@ struct audit_place audit_lines(struct cluster *cluster, const struct cluster_who
  * JSON members, or NULL. */
 void event_line(struct cluster *cluster, const char *event, const char *more, ...);
 
-/* Returns whether a rotation of the audit log keeps @line. It keeps successful operations from the
- * Unix time @since_s on, and drops refusals, failures, and changes merged from other members. */
+/* Returns whether @line is kept when the audit log is full and its older file is discarded. The log
+ * keeps successful operations from the Unix time @since_s on, and drops refusals, failures, and
+ * changes merged from other members. */
 bool audit_keeps(const char *line, size_t n, int64_t since_s);
 
 /* Records in the audit log that an operation on @path was refused or failed with the -errno @code,

@@ -65,32 +65,35 @@ struct cluster_options {
 	const struct informer_config *informer;
 	const struct allocator_config *allocator;
 	const struct kubo_config *kubo_config;
-	/* The mass-removal limit: how many pins may be removed in one burst. 0 selects the default
-	 * rule of pinfs-tree(7), and -1 disables the limit. */
+	/* The mass-removal limit: how many pins may be removed in a series of removals that are
+	 * less than a minute apart. 0 selects the default rule of pinfs-tree(7), and -1 disables
+	 * the limit. */
 	int64_t max_unpins;
 	/* How many dumps backups/ keeps, and for how many days the audit log keeps its lines. */
 	unsigned backups_rotate, audit_days;
 	int32_t versions_days; /* For how many days earlier versions in files/ are kept. */
-	/* Merge the changes that peers make to one folder concurrently (fuse.merge). See
-	 * versions_are_stamped. */
+	/* Merge the changes that peers make to one folder concurrently (fuse.merge). This takes
+	 * effect once the peer has known another member (versions_are_stamped). */
 	bool merge;
 	/* This peer holds no copies, and fetches content when it is read (fuse.on_demand,
 	 * members/no_copies.h). */
 	bool on_demand;
-	/* Appends a struct cid to @ret for each version on which local, unstored changes of files/
-	 * are based. It reads them from @data_folder, on any thread, and returns 0 or -errno. It
-	 * may be NULL. */
+	/* Appends a struct cid to @ret for each version in files/ that has local changes on top of
+	 * it which are not yet stored as a pin. It reads the CIDs from @data_folder, on any thread,
+	 * and returns 0 or -errno. It may be NULL. */
 	int (*unstored_bases)(const char *data_folder, struct buf *ret);
-	const char *config_folder; /* The configuration folder, with the file CLUSTER_STORE_ID. */
-	const char *data_folder;   /* The folder for backups, audit, events and temporary files. */
+	/* The configuration folder. Its file CLUSTER_STORE_ID says which store has the pinset. */
+	const char *config_folder;
+	const char *data_folder; /* The folder for backups, audit, events and temporary files. */
 	struct peerid self;
 	struct store *store;
 	struct mbox *mbox; /* Carries requests from other threads to @loop. */
 	uv_loop_t *loop;
 	struct kubo *kubo; /* The client of Kubo, or NULL in offline mode. */
-	bool took_over;    /* ipfs-cluster-service has used the folder since the last start. */
-	bool offline;      /* The peer runs without network and without Kubo. */
-	bool read_only;    /* The peer must not write to its configuration and data folders. */
+	/* ipfs-cluster-service has run on this peer's folder since pinfs last started. */
+	bool took_over;
+	bool offline;   /* The peer runs without network and without Kubo. */
+	bool read_only; /* The peer must not write to its configuration and data folders. */
 };
 
 /* ---- accessors ---- */
@@ -113,7 +116,8 @@ struct tracker *cluster_tracker(const struct cluster *cluster);
 /* Returns the options with which the peer was created. */
 const struct cluster_options *cluster_options(const struct cluster *cluster);
 
-/* Returns whether an import or a large batch is running, for which other changes must wait. */
+/* Returns whether an import or a large batch of pins and unpins is running. Other changes must wait
+ * for its end. */
 bool cluster_importing(const struct cluster *cluster);
 
 /* Returns "crdt" or "raft", or "" before cluster_start. */

@@ -59,24 +59,28 @@ struct cluster_item {
 	 * it, or 0 if that change removed the pin. */
 	bool reverts;
 	uint64_t left;
-	/* The serial number that the store gave to the pin, or 0. With @as_it_was, the removed pin
-	 * with this number is not restored if the CID was pinned again after it. With @unpin, the
-	 * number is no condition. It matters only if a single unpin fails with -ENOENT: with 0,
-	 * that attempt prevents the restore of any earlier pin of the CID (pins/latest.h). */
+	/* The serial number in the store of the pin that the caller saw, or 0. It serves to restore
+	 * a pin after an editor has removed its file and failed to write it again (pins/latest.h).
+	 * Such a restore (@as_it_was) is skipped if the CID has had a later pin. An unpin does not
+	 * check the number. But an unpin with 0 that is alone in its request and fails with -ENOENT
+	 * shows that the CID is unwanted, so no earlier pin of it is restored. */
 	uint64_t serial;
 
 	/* ---- options of an unpin ---- */
 
-	/* The pin is a part of sharded content, and is removed with its meta-pin (sharded.h). */
+	/* The pin is a part of content that was split into several pins (shards). It is removed
+	 * with the meta-pin, which stands for the whole content (pins/sharded.h). */
 	bool is_part;
 	bool unlimited; /* The removal does not count for the mass-removal limit. */
-	/* The modification time of the pin when the caller read it in order to keep it elsewhere.
-	 * The unpin fails with -EBUSY if the pin has changed since. 0 sets no condition. */
+	/* If this is not 0, the unpin fails with -EBUSY unless the pin still has this modification
+	 * time. Renaming a pin's file to an ordinary name copies its JSON document and then unpins
+	 * it; the check prevents the loss of a change made in between. */
 	int64_t read_ns;
 
 	/* ---- options of a pin ---- */
 
-	bool replaces; /* Fail with -ESTALE if the CID is no longer pinned. */
+	/* The item edits an existing pin, and fails with -ESTALE if that pin is gone. */
+	bool replaces;
 	/* Act like touch(1): create the pin with default options, or, if it exists, only retry it
 	 * where it has failed. */
 	bool touch;
@@ -87,17 +91,20 @@ struct cluster_item {
 	struct pin *removed;
 	/* Store @pin unchanged, without choosing defaults, allocations or a timestamp again. */
 	bool as_it_was;
-	/* Like @as_it_was, unless a peer to which @pin was allocated is neither a live member nor
-	 * in maintenance. The pin is then allocated again, and too few peers are no error. */
+	/* The item restores @pin for an undo. If all peers to which it was allocated are live
+	 * members or in maintenance, it is stored unchanged. Otherwise it is allocated again, which
+	 * succeeds even if fewer peers are available than it asks for. */
 	bool undoes;
-	/* The pin is for content that a client has added. If the CID is pinned already, its options
-	 * can only be extended (added.h). */
+	/* The pin is for content that a client has added. If the CID is pinned already, that pin
+	 * can only gain, for example a later expiry or more copies (pins/added.h). */
 	bool adds;
 	bool uploaded; /* Kubo has already pinned the content for the client (uploads.h). */
-	/* Change only the options that @keys names, and expire_at. If pin.pin_update is set, these
-	 * options override those that are copied from that other pin. */
+	/* Change only the options that the user's document contained (@keys), and expire_at even if
+	 * the document lacks it. If pin.pin_update names another pin to copy options from, the
+	 * item's options override the copied ones. */
 	bool partial;
-	bool keeps_expiry; /* With @partial, expire_at too changes only if @keys names it. */
+	/* With @partial, keep the stored expire_at if the document lacks that key. */
+	bool keeps_expiry;
 	/* If the item is a direct pin and the stored pin is recursive, keep the stored pin instead
 	 * of failing with -EBUSY. */
 	bool keeps_recursive;
@@ -143,12 +150,13 @@ struct cluster_request {
 		struct resolve_args resolve;
 		struct repo_stat_args repo_stat;
 	};
-	/* The size of the dump or batch that the request applies. The mount extends its timeout for
-	 * a large input. */
+	/* The size of the dump, or of the list of pins and unpins, that the request applies. The
+	 * mount extends its timeout for a large input. */
 	uint64_t input_bytes;
 
-	struct buf answer; /* The result as JSON text, for the verbs that describe one. */
-	struct err error;  /* The reason of a failure, for a person. */
+	/* The result as JSON text, for the verbs whose comment in verbs.h mentions an answer. */
+	struct buf answer;
+	struct err error; /* The reason of a failure, for a person. */
 
 	/* ---- private to cluster/ ---- */
 
@@ -194,16 +202,18 @@ void cluster_request_free(struct cluster_request *rq);
 /* Passes the request to the peer's loop, and returns at once. */
 void cluster_post(struct cluster *cluster, struct cluster_request *rq);
 
-/* Cancels a posted request whose @done has not been called yet. Returns true if request_begin has
- * not been called for the request. The request then ends with -EINTR, unless a handler that never
- * calls request_begin has already started. Returns false if the request has begun. It then
- * continues, except that an import aborts if it has not switched to the new pinset yet. */
+/* Cancels a posted request whose @done has not been called yet. Returns false if it is too late,
+ * because its handler has called request_begin. The request then continues, except that an import
+ * aborts if it has not switched to the new pinset yet. Otherwise returns true, and the request ends
+ * with -EINTR. However, some handlers never call request_begin: if such a handler has started, it
+ * finishes normally although the result is true. */
 bool cluster_request_cancel(struct cluster_request *rq);
 
 /* ---- private to cluster/ ---- */
 
-/* Initialises the request at the start of a larger structure from calloc, with @n_items empty
- * items. If memory is short, it frees the structure and returns false. */
+/* Initialises @rq with @n_items empty items. @rq is the first member of a larger structure, which
+ * the caller has allocated with calloc. If memory is short, it frees the structure and returns
+ * false. */
 bool request_init(struct cluster_request *rq, enum cluster_verb verb, size_t n_items,
 		  const struct request_kind *kind);
 

@@ -46,7 +46,8 @@ enum cluster_verb {
 	CLUSTER_REPIN,
 	/* Starts or stops moving content to the peers with emptier disks. */
 	CLUSTER_BALANCE,
-	/* Unpins content from Kubo that this peer only keeps until other peers have copied it. */
+	/* Unpins from Kubo the local copy of a pin that is allocated to other peers. Normally that
+	 * copy stays until those peers have the content. */
 	CLUSTER_RELEASE,
 
 	/* ---- these verbs call other members or Kubo, and leave the pinset as it is ---- */
@@ -89,7 +90,8 @@ struct clean_result {
 /* The arguments of CLUSTER_BACKUP and CLUSTER_BACKUP_REMOVE. */
 struct backup_args {
 	char *name; /* The file in backups/. With NULL, a new backup gets an automatic name. */
-	/* Private: the pinset from before a series of removals, or NULL to dump the present one. */
+	/* Private: for the automatic backup during a mass removal, the pinset as it was before the
+	 * first removal. With NULL, the present pinset is dumped. */
 	struct burst_snapshot *snapshot;
 };
 
@@ -109,7 +111,8 @@ struct peer_add_args {
 struct peer_remove_args {
 	char *member;       /* The ID or the name of the member, as the user wrote it. */
 	struct peerid peer; /* Private: the ID that @member stands for. */
-	/* Private: this request has marked the member as retired, which a failure has to undo. */
+	/* Private: this request has marked the member as retired, so that it gets no new pins. If
+	 * the request fails, the mark may have to be cleared again (peer_remove_end). */
 	bool has_retired;
 	/* Private: the time (uv_now) until which the request waits for the member to leave. */
 	uint64_t deadline_ms;
@@ -129,15 +132,16 @@ struct balance_args {
 
 /* The arguments of CLUSTER_RELEASE. */
 struct release_args {
-	char *cid_text; /* The CID of the kept content, as the user wrote it. */
+	/* The CID whose local copy Kubo is to unpin, as the user wrote it. */
+	char *cid_text;
 };
 
 /* The results of CLUSTER_ERRORS and CLUSTER_MISSING, beside the lines in the answer. */
 struct errors_result {
-	/* The number of reported pins that have no line, because the answer was full or their
-	 * status could not be decoded. The request adds to the value that the caller has set. For
-	 * CLUSTER_MISSING it is a lower bound, because that request stops reading when the answer
-	 * is full. */
+	/* The number of pins that members have reported but that cluster_request.answer does not
+	 * list, because the answer was full or their status could not be decoded. The request adds
+	 * to the value that the caller has set. For CLUSTER_MISSING it is a lower bound, because
+	 * that request stops reading when the answer is full. */
 	uint64_t n_unlisted;
 	/* Which members have replied: {"answered":[ID],"silent":[ID],"reasons":{ID:TEXT}}. It is
 	 * NULL if memory was short. */

@@ -23,9 +23,10 @@ struct journal;
 
 /* Opens or creates the journal @name in @folder. @half is the size limit of each file in bytes. A
  * file that has not been written for @days (0: no limit) is discarded when the next line is
- * written. To protect against a wrong clock, this begins only a day after journal_open, and pauses
- * for a day when the wall clock jumps by more than a day. @keeps selects the lines that must
- * outlive a rotation, and may be NULL. Returns 0 or a negative errno. */
+ * written. A wrong clock could make a file look old, so nothing is discarded for its age within a
+ * day after journal_open, or within a day after the wall clock has jumped by more than a day.
+ * @keeps selects the lines that must outlive a rotation, and may be NULL. Returns 0 or a negative
+ * errno. */
 int journal_open(const char *folder, const char *name, size_t half, unsigned days,
 		 journal_keeps keeps, struct journal **ret, struct err *e);
 

@@ -1,5 +1,6 @@
 /*
- * Copies the lines of a journal that must outlive the rotation of its older file, such as the audit
+ * A journal (journal.h) is a log that discards its older file when the newer one is full, which is
+ * called a rotation. This module copies the lines that must outlive a rotation, such as the audit
  * lines of removed pins. The module has no state, so any thread may call it. The caller owns all
  * file descriptors.
  */

@@ -17,15 +17,16 @@ struct cluster_request;
  * several times. */
 #define AWAY_PINGS 20
 
-/* Loads the maintenances and marks (marks.h) that away_save has stored, and sets the time at which
- * away_tick ends this peer's maintenance. Called once at the start. */
+/* Loads the maintenances and other member flags that away_save has stored, and sets the time at
+ * which away_tick ends this peer's maintenance. Called once at the start. */
 void away_begin(struct members *members);
 
 /* Ends the maintenance that was announced for this peer before it started, once the peer has run
  * for AWAY_PINGS ping intervals. Called each second. */
 void away_tick(struct members *members);
 
-/* Writes the known maintenances and marks (marks.h) to a file. A failure is only logged. */
+/* Writes the known maintenances to a file, together with the other flags of members, such as
+ * "retired" (marks.h). A failure is only logged. */
 void away_save(const struct members *members);
 
 /* Handles CLUSTER_MAINTENANCE: announces or ends the maintenance of a peer, and ends @rq. */

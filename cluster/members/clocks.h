@@ -3,10 +3,10 @@
  * time because a removal affects all peers, and a single clock that is ahead must not remove pins
  * early.
  *
- * A ping contains its expiry time by the sender's wall clock, and other members pass it on until
- * then. So the expiry time is the latest time that the sender's clock can show when the ping
- * arrives, however long the ping was delayed. It is compared with our time since boot, so that a
- * jump of our own wall clock is detected at once.
+ * A ping is a member's periodic heartbeat. It contains its expiry time by the sender's wall
+ * clock, and other members relay it only until then. So when a ping arrives, however delayed, the
+ * sender's clock shows at most that time. This upper bound is compared with our time since boot, so
+ * that a jump of our own wall clock is detected at once.
  *
  * One thread at a time may use a struct clocks, which the caller owns. In all functions, @boot_ms
  * is this machine's current time since boot, and @wall_ns its current Unix time.
@@ -23,8 +23,9 @@
 #define CLOCKS_MAX 512
 /* Clocks that differ by at most this time count as equal. */
 #define CLOCKS_TOLERANCE_NS (10LL * 1000000000)
-/* A peer that receives no pings from its known members lets no pin expire for this long. After
- * that, it delays each expiry by the same time. */
+/* A peer that receives no pings from its known members cannot check its clock, and does not learn
+ * of extended expiry times. So it lets no pin expire for this long. After that, each pin expires
+ * late by this amount. */
 #define CLOCKS_UNHEARD_NS (86400LL * 1000000000)
 
 /* The clocks of the other members, in the array @v of @n entries. A zeroed struct is empty. */
@@ -32,7 +33,8 @@ struct clocks {
 	struct clocks_peer {
 		struct peerid peer;
 		int64_t expire_ns; /* expiry of the member's last ping, by its own clock */
-		/* The member's latest possible wall clock minus our time since boot. */
+		/* @expire_ns minus our time since boot when the ping arrived. Adding our current
+		 * time since boot gives an upper bound of the member's wall clock. */
 		int64_t offset_ns;
 		int64_t heard_ms; /* our time since boot when that ping arrived */
 	} * v;
@@ -52,9 +54,10 @@ void clocks_heard(struct clocks *clocks, const struct peerid *peer, int64_t expi
  * a ping. */
 int64_t clocks_ahead_ns(const struct clocks *clocks, int64_t wall_ns, int64_t boot_ms);
 
-/* Returns the median clock minus our wall clock, or 0 within the tolerance. With an even number of
- * clocks, the later of the two middle ones is used, so a retention period that is counted from the
- * result is never too short. @ping_ms is the lifetime of a ping. */
+/* Returns the median clock minus our wall clock, or 0 if they differ by at most
+ * CLOCKS_TOLERANCE_NS. With an even number of clocks, the later of the two middle ones is used, so
+ * that a period that starts at the median, such as the retention of an old version, never ends too
+ * early. @ping_ms is the lifetime of a ping. */
 int64_t clocks_late_median_ns(const struct clocks *clocks, int64_t wall_ns, int64_t boot_ms,
 			      int64_t ping_ms);
 

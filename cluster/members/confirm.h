@@ -36,12 +36,14 @@ struct confirm {
 	bool everywhere; /* the pin is replicated on all peers */
 
 	int64_t pinned; /* number of holders that have all of the content */
-	size_t refused; /* number of holders that refuse to answer */
+	/* Number of holders that refuse to answer, because they do not trust this peer. */
+	size_t refused;
 	/* Number of holders that are up and have not pinned the content yet, but may still
 	 * succeed. */
 	size_t missing;
 	struct peerid refusing; /* one of the holders that refuse to answer */
-	/* A holder that has the content uses the same Kubo node as this peer. */
+	/* A holder that has the content uses the same Kubo node as this peer. Its copy is then no
+	 * additional one, and unpinning ours would remove it. */
 	bool shared;
 	struct confirms *all; /* the batch that contains this query */
 };

@@ -1,6 +1,7 @@
 /*
- * Encodes and decodes link reports. A link report is the part of a ping that lists the live members
- * to which the sender has no connection. See "Metrics" in docs/formats.md.
+ * Encodes and decodes link reports. A link report is the part of a ping (a peer's periodic
+ * heartbeat) that lists the live members to which the sender has no connection. See "Metrics" in
+ * docs/formats.md.
  *
  * The functions are pure, so any thread may call them. A report owns no memory.
  */
@@ -27,14 +28,15 @@ enum link_kind {
 struct link_gap {
 	struct peerid peer;
 	bool is_missing[LINK_KINDS];
-	/* The "host:port" that cannot be reached, or "" unless a closed port is considered the
-	 * cause. */
+	/* If a closed port seems to be the cause, the member's "host:port" that cannot be reached.
+	 * Otherwise "". */
 	char place[LINK_KINDS][LINK_PLACE_MAX];
 };
 
 /* The missing connections of one member, as listed in its ping. */
 struct link_report {
-	/* The ping contains a report. The pings of Go peers and of earlier releases do not. */
+	/* The ping contains a report. The pings of ipfs-cluster-service and of earlier releases of
+	 * pinfs do not. */
 	bool is_given;
 	bool is_kubo_up; /* the sender's Kubo answers */
 	bool has_more;   /* some members did not fit into the report */
@@ -53,8 +55,9 @@ const struct link_gap *link_report_find(const struct link_report *report,
 bool link_report_is_complete(const struct link_report *report);
 
 /* Returns whether the members @a and @b count as connected, given their reports @of_a and @of_b.
- * They do if neither report lists the connection as missing. If one report is truncated, the other
- * one must be complete (link_report_is_complete). */
+ * They do if neither report lists the connection as missing. A truncated report may have left that
+ * entry out, so if one report is truncated, the other one must be complete
+ * (link_report_is_complete). */
 bool link_report_allows(const struct link_report *of_a, const struct peerid *a,
 			const struct link_report *of_b, const struct peerid *b);
 

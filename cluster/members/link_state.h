@@ -17,9 +17,10 @@
 /* The default port on which Kubo accepts connections from other nodes. */
 #define LINK_KUBO_PORT 4001
 
-/* Tracks a missing connection to a member. Until its ping expires, a stopped member looks like one
- * behind a closed port. So the port counts as closed only after two signs of life, such as relayed
- * pings, that are some time apart. */
+/* Tracks a missing connection to a member. A member that has stopped still counts as alive until
+ * its last ping (heartbeat) expires, so at first it looks like a running member behind a firewall.
+ * Its port therefore counts as closed only after two signs of life that are some time apart, such
+ * as pings that other members have relayed. */
 struct outage {
 	/* The connection is missing. If this is false, all other fields are zero. */
 	bool is_open;
@@ -61,9 +62,10 @@ bool link_guess_address(const struct multiaddr *addresses, size_t n, const struc
 /* Size of a buffer for a place, which is a text "host:port", including the final zero. */
 #define LINK_PLACE_MAX 80
 /* Selects the TCP address in @addresses that other machines are most likely to reach, and writes it
- * as "10.1.0.2:4001" or "[fd00::2]:4001". @own has the addresses of this machine: an address close
- * to them is preferred among equally reachable ones, but one with the same IP address is the last
- * choice. Returns false if @addresses has no usable address. */
+ * as "10.1.0.2:4001" or "[fd00::2]:4001". @own has the addresses of this machine. Among equally
+ * reachable addresses, the one closest to @own wins, as in the same subnet. An IP address that this
+ * machine has too, such as that of Docker's bridge, is the last choice. Returns false if @addresses
+ * has no usable address. */
 bool link_place(const struct multiaddr *addresses, size_t n, const struct multiaddr *own,
 		size_t n_own, char ret[LINK_PLACE_MAX]);
 

@@ -1,8 +1,9 @@
 /*
  * Watches the two connections to each member: the one between the peers, and the one between their
- * Kubo nodes. Connects Kubo to the node of a member as soon as a ping or an ID document (members.h)
- * names that node, and again when the connection is lost. The pings of this peer report the missing
- * connections (link_report.h). See "Kubo connections" in docs/pinning.md.
+ * Kubo nodes. Connects Kubo to the node of a member as soon as the member's ping (its periodic
+ * heartbeat) or ID document (its description of itself) names that node, and again when the
+ * connection is lost. The pings of this peer report the missing connections (link_report.h). See
+ * "Kubo connections" in docs/pinning.md.
  *
  * All functions run on the loop's thread. The cluster owns the module's state.
  */
@@ -26,7 +27,8 @@ void links_tick(struct cluster *cluster);
 void links_free(struct cluster *cluster);
 
 /* Learns the Kubo node of a trusted or connected peer from its @ping, and dials the node if
- * necessary. The ping also counts as a sign of life. */
+ * necessary. The ping also shows that the peer is running, so that a missing connection may be due
+ * to a closed port. */
 void links_note_ping(struct cluster *cluster, const struct metric *ping);
 
 /* Learns the Kubo node of a peer from its ID document @id, and dials the node if necessary. */
@@ -39,6 +41,6 @@ bool links_is_kubo_connected(const struct cluster *cluster, const struct peerid 
  * again. */
 void links_note_kubo(struct cluster *cluster, bool is_up);
 
-/* Adds this peer's link report to @ping. The report is cut to the remaining space, so the other
- * keys must be added first. Returns 0 or -ENOMEM. */
+/* Adds the list of this peer's missing connections to @ping. The list is cut to fit the size limit
+ * of a ping, so the other keys must be added first. Returns 0 or -ENOMEM. */
 int links_add_to_ping(struct cluster *cluster, json_t *ping);

@@ -1,6 +1,8 @@
 /*
- * The state shared by links.c (the members and the link report) and links_kubo.c (the calls to
- * Kubo). Only the loop's thread uses it. Times are values of clock_mono_ms.
+ * The state of the watch over the connections to other members and to their Kubo nodes, shared by
+ * links.c (the members and the link report) and links_kubo.c (the calls to Kubo). A link report is
+ * the list of missing connections that a peer sends in its pings (heartbeats). Only the loop's
+ * thread uses it. Times are values of clock_mono_ms.
  */
 #pragma once
 
@@ -20,8 +22,8 @@ struct member_link {
 	struct peerid peer;
 	int64_t heard_ms; /* when the member's last ping or ID document arrived */
 	bool is_trusted;
-	/* The member's pings contain a link report. Such a member dials without delay, as this peer
-	 * does. */
+	/* The member's pings contain a link report. Such a member reconnects at once, as this peer
+	 * does, so it gets less time before a missing connection is blamed on a closed port. */
 	bool gives_reports;
 	/* The state of each of the two connections while it is missing, indexed by enum
 	 * link_kind. */
@@ -29,7 +31,8 @@ struct member_link {
 	/* The remote address of the last connection to the member's peer; empty if there was
 	 * none. */
 	struct multiaddr from;
-	/* Number of further ticks that dial the member's peer if it is not connected. */
+	/* For how many more ticks (seconds) the member's peer is dialled if it is not connected. It
+	 * is set when the member's Kubo is back, because the peer starts a moment later. */
 	unsigned peer_dials;
 
 	struct peerid node; /* the ID of the member's Kubo; empty while unknown */
@@ -63,13 +66,15 @@ struct links {
 	bool is_silent;      /* the last poll has failed */
 	bool is_poll_wanted; /* poll once, even if no member is known */
 	bool has_answered;   /* a poll has succeeded since Kubo became available */
-	/* The nodes that were connected already at the first poll, and that are not matched to a
-	 * member yet (see member_link.is_early). */
+	/* The nodes that were connected already at the first poll, perhaps before Kubo started
+	 * Bitswap. When one turns out to be a member's Kubo, it is removed here, and
+	 * member_link.is_early is set. */
 	struct peerid *early;
 	size_t n_early;
 	unsigned calls;     /* number of running dials and connection tests */
 	struct peerid node; /* the ID of this peer's Kubo */
-	/* A copy of tracker_kubo.addresses from the last tick, to detect changes. */
+	/* The addresses of this peer's Kubo (tracker_kubo.addresses) at the last tick, to detect
+	 * changes. */
 	struct buf addresses;
 
 	/* The link report in this peer's last ping, which was sent at @published_ms. */

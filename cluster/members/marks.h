@@ -1,11 +1,12 @@
 /*
  * Marks are per-member flags that all members must learn, even those that are down when a flag
- * changes. They record peers/remove, which takes a member out of service until peers/add;
- * peers/balance; maintenance (away.h); and fuse.on_demand (no_copies.h).
+ * changes. A mark says that a member was taken out of service (peers/remove, undone by peers/add),
+ * that disks are being balanced (peers/balance), that a member is in maintenance (away.h), or that
+ * it fetches content only when it is read (fuse.on_demand, no_copies.h).
  *
- * The value of a mark is the Unix time in seconds at which it was set, or the negated time at which
- * it was cleared. The later value wins. The value of a maintenance (MONITOR_AWAY) is instead its
- * end in nanoseconds, negated if it has ended early.
+ * The value of a mark is the Unix time in seconds at which it was set, or the negated time at
+ * which it was cleared. Of two values, the one with the later time wins. The value of a maintenance
+ * (MONITOR_AWAY) is instead the Unix time of its end in nanoseconds, negated if it has ended early.
  *
  * The monitor owns the marks, and stores them as metrics. Each ping repeats the latest marks, and a
  * file keeps them (away_save). Any thread may read marks; only the loop's thread changes them.
@@ -46,8 +47,8 @@ void marks_set(struct cluster *cluster, const char *kind, const struct peerid *p
 
 /* Returns the mark value that announces a maintenance of @peer until the Unix time @end_s. If
  * @end_s is 0, returns the value that ends the running maintenance, or 0 if there is none. The
- * nanoseconds of the value are a sequence number, so that a later command wins even if it shortens
- * the maintenance. */
+ * value is in nanoseconds, and its fraction of a second counts the commands, so that a later
+ * command wins even if it shortens the maintenance. */
 int64_t marks_end(struct monitor *monitor, const struct peerid *peer, int64_t end_s);
 
 /* Returns whether the value @mark supersedes the stored mark @kind of @peer: it is from a later

@@ -1,7 +1,7 @@
 /*
  * The members of the cluster as this peer sees them: which of them are alive, by their metrics;
  * their ID documents; and the connections to them, which are restored when they break. The module
- * also publishes this peer's own metrics.
+ * also publishes this peer's own metrics, among them the ping, a heartbeat with an expiry time.
  *
  * An ID document (struct rpc_id) is a peer's answer to an ID request: its name, its addresses, its
  * Kubo node and the members that it knows.
@@ -39,14 +39,16 @@
 /* How long a member still counts as alive after its ping has expired, provided that data keeps
  * arriving from it. */
 #define MEMBERS_LATE_NS (60 * NS_PER_S)
-/* Number of members that one search asks for the addresses of unconnected members. */
+/* A search looks for the addresses of members that are alive but not connected. This is the maximum
+ * number of connected members that one search asks. */
 #define MEMBERS_SEARCH_ASKS 3
 /* First interval between two searches for unconnected members. It doubles up to MEMBERS_ASK_MS. */
 #define MEMBERS_SEARCH_MS 2000
 /* In a large cluster, the first search interval is this time multiplied by the number of
  * members. */
 #define MEMBERS_SEARCH_PACE_MS 100
-/* Delay of the first ID request to a peer that is not a pinfs. */
+/* Delay of the first ID request to a peer that does not run pinfs. ipfs-cluster-service 1.1.6
+ * crashes if it receives one while it is starting. */
 #define MEMBERS_FIRST_ASK_MS 3000
 /* Maximum size of an ID document in bytes. Larger ones are ignored. */
 #define MEMBERS_ID_MAX (256u << 10)
@@ -115,8 +117,8 @@ void members_publish_disk(struct members *members);
 /* Publishes the ping now. */
 void members_publish_ping(struct members *members);
 
-/* Counts the start or end of an operation in Kubo. Every @interval-th call publishes the metrics
- * early (see informer_trigger). */
+/* Counts the start or end of an operation in Kubo. Such operations change the free space and the
+ * queue length, so every @interval-th call publishes the metrics early (see informer_trigger). */
 void members_kubo_worked(struct members *members, int32_t interval);
 
 /* ---- for the mount; any thread ---- */

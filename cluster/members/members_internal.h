@@ -1,7 +1,8 @@
 /*
  * The state shared by members.c (the list of members, our own metrics) and members_ask.c (ID
- * requests). Only the loop's thread changes it. Points in time are values of members_now_ms, except
- * for those that end in _ns, which are Unix times.
+ * requests). An ID request asks a peer for its ID document, which has its name, its addresses, its
+ * Kubo node and the members that it knows. Only the loop's thread changes it. Points in time are
+ * values of members_now_ms, except for those that end in _ns, which are Unix times.
  */
 #pragma once
 
@@ -48,8 +49,8 @@ struct members {
 	uint64_t next_net_state; /* when to update @net again */
 	uint64_t search_at;      /* when to search for unconnected members again */
 	uint64_t search_ms;      /* interval between searches; 0 if none is needed */
-	/* When this peer ends a maintenance that was announced before its start; 0 if that is no
-	 * longer due. */
+	/* When this peer has run long enough to end a maintenance (planned downtime, away.h) that
+	 * was announced for it before its start. It is 0 if that is no longer due. */
 	uint64_t returned_ms;
 	bool closing;
 	void (*closed)(void *arg);

@@ -1,7 +1,8 @@
 /*
  * Renders this peer, the members and their connections as JSON, for the mount and the HTTP
- * interfaces. Any thread may call these functions. Each returned json_t is a new reference that the
- * caller owns, or NULL if out of memory.
+ * interfaces. An ID document is a peer's description of itself: its name, its addresses, its Kubo
+ * node and the members that it knows. Any thread may call these functions. Each returned json_t is
+ * a new reference that the caller owns, or NULL if out of memory.
  */
 #pragma once
 

@@ -5,7 +5,8 @@
  *
  * A metric is valid if its sender marked it as valid and its expiry time has not passed by our
  * clock. A new metric always replaces the last one, even if it expires sooner or is invalid.
- * Untrusted peers, which anybody can invent in any number, may use at most half of each limit.
+ * Anybody can create any number of peer IDs, so untrusted peers together may use at most half of
+ * each limit.
  *
  * Source: ipfs-cluster 1.1.6 monitor/pubsubmon, monitor/metrics; "Metrics" in docs/formats.md.
  */
@@ -22,8 +23,8 @@
 #define MONITOR_METRICS_MAX 65536
 /* Maximum total size of the stored metric values, in bytes. */
 #define MONITOR_VALUES_MAX (16u << 20)
-/* Maximum number of different metric names. A limit is needed because each peer chooses the names
- * of its tags. */
+/* Maximum number of different metric names. A limit is needed because each tag in a peer's
+ * configuration, such as its region, is a metric with a name of its own. */
 #define MONITOR_NAMES_MAX 256
 /* Maximum bytes for the metrics of one untrusted peer, so that 512 such peers fit into half of
  * MONITOR_VALUES_MAX. */
@@ -34,7 +35,7 @@
 #define MONITOR_ALERTS_MAX 1000
 /* A metric that arrives more than this long after its expiry causes a warning about clock skew. */
 #define MONITOR_SKEW_WARN_NS (5LL * 1000000000)
-/* Maximum lifetime of a metric. A later expiry is brought forward. */
+/* Maximum lifetime of a metric. A longer lifetime is cut to this value. */
 #define MONITOR_TTL_MAX_NS (24LL * 3600 * 1000000000)
 /* The name of the heartbeat metric. A peer is alive while its ping is valid. */
 #define MONITOR_PING "ping"
@@ -66,8 +67,8 @@ void monitor_free(struct monitor *monitor);
 int monitor_put(struct monitor *monitor, const struct metric *metric, int64_t now_ns);
 
 /* Makes @peer, which has just connected, count as alive until @expire_ns, by storing a ping without
- * a value. ipfs-cluster-service does the same. If the peer has a valid ping, its value and the
- * later of the two expiries remain. */
+ * a value. ipfs-cluster-service does the same. If the peer has a valid ping already, that ping
+ * keeps its value, and is extended to @expire_ns if it would expire earlier. */
 void monitor_note_connected(struct monitor *monitor, const struct peerid *peer, int64_t now_ns,
 			    int64_t expire_ns);
 

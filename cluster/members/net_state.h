@@ -16,10 +16,10 @@ struct members_options;
 
 struct net_state {
 	const struct members_options *opt;
-	/* Returns whether the addresses of @peer belong in @others. */
+	/* Returns whether @peer is a member, so that its addresses are listed in @others. */
 	bool (*is_member)(void *arg, const struct peerid *peer);
-	/* Returns whether @peer was written to peers/remove. Such a peer does not count as
-	 * unreachable. */
+	/* Returns whether a user has taken @peer out of service through peers/remove. Such a peer
+	 * does not count as unreachable. */
 	bool (*is_removed)(void *arg, const struct peerid *peer);
 	void *arg;
 

@@ -2,9 +2,11 @@
  * Records whether this peer is a newcomer: a peer that joins the cluster of other peers, and has to
  * fit its own pins into their pinset.
  *
- * A peer is a newcomer if its configuration folder has NEWCOMER_FILE, or if newcomer_rule.h decides
- * so when the peer meets another member for the first time. The cluster owns the state, and
- * cluster/versions/newcomer_steps.h changes it on the loop's thread.
+ * A peer is a newcomer if its configuration folder has NEWCOMER_FILE, or if newcomer_rule.h
+ * decides so when the peer meets another member for the first time. That rule compares the claims
+ * of both peers. A claim is the part of a peer's pings (heartbeats) that says whether it is alone,
+ * joining or a member. The cluster owns the state, and cluster/versions/newcomer_steps.h changes it
+ * on the loop's thread.
  * Source: "Who joins whom" in docs/crdt.md.
  */
 #pragma once
@@ -27,8 +29,8 @@ enum newcomer_state {
 	NEWCOMER_ALONE,
 	/* The peer is joining a cluster, and has not finished yet. */
 	NEWCOMER_JOINING,
-	/* The peer has finished joining since its start, or earlier if NEWCOMER_FILE still existed
-	 * at the start. */
+	/* The peer has finished joining during this run. The state also applies if it finished in
+	 * an earlier run, but NEWCOMER_FILE still existed at this start. */
 	NEWCOMER_JOINED,
 	/* The peer is no newcomer: for example, it has founded the cluster, or runs offline. */
 	NEWCOMER_MEMBER,
@@ -46,7 +48,7 @@ int newcomer_new(struct cluster *cluster);
 void newcomer_free(struct cluster *cluster);
 
 /* Returns the claim (newcomer_rule.h) that this peer sends in its pings. The caller may change any
- * field except the stage. */
+ * field except `stage`, which newcomer_set_state sets. */
 struct newcomer_claim *newcomer_own_claim(const struct cluster *cluster);
 
 /* Sets the state, and the matching stage of this peer's claim. Sends no ping. */
@@ -59,9 +61,11 @@ void newcomer_publish(struct cluster *cluster);
 int newcomer_add_to_ping(struct cluster *cluster, json_t *ping);
 
 /* Records in the claim that a user has given this peer the address of another one, which it is
- * about to dial. Does nothing unless the state is NEWCOMER_ALONE. */
+ * about to dial. Of two peers that are alone, the one that was given an address joins the other.
+ * Does nothing unless the state is NEWCOMER_ALONE. */
 void newcomer_note_address(struct cluster *cluster);
 
-/* Returns whether this peer must not announce the history of its pinset yet, because it is alone or
- * still joining. */
+/* Returns whether this peer must not announce its CRDT heads yet, because it is alone or still
+ * joining. Other peers would merge its pins before they have been fitted into the cluster's
+ * pinset. */
 bool newcomer_withholds(struct cluster *cluster);

@@ -16,7 +16,8 @@
 
 /* Whether a peer belongs to a cluster, according to its pings. */
 enum claim_stage {
-	/* The peer sends no claim. This applies to Go peers and earlier releases. */
+	/* The peer sends no claim. This applies to ipfs-cluster-service and to earlier releases of
+	 * pinfs. */
 	CLAIM_SILENT,
 	CLAIM_ALONE,   /* The peer has never met another member. */
 	CLAIM_JOINING, /* The peer is joining a cluster. */
@@ -27,8 +28,10 @@ enum claim_stage {
 struct newcomer_claim {
 	struct peerid peer;
 	enum claim_stage stage;
-	bool has_address;     /* a user has given @peer another peer's address */
-	int64_t since_s;      /* Unix time since which @peer has had its secret */
+	bool has_address; /* a user has given @peer another peer's address */
+	/* The Unix time since which @peer has had the cluster secret. If two peers are alone and
+	 * equal in @has_address, the one with the later time joins the other. */
+	int64_t since_s;
 	struct peerid joined; /* the peer that @peer joins or has joined, or empty */
 };
 

@@ -1,7 +1,8 @@
 /*
- * Identifies the members that hold no copies: those with fuse.on_demand, and those that were
- * written to peers/remove. Both kinds have a mark (marks.h), so they are known even while they are
- * down.
+ * Identifies the members that hold no copies of pinned content: those that fetch it only when it is
+ * read (the setting fuse.on_demand), and those that a user has taken out of service by writing them
+ * to peers/remove. All members store both facts (marks.h), so they are known even while the member
+ * is down.
  *
  * Such a member gets no new allocations, and gives its present ones away (replicas/repin.c). It is
  * also exempt from pins that are replicated on all peers. Its tracker treats such a pin as

@@ -33,7 +33,8 @@ struct member {
 	bool present;
 	uint64_t rtt_ms;   /* round-trip time; 0 if unknown */
 	const char *agent; /* the peer's program and version; "" if unknown */
-	/* The peer's last answer to an ID request. rpc_id_json_of decodes it. */
+	/* The peer's description of itself (name, addresses, Kubo node), from its last answer to an
+	 * ID request. rpc_id_json_of decodes it. */
 	const void *id;
 	size_t id_len;
 	int64_t id_ns;     /* Unix time at which @id arrived */
@@ -72,7 +73,8 @@ struct cluster_network {
 	/* Unix time at which a peer last tried to connect with a different cluster secret, or 0. */
 	int64_t other_secret_ns;
 	/* In crdt mode, the Unix time since which trusted peers have been connected without any
-	 * peer subscribing to our pubsub topic. Otherwise 0. */
+	 * peer subscribing to our pubsub topic, so that no changes of pins are exchanged. Otherwise
+	 * 0. */
 	int64_t unheard_ns;
 	struct host_counts host;
 	struct gossip_counts gossip;
@@ -109,8 +111,8 @@ void cluster_each_metric(const struct cluster *cluster, const char *name, bool a
 bool cluster_find_metric(const struct cluster *cluster, const char *name, const struct peerid *peer,
 			 void (*fn)(void *arg, const struct metric *metric), void *arg);
 
-/* Returns the Unix time in nanoseconds at which the maintenance of @peer ends, or 0 if the peer is
- * not in maintenance. */
+/* Returns the Unix time in nanoseconds at which the maintenance (announced downtime) of @peer ends,
+ * or 0 if the peer is not in maintenance. */
 int64_t cluster_away_until(const struct cluster *cluster, const struct peerid *peer);
 
 /* Calls @fn for each known metric name, in byte order, until @fn returns false. */
@@ -131,7 +133,8 @@ bool cluster_heads_of(const struct cluster *cluster, const struct peerid *peer,
 bool cluster_sync(const struct cluster *cluster, struct consensus_sync *ret);
 
 /* Appends lines for health/problems: in raft mode about the members of the peerset, and in crdt
- * mode about trust (trust.h). Returns 0 or a negative errno. */
+ * mode about members that do not trust this peer and removed peers that are still trusted
+ * (trust.h). Returns 0 or a negative errno. */
 int cluster_member_problems(struct cluster *cluster, struct buf *out);
 
 /* Counts the start or end of an operation in Kubo, which may publish this peer's metrics early (see

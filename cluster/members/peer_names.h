@@ -1,7 +1,8 @@
 /*
  * The names of peers, which people can read and write in place of IDs. Each peer chooses its own
- * name and sends it in its pings, so a name resolves only to this peer or to a trusted one. The
- * file `peer_names` in the data folder keeps the last names, for members that are down.
+ * name and sends it in its pings. A stranger could take any name, so a name resolves only to this
+ * peer or to a trusted one. The file `peer_names` in the data folder keeps the last names, for
+ * members that are down.
  *
  * Any thread may call these functions, unless stated otherwise. The cluster owns the module's
  * state.

@@ -1,5 +1,6 @@
 /*
- * The rules for whether Kubo's network is private or open: how pings encode this mode, when a peer
+ * The rules for the mode of Kubo's network, which is private if the nodes share a secret swarm key,
+ * and otherwise open. They say how pings (the heartbeats of peers) encode the mode, when a peer
  * adopts the mode of the members, and when the swarm keys of two Kubo nodes differ. The functions
  * are pure, so any thread may call them.
  * Source: "The key of Kubo's network" in docs/formats.md.
@@ -15,8 +16,8 @@
 
 /* Whether the Kubo of a peer belongs to a private network. */
 enum privacy_mode {
-	/* No mode is stated: its file is missing, or the ping comes from a Go peer or an earlier
-	 * release. */
+	/* No mode is stated: the file kubo-network is missing from the configuration folder, or the
+	 * ping comes from ipfs-cluster-service or an earlier release of pinfs. */
 	PRIVACY_UNSAID,
 	PRIVACY_UNDECIDED, /* The peer may still adopt the members' mode. */
 	PRIVACY_OPEN,      /* Any IPFS node can connect to Kubo. */
@@ -58,7 +59,8 @@ struct privacy_tally {
 	size_t members[PRIVACY_MODES_NR];
 	/* This peer's current mode: PRIVACY_OPEN or PRIVACY_PRIVATE. */
 	enum privacy_mode own;
-	bool invited; /* @own comes from an invitation */
+	/* @own was set by the invitation with which this peer joins (pinfs --join). */
+	bool invited;
 	/* Whether this peer has waited long enough for the pings of the members that it can dial
 	 * (short), and for those of all members (long). */
 	bool short_wait_over, long_wait_over;
@@ -67,6 +69,6 @@ struct privacy_tally {
 /* Returns the mode that the peer is to have from now on, or PRIVACY_UNDECIDED if it has to wait.
  * The peer keeps its mode if any member shares it. Otherwise, if a member has the opposite mode,
  * the peer adopts that mode after the short wait. If no member has either mode, the peer decides
- * after the long wait: it becomes open if it was not invited and a member states no mode, and
- * otherwise keeps its mode. */
+ * after the long wait. It then keeps its mode, with one exception: a peer that was not invited
+ * becomes open if a member states no mode, as ipfs-cluster-service does. */
 enum privacy_mode privacy_decide(const struct privacy_tally *tally);

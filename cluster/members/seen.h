@@ -1,7 +1,8 @@
 /*
  * Remembers the other members, including those that are down. Here a member is a trusted peer that
- * has sent a ping within SEEN_DAYS, and has not been removed. In crdt mode, only this list
- * distinguishes a disconnected laptop from a peer that has no cluster.
+ * has sent a ping within SEEN_DAYS, and has not been removed. In crdt mode, the consensus engine
+ * keeps no list of members, so only this list tells whether a peer without connections, such as a
+ * travelling laptop, belongs to a cluster.
  *
  * Any thread may call these functions, unless stated otherwise. The cluster owns the module's
  * state.
@@ -30,8 +31,8 @@ size_t seen_read(const char *data_folder, struct buf *out);
  * Either buffer may be NULL. */
 size_t seen_members(struct cluster *cluster, struct buf *up, struct buf *down);
 
-/* Counts and lists the other members like seen_members, but leaves out those that hold no copies
- * (no_copies.h). */
+/* Counts and lists the other members like seen_members, but leaves out those that hold no copies of
+ * content, for example because of fuse.on_demand (no_copies.h). */
 size_t seen_holders(struct cluster *cluster, struct buf *up, struct buf *down);
 
 /* Returns whether this peer has ever known another member, including one that has not sent a ping
@@ -41,10 +42,10 @@ bool seen_had_member(const struct cluster *cluster);
 /* Returns whether @peer is this peer, or has a valid ping. */
 bool seen_is_up(const struct cluster *cluster, const struct peerid *peer);
 
-/* Returns whether @peer was written to peers/remove. */
+/* Returns whether a user has taken @peer out of service through peers/remove. */
 bool seen_is_removed(const struct cluster *cluster, const struct peerid *peer);
 
-/* Returns whether @peer is in the peerset or, in crdt mode, trusted. */
+/* Returns whether @peer is a member of the raft cluster or, in crdt mode, is trusted. */
 bool seen_takes_part(const struct cluster *cluster, const struct peerid *peer);
 
 /* Returns the Unix time of the last ping of @peer, or 0 if none is known. The time is saved only

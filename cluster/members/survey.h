@@ -38,7 +38,8 @@ struct survey_peer {
 	struct peerid peer;
 	enum survey_end end;
 	char error[256]; /* why there is no answer */
-	/* The answer as one msgpack object. It stays empty if survey_call.value is set. */
+	/* The answer as one msgpack object. It stays empty for a streaming method, whose values go
+	 * to the callback survey_call.value. */
 	struct buf answer;
 	void *arg; /* the caller may store its own data here */
 

@@ -16,8 +16,8 @@ struct cluster;
 
 /* The state of the module. It is private to trust.c, and protected by cluster.lock. */
 struct trust {
-	/* A struct peer_entry for each probed peer. Its number is 1 if that peer does not trust
-	 * this one. */
+	/* A struct peer_entry for each probed peer. Its field `number` is 1 if that peer does not
+	 * trust this one. */
 	struct buf asked;
 	/* A struct peer_entry for each removed peer, with the time of the removal. */
 	struct buf removed;

@@ -11,8 +11,8 @@ struct cluster;
 
 struct cluster_balance {
 	bool running; /* The members are balancing their disks. */
-	/* The bytes that the members still have to move, or, unless @running, the bytes that
-	 * balancing would move. */
+	/* If @running, the bytes that the members still have to move. Otherwise, the bytes that
+	 * they would move if balancing were started now. */
 	int64_t bytes;
 };
 

@@ -1,6 +1,7 @@
 /*
- * Reports stalled handovers. When a pin is reallocated away from this peer, Kubo keeps the local
- * copy until the new holders confirm that they have pinned it. handover.c polls them.
+ * When a pin is reallocated away from this peer, Kubo keeps the local copy until the new holders,
+ * which handover.c polls, confirm that they have pinned it. This is called a handover. This header
+ * reports the handovers that have stalled.
  */
 #pragma once
 

@@ -1,7 +1,7 @@
 /*
- * The behaviour of this peer while it holds no copies, because it has fuse.on_demand or was written
- * to peers/remove (members/no_copies.h). Any thread may call these functions, except
- * no_copies_tick.
+ * The behaviour of this peer while it holds no copies of pinned content, because it fetches content
+ * only when it is read (fuse.on_demand) or was taken out of service through peers/remove
+ * (members/no_copies.h). Any thread may call these functions, except no_copies_tick.
  */
 #pragma once
 
@@ -16,9 +16,10 @@ struct pin;
 struct store_txn;
 
 /* Makes the local Kubo keep @pin, a new version of files/ that was written on this peer and is to
- * be replicated on all peers. This is needed while no peer that holds copies is reachable. @serial
- * is the pin's serial number. Returns 1 once Kubo has pinned all content, 0 if the caller must
- * retry later, -EIO if Kubo lacks some content, or another -errno. */
+ * be replicated on all peers. This peer would normally not pin it, but has the only copy while no
+ * peer that holds copies is reachable. @serial is the pin's serial number. Returns 1 once Kubo has
+ * pinned all content, 0 if the caller must retry later, -EIO if Kubo lacks some content, or another
+ * -errno. */
 int no_copies_keep(struct cluster *cluster, const struct store_txn *txn, uint64_t serial,
 		   const struct pin *pin, struct err *e);
 

@@ -22,8 +22,9 @@ struct repins {
 	/* The CLUSTER_PEER_REMOVE requests that wait for their member to leave the raft cluster. */
 	struct list removals;
 	struct repin *running; /* The current pass, or NULL. */
-	bool is_begun;         /* repin_expect_members has run. */
-	bool is_due;           /* A new pass should start as soon as @rest_ms allows. */
+	/* The first tick has started the grace periods of the known members. */
+	bool is_begun;
+	bool is_due; /* A new pass should start as soon as @rest_ms allows. */
 	/* More members are down than up. That suggests a network partition, so automatic
 	 * reallocation is suspended. */
 	bool cut_off;
@@ -31,21 +32,27 @@ struct repins {
 	/* The pinset's generation at the last check. It changes when the whole pinset is
 	 * replaced. */
 	uint64_t generation;
-	uint64_t revision;      /* The pinset's revision when the last automatic pass started. */
+	/* The pinset's revision (change counter) when the last automatic pass started. */
+	uint64_t revision;
 	uint64_t seen_revision; /* The pinset's revision at the last check. */
-	/* The end of the grace period after the start or a partition. No pins are reallocated
-	 * automatically before it. */
+	/* No pins are reallocated automatically before this time. It gives the other members time
+	 * to appear after this peer has started, or a partition has ended. */
 	uint64_t settled_ms;
 	uint64_t rest_ms; /* The earliest start of the next automatic pass. */
-	/* The earliest time at which a pass may again query the new holders of pins that move away
-	 * from ipfs-cluster-service peers. */
+	/* A pin that moves away from an ipfs-cluster-service peer stays allocated to it until the
+	 * new holders have the content. This is the earliest time at which a pass may ask them
+	 * again. */
 	uint64_t settle_ms;
 	/* When the next periodic pass is due, if pins have changed or still need work. */
 	uint64_t again_ms;
-	bool has_errors;   /* Some pins have the status pin_error on this peer. */
-	uint64_t drain_ms; /* When the next pass is due that moves pins away from this peer. */
+	bool has_errors; /* Some pins have the status pin_error on this peer. */
+	/* When the next pass is due that moves pins away from this peer: all of them if it is to
+	 * hold no copies, and otherwise those that it has failed to pin. */
+	uint64_t drain_ms;
 	/* Since when pins with too few copies have waited for the responsible member to reallocate
-	 * them, in seconds of the monotonic clock. It is 0 if no pins wait. */
+	 * them, in seconds of the monotonic clock. It is 0 if no pins wait. The responsible member
+	 * is the one whose ID is closest to the CID; after a long wait, the next closest takes
+	 * over. */
 	int64_t lacking_s;
 
 	/* Whether a pass has finished and set @found. Other threads read both fields under
@@ -57,8 +64,8 @@ struct repins {
 /* Records that the peer @gone is down or has left the cluster, and starts its grace period. */
 void repin_from(struct cluster *cluster, const struct peerid *gone);
 
-/* Gives all members that are known at the start a longer grace period, because they may be starting
- * too. */
+/* Gives all members that are known when this peer starts a longer grace period, because they may be
+ * starting too. */
 void repin_expect_members(struct cluster *cluster);
 
 /* Stops tracking the down peers whose copies have all been replaced, according to the result @found
@@ -75,8 +82,8 @@ void repin_check_partition(struct cluster *cluster, const struct candidates_view
 /* Returns whether the grace period of a down peer has ended since the last pass started. */
 bool repin_has_news(const struct cluster *cluster);
 
-/* Returns whether the grace period after the start or a partition is over, and no partition is
- * suspected now. */
+/* Returns whether the other members have had time to appear since this peer started or a partition
+ * ended (repins.settled_ms), and no partition is suspected now. */
 bool repin_is_settled(const struct cluster *cluster);
 
 /* Returns whether @peer has been silent since this peer started, and is still in its grace
@@ -87,8 +94,8 @@ bool repin_expects(const struct cluster *cluster, const struct peerid *peer);
  * partition is suspected. */
 bool repin_sees_all(const struct cluster *cluster);
 
-/* Records which grace periods have ended at the start of a pass. @any is true for an automatic
- * pass, and false for one that a user has requested. If it is true, the function adds the peers
- * that are still in their grace period to view->away, so that their copies count as live. Returns 0
- * or -ENOMEM. */
+/* Prepares a pass: records which grace periods have ended, so that repin_has_news no longer reports
+ * them. @any is true for an automatic pass, and false for one that a user has requested. If it is
+ * true, the function adds the peers that are still in their grace period to view->away, so that
+ * their copies count as live. Returns 0 or -ENOMEM. */
 int repin_await(struct cluster *cluster, bool any, struct candidates_view *view);

@@ -32,9 +32,9 @@ struct cluster_replicas {
 	 * replication_factor_max holders up. */
 	struct replicas_down down[REPLICAS_DOWN_MAX];
 	size_t n_down;
-	/* The peers that are down beyond their grace period, each with the number of its pins that
-	 * are below replication_factor_min. This list is separate because @down can fill up with
-	 * peers that no pin needs. */
+	/* The peers that have been down for so long that their copies no longer count as live, each
+	 * with the number of its pins that are below replication_factor_min. This list is separate
+	 * because @down can fill up with peers whose pins all still have that minimum. */
 	struct replicas_down gone[REPLICAS_DOWN_MAX];
 	size_t n_gone;
 	bool more_gone; /* Some peers did not fit into @gone. */

@@ -20,15 +20,17 @@
 /* The options, the position and the results of one scan. */
 struct replicas_scan {
 	struct cluster *cluster;
-	/* A snapshot of the members, which the scan owns. Its list `away` also has the down peers
-	 * that are in their grace period. */
+	/* A snapshot of the members, which the scan owns. Its list `away` has the absent peers
+	 * whose copies still count as live: those in maintenance, and those that have only just
+	 * gone down. */
 	struct candidates_view *view;
-	/* With @collects, under-replicated pins are listed in @moves, and not only counted. With
-	 * @all, that includes pins for which another member is responsible, and pins that could get
-	 * more copies up to replication_factor_max. */
+	/* With @collects, under-replicated pins are listed in @moves, and not only counted.
+	 * Normally only those are listed for which this peer is the responsible member, the one
+	 * whose ID is closest to the CID. @all adds the others, and the pins that could get more
+	 * copies up to replication_factor_max. */
 	bool collects, all;
-	/* Since when pins have waited for their responsible member, in monotonic seconds. Other
-	 * members take over after some time (pins/responsible.h). */
+	/* Since when under-replicated pins have waited for their responsible member to act, in
+	 * monotonic seconds. Other members take over after some time (pins/responsible.h). */
 	int64_t lacking_s;
 	/* The member whose pins are to be moved away, or empty. If a member is set, the scan lists
 	 * only the pins that are allocated to it. */
@@ -43,7 +45,8 @@ struct replicas_scan {
 	 * other peers need. */
 	bool keeps;
 	/* Also collect in @leaving the pins that are moving away from peers that run
-	 * ipfs-cluster-service. */
+	 * ipfs-cluster-service. Such a peer unpins as soon as it loses its allocation, so it stays
+	 * allocated until the new holders confirm their copies. */
 	bool settles;
 	/*
 	 * The pins of the last part whose copies on other peers must be confirmed. There are two
@@ -61,7 +64,8 @@ struct replicas_scan {
 	/* The pins to reallocate that the last part has found. */
 	struct replicas_move {
 		struct cid cid;
-		/* The pin moves away from this peer, rather than replacing a lost copy. */
+		/* True if this peer gives its own allocation away (@gives_all, @gives_failed).
+		 * False if the pin lacks copies, or moves away from @drained. */
 		bool is_own;
 	} moves[REPLICAS_FOUND_MAX];
 	size_t n_moves;

@@ -52,7 +52,8 @@ void cluster_replies_free(struct cluster_replies *replies);
 bool cluster_replies_complete(const struct cluster_replies *replies);
 
 /* Reads the next CID in the replies to a query with a non-zero filter, or to CLUSTER_RECOVER_ALL.
- * The cursor @at starts at 0. CIDs that were already looked up, as by cluster_holders or
- * cluster_copies, are skipped, and others can appear more than once. Returns 0, or -ENOENT at the
- * end. */
+ * The cursor @at starts at 0. The function serves to list the pins that only other members have
+ * reported, so it skips CIDs that the caller has already looked up in @replies, for example with
+ * cluster_holders or cluster_copies. Any other CID can appear once for each member that reported
+ * it. Returns 0, or -ENOENT at the end. */
 int cluster_replies_next(struct cluster_replies *replies, size_t *at, struct cid *ret);

@@ -43,8 +43,8 @@ void replies_fail(struct cluster_replies *replies, const struct peerid *peer, co
 /* Omits @peer from all results, because it does not trust this peer and has refused the call. */
 void replies_drop(struct cluster_replies *replies, const struct peerid *peer);
 
-/* Records that @peer holds no copies, so that it does not count as a holder of pins that are
- * replicated to all peers. */
+/* Records that @peer stores no content, because it has fuse.on_demand or was taken out of service.
+ * It is then not expected to have a copy of pins that are replicated to all peers. */
 void replies_no_copies(struct cluster_replies *replies, const struct peerid *peer);
 
 /* Sorts the rows, which the lookups below require. Call it after adding the last row. It can take
@@ -61,8 +61,9 @@ int replies_next(struct cluster_replies *replies, const struct cid *cid,
 struct replies_holders {
 	unsigned n;        /* Number of holders, including this peer if it is one. */
 	uint32_t statuses; /* The statuses on the other holders, as bits (1 << status). */
-	/* Number of other holders that report `pinned` or do not mention the pin. After a query for
-	 * unfinished pins, both mean that the copy is complete. */
+	/* Number of other holders that report `pinned` or do not mention the pin. If the query
+	 * asked only for pins that are not pinned yet, a holder with a complete copy leaves the pin
+	 * out. */
 	unsigned finished;
 	/* The reply of the first holder that failed to pin, or else of the first one that is
 	 * unreachable or waiting. Its error is empty if no holder has a problem. */

@@ -28,8 +28,8 @@ struct rpc_server {
 	struct gorpc_config config;
 	/* The streams of pin statuses that are ready to send their next page (rpc_tracker.c). */
 	struct list going;
-	/* Sends the pages while @going is not empty. A timer would starve the loop's other
-	 * callbacks. */
+	/* Sends the pages while @going is not empty. It is an idle handle, because a timer that
+	 * restarts without delay would starve the loop's other callbacks. */
 	uv_idle_t idle;
 	void (*closed)(void *arg);
 	void *closed_arg;
@@ -40,8 +40,8 @@ struct rpc_server {
 enum rpc_access {
 	RPC_OPEN,    /* Any connected peer may call the method. */
 	RPC_TRUSTED, /* Only trusted peers may call the method. */
-	/* Trusted peers may call the method, but only in raft mode. ipfs-cluster-service allows no
-	 * remote caller. */
+	/* Trusted peers may call the method, but only in raft mode. In ipfs-cluster-service, no
+	 * other peer may call such a method. */
 	RPC_MEMBERS,
 };
 
@@ -87,8 +87,8 @@ void rpc_wait_begin(struct rpc_wait *wait, struct gorpc_call *call,
 
 #define RPC_IPFS_ADDRESSES_MAX 16 /* Maximum number of Kubo addresses in a pin status. */
 
-/* Scratch memory into which the resulting struct rpc_pin_info of a status lookup points. The next
- * lookup overwrites it. */
+/* Scratch memory for looking up the status of a pin. The result of a lookup, a struct rpc_pin_info,
+ * points into this memory, and so is valid only until the next lookup. */
 struct rpc_status {
 	struct cluster *cluster;
 	struct pin pin;
