@@ -1,7 +1,7 @@
 /*
  * The layer below the overlay. Through these callbacks, the overlay reads unchanged content from
  * the pinset and from Kubo, checks that a change is allowed, and reports each change, which wakes
- * the publishers (publish.h).
+ * the threads that store changes in the cluster (publish.h).
  *
  * Threads: the callbacks run with content.lock, on behalf of the task content.running.
  */

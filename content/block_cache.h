@@ -40,9 +40,10 @@ struct block {
 	struct content *content;
 	enum block_state state;
 	enum block_reach reach; /* how far the current or last search goes */
-	bool in_kubo;         /* The search has advanced from Kubo's files to a request to Kubo. */
-	bool remote;          /* Kubo lacks the block, so the search has advanced to other nodes. */
-	bool is_needed;       /* A task has waited for other nodes to send the block. */
+	bool in_kubo; /* The search has advanced from Kubo's files to a request to Kubo. */
+	bool remote;  /* Kubo lacks the block, so the search has advanced to other nodes. */
+	/* A task has waited for other nodes to send the block, so it is more than read-ahead. */
+	bool is_needed;
 	bool is_read_ahead;   /* The block is in the queue blocks.read_ahead. */
 	int status;           /* result of the last fetch: 0 or -errno */
 	int64_t requested_ms; /* when the search began, or advanced to other nodes */
@@ -109,8 +110,8 @@ void block_put_built(struct content *content, const struct cid *cid, const uint8
 /* Returns whether the bytes of the block are in the cache, so that block_get will not wait. */
 bool block_is_cached(struct content *content, const struct cid *cid);
 
-/* Appends the block to @out if it is cached, or if the CID alone determines its bytes (cid_block).
- * Returns whether it was appended. */
+/* Appends the block to @out if it is cached, or if its bytes are known without a fetch, as for a
+ * CID that contains them (cid_block). Returns whether it was appended. */
 bool block_copy(struct content *content, const struct cid *cid, struct buf *out);
 
 /* Moves the blocks for which the task waits to the front of the queue for other IPFS nodes, so that

@@ -64,8 +64,10 @@ int blocking_kubo_import_send(struct blocking_kubo *kubo, const void *data, size
 /* Completes the import, or aborts it if @cancels is set, and waits for its result. */
 int blocking_kubo_import_end(struct blocking_kubo *kubo, bool cancels);
 
-/* Pins @cid recursively. If Kubo has pinned @similar, it reads only the blocks that differ. */
+/* Pins @cid recursively. If Kubo has pinned @similar, a tree that shares blocks with @cid, it reads
+ * only the blocks that differ. */
 int blocking_kubo_pin(struct blocking_kubo *kubo, const struct cid *similar, const struct cid *cid);
 
-/* Syncs Kubo's repository to disk, as far as this process can reach it (ipfs/kubo_sync.h). */
+/* Syncs Kubo's repository to disk (ipfs/kubo_sync.h). If Kubo runs on another machine, it syncs
+ * nothing, and still returns 0. */
 int blocking_kubo_sync(struct blocking_kubo *kubo);

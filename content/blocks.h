@@ -39,9 +39,9 @@ int block_get(struct content_task *task, const struct cid *cid, enum block_reach
  * argument. */
 int block_get_for_task(void *task, const struct cid *cid, struct unixfs *ret);
 
-/* Returns whether the last block for which this run got CONTENT_WAIT is unlikely to arrive soon.
- * That is so if Kubo hangs, if other nodes have not sent the block within @wait_ms, or if they
- * failed to send it in the last minute. */
+/* Call it after block_get has returned CONTENT_WAIT in this run of the task. Returns whether that
+ * block is unlikely to arrive soon. That is so if Kubo hangs, if other nodes have not sent the
+ * block within @wait_ms, or if they failed to send it in the last minute. */
 bool block_is_overdue(const struct content_task *task, int64_t wait_ms);
 
 /* Queues the block to be read from Kubo's files with low priority. It causes no request to Kubo. */
@@ -52,6 +52,6 @@ void block_read_ahead(struct content *content, const struct cid *cid);
 void blocks_send_requests(struct content *content);
 
 /* Sets @e to a message that Kubo has lost a block, and returns -EIO. Call it if Kubo returns zero
- * bytes, as it can after a power failure; the truly empty block is never requested. It needs no
- * lock. */
+ * bytes, as it can after a power failure. Such an answer is always wrong, because a block that
+ * really is empty is never requested. It needs no lock. */
 int block_explain_loss(struct err *e);

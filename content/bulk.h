@@ -12,9 +12,10 @@
 
 struct node;
 
-/* Returns the value for node.bulk_after of a folder that was listed: a countdown of lookups in the
- * folder, which starts the bulk request when it reaches 1. Returns 0 if the folder has too few
- * files, or if their total or average size is too large. */
+/* Returns at which lookup in a listed folder the bulk request is to start (1 means the first), for
+ * the countdown node.bulk_after. A large folder waits longer, because a program may want only a few
+ * of its files. Returns 0 if the folder has too few files, or if their total or average size is too
+ * large. */
 uint32_t bulk_after(const struct folder_listing *listing);
 
 /* Starts the bulk request for @folder if it is due. While that request runs, the task waits for it

@@ -22,7 +22,9 @@
 struct client {
 	struct content *content;
 	struct change_caller caller; /* the user, for the audit log */
-	bool is_guest;               /* New files get the owner's permissions for the group too. */
+	/* The user is treated as neither root nor the user who runs pinfs. In new files, the
+	 * owner's permission bits are then copied to the group bits (content_guest_mode). */
+	bool is_guest;
 	/* Returns whether @mode gives the user all permissions in @wanted (R_OK, W_OK, X_OK). The
 	 * pointer is NULL if modes do not restrict this user. */
 	bool (*allows)(const struct client *client, mode_t mode, unsigned wanted);
@@ -46,7 +48,7 @@ struct client_entry {
 	struct cid cid;    /* undefined while the entry has changes in the overlay */
 };
 
-/* How long a lookup waits for the first block of an entry. */
+/* How long a lookup waits for the first block of an entry, which has its type and size. */
 enum client_wait {
 	CLIENT_GUESS, /* Wait as stat(2) does in the mount, and accept guessed attributes. */
 	CLIENT_SOON,  /* Wait for about a second, and then fail. */
@@ -80,17 +82,18 @@ int client_find(struct client *client, const struct cid *root, const char *path,
 /* Appends the names in @folder to @ret, each NUL-terminated. */
 int client_list(struct client *client, const struct client_entry *folder, struct buf *ret);
 
-/* Appends only the names that the overlay adds to @folder, each NUL-terminated. */
+/* Like client_list, but appends only the entries that are in the overlay, which holds the local
+ * changes that the cluster does not have yet. */
 int client_list_overlay(struct client *client, const struct client_entry *folder, struct buf *ret);
 
-/* Gets the total bytes of all blocks below @folder, as its first block states them. Returns
+/* Gets the total bytes of all blocks below @folder, as the folder's root block states them. Returns
  * -ENODATA if the folder has changes in the overlay. */
 int client_measure(struct client *client, const struct client_entry *folder, uint64_t *ret);
 
 /* Replaces the contents of @ret by the NUL-terminated target of a symbolic link. */
 int client_readlink(struct client *client, const struct client_entry *link, struct buf *ret);
 
-/* Opens @file for reading. Its attributes must not be a guess. */
+/* Opens @file for reading. @file->is_guess must be false, as after a lookup with CLIENT_EXACT. */
 int client_open(struct client *client, const struct client_entry *file, struct content_open **ret);
 
 /* Replaces the contents of @ret by @n bytes at @offset, or fewer at the end of the file. */
@@ -122,8 +125,9 @@ int client_list_versions(struct client *client, const char *name, size_t max, st
 
 /* ---- client_walk.c: walking a tree ---- */
 
-/* A depth-first walk. The caller sets the first two fields, and zeroes the others. Each step drops
- * the references that were added since the previous step, including those of the caller. */
+/* A depth-first walk. The caller sets the first two fields, and zeroes the others. Each
+ * client_walk_next drops the node references that the client has gained since the previous step. So
+ * entries that the caller has looked up meanwhile become invalid too. */
 struct client_walk {
 	bool only_overlay; /* Visit only the entries that have changes in the overlay. */
 	enum client_wait wait;
@@ -215,11 +219,11 @@ void client_upload_end(struct client *client, struct client_upload *upload);
 
 /* ---- client_history.c: changes that can be undone ---- */
 
-/* A function with the parameter @ret_undo first stores the pending changes of the top-level name,
- * so that an earlier version keeps the files that it destroys. It then makes its change and syncs
- * it to disk. To @ret_undo, it appends the NUL-terminated paths with which client_restore can bring
- * those files back. If no version can be stored, as while Kubo is down, the change is still made,
- * but no path is appended. */
+/* A function with the parameter @ret_undo removes or replaces files. So that an earlier version
+ * keeps these files, it first stores the pending changes of their top-level name. It then makes its
+ * change and syncs it to disk. To @ret_undo, it appends the NUL-terminated paths with which
+ * client_restore can bring those files back. If no version can be stored, as while Kubo is down,
+ * the change is still made, but no path is appended. */
 
 /* Removes the @names, each NUL-terminated, from the folder @path. Missing names are skipped. */
 int client_delete(struct client *client, const char *path, const struct buf *names,

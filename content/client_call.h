@@ -12,7 +12,8 @@
 #include "content/client.h"
 
 struct client_call {
-	struct content_task task; /* The caller sets node, name and changes, as far as needed. */
+	/* The caller sets task.node, task.name and task.changes if the operation needs them. */
+	struct content_task task;
 	/* Performs one run of the task. Returns 0, CONTENT_WAIT or -errno. */
 	int (*work)(struct content_task *task, void *arg);
 	void *arg;        /* the operation's arguments and results, passed to @work */

@@ -1,8 +1,11 @@
 /*
  * The folder files/: the content of all named pins as a writable tree. Each top-level name is a
  * pin, and the files below it are read from Kubo on demand. Local changes are kept in an overlay on
- * that content (overlay/overlay.h) until they are stored as a new pin, which is called a version. A
- * change is "safe" when a peer that is to store its version has all content, and "unstored" before.
+ * that content (overlay/overlay.h) until they are stored as a new pin, which is called a version.
+ *
+ * A change is "safe" when one peer to which its version is allocated has all content. That can be
+ * this peer, so there may be only one copy (see content_cluster.is_safe). Until then, the change is
+ * "unstored", even if its version is already in the pinset.
  *
  * A write takes this path:
  *
@@ -50,8 +53,11 @@ struct content_cluster {
 	/* Unpins an earlier version on behalf of @caller. Returns 0 or -errno. */
 	int (*unpin)(void *arg, const struct cid *cid, const struct change_caller *caller,
 		     struct err *e);
-	/* Returns 1 if a peer to which the pin is allocated has all its content, 0 if none has, or
-	 * -errno. */
+	/* Checks once whether the version @cid is safe; the publishers poll it. Returns 1 if a peer
+	 * to which the pin is allocated has all its content, 0 if none has, or -errno. It also
+	 * returns 1 in two other cases: the pin was removed, so that nothing is left to store; or
+	 * the pin is for all peers, no peer that holds copies answers, and this peer keeps the
+	 * content in their place. */
 	int (*is_safe)(void *arg, const struct cid *cid, struct err *e);
 
 	/* ---- callbacks that return at once ---- */
@@ -74,8 +80,9 @@ struct content_cluster {
 	/* Returns 0 if Kubo has disk space for @bytes more, -EAGAIN if it must collect garbage
 	 * first, or -ENOSPC. */
 	int (*request_room)(void *arg, uint64_t bytes, struct err *e);
-	/* Returns the bytes that the redo log must leave free on its disk, beyond its own
-	 * reserve. */
+	/* Returns how many bytes the redo log must leave free on its disk, beyond its own reserve
+	 * (redo_has_room). It is 0 unless that disk also has a Kubo repository that pinfs
+	 * created. */
 	uint64_t (*disk_floor)(void *arg);
 	/* Returns -ENOSPC if pinning @cid has failed on this peer for lack of space, or else 0. */
 	int (*check_room_of)(void *arg, const struct cid *cid, struct err *e);
@@ -85,8 +92,8 @@ struct content_cluster {
 	bool (*wants_stamps)(void *arg);
 	/* Returns whether storing versions is suspended, as during a join. It may be NULL. */
 	bool (*is_paused)(void *arg);
-	/* Returns whether a present pin, under any name, is a version of the same folder as
-	 * @lineage, the version vector of a version (types/lineage.h). */
+	/* Returns whether the folder that has the version vector @lineage (types/lineage.h) still
+	 * exists, even under another name. Earlier versions do not count. */
 	bool (*has_relative)(void *arg, const struct lineage *lineage);
 	/* Takes the next merge job: an array of the concurrent versions of one folder, with this
 	 * peer's version first. The caller frees the array and calls @end_merge. Returns false if
@@ -162,7 +169,7 @@ bool content_has_unstored(struct content *content, const char *name);
  * busy, or -EROFS if files/ is read-only. */
 int content_problems(struct content *content, struct buf *out);
 
-/* ---- joining a cluster, while content_cluster.is_paused ---- */
+/* ---- joining a cluster: call these while content_cluster.is_paused returns true ---- */
 
 /* Receives a top-level name with unstored changes, the pin that they are based on, and the file
  * mode of the name, which is 0 if it was removed. Returns 0, or -errno to end the iteration. */

@@ -3,6 +3,10 @@
  * log as one batch with a sequence number, and survives a power failure once the log is synced. The
  * log thread (log_thread.h) performs the syncs, and one sync serves all waiters.
  *
+ * There is no periodic sync. The log is synced for fsync(2), when a segment (a part of the log) is
+ * full, before and after a version is pinned, after a failure to store one, before changes or files
+ * of the log are dropped, and at shutdown.
+ *
  * Threads: any thread that holds content.lock.
  */
 #pragma once
@@ -19,20 +23,25 @@ struct durable {
 	bool ends;          /* The log thread has been told to end. */
 	struct err failure; /* why the log cannot be used; its code is 0 if it can */
 	struct err unconverted; /* why changes in the old format (convert.h) were not converted */
-	bool is_damaged;    /* Damage was found, and the user has not removed files/damaged yet. */
+	/* The log was found damaged, and the user has not removed files/damaged yet. */
+	bool is_damaged;
 	struct buf damaged; /* one line with the path of each file that the damage affects */
 
-	uv_cond_t wake;        /* wakes the log thread */
-	uv_cond_t synced;      /* is signalled after a sync has succeeded or failed */
-	struct list tasks;     /* the tasks that wait for a sync */
-	uint64_t wanted;       /* sequence number up to which a sync was requested */
-	uint64_t cleaned;      /* sequence number at which the log last had no garbage to clean */
+	uv_cond_t wake;    /* wakes the log thread */
+	uv_cond_t synced;  /* is signalled after a sync has succeeded or failed */
+	struct list tasks; /* the tasks that wait for a sync */
+	uint64_t wanted;   /* sequence number up to which a sync was requested */
+	/* The sequence number of the log when the log thread last ran out of work. If the log has
+	 * advanced since, there may be new garbage to collect. */
+	uint64_t cleaned;
 	uint64_t relabelled;   /* sequence number of the last content_rename_unstored */
 	uint32_t last_segment; /* the newest log segment that durable_note_batches has seen */
 	bool rests;            /* The log thread is idle, and must be woken after the next batch. */
 	unsigned waits;        /* number of threads that are blocked on the disk */
-	struct content_task exposure; /* the task that calls overlay_expose_drafts */
-	bool exposes;                 /* The task @exposure is posted, and has not ended. */
+	/* The task that adds files which have long been half-written to versions
+	 * (overlay_expose_drafts). */
+	struct content_task exposure;
+	bool exposes; /* The task @exposure is posted, and has not ended. */
 };
 
 /* Initializes content.log and content.segments, before any thread runs. */

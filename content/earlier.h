@@ -1,10 +1,10 @@
 /*
  * Removes earlier versions, for `rm -r` in a folder NAME~versions.
  *
- * A version cannot be changed, so it is removed as a whole or not at all. rm would first remove
- * each file, for which it needs all blocks. But rm opens a folder only to remove it. So rm is shown
- * an empty version, and its rmdir unpins that version. Other programs might mean to remove a single
- * file, and are refused.
+ * A version cannot be changed, so it is removed as a whole or not at all. `rm -r` would first
+ * remove each file in it, which needs all blocks. To avoid that, the version looks like an empty
+ * folder to rm, and the rmdir that follows unpins it. That is safe, because rm lists a folder only
+ * to remove all of it. Other programs might mean to remove a single file, and are refused.
  *
  * Threads: call the functions from a task.
  */
@@ -30,8 +30,8 @@ int earlier_refuse(struct content_task *task);
 int earlier_await_removal(struct content_task *task, const char *folder);
 
 /* Unpins the earlier version task->name in @folder. Returns 0; CONTENT_WAIT; -EROFS for an rmdir by
- * a program other than rm; -EBUSY if changes that may need the version cannot be stored; or another
- * -errno. */
+ * a program other than rm; -EBUSY if local changes may refer to blocks of the version, and storing
+ * them first has failed; or another -errno. */
 int earlier_remove(struct content_task *task, struct node *folder, bool is_rmdir);
 
 /* Removes the node of a folder NAME~versions. Returns 0, or -ENOTEMPTY if it still has versions. */

@@ -41,9 +41,10 @@ void early_deinit(struct content *content);
 /* Queues the leaves that a program has completed by appending @n bytes to @file. */
 void early_note_append(struct content *content, const struct node *file, size_t n);
 
-/* Claims an uploaded leaf for a version; each leaf can be claimed once. Returns true with its CID
- * and block size, and adds its struct hold to @holds unless that array already contains it. The
- * caller must release those holds. Returns false if the caller has to build the leaf. If the leaf
- * is being uploaded and *@may_wait is set, waits without the lock; a timeout clears *@may_wait. */
+/* Lets a version that is being built reuse an uploaded leaf; each leaf can be claimed once. Returns
+ * false if the caller has to build the leaf itself. Otherwise returns true with the leaf's CID and
+ * block size, and adds the struct hold of its batch to the array @holds, unless it is there
+ * already. The caller must release those holds. If the leaf is still being uploaded and *@may_wait
+ * is set, the function waits without the lock; a timeout clears *@may_wait. */
 bool early_take(struct content *content, const struct leaf *leaf, bool *may_wait, struct buf *holds,
 		struct cid *ret, size_t *ret_bytes);

@@ -12,9 +12,9 @@
 struct node;
 struct place;
 
-/* Looks up @name in the stored folder @cid, and gets the entry's CID and the total size of its
- * blocks. @folder is the node of that folder, for read-ahead, or NULL. Returns 0, CONTENT_WAIT,
- * -ENOENT or another -errno. */
+/* Looks up @name in the IPFS folder @cid, ignoring the overlay, and gets the entry's CID and the
+ * total size of its blocks. @folder is the node of that folder, for read-ahead, or NULL. Returns 0,
+ * CONTENT_WAIT, -ENOENT or another -errno. */
 int folder_find(struct content_task *task, const struct cid *cid, struct node *folder,
 		const char *name, struct cid *ret_cid, uint64_t *ret_size);
 

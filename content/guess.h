@@ -1,11 +1,11 @@
 /*
- * Keeps `ls` and `rm -r` responsive when content is unavailable. If the first block of an entry
- * does not arrive soon (a miss), the program gets a guess: provisional attributes, marked by
- * attr.provisional.
+ * Keeps `ls` and `rm -r` responsive when content is unavailable. If the first block of an entry,
+ * which has its type and size, does not arrive soon (a miss), the program gets a guess: provisional
+ * attributes, marked by attr.provisional.
  *
- * Invariant: a guess never lets a truncated copy succeed. A guessed folder cannot be listed without
- * its block. A guessed file cannot be opened without its block, and the open fails if a program may
- * have seen a size that was too small.
+ * Invariant: a guess never makes a program such as cp report success for an incomplete copy. A
+ * guessed folder cannot be listed without its block. A guessed file cannot be opened without its
+ * block, and the open fails if a program may have seen a size that was too small.
  *
  * Threads: call the functions from a task.
  */
@@ -48,16 +48,18 @@ int guess_pin_attr(struct content_task *task, const struct place *place, enum bl
  * CONTENT_WAIT or -errno. */
 int guess_entry_attr(struct content_task *task, const struct place *place, struct attr *ret);
 
-/* Gives the task the short timeout if a recent lookup of its calling thread has timed out. */
+/* Makes the task wait only CONTENT_MOMENT_MS for blocks (the short timeout) if a recent lookup of
+ * its calling thread has timed out. */
 void guess_begin_lookup(struct content_task *task);
 
 /* Records that a lookup has timed out, so that the next lookups of the calling thread use the short
  * timeout. */
 void guess_note_timeout(struct content_task *task);
 
-/* Returns whether the stored entries of @folder are to be skipped, because they are unavailable and
- * the caller is `rm -r`. Remembers that decision in the node. @result is the result of reading the
- * folder, or 0 before the attempt. Returns false if @folder is NULL. */
+/* Returns whether to ignore the entries that @folder has in IPFS. That is done if its blocks are
+ * unavailable and the caller is `rm -r`, which can then still remove the folder. Remembers that
+ * decision in the node. @result is the result of reading the folder, or 0 before the attempt.
+ * Returns false if @folder is NULL. */
 bool guess_skips_folder(struct content_task *task, struct node *folder, int result);
 
 /* Returns the task's target if it is a folder that guess_skips_folder has skipped for the calling

@@ -22,6 +22,7 @@ int heads_read_lineage(struct content *content, const char *shown, const struct 
  * none, or if the folder still exists under any name. Returns 0 or -errno. */
 int heads_find_removed(struct content *content, const char *shown, struct lineage *ret);
 
-/* Searches for a present version of the same name that supersedes @version. Returns 1 with its CID
- * in @ret, 0 if there is none, or -errno. */
+/* Searches for a version of the same name that includes all edits of @version, such as the result
+ * of a merge. Earlier (replaced) versions do not count. Returns 1 with its CID in @ret, 0 if there
+ * is none, or -errno. */
 int heads_find_successor(struct content *content, const struct lineage *version, struct cid *ret);

@@ -41,9 +41,11 @@ struct content {
 	uv_loop_t loop;
 	uv_thread_t thread;
 	struct mbox mbox;
-	struct mbox_msg load, wake, end; /* messages: replay the log, content_wake, shut down */
-	struct kubo *kubo;               /* the client that fetches blocks; NULL if offline */
-	uv_timer_t timer;                /* reruns waiting tasks, and empties an idle block cache */
+	/* The messages that tell the content thread to replay the redo log, to do the work of
+	 * content_wake, and to shut down. */
+	struct mbox_msg load, wake, end;
+	struct kubo *kubo; /* the client that fetches blocks; NULL if offline */
+	uv_timer_t timer;  /* reruns waiting tasks, and empties an idle block cache */
 
 	/* ---- used by any thread without the lock ---- */
 
@@ -59,11 +61,12 @@ struct content {
 	/* ---- tasks ---- */
 
 	struct content_task *running; /* the task whose run is in progress, or NULL */
-	struct list block_waiters;    /* tasks that wait for blocks, or for leases to expire */
-	struct list version_waiters;  /* tasks that wait until a version is stored */
-	bool woken;                   /* The message @wake is posted, and not handled yet. */
-	bool arrived;                 /* A fetch has ended, so @block_waiters are to be resumed. */
-	int64_t used_ms;              /* monotonic time of the last use of the block cache */
+	/* The tasks that wait for blocks, or for the kernel to drop outdated names (leases.h). */
+	struct list block_waiters;
+	struct list version_waiters; /* tasks that wait until a version is stored */
+	bool woken;                  /* The message @wake is posted, and not handled yet. */
+	bool arrived;                /* A fetch has ended, so @block_waiters are to be resumed. */
+	int64_t used_ms;             /* monotonic time of the last use of the block cache */
 
 	/* ---- reading ---- */
 
@@ -71,8 +74,8 @@ struct content {
 	struct names names;
 	struct leases leases;
 	struct list open; /* all open files and folders (struct content_open) */
-	/* Three rings. Each counter, modulo the size of its array, is the next slot to
-	 * overwrite. */
+	/* Three ring buffers, in which a new element replaces the oldest. Each next_* counter,
+	 * modulo the size of its array, is the next slot to overwrite. */
 	struct readahead readaheads[READAHEADS];
 	struct recent_link links[RECENT_LINKS];
 	struct miss_budget budgets[MISS_BUDGETS];

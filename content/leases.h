@@ -28,8 +28,10 @@ struct leases {
 	void (*expire_name)(void *arg, uint64_t folder, const char *name);
 	struct list groups; /* all lease groups, the most recently used one first */
 	size_t n_groups, n_leases;
-	struct buf due;      /* numbers of the nodes to expire now */
-	struct buf deferred; /* numbers of the nodes to expire once no task waits in their folder */
+	struct buf due; /* numbers of the nodes to expire now */
+	/* The numbers of the nodes to expire once no task waits in their folder. The kernel locks
+	 * the folder for such a task, so a notice would block. */
+	struct buf deferred;
 	/* The numbers of the nodes to expire a second time at @again_ms, because the first notice
 	 * may have overtaken the answer that granted the lease. */
 	struct buf again;
@@ -73,8 +75,8 @@ int leases_await_expiry(struct content_task *task);
 void leases_note_version(struct content *content, const char *name, const struct cid *base,
 			 const struct cid *version);
 
-/* Call it after @name in @folder was renamed to @to_name in @to_folder. Ends the affected leases:
- * that of a moved file, or the whole group if a folder has left its top-level name. */
+/* Call it after @name in @folder was renamed to @to_name in @to_folder. If a file was moved, its
+ * lease ends. If a folder was moved out of its top-level name, all leases below that name end. */
 void leases_note_move(struct content *content, uint64_t folder, const char *name,
 		      uint64_t to_folder, const char *to_name);
 

@@ -16,7 +16,9 @@
 
 struct folder_listing {
 	struct buf entries; /* a struct listing_entry for each entry of the folder */
-	struct buf blocks;  /* a struct listing_entry for each known block of the folder itself */
+	/* A struct listing_entry for each block of the folder itself that was found so far. A large
+	 * folder is split into many blocks (shards). */
+	struct buf blocks;
 	struct buf bytes;   /* storage for the CIDs and names of @entries and @blocks */
 	size_t blocks_read; /* how many of @blocks have been read */
 	uint64_t names_at;  /* the cursor for names_page, if the folder is the root of files/ */

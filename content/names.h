@@ -27,8 +27,9 @@ struct named_pin {
 	struct cid cid;
 	int64_t time_ns;  /* the modification time to show for content that has none */
 	int64_t replaced; /* for an earlier version, the Unix time at which it became one */
-	/* A non-zero hash of @cid if this is a present version that was written through files/, and
-	 * the local Kubo has not pinned it. Otherwise 0. */
+	/* Identifies a version whose blocks may be unavailable, for name_mark_stalled. It is a
+	 * non-zero hash of @cid if this is a present version that was written through files/, and
+	 * the local Kubo has not pinned it. Otherwise it is 0. */
 	uint64_t incomplete;
 };
 
@@ -104,6 +105,6 @@ bool name_without_mark(const char *shown, const struct cid *cid, char ret[NAME_M
 /* Extracts NAME from "NAME~versions". Returns false if @folder has another form. */
 bool name_of_versions(const char *folder, char ret[NAME_MAX + 1]);
 
-/* Extracts NAME from "NAME~stored", or "" from "~stored", which stands for all names. Returns false
- * if @file has another form. */
+/* Extracts NAME from "NAME~stored", the virtual file whose readers wait until the cluster has NAME.
+ * The file "~stored" waits for all names, and gives "". Returns false if @file has another form. */
 bool name_of_stored(const char *file, char ret[NAME_MAX + 1]);

@@ -5,7 +5,9 @@
  * An operation acts on the target of its task: task->node, or the entry task->name of that folder.
  * A node is a file, folder or symbolic link that is identified by a number, and stays in memory
  * while a front end holds references to it. Its "first block" is the root of its tree of blocks,
- * and has its attributes. names.h explains NAME~versions, and sync.h explains NAME~stored.
+ * and has its attributes. The folder NAME~versions has the earlier versions of the top-level name
+ * NAME (names.h). Reading the virtual file NAME~stored waits until the cluster has the changes of
+ * NAME (sync.h).
  *
  * Unless its comment says otherwise, each operation returns one of these results:
  *
@@ -32,28 +34,37 @@
 /* An open file or folder. It is valid until content_close. */
 struct content_open;
 
-/* The seconds for which the kernel may cache an answer. */
-#define CONTENT_TTL_LONG_S 86400.0 /* for leased names, and attributes that cannot change */
-#define CONTENT_TTL_SHORT_S 1.0    /* for names and attributes that another peer can change */
-#define CONTENT_TTL_GUESS_S 0.1    /* for guessed attributes: just long enough for one `ls -l` */
-#define CONTENT_TTL_BURST_S 0.01   /* for top-level names: one lookup serves a burst of paths */
+/* ---- the seconds for which the kernel may cache an answer ---- */
+
+/* For attributes that cannot change, and names that are expired explicitly (leases.h). */
+#define CONTENT_TTL_LONG_S 86400.0
+#define CONTENT_TTL_SHORT_S 1.0 /* for names and attributes that another peer can change */
+#define CONTENT_TTL_GUESS_S 0.1 /* for guessed attributes: just long enough for one `ls -l` */
+/* For top-level names: a new version shows almost at once, but system calls in quick succession
+ * share one lookup. */
+#define CONTENT_TTL_BURST_S 0.01
+
+/* ---- nodes ---- */
 
 /* The attributes of a node, and how long the kernel may cache them. */
 struct content_node {
-	struct stat st;        /* has no owner or group; st_ino is the number of the node */
-	uint64_t shown_number; /* the inode number to report to the calling program */
+	struct stat st; /* has no owner or group; st_ino is the number of the node */
+	/* The inode number to report to the calling program. It differs from st_ino only for the
+	 * thread that has just made the node with link(2), which sees the number of the source. */
+	uint64_t shown_number;
 	/* The seconds for which the kernel may cache the name and the attributes. */
 	double name_timeout, attr_timeout;
 	bool provisional; /* The type or size is a guess, because the first block is missing. */
 	bool versions;    /* The node is a folder NAME~versions. */
 	bool written;     /* A program has the file open for writing. */
-	/* The last guest (task_caller.is_guest) who created the node or set its mode; 0 if there is
-	 * none. It is remembered only while the node is in memory. */
+	/* The last guest (a user other than root and the one who runs pinfs) who created the node
+	 * or set its mode; 0 if there is none. Owners are not stored, so the mount uses this to
+	 * show that user as the owner. It is remembered only while the node is in memory. */
 	uid_t guest;
 };
 
-/* Returns @mode with the owner's permissions added for the group. Owners are not stored, so guests
- * need this to keep access to the files that they create. */
+/* Returns @mode with the owner's permission bits copied to the group bits. Owners are not stored,
+ * so guests need this to keep access to the files that they create. */
 static inline mode_t content_guest_mode(mode_t mode)
 {
 	return mode | (mode & S_IRWXU) >> 3;
@@ -153,7 +164,8 @@ int content_link(struct content_task *task, uint64_t source_node, struct content
 enum content_removal {
 	CONTENT_REMOVE_FILE,   /* a file or symbolic link, as with unlink(2) */
 	CONTENT_REMOVE_FOLDER, /* an empty folder, as with rmdir(2) */
-	/* A folder with all its stored entries. Entries in the overlay must be removed first. */
+	/* A folder with everything that it contains in IPFS. Entries with local changes, which are
+	 * in the overlay, must be removed first. */
 	CONTENT_REMOVE_STORED_TREE,
 };
 
@@ -180,8 +192,9 @@ int content_set_attr(struct content_task *task, const struct content_new_attr *a
 /* Tells the overlay that a program has closed one descriptor of the open file. */
 int content_flush_file(struct content_task *task, struct content_open *open);
 
-/* Waits until all changes are on the local disk. If sync(1) has opened @open, and storing the
- * changes in the cluster failed during that open, returns that error instead. An unidentified
- * program may be sync(1), so its fsync of the root or a top-level name also waits for the cluster,
- * except for names with files that are open for writing. */
+/* Waits until all changes are on the local disk. If the caller is sync(1), its open has already
+ * waited for the cluster, and an error of that wait is returned here instead. A program whose name
+ * is unknown, as in another container, may be sync(1). So its fsync of the root or a top-level name
+ * also waits for the cluster. It may also be a database, so that wait skips names with files that
+ * are open for writing. */
 int content_fsync(struct content_task *task, struct content_open *open);

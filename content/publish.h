@@ -4,7 +4,8 @@
  * A publisher takes the top-level name that is due next (change_next), and calls version_attempt
  * (overlay/version.h). That function takes a snapshot of the overlay and builds its blocks. Through
  * the callbacks of this module, it uploads the blocks to Kubo (upload.h), syncs the redo log
- * (durable.h), and pins the new root (content_cluster.pin).
+ * (durable.h), and pins the new root (content_cluster.pin). Later calls poll whether a peer has all
+ * content of that pin. Each call is an "attempt".
  *
  * Threads: the publish_* functions need content.lock. A struct publisher is used by one thread.
  */
@@ -27,10 +28,13 @@ struct publisher {
 	_Atomic int64_t progress_ms; /* monotonic time at which the attempt last made progress */
 	size_t cached;               /* bytes that the attempt has put into the block cache */
 	uint64_t expected;           /* estimated size of the upload in bytes */
-	uint64_t needed;     /* bytes for which an earlier attempt found no disk space, or 0 */
-	uint64_t sent;       /* bytes passed to the upload so far */
-	bool lacks_room;     /* Kubo had no disk space for the last block. */
-	bool awaits_batches; /* The attempt may still wait for early uploads (early_take). */
+	/* The estimated size of an earlier upload that did not fit on Kubo's disk, or 0. */
+	uint64_t needed;
+	uint64_t sent;   /* bytes passed to the upload so far */
+	bool lacks_room; /* Kubo had no disk space for the last block. */
+	/* The attempt may wait for blocks that are already on their way to Kubo (early_take),
+	 * instead of building them again. The first timeout clears this flag. */
+	bool awaits_batches;
 };
 
 /* Creates the Kubo clients that the publisher does not have yet. Returns 0 or -errno. The caller

@@ -1,7 +1,7 @@
 /*
  * Read-ahead in folders. A program that has listed a folder and looks up some of its entries, as
- * `cp -r` and `ls -l` do, probably continues in that order. So the first blocks of the next entries
- * are read from Kubo's files in advance.
+ * `cp -r` and `ls -l` do, probably continues in that order. So the root blocks of the next entries,
+ * which have their attributes, are read from Kubo's files in advance.
  *
  * Threads: any thread that holds content.lock.
  */

@@ -1,6 +1,6 @@
 /*
  * Lets tasks wait until changes are safe, which means that they are pinned and that a peer which is
- * to store the pin has all its content.
+ * to store the pin has all its content. That peer can be this one.
  *
  * fsync(2) normally waits only for the local disk. The program sync(1) and readers of the virtual
  * file NAME~stored wait for the cluster. They do so in open, because the kernel locks the file or
@@ -29,12 +29,12 @@ int sync_await_in_open(struct content_task *task, struct err *ret);
  * appends a line with its CID to @ret. Returns 0, CONTENT_WAIT or -errno. */
 int sync_read_stored(struct content_task *task, const struct node *node, struct buf *ret);
 
-/* Passes on the @result of a change, but turns -ENOSPC and -EDQUOT into CONTENT_WAIT as long as
- * storing a version or collecting garbage can free space. */
+/* Returns @result, the result of an operation such as a write, but turns -ENOSPC and -EDQUOT into
+ * CONTENT_WAIT as long as storing a version or collecting garbage can free space. */
 int sync_await_room(struct content_task *task, int result);
 
 /* Applies backpressure before a write. Returns CONTENT_WAIT if more data would leave Kubo no disk
- * space for the pending version, and otherwise 0. */
+ * space for the changes that are being stored, and otherwise 0. */
 int sync_pace_writer(struct content_task *task);
 
 /* Returns how many bytes the redo log must leave free on its disk. @arg is the struct content. */

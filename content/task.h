@@ -55,8 +55,9 @@ struct task_run {
 	bool awaits_bulk;
 	/* The first and the last block that the run has found missing; NULL if there was none. */
 	struct block *first_awaited, *last_awaited;
-	/* Identifies the version that the run reads, if Kubo has only a part of that version
-	 * (named_pin.incomplete). Otherwise it is 0. */
+	/* The named_pin.incomplete of the version that the run reads: a hash of its CID if Kubo may
+	 * have only a part of it, and otherwise 0. If a block cannot be fetched, it tells which
+	 * version to avoid (name_mark_stalled). */
 	uint64_t incomplete_version;
 };
 
@@ -67,9 +68,11 @@ struct task_progress {
 	uint64_t second_node;
 	/* The task waits only CONTENT_MOMENT_MS for a block, in place of CONTENT_TIMEOUT_MS. */
 	bool has_short_timeout;
-	/* A failed wait of this task was already charged to the caller's budget (guess.h). */
+	/* A timeout of this task was already counted in miss_budget.waits (guess.h), so later runs
+	 * must not count it again. */
 	bool has_counted_wait;
-	bool has_listed;       /* The task has called content_list. */
+	/* The task has called content_list, so a later run must not restart the listing. */
+	bool has_listed;
 	bool lists_later_page; /* The task lists a folder from an offset other than 0. */
 	bool removes_stored;   /* The task removes a folder with CONTENT_REMOVE_STORED_TREE. */
 	/* The task waits until the cluster has all changes before this sequence number of the redo
@@ -104,8 +107,9 @@ struct content_task {
 	/* The posting thread can afford to wait for the disk, so content_post may run the task
 	 * directly although @changes is set. */
 	bool changes_at_once;
-	/* The task calls content_close. Programs do not wait for a close, so if @changes is set
-	 * too, no task that is posted later may run before this one. */
+	/* The task calls content_close. close(2) returns before this task has run, but the
+	 * program's next call must find the file closed. So if @changes is set too, no task that is
+	 * posted later may run before this one. */
 	bool closes;
 	/* The run callback sets this to cancel the task: the operation then returns -EINTR instead
 	 * of waiting. A task that waits for blocks or versions runs at least every 100 ms. */
@@ -158,8 +162,8 @@ int task_yield(struct content_task *task);
  * stopping, or -EINTR if the task was interrupted. */
 int task_may_wait(struct content_task *task);
 
-/* Returns whether a failure at the monotonic time @failed_ms is recent enough to be the task's
- * result without a retry. Returns false if @failed_ms is 0. */
+/* Returns whether a fetch that failed at the monotonic time @failed_ms is so recent that the task
+ * gets the same error, without a new fetch. Returns false if @failed_ms is 0. */
 bool task_accepts_failure(const struct content_task *task, int64_t failed_ms);
 
 /* Fills @ret with the user and program of the task, for the audit log. Leaves ret->other_uids

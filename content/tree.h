@@ -29,18 +29,22 @@ struct content_open {
 	/* ---- for folders ---- */
 
 	struct folder_listing listing;
-	bool is_listed;      /* @listing has all entries. */
-	bool looks_empty;    /* The folder is an earlier version that rm removes (earlier.h). */
-	uint64_t prefetched; /* index of the first entry whose prefetch has not finished */
-	uint64_t requested;  /* index of the first entry whose prefetch has not started */
+	bool is_listed; /* @listing has all entries. */
+	/* The folder is an earlier version that rm has opened. It is listed as empty, so that rm
+	 * removes it with one rmdir (earlier.h). */
+	bool looks_empty;
+	/* For content_prefetch_page: the index of the first entry whose prefetch has not
+	 * finished. */
+	uint64_t prefetched;
+	uint64_t requested; /* index of the first entry whose prefetch has not started */
 };
 
 /* The number of recent hard links that are remembered. */
 #define RECENT_LINKS 64
 
-/* A hard link in files/ is really a copy. But programs such as git check that a new link has the
- * inode number of its source. So the thread that made the link sees that number until @until_ms, or
- * until one of the two files changes. */
+/* The record of one recent link(2). A hard link in files/ is really a copy. But programs such as
+ * git check that a new link has the inode number of its source. So the thread that made the link
+ * sees that number until @until_ms, or until one of the two files changes. */
 struct recent_link {
 	uint64_t copy, source; /* node numbers */
 	int64_t copy_ctime_ns, source_ctime_ns;
@@ -63,8 +67,8 @@ struct content_open *tree_new_open(struct content_task *task);
 int tree_end_open(struct content_task *task, struct content_open *open, int result,
 		  struct content_open **ret);
 
-/* Closes and frees @open. @by_program is true for a regular close. If it is false, a file that was
- * being written from scratch stays unfinished, and is not stored. */
+/* Closes and frees @open. @by_program is true for a regular close. If it is false, as at shutdown,
+ * a file that was being written from scratch stays unfinished, and is not stored. */
 void tree_free_open(struct content *content, struct content_open *open, bool by_program);
 
 /* Frees all files and folders that are still open at shutdown. */

@@ -12,9 +12,9 @@
 #include "content/content.h"
 #include "util/bump.h"
 
-/* The request starts only when this many bytes are buffered, or at the commit. The upload of a
- * version that turns out to be unnecessary is seldom larger, so it is discarded without a
- * request. */
+/* The request starts only when this many bytes are buffered, or at upload_commit. A build can find
+ * out at its end that nothing has changed. It has seldom produced more than this by then, so its
+ * blocks can be discarded before Kubo sees them. */
 #define UPLOAD_FIRST_BYTES ((size_t)1 << 20)
 
 struct upload {
@@ -26,12 +26,14 @@ struct upload {
 	struct bump memory;        /* storage for the CIDs and names of @entries */
 };
 
-/* Adds the block @cid with its @n bytes to the upload. Returns 0 or -errno. */
+/* Adds the block @cid with its @n bytes to the upload. The block may stay in a buffer until
+ * upload_commit. Returns 0 or -errno. */
 int upload_block(struct upload *upload, const struct cid *cid, const void *data, size_t n);
 
 /* Completes the upload, and waits until Kubo has pinned its blocks. With @syncs, also waits until
- * they are on Kubo's disk. Returns 1 with the hold in @ret, which the caller must release through
- * @cluster; 0 if the upload has no blocks; or -errno. */
+ * they are on Kubo's disk, unless Kubo runs on another machine, whose disk cannot be synced.
+ * Returns 1 with the hold in @ret, which the caller must release through @cluster; 0 if the upload
+ * has no blocks; or -errno. */
 int upload_commit(struct upload *upload, const struct content_cluster *cluster, bool syncs,
 		  struct hold *ret);
 

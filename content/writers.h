@@ -4,7 +4,7 @@
  *
  * The file files/writers in the data folder has the last number of each writer of this peer. It is
  * a table of fixed size, in which a new writer can overwrite another one. That is safe: a peer that
- * has forgotten a writer begins a new one.
+ * has forgotten a writer chooses a new random ID, so it never uses a stamp twice.
  *
  * Threads: any; the module has its own lock.
  */

@@ -40,7 +40,8 @@ struct batch_head {
 	uint32_t data, data_at;
 	uint64_t data_sum; /* checksum of the bytes in the data file */
 	uint64_t seq;      /* sequence number: 1 above that of the previous batch */
-	/* All batches up to this sequence number were on disk when this batch was written. */
+	/* All batches up to this sequence number were on disk when this batch was written. A replay
+	 * uses this to tell damage from the loss of unsynced batches in a power failure. */
 	uint64_t synced;
 };
 
@@ -71,7 +72,8 @@ bool batch_find(const uint8_t *file, size_t n, size_t from, struct batch *ret);
 
 /* What a record does to the map. */
 enum record_op {
-	/* Adds or replaces an item. An extent also replaces the ranges that it overlaps. */
+	/* Adds or replaces an item. An extent (a byte range of a file) also replaces the parts of
+	 * older extents that it overlaps. */
 	RECORD_PUT = 1,
 	RECORD_DELETE, /* deletes the item with the key */
 	/* Deletes all items with the key's kind and id whose sequence number is at most

@@ -2,7 +2,8 @@
  * Builds the IPFS blocks in which a snapshot of the overlay differs from its bases, the pinned
  * content below it (overlay.h). The work grows with the changes, not with the size of the changed
  * files and folders. Content that was written on this peer gets the same CIDs as with "ipfs add".
- * The *first block* of a file or folder is the root of its tree of blocks.
+ * The *first block* of a file or folder is the root of its tree of blocks. *Stamps* are metadata
+ * for merging, which say which version wrote an entry (stamping.h).
  *
  * A build is used by one thread, without the lock of the overlay. It owns the memory of all links
  * and blocks that it returns, until build_deinit. Functions that return int return 0 or -errno
@@ -39,12 +40,14 @@ struct built {
 	uint64_t number, content;
 	uint64_t size;    /* file size in bytes */
 	struct link link; /* the content of the entry in the new version */
-	/* Equal to @link, except for a folder whose only change is an mtime caused by temporary
-	 * entries, which were added and removed again. For such a folder, @untouched links to its
-	 * base. */
+	/* Normally equal to @link. If entries were added to a folder and removed again, as with a
+	 * lock file, only its mtime has changed. @untouched then links to the folder's base, since
+	 * that alone is no reason for a new version. */
 	struct link untouched;
 	bool is_folder;
-	bool keeps_base; /* the version keeps the entry that the parent folder's base has */
+	/* The file was damaged in the log, so the version keeps the entry as it is in the base of
+	 * the parent folder. */
+	bool keeps_base;
 };
 
 /* The state of one build. The caller zeroes it, and sets the inputs up to @resends. */
@@ -53,8 +56,9 @@ struct build {
 	const struct map *map;  /* the snapshot to build */
 	const struct overlay_limits *limits;
 	const struct version_io *io;
-	/* The sequence number of the previous version if Kubo still has its blocks, so that files
-	 * can be built on their inode.built. Otherwise 0. */
+	/* The sequence number of the previous version if Kubo still has its blocks, and otherwise
+	 * 0. Files are then built on their content in that version (inode.built), so that the same
+	 * bytes are not uploaded again. */
 	uint64_t trusted;
 
 	bool stamps; /* the result will be stamped or merged (stamping.h) */
@@ -65,23 +69,27 @@ struct build {
 	 * block of a file is then cached like that of a folder. */
 	bool is_one_file;
 
-	struct buf early_holds; /* array of the struct hold that version_io.take_leaf has added */
+	/* An array of struct hold: the temporary pins of reused blocks that were uploaded while
+	 * their file was being written (version_io.take_leaf). */
+	struct buf early_holds;
 	struct bump memory;     /* arena for CIDs, names and cached blocks */
 	struct byte_map blocks; /* the block cache: struct known_block, by CID */
 	struct buf results;     /* array of struct built, parents before their children */
-	struct link zeros[BUILD_DEPTH_MAX + 1]; /* cached full trees of zeros, by height */
+	/* For holes in files: the full tree of zero bytes of each height, which is built once. */
+	struct link zeros[BUILD_DEPTH_MAX + 1];
 };
 
 /* ---- build.c ---- */
 
 /* Builds the top-level name @name, and fills @build->results, which stays empty if the snapshot
- * lacks the name. Returns 0 or -errno. Returns 1 if the name equals its base except for folder
- * mtimes caused by temporary entries: all results then have their @untouched links, and no uploaded
- * block is needed. */
+ * lacks the name. Returns 0 or -errno. Returns 1 if only the mtimes of folders have changed,
+ * because entries were added and removed again. All results then have their built.untouched links,
+ * and the caller can discard the upload. */
 int build_name(struct build *build, const char *name);
 
-/* Gives the root of the build another CID by advancing its mtime by a nanosecond. @untimed_ns is
- * the mtime to start from if the root block stores none. */
+/* Gives the root of the build another CID by advancing its mtime by a nanosecond. This is needed if
+ * another name has the same CID, because a CID can have only one pin. @untimed_ns is the mtime to
+ * start from if the root block stores none. */
 int build_other_root(struct build *build, int64_t untimed_ns);
 
 /* Adds the @stamp of a version to the first block of @root, so that the version has a unique CID.
@@ -153,7 +161,8 @@ int build_true_name(struct build *build, const struct cid *folder, const char **
 
 /* Adds a new block to the version, and sets @ret to its link. @below is the total size of the
  * blocks below it. Folder blocks wait in the cache for build_send, since later steps replace many
- * of them. File blocks are uploaded at once. */
+ * of them. File blocks go directly to version_io.put_block, which may buffer them;
+ * build.is_one_file has the exception. */
 int build_put(struct build *build, const struct buf *block, uint64_t below, struct link *ret);
 
 /* Uploads the cached blocks that are reachable from @root and were not uploaded yet. */
@@ -161,9 +170,10 @@ int build_send(struct build *build, const struct link *root);
 
 /* ---- build_file.c ---- */
 
-/* Builds a file of @size bytes with the mode and mtime of @attr. Applies to @base the extents with
- * the id @content whose sequence number is above @after. Returns 0, -errno, or 1 if the bytes are
- * those of @base and nothing was built. */
+/* Builds a file of @size bytes with the mode and mtime of @attr. Its bytes are those of @base,
+ * overlaid with the extents (written ranges) whose sequence number is above @after. @content is the
+ * file's inode.content, the key of its extents. Returns 0, -errno, or 1 if the bytes are those of
+ * @base and nothing was built. */
 int build_file(struct build *build, uint64_t content, uint64_t after, const struct base *base,
 	       uint64_t size, const struct unixfs *attr, struct link *ret);
 
@@ -182,13 +192,15 @@ struct folder_edit {
 
 /* Builds a folder by applying @n edits to @base, and reorders @edits. The edits have the names that
  * programs see. @attr has the new mode and mtime, or is NULL to keep those of the base. Sets
- * *@ret_differs if the @untouched link of any edit differs from the entry in the base. */
+ * *@ret_differs if an entry has really changed, which means that the folder_edit.untouched of an
+ * edit differs from the entry in the base. */
 int build_folder(struct build *build, const struct base *base, struct folder_edit *edits, size_t n,
 		 const struct unixfs *attr, struct link *ret, bool *ret_differs);
 
 /* Builds a folder like build_folder, and writes @stamps and the stamps of the entries into its
- * blocks. The edits have the names that blocks store. Unedited entries keep their stamps if these
- * were written for the same folder, which @stamps->born identifies. */
+ * blocks. The edits have the names as blocks store them, not the short forms that programs see for
+ * names that Linux cannot hold. Unedited entries keep their stamps if these were written for the
+ * same folder, which @stamps->born identifies. */
 int build_stamped_folder(struct build *build, const struct link *base, struct folder_edit *edits,
 			 size_t n, const struct unixfs *attr, const struct block_stamps *stamps,
 			 struct link *ret);

@@ -1,7 +1,11 @@
 /*
  * The table of the top-level names of files/ that have changes in the overlay, and the schedule by
- * which they are stored. overlay.h defines the terms. This state is in memory only; what has to
- * survive a restart is in struct name_state.
+ * which they are stored. A version of a name is *safe* when a peer that is to keep it has all of
+ * its blocks. It is then *retired*: its changes leave the overlay. A *draft* is a file that is
+ * still being written from scratch. *Sequence numbers* count the batches of the redo log. overlay.h
+ * defines the other terms.
+ *
+ * The table is in memory only; what has to survive a restart is in struct name_state.
  *
  * The caller holds the lock of the overlay. The overlay owns each struct change, and changes_sweep
  * frees it.
@@ -33,8 +37,8 @@ struct change_caller {
 
 /* The progress of storing one top-level name. A change makes the name *dirty*. Then a version is
  * built, pinned, and retired when it is safe. Afterwards the name is *idle*: only drafts and folder
- * mtimes can be left in the overlay. The struct exists while the name has an ITEM_NAME, or a file
- * below it is open for writing. */
+ * mtimes can be left in the overlay. The struct exists while the map has the name's struct
+ * name_state (an ITEM_NAME), or a file below it is open for writing. */
 struct change {
 	struct hash_link by_name; /* in changes.by_name */
 	struct list link;         /* in changes.all */
@@ -52,12 +56,15 @@ struct change {
 	/* The local Kubo holds the new blocks of the pending version, so the next version can reuse
 	 * them. */
 	bool trusted;
-	bool rebuild;     /* the pending version cannot become safe, and has to be built again */
-	struct buf holds; /* array of struct hold, which protect the uploaded blocks */
+	bool rebuild; /* the pending version cannot become safe, and has to be built again */
+	/* An array of struct hold: the temporary pins in Kubo that protect the uploaded blocks. */
+	struct buf holds;
 	unsigned held_versions; /* number of versions that have added to @holds */
 	size_t next_hold;       /* round-robin counter that selects the next hold to check */
 	struct buf built;       /* inode numbers of the pending version, children before parents */
-	unsigned superseded;    /* number of consecutive versions replaced before they were safe */
+	/* The number of consecutive versions that were replaced before they were safe. The higher
+	 * it is, the longer the next version is delayed. */
+	unsigned superseded;
 
 	/* The bytes written and the number of changes since the last snapshot. */
 	uint64_t bytes, count;
@@ -69,18 +76,22 @@ struct change {
 	int64_t tried_ms;   /* when the last attempt ended */
 	int64_t asked_ms;   /* when a program last began to wait for a version */
 	int64_t failing_ms; /* when attempts began to fail; 0: they are not failing */
-	int64_t follow_ms;  /* earliest time to retry a rebase that has failed */
+	/* The earliest time to retry after moving the name to another peer's version has failed
+	 * (overlay_rebase). */
+	int64_t follow_ms;
 
 	bool busy;         /* an attempt to store the name is running */
 	int status;        /* result of the last attempt: 0 or -errno */
 	struct err *error; /* reason of the last failed attempt, or NULL */
 
-	/* Set by the caller when an upload fails because Kubo's disk is full: the bytes that the
-	 * upload needs, and redo.live_data at that time. @lacked_bytes is 0 if the last upload did
-	 * not fail for that reason. */
+	/* The publisher sets these when an upload fails because Kubo's disk is full. @lacked_bytes
+	 * is the space that the upload needs, or 0 if the last upload did not fail for that reason.
+	 * @lacked_live is redo.live_data at that time: if that has shrunk since, the files that did
+	 * not fit may be gone. */
 	uint64_t lacked_bytes, lacked_live;
 
-	/* The other top-level name of the last move of content to or from this name, or NULL. */
+	/* After a move such as `mv a/x b/`, a and b are each other's partner, so that b can be
+	 * stored first. Only the last move counts. NULL if there was none. */
 	struct change *partner;
 	/* Sequence number of the move to @partner; 0 if this name was its target. */
 	uint64_t moved_away;
@@ -146,8 +157,8 @@ int64_t changes_safe_until(const struct overlay *overlay);
  * NULL, with INT64_MAX, if no attempt is scheduled. */
 struct change *change_next(struct overlay *overlay, int64_t *ret_due_ms);
 
-/* Returns whether a new version of the name is due, and does not have to wait for @change->partner,
- * to or from which content was moved. */
+/* Returns whether a new version of the name is due and may be built now. After a move between two
+ * names, one may have to wait for a version of the other (change.partner). */
 bool change_may_build(const struct overlay *overlay, const struct change *change);
 
 /* Requests that the changes of the name before the sequence number @seq are stored at once, for a

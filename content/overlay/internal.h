@@ -1,6 +1,10 @@
 /*
  * The functions that the files of content/overlay/ share, and the order of these files. The caller
- * holds the lock of the overlay. overlay.h defines the terms.
+ * holds the lock of the overlay. The *open batch* is the atomic change of the redo log that
+ * redo_begin has begun. A name is *dirty* if it has changed since its last version. A *draft* is a
+ * file that is being written from scratch. A *lineage* is a version vector. A *base* is the pinned
+ * content that changes apply to, and a *whiteout* hides a name of it. overlay.h defines the other
+ * terms.
  *
  * Each file calls only files that are listed before it, and no file calls into content/ except
  * through struct redo_disk, struct overlay_base and struct version_io.
@@ -65,8 +69,9 @@ int overlay_commit(struct overlay *overlay, const void *data, size_t n);
  * the clock has not advanced. */
 void inode_set_ctime(const struct overlay *overlay, struct inode *inode);
 
-/* Copies the attributes and the base of an inode that leaves the overlay to its node, if it has
- * one. @folder is the CID of its parent folder, or NULL if that is unknown. */
+/* Call it when @inode leaves the overlay. Copies its attributes and base to the struct node with
+ * the same number, if there is one, which describes the file from then on. @folder is the CID of
+ * its parent folder, or NULL if that is unknown. */
 void inode_save_to_node(struct overlay *overlay, const struct inode *inode,
 			const struct cid *folder);
 
@@ -95,8 +100,8 @@ int name_read_lineage(const struct overlay *overlay, const char *name, enum line
 void name_put_lineage(struct overlay *overlay, const char *name, enum lineage_of which,
 		      const struct lineage *lineage);
 
-/* Adds records to the open batch that make the lineage @from_which of the name @from the lineage
- * @to_which of the name @to, and delete the source. Does nothing if @from lacks the lineage. */
+/* Adds records to the open batch that move a lineage from the slot @from_which of the name @from to
+ * the slot @to_which of the name @to. Does nothing if @from lacks the lineage. */
 void name_move_lineage(struct overlay *overlay, const char *from, enum lineage_of from_which,
 		       const char *to, enum lineage_of to_which);
 
@@ -129,9 +134,9 @@ int change_begin(struct overlay *overlay, const char *name, const struct cid *ba
  * the name. Does nothing if @change is NULL. Returns 0 or -errno. */
 int change_touch(struct overlay *overlay, struct change *change);
 
-/* Records that @to is about to get content of @from, so that the pins with that content do not
- * expire until @to is safe. @from is NULL for content that is not in the overlay. Returns 0 or
- * -errno. */
+/* Records that content of the top-level name @from is about to be moved or linked into @to. No
+ * blocks are copied, so the pins that have them must not expire until the cluster has stored @to.
+ * @from is NULL for content that is not in the overlay. Returns 0 or -errno. */
 int change_borrow(struct overlay *overlay, struct change *to, struct change *from);
 
 /* Records that content is about to move between two names: calls change_borrow, and schedules @from
@@ -171,15 +176,17 @@ bool draft_begins_with(int flags);
  * with redo_put_inode. */
 void draft_begin(struct overlay *overlay, struct inode *inode, const struct inode *previous);
 
-/* Calls change_touch for the name whose versions contain @inode, if any do. Call it before
- * beginning a batch that changes the inode. Returns 0 or -errno. */
+/* Marks the top-level name dirty whose versions contain @inode (change_touch). Does nothing if
+ * versions omit the inode, as they do an unlinked file. Call it before beginning a batch that
+ * changes the inode. Returns 0 or -errno. */
 int inode_touch(struct overlay *overlay, const struct inode *inode);
 
 /* Counts @n bytes that were written to @inode towards the size at which the next version is due. */
 void inode_count_bytes(struct overlay *overlay, const struct inode *inode, uint64_t n);
 
-/* Marks the top-level name of @inode dirty, and also its NAME.partial-ID if that is a top-level
- * name. Call it before beginning a batch that uses draft_end. Returns 0 or -errno. */
+/* Marks the top-level name of @inode dirty. If a draft directly in files/ was stored as
+ * NAME.partial-ID, that is a top-level name of its own, and is marked too. Call it before beginning
+ * a batch that uses draft_end. Returns 0 or -errno. */
 int draft_prepare_end(struct overlay *overlay, const struct inode *inode);
 
 /* Turns a draft into an ordinary file, and adds the records for that to the open batch. The caller
@@ -214,7 +221,8 @@ int overlay_copy_up(struct overlay *overlay, struct node *node, bool edits, stru
 /* Returns -EPERM, with the reason that content which is not UnixFS cannot be changed. */
 int overlay_refuse_opaque(struct overlay *overlay);
 
-/* Fills @ret with the inode that a copy-up would give @node, whose pinned content is at @place. */
+/* Fills @ret with the inode that overlay_copy_up would give @node, whose pinned content is at
+ * @place. */
 void inode_of_base(const struct node *node, const struct place *place, struct inode *ret);
 
 /* ---- files.c ---- */
@@ -234,6 +242,7 @@ struct version_io;
 int retire_note(struct overlay *overlay, struct change *change, const struct build *build,
 		uint64_t seq, bool has_times);
 
-/* Retires the pending version of the name, which must be safe: its CIDs become the bases, and the
- * items that it includes leave the overlay. May release the lock. Returns 0 or -errno. */
+/* Call it when a peer has all blocks of the name's last version. The CIDs of that version become
+ * the bases, and the items that it includes leave the overlay. May release the lock. Returns 0 or
+ * -errno. */
 int retire_version(struct overlay *overlay, struct change *change, const struct version_io *io);

@@ -1,7 +1,11 @@
 /*
  * The values of the overlay's items (inodes, folder entries, extents and the states of top-level
- * names), and their encoding, which is the same in the map and in the redo log. overlay.h defines
- * the terms.
+ * names), and their encoding, which is the same in the map and in the redo log.
+ *
+ * A *base* is the pinned content that changes apply to. *Sequence numbers* count the batches of the
+ * log. A version is *pending* from its build until a peer that is to keep it has all of its blocks.
+ * It is then *safe*, and is *retired*: its changes leave the overlay. overlay.h defines the other
+ * terms.
  *
  * Pure functions, for any thread that may read the map. Decoded values are copies; returned items
  * belong to the map.
@@ -62,8 +66,8 @@ struct draft {
 	int64_t since_ns; /* wall-clock time at which the draft began; 0: the file is no draft */
 	bool closed;      /* a descriptor of the file was closed after the last write */
 	enum draft_flaw flaw;
-	/* The ID in the name NAME.partial-ID, under which versions contain the draft; 0 if they do
-	 * not contain it. */
+	/* Versions contain an old or large draft under the separate name NAME.partial-ID. This is
+	 * that ID, or 0 if they do not contain the draft. */
 	uint32_t partial;
 };
 
@@ -95,8 +99,10 @@ struct inode {
 struct entry {
 	/* Inode number; 0 makes the entry a whiteout, which hides the name in the base. */
 	uint64_t child;
-	bool covers;  /* the folder's base may have this name, so a removal needs a whiteout */
-	bool partial; /* the entry is the NAME.partial-ID of a draft, which only versions contain */
+	bool covers; /* the folder's base may have this name, so a removal needs a whiteout */
+	/* The entry is the NAME.partial-ID of an incompletely written file. Versions contain it,
+	 * but programs on this peer do not see it. */
+	bool partial;
 };
 
 /* A byte range of a file that was written or zeroed: the value of an ITEM_EXTENT. */
@@ -111,7 +117,9 @@ struct extent {
  * ITEM_NAME. */
 struct name_state {
 	struct cid base; /* the pin that the next version replaces; undefined if the name is new */
-	struct cid origin; /* the pin to which the bases of the name's inodes belong */
+	/* The pin from which unchanged content is read. @base advances when a version is pinned,
+	 * but @origin only when that version is retired. */
+	struct cid origin;
 
 	/* The sequence number of a recent change. It is updated at least for the first change after
 	 * each snapshot, so it shows whether a version includes all changes. */
@@ -120,8 +128,9 @@ struct name_state {
 	/* The sequence number of the last removal of the name that no pinned version includes yet,
 	 * or 0. */
 	uint64_t ended;
-	/* The sequence number at which the name lost the lineage of @base, or 0. If it is set, the
-	 * next version replaces that pin without claiming to include its edits. */
+	/* The sequence number at which the name lost the lineage (version vector) of @base, for
+	 * example because a rename took it to another name; or 0. If it is set, the next version
+	 * replaces that pin without claiming to include its edits. */
 	uint64_t abandoned;
 
 	/* The sequence number of the pending version, which is built but not retired; 0 if there is
@@ -133,7 +142,8 @@ struct name_state {
 	struct cid source; /* the pin that the content was moved or restored from, or undefined */
 	bool pinned;       /* the pending version has reached the pinset */
 	/* When the pending version was built, its CID was already pinned as an earlier version of
-	 * the name. */
+	 * the name. So finding it among the earlier versions does not prove that the request to pin
+	 * it has succeeded. */
 	bool was_earlier;
 
 	/* Unix seconds. All changes before @safe_s are safely stored, and the pending version
@@ -142,11 +152,12 @@ struct name_state {
 	/* A lower bound, in Unix seconds, for the time of the changes that are not pinned yet. */
 	int64_t first_s;
 
-	/* Number of the inode that was last renamed away from this name, or 0. */
+	/* After `mv a b` directly in files/, the state of a has the number of the moved inode here,
+	 * so that its lineages can follow it to b. Otherwise 0. */
 	uint64_t moved_root;
 	bool moved;      /* if the name is gone, it was renamed, not removed */
 	bool borrows;    /* the name may have content that came from other top-level names */
-	bool partial;    /* the name is the NAME.partial-ID of a draft */
+	bool partial;    /* the name is the NAME.partial-ID of an incompletely written file */
 	bool has_drafts; /* the name contained drafts when its last version was retired */
 	/* The name was imported from a local copy that release 8444df97 left on disk, and that copy
 	 * may still exist. */

@@ -2,6 +2,9 @@
  * The state of one version of a top-level name while it is being built. Private to version.c, which
  * owns the job, and version_stamps.c, which has the functions below. Only the thread of the attempt
  * uses a job. It holds the lock of the overlay unless a function says otherwise.
+ *
+ * A *stamp* is the logical timestamp of a version, and a *lineage* is its version vector. Merging
+ * needs both (stamping.h).
  */
 #pragma once
 
@@ -26,7 +29,7 @@ struct job {
 	struct lineage before;  /* the lineage of the version that the user has edited */
 	struct lineage lineage; /* the lineage of the new version, even if it gets no stamps */
 	bool follows_removed;   /* @before is the last version of a folder that was removed */
-	bool follows_unsafe;    /* @before is a version that is not retired yet */
+	bool follows_unsafe;    /* the changes of the version @before are still in the overlay */
 	bool has_lost_before;   /* the blocks of the version @before can no longer be read */
 	/* The new stamp for job_record_stamp; its number is 0 if there is none. */
 	struct stamp stamp;
@@ -39,8 +42,8 @@ static inline struct built *job_root(const struct job *job)
 	return (struct built *)(void *)job->build.results.data;
 }
 
-/* Transfers the lineages from the old to the new name if @change is either side of a top-level
- * rename. Call it before taking the snapshot. Returns 0 or -errno. */
+/* After `mv a b` directly in files/, moves the lineages of a to b. @change may be either name. Call
+ * it before taking the snapshot. Returns 0 or -errno. */
 int change_follow_rename(struct overlay *overlay, struct change *change);
 
 /* Sets @job->before, and decides whether the build prepares for stamps. Call it when the snapshot
@@ -56,5 +59,6 @@ int job_stamp(struct job *job);
 int job_record_stamp(struct job *job);
 
 /* Drops the lineage of a previous version whose blocks are lost (@job->has_lost_before), and
- * schedules a rebuild on the last safe version. Returns 0 or -errno. */
+ * schedules a rebuild on the last version that the cluster has stored completely. Returns 0 or
+ * -errno. */
 int job_abandon_before(struct job *job);

@@ -11,7 +11,7 @@
 #include "content/overlay/redo.h"
 
 /* The maximum number of log ranges in a leaf. A leaf that is written sequentially can cross the end
- * of one segment. */
+ * of one log segment, and then has two. */
 #define LEAF_PIECES 2
 
 /* The position of a leaf in its file and in the log. The struct has no padding, so memcmp compares

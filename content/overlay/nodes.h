@@ -26,7 +26,7 @@
 enum node_role {
 	NODE_PLAIN,    /* an ordinary file, folder or symbolic link */
 	NODE_VERSIONS, /* the folder NAME~versions, which lists earlier versions */
-	NODE_STORED,   /* the virtual file NAME~stored */
+	NODE_STORED,   /* NAME~stored, whose readers wait until the cluster has NAME */
 	NODE_BY_CID,   /* the internal folder CONTENT_BY_CID, whose entries are named by CID */
 };
 
@@ -56,20 +56,23 @@ struct node {
 	uint64_t under;
 
 	/* The last user, other than root and the user of this process, who created the node or set
-	 * its mode; 0 if there is none. Only the files of content/ use this field and the following
-	 * ones. */
+	 * its mode; 0 if there is none. The mount can show that user as the owner. This field and
+	 * the following ones belong to content/; the overlay does not use them. */
 	uid_t guest;
-	/* The guessed file size that programs saw since the last open, or 0. */
+	/* The size that was guessed and shown to programs since the last open, because the file's
+	 * root block was missing; or 0. If it was too small, the next open fails. */
 	uint64_t guessed_size;
 	bool shows_guess; /* the kernel still caches a guessed size for the file */
-	/* The thread of an `rm -r` that skips the pinned entries of this folder, or 0. */
+	/* The thread of an `rm -r` from which the pinned entries of this folder are hidden, because
+	 * their blocks are unavailable (content/guess.h); or 0. */
 	pid_t remover;
 	/* The monotonic time at which the kernel was last allowed to cache the node's name
 	 * (content/leases.h); 0 if it has no such lease. */
 	int64_t leased_ms;
 	bool had_lease;  /* the kernel was allowed to cache the name at some time */
 	bool was_opened; /* the file was opened, so the kernel may cache its pages */
-	/* A folder NAME~versions exists until this monotonic time even if it is empty. */
+	/* A folder NAME~versions exists until this monotonic time even if it is empty, so that the
+	 * rm which has removed its last version can finish. */
 	int64_t stays_until_ms;
 	/* Read-ahead for a listed folder of small files: the number of lookups until all its blocks
 	 * are fetched with one request (content/bulk.h). 0 if no such request is planned. */

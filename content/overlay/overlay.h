@@ -13,7 +13,9 @@
  *   version          the content of a top-level name at one snapshot
  *   attempt          one run of version_attempt, which builds, pins or checks a version
  *   safe             A version is safe when a peer that is to keep it has all of its blocks.
- *   retire           to drop the changes that a safe version includes from the overlay
+ *                    That can be this peer. A version whose pin was removed also counts as safe.
+ *   retire           to drop the changes that a safe version includes from the overlay. (In
+ *                    cluster/versions/, the word means to make a pin an earlier version.)
  *   pending          A version is pending from its build until it is retired.
  *   draft            a file that a program has created or emptied, and writes from scratch. Until
  *                    it is complete, versions have the previous content, or omit a new file.
@@ -43,7 +45,8 @@
  *   8. Programs see the overlay, and where that has nothing, the base of the inode.
  *   9. An operation reads first, and then commits one batch. Earlier batches, such as those of a
  *      copy-up, change nothing that programs see.
- *  10. A change leaves the overlay only when a version that includes it is safe.
+ *  10. A change leaves the overlay only when a version that includes it is safe, or when the
+ *      pin of that version was removed (version_io.is_safe).
  */
 #pragma once
 
@@ -97,9 +100,9 @@ struct overlay_base {
 	 * overlay_hides), and -ENOTEMPTY otherwise. */
 	int (*check_empty)(void *arg, const struct place *place);
 
-	/* Reads the lineage of the pin @cid, which has the top-level name @name. A pin without
-	 * stamps gets that of lineage_of_origin. @ret stays empty if @name is only an alias of the
-	 * pin, such as NAME~abcd1234. */
+	/* Reads the lineage of the pin @cid, which has the top-level name @name. For a pin without
+	 * stamps, it is derived from the CID and the name (lineage_of_origin). @ret stays empty if
+	 * @name is only an alias of the pin, such as NAME~abcd1234. */
 	int (*lineage)(void *arg, const char *name, const struct cid *cid, struct lineage *ret);
 
 	/* Decides whether a top-level name may enter the overlay, and returns -errno to refuse.
@@ -111,16 +114,17 @@ struct overlay_base {
 	 * to another pin that the removal applies to. */
 	int (*may_remove)(void *arg, struct change *change, bool whole, struct cid *base);
 
-	/* Sets @change->caller before each change of a top-level name. @is_first says that this is
-	 * the first change since the last version. */
+	/* Is called before each change of a top-level name, and must record in @change->caller who
+	 * makes the change. @is_first says that this is the first change since the last version. */
 	void (*changed)(void *arg, struct change *change, bool is_first);
 };
 
 /* The size limits and delays of an overlay. */
 struct overlay_limits {
 	uint64_t memory; /* maximum bytes of memory for items and names */
-	/* A name is stored at once after this many written bytes or changes. A draft that reaches
-	 * @version_bytes is stored as NAME.partial-ID. */
+	/* A name is stored without waiting for @quiet_ms after this many written bytes or changes.
+	 * A draft that reaches @version_bytes is stored although it is incomplete, under the
+	 * separate name NAME.partial-ID. */
 	uint64_t version_bytes, version_changes;
 	/* A name is stored @quiet_ms after its last change, and at the latest @busy_ms after its
 	 * first. A draft that is older than @busy_ms is stored as NAME.partial-ID. */
@@ -208,8 +212,8 @@ int overlay_lookup(struct overlay *overlay, uint64_t folder, const char *name, s
 /* Refreshes @node->attr. Returns -ESTALE if the path of a folder no longer leads to it. */
 int overlay_attr(struct overlay *overlay, struct node *node);
 
-/* Replaces the guessed size of a file by the size in its first block. Unless @strict is set, the
- * guess may stay if the block is unavailable. */
+/* If the size of a file was guessed because its first block was missing, reads that block and sets
+ * the real size. Unless @strict is set, the guess may stay if the block is unavailable. */
 int overlay_confirm_size(struct overlay *overlay, struct node *node, bool strict);
 
 /* Returns whether the overlay has an entry or a whiteout for @name in the folder @place, which
@@ -310,12 +314,13 @@ int overlay_read(struct overlay *overlay, const struct node *node, uint64_t off,
 
 /* ---- drafts.c ---- */
 
-/* Adds the drafts that are older than overlay_limits.busy_ms to future versions, as
- * NAME.partial-ID. With @all, it adds drafts of any age. Empty drafts are skipped. */
+/* Makes future versions include the drafts that are older than overlay_limits.busy_ms, so that a
+ * long write also reaches the cluster. A draft of the file NAME appears there as NAME.partial-ID.
+ * With @all, it adds drafts of any age. Empty drafts are skipped. */
 int overlay_expose_drafts(struct overlay *overlay, bool all);
 
-/* Calls @each for the drafts that no program has open for writing. Stops at the first nonzero
- * result and returns it. */
+/* Calls @each for the drafts that no program has open for writing, such as those that a failed
+ * write or a crash has left. Stops at the first nonzero result and returns it. */
 int overlay_each_unfinished(struct overlay *overlay,
 			    int (*each)(void *arg, const struct change *change,
 					const struct inode *draft),
@@ -327,15 +332,17 @@ int overlay_each_unfinished(struct overlay *overlay,
  * Returns -EPROTONOSUPPORT if a later release has written the log. */
 int overlay_recover(struct overlay *overlay, struct err *e);
 
-/* Completes the recovery: zeroes the @n @damaged ranges, and marks their files as damaged drafts.
- * If overlay_recover leaves @overlay->log.unchecked set, the caller collects the ranges with
- * redo_verify for each segment. No version is built before this call. */
+/* Completes the recovery. If overlay_recover leaves @overlay->log.unchecked set, the caller runs
+ * redo_verify for each segment, and passes the @n ranges with wrong checksums as @damaged. They
+ * become zeros, and their files become damaged drafts, so that they replace no good file. No
+ * version is built before this call. */
 int overlay_end_check(struct overlay *overlay, const struct redo_range *damaged, size_t n);
 
 /* ---- import.c: before any program or attempt uses the overlay ---- */
 
-/* Begins to import a top-level name from a local copy that an earlier release has left on disk.
- * Adds the name, which the overlay must lack, as a whiteout with name_state.converted set. */
+/* Begins to import a top-level name from a local copy that an earlier release has left on disk. The
+ * overlay must not have the name yet. It starts as a whiteout, and name_state.converted is set
+ * until overlay_import_end. */
 int overlay_import_begin(struct overlay *overlay, const char *name, const struct name_state *state);
 
 /* Adds an imported inode, whose parent must have been added, and sets @inode->number and

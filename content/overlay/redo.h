@@ -2,7 +2,8 @@
  * The redo log (write-ahead log), which makes the changes of a map durable. Each change is one
  * *batch* of records with a sequence number, and is applied completely or not at all. The log is a
  * series of numbered *segments*. There is no checkpoint: a start replays all segments, and the
- * *cleaner* appends the live items of the oldest segment again, so that it can be deleted.
+ * *cleaner* appends the live items of the oldest segment again, so that the segment can be deleted.
+ * An *extent* is an item that maps a byte range of a file to bytes in the log.
  *
  * Invariants:
  *   1. Replaying the segments gives the map.
@@ -74,8 +75,8 @@ struct segment {
 	uint64_t live;      /* bytes of the data file that extents of the map refer to */
 	uint64_t data_seq;  /* sequence number of the last batch that added data */
 	uint64_t dead_seq;  /* sequence number of the batch at which @live became 0 */
-	/* A sequence number since which no item needs the segment's records; 0 until the cleaner
-	 * has found that. */
+	/* The sequence number at which the cleaner found that no item needs the segment's records
+	 * any more; 0 until then. */
 	uint64_t unused_seq;
 };
 
@@ -97,10 +98,15 @@ struct redo {
 
 	uint64_t seq;     /* sequence number of the last batch */
 	uint64_t changed; /* sequence number of the last batch that has records */
-	uint64_t frozen;  /* upper bound for the sequence numbers of all snapshots and versions */
-	uint64_t synced;  /* all batches up to this sequence number are on disk */
-	uint64_t marked;  /* the highest batch_head.synced that was written */
-	uint64_t proven;  /* the highest batch_head.synced that is itself on disk */
+	/* No snapshot or version has a higher sequence number than this. Only newer extents may be
+	 * joined with an adjacent write. */
+	uint64_t frozen;
+	uint64_t synced; /* all batches up to this sequence number are on disk */
+	/* Each batch records @synced in its header. This is the highest value written so far. */
+	uint64_t marked;
+	/* The highest value of @marked that has itself been synced. A replay after a power failure
+	 * knows that the batches up to this one were on disk. */
+	uint64_t proven;
 	/* The error of the first failed sync, or 0. It is permanent, because a later sync would not
 	 * prove that the data is on disk. */
 	int sync_error;
@@ -203,9 +209,9 @@ int redo_read(const struct redo *log, const struct extent *extent, uint64_t off,
 /* Makes all committed batches durable. May release the lock. Returns 0 or -errno. */
 int redo_sync(struct redo *log);
 
-/* Syncs the log at shutdown, and starts a new segment, which lets the next replay detect that the
- * previous one was truncated. Starts no segment if the map is empty. May release the lock. Returns
- * 0 or -errno. */
+/* Syncs the log at shutdown, and starts a new segment. If the previous segment later loses its end,
+ * the next replay can then detect the gap. Starts no segment if the map is empty. May release the
+ * lock. Returns 0 or -errno. */
 int redo_seal(struct redo *log);
 
 /* ---- redo_clean.c ---- */
@@ -223,7 +229,8 @@ struct redo_damage {
 	 * may belong to no inode. */
 	void (*suspect)(void *arg, uint64_t number);
 
-	/* Reports an inode whose batch was discarded because it followed corrupt unsynced bytes. */
+	/* Reports an inode whose change is lost, because the replay has cut the log at corrupt
+	 * unsynced bytes, and discarded all batches from there on. */
 	void (*discarded)(void *arg, const struct inode *inode);
 	void *arg;
 	bool found; /* set by the replay if the log is damaged */
@@ -243,8 +250,9 @@ struct redo_range {
  * checksum. Any thread may call it, without the lock. Returns 0 or -errno. */
 int redo_verify(const struct redo *log, uint32_t segment, struct buf *ret);
 
-/* Reads only the ITEM_NAME items of a log into a new map, which the caller releases. It writes
- * nothing, so another process may be using the log. Returns 0 or -errno. */
+/* Reads only the states of the top-level names (ITEM_NAME) of a log into a new map, which the
+ * caller releases. It writes nothing, so another process may be using the log. Returns 0 or
+ * -errno. */
 int redo_read_names(const struct redo_disk *disk, void *arg, struct map **ret);
 
 /* ---- private to content/overlay/ ---- */

@@ -1,7 +1,7 @@
 /*
  * Reads folders with the stamps of their entries (types/stamp.h), and finds where two folders
  * differ, for stamp_edit.c and merge.c. Only the necessary blocks are read, so the work grows with
- * the differences.
+ * the differences. A *stamp* identifies the version that wrote or changed an entry.
  *
  * A *unit* is a group of files that is merged as one: the database X with X-wal, X-shm and
  * X-journal. X is the *stem* of the unit. Any other file is a unit with one file.
@@ -103,8 +103,8 @@ extern const char *const unit_suffixes[UNIT_FILES];
  * duplicates. */
 void units_of_names(struct buf *names);
 
-/* Sets @ret to @stem followed by unit_suffixes[@file]. Returns 1, 0 if that name belongs to another
- * unit, or -errno. */
+/* Sets @ret to @stem followed by unit_suffixes[@file]. Returns 1 on success, or -errno. Returns 0
+ * if that name belongs to another unit, as the stem "a-wal" is itself a file of the unit "a". */
 int unit_file_name(struct build *build, struct entry_name stem, size_t file,
 		   struct entry_name *ret);
 
@@ -124,9 +124,9 @@ int stamped_edit_of(struct build *build, const struct block_stamps *folder, stru
 		    const struct stamped_entry *entry, struct folder_edit *ret);
 
 /* Completes a version with the content @root: adds the new stamp to @lineage and to the root block,
- * and sets @ret_root. On entry, @lineage has the pin's name and the included versions. Its list of
- * conflict copies is reduced to those that still exist, up to the limit of the list. Returns 0 or
- * -errno. */
+ * and sets @ret_root. On entry, the version vector @lineage has the pin's name and the versions
+ * that the new one includes. Conflict copies that no longer exist are removed from its list, and
+ * the list is cut to its maximum length. Returns 0 or -errno. */
 int stamped_finish(const struct stamping *stamping, const struct stamped_entry *root,
 		   struct lineage *lineage, struct link *ret_root);
 

@@ -57,9 +57,10 @@ struct merged {
 };
 
 /* Merges @n stamped versions, at least two, with the stamp from merge_next_stamp. Appends a struct
- * merged for the result to the empty buffer @ret. If the roots themselves conflict, as files
- * directly in files/ can, it appends one more for each conflict copy, whose new writer ID comes
- * from @own. The caller calls merged_free_all even after a failure. Returns 0 or -errno. */
+ * merged for the result to the empty buffer @ret. A conflict copy of the root itself, as of a file
+ * directly in files/, needs a pin of its own. So one more struct merged is appended for each such
+ * copy, stamped with a new writer ID from @own. The caller calls merged_free_all even after a
+ * failure. Returns 0 or -errno. */
 int merge_versions(const struct stamping *stamping, const struct lineage *heads, size_t n,
 		   const struct own_writers *own, struct buf *ret);
 

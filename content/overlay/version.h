@@ -1,6 +1,8 @@
 /*
- * Stores a top-level name of the overlay in the cluster, as a new version. overlay.h defines the
- * terms. A version goes through these steps, each of which can fail and be retried:
+ * Stores a top-level name of the overlay in the cluster, as a new version. The version is *safe*
+ * when a peer that is to keep it has all of its blocks. A *base* is the pinned content that changes
+ * apply to. overlay.h defines the other terms. A version goes through these steps, each of which
+ * can fail and be retried:
  *
  *   freeze   Take a snapshot of the overlay. Its sequence number identifies the version.
  *   build    Upload the blocks in which the snapshot differs from its bases to Kubo.
@@ -38,15 +40,17 @@ struct version_pin {
 	bool moved;             /* a removal is caused by mv, not by rm */
 	bool anew;              /* the name was removed since @base, and created again */
 	bool borrows;  /* the version may have content that came from other top-level names */
-	bool partial;  /* the name is the NAME.partial-ID of a draft */
+	bool partial;  /* the pin is an incompletely written file, named NAME.partial-ID */
 	uint64_t size; /* total size of the version's blocks, in bytes; 0: unknown */
 	int64_t age_s; /* seconds since the version's first change */
 	struct change_caller caller;
 
 	/* The pin that the content was moved or restored from, or undefined. */
 	const struct cid *source;
-	const struct lineage *lineage; /* NULL if the version has no stamps */
-	bool abandons; /* the version replaces @base although its lineage does not include @base */
+	/* The version vector for merging; NULL if the version has no stamps. */
+	const struct lineage *lineage;
+	/* The version replaces @base even if, according to @lineage, it lacks edits of @base. */
+	bool abandons;
 };
 
 /* A temporary pin in the local Kubo, which protects the blocks of an upload from garbage collection
@@ -64,7 +68,8 @@ void hold_cid(const struct hold *hold, struct cid *ret);
 struct version_io {
 	void *arg;         /* first argument of all callbacks */
 	struct err *error; /* receives the reason of a failure */
-	/* This peer's writer IDs for stamps; usable without the lock. */
+	/* The random IDs under which this peer stamps versions (types/stamp.h). They may be read
+	 * without the lock. */
 	const struct own_writers *writers;
 
 	/* Releases the lock of the overlay. */
@@ -79,14 +84,16 @@ struct version_io {
 	/* Adds a block to the current upload. */
 	unixfs_block_fn put_block;
 
-	/* Returns whether @leaf was already uploaded while its file was being written. If so, it
-	 * sets the CID and size of the block, and makes sure that @holds has its struct hold, which
-	 * the version has to release. The callback may be NULL. */
+	/* Returns whether the data block @leaf was already uploaded while its file was being
+	 * written. If so, it sets the CID and size of the block, and adds the struct hold that
+	 * protects it to the array @holds, unless it is there already. The caller has to release
+	 * these holds. The callback may be NULL. */
 	bool (*take_leaf)(void *arg, const struct leaf *leaf, struct buf *holds, struct cid *ret,
 			  size_t *ret_bytes);
 
-	/* Completes the upload, and waits until Kubo has the blocks on disk. Returns 1 with their
-	 * hold in @ret, 0 if the upload was empty, or -errno. */
+	/* Completes the upload, and waits until Kubo has the blocks. Kubo's disk is synced only if
+	 * it is on this machine. Returns 1 with their hold in @ret, 0 if the upload was empty, or
+	 * -errno. */
 	int (*end_upload)(void *arg, struct hold *ret);
 
 	/* Discards the current upload. */
@@ -99,18 +106,19 @@ struct version_io {
 	 * still have been committed. */
 	int (*pin)(void *arg, const struct version_pin *pin);
 
-	/* Returns 1 if a peer to which the pin @cid is allocated has all of its blocks, or if the
-	 * pin does not exist. Returns 0 if no such peer has them yet, or -errno; -EIO if a peer
-	 * reports a failure. */
+	/* Checks once whether the version @cid is safe; attempts poll it. Returns 1 if a peer to
+	 * which the pin is allocated has all of its blocks. Also returns 1 if the pin was removed
+	 * meanwhile, because nothing is left to store then. Returns 0 if no such peer has them yet,
+	 * or -errno; -EIO if a peer reports a failure. */
 	int (*is_safe)(void *arg, const struct cid *cid);
 
 	/* Returns 1 if a present version that includes all edits of @lineage is safe, and 0 if none
 	 * is. */
 	int (*has_safe_successor)(void *arg, const struct lineage *lineage);
 
-	/* Records durably that this peer has used @stamp. @last is the number that the stamp's
-	 * writer is expected to have used last. Returns -EBUSY if the writer has used another
-	 * number meanwhile. */
+	/* Records durably that this peer has used @stamp. A stamp is a writer ID and a number.
+	 * Returns -EBUSY if the last recorded number of that writer is not @last, because another
+	 * version has used the writer meanwhile. */
 	int (*record_stamp)(void *arg, struct stamp stamp, uint64_t last);
 
 	/* Makes all committed batches of the log durable. May release the lock. */
@@ -128,9 +136,9 @@ struct version_io {
 	/* Returns whether folders that have no stamps yet get them with their next version. */
 	bool (*wants_stamps)(void *arg);
 
-	/* Sets @ret to the lineage of the last version of @name, if that version is stamped, and
-	 * its folder was removed and does not exist under another name. Otherwise @ret stays
-	 * empty. */
+	/* Sets @ret to the lineage of the last version of the removed folder @name, which a new
+	 * folder with that name continues. @ret stays empty if there is no such version, if it has
+	 * no stamps, or if the folder still exists under another name. */
 	int (*removed_lineage)(void *arg, const char *name, struct lineage *ret);
 };
 
