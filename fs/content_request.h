@@ -13,8 +13,9 @@
 
 /* How a request uses files/. This decides which rights it needs, and on which thread it may run. */
 enum content_access {
-	ACCESS_READ,   /* It changes nothing. */
-	ACCESS_WRITE,  /* It writes or syncs an open file, whose open has checked the rights. */
+	ACCESS_READ, /* It changes nothing. */
+	/* It writes or syncs an open file. The rights were checked when the file was opened. */
+	ACCESS_WRITE,
 	ACCESS_CHANGE, /* It makes another change, which needs the right to change pins. */
 };
 

@@ -3,9 +3,9 @@
  * addition, the kernel checks file modes against the owner and group that this module reports.
  *
  * Owners are not stored. A guest is a user other than root and the user who runs pinfs. Files that
- * a guest creates belong to the group that may change pins, and that group gets the owner's
- * permissions. Only an owner may set modes and times, so a guest is reported as the owner of
- * group-writable files, and of the files that this guest has just created.
+ * a guest creates belong to the group that may change pins, and the owner's permission bits are
+ * copied to the group bits. The kernel lets only a file's owner set modes and times, so a guest is
+ * reported as the owner of group-writable files, and of the files that this guest has just created.
  *
  * Threads: any, until the kernel request @req is answered, unless a function says otherwise.
  */
@@ -27,8 +27,8 @@ bool content_rights_is_guest(const struct fs *fs, struct fuse_req *req);
  * returns -EACCES. Only the FUSE thread may call it. */
 int content_rights_check(struct call *call);
 
-/* Returns the file mode to store if the caller requests @mode: for a guest, the group also gets the
- * owner's permissions. */
+/* Returns the file mode to store if the caller requests @mode. For a guest, the owner's permission
+ * bits are copied to the group bits; for other users, @mode is unchanged. */
 mode_t content_rights_mode(const struct fs *fs, struct fuse_req *req, mode_t mode);
 
 /* Sets the owner and group in @entry as the caller is to see them. Turns off the kernel's caching

@@ -22,10 +22,10 @@
 	struct call call = { .fs = fuse_req_userdata(r), .req = (r), .ino = (node) };              \
 	__attribute__((unused)) const struct node_ops *ops = node_ops(node)
 
-/* Returns whether a program that opens this file gets the revision whose size it was last told
- * (last_seen.h). Pins are excluded, because they change rarely and are opened often. The file `why`
- * is excluded, because its text depends on the user, and all programs outside of our PID namespace
- * count as one program. */
+/* Returns whether lookups of this file are remembered per process (last_seen.h), so that an open
+ * after a stat(2) gets the revision whose size stat reported. Pins are excluded, because they
+ * change rarely and are opened often. The file `why` is excluded, because its text depends on the
+ * user, and all programs outside of our PID namespace count as one program. */
 static inline bool has_last_seen(uint64_t ino)
 {
 	return node_is_revision(ino) && node_kind(ino) != KIND_PIN && fixed_of(ino) != FIXED_WHY;
@@ -45,7 +45,8 @@ void do_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set,
 /* Looks up @name in the folder @parent, and answers with the node that the caller is to use. */
 void do_lookup(fuse_req_t req, fuse_ino_t parent, const char *name);
 
-/* Ignores that the kernel drops a node: nodes outside files/ have no reference count. */
+/* Handles the kernel's notice that it has dropped a node. There is nothing to do, because nodes
+ * outside files/ have no reference count. */
 void do_forget(fuse_req_t req, fuse_ino_t ino, uint64_t nlookup);
 
 /* Removes a file, or answers EPERM if its folder does not allow that. */
@@ -84,7 +85,8 @@ void do_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct f
 void do_readdirplus(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 		    struct fuse_file_info *fi);
 
-/* Syncs the plain files (ops/plain.h). Pins need no sync: each change of a pin is durable. */
+/* Handles fsync(2) of a folder: makes the names of ordinary files in pins/, such as editor backups
+ * (ops/plain.h), durable. Pins need no sync, because each change of a pin is durable. */
 void do_fsyncdir(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi);
 
 /* Frees an open folder. */
@@ -98,11 +100,13 @@ void do_releasedir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
  * lookup when the text is ready. */
 int files_prepare(struct call *call, uint64_t ino);
 
-/* Turns the texts that the loop has finished collecting into revisions that programs can open. It
- * is called before each lookup and open. */
+/* Makes the texts that the event loop has finished collecting from other peers available: each
+ * becomes a revision, which the waiting program gets when the kernel retries its request. It is
+ * called before each lookup and open. */
 void files_publish_prepared(struct fs *fs);
 
-/* Opens a file. Answers ESTALE if the program needs another node of this file (retry.h). */
+/* Opens a file. If the program must use another node ID of the file, for example because each
+ * writer gets its own, answers ESTALE. The kernel then retries with that node (retry.h). */
 void do_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 
 /* Creates and opens a file, or answers EPERM if the folder does not allow that. */

@@ -39,7 +39,8 @@ void do_content_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 		     struct fuse_file_info *fi);
 
 /* Copies @buf, and passes the bytes to content_write. The answer is sent when they are in the redo
- * log of the overlay, before they are synced or stored in the cluster. */
+ * log, which records local changes on this peer's disk. That is before they are synced or stored in
+ * the cluster. */
 void do_content_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, off_t off,
 		      struct fuse_file_info *fi);
 
@@ -53,7 +54,17 @@ void do_content_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 /* Frees an open file after its last descriptor was closed. */
 void do_content_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 
-/* Handles fsync(2) of a file or folder: answers when all changes are on the local disk. */
+/*
+ * Handles fsync(2) of a file or folder: answers when all changes are on the local disk. There are
+ * two special cases (see content_fsync):
+ *
+ * An open by sync(1) waits until the changes are stored in the cluster. If that has failed, the
+ * fsync answers with that error instead.
+ *
+ * An unidentified program, such as one in another container, may be sync(1). So its fsync of files/
+ * or of an entry directly in files/ also waits for the cluster, except for entries with files that
+ * are open for writing.
+ */
 void do_content_fsync(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 
 /* Opens a folder. The root of files/ is refused while the pinset is incomplete (call_may_list). */

@@ -85,8 +85,8 @@ struct fixed_file {
 
 extern const struct fixed_file fixed_files[FIXED_NR];
 
-/* The bits of a node's serial that hold the enum fixed. The higher bits count how often the folder
- * was removed (see fixed_id_now). */
+/* Extracts the enum fixed from the serial of a fixed file, the low part of its node ID. For state/,
+ * the serial's higher bits count how often the folder was removed (see fixed_id_now). */
 #define FIXED_MASK 0xffULL
 
 /* Returns the node ID that the fixed file has when the mount starts. */
@@ -131,8 +131,8 @@ int fixed_attr(struct call *call, uint64_t ino, struct stat *st);
  * Otherwise returns @dir. */
 uint64_t fixed_resolve(struct fs *fs, uint64_t dir, const char **name, char room[DELAYED_NAME_MAX]);
 
-/* The node ID of the folder .files, the target of the link files. The tree below it comes from
- * content/. */
+/* The node ID of the root of files/. In the mount, this folder is called ".files", and "files" is a
+ * symbolic link to it. The tree below it comes from content/. */
 #define FILES_ROOT node_id(KIND_CONTENT, 1)
 
 /* Listing positions (cookies) below this value are reserved for fixed files. */

@@ -82,7 +82,8 @@ void fs_free(struct fs *fs);
  * call it. */
 bool fs_is_attached(const struct fs *fs);
 
-/* Detaches the mount even if it is busy, for a process that exits without fs_stop. Any thread. */
+/* Detaches the mount even if it is busy, for a process that exits without fs_stop. Any thread may
+ * call it. */
 void fs_detach(const char *mountpoint);
 
 /* ---- checks before mounting ---- */
@@ -95,8 +96,8 @@ int fs_check_options(const struct fs_options *opt, struct err *e);
  * -EINVAL if a group does not exist, or another -errno. */
 int fs_find_rights(const struct fs_options *opt, struct rights *ret, struct err *e);
 
-/* Checks that the groups in the options access, write and backup can enter the mount. Returns 0,
- * -ENOMEM, or -EPERM if a group is named without the option allow_other. */
+/* Checks that the Unix groups named by the mount options access=, write= and backup= can enter the
+ * mount. Returns 0, -ENOMEM, or -EPERM if a group is named without the option allow_other. */
 int fs_check_groups(const struct fs_options *opt, struct err *e);
 
 /* Returns whether the mount options include allow_other or allow_root. */

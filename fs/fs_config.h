@@ -26,8 +26,9 @@ struct fs_config {
 	int32_t versions_days; /* how long earlier versions of files/ are kept */
 	bool merge;            /* merge concurrent changes that several members make in files/ */
 	bool on_demand;        /* this member pins no copies, and fetches content when it is read */
-	int64_t commit_deadline_ms; /* a commit that takes longer fails with ETIMEDOUT */
-	struct {                    /* same layout as struct conf_list */
+	/* A system call that waits longer than this for its change of pins fails with ETIMEDOUT. */
+	int64_t commit_deadline_ms;
+	struct { /* same layout as struct conf_list */
 		char **v;
 		size_t n;
 	} mount_options; /* options for libfuse */

@@ -58,9 +58,10 @@ bool listing_is_present(struct call *call, const struct listing *listing,
  * open. */
 void listing_keep_times(struct call *call, uint64_t folder, struct stat *st);
 
-/* Returns whether the kernel may cache the attributes @st of @folder, and so give them to all
- * programs. It may not while a reader must see a different, frozen time. The kernel then asks for
- * them before each access to a file in the folder. */
+/* Returns whether the kernel may cache the attributes @st of @folder. All programs share that
+ * cache, so the result is false while a program that has the folder open must see a frozen time
+ * other than the one in @st. The kernel then asks for the attributes before each access to a file
+ * in the folder. */
 bool listing_may_cache(const struct fs *fs, uint64_t folder, const struct stat *st);
 
 /* Closes all listings at shutdown. */

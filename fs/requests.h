@@ -2,7 +2,8 @@
  * Reads the kernel's requests from /dev/fuse, and calls their handlers (dispatch.c).
  *
  * Threads: there are two, of which one at a time is "the FUSE thread" and uses the state of the
- * mount. It also runs the tasks of files/, because a handover to another thread takes longer than
+ * mount. The other one is on standby. The FUSE thread also runs the tasks of files/ (operations
+ * such as a read or write, content/task.h), because a handover to another thread takes longer than
  * most tasks. If a task blocks on a disk, the standby thread takes over as the FUSE thread.
  * Ownership: the module owns fs.requests from requests_start to requests_stop.
  */

@@ -3,10 +3,13 @@
  * name again and retries, without the program noticing. This table reserves the node that the
  * second lookup returns to the thread.
  *
- * Each writer gets a private node this way, so that what the kernel caches for its writes (at first
- * a size of 0) does not affect the readers of the file.
+ * Each writer gets a private node this way, a node ID of the file that no other program uses, so
+ * that what the kernel caches for its writes (at first a size of 0) does not affect the readers of
+ * the file. A reader can be redirected to a revision: a node that shows one snapshot of the file's
+ * text (revision.h).
  *
- * Only the FUSE thread uses the table, which is part of struct fs. @file is a result of node_file.
+ * Only the FUSE thread uses the table, which is part of struct fs. @file is the ID that all nodes
+ * of a file share (node_file).
  */
 #pragma once
 
@@ -44,8 +47,8 @@ void retry_expect(struct retries *retries, pid_t thread, uid_t uid, uint64_t nod
 uint64_t retry_find(struct retries *retries, pid_t thread, uid_t uid, uint64_t file);
 
 /* Returns whether a node of @file is reserved for the thread, in which case its lookup is a retry
- * and need not query other peers again. A reserved revision then stays for at most 100 ms, since
- * the kernel may look up the name twice. */
+ * and need not query other peers again. The reservation is not dropped, because the kernel may look
+ * up the name twice. But if it is for a revision, it now expires within 100 ms. */
 bool retry_repeats(struct retries *retries, pid_t thread, uid_t uid, uint64_t file);
 
 /* Drops the revisions that are reserved for the thread, but not its private nodes. Call it when a

@@ -25,7 +25,9 @@ struct revision {
 	uint64_t number; /* st_ino of the file, if it is a pin */
 	int64_t used_ms; /* monotonic time of the last lookup or close */
 	unsigned files;  /* number of open files; the revision can be evicted only at 0 */
-	bool prepared;   /* the text was produced for a thread that is about to retry its open */
+	/* The text was produced for a request that was answered with ESTALE, so that the kernel's
+	 * retry opens this revision (retry.h). */
+	bool prepared;
 };
 
 /* Returns an empty set, or NULL if out of memory. */

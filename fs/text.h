@@ -1,7 +1,7 @@
 /*
- * Handlers for generated files, whose whole text is rendered into memory and cached as a revision
- * (revision.h). Such a file needs only a render function and TEXT_OPS. The handlers run on the FUSE
- * thread.
+ * Handlers for generated files, whose whole text is rendered into memory and cached as a revision:
+ * an immutable snapshot with its own node ID (revision.h). Such a file needs only a render function
+ * and TEXT_OPS. The handlers run on the FUSE thread.
  */
 #pragma once
 

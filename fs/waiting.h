@@ -21,8 +21,9 @@ struct waiting_set *waiting_set_new(int64_t deadline_ms);
 /* Starts the timer that checks the deadlines. Call it on the thread of @loop. */
 void waiting_set_start(struct waiting_set *set, uv_loop_t *loop);
 
-/* Closes the timer, times out all waiting requests, and makes a last attempt to restore removed
- * pins. Call it on the event loop's thread. */
+/* Closes the timer, times out all waiting requests, and makes a last attempt to restore the pins
+ * that programs have removed and then failed to write again (ops/previous.h). Call it on the event
+ * loop's thread. */
 void waiting_set_stop(struct waiting_set *set);
 
 /* Frees @set, which may be NULL. The loop must have finished closing the timer. */
@@ -38,12 +39,13 @@ void waiting_set_free(struct waiting_set *set);
  * change.
  *
  * If @rq fails or is NULL, and the program had removed the pin before (@handle->old), that pin is
- * restored. A running import or a full disk can prevent this, so it is retried until it succeeds or
- * the peer stops.
+ * restored. A running import or a full disk can prevent the restoration, so that is retried until
+ * it succeeds or the peer stops.
  */
 void waiting_post_late(struct handle *handle, struct cluster_request *rq);
 
-/* Returns the timeout of a request in milliseconds, starting from @configured_ms. It grows with
- * @bytes, the size of the dump that the request reads or writes. If @bytes is 0 and the kernel
- * keeps a folder locked until the answer (@folder), it is capped below 2 s. */
+/* Returns the timeout of a request in milliseconds. It is normally @configured_ms. A request that
+ * reads or writes a dump of @bytes bytes gets extra time in proportion to that size. For other
+ * requests (@bytes is 0), the timeout is capped below 2 s if @folder is true: the kernel then keeps
+ * a folder locked until the answer, which blocks other programs. */
 int64_t waiting_deadline(int64_t configured_ms, bool folder, uint64_t bytes);

@@ -42,8 +42,12 @@ enum http_auth http_guard_auth(const struct http_config *cfg, const char *author
  *
  * The CORS settings apply to the API routes, but not to those below /web/. A request without Origin
  * is taken to come from a program or from this peer's page, unless Sec-Fetch-Site says otherwise.
- * If no password is configured, a browser's Host must be a name that nobody else can point at this
- * peer. Loading this peer's page is refused exactly if the requests of its scripts would be.
+ *
+ * If no password is configured, a browser's Host must be one that no other site can point at this
+ * peer: an IP address, a name outside public DNS such as nas.local, or a host in
+ * cors_allowed_origins. Requests with Sec-Fetch-Site are exempt, because browsers send it only over
+ * HTTPS and to loopback. The rule also applies to GET /, so that loading this peer's page is
+ * refused exactly if the requests of its scripts would be.
  */
 const char *http_guard_site(const struct http_config *cfg, const struct http_head *head);
 
@@ -57,8 +61,8 @@ bool http_guard_lists(const struct http_names *list, const char *text, size_t n)
 /* Returns whether the CORS settings allow all header names in the comma-separated list @wanted. */
 bool http_guard_headers(const struct http_config *cfg, const char *wanted);
 
-/* Access tokens: JSON Web Tokens that a user issues and signs with the password. Source: RFC 7519;
- * ipfs-cluster 1.1.6 api/common/api.go. */
+/* Access tokens: JSON Web Tokens whose issuer is the user's name, and whose signing key is that
+ * user's password. Source: RFC 7519; ipfs-cluster 1.1.6 api/common/api.go. */
 
 #define HTTP_TOKEN_MAX 4096 /* maximum length of an accepted token in bytes */
 

@@ -9,7 +9,9 @@
 
 #include "http/uri.h"
 
-/* The kinds of routes, as bits. The kind determines what an ignored parameter could have meant. */
+/* The kinds of routes, as bits. The kind determines which unknown parameters are unsafe to ignore:
+ * for example, an unknown name is harmless for HTTP_KIND_VALUE, but for HTTP_KIND_SELECTION it
+ * could be a filter that the client relies on. */
 enum http_kind {
 	HTTP_KIND_VALUE = 1 << 0,     /* the route returns the one value that its path names */
 	HTTP_KIND_SERIES = 1 << 1,    /* the route returns a complete list, and has no filters */
@@ -20,9 +22,10 @@ enum http_kind {
 };
 
 enum harmless_verdict {
-	HARMLESS_YES,       /* the parameter can be ignored */
-	HARMLESS_NOT_NAME,  /* the parameter could be an option or filter that the route lacks */
-	HARMLESS_NOT_VALUE, /* the parameter could be ignored only with a different value */
+	HARMLESS_YES, /* the parameter can be ignored */
+	/* refuse it: its name could be that of an option or filter that the route lacks */
+	HARMLESS_NOT_NAME,
+	HARMLESS_NOT_VALUE, /* refuse it: it is harmless with some values, but not with this one */
 };
 
 /* Decides whether a route of @kind may ignore @param. @query has all parameters of the request. For

@@ -44,8 +44,8 @@ struct http_config {
 	/* The remaining settings apply only to the IPFS proxy. */
 	struct multiaddr node; /* address of Kubo's RPC API */
 	bool node_https;
-	/* Names of the headers that the proxy copies into its own replies, from Kubo's response to
-	 * a request for @extract_path. */
+	/* The proxy requests @extract_path from Kubo, and copies the response headers that
+	 * @extract_headers names into the replies that it generates itself. */
 	struct http_names extract_headers;
 	char *extract_path;
 };

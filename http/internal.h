@@ -30,11 +30,13 @@ struct http_interface {
 	/* The interface is the IPFS proxy: it needs no password, and Kubo decides which web pages
 	 * may use it. */
 	bool is_proxy;
-	/* Kubo calls this interface on behalf of all its users, so the Unix user behind a
-	 * connection must not grant any rights. */
+	/* The interface is the Pinning Service API, which Kubo calls on behalf of all its users.
+	 * The Unix user behind a connection therefore grants no rights: otherwise everybody would
+	 * get those of the user who runs Kubo. */
 	bool is_for_kubo;
-	/* An optional, asynchronous access check for routes without http_route.begin. It calls
-	 * @next to admit the request, or replies with an error. */
+	/* An optional, asynchronous access check that runs before a route's handler. It is skipped
+	 * for routes that stream their request body (http_route.begin). It calls @next to admit the
+	 * request, or replies with an error. */
 	void (*admit)(struct http_request *rq, void (*next)(struct http_request *rq));
 	/* The fallback route for requests that match no other; if NULL, they get 404. With a
 	 * fallback, paths keep their trailing slash. */
@@ -89,9 +91,13 @@ struct http_front {
 	pthread_mutex_t lock; /* protects the problems of listeners */
 	struct http_server servers[HTTP_SERVERS_MAX];
 	size_t n_servers;
-	unsigned lingering;  /* number of sockets that http_linger keeps open */
-	uv_idle_t turns;     /* runs one step of a request in @in_turn per loop iteration */
-	struct list in_turn; /* the requests that http_next_turn has queued */
+	/* number of finished connections whose sockets stay open for a moment, so that the client
+	 * gets its reply (http_linger) */
+	unsigned lingering;
+	uv_idle_t turns; /* runs one step of a request in @in_turn per loop iteration */
+	/* the requests that have yielded to other clients, and wait for their next step
+	 * (http_next_turn) */
+	struct list in_turn;
 	struct list lookups; /* the queued and running struct http_lookup */
 	struct list jobs;    /* the requests that run on threads of their own (web/job.h) */
 	unsigned n_jobs;
@@ -189,8 +195,9 @@ ssize_t http_send(const struct http_request *rq, const void *data, size_t n);
 
 /* ---- permit.c ---- */
 
-/* Returns whether the server authorises clients by the rights of their Unix user. A server that has
- * passwords, or is public, does not. */
+/* Returns whether the server authorises clients by the rights of their Unix user. It does not if it
+ * has passwords, if its interface is open to everybody (http_interface.is_public), or if the front
+ * end was given no rights to apply. */
 bool http_uses_rights(const struct http_server *server);
 
 /* Determines the client's Unix user and groups, for http_permit and http_may. Returns true when
@@ -241,7 +248,8 @@ void http_groups_detach(struct http_request *rq);
 
 /* ---- scheduling (ask.c) ---- */
 
-/* Initialises the queue and the idle handle that http_next_turn uses. */
+/* Initialises the queue of requests that do long work in steps (http_next_turn), and the libuv idle
+ * handle that runs those steps. */
 void http_turns_start(struct http_front *front);
 
 /* Closes the idle handle that http_next_turn uses. */

@@ -19,9 +19,10 @@
  * invalid; unlike ipfs-cluster-service, pinfs then pins nothing. */
 int rest_pin_options(const struct http_query *query, struct cluster_item *item, struct err *e);
 
-/* Appends a warning for the client about each item of @change that adds content (cluster_item.adds)
- * which was already pinned, if the existing pin has kept other options than the requested ones.
- * After the first few items, the rest are only counted. */
+/* Warns a client that has added content which was already pinned: the existing pin may have kept
+ * options other than the requested ones. Appends a message to @out for each item of the finished
+ * request @change to which that applies (see cluster_item.adds). After the first few items, the
+ * rest are only counted. */
 void rest_explain_added(const struct http_request *rq, const struct cluster_request *change,
 			struct buf *out);
 
@@ -48,5 +49,6 @@ struct add_options {
 };
 
 /* Parses the parameters of POST /add. Returns 0, -EINVAL for an invalid value, or -EOPNOTSUPP for
- * an unknown CID version, which ipfs-cluster-service reports only once it adds the content. */
+ * an unknown CID version. That case has its own code because ipfs-cluster-service reports it as a
+ * failure to add the content, not as an invalid parameter. */
 int add_options_read(const struct http_query *query, struct add_options *ret, struct err *e);

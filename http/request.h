@@ -74,12 +74,15 @@ enum {
 	HTTP_CHANGES = 1 << 0, /* the route changes something, so it needs the right to write */
 	/* the route lists pins, so it gets 503 while the pinset is incomplete */
 	HTTP_LISTS = 1 << 1,
-	HTTP_BACKUP = 1 << 2,  /* the route needs the right to use state/, backups/ and audit */
-	HTTP_WRITERS = 1 << 3, /* the route needs the right to write, but changes no pins */
-	HTTP_PIN = 1 << 4,     /* the route accepts the options of a pin as parameters */
+	HTTP_BACKUP = 1 << 2, /* the route needs the right to use state/, backups/ and audit */
+	/* the route needs the right to write although it changes no pins, as for commands that the
+	 * IPFS proxy forwards to Kubo */
+	HTTP_WRITERS = 1 << 3,
+	HTTP_PIN = 1 << 4, /* the route accepts the options of a pin as parameters */
 
 	/* The remaining flags decide which unknown parameters are ignored (harmless.h). */
-	HTTP_SELECTS = 1 << 5, /* parameters select the route's result; implied by HTTP_LISTS */
+	/* the route's parameters filter what it returns; implied by HTTP_LISTS */
+	HTTP_SELECTS = 1 << 5,
 	HTTP_SERIES = 1 << 6,  /* the route returns a complete list, and has no filters */
 	HTTP_CREATES = 1 << 7, /* the route creates or changes the pins that the request names */
 	HTTP_REMOVES = 1 << 8, /* the route removes the pins that the request names */
@@ -153,7 +156,7 @@ struct http_request {
 	struct http_groups *groups; /* the groups of @uid; NULL if they were not looked up */
 	http_next next;             /* the producer of a streamed reply */
 	struct http_live *live; /* state of a reply that began during the request body, or NULL */
-	struct MHD_Response *streaming; /* the response of the stream */
+	struct MHD_Response *streaming; /* libmicrohttpd's response object for a streamed reply */
 	struct buf page; /* the last chunk from @next; the bytes before @page_at were sent */
 	size_t page_at;
 	int stream_end; /* last result of @next: 1 if more follows, 0 at the end, or -errno */
@@ -163,8 +166,9 @@ struct http_request {
 	uint64_t bytes; /* size of the reply's body so far, for the access log */
 	char *text;     /* the request's path and query, normalised but not decoded */
 	char *storage;  /* the buffer that @vars point into */
-	/* The request's headers were processed; the complete request was dispatched; http_pause is
-	 * in effect; sending of the reply has begun. */
+	/* @begun: the request's headers were processed. @handled: the complete request was
+	 * dispatched. @suspended: http_pause is in effect. @sent: sending of the reply has
+	 * begun. */
 	bool begun, handled, suspended, sent;
 	bool is_public;  /* the request needs no password, such as GET /health */
 	bool taking;     /* the body is being received */
@@ -241,7 +245,8 @@ void http_fail_with(struct http_request *rq, int r, const struct err *e);
  * -EINVAL if there is no unsent reply or the header cannot be added. */
 int http_header(struct http_request *rq, const char *name, const char *value);
 
-/* The error message of ipfs-cluster-service for a change on a follower peer. */
+/* The error message of ipfs-cluster-service for a change on a peer with the setting follower_mode,
+ * which may not change the pinset. */
 #define HTTP_FOLLOWER                                                                              \
 	"this peer is configured to be in follower mode. Write operations are disabled"
 
@@ -275,9 +280,9 @@ bool http_reply_live(struct http_request *rq, http_next next);
 void http_ask(struct http_request *rq, struct cluster_request *peer_rq,
 	      void (*done)(struct http_request *rq, struct cluster_request *peer_rq, int status));
 
-/* Replaces a pin with two cluster requests: pins the only item of @peer_rq, and then unpins the CID
- * in that item's pin_update. @done gets the first request if that failed, and otherwise the second
- * one. */
+/* Replaces one pin by another. This takes two cluster requests: it pins the only item of @peer_rq,
+ * and then unpins the CID in that item's pin_update. @done gets the first request if that failed,
+ * and otherwise the second one. */
 void http_ask_replacement(struct http_request *rq, struct cluster_request *peer_rq,
 			  void (*done)(struct http_request *rq, struct cluster_request *peer_rq,
 				       int status));

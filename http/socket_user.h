@@ -1,8 +1,8 @@
 /*
  * Identifies the local Unix user behind an incoming connection. For a Unix socket, the kernel
- * reports the peer's credentials. For TCP, it is asked who owns the client's socket. That fails for
- * other hosts, for containers with their own network, and for clients that have closed their
- * socket.
+ * reports the client's credentials. For TCP, the kernel is asked who owns the client's socket. That
+ * fails for other hosts, for containers with their own network, and for clients that have closed
+ * their socket.
  *
  * The functions do not block, and any thread may call them.
  */

@@ -16,8 +16,9 @@ int drafts_lookup(struct call *call, uint64_t dir, const char *name, struct node
 /* Fills @ret with the next entry of the folder: first the fixed files, then the drafts. */
 int drafts_next(struct call *call, uint64_t dir, struct node_list *list, struct node_entry *ret);
 
-/* Creates a draft, or reopens batch, import or check after the calling process has removed it.
- * Refuses other names that do not look temporary. */
+/* Creates a draft, if @name looks like the name of a temporary file. If @name is batch, import or
+ * check, which the calling process has removed before (as mv does), opens that file again. Refuses
+ * all other names. */
 int drafts_create(struct call *call, uint64_t dir, const char *name, struct handle *handle,
 		  struct node_entry *ret);
 
@@ -30,5 +31,6 @@ int drafts_unlink(struct call *call, uint64_t dir, const char *name);
 int drafts_rename(struct call *call, uint64_t dir, const char *name, const char *newname);
 
 /* Copies the next chunk of a renamed draft to its target, and commits after the last chunk. Call it
- * between FUSE requests. If @ending is true, the rename fails with EROFS instead. */
+ * between FUSE requests. If @ending is true, the mount is stopping, and the rename fails with EROFS
+ * instead. */
 void drafts_copy(struct fs *fs, bool ending);

@@ -32,11 +32,11 @@ void export_set_free(struct export_set *set);
 
 /* ---- programs that copy the tree; FUSE thread ---- */
 
-/* Marks the calling process, which is listing state/, as one that copies the whole mount. When it
- * reads state/import, the dump has the option merge, so that writing the copy back cannot remove
- * newer pins. */
+/* Marks the calling process, which is listing state/, as one that copies the whole mount. Reading
+ * state/import returns a dump of the pinset. For a marked process, that dump has the import option
+ * "merge", so that copying it back into the mount later cannot remove newer pins. */
 void export_note_copier(struct call *call);
 
 /* Removes the mark of export_note_copier from the calling process. Call it when the process writes
- * a dump, which it may read back to compare. */
+ * a dump: it may read the file back to verify it, and must then not find an added option. */
 void export_forget_copier(struct call *call);

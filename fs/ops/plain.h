@@ -23,8 +23,9 @@ struct plain_file {
 	uint64_t size;
 	int64_t mtime_ns;
 	bool is_link; /* the file is a symbolic link */
-	/* For a draft, the store's next serial when the draft was created, by which an import
-	 * recognises newer pins. It is 0 for files in pins/. */
+	/* For a draft, the sequence number that the next pin would have got when the draft was
+	 * created. If the draft is renamed to state/import, the import recognises newer pins by it.
+	 * It is 0 for files in pins/. */
 	uint64_t base;
 	unsigned open;        /* number of open descriptors */
 	bool removed;         /* the file was deleted or replaced, and is freed at its last close */
@@ -50,16 +51,17 @@ struct plain_file *plain_find(struct fs *fs, enum fixed dir, const char *name);
  * none. */
 struct plain_file *plain_by_serial(struct fs *fs, uint64_t serial);
 
-/* Fills @ret with the next ordinary file of a listing of @dir. The cookie of each file is @first
- * plus its serial. Returns 0, or -ENOENT after the last file. */
+/* Fills @ret with the next ordinary file of a listing of @dir. The cookie (listing position) of
+ * each file is @first plus its serial. Returns 0, or -ENOENT after the last file. */
 int plain_next(struct fs *fs, enum fixed dir, uint64_t first, const struct node_list *listing,
 	       struct node_entry *ret);
 
 /* Fills @ret with the name and attributes of @file. */
 void plain_entry(struct fs *fs, const struct plain_file *file, struct node_entry *ret);
 
-/* Completes the renames registered by plain_changes whose cluster requests have finished. Call it
- * before each FUSE request. */
+/* Completes the renames that had to wait for the cluster, such as of an ordinary file to <cid>.json
+ * or back, if their requests have finished (see plain_changes). Call it before each FUSE
+ * request. */
 void plain_settle(struct fs *fs);
 
 /* Creates the empty file @name in @dir, opens it as @handle, and describes it in @ret. Returns 0 or
@@ -99,7 +101,8 @@ int plain_rename(struct call *call, struct plain_file *file, const char *name);
 /* Deletes the file from disk. Frees @file at once, or at its last close if it is open. */
 void plain_remove(struct fs *fs, struct plain_file *file);
 
-/* Registers a rename that depends on the commit of @handle, and takes a reference to @handle. When
- * the commit succeeds, plain_settle deletes a file that was renamed to a pin, batch or import, or
- * reveals a file that a pin was renamed to. */
+/* Records that a rename of @file waits for a cluster request, whose result arrives in @handle.
+ * Takes a reference to @handle. When the request has succeeded, plain_settle completes the rename.
+ * If @file was renamed to a pin, batch or import, it is deleted. If a pin was renamed to @file,
+ * @file becomes visible. */
 void plain_changes(struct fs *fs, struct plain_file *file, struct handle *handle);

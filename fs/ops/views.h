@@ -13,8 +13,9 @@
 
 /* A pin, or a CID that is being unpinned, as status/ shows it. */
 struct view_row {
-	uint64_t serial; /* serial of the pin, or of the entry in the list of unpins */
-	bool pinned;     /* the CID is in the pinset, and @pin is set */
+	/* the store's sequence number of the pin, or of the entry in its list of pending unpins */
+	uint64_t serial;
+	bool pinned; /* the CID is in the pinset, and @pin is set */
 	struct pin_row pin;
 	struct cid cid;
 	enum status status;

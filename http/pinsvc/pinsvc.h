@@ -35,8 +35,8 @@ int pinsvc_delegates_write(const struct pin *pin, const struct pinsvc_delegates 
 			   struct buf *out);
 
 /* Returns the overall status of a pin: the first of failed, queued, pinning and pinned that applies
- * to any peer, or else queued. @holders has the bit 1 << enum status for the status of each peer to
- * which the pin is allocated. */
+ * to any peer, or else queued. @holders is a mask of the statuses on the peers to which the pin is
+ * allocated: the bit 1 << s is set if one of them has the enum status s. */
 enum pinsvc_status pinsvc_status_of(uint32_t holders);
 
 /* Appends the specification's PinStatus object for @pin, without a newline. @why explains why the

@@ -37,7 +37,8 @@ enum pinsvc_match {
 	PINSVC_IPARTIAL
 };
 
-/* Maximum number of seconds by which a pinsvc_time is later than the pin's real timestamp. */
+/* The creation time that this API reports can be later than the pin's real timestamp, to make it
+ * unique (see below). This is the maximum difference in seconds. */
 #define PINSVC_AHEAD_MAX_S 30
 
 /*

@@ -3,12 +3,13 @@
  * thread, so that other clients are served in between. The caller owns the struct.
  *
  * If possible, only a list of candidates is read: the pins with the requested CIDs or exact name,
- * or the unfinished pins for the statuses queued, pinning and failed. If the query filters only by
- * status, the store knows the total, so reading stops at the end of the page.
+ * or, if the query asks for the statuses queued, pinning or failed, the unfinished pins (those that
+ * a member has not pinned in its Kubo yet). If the query filters only by status, the store knows
+ * the total, so reading stops at the end of the page.
  *
- * All other queries scan the pinset, as do status queries while a member does not reply or pins
- * lack copies. The first page scans all of it to count the matches; later pages stop when they are
- * full.
+ * All other queries scan the pinset. So do queries by status if a member does not reply, or if some
+ * pins have too few copies. The first page scans the whole pinset to count the matches; later pages
+ * stop when they are full.
  */
 #pragma once
 
@@ -24,7 +25,9 @@ struct pinsvc_selection {
 	 * status. */
 	struct cluster_replies *replies;
 
-	uint64_t *page; /* result: the serials of the page's pins, newest first */
+	/* Result: the page's pins as serials (their sequence numbers in the store), newest
+	 * first. */
+	uint64_t *page;
 	unsigned n_page;
 	/* Result: the number of matching pins on this and all later pages. It is exact only for the
 	 * first page. On later pages it is @n_page, plus 1 if more pins follow. */
@@ -42,8 +45,11 @@ struct pinsvc_selection {
 	uint64_t at;               /* serial of the last pin that was read; 0: none */
 	struct buf candidates;     /* uint64_t serials of the pins that may match, ascending */
 	size_t n_candidates, left; /* numbers of all candidates, and of the unread ones */
-	uint64_t total, seen;      /* matches according to the store's counters, and found so far */
-	bool is_counted;           /* @total is known or not needed */
+	/* @total is the number of matching pins according to the store's counters. @seen is the
+	 * number of matches that were read so far. */
+	uint64_t total, seen;
+	/* @total is known or not needed, so reading can stop when the page is full. */
+	bool is_counted;
 	struct pin pin;
 };
 

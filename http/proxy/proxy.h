@@ -41,8 +41,8 @@ struct added *added_new(const struct http_request *rq, int *ret_failed);
 /* Frees the parser. @added may be NULL. */
 void added_free(struct added *added);
 
-/* Returns whether the client has set the option "silent". The proxy must then drop the output
- * itself, because it needs Kubo's output to learn the CIDs. @added may be NULL. */
+/* Returns whether the client has set the option "silent". The proxy needs Kubo's output to learn
+ * the CIDs, so it does not forward that option, and drops the output itself. @added may be NULL. */
 bool added_is_silent(const struct added *added);
 
 /* Parses the next @n bytes of a successful response from Kubo. added_next reports any error. */
@@ -68,8 +68,9 @@ struct proxy_answer {
 };
 
 /* Sends Kubo a request with the client's headers and no body. Calls @done with the status 0 for any
- * HTTP response, or with -errno; @done finds @next in the answer. If the request cannot be started,
- * replies to @rq with an error instead. Each @rq can have one such call at a time. */
+ * HTTP response, or with -errno. @next is only passed on as answer->next, so that @done can
+ * continue with it. If the request cannot be started, replies to @rq with an error instead. Each
+ * @rq can have one such call at a time. */
 void proxy_ask_kubo(struct http_request *rq, const char *method, const char *target,
 		    void (*done)(struct http_request *rq, int status,
 				 const struct proxy_answer *answer, const struct err *e),
@@ -86,7 +87,8 @@ void site_check_password(struct http_request *rq, void (*next)(struct http_reque
 /* Returns whether Kubo, or a reverse proxy in front of it, has answered 401 or 403. */
 bool site_is_denial(const struct proxy_answer *answer);
 
-/* Replies 403 with a message that asks for one of Kubo's passwords. */
+/* Replies 403 with a message that asks the client to send a password that Kubo's RPC API
+ * accepts. */
 void site_refuse_password(struct http_request *rq);
 
 #define HEADERS_BYTES_MAX (64u << 10) /* size limit of a forwarded header list */
@@ -102,8 +104,9 @@ int site_headers(const struct http_request *rq, bool has_body, bool plain, struc
 #define ARGUMENTS_MAX 20000           /* maximum number of arguments of a command */
 #define ARGUMENTS_BODY_MAX (4u << 20) /* size limit of a request body with arguments */
 
-/* The arguments of a command, resolved to CIDs. They come from the URL, and from the standard input
- * of the ipfs program, which sends it as a multipart form. */
+/* The arguments of a command, resolved to CIDs. They come from the URL and from the request body, a
+ * multipart form in which the ipfs program sends the arguments that it has read from its standard
+ * input. */
 struct arguments {
 	struct cid *cids;
 	char **texts; /* the arguments as given */
@@ -160,8 +163,8 @@ void proxy_pin_ls(struct http_request *rq);
 /* Handles pin/rm: removes the arguments from the cluster's pinset, either all of them or none. */
 void proxy_pin_rm(struct http_request *rq);
 
-/* Handles pin/update: pins the second argument as an update of the first one. Then unpins the first
- * one, unless the option "unpin" is false. Equal arguments change nothing. */
+/* Handles pin/update: pins the second argument with the options of the first one's pin. Then unpins
+ * the first one, unless the option "unpin" is false. Equal arguments change nothing. */
 void proxy_pin_update(struct http_request *rq);
 
 /* Handles repo/gc: collects garbage in the Kubo of every member. */

@@ -1,7 +1,8 @@
 /*
  * Reads and replaces the header of an uploaded CAR file (an archive of IPFS blocks). The new header
- * names a guard as the root: a unique folder that contains the real root (see add_form.h). The
- * functions keep no state.
+ * names a guard as the root: a unique folder that contains the real root. Kubo then pins the guard,
+ * and leaves alone any pin that a user has on the real root (see add_form.h). The functions keep no
+ * state.
  *
  * Source: ipld.io/specs/transport/car.
  */

@@ -36,10 +36,13 @@ struct add_form {
 	char delimiter[80]; /* the multipart delimiter: CR LF, "--" and the boundary */
 	struct buf in;      /* received bytes that are not forwarded yet */
 	unsigned entry;     /* number of the current top-level entry, which names its guard */
-	unsigned wrapped;   /* number of the entry that contains all further files, or UINT_MAX */
-	struct buf path;    /* path of the current file */
-	struct buf folder;  /* top-level folder of the previous file; empty if it had none */
-	/* bytes of a CAR file that are still to be dropped, and to be forwarded */
+	/* The number of the top-level entry that wraps all further files in one folder, as with
+	 * wrap-with-directory. It is UINT_MAX if there is none. */
+	unsigned wrapped;
+	struct buf path;   /* path of the current file */
+	struct buf folder; /* top-level folder of the previous file; empty if it had none */
+	/* Of a CARv2 file, only the CARv1 file inside is forwarded. @skip bytes are still to be
+	 * dropped before it, and @left bytes of it are still to be forwarded. */
 	uint64_t skip, left;
 	bool is_v2;
 };
@@ -62,7 +65,7 @@ int add_form_end(struct add_form *form, struct buf *out);
 
 enum add_form_kind {
 	ADD_FORM_GUARD,
-	ADD_FORM_IGNORED, /* a helper folder between the guard and the content */
+	ADD_FORM_IGNORED, /* a helper folder, such as SECRET between guard and content */
 	ADD_FORM_ROOT,    /* a top-level file or folder of the upload, which the cluster pins */
 	ADD_FORM_PART     /* a file or folder inside a top-level folder */
 };

@@ -20,8 +20,8 @@ struct add_lines {
 	bool live;           /* the client already reads the reply during the upload */
 	struct buf progress; /* the last progress value of an incomplete file */
 	struct buf allocations; /* the JSON member "allocations" for the value of each file */
-	/* The value of the last complete file. It is held back because the final value, that of the
-	 * root, gets @warning. */
+	/* The JSON value of the most recently completed file. It is held back because it may turn
+	 * out to be the final value, that of the root, to which @warning must be added. */
 	struct buf held;
 	struct buf warning; /* message that is added to the final value; may be empty */
 };

@@ -4,6 +4,9 @@
  * root, a top-level CID of the content, is pinned itself. If a root was already pinned, that pin
  * belongs to a user or to another request, and this upload does not remove it.
  *
+ * Uploads of the same content share a temporary pin, so these pins are reference-counted. The
+ * tracker (cluster/tracker/), which keeps Kubo's pins in line with the pinset, removes them.
+ *
  * The caller owns the struct, and uses it on the HTTP thread.
  */
 #pragma once
@@ -55,9 +58,10 @@ void add_pins_lend(const struct add_pins *pins);
  * cluster does not need. */
 void add_pins_end(struct add_pins *pins);
 
-/* Hands the guards to the tracker for unpinning or, if unpin_disable is set, unpins them directly.
- * During a shutdown, it does neither. Calls @ended, possibly before it returns. Call it at the end
- * of the upload, after closing @pins->kubo. */
+/* Has the guards unpinned from Kubo, normally by the tracker. If the setting unpin_disable forbids
+ * the tracker to unpin, this function unpins them itself. During a shutdown, it leaves them pinned.
+ * Calls @ended, possibly before it returns. Call it at the end of the upload, after closing
+ * @pins->kubo. */
 void add_pins_end_guards(struct add_pins *pins, struct http_front *front, void (*ended)(void *arg),
 			 void *arg);
 

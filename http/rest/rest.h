@@ -62,8 +62,8 @@ void rest_get_peers(struct http_request *rq);
  * this peer's Kubo. */
 void rest_post_gc(struct http_request *rq);
 
-/* Handles POST /peers/{maintenance|remove|balance}/{text}, which acts like writing the text to that
- * file of the mount. */
+/* Handles POST /peers/{maintenance|remove|balance}/{text}, which acts like writing {text} to the
+ * file peers/maintenance, peers/remove or peers/balance of the mount. */
 void rest_post_order(struct http_request *rq);
 
 /* Handles POST /peers/repin, which acts like a write to peers/repin in the mount. */
@@ -74,7 +74,7 @@ void rest_post_repin(struct http_request *rq);
 void rest_get_balance(struct http_request *rq);
 
 /* Handles POST /state/allow/{number}: writes a backup, and then allows that many unpins beyond the
- * mass-removal limit. */
+ * mass-removal limit, which caps how many pins one burst of removals may unpin. */
 void rest_post_allowance(struct http_request *rq);
 
 /* Handles POST /peers: adds the peer "peer_id" in raft mode, and replies with its description. In

@@ -20,8 +20,8 @@
  * content/client.h expects it. Returns 0, -EINVAL if it contains "..", or another -errno. */
 int files_clean_path(struct job *job, const char *path, struct buf *ret);
 
-/* Unescapes the query parameter called @parameter, and passes it to files_clean_path. A missing
- * parameter gives the empty path. Returns 0 or -errno. */
+/* Reads a path from the query parameter called @parameter: unescapes it, and writes it to @ret as
+ * files_clean_path does. A missing parameter gives the empty path. Returns 0 or -errno. */
 int files_read_path(struct job *job, const char *parameter, struct buf *ret);
 
 /* Parses the request body, a JSON array of escaped file names, and appends each name with a

@@ -18,8 +18,9 @@
 
 struct job;
 
-/* The function that a job runs on its thread. It returns 0, and job.reply is then sent unless the
- * function has used job_send. On failure, it returns -errno with the reason in job.client.error. */
+/* The function that a job runs on its thread. On success, it returns 0. job.reply is then sent,
+ * unless the function has streamed its reply with job_send. On failure, it returns -errno with the
+ * reason in job.client.error. */
 typedef int (*job_work)(struct job *job);
 
 struct job {
@@ -46,7 +47,8 @@ struct job {
 	struct http_front *front;
 	struct list link;
 	uv_thread_t thread;
-	/* The thread was joined; the HTTP thread has seen the job's result; the reply has begun. */
+	/* @is_joined: the job's thread was joined. @has_ended: the HTTP thread has seen the job's
+	 * result. @has_replied: the reply has begun. */
 	bool is_joined, has_ended, has_replied;
 
 	/* Private members that do not change while the thread runs. */
@@ -58,8 +60,9 @@ struct job {
 	pthread_cond_t changed;
 	struct mbox_msg news; /* tells the HTTP thread that the job has made progress */
 	struct buf in, out;   /* buffered bytes of the request body, and of the reply */
-	/* @news is queued; the request body is complete; job_send was called; the request has
-	 * ended; @work has returned @result. */
+	/* @has_news: @news is queued. @has_whole_body: the request body is complete. @has_sent:
+	 * job_send was called. @is_cancelled: the request has ended. @has_result: @work has
+	 * returned @result. */
 	bool has_news, has_whole_body, has_sent, is_cancelled, has_result;
 	int result;
 };
@@ -93,6 +96,6 @@ int job_send(struct job *job, struct buf *bytes);
 /* Writes @value to job.reply, and releases it. Returns 0 or -errno; a NULL @value gives -ENOMEM. */
 int job_reply_value(struct job *job, json_t *value);
 
-/* Returns @result. If it is an error that job.client.error does not describe, such as -ENOMEM,
- * first sets a generic message there. */
+/* Makes sure that a failure has a message. If @result is an error that job.client.error does not
+ * describe, such as -ENOMEM, sets a generic message there. Returns @result. */
 int job_check(struct job *job, int result);

@@ -42,8 +42,8 @@ void web_search_deinit(struct web_search *search);
  * to @max. */
 size_t web_limit(const struct http_request *rq, size_t by_default, size_t max);
 
-/* Waits for the threads of all jobs, and frees the page's cached statuses. Call it after all
- * requests have ended. */
+/* Waits for the threads that serve requests for files/ (job.h), and frees the cache of other
+ * members' pin statuses. Call it after all requests have ended. */
 void web_stop(struct http_server *server);
 
 /* Handles GET / and GET /web/{file}: serves a static file of the page. */
@@ -63,7 +63,8 @@ void web_get_pins(struct http_request *rq);
 
 /* Handles GET /web/content/{cid}: sends a file, or a folder as a tar archive. With the parameter
  * "list", lists a folder in the format of Kubo's ls instead. "path" selects an entry inside the
- * CID, and "name" names the download. A CID that is not in the pinset needs the right to write. */
+ * CID, and "name" names the download. A client without the right to change pins may only read CIDs
+ * that are in the pinset. */
 void web_get_content(struct http_request *rq);
 
 /* Handles GET /web/content/{cid}/info: replies with the size of the content, and whether it is a
@@ -85,11 +86,12 @@ void web_get_download(struct http_request *rq);
  * in which the path has the same CID are listed once. */
 void web_get_history(struct http_request *rq);
 
-/* Handles GET /web/files/removed: lists removed or moved top-level names that can still be
- * restored. */
+/* Handles GET /web/files/removed: lists the files and folders directly in files/ that were removed
+ * or moved, and can still be restored from an earlier version. */
 void web_get_removed(struct http_request *rq);
 
-/* Handles GET /web/files/conflicts: lists the conflict copies, each with its original. */
+/* Handles GET /web/files/conflicts: lists the conflict copies, each with its original. Such a copy
+ * keeps one peer's content when two peers have changed the same file or folder concurrently. */
 void web_get_conflicts(struct http_request *rq);
 
 /* Begins PUT /web/files/content: starts a job (job.h) that stores the request body as a file, and
@@ -105,30 +107,33 @@ void web_post_rename(struct http_request *rq);
 /* Handles POST /web/files/remove: deletes the files and folders that the body names. */
 void web_post_remove(struct http_request *rq);
 
-/* Handles POST /web/files/restore: restores "path", which has the form NAME~versions/TIME/REST, to
- * NAME/REST, and replaces what is there. */
+/* Handles POST /web/files/restore: brings back a file or folder from an earlier version. The
+ * parameter "path" has the form NAME~versions/TIME/REST, which means the path REST in the version
+ * of files/NAME from TIME. That content replaces what is at NAME/REST. */
 void web_post_restore(struct http_request *rq);
 
-/* Handles POST /web/files/resolve: resolves a conflict by keeping the copy or the original. */
+/* Handles POST /web/files/resolve: resolves a conflict between the changes of two peers, by keeping
+ * either the conflict copy or the original. */
 void web_post_resolve(struct http_request *rq);
 
 /* ---- this peer and the other members ---- */
 
 /* Handles POST /web/invitation: replies with the command that lets another machine join. The
- * command contains the cluster secret, so a client gets 403 unless http_is_owner is true. */
+ * command contains the cluster secret, so a client gets 403 unless it runs as the same Unix user as
+ * the peer (http_is_owner). */
 void web_post_invitation(struct http_request *rq);
 
 /* Handles GET /web/sharing: tells whether a public gateway can find the content. The reply's "mode"
- * is "public" if so, "private" if Kubo is in a private network, "open" if it is not but announces
- * no content, or "unknown" if Kubo could not be queried. */
+ * is "public" if so, "private" if Kubo is in a private network, "open" if Kubo is in the public
+ * network but announces no content, or "unknown" if Kubo could not be queried. */
 void web_get_sharing(struct http_request *rq);
 
 /* Returns whether this client cannot change pins, because the peer is read-only or a follower, or
  * the client lacks the right. A temporary obstacle, such as a missing leader, does not count. */
 bool web_is_read_only(const struct http_request *rq);
 
-/* Replies with a static error page to a GET / that http_guard_site has refused. The request must
- * have a Host header. */
+/* Replies with a static error page to a GET / that http_guard_site has refused because its host
+ * name may belong to another site (DNS rebinding). The request must have a Host header. */
 void web_refuse_page(struct http_request *rq);
 
 /* Reads the size of this peer's Kubo repository and its limit, in bytes. Returns false if they are
@@ -169,8 +174,9 @@ void web_post_dump(struct http_request *rq);
 /* Returns the query parameter @option as a number, or 0 if it is absent, negative or no number. */
 uint64_t web_number(const struct http_request *rq, const char *option);
 
-/* Checks the parameter "allow", which overrides the mass-removal limit and needs the backup right.
- * Returns false after replying 403 if the client uses it without that right. */
+/* Checks that the client may use the parameter "allow", which permits more unpins at once than the
+ * mass-removal limit does. That needs the right to use backups (RIGHT_BACKUP). Returns false after
+ * replying 403 if the client uses it without that right. */
 bool web_may_allow(struct http_request *rq);
 
 /* Replies with the result of a change of pins; it is a callback for http_ask. The reply's key
@@ -187,8 +193,9 @@ void web_get_changes(struct http_request *rq);
  * the audit log does not have the pins of that change. */
 void web_post_undo(struct http_request *rq);
 
-/* Begins POST /web/batch, which changes many pins atomically. Pin options in the query are the
- * defaults for the lines of the body. With the parameter "edit", only existing pins change. */
+/* Begins POST /web/batch, which changes many pins atomically. The body has lines as for the file
+ * `batch` of the mount. Pin options in the query are the defaults for those lines. With the
+ * parameter "edit", only existing pins change. */
 void web_begin_batch(struct http_request *rq);
 
 /* Parses a piece of the body of POST /web/batch, and replies 400 if that fails. Returns @n. */
