@@ -9,6 +9,8 @@
  * - The peerset is the list of members of a raft cluster.
  * - The heads are the latest blocks of a peer's history in crdt mode (docs/crdt.md).
  * - A serial is the number of a pin's row in the store (store/pinset.h).
+ * - A large batch is a list of pins and unpins that is too big for one operation, such as a long
+ *   list that a user writes to the file `batch`.
  *
  * An operation takes this path: submit queues it; the store's writer thread calls its decide
  * callback; the engine applies the changes and makes them durable; the loop thread calls
@@ -44,8 +46,7 @@ struct consensus_change {
 	bool unpin; /* true removes the pin; false adds or replaces it */
 	/* The new pin as canonical protobuf. An unpin does not use it. */
 	struct buf value;
-	/* Set by the crdt engine: the serial (store/pinset.h) of the row that was written or
-	 * removed. */
+	/* Set by the engine: the serial (store/pinset.h) of the row that was written or removed. */
 	uint64_t serial;
 	/* Set by the engine: true if the change was applied. The crdt engine sets false for an
 	 * unpin of a CID that was not pinned. */
@@ -76,7 +77,8 @@ struct consensus_op {
 	int status;
 	int64_t since_ms; /* time of submission (clock_mono_ms) */
 	/* True if the next call of @decide will see every change that the cluster had committed
-	 * when the operation was submitted. */
+	 * when the operation was submitted. The raft engine uses it to tell whether a refusal or
+	 * "nothing to do" is final, or may come from an outdated pinset. */
 	bool up_to_date;
 };
 
@@ -103,8 +105,9 @@ struct consensus_events {
 	void (*happened)(void *arg, const char *event, const char *more);
 	/* Reports that @peer was removed from the peerset. */
 	void (*removed)(void *arg, const struct peerid *peer);
-	/* Returns true while the crdt engine must not announce its heads to other peers. When that
-	 * period ends, the cluster layer calls consensus_ops.announce. The callback may be NULL. */
+	/* Returns true while the crdt engine must not announce its heads to other peers, because
+	 * this peer is alone or still joining a cluster. When that period ends, the cluster layer
+	 * calls consensus_ops.announce. The callback may be NULL. */
 	bool (*withholds)(void *arg);
 	void *arg;
 };
@@ -125,8 +128,9 @@ struct consensus_peer {
 	/* The remaining fields are private to the engine. */
 	struct list item;
 	bool joining; /* true for a join, false for a removal */
-	/* For a removal, true if the request was sent before and may have been carried out. For a
-	 * join, true if this peer was already a member of a cluster. */
+	/* For a removal: the request was sent before and may have been carried out, so the answer
+	 * "not a member" counts as success. For a join: this peer was already a member when it made
+	 * the request, so its removal from that cluster does not cancel the join. */
 	bool again;
 	uint64_t number; /* matches an answer to this request */
 	/* Monotonic times: when the request was last sent (0 if it is unsent), and its deadline. */
@@ -201,12 +205,14 @@ enum consensus_peerset {
 struct consensus_load {
 	enum consensus_method method;
 	enum consensus_peerset peerset;
-	/* Lets the caller add final pins to the loader before the differences are counted. If it
-	 * adds any, it must seal the loader again. During a commit, the engine accepts no other
-	 * change at that point. Returns 0, or -errno to cancel the import. */
+	/* Lets the caller add more pins to the loader just before it is compared with the pinset,
+	 * such as pins that were made after the import began and must survive it. If the callback
+	 * adds any, it must call consensus_loader_ops.seal again. When it runs as part of a commit,
+	 * the engine accepts no other change meanwhile. Returns 0, or -errno to cancel the
+	 * import. */
 	int (*complete)(void *arg, struct err *e);
-	/* Approves the counted differences @counts before a commit changes anything. Returns 0, or
-	 * -errno to cancel the import. */
+	/* Decides, before a commit changes anything, whether the import may add, change and remove
+	 * as many pins as @counts says. Returns 0, or -errno to cancel the import. */
 	int (*allow)(void *arg, const struct bulk_counts *counts, struct err *e);
 	/* Receives each difference that consensus_loader_ops.compare finds. This includes pins that
 	 * are missing from the import, although CONSENSUS_MERGE would keep them. */
@@ -232,8 +238,8 @@ struct consensus_loader_ops {
 	 * -errno. Pins can be processed asynchronously, so an error may belong to an earlier
 	 * pin. */
 	int (*add)(struct consensus_loader *loader, const struct bulk_pin *pin);
-	/* Finishes processing the added pins, which compare and commit require. Any thread that may
-	 * block can call it. Returns 0 or -errno. */
+	/* Finishes processing the added pins. Call it before @compare or @commit. Any thread that
+	 * may block can call it. Returns 0 or -errno. */
 	int (*seal)(struct consensus_loader *loader);
 	/* Performs a dry run: counts in load->counts what a commit would change, based on a
 	 * snapshot of the store. Does not call load->allow. Any thread that may block can call it.
@@ -331,9 +337,11 @@ struct consensus_ops {
 			 struct consensus_heads *ret);
 	/* Returns 1 if this peer has merged all of @heads, 0 if not, or -errno. */
 	int (*has_heads)(struct consensus *consensus, const struct consensus_heads *heads);
-	/* Calls @each for every value of the pin @row that no unpin has removed, including values
-	 * that a higher priority overrides. Does nothing if all values are in blocks with numbers
-	 * below @from_block. Returns 0 or -errno, and stops when @each fails. */
+	/* Calls @each for every value (encoded pin) that a peer has written for the CID of @row and
+	 * that no unpin has removed, not only for the visible one. @from_block is a local block
+	 * number that lets the caller skip pins without recent values: if all values are in blocks
+	 * with lower numbers, @each is not called. Returns 0 or -errno, and stops when @each
+	 * fails. */
 	int (*each_value)(const struct store_txn *txn, const struct pin_row *row,
 			  uint64_t from_block,
 			  int (*each)(void *arg, const struct consensus_value *value), void *arg);

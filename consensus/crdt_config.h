@@ -21,14 +21,16 @@ struct crdt_config {
 		size_t n;
 	} trusted_peers;
 	bool trust_all; /* every peer is trusted, because trusted_peers contained "*" */
-	/* Number of pending operations at which they are written to a block. Batching is enabled if
-	 * this field and @max_batch_age_ms are both positive. */
+	/* With batching, local pins and unpins are collected, and then written to one block for the
+	 * other peers. The block is written when this many have been collected. Batching is enabled
+	 * if this field and @max_batch_age_ms are both positive. */
 	int64_t max_batch_size;
-	/* Longest time for which a pending operation waits to be written to a block. */
+	/* With batching, the longest time that a pin or unpin waits to be written to a block. */
 	int64_t max_batch_age_ms;
 	/* Interval at which unavailable blocks are requested again; 0 disables this timer. */
 	int64_t repair_interval_ms;
-	/* Average interval between periodic announcements of this peer's heads. */
+	/* Average interval between periodic announcements of this peer's heads, the latest blocks
+	 * of its history. */
 	int64_t rebroadcast_interval_ms;
 	/* Name of the metric that a peer must publish to count as a live member. */
 	char *peerset_metric;

@@ -29,8 +29,8 @@ struct raft_config {
 	int64_t election_timeout_ms;
 	/* Maximum number of log entries that are kept after a snapshot, for members that lag. */
 	uint64_t trailing_logs;
-	/* Number of new log entries after which a snapshot is normally taken. The size of the
-	 * entries can advance or delay the snapshot. */
+	/* Number of new log entries after which a snapshot is normally taken. Depending on the size
+	 * of the entries, it can be taken earlier or later. */
 	uint64_t snapshot_threshold;
 	/* This setting has no effect. It is only validated against @heartbeat_timeout_ms. */
 	int64_t leader_lease_timeout_ms;

@@ -17,8 +17,9 @@
 /* Maximum number of other peers' heads that are remembered between two periodic announcements. */
 #define ANNOUNCE_SEEN_MAX 4096
 
-/* Every ANNOUNCE_ROUNDS-th periodic announcement includes the heads that other peers have announced
- * too, because a receiver may not trust those peers. */
+/* A periodic announcement normally omits the heads that other peers have announced. Once in this
+ * many announcements they are included, because a receiver that does not trust those peers has
+ * ignored them. */
 #define ANNOUNCE_ROUNDS 5
 
 /* A burst of local changes ends after a pause of this length. The heads are then announced again,
@@ -56,8 +57,8 @@ void announce_note_heads(struct announce *announce, const struct cid *heads, siz
 
 struct heard_peer;
 
-/* The latest announcement of each peer. It need not contain all heads of that peer, because peers
- * omit heads that others have announced recently. */
+/* A table with the latest announcement of each peer. An announcement may lack some heads of its
+ * sender, because peers omit heads that others have announced recently. */
 struct heard {
 	pthread_mutex_t lock; /* guards the other fields */
 	/* An array of HEARD_PEERS_MAX entries, of which @n are used. NULL until the first

@@ -1,6 +1,7 @@
 /*
- * The adapter between the crdt engine and libp2p. It sends and receives announcements of heads
- * (broadcasts) by gossip, and blocks by bitswap.
+ * The adapter between the crdt engine and libp2p. It exchanges blocks by bitswap, and broadcasts by
+ * gossip. A broadcast is a message in which a peer announces its heads, the latest blocks of its
+ * history.
  *
  * The crdt_host_* functions run on the loop thread, and their caller owns the adapter. The
  * broadcast_* functions do no I/O, and any thread may call them.

@@ -1,7 +1,8 @@
 /*
  * The state of the crdt engine, shared by crdt.c, which executes local operations, and crdt_net.c,
- * which handles what other peers send. To cut means to write the pending operations (pending.h) to
- * a block.
+ * which handles what other peers send. With the setting crdt.batching, a local pin or unpin is
+ * first pending: it is stored, but in no block that other peers could fetch (pending.h). To cut
+ * means to write the pending operations to a block.
  *
  * The loop thread owns the state. While a batch runs, the writer thread uses the fields from @group
  * to @pending_after.
@@ -36,8 +37,10 @@ struct crdt {
 	struct consensus_op *group; /* the list of operations in @batch */
 	bool cut;                   /* @batch must write the pending operations to a block */
 	bool new_heads;             /* @batch has created a block, which must be announced */
-	bool cut_changed;           /* writing the pending operations has changed visible pins */
-	uint64_t pending_after;     /* number of operations that are still pending after @batch */
+	/* Writing the pending operations to a block has changed the pinset. That can happen if
+	 * another peer changed one of their pins while they were pending. */
+	bool cut_changed;
+	uint64_t pending_after; /* number of operations that are still pending after @batch */
 
 	/* The network. @net, @dag and @announce are NULL until crdt_attach. */
 	const struct crdt_net *net;
@@ -45,7 +48,9 @@ struct crdt {
 	struct announce *announce;
 	uv_timer_t repair_timer; /* periodically requests unavailable blocks again */
 	struct heard heard;
-	atomic_bool others_known; /* other trusted peers are known */
+	/* Other trusted peers exist, so by default an import keeps the history instead of replacing
+	 * it (crdt_note_others). */
+	atomic_bool others_known;
 
 	void (*closed)(void *arg);
 	void *closed_arg;

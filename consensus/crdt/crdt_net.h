@@ -3,6 +3,9 @@
  * simulation in tests/sim. The engine calls the network through struct crdt_net, and the network
  * calls the functions of this header.
  *
+ * The history of the pinset is a DAG of blocks. Each peer announces its heads, the latest blocks of
+ * its history, and the other peers fetch and merge the blocks that they lack.
+ *
  * All calls are on the loop thread, unless a comment says otherwise. Messages and blocks are only
  * borrowed for the duration of a call.
  */
@@ -53,9 +56,10 @@ void crdt_receive_heads(struct consensus *base, const struct peerid *author,
 void crdt_receive_block(struct consensus *base, const struct cid *cid, const struct peerid *from,
 			const uint8_t *data, size_t n);
 
-/* Handles a newly connected subscriber @peer: appends an announcement of the heads to @out, unless
- * there are none or crdt_withholds is true, and requests unavailable blocks again. If @peer is
- * trusted, also has the effect of crdt_note_others. */
+/* Handles @peer, a newly connected subscriber of the topic. Appends an announcement of this peer's
+ * heads to @out, for the caller to send, unless there are no heads or crdt_withholds is true. Also
+ * requests the blocks again that no peer could provide so far. If @peer is trusted, records that
+ * other trusted peers exist, like crdt_note_others. */
 void crdt_greet(struct consensus *base, const struct peerid *peer, struct buf *out);
 
 /* Reads the block @cid for another peer: sets *ret_size, and appends the bytes to @out unless @out
@@ -73,5 +77,6 @@ int crdt_has_heads(struct consensus *base, const struct consensus_heads *heads);
 /* Copies the progress of fetching other peers' blocks to *ret. Any thread may call it. */
 void crdt_sync_state(struct consensus *base, struct consensus_sync *ret);
 
-/* Returns true while the cluster layer forbids announcing heads (consensus_events.withholds). */
+/* Returns true while the cluster layer forbids announcing heads, because this peer is alone or
+ * still joining a cluster (consensus_events.withholds). */
 bool crdt_withholds(struct consensus *base);

@@ -22,8 +22,8 @@
 /* Maximum number of block requests in flight. */
 #define DAG_FLIGHT_MAX 64
 
-/* Links are followed only while fewer requests than this are in flight, which leaves room for newly
- * announced heads. */
+/* The missing blocks to which merged blocks link are requested only while fewer requests than this
+ * are in flight, which leaves room for newly announced heads. */
 #define DAG_FLIGHT_LINKED_MAX 48
 
 /* Maximum number of requests in flight for the heads that one peer announced, so that no single
@@ -40,7 +40,8 @@
 /* Timeout of a block request, after which the block counts as unavailable. */
 #define DAG_FETCH_MS (120 * 1000)
 
-/* Maximum number of changed pins that one transaction reports individually. */
+/* Maximum number of changed pins that one transaction reports individually. If more pins change,
+ * consensus_events.all_changed is called. */
 #define DAG_PART 2048
 
 /* Approximate total size of the database pages that one merge transaction may modify. */
@@ -49,9 +50,10 @@
 /* Memory limit for the decoded blocks that are merged together. A larger block is merged alone. */
 #define DAG_SET_BYTES_MAX (24u << 20)
 
-/* A block with more entries than this is reported through consensus_events.all_changed, instead of
- * pin by pin. If the blocks that are merged together have more tombstones than this,
- * consensus_events.removing is called first. */
+/* The threshold for mass changes. If a block has more entries (pins and unpins) than this, its
+ * changes are reported through consensus_events.all_changed, instead of pin by pin. If the blocks
+ * of one transaction together have more tombstones (unpin entries) than this,
+ * consensus_events.removing is called before they are merged. */
 #define DAG_FLOOD 256
 
 /* Delay before a failed merge is retried, for example on a full disk. */

@@ -22,9 +22,11 @@ struct dag {
 	const struct consensus_events *events;
 	const struct crdt_net *net;
 	struct fetches fetches;
-	/* Block number after which the scan of the store's list of missing blocks continues. */
+	/* The cursor in the store's list of missing blocks: the number of the block that was
+	 * visited last. The next search for blocks to request continues after it. */
 	uint64_t place;
-	/* The value of store_info.generation for which the blocks were requested. */
+	/* The value of store_info.generation when the blocks were requested. It changes when the
+	 * whole pinset is replaced or deleted, and dag_restart then cancels the requests. */
 	uint64_t generation;
 	/* The heads of the most recent announcement by any peer, which dag_restart fetches
 	 * again. */
@@ -59,7 +61,8 @@ struct dag {
 /* Requests as many missing blocks as the limits allow, and starts merging the received ones. */
 void dag_refill(struct dag *dag);
 
-/* Logs that the block @fetch is malformed for the reason @why, and moves it to FETCH_BAD. */
+/* Logs that the block @fetch is malformed for the reason @why, and moves it to the state FETCH_BAD,
+ * so that it is not requested again. */
 void dag_bad(struct dag *dag, struct fetch *fetch, const struct err *why);
 
 /* Adds @merged and @failed to the counters of the same names in dag->state, and recounts the

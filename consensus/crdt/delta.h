@@ -3,8 +3,8 @@
  *
  * A delta is a set of changes of the pinset. Its entries are elements, which set the value of a key
  * (pin a CID), and tombstones, which remove an earlier element. A block is a dag-pb node that has
- * the protobuf of one delta as its data, and links to the blocks that were the heads when it was
- * written.
+ * the protobuf of one delta as its data, and links to the blocks that were the heads (the latest
+ * blocks of the history) when it was written.
  *
  * The functions do no I/O, and any thread may call them. The caller owns all structs. See "Blocks
  * and deltas" in docs/crdt.md, and tests/vectors/cluster-deltas.json.
@@ -38,8 +38,8 @@ struct delta_entry {
 	 * text. */
 	const char *key;
 	size_t key_len;
-	/* In a tombstone, the block whose element is removed, as block_element_id names it. NULL in
-	 * an element. */
+	/* In a tombstone, the ID (block_element_id) of the block that contains the element to
+	 * remove. NULL in an element. */
 	const char *id;
 	size_t id_len;
 	/* In an element, the pin as protobuf. NULL in a tombstone. */
@@ -56,8 +56,9 @@ struct delta {
 	/* The height of the block in the DAG. Among the values of a key, the highest priority
 	 * wins. */
 	uint64_t priority;
-	/* A number that gives the block another CID than an otherwise identical block. It is not
-	 * encoded if it is 0, and decoders ignore it. */
+	/* A number that makes the block's CID differ from that of an otherwise identical block.
+	 * Imports set it, so that tombstones for an earlier import of the same dump do not remove
+	 * the new pins. It is not encoded if it is 0, and decoders ignore it. */
 	uint64_t nonce;
 };
 

@@ -12,12 +12,12 @@
 #include "util/hash_table.h"
 #include "util/list.h"
 
-/* Maximum number of blocks that wait to be requested. Further heads are ignored, which is safe
- * because peers repeat their announcements. */
+/* Maximum number of blocks that wait to be requested. Further blocks that peers announce are
+ * ignored, which is safe because peers repeat their announcements. */
 #define FETCH_WAITING_MAX 1024
 
-/* Maximum number of waiting blocks that one peer has announced, which leaves room for other
- * peers. */
+/* Maximum number of blocks in FETCH_WAITING that come from the announcements of a single peer. The
+ * limit leaves room for the blocks of other peers. */
 #define FETCH_WAITING_OF_ONE_MAX 768
 
 /* Maximum total number of fetches in FETCH_FAILED and FETCH_BAD. The oldest one is evicted
@@ -47,18 +47,23 @@ struct fetch {
 	struct peerid author;
 	enum fetch_state state;
 	int64_t since_ms; /* monotonic time at which @state was entered */
-	bool linked;      /* the block is in the store's wanted list (store/blocks.h) */
-	bool again;       /* a request has failed, and its retry is due or in flight */
+	/* The store lists the block as still to be merged, normally because a merged block links to
+	 * it (the wanted list in store/blocks.h). */
+	bool linked;
+	bool again; /* a request has failed, and its retry is due or in flight */
 
 	/* The received block in FETCH_RECEIVED and FETCH_MERGING; NULL in the other states. */
 	uint8_t *bytes;
 	size_t len;
-	bool alone; /* the block made a batch fail, so it gets a batch of its own */
+	/* Merging the block made a transaction fail, so it is retried without other blocks. */
+	bool alone;
 	/* The decoded block and the progress of its merge. The writer thread changes this field and
 	 * the following ones. */
 	struct merge merge;
-	bool open;           /* @merge is initialized, and needs merge_close */
-	uint64_t generation; /* value of store_info.generation when the merge began */
+	bool open; /* @merge is initialized, and needs merge_close */
+	/* The value of store_info.generation when the merge began. If it changes, the whole pinset
+	 * was replaced or deleted, and the merge starts again. */
+	uint64_t generation;
 	/* The progress of @merge before the running batch. It is restored if the batch fails. */
 	struct merge_place before;
 	/* The result of the batch: the block is completely merged, or it is malformed. */
@@ -109,7 +114,8 @@ size_t fetch_count_of(const struct fetches *fs, enum fetch_state state,
  * or FETCH_MERGING. May evict another fetch to stay within FETCH_LOST_MAX. */
 void fetch_enter(struct fetches *fs, struct fetch *fetch, enum fetch_state state);
 
-/* Moves @fetch to the front of the queue of @state, and keeps its bytes. */
+/* Moves @fetch to the front of the queue of @state, and keeps its bytes. It is used for a block
+ * that one transaction could not finish, so that its merge continues first. */
 void fetch_return(struct fetches *fs, struct fetch *fetch, enum fetch_state state);
 
 /* Records that the store lists the block of @fetch as missing: sets fetch->linked, and updates

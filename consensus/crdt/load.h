@@ -1,6 +1,7 @@
 /*
- * Imports and large batches in crdt mode. A loader collects the imported pins on disk, while a
- * thread of its own encodes them as a chain of blocks, each of which links to the previous one.
+ * Applies imports and large batches (long lists of pins and unpins) in crdt mode. A loader collects
+ * the imported pins on disk, while a thread of its own encodes them as a chain of blocks, each of
+ * which links to the previous one.
  *
  * CONSENSUS_REPLACE makes that chain the whole history. CONSENSUS_UPDATE, CONSENSUS_MERGE and large
  * batches write their changes to a file, and set a progress mark (struct bulk_mark) in the store.
@@ -10,8 +11,9 @@
  * A failure before the mark is set changes nothing. A later failure returns -EINPROGRESS, and the
  * rest is applied by a retry or by the next start.
  *
- * A struct bulk holds the collected pins (store/bulk.h), and a job is work that store_submit_job
- * runs. The caller owns a loader or a chain, and uses it from one thread at a time.
+ * A struct bulk holds the collected pins (store/bulk.h), and is sealed once all pins have been
+ * added. A job is a function that the writer thread runs, and that opens its own transactions
+ * (store_submit_job). The caller owns a loader or a chain, and uses it from one thread at a time.
  */
 #pragma once
 
@@ -22,9 +24,9 @@
 #include "consensus/consensus.h"
 #include "types/cid.h"
 
-/* Creates a loader. If *others_known is true at the commit, the default method is CONSENSUS_UPDATE,
- * because the history of other peers would undo a replacement. @others_known is NULL, or must
- * outlive the loader. Returns 0 or -ENOMEM. */
+/* Creates a loader. *others_known tells whether other trusted peers exist. If it is true at the
+ * commit, the default method is CONSENSUS_UPDATE, because the history of other peers would undo a
+ * replacement. @others_known is NULL, or must outlive the loader. Returns 0 or -ENOMEM. */
 int crdt_load_new(struct store *store, const atomic_bool *others_known,
 		  struct consensus_loader **ret);
 

@@ -3,6 +3,10 @@
  * store at once, so that later changes in the same transaction see it. A delta may change a CID
  * only once, so call local_cut before a second change.
  *
+ * A delta is the set of changes in one block. A pin adds an element, which sets the value of a CID.
+ * An unpin adds tombstones, each of which removes one earlier element. A new block links to the
+ * heads, the latest blocks of the history.
+ *
  * Only the writer thread calls these functions. The caller owns the struct local_delta and its
  * transaction, and aborts the transaction after an error. See "Local writes" in docs/crdt.md.
  */
@@ -20,12 +24,16 @@
 /* A delta that is being built, with the properties of its future block. */
 struct local_delta {
 	struct store_txn *txn;
-	uint64_t number;   /* number of the future block; assigned with the first entry */
-	uint64_t height;   /* height of the future block, and so the priority of its values */
-	uint64_t nonce;    /* value for delta.nonce; the caller may set it after local_begin */
+	uint64_t number; /* number of the future block; assigned with the first entry */
+	uint64_t height; /* height of the future block, and so the priority of its values */
+	/* If not 0, it makes the block's CID differ from that of an otherwise identical block
+	 * (delta.nonce). The caller may set it after local_begin. */
+	uint64_t nonce;
 	struct cid *links; /* the heads to which the block will link, by ascending number */
 	size_t n_links;
-	uint64_t last_link; /* block number of the last entry of @links */
+	/* The block number of the last head in @links. The new block replaces the heads up to this
+	 * number; heads that did not fit into @links remain heads. */
+	uint64_t last_link;
 	struct delta_draft draft;
 	struct cid_set seen; /* the CIDs that the delta changes */
 };
@@ -46,19 +54,21 @@ bool local_full(const struct local_delta *local);
 int local_cut(struct local_delta *local);
 
 /* Pins @cid with the protobuf @value, in the delta and in the pinset. @rank is its priority in the
- * pin queue (store/status.h). Sets *ret_serial to the serial of its row. Returns 0 or -errno. */
+ * pin queue (store/status.h). Sets *ret_serial to the number of its row in the store. Returns 0 or
+ * -errno. */
 int local_put(struct local_delta *local, const struct cid *cid, const void *value, size_t len,
 	      uint8_t rank, uint64_t *ret_serial);
 
-/* Appends to @ret, as uint64_t values, the numbers of the blocks that have an element without a
- * tombstone for the key number @kid (store/pinset.h). A pending unpin (pending.h) later passes this
- * list to local_del, so that it does not remove pins that arrive in between. Returns 0 or
+/* Lists the elements that an unpin of a CID would remove now, which are those without a
+ * tombstone. @kid is the store's number for that CID (store/pinset.h). Appends the block number of
+ * each element to @ret as a uint64_t. An unpin that crdt.batching delays (pending.h) later passes
+ * this list to local_del, so that it does not remove pins that arrive in between. Returns 0 or
  * -errno. */
 int local_seen(const struct store_txn *txn, uint64_t kid, struct buf *ret);
 
 /* Unpins @cid by adding a tombstone for each of its elements. If @only is not NULL, it is a list
  * from local_seen, and only those elements are removed. If the store knows the CID, sets
- * *ret_serial to the serial that its row had. Returns 1 if a tombstone was added, 0 if there was no
+ * *ret_serial to the number that its row had. Returns 1 if a tombstone was added, 0 if there was no
  * element to remove, or -errno. */
 int local_del(struct local_delta *local, const struct cid *cid, const struct buf *only,
 	      uint64_t *ret_serial);

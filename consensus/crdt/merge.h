@@ -3,6 +3,10 @@
  * heads. Blocks may arrive in any order. When no merge is under way, the heads are the merged
  * blocks to which no other merged block links.
  *
+ * A delta consists of elements, which set the value of a key (pin a CID), and tombstones, which
+ * remove earlier elements. The wanted list is the store's list of blocks that still have to be
+ * merged.
+ *
  * Several blocks are merged together, with their elements in key order, because neighbouring keys
  * share pages of the store. This can take several transactions. A block is stored first, and stays
  * in the wanted list (store/blocks.h) until its merge is complete, so it neither becomes a head too
@@ -53,10 +57,10 @@ struct merge {
 int merge_open(struct merge *merge, const struct cid *cid, const uint8_t *bytes, size_t n,
 	       struct err *e);
 
-/* Advances the @n merges in @set until they are complete or *budget, an estimate of the pages that
- * @txn may still dirty, is used up. Reorders @set. Returns 0 in both cases; merge_is_done tells
- * whether another transaction is needed. On failure, returns -errno and sets *ret_culprit to the
- * merge that failed. */
+/* Advances the @n merges in @set until they are complete or *budget is used up. *budget is an
+ * estimate of how many more database pages @txn may modify. Returns 0 in both cases; merge_is_done
+ * tells whether another transaction is needed. On failure, returns -errno and sets *ret_culprit to
+ * the merge that failed. The call reorders @set. */
 int merge_step(struct merge **set, size_t n, struct store_txn *txn, size_t *budget,
 	       struct merge **ret_culprit);
 
@@ -72,8 +76,9 @@ bool merge_is_done(const struct merge *merge);
 /* Frees the memory that merge_open allocated. */
 void merge_close(struct merge *merge);
 
-/* Returns 1 if the block @cid is completely merged, 0 if not, or -errno. Always sets ret->stored;
- * the rest of *ret is valid only if the block's bytes are stored. */
+/* Returns 1 if the block @cid is completely merged, 0 if not, or -errno. *ret receives the store's
+ * record of the block. ret->stored always tells whether the block's bytes are stored, and the other
+ * fields are valid only if they are. */
 int merge_was_done(const struct store_txn *txn, const struct cid *cid, struct block_row *ret);
 
 /* Merges a whole block in the one transaction @txn, and reports changed pins to @observer, which

@@ -3,6 +3,10 @@
  * and tombstones (delta.h). Among the elements without a tombstone, the highest priority wins, and
  * among equal priorities the value that is greatest in a bytewise comparison.
  *
+ * A key is normally a pinned CID, and its value the encoded pin. An element records that a block
+ * has set a value for a key; its priority is the height of that block in the DAG. A tombstone
+ * removes one element. A delta is the elements and tombstones of one block.
+ *
  * merge.c applies a delta in three steps: set_tombstone for each tombstone, set_recompute for each
  * key that got a tombstone, and set_key for each key that has elements. ipfs-cluster-service
  * recomputes a key after each tombstone, with the same final result.
@@ -36,9 +40,9 @@ struct set_observer {
 int set_tombstone(struct store_txn *txn, const struct delta_entry *entry);
 
 /* Sets the pin of entry->key to the winning value among its elements without a tombstone, or
- * removes the pin if there is none. A pending local change (pending.h) is not
- * overwritten. @observer may be NULL. Sets *ret_read to the total size in bytes of the blocks that
- * were read. Returns 0 or -errno. */
+ * removes the pin if there is none. Does not overwrite a local change that crdt.batching has not
+ * written to a block yet (pending.h). @observer may be NULL. Sets *ret_read to the total size in
+ * bytes of the blocks that were read. Returns 0 or -errno. */
 int set_recompute(struct store_txn *txn, const struct delta_entry *entry,
 		  const struct set_observer *observer, size_t *ret_read);
 
@@ -47,8 +51,9 @@ int set_recompute(struct store_txn *txn, const struct delta_entry *entry,
  * with @priority. They must be in the order of the delta. @observer may be NULL. Returns 0 or
  * -errno.
  *
- * Each element is compared with the value from before the delta, and the last one that beats that
- * value becomes the pin. A repeated call does nothing, so a merge can be restarted.
+ * Each element is compared with the value from before the delta, and the last one that wins against
+ * that value (by priority, then by bytes) becomes the pin. A repeated call does nothing, so a merge
+ * can be restarted.
  */
 int set_key(struct store_txn *txn, uint64_t number, uint64_t priority,
 	    const struct delta_entry *const *group, size_t n, const struct set_observer *observer);
@@ -65,7 +70,8 @@ int set_compare_keys(const struct delta_entry *a, const struct delta_entry *b);
 bool set_same_key(const struct delta_entry *a, const struct delta_entry *b);
 
 /* Implements consensus_ops.each_value: calls @each for every value of the pin @row that has no
- * tombstone. Does nothing if all values are in blocks with numbers below @from_block. It only
- * reads, so any thread may call it. Returns 0 or -errno. */
+ * tombstone. @from_block is a local block number that lets the caller skip pins without recent
+ * values: if all values are in blocks with lower numbers, @each is not called. It only reads, so
+ * any thread may call it. Returns 0 or -errno. */
 int set_each_value(const struct store_txn *txn, const struct pin_row *row, uint64_t from_block,
 		   int (*each)(void *arg, const struct consensus_value *value), void *arg);

@@ -15,6 +15,7 @@ uint8_t availability_disk_error(const struct raft_node *node);
  * voters can write. Returns -errno with the reason in @e if so, and otherwise 0. */
 int availability_explain(const struct raft_node *node, struct err *e);
 
-/* Updates node->disks_full, and makes the pending proposals time out early if disk errors have
- * blocked them for 10 seconds (WAIT_MS in availability.c). Call it periodically. */
+/* Detects that disk errors have kept an entry that this peer proposed waiting for 10 seconds
+ * (WAIT_MS in availability.c). It then makes all pending proposals time out at once, and sets
+ * node->disks_full, so that new changes are refused until the errors end. Call it periodically. */
 void availability_update(struct raft_node *node);

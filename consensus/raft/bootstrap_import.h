@@ -1,7 +1,7 @@
 /*
- * Bootstraps a raft cluster from an imported pinset, on a peer that has no cluster or runs offline.
- * The pins can also come from the peer's former cluster of ipfs-cluster-service. Each function
- * names the thread that may call it.
+ * Bootstraps (starts) a raft cluster from an imported pinset, on a peer that has no cluster or runs
+ * offline. The pins can also come from the peer's former cluster of ipfs-cluster-service. Each
+ * function names the thread that may call it.
  */
 #pragma once
 
@@ -27,9 +27,10 @@ int bootstrap_take_over(struct raft_node *node, void *none, struct err *e);
  * created the file RAFT_NEW_CLUSTER. Call it periodically on the loop thread. */
 void bootstrap_import_retry(struct raft_node *node);
 
-/* Checks whether the @lineage (storage/folder.h) of the member @from shows that the cluster was
- * restarted from an imported pinset. If so, this peer dumps its own pins and adopts the lineage. It
- * does not stand for election until it has the imported pinset, because as the leader it would undo
- * the import. Call it on the loop thread for each received frame. */
+/* Detects that the member @from has restarted the cluster from an imported pinset. Its @lineage,
+ * the cluster's ID and the term in which it last started (storage/folder.h), is then later than
+ * this peer's. In that case, this peer dumps its own pins to a file and adopts the lineage. It does
+ * not stand for election until it has the imported pinset, because as the leader it would undo the
+ * import. Call it on the loop thread for each received frame. */
 void bootstrap_import_follow(struct raft_node *node, const struct peerid *from,
 			     const uint8_t lineage[16]);

@@ -45,8 +45,9 @@ bool founder_is_self(const struct founder_candidate *self, const struct founder_
 const struct founder_candidate *founder_latest(const struct founder_candidate *self,
 					       const struct founder_candidate *others, size_t n);
 
-/* Starts to wait for the other members if the node has a former cluster. A sole member takes over
- * its pins at once. Call it after bootstrap_start, before the loop runs. Returns 0 or -errno. */
+/* Starts to wait for the other members if the node has a former cluster. If this peer was its only
+ * member, bootstraps the new cluster with its pins at once. Call it after bootstrap_start, before
+ * the loop runs. Returns 0 or -errno. */
 int former_cluster_start(struct raft_node *node, struct err *e);
 
 /* Reports the end of this peer's former log to the other members, and bootstraps the cluster if

@@ -27,7 +27,8 @@ struct raft_former {
 	void *arg;
 	const char *name; /* Names the store of ipfs-cluster-service in messages. */
 	/* Number of pins to which ipfs-cluster-service has probably given the expiry of another pin
-	 * by mistake. */
+	 * by mistake. They are recognised by sharing their expire_at with many other pins. The
+	 * number is used for a warning in the log. */
 	uint64_t suspicious;
 };
 
@@ -58,8 +59,8 @@ struct raft_node_options {
 	 * starting one. */
 	const struct peerid *join;
 	size_t n_join;
-	/* The cluster whose pins to take over, or NULL. It is ignored unless raft_node_is_new is
-	 * true. */
+	/* The cluster of ipfs-cluster-service whose pins to take over, or NULL. It is ignored
+	 * unless raft_node_is_new is true. */
 	const struct raft_former *former;
 };
 
@@ -71,9 +72,9 @@ bool raft_node_is_new(const char *folder);
  * libraft, or another -errno. */
 int raft_node_new(const struct raft_node_options *opt, struct consensus **ret, struct err *e);
 
-/* Moves any pins and log that raft mode has left to a backup of the raft folder, because they are
- * not part of a crdt history. A peer in crdt mode calls it in place of raft_node_new, before the
- * loop runs. Returns 0 or -errno. */
+/* Handles a switch from raft to crdt mode. If pins or a log remain from raft mode, moves them to a
+ * backup of the raft folder, because they are not part of a crdt history. A peer in crdt mode calls
+ * it in place of raft_node_new, before the loop runs. Returns 0 or -errno. */
 int raft_node_archive(const struct raft_node_options *opt, struct err *e);
 
 /* Prepares a peer of either mode for joining another cluster: moves its pins and raft data to a

@@ -11,6 +11,9 @@
  * - A load is an import or a large batch that is replicated in parts (entries/entry.h).
  * - A reset moves the peer's pins, log and identity to a backup, and leaves it without a cluster.
  * - The former cluster is the cluster of ipfs-cluster-service that pinfs replaces.
+ * - The identity of a peer is its server ID and lineage, which it stores in the file peer.json.
+ * - To bootstrap means to start a new cluster. The option --bootstrap, however, names the peers of
+ *   a cluster to join.
  *
  * Each file calls only files that are listed before it:
  *
@@ -60,8 +63,8 @@ enum frame {
 	/* Refuses a proposed entry. The payload is the entry's sequence number (u64). */
 	FRAME_LOST,
 	/* Asks to make the sender a member. The payload is a request number and a flag (u64 each).
-	 * With the flag, the sender has lost its log, and asks to be admitted only if it is still
-	 * listed as a member. */
+	 * A sender that has lost its log sets the flag. It is then admitted only if the cluster
+	 * still lists it as a member. */
 	FRAME_JOIN,
 	/* Asks to remove a member. The payload is a request number (u64) and the member's peer
 	 * ID. */
@@ -82,8 +85,8 @@ enum frame {
 struct answer {
 	uint64_t request; /* The number of the request that is answered. */
 	int32_t status;   /* 0 or -errno. -EAGAIN tells the receiver to ask the leader. */
-	/* The error message, or with -EAGAIN the leader's peer ID if it is known. The terminating
-	 * NUL is not sent. */
+	/* The error message. If @status is -EAGAIN, it is instead the leader's peer ID, provided
+	 * that a leader is known. The terminating NUL is not sent. */
 	char text[ANSWER_TEXT_MAX + 1];
 };
 
@@ -135,8 +138,8 @@ struct peerset {
 	const char *lost;
 	/* This peer has left its own empty cluster to join the peers of --bootstrap. */
 	bool migrated;
-	/* This peer must not bootstrap a cluster, because @join_target has pins of
-	 * ipfs-cluster-service to start one with. */
+	/* This peer must not bootstrap a cluster. It leaves that to @join_target, which has pins
+	 * from ipfs-cluster-service that the new cluster must start with. */
 	bool yields;
 	int64_t hello_ms; /* When to send the next hello to the peers of --bootstrap. */
 	/* The peer whose cluster to join. If it is empty, the configured peers are asked, such as
@@ -160,8 +163,9 @@ struct peerset {
 	struct store_batch batch;
 	int (*task)(struct raft_node *node);
 	void (*task_done)(struct raft_node *node, int status);
-	/* A task writes the identity @to_write to peer.json, provided that the stored identity is
-	 * still @expected. */
+	/* The arguments of the task that writes peer.json: @to_write is the new identity,
+	 * and @expected is the identity when the task was queued. The write is cancelled if an
+	 * earlier task has changed the identity since then. */
 	struct folder_peer expected, to_write;
 	/* The current reset prepares for joining another cluster, and is refused if the peer has
 	 * pins. */
@@ -177,7 +181,9 @@ struct peerset {
 	int64_t state_ms;   /* When to send this peer's status to the members next. */
 	int64_t dial_ms;    /* When to dial disconnected members next. */
 	struct rate losses; /* Limits how often a lost connection causes an immediate redial. */
-	int64_t removal_check_ms; /* The earliest time for the next peerset_check_nonmember. */
+	/* The earliest time for the next check whether a sender that is not a member was removed
+	 * from the cluster (peerset_check_nonmember). */
+	int64_t removal_check_ms;
 	struct peer_report reports[CONSENSUS_PEERS_MAX];
 	size_t n_reports;
 	struct foreign_peer foreign[CONSENSUS_PEERS_MAX];
@@ -214,7 +220,9 @@ struct node_view {
 	uint64_t id;                  /* This peer's server ID. */
 	uint8_t cluster[16];          /* The lineage of this peer's cluster. */
 	char leader[PEERID_TEXT_MAX]; /* The leader's peer ID, or empty if no leader is known. */
-	bool complete;                /* This peer has caught up; see raft_node.complete. */
+	/* This peer is a voter, and has applied all entries that were committed when libraft
+	 * started. */
+	bool complete;
 	int blocked; /* 0 if changes can be proposed, or -errno with the reason in @why. */
 	char why[REASON_MAX];
 	size_t n_members, n_reports;
@@ -228,8 +236,8 @@ struct node_view {
 	struct peer_report reports[CONSENSUS_PEERS_MAX];
 	struct peerid foreign[CONSENSUS_PEERS_MAX]; /* The recently seen peers of other clusters. */
 	size_t n_foreign;
-	/* Creating the file RAFT_NEW_CLUSTER would bootstrap a cluster, and health/problems
-	 * suggests it. */
+	/* True if the user could make this peer bootstrap a cluster by creating the file
+	 * RAFT_NEW_CLUSTER. health/problems then suggests doing so. */
 	bool can_found;
 	struct former_cluster former;
 };
@@ -237,8 +245,9 @@ struct node_view {
 /* The last observed progress of an unfinished import or large batch. It is used to detect that the
  * proposer has abandoned it. */
 struct staged_load {
-	uint64_t load;             /* The ID of the load, or 0 if no load is open. */
-	uint32_t parts;            /* Number of parts that are staged in the store. */
+	uint64_t load; /* The ID of the load, or 0 if no load is open. */
+	/* Number of the load's parts that the store has received and holds until the commit. */
+	uint32_t parts;
 	int64_t since_ms, look_ms; /* When progress was last seen, and when to check again. */
 };
 
@@ -280,23 +289,26 @@ struct raft_node {
 
 	struct proposals proposals;
 	struct operations operations;
-	/* When changes could last be proposed. Initially, when the node was created. */
+	/* The last time at which nothing, such as a missing leader, kept this peer from proposing
+	 * changes. Initially, the time when the node was created. */
 	int64_t unblocked_ms;
 	struct peerset peerset;
 	struct staged_load staged;
 	/* The ID of the import or large batch that this peer is replicating, or 0. */
 	_Atomic uint64_t replicating;
-	/* Maximum size of a replicated import. A snapshot must have room for the staged import as
-	 * well as the pinset. */
+	/* Maximum size in bytes of a replicated import. It is limited because a snapshot must have
+	 * room for both the pinset and the parts of an import that is not committed yet. */
 	uint64_t load_bytes_max;
 
 	int64_t resume_ms; /* When to retry an unfinished bootstrap, or 0 if there is none. */
 	struct former_cluster former;
 
-	/* The members have restarted from an imported pinset that this peer has not received
-	 * yet. */
+	/* Another member has restarted the cluster from an imported pinset, which this peer has not
+	 * received yet. Until it has, this peer does not stand for election. */
 	bool awaits_import;
-	int64_t follow_ms; /* The earliest time at which bootstrap_import_follow may retry. */
+	/* The earliest time for another attempt to adopt the lineage of such a restarted cluster
+	 * (bootstrap_import_follow). */
+	int64_t follow_ms;
 
 	/* Whether consensus_ops.stopping and consensus_ops.close have been called. */
 	bool stopping, closing;
@@ -306,7 +318,9 @@ struct raft_node {
 	/* The contents of peer.json. Once the loop runs, only the worker thread writes this
 	 * field. */
 	struct folder_peer stored;
-	bool log_archived; /* The current bootstrap has already moved the old log to a backup. */
+	/* The current bootstrap has already moved the old log to a backup. A retry then deletes the
+	 * log of the failed attempt, because another backup would displace an older one. */
+	bool log_archived;
 
 	/* Protects @view, and @stored when threads other than the worker read it. */
 	pthread_mutex_t lock;
@@ -358,9 +372,9 @@ int node_read_applied(const struct raft_node *node, struct store_applied *ret, u
  * commit. Call it on the worker thread, or before the loop runs. Returns 0 or -errno. */
 int node_write_applied(struct raft_node *node, const struct store_applied *applied);
 
-/* Returns whether the configuration selects this peer to bootstrap the cluster: it is online, has
- * no cluster to join or take over, and no peer in init_peerset has a lower ID. Any thread may call
- * it. */
+/* Returns whether the settings select this peer to bootstrap the cluster. That requires that it is
+ * not in offline mode, has neither --bootstrap peers to join nor a former cluster to take over, and
+ * that no peer in init_peerset has a lower ID. Any thread may call it. */
 bool node_is_founder(const struct raft_node *node);
 
 /* Returns whether node_is_founder is true and the user has permitted a bootstrap, with the file
@@ -383,8 +397,9 @@ const struct raft_server *peerset_find_address(const struct raft_node *node, con
  * only the peers that it was told to join, because others may belong to another cluster. */
 bool peerset_is_join_target(const struct raft_node *node, const struct peerid *peer);
 
-/* Returns whether this peer is joining through @peer and has no list of members yet. Until the list
- * arrives, the answers of such a peer are trusted. */
+/* Returns whether this peer has no list of members yet, and @peer is the presumed leader or another
+ * peer that it may ask for admission. Without the list, membership cannot be checked, so the
+ * answers of such a peer are trusted. */
 bool peerset_is_contact(const struct raft_node *node, const struct peerid *peer);
 
 /* ---- availability.c ---- */
@@ -432,9 +447,9 @@ void peerset_request_change(struct raft_node *node, const struct peerid *asker, 
 void peerset_send_answer(struct raft_node *node, const struct peerid *asker, uint64_t request,
 			 int status, const char *text);
 
-/* Checks whether the unknown server @id, which behaves like a member, was removed, and if so sends
- * FRAME_REMOVED to @from. The check first commits an empty entry, to be sure that the list of
- * members is current. */
+/* Handles the peer @from, which sends frames like a member although its server ID @id is not in the
+ * list of members. Checks whether that server was removed, and if so tells it with FRAME_REMOVED.
+ * The check first commits an empty entry, to be sure that the list of members is current. */
 void peerset_check_nonmember(struct raft_node *node, const struct peerid *from, uint64_t id);
 
 /* Cancels the queued membership changes, and fails this peer's own requests with -EROFS and the
@@ -469,12 +484,14 @@ void peerset_join(struct consensus *consensus, struct consensus_peer *request);
 /* Implements consensus_ops.remove: asks the leader to remove the member request->peer. */
 void peerset_remove(struct consensus *consensus, struct consensus_peer *request);
 
-/* Makes this peer leave its cluster and join the peers of --bootstrap, if it is the only member,
- * has no pins, and has seen one of those peers in another cluster. */
+/* Makes this peer leave its own cluster and join the peers of --bootstrap. This is for a peer that
+ * was first started without that option. It leaves only if it is the sole member, has no pins, and
+ * has seen one of those peers in another cluster. */
 void peerset_migrate(struct raft_node *node);
 
-/* Makes this peer join @peer, which waits to take over the pins of their former cluster. Does
- * nothing if this peer has pins or other members of its own. */
+/* Makes this peer join @peer, which waits to bootstrap a cluster with its pins from
+ * ipfs-cluster-service. Otherwise @peer would keep waiting, or would join this peer without those
+ * pins. Does nothing if this peer has pins, or has a cluster with other members. */
 void peerset_yield(struct raft_node *node, const struct peerid *peer);
 
 /* Sends, retries and times out this peer's membership requests, and detects when this peer has
@@ -507,8 +524,8 @@ void peerset_set_connected(struct raft_node *node, const struct peerid *peer, bo
 
 /* ---- peerset_gossip.c: keeps members connected, and exchanges their statuses ---- */
 
-/* Updates the list of foreign peers after a hello from @peer. @elsewhere tells whether @peer
- * belongs to another cluster. */
+/* Updates the list of peers of other clusters (peerset.foreign) after a hello
+ * from @peer. @elsewhere tells whether @peer belongs to another cluster. */
 void peerset_note_peer(struct raft_node *node, const struct peerid *peer, bool elsewhere);
 
 /* Returns the record of @peer if it has sent a hello of another cluster within the last minute
@@ -535,7 +552,7 @@ void peerset_handle_state(struct raft_node *node, const struct peerid *from, con
 int load_new(struct consensus *consensus, struct consensus_loader **ret);
 
 /* Implements consensus_ops.apply_many: replicates a large batch of changes, on the worker thread.
- * Returns the result of replicate_load. */
+ * Returns 0 or -errno, like replicate_load. After -ETIMEDOUT, the batch may still be committed. */
 int load_many(struct consensus *consensus, const struct consensus_many *many, struct err *e);
 
 /* ---- open_load.c ---- */
@@ -550,8 +567,8 @@ int load_is_open(const struct raft_node *node, struct err *e);
  * and otherwise the error of load_is_open. */
 int load_forbids(const struct raft_node *node, const void *entry, size_t n, struct err *e);
 
-/* Aborts an import or large batch that its proposer has abandoned. Call it periodically while
- * libraft runs. */
+/* Aborts an import or large batch that the proposing peer no longer continues, for example after a
+ * restart. Until then, it blocks all other changes. Call it periodically while libraft runs. */
 void load_abort_orphans(struct raft_node *node);
 
 /* ---- bootstrap.c: call these on the worker thread, or before the loop runs ---- */
@@ -560,10 +577,10 @@ void load_abort_orphans(struct raft_node *node);
  * or -errno. */
 int bootstrap_cluster(struct raft_node *node, struct err *e);
 
-/* Begins a bootstrap: records a new lineage in peer.json and in *applied. @members is a list of
- * members from message_put_configuration, or NULL or empty for this peer alone. The caller then
- * stores *applied and any new pins in one transaction, and calls bootstrap_finish. Returns 0 or
- * -errno. */
+/* Begins a bootstrap: records a new lineage in peer.json and in *applied, the store's position in
+ * the log. @members lists the new cluster's members, encoded by message_put_configuration. If it is
+ * NULL or empty, this peer is the only member. The caller then stores *applied and any new pins in
+ * one transaction, and calls bootstrap_finish. Returns 0 or -errno. */
 int bootstrap_prepare(struct raft_node *node, const struct buf *members,
 		      struct store_applied *applied, struct err *e);
 
@@ -575,13 +592,14 @@ int bootstrap_finish(struct raft_node *node, struct err *e);
  * if the peer is permitted to, or discards the attempt. @none is not used. Returns 0 or -errno. */
 int bootstrap_resume(struct raft_node *node, void *none, struct err *e);
 
-/* Implements consensus_ops.clean (rm -r state) by resetting the peer. A sole member then bootstraps
- * an empty cluster, and any other peer has no cluster. Returns 0 or -errno. */
+/* Implements consensus_ops.clean (rm -r state) by resetting the peer. If the peer was the only
+ * member, it then bootstraps an empty cluster. Otherwise it is left without a cluster. Returns 0 or
+ * -errno. */
 int bootstrap_reset(struct consensus *consensus, struct err *e);
 
 /* Loads the peer's identity at the start, and sets node->phase. Also completes an interrupted
- * bootstrap or reset, and moves data without a matching identity to a backup. Returns 0 or
- * -errno. */
+ * bootstrap or reset, and moves data that do not belong to this identity, such as pins from crdt
+ * mode, to a backup. Returns 0 or -errno. */
 int bootstrap_start(struct raft_node *node, struct err *e);
 
 /* ---- reset.c: by default, call these on the worker thread, or before the loop runs ---- */
@@ -611,12 +629,12 @@ int reset_archive_log(const struct raft_node *node, struct err *e);
  * -errno. */
 int reset_archive(struct raft_node *node, bool begins, struct err *e);
 
-/* Dumps and empties the store if its pins do not belong to the cluster with the lineage @cluster.
- * Returns 0 or -errno. */
+/* If the stored pins do not belong to the cluster with the lineage @cluster, dumps them to
+ * pinset.json in the raft folder and empties the store. Returns 0 or -errno. */
 int reset_foreign_pinset(struct raft_node *node, const uint8_t cluster[16], struct err *e);
 
-/* Resets a peer that was removed from its cluster, without permission to bootstrap a new one.
- * libraft must be stopped. @none is not used. Returns 0 or -errno. */
+/* Resets a peer that was removed from its cluster. The peer does not bootstrap a new cluster
+ * afterwards. libraft must be stopped. @none is not used. Returns 0 or -errno. */
 int reset_removed(struct raft_node *node, void *none, struct err *e);
 
 /* Resets a peer without pins so that it can join another cluster. libraft must be stopped. @none is
@@ -637,8 +655,8 @@ int reset_for_join(struct raft_node *node, const uint8_t cluster[16], struct err
  * events. */
 void node_status_update(struct raft_node *node);
 
-/* Returns 0 if changes could be proposed at the last node_status_update, or -errno with the reason
- * in @e. */
+/* Returns 0 if the node accepted changes when node_status_update last ran. Otherwise returns -errno
+ * with the reason in @e, such as a missing leader. */
 int node_status_blocked(struct consensus *consensus, struct err *e);
 
 /* Copies the peer IDs of at most @max members to @ret, and returns their number. */

@@ -17,14 +17,15 @@ struct raft_node;
 
 /* The arguments of replicate_load. */
 struct replication {
-	struct load_spool *spool; /* The parts to replicate. */
+	/* The temporary file with the load's changes, split into log entries (the parts). */
+	struct load_spool *spool;
 	/* True if @spool replaces the whole pinset, and false if it has changes to apply. */
 	bool replace;
 	const atomic_bool *abort; /* An optional flag that another thread sets to cancel. */
 	/* Checks the load against the current pinset, and fills @spool if its contents depend on
-	 * the pinset. It is called once the members refuse other changes, and again if pins have
-	 * changed nevertheless, for example under a new leader. Returns 1 to replicate the load, 0
-	 * if there is nothing to do, or -errno to refuse it. */
+	 * the pinset. It is called after the load's first entry has blocked other changes. It is
+	 * called again if pins have changed nevertheless, for example under a new leader. Returns 1
+	 * to replicate the load, 0 if there is nothing to do, or -errno to refuse it. */
 	int (*decide)(void *arg, struct err *e);
 	void *arg;
 };

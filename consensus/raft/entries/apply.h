@@ -25,8 +25,8 @@ struct apply_events {
 	 * later entries. */
 	void (*stuck)(void *arg, int status, const char *why);
 	void *arg;
-	/* This peer's server ID. For entries that this peer proposed, fsm_report.record stays
-	 * empty. */
+	/* This peer's ID in libraft, by which its own entries are recognised. Lines for the audit
+	 * log (fsm_report.record) are collected only for the entries of other peers. */
 	uint64_t self;
 };
 
@@ -35,7 +35,8 @@ int apply_new(struct store *store, uv_loop_t *loop, const struct apply_events *e
 	      struct apply **ret);
 
 /* Queues a copy of the committed @entry of @n bytes. @here tells whether this peer has already
- * written the entry to its own log. Returns 0 or -ENOMEM. */
+ * written the entry to its own log; the other members can commit an entry before that. Returns 0 or
+ * -ENOMEM. */
 int apply_entry(struct apply *apply, uint64_t index, uint64_t term, bool here, const void *entry,
 		size_t n);
 

@@ -3,7 +3,8 @@
  *
  * A change sets or removes one pin. An operation is a list of changes that is applied atomically. A
  * load is an imported pinset or a large batch of changes that spans several entries: each peer
- * stages its parts in the store, and a final commit entry applies them.
+ * stages these parts, which means that it stores them without changing the pinset, and a final
+ * commit entry applies them.
  *
  * Every peer must apply the same bytes in the same way, so the meaning of an entry kind never
  * changes. The functions have no shared state, and any thread may call them.
@@ -72,8 +73,8 @@ struct entry_change {
 	size_t value_len;
 };
 
-/* Returns the hash of a pin's encoded value. The result is never 0, which stands for "not
- * pinned". */
+/* Returns the hash of a pin's encoded value for entry_change.base, which detects concurrent changes
+ * of the pin. The result is never 0, which stands for "not pinned". */
 uint64_t entry_base(const uint8_t *value, size_t n);
 
 /* ---- encoding. Functions with a result return 0 or -ENOMEM ---- */

@@ -16,8 +16,9 @@
 /* The result of one operation of an entry. */
 enum fsm_outcome {
 	FSM_APPLIED,
-	/* A conflict prevented the operation: one of its pins has changed since it was proposed, or
-	 * the entry does not match the staged parts. */
+	/* The operation had no effect, because one of its pins has changed since it was proposed.
+	 * For an entry of an import or a large batch, it means that the entry does not fit the
+	 * parts received so far, for example because a part is missing. */
 	FSM_STALE,
 };
 
@@ -25,7 +26,7 @@ enum fsm_outcome {
 struct fsm_change {
 	struct cid cid;
 	bool unpin;
-	/* The pin's serial number in the store. After an unpin, the number that it had. */
+	/* The number of the pin's row in the store. After an unpin, the number that the row had. */
 	uint64_t serial;
 	uint32_t operation; /* The position in the entry of the operation that made this change. */
 };
@@ -37,15 +38,17 @@ struct fsm_report {
 	/* The entry was skipped because the store already had it, for example before a restart.
 	 * Only @revision_before is set. */
 	bool seen;
-	/* The entry was skipped because the same proposer's entry with an equal or higher number
-	 * was applied before. */
+	/* The entry was skipped as a duplicate or a late arrival: an entry from the same peer with
+	 * an equal or higher sequence number was applied before. */
 	bool overtaken;
 	/* Every peer skips the entry, because it is damaged or has a newer format. */
 	bool malformed;
 	/* The entry has committed an import or a large batch. Any pin may have changed, and
 	 * @changes is empty. */
 	bool unlisted;
-	uint64_t revision_before; /* The revision of the pinset before the entry. */
+	/* The pinset's change counter (store_info.revision) before the entry. It tells the proposer
+	 * whether the pinset has changed since it computed the entry. */
+	uint64_t revision_before;
 	/* One enum fsm_outcome for each operation. Kinds other than ENTRY_CHANGES have one outcome
 	 * in total. */
 	uint8_t *outcomes;
@@ -65,7 +68,8 @@ void fsm_report_clear(struct fsm_report *report);
 int fsm_apply(struct store_txn *txn, uint64_t index, uint64_t term, const void *entry, size_t n,
 	      struct fsm_report *ret);
 
-/* Returns whether the entry is an ENTRY_COMMIT, which needs fsm_run in place of fsm_apply. */
+/* Returns whether the entry is an ENTRY_COMMIT, which completes an import or a large batch. Such an
+ * entry takes several transactions, so it needs fsm_run in place of fsm_apply. */
 bool fsm_is_job(const void *entry, size_t n);
 
 /* Applies an ENTRY_COMMIT in several transactions, of which the last one sets the applied index.
@@ -76,7 +80,8 @@ int fsm_run(struct store *store, uint64_t index, uint64_t term, const void *entr
 
 struct consensus_op;
 
-/* Calls op->decide and appends the resulting changes to @entry. Also applies them to @txn, so that
- * the next operation sees them; the caller aborts @txn afterwards. Returns 1 if changes were
- * appended, 0 if there are none or @op was refused (see op->status), or -errno. */
+/* Adds the operation @op to an @entry that this peer will propose: calls op->decide to compute the
+ * pins and unpins, and appends these changes. Also applies them to @txn, so that the next operation
+ * sees them; the caller aborts @txn afterwards. Returns 1 if changes were appended, 0 if there are
+ * none or @op was refused (see op->status), or -errno. */
 int fsm_dry_run(struct store_txn *txn, struct consensus_op *op, struct buf *entry);

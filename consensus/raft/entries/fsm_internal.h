@@ -8,11 +8,11 @@
 
 /* Decodes the header of @entry into ret->head, places *ret_reader before the first operation, and
  * records the entry's sequence number in @applied to detect duplicates. Returns 1 if the entry must
- * be applied, 0 if it must be skipped for the reason given in *ret, or -ENOMEM. */
+ * be applied, 0 if it must be skipped (ret->malformed or ret->overtaken tells why), or -ENOMEM. */
 int fsm_admit(struct store_applied *applied, const void *entry, size_t n,
 	      struct entry_reader *ret_reader, struct fsm_report *ret);
 
-/* Sets or removes one pin for the log entry at @index, and stores the pin's serial number in
+/* Sets or removes one pin for the log entry at @index, and stores the number of the pin's row in
  * *ret_serial. @rank is the pin's priority in the pin queue (store/status.h). Returns 1, 0 if the
  * pin to remove does not exist, or -errno. */
 int fsm_change(struct store_txn *txn, const struct entry_change *change, uint64_t index,

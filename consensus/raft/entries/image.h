@@ -1,6 +1,7 @@
 /*
  * Encodes and loads images. An image is the data of a raft snapshot: the pinset, the applied state
- * (struct store_applied), and the staged parts of an unfinished import or large batch.
+ * (how far the log was applied, struct store_applied), and the parts of an unfinished import or
+ * large batch that have been received so far.
  *
  * Any thread that may block can call these functions, except image_load. The caller owns the bytes
  * of an image.

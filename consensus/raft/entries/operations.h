@@ -15,7 +15,9 @@
 struct operations {
 	struct store *store;
 	struct proposals *proposals;
-	int64_t wait_ms; /* Timeout for finding a leader, and again for applying an entry. */
+	/* How long an operation may wait for a leader. The same timeout applies separately to the
+	 * wait until its entry is applied. */
+	int64_t wait_ms;
 	struct consensus_op *queue, **tail; /* The operations that wait for the next group. */
 	/* The group whose changes the writer thread is computing, or NULL. */
 	struct group *deciding;
@@ -33,10 +35,11 @@ void operations_init(struct operations *operations, struct store *store,
 /* Queues @op for a later operations_update. @op must stay valid until its done callback. */
 void operations_add(struct operations *operations, struct consensus_op *op);
 
-/* Starts the next group of operations if @why is 0, no group is in progress, and
- * proposals_have_room is true. A negative @why means that nothing can be proposed: queued
- * operations then fail with @why and the message @reason after wait_ms, or at once if @final is
- * true. */
+/* Advances the queue. @why is 0 if entries can be proposed now, or otherwise -errno, for example
+ * without a leader. With 0, starts the next group, unless a group is in progress or too many
+ * proposals are pending (proposals_have_room). With -errno, operations that have been queued for
+ * wait_ms fail with @why and the message @reason. If @final is true, they fail without that
+ * wait. */
 void operations_update(struct operations *operations, int why, const char *reason, bool final);
 
 /* Returns whether no operation is queued or in progress. */

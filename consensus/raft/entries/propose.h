@@ -41,14 +41,17 @@ struct proposal {
 	/* When the entry was last sent. It is 0 if the entry is unsent or lost, and INT64_MAX if
 	 * the local libraft has accepted it. */
 	int64_t sent_ms;
-	unsigned copies; /* How often the entry was sent, minus the refusals by a leader. */
+	/* The number of copies that a leader may have: how often the entry was sent, minus the
+	 * refusals. If it is 0 at the deadline, the entry is certain not to be applied. */
+	unsigned copies;
 };
 
 /* All pending proposals of this peer. */
 struct proposals {
 	uint64_t origin; /* This peer's server ID. */
-	/* @next is the sequence number of the next proposal. It jumps by @skip if an earlier
-	 * process has used higher numbers, and each jump doubles @skip. */
+	/* @next is the sequence number of the next proposal. It starts at the current time, because
+	 * numbers must grow across restarts. If an earlier process turns out to have used higher
+	 * numbers (the clock was set back), @next jumps ahead by @skip, and @skip doubles. */
 	uint64_t next, skip;
 	struct list list; /* The pending proposals, ordered by sequence number. */
 	size_t n, bytes;  /* Number and total size of the pending proposals. */
@@ -97,12 +100,14 @@ int64_t proposals_waited_ms(const struct proposals *proposals);
 /* Shortens the deadlines of all pending proposals to at most @ms from now. */
 void proposals_limit_wait(struct proposals *proposals, int64_t ms);
 
-/* Completes the proposal whose entry @report describes, and drops earlier proposals, which can no
- * longer be applied. Ignores the entries of other peers. */
+/* Completes the proposal whose applied entry @report describes. Also drops the proposals with lower
+ * sequence numbers, because all peers would now skip their entries. Ignores the entries of other
+ * peers. */
 void proposals_applied(struct proposals *proposals, const struct fsm_report *report);
 
 /* Completes the proposals up to @number with PROPOSAL_UNKNOWN. Call it when this peer has received
- * a snapshot in place of their entries. */
+ * a snapshot in place of their entries, because a snapshot does not show the result of each
+ * entry. */
 void proposals_skipped(struct proposals *proposals, uint64_t number);
 
 /* Completes all proposals: with PROPOSAL_UNKNOWN if a leader may have the entry, and otherwise with

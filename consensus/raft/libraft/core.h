@@ -25,14 +25,16 @@ struct core;
 
 struct core_events {
 	/* Receives each committed entry once, in log order. @entry is valid during the call. @here
-	 * tells whether this peer has already written the entry to its own log. Returns 0, 1 to
-	 * request a snapshot because it would be smaller than the log, or -ENOMEM. */
+	 * tells whether this peer has already written the entry to its own log; the other members
+	 * can commit an entry before that. Returns 0 or -ENOMEM, or 1 to request a snapshot. That
+	 * is useful after an import has replaced the pinset, when a snapshot is smaller than the
+	 * log. */
 	int (*committed)(void *arg, uint64_t index, uint64_t term, bool here, const void *entry,
 			 size_t n);
 	/* Receives a snapshot that replaces all entries so far, at the start or because this peer
-	 * was too far behind. @n is 0 if core_options.applied shows that the data are not needed.
-	 * Returns 0 and takes ownership of @data, which come from raft_malloc, or returns
-	 * -errno. */
+	 * was too far behind. @n is 0 if the store has already applied all entries of the snapshot
+	 * (core_options.applied). Returns 0 and takes ownership of @data, which come from
+	 * raft_malloc, or returns -errno. */
 	int (*restored)(void *arg, void *data, size_t n);
 	/* Writes the data of a new snapshot to @ret, on a thread of libuv's pool. The data must
 	 * include every entry committed so far. Returns 0 or -errno. */
@@ -76,12 +78,13 @@ void core_close(struct core *core, void (*closed)(void *arg), void *arg);
  * as the leader. Callbacks may call this function. */
 void core_pause_entries(struct core *core, bool full);
 
-/* Starts an overdue snapshot, and extends the timeout of snapshots that are still being sent. Call
- * it periodically on the leader. */
+/* Starts an overdue snapshot, and extends the timeout of snapshots that are still being sent, so
+ * that libraft does not send a second copy over a slow link. Call it periodically on the leader. */
 void core_maintain(struct core *core);
 
-/* Keeps this peer from standing for election while @waits is true; it still votes. Pass true only
- * right after core_start, and false at any time. */
+/* Keeps this peer from standing for election while @waits is true; it still votes. This is for a
+ * peer that has yet to receive an imported pinset, and would undo the import as the leader. Pass
+ * true only right after core_start, and false at any time. */
 void core_forbid_candidacy(struct core *core, bool waits);
 
 /* Makes the leader step down as soon as another voter has the whole log. */
@@ -94,7 +97,8 @@ void core_yield_leadership(struct core *core);
 int core_received(struct core *core, uint64_t from, const char *address, const void *body, size_t n,
 		  void *data, size_t len, struct err *e);
 
-/* Tells libraft that the snapshot transfer with @token has ended. @status is 0 or -errno. */
+/* Tells libraft that the transfer of a snapshot has ended. @token is the value that
+ * core_events.send got with the snapshot's data. @status is 0 or -errno. */
 void core_sent(struct core *core, void *token, int status);
 
 /* Returns whether this peer is the leader and accepts entries. */
@@ -104,8 +108,9 @@ bool core_leads(const struct core *core);
  * loop's next iteration. */
 const char *core_leader(const struct core *core);
 
-/* Appends a copy of @entry to the log and replicates it. If replication fails, the callback `lost`
- * gets @number. Returns 0, -EAGAIN if core_leads is false, or another -errno. */
+/* Appends a copy of @entry to the log and replicates it. @number is the caller's ID for the entry,
+ * which is passed to core_events.lost if replication fails. Returns 0, -EAGAIN if core_leads is
+ * false, or another -errno. */
 int core_apply(struct core *core, const void *entry, size_t n, uint64_t number);
 
 /* The steps of a membership change. */
@@ -139,8 +144,8 @@ int core_read_log(struct core *core, uint64_t index,
 /* A copy of libraft's role and its positions in the log. */
 struct core_state {
 	int role; /* RAFT_FOLLOWER, RAFT_CANDIDATE, RAFT_LEADER or RAFT_UNAVAILABLE. */
-	/* The current term, and the indexes of the last entries that are on disk, committed,
-	 * applied, and included in the snapshot. */
+	/* @term is the current term. The others are log indexes: of the last entry on disk (@last),
+	 * the last committed entry, the last applied entry, and the last entry in the snapshot. */
 	uint64_t term, last, committed, applied, snapshot;
 	/* The log indexes of the last committed membership change and of an uncommitted one. Each
 	 * is 0 if there is no such change. */

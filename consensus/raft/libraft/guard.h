@@ -1,9 +1,10 @@
 /*
  * The guard sits between libraft and its I/O backend (raft_io), and works around defects of
- * libraft. Without the guard, elections depend on data that are not on disk yet, acknowledgements
- * cover entries that were not compared, and libraft continues after disk errors. The guard delays
- * messages and timer ticks until libraft can handle them correctly, and starts each term with a
- * barrier, which is an empty entry. libraft.c has the workarounds that only one version needs.
+ * libraft. Without the guard, elections depend on data that are not on disk yet, followers
+ * acknowledge entries that they have not compared with the leader's log, and libraft continues
+ * after disk errors. The guard delays messages and timer ticks until libraft can handle them
+ * correctly, and starts each term with a barrier, which is an empty entry. libraft.c has the
+ * workarounds that only one version needs.
  *
  * All functions run on the loop thread. The owner provides the memory of the guard, of libraft and
  * of the backend.
@@ -44,18 +45,22 @@ struct guard {
 	raft_io_tick_cb tick;       /* libraft's callback for timer ticks. */
 	raft_io_recv_cb recv;       /* libraft's callback for received messages. */
 	struct message_queue queue; /* The delayed messages. */
-	struct append *refused;     /* The appends that could not be started, newest first. */
+	/* The log appends that could not be started because of a failure, newest first. Their
+	 * callbacks get RAFT_CANCELED when libraft closes. */
+	struct append *refused;
 	struct snapshot_members members;
 	unsigned appends, installs; /* Numbers of log appends and snapshot installs in progress. */
-	/* When the disk last finished a write, or got an append while it was idle. */
+	/* When the disk last finished a write, or got an append while it was idle. It is used to
+	 * detect a stalled disk. */
 	raft_time disk_progress;
-	/* The start times of the previous and the current period of one election timeout.
-	 * libraft_tick treats a member as reachable if it has replied since hears[0]. */
+	/* libraft_tick divides time into periods of one election timeout. hears[0] is the start of
+	 * the previous period, and hears[1] that of the current one. A member counts as reachable
+	 * if it has replied since hears[0]. */
 	raft_time hears[2];
 	/* When guard_send_alive last sent a keep-alive reply to a leader. */
 	raft_time alive_sent;
-	/* The index up to which the leader's last message proved that this peer's log matches the
-	 * leader's log. */
+	/* This peer's log matches the leader's log up to this index, according to the leader's last
+	 * message. Replies to the leader acknowledge no entry beyond it. */
 	raft_index verified_index;
 	raft_index snapshot_index; /* Index of the last snapshot that was written. */
 	raft_index last_submitted; /* Index of the last entry that was passed to the disk. */
@@ -92,9 +97,9 @@ void guard_close(struct guard *guard, raft_close_cb cb);
 /* Frees the guard's buffers and delayed messages. Call it after libraft has closed. */
 void guard_clear(struct guard *guard);
 
-/* Delivers the delayed messages that libraft can handle now, and starts a new leader's term. The
- * guard calls it after every I/O event and tick. The owner may call it after raft_start, to avoid
- * waiting for the first tick. */
+/* Delivers the delayed messages that libraft can handle now, and appends the empty entry that
+ * starts the term if this peer has just become the leader. The guard calls it after every I/O event
+ * and tick. The owner may call it after raft_start, to avoid waiting for the first tick. */
 void guard_process(struct guard *guard);
 
 /* Returns whether this peer is the leader and may append entries. That requires that it has
@@ -114,8 +119,8 @@ void guard_pause_entries(struct guard *guard, bool full);
 void guard_forbid_candidacy(struct guard *guard, bool waits);
 
 /* Makes the leader step down as soon as another voter has the whole log. A leader that is to be
- * removed calls this, and then asks the next leader for the removal. If it removed itself, and no
- * other voter had that entry, no leader could be elected. */
+ * removed calls this, and then asks the next leader for the removal. It must not remove itself: if
+ * the entry with its removal reached no other voter, no leader could be elected. */
 void guard_yield_leadership(struct guard *guard);
 
 /* Returns whether libraft or the disk has failed, so that the state in memory may differ from the

@@ -1,6 +1,7 @@
 /*
- * The functions that the files of the guard (guard*.c and libraft.c) share. They run on the loop
- * thread.
+ * The functions that the files of the guard (guard*.c and libraft.c) share. The guard (guard.h)
+ * sits between libraft and its I/O backend, and works around defects of libraft. The functions run
+ * on the loop thread.
  */
 #pragma once
 
@@ -54,15 +55,16 @@ raft_term guard_leader_term(const struct raft_message *message);
  * its contents. The caller has checked that the message need not be delayed. */
 void guard_deliver(struct guard *guard, struct raft_message *message);
 
-/* Sends a keep-alive reply to the leader whose @message is delayed, at most once per heartbeat
- * interval. The reply acknowledges no entries. */
+/* Tells the leader that this peer is alive while the guard holds back the leader's @message. The
+ * reply acknowledges no entries, and is sent at most once per heartbeat interval. */
 void guard_send_alive(struct guard *guard, const struct raft_message *message);
 
-/* Sends the leader's commit index to the up-to-date members if it is greater than @before, so that
- * they need not wait for a heartbeat. */
+/* If the leader's commit index has advanced beyond its earlier value @before, sends it to the
+ * members whose logs are up to date, so that they need not wait for a heartbeat. */
 void guard_send_commit_index(struct guard *guard, raft_index before);
 
-/* Implements raft_io.send: corrects libraft's replies, and passes each message to the backend.
+/* Implements raft_io.send: passes each message to the backend. It first corrects libraft's replies,
+ * for example so that they acknowledge only entries that are known to match the leader's log.
  * Returns 0 or an error code of libraft. */
 int guard_send(struct raft_io *io, struct raft_io_send *req, const struct raft_message *message,
 	       raft_io_send_cb cb);
@@ -72,6 +74,6 @@ int guard_send(struct raft_io *io, struct raft_io_send *req, const struct raft_m
 /* Replaces the functions of @io that load or write data with the guard's wrappers. */
 void guard_disk_install(struct raft_io *io);
 
-/* Completes the appends that could not be started with RAFT_CANCELED. Call it when libraft
- * closes. */
+/* Reports RAFT_CANCELED to the callbacks of the log appends that could not be started. Call it when
+ * libraft closes. */
 void guard_disk_close(struct guard *guard);

@@ -48,12 +48,14 @@ struct core_io {
 	struct job *running;
 	uv_work_t disk_work;
 	uint64_t term; /* The current term, which may not be durable yet. */
-	/* How many writes of term and vote were queued, and how many of them are durable. */
+	/* How many writes of term and vote were queued, and how many of them are durable. A message
+	 * is not sent until the writes that were queued before it are durable. */
 	uint64_t votes, votes_done;
 
 	/* ---- used by io_send.c ---- */
 	struct list messages; /* The messages that wait to be sent, in order. */
-	struct list lent;     /* The InstallSnapshot messages that wait for core_io_sent. */
+	/* The InstallSnapshot messages whose data the network still uses, until core_io_sent. */
+	struct list lent;
 
 	/* ---- used by io_snapshot.c and io_load.c ---- */
 	bool putting;            /* A snapshot is being written. */
@@ -123,8 +125,9 @@ void io_send_pending(struct core_io *backend);
 
 /* ---- io_snapshot.c ---- */
 
-/* Implements raft_io.snapshot_put: stores a snapshot, and keeps the last @trailing of its entries
- * in the log. If @trailing is 0, the snapshot comes from the leader and replaces the whole log. */
+/* Implements raft_io.snapshot_put: stores a snapshot, and removes the entries that it covers from
+ * the log, except for the last @trailing ones. If @trailing is 0, the snapshot comes from the
+ * leader and replaces the whole log. */
 int io_snapshot_put(struct raft_io *io, unsigned trailing, struct raft_io_snapshot_put *req,
 		    const struct raft_snapshot *snapshot, raft_io_snapshot_put_cb cb);
 

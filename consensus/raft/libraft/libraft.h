@@ -4,8 +4,9 @@
  * 0.15. Both versions exchange the same messages and read the same files. Only the loop thread may
  * access a struct raft.
  *
- * Version 0.22 hides two structs that the guard needs, so this header repeats their declarations.
- * No later version has this interface, so the two structs will not change.
+ * Version 0.22 hides two structs that the guard (guard.h, the workarounds for libraft's defects)
+ * needs, so this header repeats their declarations. No later version has this interface, so the two
+ * structs will not change.
  */
 #pragma once
 
@@ -36,7 +37,8 @@ static inline bool libraft_snapshot_busy(const struct raft *raft)
 	return raft->snapshot.pending.term != 0 || raft->snapshot.put.data;
 }
 
-/* Returns whether the leader must take a new snapshot before it can replicate to new members. */
+/* Returns whether the leader must take a new snapshot before it can replicate to new members. That
+ * is never the case with 0.15; version 0.22 cannot send a snapshot that ends at index 1. */
 static inline bool libraft_needs_snapshot(const struct raft *raft)
 {
 	return false;
@@ -67,12 +69,14 @@ static inline void libraft_set_vote_kind(struct raft_request_vote_result *vote, 
 	vote->pre_vote = (raft_tribool)kind;
 }
 
-/* Tells libraft that the disk has room for any entry. */
+/* Tells libraft that the disk has room for any entry. Only version 0.22 needs this, because it
+ * refuses entries otherwise. */
 static inline void libraft_set_capacity(struct raft_io *io)
 {
 }
 
-/* Runs the callbacks of completed requests. Do not call it from within libraft. */
+/* Runs the callbacks of completed requests, such as those of raft_apply. Version 0.15 does that
+ * itself, so only 0.22 needs this function. Do not call it from within libraft. */
 static inline void libraft_run_callbacks(struct raft *raft)
 {
 }
@@ -213,8 +217,8 @@ static inline void libraft_run_callbacks(struct raft *raft)
 
 struct guard;
 
-/* Wraps raft_io.snapshot_get in version 0.22, which mishandles read errors. Does nothing in
- * 0.15. */
+/* Wraps raft_io.snapshot_get in version 0.22, which would free an uninitialised pointer after a
+ * read error. Does nothing in 0.15. */
 void libraft_install(struct raft_io *io);
 
 /* Passes a timer tick to libraft. Keeps version 0.22 from restarting replication to a member that
@@ -225,8 +229,8 @@ void libraft_tick(struct guard *guard);
  * a membership change. */
 void libraft_receive_entries(struct guard *guard, struct raft_message *message);
 
-/* Passes an AppendEntries result to libraft. Keeps version 0.15 from committing entries of earlier
- * terms by counting their copies. */
+/* Passes an AppendEntries result to libraft. Keeps version 0.15 from committing an entry of an
+ * earlier term merely because a majority has stored it, which Raft forbids. */
 void libraft_receive_result(struct guard *guard, struct raft_message *message);
 
 /* Passes an outgoing message to the backend. Returns 0 or an error code of libraft. With version

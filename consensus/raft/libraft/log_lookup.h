@@ -7,8 +7,8 @@
 #include "consensus/raft/libraft/libraft.h"
 #include "util/buf.h"
 
-/* Returns the index of the last log entry. For an empty log, that is the index before the next
- * entry. */
+/* Returns the index of the last log entry. For an empty log, returns the index that the next entry
+ * will get, minus 1. */
 raft_index log_lookup_last(const struct raft_log *log);
 
 /* Returns the entry at @index, or NULL if the log does not contain it. */

@@ -3,10 +3,10 @@
  * uses the network. Each peer writes only to streams that it has opened, and reads only streams
  * that others have opened.
  *
- * Frames to a peer arrive in order, except that frames with bulk data use a separate stream.
- * Delivery is not acknowledged, and queued frames are lost when a stream breaks. Each stream begins
- * with a hello frame, which has the sender's raft identity. The libp2p handshake has already proved
- * the sender's peer ID.
+ * Frames to a peer arrive in order, except that frames with bulk data (a large attachment, such as
+ * a snapshot) use a separate stream. Delivery is not acknowledged, and queued frames are lost when
+ * a stream breaks. Each stream begins with a hello frame, which has the sender's raft identity. The
+ * libp2p handshake has already proved the sender's peer ID.
  *
  * All functions and callbacks run on the loop thread. The host must outlive the transport.
  *
@@ -45,9 +45,10 @@ struct transport;
 
 /* The raft identity that a peer sends at the start of each stream. */
 struct transport_hello {
-	uint64_t id; /* The sender's server ID. */
-	/* The lineage (storage/folder.h) of the sender's cluster, or zeroes if it has no
-	 * cluster. */
+	/* The number that identifies the sender in libraft (its server ID). */
+	uint64_t id;
+	/* Identifies the sender's cluster and the term in which that cluster last started (the
+	 * lineage, see storage/folder.h). It is all zeroes if the sender has no cluster. */
 	uint8_t cluster[16];
 };
 

@@ -54,8 +54,8 @@ struct segment_head {
 	uint64_t number; /* The number in the file's name. */
 	/* The index that followed the log's last entry when this file was created. */
 	uint64_t next;
-	/* A random value in the checksums of batches, so that the data of an entry cannot be
-	 * mistaken for a batch. */
+	/* A random value that goes into the checksum of each batch header. It keeps entry data that
+	 * look like a batch header from being accepted as one. */
 	uint64_t salt;
 };
 
@@ -156,8 +156,10 @@ struct disk {
 	uint64_t end;        /* The offset after the last batch in @tail. */
 	uint64_t full;       /* The size in bytes above which a new log file is started. */
 	bool dirty;          /* An interrupted write has left non-zero bytes after @end. */
-	bool sealed;         /* The log ends with the empty batch that log_close writes. */
-	struct run *runs;    /* The locations of all log entries, in index order. */
+	/* The log ends with the marker of a clean shutdown, the empty batch that log_close
+	 * writes. */
+	bool sealed;
+	struct run *runs; /* The locations of all log entries, in index order. */
 	size_t n_runs;
 	struct buf out; /* A buffer for the batch that is being written. */
 

@@ -26,10 +26,12 @@
 /* The file that lists the members while a cluster is being bootstrapped. */
 #define FOLDER_MEMBERS "members"
 
-#define FOLDER_PINSET "pinset.json" /* The dump of the pinset that is written before a reset. */
+/* The dump of the pinset that is written before the store is emptied, for example after the peer
+ * was removed from its cluster. */
+#define FOLDER_PINSET "pinset.json"
 
-/* The dump of a pinset that another member's import has replaced. The number is the term in which
- * the replaced history started. */
+/* The dump of a pinset that another member's import has replaced. The %u in the name is the term in
+ * which the replaced history started. */
 #define FOLDER_FORMER "pinset.%u.json"
 
 /* The names under which ipfs-cluster-service stores its raft log and its snapshots. */
@@ -43,14 +45,14 @@ struct folder_peer {
 	uint64_t id;
 	/* The lineage of the peer's cluster, or zeroes if it has no cluster. */
 	uint8_t cluster[16];
-	/* The peer has been a voter. So if the list of members lacks the peer, it was removed and
-	 * is not still joining. */
+	/* The peer has been a voting member of this cluster. If the list of members lacks the peer,
+	 * this flag tells whether it was removed (true) or is still joining (false). */
 	bool voted;
 	/* The lineage of a cluster that this peer is bootstrapping, or zeroes. An interrupted
 	 * bootstrap is completed if the store already has this lineage. */
 	uint8_t founding[16];
-	/* The peer must bootstrap an empty cluster, because it has no cluster that it could
-	 * rejoin. */
+	/* The peer must bootstrap an empty cluster, because it has no cluster that it could rejoin.
+	 * For example, it was the only member when the user ran `rm -r state`. */
 	bool begins;
 };
 
