@@ -18,7 +18,7 @@
 
 /* The number of idle connections that are kept for reuse. */
 #define HTTP_CACHED_CONNECTIONS 16
-/* The size of the buffer for the trailer X-Stream-Error. */
+/* The size of the buffer for Kubo's error message in the HTTP trailer X-Stream-Error. */
 #define HTTP_STREAM_ERROR_MAX 256
 
 struct http;
@@ -37,7 +37,8 @@ struct http_answer {
 /* The callbacks of a request. */
 struct http_ops {
 	/* Receives the next bytes of the response body; @code is the HTTP status. Runs inside curl.
-	 * A negative result ends the request with that status, and with @e if it was set. */
+	 * A negative result ends the request and becomes the @status of @done. If the callback has
+	 * set a message in @e, @done gets that too. */
 	int (*body)(void *arg, int code, const void *data, size_t n, struct err *e);
 	/* Reports the end of the request. @status is 0 for a complete response with any HTTP
 	 * status. Otherwise it is -ETIMEDOUT, -ECANCELED, -EFBIG, -EBADMSG (not HTTP), the error
@@ -48,8 +49,10 @@ struct http_ops {
 /* The limits of a request. 0 means no limit. */
 struct http_limits {
 	int64_t total_ms; /* the timeout of the whole request */
-	int64_t idle_ms;  /* the timeout since the start or the last http_touch */
-	size_t body_max;  /* the largest response body, in bytes */
+	/* The request times out if this time passes after its start, or after the last call of
+	 * http_touch, which reports progress. */
+	int64_t idle_ms;
+	size_t body_max; /* the largest response body, in bytes */
 };
 
 /* Creates a client; curl_global_init must have been called. Requests go to the Unix socket @socket,
@@ -82,7 +85,8 @@ int http_post(struct http *http, const char *url, const struct http_file *file,
 struct http_forward {
 	const char *method;
 	/* The request headers as a NULL-terminated list, or NULL. Each is "Name: value", or "Name;"
-	 * for an empty value. Only Host and the length are added. */
+	 * for an empty value. The client adds only Host, the length of the body, and the
+	 * authorization header that was passed to http_new. */
 	const char *const *headers;
 	int64_t length; /* the size of the request body in bytes, or -1 if it is unknown */
 	/* Copies up to @n bytes of the request body to @to. Returns their number, 0 at the end,

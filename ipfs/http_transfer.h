@@ -23,12 +23,15 @@ struct http {
 	 * callbacks. */
 	struct list queued;
 	struct list running;
-	struct list over;              /* ended requests whose callback done is pending */
-	uint64_t curl_due;             /* loop time of curl's next timeout, or HTTP_NEVER */
-	unsigned handles;              /* open uv handles: the timer and the polls */
-	char *socket;                  /* the path of a Unix socket, or NULL for TCP */
-	struct curl_slist *connect_to; /* replaces the host of each URL, unless NULL */
-	char *authorization;           /* a header line for all requests, or "" */
+	struct list over; /* ended requests whose callback done is pending */
+	/* The time in ms (uv_now) of curl's next timeout, or HTTP_NEVER. */
+	uint64_t curl_due;
+	/* The number of open libuv handles: the timer, and one poll handle for each socket. */
+	unsigned handles;
+	char *socket; /* the path of a Unix socket, or NULL for TCP */
+	/* The host and port to connect to in place of those in a request's URL, or NULL. */
+	struct curl_slist *connect_to;
+	char *authorization; /* a header line for all requests, or "" */
 	bool closing;
 	void (*closed)(void *arg);
 	void *closed_arg;
@@ -45,11 +48,14 @@ struct http_req {
 	struct http_forward forward; /* set by http_forward; otherwise its method is NULL */
 	struct curl_slist *headers;  /* the request headers */
 	bool paused;                 /* A callback has returned -EAGAIN. */
-	bool continues;              /* http_continue was called during the pause. */
+	/* True if http_continue was called, but the timer has not resumed the transfer yet. */
+	bool continues;
 	const struct http_ops *ops;
 	void *arg;
 	char *url;
-	uint64_t total_due, idle_due; /* deadlines in loop time, or HTTP_NEVER */
+	/* The times in ms (uv_now) at which the total and the idle timeout expire, or
+	 * HTTP_NEVER. */
+	uint64_t total_due, idle_due;
 	uint64_t idle_ms;
 	uint64_t body_left; /* how many more bytes the response body may have */
 	bool decided;       /* The result of the request is known. */

@@ -1,6 +1,7 @@
 /*
- * The client for the HTTP RPC of Kubo, the IPFS daemon: one function per call that pinfs uses,
- * without any policy. Use it on the loop's thread. Source: Kubo 0.42 RPC (/api/v0, POST only).
+ * The client for the HTTP RPC of Kubo, the IPFS daemon: one function per call that pinfs uses. The
+ * callers decide when to make a call, and whether to retry it. Use it on the loop's thread. Source:
+ * Kubo 0.42 RPC (/api/v0, POST only).
  *
  * A function that starts a call returns 0 and sets *@ret_call, unless @ret_call is NULL. The client
  * owns the call, which has a timeout and ends with exactly one invocation of @done, never from
@@ -40,7 +41,8 @@ struct kubo_config {
 	int64_t pin_timeout_ms;          /* how long pinning may make no progress */
 	int64_t unpin_timeout_ms;
 	int64_t repogc_timeout_ms;
-	/* Metrics are published again after this many events, such as pins. 0 disables that. */
+	/* The peer publishes its metrics, such as free space, ahead of schedule after this many
+	 * operations in Kubo, such as pins. 0 disables that. */
 	int32_t informer_trigger_interval;
 	bool unpin_disable; /* makes kubo_pin_rm fail */
 };
@@ -92,9 +94,9 @@ typedef void (*kubo_id_done)(void *arg, int status, const struct kubo_id *id, co
 /* Asks Kubo for its identity ("id"). */
 int kubo_id(struct kubo *kubo, kubo_id_done done, void *arg, struct kubo_call **ret_call);
 
-/* The upper bound of reported repository sizes. It also stands for the storage_max of a Kubo
- * without a limit, which reports 2^64 - 1. Smaller numbers are exact as doubles, and a thousand of
- * them can be added without overflow. */
+/* The sizes in struct kubo_repo are capped at this value. A Kubo without a storage limit reports
+ * 2^64 - 1, so its storage_max is KUBO_NO_LIMIT. The cap is chosen so that all sizes are exact as
+ * doubles, and a thousand of them can be added without overflow. */
 #define KUBO_NO_LIMIT (UINT64_C(1) << 53)
 
 /* The size of Kubo's repository and its limit in bytes, and the field NumObjects of the response.
@@ -120,9 +122,9 @@ int kubo_ipfs_path(struct kubo *kubo, kubo_path_done done, void *arg, struct kub
 typedef void (*kubo_progress)(void *arg, uint64_t nodes);
 
 /* Pins @cid (pin/add): recursively if @depth is -1, or directly if it is 0. With @local, Kubo does
- * not use the network, and the call ends with -ENOENT if it lacks the root block. Any progress
- * restarts the timeout pin_timeout_ms. A positive @depth gives -EINVAL. @name and @progress may be
- * NULL. */
+ * not use the network, and the call ends with -ENOENT if it lacks the root block. The call times
+ * out if it makes no progress for kubo_config.pin_timeout_ms. A positive @depth gives -EINVAL.
+ * @name and @progress may be NULL. */
 int kubo_pin_add(struct kubo *kubo, const struct cid *cid, int32_t depth, bool local,
 		 const char *name, kubo_progress progress, kubo_done done, void *arg,
 		 struct kubo_call **ret_call);
@@ -139,21 +141,22 @@ int kubo_pin_update(struct kubo *kubo, const struct cid *from, const struct cid 
 int kubo_fetch_diff(struct kubo *kubo, const struct cid *from, const struct cid *to,
 		    kubo_progress progress, kubo_done done, void *arg, struct kubo_call **ret_call);
 
-/* Unpins @cid (pin/rm). Returns -EPERM if unpin_disable is set. */
+/* Unpins @cid (pin/rm). Returns -EPERM if kubo_config.unpin_disable is set. */
 int kubo_pin_rm(struct kubo *kubo, const struct cid *cid, kubo_done done, void *arg,
 		struct kubo_call **ret_call);
 
-/* The CID of the empty inline block, which kubo_pin_lock and kubo_pins_ready use as a harmless
- * argument. */
+/* The CID of the empty block with the identity hash, which Kubo never has to fetch. kubo_pin_lock
+ * and kubo_pins_ready pass it to Kubo as a dummy argument. */
 #define KUBO_LOCK_CID "bafkqaaa"
 
 /* Waits until Kubo can change pins, and then calls @done. Pins cannot change while a garbage
- * collection runs or waits to run. The probe is a pin/update from KUBO_LOCK_CID to the same CID,
- * which needs Kubo's pin lock but changes nothing. */
+ * collection runs or waits to run. To wait, the function sends a pin/update from KUBO_LOCK_CID to
+ * the same CID, which needs Kubo's pin lock but changes nothing. */
 int kubo_pin_lock(struct kubo *kubo, kubo_done done, void *arg, struct kubo_call **ret_call);
 
 /* Tests whether Kubo answers queries about pins. The call ends with -ECONNABORTED while Kubo shuts
- * down, which can take hours during which it still answers calls such as "id". */
+ * down. A call such as "id" cannot detect that, because Kubo still answers it during the shutdown,
+ * which can take hours. */
 int kubo_pins_ready(struct kubo *kubo, kubo_done done, void *arg, struct kubo_call **ret_call);
 
 /* How Kubo pins a CID: not at all, only its root block, or with all linked blocks. */
@@ -232,7 +235,8 @@ struct kubo_command {
 /* Receives a command once for each of its arguments, or once if it has none. */
 typedef void (*kubo_command_each)(void *arg, const struct kubo_command *command);
 
-/* Reports the end of kubo_commands. @last is the sequence number of that call itself. */
+/* Reports the end of kubo_commands. Kubo lists the request for the list as a command too, and @last
+ * is its sequence number (kubo_command.id). */
 typedef void (*kubo_commands_done)(void *arg, int status, uint64_t last, const struct err *e);
 
 /* Lists the commands that Kubo is running for any client, and about ten finished ones
@@ -290,23 +294,25 @@ unsigned kubo_port(const struct kubo *kubo);
 /* The largest block that is accepted, in bytes. Nodes exchange blocks of at most 2 MiB. */
 #define KUBO_BLOCK_MAX (4 << 20)
 
-/* Receives the body of a response. @data is freed after the callback, which may take over its
- * memory. @status is -ENOENT if Kubo does not have the block. */
+/* Receives the whole body of a response. @data is freed after the callback, unless the callback
+ * moves the memory out of it and leaves an empty buffer. @status is -ENOENT if Kubo does not have
+ * the block. */
 typedef void (*kubo_data_done)(void *arg, int status, struct buf *data, const struct err *e);
 
 /* Reads the block @cid (block/get). With @local, Kubo does not ask other nodes for it. */
 int kubo_block_get(struct kubo *kubo, const struct cid *cid, bool local, int64_t timeout_ms,
 		   kubo_data_done done, void *arg, struct kubo_call **ret_call);
 
-/* Makes Kubo fetch the block @cid from other nodes without sending it to pinfs. @done gets the
- * response of block/stat. */
+/* Makes Kubo fetch the block @cid from other nodes and store it. The block's data is not
+ * transferred to pinfs. @done gets the response of block/stat. */
 int kubo_block_fetch(struct kubo *kubo, const struct cid *cid, int64_t timeout_ms,
 		     kubo_data_done done, void *arg, struct kubo_call **ret_call);
 
 /* Receives the next bytes of a response. A negative result ends the call with that error. */
 typedef int (*kubo_part)(void *arg, const void *data, size_t n);
 
-/* Streams the local blocks below @cid to @part, as a CAR file (dag/export). @idle_ms is the timeout
- * between two parts. */
+/* Exports the block @cid and the blocks below it from Kubo's local store as a CAR archive
+ * (dag/export), and passes the bytes to @part as they arrive. The call times out if none arrive for
+ * @idle_ms. */
 int kubo_dag_export(struct kubo *kubo, const struct cid *cid, int64_t idle_ms, kubo_part part,
 		    kubo_done done, void *arg);

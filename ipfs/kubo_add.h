@@ -11,7 +11,8 @@
 /* The options of an upload. The same options and content always give the same CID. */
 struct kubo_add_options {
 	const char *type; /* the Content-Type of the body, a multipart form of files */
-	/* True if the files are CAR archives. The options below @pin are then ignored. */
+	/* True if the files are CAR archives. The fields from @trickle to @hash are then
+	 * ignored. */
 	bool car;
 	bool pin; /* pins each top-level file or folder, or each root of a CAR file */
 	/* The remaining fields are the options of `ipfs add` with the same names. */
@@ -30,23 +31,26 @@ struct kubo_added {
 
 /* The callbacks of an upload. */
 struct kubo_add_ops {
-	/* Copies up to @n bytes of the form to @to. Returns their number, 0 at the end, -EAGAIN to
-	 * pause until kubo_add_continue, or another -errno to fail the call. */
+	/* Copies up to @n bytes of the request body (the multipart form) to @to. Returns their
+	 * number, 0 at the end, -EAGAIN to pause until kubo_add_continue, or another -errno to fail
+	 * the call. */
 	ssize_t (*read)(void *arg, void *to, size_t n);
 	/* Receives each message from Kubo. A negative result fails the call. */
 	int (*each)(void *arg, const struct kubo_added *added);
 	kubo_done done;
 };
 
-/* Starts an upload (add, or dag/import for CAR files). Kubo collects no garbage until it has pinned
- * the roots. A call that fails may have pinned the roots reported so far. */
+/* Starts an upload (add, or dag/import for CAR files). Kubo's garbage collection cannot run until
+ * Kubo has pinned the roots: the top-level files and folders, or the roots of the CAR files. Even
+ * if the call fails, the roots that `each` has received may be pinned. */
 int kubo_add(struct kubo *kubo, const struct kubo_add_options *opt, const struct kubo_add_ops *ops,
 	     void *arg, struct kubo_call **ret_call);
 
 /* Resumes an upload after kubo_add_ops.read has returned -EAGAIN. */
 void kubo_add_continue(struct kubo_call *call);
 
-/* Stops sending the form. Kubo gets a few seconds to report what it has pinned so far. */
+/* Aborts an upload by ending its request body early. Kubo gets a few seconds to report what it has
+ * pinned so far. */
 void kubo_add_abort(struct kubo_call *call);
 
 /* Receives the length of a file, or the total size of a folder with its contents, in bytes. */

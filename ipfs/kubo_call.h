@@ -47,8 +47,8 @@ struct kubo {
 	struct kubo_config cfg;
 	char *base; /* the base URL: "http://host:port/api/v0/" */
 	atomic_uint_fast64_t counts[KUBO_COUNTS];
-	/* The number of running block requests of kubo_fetch_diff, and the bytes that they
-	 * expect. */
+	/* The number of running block requests of all kubo_fetch_diff calls together, and the
+	 * expected size of their responses in bytes. Both limit how many more are started. */
 	unsigned diff_requests;
 	uint64_t diff_bytes;
 	void (*closed)(void *arg);
@@ -58,8 +58,9 @@ struct kubo {
 /* How one kind of call sends its request and handles its response. */
 struct kubo_call_ops {
 	size_t value_max; /* the largest JSON value in bytes; 0 selects KUBO_LINE_MAX */
-	/* True if the response has any number of JSON values. Otherwise it needs at least one, and
-	 * @value_max limits its total size. */
+	/* True if the response may have any number of JSON values, including none. If false, the
+	 * response must have at least one value, and @value_max limits the size of the whole
+	 * response. */
 	bool stream;
 	/* Handles one JSON value of the response. Runs inside curl. Returns 0, or -errno to fail
 	 * the call. */
@@ -70,7 +71,8 @@ struct kubo_call_ops {
 	void (*done)(struct kubo_call *call, int status, const struct err *e);
 	/* Supplies a streamed request body, like http_forward.read. NULL for other calls. */
 	ssize_t (*read)(struct kubo_call *call, void *to, size_t n);
-	/* Cancels a composite call, which has no HTTP request of its own. NULL for other calls. */
+	/* Cancels a call that consists of other calls and has no HTTP request of its own, such as
+	 * kubo_fetch_diff. NULL for other calls. */
 	void (*cancel)(struct kubo_call *call);
 };
 
@@ -86,8 +88,11 @@ struct kubo_call {
 	const char *upload_type; /* the Content-Type of the body that ops->read supplies */
 	struct stream stream;    /* parser for a response with status 200 */
 	struct buf error_body;   /* body of a response with another status */
-	bool answered;           /* set by ops->value when the response reports completion */
-	struct err error;        /* an error that was sent as a value of the response */
+	/* Set by ops->value when it has received the final result. Unless ops->stream is true, a
+	 * response that ends without this flag fails with -EBADMSG. */
+	bool answered;
+	/* The error that Kubo has reported: as a JSON value, in a trailer, or in @error_body. */
+	struct err error;
 };
 
 /* Adds @n to a counter. */

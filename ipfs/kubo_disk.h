@@ -19,8 +19,9 @@ enum kubo_disk {
 	KUBO_DISK_NONE,
 	/* The Kubo of this repository runs at the configured address. */
 	KUBO_DISK_RUNNING,
-	/* The Kubo of this repository would use that address, but is stopped. Another Kubo, for
-	 * example in a container, may be using the address. */
+	/* The repository's file `config` names the configured address, but its Kubo is stopped. So
+	 * the match is uncertain: another Kubo, for example in a container, may be using the
+	 * address. */
 	KUBO_DISK_STOPPED,
 };
 
@@ -37,7 +38,8 @@ json_t *kubo_disk_document(const char *repository, const char *name);
  * function is not sha2-256. */
 uint8_t *kubo_disk_read(const struct path *repository, const struct cid *cid, size_t *ret_n);
 
-/* Returns whether the command pinfs-kubo has created the repository. */
+/* Returns whether the repository was created by the command pinfs-kubo, which marks it with the
+ * file created-by-pinfs. */
 bool kubo_disk_is_own(const struct path *repository);
 
 /* Finds the folder with the block files. Returns false if the repository does not use Kubo's

@@ -29,7 +29,8 @@ struct kubo_sync {
 	char id[PEERID_TEXT_MAX]; /* its peer ID */
 	struct path ipfs_path;    /* its IPFS_PATH (see kubo_ipfs_path), or "" if unknown */
 
-	enum kubo_place place; /* determined when it is first needed */
+	/* Whether Kubo is on this machine. kubo_sync sets it when it first needs to know. */
+	enum kubo_place place;
 };
 
 /* Flushes the content of this Kubo to disk as described above, and waits for that. */

@@ -17,12 +17,13 @@
 
 /* The state of the parser. */
 struct stream {
-	struct buf value;     /* the bytes of the value that is being received */
-	struct json_place at; /* the nesting and quoting at the end of @value */
+	struct buf value; /* the bytes of the value that is being received */
+	/* The nesting depth at the end of @value, and whether that position is inside a string. */
+	struct json_place at;
 };
 
-/* Receives one JSON value, which is borrowed. A negative result stops stream_feed, which returns
- * it. */
+/* Receives one JSON value, which the parser releases after the callback. A negative result stops
+ * stream_feed, which returns it. */
 typedef int (*stream_each)(void *arg, json_t *value, struct err *e);
 
 /* Initialises a parser for values of at most @max_value bytes. */

@@ -35,15 +35,16 @@ struct swarm_key swarm_key_of_secret(const uint8_t secret[SWARM_KEY_BYTES]);
  * SWARM_KEY_UNKNOWN unless the text is valid and uses base16. */
 struct swarm_key swarm_key_parse(const char *text, size_t n);
 
-/* Returns the description of the key of the Kubo that started on @repository at the Unix
- * time @started_ns. The key is unknown if the file has changed since, because Kubo reads it only at
- * startup. A missing file always gives SWARM_KEY_NONE. */
+/* Reads swarm.key in @repository, and describes the key that the running Kubo uses. @started_ns is
+ * the Unix time at which that Kubo started. Kubo reads the file only at startup, so the state is
+ * SWARM_KEY_UNKNOWN if the file has changed since. A missing file always gives SWARM_KEY_NONE. */
 struct swarm_key swarm_key_read(const char *repository, int64_t started_ns);
 
 /* Writes the key that is derived from @secret to SWARM_KEY_FILE in @folder, unless the file has it
  * already. If @secret is NULL, the file is made empty. Returns 0 or -errno. */
 int swarm_key_write(const char *folder, const uint8_t *secret, struct err *e);
 
-/* Returns whether a node that announces the multiaddress @address cannot have a key. That holds for
- * QUIC, which Kubo cannot use in a private network. */
+/* Returns true if @address, a multiaddress that a Kubo announces, proves that this Kubo has no
+ * swarm key. That is the case for a QUIC address, because Kubo cannot use QUIC in a private
+ * network. */
 bool swarm_key_is_excluded_by(const char *address);

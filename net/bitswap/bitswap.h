@@ -35,11 +35,11 @@
 #define BITSWAP_PEER_WANTS_MAX 1024
 /* Maximum number of open block requests that are stored for all remote peers together. */
 #define BITSWAP_DEMANDS_MAX 65536
-/* Maximum number of blocks that the local peer requests at a time. Each needs one bit of a
- * uint64_t. */
+/* Maximum number of blocks that the local peer requests at a time. It cannot exceed 64, because
+ * sets of requests are stored as bit masks in a uint64_t. */
 #define BITSWAP_WANTS_MAX 64
-/* If a peer only asks whether a block exists (want-have), a block of up to this many bytes is sent
- * anyway. */
+/* If a peer only asks whether the local peer has a block (want-have), and the block has at most
+ * this many bytes, the answer is the block itself. */
 #define BITSWAP_INLINE_MAX 1024
 /* Answers are batched into messages of about this many bytes. A larger block is sent alone. */
 #define BITSWAP_REPLY_TARGET 16384
@@ -108,8 +108,8 @@ void bitswap_progress(struct bitswap *bitswap, const struct peerid *from, uint64
 /* Sends the pending messages for @peer. Call it when the peer's send queue has room again. */
 void bitswap_writable(struct bitswap *bitswap, const struct peerid *peer, uint64_t now_ms);
 
-/* Reports that messages to @peer may have been lost. The full wantlist is sent to it again after
- * BITSWAP_RETRY_MS. */
+/* Reports that messages to @peer may have been lost, for example because the stream to it broke.
+ * The full wantlist is sent to it again after BITSWAP_RETRY_MS. */
 void bitswap_lost(struct bitswap *bitswap, const struct peerid *peer, uint64_t now_ms);
 
 /* Requests a block until it arrives or bitswap_cancel is called. @hint is the peer to ask first, or
@@ -118,7 +118,8 @@ void bitswap_lost(struct bitswap *bitswap, const struct peerid *peer, uint64_t n
 int bitswap_want(struct bitswap *bitswap, const struct cid *cid, const struct peerid *hint,
 		 uint64_t now_ms);
 
-/* Cancels the request for a block, if there is one, also at the peers that were asked. */
+/* Cancels the request for a block, if there is one. The peers that were asked for the block are
+ * sent a cancel message. */
 void bitswap_cancel(struct bitswap *bitswap, const struct cid *cid);
 
 /* Reports a newly stored local block, so that peers that wait for it get an answer. */

@@ -2,6 +2,9 @@
  * The private state of bitswap, for its files and their tests. bitswap.c handles peers, messages
  * and time. bitswap_wants.c handles the local peer's block requests ("wants"), and bitswap_ledger.c
  * the requests of remote peers ("demands"). bitswap.h describes threads and ownership.
+ *
+ * A "wantlist" is a list of wants in a message. One peer at a time is asked to send a wanted block.
+ * The others may be asked whether they have it, and answer with HAVE or DONT_HAVE.
  */
 #pragma once
 
@@ -36,7 +39,8 @@ struct bpeer {
 	struct list due;     /* The peer's requests that need an answer, oldest first. */
 	struct list waiting; /* The peer's requests for locally missing blocks, oldest first. */
 	size_t n_demands;    /* The number of requests in @due and @waiting. */
-	/* The number of requests at the start of @due that the message being built answers. */
+	/* The number of requests, counted from the start of @due, whose answers ledger_write has
+	 * put into the next message. */
 	size_t n_answered;
 };
 
@@ -50,7 +54,9 @@ struct want {
 	struct peerid hint;  /* The peer to ask first. Its length is 0 if there is none. */
 	struct bpeer *asked; /* The peer from which the block is currently expected, or NULL. */
 	uint64_t asked_ms;   /* The time of the request to @asked. */
-	bool spread;     /* True if the remaining peers were asked whether they have the block. */
+	/* True if the current search has asked all peers whether they have the block, apart from
+	 * those that it had already asked to send it. */
+	bool spread;
 	uint64_t due_ms; /* The time at which to ask another peer, or to restart the search. */
 };
 
@@ -58,14 +64,18 @@ struct bitswap {
 	struct bitswap_config cfg;
 	uint64_t now_ms; /* The time that the caller has passed most recently. */
 	uint64_t due_ms; /* The time of the next timeout, or UINT64_MAX if there is none. */
-	bool unsaid;     /* True if a message may be ready for a peer that is not blocked. */
+	/* True if a message may be ready for some peer to which sending is not paused
+	 * (bpeer.blocked). */
+	bool unsaid;
 	struct list peers;
 	size_t n_peers;
 
 	struct list wants;
 	size_t n_wants;
-	uint64_t bits;       /* The want.bit values that are in use. */
-	struct bpeer *giver; /* The peer that has delivered the latest block, or NULL. */
+	uint64_t bits; /* The want.bit values that are in use. */
+	/* The peer that has most recently delivered a block, or NULL. It is asked first for a new
+	 * block, unless want.hint names another peer. */
+	struct bpeer *giver;
 
 	struct hash_table demands; /* The open requests of all remote peers, by CID. */
 	struct bitswap_counts counts;
@@ -103,8 +113,8 @@ void wants_presence(struct bitswap *bitswap, struct bpeer *peer, const struct ci
 /* Asks the next peer, or restarts the search, for each want that has timed out. */
 void wants_tick(struct bitswap *bitswap);
 
-/* Appends the entries for the next message to @peer to @wantlist. Call wants_sent after sending the
- * message. Returns 0 or -errno. */
+/* Appends to @wantlist the encoded wants or cancellations that @peer must be sent next. Call
+ * wants_sent after sending the message. Returns 0 or -errno. */
 int wants_write(const struct bitswap *bitswap, const struct bpeer *peer, struct buf *wantlist);
 
 /* Records that the entries from wants_write were sent to @peer. */

@@ -60,8 +60,8 @@ struct bitswap_visitor {
 };
 
 /* Parses a message, and passes its parts to @visitor. It skips CIDs longer than BITSWAP_CID_MAX,
- * identity CIDs, and blocks that are too large or have an unsupported hash. Returns 0, or -EBADMSG
- * without any callback if the message has invalid protobuf, a missing CID or an invalid CID
- * prefix. */
+ * CIDs with the identity hash (which contain their data), and blocks that are too large or have an
+ * unsupported hash. Returns 0, or -EBADMSG without any callback if the message has invalid
+ * protobuf, a missing CID or an invalid CID prefix. */
 int bitswap_read(const uint8_t *data, size_t n, const struct bitswap_visitor *visitor,
 		 struct err *e);

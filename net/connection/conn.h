@@ -1,7 +1,8 @@
 /*
- * One connection to a peer. It begins as a TCP socket, and is then upgraded: it gets the encryption
- * of the private network, negotiates Noise by multistream-select, and runs the Noise handshake.
- * After the upgrade the connection is open, and carries streams (stream.h) in a yamux session.
+ * One connection to a peer. It begins as a TCP socket, and is then upgraded: it is encrypted with
+ * the cluster secret (libp2p's "private network"), the peers agree on the security protocol Noise
+ * by multistream-select, and the Noise handshake authenticates them. After the upgrade the
+ * connection is open, and carries streams (stream.h) in a yamux session.
  *
  * After a failed upgrade, nothing more is sent to the peer. The socket is always read, however
  * slowly the owners of streams consume their data: yamux's flow control provides the backpressure.
@@ -38,8 +39,8 @@ struct stream;
 struct conn_context {
 	uv_loop_t *loop;
 	const struct identity *self; /* The local peer's ID and keys. */
-	/* The pre-shared key of the private network (32 bytes in guarded memory), or NULL to use no
-	 * private network. */
+	/* The pre-shared key of the private network (the 32 bytes of the cluster secret), or NULL
+	 * to use no private network. */
 	const uint8_t *psk;
 	/* Called when the upgrade is complete. The remote peer's ID is then known, and streams can
 	 * be opened. */

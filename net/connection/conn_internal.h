@@ -1,11 +1,17 @@
 /*
  * The private state of connections and their streams. conn.c creates and closes connections,
  * conn_turn.c handles socket and timer events, and conn_layers.c passes bytes through the protocol
- * layers. stream.c, stream_send.c and stream_dialogue.c implement streams on top of yamux.
+ * layers. stream.c, stream_send.c and stream_dialogue.c implement streams on top of the multiplexer
+ * yamux.
+ *
+ * The layers are, from the socket upwards: the private network (encryption with the cluster
+ * secret), Noise and yamux. Setting them up is the "upgrade" of a connection. The "owner" of a
+ * stream is the module that has opened or accepted it, and gets its callbacks (struct stream_ops).
  *
  * A turn is the handling of one libuv callback for a connection. Functions such as stream_write
- * only change state and start the timer, whose turn then sends the data or closes the socket. So
- * the owner of a stream gets no callback from within its own call, except from conn_close.
+ * only change state and make the connection's timer fire at once. The timer's callback then sends
+ * the data or closes the socket. So the owner of a stream gets no callback from within its own
+ * call, except from conn_close.
  *
  * conn.h and stream.h describe threads and ownership. Times are in ms of the loop's clock (uv_now).
  */
@@ -75,8 +81,10 @@ struct conn {
 	/* ---- stream.c ---- */
 
 	struct list streams;
-	struct list relieved; /* The streams whose `drained` callback is pending. */
-	size_t n_opened;      /* The number of current streams that the local peer has opened. */
+	/* The streams that have room again after stream_write has returned -EAGAIN, and whose owner
+	 * has yet to be told by the `drained` callback. */
+	struct list relieved;
+	size_t n_opened; /* The number of current streams that the local peer has opened. */
 };
 
 /* ---- conn.c ---- */
@@ -140,29 +148,35 @@ struct stream {
 	/* @opener is true if the local peer has opened the stream. @lazy allows sending the owner's
 	 * data before the protocol is negotiated. */
 	bool opener, lazy;
-	struct fifo tokens; /* Unsent bytes of the negotiation. They precede @queue. */
-	struct fifo queue;  /* Unsent bytes that the owner has passed to stream_write. */
-	bool spoke;         /* True once any byte of @queue was sent. */
+	/* Unsent bytes of the protocol negotiation. They are sent before those in @queue. */
+	struct fifo tokens;
+	struct fifo queue; /* Unsent bytes that the owner has passed to stream_write. */
+	/* True once any byte of @queue was sent. If the peer then rejects the first proposed
+	 * protocol, no other can be tried, because it reads those bytes as the next proposal. */
+	bool spoke;
 	/* @shut is set when the owner has finished writing, @sent_fin when the FIN was passed to
 	 * yamux, and @got_eof when the peer's FIN has arrived. */
 	bool shut, sent_fin, got_eof;
 	bool let_go; /* True after the owner has released the stream with stream_close. */
-	bool held;   /* True between stream_hold and stream_unhold. */
+	/* True while the owner applies backpressure: between stream_hold and stream_unhold. */
+	bool held;
 	/* Bytes received while @held, for which the peer has not got new flow-control credit
 	 * yet. */
 	size_t n_held;
 	/* The number of running callbacks. The stream is not freed while it is above 0. */
 	unsigned busy;
-	/* The stream is reset at the earlier of these times; UINT64_MAX means never. @deadline
-	 * limits the negotiation or the wait for progress. stream_end_within sets
-	 * @owner_deadline. */
+	/* The stream is reset at the earlier of these times; UINT64_MAX means never. @deadline is
+	 * the timeout of the protocol negotiation, or of a peer that does not read or close
+	 * (STREAM_STUCK_MS, STREAM_LINGER_MS). The owner sets @owner_deadline with
+	 * stream_end_within. */
 	uint64_t deadline, owner_deadline;
 	struct list all; /* Links the stream into conn.streams. */
 	/* After stream_write has returned -EAGAIN, links the stream into the global list of blocked
 	 * streams, and then into conn.relieved when there is room again. */
 	struct list refused;
 	/* Links the stream into the global list of streams that have more than STREAM_QUEUE_SMALL
-	 * bytes queued. */
+	 * bytes queued. These streams get the timeout STREAM_STUCK_MS when all send queues together
+	 * are full. */
 	struct list loaded;
 };
 
@@ -188,7 +202,8 @@ bool stream_leave(struct stream *stream);
 /* Ends a stream without a callback, and frees it as soon as no stream_enter protects it. */
 void stream_drop(struct stream *stream);
 
-/* Sets the timeout for the stream's negotiation or progress. The owner's timeout is separate. */
+/* Sets stream.deadline: the stream is reset after @ms_from_now, for example because its protocol
+ * negotiation takes too long. The timeout of stream_end_within is not affected. */
 void stream_set_deadline(struct stream *stream, uint64_t ms_from_now);
 
 /* Cancels the timeout that stream_set_deadline has set. */
@@ -207,11 +222,13 @@ void stream_pump(struct stream *stream);
  * blocked streams that have room again. */
 void stream_count_dequeued(size_t n);
 
-/* Returns true if the stream's deadline no longer applies: the deadline can only be that of
- * STREAM_STUCK_MS, and the send queues have room again. */
+/* Returns true if stream.deadline must be ignored, because it was only set while all send queues
+ * together were full (STREAM_STUCK_MS), and they have room again. Returns false during the protocol
+ * negotiation and after stream_close, when the deadline has another purpose. */
 bool stream_deadline_is_obsolete(const struct stream *stream);
 
-/* Calls the pending `drained` callbacks of the connection's streams. */
+/* Calls `drained` for each stream of the connection that has room again after stream_write has
+ * returned -EAGAIN. */
 void streams_call_drained(struct conn *conn);
 
 /* ---- stream_dialogue.c ---- */

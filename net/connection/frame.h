@@ -30,7 +30,8 @@ void frame_reader_clear(struct frame_reader *reader);
 
 /* Consumes @n received bytes, and calls @fn with the payload of each complete frame. Returns 0, the
  * first negative result of @fn, -ENOMEM, -EFBIG if a payload is too large, or -EPROTO if a length
- * prefix has more than 4 bytes or is not minimal. Do not feed more bytes after an error. */
+ * prefix has more than 4 bytes or more bytes than its value needs. Do not feed more bytes after an
+ * error. */
 int frame_feed(struct frame_reader *reader, const uint8_t *data, size_t n,
 	       int (*fn)(void *arg, const uint8_t *frame, size_t n), void *arg, struct err *e);
 

@@ -1,6 +1,7 @@
 /*
- * An inbox reads the incoming streams of a one-way protocol, such as gossip or bitswap. It splits
- * their data into frames (frame.h), and limits the memory for incomplete frames.
+ * An inbox reads the incoming streams of a protocol in which only the opener of a stream sends,
+ * such as gossip or bitswap. It splits their data into frames (frame.h), and limits the memory for
+ * incomplete frames.
  *
  * Threads: only the event loop's thread.
  * Ownership: the caller owns the struct, sets its limits and callbacks, and calls list_init on

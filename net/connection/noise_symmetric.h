@@ -40,14 +40,16 @@ int noise_cipher_seal(struct noise_cipher *cipher, const uint8_t *ad, size_t ad_
 int noise_cipher_open(struct noise_cipher *cipher, const uint8_t *ad, size_t ad_len,
 		      const uint8_t *data, size_t n, struct buf *out);
 
-/* Initialises the state for the protocol that libp2p uses, with an empty prologue. */
+/* Initialises the state for Noise_XX_25519_ChaChaPoly_SHA256, the variant that libp2p uses, with an
+ * empty prologue. */
 void noise_symmetric_init(struct noise_symmetric *state);
 
 /* Adds @n bytes to the handshake hash (MixHash in the specification). */
 void noise_mix_hash(struct noise_symmetric *state, const uint8_t *data, size_t n);
 
 /* Computes the Diffie-Hellman secret of the two keys, and derives a new cipher key from it
- * (MixKey). Returns 0, or -EPROTO if the secret is zero, which means that @public is invalid. */
+ * (MixKey). Returns 0, or -EPROTO if the Diffie-Hellman result is zero, which means that @public is
+ * invalid. */
 int noise_mix_dh(struct noise_symmetric *state, const uint8_t secret[NOISE_KEY],
 		 const uint8_t public[NOISE_KEY]);
 

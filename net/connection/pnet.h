@@ -22,7 +22,8 @@ struct pnet_stream {
 
 /* The encryption state of one connection. */
 struct pnet {
-	/* The caller keeps the key in guarded memory for as long as the connection exists. */
+	/* The cluster secret, which is not copied. It must stay valid for as long as the connection
+	 * exists. */
 	const uint8_t *key;
 	struct pnet_stream out, in;
 	size_t in_nonce; /* The number of bytes of the peer's nonce that have arrived. */
@@ -32,7 +33,8 @@ struct pnet {
  * any other byte. */
 void pnet_init(struct pnet *pnet, const uint8_t key[PNET_KEY]);
 
-/* Encrypts the next @n outgoing bytes in place. @n may have any value. */
+/* Encrypts the next @n outgoing bytes in place. @n need not be a multiple of the cipher's block
+ * size. */
 void pnet_encrypt(struct pnet *pnet, uint8_t *data, size_t n);
 
 /* Decrypts the next @n received bytes in place. A connection begins with the peer's nonce, so the

@@ -26,8 +26,9 @@
 #define STREAM_QUEUE_MAX (4u << 20) /* Maximum bytes in the send queue of one stream. */
 /* Maximum bytes in the send queues of all streams of the process together. */
 #define STREAM_QUEUE_TOTAL_MAX (64u << 20)
-/* Streams with a small send queue may exceed STREAM_QUEUE_TOTAL_MAX by this many bytes, so that
- * peers that do not read cannot block all other streams. */
+/* A stream whose own queue stays within STREAM_QUEUE_SMALL may still write until all queues
+ * together exceed STREAM_QUEUE_TOTAL_MAX by this many bytes. Otherwise peers that do not read could
+ * fill the queues, and block all other streams. */
 #define STREAM_QUEUE_RESERVE (32u << 20)
 #define STREAM_QUEUE_SMALL (64u << 10) /* A send queue counts as small up to this many bytes. */
 /* While STREAM_QUEUE_TOTAL_MAX blocks writes, a stream with more than STREAM_QUEUE_SMALL bytes
@@ -43,7 +44,8 @@ struct stream_ops {
 	 * May be NULL. */
 	void (*agreed)(void *arg, struct stream *stream, const char *protocol);
 	/* Receives data from the peer, and may close or reset @stream. When it returns, the bytes
-	 * count as consumed for flow control, unless stream_hold is in effect. */
+	 * count as consumed, so flow control lets the peer send more. stream_hold postpones
+	 * that. */
 	void (*data)(void *arg, struct stream *stream, const uint8_t *bytes, size_t n);
 	/* Called when the peer has finished sending. May be NULL. */
 	void (*eof)(void *arg, struct stream *stream);
@@ -85,8 +87,8 @@ int stream_open(struct conn *conn, const char *const *protocols, size_t n, bool 
 		const struct stream_ops *ops, void *arg, struct stream **ret);
 
 /* Starts negotiating one of the protocols @offers on a stream that the peer has opened. @offers
- * must outlive the connection. The stream is reset unless the connection's `inbound` callback calls
- * this function. Returns 0 or -ENOMEM. */
+ * must outlive the connection. Call it from the callback conn_context.inbound; if that callback
+ * returns without doing so, the stream is reset. Returns 0 or -ENOMEM. */
 int stream_accept(struct stream *stream, const struct stream_protocol *offers, size_t n);
 
 /* Takes ownership of @stream and sets its callbacks. Call it from the protocol's `accepted`
@@ -117,8 +119,9 @@ void stream_reset(struct stream *stream, uint32_t code);
  * the previous timeout, and 0 cancels it. */
 void stream_end_within(struct stream *stream, uint64_t ms);
 
-/* Applies backpressure: until stream_unhold, the peer gets no new flow-control credit for received
- * data. If the `data` callback calls it, this includes the bytes of that callback. */
+/* Applies backpressure: until stream_unhold, the peer gets no new flow-control credit, so it must
+ * stop sending when it has used up its present credit. If the `data` callback calls this function,
+ * the credit for the bytes passed to that callback is withheld too. */
 void stream_hold(struct stream *stream);
 
 /* Ends the backpressure of stream_hold, so that the peer can continue to send. */

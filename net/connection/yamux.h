@@ -22,11 +22,13 @@
 /* The initial flow-control window of a stream in each direction, in bytes. The local receive window
  * never grows. */
 #define YAMUX_WINDOW (256u * 1024)
-/* A stream sends a window update when its owner has consumed this many bytes. */
+/* The peer is granted new credit for a stream (a window update) when at least this many bytes were
+ * reported to yamux_consumed since the last update. */
 #define YAMUX_CREDIT_AT (YAMUX_WINDOW / 2)
 #define YAMUX_FRAME_MAX 65524 /* Maximum payload of an outgoing frame, in bytes. */
 #define YAMUX_INBOUND_MAX 256 /* Maximum number of concurrent streams opened by the peer. */
-/* Maximum received but unconsumed bytes in a session. A stream that exceeds it is reset. */
+/* Maximum bytes that all streams of a session together have received, but that were not yet
+ * reported to yamux_consumed. The stream whose data would exceed the limit is reset. */
 #define YAMUX_BUFFERED_MAX (16u << 20)
 /* Maximum number of unsent ping replies. Further pings are ignored. */
 #define YAMUX_PINGS_MAX 100
@@ -64,7 +66,8 @@ struct yamux_events {
 	/* Called when the peer has reset the stream, or the session has reset it because the peer
 	 * violated the protocol or a limit. */
 	void (*reset)(void *arg, struct yamux_stream *stream, uint32_t code);
-	/* Called after a short yamux_write, when the stream can accept data again. */
+	/* Called when the stream can accept data again, after yamux_write has accepted fewer bytes
+	 * than it was given. */
 	void (*writable)(void *arg, struct yamux_stream *stream);
 	void *arg;
 };
@@ -81,9 +84,10 @@ void yamux_free(struct yamux *yamux);
  * the output of one more yamux_drain, which may be a go-away frame, and close the connection. */
 int yamux_feed(struct yamux *yamux, const uint8_t *data, size_t n, uint64_t now_ms, struct err *e);
 
-/* Moves all queued frames to @out, pings first. It then calls `writable` for streams that waited
- * for room, which may queue more, so call it again after sending @out. Callbacks must not call it.
- * Returns 0, or -errno if the buffer cannot grow; nothing is moved then. */
+/* Moves all queued frames to @out, pings first. It then calls `writable` for the streams that
+ * waited for room in the send queue. These callbacks may queue more frames, so call yamux_drain
+ * again after sending @out. Do not call it from a callback. Returns 0, or -errno if the buffer
+ * cannot grow; nothing is moved then. */
 int yamux_drain(struct yamux *yamux, struct buf *out);
 
 /* Returns the time in ms at which to call yamux_tick, or UINT64_MAX if the session has ended. */

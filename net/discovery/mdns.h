@@ -32,8 +32,9 @@ struct mdns_options {
 	uv_loop_t *loop;
 	/* The host whose addresses are announced. It must outlive the mdns object. */
 	const struct host *host;
-	/* Receives a discovered peer, and the same peer again at growing intervals. If it returns
-	 * false, it is called again with the peer's next announcement. It must not call
+	/* Receives a discovered peer. If it returns true, the same peer is only reported again
+	 * after a pause, which grows each time. It returns false if it cannot handle the peer now,
+	 * and is then called again with the peer's next announcement. It must not call
 	 * mdns_close. */
 	bool (*found)(void *arg, const struct mdns_found *peer);
 	void *arg;

@@ -1,7 +1,8 @@
 /*
  * The logic of multicast DNS on one link, which is a network interface with one address family. It
  * decides when to send queries and responses, extracts peers from received messages, and limits how
- * often a peer is reported. Any machine on the network can send anything, so all state is bounded.
+ * often a discovered peer is reported to the caller (mdns_listener.found). Any machine on the
+ * network can send anything, so all state is bounded.
  *
  * The module does no I/O. Times are in ms of any monotonic clock. The caller owns all structs, and
  * one thread at a time may use them.
@@ -20,7 +21,9 @@
 #include "types/peerid.h"
 #include "util/rate.h"
 
-#define MDNS_LABEL_LEN 40 /* The length of the local peer's random instance name. */
+/* The length of the random DNS label under which the local peer announces itself (its "instance
+ * name"). */
+#define MDNS_LABEL_LEN 40
 /* The interval between the first two queries. Each further interval is 1.5 to 2.5 times as long, up
  * to MDNS_ASK_MOST_MS. */
 #define MDNS_ASK_FIRST_MS 4000
@@ -60,9 +63,9 @@ struct mdns_found {
  * TCP port, and optionally a peer ID. */
 bool mdns_is_suitable(const struct multiaddr *address);
 
-/* Reads the first peer in a TXT record, with its usable addresses, into @ret. @near means that this
- * machine has sent the record, so loopback addresses are usable. Returns false if there is no
- * usable address. */
+/* Reads the usable addresses in the TXT record @txt into @ret. The first of them determines the
+ * peer, and addresses of other peers are skipped. @near means that this machine has sent the
+ * record, so loopback addresses are usable. Returns false if there is no usable address. */
 bool mdns_found_read(const struct mdns_entry *txt, bool near, struct mdns_found *ret);
 
 /* Remembers discovered peers, to limit how often each is reported. A zeroed struct is empty. */
@@ -76,8 +79,9 @@ struct mdns_peers {
 	} v[MDNS_PEERS_MAX];
 };
 
-/* Records an announcement of the peer @id. Returns true if the peer should be reported, and keeps
- * doing so until mdns_peers_reported is called. */
+/* Records that the peer @id has announced itself. Returns true if the peer should be reported,
+ * because it is new or the interval since its last report has passed. Further calls return true
+ * too, until mdns_peers_reported is called. */
 bool mdns_peers_is_due(struct mdns_peers *peers, const struct peerid *id, uint64_t now_ms);
 
 /* Records that the peer @id was reported, and starts the interval until its next report. */
@@ -131,8 +135,8 @@ bool mdns_link_response_due(struct mdns_link *link, uint64_t now_ms);
 struct mdns_listener {
 	const struct mdns_self *self;
 	struct mdns_peers *peers;
-	/* Receives a discovered peer. If it returns false, it is called again with the peer's next
-	 * announcement. */
+	/* Receives a discovered peer. It returns false if it cannot handle the peer now, and is
+	 * then called again with the peer's next announcement, without the usual pause. */
 	bool (*found)(void *arg, const struct mdns_found *peer);
 	void *arg;
 };

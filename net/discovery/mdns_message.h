@@ -25,8 +25,9 @@
 #define MDNS_JUMPS_MAX 16 /* Maximum number of compression pointers in one name. */
 
 /* The TTL of the records that pinfs sends. ipfs-cluster-service dials a discovered peer only once
- * per TTL, so with the TTL that it sends itself, 3200 s, a failed dial would not be retried for
- * almost an hour. The short TTL also makes it unnecessary to withdraw the records at shutdown. */
+ * per TTL. If pinfs sent 3200 s, as that program does, a failed dial to pinfs would not be retried
+ * for almost an hour. The short TTL also makes it unnecessary to withdraw the records at
+ * shutdown. */
 #define MDNS_TTL_S 20
 /* The port in the SRV record. Peers ignore it; ipfs-cluster-service sends the same value. */
 #define MDNS_SRV_PORT 4001

@@ -3,7 +3,16 @@
  * gossip_control.c the control messages, and gossip_mesh.c the heartbeat.
  *
  * A topic is identified by its index in gossip.topics. A set of topics is a bit mask in which bit 0
- * is the first topic. gossip.h describes the terms, threads and ownership.
+ * is the first topic. gossip.h describes threads and ownership.
+ *
+ * The mesh of a topic is the set of connected peers to which its messages are forwarded. The
+ * control message GRAFT adds a peer to it. PRUNE removes one, which may then not rejoin for a time
+ * (the backoff). At each periodic heartbeat, peers outside the mesh are offered the IDs of recent
+ * messages (IHAVE), and can request them (IWANT).
+ *
+ * A peer that subscribes to a topic is brought up to date with the "retained" messages, which
+ * gossip_publish_latest has stored, and with a "greeting", a message whose data the topic's `greet`
+ * callback provides.
  */
 #pragma once
 
@@ -25,10 +34,12 @@ struct gossip_peer {
 	bool heard;    /* True while the incoming stream from the peer is open. */
 	bool told;     /* True once the peer has sent its subscriptions. */
 	bool outbound; /* True if the local peer has dialled the connection. */
-	/* True if the peer sends its gossip_publish_latest messages directly to all its neighbours,
-	 * so copies that arrive through other peers need no forwarding. */
+	/* True if the peer is known to send its gossip_publish_latest messages directly to all
+	 * peers that it is connected to. If such a message arrives through a third peer, the local
+	 * peer therefore need not forward it. */
 	bool direct;
-	/* Bit masks of the topics that the peer subscribes to, and in whose mesh it is. */
+	/* @subscribed is the bit mask of the topics that the peer subscribes to. @mesh has the
+	 * topics whose local mesh contains the peer. */
 	uint32_t subscribed, mesh;
 	/* Bit mask of the topics for which gossip_peer_send_latest has already tried to send the
 	 * peer the retained messages and the greeting. */
@@ -41,7 +52,8 @@ struct gossip_peer {
 	size_t given; /* Bytes sent in reply to the peer's IWANT since the last heartbeat. */
 };
 
-/* The local peer's last message on a topic, which gossip_greet reuses for equal data. */
+/* The local peer's last message on a topic. If a greeting has the same data, gossip_greet sends
+ * this message again instead of signing a new one. */
 struct gossip_said {
 	uint64_t hash; /* The hash of the message's data. */
 	/* The encoded message. It is empty if the topic has no `greet` callback. */
@@ -50,7 +62,9 @@ struct gossip_said {
 
 struct gossip {
 	struct gossip_config cfg;
-	/* The mesh parameters D, Dlo, Dhi, Dout and Dlazy of the gossipsub specification. */
+	/* The parameters D, Dlo, Dhi, Dout and Dlazy of the gossipsub specification: the target
+	 * size of a mesh, its lower and upper bound, its minimum of peers that the local peer has
+	 * dialled, and the base number of peers that get IHAVE. */
 	unsigned d, d_low, d_high, d_out, d_lazy;
 	struct gossip_topic topics[GOSSIP_TOPICS_MAX];
 	/* The owned strings that the names in @topics point to. */
@@ -65,7 +79,8 @@ struct gossip {
 	struct gossip_counts counts;
 	uint64_t seqno; /* The sequence number of the next published message. */
 	struct gossip_said said[GOSSIP_TOPICS_MAX];
-	/* For each topic, the hash of the data of the last delivered message. */
+	/* For each topic, the hash of the data of the last delivered message. A received greeting
+	 * with the same data is not forwarded. */
 	uint64_t heard[GOSSIP_TOPICS_MAX];
 	uint64_t deadline; /* The time in ms of the next heartbeat. */
 };
@@ -75,7 +90,9 @@ struct gossip_turn {
 	struct gossip *gossip;
 	struct gossip_peer *peer;
 	uint64_t now_ms;
-	bool subscribed, ihave; /* Whether the frame contained subscriptions, and IHAVE. */
+	/* @subscribed is true if the frame contains subscriptions, and @ihave if it contains
+	 * IHAVE. */
+	bool subscribed, ihave;
 	/* Bit masks of the topics for which the reply has GRAFT and PRUNE. */
 	uint32_t graft, prune;
 	/* @iwant has the message IDs to request from the peer. @answer has the encoded messages
@@ -96,8 +113,8 @@ int gossip_topic_find(const struct gossip *gossip, struct gossip_bytes name);
 bool gossip_send(struct gossip *gossip, const struct gossip_peer *peer, const struct buf *frame);
 
 /* Appends to @out a message with the data that the topic's `greet` callback provides for @peer, if
- * any. Unchanged data reuses the previous message, so that peers recognise the duplicate by its
- * ID. */
+ * any. If the local peer's last message on the topic had the same data, that message is appended
+ * instead of a new one, so that peers recognise the duplicate by its ID. */
 void gossip_greet(struct gossip *gossip, unsigned topic, const struct peerid *peer, uint64_t now_ms,
 		  struct buf *out);
 
@@ -133,16 +150,18 @@ void gossip_control_ihave(void *turn, struct gossip_bytes topic, const struct go
 /* Handles one ID of a received IWANT: adds the message to the reply if it is cached. */
 void gossip_control_iwant(void *turn, const struct gossip_id *id);
 
-/* Handles a received GRAFT: adds the peer to the mesh, or replies with PRUNE if a backoff is
- * running, or if the mesh is full and the connection is an incoming one. */
+/* Handles a received GRAFT by adding the peer to the mesh. It refuses, and replies with PRUNE, in
+ * two cases: the peer's backoff has not ended, or the mesh is full and the remote peer has dialled
+ * the connection. */
 void gossip_control_graft(void *turn, struct gossip_bytes topic);
 
 /* Handles a received PRUNE: removes the peer from the mesh, and starts a backoff of @backoff_s
  * seconds, or of the default length if that is 0. */
 void gossip_control_prune(void *turn, struct gossip_bytes topic, uint64_t backoff_s);
 
-/* Adds an IWANT for the earlier messages of @author to the reply, if a topic's `wants_past` asks
- * for them. @id is the message that has just arrived. This happens once for each author. */
+/* Catches up on @author, whose message @id has just arrived: adds to the reply an IWANT for the
+ * messages that @author published shortly before it. This happens only if the `wants_past` callback
+ * of some topic returns true, and only once for each author. */
 void gossip_control_past(struct gossip_turn *turn, const struct peerid *author,
 			 const struct gossip_id *id);
 

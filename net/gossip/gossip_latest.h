@@ -34,8 +34,9 @@ void gossip_latest_put(struct gossip_latest *latest, unsigned topic, const char 
 		       uint64_t until_ms, const struct buf *frame, bool reached);
 
 /* Appends unexpired messages of the topics in the mask @topics to @out. If @reached is true, it
- * selects the messages that were already sent to a peer, otherwise the unsent messages. Returns 0,
- * or -errno if the buffer cannot grow. */
+ * selects the messages that were already sent to a peer, otherwise the unsent messages. The caller
+ * sends the two kinds separately, because the receiver should forward only the unsent ones. Returns
+ * 0, or -errno if the buffer cannot grow. */
 int gossip_latest_get(struct gossip_latest *latest, uint32_t topics, bool reached, uint64_t now_ms,
 		      struct buf *out);
 

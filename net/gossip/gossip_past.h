@@ -1,11 +1,14 @@
 /*
- * Computes the IDs of the recent messages of a newly seen author, so that they can be requested.
+ * Computes the IDs of the recent messages of a newly seen author (a peer that publishes gossip
+ * messages), so that they can be requested.
  *
  * This speeds up the first sync with ipfs-cluster-service, which cannot be asked for its CRDT
- * heads. It announces them every one or two minutes, and caches its messages for one minute. An
- * author numbers its messages consecutively across all topics. So the first message that arrives,
- * usually a metric within 15 s, reveals the earlier IDs, and peers answer IWANT even without an
- * IHAVE.
+ * heads. It announces them only every one or two minutes, but caches its messages for one minute,
+ * so its last announcement can often still be requested by ID.
+ *
+ * An author numbers its messages consecutively across all topics. So the first message that
+ * arrives, usually a metric within 15 s, reveals the earlier IDs. Peers answer a request for an ID
+ * (IWANT) even if they have not offered it (IHAVE).
  *
  * One thread at a time may use the struct, which starts zeroed and owns no memory.
  *

@@ -14,11 +14,12 @@
 
 #include "types/peerid.h"
 
-/* Maximum number of tracked authors. The author that has been silent longest is evicted. */
+/* Maximum number of peer IDs whose messages are tracked. The ID that has been silent longest is
+ * evicted. */
 #define GOSSIP_TWINS_AUTHORS_MAX 512
-/* Sequence numbers that differ by this much come from different processes, because no peer loses so
- * many messages in a row. Processes that start one millisecond apart begin with numbers that differ
- * by this value. */
+/* Two sequence numbers that differ by at least this amount are attributed to different processes.
+ * Lost messages cannot explain such a gap, because no peer loses so many in a row. The value is
+ * still small enough to tell apart processes that started one millisecond apart. */
 #define GOSSIP_TWINS_GAP 1000000ull
 /* Messages of two processes must overlap for this time to prove that both are running. A shorter
  * overlap can follow a restart, because old messages are cached and forwarded for a minute or
@@ -40,7 +41,8 @@ struct gossip_twins {
 		struct peerid author;
 		/* The series of up to two processes that have used the ID @author. */
 		struct gossip_series one, other;
-		/* The last time at which both series were found active, or 0 for never. */
+		/* The last time at which the two series proved that two processes were running (see
+		 * GOSSIP_TWINS_MS), or 0 if they never did. */
 		uint64_t proved_ms;
 	} v[GOSSIP_TWINS_AUTHORS_MAX];
 	size_t n;

@@ -1,6 +1,7 @@
 /*
- * Runs gossip (gossip.h) over the host's streams. It writes to one outgoing stream for each peer
- * that supports the protocol, and only reads the streams that peers open.
+ * Runs gossipsub, libp2p's publish/subscribe protocol (gossip.h), over the host's streams. It
+ * writes to one outgoing stream for each peer that supports the protocol, and only reads the
+ * streams that peers open.
  *
  * Threads: only the event loop's thread.
  * Ownership: the object owns its streams and its gossip instance. pubsub_close frees it.
@@ -20,8 +21,8 @@
 /* Maximum bytes for the incomplete frames of all peers. Above it, the stream of the peer that uses
  * the most memory is reset. */
 #define PUBSUB_PARTIAL_MAX (48u << 20)
-/* A peer's streams are rejected while it has sent this many malformed frames within the last
- * PUBSUB_STRIKES_MS. */
+/* A peer's streams are rejected as long as it has sent at least this many malformed frames within
+ * the last PUBSUB_STRIKES_MS. */
 #define PUBSUB_STRIKES_MAX 4
 #define PUBSUB_STRIKES_MS (10 * 60 * 1000)
 /* A broken outgoing stream is reopened after a random delay of up to this time. The delay is random
@@ -45,7 +46,8 @@ void pubsub_close(struct pubsub *pubsub, void (*closed)(void *arg), void *arg);
  * gossip_subscribe. */
 int pubsub_subscribe(struct pubsub *pubsub, const struct gossip_topic *topic);
 
-/* Stops delivering and forwarding the messages of @topic at shutdown. Peers are not notified. */
+/* Stops delivering and forwarding the messages of @topic. It is meant for shutdown, so peers are
+ * not notified. */
 void pubsub_leave(struct pubsub *pubsub, const char *topic);
 
 /* Publishes a message on @topic. Unless @ret_reached is NULL, it gets the number of peers for which
@@ -58,8 +60,8 @@ int pubsub_publish(struct pubsub *pubsub, const char *topic, const void *data, s
 int pubsub_publish_latest(struct pubsub *pubsub, const char *topic, const char *key,
 			  uint64_t valid_ms, const void *data, size_t n, size_t *ret_reached);
 
-/* Copies to @ret at most @cap peer IDs that two processes are using at the same time. Returns their
- * number. */
+/* Copies to @ret at most @cap peer IDs that two processes are using at the same time, for example
+ * after a machine was cloned. Returns their number. */
 size_t pubsub_cloned(const struct pubsub *pubsub, struct peerid *ret, size_t cap);
 
 /* Returns the gossip instance, for reading its statistics. */

@@ -30,8 +30,9 @@ enum addrbook_source {
 	ADDRBOOK_ANNOUNCED,
 	/* The address comes from a file or from another peer. It expires after an hour. */
 	ADDRBOOK_REPORTED,
-	/* The address is unverified: it comes from mDNS, or from a user before the first
-	 * connection. It is dialled but never passed on, and expires after 5 minutes. */
+	/* The address is unverified: it comes from mDNS, or from a user's request to add a peer
+	 * that has not been reached yet. It is dialled, but addrbook_each leaves it out, so that it
+	 * is not passed on. It expires after 5 minutes. */
 	ADDRBOOK_DISCOVERED,
 	ADDRBOOK_CONFIGURED, /* The address comes from the configuration, and never expires. */
 };
@@ -45,14 +46,16 @@ int addrbook_new(struct addrbook **ret);
 void addrbook_free(struct addrbook *book);
 
 /* Appends @address, without a trailing /p2p part, to the addresses of @peer. An address with
- * several sources gets the latest of their expiries. If the book is full and @source is not
- * ADDRBOOK_REPORTED, a peer that has only reported or discovered addresses is evicted. Returns 0,
- * -EINVAL if @address is empty or names another peer, -ENOSPC if a limit is reached, or -ENOMEM. */
+ * several sources gets the latest of their expiries. If the book has no room for a new peer, it
+ * evicts a peer whose addresses are all ADDRBOOK_REPORTED or ADDRBOOK_DISCOVERED. Adding an
+ * ADDRBOOK_REPORTED address never causes such an eviction. Returns 0, -EINVAL if @address is empty
+ * or names another peer, -ENOSPC if a limit is reached, or -ENOMEM. */
 int addrbook_add(struct addrbook *book, const struct peerid *peer, const struct multiaddr *address,
 		 enum addrbook_source source, uint64_t now_ms);
 
 /* Lets the addresses that @peer has announced so far expire at the time @until at the latest. Call
- * it before adding the addresses of a new announcement. */
+ * it before adding the addresses of a new announcement, so that those which the peer no longer
+ * announces expire. */
 void addrbook_expire_announced(struct addrbook *book, const struct peerid *peer, uint64_t until);
 
 /* Records that @peer has disconnected: its announced addresses expire within 15 minutes. */

@@ -20,8 +20,8 @@
 #define FLOOD_BURST 16      /* An address may open this many connections in a burst. */
 /* After a burst, an address may open one connection per this interval. */
 #define FLOOD_RATE_MS 5000
-/* Maximum number of tracked addresses. A new address evicts the address that is furthest from its
- * rate limit. */
+/* Maximum number of tracked addresses. A new address evicts the address that has the most of its
+ * FLOOD_BURST connections left. */
 #define FLOOD_KNOWN_MAX 256
 
 /* The IPv4 address or IPv6 prefix under which a connection is counted. */
@@ -49,5 +49,6 @@ bool flood_key_equal(const struct flood_key *a, const struct flood_key *b);
 bool flood_admit(struct flood *flood, const struct flood_key *key, size_t n, uint64_t now_ms);
 
 /* Undoes the effect of one successful flood_admit on the rate limit of the address @key. The host
- * calls it when the connection turns out to come from a kept peer (host_keep). */
+ * calls it when the connection turns out to come from a peer to which it wants to stay connected
+ * (host_keep), so that the reconnects of such peers do not use up the limit. */
 void flood_excuse(struct flood *flood, const struct flood_key *key);

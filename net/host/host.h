@@ -34,7 +34,8 @@
 #define HOST_UPGRADING_MAX 64
 #define HOST_PER_PEER_MAX 4 /* Maximum number of connections with one peer. */
 #define HOST_KEPT_MAX 1024  /* Maximum number of peers that host_keep keeps connected. */
-/* When two peers discover each other, the peer with the greater ID delays its dial by this time. */
+/* When two peers are likely to dial each other at the same time (host_keep_mutual), the peer with
+ * the greater ID delays its dial by this time, so that only one connection is made. */
 #define HOST_YIELD_MS 2000
 #define HOST_DIALS_MAX 16 /* Maximum number of concurrent dials. Further dials are queued. */
 
@@ -60,7 +61,8 @@ struct host_options {
 	/* With more than @high_water open connections, the host closes those with the fewest
 	 * streams until @low_water remain. A @high_water of 0 disables this. */
 	uint32_t low_water, high_water;
-	/* Connections younger than this are not closed because of @high_water. */
+	/* Connections younger than this are spared when the host closes connections to get from
+	 * @high_water down to @low_water. */
 	uint64_t grace_ms;
 };
 
@@ -146,32 +148,35 @@ typedef void (*host_connect_done)(void *arg, const struct peerid *peer, int stat
 int host_connect(struct host *host, const struct peerid *peer, host_connect_done done, void *arg);
 
 /* Keeps @peer connected: dials it at once, and redials after each failure or disconnect, with a
- * jittered backoff that doubles from 5 s to 5 minutes. The peer's connections are exempt from the
- * high-water mark, and its addresses do not expire. If HOST_KEPT_MAX peers are already kept, @peer
- * replaces the newest kept peer that is not connected. */
+ * jittered backoff that doubles from 5 s to 5 minutes. The peer's connections are not closed when
+ * the host has too many (host_options.high_water), and its addresses do not expire. If
+ * HOST_KEPT_MAX peers are already kept, @peer replaces the newest kept peer that is not
+ * connected. */
 void host_keep(struct host *host, const struct peerid *peer);
 
 /* Works like host_keep, for a peer that is likely to dial the local peer at the same time. To avoid
  * two connections, the peer with the greater ID waits HOST_YIELD_MS before it dials. If @peer is
- * already kept, its backoff is reset. */
+ * already kept and waits for a redial, that wait is cut short, and its backoff is reset. */
 void host_keep_mutual(struct host *host, const struct peerid *peer);
 
-/* Returns true if a connection to @peer is open, even if identify is not complete. */
+/* Returns true if a connection to @peer is open, even if the peer has not reported its protocols
+ * yet. */
 bool host_is_connected(const struct host *host, const struct peerid *peer);
 
 /* Returns true if @peer is connected and has reported that it supports @protocol. */
 bool host_speaks(const struct host *host, const struct peerid *peer, const char *protocol);
 
-/* Calls @fn for each peer that is connected and identified, until @fn returns false. @fn must not
- * connect or disconnect peers. */
+/* Calls @fn for each peer that is connected and has reported its protocols, until @fn returns
+ * false. @fn must not connect or disconnect peers. */
 void host_each(struct host *host, bool (*fn)(void *arg, const struct peerid *peer), void *arg);
 
-/* Returns the agent version that @peer has sent, or "" if it is unknown. The text is untrusted, and
- * is valid until the caller returns to the event loop. */
+/* Returns the name and version of its software that @peer has sent, such as "pinfs/1.0", or "" if
+ * it is unknown. The text is untrusted, and is valid until the caller returns to the event loop. */
 const char *host_agent(const struct host *host, const struct peerid *peer);
 
-/* Copies the local peer's public IP address, as @peer has observed it on a connection that the
- * local peer dialled, to @ret. Returns its length in bytes, or 0 if it is unknown. */
+/* Copies to @ret the public IP address under which @peer sees the local peer, such as that of a NAT
+ * router. @peer reports it through identify, and only reports on connections that the local peer
+ * has dialled are used. Returns the length of the address in bytes, or 0 if it is unknown. */
 size_t host_seen_from(const struct host *host, const struct peerid *peer, uint8_t ret[16]);
 
 /* Stores the remote address of the connection to @peer in @ret. Returns false if @peer is not
@@ -193,9 +198,10 @@ uint64_t host_bytes_from(const struct host *host, const struct peerid *peer);
 /* Returns the last measured round-trip time to @peer, or 0 if it is unknown. */
 uint64_t host_rtt_ms(const struct host *host, const struct peerid *peer);
 
-/* Calls stream_open on a connection to @peer, which need not be identified yet. If the peer is
- * known to support the first protocol, data is sent without waiting for the negotiation. Returns 0,
- * -ENOTCONN if the peer is not connected, or another error of stream_open. */
+/* Opens a stream to @peer, and proposes @protocols in order (see stream_open). The peer need not
+ * have reported its protocols yet. If the peer is known to support the first protocol, data is sent
+ * without waiting for the negotiation. Returns 0, -ENOTCONN if the peer is not connected, or
+ * another error of stream_open. */
 int host_open(struct host *host, const struct peerid *peer, const char *const *protocols, size_t n,
 	      const struct stream_ops *ops, void *arg, struct stream **ret);
 

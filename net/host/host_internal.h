@@ -4,6 +4,11 @@
  * host_dial.c dials, and host_listen.c accepts connections and collects the local addresses.
  * host_identify.c and host_ping.c serve the host's own protocols.
  *
+ * "Identify" is the libp2p protocol by which a peer reports its protocols and addresses: on
+ * request, or unasked after a change ("identify push"). A "watch" is a set of callbacks with which
+ * a module learns that peers connect and disconnect (struct host_watch). A "dial" is an attempt to
+ * connect to one peer, which can try several addresses at once.
+ *
  * Watches and owners of streams are called while a connection handles an event; the callback of
  * host_connect is only called from the host's timer. Each callback may call any function of host.h,
  * and can thereby free objects. So after calling a watch, conn_close or waiters_run, use only:
@@ -31,7 +36,8 @@
 #define HOST_LISTENERS_MAX 16
 #define HOST_ANNOUNCED_MAX 64       /* Maximum number of addresses that the host announces. */
 #define HOST_SPOKEN_BYTES_MAX 65536 /* Maximum bytes of protocol names stored for a peer. */
-/* The size of the buffer for a peer's agent version. Longer versions are truncated. */
+/* The size of the buffer for the name and version of a peer's software. Longer texts are
+ * truncated. */
 #define HOST_AGENT_BYTES_MAX 128
 /* If a connection attempt takes longer than this, the peer's next address is tried in parallel. */
 #define HOST_STAGGER_MS 250
@@ -55,19 +61,22 @@ struct link {
 	/* The remote peer, or NULL if the connection is not open yet or was rejected. */
 	struct peer *peer;
 	struct list of_peer; /* The entry in peer.links. */
-	/* The remote address under which an incoming connection is counted (flood.h). */
+	/* For an incoming connection, the remote IP address or prefix against whose limits it is
+	 * counted (flood.h). */
 	struct flood_key from;
 	/* The dial that has started the connection, or NULL once it is open. */
 	struct dial *dial;
 };
 
-/* A remote peer that is connected, is being dialled, or was passed to host_keep. */
+/* A remote peer that is connected, is being dialled, or is to be redialled later (host_keep). */
 struct peer {
 	struct list item; /* The entry in host.peers. */
 	struct peerid id;
 	struct list links; /* The connections to the peer, oldest first. */
 	size_t n_links;
-	bool up; /* True from the watches' `up` callback until their `down` callback. */
+	/* True if the peer is connected and has reported its protocols, which is from the watches'
+	 * `up` callback until their `down` callback. */
+	bool up;
 	/* The names of the peer's protocols, each ending in a zero byte. */
 	struct buf protocols;
 	char agent[HOST_AGENT_BYTES_MAX];
@@ -108,8 +117,8 @@ struct host {
 	struct multiaddr addresses[HOST_ANNOUNCED_MAX];
 	size_t n_addresses;
 	struct list links, peers;
-	/* @n_links counts all connections, and @n_upgrading the incoming connections that have not
-	 * completed their handshake. */
+	/* @n_links counts the connections in @links, and @n_upgrading the incoming connections that
+	 * have not completed their handshake. */
 	size_t n_links, n_upgrading;
 	/* The registered watches, and the next watch to call during a notification. */
 	struct list watches, *next_watch;
@@ -129,7 +138,8 @@ struct host {
 	uint64_t backoff_first_ms, backoff_most_ms;
 
 	bool closing, timer_closing;
-	/* The number of connections that have not ended, including rejected ones. */
+	/* The number of connections that have not ended. Unlike @n_links, it includes those that
+	 * were rejected at once and are still closing. The host is not freed until it is 0. */
 	size_t n_conns;
 	size_t n_handles; /* The number of listening sockets that are open or still closing. */
 	void (*closed)(void *arg);
@@ -144,8 +154,8 @@ uint64_t host_now(const struct host *host);
 /* Makes the host's timer fire no later than at the time @ms. */
 void host_wake(struct host *host, uint64_t ms);
 
-/* Lets the loop free the host if it is closing, and all its connections, listeners, dials and
- * callbacks have ended. */
+/* Completes host_close if all connections, listeners, dials and host_connect callbacks have ended:
+ * the loop then frees the host. Does nothing otherwise, or before host_close. */
 void host_check_closed(struct host *host);
 
 /* ---- host_peer.c ---- */
@@ -174,12 +184,13 @@ void peer_identified(struct host *host, struct peer *peer, bool changed);
  * and may free @peer. */
 void peer_lost(struct host *host, struct peer *peer);
 
-/* Schedules the next dial and doubles the backoff, if @peer was passed to host_keep and is neither
- * connected nor being dialled. */
+/* Schedules the next dial of a peer that must stay connected (host_keep), and doubles the delay for
+ * the dial after that. Does nothing for other peers, or if @peer is connected or being dialled. */
 void peer_schedule_dial(struct host *host, struct peer *peer);
 
-/* Advances the pending host_connect calls for @peer: dials the peer, sends an identify request, or
- * completes the calls. */
+/* Takes the next step for the pending host_connect calls for @peer. If the peer is not connected,
+ * it is dialled. If it is connected but has not reported its protocols, it is sent an identify
+ * request. Otherwise the calls succeed. */
 void peer_serve_waiters(struct host *host, struct peer *peer);
 
 /* Adds the callback of a host_connect call to the peer's waiters. Returns 0 or -ENOMEM. */
@@ -189,7 +200,8 @@ int peer_wait(struct host *host, struct peer *peer, host_connect_done done, void
  * host's timer runs their callbacks later. */
 void peer_finish_waiters(struct host *host, struct peer *peer, int status, const struct err *why);
 
-/* Dials the disconnected peers of host_keep whose backoff has expired. */
+/* Redials each disconnected peer that must stay connected (host_keep), if the time for its next
+ * dial has come. */
 void peers_tick(struct host *host, uint64_t now);
 
 /* Calls the callbacks of the completed host_connect calls. */
@@ -203,8 +215,8 @@ void links_init(struct host *host);
 /* Adds a connection that was just dialled or accepted to the host. Returns 0 or -ENOMEM. */
 int link_make(struct host *host, struct conn *conn, struct link **ret);
 
-/* Closes the connections with the fewest streams if there are more than the high-water mark. The
- * owners of their streams get callbacks during the call. */
+/* If more than host_options.high_water connections are open, closes those with the fewest streams.
+ * The owners of their streams get callbacks during the call. */
 void links_trim(struct host *host);
 
 /* ---- host_dial.c ---- */

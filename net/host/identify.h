@@ -1,8 +1,9 @@
 /*
  * Encodes and decodes the messages of libp2p's identify protocol, in which a peer reports its
- * protocols, addresses and agent version. On a new connection, each side opens an identify stream,
- * and the other side answers. After a change, a peer opens a push stream and sends the message
- * unasked. A message consists of length-prefixed frames, and ends with the stream.
+ * protocols, addresses and agent version (the name and version of its software). On a new
+ * connection, each side opens an identify stream, and the other side answers. After a change, a
+ * peer opens a push stream and sends the message unasked. A message consists of length-prefixed
+ * frames, and ends with the stream.
  *
  * The module does no I/O. One thread at a time may use a reader. The caller owns readers and
  * decoded messages, and clears them.

@@ -50,9 +50,10 @@ void peerstore_clear(struct peerstore *peerstore);
  * character or invalid UTF-8, or -errno if the buffer cannot grow. */
 int peerstore_line(const struct multiaddr *address, struct buf *out);
 
-/* Appends to @out a copy of the file content @text, in which the block that pinfs maintains has the
- * @n @addresses. It leaves out addresses that a user's line already has, or that peerstore_line
- * rejects. Returns 0, -EINVAL if @text is binary data, or another -errno. */
+/* Appends to @out an updated copy of @text, the content of a peerstore file: the addresses between
+ * pinfs's two marker comments are replaced with the @n @addresses. It leaves out addresses that a
+ * user's line already has, or that peerstore_line rejects. Returns 0, -EINVAL if @text is binary
+ * data, or another -errno. */
 int peerstore_merge(const char *text, size_t len, const struct multiaddr *addresses, size_t n,
 		    struct buf *out, struct err *e);
 

@@ -49,8 +49,8 @@ int targets_look_up(struct targets *targets, const struct multiaddr *address,
 
 #define DNSADDR_TEXT_MAX 1024 /* TXT records with more bytes are skipped. */
 
-/* Parses a DNS response, and copies at most @cap multiaddrs that end in the ID of @peer from its
- * TXT records to @ret. Malformed records are skipped. Returns the number of addresses, or -EBADMSG
- * if @answer is not a DNS message. */
+/* Reads the multiaddrs in the TXT records of the DNS response @answer. Those that end in the ID of
+ * @peer are copied to @ret, up to @cap of them. Malformed records are skipped. Returns the number
+ * of addresses, or -EBADMSG if @answer is not a DNS message. */
 int dnsaddr_read(const uint8_t *answer, size_t n, const struct peerid *peer, struct multiaddr *ret,
 		 size_t cap);

@@ -94,18 +94,19 @@ void gorpc_call_set_arg(struct gorpc_call *call, void *arg);
 /* Returns the pointer that gorpc_call_set_arg has stored, or NULL. */
 void *gorpc_call_arg(const struct gorpc_call *call);
 
-/* Sends a result value, which must be one complete msgpack object. A unary method may call this
- * function only once; if sending fails, gorpc_finish resets the stream. Returns 0, or an error
- * without sending anything: -EAGAIN if the send queue is full (see gorpc_on_writable), -EFBIG if
- * the value and its header exceed STREAM_QUEUE_MAX, or -ENOMEM. */
+/* Sends a result value, which must be one complete msgpack object. Returns 0, or an error without
+ * sending anything: -EAGAIN if the send queue is full (see gorpc_on_writable), -EFBIG if the value
+ * and its header exceed STREAM_QUEUE_MAX, or -ENOMEM. A unary method may call this function only
+ * once. If its value could not be sent, its later gorpc_finish resets the stream. */
 int gorpc_reply(struct gorpc_call *call, const void *value, size_t n);
 
 /* Sets the callback that runs when the send queue has room again, after gorpc_reply has returned
  * -EAGAIN. */
 void gorpc_on_writable(struct gorpc_call *call, void (*fn)(void *arg, struct gorpc_call *call));
 
-/* Applies backpressure to a streaming call: neither its arguments nor their end are delivered until
- * gorpc_unhold. The `cancelled` callback is not delayed. */
+/* Applies backpressure to a streaming call. Until gorpc_unhold, the method's `argument` callback is
+ * not called, not even to report the end of the arguments. Its `cancelled` callback is not
+ * delayed. */
 void gorpc_hold(struct gorpc_call *call);
 
 /* Resumes the delivery of arguments. Buffered arguments can be delivered before it returns. */

@@ -20,7 +20,7 @@
 #include "util/err.h"
 
 /* Maximum buffered bytes of one call. It leaves room for an incomplete value, and for data that
- * arrives during gorpc_hold. */
+ * arrives while the method has paused the delivery of arguments (gorpc_hold). */
 #define GORPC_BUFFER_MAX (GORPC_VALUE_MAX + (512u << 10))
 
 /* The role of a msgpack object, which follows from its position in the stream. */
@@ -36,7 +36,8 @@ struct gorpc_frames {
 	bool of_caller; /* True if the bytes come from the client, false if from the server. */
 	size_t n;       /* The number of complete objects so far. */
 	struct buf in;
-	size_t at;           /* The offset in @in of the first byte that was not returned yet. */
+	/* The offset in @in of the first byte that gorpc_frames_next has not returned yet. */
+	size_t at;
 	struct mp_scan scan; /* The progress in finding the end of the current object. */
 };
 
