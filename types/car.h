@@ -14,9 +14,9 @@ struct car_block {
 	size_t n;
 };
 
-/* Reads the next block at the cursor @car, which starts as pb_reader_of the whole file. Skips
- * sections without a CID, such as the header. Returns 1 for a block, 0 at the end, or -EBADMSG if
- * the file is malformed or truncated. */
+/* Reads the next block at the cursor @car. To create the cursor, call pb_reader_of with the bytes
+ * of the whole file. Skips sections without a CID, such as the header. Returns 1 for a block, 0 at
+ * the end, or -EBADMSG if the file is malformed or truncated. */
 int car_next(struct pb_reader *car, struct car_block *ret);
 
 /* Appends the header of a CAR file with the root @root, or without roots if @root is undefined.

@@ -13,7 +13,9 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-#define CID_BYTES_MAX 1024 /* longer binary CIDs (huge identity digests) are rejected */
+/* Maximum bytes of a binary CID. Longer ones, such as identity CIDs that embed a large block
+ * instead of its hash, are rejected. */
+#define CID_BYTES_MAX 1024
 /* Maximum length of a CID as canonical text, without the terminating zero. */
 #define CID_TEXT_MAX (1 + (CID_BYTES_MAX * 8 + 4) / 5)
 

@@ -12,6 +12,6 @@
  * length in *@ret_n. The result points into @cid. Returns NULL for any other CID. */
 const uint8_t *cid_block(const struct cid *cid, size_t *ret_n);
 
-/* Builds the CID of the empty raw block, with the hash function and digest length of @like. Returns
- * false if that digest is not known. */
+/* Builds the CID of the empty raw block, with the hash function and digest length of the CID @like.
+ * Returns false if pinfs does not know the digest of empty input for that function and length. */
 bool cid_of_empty_block(const struct cid *like, struct cid *ret);

@@ -1,6 +1,6 @@
 /*
- * A compact set of CIDs, optionally with a note for each: a 64-bit value of the caller. It stores
- * only a keyed 64-bit hash of each CID: collisions do not occur in practice, and nobody can
+ * A compact set of CIDs. The caller can attach a 64-bit value, called a note, to each CID. The set
+ * stores only a keyed 64-bit hash of each CID: collisions do not occur in practice, and nobody can
  * construct one. A set owns its memory, and one thread at a time may use it.
  *
  * A set can hold millions of CIDs, so it does not use util/hash_table.h. A flat array of hashes

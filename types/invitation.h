@@ -23,8 +23,9 @@
 struct invitation {
 	bool has_secret;
 	uint8_t secret[INVITATION_SECRET_BYTES];
-	bool is_raft;    /* true in raft mode, false in crdt mode */
-	bool is_private; /* true if the Kubo nodes of the cluster use a swarm.key */
+	bool is_raft; /* true in raft mode, false in crdt mode */
+	/* True if the cluster's Kubo nodes form a private IPFS network, by sharing a swarm.key. */
+	bool is_private;
 	/* The setting fuse.merge: whether concurrent versions of a folder are merged. */
 	bool merges;
 

@@ -1,8 +1,12 @@
 /*
- * A lineage records the history of one version of a folder in files/: a version vector of the
- * versions that it includes, and the stamps of its root. It is stored in the metadata of the pin.
- * types/stamp.h defines stamps and writers.
+ * A lineage records the history of one version of a top-level folder in files/, so that versions
+ * from different peers can be merged. It is stored in the metadata of the version's pin.
  *
+ * - A *writer* is a random ID under which one peer makes a series of versions (types/stamp.h).
+ * - A *stamp* identifies a version. It consists of a writer and an increasing number.
+ * - A version *includes* itself and all versions from which it was made by edits and merges.
+ * - The *version vector* lists, for each writer, the latest stamp that the version includes.
+ * - A *conflict copy* is the losing one of two conflicting entries, which a merge has renamed.
  * - A pin is *stamped* if it has a lineage for its own CID and name.
  * - An *origin* is a pin without stamps from which a folder descends.
  * - Two versions are *related*, that is, versions of one folder, if they share a writer.
@@ -22,8 +26,9 @@
 #define LINEAGE_HOST_MAX 48             /* maximum bytes of a peer's name */
 #define LINEAGE_CONFLICTS_MAX 20        /* maximum number of listed conflict copies */
 #define LINEAGE_CONFLICT_BYTES_MAX 8192 /* maximum bytes of all paths of conflict copies */
-/* A lineage keeps only this many writers of the kind WRITER_MERGE, and evicts the oldest. That is
- * safe: a later merge treats the changes of an evicted writer as new. */
+/* Maximum number of writers of merged versions (WRITER_MERGE) in a version vector. Beyond that, the
+ * one with the oldest stamp is evicted. That is safe: a later merge treats the changes of an
+ * evicted writer as new. */
 #define LINEAGE_MERGERS_MAX 32
 
 /* One entry of a version vector. */
@@ -38,7 +43,7 @@ struct seen_writer {
 struct lineage {
 	struct seen_writer *seen; /* the version vector, sorted by writer ID */
 	size_t n_seen;
-	struct entry_stamps root; /* the stamps of the folder's root */
+	struct entry_stamps root; /* which versions created and changed the top-level folder */
 	struct stamp named;       /* the stamp of the version that gave the folder its name */
 	char name[LINEAGE_NAME_MAX + 1];
 	/* The paths of the conflict copies, relative to the root, as zero-terminated strings. The
@@ -54,8 +59,9 @@ void lineage_deinit(struct lineage *lineage);
 /* Replaces @ret by a deep copy of @from. Returns 0 or -ENOMEM. */
 int lineage_copy(struct lineage *ret, const struct lineage *from);
 
-/* Derives a lineage for a pin without stamps from its CID and its @name of @n bytes. All peers
- * derive the same one. Returns 0 or -ENOMEM. */
+/* Derives a lineage for a pin that has none, such as one that another program has made. The result
+ * depends only on the pin's @cid and its @name of @n bytes, so all peers derive the same one, and
+ * their first edits of that pin can be merged. Returns 0 or -ENOMEM. */
 int lineage_of_origin(const struct cid *cid, const char *name, size_t n, struct lineage *ret);
 
 /* ---- queries ---- */
@@ -70,7 +76,8 @@ static inline bool lineage_is_empty(const struct lineage *lineage)
  * false for the empty lineage, and for one that was derived from a pin without stamps. */
 bool lineage_is_stamped(const struct lineage *lineage);
 
-/* Returns whether the folder descends from a pin without stamps. */
+/* Returns whether the folder began as a pin without stamps, such as one that another program has
+ * made. The version vector then has a writer of the kind WRITER_ORIGIN. */
 bool lineage_has_origin(const struct lineage *lineage);
 
 /* Returns the entry of @writer in the version vector, or NULL if there is none. */
@@ -85,8 +92,8 @@ struct stamp lineage_stamp(const struct lineage *lineage);
 /* Returns whether @a and @b share a writer, which makes them versions of the same folder. */
 bool lineage_related(const struct lineage *a, const struct lineage *b);
 
-/* Returns whether @a includes all edits of @b; merges do not count. Neither lineage may be
- * empty. */
+/* Returns whether @a includes all edits of @b. The merges that @b includes (writers of the kind
+ * WRITER_MERGE) are not compared, because a merge adds no edits. Neither lineage may be empty. */
 bool lineage_covers(const struct lineage *a, const struct lineage *b);
 
 /* Returns whether the version @a makes @b obsolete: @a includes all edits of @b, and has either
@@ -105,16 +112,18 @@ struct own_writers {
 	const char *host;              /* the name of this peer */
 };
 
-/* Chooses the stamp for a new version on top of @base. Reuses a writer ID of this peer and this
- * @kind if @base includes the last stamp of that writer; otherwise creates a new ID. The stamp's
+/* Chooses the stamp for a new version that is made from @base. If this peer has a writer of this
+ * @kind whose latest version is included in @base, the stamp reuses that writer. Otherwise it gets
+ * a new writer ID, because each version of a writer must include all its earlier ones. The stamp's
  * number is one more than that of @base, or the Unix time @now_s if that is higher. The caller must
  * record the stamp durably before it pins the version. Returns 0, or -E2BIG if the folder has
  * reached STAMP_WRITERS_MAX or STAMP_NUMBER_MAX. */
 int lineage_next_stamp(const struct lineage *base, enum writer_kind kind, int64_t now_s,
 		       const struct own_writers *own, struct stamp *ret);
 
-/* Returns whether the version includes the last stamp of at least one of this peer's writers of the
- * kind WRITER_EDIT. */
+/* Returns whether the version includes this peer's latest edit, that is, the last stamp of at least
+ * one of its WRITER_EDIT writers. Among concurrent versions of a folder, files/ prefers to show
+ * such a version. */
 bool lineage_has_own_edit(const struct lineage *lineage, const struct own_writers *own);
 
 /* Adds @stamp to the version vector. @host is the name of the writer's peer, and may be any text.
@@ -122,17 +131,18 @@ bool lineage_has_own_edit(const struct lineage *lineage, const struct own_writer
 int lineage_see(struct lineage *lineage, struct stamp stamp, const char *host);
 
 /* Merges the version vector and the list of conflict copies of @other into @lineage. Also takes the
- * folder name of @other if that was given later. Returns 0, -ENOMEM, or -E2BIG if there are too
- * many writers. */
+ * folder name of @other if it is the more recent name, that is, if @other->named is the later
+ * stamp. Returns 0, -ENOMEM, or -E2BIG if there are too many writers. */
 int lineage_join(struct lineage *lineage, const struct lineage *other);
 
 /* Adds @path to the list of conflict copies, or sets has_more_conflicts if the list is full.
  * Returns 0 or -ENOMEM. */
 int lineage_add_conflict(struct lineage *lineage, const char *path);
 
-/* Turns @lineage into the lineage of a restored pin with @cid and @name. @lineage must already
- * include all versions that the restore undoes. Every file then counts as newly written at @stamp,
- * so that no merge undoes the restore. Returns 0, -ENOMEM or -E2BIG. */
+/* Rewrites @lineage for a restore, in which a folder is set back to the older pin with @cid and
+ * @name, as by the import of a dump. @stamp identifies the restore, and @host names its peer.
+ * @lineage must already include all versions that the restore undoes. Every file then counts as
+ * newly written at @stamp, so that no merge undoes the restore. Returns 0, -ENOMEM or -E2BIG. */
 int lineage_restore(struct lineage *lineage, const struct cid *cid, const char *name,
 		    struct stamp stamp, const char *host);
 

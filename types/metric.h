@@ -30,12 +30,14 @@ struct metric {
 	/* @valid is false if the value must not be used. @partitionable is true if the allocator
 	 * groups peers by the value, as it does for tags. */
 	bool valid, partitionable;
-	bool stranger; /* set by the receiver if it does not trust the peer */
-	/* Set by the receiver to keep the metric after it expires, even when other metrics are
-	 * evicted. */
+	bool stranger; /* true if @peer is not a trusted peer; set by the receiver */
+	/* If true, the metric is not evicted after it has expired. It is set only locally, for
+	 * metrics that store a lasting flag of a member, such as that peers/remove has taken it out
+	 * of service (cluster/members/marks.h). */
 	bool kept;
-	/* True for a ping that the receiver has created or renewed itself because the peer is
-	 * connected (monitor_note_connected). */
+	/* True for a "ping" metric, a peer's sign of life, that the peer did not send. The local
+	 * peer has created or renewed it because the other peer has connected
+	 * (monitor_note_connected). */
 	bool noted;
 };
 

@@ -27,8 +27,10 @@
 
 /* The progress of mp_scan through one object. Zero it before each object. */
 struct mp_scan {
-	size_t at;  /* offset of the next header; beyond the input while a payload is incomplete */
-	bool begun; /* true once the first header has been read */
+	/* The offset of the next value's header. It lies beyond the input while the bytes of the
+	 * current value, such as a long string, are still arriving. */
+	size_t at;
+	bool begun;                       /* true once the first header has been read */
 	unsigned depth;                   /* number of open arrays and maps */
 	uint64_t left[MSGPACK_DEPTH_MAX]; /* objects left in each open container */
 };
@@ -53,7 +55,8 @@ enum mp_kind {
 	MP_UINT,   /* stored as uint64_t */
 	MP_UINT32, /* stored as uint32_t, but encoded as a signed integer */
 	MP_BOOL,
-	/* An enum status, encoded as its status_bit. Other values are read as STATUS_UNDEFINED. */
+	/* A pin's enum status, encoded as the result of status_bit (types/status.h). A number that
+	 * stands for no status is read as STATUS_UNDEFINED. */
 	MP_STATUS,
 	MP_PIN_TYPE, /* an enum pin_type, encoded as 1 << type */
 	MP_TIME,     /* stored as struct rpc_time */
@@ -63,8 +66,9 @@ enum mp_kind {
 	MP_ADDRESS,  /* stored as struct multiaddr */
 	MP_STRING,   /* a C string in an array of mp_field.size bytes; longer text is refused */
 	MP_BYTES,    /* a list of bytes; after reading, it points into the input */
-	/* An array whose elements are encoded already: a const struct buf * and the number of
-	 * elements. It can only be written. */
+	/* An array whose elements the caller has already encoded as msgpack. It is stored as a
+	 * const struct buf * with their bytes, and their count. Only mp_write supports this
+	 * kind. */
 	MP_ENCODED,
 	MP_TEXT,      /* a list of chars that are valid UTF-8 */
 	MP_PEERS,     /* a list of struct peerid */
@@ -87,16 +91,18 @@ struct rpc_time {
 struct mp_field {
 	const char *name; /* the key in the msgpack map */
 	enum mp_kind kind;
-	/* Offsets in the C struct: of the member, and of the count if the member is a list. */
+	/* @at is the offset of the member in the C struct. For a list, @n is the offset of the
+	 * member that holds the number of entries. */
 	size_t at, n;
-	/* The size of the C value in bytes. For the field passed to mp_read, this many bytes at the
-	 * start of the result are zeroed first. */
+	/* The size of the C value in bytes. Before decoding, mp_read zeroes the first @size bytes
+	 * of its result, using the @size of the top-level field. */
 	size_t size;
 	/* The fields of an MP_STRUCT, or the description of one element of an MP_STRUCTS. */
 	const struct mp_field *fields;
 	bool always; /* if true, the field is written even if it is zero */
-	/* If true in the field passed to mp_read, invalid UTF-8 and invalid list entries are
-	 * errors. Otherwise they are repaired or skipped. */
+	/* If true, invalid UTF-8 and invalid list entries make mp_read fail. Otherwise it repairs
+	 * the text and skips the entries. The setting of the top-level field applies to the whole
+	 * object. */
 	bool checked;
 };
 

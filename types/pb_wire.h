@@ -45,8 +45,9 @@ static inline struct pb_reader pb_reader_of(const uint8_t *data, size_t n)
 int pb_next(struct pb_reader *reader, struct pb_field *ret);
 
 /* Reads a whole message into the array @ret, indexed by field number. Stores only varint values and
- * bytes; if a field repeats, its last occurrence wins. Skips field numbers from @n_ret up, and
- * leaves the elements of absent fields unchanged. Returns 0 or -EBADMSG. */
+ * bytes; if a field repeats, its last occurrence wins. @ret has @n_ret elements. Skips fields whose
+ * number is @n_ret or higher, and leaves the elements of absent fields unchanged. Returns 0 or
+ * -EBADMSG. */
 int pb_last(const uint8_t *data, size_t n, struct pb_field *ret, unsigned n_ret);
 
 /* ---- writing ---- */
@@ -71,7 +72,8 @@ void pb_put_uint(struct pb_writer *writer, unsigned field, uint64_t value);
 void pb_put_bytes(struct pb_writer *writer, unsigned field, const void *data, size_t n);
 
 /* Wraps bytes as an embedded message like pb_embed, but adds @more to the encoded length. The
- * caller sends those @more bytes separately, after the buffer. */
+ * caller sends those @more bytes separately, after the buffer. Bitswap uses this to send a block
+ * without copying it into the message. */
 void pb_embed_more(struct pb_writer *writer, unsigned field, size_t from, size_t more);
 
 /* Wraps the bytes from the offset @from to the end of the buffer as an embedded message, by

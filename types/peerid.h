@@ -37,9 +37,10 @@ int peerid_from_bytes(const uint8_t *data, size_t n, struct peerid *ret, struct 
 /* Parses a peer ID in base58, or as a libp2p-key CID in any base. Returns 0 or -EINVAL. */
 int peerid_parse(const char *text, size_t n, struct peerid *ret, struct err *e);
 
-/* Stores a peer's name in @ret as a placeholder for its ID. Users may write names, which
- * cluster/members/peer_names.h resolves later. Returns 0, or -EINVAL if the name is empty or longer
- * than PEERID_NAME_MAX. */
+/* Stores a peer's name in @ret as a placeholder for its ID. Users may write a peer's name where an
+ * ID is expected, as in the allocations of a pin; cluster/members/peer_names.h later replaces the
+ * placeholder by the real ID. Returns 0, or -EINVAL if the name is empty or longer than
+ * PEERID_NAME_MAX. */
 int peerid_from_name(const char *name, size_t n, struct peerid *ret);
 
 /* Returns the name that peerid_from_name has stored in @id, and its length in *@ret_n. Returns NULL

@@ -19,8 +19,9 @@
 #include "util/buf.h"
 #include "util/bump.h"
 
-/* The type of a pin, numbered as in the protobuf. PIN_TYPE_DATA is an ordinary pin; META,
- * CLUSTERDAG and SHARD are the parts of sharded content. */
+/* The type of a pin, numbered as in the protobuf. PIN_TYPE_DATA is an ordinary pin. META,
+ * CLUSTERDAG and SHARD belong to sharded content, which ipfs-cluster has split into several pins:
+ * META stands for the whole content, CLUSTERDAG lists the pieces, and SHARD is one piece. */
 enum pin_type {
 	PIN_TYPE_BAD,
 	PIN_TYPE_DATA,
@@ -59,8 +60,8 @@ struct pin_meta {
 
 struct pin {
 	enum pin_type type;
-	/* The least and the most peers that are to store the content. -1 means all peers, and 0 the
-	 * configured default. */
+	/* The replication factors: the minimum and maximum number of peers that are to store the
+	 * content. -1 means all peers, and 0 the configured default. */
 	int32_t replication_min, replication_max;
 	int32_t max_depth; /* levels of blocks to pin below the root; -1 means all */
 	struct pin_text name;
@@ -71,7 +72,9 @@ struct pin {
 	size_t n_metadata;
 	struct peerid *allocations; /* the peers that are to store the content; not sorted */
 	size_t n_allocations;
-	struct peerid *user_allocations; /* the peers that a request prefers; not stored */
+	/* The peers that the user wants to be preferred when @allocations is chosen. This list is
+	 * only part of a request, and is not stored in the pinset. */
+	struct peerid *user_allocations;
 	size_t n_user_allocations;
 	struct multiaddr *origins; /* addresses of nodes that have the content; not sorted */
 	size_t n_origins;
@@ -81,8 +84,12 @@ struct pin {
 
 	/* The CIDs come last because they are large, and pin_reset clears only their lengths. */
 	struct cid cid;
-	struct cid reference;  /* links the pins of sharded content; undefined if absent */
-	struct cid pin_update; /* the pin from which this one was updated; undefined if absent */
+	/* In sharded content, the CID of a related pin: a PIN_TYPE_META pin, for example, refers to
+	 * its PIN_TYPE_CLUSTERDAG pin. Undefined (length 0) if absent. */
+	struct cid reference;
+	/* If `pin update OLD NEW` has made this pin, the CID OLD. Undefined (length 0) if
+	 * absent. */
+	struct cid pin_update;
 };
 
 /* Initialises a pin with all fields zero. Does not set defaults, such as a recursive max_depth. */

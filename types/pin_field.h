@@ -21,9 +21,9 @@
 struct pin_field {
 	struct pin_option option;    /* the field's name, PIN_KEY_* bit and flags */
 	char key[PIN_FIELD_KEY_MAX]; /* the JSON text that precedes the value, such as ,"name": */
-	/* The length of @key, and the protobuf field number: in the message PinOptions if
-	 * pin_field_is_option is true, otherwise in the message Pin. A @number of 0 means that the
-	 * field is not stored. */
+	/* @key_len is the length of @key. @number is the protobuf field number: in the message
+	 * PinOptions if pin_field_is_option is true, otherwise in the message Pin. A @number of 0
+	 * means that the field is not stored. */
 	uint8_t key_len, number;
 	/* The field's msgpack key, type, and offset and size in struct pin. For a list, the size is
 	 * that of one entry. The field "mode" has the type MP_IGNORED, because it is derived from
@@ -52,9 +52,9 @@ struct pin_field {
 		.n = offsetof(struct pin, count), .size = sizeof(*((struct pin *)0)->member)       \
 	}
 
-/* All fields of a pin, in the order of JSON, of msgpack, and of the PIN_KEY_* bits. The table is
- * defined in the header so that the compiler can unroll the loops of the codecs, and specialise the
- * code for each field. */
+/* All fields of a pin, in the order in which they appear in JSON and msgpack. Row i has the
+ * PIN_KEY_* bit 1 << i. The table is defined in the header so that the compiler can unroll the
+ * loops of the codecs, and specialise the code for each field. */
 /* clang-format off */
 static const struct pin_field pin_fields[] = {
 	/* Columns: JSON name, bit, flags, protobuf field number, then msgpack key, type and

@@ -51,15 +51,16 @@ size_t pin_json_document_len(const struct pin *pin, size_t line);
  * Resets @pin first; its data is then in its arena or in @text. @mode receives the value of "mode"
  * (recursive by default), and @keys which keys were found.
  *
- * Returns 0, -ENOMEM, -EFBIG beyond PIN_BYTES_MAX or PIN_LIST_MAX, or -EINVAL: an invalid value is
- * never replaced. The message names the key, the line and the column.
+ * Returns 0, -ENOMEM, -EFBIG beyond PIN_BYTES_MAX or PIN_LIST_MAX, or -EINVAL for invalid input. An
+ * invalid value never falls back to a default. The message names the key, the line and the column.
  */
 int pin_json_decode(const char *text, size_t n, struct pin *pin, enum pin_mode *mode,
 		    struct pin_json_keys *keys, struct err *e);
 
 /* Decodes one entry of a list like pin_json_decode. @line and @column are its position in the file,
- * for messages. If the entry comes from another program, ignores invalid values of keys that may
- * mean something else there (PIN_OPTION_LOOSE). */
+ * for messages. Other programs use some keys, such as "type", with another meaning
+ * (PIN_OPTION_LOOSE). So if the entry comes from another program, invalid values of those keys are
+ * ignored. */
 int pin_json_decode_entry(const char *text, size_t n, uint64_t line, uint64_t column,
 			  struct pin *pin, enum pin_mode *mode, struct pin_json_keys *keys,
 			  struct err *e);

@@ -43,8 +43,8 @@ struct pin_json_keys {
 	unsigned given;   /* the PIN_KEY_* bits of the keys that had a value */
 	unsigned present; /* the PIN_KEY_* bits of all keys, even null or empty ones */
 	unsigned unknown; /* number of unknown keys */
-	/* The unknown key to report, truncated to fit: the first likely typo, or else the first
-	 * unknown key. */
+	/* The unknown key that an error message names, truncated to fit. It is the first key that
+	 * looks like a typo, or the first unknown key if none does. */
 	char first_unknown[64];
 	char nearest[32];     /* the known key that resembles @first_unknown, or "" */
 	bool mistyped;        /* true if an unknown key looks like a typo of a known one */
@@ -55,8 +55,9 @@ struct pin_json_keys {
 	 * the option of an existing pin unchanged, instead of resetting it to the default. */
 	bool is_listed;
 	bool is_status; /* true if the input is an entry of a status listing */
-	/* For an entry of a status listing: how many peers report the CID as removed from the
-	 * pinset, and how many as part of it. */
+	/* For an entry of a status listing: @peers_gone counts the peers that report the CID as
+	 * removed from the pinset, and @peers_pinned those that report it as still in the
+	 * pinset. */
 	unsigned peers_gone, peers_pinned;
 };
 
@@ -67,14 +68,18 @@ struct pin_options {
 	struct pin_json_keys *keys;
 
 	/* private */
-	bool listed;               /* true if the key "type" held a mode, as in Kubo's listings */
+	/* True if the key "type" held a mode such as "recursive" instead of a pin type, as in the
+	 * output of `ipfs pin ls`. */
+	bool listed;
 	enum pin_mode listed_mode; /* the mode that "type" held, if @listed is true */
 };
 
 /* Bits of pin_option.flags. */
 enum {
-	PIN_OPTION_LIST = 1,  /* the value is a list of peers or addresses */
-	PIN_OPTION_OTHER = 2, /* the name is an alias, which never overrides an earlier value */
+	PIN_OPTION_LIST = 1, /* the value is a list of peers or addresses */
+	/* The name is an alias, such as "title" for "name". Its value is ignored if the same input
+	 * has already set the field. */
+	PIN_OPTION_OTHER = 2,
 	/* Other programs use this name with another meaning, so invalid values in their listings
 	 * are ignored. */
 	PIN_OPTION_LOOSE = 4,
@@ -98,13 +103,14 @@ const struct pin_option *pin_option_find(const char *name, size_t n);
 /* Records in @keys that the input has the unknown key @name, and whether it looks like a typo. */
 void pin_option_note_unknown(struct pin_json_keys *keys, const char *name, size_t n);
 
-/* Returns -EINVAL with a message if @keys records a mistyped key, or with @strict any unknown key;
- * otherwise returns 0. Input that has all known keys always passes, because a newer release may
- * have written it. */
+/* Checks the unknown keys that @keys records. Returns -EINVAL with a message if one looks like a
+ * typo or, with @strict, if there is any; otherwise returns 0. Input that has all keys of
+ * PIN_KEY_ALL always passes: it is a complete pin, to which a newer release may have added keys. */
 int pin_option_check_unknown(const struct pin_json_keys *keys, bool strict, struct err *e);
 
-/* Checks the keys of a pin request like pin_option_check_unknown, and also rejects input for which
- * @keys->indirect or @keys->is_status is true. Returns 0 or -EINVAL. */
+/* Checks the keys of a pin request like pin_option_check_unknown. Also rejects an entry of a status
+ * listing (@keys->is_status), and a CID that Kubo lists only as part of another pin
+ * (@keys->indirect). Returns 0 or -EINVAL. */
 int pin_option_check_request(const struct pin_json_keys *keys, bool strict, struct err *e);
 
 /* Parses the @n bytes at @text and sets @option; for a list, appends one entry. Returns 0, -ENOMEM,
@@ -127,8 +133,9 @@ void pin_option_clear(struct pin_options *options, const struct pin_option *opti
 int pin_option_add_metadata(struct pin_options *options, const struct pin_text *key,
 			    const struct pin_text *value, struct err *e);
 
-/* Completes the pin after its last option: decides the mode, and sorts the metadata. Returns 0,
- * -ENOMEM, or -EINVAL if "type" and "mode" contradict each other. */
+/* Completes the pin after its last option: sorts the metadata, and takes the mode from the key
+ * "type" if that was "recursive" or "direct", as Kubo writes it. Returns 0, -ENOMEM, or -EINVAL if
+ * "type" and "mode" contradict each other. */
 int pin_options_finish(struct pin_options *options, struct err *e);
 
 /* Copies the options selected by @keys (PIN_KEY_* bits) from the pin @from to @pin, except for the

@@ -49,11 +49,12 @@ enum pin_entry {
 
 #define PIN_COLUMNS_MAX 64  /* a table has at most this many columns */
 #define PIN_COLUMN_BYTES 48 /* buffer size for one column heading */
-/* Maximum bytes of entries that the reader holds back until it knows whether they are pins or files
- * inside an added folder (see pin_reader.held). */
+/* Maximum bytes of entries that the reader holds back (pin_reader.held). An entry named "dir/a" may
+ * be a pin, or just a file that `ipfs add` lists before its folder "dir". Only later entries tell
+ * which. */
 #define PIN_HELD_BYTES (4u << 20)
-/* Buffer size for a folder name in the output of `ipfs add`. Longer names are compared
- * truncated. */
+/* Buffer size for a folder name in the output of `ipfs add`. Of a longer name, only the part that
+ * fits is compared. */
 #define PIN_FOLDER_BYTES 256
 
 struct pin_reader {
@@ -61,13 +62,15 @@ struct pin_reader {
 	struct import_options options;
 	uint64_t objects;      /* number of entries passed to the callback */
 	uint64_t unknown_keys; /* number of unknown JSON keys in the accepted entries */
-	uint64_t defaulted;    /* number of pins without type, max_depth or replication factors */
-	uint64_t indirect;     /* number of entries skipped because they are part of another pin */
-	uint64_t unpinned;     /* number of entries skipped because their status says unpinned */
-	uint64_t listed;       /* number of pins that came from listings, with only some options */
-	uint64_t announced;    /* the total number of entries that a paginated list states, or 0 */
-	bool has_next;         /* true if a paginated list says that another page follows */
-	struct text_pos pos;   /* position of the next character in the file */
+	/* Number of pins that lack a type, max_depth or replication factor, so that a default
+	 * applies. */
+	uint64_t defaulted;
+	uint64_t indirect;   /* number of entries skipped because they are part of another pin */
+	uint64_t unpinned;   /* number of entries skipped because their status says unpinned */
+	uint64_t listed;     /* number of pins that came from listings, with only some options */
+	uint64_t announced;  /* the total number of entries that a paginated list states, or 0 */
+	bool has_next;       /* true if a paginated list says that another page follows */
+	struct text_pos pos; /* position of the next character in the file */
 
 	/* The fields from here to @line_len describe the current entry, for use in the callback. */
 	enum pin_entry entry;
@@ -75,8 +78,10 @@ struct pin_reader {
 	struct pin_json_keys keys;
 	enum pin_mode mode;
 	struct text_pos start; /* where the entry begins in the file */
-	bool dashed;           /* the line is "- CID", which may be a bullet or a mistyped unpin */
-	bool is_listed;        /* the entry comes from a listing, and is not a complete pin */
+	/* True if the line is "- CID". That is ambiguous: it may be an item of a Markdown list, or
+	 * the unpin "-CID" with a stray space. */
+	bool dashed;
+	bool is_listed; /* the entry comes from a listing, and is not a complete pin */
 	/* The length of the entry's line with its newline, if the line is exactly as pin_json_line
 	 * writes it; otherwise 0. */
 	size_t line_len;
@@ -84,8 +89,10 @@ struct pin_reader {
 	/* private */
 	const char *target; /* the file that the user writes to, for error messages */
 	struct plain_text text;
-	struct buf partial;   /* the JSON value or line whose end has not arrived yet */
-	bool taken;           /* @partial is a long list whose first entries were consumed */
+	struct buf partial; /* the JSON value or line whose end has not arrived yet */
+	/* True if @partial is a long JSON list whose first entries were already processed, and
+	 * removed to make room. */
+	bool taken;
 	bool is_line;         /* @partial is a line of text, not a JSON value */
 	bool marked;          /* the line begins with +, -, # or [, so it is no table row */
 	bool at_cell;         /* the next character of the line begins a cell */
@@ -94,20 +101,24 @@ struct pin_reader {
 	const char *wrong;    /* where in the line the error is; NULL for the whole line */
 	char separator;       /* the separator of a table's cells; 0 until a table begins */
 	char columns[PIN_COLUMNS_MAX][PIN_COLUMN_BYTES]; /* the column headings of the table */
-	/* For each column, the option of which its heading is a synonym (pin_heading.h), or
-	 * NULL. */
+	/* For each column whose heading is a synonym of a pin option, such as "Expires" for
+	 * "expire_at": that option (pin_heading.h). NULL for other columns. */
 	const struct pin_heading *meanings[PIN_COLUMNS_MAX];
 	size_t n_columns;
 	bool has_cid; /* a heading of the table names the column with the CIDs */
 	/* The position of a skipped title, which is a line without a CID above the first entry. Its
 	 * line number is 0 if there is none. */
 	struct text_pos title;
-	bool title_is_cid; /* the title line is just the word "cid" */
-	/* A title line contains a cell separator, so it is accepted only if column headings
-	 * follow. */
+	/* True if the title line is just the word "cid". A number in the first cell of a row is
+	 * then taken as a row number. */
+	bool title_is_cid;
+	/* True if a skipped title line contains a cell separator, so that it might really be a row
+	 * or headings. The file is then accepted only if column headings follow before the first
+	 * CID. */
 	bool unclear;
-	/* In the output of `ipfs add`: the folder whose files were listed, and whose own entry must
-	 * still follow. Empty if there is none. */
+	/* `ipfs add` prints the files of a folder before the folder itself. This is the name of the
+	 * folder whose files have been read and whose own entry must still follow, or "" if there
+	 * is none. */
 	char folder[PIN_FOLDER_BYTES];
 	/* JSON entries that are held back because their names are paths below @held_folder. If an
 	 * entry for that folder follows, they are its files and are skipped. Otherwise they are
@@ -144,8 +155,8 @@ int pin_reader_feed(struct pin_reader *reader, const void *data, size_t n, pin_r
  * Returns 0, -EINVAL if the file is truncated, or another error of pin_reader_feed. */
 int pin_reader_finish(struct pin_reader *reader, pin_reader_fn fn, void *arg, struct err *e);
 
-/* Returns whether the input so far ends in a non-JSON line that may be complete except for its
- * newline. */
+/* Returns whether the input so far ends in a non-JSON line that has no newline yet but may be
+ * complete, as after `printf CID`. pin_reader_peek can then deliver its entry. */
 bool pin_reader_may_end(const struct pin_reader *reader);
 
 /* Performs a dry run of pin_reader_finish: calls @fn, unless it is NULL, for the remaining entries,

@@ -42,9 +42,10 @@ int reader_take_arrived(struct pin_reader *reader, pin_reader_fn fn, void *arg, 
 int reader_take_canonical(struct pin_reader *reader, size_t line_len, pin_reader_fn fn, void *arg,
 			  struct err *e);
 
-/* Passes the held-back entries in @reader->held to @fn as pins, because no entry for their folder
- * has followed. Empties the buffer without overwriting it, so that pin_reader_peek can restore it.
- * Returns 0 or -errno. */
+/* Passes the entries in @reader->held to @fn as pins. They were held back because names such as
+ * "dir/a" suggested files of an added folder, but no entry for that folder has followed. Empties
+ * the buffer without overwriting it, so that pin_reader_peek can restore it. Returns 0 or
+ * -errno. */
 int reader_take_held(struct pin_reader *reader, pin_reader_fn fn, void *arg, struct err *e);
 
 /* Parses a line that is not JSON, given without its newline, and calls @fn if it has an entry.
@@ -59,9 +60,10 @@ int reader_take_line(struct pin_reader *reader, const char *text, size_t n, pin_
  * invalid part of the line. */
 int reader_line(struct pin_reader *reader, const char *text, size_t n, struct err *e);
 
-/* Treats the current entry as output of `ipfs add`, whose name is a path: marks a file inside a
- * folder as indirect, so that only the folder is pinned. Returns 0, or -EINVAL if the entry of the
- * previous folder is missing. */
+/* Handles an entry from the output of `ipfs add`, which lists each file of a folder ("dir/a") and
+ * then the folder ("dir"). Sets @reader->keys.indirect for such a file, so that it is skipped and
+ * only the folder is pinned. Returns 0, or -EINVAL if the files of the previous folder were not
+ * followed by that folder's entry. */
 int reader_note_added(struct pin_reader *reader, struct err *e);
 
 /* Treats the name of the current entry as a path, and copies its first component to @ret. Returns

@@ -27,5 +27,6 @@ unsigned reach_closeness(const struct multiaddr *address, const struct multiaddr
 
 /* Returns whether the address @said, announced by a peer that connects from @remote, may be
  * reachable from here. That requires a scope other than REACH_NOWHERE that is at least as wide as
- * that of @remote. */
+ * that of @remote. For example, a loopback address is useless if the peer connects from another
+ * machine. */
 bool reach_is_useful(const struct multiaddr *said, const struct multiaddr *remote);

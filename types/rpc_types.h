@@ -2,8 +2,8 @@
  * The values that peers exchange in remote calls (IDs, pin statuses and so on), and their msgpack
  * encoding. Any thread may call these functions.
  *
- * Encoders append to @out. They omit a list or text that is NULL, but write an empty one. They
- * return 0, or -ENOMEM or -EFBIG with @out unchanged.
+ * Encoders append to @out. They omit a list or text whose pointer is NULL; any other is written,
+ * even if it is empty. They return 0, or -ENOMEM or -EFBIG with @out unchanged.
  *
  * Decoders allocate strings and arrays from the arena @bump, leave missing ones NULL, and replace
  * invalid UTF-8 by U+FFFD. They return 0, -ENOMEM, -EBADMSG for malformed input or a field of the
@@ -73,7 +73,8 @@ struct rpc_pin_info {
 	size_t n_origins, n_ipfs_addresses;
 	const struct pin_meta *metadata;
 	size_t n_metadata;
-	struct rpc_time created, since; /* the pin's timestamp, and when it got its status */
+	/* @created is the timestamp of the pin, and @since the time when it got @status. */
+	struct rpc_time created, since;
 	/* STATUS_UNDEFINED if the peer sent a status that pinfs does not know. */
 	enum status status;
 	uint32_t attempts; /* number of attempts to pin or unpin the content */
@@ -251,6 +252,6 @@ int rpc_peerids_decode(const uint8_t *data, size_t n, struct bump *bump, const s
 		       size_t *ret_n, struct err *e);
 
 /* Decodes a pin into the initialised @ret, which is reset first and holds all data in its own
- * arena. Returns 0 or -errno. Also returns -EBADMSG for a pin that could not be stored, such as one
- * with a name that is not UTF-8 or an invalid peer ID in a list. */
+ * arena. Returns 0 or -errno. Also returns -EBADMSG for a pin that is not valid for the pinset,
+ * such as one with a name that is not UTF-8 or an invalid peer ID in a list. */
 int rpc_pin_decode(const uint8_t *data, size_t n, struct pin *ret, struct err *e);

@@ -20,9 +20,11 @@
 
 /* What kind of versions a writer makes. The kind is stored in the two lowest bits of its ID. */
 enum writer_kind {
-	WRITER_EDIT,   /* versions with the changes that users have made on one peer */
-	WRITER_MERGE,  /* versions that a peer makes by merging other versions */
-	WRITER_ORIGIN, /* a placeholder for the pin without stamps from which the folder descends */
+	WRITER_EDIT,  /* versions with the changes that users have made on one peer */
+	WRITER_MERGE, /* versions that a peer makes by merging other versions */
+	/* Belongs to no peer. It stands for the folder's initial content if that was a pin without
+	 * stamps, such as one that another program has made. */
+	WRITER_ORIGIN,
 };
 
 /* Returns the kind that is encoded in a writer ID. */
@@ -37,7 +39,8 @@ static inline uint64_t writer_of(enum writer_kind kind, uint64_t random_bits)
 	return (random_bits & ~(uint64_t)3) | kind;
 }
 
-/* Identifies a version. A version has a higher number than all versions that it includes. */
+/* Identifies a version. A version has a higher number than all versions from which it was made by
+ * edits and merges. */
 struct stamp {
 	uint64_t number; /* the logical time of the version; 0 means no stamp */
 	uint64_t writer; /* the ID of the writer that made the version */
@@ -90,18 +93,21 @@ bool entry_stamps_equal(const struct entry_stamps *a, const struct entry_stamps 
 
 /* The stamps that apply to a whole block of a folder, not to one of its links. */
 struct block_stamps {
-	/* The creation stamp (entry_stamps.born) of the folder for which the block was written. In
-	 * a folder with another creation stamp, all stamps in the block are ignored. So a moved or
-	 * restored folder needs no new blocks. */
+	/* The creation stamp (entry_stamps.born) of the folder for which the block was written. If
+	 * the block is found in a folder with another creation stamp, all stamps in the block are
+	 * ignored. So when a folder is moved or restored, giving it a new creation stamp
+	 * invalidates the old stamps without rewriting its blocks. */
 	struct stamp born;
-	/* The value of entry_stamps.changed for entries that have no stamps of their own; their
-	 * creation stamp is that of the folder. It is read only from the folder's root block. */
+	/* The default for entry_stamps.changed. An entry without stamps of its own counts as
+	 * created with its folder, and as last changed at this stamp. If the folder has several
+	 * blocks, only the value in its root block is used. */
 	struct stamp rest;
 };
 
-/* Appends the content of the field UNIXFS_STAMPS for a block with @n links. @links[i] has the
- * stamps of link i, or is NULL if it has none. Returns 0, -ENOMEM, or -E2BIG if the stamps have
- * more than STAMP_WRITERS_MAX writers. */
+/* Encodes the stamps of a folder block with @n links, and appends them to @out. The result is the
+ * value of UNIXFS_STAMPS, a protobuf field that pinfs adds to the block. @links[i] has the stamps
+ * of link i, or is NULL if it has none. Returns 0, -ENOMEM, or -E2BIG if the stamps have more than
+ * STAMP_WRITERS_MAX writers. */
 int block_stamps_encode(const struct block_stamps *block, const struct entry_stamps *const *links,
 			size_t n, struct buf *out);
 
@@ -120,8 +126,8 @@ struct stamps_reader {
 int stamps_reader_init(struct stamps_reader *reader, const uint8_t *data, size_t n);
 
 /* Initialises a reader for the stamps in @block, which belongs to a folder with the creation stamp
- * @born. The reader yields no stamps if they are malformed or were written for another folder.
- * @block->entries must not have been advanced. */
+ * @born. The reader yields no stamps if they are malformed or were written for another folder. The
+ * cursor @block->entries must still be at the first link, so call this before unixfs_next. */
 void stamps_reader_of(const struct unixfs *block, struct stamp born, struct stamps_reader *ret);
 
 /* Advances to the next link of the block. Returns true with its stamps in @ret, or false if that

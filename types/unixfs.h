@@ -4,7 +4,7 @@
  * blocks, which are called *shards*.
  *
  * Pure functions. Results point into the bytes of the block, which the caller owns.
- * Source: specs.ipfs.tech/unixfs; go-unixfs for the hash of split folders.
+ * Source: specs.ipfs.tech/unixfs; go-unixfs for the hash of sharded folders.
  */
 #pragma once
 
@@ -42,7 +42,9 @@ struct unixfs {
 	 * before it continues with @sizes. */
 	struct pb_reader packed;
 	size_t n_links;
-	const struct unixfs_index *index; /* the index of the links; NULL until unixfs_index_init */
+	/* A sorted table of the links, for binary search; NULL until unixfs_index_init builds
+	 * it. */
+	const struct unixfs_index *index;
 };
 
 /* Decodes the block @bytes, whose format @cid tells. A block of another format, or dag-pb without
@@ -52,8 +54,12 @@ int unixfs_decode(const struct cid *cid, const uint8_t *bytes, size_t n, struct 
 
 /* Fields that pinfs adds to the UnixFS data of a block. Other programs skip them. */
 enum unixfs_extra {
-	UNIXFS_STAMPS = 0x7066, /* the stamps of a folder's entries, see types/stamp.h */
-	UNIXFS_VERSION,         /* the stamp of a version, stored in its root block */
+	/* Records which version of a folder in files/ wrote each entry, so that versions can be
+	 * merged (types/stamp.h). */
+	UNIXFS_STAMPS = 0x7066,
+	/* The ID (struct stamp) of a version of a folder in files/. It is stored in the root block
+	 * only to give each version a CID of its own. */
+	UNIXFS_VERSION,
 };
 
 /* Finds a pinfs-specific @field in the dag-pb block @bytes. Returns its bytes, with their length in
@@ -69,8 +75,8 @@ struct unixfs_entry {
 	const char *name; /* the name, which may have any bytes and is not zero-terminated */
 	size_t name_len;
 	uint64_t size; /* bytes of the linked block and all blocks below it */
-	/* The entry's stamps, for use by the caller. The UnixFS functions neither decode nor encode
-	 * them. */
+	/* Which versions of the folder created and changed the entry (types/stamp.h). Only callers
+	 * use this field; the UnixFS functions neither decode nor encode it. */
 	const struct entry_stamps *stamps;
 };
 

@@ -15,8 +15,9 @@
 /* A position in the block tree of one file. A zeroed struct is a cursor at the root. Call
  * unixfs_cursor_deinit before using it for another file. */
 struct unixfs_cursor {
-	struct buf steps; /* the byte range of each block on the path, except for the root */
-	struct buf cids;  /* the binary CIDs of the blocks on the path, concatenated */
+	/* For each block on the path except the root, the range of file offsets that it covers. */
+	struct buf steps;
+	struct buf cids; /* the binary CIDs of the blocks on the path, concatenated */
 };
 
 /* The file content that unixfs_cursor_seek has found. */

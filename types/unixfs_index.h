@@ -2,6 +2,9 @@
  * A sorted index of the links of one decoded UnixFS block, so that a link is found by binary search
  * instead of a scan. An index points into its block, and lives in memory that the caller allocates.
  * Pure functions.
+ *
+ * A *part* is a child block of a large file. A *shard* is one block of a large folder, which is a
+ * hash trie. Each link name in a shard begins with a *prefix*, its slot number in hexadecimal.
  */
 #pragma once
 
@@ -31,7 +34,7 @@ size_t unixfs_index_size(const struct unixfs *block);
  * @block->index. */
 void unixfs_index_init(struct unixfs_index *index, struct unixfs *block);
 
-/* ---- lookups, for which a block with links must have an index ---- */
+/* ---- lookups; if the block has links, call unixfs_index_init first ---- */
 
 /* Supplies the decoded block @cid, with an index if it has links. The block must stay valid at
  * least until the next call. Returns 0; any other value stops the operation, and is passed on to

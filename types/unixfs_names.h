@@ -2,8 +2,9 @@
  * Looks up the entries of UnixFS folders by the names that the mount shows. UnixFS allows any bytes
  * as a name. A name that is not a valid Linux file name is shown in a *short form*, such as
  * "START~HASH~1.pdf". START is the beginning of the stored name, with "_" in place of leading dots
- * and forbidden bytes. HASH is the unixfs_hash of the stored name, so it also leads to the right
- * shard. The digit after it is the lowest one that avoids a clash with another entry.
+ * and forbidden bytes. HASH is the unixfs_hash of the stored name, so it also tells which block
+ * (shard) of a large folder has the entry. The digit after HASH is the lowest one that avoids a
+ * clash with another entry.
  *
  * Users keep short forms in scripts and backups, so their format must not change. Any thread may
  * call these functions.

@@ -11,7 +11,8 @@
 
 #include "types/unixfs.h"
 
-/* A folder is sharded if the names and binary CIDs of its entries together exceed this size. */
+/* A folder is sharded, that is, split into a tree of blocks called shards, if the names and binary
+ * CIDs of its entries together exceed this size. */
 #define UNIXFS_SPLIT_BYTES (256u << 10)
 
 /* Receives each encoded block. @cid and @data are valid only during the call. Returns 0 to
@@ -49,8 +50,8 @@ unsigned unixfs_shard_index(uint64_t hash, unsigned level);
 int unixfs_write_shard(const struct unixfs_entry slots[UNIXFS_SHARD_WIDTH],
 		       const struct unixfs *attr, struct buf *out);
 
-/* Content bytes in each leaf block of a file, which is a balanced tree. The last leaf may be
- * shorter. */
+/* A file is written as a balanced tree of blocks. Each leaf holds this many bytes of content,
+ * except that the last one may be shorter. */
 #define UNIXFS_LEAF_BYTES ((size_t)256 << 10)
 #define UNIXFS_FILE_WIDTH 174 /* maximum number of children of an inner block of a file */
 
@@ -73,9 +74,9 @@ int unixfs_write_parent(const uint64_t *bytes, size_t n, const struct unixfs *at
 int unixfs_write_link(const char *target, size_t n, const struct unixfs *attr, struct buf *out);
 
 /* Appends a copy of the root block @bytes of a file, folder or symbolic link, with its mode and
- * time replaced by those of @attr, which must not be NULL. The copy is always dag-pb, and has no
- * fields of enum unixfs_extra. A block of another format becomes a file with the same bytes.
- * Returns 0, -ENOMEM, -EFBIG, or -EBADMSG if @bytes is damaged. */
+ * time replaced by those of @attr, which must not be NULL. The copy is always dag-pb, and lacks the
+ * fields that pinfs adds for merging (enum unixfs_extra). A block of another format becomes a file
+ * with the same bytes. Returns 0, -ENOMEM, -EFBIG, or -EBADMSG if @bytes is damaged. */
 int unixfs_write_attr(const struct cid *cid, const uint8_t *bytes, size_t n,
 		      const struct unixfs *attr, struct buf *out);
 

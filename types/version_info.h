@@ -1,10 +1,12 @@
 /*
- * Reads and writes the metadata keys that make a pin a version of a top-level name in files/.
+ * Each top-level file or folder of files/, called a *name*, is stored as a pin. Changing it creates
+ * a new pin, its next *version*. This module reads and writes the metadata keys of such pins.
  *
  * The keys begin with "pinfs.". A pin is *marked* if "pinfs.cid" equals its own CID. Otherwise the
- * keys are ignored, because `pin update` and earlier releases copy metadata to other CIDs.
+ * keys are ignored, because `pin update` and older pinfs releases copy metadata to other CIDs.
  * An *earlier version* is one that was replaced or removed, and is kept for a while. It also has
- * the key "replaced", the only key that the first release with files/ wrote.
+ * the key "replaced". That key has no prefix: it dates from the first release with files/, which
+ * wrote no other key.
  *
  * Functions that change a pin allocate from its arena. Any thread may call these functions.
  * Source: "Versions of files/" in docs/formats.md.
@@ -20,7 +22,9 @@
 
 /* The metadata key for the time when a version was replaced. */
 #define VERSION_REPLACED_KEY "replaced"
-#define VERSION_LINEAGE_KEY "pinfs.version" /* metadata key for the lineage (types/lineage.h) */
+/* The metadata key for the lineage, which records the versions from which this one was made
+ * (types/lineage.h). */
+#define VERSION_LINEAGE_KEY "pinfs.version"
 
 /* Why a pin is no longer the current version of its name. */
 enum version_end {
@@ -34,8 +38,9 @@ enum version_end {
 /* The version metadata of a pin, decoded. All times are Unix seconds. */
 struct version_info {
 	bool marked; /* true if "pinfs.cid" equals the pin's CID, so its "pinfs." keys are valid */
-	/* True if files/ keeps listing the pin as NAME~CID. It is set when NAME is removed while
-	 * the pin is listed with that suffix. */
+	/* If several pins have the same name, files/ lists one as NAME and the others as NAME~CID.
+	 * This flag is set on the others when NAME is removed, so that they keep their suffix and
+	 * none of them appears as NAME. */
 	bool suffixed;
 	/* When the version was stored, which orders the versions of a name. Unlike the timestamp of
 	 * the pin, it does not change with options or allocations. If the metadata lacks this time,
@@ -47,17 +52,20 @@ struct version_info {
 	struct peerid writer;
 	int64_t since; /* the time of the first change in this version; 0 if unknown */
 	/* Identifies the clock from which @since was read. The ID changes, for example, when the
-	 * peer restarts or its clock is set. */
+	 * peer restarts or its clock is set. If the ID differs when the version is replaced, the
+	 * version's age is uncertain, so it is kept for days instead of an hour. */
 	uint64_t clock;
-	/* When content of another top-level name last came into this one, as by mv; 0 if never. */
+	/* When this name last received content from another name, as by `mv files/a/x files/b/`; 0
+	 * if never. This version may then depend on blocks of removed names, so a peer that is
+	 * still fetching it does not evict its last copies of those names. */
 	int64_t borrowed;
 	uint64_t size; /* total bytes of the version's blocks; 0 if unknown */
-	/* True if the content has already shrunk substantially during the hour of @since. Only the
-	 * first such change in an hour makes the replaced version stay for days instead of an hour
-	 * (cluster/versions/retention.h). */
+	/* True if a change has already shrunk the content by more than a tenth in the clock hour
+	 * that contains @since. The version before such a change is kept for days instead of an
+	 * hour. This flag limits that to once per hour (cluster/versions/retention.h). */
 	bool shrunk;
-	/* The modification time that files/ shows for entries that store none. 0 means the time of
-	 * the pin. */
+	/* The modification time that files/ shows for files and folders whose blocks store none,
+	 * such as those from `ipfs add`. 0 means the timestamp of the pin. */
 	int64_t untimed;
 
 	/* Why the pin is an earlier version. With VERSION_PRESENT, the following fields are
@@ -66,12 +74,13 @@ struct version_info {
 	/* When the pin became an earlier version, by the clock of the peer that replaced it; 0 if
 	 * the value cannot be parsed. */
 	int64_t replaced;
-	/* The retention period in seconds, while the expiry cannot be set because no peer knows the
-	 * cluster time, the median of the members' clocks (cluster/members/clocks.h). 0 once the
-	 * expiry is decided. */
+	/* For how many seconds this earlier version is to be kept, if its expiry is not set yet.
+	 * Setting the expiry has to wait until a peer knows the cluster time, the median of the
+	 * members' clocks (cluster/members/clocks.h). 0 once the expiry is decided. */
 	int64_t pending_s;
-	/* The cluster time from which the retention period was counted. It is 0 if the pin has no
-	 * expiry, or if no such period has begun. */
+	/* The start, in cluster time, of the period for which this earlier version is kept. The
+	 * pin's expiry was computed from it. It is 0 if the pin has no expiry, or if no such period
+	 * has begun. */
 	int64_t dated;
 };
 
@@ -88,15 +97,17 @@ static inline bool version_is_earlier(const struct version_info *info)
 	return info->end != VERSION_PRESENT;
 }
 
-/* Returns whether files/ has made or replaced the pin. A key "replaced" whose value is not a time
- * does not count, because it is a user's own metadata. */
+/* Returns whether the pin was made by writing to files/, or was turned into an earlier version by
+ * pinfs. A key "replaced" whose value is not a time does not count, because it is a user's own
+ * metadata. */
 static inline bool version_is_of_files(const struct version_info *info)
 {
 	return version_is_made(info) || info->replaced > 0;
 }
 
-/* Returns since when the pin has been an earlier version: the later of @info->replaced and
- * @info->dated. */
+/* Returns the Unix time from which the pin counts as an earlier version: when it was replaced
+ * (@info->replaced), or when the countdown to its expiry began (@info->dated), whichever is
+ * later. */
 static inline int64_t version_earlier_since(const struct version_info *info)
 {
 	return info->dated > info->replaced ? info->dated : info->replaced;
@@ -113,13 +124,14 @@ bool version_pin_is_earlier(const struct pin *pin);
  * false, the pin has none, and the caller need not decode it. */
 bool version_info_may_be_in(const uint8_t *value, size_t n);
 
-/* Writes @info to the metadata of @pin, and sets "pinfs.cid" to the pin's CID. Keeps unknown keys
- * that later releases wrote for this CID. Sets "replaced" if @info is an earlier version, and
- * otherwise leaves that key alone. Returns 0 or -ENOMEM. */
+/* Writes @info to the metadata of @pin, and sets "pinfs.cid" to the pin's CID. Unknown "pinfs."
+ * keys, which a newer release may have written, are kept if "pinfs.cid" already had that value.
+ * Sets "replaced" if @info is an earlier version, and otherwise leaves that key alone. Returns 0 or
+ * -ENOMEM. */
 int version_info_write(struct pin *pin, const struct version_info *info);
 
-/* Stores the encoded lineage @text under VERSION_LINEAGE_KEY, and first sets "pinfs.cid" if
- * necessary. Returns 0 or -ENOMEM. */
+/* Stores @text, the version's history (types/lineage.h) in base64, under VERSION_LINEAGE_KEY, and
+ * first sets "pinfs.cid" if necessary. Returns 0 or -ENOMEM. */
 int version_info_set_lineage(struct pin *pin, const char *text);
 
 /* Records @host as the name of the peer that stored the version; NULL removes the name. The pin
@@ -130,7 +142,8 @@ int version_info_set_host(struct pin *pin, const char *host);
  * recorded. */
 void version_info_host(const struct pin *pin, char *out, size_t cap);
 
-/* Returns when a user last set the folder's number of copies, in Unix seconds, or 0 if never. */
+/* Returns when a user last set the folder's number of copies (its replication factors) through
+ * status/copies, in Unix seconds, or 0 if never. The time tells which of two settings is newer. */
 int64_t version_info_copies_time(const struct pin *pin);
 
 /* Records when a user set the folder's number of copies, in Unix seconds. Does nothing if the pin
@@ -141,7 +154,8 @@ int version_info_set_copies_time(struct pin *pin, int64_t time);
  * -ENOMEM. */
 int version_info_clear(struct pin *pin);
 
-/* Carries the version metadata of the pin @stored over to @document, a user's new definition of
- * that pin. If @document has no name, a version also keeps its name, and an earlier version remains
- * an earlier version. @document then borrows texts of @stored. Returns 0 or -ENOMEM. */
+/* Preserves the version metadata when a user overwrites a pin, as by writing pins/CID.json: copies
+ * it from the existing pin @stored to the new pin @document. If @stored is a version and @document
+ * has no name, the name is copied too, and an earlier version remains an earlier version. @document
+ * borrows the copied texts from @stored. Returns 0 or -ENOMEM. */
 int version_info_keep(const struct pin *stored, struct pin *document);

@@ -1,12 +1,13 @@
 /*
  * Text encodings of bytes: base16, base32, base36, base58btc, base64. Pure functions.
  *
- * Encoders append to @out, without a multibase prefix. They return 0, -ENOMEM, or -EFBIG if the
- * input is too long or @out reaches its size limit.
+ * Encoders append to @out, without a multibase prefix (the character that names the encoding). They
+ * return 0, -ENOMEM, or -EFBIG if the input is too long or @out reaches its size limit.
  *
  * Decoders read the @n characters at @text and write at most @cap bytes to @out. They return the
- * number of bytes, -EFBIG if these do not fit, or -EINVAL for a character or a trailing bit that
- * the encoder would not have written. Only multibase_decode expects a prefix.
+ * number of bytes, -EFBIG if these do not fit, or -EINVAL for a character that the encoder would
+ * not have written, or if the unused bits of the last character are not zero. Only multibase_decode
+ * expects a prefix.
  * Source: multiformats/multibase, RFC 4648; tests/vectors/cid.json.
  */
 #pragma once

@@ -21,7 +21,8 @@
 
 #include "util/err.h"
 
-/* Bytes of "section.key.key" or an environment variable's name, with the terminating zero. */
+/* Buffer size for a key's path, such as "cluster.secret", or for the name of an environment
+ * variable. It includes the terminating zero. */
 #define CONF_NAME_MAX 192
 
 /* The type of a key's value, which decides the C type of its field. */
@@ -36,10 +37,12 @@ enum conf_type {
 	CONF_STRINGS,  /* a list of strings, stored as a struct conf_list of char * */
 	CONF_VALUE,    /* a string that conf_key.codec converts to a C value */
 	CONF_VALUES,   /* a list of CONF_VALUE strings, stored as a struct conf_list */
-	CONF_HEX,      /* hexadecimal text, stored as conf_key.size bytes; "" leaves them zero */
-	CONF_MAP,      /* an object whose values are strings, stored as a struct conf_map */
+	/* Hexadecimal text, stored as an array of conf_key.size bytes. With the value "", all bytes
+	 * are zero. */
+	CONF_HEX,
+	CONF_MAP, /* an object whose values are strings, stored as a struct conf_map */
 	/* An object whose values are lists of strings, stored as a struct conf_map with one pair
-	 * for each string. */
+	 * for each string: {"a":["x","y"]} gives the pairs a=x and a=y. */
 	CONF_LISTS,
 	CONF_OBJECT, /* a nested object, whose keys conf_key.sub describes */
 };
@@ -50,12 +53,14 @@ enum conf_flag {
 	 * default. */
 	CONF_ZERO = 1 << 1,
 	CONF_ZERO_DEFAULT = 1 << 2, /* a zero or empty value is replaced by the default */
-	CONF_OPTIONAL = 1 << 3,     /* the output omits the key if it has its default */
-	CONF_SECRET = 1 << 4,       /* conf_public hides the value */
-	CONF_ONE_OR_MANY = 1 << 5,  /* a list that may be written as one string */
-	CONF_NOT_EMPTY = 1 << 6,    /* an empty list, object or string is invalid */
-	CONF_NONZERO = 1 << 7,      /* an integer or duration of 0 is invalid */
-	/* An invalid duration or list entry causes a warning, not an error. */
+	/* The normalized section omits the key if its value is the default. */
+	CONF_OPTIONAL = 1 << 3,
+	CONF_SECRET = 1 << 4,      /* conf_public hides the value */
+	CONF_ONE_OR_MANY = 1 << 5, /* a list that may be written as one string */
+	CONF_NOT_EMPTY = 1 << 6,   /* an empty list, object or string is invalid */
+	CONF_NONZERO = 1 << 7,     /* an integer or duration of 0 is invalid */
+	/* An invalid duration or list entry causes a warning, not an error. The duration then gets
+	 * its default, and the list entry is skipped. */
 	CONF_LENIENT = 1 << 8,
 	CONF_NO_ENV = 1 << 9, /* no environment variable overrides the key */
 	CONF_IDLE = 1 << 10,  /* the key is checked and kept, but has no effect in pinfs */
@@ -63,8 +68,9 @@ enum conf_flag {
 
 /* The allowed range of a number, or of a duration in nanoseconds. */
 struct conf_range {
-	int64_t min, max; /* inclusive limits, but exclusive for CONF_DOUBLE */
-	/* Describes the range in messages, after "must be a number" or "must be a duration". */
+	int64_t min, max; /* the limits themselves are allowed values, except for a CONF_DOUBLE */
+	/* The range in words, such as "above 0". Error messages print it after "must be a number"
+	 * or "must be a duration". */
 	const char *text;
 };
 
@@ -97,7 +103,8 @@ struct conf_section {
 	const char *path; /* the section's path in the file, such as "consensus.crdt" */
 	const char *env;  /* the prefix of its environment variables, such as "CLUSTER_CRDT" */
 	const struct conf_key *keys; /* the array ends with a row without a name */
-	/* Checks constraints across keys, and sets derived fields of @conf; may be NULL. Returns 0,
+	/* Checks constraints across keys, and sets the fields that are computed from other fields.
+	 * @conf is the struct that conf_store has just filled. The callback may be NULL. Returns 0,
 	 * or -errno with a message that begins with the key's name within the section. */
 	int (*check)(void *conf, struct err *e);
 	/* If true, keys that are not in @keys are kept instead of causing a warning. An environment
@@ -119,7 +126,8 @@ struct conf_map {
 	size_t n;
 };
 
-/* Where values come from, and where warnings go. */
+/* The context for reading a configuration: the name of the file, access to environment variables,
+ * and the handling of warnings and invalid values. */
 struct conf_source {
 	const char *file; /* the file's name for messages, such as "service.json" */
 	/* Looks up an environment variable; an empty value counts as not set. If the callback is
@@ -145,8 +153,9 @@ int conf_store(const struct conf_section *section, json_t *doc, const struct con
 /* Frees everything that conf_store allocated. */
 void conf_clear(const struct conf_section *section, void *conf);
 
-/* Calls @each with the path of each key in @doc that the user has set although it has no effect
- * (CONF_IDLE). Keys that are zero, empty or at their default are skipped. */
+/* Finds the keys that the user has set in the normalized section @doc although they have no effect
+ * in pinfs (CONF_IDLE), and calls @each with the path of each. Keys that are zero, empty or at
+ * their default are skipped. */
 void conf_each_idle(const struct conf_section *section, json_t *doc,
 		    void (*each)(void *arg, const char *path), void *arg);
 

@@ -14,8 +14,8 @@ struct conf_place {
 };
 
 /* Checks the value @in of the key @key, and stores its canonical form in *@ret as a new reference.
- * *@ret is NULL if the default is to be used instead (CONF_LENIENT, CONF_ZERO_DEFAULT). Returns 0,
- * -ENOMEM, or -EINVAL with a message. */
+ * *@ret is NULL if the default is to be used instead, as for an invalid duration with CONF_LENIENT,
+ * or a zero value with CONF_ZERO_DEFAULT. Returns 0, -ENOMEM, or -EINVAL with a message. */
 int conf_check(const struct conf_key *key, json_t *in, const struct conf_place *at, json_t **ret,
 	       struct err *e);
 
@@ -43,11 +43,13 @@ void conf_warn(const struct conf_source *src, const char *fmt, ...)
  * Returns NULL if there is no memory. */
 json_t *conf_env_value(const struct conf_key *key, const char *text);
 
-/* Converts a value that was written as a string ("3", "true", "a,b", "key:value", or JSON text), or
- * an integer that was written as 3.0, to the type of the key @key. Takes over the reference to
- * @value. Returns the converted value, or @value itself if no conversion applies. */
+/* Converts @value to the JSON type that the key @key expects. This applies to a value that was
+ * written as a string ("3", "true", "a,b", "key:value", or JSON text), and to an integer that was
+ * written as 3.0. Takes over the reference to @value. Returns the converted value, or @value itself
+ * if no conversion applies. */
 json_t *conf_unquote(const struct conf_key *key, json_t *value);
 
 /* Writes the name of the environment variable for @key: @prefix, "_", and @key in upper case
- * without its underscores. */
+ * without its underscores. For example, "CLUSTER_CRDT" and "trusted_peers" give
+ * CLUSTER_CRDT_TRUSTEDPEERS. */
 void conf_env_name(char out[CONF_NAME_MAX], const char *prefix, const char *key);

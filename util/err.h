@@ -6,9 +6,9 @@
  * Meaning of the codes throughout this program:
  * -EINVAL        invalid input of a user       -EBADMSG   malformed bytes from disk or a peer
  * -ENOENT        does not exist                -EEXIST    exists already
- * -ENOSPC        disk or map is full, or too few peers for the replication factors
+ * -ENOSPC        disk or LMDB map is full, or too few peers for the replication factors
  * -EHOSTUNREACH  no leader, no trusted peer    -ETIMEDOUT timeout
- * -EPERM         not permitted                 -EROFS     follower, read-only, shutting down
+ * -EPERM         not permitted                 -EROFS     follower_mode, read-only, shutting down
  * -EBUSY         in use, or in progress        -ECANCELED cancelled by the caller
  * -EFBIG         over a size limit             -EPROTO    protocol error
  */

@@ -26,7 +26,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The member through which an entry is in a table. An entry needs one link for each table. */
+/* The link that the caller embeds in an entry. An entry that is in several tables needs one link
+ * for each. */
 struct hash_link {
 	struct hash_link *next; /* the next older entry of the same bucket, or NULL */
 	uint64_t hash;          /* the hash that was passed to hash_table_add */
@@ -70,7 +71,7 @@ void hash_table_remove(struct hash_table *table, struct hash_link *link);
 	HASH_TABLE_LOOP(type, entry, member, hash_table_first(table),                              \
 			hash_table_next(table, &(entry)->member))
 
-/* ---- the steps of the loops ---- */
+/* ---- helpers of hash_table_each_match and hash_table_each ---- */
 
 /* Returns the link of the newest entry that was added with @hash, or NULL if there is none. */
 struct hash_link *hash_table_first_match(const struct hash_table *table, uint64_t hash);

@@ -3,9 +3,9 @@
  * log. Each file defines LOG_AREA, the name that its lines begin with, before it includes this
  * header.
  *
- * util/ and types/ log at debug level only: an event is logged once, by the function that decides
- * how to handle it. Every line is escaped (util/quote.h), so that untrusted text can neither forge
- * lines nor control a terminal. Never log secrets.
+ * util/ and types/ log at debug level only and return their errors, so that an event is logged
+ * once, by the caller that decides how to handle it. Every line is escaped (util/quote.h), so that
+ * untrusted text can neither forge lines nor control a terminal. Never log secrets.
  */
 #pragma once
 

@@ -23,7 +23,8 @@ struct path {
 };
 
 /* Returns "@dir/@name" by value, as in unlink(path_in(dir, name).s). An overlong path is truncated
- * to PATH_MAX bytes, which system calls still refuse with ENAMETOOLONG. */
+ * to PATH_MAX bytes, which is still one byte too long for system calls. So they fail with
+ * ENAMETOOLONG instead of accessing another file. */
 struct path path_in(const char *dir, const char *name);
 
 /* Returns whether "@dir/@name" exists. A dangling symbolic link counts as missing. */
@@ -106,6 +107,7 @@ int path_write_all(int fd, const void *data, size_t len);
  * fsync reports. */
 void path_write_back(int fd, uint64_t size, uint64_t *begun);
 
-/* Writes the @n bytes at the offset @from to disk, and waits for that. Background writers use it so
- * that their dirty pages do not delay syncs of other files. Ignores errors. */
+/* Writes the dirty pages of the file's @n bytes at the offset @from to disk, and waits until they
+ * are written. Background writers use it so that their dirty pages do not delay syncs of other
+ * files. Ignores errors. */
 void path_write_out(int fd, uint64_t from, uint64_t n);

@@ -1,6 +1,6 @@
 /*
- * Converts text files as users save them to the one form that all parsers of this program read:
- * UTF-8 without a byte-order mark (BOM), with lines that end in LF.
+ * Converts text files, in the various encodings that editors write, to the one form that all
+ * parsers of this program read: UTF-8 without a byte-order mark (BOM), with lines that end in LF.
  *
  * Accepts UTF-8 and both byte orders of UTF-16, with or without a BOM, and CR LF, CR or LF as line
  * ends. Nothing is replaced or guessed: other input fails with -EINVAL and the message "line L,

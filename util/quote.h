@@ -17,8 +17,8 @@
 /* Escapes the @n bytes at @data into one zero-terminated line in @out, and returns its length.
  * Control characters (C0 and C1), line separators, characters that change the text direction, and
  * invalid UTF-8 become \n, \t, \r, \xNN or \uNNNN. Printable UTF-8 and backslashes are unchanged,
- * so escaping twice has no effect. Text that does not fit into @cap bytes (at least 1) is truncated
- * between characters. */
+ * so text that is escaped already does not change again. Text that does not fit into @cap bytes (at
+ * least 1) is truncated between characters. */
 size_t quote_line(const void *data, size_t n, char *out, size_t cap);
 
 /* Appends @text to @out, escaped as by quote_line. Returns 0, -ENOMEM or -EFBIG. */

@@ -25,11 +25,11 @@ int spelled_size(const char *text, size_t n, uint64_t *ret);
  * Returns 0, -EINVAL, or -ERANGE for too many days or weeks. */
 int spelled_duration(const char *text, size_t n, int64_t *ret_ns);
 
-/* Tests whether @name (@n bytes) is probably a typo of @known. Returns their distance, or SIZE_MAX
- * if it is no typo. The distance is the number of letters left in both words after removing their
- * common prefix and suffix. A typo is a swap of two adjacent letters, or has a distance of at most
- * a quarter of the length of @known. Letter case is ignored, and "_", "-" and a space count as
- * equal. */
+/* Tests whether @name (@n bytes) is probably a typo of @known. Returns the distance between the two
+ * words if so, and otherwise SIZE_MAX. To get the distance, remove their common prefix and suffix,
+ * and add the lengths of the two remainders: "metdata" and "metadata" have the distance 1. @name
+ * counts as a typo if the distance is at most a quarter of the length of @known, or if only two
+ * adjacent letters are swapped. Letter case is ignored, and "_", "-" and a space count as equal. */
 size_t spelled_distance(const char *name, size_t n, const char *known);
 
 #define SPELLED_FIX_MAX 128 /* buffer size for the advice that spelled_time writes */

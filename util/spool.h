@@ -10,8 +10,8 @@
 #include <stdint.h>
 
 #define SPOOL_HEAP (256u << 10) /* largest array, in bytes, that is normally kept on the heap */
-/* Largest array, in bytes, that falls back to the heap if no file can be created, as on a full
- * disk. */
+/* If the temporary file cannot be created, as on a full disk, the array stays on the heap, and can
+ * grow there to this many bytes. */
 #define SPOOL_HEAP_MAX (64u << 20)
 
 /* To create an empty spool, zero the struct and set @folder. Without @folder, only spool_deinit may

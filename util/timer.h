@@ -14,5 +14,6 @@
  * starts. Returns 0 or -EINVAL. */
 int timer_init(const char *settings, struct err *e);
 
-/* Returns the milliseconds that a test has set for the timer @name, or else @usual_ms. */
+/* Returns the duration of the timer @name in milliseconds: its value in PINFS_TEST_TIMERS if it is
+ * listed there, and otherwise @usual_ms. */
 int64_t timer_ms(const char *name, int64_t usual_ms);
