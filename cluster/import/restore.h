@@ -34,6 +34,7 @@ struct restore {
 };
 
 /* Returns 0 if the pin can be imported unchanged, or 1 if it must get the lineage in @ret, which
- * the caller has initialised and frees. A pin that was restored before gets the lineage that it has
- * in the pinset. Fails with -ENOMEM, or with -E2BIG if the lineage would have too many writers. */
+ * the caller has initialised and frees. If an earlier import has already restored the pin, @ret is
+ * the lineage that the pin has in the pinset. Fails with -ENOMEM, or with -E2BIG if the lineage
+ * would have too many writers. */
 int restore_decide(const struct restore *restore, struct lineage *ret);

@@ -15,8 +15,9 @@ struct stamped_set {
 	struct buf records; /* for each pin, a header and its encoded lineage */
 	struct buf keys;    /* the index: one entry for each writer of each record */
 	bool is_sorted;     /* @keys is sorted by writer. */
-	/* True if a version in the set descends from a pin without a lineage, so that such pins can
-	 * be related to it. */
+	/* True if a version in the set descends from a pin without a lineage, as after editing an
+	 * ordinary pin in files/. A pin without a lineage can then be an old state of that
+	 * folder. */
 	bool has_origins;
 };
 

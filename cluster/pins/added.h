@@ -1,8 +1,8 @@
 /*
- * The rules for adding content that is pinned already, such as the preview of a live site. The user
- * did not ask to change the existing pin, so its options can only improve: the pin gets a name,
- * metadata or origins if it has none, a later expiry, more copies, or the mode recursive.
- * Everything else stays.
+ * The rules for adding content that is pinned already, as when a user uploads a preview that has
+ * the same CID as the live site. The user did not ask to change the existing pin, so its options
+ * can only improve: the pin gets a name, metadata or origins if it has none, a later expiry, more
+ * copies, or the mode recursive. Everything else stays.
  *
  * The functions are pure, so any thread may call them.
  */

@@ -6,7 +6,7 @@
  *   2. change_decide_item compares each item with the stored pin (writer's thread, or a job of the
  *      consensus engine).
  *   3. The consensus engine commits the changes.
- *   4. The audit gets its lines, and the request ends (loop's thread).
+ *   4. The changes are written to the audit log, and the request ends (loop's thread).
  *
  * Any thread may create a request. The caller posts it, and frees it with cluster_request_free
  * after it has ended (cluster/context/request.h).
@@ -36,7 +36,8 @@ struct change_plan {
 	/* Called on the loop's thread when the request starts. */
 	void (*start)(struct change_plan *plan, struct cluster_request *rq);
 	/* Adds the items to the empty @rq, given the pinset @txn. Runs inside consensus_op.decide,
-	 * so it can be called again for the same request. Returns 0 or a negative errno. */
+	 * which the consensus engine may repeat, so it can be called again for the same request.
+	 * Returns 0 or a negative errno. */
 	int (*fill)(struct change_plan *plan, struct cluster_request *rq,
 		    const struct store_txn *txn, struct err *e);
 	/* Called on the loop's thread before the request ends, if it has changed any pin. */
@@ -50,8 +51,9 @@ struct change_plan {
 enum change_kind {
 	CHANGE_ASKED,  /* An ordinary request, as from a user or files/. */
 	CHANGE_EXPIRY, /* This peer removes expired pins. */
-	/* This peer reallocates pins. If an item has allocations, the pin gets them, provided that
-	 * it still has the item's timestamp. Otherwise new peers are chosen. */
+	/* This peer reallocates pins. For an item without allocations, new peers are chosen. An
+	 * item with allocations gives them to the pin, unless the pin has changed meanwhile and no
+	 * longer has the item's timestamp. */
 	CHANGE_REPIN,
 };
 
@@ -74,11 +76,12 @@ struct cluster_change {
 	 * timeout. */
 	bool refused;
 	/* Result: the number of items with each outcome, also after a dry run. An item is skipped
-	 * if its pin has changed meanwhile (cluster_item.reverts, or cluster_item.replaces with
-	 * if_pinned). An unpin with if_pinned that finds no pin counts as unchanged. */
+	 * if it is to undo a change but the pin has changed again (cluster_item.reverts), or if it
+	 * is to update a pin that is gone (cluster_item.replaces with if_pinned). An unpin with
+	 * if_pinned that finds no pin counts as unchanged. */
 	uint64_t pinned, unpinned, unchanged, skipped;
-	/* Result: the number of added CIDs whose existing pin has kept other options than those
-	 * asked for (added.h). */
+	/* Result: the number of CIDs that a client has added although they were pinned already, and
+	 * whose pin did not take all requested options (added.h). */
 	uint64_t kept;
 	/* Result: the removed pins, as lines of a dump. Empty if @source is used. */
 	struct buf removed;
@@ -91,7 +94,9 @@ struct cluster_change {
 	/* The remaining fields are private to cluster/. */
 	enum change_kind kind;
 	struct change_plan *plan; /* computes the items; may be NULL */
-	uint64_t unlimited;       /* the number of unpins with cluster_item.unlimited */
+	/* The number of unpins that are exempt from the mass-removal limit
+	 * (cluster_item.unlimited). */
+	uint64_t unlimited;
 	/* For CHANGE_REPIN: which members have which content. May be NULL. */
 	const struct copies *copies;
 	/* The number of pins that could not be reallocated for lack of peers. */
@@ -103,11 +108,13 @@ struct cluster_change {
 	struct candidates_view *candidates; /* the members when the request started */
 	struct sorted *sorted;              /* the changes computed from @source */
 	struct sharded *sharded; /* parts of the sharded content that is being unpinned */
-	/* If the request restores a meta-pin that an edit has just removed: the dump lines of that
-	 * pin and of its parts. */
+	/* An editor may save a pin by removing its file and writing it again. For sharded content,
+	 * the removal also unpins the parts (sharded.h). If this request is the second step, the
+	 * buffer has the removed pin and its parts as lines of a dump, so that the parts can be
+	 * restored. */
 	struct buf returning;
-	/* The number of removals counted towards the mass-removal limit, and how many of them have
-	 * used up allowance that a user had granted. */
+	/* @counted is the number of removals counted towards the mass-removal limit. @spent of them
+	 * were deducted from the extra removals that a user has granted in state/allow. */
 	uint64_t counted, spent;
 };
 
@@ -125,9 +132,9 @@ static inline struct cluster_change *cluster_change_of(struct cluster_request *r
 	return (struct cluster_change *)(void *)rq;
 }
 
-/* Returns a hash of @pin with which a later change of the pin can be detected, as long as the
- * process runs. Returns 0 for NULL, which stands for a CID that is not pinned. Any thread may call
- * it. */
+/* Returns a hash of @pin for detecting a later change of the pin. Hashes are only comparable within
+ * one run of the process. Returns 0 for NULL, which stands for a CID that is not pinned. Any thread
+ * may call it. */
 uint64_t change_state(const struct pin *pin);
 
 /* ---- private to cluster/; loop's thread ---- */
@@ -140,9 +147,9 @@ void pinset_invalidate(struct cluster *cluster);
  * Called after an import, a large batch or a cleanup on this peer. */
 void pinset_announce(struct cluster *cluster);
 
-/* Finishes an import or a large batch: writes the operation @what with the JSON members @more to
- * the audit and the events, and calls pinset_announce. @status is 0 if the change is committed, or
- * -EINPROGRESS if the engine has to resume it. Returns the status for the request: 0 or, in the
- * second case, -ETIMEDOUT. */
+/* Finishes an import or a large batch: writes a line to the audit log and to the events, and calls
+ * pinset_announce. @what names the operation, and @more has further JSON keys and values for these
+ * lines. @status is 0 if the change is committed, or -EINPROGRESS if the engine has to resume it.
+ * Returns the status for the request: 0 or, in the second case, -ETIMEDOUT. */
 int request_finish_bulk_change(struct cluster_request *rq, const char *what, const char *more,
 			       int status);

@@ -19,7 +19,8 @@ void change_start(struct cluster_request *rq);
 void clean_start(struct cluster_request *rq);
 
 /* Checks whether a request that changes pins may start. Returns 0, -EAGAIN if it has to wait for an
- * import or a large batch, or another error if it is refused because the store is missing. */
+ * import or a large batch, or another error if the pinset is in another store than the open one, as
+ * on a disk that is not mounted. The change would be lost when that store is back. */
 int change_ready(struct cluster_request *rq);
 
 /* Submits a change whose items come from a struct cluster_source, because they do not fit in
@@ -27,8 +28,9 @@ int change_ready(struct cluster_request *rq);
 void change_many_start(struct cluster_change *change);
 
 /* Allocates cluster.removed_parts, which remembers the parts of recently unpinned sharded content.
- * An edit that removes a meta-pin and writes it again restores the parts from there. Returns 0 or
- * -ENOMEM. */
+ * Removing the main pin (meta-pin) of such content also unpins its parts. If an editor saves the
+ * pin by removing its file and writing it again, the parts are restored from this record. Returns 0
+ * or -ENOMEM. */
 int removed_parts_new(struct cluster *cluster);
 
 /* Frees cluster.removed_parts, which may be NULL. */

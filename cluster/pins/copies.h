@@ -1,8 +1,8 @@
 /*
  * A snapshot of what the Kubo nodes of the members have pinned, so that pins are allocated where
  * their content is. Each import and each repinning pass collects one snapshot, and owns it. Members
- * that run pinfs answer with a Bloom filter of their CIDs. Go peers, and members that answer too
- * late, are left out.
+ * that run pinfs answer with a Bloom filter of their CIDs. Members that run ipfs-cluster-service,
+ * and members that answer too late, are left out.
  */
 #pragma once
 

@@ -27,14 +27,17 @@ struct expiry {
 	bool removing;     /* a request that removes expired pins is running */
 	int failure;       /* error of the last removal, or 0 if it succeeded */
 	struct clocks clocks;
-	uint64_t version; /* monitor_version when @clocks was last updated */
+	/* The change counter of the members' metrics (monitor_version) when @clocks was last
+	 * updated. */
+	uint64_t version;
 	/* The monotonic time since which this peer has been cut off, or 0 if it is not. */
 	int64_t unheard_ms;
 	/* For how long this peer had been cut off before its start. */
 	int64_t unheard_before_ms;
 	/* The total time of being cut off, as last saved in the file `unheard`. */
 	int64_t unheard_saved_ms;
-	bool unheard_ended; /* a ping has arrived, and `unheard` is deleted */
+	/* A ping has arrived, so the file `unheard` has been deleted. */
+	bool unheard_ended;
 	/* The cluster time at which this peer last regained contact with the members. */
 	int64_t heard_s;
 	uint64_t run;          /* result of expiry_clock_run; 0 before the first call */
@@ -69,10 +72,12 @@ bool expiry_confirms_clock(struct cluster *cluster, int64_t *ret_now_s);
 bool expiry_is_cut_off(struct cluster *cluster);
 
 /* Returns a random number from 1 to 2^32 that identifies an uninterrupted run of this peer's clock.
- * It changes when the peer starts, and when its clock is set. */
+ * It changes when the peer starts, and when its clock is set. So two times that were read under the
+ * same number can be compared. */
 uint64_t expiry_clock_run(struct cluster *cluster);
 
-/* Returns the Unix time by which pins expire, as of the last tick. Any thread may call it. */
+/* Returns the cluster time in Unix seconds, as of the last tick. The expiry times of pins are
+ * compared with it. Any thread may call it. */
 int64_t expiry_now_s(const struct cluster *cluster);
 
 /* Returns how far this peer's clock is ahead of cluster time, or 0 if it is not. Any thread may

@@ -3,11 +3,14 @@
  * unpins content as soon as it loses the allocation, which could destroy the last copy.
  *
  * So the Go peer keeps a temporary allocation at the end of the list (go_peers_keep).
- * replicas/repin.c removes it once replication_factor_min of the other holders report `pinned`. An
- * allocation is temporary if it exceeds replication_factor_max, or is on a Go peer that was written
- * to peers/remove no later than the pin's last change (candidates_leaves). The holders of the old
- * version of a pin also get temporary allocations if none of them is to hold the new one
- * (keep_replaced in pinning.c).
+ * replicas/repin.c removes it once replication_factor_min of the other holders report `pinned`.
+ *
+ * An allocation counts as temporary in two cases (candidates_leaves). Either the list has
+ * replication_factor_max permanent allocations before it. Or it is on a Go peer that a user has
+ * written to peers/remove, and the pin was changed then or later.
+ *
+ * Temporary allocations are also used when a new version replaces a pin: if no holder of the old
+ * version is to hold the new one, these holders get them (keep_replaced in pinning.c).
  *
  * In crdt mode, every peer counts as a Go peer until it has connected as pinfs, because this peer
  * may never have met a member that is down. A file in the data folder lists the peers that have

@@ -26,10 +26,11 @@ int pinning_decide(const struct store_txn *txn, const struct cluster_config *cfg
 		   const struct candidates_view *candidates, const struct cluster_item *item,
 		   struct pin *stored, struct pin *ret, struct err *e);
 
-/* Replaces each replication factor of @pin that is 0 by the configured default, or by the pin's
- * other factor if the default contradicts that one. @given is the mask of PIN_KEY_* that the user
- * has specified. If the two factors of @pin contradict each other and only one is given, the other
- * one is treated as 0. */
+/* Completes the minimum and maximum replication factors of @pin. A factor of 0 gets the configured
+ * default. If that contradicts the other factor, such as a default maximum of 2 with a minimum of
+ * 3, it gets the value of the other factor instead. @given is the mask of PIN_KEY_* that the user
+ * has specified. If the user gave only one factor and the pin's other factor contradicts it, the
+ * other one is treated as 0. */
 void pinning_fill_factors(const struct cluster_config *cfg, unsigned given, struct pin *pin);
 
 /* Reallocates the pin of @cid: replaces offline holders as needed, and adds copies up to the
@@ -40,8 +41,10 @@ int pinning_repin(const struct store_txn *txn, const struct candidates_view *can
 		  const struct copies *copies, const struct peerid *drained, const struct cid *cid,
 		  struct pin *stored, struct pin *ret, struct err *e);
 
-/* Makes @ret a copy of the stored pin with the allocations of @item and a new timestamp. Returns 1,
- * 0 if the pin was removed or no longer has the timestamp of @item, or a negative errno. */
+/* Applies allocations that the caller has chosen earlier, for example to drop a peer that has
+ * handed its copy over. Makes @ret a copy of the stored pin with the allocations of @item and a new
+ * timestamp. Returns 1, 0 if the pin was removed or no longer has the timestamp of @item, or a
+ * negative errno. */
 int pinning_leave(const struct store_txn *txn, const struct cluster_item *item, struct pin *stored,
 		  struct pin *ret);
 
@@ -61,5 +64,5 @@ int pinning_place(const struct candidates_view *candidates, const struct copies 
 int pinning_stored(const struct store_txn *txn, const struct cid *cid, struct pin *ret);
 
 /* Returns whether @pin needs a list of allocations: it is neither replicated on all peers nor a
- * meta-pin. */
+ * meta-pin, which only describes sharded content. */
 bool pinning_has_copies(const struct pin *pin);

@@ -21,11 +21,12 @@ struct candidates_view;
 struct cluster;
 
 /* Returns whether it is this peer's turn at @now_s to do a task on the pin @cid that has been due
- * since @due_s. @view lists the members; with @only_pinfs, Go peers are ignored. */
+ * since @due_s. @view lists the members; with @only_pinfs, those that run ipfs-cluster-service are
+ * ignored. */
 bool responsible_is_self(struct cluster *cluster, const struct candidates_view *view,
 			 bool only_pinfs, const struct cid *cid, int64_t due_s, int64_t now_s);
 
 /* Returns how many trusted members in @view are closer to @cid than this peer, and so have their
- * turn first. With @only_pinfs, Go peers are ignored. */
+ * turn first. With @only_pinfs, members that run ipfs-cluster-service are ignored. */
 unsigned responsible_rank(struct cluster *cluster, const struct candidates_view *view,
 			  bool only_pinfs, const struct cid *cid);

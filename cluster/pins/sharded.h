@@ -1,6 +1,7 @@
 /*
- * Unpins sharded content as a whole. Such content consists of a meta-pin and its parts: a cluster
- * DAG and the shards. The parts are unpinned together with their meta-pin, never alone.
+ * Unpins sharded content as a whole. Such content was split into pieces (shards) that have pins of
+ * their own. A meta-pin stands for the whole content. Its parts are the shards, and the cluster
+ * DAG, which links to them. The parts are unpinned together with their meta-pin, never alone.
  *
  * ipfs-cluster-service finds the parts by reading the links of the cluster DAG from Kubo. This
  * module uses only the references and names in the pinset, so that all unpins are one change. Only
@@ -19,8 +20,9 @@
 struct sharded;
 
 /* Records that a change asks to unpin @stored. *sharded starts as NULL, and is allocated when
- * needed. Returns 1 if the caller is to unpin @stored, 0 if it is a part that can only go with its
- * meta-pin, or a negative errno. After a meta-pin, sharded_next returns its parts. */
+ * needed. Returns 1 if the caller is to unpin @stored, 0 if it is a part, which may only be
+ * unpinned together with its meta-pin, or a negative errno. After a meta-pin, sharded_next returns
+ * its parts. */
 int sharded_unpin(const struct store_txn *txn, struct sharded **sharded, const struct pin *stored);
 
 /* Returns the next part that has lost its meta-pin and must be unpinned, or NULL if none is left or

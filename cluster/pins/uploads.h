@@ -45,8 +45,9 @@ void uploads_end_request(struct cluster_request *rq, int status);
  * longer pins them. */
 void uploads_forget(struct cluster *cluster, const struct cid *cids, size_t n);
 
-/* Returns whether Kubo's pin of @cid is in this peer's list of unpins, so that this peer will
- * remove it unless it is needed. Pins that other users of Kubo have made are not in that list. */
+/* Returns whether this peer is responsible for removing Kubo's pin of @cid: the CID is in its queue
+ * of unpins, so it will be unpinned unless it is needed. Pins that other users of Kubo have made
+ * are not in that queue. */
 bool uploads_owns(struct cluster *cluster, const struct cid *cid);
 
 /* Returns whether an upload of @cid has begun and not ended. Runs on the loop's thread. */

@@ -36,16 +36,18 @@ int backups_open(const char *folder, unsigned rotate, struct backups **ret, stru
 /* Frees the handle. Accepts NULL. */
 void backups_close(struct backups *backups);
 
-/* Writes a dump of the pinset in @txn and syncs it. The dump also includes the pins in @removed,
- * which may be NULL. If @name is "" or NULL, the name consists of serial and time, and an existing
- * dump of the same pinset is reused. Returns 0, -EINVAL if @name is invalid (it must end in .json),
- * -EEXIST if @name is taken, or an error such as -ENOSPC, which leaves no file behind. */
+/* Writes a dump of the pinset in @txn and syncs it. The dump also includes @removed, the copies of
+ * pins that were just removed, which may be NULL. If @name is "" or NULL, the name consists of
+ * serial and time, and an existing dump of the same pinset is reused. Returns 0, -EINVAL if @name
+ * is invalid (it must end in .json), -EEXIST if @name is taken, or an error such as -ENOSPC, which
+ * leaves no file behind. */
 int backups_make(struct backups *backups, const struct store_txn *txn,
 		 const struct removed *removed, const char *name, struct backup *ret,
 		 struct err *e);
 
-/* Deletes the oldest dumps beyond the configured number. Spares dumps that a user has named, the
- * newest dump that is over 24 hours old, and the next automatically named dump after that one. */
+/* Deletes the oldest dumps beyond the configured number. Spares dumps that a user has named, and
+ * the newest dump that is over 24 hours old. Also spares the next automatically named dump, which
+ * will take that one's place: with many dumps per day, no other would survive for 24 hours. */
 void backups_rotate(struct backups *backups);
 
 /* Finds the dump with the lowest serial above @after. Returns 0, or -ENOENT if there is none. */

@@ -29,8 +29,8 @@ struct cluster;
  * with other peers yet. */
 int cluster_complete(const struct cluster *cluster, struct err *why);
 
-/* Returns whether store-id in @config_folder records a pinset in a store other than @except, which
- * may be NULL. Returns false for a new peer. */
+/* Returns whether the file store-id in @config_folder says that this peer has had a pinset. A
+ * pinset in the store @except, which may be NULL, does not count. Returns false for a new peer. */
 bool cluster_had_pins(const char *config_folder, struct store *except);
 
 /* Returns whether the pinset of this peer is in another store than the open one, for example on a
@@ -68,7 +68,8 @@ enum complete_role {
 /* Creates cluster->complete, with the state that store-id records. Returns 0 or -ENOMEM. */
 int complete_new(struct cluster *cluster);
 
-/* Writes store-id if that is due, and frees the state. The store must still be open. */
+/* Writes the file store-id if the open store has yet to be recorded there, and frees the state. The
+ * store must still be open. */
 void complete_free(struct cluster *cluster);
 
 /* Advances the state, and asks other peers for their pins if necessary. Call it each second. */
@@ -81,8 +82,8 @@ void complete_confirm(struct cluster *cluster);
  * (CLUSTER_CLEAN). */
 void complete_reset(struct cluster *cluster);
 
-/* Resets a raft peer that has no pins left because it was removed from its cluster. Call it after
- * the consensus engine has replaced the pinset. */
+/* Forgets that this peer had a pinset, if it is a raft peer that has no pins left because it was
+ * removed from its cluster. Call it after the consensus engine has replaced the pinset. */
 void complete_check(struct cluster *cluster);
 
 /* Sets the role of this peer. The default is COMPLETE_AS_MEMBER. */

@@ -18,7 +18,9 @@
 struct complete {
 	char *path;                      /* the path of the file store-id */
 	char id[2 * STORE_ID_BYTES + 1]; /* the ID of the open store in hex, or "" if it has none */
-	char *missing_folder;            /* the data folder of the missing store, or NULL */
+	/* If store-id names another store than the open one: the data folder of that store.
+	 * Otherwise NULL. */
+	char *missing_folder;
 	_Atomic enum complete_state state;
 	_Atomic enum complete_role role;
 	/* When the wait for other peers began, or 0 if that was before this process started. */
@@ -34,7 +36,8 @@ struct complete {
 
 	bool is_asking;    /* Calls to other peers are in progress. */
 	uint64_t retry_ms; /* when to ask the other peers again */
-	/* The answer so far of each peer that has sent a pin during the calls in progress. */
+	/* The lists of pins arrive as streams. For each peer that has sent at least one pin during
+	 * the calls in progress, this is what its list has shown so far. */
 	enum complete_answer answers[COMPLETE_ASKED_MAX];
 	size_t n_answers;
 };

@@ -18,8 +18,8 @@ enum complete_state {
 	COMPLETE_UNRECORDED,
 	/* This store has the pinset, and store-id says so. Pins can be listed. */
 	COMPLETE_RECORDED,
-	/* This peer is new and waits for the pins of the other peers. Listing is refused, unless
-	 * COMPLETE_IF_ONLY_OWN_PINS holds. */
+	/* This peer is new and waits for the pins of the other peers. Listing is refused, unless it
+	 * has pins of its own and none are arriving (COMPLETE_IF_ONLY_OWN_PINS). */
 	COMPLETE_NEW,
 	/* This new crdt peer got its first pins while the other peers were offline, and has not
 	 * compared pins with them yet. Pins can be listed, so that backups work. */

@@ -36,8 +36,8 @@ void backup_remove_start(struct cluster_request *rq);
 /* Starts the request CLUSTER_ALLOW, which writes a dump and then allows further removals. */
 void allow_start(struct cluster_request *rq);
 
-/* Starts to dump the pinset from before a burst of removals, if the mass-removal limit asks for
- * that. */
+/* Starts to dump the pinset as it was before the current series of removals, if
+ * removal_limit_wants_dump says so: for example, after a large part of the pins was removed. */
 void dump_before_burst(struct cluster *cluster);
 
 /* Dumps the pins if another program has replaced the files of the open store, because these pins

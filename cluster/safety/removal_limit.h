@@ -4,12 +4,12 @@
  *
  * Removals less than a minute apart form a burst. A removal that would exceed the limit of the
  * burst is refused, unless the user has confirmed it or has granted an allowance: a number of
- * further removals, written to state/allow. A pin that is written again soon after its removal was
- * edited, so that removal stops counting.
+ * further removals, written to state/allow. Some editors save a file by removing it and writing it
+ * again, so a removal stops counting if the pin is written again soon.
  *
  * A snapshot retains the pinset from before the burst. It is dumped to backups/ when more than a
- * tenth of the pins have been removed, or a removal was refused. Without a limit, a burst lasts an
- * hour at most, so that later removals are preceded by another dump.
+ * tenth of the pins have been removed, or a removal was refused. If the limit is turned off, a
+ * burst lasts an hour at most, so that later removals are preceded by another dump.
  *
  * Invariants:
  * 1. A burst exceeds its limit only by removals that were confirmed or used the allowance.
@@ -65,8 +65,8 @@ struct removal_limit_removals {
 	/* The changes of the request, including its unpins, or NULL if there is no such list. */
 	const struct consensus_change *changes;
 	size_t n_changes;
-	/* The number of removals that the user has confirmed. If it is at least @n, no limit
-	 * applies. */
+	/* The number of removals that the user has confirmed for this request. If it is at least
+	 * @n, no limit applies. */
 	uint64_t allowed;
 };
 
@@ -101,9 +101,9 @@ void removal_limit_note_unpin(struct removal_limit *limit, const struct cid *cid
  * does not apply. */
 void removal_limit_note_pin(struct removal_limit *limit, const struct cid *cid, bool is_edit);
 
-/* Checks an import that would remove @removed of @pins pins. Returns -EPERM if that is more than
- * half of a pinset of over 100 pins, unless the allowance covers it or there is no limit. Returns 0
- * otherwise. */
+/* Checks an import that would remove @removed of @pins pins. Returns -EPERM if @pins is over 100
+ * and more than half of them would be removed. Returns 0 otherwise, and also if the allowance
+ * covers the removals or the limit is turned off. */
 int removal_limit_check_import(struct removal_limit *limit, uint64_t pins, uint64_t removed,
 			       struct err *e);
 
@@ -113,8 +113,8 @@ void removal_limit_count_import(struct removal_limit *limit, uint64_t removed);
 /* Returns -EPERM and the last message if a removal of the current burst was refused, or else 0. */
 int removal_limit_refusal(struct removal_limit *limit, struct err *e);
 
-/* Returns whether the snapshot should be dumped: because of a mass removal, or because it retains
- * too much disk space. */
+/* Returns whether the snapshot should be dumped: because of a mass removal, or because its read
+ * transaction keeps the store from reusing too much disk space. */
 bool removal_limit_wants_dump(struct removal_limit *limit);
 
 /* Hands the snapshot over to the caller, who dumps and frees it. Returns NULL if there is none.

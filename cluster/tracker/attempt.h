@@ -3,18 +3,20 @@
  * on the loop's thread.
  *
  * Normal path of a pin: the operation asks Kubo whether it has the pin (pin/ls). If not, it
- * connects Kubo to the pin's origins. If the option pin_update names a CID that Kubo has pinned
- * recursively, the operation fetches the blocks that differ from that CID, and calls pin/update.
- * Otherwise it calls pin/add. results.c commits the result. An unpin calls pin/rm at once, or after
- * a pin/ls if the CID is in the pinset again as a direct pin.
+ * connects Kubo to the pin's origins, the IPFS nodes that the pin lists as having its content. If
+ * the option pin_update names a CID that Kubo has pinned recursively, the operation fetches the
+ * blocks that differ from that CID, and calls pin/update. Otherwise it calls pin/add. results.c
+ * commits the result. An unpin calls pin/rm at once, or after a pin/ls if the CID is in the pinset
+ * again as a direct pin.
  *
  * Failures:
  *   - A call has a connection error or times out: the operation waits in OP_UNANSWERED until the
  *     monitor (kubo_monitor.h) knows whether Kubo is available. If Kubo is unavailable, the pin
  *     stays queued. Otherwise the attempt has failed, except that a pin whose first attempt had a
  *     connection error is queued again.
- *   - A call is preempted because other pins wait (ops.h): the attempt has failed, except that a
- *     pin whose first attempt was preempted is queued again.
+ *   - A call is preempted, that is, cancelled because it makes no progress while other pins wait
+ *     (ops.h): the attempt has failed, except that a pin whose first attempt was preempted is
+ *     queued again.
  *   - Kubo returns an error, or has no space (repo_space.h): the attempt has failed.
  *   - The operation becomes obsolete, since the pinset changed: its result is dropped. If Kubo may
  *     have pinned the CID by then, and the CID is still in the pinset, its status gets the flag
@@ -42,7 +44,7 @@ void attempt_stop_all(struct tracker *tracker);
  * operation whose first call cannot start may be freed at once. */
 void attempt_start(struct op *op);
 
-/* Stores the block of zero length in Kubo, at most every 15 s, while a pin is stalled. Kubo does
- * not send empty blocks to other nodes, so the pin of a folder with an empty file would search for
- * ever. Call it each second. */
+/* Stores the block of zero length in Kubo, at most every 15 s, while some running pin makes no
+ * progress. Kubo does not send empty blocks to other nodes, so the pin of a folder with an empty
+ * file would search for ever. Call it each second. */
 void attempt_supply_empty_block(struct tracker *tracker);

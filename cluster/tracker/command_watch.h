@@ -3,9 +3,11 @@
  * numbers the commands that it receives, and lists the latest ones. This module polls that list, at
  * a cost that does not depend on the number of pins. Call the functions on the loop's thread.
  *
- *   - An unpinned CID that should be pinned here is compared with Kubo.
- *   - If the list omits commands since the previous poll, a deferred round (round_defer) compares
- *     all pins, unless this peer's own calls account for all new commands.
+ *   - If a command has unpinned a CID that should be pinned here, the tracker checks whether Kubo
+ *     still has that pin.
+ *   - If the list omits commands since the previous poll, an unpin may have been missed. A round,
+ *     which compares all pins with Kubo, is then scheduled (round_defer), unless this peer's own
+ *     calls account for all new commands.
  *   - If the numbers start again, or belong to other commands, Kubo was restarted between two
  *     polls.
  */
@@ -33,7 +35,9 @@ struct command_watch {
 	char last_started[40];  /* The start time of the last command in the current answer. */
 	/* The number of the first listed unpin that is still running, or UINT64_MAX if none is. */
 	uint64_t unfinished;
-	bool renumbered; /* In the current answer, @poll_id belongs to a different command. */
+	/* In the current answer, @poll_id belongs to another command than the previous poll, which
+	 * shows that Kubo was restarted. */
+	bool renumbered;
 
 	int64_t restarted_ms; /* The monotonic time at which a restart was last detected, or 0. */
 	unsigned restarts;    /* How many restarts of Kubo were detected in quick succession. */

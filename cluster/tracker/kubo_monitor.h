@@ -9,14 +9,16 @@
  * because it does not answer requests for pins.
  *
  * If Kubo is unavailable, the pins of unanswered calls are queued again, and all pins stay queued.
- * Only the ID is requested, at growing intervals. When Kubo returns, a round compares all pins with
- * it. Unpins and pins of rank 0 resume at once; other pins wait for that round.
+ * Only the ID is requested, at growing intervals. When Kubo returns, the tracker compares all pins
+ * with it, which is called a round. Unpins, and pins that were requested on this peer (rank 0),
+ * resume at once; other pins wait for that round.
  *
  * Kubo also collects garbage by itself when its disk is nearly full. It first waits for the running
- * pin/add requests, and answers no others until the collection ends. So while a pin is stalled, the
- * monitor makes a call each second that needs the same lock in Kubo. If that call takes two
- * seconds, the tracker assumes a collection: it cancels the stalled pins, which would block the
- * collection, and pauses the queue until the call ends. The cancelled pins then start again.
+ * pin/add requests, and answers no others until the collection ends. So while a pin is stalled
+ * (makes no progress), the monitor makes a call each second that needs the same lock in Kubo. If
+ * that call takes two seconds, the tracker assumes a collection: it cancels the stalled pins, which
+ * would block the collection, and pauses the queue until the call ends. The cancelled pins then
+ * start again.
  */
 #pragma once
 
@@ -70,7 +72,8 @@ bool kubo_monitor_is_connection_error(int status);
  * before the function returns. */
 void kubo_monitor_suspect(struct tracker *tracker);
 
-/* Treats a restart of Kubo that no call has noticed as a short outage, so that a round follows. */
+/* Reports that Kubo has restarted so quickly that no call has failed. The monitor treats this as a
+ * short outage, so that all pins are compared with Kubo. */
 void kubo_monitor_note_restart(struct tracker *tracker);
 
 /* Requests the size of Kubo's repository, unless such a request is running. */
@@ -80,8 +83,10 @@ void kubo_monitor_refresh_repo(struct tracker *tracker);
  * @has_own_gc says that the tracker itself runs a collection, which needs no detection. */
 void kubo_monitor_probe_lock(struct tracker *tracker, bool has_own_gc);
 
-/* Records that a round has verified the pinned pins, for tracker_kubo.compared. */
+/* Sets tracker_kubo.compared: a round has checked all pins with the status `pinned` against
+ * Kubo. */
 void kubo_monitor_set_compared(struct tracker *tracker);
 
-/* Records how many bytes of Kubo's limit do not fit on its disk, for tracker_kubo.beyond_disk. */
+/* Sets tracker_kubo.beyond_disk: the part of the repository's size limit, in bytes, that pins
+ * cannot use because the disk fills up first. */
 void kubo_monitor_set_beyond_disk(struct tracker *tracker, uint64_t bytes);

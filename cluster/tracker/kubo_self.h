@@ -15,8 +15,8 @@
 void kubo_self_peer(const struct tracker_kubo *kubo, struct peerid *ret);
 
 /* Sets *ret to an array of Kubo's addresses, which the caller frees, and *ret_n to their number. If
- * there are more than @max, selects @max of them: public addresses first, then one address per IP
- * in rotation. @reachable_only omits addresses that other hosts cannot reach. Returns 0 or
- * -ENOMEM. */
+ * there are more than @max, selects @max of them: public addresses first, then one address of each
+ * IP, then a second one of each, and so on. @reachable_only omits addresses that other hosts cannot
+ * reach. Returns 0 or -ENOMEM. */
 int kubo_self_addresses(const struct tracker_kubo *kubo, bool reachable_only, size_t max,
 			struct multiaddr **ret, size_t *ret_n);

@@ -24,11 +24,13 @@
  *
  * A lane has a number of slots, and normally runs one call per slot. A call is *stalled* after a
  * second without progress, or after ten if it has received content. A lane with a stalled call can
- * run eight calls per slot, but starts no more once one call per slot makes progress. The number of
- * slots is concurrent_pins at first. It is halved when a pin/ls or pin/rm times out, or when a
- * pin/ls takes over a second and four times as long as usual; at most once a second, since
- * concurrent calls fail for the same reason. Each successful pin/add, pin/update or pin/rm adds one
- * slot, up to concurrent_pins.
+ * run up to eight calls per slot, but starts no more while it has as many calls that make progress
+ * as it has slots.
+ *
+ * The number of slots is concurrent_pins at first. It is halved when a pin/ls or pin/rm times out,
+ * or when a pin/ls takes over a second and four times as long as usual. This happens at most once a
+ * second, since concurrent calls fail for the same reason. Each successful pin/add, pin/update or
+ * pin/rm adds one slot, up to concurrent_pins.
  */
 #pragma once
 
@@ -36,10 +38,14 @@
 #include "util/list.h"
 
 enum op_kind {
-	OP_PIN,   /* Pins a queued or failed pin, or finds that it needs nothing of this Kubo. */
+	/* Pins a queued or failed pin, or finds that this Kubo need not pin it, for example because
+	 * it is allocated to other peers. */
+	OP_PIN,
 	OP_CHECK, /* Checks that Kubo still has a pin with the status `pinned`. */
-	OP_KEEP,  /* Checks that Kubo still has a kept copy, and pins the copy again if not. */
-	OP_UNPIN  /* Unpins the CID of an entry in the list of unpins. */
+	/* Checks that Kubo still has a kept copy, and pins it again if not. A kept copy is content
+	 * that has moved to other peers, and stays here until they have it. */
+	OP_KEEP,
+	OP_UNPIN /* Unpins the CID of an entry in the list of unpins. */
 };
 
 /* The life cycle of an operation; ops.c has the table of transitions. In the four *running* states,
@@ -51,7 +57,8 @@ enum op_state {
 	OP_PINNING,    /* Kubo fetches and pins the content. */
 	OP_UNPINNING,  /* Kubo removes its pin. */
 	OP_UNANSWERED, /* A call got no answer; the result depends on whether Kubo is available. */
-	OP_FINISHED,   /* The result waits for the next batch. */
+	/* The result waits for the next batch of writes to the store. */
+	OP_FINISHED,
 	OP_COMMITTING, /* The result is in a batch, so the writer's thread uses the operation. */
 	OP_DONE,       /* The operation is in no list, and is about to be freed. */
 	OP_STATE_NR
@@ -89,13 +96,16 @@ enum fetch_limit {
 /* The disk space accounting of one attempt to pin, which repo_space.c maintains. */
 struct op_room {
 	enum fetch_limit limit;
-	/* A hash of the CID or, for a version of files/, of the pin's name. The current version of
-	 * a folder has one key, and its earlier versions share another. */
+	/* The key under which repo_space.c remembers that the content did not fit. It is a hash of
+	 * the CID or, for a version of files/, of the pin's name. The current version of a folder
+	 * has one key, and its earlier versions share another. */
 	uint64_t key;
-	uint64_t size;          /* The size of the content in bytes, or 0 if it is unknown. */
-	uint64_t offered;       /* The bytes that were free for pins when the fetch began. */
-	uint64_t repo_size;     /* The size of Kubo's repository in bytes when the fetch began. */
-	uint64_t user_requests; /* The value of repo_space.user_requests when the fetch began. */
+	uint64_t size;      /* The size of the content in bytes, or 0 if it is unknown. */
+	uint64_t offered;   /* The bytes that were free for pins when the fetch began. */
+	uint64_t repo_size; /* The size of Kubo's repository in bytes when the fetch began. */
+	/* How often users had asked for space (repo_space.user_requests) when the fetch began. A
+	 * change shows that they may have used some of the space. */
+	uint64_t user_requests;
 };
 
 struct op {
@@ -108,10 +118,11 @@ struct op {
 	enum want want;
 	/* The CID in the pin's option pin_update; undefined if the option is not used. */
 	struct cid update;
-	uint32_t attempts;   /* The number of failed attempts, for OP_PIN and OP_KEEP. */
-	bool is_retry;       /* The stored status is pin_error, and stays so during the attempt. */
-	bool is_made_here;   /* This peer wrote this version of files/, so Kubo has its blocks. */
-	bool is_direct_copy; /* The kept copy of an OP_KEEP is a direct pin. */
+	uint32_t attempts; /* The number of failed attempts, for OP_PIN and OP_KEEP. */
+	bool is_retry;     /* The stored status is pin_error, and stays so during the attempt. */
+	bool is_made_here; /* This peer wrote this version of files/, so Kubo has its blocks. */
+	/* The copy that an OP_KEEP checks is a direct pin, not a recursive one. */
+	bool is_direct_copy;
 	/* The CID of an OP_UNPIN is in the pinset again, so its pin is queued after the unpin. */
 	bool requeues_pin;
 
@@ -205,13 +216,15 @@ void ops_end_unanswered(struct tracker *tracker, bool available);
 void op_reset_stall_clock(struct op *op);
 
 /* Records a progress report of Kubo for the operation @arg; @nodes is ignored. When content begins
- * to arrive, the operation moves to the first lane. Unless its limit is FETCH_REFUSED, it is then
- * restarted in two cases: if it is a retry, so that users no longer see the old error, or if more
- * than two calls per slot are receiving content. */
+ * to arrive, the operation moves to the first lane. It is then restarted in two cases: if it is a
+ * retry, so that users no longer see the old error, or if more than two calls per slot are
+ * receiving content. An operation that may not fetch for lack of space (FETCH_REFUSED) is not
+ * restarted. */
 void op_on_progress(void *arg, uint64_t nodes);
 
 /* Returns whether the call of @op is stalled, as defined at the top of this file. Outside
- * OP_PINNING, the threshold is at least four times tracker_ops.usual_ms. */
+ * OP_PINNING, the threshold is at least four times the usual duration of a pin/ls call
+ * (tracker_ops.usual_ms). */
 bool op_is_stalled(const struct op *op);
 
 /* Returns whether @op is stalled in the state OP_PINNING, and is not being interrupted. */

@@ -8,7 +8,7 @@
  * such a pin stays until the pin has allocations. A copy is checked when it becomes a kept copy,
  * and again when another user of the same Kubo may have unpinned it. If Kubo has lost the pin but
  * still has the content, the check pins the CID again. If the content is not found, the copy is
- * released. A check that was preempted by other pins is repeated.
+ * released: this peer gives it up. A check that was cancelled to let other pins run is repeated.
  *
  * The module keeps nothing in memory. Functions that take a writable transaction run on the
  * writer's thread, and return 0 or an error of the store. Any thread may call the other functions.
@@ -19,7 +19,8 @@
 #include "store/pinset.h"
 #include "util/timer.h"
 
-/* The maximum number of pins that one batch of retries, or of a round, changes. */
+/* The maximum number of pins whose state one write to the store changes, when retries are queued or
+ * the pinset is compared with Kubo. */
 #define TRACKER_PAGE 500
 /* The delay in seconds between the first failure of a pin and its retry. */
 #define TRACKER_RETRY_MIN_S (timer_ms("pin_retry", 10000) / 1000)
@@ -110,8 +111,9 @@ bool pin_state_is_kept(const struct status_row *row);
 int pin_state_set_elsewhere(struct store_txn *txn, uint64_t serial, const struct cid *cid,
 			    enum want want, const struct status_row *old);
 
-/* Requests a new check of a kept copy that Kubo may have lost, or that an older release of pinfs
- * stored as PIN_STATE_REMOTE with the flag `held`. Does nothing if the pin has no such copy. */
+/* Requests a new check of a kept copy that Kubo may have lost. Also converts a kept copy from the
+ * format of older releases of pinfs, which is PIN_STATE_REMOTE with the flag `held`. Does nothing
+ * if the pin has no such copy. */
 int pin_state_mark_unchecked(struct store_txn *txn, uint64_t serial);
 
 /* Stores the @result of a check of the kept copy with the status @old. STATUS_PINNED confirms the

@@ -1,9 +1,10 @@
 /*
  * Chooses the next operations from the queue in the store, and queues retries. Call the functions
  * on the loop's thread. The *rank* of a pin is its priority, with 0 as the highest
- * (store/status.h). While the lanes of ops.h have free slots, the queue starts, in this order:
+ * (store/status.h). Operations run in *lanes*, which are groups with separate concurrency limits
+ * (ops.h). While these limits allow, the queue starts, in this order:
  *
- *   - Unpins, and checks of kept copies.
+ *   - Unpins, and checks of kept copies (content that stays here until its new holders have it).
  *   - First attempts of pins, alternating between the newest and the oldest: pins that were
  *     requested on this peer (rank 0), then pins from an import or another member (rank 1). The
  *     latter wait until a round has compared the pinset with Kubo, which may have most of them
@@ -16,14 +17,15 @@
  * Only CIDs in the list of unpins are unpinned: 0.5 s after the removal, unless they have been
  * pinned again. While this peer lacks changes of other members, which can have pinned them again,
  * unpins wait for up to 10 minutes. An unpin also waits while a queued or failed pin names the CID
- * in its option pin_update, because that pin may reuse most of the blocks. Unpins with
- * UNPIN_RELEASED_NS do not wait for such a pin.
+ * in its option pin_update, because that pin may reuse most of the blocks. Unpins of content that a
+ * user has explicitly released (UNPIN_RELEASED_NS) do not wait for such a pin.
  */
 #pragma once
 
 #include "cluster/tracker/pin_state.h"
 
-/* An incremental scan of the queued and failed pins for the CIDs in their option pin_update. */
+/* An incremental scan of the queued and failed pins for the CIDs in their option pin_update. The
+ * unpins of these CIDs have to wait. */
 struct update_scan {
 	struct buf found; /* The hashes (uint64_t) of the CIDs that the running scan has found. */
 	unsigned list;    /* The list being scanned: 0 for queued pins, 1 for failed pins. */
@@ -38,10 +40,11 @@ struct update_scan {
 struct tracker_queue {
 	/* The next first attempt takes the oldest queued pin, rather than the newest. */
 	bool oldest_next;
-	/* The cursors of the local lane in the queued pins of rank 0 and rank 1. */
+	/* The cursors of the search for pins whose root block Kubo has already: [0] in the queued
+	 * pins of rank 0, and [1] in those of rank 1. */
 	struct status_place local[2];
-	/* The cursors of the later lane: [0] in the queued and [1] in the failed pins of rank 2;
-	 * [2] and [3] likewise for rank 3. */
+	/* The cursors of the search for retries: [0] in the queued and [1] in the failed pins of
+	 * rank 2; [2] and [3] likewise for rank 3. */
 	struct status_place retries[4];
 	uint64_t checked_after; /* The cursor in the unchecked copies: the last serial visited. */
 	uint64_t unpin_after;   /* The cursor in the unpins: the last sequence number visited. */

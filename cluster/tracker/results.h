@@ -24,7 +24,9 @@ struct pinned_batch {
 
 /* A group of operations whose results one batch commits. */
 struct result_group {
-	struct pinned_batch save; /* The batch. The group `others` uses only save.batch. */
+	/* The batch that commits the results. tracker_results.others needs no sync of Kubo's disk,
+	 * so it uses only save.batch. */
+	struct pinned_batch save;
 	struct tracker *tracker;
 	struct list ops; /* The operations of the group, all in the state OP_COMMITTING. */
 	bool busy;       /* The batch is submitted, so no operation can join the group. */
@@ -41,7 +43,9 @@ struct tracker_results {
 	uv_work_t sync;     /* Syncs Kubo's disk on a thread of libuv's pool. */
 	/* Identifies the repository to sync. While a sync runs, only its thread uses this field. */
 	struct kubo_sync sync_target;
-	bool target_is_stale; /* Kubo has become available since @sync_target was set. */
+	/* Kubo has become available since @sync_target was set, so its repository may have
+	 * moved. */
+	bool target_is_stale;
 };
 
 /* Initializes the empty groups and lists. */

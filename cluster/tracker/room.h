@@ -6,8 +6,10 @@
  * Datastore.StorageMax, or when the free space of the disk falls to the *reserve*. Reads and writes
  * by users of this peer may continue until the free space falls to the *floor*, which is lower, so
  * that a peer which is full of pins can still be used. Garbage is collected shortly before these
- * limits. In other repositories, only pins whose size exceeds the repository's size plus the free
- * space are stopped at the reserve, and nothing is collected.
+ * limits.
+ *
+ * In other repositories, pinfs collects no garbage, and limits only pins that seem too large for
+ * the disk: those larger than the repository plus the free space. They are stopped at the reserve.
  */
 #pragma once
 
@@ -43,8 +45,9 @@ uint64_t room_reserve(const struct room *room);
 uint64_t room_floor(const struct room *room);
 
 /* Returns the monotonic time from which garbage should be collected, or INT64_MAX if there is no
- * need or no garbage. @is_wanted says that a pin or a user lacks space. Each collection needs new
- * growth or a new unpin, so collections cannot repeat without end. */
+ * need or no garbage. @is_wanted says that a pin or a user lacks space. A collection is only due if
+ * the repository has grown, or something was unpinned, since the last one, so collections cannot
+ * repeat without end. */
 int64_t room_collect_ms(const struct room *room, bool is_wanted);
 
 /* An estimate of the space that a pin needs, from attempts that were stopped for lack of space. */
@@ -60,10 +63,10 @@ enum room_verdict {
 	ROOM_NONE,    /* Nothing may be fetched for the pin. */
 };
 
-/* Decides whether Kubo may fetch a pin of @size bytes (0 if unknown). The size alone refuses no
- * pin, because it counts equal blocks several times, and includes blocks that Kubo has already.
- * @miss is the estimate for this pin, or for another version of its folder; pass a zeroed estimate,
- * not NULL, if there is none. */
+/* Decides whether Kubo may fetch a pin of @size bytes (0 if unknown). A pin is never refused for
+ * its size alone, because the size counts equal blocks several times, and includes blocks that Kubo
+ * has already. @miss is the estimate for this pin, or for another version of its folder; pass a
+ * zeroed estimate, not NULL, if there is none. */
 enum room_verdict room_admit(const struct room *room, uint64_t size, const struct room_miss *miss);
 
 /* Updates the estimate @miss after an attempt to pin @size bytes was stopped. @offered bytes were
@@ -71,6 +74,6 @@ enum room_verdict room_admit(const struct room *room, uint64_t size, const struc
  * until it reaches @offered. room_admit then refuses the pin until more space is free. */
 void room_note_miss(struct room_miss *miss, uint64_t size, uint64_t offered, uint64_t taken);
 
-/* Returns the free bytes that are required to retry content which did not fit into
- * @exceeded bytes. */
+/* Returns how many bytes must be free to retry content that did not fit into @exceeded bytes: that
+ * amount plus a margin, or 0 if @exceeded is 0. */
 uint64_t room_needed(uint64_t exceeded);

@@ -4,9 +4,10 @@
  * every pin_recover_interval; never two at a time. round.c lists the steps. Call the functions on
  * the loop's thread.
  *
- * An *epoch* is a period in which neither Kubo's availability nor the store's generation of the
- * pinset (store/store.h) changes. A round counts for round_has_surveyed and tracker_kubo.compared
- * only in the epoch in which it began.
+ * A new *epoch* begins when Kubo becomes available or unavailable, and when the whole pinset is
+ * replaced, which changes its *generation* number (store/store.h). This makes earlier comparisons
+ * obsolete. So a round counts for round_has_surveyed and tracker_kubo.compared only in the epoch in
+ * which it began.
  */
 #pragma once
 
@@ -25,9 +26,12 @@ struct tracker_rounds {
 	bool repeats;      /* Another round is to follow the running one. */
 	bool is_deferred;  /* round_defer has requested a round that has not started yet. */
 	bool next_retries; /* The next round also retries all failed pins and unpins. */
-	bool next_adapts;  /* The next round also adapts the stored states to tracker.no_copies. */
-	/* Since the start, a round has converted the kept copies that older releases of pinfs
-	 * stored (see pin_state_mark_unchecked). */
+	/* The next round also adapts the stored states to whether this peer holds copies
+	 * (round_adapt_next). */
+	bool next_adapts;
+	/* Since the start, a round has converted the statuses in which older releases of pinfs
+	 * recorded that Kubo keeps a copy of a pin that has moved to other peers (see
+	 * pin_state_mark_unchecked). */
 	bool old_kept_found;
 
 	uint64_t generation;     /* The store's generation of the pinset, as last seen. */
@@ -56,7 +60,9 @@ void round_defer(struct tracker *tracker);
  * pause grows with the duration of a round, so that large pinsets cost little. */
 void round_start_deferred(struct tracker *tracker);
 
-/* Makes the next round queue the pins whose stored state does not fit tracker.no_copies. */
+/* Makes the next round queue the pins whose stored state does not fit tracker.no_copies, the
+ * setting that this peer holds no copies. For example, a pin for all peers must change from
+ * `pinned` to `remote` when it is turned on. */
 void round_adapt_next(struct tracker *tracker);
 
 /* Records the store's @generation of the pinset. A different generation begins a new epoch. */
@@ -67,5 +73,6 @@ void round_note_generation(struct tracker *tracker, uint64_t generation);
 void round_note_pinned(struct tracker *tracker, enum want want, const struct cid *cid);
 
 /* Returns whether a round of the current epoch has listed Kubo's pins, or has failed although Kubo
- * is available. Until then, only pins with the highest priority (rank 0) start. */
+ * is available. Until then, only pins with the highest priority (rank 0) start, because Kubo may
+ * have most of the others already. */
 bool round_has_surveyed(const struct tracker *tracker);

@@ -24,7 +24,7 @@
  *   serial     the number that identifies a pin in this peer's store
  *   operation  one attempt to pin, check or unpin a CID (ops.h has its states)
  *   round      one comparison of the whole pinset with the pins that Kubo has
- *   held       Kubo has pinned the CID for an earlier value of its pin, such as other allocations
+ *   held       Kubo still pins the CID from before its pin changed, as by a move to other peers
  *   kept       a held copy that stays until the peers that the pin is allocated to have the content
  *   released   a kept copy that is no longer needed, and is unpinned
  *   uploading  Kubo pins the CID for a client that adds content (POST /add), until the pinset
@@ -55,7 +55,8 @@
 #include "store/store.h"
 #include "types/peerid.h"
 
-/* The longest time that an unpin waits while this peer lacks changes of other members. */
+/* The longest time that an unpin waits while this peer lacks changes of other members. These
+ * changes may pin the CID again. */
 #define TRACKER_BEHIND_MS (10 * 60 * 1000)
 
 /* The maximum number of concurrent calls that connect Kubo to the origins of pins. Each call can
@@ -83,8 +84,8 @@ struct tracker_events {
 	bool (*is_uploading)(void *arg, const struct cid *cid);
 	/* Returns whether this peer lacks changes of other members. Unpins then wait, because these
 	 * changes may pin their CIDs again. @started is true for an unpin that was queued before
-	 * the tracker started. This peer then also counts as behind if it has not heard from the
-	 * other members since its start. */
+	 * the tracker started. For such an unpin, the callback also returns true if this peer has
+	 * not heard from the other members since its start. */
 	bool (*is_behind)(void *arg, bool started);
 	/* Returns whether Kubo is in a private IPFS network. */
 	bool (*is_private)(void *arg);
@@ -101,7 +102,7 @@ struct tracker_options {
 	 * retries, a value below 1 s, including 0, counts as 1 s. */
 	int64_t pin_recover_interval_ms;
 	struct peerid self; /* The ID of this peer. */
-	/* The initial value of the setting that tracker_set_no_copies changes. */
+	/* Whether this peer holds no copies of pins at first; see tracker_set_no_copies. */
 	bool no_copies;
 	struct tracker_events events;
 };
@@ -128,9 +129,9 @@ void tracker_pin_del(struct tracker *tracker, const struct cid *cid, uint64_t se
 /* Tells the tracker that any pin may have changed, as by an import. Call it after the commit. */
 void tracker_pinset_replaced(struct tracker *tracker);
 
-/* Sets whether this peer holds no copies. With @no_copies, pins for all peers count as allocated to
- * other peers. A change requests a round that adapts the stored statuses. After the first call, the
- * next round adapts them even if the value is unchanged. */
+/* Sets whether this peer holds no copies. With @no_copies, pins that are replicated on all peers
+ * count as allocated to other peers. A change requests a round that adapts the stored statuses.
+ * After the first call, the next round adapts them even if the value is unchanged. */
 void tracker_set_no_copies(struct tracker *tracker, bool no_copies);
 
 /* A batch of changes to the store that can give the tracker work, such as unpins. The caller embeds
@@ -184,9 +185,9 @@ const char *tracker_unpin_refusal(const struct tracker *tracker);
 void tracker_round(struct tracker *tracker);
 
 /* Puts the pin of @cid at the front of the queue, or retries a failed unpin of @cid. A pin with the
- * status `pinned` is compared with Kubo instead. If a call for the pin is running, the call
- * continues, and the pin is queued only if its stored status is an error, so that users see
- * `pinning` instead of that error. */
+ * status `pinned` is compared with Kubo instead. A running call to Kubo for the pin is not
+ * interrupted. In that case, only a stored error status is reset to queued, so that users see
+ * `pinning` instead of the error. */
 void tracker_recover(struct tracker *tracker, const struct cid *cid);
 
 /* A request to retry pins, with a completion callback. The caller embeds it, zeroes it before the
@@ -219,7 +220,8 @@ int tracker_recover_all(struct tracker *tracker, struct tracker_recovery *recove
 
 /* Whether this peer's Kubo still has a copy of a pin that is allocated to other peers. */
 enum kept_state {
-	KEPT_NEVER,     /* Kubo has not pinned the CID since the pin last changed. */
+	/* There is no copy: Kubo has not pinned the CID since the pin last changed. */
+	KEPT_NEVER,
 	KEPT_UNCHECKED, /* The copy is kept, unless a check shows that Kubo does not have it. */
 	KEPT_COMPLETE,  /* A check has shown that Kubo has the copy. */
 	KEPT_RELEASED,  /* The copy is no longer needed, or was incomplete, and is unpinned. */

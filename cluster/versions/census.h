@@ -1,6 +1,11 @@
 /*
  * A census is a snapshot of the folders of files/ that need attention: those with several present
- * pins, and those with conflict copies. versions.h defines the terms.
+ * pins, and those with conflict copies.
+ *
+ * Each version of a folder is a pin, which is "present" until it is replaced or removed. A
+ * "stamped" pin has a lineage: a version vector with an entry for each writer, which is an ID under
+ * which one peer makes versions. A "head" is a present stamped pin that is not superseded by
+ * another pin with all of its edits. versions.h has the full definitions.
  *
  * Private to cluster/versions/. Any thread may take a census, and owns it until census_deinit.
  */
@@ -20,18 +25,22 @@ struct census_pin {
 	/* If the pin has no stamps, its lineage has only the CID and the name. */
 	struct lineage lineage;
 	int64_t timestamp;
-	/* A copy of version_info.untimed: the Unix time of the pin from which the folder descends,
-	 * or 0. */
+	/* A copy of version_info.untimed, the Unix time that files/ shows for entries without an
+	 * mtime. It is the time of the pin from which the folder descends, or 0. */
 	int64_t untimed;
-	bool is_version; /* files/ has made the pin, or an import has stamped it */
-	/* The pin has pin_update, as the new versions of Go peers and earlier releases do. */
+	/* The pin was made by writing to files/, or an import has given it a lineage. */
+	bool is_version;
+	/* The pin has the option pin_update. ipfs-cluster-service and earlier releases of pinfs set
+	 * it on a pin that is a new version of another one. */
 	bool is_update;
-	bool suffixed; /* the pin stays listed as NAME~CID (version_info.h) */
-	/* Whether this peer is a holder of the pin, and whether it has all of the content. */
+	/* files/ keeps listing the pin as NAME~CID, because NAME was removed (version_info.h). */
+	bool suffixed;
+	/* Whether this peer should hold a copy of the pin, and whether it has all of the
+	 * content. */
 	bool is_allocated, is_complete;
 
 	const struct census_pin *successor; /* The head that supersedes this pin, or NULL. */
-	/* The split of the pin's folder, or NULL if the folder has no other present pin. */
+	/* The group of all present pins of this pin's folder, or NULL if it is the only one. */
 	struct split *split;
 	/* The monotonic time since which the pin has been one of several unmerged heads, or 0 if it
 	 * is not. splits.c sets it. */
@@ -44,8 +53,8 @@ struct split_progress {
 	int64_t since_ms; /* when the split began, or when the last merge arrived */
 	int64_t retry_ms; /* earliest time for the next attempt */
 	int64_t pause_ms; /* current backoff between attempts */
-	/* The number of the first census that is sure to include the result of the last attempt.
-	 * The next attempt waits for that census. */
+	/* splits.c numbers its censuses. This is the number of the first census that is sure to
+	 * include the result of the last attempt. The next attempt waits for that census. */
 	uint64_t first_pass;
 	struct err error; /* why the last attempt failed */
 };
@@ -63,7 +72,8 @@ struct split {
 	/* A hash that changes when the heads change, or when this peer has finished fetching
 	 * one. */
 	uint64_t state;
-	/* The number of live holders whose turn to merge comes before this peer's. */
+	/* The live members that should hold a copy of a head take turns in trying to merge. This is
+	 * the number of those whose turn comes before this peer's. */
 	unsigned rank;
 	struct split_progress progress;
 };
@@ -78,9 +88,10 @@ struct census {
 	struct census_pin **by_split; /* the array into which each split.pins points */
 };
 
-/* Reads the pins and finds the splits of @census, in which only the index is set. @is_in_step says
- * that this peer has all announced changes (see heads_find). Returns 0 or a negative errno. The
- * caller calls census_deinit in either case. */
+/* Fills @census with its pins and splits. The caller has set census->index and zeroed the rest.
+ * @is_in_step says that this peer has received all changes of the pinset that other peers have
+ * announced (see heads_find). Returns 0 or a negative errno. The caller calls census_deinit in
+ * either case. */
 int census_take(struct census *census, struct cluster *cluster,
 		const struct candidates_view *members, bool is_in_step);
 
@@ -93,7 +104,7 @@ struct census_pin *census_find_pin(const struct census *census, uint64_t serial)
 /* Returns the split in which a pin has @writer in its lineage, or NULL if there is none. */
 struct split *census_find_split(const struct census *census, uint64_t writer);
 
-/* Returns the smallest writer in @lineage whose kind is not WRITER_MERGE, or 0. This writer serves
- * as the ID of the folder. If the folder is joined with another one, the writer stays in its
- * lineage, but may no longer be the smallest. */
+/* Returns the smallest writer in @lineage that does not stand for merges (WRITER_MERGE), or 0. This
+ * writer serves as the ID of the folder. If the folder is joined with another one, the writer stays
+ * in its lineage, but may no longer be the smallest. */
 uint64_t census_writer_of(const struct lineage *lineage);

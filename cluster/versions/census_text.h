@@ -1,5 +1,8 @@
 /*
- * Renders a census (census.h) for users: status/conflicts, and lines of events and health/problems.
+ * Renders a census for users: status/conflicts, and lines of events and health/problems. A census
+ * (census.h) lists the folders of files/ that have unmerged versions or conflict copies. A conflict
+ * copy is a file that a merge keeps under another name, because two edits conflict.
+ *
  * Private to cluster/versions/. The module has no state. Any thread may call it.
  */
 #pragma once
@@ -14,8 +17,8 @@ int census_list_conflicts(const struct census *census, struct buf *out);
  * if some folder has more conflict copies than its pin lists, or a negative errno. */
 int census_conflict_paths(const struct census *census, struct buf *out);
 
-/* Writes an event for each conflict copy that @census lists and @old does not. Pins with a serial
- * below @first_serial are left out. */
+/* Writes an event for each conflict copy that @census lists and the previous census @old does not.
+ * Skips pins that the store got before the one with the serial number @first_serial. */
 void census_announce_conflicts(struct cluster *cluster, const struct census *old,
 			       const struct census *census, uint64_t first_serial);
 

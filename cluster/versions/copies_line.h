@@ -21,8 +21,8 @@ struct copies_line {
 	int32_t copies; /* at least 1, or COPIES_ALL */
 	/* A name in files/, or "" if the line sets the default for new folders. */
 	char name[NAME_FOLDER_MAX + 1];
-	/* The folder has changes that are not stored yet, so it may have no pin. The caller sets
-	 * this after parsing. */
+	/* The folder has local changes that are not safely stored in the cluster yet. It may be
+	 * new, so it is no error if it has no pin. The caller sets this after parsing. */
 	bool is_unstored;
 };
 

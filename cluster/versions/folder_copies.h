@@ -2,13 +2,14 @@
  * Applies the numbers of copies that users write to status/copies.
  *
  * The number for a folder is stored in the replication factors of its pin, and later versions
- * inherit it. But a folder may have no pin yet, and a concurrent version of another member, or a
- * merge with it, can have the former number. So this peer remembers each command for a while, and
- * repeats it if the setting of the present version is older (version_info_copies_time).
+ * inherit it. But a folder may have no pin yet. Also, a version that another member stores at the
+ * same time, or a merge with it, can bring the former number back. So this peer remembers each
+ * written line, called a command, for a while. It applies the command again if the number of the
+ * folder's current version was set before the command (version_info_copies_time).
  *
- * The default for new folders is the latest one that was set on any member. Each ping repeats it.
- * The cluster owns the commands and the default, which are saved in the file `copies` in the data
- * folder.
+ * The default for new folders is the latest one that was set on any member. Members send it to each
+ * other in their periodic pings. The cluster owns the commands and the default, which are saved in
+ * the file `copies` in the data folder.
  */
 #pragma once
 
@@ -31,9 +32,10 @@ int32_t folder_copies_default(struct cluster *cluster);
 
 /* ---- private to cluster/ ---- */
 
-/* Gives @item, the first pin of a new folder, the number of copies that was set for its name or as
- * the default, if any, and allocates it. Runs in change_plan.fill. Returns 0, -ENOSPC if no peer
- * can hold a copy, or -ENOMEM. */
+/* Sets the replication factors of @item, the first pin of a new folder, and allocates peers to it.
+ * Uses the number of copies that was set for its name, or else the default for new folders, if any.
+ * Call it from the callback change_plan.fill (pins/change.h). Returns 0, -ENOSPC if no peer can
+ * hold a copy, or -ENOMEM. */
 int folder_copies_apply(struct cluster_request *rq, struct cluster_item *item, struct err *e);
 
 /* ---- private to cluster/; loop's thread ---- */
@@ -42,8 +44,8 @@ int folder_copies_apply(struct cluster_request *rq, struct cluster_item *item, s
  * -ENOMEM. */
 int folder_copies_new(struct cluster *cluster);
 
-/* Repeats the commands that a folder's present version lacks, and forgets obsolete ones. Called
- * each second. */
+/* Applies each remembered command again if the folder's current version does not reflect it, and
+ * forgets obsolete commands. Called each second. */
 void folder_copies_tick(struct cluster *cluster);
 
 /* Frees cluster.folder_copies, which may be NULL. */

@@ -1,7 +1,13 @@
 /*
- * Decides which of the present stamped pins are heads, which heads belong to one folder, and which
- * pins a change retires. A head is a pin that no other one supersedes; versions.h defines the other
- * terms. The functions are pure, so any thread may call them.
+ * Compares the versions of the folders in files/: decides which are heads, which heads belong to
+ * one folder, and which versions a change retires (turns into earlier versions).
+ *
+ * A version is a pin, which is "present" until it is retired. A "stamped" pin has a lineage: a
+ * version vector with an entry for each writer, which is an ID under which one peer makes versions.
+ * Pins that share a writer are "related". A "head" is a present stamped pin that is not superseded
+ * by another pin with all of its edits. versions.h has the full definitions.
+ *
+ * The functions are pure, so any thread may call them.
  * Source: docs/merging.md.
  */
 #pragma once
@@ -14,8 +20,8 @@
 /* The input and the result of heads_find for one present stamped pin. */
 struct head {
 	const struct lineage *lineage;
-	/* The pin has lost its name (version_info.suffixed), so it is not grouped with other heads
-	 * of that name. */
+	/* The pin's name was removed, and files/ lists the pin only as NAME~CID
+	 * (version_info.suffixed). So it is not grouped with other heads of that name. */
 	bool suffixed;
 
 	/* Result: the array index of a head that supersedes this pin, or the pin's own index if it
@@ -27,10 +33,11 @@ struct head {
 };
 
 /* Sets the successor and the folder of the @n @pins. Heads belong to one folder if they share a
- * writer, directly or through other heads. @is_in_step says that this peer has all announced
- * changes. In that case, heads with the same name are grouped too, unless they have a related head
- * or descend from a pin without stamps. Takes O(w log w) for w writers in all lineages, unless many
- * pins have the same last edit. Returns 0 or -ENOMEM. */
+ * writer, directly or through other heads. @is_in_step says that this peer has received all changes
+ * that other peers have announced. In that case, unrelated heads with the same name are grouped
+ * too, with two exceptions: a head that descends from a pin without stamps, and a head that has a
+ * related head, since merging these two can change the name. Takes O(w log w) for w writers in all
+ * lineages, unless many pins have the same last edit. Returns 0 or -ENOMEM. */
 int heads_find(struct head *pins, size_t n, bool is_in_step);
 
 /* Returns whether heads_find has found a pin that supersedes @pins[@i]. */
@@ -45,10 +52,14 @@ static inline bool heads_is_covered(const struct head *pins, size_t i)
 
 /* Whether a present pin is the base of a new version, the version that the user has edited. */
 enum heads_base {
-	HEADS_OTHER, /* The pin is not the base, or a base that is to stay. */
-	/* The pin is the base, and version_change.replaces is set. */
+	/* The pin is not the base, or it is the base but the new version does not replace it. */
+	HEADS_OTHER,
+	/* The pin is the base, and the new version replaces it (version_change.replaces). It still
+	 * stays present, to be merged, if it is related and has edits that the new version
+	 * lacks. */
 	HEADS_REPLACED,
-	/* The pin is the base, and version_change.abandons is set. */
+	/* The pin is the base, and is retired even if it has edits that the new version lacks
+	 * (version_change.abandons). */
 	HEADS_ABANDONED,
 };
 
@@ -58,7 +69,8 @@ bool heads_version_retires(const struct lineage *version, const struct lineage *
 			   enum heads_base base);
 
 /* Returns whether removing the version @base also retires @pin, another present pin with the same
- * name. */
+ * name. It does if @base has all edits of @pin, because the name would otherwise reappear with
+ * older content. */
 bool heads_removal_retires(const struct lineage *base, const struct lineage *pin);
 
 /* Collects the facts that decide whether a finished merge may still be published. Start with a

@@ -1,7 +1,8 @@
 /*
- * Decides whether this peer is a newcomer (cluster/members/newcomer.h), and takes the steps of
- * joining. A newcomer fetches the pins of the cluster, resolves their conflicts with its own pins
- * and unstored changes (own_names.h), and only then announces its own history.
+ * Decides whether this peer is a newcomer, a peer that joins the cluster of other peers
+ * (cluster/members/newcomer.h), and takes the steps of joining. A newcomer fetches the pins of the
+ * cluster, resolves their conflicts with its own pins and with its edits in files/ that are not
+ * stored yet (own_names.h), and only then announces the history of its own pinset.
  *
  * The cluster owns the state, which is saved in the file `membership` in the data folder.
  * Source: "Who joins whom" in docs/crdt.md.
@@ -21,7 +22,8 @@ struct cluster;
  * 0 or a negative errno. */
 int newcomer_renamed(struct cluster *cluster, struct buf *out);
 
-/* Prepares a @pin from NEWCOMER_PINS_FILE for its import, in the state NEWCOMER_JOINED. If the
+/* Prepares @pin for its import into the cluster that this peer has just joined (NEWCOMER_JOINED).
+ * The pin comes from NEWCOMER_PINS_FILE, the dump of the pins that this peer had before. If the
  * cluster has another folder of that name, the pin gets a free name, which newcomer_renamed then
  * reports. Reads the disk. Returns 1 if the pin is to be added, 0 if the cluster has its CID
  * already, or a negative errno. */
@@ -43,8 +45,8 @@ int newcomer_start(struct cluster *cluster);
 /* Allocates cluster.newcomer_steps, the state of this module. Returns 0 or -ENOMEM. */
 int newcomer_steps_new(struct cluster *cluster);
 
-/* Decides who joins whom once another peer is connected, and takes the next step of joining. Called
- * each second. */
+/* Once another peer is connected, decides which of the two joins the cluster of the other, and
+ * takes the next step of joining. Called each second. */
 void newcomer_steps_tick(struct cluster *cluster);
 
 /* Stops taking steps, and closes the module's timer. Called at shutdown. */

@@ -1,13 +1,15 @@
 /*
  * Resolves the conflicts between a newcomer's own pins and those of the cluster that it joins,
- * before the members learn of the own pins (newcomer_steps.h).
+ * before the members learn of the own pins (newcomer_steps.h). The newcomer is this peer, and its
+ * own pins are those that it had before joining.
  *
  * Invariants:
- *   - A pin that the cluster has stays as it is there, unless it is only an earlier version there
- *     and a present one here. So the cluster loses no pin, no name and no copy.
- *   - An own folder whose name the cluster has gets a free name, with its earlier versions and its
- *     unstored changes. The new names are on disk before any of them is used, so the steps can be
- *     repeated after a crash.
+ *   - If both sides have pinned a CID, the cluster's pin wins. The exception is a CID that is an
+ *     earlier version of a folder in the cluster, but a current version on the newcomer. So the
+ *     cluster loses no pin, no name and no copy.
+ *   - If the cluster already uses the name of a newcomer's folder, that folder gets a free name.
+ *     Its earlier versions, and its edits that are not stored yet, move with it. The new names are
+ *     on disk before any of them is used, so the steps can be repeated after a crash.
  *
  * Private to cluster/. The functions run on the loop's thread unless stated otherwise. The caller
  * owns the struct own_names.
@@ -41,13 +43,15 @@ int own_names_write(struct own_names *names, json_t *doc);
  * or -ENOMEM. */
 int own_names_read(struct own_names *names, const json_t *doc);
 
-/* Records that all pins stored so far are this peer's own. Returns false if that was recorded
- * before, or if the store cannot be read. */
+/* Records that all pins stored so far are this peer's own, so that they can be told from the
+ * cluster's pins that arrive later. Returns false if that was recorded before, or if the store
+ * cannot be read. */
 bool own_names_mark(struct own_names *names);
 
 /* Takes the next step of resolving the conflicts. The pins of the cluster must have arrived, and
- * files/ must be paused. Returns 0 when all steps are done, -EINPROGRESS if it has to be called
- * again, or another negative errno, after which it may be retried. */
+ * files/ must not be storing versions (newcomer_pauses_files). Returns 0 when all steps are done,
+ * -EINPROGRESS if it has to be called again, or another negative errno, after which it may be
+ * retried. */
 int own_names_fit(struct own_names *names, struct err *e);
 
 /* ---- any thread ---- */

@@ -1,7 +1,8 @@
 /*
  * Distinguishes the pins of a newcomer from those of the cluster that it joins, after both are in
  * one pinset, and chooses new names for conflicting folders. The two sides are called "own" (the
- * newcomer, which is this peer) and "theirs" (the cluster).
+ * newcomer, which is this peer) and "theirs" (the cluster). A "present" pin is a current version of
+ * a folder in files/, and an "earlier" one was replaced or removed.
  *
  * Private to cluster/versions/. The module has no state and does not write to the store, so any
  * thread may call it.
@@ -15,7 +16,8 @@
 
 struct cluster;
 
-/* The counters of the store, and the Unix time, when this peer first met another member. */
+/* The boundary between the newcomer's pins and those that came later: the counters of the store,
+ * and the Unix time, when this peer first met another member. */
 struct own_limits {
 	/* The next pin serial and the next CRDT block number. The newcomer's own pins and blocks
 	 * have lower numbers. Both are 0 in raft mode, where a newcomer begins without pins. */
@@ -53,7 +55,8 @@ struct pin *own_pins_choose(struct pin_sides *sides);
 /* A summary of the pins that the newcomer, or the cluster, has under one name. */
 struct name_side {
 	bool has_present, has_earlier;
-	/* files/ has made or replaced one of the pins, or has unstored changes under the name. */
+	/* The name was written to through files/: that has made or replaced one of the pins, or has
+	 * left changes that are not stored yet. */
 	bool is_of_files;
 };
 
@@ -79,14 +82,14 @@ int own_pins_find_name(const struct store_txn *txn, const char *shown, uint64_t 
 /* Writes the name under which files/ shows @pin. */
 void own_pins_shown_name(const struct pin *pin, char ret[NAME_FOLDER_MAX + 1]);
 
-/* Renames @pin to @shown, also in its lineage, as if the pin had always had that name. Returns 0 or
- * a negative errno. */
+/* Renames @pin to @shown, also in the version metadata that merges use (types/lineage.h), as if the
+ * pin had always had that name. Returns 0 or a negative errno. */
 int own_pins_rename(struct pin *pin, const char *shown);
 
 /* ---- pure functions ---- */
 
 /* Returns whether the two sides conflict over the name, so that the newcomer's pins must be
- * renamed. */
+ * renamed. For example, each side has created its own folder "photos" in files/. */
 bool own_pins_clash(const struct name_sides *sides);
 
 /* Writes a valid replacement for the name @shown, made with @host: "site.bob-pc", or for a file

@@ -1,7 +1,10 @@
 /*
- * An in-memory index of the present versions of files/, by writer and by name (versions.h defines
- * the terms). It has only a few numbers for each pin. After a change, only the changed pins and
- * those that share a key with them have to be read.
+ * An in-memory index of the present (not replaced or removed) versions of the folders in files/, by
+ * writer and by name. A writer is an ID under which one peer makes versions. Each version lists its
+ * writers in its lineage (version vector), and versions that share one belong to the same folder.
+ *
+ * The index has only a few numbers for each pin. After a change, only the changed pins and those
+ * that share a key with them have to be read.
  *
  * Private to cluster/versions/. An index is immutable, so any thread may read it. The caller owns
  * it until present_deinit.
@@ -17,14 +20,16 @@
 #include "types/version_info.h"
 #include "util/buf.h"
 
-/* Maximum number of pins of one name that are indexed although files/ has not made them. */
+/* Ordinary pins, for which present_is_version is false, are indexed if they have the same name as a
+ * version. This is the maximum number of such pins per name. */
 #define PRESENT_FOREIGN_MAX 16
 
 /* What the value of an index key means. */
 enum present_kind {
 	PRESENT_WRITER, /* The value is a writer in the pin's lineage. */
 	/* The value is the store's number for the pin's name. Only names that have a version of
-	 * files/ are indexed, and pins with version_info.suffixed are left out. */
+	 * files/ are indexed, and pins that stay listed as NAME~CID after the removal of their name
+	 * (version_info.suffixed) are left out. */
 	PRESENT_NAME,
 	PRESENT_CONFLICTS, /* The pin lists conflict copies. The value is 0. */
 };
@@ -43,8 +48,8 @@ struct present_index {
 	bool lacks_names; /* the store had not indexed all names, so an update is needed later */
 };
 
-/* Returns whether files/ has made @pin, or an import has stamped it. @info is the version_info of
- * the pin. */
+/* Returns whether @pin was made by writing to files/, or has got a lineage from an import. @info is
+ * the version_info of the pin. */
 bool present_is_version(const struct pin *pin, const struct version_info *info);
 
 /* Builds an updated copy of the index @old in @ret. @changed is an array of uint64_t with the

@@ -14,13 +14,13 @@
 #include "store/store.h"
 #include "types/version_info.h"
 
-/* The recent removals that one scan of the earlier versions has found. Start with a zeroed
- * struct. */
+/* The recent removals that one scan has found among the earlier versions: the pins that are
+ * retained for a while after their name was replaced or removed. Start with a zeroed struct. */
 struct removed_names {
 	int64_t *times; /* the Unix time of each of the @n removals */
 	size_t n;
-	/* The number of names that still exist. Counting stops when more would not change the
-	 * result. */
+	/* The number of names that still exist. Counting stops when further names could not change
+	 * whether removed_names_explain warns. */
 	size_t present;
 	char folder[256];  /* the name that was last looked up, as a cache key */
 	bool has_returned; /* @folder exists again */

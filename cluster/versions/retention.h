@@ -3,10 +3,15 @@
  * was retired, that is, replaced or removed. The functions depend only on their arguments and
  * change only the caller's pins, so any thread may call them.
  *
- * A retired version stays for fuse.versions_days if it was present at a full hour (such as 10:00),
- * if it is the last state of a removed name, if its age is uncertain, or, once per hour, if its
- * successor is smaller by more than a tenth. Other versions stay for an hour. So a file that has
- * been in a folder for an hour is always in a version that stays for versions_days.
+ * A retired version is also called an earlier version. It stays for fuse.versions_days if it was
+ * the current version at a full hour (such as 10:00), if it is the last state of a removed name, or
+ * if its age is uncertain. So does the first version in each hour whose successor is smaller by
+ * more than a tenth. Other versions stay for an hour. So a file that has been in a folder for an
+ * hour is always in a version that stays for versions_days.
+ *
+ * A member is "cut off" if it knows other members but gets no pings. "Unstored changes" are local
+ * edits that are not yet safe in the cluster; they can refer to blocks of retired versions. To
+ * "evict" a version is to end it early, in order to free space.
  *
  * Invariants, which retention_check_invariants checks for one change of a pin:
  *   1. An edit or a move gives no expiry to a pin that files/ did not make.
@@ -23,8 +28,8 @@
  *   7. No expiry is made later, unless unstored changes need the version.
  *   8. A version is evicted only if Kubo is short of space, the version has a retention period,
  *      and no unstored changes need it.
- * Since the other members may have left for good, 3 and 5 end after 30 days, or after a day for a
- * version whose period is an hour.
+ * The other members may have left for good. So a member follows the rules 3 and 5 for only 30 days,
+ * or for a day if the version's period is an hour, and then trusts its own clock.
  *
  * Source: "Earlier versions" in pinfs-tree(7); docs/decisions/0025.
  */
@@ -61,10 +66,12 @@ struct retention_clock {
 struct retention_edit {
 	uint64_t size; /* total bytes of the version's blocks; 0 if unknown */
 	int64_t age_s; /* time since the first change in the version */
-	/* The CID is pinned already, for example as an earlier version. That pin may have been
-	 * promised versions_days, so the new version never counts as short-lived. */
+	/* The CID is pinned already, for example because a user has brought an earlier version
+	 * back. That pin may be entitled to stay for versions_days, so the new version never gets
+	 * the short retention period of an hour. */
 	bool returns;
-	bool borrows; /* the version has content from another name */
+	/* Content came into the version from another top-level name, as by mv. */
+	bool borrows;
 	/* The name was removed and created again since the previous version. */
 	bool anew;
 	/* The Unix time that files/ shows for content without a modification time; 0 for the time
@@ -95,8 +102,8 @@ enum retention_action {
 	RETENTION_EXTEND,
 	/* Bring the expiry forward, in order to free space in Kubo. */
 	RETENTION_EVICT,
-	/* Unpin the version to free space. This replaces RETENTION_EVICT if the clock is not
-	 * confirmed. */
+	/* Unpin the version to free space. This is used instead of RETENTION_EVICT if the other
+	 * members have not confirmed this peer's clock, so that it may not set an expiry. */
 	RETENTION_REMOVE,
 };
 

@@ -1,9 +1,11 @@
 /*
- * Retires present pins, which makes them earlier versions, by adding items to a change request.
- * Also reads pins together with their version metadata. versions.h defines the terms.
+ * Retires versions of the folders in files/, by adding items to a change request. Retiring turns a
+ * present (current) version into an earlier version, which normally expires. Also reads pins
+ * together with their version metadata. A lineage is the version vector in that metadata.
+ * versions.h defines the other terms.
  *
- * Private to cluster/versions/. The functions run in change_plan.fill unless stated otherwise. The
- * request owns the added items.
+ * Private to cluster/versions/. The functions run in the callback change_plan.fill (pins/change.h)
+ * unless stated otherwise. The request owns the added items.
  */
 #pragma once
 
@@ -24,7 +26,8 @@
 struct found {
 	struct pin pin;
 	struct version_info info;
-	struct lineage lineage; /* empty if the pin is not stamped */
+	/* The version vector of the pin; empty if it has none. */
+	struct lineage lineage;
 };
 
 /* Initialises @found as a result without a pin. */
@@ -82,13 +85,15 @@ int retire_pin(struct retiring *retiring, const struct found *pin, enum version_
 
 /* Keeps a removed or renamed @name from reappearing with older content. If the request takes the
  * newest pin away from @name, the next pin of that name would take its place. So this adds an item
- * that keeps the next pin listed as NAME~CID. It does not if that pin is another head of the same
- * folder: one related to the newest pin, or to the new version @renamed, which may be empty.
- * Returns 0 or a negative errno. */
+ * that keeps the next pin listed as NAME~CID. No item is added if the next pin is an unmerged
+ * version of the same folder, that is, if its lineage is related (lineage_related) to that of the
+ * newest pin or to @renamed. @renamed is the lineage of the new version, and may be empty. Returns
+ * 0 or a negative errno. */
 int retire_keep_suffix(struct retiring *retiring, const struct pin_text *name,
 		       const struct lineage *renamed);
 
-/* A pin, and the head that supersedes it. */
+/* The pin @cid, and the present version @successor that supersedes it: one with all of its
+ * edits. */
 struct covered_pin {
 	struct cid cid, successor;
 };

@@ -1,7 +1,8 @@
 /*
- * Finds splits, the folders of files/ that have several present versions, and decides when this
- * peer merges them. It also retires the pins that another version supersedes. Front ends use the
- * results through versions.h, for example versions_take_merge.
+ * Finds splits, the folders of files/ that have several current versions, for example after two
+ * peers have edited them at once. Decides when this peer merges them. If one version has all edits
+ * of another, the module turns the other one into an earlier version. Front ends use the results
+ * through versions.h, for example versions_take_merge.
  *
  * Private to cluster/. The functions run on the loop's thread unless stated otherwise. The cluster
  * owns the module's state.
@@ -30,8 +31,8 @@ void splits_tick(struct cluster *cluster);
 int splits_restart(struct cluster *cluster, const struct buf *serials);
 
 /* Records that the pin @serial was changed or removed. @may_be_version says that the pin exists,
- * and that version_info_may_be_in is true for it. Returns 0, or -ENOMEM, after which the caller has
- * to scan the pinset and call splits_restart. */
+ * and may have version metadata according to the quick test version_info_may_be_in. Returns 0, or
+ * -ENOMEM, after which the caller has to scan the pinset and call splits_restart. */
 int splits_note_pin(struct cluster *cluster, uint64_t serial, bool may_be_version);
 
 /* Appends a line for health/problems for each name whose versions remain unmerged. Returns 0 or a

@@ -1,7 +1,8 @@
 /*
- * Applies the rules of retention.h to the earlier versions as time passes. A pass reads these
- * versions, and then sets pending expiries, extends the versions that are still needed, and evicts
- * versions if Kubo is short of space.
+ * Applies the rules of retention.h to the earlier (replaced or removed) versions of files/ as time
+ * passes. A pass reads these versions, and sets the expiries that had to wait for a reliable clock.
+ * It postpones the expiry of versions that are still needed. If Kubo is short of space, it evicts
+ * versions: it ends them early.
  *
  * Private to cluster/. All functions run on the loop's thread. The cluster owns the module's state.
  */
@@ -12,7 +13,8 @@
 
 struct cluster;
 
-/* Allocates cluster.sweep, and installs retention_is_overdue as the guard of expiry.h. Returns 0 or
+/* Allocates cluster.sweep, and passes retention_is_overdue to expiry_set_guard, so that earlier
+ * versions expire later while this peer has no contact with the other members. Returns 0 or
  * -ENOMEM. */
 int sweep_new(struct cluster *cluster);
 
@@ -33,6 +35,7 @@ void sweep_note_pin(struct cluster *cluster, uint64_t serial, bool removed);
 void sweep_note_new_version(struct cluster *cluster);
 
 /* Returns the value for history.awaited_move (store/history.h): the latest Unix time at which
- * content was moved into a folder that this peer has yet to fetch. Returns 0 if there is no such
+ * content was moved into a folder that this peer has yet to fetch. Until it is fetched, an old
+ * version of the source folder may be the only copy of that content. Returns 0 if there is no such
  * folder, or INT64_MAX while the result of the last pass is outdated. */
 int64_t sweep_awaited_move(const struct cluster *cluster);

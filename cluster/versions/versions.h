@@ -7,7 +7,9 @@
  *   version: a pin with the state of one name in files/. It is present until it is retired, which
  *     makes it an earlier version that normally expires
  *   base: the version that a user has edited to make a new one
- *   unstored changes: edits in this peer's overlay that are not in a version yet
+ *   unstored changes: local edits that this peer still keeps in its overlay (content/content.h). An
+ *     edit is unstored until it is in a version, and a peer that is to store that version has all
+ *     of the content. From then on, the edit is safe
  *   lineage: the version vector in the metadata of a pin. A pin that has one is stamped
  *   writer: a random ID under which one peer makes a series of versions. The vector has an entry
  *     for each writer. Versions that share a writer are related: they are one folder
@@ -15,6 +17,7 @@
  *   to cover, to supersede: a version covers another one if it includes all of its edits. It then
  *     supersedes it; if each covers the other, the later stamp wins
  *   head: a present stamped pin that no other one supersedes. The heads of a folder are merged
+ *   conflict copy: a file that a merge keeps under another name, because two edits conflict
  *
  * The other files of this folder:
  *   heads.c: which versions are to be merged or retired, as pure functions
@@ -50,14 +53,15 @@ struct version_change {
 	 * meanwhile, and its version stays beside the new one. */
 	bool replaces;
 	bool moved; /* the name is gone because of mv, not rm */
-	/* The name is the NAME.partial-ID of a file that was being written. The finished file has
-	 * the content, so this does not count as a removal. */
+	/* The removed name is NAME.partial-ID, the temporary name under which a file was stored
+	 * while it was still being written. The finished file has the content, so this does not
+	 * count as a removal. */
 	bool partial;
 	bool base_is_safe; /* some member has all of the content of @base */
 	uint64_t size;     /* total bytes of the version's blocks; 0 if unknown */
 	int64_t age_s;     /* time since the first change in the version */
-	/* Whether the version has content from another name (@borrows), and whether the name was
-	 * removed and created again since @base (@anew). */
+	/* @borrows is true if content came into the version from another top-level name, as by mv.
+	 * @anew is true if the name was removed and created again since @base. */
 	bool borrows, anew;
 
 	/* The pin from which the content was moved or brought back, or an undefined CID. A version
@@ -67,7 +71,9 @@ struct version_change {
 	 * retires all pins that it covers. With @replaces, it also retires a @base that is
 	 * unrelated or not stamped. */
 	const struct lineage *lineage;
-	/* Retire @base even if it is related and has edits that the new version lacks. */
+	/* The new version has dropped the lineage of @base, for example because the blocks of @base
+	 * are lost. @base is then retired even if it is related and has edits that the new version
+	 * lacks. */
 	bool abandons;
 };
 
@@ -95,9 +101,10 @@ struct cluster_request *versions_merge_new(const struct merge_result *results, s
  * fails with -EBUSY if @cid is a present version. */
 struct cluster_request *versions_removal_new(const struct cid *cid);
 
-/* Counts the removal of the name of the pin @cid towards the mass-removal limit. Only present pins
- * that files/ has not made count. Returns 1 if the removal was counted, 0 if it is exempt, -EPERM
- * if the limit refuses it, or another negative errno. */
+/* Counts one removal towards the mass-removal limit (safety/removal_limit.h), because a user
+ * removes the top-level name in files/ that shows the pin @cid. The removal only counts if the pin
+ * is present, and was not made by writing to files/. Returns 1 if the removal was counted, 0 if it
+ * is exempt, -EPERM if the limit refuses it, or another negative errno. */
 int versions_count_removal(struct cluster *cluster, const struct cid *cid, struct err *e);
 
 /* Undoes one versions_count_removal that returned 1, because the removal has failed or the name has
@@ -118,9 +125,9 @@ bool versions_are_stamped(struct cluster *cluster);
  * each lineage and the array. The folder is not returned again before versions_end_merge. */
 bool versions_take_merge(struct cluster *cluster, struct lineage **ret, size_t *ret_n);
 
-/* Ends a merge from versions_take_merge, and schedules a retry with backoff in case the heads
- * remain. @own is the first of its heads. @e says why not all heads were merged, or is NULL;
- * -ECANCELED does not count as a failure. */
+/* Ends a merge from versions_take_merge, and schedules a retry with backoff in case the folder
+ * still has several heads. @own is the first of the lineages that versions_take_merge has returned.
+ * @e says why not all heads were merged, or is NULL; -ECANCELED does not count as a failure. */
 void versions_end_merge(struct cluster *cluster, const struct lineage *own, const struct err *e);
 
 /* Returns whether a present pin, under any name, shares a writer with @lineage. A pin that has just
@@ -140,8 +147,8 @@ int versions_conflict_paths(struct cluster *cluster, struct buf *out);
  * unstored changes may need their blocks. INT64_MAX ends the protection. */
 void versions_set_needed(struct cluster *cluster, int64_t since);
 
-/* Records the number of @names whose changes cannot be stored, and copies their lines for
- * health/problems from @problems. */
+/* Records that the changes of some top-level names cannot be stored. @names is the number of these
+ * names. @problems has their lines for health/problems, and is copied. */
 void versions_set_unstored(struct cluster *cluster, uint64_t names, const struct buf *problems);
 
 /* Returns the number of names whose changes cannot be stored, as set by versions_set_unstored. */
