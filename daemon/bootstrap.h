@@ -18,7 +18,8 @@ struct bootstrap {
 	struct peerid *peers; /* The bootstrap peers. The local peer is never among them. */
 	size_t n;
 	bool is_invited; /* True if the only bootstrap peer comes from an invitation. */
-	/* The number of trusted peers in the configuration before --bootstrap has added any. */
+	/* The number of trusted peers in the configuration before --bootstrap has added any.
+	 * Invitations list only these, because the added ones are trusted only for this run. */
 	size_t n_trusted_before;
 };
 

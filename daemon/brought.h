@@ -1,7 +1,8 @@
 /*
  * Carries a peer's existing pins over into a cluster that it joins. A CRDT merges two histories by
  * itself, but a raft peer begins with the pinset of its cluster. So if the old or the new mode is
- * raft, the pins are dumped to NEWCOMER_PINS_FILE, and added to the cluster after the join.
+ * raft, the pins are dumped to NEWCOMER_PINS_FILE (joining.pins in the configuration folder), and
+ * added to the cluster after the join.
  *
  * --join requests this by creating an empty NEWCOMER_PINS_FILE. The next start writes the dump
  * under a temporary name, empties the store, and then renames the dump. So the pins are always in

@@ -42,7 +42,8 @@ extern const struct conf_codec conf_peerid;
 /* The ranges of numbers from 1 upwards, and from 0 upwards. */
 extern const struct conf_range conf_positive, conf_not_negative;
 
-/* Describes the key named @key. Its value is validated, and only kept in the JSON document. */
+/* Initializes the table entry for the key named @key. Its value is validated and stays in the JSON
+ * document, but is not copied to a struct. */
 #define KEY(key, key_type, key_flags, ...)                                                         \
 	{                                                                                          \
 		.name = key, .type = key_type, .flags = (key_flags), __VA_ARGS__                   \

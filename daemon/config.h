@@ -81,8 +81,9 @@ int config_identity_public(const struct config *config, struct buf *out);
 char *config_default_folder(void);
 
 #define CONFIG_OPTION_MAX (QUOTE_WORD_MAX + 16)
-/* Writes " -o config=FOLDER" to @out, for a command that a message suggests. Writes "" if @folder
- * is ~/.ipfs-cluster and IPFS_CLUSTER_PATH is not set. Returns @out. */
+/* Writes " -o config=FOLDER" to @out, for messages that tell the user which pinfs command to run.
+ * Writes "" if the option is not needed, because @folder is ~/.ipfs-cluster and IPFS_CLUSTER_PATH
+ * is not set. Returns @out. */
 const char *config_option(const char *folder, char out[CONFIG_OPTION_MAX]);
 
 /* Returns a copy of @path, prefixed with the configuration folder if @path is relative. The caller
@@ -94,8 +95,9 @@ char *config_resolve_folder(const struct config *config, const char *path);
  * the reason although the call succeeds. Returns 0 or -errno. */
 int config_peek(const char *folder, struct config **ret, struct err *why);
 
-/* Returns the path of the data folder for the configuration in @folder, or the default path if
- * service.json is unusable. The caller frees it. Returns NULL if memory is short. */
+/* Returns the path of the data folder, which holds data.mdb, for the configuration in @folder, or
+ * the default path if service.json is unusable. The caller frees it. Returns NULL if memory is
+ * short. */
 char *config_data_folder(const char *folder);
 
 /* Returns the path of ipfs-cluster-service's raft folder, without trailing slashes. The caller

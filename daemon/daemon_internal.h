@@ -50,24 +50,26 @@ struct daemon {
 	/* A descriptor of /proc/self/mountinfo, which is polled to detect an unmount. It is -1
 	 * without a mount or without /proc. */
 	int mounts;
-	/* Runs the periodic work, whose runs @ticks counts. During the shutdown, it polls
-	 * fs_flush. */
+	/* The timer for periodic work; @ticks counts how often it has fired. During the shutdown,
+	 * the timer instead polls whether the changes in files/ are stored (fs_flush). */
 	uv_timer_t tick;
 	unsigned ticks;
 	struct spare spare;
 	struct go_start go;
-	/* True if the peer's folders are read-only, which only -o offline,ro accepts. */
+	/* True if the peer's folders cannot be written. The peer then only starts with -o
+	 * offline,ro. */
 	bool no_writing;
-	/* Messages to the event loop: the mount has ended, the store has failed, and the store asks
-	 * for its read views to be released. */
+	/* Messages to the event loop. @ended says that the mount has ended, and @broken that the
+	 * store has failed. @costly asks to end long read transactions, which make data.mdb grow
+	 * (store_release_views). */
 	struct mbox_msg ended, broken, costly;
 	/* @watched is true if the watchdog thread was started. */
 	bool loop_open, stopping, watched;
 	bool failed; /* True if the store has failed, so the process exits with an error. */
 };
 
-/* Returns true if the peer is offline or read-only, and so does not commit changes in files/ that
- * an earlier run has left. */
+/* Returns true if the peer is offline or read-only. If an earlier run has left changes in files/
+ * that are not stored in the cluster yet, such a peer does not store them. */
 static inline bool daemon_has_idle_changes(const struct daemon *daemon)
 {
 	return daemon->opt->offline || daemon->opt->read_only;

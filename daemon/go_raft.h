@@ -19,12 +19,14 @@ struct go_raft {
 	char *folder;
 	struct gostore store;
 	struct gostore_raft found; /* The log position and the members in the old store. */
-	/* The description for the raft node, which points into this struct. */
+	/* Describes the old cluster to the raft node of pinfs. Its pointers refer to this struct
+	 * go_raft. */
 	struct raft_former former;
 };
 
-/* Returns the folder for the raft files of pinfs. It is the configured raft folder, with the suffix
- * ".pinfs" if ipfs-cluster-service has a store there, unless pinfs 0.1 already shared that folder.
+/* Returns the folder for the raft files of pinfs. Normally this is the configured raft folder. If
+ * ipfs-cluster-service has a store there, ".pinfs" is appended to the path, to keep the files
+ * apart. The exception is a folder in which pinfs 0.1 has already put its files beside that store.
  * The caller frees the path. Returns NULL if memory is short. */
 char *go_raft_own_folder(const struct config *config);
 

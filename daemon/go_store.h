@@ -7,8 +7,9 @@
  * could bring back removed pins, so the user chooses: -o fresh ignores the store, and -o salvage
  * imports it.
  *
- * service.json selects the Go store. If neither that store nor pinfs has had pins, and exactly one
- * other Go store has pins, that other store is used.
+ * service.json selects the Go store. There can be others, such as badger/ beside pebble/. If
+ * exactly one of them has pins, while the selected store and pinfs have never had any, it is used
+ * instead.
  *
  * Call these functions before the event loop runs. The caller owns their results.
  */
@@ -20,8 +21,10 @@
 #include "store/store.h"
 #include "util/err.h"
 
-/* A file in the configuration folder. It records the modification time of the Go store that pinfs
- * has last handled, and identifies the history of pinfs into which it was imported. */
+/* The name of a file in the configuration folder. It records the modification time that the Go
+ * store had when pinfs last imported or ignored it, to detect later changes. After an import, it
+ * also has a hash that identifies the receiving pinset, to detect that this pinset was deleted or
+ * replaced since. */
 #define GO_STORE_STAMP "go-store"
 
 enum go_store_plan {
@@ -30,10 +33,13 @@ enum go_store_plan {
 	GO_STORE_TAKE,   /* Import the pins of the Go store. */
 };
 
+/* The Go store to which the decision of go_store_plan applies. */
 struct go_plan {
 	char *folder; /* The path of the chosen Go store, or NULL if there is none. */
-	int64_t time; /* The latest modification time of the considered stores, in ns. */
-	bool first;   /* True if no import has been completed yet. */
+	/* The modification time of the Go store in ns. If several stores were candidates, it is the
+	 * latest of their times. */
+	int64_t time;
+	bool first; /* True if no import has been completed yet. */
 };
 
 /* Decides whether to import a store of ipfs-cluster-service. @store is the store of pinfs, or NULL
@@ -43,6 +49,7 @@ struct go_plan {
 int go_store_plan(const struct config *config, const struct options *options, struct store *store,
 		  struct go_plan *ret, struct err *e);
 
+/* What the function go_start has found, for the rest of the startup. */
 struct go_start {
 	bool has_run; /* True if ipfs-cluster-service has run since pinfs last started. */
 	/* True if the local pinset may be incomplete, because the Go store was ignored, or other
@@ -58,7 +65,8 @@ struct go_start {
 int go_store_take_again(const struct config *config, struct store *store, struct err *e);
 
 /* Carries out the decision of go_store_plan. In crdt mode, it imports the pins into @store at once.
- * In raft mode, it only sets ret->former, so @ret must not move afterwards. Returns 0, -EROFS if
- * @read_only prevents a necessary import, or another -errno. */
+ * In raft mode, it only sets ret->former, from which the raft node imports the pins later. That
+ * pointer refers into @ret, so @ret must not move afterwards. Returns 0, -EROFS if @read_only
+ * prevents a necessary import, or another -errno. */
 int go_start(const struct config *config, const struct options *options, struct store *store,
 	     bool read_only, struct go_start *ret, struct err *e);

@@ -23,9 +23,9 @@ int go_take_look(const struct gostore *from, struct err *e);
 /* Adds all pins of the store @from to the bulk load @bulk. Returns 0 or -errno. */
 int go_take_pins(const struct gostore *from, struct bulk *bulk, struct err *e);
 
-/* Returns true if a read with the result @r should be retried in salvage mode: @r is -EBADMSG and
- * @salvage is set. It then logs and clears @e. Callers try a normal read first, because only that
- * yields the exact pinset. */
+/* Returns true if a read with the result @r should be retried in salvage mode, which skips damaged
+ * data. That is the case if @r is -EBADMSG and @salvage is set. It then logs and clears @e. Callers
+ * try a normal read first, because only that yields the exact pinset. */
 bool go_take_salvages(int r, bool salvage, struct err *e);
 
 /* Adds advice for the user to @e if @r reports a damaged or unsupported store. Returns @r. */

@@ -23,7 +23,8 @@ struct handshake {
 	uint16_t port;
 	uint16_t kubo_port; /* The TCP port of the member's Kubo, or 0 if it has none. */
 	bool reaches_kubo;  /* True if a TCP connection to the member's Kubo has succeeded. */
-	/* True if the addresses of the member's Kubo show that it is not in a private network. */
+	/* True if the addresses of the member's Kubo show that it runs without a swarm key, and so
+	 * is not in a private IPFS network. */
 	bool kubo_lacks_key;
 };
 

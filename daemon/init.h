@@ -1,7 +1,8 @@
 /*
  * Implements --init: creates a configuration folder, or completes an existing one. The files and
  * defaults match `ipfs-cluster-service init`, so both programs can use the folder. In addition,
- * service.json gets the sections of pinfs, and a raft peer gets the marker file RAFT_NEW_CLUSTER.
+ * service.json gets the sections of pinfs, and a raft peer gets the marker file RAFT_NEW_CLUSTER,
+ * which permits it to start a new cluster.
  *
  * Call these functions after hash_init and before any thread exists. They only borrow their
  * arguments.
@@ -22,7 +23,7 @@
 enum init_join_state {
 	INIT_JOIN_IS_NEW,     /* The peer has never been in this cluster. */
 	INIT_JOIN_WAS_MEMBER, /* The peer was a member, but the cluster's secret has changed. */
-	/* The peer is a member, and only stores the invitation's addresses. */
+	/* The peer is already a member, so --join only stores the addresses from the invitation. */
 	INIT_JOIN_IS_MEMBER,
 };
 
@@ -40,15 +41,18 @@ struct init_join {
 struct init_options {
 	const char *folder;
 	enum config_consensus consensus;
-	/* Addresses of known peers, each ending in /p2p/ID. They are written to the peerstore,
-	 * and their IDs become the trusted peers (crdt) or the first peerset (raft). */
+	/* Addresses of known peers, each ending in /p2p/ID. They are written to the peerstore, and
+	 * their IDs become the trusted peers (crdt) or the initial members (raft). */
 	const char *const *peers;
 	size_t n_peers;
 	bool force;        /* Replace existing files, and keep dated backups of them. */
 	bool random_ports; /* Choose free ports instead of the default ports. */
-	/* The value for the setting fuse.http_rights. With NULL, a new file gets "mount". */
+	/* The value for the setting fuse.http_rights, which says what HTTP clients without a
+	 * password may do. With NULL, a new file gets "mount": the same as in the mount. */
 	const char *http_rights;
-	bool on_demand;               /* Enable the setting fuse.on_demand. */
+	/* Enable the setting fuse.on_demand: hold no copies, and fetch content only when it is
+	 * read. */
+	bool on_demand;
 	const struct init_join *join; /* The cluster to join, or NULL without --join. */
 	/* Reads the cluster secret for --custom-secret. With NULL, a new configuration gets
 	 * CLUSTER_SECRET or a random secret. */
@@ -73,8 +77,9 @@ struct init_result {
  * first, service.json is written after the files that it needs, and a failure rolls back all
  * writes. An existing identity and the peer's data are never replaced.
  *
- * If service.json exists and options->force is not set, it only creates a missing identity, and
- * applies the options random_ports, http_rights, on_demand, join and ask_secret to that file.
+ * If service.json exists and options->force is not set, the function only creates a missing
+ * identity, and edits service.json as the options random_ports, http_rights, on_demand, join and
+ * ask_secret require.
  *
  * Returns 0, -EEXIST if service.json or the peerstore would be replaced without options->force,
  * -EBUSY if a peer is running in the folder, -EINVAL for invalid options or variables, or another

@@ -23,7 +23,8 @@ struct init_service {
 	/* The cluster secret in hexadecimal, or "" to use CLUSTER_SECRET or a random secret. */
 	const char *secret;
 	bool random_ports;
-	/* The value for fuse.http_rights, or NULL for the environment's value or else "mount". */
+	/* The value for the setting fuse.http_rights. With NULL, the value comes from the
+	 * environment, or is "mount" if it is not set there. */
 	const char *http_rights;
 	bool on_demand;
 	const struct invitation *invitation; /* The invitation of --join, or NULL. */

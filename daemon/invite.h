@@ -12,9 +12,9 @@
 
 struct cluster;
 
-/* Appends to @out a comment and the --join command with which another machine joins the cluster. It
- * includes only the first @n_trusted trusted peers of @config, because --bootstrap adds temporary
- * ones. Returns 0, -EHOSTUNREACH if the peer has no usable address, -EFBIG if the settings do not
- * fit into an invitation, or another -errno. */
+/* Appends to @out a comment and the --join command with which another machine joins the cluster.
+ * The invitation lists only the first @n_trusted trusted peers of @config: the rest were added by
+ * --bootstrap, and are trusted only for this run. Returns 0, -EHOSTUNREACH if the peer has no
+ * usable address, -EFBIG if the settings do not fit into an invitation, or another -errno. */
 int invite_render(const struct config *config, size_t n_trusted, struct cluster *cluster,
 		  struct buf *out, struct err *e);

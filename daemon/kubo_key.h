@@ -6,6 +6,6 @@
 
 /* Prints the path of the configuration @folder, derives the swarm key from the cluster secret, and
  * writes the key to a file in @folder. It writes no file if the configuration is invalid. An
- * existing key also stays if a peer is running or no secret is set, because the peer's environment
- * may have another secret. */
+ * existing key file is not replaced while a peer is running, or if this process finds no secret:
+ * the peer may get its secret from an environment variable that this process lacks. */
 void kubo_key_tell(const char *folder);

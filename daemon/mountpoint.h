@@ -22,17 +22,18 @@ struct mountpoint {
 	char *path;
 	/* The number of folders at the end of @path that pinfs has created, and must remove. */
 	unsigned created;
-	/* The inode number of the mount point, if pinfs has created it. */
+	/* The inode number of the mount point, if pinfs has created it. Together with @born_ns, it
+	 * detects that someone has replaced the folder, which then must not be removed. */
 	unsigned long long inode;
 	/* The creation time of the mount point, or 0 if the file system does not report it. */
 	long long born_ns;
-	/* Private: true if an older release has used the mount point, and may have left it with
-	 * mode 0. */
+	/* Private to mountpoint.c. True if the file "mounted" was written by an older release,
+	 * which may have left the mount point with mode 0. */
 	bool closed;
 };
 
-/* Sets ret->path to the mount point of the command line, or to ~/pinfs, and detaches a dead mount
- * there. The caller frees the path. Returns 0 or -errno. */
+/* Sets ret->path to the mount point of the command line, or to ~/pinfs, and detaches any mount that
+ * a crashed process has left there. The caller frees the path. Returns 0 or -errno. */
 int mountpoint_find(const struct options *options, struct mountpoint *ret, struct err *e);
 
 /* Writes the absolute @path to @ret, with symbolic links resolved, and creates nothing. Returns the
@@ -40,17 +41,17 @@ int mountpoint_find(const struct options *options, struct mountpoint *ret, struc
  * those folders. */
 int mountpoint_resolve(const char *path, char ret[PATH_MAX], struct err *e);
 
-/* Creates the mount point if it is missing, and records it in @data_folder. It also removes another
- * mount point that a killed process had created and recorded. If @data_folder is NULL, no record is
- * read or written. Returns 0 or -errno. */
+/* Creates the mount point if it is missing, and records it in @data_folder. If the previous record
+ * shows that a killed process had created a different mount point, that folder is removed. If
+ * @data_folder is NULL, no record is read or written. Returns 0 or -errno. */
 int mountpoint_create(struct mountpoint *mountpoint, const char *data_folder, struct err *e);
 
 /* Removes the folders that mountpoint_create has created, if they are empty and the mount point was
  * not replaced. Any thread may call it after the unmount. */
 void mountpoint_remove(const struct mountpoint *mountpoint);
 
-/* Waits up to 10 s while another process still holds the lock of @config_folder although it has
- * been unmounted, which means that it is about to exit. */
+/* Waits up to 10 s for the previous pinfs process to exit, if its mount is gone but it still holds
+ * the lock of @config_folder. This lets a start succeed directly after an unmount. */
 void mountpoint_wait_for_end(const char *config_folder, const char *data_folder);
 
 /* Returns the mount point that is recorded in @data_folder, which the caller frees, or NULL if

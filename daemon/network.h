@@ -23,7 +23,7 @@ struct network_options {
 	uv_loop_t *loop;
 	const struct config *config;
 	struct consensus *engine; /* The consensus engine, crdt or raft as @config says. */
-	/* network_new attaches the cluster to the network with cluster_join. */
+	/* The local peer, which network_new connects to the new host and gossip (cluster_join). */
 	struct cluster *cluster;
 };
 
@@ -42,7 +42,8 @@ void network_start(struct network *network);
  * every few seconds until the shutdown. */
 void network_tick(struct network *network);
 
-/* Stops delivering messages to the CRDT engine, before that closes. Does nothing in raft mode. */
+/* Stops delivering messages to the CRDT engine, so that the engine can be closed. Does nothing in
+ * raft mode. */
 void network_quiesce(struct network *network);
 
 /* Saves the peerstore file, closes and frees the network, and then calls @closed. Call it after

@@ -24,7 +24,8 @@ enum command {
 
 struct options {
 	enum command command;
-	/* The mount point, or NULL for ~/pinfs. With --export, it is the folder to export. */
+	/* The mount point, or NULL for ~/pinfs. With --export, it is instead the folder whose
+	 * pinset is printed. */
 	const char *mountpoint;
 	const char *config; /* The configuration folder, or NULL for the default folder. */
 	enum config_consensus consensus;
@@ -32,7 +33,8 @@ struct options {
 	size_t n_bootstrap;
 	bool force, random_ports, custom_secret;
 	const char *http_rights; /* The value of --http-rights, or NULL if it was not given. */
-	/* The name of the last given option that requires --init, for an error message; or NULL. */
+	/* The name of the last option on the command line that is only valid with --init, or NULL.
+	 * The error message names it if --init is missing. */
 	const char *for_init;
 	/* The text given to --join, or empty. It contains the secret, so it is wiped in argv. */
 	struct buf invitation;
@@ -40,12 +42,15 @@ struct options {
 	/* --on-demand: hold no copies, and fetch content only when it is read. */
 	bool on_demand;
 	bool no_trust; /* Do not add the bootstrap peers to the trusted peers. */
-	/* The options -f and -d, and -o offline, ro, fresh and salvage; see options_help. */
+	/* The options -f and -d, and -o offline, ro, fresh and salvage (see options_help). @fresh
+	 * ignores a store that ipfs-cluster-service has left, and @salvage imports it even if it is
+	 * damaged. */
 	bool foreground, debug, offline, read_only, fresh, salvage;
 	bool no_mount; /* Serve only the HTTP interfaces, without a FUSE mount. */
 	bool by_mount; /* True if the arguments show that mount(8) has started pinfs. */
-	/* The Unix groups that override the settings fuse.access, fuse.write and fuse.backup. NULL
-	 * keeps the configured group. */
+	/* The Unix groups that may read the mount, change pins, and use state/ and backups/. They
+	 * override the settings fuse.access, fuse.write and fuse.backup. NULL keeps the configured
+	 * group. */
 	char *access, *write, *backup;
 	struct buf fuse; /* The options to pass to libfuse, separated by commas. */
 	/* The owned strings that @config and @mountpoint point to. */

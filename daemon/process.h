@@ -15,14 +15,16 @@
 void process_explain_bus_errors(void);
 
 /* Checks that enough threads can be created, and starts libuv's thread pool. Without the check,
- * libuv would abort at a limit on threads or address space. @job must stay valid until the loop has
- * run. Returns 0, -EAGAIN if the limits are too low, or another -errno. */
+ * libuv would abort at a limit on threads or address space. @job is storage for the empty job that
+ * starts the pool, and must stay valid until the loop has run. Returns 0, -EAGAIN if the limits are
+ * too low, or another -errno. */
 int process_start_pool(uv_loop_t *loop, uv_work_t *job, struct err *e);
 
-#define PROCESS_SPARE_BYTES (16u << 20) /* The heap is trimmed when this much memory was freed. */
-/* Returns free heap pages to the kernel if PROCESS_SPARE_BYTES were freed since it last did. Call
- * it periodically: malloc keeps free blocks between used ones, which after a flood of connections
- * can be most of the heap. */
+/* The heap is trimmed when at least this many bytes were freed. */
+#define PROCESS_SPARE_BYTES (16u << 20)
+/* Returns free heap pages to the kernel if at least PROCESS_SPARE_BYTES were freed since the last
+ * trim. Call it periodically: malloc keeps free blocks between used ones, which after a flood of
+ * connections can be most of the heap. */
 void process_return_memory(void);
 
 /* A message for process_notify that extends systemd's start timeout to one hour. Verifying the data

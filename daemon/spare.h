@@ -1,8 +1,8 @@
 /*
- * Maintains the spare store: a periodic copy of the data file in the configuration folder. It
- * replaces a data file that was deleted or damaged, for example because a backup program copied the
- * file while pins changed. The copy is an older state of the same peer, so no other member loses
- * data: the peer catches up as after being offline.
+ * Maintains the spare store: a copy of the data file (data.mdb) that is kept in the configuration
+ * folder and updated periodically. It replaces a data file that was deleted or damaged, for example
+ * because a backup program copied the file while pins changed. The copy is an older state of the
+ * same peer, so no other member loses data: the peer catches up as after being offline.
  *
  * Threads: the main thread, unless a function says otherwise. Copying runs in libuv's thread pool.
  * Ownership: the caller owns the struct, which starts zeroed. spare_deinit frees its contents.
@@ -23,18 +23,20 @@ struct spare {
 	char *folder;            /* The path of the folder with the copy. */
 	const char *data_folder; /* The folder of the main store. The caller owns the string. */
 	bool recovered; /* True if this start has found the main store damaged or missing. */
-	/* True if the caller must open the copy itself, because the main store is unusable and on a
-	 * read-only disk. */
+	/* True if the caller must open the copy in place of the main store, which is unusable and
+	 * cannot be replaced because its disk is read-only. */
 	bool in_use;
 	struct store *store;
 	uv_work_t work;
 	bool busy;       /* True while a copy is being written. */
 	int64_t next_ms; /* The earliest time (clock_mono_ms) for the next copy. */
-	/* The store_info.changed_ns of the copied state, or 0 if copying has failed or there is no
-	 * copy. */
+	/* The time of the last change of the pinset (store_info.changed_ns) in the copy, which
+	 * tells whether the copy is outdated. It is 0 if copying has failed or there is no copy. */
 	int64_t copied_ns;
-	uint64_t generation; /* The store_info.generation at the last attempt to copy. */
-	int status;          /* The result of the last attempt to copy: 0 or -errno. */
+	/* The store_info.generation at the last attempt to copy. It changes when the whole pinset
+	 * is replaced or deleted, and the next copy then does not wait for @next_ms. */
+	uint64_t generation;
+	int status; /* The result of the last attempt to copy: 0 or -errno. */
 };
 
 /* Initialises @spare, and verifies the store that @store_options describes. A damaged or deleted
@@ -44,7 +46,8 @@ int spare_recover(struct spare *spare, const char *config_folder,
 		  const struct store_options *store_options, struct err *e);
 
 /* Starts updating the copy if the store has changed and an update is due. Call it periodically, but
- * only while the pinset is complete. */
+ * only while the peer has the cluster's pinset (cluster_complete), so that a store that is still
+ * being filled does not replace a good copy. */
 void spare_tick(struct spare *spare, struct store *store, uv_loop_t *loop);
 
 /* Cancels a running update of the copy. The previous copy stays intact. */
@@ -53,6 +56,6 @@ void spare_stop(struct spare *spare);
 /* Frees the contents of @spare. Call it after the event loop has ended. */
 void spare_deinit(struct spare *spare);
 
-/* Appends a line for health/problems to @out while data.mdb.damaged exists in the data folder. Any
- * thread may call it. Returns 0 or -errno. */
+/* Appends a line for health/problems to @out while the data folder contains data.mdb.damaged, the
+ * damaged file that spare_recover has set aside. Any thread may call it. Returns 0 or -errno. */
 int spare_problem(const struct spare *spare, struct buf *out);

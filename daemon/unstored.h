@@ -1,7 +1,7 @@
 /*
- * Warns about data in files/ that exists only on this machine: changes that are not committed yet,
- * and versions that no other member has copied. Any thread may call these functions. They keep no
- * state.
+ * Warns about data in files/ that exists only on this machine: uncommitted changes, which are not
+ * part of a pin yet, and versions (pinned states of a folder) that no other member has copied. Any
+ * thread may call these functions. They keep no state.
  */
 #pragma once
 
@@ -17,6 +17,7 @@ void unstored_each(const char *data_folder, struct store *store,
 /* Writes the warnings of unstored_each to the log. */
 void unstored_log(const char *data_folder, struct store *store);
 
-/* Lists the uncommitted changes in @data_folder in health/problems. It is meant for an offline or
- * read-only peer, which will not commit them. */
+/* Adds warnings to the file health/problems of the mount about the uncommitted changes that
+ * @data_folder contains. It is meant for an offline or read-only peer, which will not commit
+ * them. */
 void unstored_report(const char *data_folder, struct cluster *cluster);

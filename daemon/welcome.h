@@ -1,6 +1,7 @@
 /*
  * Prints the messages that follow a start: where the user's files are, whether the bootstrap peers
- * are reachable, and when the peer has joined the cluster. Failures also go to the log.
+ * (those of --bootstrap or of the invitation) are reachable, and when the peer has joined the
+ * cluster. Failures also go to the log.
  *
  * Threads: only the event loop's thread.
  * Ownership: the caller owns the struct. welcome_stop frees its contents.
@@ -43,7 +44,7 @@ struct welcome {
 	/* @has_explained is true once the reasons for a slow join were logged. */
 	bool is_running, has_joined, has_explained;
 	size_t n_failed; /* The number of bootstrap peers whose dial has failed. */
-	/* The loop times (uv_now) of welcome_start, and at which the peer had joined. */
+	/* The times (uv_now) at which welcome_start was called, and at which the peer joined. */
 	uint64_t start_ms, joined_ms;
 	struct buf said; /* The lines that were already printed, to avoid repeating them. */
 };
@@ -52,5 +53,6 @@ struct welcome {
  * join. @welcome must outlive the event loop. */
 void welcome_start(struct welcome *welcome, const struct welcome_options *opt);
 
-/* Stops watching the join, without calling `answered`. Does nothing if it is not being watched. */
+/* Stops watching the join, without calling welcome_options.answered. Does nothing if it is not
+ * being watched. */
 void welcome_stop(struct welcome *welcome);

@@ -2,7 +2,11 @@
  * The internals of the reader for Badger stores, versions 1 and 3. Keys and small values are in
  * tables (*.sst). Larger values are in value logs (*.vlog), to which the tables point. Changes that
  * are not in tables yet are read from the value logs (version 1) or from write-ahead logs (*.mem,
- * version 3).
+ * version 3). The manifest is a log of the tables that were added and removed.
+ *
+ * To report an entry means to pass it to the scan (scan.h), which reads the store in two passes to
+ * find the newest version of each key. To salvage means to skip damaged data with a warning instead
+ * of failing.
  *
  * Unless stated otherwise, functions return 0, or an error that ends the reading. One thread uses a
  * reader. Spans point into its mapped files or buffers.
@@ -37,7 +41,8 @@ struct badger {
 	struct badger_value_log *logs; /* sorted by id */
 	size_t n_logs;
 	bool damaged; /* Damage has been found in this pass. */
-	/* True while log records are reported only as spare copies (SCAN_COPY) of table entries. */
+	/* True while a salvage reads records of a value log that the tables already cover. They are
+	 * reported with SCAN_COPY, so they only stand in for values that are unreadable. */
 	bool only_values;
 	struct buf key, block; /* the current key and block of a table */
 	/* In version 1, the position in the value logs up to which the tables have all changes. */
@@ -81,7 +86,7 @@ int badger_damaged(struct badger *badger, const char *fmt, ...)
  * salvaging. */
 int badger_refuse(struct badger *badger, const char *why);
 
-/* A table that the manifest adds or removes. */
+/* One record of the manifest: the addition or the removal of the table with the number @id. */
 struct badger_table {
 	uint64_t id;
 	uint32_t order; /* the position of this change in the manifest */
@@ -90,7 +95,7 @@ struct badger_table {
 	uint8_t sum[HASH_SHA256_BYTES];
 };
 
-/* The tables that belong to the store. */
+/* The tables that are in use, each as the manifest record that has added it. */
 struct badger_tables {
 	struct badger_table *v; /* sorted by id; the caller frees it */
 	size_t n;
@@ -112,6 +117,6 @@ int badger_read_table3(struct badger *badger, struct span file);
 int badger_record(const struct badger *badger, struct span file, size_t at,
 		  struct badger_entry *ret, size_t *end);
 
-/* Reports all entries of a log from the offset @at on. If @last is true, the log may end in an
- * incomplete record or transaction, as after a crash; otherwise that is damage. */
+/* Reports all entries of a log from the offset @at on. If @last is true, as for the newest log, it
+ * may end in an incomplete record or transaction, as after a crash; otherwise that is damage. */
 int badger_read_log(struct badger *badger, struct span file, size_t at, bool last);

@@ -29,8 +29,9 @@ enum gostore_kind gostore_kind(const char *folder);
 /* Which store to read, and how. The strings are borrowed. */
 struct gostore {
 	const char *folder; /* for example ~/.ipfs-cluster/pebble */
-	/* The key prefix of a crdt store: its setting datastore_namespace. If that namespace has no
-	 * data and exactly one other has pins or blocks, the other one is read. */
+	/* The key prefix of a crdt store: its setting datastore_namespace. If there is no data
+	 * under this prefix, and exactly one other prefix has pins or blocks, that one is read
+	 * instead. */
 	const char *prefix;
 	/* True to read what is left of a damaged store. Otherwise damage fails with -EBADMSG and a
 	 * message that names the file. Do not salvage an intact store: obsolete data would be read
@@ -41,7 +42,7 @@ struct gostore {
 	void *arg; /* passed to @progress */
 };
 
-/* The damage that was skipped because gostore.salvage is true. */
+/* Counts the damage that a read has skipped because gostore.salvage is true. */
 struct gostore_found {
 	uint64_t damages; /* the number of unreadable places; the first ones are logged */
 };
@@ -67,9 +68,10 @@ struct gostore_raft {
 	uint64_t term, index;
 	struct peerid members[GOSTORE_MEMBERS_MAX];
 	size_t n_members;
-	/* The number of pins whose expiry is probably wrong, since many expire in the same second.
-	 * A bug of ipfs-cluster-service copies options from one pin to later ones, and the log may
-	 * no longer have the requested values. */
+	/* The number of pins whose expiry is probably wrong, because more than 100 pins expire in
+	 * the same second. That is the symptom of a bug in ipfs-cluster-service, which copies
+	 * options from one pin to later ones. They cannot be repaired once the log no longer has
+	 * the original requests. */
 	uint64_t suspicious;
 };
 

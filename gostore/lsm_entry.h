@@ -2,6 +2,9 @@
  * The entries and checksums that all files of pebble and leveldb have in common. Both stores are
  * log-structured merge trees (LSM). The structs borrow their bytes. Any thread may call the
  * functions.
+ *
+ * Entries are reported to a scan (scan.h), which finds the newest version of each key. To salvage
+ * means to skip unreadable data with a warning instead of failing.
  */
 #pragma once
 

@@ -1,6 +1,7 @@
 /*
  * Reads the write-ahead logs of pebble and leveldb: records, which may be split into chunks, in
- * blocks of 32 KiB. A manifest has the same format. Any thread may call the functions.
+ * blocks of 32 KiB. The manifest, which lists the files in use, has the same format. Any thread may
+ * call the functions.
  */
 #pragma once
 
@@ -18,7 +19,12 @@ int lsm_log_records(const struct lsm_file *file, uint64_t number, lsm_record_fn 
 /* The value of *@first with which lsm_log_read does not check for missing changes. */
 #define LSM_ANY_VERSION UINT64_MAX
 
-/* Reports all entries of a write-ahead log to the scan. @number is as for lsm_log_records. *@first
- * is the highest sequence number that the log's first entry may have; a higher one means that
- * changes are missing. After that check, *@first is set to LSM_ANY_VERSION. Returns 0 or -errno. */
+/*
+ * Passes all entries of a write-ahead log to file->scan (scan.h). @number is as for
+ * lsm_log_records. Returns 0 or -errno.
+ *
+ * *@first detects a gap between the tables and the log: if the log's first entry has a higher
+ * sequence number, changes are missing. After that check, *@first is set to LSM_ANY_VERSION, so
+ * that the following logs are not checked.
+ */
 int lsm_log_read(const struct lsm_file *file, uint64_t number, uint64_t *first, struct err *e);

@@ -27,14 +27,15 @@ struct raft_log {
 
 #define RAFT_LOG_FILE "raft.db"
 
-/* Maps the log of the store and reads its entries. Returns 0, or -errno with nothing left to
- * close. */
+/* Maps raft.db in the folder that @scan reads, and reads its entries. Returns 0, or -errno with
+ * nothing left to close. */
 int raft_log_open(struct scan *scan, struct raft_log *ret, struct err *e);
 
 /* Frees the entries and unmaps the file. */
 void raft_log_close(struct raft_log *log);
 
-/* Replaces the entries with those in @log->file. Returns 0, -EBADMSG or -ENOMEM. */
+/* Parses the mapped @log->file into @log->entries, replacing any earlier entries. Returns 0,
+ * -EBADMSG or -ENOMEM. */
 int raft_log_read(struct raft_log *log, struct err *e);
 
 /* Replaces the entries with those that are still readable in a damaged @log->file. It may follow a

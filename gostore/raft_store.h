@@ -7,8 +7,8 @@
  * the same variable, so a pin inherits options that it lacks from earlier pins. The snapshot has
  * these wrong options, and the log has the requested ones.
  *
- * Old entries are only replayed if they reach the snapshot without a gap. A gap arises when a peer
- * that was offline for long gets a snapshot from the leader.
+ * These old entries are only replayed if no entry is missing between them and the snapshot. A gap
+ * arises when a peer that was offline for long gets a snapshot from the leader.
  */
 #pragma once
 

@@ -22,7 +22,8 @@ struct scan;
 struct scan_query {
 	const char *folder;
 	const char *prefix, *suffix; /* Only keys with this prefix and suffix are reported. */
-	/* True if keys never change or get deleted, so that a salvage may use any version. */
+	/* True if the value of a key never changes and no key is deleted, as with CRDT blocks. A
+	 * salvage may then use any readable version of a key. */
 	bool constant;
 	bool salvage; /* true to skip damaged data instead of failing */
 	/* Receives the progress in percent. May be NULL. */
@@ -54,7 +55,7 @@ int scan_once(const struct scan_query *query, scan_reader read, struct err *e);
 /* Returns the folder of the store. */
 const char *scan_folder(const struct scan *scan);
 
-/* Returns the field arg of the query. */
+/* Returns scan_query.arg of the query with which the scan was started. */
 void *scan_arg(const struct scan *scan);
 
 /* Returns whether damaged data is to be skipped. */
@@ -69,8 +70,9 @@ void scan_close(struct span *file);
 /* The properties of a reported entry. */
 enum scan_flags {
 	SCAN_DELETED = 1, /* from this version on, the key does not exist */
-	/* The entry is a spare copy of another entry with the same version. It is used only if that
-	 * entry is live, but its value is unreadable. */
+	/* The entry duplicates another one with the same key and version, as when Badger has moved
+	 * a value to another file. The duplicate is used only if the original is live and its value
+	 * is unreadable. */
 	SCAN_COPY = 2,
 	SCAN_UNREADABLE = 4, /* The key is known, but its value cannot be read. */
 };

@@ -32,9 +32,9 @@ struct snapshot_damage {
 int snapshot_open(struct scan *scan, struct snapshot *ret, struct snapshot_damage *ret_damage,
 		  struct err *e);
 
-/* Replaces the open snapshot @snapshot with the oldest intact one whose index is at least @index.
- * Keeps @snapshot if no older one qualifies. @ret_damage describes a damaged snapshot that was
- * skipped. Returns 0 or -errno. */
+/* Replaces the open @snapshot with the oldest intact one that includes the log at least up to the
+ * entry @index (raft_store_rebase explains why). Keeps @snapshot if no older one qualifies.
+ * @ret_damage describes a damaged snapshot that was skipped. Returns 0 or -errno. */
 int snapshot_open_oldest(struct scan *scan, uint64_t index, struct snapshot *snapshot,
 			 struct snapshot_damage *ret_damage, struct err *e);
 

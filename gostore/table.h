@@ -1,6 +1,9 @@
 /*
  * Reads the sorted tables (SSTables) of pebble and leveldb, which consist of data blocks, an index
  * and a footer. The caller maps the file. Any thread may call the functions.
+ *
+ * Entries are reported to a scan (scan.h), which finds the newest version of each key. To salvage
+ * means to skip damaged data with a warning instead of failing.
  */
 #pragma once
 
@@ -38,8 +41,9 @@ struct table {
 	struct buf key; /* the key of the current entry */
 	/* Buffers for decompression: one for a data block, and one for each level of the index. */
 	struct buf unpacked[3];
-	/* For each level, the offset of the last visited block plus 1, or 0. Offsets must
-	 * increase. */
+	/* The offset of the last visited block plus 1, or 0 if there was none: [0] for data blocks,
+	 * and the others for the levels of the index. Offsets must increase, so that a malformed
+	 * index cannot list one block many times. */
 	uint64_t last[3];
 };
 

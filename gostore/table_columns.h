@@ -33,7 +33,9 @@ struct numbers {
 
 /* A column of byte strings. */
 struct strings {
-	struct numbers ends; /* offsets in @bytes: string i runs from number i to number i + 1 */
+	/* Offsets in @bytes: string i begins at the offset in row i, and ends at that in row i +
+	 * 1. */
+	struct numbers ends;
 	struct span bytes;
 };
 

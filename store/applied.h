@@ -2,9 +2,10 @@
  * Records how far the raft log has been applied to the store. The record is written in the same
  * transaction as the effect of each log entry, so that every entry takes effect exactly once.
  *
- * A load is an import or a large batch that is split into several log entries, its parts. The parts
- * are staged in the store until a later entry commits the load. Parts of any other load than
- * store_applied.load are deleted in the background.
+ * A load is a change that is too large for one log entry: an import, or a long list of changes that
+ * a user wrote to the file `batch`. It is split into several entries, its parts. The parts are
+ * staged (stored, but not applied) until a later entry commits the load. Parts of any other load
+ * than store_applied.load are deleted in the background.
  *
  * Any thread may read; only the writer thread writes. See "Store" in docs/formats.md.
  */
@@ -19,19 +20,22 @@
 struct store_applied {
 	/* Index and term of the last applied log entry; 0 if no entry was applied. */
 	uint64_t index, term;
-	/* Index of the last entry in this peer's raft log when this record was written. */
+	/* Index of the last entry in this peer's raft log when this record was written. If the log
+	 * is shorter at the next start, it has lost entries. */
 	uint64_t logged;
-	/* ID of the raft log. An import in which the other members take no part starts a log with a
-	 * new ID. It is unrelated to the lineage of a version (types/lineage.h). */
+	/* ID of the raft log to which @index refers (consensus/raft/storage/folder.h). A log with a
+	 * new ID begins when a peer imports a pinset without the other members, and restarts the
+	 * cluster from it. The field is unrelated to types/lineage.h. */
 	uint8_t lineage[16];
-	/* Number of the load whose parts are being received, or 0 if there is none. */
+	/* ID of the load whose parts are being received, or 0 if there is none. */
 	uint64_t load;
-	/* Number of changes of the committed load that have been applied so far. */
+	/* How many changes of the committed load have been applied so far. Applying a load can take
+	 * several transactions. */
 	uint64_t done;
 	uint32_t parts;     /* number of staged parts of @load */
 	uint32_t n_origins; /* used entries of @origins */
-	/* The last applied proposal of each peer, so that a resent proposal is not applied
-	 * twice. */
+	/* For each peer, the last applied proposal (a change that the peer has submitted to the
+	 * leader). It prevents a resent proposal from being applied twice. */
 	struct store_origin {
 		/* The raft server ID of the proposing peer, and the sequence number of its
 		 * proposal. */

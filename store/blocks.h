@@ -3,12 +3,15 @@
  *
  * Terms:
  * - A block contains a delta, which is a set of pins and unpins, and links to earlier blocks. Each
- *   block has a local number, which it can get before its bytes arrive.
+ *   block has a local number, which it can get before its bytes arrive. To merge a block means to
+ *   apply its delta to the pinset.
  * - A head is a merged block to which no other merged block links.
  * - An element records that a block has set a value for a key, which is normally a pinned CID. A
  *   tombstone records that this element was removed. @kid is the number of the key (pinset.h).
  * - The wanted list contains the blocks that still have to be merged: a merged block links to them,
  *   or their merge has begun. A block is merged if its bytes are stored and it is not in this list.
+ * - A pending operation is a local pin or unpin that is not in a block yet, because the setting
+ *   crdt.batching collects several of them for one block.
  *
  * Any thread may read; only the writer thread writes. See "Store" in docs/formats.md.
  */
@@ -22,8 +25,8 @@
 #include "types/cid.h"
 
 /* The key by which a block is found: a type byte, and the block's sha2-256 digest. If the block's
- * CID has another hash, or a tombstone names the block by arbitrary text, the BLAKE2b hash of that
- * multihash or text replaces the digest. */
+ * CID uses another hash function, the BLAKE2b hash of its multihash replaces the digest. If a
+ * tombstone names the block by arbitrary text, the BLAKE2b hash of that text does. */
 struct block_id {
 	uint8_t bytes[33];
 };
@@ -91,8 +94,9 @@ int heads_del(struct store_txn *txn, uint64_t number);
 /* Sets *ret to the number of heads. Returns 0 or -errno. */
 int heads_count(const struct store_txn *txn, uint64_t *ret);
 
-/* Adds the block @number to the wanted list. @linked is true if a merged block links to it; a later
- * call does not clear that flag. Returns 0 or -errno. */
+/* Adds the block @number to the wanted list. @linked is true if a merged block links to it, so that
+ * it must not become a head when it is merged. A later call does not clear that flag. Returns 0 or
+ * -errno. */
 int wanted_put(struct store_txn *txn, uint64_t number, bool linked);
 
 /* Removes the block @number from the wanted list. Returns 1 if a merged block links to it, 0 if

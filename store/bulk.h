@@ -1,7 +1,7 @@
 /*
  * Bulk loading replaces the whole pinset. A struct bulk collects and sorts the pins of the new
- * pinset. bulk_load writes them in key order to a new generation of tables (store.h), and switches
- * to that generation in one transaction. bulk_diff only compares the two pinsets.
+ * pinset. bulk_load writes them, ordered by their keys (sortkey.h), to a new set of LMDB tables,
+ * and switches to those tables in one transaction. bulk_diff only compares the two pinsets.
  *
  * Memory use does not depend on the number of pins, because the data is in unlinked files.
  *
@@ -46,14 +46,14 @@ int bulk_new(const char *folder, struct bulk **ret);
 /* Frees @bulk and its temporary files. Accepts NULL. */
 void bulk_free(struct bulk *bulk);
 
-/* Adds a pin to the new pinset. If a CID is added several times, the last pin wins, but a CRDT
- * element is recorded for each block that contains the CID. Returns 0, or an error such as -ENOSPC
- * or -ENOMEM. */
+/* Adds a pin to the new pinset. If a CID is added several times, the last pin wins. The CRDT still
+ * records every block that contains the CID (as an element, see blocks.h). Returns 0, or an error
+ * such as -ENOSPC or -ENOMEM. */
 int bulk_add(struct bulk *bulk, const struct bulk_pin *pin);
 
-/* Decodes the protobuf @value, and adds it as a pin that belongs to no CRDT block. @priority is
- * stored as bulk_pin.height. Returns 0, -EBADMSG if @value is not a valid pin, or an error of
- * bulk_add. */
+/* Decodes the protobuf @value, and adds it as a pin that belongs to no CRDT block. @priority, in
+ * raft mode an index of the log, is stored as bulk_pin.height. Returns 0, -EBADMSG if @value is not
+ * a valid pin, or an error of bulk_add. */
 int bulk_add_value(struct bulk *bulk, const struct cid *cid, const void *value, size_t len,
 		   uint64_t priority);
 
@@ -70,8 +70,9 @@ int bulk_seal(struct bulk *bulk);
 struct bulk_counts {
 	/* Numbers of pins: in the current pinset, in the new one, and by kind of difference. */
 	uint64_t pins_before, pins, added, changed, removed;
-	uint64_t repeated; /* number of CIDs that were added with differing values */
-	/* The value of store_info.revision before and after the load. */
+	/* Number of CIDs that were passed to bulk_add several times, with pins that differ. */
+	uint64_t repeated;
+	/* The pinset's change counter, store_info.revision, before and after the load. */
 	uint64_t revision_before, revision_after;
 };
 
@@ -88,10 +89,10 @@ struct bulk_check {
 	const atomic_bool *abort;
 };
 
-/* Atomically replaces the pinset, blocks and heads by those of the sealed @bulk, and counts the
- * differences in *ret. A pin keeps the status "pinned" if its type, depth, minimum replication and
- * allocations are unchanged. Removed CIDs are queued to be unpinned in Kubo. Call it from a job on
- * the writer thread. Returns 0, or -errno with the pinset unchanged. */
+/* Atomically replaces the pinset, blocks and heads by those of @bulk, and counts the differences in
+ * *ret. bulk_seal must have been called. A pin keeps the status "pinned" if its type, depth,
+ * minimum replication and allocations are unchanged. Removed CIDs are queued to be unpinned in
+ * Kubo. Call it from a job on the writer thread. Returns 0, or -errno with the pinset unchanged. */
 int bulk_load(struct store *store, struct bulk *bulk, const struct bulk_check *check,
 	      struct bulk_counts *ret, struct err *e);
 
@@ -106,15 +107,17 @@ struct bulk_change {
 	size_t value_len;
 };
 
-/* Compares the sealed @bulk with a snapshot of the pinset, and counts the differences in *ret.
- * Calls @fn, unless it is NULL, for each difference in key order. Any thread that may block can
- * call it. Returns 0, -ECANCELED if *abort was set, the error of @fn, or another -errno. */
+/* Compares @bulk with a snapshot of the pinset, and counts the differences in *ret. bulk_seal must
+ * have been called. Calls @fn, unless it is NULL, for each difference in key order. Any thread that
+ * may block can call it. Returns 0, -ECANCELED if *abort was set, the error of @fn, or another
+ * -errno. */
 int bulk_diff(struct store *store, struct bulk *bulk, const atomic_bool *abort,
 	      int (*fn)(void *arg, const struct bulk_change *change), void *arg,
 	      struct bulk_counts *ret);
 
-/* The progress mark of an import that is applied in several transactions. While the mark is in the
- * store, the import cannot be undone and has to be completed. bulk_load deletes the mark. */
+/* Records the progress of an import that does not replace the pinset at once, but applies the
+ * differences in several transactions. While the mark is in the store, the import cannot be undone
+ * and has to be completed. bulk_load deletes the mark. */
 struct bulk_mark {
 	/* The import's pins and unpins are listed in a file of @end bytes. The first @offset bytes
 	 * have been applied. */

@@ -1,6 +1,10 @@
 /*
  * Types and functions that the files of bulk loading share. This header is private to them. bulk.h
  * describes the threads and the ownership.
+ *
+ * A bulk load replaces the current pinset by a new one, as in an import. A row is a stored pin, its
+ * serial is its number in the store, and its key is the sort key of its CID (sortkey.h). A spool is
+ * a buffer that is backed by a temporary file (util/spool.h).
  */
 #pragma once
 
@@ -17,7 +21,8 @@
 /* The header of a pin in bulk.records. It is followed by the CID, the protobuf, and the pin's name
  * as name_folder encodes it. */
 struct bulk_record {
-	/* The header of the future row. The numbers of its key and name are not assigned yet. */
+	/* The header that the pin's row will have in the store. Its fields kid and name are not
+	 * assigned yet. */
 	struct pin_row_head head;
 	uint64_t block; /* index of the pin's CRDT block, or BULK_NO_BLOCK */
 	uint32_t value_len;
@@ -93,13 +98,16 @@ struct bulk_row {
 struct bulk_plan {
 	struct bulk *bulk;
 	const struct store_txn *txn; /* snapshot of the current pinset; NULL after planning */
-	/* The first new serial. Row i gets base + i as its serial and as its key number. */
+	/* The first new serial. Row i gets base + i as its serial, and also as the number by which
+	 * the CRDT refers to its key (pin_row.kid). */
 	uint64_t base;
 	struct spool rows; /* one struct bulk_row per pin, in key order */
 	struct spool gone; /* length and CID of each pin that is to be unpinned */
-	/* Encoded notes (notes_keeps) for the removed versions that stay pinned in Kubo. */
+	/* Records, as notes_keeps encodes them, of the versions of folders in files/ that leave the
+	 * pinset but stay pinned in Kubo (NOTE_KEPT in notes.h). */
 	struct spool kept;
-	struct spool name_of;     /* the name number of each row, as an array of uint64_t */
+	/* For each row, the number that identifies its name in the name index, as a uint64_t. */
+	struct spool name_of;
 	struct sorter names, due; /* the entries of the name index and of the expiry index */
 	struct bulk_counts counts;
 	uint64_t export_bytes;         /* length of the dump of the new pinset */

@@ -1,7 +1,7 @@
 /*
- * An external merge sort for bulk loading and large batches. It sorts any number of entries, each a
- * key with a 64-bit value, in bounded memory: it writes sorted runs to a temporary file, and merges
- * the runs while reading.
+ * An external merge sort for imports and other long lists of pins. It sorts any number of entries,
+ * each a key with a 64-bit value, in bounded memory: it writes sorted runs to a temporary file, and
+ * merges the runs while reading.
  *
  * The caller owns the structs, and uses them from one thread at a time.
  */
@@ -53,8 +53,8 @@ struct sort_merge {
 	size_t n;                 /* number of runs that have entries left */
 };
 
-/* Begins to iterate over the entries of the sealed @sorter, ordered by key and then by value.
- * Returns 0 or -ENOMEM. */
+/* Begins to iterate over the entries of @sorter, ordered by key and then by value. sorter_seal must
+ * have been called. Returns 0 or -ENOMEM. */
 int sort_merge_open(const struct sorter *sorter, struct sort_merge *ret);
 
 /* Reads the next entry into *ret. Returns 1, or 0 after the last entry. */

@@ -1,7 +1,10 @@
 /*
  * A log of the pins that were recently changed or removed. An import uses it to avoid undoing
- * changes that were made while its dump was being written. New pins are not logged, because the
- * serials of their rows already show when they were added.
+ * changes that were made while the user was still writing the dump to be imported.
+ *
+ * Each change gets a serial, which is a number from the store's increasing counter. New pins are
+ * not logged: their rows get serials from the same counter, which already show when they were
+ * added.
  *
  * The log is not persistent, and its size is limited: the oldest entries are dropped first.
  *

@@ -10,10 +10,10 @@
 #include "util/err.h"
 
 /* Copies the last commit to a new file, verifies the file, and renames it to @folder/data.mdb. The
- * file's mtime is store_info.changed_ns as read just before copying, so the file may contain
- * slightly later changes. Returns 0, -ENOSPC if the copy would use more than half of the free
- * space, -EINPROGRESS if an import or a large batch (store.h) is being applied, or another
- * -errno. */
+ * file's mtime is the time of the pinset's last change. That time is read just before copying, so
+ * the file may contain slightly later changes. Returns 0, -ENOSPC if the copy would use more than
+ * half of the free space, -EINPROGRESS if an import or another change that takes several
+ * transactions (a large batch, see store.h) is only partly applied, or another -errno. */
 int store_copy(struct store *store, const char *folder, struct err *e);
 
 /* Makes a running store_copy, and every later one, fail with -ECANCELED. Any thread may call it. */

@@ -1,6 +1,7 @@
 /*
  * The history of a name in files/ lists the versions with that name, and says which of them the
- * local Kubo has. A version is the state of a folder at one moment, stored as a pin.
+ * local Kubo has. A version is the state of a folder at one moment, stored as a pin. It is present
+ * until it is replaced or removed, and complete if the local Kubo has all its content.
  *
  * Invariant: once a peer has all the content of a version, it keeps at least one complete version
  * of that name as long as the name exists. Otherwise all content could be lost: a member could pin
@@ -45,13 +46,15 @@ enum history_state {
 struct history_entry {
 	enum history_state state;
 	enum history_copy copy;
-	/* The timestamp of the pin in Unix seconds. It orders entries in HISTORY_PRESENT. */
+	/* The timestamp of the pin in Unix seconds. If several entries are in HISTORY_PRESENT, it
+	 * decides which is the newest. */
 	int64_t timestamp;
 	/* Time in Unix seconds at which the version was stored (version_info.stored). It orders the
 	 * versions of a name. */
 	int64_t stored;
-	/* True if files/ keeps listing the version as NAME~CID, because NAME was removed while the
-	 * version was listed with that suffix. */
+	/* If several pins have one name, files/ lists one as NAME and the others as NAME~CID. True
+	 * if this pin keeps that suffix although NAME was removed, so that it does not take the
+	 * place of the removed folder. */
 	bool suffixed;
 	bool made;    /* the pin was created through files/, not by another program */
 	bool removed; /* the version was the last one before its name was removed */
@@ -103,9 +106,14 @@ enum history_copy history_copy_of(const struct pin *pin, const struct status_row
 const struct history_entry *history_newest(const struct history *history,
 					   const struct history_entry *except);
 
-/* Returns the version to show while the present one cannot be fetched: the latest version that the
- * local Kubo has. Returns NULL if there is no present version, if that version is suffixed or Kubo
- * has it, or if Kubo has no version since the name was last removed. */
+/*
+ * Returns the version to show while the present one cannot be fetched: the latest version that the
+ * local Kubo has. Returns NULL in these cases:
+ * - There is no present version.
+ * - The present version is only listed as NAME~CID (history_entry.suffixed).
+ * - Kubo has the present version, so no substitute is needed.
+ * - Kubo has none of the versions that were stored since the name was last removed.
+ */
 const struct history_entry *history_fallback(const struct history *history);
 
 /* What to do with a version that has left the pinset, but is still pinned in Kubo. */

@@ -1,7 +1,18 @@
 /*
  * The LMDB environment, its tables and its transactions, as the files of store/ share them. This
- * header is private to store/ and the tests. store.h defines the terms, the threads and the
- * ownership.
+ * header is private to store/ and the tests. store.h describes the threads and the ownership.
+ *
+ * Terms (store.h, pinset.h and blocks.h have more):
+ * - A generation is one complete set of the tables of a pinset. An import fills a new generation,
+ *   and the old one is then retired: it is dropped when its last reader has ended.
+ * - A serial is the number of a pin's row, from a counter that only increases.
+ * - A snapshot is a read transaction. It retains disk space, because LMDB cannot reuse the pages
+ *   that later commits free.
+ * - A batch is a callback that the writer thread runs in a write transaction.
+ * - The unpin queue lists the CIDs that are to be unpinned in Kubo.
+ * - A raft load is a large change, such as an import, that arrives in several log entries. These
+ *   parts are staged (stored, but not applied) until the load is committed.
+ * - The disk check is a periodic test of whether the disk accepts writes (disk_try).
  */
 #pragma once
 
@@ -40,13 +51,13 @@ enum table {
 	TABLE_BLOCK_IDS, /* block id -> block number */
 	TABLE_HEADS,     /* block number -> height */
 	TABLE_WANTED,    /* number of an unmerged block -> whether a merged one links to it */
-	TABLE_NAMES,     /* folder name -> name number */
+	TABLE_NAMES,     /* pin name as in by-name/ (folder name) -> name number */
 	TABLE_NAME_IDS,  /* name number -> number of pins, folder name */
 	TABLE_NAME_PINS, /* name number, serial -> nothing */
 	TABLE_STATUS,    /* serial -> struct status_head, error text */
 	TABLE_BY_STATUS, /* status, rank, serial -> nothing */
 	TABLE_DUE,       /* enum due_kind, Unix time, serial -> nothing */
-	TABLE_PENDING,   /* sequence -> pending operation */
+	TABLE_PENDING,   /* sequence number -> pin or unpin that is not in a CRDT block yet */
 	/* Sequence number -> CID that an import removed, until it moves to the unpin queue. */
 	TABLE_GONE,
 	TABLE_NR
@@ -75,7 +86,9 @@ struct store_txn {
 	struct buf *record;
 	/* Link of a read transaction in the list store.reading. Guarded by store.lock. */
 	struct list reading;
-	uint64_t freed_before; /* store.freed when the transaction began */
+	/* The value of store.freed when the transaction began. The increase since then is the disk
+	 * space that this snapshot retains. */
+	uint64_t freed_before;
 };
 
 /* What another program has done to data.mdb, see store_is_replaced. */
@@ -87,8 +100,8 @@ enum store_foreign {
 
 struct store {
 	MDB_env *env;
-	/* The table of counters, marks and notes, and the table of the unpin queue. All generations
-	 * share them. */
+	/* @meta is the table with struct store_info, markers such as MARK_RUNNING, and the records
+	 * of notes.h. @unpins is the unpin queue. All generations share both tables. */
 	MDB_dbi meta, unpins;
 	MDB_dbi unpin_keys; /* index of @unpins by CID; 0 if the table does not exist */
 	MDB_dbi staged;     /* parts of raft loads (applied.h); 0 if the table does not exist */
@@ -104,10 +117,13 @@ struct store {
 	/* True once MARK_RUNNING is on disk. It is atomic because it is set after LMDB's write lock
 	 * has been released. */
 	atomic_bool marked;
-	atomic_bool unsettled; /* TABLE_GONE may contain CIDs that bulk_settle has to move */
-	atomic_bool unswept;   /* @staged may contain parts that staged_sweep has to delete */
+	/* True if TABLE_GONE may contain CIDs that an import has removed, and that bulk_settle
+	 * still has to move to the unpin queue. */
+	atomic_bool unsettled;
+	atomic_bool unswept; /* @staged may contain parts that staged_sweep has to delete */
 
-	/* The message store_options.broken, or NULL. */
+	/* Posted to the event loop when the store becomes unusable (store_options.broken). May be
+	 * NULL. */
 	struct mbox_msg *broken_msg;
 	/* The message that store_broken returns. It is written before @broken is set. */
 	char broken_why[BROKEN_MAX];
@@ -125,27 +141,33 @@ struct store {
 	int copy_fd;
 	atomic_bool no_copies; /* store_stop_copy was called */
 
-	struct list keepers; /* list of struct store_keeper; used only on the loop thread */
-	/* The message store_options.costly, or NULL. */
+	/* The modules that hold long-lived snapshots, as struct store_keeper. Used only on the loop
+	 * thread. */
+	struct list keepers;
+	/* Posted to the event loop when a snapshot retains too much disk space
+	 * (store_options.costly). May be NULL. */
 	struct mbox_msg *costly_msg;
 	atomic_bool told_costly; /* @costly_msg was posted and has not been handled yet */
 
 	struct changed changed;
 	/* State of the background indexing of names. Only the writer thread uses it. */
 	struct later_names names;
-	/* Copy of store_info.names_after from the last commit; 0 if all names are indexed. */
+	/* Pins with a serial above this value may be missing from the name index; 0 if all names
+	 * are indexed. It is a copy of store_info.names_after from the last commit. */
 	_Atomic uint64_t names_after;
 	/* Monotonic time at which @names_after last changed. */
 	_Atomic int64_t names_since_ms;
 	/* Monotonic time at which failed indexing of names is retried; 0 if it has not failed. */
 	_Atomic int64_t names_retry_ms;
 
-	_Atomic int64_t progress_ms; /* the value that store_progress_ms returns */
-	atomic_int write_status;     /* result of the last commit or disk check: 0 or -errno */
-	atomic_int room_status;      /* -ENOSPC if data.mdb is full and cannot grow, otherwise 0 */
-	_Atomic int64_t try_ms;      /* monotonic time of the next disk check */
-	/* The last results, 0 or -errno, of generation_sweep and staged_sweep. They are kept so
-	 * that a repeated error is logged only once. */
+	/* Monotonic time of the last commit or call of store_note_progress. */
+	_Atomic int64_t progress_ms;
+	atomic_int write_status; /* result of the last commit or disk check: 0 or -errno */
+	atomic_int room_status;  /* -ENOSPC if data.mdb is full and cannot grow, otherwise 0 */
+	_Atomic int64_t try_ms;  /* monotonic time of the next disk check */
+	/* The last results, 0 or -errno, of deleting retired generations (generation_sweep) and
+	 * obsolete staged parts (staged_sweep). They are kept so that a repeated error is logged
+	 * only once. */
 	int drop_status, unstage_status;
 	/* Monotonic time at which the writer last deleted obsolete data between two batches. */
 	int64_t swept_ms;
@@ -310,8 +332,9 @@ void reads_note_commit(struct store *store, int status);
  * much space. */
 void reads_check_cost(struct store *store);
 
-/* Makes the following commits fully synced if @yes is true. Otherwise restores the default, which
- * store_options.external_wal determines. Runs on the writer thread. */
+/* Makes the following commits fully synced if @yes is true. Otherwise restores the default, in
+ * which a store with store_options.external_wal (raft mode) does not sync the end of a commit. Runs
+ * on the writer thread. */
 void sync_at_once(struct store *store, bool yes);
 
 /* Tests whether the disk accepts writes, if the periodic check is due, and updates the result of
@@ -322,8 +345,8 @@ void disk_try(struct store *store);
  * before each write transaction. */
 int disk_check_file(struct store *store);
 
-/* Records the result @r of a commit for store_writable. A failure makes the next disk check due at
- * once. */
+/* Records the result @r of a commit, from which store_writable tells whether the store accepts
+ * changes. A failure makes the next disk check due at once. */
 void disk_note_commit(struct store *store, int r);
 
 /* Returns the milliseconds until the next check by disk_try is due. */

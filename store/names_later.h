@@ -1,11 +1,12 @@
 /*
  * Indexes the names of pins in the background. The name index is sorted by text, so each new pin
  * would dirty another page of it. A transaction that adds many pins therefore skips the index
- * (names_later in pinset.h), and store_info.names_after records where the gap begins.
+ * (names_later in pinset.h), and store_info.names_after records the serial (row number) after which
+ * pins may be missing from it.
  *
- * The writer thread closes the gap in rounds. A round sorts thousands of names, and inserts them in
- * several transactions of bounded size. After a crash, the round starts again and skips the names
- * that are indexed.
+ * The writer thread adds the missing names in rounds. A round sorts thousands of names, and inserts
+ * them in several transactions of bounded size. After a crash, the round starts again and skips the
+ * names that are indexed.
  *
  * Only the writer thread calls these functions. The store owns their state.
  */
@@ -34,7 +35,9 @@ struct store_info;
 
 /* The state of one round of indexing. */
 struct later_names {
-	uint64_t generation; /* the generation of tables from which the names were read */
+	/* The value of store_info.generation when the names were read. If it has changed, the
+	 * pinset was replaced, and the names are obsolete. */
+	uint64_t generation;
 	uint64_t last;       /* serial of the last row that was read */
 	bool ends;           /* the round has read up to the end of the pinset */
 	size_t n;            /* number of names in the round */

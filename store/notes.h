@@ -1,7 +1,7 @@
 /*
- * Notes are local records about versions of folders in files/. A note is identified by its kind,
- * the name of the folder, and the CID of the version. Notes are not replicated. An import keeps
- * them, and store_clean deletes them.
+ * Notes are local records about versions of folders in files/. A version is the state of a folder
+ * at one moment, stored as a pin. A note is identified by its kind, the name of the folder, and the
+ * CID of the version. Notes are not replicated. An import keeps them, and store_clean deletes them.
  *
  * Any thread may read notes, and gets a copy. Only the writer thread changes them.
  */
@@ -18,7 +18,8 @@ enum note_kind {
 	/* The version has left the pinset, but is not queued to be unpinned in Kubo, because it may
 	 * be the last complete version of its name on this peer (history.h). */
 	NOTE_KEPT,
-	/* This peer has stored the version, and no other member is known to have it. */
+	/* This peer has created the version, and no other member is known to have a copy of its
+	 * content. */
 	NOTE_UNSHARED,
 };
 
@@ -30,7 +31,8 @@ struct note {
 	/* Time in Unix seconds at which the version was stored (version_info.stored). It orders the
 	 * versions of a name. */
 	int64_t stored;
-	/* True if the version had the status "pinned". Otherwise Kubo's copy is unconfirmed. */
+	/* True if the version had the status "pinned", so Kubo is known to have all its content.
+	 * Otherwise Kubo's copy is unconfirmed. */
 	bool verified;
 	/* True if the version was the last one before its name was removed. */
 	bool removed;
@@ -49,9 +51,10 @@ struct note_place {
 int notes_next(const struct store_txn *txn, enum note_kind kind, const char *folder,
 	       struct note_place *place, struct note *ret);
 
-/* Reads the lineage (types/lineage.h) from the NOTE_KEPT of the version @cid with the name @folder.
- * A merge needs the lineage for changes that are based on that version. Returns 0, or -ENOENT if
- * there is no such note or the version had no lineage. */
+/* Reads the lineage of the version @cid with the name @folder from its NOTE_KEPT. The lineage says
+ * which earlier versions it includes (types/lineage.h), and is needed to merge changes that were
+ * made on top of this version. Returns 0, or -ENOENT if there is no such note or the version had no
+ * lineage. */
 int notes_read_lineage(const struct store_txn *txn, const char *folder, const struct cid *cid,
 		       struct lineage *ret);
 
@@ -71,8 +74,9 @@ int notes_release(struct store_txn *txn, const struct cid *cid);
 
 /* ---- private to store/ ---- */
 
-/* Decides whether the pin @row stays pinned in Kubo when it leaves the pinset. If so, appends an
- * encoded NOTE_KEPT to @ret and returns 1. Otherwise returns 0 or -errno. */
+/* Decides whether the pin @row stays pinned in Kubo when it leaves the pinset, which is the case
+ * for a version whose content Kubo has. If so, appends an encoded NOTE_KEPT to @ret and returns 1.
+ * Otherwise returns 0 or -errno. */
 int notes_keeps(const struct store_txn *txn, const struct pin_row *row, struct buf *ret);
 
 /* Stores the encoded notes at @data, which are the output of notes_keeps. Returns 0 or -errno. */

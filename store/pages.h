@@ -17,14 +17,16 @@ size_t store_page_bytes(const struct store_txn *txn);
 
 /* The pages that a transaction may still dirty while it changes pins in key order. */
 struct page_budget {
-	size_t left;   /* remaining pages; the caller should commit at 0 */
-	uint64_t last; /* serial of the row that was changed last */
+	size_t left; /* remaining pages; the caller should commit at 0 */
+	/* The serial (row number) of the pin that was changed last. Rows near it cost less, because
+	 * they probably share its pages. */
+	uint64_t last;
 };
 
 /* Sets @budget to the full budget of one transaction. */
 void page_budget_begin(struct page_budget *budget, const struct store_txn *txn);
 
-/* Subtracts from @budget the estimated pages that writing a value of @bytes to the row @serial
- * dirties. */
+/* Estimates how many pages become dirty when a value of @bytes bytes is written to the row @serial,
+ * and subtracts them from @budget. */
 void page_budget_spend(struct page_budget *budget, const struct store_txn *txn, uint64_t serial,
 		       size_t bytes);

@@ -1,5 +1,6 @@
 /*
- * Reads and changes the pinset, which has one row per pin, and its indexes by name and by due time.
+ * Reads and changes the pinset, which has one row per pin, and its indexes by name and by due time
+ * (when a pin expires or is retried).
  *
  * Terms:
  * - The key of a pin is the sort key of its CID (sortkey.h). Key order is the order of the dump,
@@ -7,8 +8,9 @@
  * - The value of a pin is its protobuf encoding.
  * - The serial of a row numbers the pins in the order of their arrival, and serves as inode number
  *   and directory offset. A CID gets a new serial when it is pinned again after an unpin.
- * - The key number (kid) identifies a key in the elements and tombstones of the CRDT. In crdt mode,
- *   a key therefore keeps its number after an unpin.
+ * - The key number (kid) stands for a key in the CRDT's records of additions (elements) and
+ *   removals (tombstones). These outlast the pin, so in crdt mode a key keeps its number after an
+ *   unpin.
  * - A folder name is the name of a pin as name_folder (types/name.h) encodes it for the folder
  *   by-name/ of the mount. A name number identifies each folder name in the name index.
  *
@@ -29,10 +31,12 @@
 enum {
 	/* The value is not a valid pin, or the key is not a CID. Listings skip such a row. */
 	PIN_ROW_UNREADABLE = 1 << 0,
-	/* The value is stored and acknowledged, but not in a CRDT block yet (crdt.batching). */
+	/* The value is stored and the user was told so, but it is not in a CRDT block yet: the
+	 * setting crdt.batching collects several changes for one block. */
 	PIN_ROW_PENDING = 1 << 1,
-	/* The last change did not advance the pin's timestamp, so pin_row.modified_ns is the time
-	 * of the change instead of the timestamp. */
+	/* The last change did not advance the pin's timestamp. The mtime of the pin's file
+	 * (pin_row.modified_ns) must advance anyway, so it is the time of the change instead of the
+	 * timestamp. */
 	PIN_ROW_SAME_TIME = 1 << 2,
 };
 
@@ -45,7 +49,8 @@ struct pin_row {
 	int64_t timestamp;   /* the pin's timestamp in Unix seconds */
 	int64_t modified_ns; /* the mtime of the pin's file; see pin_row_date in rows.h */
 	int64_t changed_ns;  /* Unix time at which the value last changed on this peer */
-	/* The name number, or 0 if indexing was postponed. Read it with pinset_name_number. */
+	/* The name number, or 0 if the name was left to background indexing. Read it with
+	 * pinset_name_number. */
 	uint64_t name;
 	/* Bytes of the pin's JSON document and of its line in the dump, with the final newline. */
 	uint32_t document_len, line_len;
@@ -86,9 +91,13 @@ struct pinset_iter {
 	/* @by_key selects key order instead of serial order, and @back descending order. @started
 	 * is true once pinset_next has moved to a row. */
 	bool by_key, back, started;
-	/* In serial order: the serial that was read last, or initially the exclusive bound. In key
-	 * order: where to start; 0 means the first key, 1 the position of @cursor, and 2 that no
-	 * key is left. */
+	/*
+	 * The meaning depends on @by_key:
+	 * - In serial order, it is the serial that was read last. Initially it is the argument
+	 *   @after or @before with which the iteration began.
+	 * - In key order, it says where to start: 0 at the first key, 1 at the position of @cursor,
+	 *   and 2 nowhere, because no key is left.
+	 */
 	uint64_t after;
 	uint64_t row; /* serial at which the cursor @rows stands; 0 if unknown */
 };
@@ -158,7 +167,8 @@ enum due_kind {
 
 /* Advances *second (Unix time) and *serial to the next scheduled event of @kind, in the order of
  * time. Start with zeros. Returns 0, or -ENOENT at the end. Events of other kinds are not scanned,
- * because they can pile up: a peer in follower_mode leaves expired pins to other peers. */
+ * because overdue ones can pile up: for example, a peer with the setting follower_mode does not
+ * remove expired pins itself. */
 int due_next(const struct store_txn *txn, enum due_kind kind, int64_t *second, uint64_t *serial);
 
 /* ---- changes; write transactions only ---- */
@@ -194,8 +204,9 @@ int pinset_raw(const struct store_txn *txn, uint64_t serial, struct pin_row *ret
 
 /*
  * Adds or replaces the pin of @key, and updates the indexes, the counters and @key_row. The pin
- * gets the status pin_queued with @rank (status.h). @priority becomes pin_row.priority. @flags is 0
- * or PIN_ROW_PENDING. Returns 0 or -errno.
+ * gets the status pin_queued, and @rank orders it among the queued pins, lowest first (status.h).
+ * @priority is the height of the CRDT block, or the index of the raft entry, that sets the value.
+ * @flags is 0 or PIN_ROW_PENDING. Returns 0 or -errno.
  *
  * If the row already has @value, only its priority and flags change. If @cid is undefined or @value
  * is not a valid pin, the row is stored as unreadable.
@@ -205,18 +216,18 @@ int pinset_set(struct store_txn *txn, const struct sortkey *key, struct key_row 
 	       uint32_t flags, uint8_t rank);
 
 /* Deletes the pin of @key, if there is one, and sets key_row->serial to 0. Queues the CID to be
- * unpinned in Kubo, unless it is a version that must be kept (NOTE_KEPT in notes.h). Returns 0 or
- * -errno. */
+ * unpinned in Kubo, unless it may be this peer's last complete version of a folder in files/
+ * (NOTE_KEPT in notes.h). Returns 0 or -errno. */
 int pinset_unset(struct store_txn *txn, const struct sortkey *key, struct key_row *key_row);
 
-/* Leaves the names of the pins that @txn adds from here on to background indexing (names_later.h).
- * This speeds up transactions with many new pins, each of which would dirty another page of the
- * name index. */
+/* After this call, pins that @txn adds are not entered in the name index at once, but later in the
+ * background (names_later.h). This speeds up transactions with many new pins, each of which would
+ * dirty another page of the name index. */
 void names_later(struct store_txn *txn);
 
-/* Makes each later change of a pin in @txn append a line to @record, in the format of
- * pin_json_change. Lines that would take the buffer beyond 4 MiB are omitted. A NULL @record stops
- * the recording. */
+/* Starts recording changes for the audit log: each later change of a pin in @txn appends a line to
+ * @record, with the pin before and after (pin_json_change). Lines that would take the buffer beyond
+ * 4 MiB are omitted. A NULL @record stops the recording. */
 void pinset_record(struct store_txn *txn, struct buf *record);
 
 /* Schedules an event of @kind for the pin @serial at the Unix time @second. Returns 0 or -errno. */

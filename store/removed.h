@@ -1,6 +1,7 @@
 /*
  * Saves copies of pins before they are removed, so that a later dump of the pinset can still
- * include them. For a few pins, this is cheaper than holding a snapshot of the whole store.
+ * include them. The mass-removal limit (cluster/safety/removal_limit.h) uses this. For a few pins,
+ * copies are cheaper than holding a snapshot of the whole store.
  *
  * The caller owns the struct removed, and uses it from one thread at a time.
  */
@@ -35,8 +36,8 @@ void removed_clear(struct removed *removed);
 /* The size and the time of the dump that removed_write would write. */
 struct removed_dump {
 	uint64_t bytes, pins;
-	/* Unix time of the last change of the pinset. If nothing but the saved removals has
-	 * happened, it is the time of the last change before them. */
+	/* Unix time of the last change of the pinset. If the only changes were the removals of the
+	 * saved pins, the dump equals the pinset before them, and gets the time of that pinset. */
 	int64_t changed_ns;
 };
 

@@ -2,6 +2,10 @@
  * The byte layouts of the tables, and functions for building rows that the files of store/ share.
  * This header is private to store/ and the tests. Functions that take a transaction run on the
  * writer thread; the others may run on any thread.
+ *
+ * A serial is the number of a pin's row. A folder name is a pin's name as by-name/ shows it, and a
+ * name number identifies it in the name index. A key number (kid) stands for a CID in the tables of
+ * the CRDT.
  */
 #pragma once
 
@@ -32,10 +36,11 @@ struct pin_row_head {
  * the replaced row, or NULL for a new pin. If @equal is set, the value is unchanged and keeps the
  * time of @old.
  *
- * Backup programs skip a file whose mtime has not advanced, and many compare whole seconds. The
- * mtime is normally the pin's timestamp, with the fraction of the second if the change was made in
- * that second. If the timestamp is not in a later second than the old mtime, the mtime is @now_ns
- * or the start of the second after the old mtime, whichever is later.
+ * Backup programs skip a file whose mtime has not advanced, and many compare whole seconds. So each
+ * change moves the mtime to a later second:
+ * - Normally, the pin's timestamp is in a later second than the old mtime, and gives the seconds of
+ *   the new one. If @now_ns is in that same second, it gives the fraction.
+ * - Otherwise the mtime is @now_ns, but at least the start of the second after the old mtime.
  */
 void pin_row_date(struct pin_row_head *head, const struct pin_row *old, bool equal, int64_t now_ns);
 
@@ -68,7 +73,8 @@ struct name_head {
 	uint64_t count;
 };
 
-/* Distinguishes the elements of the CRDT from their tombstones in TABLE_ELEMENTS. */
+/* Says whether a row of TABLE_ELEMENTS records that a CRDT block has added a pin (an element), or
+ * that this addition was removed (a tombstone). */
 enum element_kind {
 	ELEMENT_ADDED,
 	ELEMENT_TOMBSTONE

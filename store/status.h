@@ -2,9 +2,9 @@
  * Stores the status of each pin on this peer, and the unpin queue, which lists the CIDs that are to
  * be unpinned in Kubo. Both survive a crash, so that no pin or unpin is lost.
  *
- * A pin is identified by the serial of its row (pinset.h). Pins with the same status are ordered by
- * their rank, lowest first, and then by serial. The rank is 0 for a recently requested pin, or a
- * combination of the RANK_* bits.
+ * A pin is identified by its serial, the number of its row (pinset.h). Pins with the same status
+ * are ordered by their rank, lowest first, and then by serial. The rank is 0 for a recently
+ * requested pin, or a combination of the RANK_* bits.
  *
  * Any thread may read; only the writer thread writes.
  */
@@ -29,7 +29,9 @@
 struct status_row {
 	enum status status;
 	uint8_t rank; /* RANK_* bits; pins with a lower rank are listed first */
-	bool held;    /* Kubo has pinned the content for an earlier value of the pin */
+	/* True if the pin had the status "pinned" before it was changed, for example renamed. Each
+	 * change queues the pin again, but Kubo probably still has the content. */
+	bool held;
 	/* True if this peer could not pin the content, and handed its allocation to another peer.
 	 * The flag stays set until the content is pinned here. */
 	bool passed_on;
@@ -70,12 +72,13 @@ int status_del(struct store_txn *txn, uint64_t serial);
  * ipfs-cluster-ctl expects the result after one second. */
 #define UNPIN_DELAY_NS 500000000LL
 
-/* Special value of unpin_row.due_ns for the temporary pin of an upload. The unpin is due when the
- * upload has ended, or after a restart. */
+/* Special value of unpin_row.due_ns for a CID that Kubo pins temporarily while a client uploads
+ * content, as in POST /add. The unpin is due when the upload has ended, or after a restart. */
 #define UNPIN_UPLOAD_NS INT64_MAX
 
-/* Special value of unpin_row.due_ns for content that a user has released (notes_release). The unpin
- * is due at once, even if a pin that is being fetched could reuse the blocks. */
+/* Special value of unpin_row.due_ns for a version of a folder in files/ that this peer kept in Kubo
+ * after it had left the pinset, until a user asked to drop it (notes_release). The unpin is due at
+ * once, even if a pin that is being fetched could reuse the blocks. */
 #define UNPIN_RELEASED_NS 1
 
 /* An entry of the unpin queue. */

@@ -3,7 +3,8 @@
  * blocks of the CRDT, and the status of each pin. No other folder uses LMDB.
  *
  * Terms:
- * - A snapshot is the state that a read transaction sees.
+ * - A snapshot is the state that a read transaction sees. While it is open, it retains disk space:
+ *   LMDB cannot reuse the pages that later commits free.
  * - A batch is a callback that the writer thread runs inside a write transaction.
  * - A job is a callback that the writer thread runs outside a transaction, so that it can commit
  *   several transactions of its own.
@@ -53,9 +54,9 @@ struct store_options {
 	 * The caller guarantees that no other process changes the data. Used for read-only disks
 	 * and for copies. */
 	bool read_only;
-	/* True if a synced write-ahead log, that of raft, contains all changes of the pinset. The
-	 * store then does not sync the end of each commit, so a power cut may undo the last
-	 * transaction as a whole. */
+	/* True in raft mode, where the raft log serves as a write-ahead log: it is synced, and
+	 * contains all changes of the pinset. The store then does not sync the end of each commit,
+	 * so a power cut may undo the last transaction as a whole. */
 	bool external_wal;
 	/* If true, the database files are unlinked as soon as they are open, so that they disappear
 	 * even if the process is killed. */
@@ -84,10 +85,12 @@ struct store_info {
 	 * or deleted, which invalidates all serials and name numbers (pinset.h). */
 	uint64_t generation;
 	uint64_t dirty; /* unused; always 0 */
-	/* Number of operations that wait to be written to a CRDT block (crdt.batching). */
+	/* Number of local pins and unpins that are not in a CRDT block yet, because the setting
+	 * crdt.batching collects several of them for one block. */
 	uint64_t pending;
-	/* Pins with a serial above this value may be missing from the name index (names_later.h).
-	 * It is 0 if the index is complete. */
+	/* Pins with a serial above this value may be missing from the index of pin names, because
+	 * they wait to be indexed in the background (names_later.h). It is 0 if the index is
+	 * complete. */
 	uint64_t names_after;
 	uint64_t by_status[STATUS_NR]; /* number of pins with each status */
 	uint8_t unused[16];
@@ -132,8 +135,8 @@ int store_explain_refusal(const struct store *store, struct err *e);
  * be read, but changes fail with -EIO, because they would be lost at the next start. */
 bool store_is_replaced(const struct store *store);
 
-/* Returns the time (clock_mono_ms) of the last commit or call of store_note_progress, which tells a
- * slow writer from a stuck one. Any thread may call it. */
+/* Returns the time (clock_mono_ms) of the last commit or call of store_note_progress. As long as
+ * this time advances, the writer thread is only slow, not stuck. Any thread may call it. */
 int64_t store_progress_ms(const struct store *store);
 
 /* Sets store_progress_ms to the current time. Long work calls it between commits, on any thread, to
@@ -173,8 +176,9 @@ enum store_need {
  * the free space. Any thread may call it. */
 enum store_need store_need(const struct store_txn *txn);
 
-/* The registration of a module that holds long-lived snapshots. The module embeds this struct, and
- * uses it only on the loop thread. */
+/* A module that keeps snapshots open for long registers this struct with store_keeper_add, to be
+ * told when it should end them. The module embeds the struct, and uses it only on the loop
+ * thread. */
 struct store_keeper {
 	/* Called when some snapshot retains too much disk space. The callback must check each
 	 * snapshot of its module with store_need. */
@@ -225,8 +229,8 @@ struct store_batch {
 	 * -errno to roll them back. */
 	int (*fn)(struct store_txn *txn, struct store_batch *batch);
 	/* Reports the result on the loop thread. If the changes were committed, @status is the
-	 * result of @fn; otherwise it is -errno. Committed changes are durable, except as
-	 * store_options.external_wal describes. */
+	 * result of @fn; otherwise it is -errno. Committed changes are durable, except that with
+	 * store_options.external_wal a power cut may undo the last transaction. */
 	void (*done)(struct store_batch *batch, int status);
 
 	/* The remaining fields are private to the store. */
@@ -269,8 +273,9 @@ struct store_info *store_info_edit(struct store_txn *txn);
  * store_info.changed_ns. */
 void store_touch(struct store_txn *txn);
 
-/* Deletes the pinset, blocks, heads, statuses, notes and the unpin queue, by switching to empty
- * tables. Also deletes the position in the raft log (applied.h) and the progress mark of an
- * unfinished import (bulk.h). The old tables are dropped after their last reader has ended. Call it
- * from a job on the writer thread. Returns 0 or -errno. */
+/* Empties the store by switching to empty tables. This deletes the pinset, the CRDT blocks and
+ * heads, the statuses, the records of notes.h, and the queue of CIDs to be unpinned in Kubo. Also
+ * deletes the position in the raft log (applied.h) and the progress mark of an unfinished import
+ * (bulk.h). The old tables are dropped after their last reader has ended. Call it from a job on the
+ * writer thread. Returns 0 or -errno. */
 int store_clean(struct store *store);

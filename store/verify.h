@@ -20,6 +20,7 @@ int store_verify(const struct store_options *opt);
  *
  * If @end is not NULL, even a cleanly closed file is read completely, and there are two more
  * results: -ECANCELED if another thread sets *end, and -EINPROGRESS if the file contains a partly
- * applied import or large batch.
+ * applied import, or another unfinished change that takes several transactions (a large batch, see
+ * store.h).
  */
 int store_verify_here(const struct store_options *opt, const atomic_bool *end);
