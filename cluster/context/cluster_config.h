@@ -79,8 +79,8 @@ struct cluster_config {
 /* The section "pin_tracker.stateless" of service.json. */
 struct tracker_config {
 	int32_t concurrent_pins;
-	/* A failed pin that exceeds this age, or the number of retries below, is retried after the
-	 * other failed pins. */
+	/* A failed pin is retried after the other failed pins if it exceeds one of these two
+	 * limits, on its age and on its number of attempts. */
 	int64_t priority_pin_max_age_ms;
 	int32_t priority_pin_max_retries;
 };

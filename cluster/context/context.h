@@ -61,9 +61,10 @@ struct cluster {
 	/* The automatic backup of the pinset from before a mass removal has failed. The next tick
 	 * of the peer's timer clears this flag, which allows a retry. */
 	bool dump_failed;
-	/* If the store's file was replaced on disk while in use, the pins would be lost at the next
-	 * stop. This is the time (uv_now) at which they are therefore dumped to backups/. It is 0
-	 * if the file is in place, and UINT64_MAX once the backup has started. */
+	/* The time (uv_now) for which a rescue dump to backups/ is planned. The dump is needed if
+	 * the store's file was replaced on disk while in use, because the next stop would lose the
+	 * pins. The value is 0 if the file is in place, and UINT64_MAX once the dump has
+	 * started. */
 	uint64_t rescue_ms;
 
 	struct request_queue requests;

@@ -21,14 +21,14 @@ void audit_line(struct cluster *cluster, const struct cluster_who *who, const ch
 
 /* The location of consecutive lines in the audit log. */
 struct audit_place {
-	/* The lines occupy the byte positions from @from up to @to, which is 0 if the location is
-	 * unset. @start is the position at which the log began when the lines were written. Pass it
-	 * to journal_read as @base. */
+	/* The lines occupy the byte positions from @from up to @to. If @to is 0, the location is
+	 * unset. @start was the position of the log's first byte when the lines were written;
+	 * journal_read needs @start as its argument @base. */
 	uint64_t start, from, to;
 };
 
-/* Writes several audit lines that differ only in their further JSON members. @more has one line of
- * text, such as "key":"value", for each of them. The newlines in @more are overwritten. Returns the
+/* Calls audit_line once for each line of text in @more. Each such line contains JSON members, such
+ * as "key":"value", and ends with a newline. The newlines in @more are overwritten. Returns the
  * location of the new lines in the audit log. */
 struct audit_place audit_lines(struct cluster *cluster, const struct cluster_who *who,
 			       const char *what, struct buf *more, int status, const char *reason);

@@ -72,15 +72,16 @@ struct cluster_options {
 	/* How many dumps backups/ keeps, and for how many days the audit log keeps its lines. */
 	unsigned backups_rotate, audit_days;
 	int32_t versions_days; /* For how many days earlier versions in files/ are kept. */
-	/* Merge the changes that peers make to one folder concurrently (fuse.merge). This takes
-	 * effect once the peer has known another member (versions_are_stamped). */
+	/* Merge the changes that peers make to one folder concurrently (fuse.merge). Merging begins
+	 * once this peer has seen another member for the first time (seen_had_member in
+	 * members/seen.h). */
 	bool merge;
 	/* This peer holds no copies, and fetches content when it is read (fuse.on_demand,
 	 * members/no_copies.h). */
 	bool on_demand;
-	/* Appends a struct cid to @ret for each version in files/ that has local changes on top of
-	 * it which are not yet stored as a pin. It reads the CIDs from @data_folder, on any thread,
-	 * and returns 0 or -errno. It may be NULL. */
+	/* Appends a struct cid to @ret for each version in files/ that is the base of unstored
+	 * changes: local changes that are in no pin yet. The callback reads the CIDs from
+	 * @data_folder, on any thread, and returns 0 or -errno. The callback may be NULL. */
 	int (*unstored_bases)(const char *data_folder, struct buf *ret);
 	/* The configuration folder. Its file CLUSTER_STORE_ID says which store has the pinset. */
 	const char *config_folder;

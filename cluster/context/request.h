@@ -59,11 +59,14 @@ struct cluster_item {
 	 * it, or 0 if that change removed the pin. */
 	bool reverts;
 	uint64_t left;
-	/* The serial number in the store of the pin that the caller saw, or 0. It serves to restore
-	 * a pin after an editor has removed its file and failed to write it again (pins/latest.h).
-	 * Such a restore (@as_it_was) is skipped if the CID has had a later pin. An unpin does not
-	 * check the number. But an unpin with 0 that is alone in its request and fails with -ENOENT
-	 * shows that the CID is unwanted, so no earlier pin of it is restored. */
+	/* The serial number in the store of the pin that the caller saw, or 0. The number matters
+	 * when an editor removes a pin's file and fails to write the file again, so that the pin
+	 * must be restored (pins/latest.h):
+	 * - A restore (@as_it_was) is skipped if the CID was pinned again after the pin with this
+	 *   number.
+	 * - An unpin does not compare this number with the stored pin.
+	 * - An unpin with the number 0 that fails with -ENOENT prevents the restore of earlier pins
+	 *   of its CID. This applies only if the request has no other item. */
 	uint64_t serial;
 
 	/* ---- options of an unpin ---- */
@@ -91,17 +94,18 @@ struct cluster_item {
 	struct pin *removed;
 	/* Store @pin unchanged, without choosing defaults, allocations or a timestamp again. */
 	bool as_it_was;
-	/* The item restores @pin for an undo. If all peers to which it was allocated are live
-	 * members or in maintenance, it is stored unchanged. Otherwise it is allocated again, which
-	 * succeeds even if fewer peers are available than it asks for. */
+	/* The item restores @pin for an undo. The pin is stored unchanged if each of its allocated
+	 * peers is a live member or in maintenance. Otherwise peers are allocated anew, and the
+	 * item succeeds even if too few peers are available. */
 	bool undoes;
-	/* The pin is for content that a client has added. If the CID is pinned already, that pin
-	 * can only gain, for example a later expiry or more copies (pins/added.h). */
+	/* The pin is for content that a client has added. If the CID is pinned already, the item
+	 * can only improve the stored pin, for example by a later expiry or more copies
+	 * (pins/added.h). */
 	bool adds;
 	bool uploaded; /* Kubo has already pinned the content for the client (uploads.h). */
-	/* Change only the options that the user's document contained (@keys), and expire_at even if
-	 * the document lacks it. If pin.pin_update names another pin to copy options from, the
-	 * item's options override the copied ones. */
+	/* Change only the options that the user's document contained (@keys). The exception is
+	 * expire_at, which is replaced even if the document lacks that key. If pin.pin_update names
+	 * another pin to copy options from, the item's options override the copied ones. */
 	bool partial;
 	/* With @partial, keep the stored expire_at if the document lacks that key. */
 	bool keeps_expiry;
@@ -202,11 +206,12 @@ void cluster_request_free(struct cluster_request *rq);
 /* Passes the request to the peer's loop, and returns at once. */
 void cluster_post(struct cluster *cluster, struct cluster_request *rq);
 
-/* Cancels a posted request whose @done has not been called yet. Returns false if it is too late,
- * because its handler has called request_begin. The request then continues, except that an import
- * aborts if it has not switched to the new pinset yet. Otherwise returns true, and the request ends
- * with -EINTR. However, some handlers never call request_begin: if such a handler has started, it
- * finishes normally although the result is true. */
+/* Cancels a posted request whose @done has not been called yet. There are three cases:
+ * 1. The handler has called request_begin. Returns false, and the request continues. However, an
+ *    import aborts if it has not switched to the new pinset yet.
+ * 2. The handler has started, and is one of those that never call request_begin. Returns true, but
+ *    the request finishes normally.
+ * 3. Otherwise returns true, and the request ends with -EINTR. */
 bool cluster_request_cancel(struct cluster_request *rq);
 
 /* ---- private to cluster/ ---- */

@@ -32,15 +32,16 @@ enum cluster_verb {
 	CLUSTER_ALLOW,
 	/* Starts a garbage collection in the Kubo of this peer, and does not wait for its end. */
 	CLUSTER_GC,
-	/* Connects to another peer and stays connected. In raft mode, if this peer belongs to no
-	 * cluster yet, it joins the cluster of the other peer. */
+	/* Connects to another peer and stays connected. In raft mode, this peer also joins the
+	 * other peer's cluster, unless this peer already belongs to a cluster. */
 	CLUSTER_PEER_ADD,
 	/* In raft mode, connects to another peer and makes it join the cluster of this peer. The
 	 * answer is the other peer's description, as GET /id shows it. */
 	CLUSTER_PEER_INVITE,
 	/* Takes a member out of service, and reallocates its pins. */
 	CLUSTER_PEER_REMOVE,
-	/* Announces that a peer may be down for some time, so that its pins stay with it. */
+	/* Announces that a peer may be down for some time, so that its pins are not reallocated
+	 * meanwhile. */
 	CLUSTER_MAINTENANCE,
 	/* Reallocates the pins that have too few copies on live peers. */
 	CLUSTER_REPIN,
@@ -53,8 +54,8 @@ enum cluster_verb {
 	/* ---- these verbs call other members or Kubo, and leave the pinset as it is ---- */
 
 	/* Lists the pins that have failed on other members. The answer has one JSON line for each
-	 * such pin, and one for each member that could not be reached, unless it is in maintenance
-	 * or holds no copies. */
+	 * such pin, and one for each member that could not be reached. An unreachable member is
+	 * left out if it is in maintenance or holds no copies. */
 	CLUSTER_ERRORS,
 	/* Lists the pins that other members have not pinned yet. The answer has the same format as
 	 * that of CLUSTER_ERRORS. */

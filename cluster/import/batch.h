@@ -30,10 +30,12 @@ struct batch *batch_new(const char *folder);
 /* Frees @batch, which points to a struct batch or is NULL. */
 void batch_free(void *batch);
 
-/* Selects the rules for text from the web page: in "- CID", the dash is the bullet of a list, so
- * the CID is pinned (elsewhere, such a line is refused as ambiguous). Also, unpinning a CID that is
- * not pinned is no error. @defaults has the options for pins that do not give them; the batch takes
- * over defaults->pin. With defaults->replaces, entries change only existing pins. */
+/* Selects the rules for text from the web page:
+ * - The line "- CID" pins the CID, because the dash is read as the bullet of a list. Other batches
+ *   refuse such a line as ambiguous.
+ * - Unpinning a CID that is not pinned is no error.
+ * - @defaults supplies the options that an entry omits. The batch takes ownership of defaults->pin.
+ * - With defaults->replaces, entries change only existing pins. */
 void batch_set_page(struct batch *batch, struct cluster_item *defaults);
 
 /* Appends @n bytes to the text and parses them. Returns 0, or -errno: -EINVAL with a message that

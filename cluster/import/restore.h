@@ -1,9 +1,9 @@
 /*
  * Decides whether an imported pin must be marked as restored. See docs/merging.md.
  *
- * An import that rolls a folder of files/ back brings an old version. A merge could not tell it
- * from the outdated version of a member that was offline, and would undo the import. So the
- * restored pin gets a new lineage (its version vector, see types/lineage.h) that includes the
+ * An import that rolls a folder of files/ back brings an old version. A merge could not tell this
+ * old version from the outdated version of a member that was offline, and would undo the import. So
+ * the restored pin gets a new lineage (its version vector, see types/lineage.h) that includes the
  * undone versions.
  *
  * The function is pure, and borrows its input. Any thread may call it.
@@ -33,8 +33,10 @@ struct restore {
 	const char *host;     /* the name of this peer */
 };
 
-/* Returns 0 if the pin can be imported unchanged, or 1 if it must get the lineage in @ret, which
- * the caller has initialised and frees. If an earlier import has already restored the pin, @ret is
- * the lineage that the pin has in the pinset. Fails with -ENOMEM, or with -E2BIG if the lineage
- * would have too many writers. */
+/* Decides which lineage the imported pin needs. The caller initialises and frees @ret. Returns:
+ * - 0 if the pin can be imported unchanged.
+ * - 1 if the pin's lineage must be replaced by @ret. If an earlier import has already restored the
+ *   pin, @ret is a copy of the stored pin's lineage.
+ * - -E2BIG if the new lineage would have too many writers.
+ * - -ENOMEM. */
 int restore_decide(const struct restore *restore, struct lineage *ret);

@@ -1,8 +1,8 @@
 /*
  * A set of stamped pins: versions of folders in files/ that have a lineage (a version vector, see
- * types/lineage.h). It finds the versions of one folder by the writer IDs (types/stamp.h) that
- * their lineages share. For each pin, it stores only a copy of the lineage and whether the version
- * is current.
+ * types/lineage.h). The set can look up the versions of one folder, because their lineages share
+ * writer IDs (types/stamp.h). For each pin, the set stores only a copy of the lineage and whether
+ * the version is current.
  *
  * One thread at a time uses a set.
  */
@@ -16,8 +16,8 @@ struct stamped_set {
 	struct buf keys;    /* the index: one entry for each writer of each record */
 	bool is_sorted;     /* @keys is sorted by writer. */
 	/* True if a version in the set descends from a pin without a lineage, as after editing an
-	 * ordinary pin in files/. A pin without a lineage can then be an old state of that
-	 * folder. */
+	 * ordinary pin in files/. In that case, even an imported pin without a lineage can be an
+	 * old state of a folder in the set. */
 	bool has_origins;
 };
 

@@ -1,8 +1,8 @@
 /*
  * A size-limited log of JSON lines, such as the audit. New lines go to the file NAME. When NAME is
- * full, it is rotated: it replaces NAME.old. Lines of NAME.old that must outlive this are first
- * copied to a third file, NAME.kept. Readers see the three files as one text that grows at its end
- * and loses complete lines at its start.
+ * full, it is rotated: it replaces NAME.old. Lines of NAME.old that must survive the rotation are
+ * first copied to a third file, NAME.kept. Readers see the three files as one text that grows at
+ * its end and loses complete lines at its start.
  *
  * Lines are buffered until the next read or journal_flush, and the files are not synced, so a crash
  * can lose the latest lines.
@@ -21,12 +21,13 @@
 
 struct journal;
 
-/* Opens or creates the journal @name in @folder. @half is the size limit of each file in bytes. A
- * file that has not been written for @days (0: no limit) is discarded when the next line is
- * written. A wrong clock could make a file look old, so nothing is discarded for its age within a
- * day after journal_open, or within a day after the wall clock has jumped by more than a day.
+/* Opens or creates the journal @name in @folder. @half is the size limit of each file in bytes.
  * @keeps selects the lines that must outlive a rotation, and may be NULL. Returns 0 or a negative
- * errno. */
+ * errno.
+ *
+ * A file that has not been written for @days (0: no limit) is discarded when the next line is
+ * written. A wrong clock could make a file look old. So the age limit is suspended for one day
+ * after journal_open, and after each jump of the wall clock by more than a day. */
 int journal_open(const char *folder, const char *name, size_t half, unsigned days,
 		 journal_keeps keeps, struct journal **ret, struct err *e);
 

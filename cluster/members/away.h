@@ -12,9 +12,9 @@
 
 struct cluster_request;
 
-/* A maintenance ends early once its peer has run again for this many monitor_ping_intervals. The
- * maintenance does not end as soon as the peer starts, because some upgrades restart the host
- * several times. */
+/* A maintenance ends early once its peer has restarted and then run for this many
+ * monitor_ping_intervals. The maintenance does not end as soon as the peer starts, because some
+ * upgrades restart the host several times. */
 #define AWAY_PINGS 20
 
 /* Loads the maintenances and other member flags that away_save has stored, and sets the time at

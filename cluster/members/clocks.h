@@ -3,10 +3,13 @@
  * time because a removal affects all peers, and a single clock that is ahead must not remove pins
  * early.
  *
- * A ping is a member's periodic heartbeat. It contains its expiry time by the sender's wall
- * clock, and other members relay it only until then. So when a ping arrives, however delayed, the
- * sender's clock shows at most that time. This upper bound is compared with our time since boot, so
- * that a jump of our own wall clock is detected at once.
+ * A ping is a member's periodic heartbeat. Each ping yields an upper bound of its sender's wall
+ * clock:
+ * 1. The ping contains an expiry time, which the sender has computed from its wall clock.
+ * 2. Other members relay the ping only until it expires. So when the ping arrives, however delayed,
+ *    the sender's clock shows at most the expiry time.
+ * 3. From then on, the bound advances with our time since boot. The bound is thus independent of
+ *    our wall clock, and reveals a jump of that clock at once.
  *
  * One thread at a time may use a struct clocks, which the caller owns. In all functions, @boot_ms
  * is this machine's current time since boot, and @wall_ns its current Unix time.
@@ -24,8 +27,8 @@
 /* Clocks that differ by at most this time count as equal. */
 #define CLOCKS_TOLERANCE_NS (10LL * 1000000000)
 /* A peer that receives no pings from its known members cannot check its clock, and does not learn
- * of extended expiry times. So it lets no pin expire for this long. After that, each pin expires
- * late by this amount. */
+ * of extended expiry times. So no pin expires on such a peer until the peer has been cut off for
+ * this duration. Afterwards, the peer delays each expiry by the same duration. */
 #define CLOCKS_UNHEARD_NS (86400LL * 1000000000)
 
 /* The clocks of the other members, in the array @v of @n entries. A zeroed struct is empty. */
@@ -50,13 +53,13 @@ void clocks_heard(struct clocks *clocks, const struct peerid *peer, int64_t expi
 
 /* Returns how far our wall clock is ahead of cluster time, or 0 if it is not ahead by more than
  * CLOCKS_TOLERANCE_NS. Cluster time is the median clock; with an even number of clocks, it is the
- * earlier of the two middle ones. A clock that is behind ours no longer counts after a day without
- * a ping. */
+ * earlier of the two middle ones. A clock that is behind ours is left out of the median if its
+ * member has sent no ping for a day. */
 int64_t clocks_ahead_ns(const struct clocks *clocks, int64_t wall_ns, int64_t boot_ms);
 
 /* Returns the median clock minus our wall clock, or 0 if they differ by at most
- * CLOCKS_TOLERANCE_NS. With an even number of clocks, the later of the two middle ones is used, so
- * that a period that starts at the median, such as the retention of an old version, never ends too
+ * CLOCKS_TOLERANCE_NS. With an even number of clocks, the later of the two middle ones is used. A
+ * period that starts at the median, such as the retention of an old version, then never ends too
  * early. @ping_ms is the lifetime of a ping. */
 int64_t clocks_late_median_ns(const struct clocks *clocks, int64_t wall_ns, int64_t boot_ms,
 			      int64_t ping_ms);

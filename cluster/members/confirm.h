@@ -17,8 +17,8 @@
 struct cluster;
 struct pin;
 
-/* A holder that has failed this many times to pin a CID is no longer expected to succeed. That
- * takes an hour by default. */
+/* A holder that has failed this many times to pin a CID is no longer expected to succeed. With the
+ * default settings, these attempts span an hour. */
 #define CONFIRM_ATTEMPTS 10
 /* Maximum number of queries in a batch. A member refuses more than GORPC_CALLS_MAX concurrent calls
  * from one peer. */
@@ -42,8 +42,8 @@ struct confirm {
 	 * succeed. */
 	size_t missing;
 	struct peerid refusing; /* one of the holders that refuse to answer */
-	/* A holder that has the content uses the same Kubo node as this peer. Its copy is then no
-	 * additional one, and unpinning ours would remove it. */
+	/* A holder that has the content uses the same Kubo node as this peer. Both peers then share
+	 * one copy, so unpinning the content here would remove it for that holder too. */
 	bool shared;
 	struct confirms *all; /* the batch that contains this query */
 };
@@ -61,15 +61,16 @@ struct confirms {
 	void *arg;
 };
 
-/* Adds a query about @cid to the batch, which must not be full, and copies the @n @holders, of
- * which @needed must have the content. Returns the query, or NULL if out of memory. Any thread may
- * call it. */
+/* Adds a query about @cid to the batch, which must not be full. @holders lists the @n peers to ask,
+ * and is copied. @needed is the number of holders that must have the content. Returns the query, or
+ * NULL if out of memory. Any thread may call it. */
 struct confirm *confirms_add(struct confirms *all, const struct cid *cid,
 			     const struct peerid *holders, size_t n, int64_t needed);
 
-/* Adds a query for the peers to which @pin is allocated; replication_factor_min of them must
- * confirm. If the pin is replicated on all peers, the holders that are up are asked, and one must
- * confirm. Returns the query, or NULL if there is no holder or no memory. */
+/* Adds a query about @pin. The peers to which @pin is allocated are asked, and confirm.needed is
+ * the pin's replication_factor_min. For a pin that is replicated on all peers, the live members
+ * that hold copies are asked instead, and confirm.needed is 1. Returns the query, or NULL if there
+ * is no holder or no memory. */
 struct confirm *confirms_add_pin(struct confirms *all, struct cluster *cluster,
 				 const struct pin *pin);
 

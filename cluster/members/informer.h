@@ -3,9 +3,10 @@
  * loop's thread. The caller owns the informer until informer_close.
  *
  * A ping, the metric that shows that the peer is alive, is published every monitor_ping_interval
- * and is valid for twice that time. Free space (or the repository size), queue length, tags and,
- * where its section is configured, the number of pins are published twice per metric_ttl. A failed
- * publication is retried after half of the usual interval. Unknown values are not published.
+ * and is valid for twice that time. Free space (or the repository size), queue length and tags are
+ * published twice per metric_ttl. So is the number of pins, if service.json has a section for that
+ * metric. A failed publication is retried after half of the usual interval. Unknown values are not
+ * published.
  *
  * Source: ipfs-cluster 1.1.6 informer/{disk,pinqueue,tags,numpin}, cluster.go; "Metrics" in
  * docs/formats.md.
@@ -57,10 +58,10 @@ void informer_publish_disk(struct informer *informer);
 void informer_publish_ping(struct informer *informer);
 
 /* Counts one event in Kubo: the start or end of a pin, a garbage collection or a transfer of
- * blocks. Such events make the metrics stale, so every @interval-th event publishes them early,
- * except for the ping. The free space is published once Kubo has reported it. @interval is the
- * setting informer_trigger_interval, where 0 means never. Source: ipfshttp.go,
- * updateInformerMetric. */
+ * blocks. Such events make the metrics stale, so every @interval-th event publishes all metrics
+ * early, except for the ping. The disk metric is first requested from Kubo, and published when Kubo
+ * answers. @interval is the setting informer_trigger_interval, where 0 means never. Source:
+ * ipfshttp.go, updateInformerMetric. */
 void informer_trigger(struct informer *informer, int32_t interval);
 
 /* Returns the Unix time at which a ping that is sent now expires: in two monitor_ping_intervals. */

@@ -54,10 +54,11 @@ const struct link_gap *link_report_find(const struct link_report *report,
 /* Returns whether the report names all members to which its sender has no connection. */
 bool link_report_is_complete(const struct link_report *report);
 
-/* Returns whether the members @a and @b count as connected, given their reports @of_a and @of_b.
- * They do if neither report lists the connection as missing. A truncated report may have left that
- * entry out, so if one report is truncated, the other one must be complete
- * (link_report_is_complete). */
+/* Returns whether the members @a and @b are assumed to be connected, given their reports @of_a and
+ * @of_b. Both conditions must hold:
+ * 1. Neither report lists the connection as missing.
+ * 2. Neither report is truncated (has_more), or one report is complete (link_report_is_complete). A
+ *    truncated report may have omitted the missing connection. */
 bool link_report_allows(const struct link_report *of_a, const struct peerid *a,
 			const struct link_report *of_b, const struct peerid *b);
 

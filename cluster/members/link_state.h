@@ -1,7 +1,7 @@
 /*
  * The rules for a missing connection to a member: when Kubo dials again, at which addresses, and
- * when a port counts as closed. Times are milliseconds of a monotonic clock. The functions change
- * only their arguments, so any thread may call them.
+ * when a closed port is assumed to be the cause. Times are milliseconds of a monotonic clock. The
+ * functions change only their arguments, so any thread may call them.
  */
 #pragma once
 
@@ -17,10 +17,11 @@
 /* The default port on which Kubo accepts connections from other nodes. */
 #define LINK_KUBO_PORT 4001
 
-/* Tracks a missing connection to a member. A member that has stopped still counts as alive until
- * its last ping (heartbeat) expires, so at first it looks like a running member behind a firewall.
- * Its port therefore counts as closed only after two signs of life that are some time apart, such
- * as pings that other members have relayed. */
+/* Tracks a missing connection to a member. The member may have stopped, or may run behind a closed
+ * port. At first the two cases look alike, because a stopped member is considered alive until its
+ * last ping (heartbeat) expires. So the port is assumed to be closed only after two signs of life
+ * that are some time apart. A sign of life is, for example, a ping that another member has
+ * relayed. */
 struct outage {
 	/* The connection is missing. If this is false, all other fields are zero. */
 	bool is_open;
@@ -34,9 +35,9 @@ struct outage {
  * unchanged. */
 void outage_set(struct outage *outage, bool is_missing, int64_t now_ms);
 
-/* Records a sign of life from the other end of the missing connection. The port counts as closed if
- * the first sign is at least @grace_ms old, the time that a program may need to connect after its
- * start. */
+/* Records a sign of life from the other end of the missing connection. Sets is_blamed if the first
+ * sign of this outage arrived at least @grace_ms ago. @grace_ms is the time that a program may need
+ * to connect after its start. */
 void outage_note_sign(struct outage *outage, int64_t now_ms, int64_t grace_ms);
 
 /* Returns the backoff before the next dial, when dials have failed for @failing_ms. It grows from
@@ -47,15 +48,18 @@ int64_t link_pause_ms(int64_t failing_ms, int64_t most_ms);
  * number of @connections. */
 int64_t link_poll_ms(size_t connections);
 
-/* Appends the address @address, ending in the ID of the Kubo @node, to @list, an array of struct
- * multiaddr. Does nothing if the list has the address already or is full, or if @address names
- * another node. */
+/* Appends @address to @list, an array of struct multiaddr. If @address does not end in a peer ID,
+ * the copy in @list is extended by @node, the ID of a Kubo node. Does nothing if @address ends in
+ * another ID than @node, if @list contains the address already, or if @list is full. */
 void link_add_address(struct buf *list, const struct multiaddr *address, const struct peerid *node);
 
 /* Guesses an address for a member's Kubo whose port is forwarded, or that does not announce its
- * address. The guess combines the IP address of @from, where the member's peer connected from, with
- * the TCP port of Kubo's @n announced @addresses, or with LINK_KUBO_PORT if none of them is a plain
- * TCP address. Returns false if @from has no IP address. */
+ * address. The guess consists of:
+ * - the IP address of @from, which is the address from which the member's peer has connected;
+ * - the port of the first plain TCP address among Kubo's @n announced @addresses, or LINK_KUBO_PORT
+ *   if there is no such address.
+ *
+ * Returns false if @from contains no IP address. */
 bool link_guess_address(const struct multiaddr *addresses, size_t n, const struct multiaddr *from,
 			struct multiaddr *ret);
 

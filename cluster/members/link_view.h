@@ -36,10 +36,10 @@ void link_view_each_fault(const struct link_view *view,
 /* Returns whether @member says that its Kubo does not answer. */
 bool link_view_lacks_kubo(const struct link_view *view, const struct peerid *member);
 
-/* Returns a new JSON list with the IDs of @member and of the members connected to it. @peers is a
- * JSON list of the live members that @member has last reported, and may be NULL. It is the fallback
- * if the ping of @member lacks a complete list of its missing connections: only the IDs in @peers
- * are then considered. Must not be called from a callback of cluster_each_member or
+/* Returns a new JSON list with the IDs of @member and of the members connected to it. If the link
+ * report of @member is complete, all members in the snapshot are considered. Otherwise only the IDs
+ * in @peers are considered. @peers is a JSON list of the live members that @member has last
+ * reported, and may be NULL. Must not be called from a callback of cluster_each_member or
  * cluster_find_member. */
 json_t *link_view_connected(const struct link_view *view, const struct peerid *member,
 			    const json_t *peers);

@@ -1,9 +1,9 @@
 /*
  * Watches the two connections to each member: the one between the peers, and the one between their
- * Kubo nodes. Connects Kubo to the node of a member as soon as the member's ping (its periodic
- * heartbeat) or ID document (its description of itself) names that node, and again when the
- * connection is lost. The pings of this peer report the missing connections (link_report.h). See
- * "Kubo connections" in docs/pinning.md.
+ * Kubo nodes. A member names its Kubo node in its ping (periodic heartbeat) and in its ID document
+ * (description of itself). This peer makes its own Kubo dial that node as soon as the node is
+ * known, and again whenever the connection is lost. The pings of this peer report the missing
+ * connections (link_report.h). See "Kubo connections" in docs/pinning.md.
  *
  * All functions run on the loop's thread. The cluster owns the module's state.
  */

@@ -2,7 +2,7 @@
  * The state of the watch over the connections to other members and to their Kubo nodes, shared by
  * links.c (the members and the link report) and links_kubo.c (the calls to Kubo). A link report is
  * the list of missing connections that a peer sends in its pings (heartbeats). Only the loop's
- * thread uses it. Times are values of clock_mono_ms.
+ * thread uses this state. Times are values of clock_mono_ms.
  */
 #pragma once
 
@@ -23,7 +23,8 @@ struct member_link {
 	int64_t heard_ms; /* when the member's last ping or ID document arrived */
 	bool is_trusted;
 	/* The member's pings contain a link report. Such a member reconnects at once, as this peer
-	 * does, so it gets less time before a missing connection is blamed on a closed port. */
+	 * does. So this peer blames a missing connection on a closed port sooner than for other
+	 * members. */
 	bool gives_reports;
 	/* The state of each of the two connections while it is missing, indexed by enum
 	 * link_kind. */
@@ -31,8 +32,9 @@ struct member_link {
 	/* The remote address of the last connection to the member's peer; empty if there was
 	 * none. */
 	struct multiaddr from;
-	/* For how many more ticks (seconds) the member's peer is dialled if it is not connected. It
-	 * is set when the member's Kubo is back, because the peer starts a moment later. */
+	/* For how many more ticks (seconds) the member's peer is dialled if it is not connected.
+	 * The countdown begins when the member's Kubo is connected again after failed dials,
+	 * because the member's peer starts a moment after its Kubo. */
 	unsigned peer_dials;
 
 	struct peerid node; /* the ID of the member's Kubo; empty while unknown */
@@ -41,8 +43,8 @@ struct member_link {
 	struct buf of_ping, of_id;
 	bool is_down;      /* the member reports that its Kubo does not answer */
 	bool is_connected; /* our Kubo is connected to the member's Kubo */
-	/* The Kubo connection may have been made before our Kubo started Bitswap, which then
-	 * requests no blocks over it. */
+	/* The Kubo connection may have been made before our Kubo started Bitswap, its protocol for
+	 * fetching blocks. Bitswap requests no blocks over such a connection. */
 	bool is_early;
 	/* The member's Kubo has started, or changed its address, since the last dial began. */
 	bool has_news;
@@ -67,8 +69,8 @@ struct links {
 	bool is_poll_wanted; /* poll once, even if no member is known */
 	bool has_answered;   /* a poll has succeeded since Kubo became available */
 	/* The nodes that were connected already at the first poll, perhaps before Kubo started
-	 * Bitswap. When one turns out to be a member's Kubo, it is removed here, and
-	 * member_link.is_early is set. */
+	 * Bitswap. When such a node turns out to be a member's Kubo, the node is removed from this
+	 * array, and member_link.is_early is set. */
 	struct peerid *early;
 	size_t n_early;
 	unsigned calls;     /* number of running dials and connection tests */

@@ -1,15 +1,18 @@
 /*
  * Marks are per-member flags that all members must learn, even those that are down when a flag
- * changes. A mark says that a member was taken out of service (peers/remove, undone by peers/add),
- * that disks are being balanced (peers/balance), that a member is in maintenance (away.h), or that
- * it fetches content only when it is read (fuse.on_demand, no_copies.h).
+ * changes. There are four kinds of mark:
+ * - A member was taken out of service (peers/remove, undone by peers/add).
+ * - Disks are being balanced (peers/balance).
+ * - A member is in maintenance, which is planned downtime (away.h).
+ * - A member fetches content only on demand (fuse.on_demand, no_copies.h).
  *
  * The value of a mark is the Unix time in seconds at which it was set, or the negated time at
  * which it was cleared. Of two values, the one with the later time wins. The value of a maintenance
  * (MONITOR_AWAY) is instead the Unix time of its end in nanoseconds, negated if it has ended early.
  *
- * The monitor owns the marks, and stores them as metrics. Each ping repeats the latest marks, and a
- * file keeps them (away_save). Any thread may read marks; only the loop's thread changes them.
+ * The monitor owns the marks, and stores them as metrics. Each ping (heartbeat) repeats the latest
+ * marks, and away_save writes them to a file. Any thread may read marks; only the loop's thread
+ * changes them.
  */
 #pragma once
 
@@ -46,13 +49,17 @@ bool marks_has(struct monitor *monitor, const char *kind, const struct peerid *p
 void marks_set(struct cluster *cluster, const char *kind, const struct peerid *peer, bool on);
 
 /* Returns the mark value that announces a maintenance of @peer until the Unix time @end_s. If
- * @end_s is 0, returns the value that ends the running maintenance, or 0 if there is none. The
- * value is in nanoseconds, and its fraction of a second counts the commands, so that a later
- * command wins even if it shortens the maintenance. */
+ * @end_s is 0, returns the value that ends the running maintenance, or 0 if there is none.
+ *
+ * The value is in nanoseconds, but its fraction of a second is a sequence number. Each change of a
+ * running maintenance increments the number, so that the latest change wins even if it shortens the
+ * maintenance. */
 int64_t marks_end(struct monitor *monitor, const struct peerid *peer, int64_t end_s);
 
-/* Returns whether the value @mark supersedes the stored mark @kind of @peer: it is from a later
- * command, or it clears a mark that was set at the same time. */
+/* Returns whether the value @mark supersedes the stored mark @kind of @peer:
+ * - In general, the value with the later time wins. With equal times, clearing wins.
+ * - A maintenance whose end time has passed never wins. Between two maintenances that end in the
+ *   future, the sequence numbers (marks_end) are compared before the times. */
 bool marks_is_news(struct monitor *monitor, const char *kind, const struct peerid *peer,
 		   int64_t mark);
 

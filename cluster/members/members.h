@@ -107,8 +107,8 @@ void members_close(struct members *members, void (*closed)(void *arg), void *arg
 /* Returns the monitor that stores the metrics of all peers. @members owns it. */
 struct monitor *members_monitor(struct members *members);
 
-/* Publishes a metric of this peer to all connected peers, and to each that connects while it is
- * valid. @members is the struct members. Returns 0 or a negative errno. */
+/* Publishes a metric of this peer to all connected peers, and to each peer that connects before the
+ * metric expires. @members is the struct members. Returns 0 or a negative errno. */
 int members_publish(void *members, const struct metric *metric);
 
 /* Publishes Kubo's free space and the ping at once. */

@@ -1,8 +1,8 @@
 /*
  * The state shared by members.c (the list of members, our own metrics) and members_ask.c (ID
  * requests). An ID request asks a peer for its ID document, which has its name, its addresses, its
- * Kubo node and the members that it knows. Only the loop's thread changes it. Points in time are
- * values of members_now_ms, except for those that end in _ns, which are Unix times.
+ * Kubo node and the members that it knows. Only the loop's thread changes this state. Points in
+ * time are values of members_now_ms, except for those that end in _ns, which are Unix times.
  */
 #pragma once
 
@@ -49,8 +49,9 @@ struct members {
 	uint64_t next_net_state; /* when to update @net again */
 	uint64_t search_at;      /* when to search for unconnected members again */
 	uint64_t search_ms;      /* interval between searches; 0 if none is needed */
-	/* When this peer has run long enough to end a maintenance (planned downtime, away.h) that
-	 * was announced for it before its start. It is 0 if that is no longer due. */
+	/* The time at which this peer ends its own maintenance (planned downtime, away.h), if one
+	 * was announced before the peer started. The value becomes 0 at that time, or when this
+	 * peer announces a new maintenance for itself. */
 	uint64_t returned_ms;
 	bool closing;
 	void (*closed)(void *arg);
@@ -83,8 +84,9 @@ static inline struct entry *members_entry(const struct members *members, const s
 
 /* ---- members_ask.c ---- */
 
-/* Sends an ID request to the peer of @entry, if it is connected and has none running, and schedules
- * the next one. Does nothing before entry.first_ask. */
+/* Sends an ID request to the peer of @entry, and schedules the next request. Sends nothing if the
+ * peer is not connected, or if a request to the peer is still running. Does nothing before
+ * entry.first_ask. */
 void members_ask_entry(struct members *members, struct entry *entry);
 
 /* Requests the ID document of a peer that has just connected: at once if it runs pinfs, and

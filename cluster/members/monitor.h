@@ -1,7 +1,8 @@
 /*
- * The monitor stores the latest metric of each name and peer, determines from them which peers are
- * alive, and gives an alert when one expires. It owns copies of the metrics. Only the loop's
- * thread changes it; any thread may read it.
+ * A metric is a named value with an expiry time that a peer publishes, such as its free space. The
+ * monitor stores a copy of the latest metric for each name and peer. It determines from the metrics
+ * which peers are alive, and raises an alert when a metric expires. Only the loop's thread changes
+ * the monitor; any thread may read it.
  *
  * A metric is valid if its sender marked it as valid and its expiry time has not passed by our
  * clock. A new metric always replaces the last one, even if it expires sooner or is invalid.
@@ -61,9 +62,11 @@ int monitor_new(void (*alert)(void *arg, const struct monitor_alert *alert), voi
 /* Frees @monitor, which may be NULL, and its metrics. */
 void monitor_free(struct monitor *monitor);
 
-/* Stores a copy of @metric, received at @now_ns. Returns 0, -ENOSPC if a limit is reached, -EFBIG
- * if the name or value is too long, -EINVAL if the peer or name is empty or the name contains a
- * zero byte, or -ENOMEM. */
+/* Stores a copy of @metric, received at @now_ns. Returns 0, or:
+ * - -ENOSPC if a limit on the stored metrics is reached;
+ * - -EFBIG if the name or the value is too long;
+ * - -EINVAL if the peer or the name is empty, or if the name contains a zero byte;
+ * - -ENOMEM. */
 int monitor_put(struct monitor *monitor, const struct metric *metric, int64_t now_ns);
 
 /* Makes @peer, which has just connected, count as alive until @expire_ns, by storing a ping without
@@ -97,8 +100,9 @@ bool monitor_find(struct monitor *monitor, const char *name, const struct peerid
 /* Calls @fn for each metric name, in byte order, until @fn returns false. The lock is held. */
 void monitor_names(struct monitor *monitor, bool (*fn)(void *arg, const char *name), void *arg);
 
-/* Lists @self and the peers that have a valid metric @name, such as crdt.peerset_metric, in the
- * byte order of their IDs. The caller frees *ret. Returns 0 or -ENOMEM. */
+/* Lists @self and the peers whose metric @name is valid, in the byte order of their IDs. @name is,
+ * for example, the value of the setting crdt.peerset_metric. The caller frees *ret. Returns 0 or
+ * -ENOMEM. */
 int monitor_members(struct monitor *monitor, const char *name, const struct peerid *self,
 		    int64_t now_ns, struct peerid **ret, size_t *ret_n);
 

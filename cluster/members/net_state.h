@@ -19,7 +19,7 @@ struct net_state {
 	/* Returns whether @peer is a member, so that its addresses are listed in @others. */
 	bool (*is_member)(void *arg, const struct peerid *peer);
 	/* Returns whether a user has taken @peer out of service through peers/remove. Such a peer
-	 * does not count as unreachable. */
+	 * is not counted in now.trusted_known. */
 	bool (*is_removed)(void *arg, const struct peerid *peer);
 	void *arg;
 

@@ -2,11 +2,14 @@
  * Records whether this peer is a newcomer: a peer that joins the cluster of other peers, and has to
  * fit its own pins into their pinset.
  *
- * A peer is a newcomer if its configuration folder has NEWCOMER_FILE, or if newcomer_rule.h
- * decides so when the peer meets another member for the first time. That rule compares the claims
- * of both peers. A claim is the part of a peer's pings (heartbeats) that says whether it is alone,
- * joining or a member. The cluster owns the state, and cluster/versions/newcomer_steps.h changes it
- * on the loop's thread.
+ * Each peer sends a claim in its pings (heartbeats), which says whether the peer is alone, joining
+ * or a member. A peer becomes a newcomer in one of two ways:
+ * 1. Its configuration folder contains NEWCOMER_FILE.
+ * 2. The peer meets another member for the first time, and the rule in newcomer_rule.h chooses the
+ *    peer by comparing both claims.
+ *
+ * The cluster owns this module's state, which cluster/versions/newcomer_steps.h changes on the
+ * loop's thread.
  * Source: "Who joins whom" in docs/crdt.md.
  */
 #pragma once
@@ -29,8 +32,8 @@ enum newcomer_state {
 	NEWCOMER_ALONE,
 	/* The peer is joining a cluster, and has not finished yet. */
 	NEWCOMER_JOINING,
-	/* The peer has finished joining during this run. The state also applies if it finished in
-	 * an earlier run, but NEWCOMER_FILE still existed at this start. */
+	/* The peer has finished joining during this run. The state also applies if the peer
+	 * finished in an earlier run, but NEWCOMER_FILE still existed at this start. */
 	NEWCOMER_JOINED,
 	/* The peer is no newcomer: for example, it has founded the cluster, or runs offline. */
 	NEWCOMER_MEMBER,
@@ -60,12 +63,12 @@ void newcomer_publish(struct cluster *cluster);
 /* Adds this peer's claim to @ping. Returns 0 or -ENOMEM. */
 int newcomer_add_to_ping(struct cluster *cluster, json_t *ping);
 
-/* Records in the claim that a user has given this peer the address of another one, which it is
- * about to dial. Of two peers that are alone, the one that was given an address joins the other.
- * Does nothing unless the state is NEWCOMER_ALONE. */
+/* Records in the claim that a user has given this peer another peer's address to dial. Of two peers
+ * that are alone, the one that was given an address joins the other. Does nothing unless the state
+ * is NEWCOMER_ALONE. */
 void newcomer_note_address(struct cluster *cluster);
 
-/* Returns whether this peer must not announce its CRDT heads yet, because it is alone or still
- * joining. Other peers would merge its pins before they have been fitted into the cluster's
- * pinset. */
+/* Returns whether this peer is alone or still joining, and therefore must not announce its CRDT
+ * heads (its newest changes). After an announcement, other peers would merge pins that this peer
+ * has not yet fitted into the cluster's pinset. */
 bool newcomer_withholds(struct cluster *cluster);

@@ -1,7 +1,8 @@
 /*
  * The rule that decides which of two peers is the newcomer, and joins the other one. Each peer
- * describes its membership in a claim, which is part of its pings. Both evaluate the rule with the
- * same two claims, so at most one of them is the newcomer. In doubt, a peer is not the newcomer.
+ * describes its membership in a claim, which is part of its pings. Both peers evaluate the rule
+ * with the same two claims, so at most one peer is the newcomer. In doubt, a peer is not the
+ * newcomer.
  *
  * The functions are pure, so any thread may call them.
  * Source: "Who joins whom" in docs/crdt.md; "Metrics" in docs/formats.md.

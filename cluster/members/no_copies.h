@@ -1,13 +1,15 @@
 /*
- * Identifies the members that hold no copies of pinned content: those that fetch it only when it is
- * read (the setting fuse.on_demand), and those that a user has taken out of service by writing them
- * to peers/remove. All members store both facts (marks.h), so they are known even while the member
- * is down.
+ * Identifies the members that hold no copies of pinned content. There are two kinds:
+ * - members that fetch content only on demand (the setting fuse.on_demand);
+ * - members that a user has taken out of service through peers/remove.
  *
- * Such a member gets no new allocations, and gives its present ones away (replicas/repin.c). It is
- * also exempt from pins that are replicated on all peers. Its tracker treats such a pin as
- * allocated to others: it keeps an existing copy only until the holders have theirs
- * (replicas/handover.c).
+ * Every peer stores which members these are (marks.h), so the answer is available even for a member
+ * that is down.
+ *
+ * No new pins are allocated to a member without copies, and its present pins are reallocated
+ * (replicas/repin.c). The member is also exempt from pins that are replicated on all peers: its
+ * tracker treats them as allocated to other peers. The member keeps an existing copy only until
+ * those peers have pinned the content (replicas/handover.c).
  *
  * The module has no state. Any thread may call it.
  */

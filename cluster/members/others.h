@@ -72,9 +72,9 @@ struct cluster_network {
 	size_t connected;         /* number of all connected peers */
 	/* Unix time at which a peer last tried to connect with a different cluster secret, or 0. */
 	int64_t other_secret_ns;
-	/* In crdt mode, the Unix time since which trusted peers have been connected without any
-	 * peer subscribing to our pubsub topic, so that no changes of pins are exchanged. Otherwise
-	 * 0. */
+	/* In crdt mode, no changes of pins are exchanged if trusted peers are connected but no peer
+	 * subscribes to our pubsub topic. This is the Unix time at which that condition began, or 0
+	 * if it does not hold. */
 	int64_t unheard_ns;
 	struct host_counts host;
 	struct gossip_counts gossip;
@@ -123,8 +123,9 @@ void cluster_each_metric_name(const struct cluster *cluster,
 void cluster_each_alert(const struct cluster *cluster,
 			bool (*fn)(void *arg, const struct monitor_alert *alert), void *arg);
 
-/* Gets the CRDT heads that @peer has last announced. *ret_in_step says whether this peer's history
- * contains them all. Returns false if no announcement is known. */
+/* Copies to @ret the CRDT heads (newest blocks of the history) that @peer has last announced.
+ * *ret_in_step says whether our own history contains all these heads. Returns false if no
+ * announcement is known. */
 bool cluster_heads_of(const struct cluster *cluster, const struct peerid *peer,
 		      struct consensus_heads *ret, bool *ret_in_step);
 
@@ -132,11 +133,11 @@ bool cluster_heads_of(const struct cluster *cluster, const struct peerid *peer,
  * mode, or if this peer is offline. */
 bool cluster_sync(const struct cluster *cluster, struct consensus_sync *ret);
 
-/* Appends lines for health/problems: in raft mode about the members of the peerset, and in crdt
- * mode about members that do not trust this peer and removed peers that are still trusted
- * (trust.h). Returns 0 or a negative errno. */
+/* Appends lines for health/problems. In raft mode, the lines are about the members of the peerset.
+ * In crdt mode, they name the members that do not trust this peer, and the removed peers that are
+ * still trusted (trust.h). Returns 0 or a negative errno. */
 int cluster_member_problems(struct cluster *cluster, struct buf *out);
 
-/* Counts the start or end of an operation in Kubo, which may publish this peer's metrics early (see
- * informer_trigger). Private to cluster/; runs on the loop's thread. */
+/* Records that an operation in Kubo has started or ended. The call may publish this peer's metrics
+ * early (see informer_trigger). Private to cluster/; runs on the loop's thread. */
 void kubo_activity_changed(struct cluster *cluster);

@@ -9,8 +9,8 @@
 struct cluster;
 struct cluster_request;
 
-/* Starts a CLUSTER_PEER_ADD or CLUSTER_PEER_INVITE. Ends @rq when the peer has been added, or that
- * has failed. */
+/* Starts a CLUSTER_PEER_ADD or CLUSTER_PEER_INVITE. Ends @rq when the peer has been added, or the
+ * attempt has failed. */
 void peer_add_start(struct cluster_request *rq);
 
 /* Allocates cluster.peer_adds, the list of requests that wait for a connection. Returns 0 or

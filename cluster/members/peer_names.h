@@ -41,8 +41,9 @@ int cluster_resolve_peer(const struct cluster *cluster, const char *text, size_t
  * 0, or an error of cluster_resolve_peer. */
 int cluster_find_named(const struct cluster *cluster, const struct pin *pin, struct err *e);
 
-/* Appends @text with the known names behind the IDs in it: "12D3KooW... (alice)". IDs in addresses
- * and paths stay as they are, so that commands can be pasted. Returns 0 or a negative errno. */
+/* Appends @text to @out, and inserts each known peer name after that peer's ID: "12D3KooW..."
+ * becomes "12D3KooW... (alice)". No name is inserted within an address or a path, so that commands
+ * can be pasted. Returns 0 or a negative errno. */
 int cluster_add_peer_names(const struct cluster *cluster, const struct buf *text, struct buf *out);
 
 /* Allocates cluster.peer_names, and loads the saved names. Returns 0 or -ENOMEM. Runs on the loop's

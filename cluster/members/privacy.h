@@ -1,8 +1,10 @@
 /*
- * Tracks the mode of the cluster's Kubo nodes: private, if they share a swarm key that excludes all
- * other IPFS nodes, or open. Adopts the mode of the members when this peer joins them, and reports
- * members whose Kubo has a different key. The module writes the mode and the key to the
- * configuration folder; packages/pinfs-kubo applies both to Kubo's repository.
+ * Tracks the mode of the cluster's Kubo nodes. The mode is private if the nodes share a swarm key,
+ * a secret that excludes all other IPFS nodes. Otherwise the mode is open.
+ *
+ * When this peer joins a cluster, the module adopts the members' mode. It also reports members
+ * whose Kubo uses a different key. The module writes the mode and the key to the configuration
+ * folder; packages/pinfs-kubo applies both to Kubo's repository.
  *
  * Any thread may call these functions, unless stated otherwise. The cluster owns the module's
  * state.

@@ -1,8 +1,11 @@
 /*
- * The rules for the mode of Kubo's network, which is private if the nodes share a secret swarm key,
- * and otherwise open. They say how pings (the heartbeats of peers) encode the mode, when a peer
- * adopts the mode of the members, and when the swarm keys of two Kubo nodes differ. The functions
- * are pure, so any thread may call them.
+ * The rules for the mode of Kubo's network. The mode is private if the nodes share a secret swarm
+ * key, and otherwise open. The rules define:
+ * - how pings (the heartbeats of peers) encode the mode;
+ * - when a peer adopts the mode of the members;
+ * - when the swarm keys of two Kubo nodes differ.
+ *
+ * The functions are pure, so any thread may call them.
  * Source: "The key of Kubo's network" in docs/formats.md.
  */
 #pragma once
@@ -67,8 +70,12 @@ struct privacy_tally {
 };
 
 /* Returns the mode that the peer is to have from now on, or PRIVACY_UNDECIDED if it has to wait.
- * The peer keeps its mode if any member shares it. Otherwise, if a member has the opposite mode,
- * the peer adopts that mode after the short wait. If no member has either mode, the peer decides
- * after the long wait. It then keeps its mode, with one exception: a peer that was not invited
- * becomes open if a member states no mode, as ipfs-cluster-service does. */
+ * The first case that applies gives the result:
+ * 1. A member is in the mode tally->own: the peer keeps that mode.
+ * 2. A member is in the opposite mode: the peer waits for short_wait_over, and then adopts the
+ *    opposite mode.
+ * 3. long_wait_over is false: the peer waits.
+ * 4. The peer was not invited, and a member states no mode (like ipfs-cluster-service): the result
+ *    is PRIVACY_OPEN.
+ * 5. Otherwise the peer keeps tally->own. */
 enum privacy_mode privacy_decide(const struct privacy_tally *tally);

@@ -35,8 +35,9 @@ size_t seen_members(struct cluster *cluster, struct buf *up, struct buf *down);
  * content, for example because of fuse.on_demand (no_copies.h). */
 size_t seen_holders(struct cluster *cluster, struct buf *up, struct buf *down);
 
-/* Returns whether this peer has ever known another member, including one that has not sent a ping
- * yet. */
+/* Returns whether this peer has ever seen another member, in this run or an earlier one. No ping
+ * from the member is needed: it is enough that the member is in the raft peerset or, in crdt mode,
+ * is trusted and has connected. */
 bool seen_had_member(const struct cluster *cluster);
 
 /* Returns whether @peer is this peer, or has a valid ping. */

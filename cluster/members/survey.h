@@ -78,14 +78,15 @@ struct surveys {
 /* Initialises @all without surveys, and with @rpc set to NULL. */
 void surveys_init(struct surveys *all);
 
-/* Starts a survey. Frees the buffers of @call in any case. @r is the caller's result of filling
- * those buffers: if it is an error, it is returned and nothing is sent. Otherwise returns 0,
- * -EAGAIN if SURVEYS_MAX surveys are running, or -ENOMEM. After an error, no callback is called. */
+/* Starts a survey. Frees the buffers of @call in any case. @r is the status (0 or -errno) with
+ * which the caller has filled those buffers. If @r is an error, the function sends nothing and
+ * returns @r. Otherwise returns 0, -EAGAIN if SURVEYS_MAX surveys are running, or -ENOMEM. After an
+ * error, no callback is called. */
 int survey_start(struct surveys *all, struct survey_call *call, int r);
 
-/* Cancels the rest of the stream from @peer, and counts the member as answered. Call it only as the
- * last statement of survey_call.value: it may call survey_call.done, which may free the callbacks'
- * argument. */
+/* Cancels the rest of the stream from @peer, and treats the member as having answered. Call this
+ * function only as the last statement of the callback survey_call.value. The function may call
+ * survey_call.done, which may free survey_call.arg. */
 void survey_enough(struct survey_peer *peer);
 
 /* Cancels all surveys, and calls survey_call.done of each. Outstanding answers count as failed. */

@@ -1,8 +1,13 @@
 /*
  * The rules for adding content that is pinned already, as when a user uploads a preview that has
  * the same CID as the live site. The user did not ask to change the existing pin, so its options
- * can only improve: the pin gets a name, metadata or origins if it has none, a later expiry, more
- * copies, or the mode recursive. Everything else stays.
+ * can only improve:
+ * - A name, metadata or origins can be added where the pin lacks them.
+ * - The expiry can become later.
+ * - The number of copies can grow.
+ * - The mode can become recursive.
+ *
+ * All other options are left unchanged.
  *
  * The functions are pure, so any thread may call them.
  */
@@ -17,7 +22,7 @@ unsigned added_improves(const struct cluster_item *item, const struct pin *store
  * PIN_KEY_*. */
 unsigned added_refused(const struct cluster_item *item, const struct pin *pin);
 
-/* Appends a sentence that tells the user which options @pin has kept although @item asked for
- * others, or nothing if there are none. The name of the pin is not escaped. Returns 0 or a negative
- * errno. */
+/* Appends a sentence for the user that names the options which @pin has kept although @item asked
+ * for different values. Appends nothing if there is no such option. The name of the pin is not
+ * escaped. Returns 0 or a negative errno. */
 int added_explain(const struct cluster_item *item, const struct pin *pin, struct buf *out);

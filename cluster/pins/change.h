@@ -51,9 +51,9 @@ struct change_plan {
 enum change_kind {
 	CHANGE_ASKED,  /* An ordinary request, as from a user or files/. */
 	CHANGE_EXPIRY, /* This peer removes expired pins. */
-	/* This peer reallocates pins. For an item without allocations, new peers are chosen. An
-	 * item with allocations gives them to the pin, unless the pin has changed meanwhile and no
-	 * longer has the item's timestamp. */
+	/* This peer reallocates pins. For an item without allocations, new peers are chosen.
+	 * Otherwise the item's allocations replace those of the stored pin, provided that the pin's
+	 * timestamp still equals the item's. */
 	CHANGE_REPIN,
 };
 
@@ -76,9 +76,11 @@ struct cluster_change {
 	 * timeout. */
 	bool refused;
 	/* Result: the number of items with each outcome, also after a dry run. An item is skipped
-	 * if it is to undo a change but the pin has changed again (cluster_item.reverts), or if it
-	 * is to update a pin that is gone (cluster_item.replaces with if_pinned). An unpin with
-	 * if_pinned that finds no pin counts as unchanged. */
+	 * in two cases:
+	 * - The item undoes a change, but the pin has changed again (cluster_item.reverts).
+	 * - The item updates a pin that is gone (cluster_item.replaces with if_pinned).
+	 *
+	 * An unpin with if_pinned that finds no pin counts as unchanged. */
 	uint64_t pinned, unpinned, unchanged, skipped;
 	/* Result: the number of CIDs that a client has added although they were pinned already, and
 	 * whose pin did not take all requested options (added.h). */
@@ -108,10 +110,10 @@ struct cluster_change {
 	struct candidates_view *candidates; /* the members when the request started */
 	struct sorted *sorted;              /* the changes computed from @source */
 	struct sharded *sharded; /* parts of the sharded content that is being unpinned */
-	/* An editor may save a pin by removing its file and writing it again. For sharded content,
-	 * the removal also unpins the parts (sharded.h). If this request is the second step, the
-	 * buffer has the removed pin and its parts as lines of a dump, so that the parts can be
-	 * restored. */
+	/* A removed pin and its parts (sharded.h), as lines of a dump. An editor may save a pin by
+	 * removing the pin's file and writing the file again. For sharded content, the removal also
+	 * unpins the parts. The request that writes the file again restores the parts from this
+	 * buffer. */
 	struct buf returning;
 	/* @counted is the number of removals counted towards the mass-removal limit. @spent of them
 	 * were deducted from the extra removals that a user has granted in state/allow. */
@@ -149,7 +151,9 @@ void pinset_announce(struct cluster *cluster);
 
 /* Finishes an import or a large batch: writes a line to the audit log and to the events, and calls
  * pinset_announce. @what names the operation, and @more has further JSON keys and values for these
- * lines. @status is 0 if the change is committed, or -EINPROGRESS if the engine has to resume it.
- * Returns the status for the request: 0 or, in the second case, -ETIMEDOUT. */
+ * lines. Returns the status for the request:
+ * - 0 if @status is 0, which means that the change is committed.
+ * - -ETIMEDOUT if @status is -EINPROGRESS. The function then tells the consensus engine to resume
+ *   the unfinished change. */
 int request_finish_bulk_change(struct cluster_request *rq, const char *what, const char *more,
 			       int status);

@@ -18,9 +18,11 @@ void change_start(struct cluster_request *rq);
 /* Handles CLUSTER_CLEAN: dumps the pinset, empties it, and ends @rq. Defined in clean.c. */
 void clean_start(struct cluster_request *rq);
 
-/* Checks whether a request that changes pins may start. Returns 0, -EAGAIN if it has to wait for an
- * import or a large batch, or another error if the pinset is in another store than the open one, as
- * on a disk that is not mounted. The change would be lost when that store is back. */
+/* Checks whether a request that changes pins may start. Returns:
+ * - 0 if the request may start.
+ * - -EAGAIN if the request must wait for an import or a large batch.
+ * - Another error if the store with the real pinset is missing, for example because its disk is not
+ *   mounted. A change to the open store would be lost when the missing store is back. */
 int change_ready(struct cluster_request *rq);
 
 /* Submits a change whose items come from a struct cluster_source, because they do not fit in

@@ -59,13 +59,14 @@ void expiry_free(struct cluster *cluster);
 void expiry_tick(struct cluster *cluster);
 
 /* Installs a veto: while this peer is cut off, it removes an expired pin only if @is_overdue
- * returns true for it. The callback gets the time of expiry_now_s as @now. */
+ * returns true for that pin. The callback gets the time of expiry_now_s as @now. */
 void expiry_set_guard(struct cluster *cluster,
 		      bool (*is_overdue)(const struct pin *pin, int64_t now));
 
-/* Returns whether this peer knows the cluster time well enough to set an expiry: it has no other
- * members, or their pings roughly agree with its clock. *ret_now_s gets the cluster time if so, and
- * otherwise the time of this peer's clock. */
+/* Returns whether this peer knows the cluster time well enough to set an expiry. The result is true
+ * if there are no other members, or if the members' pings roughly agree with this peer's clock.
+ * With true, *ret_now_s is the cluster time. With false, *ret_now_s is the time of this peer's
+ * clock. */
 bool expiry_confirms_clock(struct cluster *cluster, int64_t *ret_now_s);
 
 /* Returns whether this peer knows other members, but has no valid ping from any of them. */

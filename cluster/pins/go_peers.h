@@ -2,19 +2,22 @@
  * Protects pins that move away from Go peers, the peers that run ipfs-cluster-service. A Go peer
  * unpins content as soon as it loses the allocation, which could destroy the last copy.
  *
- * So the Go peer keeps a temporary allocation at the end of the list (go_peers_keep).
- * replicas/repin.c removes it once replication_factor_min of the other holders report `pinned`.
+ * So the Go peer keeps a temporary allocation at the end of the pin's list of allocations
+ * (go_peers_keep). replicas/repin.c removes that allocation once replication_factor_min of the
+ * other holders report `pinned`.
  *
- * An allocation counts as temporary in two cases (candidates_leaves). Either the list has
- * replication_factor_max permanent allocations before it. Or it is on a Go peer that a user has
- * written to peers/remove, and the pin was changed then or later.
+ * An allocation is temporary in each of these cases (candidates_leaves):
+ * 1. The allocation follows replication_factor_max permanent allocations in the list.
+ * 2. The allocation names a Go peer that a user has removed through peers/remove, and the pin's
+ *    timestamp is not older than that removal.
  *
- * Temporary allocations are also used when a new version replaces a pin: if no holder of the old
- * version is to hold the new one, these holders get them (keep_replaced in pinning.c).
+ * Temporary allocations are also used when a new version replaces a pin. If the two versions share
+ * no holder, the new version is temporarily allocated to the old holders too (keep_replaced in
+ * pinning.c).
  *
- * In crdt mode, every peer counts as a Go peer until it has connected as pinfs, because this peer
- * may never have met a member that is down. A file in the data folder lists the peers that have
- * connected as pinfs.
+ * In crdt mode, every peer is assumed to be a Go peer until it has connected as pinfs, because this
+ * peer may never have met a member that is down. A file in the data folder lists the peers that
+ * have connected as pinfs.
  *
  * The functions run on the loop's thread unless stated otherwise. The cluster owns the module's
  * state.

@@ -27,7 +27,8 @@ bool cluster_pin_waits(const struct cluster *cluster, enum status status,
 		       char out[STATUS_ERROR_MAX]);
 
 /* Returns whether the stored status `pinned` can be relied on. Returns false while Kubo is
- * unavailable, and after its return until its pins have been compared with the pinset. */
+ * unavailable. When Kubo is back, the result remains false until Kubo's pins have been compared
+ * with the pinset. */
 bool cluster_confirms_pinned(const struct cluster *cluster);
 
 /* Returns the status of the queued unpin @row. *ret_error gets its error text, or "", which is

@@ -26,11 +26,14 @@ int pinning_decide(const struct store_txn *txn, const struct cluster_config *cfg
 		   const struct candidates_view *candidates, const struct cluster_item *item,
 		   struct pin *stored, struct pin *ret, struct err *e);
 
-/* Completes the minimum and maximum replication factors of @pin. A factor of 0 gets the configured
- * default. If that contradicts the other factor, such as a default maximum of 2 with a minimum of
- * 3, it gets the value of the other factor instead. @given is the mask of PIN_KEY_* that the user
- * has specified. If the user gave only one factor and the pin's other factor contradicts it, the
- * other one is treated as 0. */
+/* Completes the minimum and maximum replication factors of @pin. @given is the mask of PIN_KEY_*
+ * that the user has specified. The steps are:
+ * 1. If the user gave only one factor and the two factors contradict each other, the factor that
+ *    was not given is reset to 0.
+ * 2. Each factor of 0 is replaced by its configured default.
+ * 3. If only one factor was replaced and the two now contradict each other, the replaced factor is
+ *    set equal to the other factor. For example, a minimum of 3 raises a default maximum of 2 to
+ *    3. */
 void pinning_fill_factors(const struct cluster_config *cfg, unsigned given, struct pin *pin);
 
 /* Reallocates the pin of @cid: replaces offline holders as needed, and adds copies up to the
@@ -43,13 +46,14 @@ int pinning_repin(const struct store_txn *txn, const struct candidates_view *can
 
 /* Applies allocations that the caller has chosen earlier, for example to drop a peer that has
  * handed its copy over. Makes @ret a copy of the stored pin with the allocations of @item and a new
- * timestamp. Returns 1, 0 if the pin was removed or no longer has the timestamp of @item, or a
- * negative errno. */
+ * timestamp. Returns 1 if @ret is to be stored, or a negative errno. Returns 0 if the stored pin is
+ * gone, or if its timestamp differs from that of @item. */
 int pinning_leave(const struct store_txn *txn, const struct cluster_item *item, struct pin *stored,
 		  struct pin *ret);
 
-/* Fills @ret, the pin of an item for pinning_leave: the pin of @cid is to be allocated to the @n
- * @peers, provided that it still has @timestamp. Returns 0 or -ENOMEM. */
+/* Prepares an item for pinning_leave; @ret is the item's field `pin`. The item asks to allocate the
+ * pin of @cid to the @n @peers, provided that the stored pin's timestamp is still @timestamp.
+ * Returns 0 or -ENOMEM. */
 int pinning_leave_to(struct pin *ret, const struct cid *cid, int64_t timestamp,
 		     const struct peerid *peers, size_t n);
 

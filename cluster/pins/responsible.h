@@ -1,10 +1,12 @@
 /*
  * Selects the one member that is responsible for a task on a pin, such as removing it when it
- * expires, or reallocating it when copies are missing. That is the trusted member whose peer ID is
- * closest to the CID (BLAKE2b-256, XOR), so all members agree without exchanging a message.
+ * expires, or reallocating it when copies are missing. The responsible member is the trusted member
+ * whose peer ID is closest to the CID, measured by the XOR of their BLAKE2b-256 hashes. So all
+ * members agree without exchanging a message.
  *
- * Some members, such as followers, never do these tasks, and the others cannot know that. So a task
- * that is still open after two state_sync_intervals passes to the next closest member, and so on.
+ * Some members, such as those in follower mode, never do these tasks, and the other members cannot
+ * detect this. So a task that is still open after two state_sync_intervals passes to the next
+ * closest member, and so on.
  *
  * The module has no state. Any thread may call it.
  * Source: "Responsible peer" in docs/pinning.md.

@@ -1,12 +1,14 @@
 /*
  * Unpins sharded content as a whole. Such content was split into pieces (shards) that have pins of
- * their own. A meta-pin stands for the whole content. Its parts are the shards, and the cluster
- * DAG, which links to them. The parts are unpinned together with their meta-pin, never alone.
+ * their own. A meta-pin stands for the whole content. The parts of a meta-pin are the shards and
+ * the cluster DAG, a further pin that links to the shards. The parts are unpinned together with
+ * their meta-pin, never alone.
  *
  * ipfs-cluster-service finds the parts by reading the links of the cluster DAG from Kubo. This
  * module uses only the references and names in the pinset, so that all unpins are one change. Only
- * older clusters have such pins, so the store has no index of them: a change that unpins one reads
- * the whole pinset once, into a struct sharded that the caller owns.
+ * older clusters have sharded content, so the store has no index for it. A change that unpins
+ * sharded content therefore scans the whole pinset once, and records the findings in a struct
+ * sharded that the caller owns.
  *
  * The functions run on the writer's thread, or in a job of the consensus engine.
  * Source: ipfs-cluster 1.1.6 cluster.go, Unpin, unpinClusterDag; adder/sharding.
@@ -20,9 +22,11 @@
 struct sharded;
 
 /* Records that a change asks to unpin @stored. *sharded starts as NULL, and is allocated when
- * needed. Returns 1 if the caller is to unpin @stored, 0 if it is a part, which may only be
- * unpinned together with its meta-pin, or a negative errno. After a meta-pin, sharded_next returns
- * its parts. */
+ * needed. Returns:
+ * - 1 if the caller is to unpin @stored. If @stored is a meta-pin, sharded_next then lists its
+ *   parts.
+ * - 0 if @stored is a part that may only be unpinned together with its meta-pin.
+ * - A negative errno. */
 int sharded_unpin(const struct store_txn *txn, struct sharded **sharded, const struct pin *stored);
 
 /* Returns the next part that has lost its meta-pin and must be unpinned, or NULL if none is left or
@@ -38,7 +42,7 @@ int sharded_check(const struct sharded *sharded, struct err *e);
 int sharded_note(const struct store_txn *txn, struct sharded **sharded);
 
 /* Finds the parts that are still pinned after an import has removed their meta-pin. @sharded comes
- * from sharded_note. Returns their number; sharded_next then lists them. */
+ * from sharded_note. Returns the number of these parts; sharded_next then lists them. */
 int sharded_select_orphans(const struct store_txn *txn, struct sharded *sharded);
 
 /* Frees @sharded, which may be NULL. */

@@ -1,6 +1,6 @@
 /*
- * Tracks uploads: CIDs that Kubo pins directly for a client of this peer, as in POST /add, and not
- * for the tracker.
+ * Tracks uploads. An upload is a CID that Kubo pins for a client of this peer, as in POST /add,
+ * without a request from the tracker.
  *
  * This peer does not unpin such a CID between uploads_begin and uploads_end. Each upload is
  * recorded in the store, so if the process is killed, the next start ends the upload.
@@ -21,10 +21,10 @@ struct cluster;
 struct cluster_item;
 struct cluster_request;
 
-/* Lists the peers to which the CID of @item is allocated or, if it is not pinned, would be
- * allocated with the options of @item. For a pin on all peers, these are the live members that hold
- * copies. An undefined CID stands for any new one. The caller frees *ret. Returns 0, or a negative
- * errno such as the one that pinning @item would cause. */
+/* Lists the peers to which the CID of @item is allocated. If the CID is not pinned, lists the peers
+ * that would be chosen with the options of @item. For a pin on all peers, lists the live members
+ * that hold copies. If the item's CID is undefined, a placeholder CID is used. The caller frees
+ * *ret. Returns 0, or a negative errno such as the one that pinning @item would cause. */
 int uploads_peers(struct cluster *cluster, const struct cluster_item *item, struct peerid **ret,
 		  size_t *ret_n, struct err *e);
 
@@ -32,9 +32,10 @@ int uploads_peers(struct cluster *cluster, const struct cluster_item *item, stru
  * same CIDs. */
 void uploads_begin(struct cluster *cluster, const struct cid *cids, size_t n);
 
-/* Ends the uploads of @cids, and hands Kubo's pins over to the tracker. A CID that is allocated to
- * this peer stays pinned, a CID that is allocated to other peers stays until they have it, and the
- * rest is unpinned. */
+/* Ends the uploads of @cids, and hands Kubo's pins over to the tracker:
+ * - A CID that is allocated to this peer remains pinned.
+ * - A CID that is allocated only to other peers remains pinned until they have the content.
+ * - Any other CID is unpinned. */
 void uploads_end(struct cluster *cluster, const struct cid *cids, size_t n);
 
 /* Ends the uploads of the items of @rq that have cluster_item.uploaded, whatever @status is. Every
@@ -45,9 +46,9 @@ void uploads_end_request(struct cluster_request *rq, int status);
  * longer pins them. */
 void uploads_forget(struct cluster *cluster, const struct cid *cids, size_t n);
 
-/* Returns whether this peer is responsible for removing Kubo's pin of @cid: the CID is in its queue
- * of unpins, so it will be unpinned unless it is needed. Pins that other users of Kubo have made
- * are not in that queue. */
+/* Returns whether @cid is in this peer's queue of unpins. This peer is then responsible for Kubo's
+ * pin of @cid, and will remove that pin unless the content is needed. Pins that other users of Kubo
+ * have made are not in that queue. */
 bool uploads_owns(struct cluster *cluster, const struct cid *cid);
 
 /* Returns whether an upload of @cid has begun and not ended. Runs on the loop's thread. */

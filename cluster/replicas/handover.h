@@ -1,7 +1,7 @@
 /*
- * When a pin is reallocated away from this peer, Kubo keeps the local copy until the new holders,
- * which handover.c polls, confirm that they have pinned it. This is called a handover. This header
- * reports the handovers that have stalled.
+ * When a pin is reallocated away from this peer, Kubo keeps the local copy until the new holders
+ * confirm that they have pinned the content. This wait is called a handover; handover.c polls the
+ * new holders meanwhile. This header reports the handovers that have stalled.
  */
 #pragma once
 

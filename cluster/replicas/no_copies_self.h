@@ -1,7 +1,7 @@
 /*
- * The behaviour of this peer while it holds no copies of pinned content, because it fetches content
- * only when it is read (fuse.on_demand) or was taken out of service through peers/remove
- * (members/no_copies.h). Any thread may call these functions, except no_copies_tick.
+ * The behaviour of this peer while it holds no copies of pinned content (members/no_copies.h). A
+ * peer holds no copies if it fetches content only on demand (fuse.on_demand), or was taken out of
+ * service through peers/remove. Any thread may call these functions, except no_copies_tick.
  */
 #pragma once
 
@@ -16,16 +16,16 @@ struct pin;
 struct store_txn;
 
 /* Makes the local Kubo keep @pin, a new version of files/ that was written on this peer and is to
- * be replicated on all peers. This peer would normally not pin it, but has the only copy while no
- * peer that holds copies is reachable. @serial is the pin's serial number. Returns 1 once Kubo has
- * pinned all content, 0 if the caller must retry later, -EIO if Kubo lacks some content, or another
- * -errno. */
+ * be replicated on all peers. A peer without copies would normally not pin the version. But as long
+ * as no peer that holds copies is reachable, the local copy is the only one. @serial is the pin's
+ * serial number. Returns 1 once Kubo has pinned all content, 0 if the caller must retry later, -EIO
+ * if Kubo lacks some content, or another -errno. */
 int no_copies_keep(struct cluster *cluster, const struct store_txn *txn, uint64_t serial,
 		   const struct pin *pin, struct err *e);
 
-/* Returns whether this peer has been taken out of service. In crdt mode, that means that it was
- * written to peers/remove. In raft mode, it means that the peer belongs to no cluster, and so no
- * longer counts for a quorum. */
+/* Returns whether this peer has been taken out of service. In crdt mode, the result is true if a
+ * user has written this peer to peers/remove. In raft mode, the result is true if this peer belongs
+ * to no cluster, and so is no longer part of a quorum. */
 bool no_copies_is_out_of_service(const struct cluster *cluster);
 
 /* Appends a line for health/problems if this peer has fuse.on_demand and there are pins, but no

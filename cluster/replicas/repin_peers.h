@@ -39,15 +39,16 @@ struct repins {
 	 * to appear after this peer has started, or a partition has ended. */
 	uint64_t settled_ms;
 	uint64_t rest_ms; /* The earliest start of the next automatic pass. */
-	/* A pin that moves away from an ipfs-cluster-service peer stays allocated to it until the
-	 * new holders have the content. This is the earliest time at which a pass may ask them
-	 * again. */
+	/* The earliest time at which a pass may again ask new holders whether they have pinned the
+	 * content. This concerns pins that move away from an ipfs-cluster-service peer: the old
+	 * peer remains allocated until the new holders confirm. */
 	uint64_t settle_ms;
 	/* When the next periodic pass is due, if pins have changed or still need work. */
 	uint64_t again_ms;
 	bool has_errors; /* Some pins have the status pin_error on this peer. */
-	/* When the next pass is due that moves pins away from this peer: all of them if it is to
-	 * hold no copies, and otherwise those that it has failed to pin. */
+	/* When the next pass is due that moves pins away from this peer. If this peer is to hold no
+	 * copies, the pass moves all of the peer's pins. Otherwise the pass moves the pins that
+	 * have failed on this peer. */
 	uint64_t drain_ms;
 	/* Since when pins with too few copies have waited for the responsible member to reallocate
 	 * them, in seconds of the monotonic clock. It is 0 if no pins wait. The responsible member
@@ -64,8 +65,8 @@ struct repins {
 /* Records that the peer @gone is down or has left the cluster, and starts its grace period. */
 void repin_from(struct cluster *cluster, const struct peerid *gone);
 
-/* Gives all members that are known when this peer starts a longer grace period, because they may be
- * starting too. */
+/* Starts an extended grace period for each known member. Called when this peer starts, because the
+ * members may be starting too. */
 void repin_expect_members(struct cluster *cluster);
 
 /* Stops tracking the down peers whose copies have all been replaced, according to the result @found
@@ -95,7 +96,7 @@ bool repin_expects(const struct cluster *cluster, const struct peerid *peer);
 bool repin_sees_all(const struct cluster *cluster);
 
 /* Prepares a pass: records which grace periods have ended, so that repin_has_news no longer reports
- * them. @any is true for an automatic pass, and false for one that a user has requested. If it is
- * true, the function adds the peers that are still in their grace period to view->away, so that
- * their copies count as live. Returns 0 or -ENOMEM. */
+ * them. @any is true for an automatic pass, and false for one that a user has requested. For an
+ * automatic pass, the function adds the peers that are still in their grace period to view->away,
+ * so that their copies count as live. Returns 0 or -ENOMEM. */
 int repin_await(struct cluster *cluster, bool any, struct candidates_view *view);

@@ -32,9 +32,10 @@ struct cluster_replicas {
 	 * replication_factor_max holders up. */
 	struct replicas_down down[REPLICAS_DOWN_MAX];
 	size_t n_down;
-	/* The peers that have been down for so long that their copies no longer count as live, each
-	 * with the number of its pins that are below replication_factor_min. This list is separate
-	 * because @down can fill up with peers whose pins all still have that minimum. */
+	/* The peers that have been down for so long that their copies no longer count as live. Each
+	 * entry counts the peer's pins that have fewer live copies than replication_factor_min.
+	 * This list is separate because @down can fill up with peers whose pins all still have
+	 * enough copies. */
 	struct replicas_down gone[REPLICAS_DOWN_MAX];
 	size_t n_gone;
 	bool more_gone; /* Some peers did not fit into @gone. */

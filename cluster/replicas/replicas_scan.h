@@ -24,10 +24,12 @@ struct replicas_scan {
 	 * whose copies still count as live: those in maintenance, and those that have only just
 	 * gone down. */
 	struct candidates_view *view;
-	/* With @collects, under-replicated pins are listed in @moves, and not only counted.
-	 * Normally only those are listed for which this peer is the responsible member, the one
-	 * whose ID is closest to the CID. @all adds the others, and the pins that could get more
-	 * copies up to replication_factor_max. */
+	/* With @collects, under-replicated pins are listed in @moves, and not only counted. @all
+	 * selects which pins are listed:
+	 * - Without @all, only the pins for which this peer is the responsible member, the one
+	 *   whose ID is closest to the CID.
+	 * - With @all, also the pins for which other members are responsible, and the pins that
+	 *   could get more copies up to replication_factor_max. */
 	bool collects, all;
 	/* Since when under-replicated pins have waited for their responsible member to act, in
 	 * monotonic seconds. Other members take over after some time (pins/responsible.h). */
@@ -35,9 +37,9 @@ struct replicas_scan {
 	/* The member whose pins are to be moved away, or empty. If a member is set, the scan lists
 	 * only the pins that are allocated to it. */
 	struct peerid drained;
-	/* With @gives_all, the scan also lists all pins that are allocated to this peer, because it
-	 * should hold no copies. With @gives_failed, it also lists those that this peer has failed
-	 * to pin, unless they have moved before. */
+	/* With @gives_all, the scan also lists all pins that are allocated to this peer, because
+	 * this peer should hold no copies. With @gives_failed, the scan also lists the pins that
+	 * have failed on this peer, unless this peer has moved them away before. */
 	bool gives_all, gives_failed;
 	/* This peer wants to leave the raft cluster once @gives_all has moved its pins. */
 	bool leaves;
@@ -51,10 +53,11 @@ struct replicas_scan {
 	/*
 	 * The pins of the last part whose copies on other peers must be confirmed. There are two
 	 * cases:
-	 * - A pin is moving away from an ipfs-cluster-service peer (pins/go_peers.h). Its `holders`
-	 *   are the remaining allocations, and its `time` is the pin's timestamp.
-	 * - A pin for all peers (`everywhere`) needs one other copy before this peer may leave its
-	 *   cluster.
+	 * - A pin is moving away from an ipfs-cluster-service peer (pins/go_peers.h).
+	 *   confirm.holders lists the pin's remaining allocations, and confirm.time is the pin's
+	 *   timestamp.
+	 * - A pin for all peers (confirm.everywhere) needs one other copy before this peer may
+	 *   leave its cluster.
 	 */
 	struct confirms leaving;
 
