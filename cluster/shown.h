@@ -37,7 +37,8 @@ int cluster_write_prometheus(struct cluster *cluster, struct store_txn *txn, boo
 
 /* An iterator that lists the statuses of pins as JSON lines, in the format GlobalPinInfo of
  * ipfs-cluster-service. In each line, the JSON object peer_map maps peers to their status of the
- * pin. It has only this peer, unless the iterator is given the replies of other members. */
+ * pin. peer_map contains only this peer, unless the iterator is given the replies of other
+ * members. */
 struct cluster_statuses;
 struct cluster_replies;
 
@@ -77,8 +78,8 @@ struct store_txn;
 
 /* Collects the statuses of a pin on the peers that should hold it, as bits (1 << status) in
  * *ret_statuses. A member whose reply does not mention the pin contributes STATUS_UNDEFINED. If
- * @replies is NULL, only this peer counts. The optional @reason receives one holder's error as
- * "PEER: ERROR", or "". Returns 0 or -errno. */
+ * @replies is NULL, only this peer's status is collected. The optional @reason receives one
+ * holder's error as "PEER: ERROR", or "". Returns 0 or -errno. */
 int cluster_holders(const struct cluster *cluster, const struct store_txn *txn,
 		    const struct pin_row *row, const struct pin *pin,
 		    struct cluster_replies *replies, uint32_t *ret_statuses,
@@ -95,10 +96,10 @@ struct cluster_copies {
 	bool too_few;
 };
 
-/* Counts the copies of a pin. A peer that should hold the pin, and whose reply does not mention it,
- * counts as having a copy. So @replies must come from a query for this pin, or for all pins that
- * are not completely pinned yet. If @replies is NULL, only this peer's copy counts. Returns 0 or
- * -errno. */
+/* Counts the copies of a pin. If @replies is NULL, only this peer's copy is counted. Otherwise
+ * @replies must come from a query for this pin, or for all unfinished pins. Replies to the latter
+ * omit finished pins. So a peer that should hold the pin, but does not mention it, is assumed to
+ * have a copy. Returns 0 or -errno. */
 int cluster_copies(const struct cluster *cluster, const struct store_txn *txn,
 		   const struct pin_row *row, const struct pin *pin,
 		   struct cluster_replies *replies, struct cluster_copies *ret);

@@ -12,11 +12,15 @@
  * - A large batch is a list of pins and unpins that is too big for one operation, such as a long
  *   list that a user writes to the file `batch`.
  *
- * An operation takes this path: submit queues it; the store's writer thread calls its decide
- * callback; the engine applies the changes and makes them durable; the loop thread calls
- * consensus_events, and then the operation's done callback. Because decide runs inside a
- * transaction, no decision is based on stale state. An operation fails if decide refuses it, if the
- * disk is full or broken, or in raft mode if there is no leader or no quorum answers in time.
+ * An operation takes this path:
+ * 1. consensus_ops.submit queues the operation.
+ * 2. The store's writer thread calls the operation's decide callback, which chooses the changes.
+ * 3. The engine applies the changes and makes them durable.
+ * 4. The loop thread calls consensus_events, and then the operation's done callback.
+ *
+ * Because decide runs inside a transaction, no decision is based on stale state. An operation fails
+ * if decide refuses it, or if the disk is full or broken. In raft mode, it also fails if there is
+ * no leader or no quorum answers in time.
  *
  * Threads: functions and callbacks run on the loop thread, unless their comments say otherwise.
  *
@@ -60,8 +64,8 @@ struct consensus_op {
 	 * must not write to the store. Returns 1 to apply the changes, 0 if there is nothing to do,
 	 * or -errno to refuse the operation.
 	 *
-	 * The engine calls it again if other changes were committed before the operation took
-	 * effect. Each call must start from scratch, and only the last one counts.
+	 * The engine calls @decide again if other changes were committed before the operation took
+	 * effect. Each call must start from scratch, and only the result of the last call is used.
 	 */
 	int (*decide)(struct store_txn *txn, struct consensus_op *op);
 	/* Reports the result, exactly once. @status is 0 if the operation is durable, or -errno
@@ -128,9 +132,13 @@ struct consensus_peer {
 	/* The remaining fields are private to the engine. */
 	struct list item;
 	bool joining; /* true for a join, false for a removal */
-	/* For a removal: the request was sent before and may have been carried out, so the answer
-	 * "not a member" counts as success. For a join: this peer was already a member when it made
-	 * the request, so its removal from that cluster does not cancel the join. */
+	/*
+	 * The meaning depends on @joining:
+	 * - Removal: the request was sent before, and may have been carried out. So the answer "not
+	 *   a member" is treated as success.
+	 * - Join: this peer was already a member of a cluster when it made the request. If this
+	 *   peer is removed from that cluster meanwhile, the join continues instead of failing.
+	 */
 	bool again;
 	uint64_t number; /* matches an answer to this request */
 	/* Monotonic times: when the request was last sent (0 if it is unsent), and its deadline. */
@@ -194,7 +202,7 @@ enum consensus_method {
 };
 
 /* Selects the members of the raft cluster that an import starts. An import starts a cluster only if
- * this peer belongs to no cluster or is offline. */
+ * this peer belongs to no cluster or was started in offline mode, without a network. */
 enum consensus_peerset {
 	CONSENSUS_PEERSET_DEFAULT, /* no choice was made; acts as CONSENSUS_PEERSET_SINGLE */
 	CONSENSUS_PEERSET_KEEP,    /* the current members stay */
@@ -205,11 +213,11 @@ enum consensus_peerset {
 struct consensus_load {
 	enum consensus_method method;
 	enum consensus_peerset peerset;
-	/* Lets the caller add more pins to the loader just before it is compared with the pinset,
-	 * such as pins that were made after the import began and must survive it. If the callback
-	 * adds any, it must call consensus_loader_ops.seal again. When it runs as part of a commit,
-	 * the engine accepts no other change meanwhile. Returns 0, or -errno to cancel the
-	 * import. */
+	/* Lets the caller add more pins to the loader, just before the loader is compared with the
+	 * pinset. An example is pins that were made during the import and must not be removed by
+	 * it. After adding pins, the callback must call consensus_loader_ops.seal again. During a
+	 * commit, the engine accepts no other change while the callback runs. Returns 0, or -errno
+	 * to cancel the import. */
 	int (*complete)(void *arg, struct err *e);
 	/* Decides, before a commit changes anything, whether the import may add, change and remove
 	 * as many pins as @counts says. Returns 0, or -errno to cancel the import. */
@@ -247,7 +255,7 @@ struct consensus_loader_ops {
 	int (*compare)(struct consensus_loader *loader, struct consensus_load *load, struct err *e);
 	/* Imports the collected pinset, all or nothing. Call it only inside consensus_ops.run.
 	 * Returns 0 or -errno. After -EINPROGRESS, the import is durable but not fully applied, and
-	 * the caller must call consensus_ops.resume. After -ETIMEDOUT, it may still be
+	 * the caller must call consensus_ops.resume. After -ETIMEDOUT, the import may still be
 	 * committed. */
 	int (*commit)(struct consensus_loader *loader, struct consensus_load *load, struct err *e);
 	/* Frees the loader, and discards a pinset that was not committed. Any thread may call it,
@@ -264,8 +272,9 @@ struct consensus_loader {
  * apply_many calls the callbacks before it returns. */
 struct consensus_many {
 	/* Fills @change with the next change, based on the current state in @txn. change->value is
-	 * empty on entry. Each CID may occur only once, and changes in key order are the fastest.
-	 * Returns 1 for a change, 0 if there are no more, or -errno. */
+	 * empty on entry. Each CID may occur only once. The batch is fastest if the CIDs come in
+	 * the order of their sort keys (store/sortkey.h). Returns 1 for a change, 0 if there are no
+	 * more, or -errno. */
 	int (*next)(void *arg, const struct store_txn *txn, struct consensus_change *change,
 		    struct err *e);
 	/* Approves the batch after its last change was produced, and before anything is applied.
@@ -277,7 +286,7 @@ struct consensus_many {
 /* The methods of an engine. */
 struct consensus_ops {
 	const char *name; /* "crdt" or "raft" */
-	/* Queues the operation @op. Never calls op->done before it returns. */
+	/* Queues the operation @op. op->done is never called from within @submit. */
 	void (*submit)(struct consensus *consensus, struct consensus_op *op);
 	/* Creates a loader for an import, which the caller must free. Any thread may call it.
 	 * Returns 0 or -errno. */
@@ -289,7 +298,7 @@ struct consensus_ops {
 	/* Applies the large batch @many. Call it only inside a run. Readers may see a part of the
 	 * changes before the rest; after a crash, the next start applies the rest. Returns 0 or
 	 * -errno. After -EINPROGRESS, the batch is durable but not fully applied, and the caller
-	 * must call @resume. After -ETIMEDOUT, it may still be committed. */
+	 * must call @resume. After -ETIMEDOUT, the batch may still be committed. */
 	int (*apply_many)(struct consensus *consensus, const struct consensus_many *many,
 			  struct err *e);
 	/* Deletes the pinset and its history on this peer. Call it only inside a run. Returns 0 or
@@ -337,11 +346,10 @@ struct consensus_ops {
 			 struct consensus_heads *ret);
 	/* Returns 1 if this peer has merged all of @heads, 0 if not, or -errno. */
 	int (*has_heads)(struct consensus *consensus, const struct consensus_heads *heads);
-	/* Calls @each for every value (encoded pin) that a peer has written for the CID of @row and
-	 * that no unpin has removed, not only for the visible one. @from_block is a local block
-	 * number that lets the caller skip pins without recent values: if all values are in blocks
-	 * with lower numbers, @each is not called. Returns 0 or -errno, and stops when @each
-	 * fails. */
+	/* Calls @each for every value (struct consensus_value) of the CID of @row, not only for the
+	 * visible pin. @from_block lets the caller skip pins without recent values: if
+	 * consensus_value.block is below @from_block in all values, @each is not called. Stops when
+	 * @each fails. Returns 0 or -errno. */
 	int (*each_value)(const struct store_txn *txn, const struct pin_row *row,
 			  uint64_t from_block,
 			  int (*each)(void *arg, const struct consensus_value *value), void *arg);

@@ -19,7 +19,8 @@ struct cluster_query {
 
 /* ---- constructors. They return NULL if memory is short ---- */
 
-/* Creates a query for @n_cids pins, whose CIDs the caller then writes to statuses.cids. */
+/* Creates a query for @n_cids pins. The caller then writes their CIDs to the array statuses.cids of
+ * the returned request. */
 struct cluster_request *cluster_query_pins(size_t n_cids);
 
 /* Creates a query for one pin. With @includes_absent_holders, peers that should hold the pin but
@@ -35,7 +36,7 @@ struct cluster_request *cluster_query_recover_all(bool local_only);
 
 /* ---- results ---- */
 
-/* Returns the query that begins with @rq, which must come from one of the constructors above. */
+/* Returns the query that embeds @rq, which must come from one of the constructors above. */
 static inline struct cluster_query *cluster_query_of(struct cluster_request *rq)
 {
 	return (struct cluster_query *)(void *)rq;
@@ -47,13 +48,17 @@ struct cluster_replies *cluster_query_take(struct cluster_request *rq);
 /* Frees @replies, which may be NULL. */
 void cluster_replies_free(struct cluster_replies *replies);
 
-/* Returns whether no call to a member has failed. A member that refuses to answer because it does
- * not trust this peer is no failure. */
+/* Returns false if the call to any member has failed. Members that refuse to answer because they do
+ * not trust this peer are ignored. */
 bool cluster_replies_complete(const struct cluster_replies *replies);
 
-/* Reads the next CID in the replies to a query with a non-zero filter, or to CLUSTER_RECOVER_ALL.
- * The cursor @at starts at 0. The function serves to list the pins that only other members have
- * reported, so it skips CIDs that the caller has already looked up in @replies, for example with
- * cluster_holders or cluster_copies. Any other CID can appear once for each member that reported
- * it. Returns 0, or -ENOENT at the end. */
+/*
+ * Iterates over the pins that only other members have reported, and stores the next CID in *ret.
+ * @replies must come from a query with a non-zero filter, or from CLUSTER_RECOVER_ALL. The cursor
+ * @at starts at 0.
+ *
+ * The caller first looks up this peer's own pins in @replies, for example with cluster_holders or
+ * cluster_copies. The iteration skips all CIDs that were looked up. Any other CID can appear once
+ * for each member that reported it. Returns 0, or -ENOENT at the end.
+ */
 int cluster_replies_next(struct cluster_replies *replies, size_t *at, struct cid *ret);

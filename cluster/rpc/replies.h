@@ -32,8 +32,8 @@ int replies_add(struct cluster_replies *replies, const struct peerid *peer,
 int replies_assume(struct cluster_replies *replies, const struct peerid *peer,
 		   const struct cid *cid, enum status status);
 
-/* Takes the name and the Kubo addresses of @peer from its last @ping, in case the peer does not
- * reply. Call it before adding rows. */
+/* Copies the name and the Kubo addresses of @peer from its last @ping into the table, so that they
+ * can be shown even if @peer does not reply. Call it before adding rows. */
 void replies_name(struct cluster_replies *replies, const struct peerid *peer, const json_t *ping);
 
 /* Records that the call to @peer has failed. Pins that it has not reported get STATUS_CLUSTER_ERROR
@@ -43,8 +43,9 @@ void replies_fail(struct cluster_replies *replies, const struct peerid *peer, co
 /* Omits @peer from all results, because it does not trust this peer and has refused the call. */
 void replies_drop(struct cluster_replies *replies, const struct peerid *peer);
 
-/* Records that @peer stores no content, because it has fuse.on_demand or was taken out of service.
- * It is then not expected to have a copy of pins that are replicated to all peers. */
+/* Records that @peer stores no content, because it has the setting fuse.on_demand or was taken out
+ * of service. @peer is then not expected to have a copy of pins that are replicated to all
+ * peers. */
 void replies_no_copies(struct cluster_replies *replies, const struct peerid *peer);
 
 /* Sorts the rows, which the lookups below require. Call it after adding the last row. It can take
@@ -61,9 +62,9 @@ int replies_next(struct cluster_replies *replies, const struct cid *cid,
 struct replies_holders {
 	unsigned n;        /* Number of holders, including this peer if it is one. */
 	uint32_t statuses; /* The statuses on the other holders, as bits (1 << status). */
-	/* Number of other holders that report `pinned` or do not mention the pin. If the query
-	 * asked only for pins that are not pinned yet, a holder with a complete copy leaves the pin
-	 * out. */
+	/* Number of other holders that are assumed to have a complete copy: those that report
+	 * `pinned`, and those that do not mention the pin. The latter are included because a query
+	 * may ask only for unfinished pins. */
 	unsigned finished;
 	/* The reply of the first holder that failed to pin, or else of the first one that is
 	 * unreachable or waiting. Its error is empty if no holder has a problem. */

@@ -3,10 +3,10 @@
  * the functions of rpc_status.c, which any thread may call with its own state. Only cluster/ may
  * include this header.
  *
- * A method receives an argument, and answers or fails the call, at once or later. If it has to wait
- * for a commit, Kubo or another peer, it allocates a struct that embeds a struct rpc_wait. If the
- * caller disconnects before the result arrives, rpc_wait.call becomes NULL, and the function that
- * receives the result frees the struct without answering.
+ * A method receives an argument, and answers or fails the call, at once or later. If the method has
+ * to wait for a commit, Kubo or another peer, it allocates a struct that embeds a struct rpc_wait.
+ * If the calling peer disconnects before the result arrives, rpc_wait.call becomes NULL. The
+ * function that receives the result then frees the struct without answering.
  */
 #pragma once
 
@@ -40,8 +40,8 @@ struct rpc_server {
 enum rpc_access {
 	RPC_OPEN,    /* Any connected peer may call the method. */
 	RPC_TRUSTED, /* Only trusted peers may call the method. */
-	/* Trusted peers may call the method, but only in raft mode. In ipfs-cluster-service, no
-	 * other peer may call such a method. */
+	/* Trusted peers may call the method, but only in raft mode. ipfs-cluster-service allows no
+	 * remote calls of such a method. */
 	RPC_MEMBERS,
 };
 
@@ -126,10 +126,10 @@ int rpc_status_of(struct rpc_status *lookup, const struct store_txn *txn, const 
 /*
  * An iterator over the statuses of this peer's pins. Each step may use a new transaction.
  *
- * Without a filter, it visits every pin once, in the order of arrival. With a filter, it visits one
- * status after the other, in the order in which pins pass through them. So a pin that advances
- * meanwhile may be visited twice, but is not missed. CIDs that are being unpinned are visited only
- * if the filter names their status.
+ * Without a filter, the iterator visits every pin once, in the order of arrival. With a filter, it
+ * visits the pins grouped by status, in the order of a pin's life: for example `pin_queued` before
+ * `pinned`. So a pin that advances meanwhile may be visited twice, but is not missed. CIDs that are
+ * being unpinned are visited only if the filter names their status.
  */
 struct status_walk {
 	struct rpc_status status; /* The memory behind the last result of status_walk_next. */

@@ -36,18 +36,28 @@ int backups_open(const char *folder, unsigned rotate, struct backups **ret, stru
 /* Frees the handle. Accepts NULL. */
 void backups_close(struct backups *backups);
 
-/* Writes a dump of the pinset in @txn and syncs it. The dump also includes @removed, the copies of
- * pins that were just removed, which may be NULL. If @name is "" or NULL, the name consists of
- * serial and time, and an existing dump of the same pinset is reused. Returns 0, -EINVAL if @name
- * is invalid (it must end in .json), -EEXIST if @name is taken, or an error such as -ENOSPC, which
- * leaves no file behind. */
+/*
+ * Writes a dump of the pinset in @txn, syncs it, and describes it in *ret. @removed, which may be
+ * NULL, holds copies of pins that were just removed; the dump includes these pins too.
+ *
+ * If @name is "" or NULL, the dump is named <serial>-<UTC time>.json. In that case, no new file is
+ * written if a dump of the same pinset exists.
+ *
+ * Returns 0, -EINVAL if @name is invalid (it must end in .json), -EEXIST if @name is taken, or an
+ * error such as -ENOSPC, which leaves no file behind.
+ */
 int backups_make(struct backups *backups, const struct store_txn *txn,
 		 const struct removed *removed, const char *name, struct backup *ret,
 		 struct err *e);
 
-/* Deletes the oldest dumps beyond the configured number. Spares dumps that a user has named, and
- * the newest dump that is over 24 hours old. Also spares the next automatically named dump, which
- * will take that one's place: with many dumps per day, no other would survive for 24 hours. */
+/*
+ * Deletes the oldest dumps beyond the number @rotate that was passed to backups_open. The following
+ * dumps are spared:
+ *   1. Dumps that a user has named.
+ *   2. The newest dump that is over 24 hours old.
+ *   3. The oldest automatically named dump of the last 24 hours. With many dumps per day, no dump
+ *      would otherwise become old enough for rule 2.
+ */
 void backups_rotate(struct backups *backups);
 
 /* Finds the dump with the lowest serial above @after. Returns 0, or -ENOENT if there is none. */

@@ -23,14 +23,18 @@ struct cluster;
 
 /* ---- any thread ---- */
 
-/* Returns 0 if this peer has its pinset, or -ENODATA if not. After -ENODATA, the caller must refuse
- * to list pins, since the list would look like a smaller pinset. @why gets the reason and the
- * remedy. It is also set, as a warning, when 0 is returned for pins that have not been compared
- * with other peers yet. */
+/*
+ * Checks whether the pinset of this peer is complete. Returns:
+ *   - 0 if it is complete.
+ *   - 0, with a warning in @why, if this new peer got pins while no other peer was connected, and
+ *     has not compared pins with other peers yet.
+ *   - -ENODATA otherwise, with the reason and the remedy in @why. The caller must then refuse to
+ *     list pins, since the list would look like a smaller pinset.
+ */
 int cluster_complete(const struct cluster *cluster, struct err *why);
 
-/* Returns whether the file store-id in @config_folder says that this peer has had a pinset. A
- * pinset in the store @except, which may be NULL, does not count. Returns false for a new peer. */
+/* Returns whether the file store-id in @config_folder says that this peer has had a pinset. Returns
+ * false for a new peer, and also if the file names the store @except, which may be NULL. */
 bool cluster_had_pins(const char *config_folder, struct store *except);
 
 /* Returns whether the pinset of this peer is in another store than the open one, for example on a
@@ -43,13 +47,17 @@ bool cluster_caught_up(const struct cluster *cluster);
 
 /* ---- at startup ---- */
 
-/* Makes this peer wait for the pins of other peers if it never had pins and knows the address of
- * another peer. With @lacks, the caller knows that pins are missing, so the peer waits in any
- * case. */
+/*
+ * Marks the pinset as incomplete until the pins of other peers have arrived. This happens in two
+ * cases:
+ *   - This peer never had pins, and has the address of another peer.
+ *   - @lacks is true: the caller has found that pins are missing.
+ */
 void cluster_expect_pins(struct cluster *cluster, bool lacks);
 
 /* Makes cluster_caught_up return false until this crdt peer has compared its pins with the other
- * peers, or has found none for a minute. Call it if ipfs-cluster-service has run on this folder. */
+ * peers. The wait also ends if no trusted peer is connected after a minute. Call this function if
+ * ipfs-cluster-service has run on this folder. */
 void cluster_compare_pins(struct cluster *cluster);
 
 /* ---- private to cluster/ ---- */
@@ -58,8 +66,8 @@ void cluster_compare_pins(struct cluster *cluster);
 enum complete_role {
 	/* This peer belongs to a cluster. */
 	COMPLETE_AS_MEMBER,
-	/* This peer was given no address of another peer, so a peer that connects may be joining
-	 * it. */
+	/* This peer was given no address of another peer. So a remote peer that connects may be
+	 * joining this peer's cluster. */
 	COMPLETE_AS_LONE,
 	/* This peer is joining a cluster. */
 	COMPLETE_AS_NEWCOMER,
@@ -98,6 +106,7 @@ void complete_found(struct cluster *cluster);
 bool complete_has_joined(struct cluster *cluster);
 
 /* Returns whether changes of other peers may still arrive and pin a removed CID again, so that its
- * content should not be unpinned yet. @started means that this peer started recently; then it also
- * counts as behind until it has heard from another known peer. */
+ * content should not be unpinned yet. Pass @started if this peer started recently. The result is
+ * then also true for a crdt peer that has the address of another peer, but has received no
+ * announcement yet. */
 bool cluster_is_behind(const struct cluster *cluster, bool started);

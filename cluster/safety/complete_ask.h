@@ -1,10 +1,11 @@
 /*
- * Compares the pins of this crdt peer with those of its trusted peers. Each of them is asked for
- * its list of pins, which ipfs-cluster-service provides too, and the heads (newest CRDT blocks)
- * that it has announced are looked up in the local history. complete_rules.h evaluates the results.
+ * Compares the pins of this crdt peer with those of its trusted peers. Each trusted peer is asked
+ * for its list of pins, with a call that ipfs-cluster-service answers too. In addition, the heads
+ * (newest CRDT blocks) that the trusted peer has announced are looked up in the local history.
+ * complete_rules.h evaluates the results.
  *
- * This header also has the state that the comparison shares with complete.c. The cluster owns it.
- * Only the loop's thread changes it; other threads read the atomic and the constant fields.
+ * This header also has the state that the comparison shares with complete.c. The cluster owns the
+ * state. Only the loop's thread changes it; other threads read the atomic and the constant fields.
  */
 #pragma once
 
@@ -36,8 +37,8 @@ struct complete {
 
 	bool is_asking;    /* Calls to other peers are in progress. */
 	uint64_t retry_ms; /* when to ask the other peers again */
-	/* The lists of pins arrive as streams. For each peer that has sent at least one pin during
-	 * the calls in progress, this is what its list has shown so far. */
+	/* The provisional answers of the calls in progress, whose lists of pins arrive as streams.
+	 * There is one entry for each peer that has sent at least one pin. */
 	enum complete_answer answers[COMPLETE_ASKED_MAX];
 	size_t n_answers;
 };

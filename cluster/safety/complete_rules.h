@@ -1,6 +1,7 @@
 /*
- * The rules that decide whether this peer has its pinset (see complete.h): a state machine, and the
- * evaluation of the answers that other peers give when they are asked for their pins.
+ * The rules that decide whether this peer's store holds the pins of the cluster, or is still
+ * missing them (see complete.h). The first part is a state machine. The second part evaluates the
+ * answers of other peers that were asked for their pins.
  *
  * The functions do no I/O and keep no state, so any thread may call them.
  */
@@ -18,8 +19,8 @@ enum complete_state {
 	COMPLETE_UNRECORDED,
 	/* This store has the pinset, and store-id says so. Pins can be listed. */
 	COMPLETE_RECORDED,
-	/* This peer is new and waits for the pins of the other peers. Listing is refused, unless it
-	 * has pins of its own and none are arriving (COMPLETE_IF_ONLY_OWN_PINS). */
+	/* This peer is new and waits for the pins of the other peers. Listing is refused, unless
+	 * the store has pins and no further pins are arriving (COMPLETE_IF_ONLY_OWN_PINS). */
 	COMPLETE_NEW,
 	/* This new crdt peer got its first pins while the other peers were offline, and has not
 	 * compared pins with them yet. Pins can be listed, so that backups work. */
@@ -118,7 +119,7 @@ enum complete_heads {
 /* The conclusion about one remote peer. */
 enum complete_verdict {
 	COMPLETE_PEER_AHEAD,  /* It has, or may have, pins that this peer lacks. */
-	COMPLETE_PEER_SYNCED, /* This peer has all its pins. */
+	COMPLETE_PEER_SYNCED, /* This peer has all pins of the remote peer. */
 	COMPLETE_PEER_EMPTY,  /* It has an empty pinset. */
 	COMPLETE_PEER_NEW,    /* It waits for pins itself. */
 	COMPLETE_PEER_SILENT, /* It gave no usable answer. */
@@ -144,8 +145,18 @@ enum complete_outcome {
  * COMPLETE_ANSWER_FAILED. */
 enum complete_answer complete_decode_error(const char *wire_error);
 
-/* Returns the verdict about a remote peer with this answer and these heads. */
+/* Returns the verdict about a remote peer. An empty list gives COMPLETE_PEER_EMPTY, and a new peer
+ * gives COMPLETE_PEER_NEW. With any other answer, merged heads give COMPLETE_PEER_SYNCED. The table
+ * `verdicts` in complete_rules.c has the remaining combinations. */
 enum complete_verdict complete_judge_peer(enum complete_answer answer, enum complete_heads heads);
 
-/* Returns the result of a comparison, given the verdicts about all peers that were asked. */
+/*
+ * Returns the result of a comparison, given the verdicts about all peers that were asked. The first
+ * matching rule applies:
+ *   1. A remote peer is SYNCED: COMPLETE_PINS_ARRIVED.
+ *   2. A remote peer is AHEAD, or this peer is neither new nor joining: COMPLETE_KEEP_WAITING.
+ *   3. A remote peer is EMPTY, or all known peers (up to COMPLETE_ASKED_MAX) are NEW:
+ *      COMPLETE_NEW_CLUSTER.
+ *   4. Otherwise: COMPLETE_KEEP_WAITING.
+ */
 enum complete_outcome complete_judge_cluster(const struct complete_tally *tally);

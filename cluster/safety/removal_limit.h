@@ -2,14 +2,15 @@
  * The mass-removal limit, which protects the pinset from a mistaken rm. See "MASS-REMOVAL LIMIT" in
  * pinfs-tree(7).
  *
- * Removals less than a minute apart form a burst. A removal that would exceed the limit of the
- * burst is refused, unless the user has confirmed it or has granted an allowance: a number of
- * further removals, written to state/allow. Some editors save a file by removing it and writing it
- * again, so a removal stops counting if the pin is written again soon.
+ * Removals less than a minute apart form a burst. The number of removals in a burst is limited. A
+ * further removal is refused, unless the user has confirmed it or has granted an allowance. An
+ * allowance is a number of extra removals, written to state/allow. Some editors save a file by
+ * removing it and writing it again. So if a removed pin is written again soon, its removal is
+ * subtracted from the burst.
  *
- * A snapshot retains the pinset from before the burst. It is dumped to backups/ when more than a
- * tenth of the pins have been removed, or a removal was refused. If the limit is turned off, a
- * burst lasts an hour at most, so that later removals are preceded by another dump.
+ * A snapshot retains the pinset from before the burst. The snapshot is dumped to backups/ when more
+ * than a tenth of the pins have been removed, or a removal was refused. If the limit is turned off,
+ * a burst lasts an hour at most, so that later removals are preceded by another dump.
  *
  * Invariants:
  * 1. A burst exceeds its limit only by removals that were confirmed or used the allowance.
@@ -18,8 +19,8 @@
  * 4. The snapshot has copies of at most REMOVED_MAX pins.
  * 5. Without a limit, no removal is refused.
  *
- * A mutex protects the state. Any thread may query it and count removals, which happens on the
- * thread that decides them. The other functions are for the loop's thread.
+ * A mutex protects the state. Any thread may query the state. Removals are counted on whichever
+ * thread decides the change. The other functions are for the loop's thread.
  */
 #pragma once
 
@@ -56,7 +57,7 @@ struct burst_snapshot {
 	struct removed removed; /* copies of the first pins that the burst removed */
 };
 
-/* Ends the read transaction of @snapshot and frees it. Accepts NULL. */
+/* Ends the read transaction of @snapshot and frees @snapshot. Accepts NULL. */
 void burst_snapshot_free(struct burst_snapshot *snapshot);
 
 /* The removals that one request is about to make. */
@@ -96,14 +97,18 @@ void removal_limit_uncount(struct removal_limit *limit, uint64_t n, uint64_t spe
  * says whether the removal used the allowance. */
 void removal_limit_note_unpin(struct removal_limit *limit, const struct cid *cid, bool spent);
 
-/* Records that a pin of @cid was committed. A recent removal of @cid then stops counting. With
- * @is_edit, the caller knows that the removal and the pin are one edit, so REMOVAL_LIMIT_REWRITE_MS
- * does not apply. */
+/* Records that a pin of @cid was committed. If @cid was removed within REMOVAL_LIMIT_REWRITE_MS,
+ * that removal is subtracted from the burst. Pass @is_edit if the removal and the pin are known to
+ * be one edit; the age of the removal is then ignored. */
 void removal_limit_note_pin(struct removal_limit *limit, const struct cid *cid, bool is_edit);
 
-/* Checks an import that would remove @removed of @pins pins. Returns -EPERM if @pins is over 100
- * and more than half of them would be removed. Returns 0 otherwise, and also if the allowance
- * covers the removals or the limit is turned off. */
+/*
+ * Checks an import that would remove @removed of @pins pins. Returns -EPERM if all of the following
+ * hold, and 0 otherwise:
+ *   - The limit is turned on.
+ *   - @pins is over 100.
+ *   - @removed is more than half of @pins, and more than the allowance.
+ */
 int removal_limit_check_import(struct removal_limit *limit, uint64_t pins, uint64_t removed,
 			       struct err *e);
 
@@ -113,8 +118,9 @@ void removal_limit_count_import(struct removal_limit *limit, uint64_t removed);
 /* Returns -EPERM and the last message if a removal of the current burst was refused, or else 0. */
 int removal_limit_refusal(struct removal_limit *limit, struct err *e);
 
-/* Returns whether the snapshot should be dumped: because of a mass removal, or because its read
- * transaction keeps the store from reusing too much disk space. */
+/* Returns whether the snapshot should be dumped now. One reason is a mass removal. The other is
+ * that the store needs disk space, which it cannot reuse while the snapshot's read transaction is
+ * open. */
 bool removal_limit_wants_dump(struct removal_limit *limit);
 
 /* Hands the snapshot over to the caller, who dumps and frees it. Returns NULL if there is none.

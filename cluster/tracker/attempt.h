@@ -2,12 +2,16 @@
  * Runs an operation: makes the calls to Kubo that pin, check or unpin its CID. Call the functions
  * on the loop's thread.
  *
- * Normal path of a pin: the operation asks Kubo whether it has the pin (pin/ls). If not, it
- * connects Kubo to the pin's origins, the IPFS nodes that the pin lists as having its content. If
- * the option pin_update names a CID that Kubo has pinned recursively, the operation fetches the
- * blocks that differ from that CID, and calls pin/update. Otherwise it calls pin/add. results.c
- * commits the result. An unpin calls pin/rm at once, or after a pin/ls if the CID is in the pinset
- * again as a direct pin.
+ * Normal path of a pin:
+ *   1. The operation asks Kubo whether the CID is pinned (pin/ls). If so, step 4 follows.
+ *   2. It connects Kubo to the pin's origins, the IPFS nodes that the pin lists as sources.
+ *   3. It calls pin/add. But if the pin's option pin_update names a CID that Kubo has pinned
+ *      recursively, the operation instead fetches only the blocks that differ, and calls
+ *      pin/update.
+ *   4. results.c commits the result.
+ *
+ * An unpin calls pin/rm. If the CID is back in the pinset as a direct pin, a pin/ls first checks
+ * that Kubo has a recursive pin to remove.
  *
  * Failures:
  *   - A call has a connection error or times out: the operation waits in OP_UNANSWERED until the
@@ -15,12 +19,12 @@
  *     stays queued. Otherwise the attempt has failed, except that a pin whose first attempt had a
  *     connection error is queued again.
  *   - A call is preempted, that is, cancelled because it makes no progress while other pins wait
- *     (ops.h): the attempt has failed, except that a pin whose first attempt was preempted is
- *     queued again.
+ *     (ops.h). If this was the first attempt, the pin is queued again. Otherwise the attempt has
+ *     failed.
  *   - Kubo returns an error, or has no space (repo_space.h): the attempt has failed.
- *   - The operation becomes obsolete, since the pinset changed: its result is dropped. If Kubo may
- *     have pinned the CID by then, and the CID is still in the pinset, its status gets the flag
- *     `held`, so that the content can be unpinned later.
+ *   - The operation becomes obsolete, since the pinset changed: its result is dropped. But Kubo may
+ *     have pinned the CID by then. In that case, a pin that is still in the pinset is marked `held`
+ *     in its status, so that the content can be unpinned later.
  */
 #pragma once
 

@@ -8,8 +8,8 @@
  *   - If the list omits commands since the previous poll, an unpin may have been missed. A round,
  *     which compares all pins with Kubo, is then scheduled (round_defer), unless this peer's own
  *     calls account for all new commands.
- *   - If the numbers start again, or belong to other commands, Kubo was restarted between two
- *     polls.
+ *   - If the numbers have decreased, or a known number now belongs to a different command, Kubo was
+ *     restarted between two polls.
  */
 #pragma once
 

@@ -4,21 +4,21 @@
  *
  * The monitor requests Kubo's ID at the start, and every 15 s while Kubo answers. A connection
  * error (refused, reset, closed, no HTTP) or a timeout can mean that Kubo is down, or that only one
- * call has failed. So the monitor also requests the ID after such an error, and the queue pauses
- * until this check has ended. A Kubo that is stopping still sends its ID, but is unavailable
+ * call has failed. So the monitor also requests the ID after such an error, and the queue of pins
+ * pauses until this check has ended. A Kubo that is stopping still sends its ID, but is unavailable
  * because it does not answer requests for pins.
  *
  * If Kubo is unavailable, the pins of unanswered calls are queued again, and all pins stay queued.
- * Only the ID is requested, at growing intervals. When Kubo returns, the tracker compares all pins
- * with it, which is called a round. Unpins, and pins that were requested on this peer (rank 0),
- * resume at once; other pins wait for that round.
+ * Only the ID is requested, at growing intervals. When Kubo returns, the tracker compares the
+ * pinset with Kubo's pins, which is called a round. Unpins, and pins that were requested on this
+ * peer, resume at once; other pins wait for that round.
  *
- * Kubo also collects garbage by itself when its disk is nearly full. It first waits for the running
- * pin/add requests, and answers no others until the collection ends. So while a pin is stalled
- * (makes no progress), the monitor makes a call each second that needs the same lock in Kubo. If
- * that call takes two seconds, the tracker assumes a collection: it cancels the stalled pins, which
- * would block the collection, and pauses the queue until the call ends. The cancelled pins then
- * start again.
+ * Kubo also collects garbage by itself when its disk is nearly full. The collection needs Kubo's
+ * pin lock, so it first waits for the running pin/add requests. Further pin requests block until
+ * the collection ends. To detect this, the monitor makes a call that needs the pin lock, each
+ * second while a pin is stalled (makes no progress). If that call takes two seconds, the tracker
+ * assumes a collection. The tracker then cancels the stalled pins, which would block the
+ * collection, and pauses the queue until the call ends. The cancelled pins then start again.
  */
 #pragma once
 
@@ -45,7 +45,8 @@ struct kubo_monitor {
 	uint64_t n_changes;
 	/* A call got no answer, and the monitor is checking whether Kubo is still available. */
 	bool is_suspect;
-	/* The next size of the repository is to be reported through the tracker's event `repo`. */
+	/* The callback tracker_events.repo is due when Kubo next reports the size of its
+	 * repository. */
 	bool repo_due;
 
 	uv_timer_t probe;   /* Starts the next request for Kubo's ID. */
@@ -53,7 +54,8 @@ struct kubo_monitor {
 	/* The monitor's calls to Kubo. Each is NULL unless it is running. */
 	struct kubo_call *id_call, *stat_call, *folders_call, *path_call, *lock_call;
 	int64_t lock_ms; /* The monotonic time at which @lock_call started. */
-	/* @lock_call has blocked for so long that Kubo must be collecting garbage. */
+	/* @lock_call has waited for Kubo's pin lock for so long that Kubo must be collecting
+	 * garbage. */
 	bool is_locked;
 };
 
@@ -67,9 +69,10 @@ void kubo_monitor_stop(struct tracker *tracker);
  * false for -ETIMEDOUT. */
 bool kubo_monitor_is_connection_error(int status);
 
-/* Checks whether Kubo is available, after a call got no answer, and then finishes the unanswered
- * operations. If Kubo is known to be unavailable, these operations are finished, and may be freed,
- * before the function returns. */
+/* Checks whether Kubo is available, after a call got no answer. Then finishes the operations
+ * (attempts to pin, check or unpin) that wait for this check in the state OP_UNANSWERED. If Kubo is
+ * known to be unavailable, these operations are finished, and may be freed, before the function
+ * returns. */
 void kubo_monitor_suspect(struct tracker *tracker);
 
 /* Reports that Kubo has restarted so quickly that no call has failed. The monitor treats this as a

@@ -11,26 +11,26 @@
  *     arrived.
  *   - The later lane is for pins whose first turn is over, and for retries. A turn is about eight
  *     seconds, and grows fourfold with each failed attempt after the first. Once Kubo finds some of
- *     the content, the pin returns to the first lane.
+ *     a pin's content, the pin returns to the first lane.
  *   - The local lane is for calls that need no other node: unpins, checks, and pins whose root
  *     block Kubo has already. While other pins wait for content, Kubo is asked for the root block
  *     of each new pin, which takes a millisecond. Pins whose root block is missing stay queued for
  *     the first lane.
  *
- * A pin whose turn is over moves to the later lane. If both that lane and the pin's own lane are
- * full, the pin is *preempted*: its call is cancelled. A preempted first attempt is queued again
- * without the status pin_error: content that is found slowly should not fail because other pins
- * wait.
+ * A pin whose turn is over moves to the later lane. If the later lane and the pin's current lane
+ * are both full, the pin is *preempted* instead: its call is cancelled. A preempted first attempt
+ * is queued again without the status pin_error: content that is found slowly should not fail
+ * because other pins wait.
  *
  * A lane has a number of slots, and normally runs one call per slot. A call is *stalled* after a
  * second without progress, or after ten if it has received content. A lane with a stalled call can
- * run up to eight calls per slot, but starts no more while it has as many calls that make progress
- * as it has slots.
+ * run up to eight calls per slot. But a lane is always full when the number of calls that are
+ * receiving content reaches the number of slots.
  *
- * The number of slots is concurrent_pins at first. It is halved when a pin/ls or pin/rm times out,
- * or when a pin/ls takes over a second and four times as long as usual. This happens at most once a
- * second, since concurrent calls fail for the same reason. Each successful pin/add, pin/update or
- * pin/rm adds one slot, up to concurrent_pins.
+ * The number of slots starts at the setting concurrent_pins. It is halved when a pin/ls or pin/rm
+ * times out, or when a pin/ls takes over a second and four times as long as usual. This happens at
+ * most once a second, since concurrent calls fail for the same reason. Each successful pin/add,
+ * pin/update or pin/rm adds one slot, up to concurrent_pins.
  */
 #pragma once
 
@@ -45,7 +45,8 @@ enum op_kind {
 	/* Checks that Kubo still has a kept copy, and pins it again if not. A kept copy is content
 	 * that has moved to other peers, and stays here until they have it. */
 	OP_KEEP,
-	OP_UNPIN /* Unpins the CID of an entry in the list of unpins. */
+	/* Unpins a CID from the list of unpins, the store's queue of CIDs to unpin. */
+	OP_UNPIN
 };
 
 /* The life cycle of an operation; ops.c has the table of transitions. In the four *running* states,
@@ -96,15 +97,15 @@ enum fetch_limit {
 /* The disk space accounting of one attempt to pin, which repo_space.c maintains. */
 struct op_room {
 	enum fetch_limit limit;
-	/* The key under which repo_space.c remembers that the content did not fit. It is a hash of
-	 * the CID or, for a version of files/, of the pin's name. The current version of a folder
-	 * has one key, and its earlier versions share another. */
+	/* The key under which repo_space.c remembers that the content did not fit. Normally it is a
+	 * hash of the CID. For a version of a folder in files/, it is derived from the folder's
+	 * name: one key for the current version, and one for all earlier versions. */
 	uint64_t key;
 	uint64_t size;      /* The size of the content in bytes, or 0 if it is unknown. */
 	uint64_t offered;   /* The bytes that were free for pins when the fetch began. */
 	uint64_t repo_size; /* The size of Kubo's repository in bytes when the fetch began. */
-	/* How often users had asked for space (repo_space.user_requests) when the fetch began. A
-	 * change shows that they may have used some of the space. */
+	/* The value of repo_space.user_requests when the fetch began. If that counter has grown
+	 * since, users' reads or writes may have used some of the space. */
 	uint64_t user_requests;
 };
 
@@ -184,7 +185,8 @@ void op_free(struct op *op);
 
 /* Moves @op to the state @to and into the list of that state; for OP_COMMITTING, the caller adds it
  * to a batch. Aborts if the table of transitions forbids the move. A running operation holds a
- * reference to the tracker, so a caller that ends one needs a reference of its own. */
+ * reference to the tracker. Leaving the running states drops that reference, so the caller must
+ * hold its own reference during such a move. */
 void op_move(struct op *op, enum op_state to);
 
 /* Returns whether @op is in one of the states that wait for a call to Kubo. */
@@ -215,11 +217,14 @@ void ops_end_unanswered(struct tracker *tracker, bool available);
 /* Restarts the clock that measures for how long @op has made no progress. */
 void op_reset_stall_clock(struct op *op);
 
-/* Records a progress report of Kubo for the operation @arg; @nodes is ignored. When content begins
- * to arrive, the operation moves to the first lane. It is then restarted in two cases: if it is a
- * retry, so that users no longer see the old error, or if more than two calls per slot are
- * receiving content. An operation that may not fetch for lack of space (FETCH_REFUSED) is not
- * restarted. */
+/*
+ * Records a progress report of Kubo for the operation @arg; @nodes is ignored. When content begins
+ * to arrive, the operation moves to the first lane. At that moment, its call is restarted in two
+ * cases:
+ *   - The operation is a retry. After the restart, users no longer see the old error.
+ *   - More than two calls per slot are receiving content.
+ * An operation that may not fetch for lack of space (FETCH_REFUSED) is not restarted.
+ */
 void op_on_progress(void *arg, uint64_t nodes);
 
 /* Returns whether the call of @op is stalled, as defined at the top of this file. Outside

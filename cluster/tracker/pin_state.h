@@ -3,12 +3,15 @@
  * which asserts the table of transitions in pin_state.c. The store itself queues a pin whenever the
  * pin is added or changed.
  *
- * A pin that moves to other peers stays in Kubo as a kept copy until these peers have pinned it
- * (cluster/replicas/handover.c asks them). A dump can contain pins without allocations: the copy of
- * such a pin stays until the pin has allocations. A copy is checked when it becomes a kept copy,
- * and again when another user of the same Kubo may have unpinned it. If Kubo has lost the pin but
- * still has the content, the check pins the CID again. If the content is not found, the copy is
- * released: this peer gives it up. A check that was cancelled to let other pins run is repeated.
+ * When a pin is reallocated to other peers, its content remains pinned here as a *kept copy* until
+ * these peers have pinned it (cluster/replicas/handover.c asks them). The copy is also kept while
+ * the pin is allocated to no peer, which can happen after the import of a dump.
+ *
+ * A *check* asks Kubo whether a kept copy is still pinned. Each new kept copy is checked, and the
+ * check is repeated when another user of the same Kubo may have unpinned the CID. If Kubo has lost
+ * the pin but still has the content, the check pins the CID again. If the content is not found, the
+ * copy is released: this peer gives it up. A check that was cancelled to let other pins run is
+ * repeated.
  *
  * The module keeps nothing in memory. Functions that take a writable transaction run on the
  * writer's thread, and return 0 or an error of the store. Any thread may call the other functions.
@@ -106,8 +109,8 @@ int pin_state_retry(struct store_txn *txn, const struct tracker *tracker, uint64
 bool pin_state_is_kept(const struct status_row *row);
 
 /* Stores the status `remote` or `sharded`, as @want says, for a pin that does not have that status
- * yet. @old is the pin's stored status. If Kubo has the content, a remote pin keeps it as a copy,
- * and a sharded pin queues its unpin. */
+ * yet. @old is the pin's stored status. If Kubo has pinned the content, the content becomes a kept
+ * copy for `remote`, and is queued for unpinning for `sharded`. */
 int pin_state_set_elsewhere(struct store_txn *txn, uint64_t serial, const struct cid *cid,
 			    enum want want, const struct status_row *old);
 

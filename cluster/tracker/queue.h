@@ -1,24 +1,25 @@
 /*
- * Chooses the next operations from the queue in the store, and queues retries. Call the functions
- * on the loop's thread. The *rank* of a pin is its priority, with 0 as the highest
- * (store/status.h). Operations run in *lanes*, which are groups with separate concurrency limits
- * (ops.h). While these limits allow, the queue starts, in this order:
+ * Chooses the next operations (attempts to pin, check or unpin) from the queue in the store, and
+ * queues retries. Call the functions on the loop's thread. The *rank* of a pin is its priority,
+ * with 0 as the highest (store/status.h). Operations run in *lanes*, which are groups with separate
+ * concurrency limits (ops.h). While these limits allow, the queue starts, in this order:
  *
  *   - Unpins, and checks of kept copies (content that stays here until its new holders have it).
- *   - First attempts of pins, alternating between the newest and the oldest: pins that were
- *     requested on this peer (rank 0), then pins from an import or another member (rank 1). The
- *     latter wait until a round has compared the pinset with Kubo, which may have most of them
- *     already.
+ *   - First attempts of pins, alternating between the newest and the oldest. Pins that were
+ *     requested on this peer (rank 0) precede pins from an import or another member (rank 1). Kubo
+ *     may already have most pins of rank 1, so they wait until the whole pinset has been compared
+ *     with Kubo (round.h).
  *   - While running pins wait for content: other new pins whose root blocks Kubo has, oldest first.
- *   - Retries, in round-robin order: first pins with up to priority_pin_max_retries attempts that
- *     are younger than priority_pin_max_age (rank 2), then all others (rank 3). A retry is due
- *     after pin_state_retry_delay_s, or at once on request.
+ *   - Retries, in round-robin order, rank 2 before rank 3. A pin to retry has rank 2 if it is
+ *     younger than the setting priority_pin_max_age, and has had at most priority_pin_max_retries
+ *     attempts. A retry is due after pin_state_retry_delay_s, or at once on request.
  *
- * Only CIDs in the list of unpins are unpinned: 0.5 s after the removal, unless they have been
- * pinned again. While this peer lacks changes of other members, which can have pinned them again,
- * unpins wait for up to 10 minutes. An unpin also waits while a queued or failed pin names the CID
- * in its option pin_update, because that pin may reuse most of the blocks. Unpins of content that a
- * user has explicitly released (UNPIN_RELEASED_NS) do not wait for such a pin.
+ * The tracker unpins only the CIDs in the store's list of unpins. A CID is unpinned 0.5 s after its
+ * removal from the pinset, unless it has been pinned again. The unpin waits longer in two cases:
+ *   1. This peer lacks changes of other members, which may pin the CID again. This wait lasts up to
+ *      10 minutes.
+ *   2. A queued or failed pin names the CID in its option pin_update, and so may reuse most of the
+ *      blocks. This does not delay content that a user has explicitly released (UNPIN_RELEASED_NS).
  */
 #pragma once
 
@@ -70,9 +71,9 @@ void queue_deinit(struct tracker *tracker);
 /* Starts as many operations as the lanes allow. */
 void queue_start_next(struct tracker *tracker);
 
-/* Rewinds the cursors of unpins and unchecked copies, so that skipped entries are visited again,
- * and calls pin_state_retry, in a batch, for the pins whose retry delay has passed. Call it each
- * second. */
+/* Rewinds the cursors @unpin_after and @checked_after, so that skipped entries are visited again.
+ * Also submits a batch that calls pin_state_retry for the pins whose retry delay has passed. Call
+ * this function each second. */
 void queue_tick(struct tracker *tracker);
 
 /* Starts a check of the kept copy in @row, unless the pin has an operation already. @attempts is
@@ -80,7 +81,7 @@ void queue_tick(struct tracker *tracker);
 void queue_check_kept(struct tracker *tracker, const struct pin_row *row, uint32_t attempts);
 
 /* Returns whether @unpin must wait because an unfinished pin may name its CID in pin_update.
- * Advances the scan (struct update_scan). The result is always true until a scan that began after
- * @unpin was queued is complete. */
+ * Advances the scan (struct update_scan). If @unpin was queued after the start of the last complete
+ * scan, or no scan is complete yet, the result is always true. */
 bool queue_awaits_update(struct tracker *tracker, const struct store_txn *txn,
 			 const struct unpin_row *unpin);

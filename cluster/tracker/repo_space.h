@@ -4,9 +4,9 @@
  * Kubo of another user or machine. Call the functions on the loop's thread.
  *
  * Normal path: before Kubo fetches a pin, repo_space_admit decides whether there is space for it.
- * While admitted pins run, or users of this peer ask for space, a timer measures the disk, at
- * intervals that shrink with the free space. Near a limit, garbage is collected; no pin starts
- * meanwhile.
+ * Likewise, users of this peer *ask for space* (tracker_room_ask) before their reads or writes add
+ * blocks to Kubo. While admitted pins run or users ask, a timer measures the disk. The less space
+ * is free, the more often it measures. Near a limit, garbage is collected; no pin starts meanwhile.
  *
  * When the space is used up, the running pins are stopped and fail, and their blocks are collected.
  * An estimate of the space that each stopped pin needs (struct miss) is kept until the pin succeeds
@@ -33,8 +33,9 @@ struct miss {
 	uint64_t offered;       /* The bytes that were free for pins when its last retry began. */
 	struct op_room stopped; /* The accounting of the last attempt that was stopped. */
 	/* The number of pins that were fetching when the attempt was stopped, plus 1 if any user
-	 * asked for space during the attempt. The repository's growth is divided by this number. It
-	 * is reset to 0 once @known includes that attempt. */
+	 * asked for space during the attempt. The repository's growth, divided by @takers,
+	 * estimates the space that this pin took. @takers is reset to 0 once @known includes that
+	 * estimate. */
 	unsigned takers;
 };
 
@@ -125,9 +126,9 @@ enum admission repo_space_admit(struct op *op);
 /* Records that the pin of @op has succeeded, and forgets that it may have lacked space before. */
 void repo_space_note_pinned(const struct op *op);
 
-/* Forgets that the pin @serial has lacked space. Call it when the pin is stored as pinned, which
- * can happen without a successful fetch: a round can find it in Kubo, or its call can be
- * interrupted at the last moment. */
+/* Forgets that the pin @serial has lacked space. Call it whenever the status `pinned` is stored.
+ * That can happen without repo_space_note_pinned: a comparison with Kubo (round.h) can find the
+ * pin, or the pin's call can be interrupted at the last moment. */
 void repo_space_forget_miss(struct tracker *tracker, uint64_t serial);
 
 /* Records that Kubo has unpinned something, so that a garbage collection can free space. */

@@ -1,8 +1,9 @@
 /*
- * Commits the results of finished operations to the store, and reports the new statuses. Results
- * that say `pinned` share a batch that waits until Kubo's content is synced to disk; all other
- * results share a second batch. The effect of a result is decided inside the transaction, since the
- * pin may have been removed or replaced by then. Call the functions on the loop's thread.
+ * Commits the results of finished operations (attempts to pin, check or unpin) to the store, and
+ * reports the new statuses. Results that say `pinned` share one batch of writes, which waits until
+ * Kubo's content is synced to disk; all other results share a second batch. The effect of a result
+ * is decided inside the transaction, since the pin may have been removed or replaced by then. Call
+ * the functions on the loop's thread.
  */
 #pragma once
 
@@ -24,8 +25,8 @@ struct pinned_batch {
 
 /* A group of operations whose results one batch commits. */
 struct result_group {
-	/* The batch that commits the results. tracker_results.others needs no sync of Kubo's disk,
-	 * so it uses only save.batch. */
+	/* The batch that commits the results. The group tracker_results.others needs no sync of
+	 * Kubo's disk, and so submits the embedded store_batch directly. */
 	struct pinned_batch save;
 	struct tracker *tracker;
 	struct list ops; /* The operations of the group, all in the state OP_COMMITTING. */

@@ -2,14 +2,15 @@
  * The rules for the space of Kubo's repository, as pure functions that any thread may call.
  * repo_space.c applies them.
  *
- * A repository that pinfs created is *guarded*. Pinning stops when its size reaches Kubo's setting
- * Datastore.StorageMax, or when the free space of the disk falls to the *reserve*. Reads and writes
- * by users of this peer may continue until the free space falls to the *floor*, which is lower, so
- * that a peer which is full of pins can still be used. Garbage is collected shortly before these
- * limits.
+ * A repository that pinfs created is *guarded*. Pinning stops when the repository's size reaches
+ * Kubo's setting Datastore.StorageMax, or when the free space of the disk falls to the *reserve*.
+ * Reads and writes by users of this peer may continue until the free space falls to the *floor*,
+ * which is lower. So a peer that is full of pins can still be used. Garbage is collected shortly
+ * before these limits.
  *
- * In other repositories, pinfs collects no garbage, and limits only pins that seem too large for
- * the disk: those larger than the repository plus the free space. They are stopped at the reserve.
+ * In other repositories, pinfs collects no garbage. It limits only pins that seem too large for the
+ * disk: those larger than the repository's size plus the free space. Such a pin is stopped when the
+ * free space falls to the reserve.
  */
 #pragma once
 
@@ -45,9 +46,9 @@ uint64_t room_reserve(const struct room *room);
 uint64_t room_floor(const struct room *room);
 
 /* Returns the monotonic time from which garbage should be collected, or INT64_MAX if there is no
- * need or no garbage. @is_wanted says that a pin or a user lacks space. A collection is only due if
- * the repository has grown, or something was unpinned, since the last one, so collections cannot
- * repeat without end. */
+ * need or no garbage. @is_wanted says that a pin or a user lacks space. Garbage is assumed only if
+ * the repository has grown or something was unpinned since the last collection. So collections
+ * cannot repeat without end. */
 int64_t room_collect_ms(const struct room *room, bool is_wanted);
 
 /* An estimate of the space that a pin needs, from attempts that were stopped for lack of space. */
@@ -63,17 +64,25 @@ enum room_verdict {
 	ROOM_NONE,    /* Nothing may be fetched for the pin. */
 };
 
-/* Decides whether Kubo may fetch a pin of @size bytes (0 if unknown). A pin is never refused for
- * its size alone, because the size counts equal blocks several times, and includes blocks that Kubo
- * has already. @miss is the estimate for this pin, or for another version of its folder; pass a
- * zeroed estimate, not NULL, if there is none. */
+/*
+ * Decides whether Kubo may fetch a pin of @size bytes (0 if unknown). @miss is the estimate for
+ * this pin, or for another version of its folder; pass a zeroed estimate, not NULL, if there is
+ * none. Returns the first of these that applies:
+ *   1. ROOM_FREE if the repository is not guarded, and the pin does not seem too large for the
+ *      disk.
+ *   2. ROOM_WATCHED if room_for_pins exceeds room_needed for the estimate.
+ *   3. ROOM_NONE.
+ * A pin is never refused for @size alone, because @size includes duplicate blocks, and blocks that
+ * Kubo has already.
+ */
 enum room_verdict room_admit(const struct room *room, uint64_t size, const struct room_miss *miss);
 
 /* Updates the estimate @miss after an attempt to pin @size bytes was stopped. @offered bytes were
- * free at its start, and it consumed about @taken bytes. The estimate at least doubles each time
- * until it reaches @offered. room_admit then refuses the pin until more space is free. */
+ * free when the attempt began, and the attempt consumed about @taken bytes. The estimate at least
+ * doubles with each call, but is capped at @offered. Once the cap is reached, room_admit refuses
+ * the pin until more space is free. */
 void room_note_miss(struct room_miss *miss, uint64_t size, uint64_t offered, uint64_t taken);
 
 /* Returns how many bytes must be free to retry content that did not fit into @exceeded bytes: that
- * amount plus a margin, or 0 if @exceeded is 0. */
+ * amount plus a sixteenth plus 1 MiB, or 0 if @exceeded is 0. */
 uint64_t room_needed(uint64_t exceeded);

@@ -1,13 +1,13 @@
 /*
- * A round compares the whole pinset with the pins that Kubo has, and corrects the stored states.
- * One runs at the start, when Kubo becomes available, when the pinset was replaced, on request, and
- * every pin_recover_interval; never two at a time. round.c lists the steps. Call the functions on
- * the loop's thread.
+ * A round compares the whole pinset with the pins that Kubo has, and corrects the stored states. A
+ * round runs at the start, when Kubo becomes available, when the pinset was replaced, on request,
+ * and every pin_recover_interval; never two at a time. round.c lists the steps. Call the functions
+ * on the loop's thread.
  *
  * A new *epoch* begins when Kubo becomes available or unavailable, and when the whole pinset is
- * replaced, which changes its *generation* number (store/store.h). This makes earlier comparisons
- * obsolete. So a round counts for round_has_surveyed and tracker_kubo.compared only in the epoch in
- * which it began.
+ * replaced, which changes its *generation* number (store/store.h). A new epoch makes earlier
+ * comparisons obsolete. So a round that began in an earlier epoch makes neither round_has_surveyed
+ * nor tracker_kubo.compared true.
  */
 #pragma once
 
@@ -26,12 +26,11 @@ struct tracker_rounds {
 	bool repeats;      /* Another round is to follow the running one. */
 	bool is_deferred;  /* round_defer has requested a round that has not started yet. */
 	bool next_retries; /* The next round also retries all failed pins and unpins. */
-	/* The next round also adapts the stored states to whether this peer holds copies
-	 * (round_adapt_next). */
+	/* round_adapt_next was called, and applies to the next round. */
 	bool next_adapts;
-	/* Since the start, a round has converted the statuses in which older releases of pinfs
-	 * recorded that Kubo keeps a copy of a pin that has moved to other peers (see
-	 * pin_state_mark_unchecked). */
+	/* A round of this process has converted all kept copies from the format of older releases
+	 * of pinfs (pin_state_mark_unchecked). A kept copy is content that Kubo still pins after
+	 * its pin has moved to other peers. */
 	bool old_kept_found;
 
 	uint64_t generation;     /* The store's generation of the pinset, as last seen. */
@@ -48,9 +47,9 @@ void round_stop(struct tracker *tracker);
 /* Frees the filter of Kubo's pins. No round may be running. */
 void round_deinit(struct tracker *tracker);
 
-/* Starts a round. If one is running, another round follows it; but a round from an earlier epoch
- * that has not begun to list Kubo's pins restarts instead. Unlike tracker_round, this function does
- * not retry failed pins. */
+/* Starts a round. If a round is running, the new round normally follows it. But if the running
+ * round is from an earlier epoch and has not begun to list Kubo's pins, it is restarted instead.
+ * Unlike tracker_round, this function does not retry failed pins. */
 void round_request(struct tracker *tracker);
 
 /* Requests a round that is not urgent, which round_start_deferred starts after a pause. */
@@ -62,14 +61,14 @@ void round_start_deferred(struct tracker *tracker);
 
 /* Makes the next round queue the pins whose stored state does not fit tracker.no_copies, the
  * setting that this peer holds no copies. For example, a pin for all peers must change from
- * `pinned` to `remote` when it is turned on. */
+ * `pinned` to `remote` when no_copies is turned on. */
 void round_adapt_next(struct tracker *tracker);
 
 /* Records the store's @generation of the pinset. A different generation begins a new epoch. */
 void round_note_generation(struct tracker *tracker, uint64_t generation);
 
-/* Adds a CID that Kubo has just pinned to the Bloom filter tracker_rounds.present, if it exists.
- * @want distinguishes recursive from direct pins. */
+/* Adds a CID that Kubo has just pinned to the Bloom filter tracker_rounds.present, if that filter
+ * exists. @want distinguishes recursive from direct pins. */
 void round_note_pinned(struct tracker *tracker, enum want want, const struct cid *cid);
 
 /* Returns whether a round of the current epoch has listed Kubo's pins, or has failed although Kubo

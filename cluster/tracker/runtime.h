@@ -12,8 +12,8 @@ struct tracker_runtime {
 	unsigned refs;
 	/* Frees a closing tracker when its last reference is dropped. */
 	void (*release)(struct tracker *tracker);
-	/* runtime_publish calls this whenever a pin has been stored as pinned, by an operation or
-	 * by a round. */
+	/* runtime_publish calls this whenever the status `pinned` has been stored, after an attempt
+	 * to pin or after a comparison of the pinset with Kubo. */
 	void (*on_pinned)(struct tracker *tracker, uint64_t serial);
 	/* The timer that runtime_schedule starts, and its callback. */
 	uv_timer_t work;

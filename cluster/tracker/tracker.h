@@ -1,9 +1,9 @@
 /*
  * The pin tracker makes Kubo pin what the pinset allocates to this peer, and records the status of
- * each pin. Its queue is in the store (the status pin_queued, and the list of unpins, which is the
- * unpin queue of store/status.h), so it survives a crash, and memory does not grow with the pinset.
- * Call the functions on the loop's thread, except where noted. A tracker borrows all that its
- * options point to until it is closed.
+ * each pin. The tracker's queue consists of the pins with the status pin_queued, and the list of
+ * unpins (the unpin queue of store/status.h). Both are in the store, so the queue survives a crash,
+ * and memory does not grow with the pinset. Call the functions on the loop's thread, except where
+ * noted. A tracker borrows all that its options point to until it is closed.
  *
  * The files, from the lowest to the highest. Each calls only files that are listed before it:
  *   runtime.c        reference count, scheduling, and the delivery of events
@@ -24,7 +24,7 @@
  *   serial     the number that identifies a pin in this peer's store
  *   operation  one attempt to pin, check or unpin a CID (ops.h has its states)
  *   round      one comparison of the whole pinset with the pins that Kubo has
- *   held       Kubo still pins the CID from before its pin changed, as by a move to other peers
+ *   held       the pin has changed, as by a move to other peers, but Kubo still pins the CID
  *   kept       a held copy that stays until the peers that the pin is allocated to have the content
  *   released   a kept copy that is no longer needed, and is unpinned
  *   uploading  Kubo pins the CID for a client that adds content (POST /add), until the pinset
@@ -102,7 +102,7 @@ struct tracker_options {
 	 * retries, a value below 1 s, including 0, counts as 1 s. */
 	int64_t pin_recover_interval_ms;
 	struct peerid self; /* The ID of this peer. */
-	/* Whether this peer holds no copies of pins at first; see tracker_set_no_copies. */
+	/* The initial value for tracker_set_no_copies: true if this peer holds no copies. */
 	bool no_copies;
 	struct tracker_events events;
 };
@@ -130,8 +130,9 @@ void tracker_pin_del(struct tracker *tracker, const struct cid *cid, uint64_t se
 void tracker_pinset_replaced(struct tracker *tracker);
 
 /* Sets whether this peer holds no copies. With @no_copies, pins that are replicated on all peers
- * count as allocated to other peers. A change requests a round that adapts the stored statuses.
- * After the first call, the next round adapts them even if the value is unchanged. */
+ * are treated as allocated to other peers. If the value changes, a round is requested that adapts
+ * the stored statuses. The first call makes the next round adapt them in any case, because the
+ * configuration may have changed since the last run. */
 void tracker_set_no_copies(struct tracker *tracker, bool no_copies);
 
 /* A batch of changes to the store that can give the tracker work, such as unpins. The caller embeds
@@ -184,10 +185,14 @@ const char *tracker_unpin_refusal(const struct tracker *tracker);
 /* Requests a round that compares all pins with Kubo, and also retries failed pins and unpins. */
 void tracker_round(struct tracker *tracker);
 
-/* Puts the pin of @cid at the front of the queue, or retries a failed unpin of @cid. A pin with the
- * status `pinned` is compared with Kubo instead. A running call to Kubo for the pin is not
- * interrupted. In that case, only a stored error status is reset to queued, so that users see
- * `pinning` instead of the error. */
+/*
+ * Retries @cid, depending on its state:
+ *   - A pin with the status `pinned`: checks that Kubo still has the pin.
+ *   - A pin with a running call to Kubo: the call continues. A stored error status is reset to
+ *     queued, so that users see `pinning` instead of the error.
+ *   - Any other pin: puts the pin at the front of the queue.
+ *   - A failed unpin: queues the unpin again.
+ */
 void tracker_recover(struct tracker *tracker, const struct cid *cid);
 
 /* A request to retry pins, with a completion callback. The caller embeds it, zeroes it before the
@@ -207,8 +212,9 @@ struct tracker_recovery {
 	bool unpins;     /* A failed unpin of @cid was queued again. */
 };
 
-/* Retries the pin or unpin of @cid if it has failed, and compares a pinned pin with Kubo. The retry
- * is queued even while Kubo is unavailable. Returns 0, or -ECANCELED if the tracker is closing. */
+/* Retries the pin or unpin of @cid if it has failed. If the status is `pinned`, checks that Kubo
+ * still has the pin. The retry is queued even while Kubo is unavailable. Returns 0, or -ECANCELED
+ * if the tracker is closing. */
 int tracker_recover_cid(struct tracker *tracker, const struct cid *cid,
 			struct tracker_recovery *recovery);
 
@@ -318,9 +324,10 @@ struct tracker_gc_watch {
 	void (*done)(struct tracker_gc_watch *watch, int status, const struct err *e);
 };
 
-/* Starts a garbage collection in Kubo; @watch may be NULL. If a collection is running, @watch
- * observes a second one that follows it, and so covers what has become garbage meanwhile. Returns
- * 0, -EBUSY if a collection is running and @watch is NULL, or another -errno. */
+/* Starts a garbage collection in Kubo; @watch may be NULL. If a collection is running and @watch is
+ * given, a second collection follows, which removes what has become garbage meanwhile. @watch then
+ * observes the second collection. Returns 0, -EBUSY if a collection is running and @watch is NULL,
+ * or another -errno. */
 int tracker_gc(struct tracker *tracker, struct tracker_gc_watch *watch);
 
 /* Cancels the running garbage collection, and the one that waits to follow it. */

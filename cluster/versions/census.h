@@ -1,11 +1,13 @@
 /*
- * A census is a snapshot of the folders of files/ that need attention: those with several present
- * pins, and those with conflict copies.
+ * A census is a snapshot of the folders of files/ that need attention: those with several current
+ * versions ("splits"), and those with conflict copies. A conflict copy is a file that a merge keeps
+ * under another name, because two edits conflict.
  *
  * Each version of a folder is a pin, which is "present" until it is replaced or removed. A
- * "stamped" pin has a lineage: a version vector with an entry for each writer, which is an ID under
- * which one peer makes versions. A "head" is a present stamped pin that is not superseded by
- * another pin with all of its edits. versions.h has the full definitions.
+ * "stamped" pin has a lineage: a version vector with an entry for each writer. A writer is an ID
+ * under which one peer makes versions. Pin A "supersedes" pin B if A includes all edits of B. A
+ * "head" is a present stamped pin that no other pin supersedes. versions.h has the full
+ * definitions.
  *
  * Private to cluster/versions/. Any thread may take a census, and owns it until census_deinit.
  */
@@ -40,7 +42,7 @@ struct census_pin {
 	bool is_allocated, is_complete;
 
 	const struct census_pin *successor; /* The head that supersedes this pin, or NULL. */
-	/* The group of all present pins of this pin's folder, or NULL if it is the only one. */
+	/* The split that contains this pin, or NULL if the folder has no other present pin. */
 	struct split *split;
 	/* The monotonic time since which the pin has been one of several unmerged heads, or 0 if it
 	 * is not. splits.c sets it. */
@@ -59,7 +61,8 @@ struct split_progress {
 	struct err error; /* why the last attempt failed */
 };
 
-/* A split: a folder with several present stamped pins, which have to be merged or retired. */
+/* A split: a folder with several present stamped pins. The heads have to be merged, and the
+ * superseded pins have to become earlier versions. */
 struct split {
 	/* The @n_heads heads, followed by the superseded pins. The first head is the one on which
 	 * this peer would base a merge. */
@@ -67,13 +70,13 @@ struct split {
 	size_t n_heads, n_pins;
 	/* Identifies the folder: the smallest census_writer_of among the heads. */
 	uint64_t writer;
-	/* The stamp of the latest merge that any head includes. */
+	/* The logical timestamp of the latest merge that any head includes. */
 	struct stamp last_merge;
 	/* A hash that changes when the heads change, or when this peer has finished fetching
 	 * one. */
 	uint64_t state;
-	/* The live members that should hold a copy of a head take turns in trying to merge. This is
-	 * the number of those whose turn comes before this peer's. */
+	/* The live members that should hold a copy of a head take turns in trying to merge. @rank
+	 * is the number of members whose turn comes before this peer's. */
 	unsigned rank;
 	struct split_progress progress;
 };
@@ -104,7 +107,7 @@ struct census_pin *census_find_pin(const struct census *census, uint64_t serial)
 /* Returns the split in which a pin has @writer in its lineage, or NULL if there is none. */
 struct split *census_find_split(const struct census *census, uint64_t writer);
 
-/* Returns the smallest writer in @lineage that does not stand for merges (WRITER_MERGE), or 0. This
- * writer serves as the ID of the folder. If the folder is joined with another one, the writer stays
- * in its lineage, but may no longer be the smallest. */
+/* Returns the ID of a folder: the smallest writer in its @lineage, or 0 if there is none. Writers
+ * of the kind WRITER_MERGE are ignored. If the folder is merged with another folder, the returned
+ * writer remains in the merged lineage, but may no longer be the smallest. */
 uint64_t census_writer_of(const struct lineage *lineage);

@@ -13,17 +13,18 @@
  * Returns 0 or a negative errno. */
 int census_list_conflicts(const struct census *census, struct buf *out);
 
-/* Appends the path of each conflict copy, relative to files/ and ended by a zero byte. Returns 0, 1
- * if some folder has more conflict copies than its pin lists, or a negative errno. */
+/* Appends the path of each conflict copy, relative to files/ and ended by a zero byte. Returns 0 if
+ * the list is complete, 1 if some folder has more conflict copies than its pin records, or a
+ * negative errno. */
 int census_conflict_paths(const struct census *census, struct buf *out);
 
 /* Writes an event for each conflict copy that @census lists and the previous census @old does not.
- * Skips pins that the store got before the one with the serial number @first_serial. */
+ * Skips pins whose serial (their number in the store) is below @first_serial. */
 void census_announce_conflicts(struct cluster *cluster, const struct census *old,
 			       const struct census *census, uint64_t first_serial);
 
 /* Appends a line for health/problems for each name whose versions cannot be merged, or have
  * remained unmerged for five minutes. After 20 lines, one more line gives the number of the
- * remaining names. If fuse.merge is off, pass this peer's @config_folder, so that the line can say
- * how to turn it on; otherwise pass NULL. Returns 0 or a negative errno. */
+ * remaining names. If the setting fuse.merge is off, pass this peer's @config_folder, so that the
+ * line can say how to turn merging on; otherwise pass NULL. Returns 0 or a negative errno. */
 int census_explain(const struct census *census, const char *config_folder, struct buf *out);

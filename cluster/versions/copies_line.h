@@ -1,6 +1,6 @@
 /*
- * Parses the lines that users write to status/copies, such as "2 photos". The function is pure, so
- * any thread may call it.
+ * Parses the lines that users write to status/copies. For example, "2 photos" asks for two copies
+ * of files/photos. The function is pure, so any thread may call it.
  */
 #pragma once
 
@@ -21,8 +21,8 @@ struct copies_line {
 	int32_t copies; /* at least 1, or COPIES_ALL */
 	/* A name in files/, or "" if the line sets the default for new folders. */
 	char name[NAME_FOLDER_MAX + 1];
-	/* The folder has local changes that are not safely stored in the cluster yet. It may be
-	 * new, so it is no error if it has no pin. The caller sets this after parsing. */
+	/* The folder has local changes that are not safely stored in the cluster yet. Such a folder
+	 * may be new, so a missing pin is no error. The caller sets this field after parsing. */
 	bool is_unstored;
 };
 

@@ -2,14 +2,17 @@
  * Applies the numbers of copies that users write to status/copies.
  *
  * The number for a folder is stored in the replication factors of its pin, and later versions
- * inherit it. But a folder may have no pin yet. Also, a version that another member stores at the
- * same time, or a merge with it, can bring the former number back. So this peer remembers each
- * written line, called a command, for a while. It applies the command again if the number of the
- * folder's current version was set before the command (version_info_copies_time).
+ * inherit the factors. Changing the pin once is not enough in two cases:
+ *   - The folder has no pin yet.
+ *   - Another member stores a version with the former factors at the same time. That version, or a
+ *     merge that includes it, can undo the change.
+ * So this peer remembers each written line, called a command, for a while. Each version records
+ * when its number of copies was set (version_info_copies_time). If that time in the current version
+ * is before the command, the command is applied again.
  *
- * The default for new folders is the latest one that was set on any member. Members send it to each
- * other in their periodic pings. The cluster owns the commands and the default, which are saved in
- * the file `copies` in the data folder.
+ * The default for new folders is the latest one that was set on any member. Members send the
+ * default to each other in their periodic pings. The cluster owns the commands and the default,
+ * which are saved in the file `copies` in the data folder.
  */
 #pragma once
 
@@ -44,8 +47,8 @@ int folder_copies_apply(struct cluster_request *rq, struct cluster_item *item, s
  * -ENOMEM. */
 int folder_copies_new(struct cluster *cluster);
 
-/* Applies each remembered command again if the folder's current version does not reflect it, and
- * forgets obsolete commands. Called each second. */
+/* Applies each remembered command again if the current version of the folder had its number of
+ * copies set before the command. Also forgets obsolete commands. Called each second. */
 void folder_copies_tick(struct cluster *cluster);
 
 /* Frees cluster.folder_copies, which may be NULL. */

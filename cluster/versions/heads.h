@@ -1,11 +1,12 @@
 /*
- * Compares the versions of the folders in files/: decides which are heads, which heads belong to
- * one folder, and which versions a change retires (turns into earlier versions).
+ * Compares the versions of the folders in files/: decides which are the latest, which belong to one
+ * folder, and which versions a change retires (turns into earlier versions).
  *
  * A version is a pin, which is "present" until it is retired. A "stamped" pin has a lineage: a
- * version vector with an entry for each writer, which is an ID under which one peer makes versions.
- * Pins that share a writer are "related". A "head" is a present stamped pin that is not superseded
- * by another pin with all of its edits. versions.h has the full definitions.
+ * version vector with an entry for each writer. A writer is an ID under which one peer makes
+ * versions. Pins that share a writer are "related". Pin A "supersedes" pin B if A includes all
+ * edits of B. A "head" is a present stamped pin that no other pin supersedes. versions.h has the
+ * full definitions.
  *
  * The functions are pure, so any thread may call them.
  * Source: docs/merging.md.
@@ -32,12 +33,20 @@ struct head {
 	size_t folder;
 };
 
-/* Sets the successor and the folder of the @n @pins. Heads belong to one folder if they share a
- * writer, directly or through other heads. @is_in_step says that this peer has received all changes
- * that other peers have announced. In that case, unrelated heads with the same name are grouped
- * too, with two exceptions: a head that descends from a pin without stamps, and a head that has a
- * related head, since merging these two can change the name. Takes O(w log w) for w writers in all
- * lineages, unless many pins have the same last edit. Returns 0 or -ENOMEM. */
+/*
+ * Sets head.successor and head.folder in each of the @n @pins. Heads belong to one folder if they
+ * share a writer, directly or through other heads.
+ *
+ * @is_in_step says that this peer has received all changes that other peers have announced. In that
+ * case, unrelated heads with the same name also belong to one folder. But the following heads are
+ * never grouped by name:
+ *   - A head that descends from a pin without stamps.
+ *   - A head that is related to another head, since their merge can change the name.
+ *   - A head with head.suffixed.
+ *
+ * Takes O(w log w) for w writers in all lineages, unless many pins have the same last edit. Returns
+ * 0 or -ENOMEM.
+ */
 int heads_find(struct head *pins, size_t n, bool is_in_step);
 
 /* Returns whether heads_find has found a pin that supersedes @pins[@i]. */
@@ -50,21 +59,28 @@ static inline bool heads_is_covered(const struct head *pins, size_t i)
 
 /* In these functions, the lineage of a pin or version without stamps is empty. */
 
-/* Whether a present pin is the base of a new version, the version that the user has edited. */
+/* Whether a present pin is the base of a new version. The base is the version that the user has
+ * edited to make the new one. */
 enum heads_base {
 	/* The pin is not the base, or it is the base but the new version does not replace it. */
 	HEADS_OTHER,
-	/* The pin is the base, and the new version replaces it (version_change.replaces). It still
-	 * stays present, to be merged, if it is related and has edits that the new version
-	 * lacks. */
+	/* The pin is the base, and the new version replaces it (version_change.replaces).
+	 * Exception: a related base with edits that the new version lacks remains present, to be
+	 * merged. */
 	HEADS_REPLACED,
 	/* The pin is the base, and is retired even if it has edits that the new version lacks
 	 * (version_change.abandons). */
 	HEADS_ABANDONED,
 };
 
-/* Returns whether storing the new @version makes the present @pin an earlier version. For a merge,
- * @base is always HEADS_OTHER. */
+/*
+ * Returns whether storing the new @version makes the present @pin an earlier version. That is so in
+ * three cases:
+ *   - Both are stamped, and @version includes all edits of @pin.
+ *   - @base is HEADS_REPLACED, and @version is not related to @pin.
+ *   - @base is HEADS_ABANDONED.
+ * For a merge, @base is always HEADS_OTHER.
+ */
 bool heads_version_retires(const struct lineage *version, const struct lineage *pin,
 			   enum heads_base base);
 
@@ -76,8 +92,8 @@ bool heads_removal_retires(const struct lineage *base, const struct lineage *pin
 /* Collects the facts that decide whether a finished merge may still be published. Start with a
  * zeroed struct. */
 struct merge_check {
-	/* Whether some present pin is related to the merge, and whether one has all of its
-	 * edits. */
+	/* @has_relative: some present pin is related to the merge. @is_covered: some present pin
+	 * includes all edits of the merge. */
 	bool has_relative, is_covered;
 };
 
@@ -86,8 +102,8 @@ struct merge_check {
 void heads_check_merge(struct merge_check *check, const struct lineage *merge,
 		       const struct lineage *pin);
 
-/* Returns whether the merge is still needed: its folder exists, and no present version has all of
- * its edits. */
+/* Returns whether the merge is still needed: its folder exists, and no present version includes all
+ * edits of the merge. */
 static inline bool heads_may_publish(const struct merge_check *check)
 {
 	return check->has_relative && !check->is_covered;

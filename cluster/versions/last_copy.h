@@ -1,8 +1,9 @@
 /*
  * Unpins old versions of the folders in files/ from Kubo. When a version leaves the pinset, it
  * stays pinned in Kubo as a "kept version" (NOTE_KEPT), since it may be this peer's last complete
- * copy of the folder. This module queues its unpin as soon as history_fate (store/history.h) allows
- * that: usually at once, because this peer has a later complete version.
+ * copy of the folder. history_fate (store/history.h) decides when a kept version is no longer
+ * needed, and this module then queues the unpin. Usually that happens at once, because this peer
+ * has a later complete version.
  *
  * Private to cluster/. All functions run on the loop's thread. The cluster owns the module's state.
  */

@@ -1,8 +1,10 @@
 /*
  * Decides whether this peer is a newcomer, a peer that joins the cluster of other peers
- * (cluster/members/newcomer.h), and takes the steps of joining. A newcomer fetches the pins of the
- * cluster, resolves their conflicts with its own pins and with its edits in files/ that are not
- * stored yet (own_names.h), and only then announces the history of its own pinset.
+ * (cluster/members/newcomer.h), and takes the steps of joining:
+ *   1. Fetch the pins of the cluster.
+ *   2. Resolve the conflicts of these pins with the newcomer's pins, and with the newcomer's edits
+ *      in files/ that are not stored yet (own_names.h).
+ *   3. Only then announce the history of the newcomer's pinset to the members.
  *
  * The cluster owns the state, which is saved in the file `membership` in the data folder.
  * Source: "Who joins whom" in docs/crdt.md.
@@ -18,8 +20,8 @@ struct cluster;
 
 /* ---- any thread ---- */
 
-/* Appends a line for each folder of this peer that was renamed when it joined the cluster. Returns
- * 0 or a negative errno. */
+/* Appends a line for each folder that was renamed when this peer joined the cluster. Returns 0 or a
+ * negative errno. */
 int newcomer_renamed(struct cluster *cluster, struct buf *out);
 
 /* Prepares @pin for its import into the cluster that this peer has just joined (NEWCOMER_JOINED).
@@ -30,14 +32,15 @@ int newcomer_renamed(struct cluster *cluster, struct buf *out);
 int newcomer_fit_pin(struct cluster *cluster, struct pin *pin);
 
 /* Returns whether files/ must not store versions at the moment, because joining may be about to
- * rename their folders. After joining, the pause ends when NEWCOMER_PINS_FILE is removed, or after
- * a timeout. */
+ * rename their folders. After joining, the pause ends when the dump of this peer's former pins
+ * (NEWCOMER_PINS_FILE) is removed, or after a timeout. */
 bool newcomer_pauses_files(struct cluster *cluster);
 
 /* ---- loop's thread ---- */
 
 /* Loads the saved state, and decides whether this peer is alone, joining or a member. Call it after
- * the network has got the configured addresses, and before it runs. Returns 0 or -ENOMEM. */
+ * the configured peer addresses were passed to the network layer, and before that layer runs.
+ * Returns 0 or -ENOMEM. */
 int newcomer_start(struct cluster *cluster);
 
 /* ---- private to cluster/; loop's thread ---- */
@@ -55,6 +58,6 @@ void newcomer_steps_abort(struct cluster *cluster);
 /* Frees cluster.newcomer_steps, which may be NULL. */
 void newcomer_steps_free(struct cluster *cluster);
 
-/* Handles a new connection while this peer is alone or joining: records which pins are its own, and
- * takes the next steps without waiting for the tick. */
+/* Handles a new connection while this peer is alone or joining: records which pins this peer had
+ * before the connection, and takes the next steps without waiting for the tick. */
 void newcomer_note_connected(struct cluster *cluster);

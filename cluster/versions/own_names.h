@@ -4,9 +4,9 @@
  * own pins are those that it had before joining.
  *
  * Invariants:
- *   - If both sides have pinned a CID, the cluster's pin wins. The exception is a CID that is an
- *     earlier version of a folder in the cluster, but a current version on the newcomer. So the
- *     cluster loses no pin, no name and no copy.
+ *   - If both sides have pinned a CID, the cluster's pin wins, so the cluster loses no pin, no name
+ *     and no copy. The newcomer's pin wins only if it is the current version of a folder, while the
+ *     cluster's pin is an earlier (replaced or removed) version.
  *   - If the cluster already uses the name of a newcomer's folder, that folder gets a free name.
  *     Its earlier versions, and its edits that are not stored yet, move with it. The new names are
  *     on disk before any of them is used, so the steps can be repeated after a crash.
@@ -63,6 +63,7 @@ bool own_names_have_begun(struct own_names *names);
  * errno. */
 int own_names_report(struct own_names *names, struct buf *out);
 
-/* Renames @pin if the cluster has another folder of its name (see newcomer_fit_pin). Returns 1 if
- * the pin is to be added, 0 if the cluster has its CID already, or a negative errno. */
+/* Prepares @pin, one of the own pins, for its import into the cluster. If the cluster has another
+ * folder of that name, @pin is given a free name. Returns 1 if the pin is to be added, 0 if the
+ * cluster has its CID already, or a negative errno. */
 int own_names_fit_pin(struct own_names *names, struct pin *pin);

@@ -55,8 +55,8 @@ struct pin *own_pins_choose(struct pin_sides *sides);
 /* A summary of the pins that the newcomer, or the cluster, has under one name. */
 struct name_side {
 	bool has_present, has_earlier;
-	/* The name was written to through files/: that has made or replaced one of the pins, or has
-	 * left changes that are not stored yet. */
+	/* A write to files/ has made or replaced one of the pins, or has left changes under this
+	 * name that are not stored yet. */
 	bool is_of_files;
 };
 
@@ -88,12 +88,20 @@ int own_pins_rename(struct pin *pin, const char *shown);
 
 /* ---- pure functions ---- */
 
-/* Returns whether the two sides conflict over the name, so that the newcomer's pins must be
- * renamed. For example, each side has created its own folder "photos" in files/. */
+/*
+ * Returns whether the two sides conflict over the name, so that the newcomer's pins must be
+ * renamed. There is no conflict if @are_related is set, or if neither side has @is_of_files.
+ * Otherwise there is a conflict in two cases:
+ *   - Both sides have a present pin. For example, each has created its own folder files/photos.
+ *   - The newcomer has only earlier pins, and the cluster has any pin.
+ */
 bool own_pins_clash(const struct name_sides *sides);
 
-/* Writes a valid replacement for the name @shown, made with @host: "site.bob-pc", or for a file
- * "notes.bob-pc.txt". @number counts the attempts to find a free name from 1; the second attempt
- * gives "site.bob-pc-2". */
+/*
+ * Writes a valid replacement for the name @shown to @ret. @number is the number of the attempt to
+ * find a free name, starting at 1. With the @host "bob-pc":
+ *   - The folder "site" becomes "site.bob-pc", or "site.bob-pc-2" if @number is 2.
+ *   - The file "notes.txt" (@is_file) becomes "notes.bob-pc.txt".
+ */
 void own_pins_new_name(const char *shown, bool is_file, const char *host, unsigned number,
 		       char ret[NAME_FOLDER_MAX + 1]);

@@ -1,10 +1,11 @@
 /*
  * An in-memory index of the present (not replaced or removed) versions of the folders in files/, by
  * writer and by name. A writer is an ID under which one peer makes versions. Each version lists its
- * writers in its lineage (version vector), and versions that share one belong to the same folder.
+ * writers in its lineage (version vector), and versions that share a writer belong to the same
+ * folder.
  *
  * The index has only a few numbers for each pin. After a change, only the changed pins and those
- * that share a key with them have to be read.
+ * that share a writer or a name with them have to be read.
  *
  * Private to cluster/versions/. An index is immutable, so any thread may read it. The caller owns
  * it until present_deinit.
@@ -27,9 +28,9 @@
 /* What the value of an index key means. */
 enum present_kind {
 	PRESENT_WRITER, /* The value is a writer in the pin's lineage. */
-	/* The value is the store's number for the pin's name. Only names that have a version of
-	 * files/ are indexed, and pins that stay listed as NAME~CID after the removal of their name
-	 * (version_info.suffixed) are left out. */
+	/* The value is the store's number for the pin's name. A name is indexed only if
+	 * present_is_version is true for one of its pins. Pins that files/ lists as NAME~CID
+	 * because NAME was removed (version_info.suffixed) are left out. */
 	PRESENT_NAME,
 	PRESENT_CONFLICTS, /* The pin lists conflict copies. The value is 0. */
 };
@@ -53,8 +54,9 @@ struct present_index {
 bool present_is_version(const struct pin *pin, const struct version_info *info);
 
 /* Builds an updated copy of the index @old in @ret. @changed is an array of uint64_t with the
- * serials of the pins that were changed or removed since; the function sorts it, and may add to it.
- * With @rereads, all pins in @old are read again too. Returns 0 or a negative errno. */
+ * serials of the pins that were changed or removed since @old was built. The function sorts
+ * @changed, and may append to it. With @rereads, all pins in @old are read again too. Returns 0 or
+ * a negative errno. */
 int present_update(const struct present_index *old, struct buf *changed, bool rereads,
 		   struct store *store, struct present_index *ret);
 

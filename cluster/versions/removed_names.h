@@ -1,8 +1,8 @@
 /*
  * Detects that many names were removed in files/ within the last day, as by `rm -rf *`. The
- * mass-removal limit does not apply to names that files/ has made, so health/problems warns while
- * they can still be brought back. The result depends only on the pinset, so all members warn, also
- * after a restart.
+ * mass-removal limit does not apply to names that were created by writing to files/. Instead,
+ * health/problems shows a warning while the removed names can still be restored. The result depends
+ * only on the pinset, so all members warn, also after a restart.
  *
  * Private to cluster/versions/. The caller owns the struct, which one thread at a time may use.
  */

@@ -3,28 +3,32 @@
  * was retired, that is, replaced or removed. The functions depend only on their arguments and
  * change only the caller's pins, so any thread may call them.
  *
- * A retired version is also called an earlier version. It stays for fuse.versions_days if it was
- * the current version at a full hour (such as 10:00), if it is the last state of a removed name, or
- * if its age is uncertain. So does the first version in each hour whose successor is smaller by
- * more than a tenth. Other versions stay for an hour. So a file that has been in a folder for an
- * hour is always in a version that stays for versions_days.
+ * A retired version is also called an earlier version. Its retention period is normally an hour.
+ * The period is the setting fuse.versions_days in these cases:
+ *   - The version was the current one at a full hour, such as 10:00. So a file that has been in a
+ *     folder for an hour is always in a version with the long period.
+ *   - The version is the last state of a removed name.
+ *   - The version's age is uncertain.
+ *   - The next version is smaller by more than a tenth. This applies only to the first such version
+ *     of a folder in each hour.
  *
- * A member is "cut off" if it knows other members but gets no pings. "Unstored changes" are local
- * edits that are not yet safe in the cluster; they can refer to blocks of retired versions. To
- * "evict" a version is to end it early, in order to free space.
+ * A member is "cut off" if the cluster has other members, but none of their pings arrive. "Unstored
+ * changes" are local edits that are not yet safe in the cluster; they can refer to blocks of
+ * retired versions. To "evict" a version is to end it early, in order to free space.
  *
  * Invariants, which retention_check_invariants checks for one change of a pin:
- *   1. An edit or a move gives no expiry to a pin that files/ did not make.
+ *   1. A pin that was not made by writing to files/ gets no expiry when an edit or a move retires
+ *      it.
  *   2. Any other retired version gets a retention period of at least an hour. The period is
- *      versions_days if the version was present at a full hour, or if no edit has replaced it.
- *      An earlier expiry that a user has set remains.
+ *      versions_days if the version was current at a full hour, or was retired by something other
+ *      than an edit. An earlier expiry that a user has set remains.
  *   3. Only a clock that the cluster confirms sets an expiry. A member that is cut off, or whose
  *      clock is wrong, only records the period (version_info.pending_s): the expiry is pending.
  *   4. When a pending expiry is set, the whole period is counted from that moment.
  *   5. A member that is cut off lets no version expire by its own clock, because that would end
  *      the version for all members.
- *   6. A member that is cut off extends no expiry. Its change could overwrite that of a user who
- *      has brought the version back.
+ *   6. A member that is cut off extends no expiry. The extension could overwrite the change of a
+ *      user who has restored the version on another member.
  *   7. No expiry is made later, unless unstored changes need the version.
  *   8. A version is evicted only if Kubo is short of space, the version has a retention period,
  *      and no unstored changes need it.
@@ -67,8 +71,8 @@ struct retention_edit {
 	uint64_t size; /* total bytes of the version's blocks; 0 if unknown */
 	int64_t age_s; /* time since the first change in the version */
 	/* The CID is pinned already, for example because a user has brought an earlier version
-	 * back. That pin may be entitled to stay for versions_days, so the new version never gets
-	 * the short retention period of an hour. */
+	 * back. The existing pin may be entitled to versions_days. So when the new version is
+	 * retired in turn, its retention period is never just an hour. */
 	bool returns;
 	/* Content came into the version from another top-level name, as by mv. */
 	bool borrows;
@@ -103,7 +107,8 @@ enum retention_action {
 	/* Bring the expiry forward, in order to free space in Kubo. */
 	RETENTION_EVICT,
 	/* Unpin the version to free space. This is used instead of RETENTION_EVICT if the other
-	 * members have not confirmed this peer's clock, so that it may not set an expiry. */
+	 * members have not confirmed this peer's clock, because this peer may then set no
+	 * expiry. */
 	RETENTION_REMOVE,
 };
 
@@ -146,7 +151,8 @@ int retention_apply(struct pin *pin, enum retention_action action,
 		    const struct retention_clock *clock);
 
 /* Returns whether a member that is cut off may remove @pin, which has expired by that member's time
- * @now. An earlier version with a period of more than an hour is spared for another 30 days. */
+ * @now. The result is true, except for an earlier version with a retention period of more than an
+ * hour. Such a version may be removed only 30 days after its expiry. */
 bool retention_is_overdue(const struct pin *pin, int64_t now);
 
 /* ---- imports ---- */
@@ -158,9 +164,16 @@ enum retention_import {
 	RETENTION_DISPLACED, /* The stored pin becomes an earlier version. */
 };
 
-/* Returns what an import does with @stored, which is a folder of files/ or an earlier version.
+/*
+ * Returns what an import does with @stored, which is a folder of files/ or an earlier version.
  * @dumped is the dump's pin with the same CID, or NULL. @merges says that the import removes no
- * pins. */
+ * pins. The first matching rule applies:
+ *   1. @dumped exists but has no name: RETENTION_AS_STORED.
+ *   2. files/ has made @stored, and @dumped exists without version metadata: RETENTION_AS_STORED.
+ *   3. @dumped exists, and is neither expired nor an earlier version: RETENTION_AS_DUMPED.
+ *   4. @merges is true, or @stored is an earlier version: RETENTION_AS_STORED.
+ *   5. Otherwise: RETENTION_DISPLACED.
+ */
 enum retention_import retention_import(const struct pin *stored, const struct pin *dumped,
 				       bool merges, int64_t now);
 

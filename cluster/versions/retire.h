@@ -1,8 +1,8 @@
 /*
- * Retires versions of the folders in files/, by adding items to a change request. Retiring turns a
- * present (current) version into an earlier version, which normally expires. Also reads pins
- * together with their version metadata. A lineage is the version vector in that metadata.
- * versions.h defines the other terms.
+ * Retires versions of the folders in files/, by adding items to a change request. Each item changes
+ * one pin. Retiring turns a present (current) version into an earlier version, which normally
+ * expires. The module also reads pins together with their version metadata. A lineage is the
+ * version vector in that metadata. versions.h defines the other terms.
  *
  * Private to cluster/versions/. The functions run in the callback change_plan.fill (pins/change.h)
  * unless stated otherwise. The request owns the added items.
@@ -83,17 +83,19 @@ struct retiring {
 int retire_pin(struct retiring *retiring, const struct found *pin, enum version_end end,
 	       const struct retention_edit *edit);
 
-/* Keeps a removed or renamed @name from reappearing with older content. If the request takes the
- * newest pin away from @name, the next pin of that name would take its place. So this adds an item
- * that keeps the next pin listed as NAME~CID. No item is added if the next pin is an unmerged
- * version of the same folder, that is, if its lineage is related (lineage_related) to that of the
- * newest pin or to @renamed. @renamed is the lineage of the new version, and may be empty. Returns
- * 0 or a negative errno. */
+/*
+ * Keeps a removed or renamed @name from reappearing with older content. If the request removes or
+ * renames the newest pin called @name, files/ would show the second newest pin as @name. So this
+ * function adds an item that keeps the second newest pin listed as NAME~CID.
+ *
+ * No item is added if the second newest pin is an unmerged version of the same folder. That is so
+ * if lineage_related relates it to the newest pin, or to @renamed. @renamed is the lineage of the
+ * new version, and may be empty. Returns 0 or a negative errno.
+ */
 int retire_keep_suffix(struct retiring *retiring, const struct pin_text *name,
 		       const struct lineage *renamed);
 
-/* The pin @cid, and the present version @successor that supersedes it: one with all of its
- * edits. */
+/* A superseded pin: the present version @successor includes all edits of the pin @cid. */
 struct covered_pin {
 	struct cid cid, successor;
 };

@@ -25,9 +25,9 @@ void splits_free(struct cluster *cluster);
 /* Starts a new search for splits on the thread pool, if one is due. Called each second. */
 void splits_tick(struct cluster *cluster);
 
-/* Schedules a rebuild of the index of versions after a scan of the whole pinset. @serials is an
- * array of uint64_t with the serials of all versions. Returns 0, or -ENOMEM, after which the caller
- * has to repeat the scan. */
+/* Schedules a rebuild of the index of current versions (present.h). Call it after scanning the
+ * whole pinset. @serials is an array of uint64_t with the serials of all versions that the scan
+ * found. Returns 0, or -ENOMEM, after which the caller has to repeat the scan. */
 int splits_restart(struct cluster *cluster, const struct buf *serials);
 
 /* Records that the pin @serial was changed or removed. @may_be_version says that the pin exists,

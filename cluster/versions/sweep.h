@@ -34,8 +34,8 @@ void sweep_note_pin(struct cluster *cluster, uint64_t serial, bool removed);
  * earlier version for each new one. */
 void sweep_note_new_version(struct cluster *cluster);
 
-/* Returns the value for history.awaited_move (store/history.h): the latest Unix time at which
- * content was moved into a folder that this peer has yet to fetch. Until it is fetched, an old
- * version of the source folder may be the only copy of that content. Returns 0 if there is no such
- * folder, or INT64_MAX while the result of the last pass is outdated. */
+/* Returns the latest Unix time at which content was moved into a folder that this peer has yet to
+ * fetch. This is the value for history.awaited_move (store/history.h). Until the destination folder
+ * is fetched, an old version of the source folder may be the only copy of that content. Returns 0
+ * if there is no such folder, or INT64_MAX while the result of the last pass is outdated. */
 int64_t sweep_awaited_move(const struct cluster *cluster);

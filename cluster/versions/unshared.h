@@ -1,11 +1,11 @@
 /*
- * Tracks unshared versions of the folders in files/: those that this peer has stored and that
- * should have several copies, but that no other member has fetched yet. For example, the files that
- * a laptop stores while it is offline exist only on the laptop.
+ * Tracks unshared versions of the folders in files/. A version that this peer has stored is
+ * unshared if it should have several copies, but no other member has fetched it yet. For example,
+ * the files that a laptop stores while it is offline exist only on the laptop.
  *
  * Each such version has a note in the store (NOTE_UNSHARED), so a restart forgets none. The note is
  * deleted when another member reports the version as pinned, when the version is replaced or
- * removed, or when no other member holds copies (members/seen.h).
+ * removed, or when no other member holds copies of any content (members/seen.h).
  *
  * Private to cluster/. All functions run on the loop's thread. The cluster owns the module's state.
  */
@@ -21,9 +21,9 @@ int unshared_new(struct cluster *cluster);
 /* Frees cluster.unshared, which may be NULL. */
 void unshared_free(struct cluster *cluster);
 
-/* Asks the other peers to which the unshared versions are allocated whether they have them, and
- * deletes the obsolete notes. Also allocates further peers to a version that has only one. Called
- * each second. */
+/* For each unshared version, asks the other allocated peers whether they have pinned it, and
+ * deletes the obsolete notes. Also allocates further peers to a version that is allocated to only
+ * one peer. Called each second. */
 void unshared_tick(struct cluster *cluster);
 
 /* Records the version @cid, which this peer has just stored, as unshared, if both this peer and

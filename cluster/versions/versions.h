@@ -14,8 +14,8 @@
  *   writer: a random ID under which one peer makes a series of versions. The vector has an entry
  *     for each writer. Versions that share a writer are related: they are one folder
  *   stamp: the logical timestamp of a version, which is a number and a writer (types/stamp.h)
- *   to cover, to supersede: a version covers another one if it includes all of its edits. It then
- *     supersedes it; if each covers the other, the later stamp wins
+ *   to cover, to supersede: version A covers version B if A includes all edits of B. A then also
+ *     supersedes B. If both cover each other, only the one with the later stamp supersedes
  *   head: a present stamped pin that no other one supersedes. The heads of a folder are merged
  *   conflict copy: a file that a merge keeps under another name, because two edits conflict
  *
@@ -54,8 +54,8 @@ struct version_change {
 	bool replaces;
 	bool moved; /* the name is gone because of mv, not rm */
 	/* The removed name is NAME.partial-ID, the temporary name under which a file was stored
-	 * while it was still being written. The finished file has the content, so this does not
-	 * count as a removal. */
+	 * while it was still being written. The finished file has the content, so the pin is
+	 * retired as replaced, not as removed. */
 	bool partial;
 	bool base_is_safe; /* some member has all of the content of @base */
 	uint64_t size;     /* total bytes of the version's blocks; 0 if unknown */
@@ -77,10 +77,13 @@ struct version_change {
 	bool abandons;
 };
 
-/* Returns a new request that pins the new version with the options of its base, and retires the
- * base, or NULL if out of memory. @change is copied. Removing a name also retires the stamped pins
- * of that name that the base covers; the request fails with -EBUSY if they are too many for one
- * change. */
+/*
+ * Returns a new request that applies @change, or NULL if out of memory. @change is copied. The
+ * request pins the new version with the options of the base, and retires the base.
+ *
+ * If @change removes a name, the request also retires the stamped pins of that name that the base
+ * covers. The request fails with -EBUSY if these pins are too many for one change.
+ */
 struct cluster_request *versions_change_new(const struct version_change *change);
 
 /* A pin that a merge has produced. Its CID and name are in @lineage. */
@@ -91,9 +94,9 @@ struct merge_result {
 
 /* Returns a new request that commits the merge of the heads @inputs atomically, or NULL if out of
  * memory. @results[0] is the merged version, and the others are conflict copies that need pins of
- * their own. All are copied, and get the options of @inputs[0]. The pins that the merge covers are
- * retired. The request fails with -ECANCELED if the folder no longer exists, or if a present
- * version covers the merge. */
+ * their own. All results are copied. Their pins inherit the options of @inputs[0]. The pins that
+ * the merge covers are retired. The request fails with -ECANCELED if the folder no longer exists,
+ * or if a present version covers the merge. */
 struct cluster_request *versions_merge_new(const struct merge_result *results, size_t n_results,
 					   const struct lineage *inputs, size_t n_inputs);
 
@@ -101,23 +104,24 @@ struct cluster_request *versions_merge_new(const struct merge_result *results, s
  * fails with -EBUSY if @cid is a present version. */
 struct cluster_request *versions_removal_new(const struct cid *cid);
 
-/* Counts one removal towards the mass-removal limit (safety/removal_limit.h), because a user
- * removes the top-level name in files/ that shows the pin @cid. The removal only counts if the pin
- * is present, and was not made by writing to files/. Returns 1 if the removal was counted, 0 if it
- * is exempt, -EPERM if the limit refuses it, or another negative errno. */
+/* Counts one removal towards the mass-removal limit (safety/removal_limit.h). Call it when a user
+ * removes the top-level name in files/ that shows the pin @cid. The removal is exempt if the pin is
+ * not present, or was made by writing to files/. Returns 1 if the removal was counted, 0 if it is
+ * exempt, -EPERM if the limit refuses it, or another negative errno. */
 int versions_count_removal(struct cluster *cluster, const struct cid *cid, struct err *e);
 
 /* Undoes one versions_count_removal that returned 1, because the removal has failed or the name has
  * got new content. */
 void versions_uncount_removal(struct cluster *cluster);
 
-/* Checks, without counting it, whether the mass-removal limit allows removing the name of @cid, so
- * that rm -r can fail before it empties the folder. Returns 0, -EPERM, or another negative
- * errno. */
+/* Checks whether the mass-removal limit allows removing the name that shows @cid, but counts no
+ * removal. This lets rm -r fail before it empties the folder. Returns 0, -EPERM, or another
+ * negative errno. */
 int versions_check_removal(struct cluster *cluster, const struct cid *cid, struct err *e);
 
-/* Returns whether new versions get the stamps that merging needs: fuse.merge is true, and this peer
- * has known another member at some time. */
+/* Returns whether new versions get the stamps that merging needs. They do if the setting fuse.merge
+ * is true, and this peer's cluster has or ever had another member. A member is a peer in the raft
+ * cluster or, in crdt mode, a trusted peer that has connected. */
 bool versions_are_stamped(struct cluster *cluster);
 
 /* Claims a folder that this peer is to merge now. Returns false if no merge is due. Otherwise *ret
@@ -127,7 +131,8 @@ bool versions_take_merge(struct cluster *cluster, struct lineage **ret, size_t *
 
 /* Ends a merge from versions_take_merge, and schedules a retry with backoff in case the folder
  * still has several heads. @own is the first of the lineages that versions_take_merge has returned.
- * @e says why not all heads were merged, or is NULL; -ECANCELED does not count as a failure. */
+ * @e says why not all heads were merged, or is NULL. An error with the code -ECANCELED is treated
+ * like NULL. */
 void versions_end_merge(struct cluster *cluster, const struct lineage *own, const struct err *e);
 
 /* Returns whether a present pin, under any name, shares a writer with @lineage. A pin that has just
@@ -139,8 +144,9 @@ bool versions_have_relative(struct cluster *cluster, const struct lineage *linea
  * errno. */
 int versions_conflicts(struct cluster *cluster, struct buf *out);
 
-/* Appends the path of each conflict copy, relative to files/ and ended by a zero byte. Returns 0, 1
- * if some folder has more conflict copies than its pin lists, or a negative errno. */
+/* Appends the path of each conflict copy, relative to files/ and ended by a zero byte. Returns 0 if
+ * the list is complete, 1 if some folder has more conflict copies than its pin records, or a
+ * negative errno. */
 int versions_conflict_paths(struct cluster *cluster, struct buf *out);
 
 /* Protects the versions retired at or after the Unix time @since from expiry and eviction, because
@@ -161,8 +167,9 @@ int versions_problems(struct cluster *cluster, struct buf *out);
 bool versions_are_in(struct cluster *cluster, const struct store_txn *txn);
 
 /* Calls @each for every present version of this peer that should have several copies, but that no
- * other member has yet. @folder is its name as in by-name/. Stops at the first result that is not
- * 0, and returns it. Reads only the store, so the peer need not be running. */
+ * other member has yet. @folder is the version's name, as the mount lists it in by-name/. Stops at
+ * the first result that is not 0, and returns it. Reads only the store, so the peer need not be
+ * running. */
 int versions_each_unshared(const struct store_txn *txn, int (*each)(void *arg, const char *folder),
 			   void *arg);
 
