@@ -1,9 +1,12 @@
 /*
- * The layer below the overlay. Through these callbacks, the overlay reads unchanged content from
- * the pinset and from Kubo, checks that a change is allowed, and reports each change, which wakes
- * the threads that store changes in the cluster (publish.h).
+ * The layer below the overlay. The overlay holds the local changes to the content of pins, and uses
+ * the callbacks of this layer to:
+ * - read unchanged content from the pinset and from Kubo;
+ * - check that a change is allowed;
+ * - report each change. The report wakes the threads that store changes in the cluster (publish.h).
  *
- * Threads: the callbacks run with content.lock, on behalf of the task content.running.
+ * Threads: the callbacks run with content.lock held, on behalf of the running task
+ * (content.running; see task.h).
  */
 #pragma once
 

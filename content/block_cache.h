@@ -1,6 +1,10 @@
 /*
- * The in-memory LRU cache of IPFS blocks. It also has entries for failed fetches and for blocks
- * that are being fetched, and the queues in which those blocks wait. blocks.h does the fetching.
+ * The in-memory LRU cache of IPFS blocks. The cache also contains entries for failed fetches and
+ * for unfinished fetches, and the queues of the blocks that wait to be fetched. blocks.h does the
+ * fetching.
+ *
+ * A task is one operation on the content, such as a read (task.h). A task that lacks a block waits,
+ * and runs again when the fetch has ended.
  *
  * Threads: any thread that holds content.lock.
  * Ownership: the cache owns its entries. They stay valid until the next blocks_evict.
@@ -20,10 +24,14 @@ struct unixfs_index;
 
 /* How far the search for a block goes, from the widest search to the narrowest. */
 enum block_reach {
-	BLOCK_ANYWHERE, /* Other IPFS nodes get CONTENT_TIMEOUT_MS to send the block. */
-	BLOCK_SOON,     /* Other IPFS nodes get only CONTENT_MOMENT_MS to send the block. */
-	BLOCK_IN_KUBO,  /* The local Kubo gets a request, but contacts no other node. */
-	BLOCK_ON_DISK,  /* Only the files of Kubo's repository are read, without a request. */
+	/* Waits up to CONTENT_TIMEOUT_MS for other IPFS nodes to send the block. */
+	BLOCK_ANYWHERE,
+	/* Waits only up to CONTENT_MOMENT_MS for other IPFS nodes to send the block. */
+	BLOCK_SOON,
+	/* Asks the local Kubo, which contacts no other node. */
+	BLOCK_IN_KUBO,
+	/* Only reads the files of Kubo's repository, without a request to Kubo. */
+	BLOCK_ON_DISK,
 };
 
 enum block_state {
@@ -42,7 +50,8 @@ struct block {
 	enum block_reach reach; /* how far the current or last search goes */
 	bool in_kubo; /* The search has advanced from Kubo's files to a request to Kubo. */
 	bool remote;  /* Kubo lacks the block, so the search has advanced to other nodes. */
-	/* A task has waited for other nodes to send the block, so it is more than read-ahead. */
+	/* True once a task has waited for other nodes to send the block. False for a block that was
+	 * only requested in advance (read-ahead). */
 	bool is_needed;
 	bool is_read_ahead;   /* The block is in the queue blocks.read_ahead. */
 	int status;           /* result of the last fetch: 0 or -errno */
@@ -86,32 +95,35 @@ void blocks_init(struct blocks *cache);
 void blocks_deinit(struct content *content);
 
 /* Evicts the least recently used entries until the cache uses at most @bytes. Blocks that are being
- * fetched stay. Do not call it during a run of a task, which may point into the cache. */
+ * fetched are not evicted. Do not call it while a task runs, because the task may hold pointers
+ * into the cache. */
 void blocks_evict(struct content *content, size_t bytes);
 
 /* Returns the entry for @cid, and marks it as the most recently used one. Creates an empty entry if
  * there is none. Returns NULL if memory is lacking. */
 struct block *block_find_or_add(struct content *content, const struct cid *cid);
 
-/* Stores the result of a fetch, and takes ownership of @data. @data has the bytes of the block if
- * @status is 0, and otherwise the error message. NULL records the failure -ENOMEM. */
+/* Stores the result of a fetch, and takes ownership of @data. @data contains the bytes of the block
+ * if @status is 0, and otherwise the error message. If @data is NULL, the fetch is recorded as
+ * failed with -ENOMEM. */
 void block_take_data(struct block *block, int status, uint8_t *data, size_t n);
 
 /* Stores the result of a fetch as block_take_data does, but copies the @n bytes at @bytes. */
 void block_set_data(struct block *block, int status, const void *bytes, size_t n);
 
-/* Copies a block into the cache, unless it is empty, already cached, or being fetched. */
+/* Copies a block into the cache, unless the block is empty, already cached, or being fetched. */
 void block_put(struct content *content, const struct cid *cid, const uint8_t *data, size_t n);
 
-/* Copies a block of a newly built version into the cache, and evicts other blocks if the cache is
- * too large. Do not call it from a task. */
+/* Copies a block that this peer has built for a new version of a pin into the cache. Then evicts
+ * entries until the cache uses at most CONTENT_CACHE_BYTES. Do not call it from a task. */
 void block_put_built(struct content *content, const struct cid *cid, const uint8_t *data, size_t n);
 
 /* Returns whether the bytes of the block are in the cache, so that block_get will not wait. */
 bool block_is_cached(struct content *content, const struct cid *cid);
 
-/* Appends the block to @out if it is cached, or if its bytes are known without a fetch, as for a
- * CID that contains them (cid_block). Returns whether it was appended. */
+/* Appends the bytes of the block @cid to @out, without fetching. The bytes come from the cache, or
+ * from the CID itself, for example if the CID embeds the block (cid_block). Returns whether the
+ * bytes were appended. */
 bool block_copy(struct content *content, const struct cid *cid, struct buf *out);
 
 /* Moves the blocks for which the task waits to the front of the queue for other IPFS nodes, so that

@@ -17,9 +17,9 @@
 /* Maximum number of other peers' heads that are remembered between two periodic announcements. */
 #define ANNOUNCE_SEEN_MAX 4096
 
-/* A periodic announcement normally omits the heads that other peers have announced. Once in this
- * many announcements they are included, because a receiver that does not trust those peers has
- * ignored them. */
+/* A periodic announcement normally omits the heads that other peers have announced. One in every
+ * ANNOUNCE_ROUNDS periodic announcements includes all heads, because a receiver ignores the
+ * announcements of peers that it does not trust. */
 #define ANNOUNCE_ROUNDS 5
 
 /* A burst of local changes ends after a pause of this length. The heads are then announced again,

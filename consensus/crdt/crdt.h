@@ -10,8 +10,9 @@
 #include "consensus/consensus.h"
 #include "consensus/crdt_config.h"
 
-/* Creates the engine, and resumes what the last process left unfinished: an import, or pins and
- * unpins that crdt.batching had not yet written to a block. The engine has no network until
- * crdt_attach. @store, @cfg and @events must outlive it. Returns 0 or -errno. */
+/* Creates the engine, and resumes the work that the previous process left unfinished. That work can
+ * be an import, or pins and unpins whose delta was delayed by the setting crdt.batching. The engine
+ * is not connected to the network until crdt_attach. @store, @cfg and @events must outlive the
+ * engine. Returns 0 or -errno. */
 int crdt_new(struct store *store, uv_loop_t *loop, const struct crdt_config *cfg,
 	     const struct consensus_events *events, struct consensus **ret, struct err *e);

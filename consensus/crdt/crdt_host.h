@@ -35,9 +35,9 @@ int crdt_host_new(struct consensus *engine, struct store *store, const struct cr
  * engine can still publish, and other peers can still fetch its blocks. */
 void crdt_host_quiesce(struct crdt_host *crdt_host);
 
-/* Leaves the gossip topic, frees the adapter, and calls @closed. First waits until the last
- * announcement is one second old, so that other peers can fetch its blocks. Call it after closing
- * the engine, and before closing the libp2p host. */
+/* Waits until this peer's last broadcast is one second old, so that other peers can fetch the
+ * announced blocks. Then leaves the gossip topic, frees the adapter, and calls @closed. Call it
+ * after closing the engine, and before closing the libp2p host. */
 void crdt_host_close(struct crdt_host *crdt_host, void (*closed)(void *arg), void *arg);
 
 /* ---- the format of broadcasts ---- */

@@ -1,11 +1,14 @@
 /*
  * The state of the crdt engine, shared by crdt.c, which executes local operations, and crdt_net.c,
- * which handles what other peers send. With the setting crdt.batching, a local pin or unpin is
- * first pending: it is stored, but in no block that other peers could fetch (pending.h). To cut
- * means to write the pending operations to a block.
+ * which handles what other peers send.
  *
- * The loop thread owns the state. While a batch runs, the writer thread uses the fields from @group
- * to @pending_after.
+ * With the setting crdt.batching, a local pin or unpin is first pending: it is stored, but in no
+ * block that other peers could fetch (pending.h). To cut means to write the pending operations to a
+ * block.
+ *
+ * The loop thread owns the state. A batch is a piece of work that the engine submits to the store's
+ * writer thread. While a batch runs, the writer thread uses the fields from @group to
+ * @pending_after.
  */
 #pragma once
 
@@ -26,7 +29,8 @@ struct crdt {
 	/* Expires when the oldest pending operation reaches crdt.batching.max_batch_age. */
 	uv_timer_t cut_timer;
 	bool cut_due; /* the next batch must write the pending operations to a block */
-	/* Timer for retrying an import or a large batch that is only partly applied. */
+	/* Timer for resuming an import, or a long list of changes, that is only partly applied
+	 * (load.h). */
 	uv_timer_t resume_timer;
 	unsigned resume_ms; /* current delay of @resume_timer; 0 after a success */
 	bool resume_due;    /* the partly applied import must be resumed before any operation */
@@ -37,8 +41,8 @@ struct crdt {
 	struct consensus_op *group; /* the list of operations in @batch */
 	bool cut;                   /* @batch must write the pending operations to a block */
 	bool new_heads;             /* @batch has created a block, which must be announced */
-	/* Writing the pending operations to a block has changed the pinset. That can happen if
-	 * another peer changed one of their pins while they were pending. */
+	/* True if the cut in @batch has changed the pinset. That can happen if another peer changed
+	 * a pin while a local operation on the same pin was pending. */
 	bool cut_changed;
 	uint64_t pending_after; /* number of operations that are still pending after @batch */
 
@@ -48,8 +52,8 @@ struct crdt {
 	struct announce *announce;
 	uv_timer_t repair_timer; /* periodically requests unavailable blocks again */
 	struct heard heard;
-	/* Other trusted peers exist, so by default an import keeps the history instead of replacing
-	 * it (crdt_note_others). */
+	/* True once another trusted peer is known to exist (crdt_note_others). By default, an
+	 * import then adds its blocks to the existing history instead of starting a new history. */
 	atomic_bool others_known;
 
 	void (*closed)(void *arg);

@@ -36,8 +36,9 @@ struct crdt_net {
  * -ENOMEM. */
 int crdt_attach(struct consensus *base, const struct crdt_net *net);
 
-/* Tells the engine that other trusted peers exist. Imports then default to CONSENSUS_UPDATE,
- * because merging those peers' history would undo a CONSENSUS_REPLACE. Any thread may call it. */
+/* Tells the engine that other trusted peers exist. By default, an import then keeps the history
+ * (CONSENSUS_UPDATE). Replacing the history (CONSENSUS_REPLACE) would be undone as soon as the
+ * blocks of the other peers are merged. Any thread may call this function. */
 void crdt_note_others(struct consensus *base);
 
 /* Returns true if @cfg trusts @peer, or if @peer equals @self. @self may be NULL. Any thread may
@@ -56,10 +57,11 @@ void crdt_receive_heads(struct consensus *base, const struct peerid *author,
 void crdt_receive_block(struct consensus *base, const struct cid *cid, const struct peerid *from,
 			const uint8_t *data, size_t n);
 
-/* Handles @peer, a newly connected subscriber of the topic. Appends an announcement of this peer's
- * heads to @out, for the caller to send, unless there are no heads or crdt_withholds is true. Also
- * requests the blocks again that no peer could provide so far. If @peer is trusted, records that
- * other trusted peers exist, like crdt_note_others. */
+/* Handles @peer, a newly connected subscriber of the topic:
+ * 1. If @peer is trusted, records that other trusted peers exist, like crdt_note_others.
+ * 2. Appends an announcement of the local heads to @out, for the caller to send to @peer. Appends
+ *    nothing if there are no heads or crdt_withholds is true.
+ * 3. Repeats the requests for the blocks that no peer has provided so far. */
 void crdt_greet(struct consensus *base, const struct peerid *peer, struct buf *out);
 
 /* Reads the block @cid for another peer: sets *ret_size, and appends the bytes to @out unless @out
@@ -77,6 +79,7 @@ int crdt_has_heads(struct consensus *base, const struct consensus_heads *heads);
 /* Copies the progress of fetching other peers' blocks to *ret. Any thread may call it. */
 void crdt_sync_state(struct consensus *base, struct consensus_sync *ret);
 
-/* Returns true while the cluster layer forbids announcing heads, because this peer is alone or
- * still joining a cluster (consensus_events.withholds). */
+/* Returns true while the cluster layer forbids announcing heads (consensus_events.withholds). That
+ * is the case while this peer has not yet met another peer of its cluster, or is still joining the
+ * cluster. */
 bool crdt_withholds(struct consensus *base);

@@ -1,14 +1,17 @@
 /*
- * Fetches and merges the DAG of blocks that other peers have written: first the heads that they
- * announce, then the blocks to which those link, until no block is missing.
+ * Fetches and merges the DAG of blocks that other peers have written. Each peer announces its
+ * heads, the latest blocks of its history. This module fetches the heads, and then follows their
+ * links to earlier blocks until no block is missing. To merge a block means to apply its pins and
+ * unpins to the pinset.
  *
- * dag_receive_heads requests the unknown heads, and dag_receive_block takes their bytes.
- * dag_merge.c merges them on the writer thread, in one or more transactions.
+ * dag_receive_heads requests the unknown heads, and dag_receive_block queues each block that
+ * arrives. dag_merge.c merges the queued blocks on the writer thread, in one or more transactions.
  *
  * Failures:
  * - A missing block to which a merged block links is recorded in the store, so that a restart
  *   resumes fetching it.
- * - An unavailable head is forgotten, because its peer will announce it again.
+ * - A head whose request times out is forgotten, because a peer that stores the head will announce
+ *   it again.
  * - A malformed block is skipped.
  * - A failed transaction is retried.
  *
@@ -22,8 +25,8 @@
 /* Maximum number of block requests in flight. */
 #define DAG_FLIGHT_MAX 64
 
-/* The missing blocks to which merged blocks link are requested only while fewer requests than this
- * are in flight, which leaves room for newly announced heads. */
+/* A block that was found through a link is requested only while fewer than this many requests are
+ * in flight. The rest of DAG_FLIGHT_MAX is reserved for newly announced heads. */
 #define DAG_FLIGHT_LINKED_MAX 48
 
 /* Maximum number of requests in flight for the heads that one peer announced, so that no single
@@ -37,7 +40,7 @@
  * dropped and requested again later. */
 #define DAG_HELD_MAX (16u << 20)
 
-/* Timeout of a block request, after which the block counts as unavailable. */
+/* Timeout of a block request, after which the block is considered unavailable. */
 #define DAG_FETCH_MS (120 * 1000)
 
 /* Maximum number of changed pins that one transaction reports individually. If more pins change,
@@ -50,10 +53,11 @@
 /* Memory limit for the decoded blocks that are merged together. A larger block is merged alone. */
 #define DAG_SET_BYTES_MAX (24u << 20)
 
-/* The threshold for mass changes. If a block has more entries (pins and unpins) than this, its
- * changes are reported through consensus_events.all_changed, instead of pin by pin. If the blocks
- * of one transaction together have more tombstones (unpin entries) than this,
- * consensus_events.removing is called before they are merged. */
+/* The threshold for mass changes, which is used in two places:
+ * - If a block contains more than DAG_FLOOD pins and unpins, its changes are reported through
+ *   consensus_events.all_changed, instead of pin by pin.
+ * - If the blocks of one transaction together contain more than DAG_FLOOD tombstones (unpin
+ *   entries), consensus_events.removing is called before the blocks are merged. */
 #define DAG_FLOOD 256
 
 /* Delay before a failed merge is retried, for example on a full disk. */
@@ -86,8 +90,8 @@ void dag_receive_block(struct dag *dag, const struct cid *cid, const uint8_t *by
  * repair_interval. */
 void dag_retry(struct dag *dag);
 
-/* Resumes fetching after an import or a deletion of the pinset. If that has replaced the local
- * history, cancels all requests and fetches the most recently announced heads again. */
+/* Resumes fetching after an import or a deletion of the pinset. If the local history of blocks was
+ * replaced, cancels all requests and fetches the most recently announced heads again. */
 void dag_restart(struct dag *dag);
 
 /* Copies the progress of fetching and merging to *ret. Any thread may call it. */

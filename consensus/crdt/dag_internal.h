@@ -25,8 +25,9 @@ struct dag {
 	/* The cursor in the store's list of missing blocks: the number of the block that was
 	 * visited last. The next search for blocks to request continues after it. */
 	uint64_t place;
-	/* The value of store_info.generation when the blocks were requested. It changes when the
-	 * whole pinset is replaced or deleted, and dag_restart then cancels the requests. */
+	/* The value of store_info.generation when the blocks were requested. store_info.generation
+	 * changes when the whole pinset is replaced or deleted, and dag_restart then cancels the
+	 * requests. */
 	uint64_t generation;
 	/* The heads of the most recent announcement by any peer, which dag_restart fetches
 	 * again. */
@@ -69,7 +70,8 @@ void dag_bad(struct dag *dag, struct fetch *fetch, const struct err *why);
  * missing blocks. */
 void dag_count(struct dag *dag, unsigned merged, unsigned failed);
 
-/* Continues closing @dag, if dag_close was called and no batch is running. */
+/* Starts the asynchronous freeing of @dag, if dag_close was called and dag->batch is not running.
+ * Otherwise does nothing. */
 void dag_idle(struct dag *dag);
 
 /* Submits a batch that merges received blocks. Does nothing while a batch is running, during the

@@ -1,10 +1,12 @@
 /*
  * Encodes and decodes the deltas and blocks of the CRDT.
  *
- * A delta is a set of changes of the pinset. Its entries are elements, which set the value of a key
- * (pin a CID), and tombstones, which remove an earlier element. A block is a dag-pb node that has
- * the protobuf of one delta as its data, and links to the blocks that were the heads (the latest
- * blocks of the history) when it was written.
+ * Terms:
+ * - A delta is a set of changes of the pinset. Each of its entries is an element or a tombstone.
+ * - An element sets the value of a key, which pins a CID. A tombstone removes an earlier element.
+ * - The heads are the latest blocks of the history.
+ * - A block is a dag-pb node whose data is the protobuf of one delta. A new block links to the
+ *   current heads.
  *
  * The functions do no I/O, and any thread may call them. The caller owns all structs. See "Blocks
  * and deltas" in docs/crdt.md, and tests/vectors/cluster-deltas.json.
@@ -53,12 +55,13 @@ struct delta {
 	size_t n_elements;
 	struct delta_entry *tombstones;
 	size_t n_tombstones;
-	/* The height of the block in the DAG. Among the values of a key, the highest priority
-	 * wins. */
+	/* The height of the block in the DAG, starting at 1 for a block without links. If several
+	 * deltas set the same key, the value from the delta with the highest priority wins. */
 	uint64_t priority;
 	/* A number that makes the block's CID differ from that of an otherwise identical block.
-	 * Imports set it, so that tombstones for an earlier import of the same dump do not remove
-	 * the new pins. It is not encoded if it is 0, and decoders ignore it. */
+	 * Imports set the nonce. Without a nonce, importing a dump again could reproduce an earlier
+	 * block, and the tombstones for that block would remove the new pins. A nonce of 0 is not
+	 * encoded. Decoders ignore the field. */
 	uint64_t nonce;
 };
 

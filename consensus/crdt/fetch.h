@@ -39,10 +39,10 @@ struct fetch {
 	struct list item;        /* link in the list fetches.of[state] */
 	struct hash_link by_cid; /* link in the table fetches.by_cid */
 	struct cid cid;
-	/* The connected peer that forwarded the announcement, and so may have the block. Its length
+	/* The connected peer that forwarded the announcement, and so may have the block. from.len
 	 * is 0 if no such peer is known. */
 	struct peerid from;
-	/* The peer that announced the block. Its length is 0 if the block was found in another way,
+	/* The peer that announced the block. author.len is 0 if the block was found in another way,
 	 * such as through a link. */
 	struct peerid author;
 	enum fetch_state state;
@@ -55,14 +55,15 @@ struct fetch {
 	/* The received block in FETCH_RECEIVED and FETCH_MERGING; NULL in the other states. */
 	uint8_t *bytes;
 	size_t len;
-	/* Merging the block made a transaction fail, so it is retried without other blocks. */
+	/* True if merging the block made a transaction fail. The block is then retried in a
+	 * transaction without other blocks. */
 	bool alone;
 	/* The decoded block and the progress of its merge. The writer thread changes this field and
 	 * the following ones. */
 	struct merge merge;
 	bool open; /* @merge is initialized, and needs merge_close */
-	/* The value of store_info.generation when the merge began. If it changes, the whole pinset
-	 * was replaced or deleted, and the merge starts again. */
+	/* The value of store_info.generation when the merge began. If the store's value differs
+	 * later, the whole pinset was replaced or deleted, and the merge starts again. */
 	uint64_t generation;
 	/* The progress of @merge before the running batch. It is restored if the batch fails. */
 	struct merge_place before;
@@ -94,9 +95,9 @@ int fetch_normalise(const struct cid *cid, struct cid *ret);
  * (fetch_normalise). */
 struct fetch *fetch_find(const struct fetches *fs, const struct cid *cid);
 
-/* Adds a fetch in FETCH_WAITING for the normalised @cid, which must not have one. @author and @from
- * may be NULL. Returns the fetch, or NULL if FETCH_WAITING_MAX is reached or memory cannot be
- * allocated. */
+/* Adds a fetch in FETCH_WAITING for the normalised @cid. No fetch of @cid may exist yet. @author
+ * and @from may be NULL. Returns the fetch, or NULL if FETCH_WAITING_MAX is reached or memory
+ * cannot be allocated. */
 struct fetch *fetch_new(struct fetches *fs, const struct cid *cid, const struct peerid *author,
 			const struct peerid *from);
 

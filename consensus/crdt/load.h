@@ -3,10 +3,12 @@
  * the imported pins on disk, while a thread of its own encodes them as a chain of blocks, each of
  * which links to the previous one.
  *
- * CONSENSUS_REPLACE makes that chain the whole history. CONSENSUS_UPDATE, CONSENSUS_MERGE and large
- * batches write their changes to a file, and set a progress mark (struct bulk_mark) in the store.
- * They then apply the file as ordinary deltas, in transactions of bounded size that each advance
- * the mark.
+ * The import method CONSENSUS_REPLACE makes that chain the whole history. The methods
+ * CONSENSUS_UPDATE and CONSENSUS_MERGE, and large batches, extend the existing history:
+ * 1. The changes are written to a file.
+ * 2. A progress mark (struct bulk_mark) is set in the store.
+ * 3. The changes in the file are applied as ordinary deltas (the contents of blocks, see delta.h),
+ *    in transactions of bounded size. Each transaction advances the mark.
  *
  * A failure before the mark is set changes nothing. A later failure returns -EINPROGRESS, and the
  * rest is applied by a retry or by the next start.
@@ -24,9 +26,11 @@
 #include "consensus/consensus.h"
 #include "types/cid.h"
 
-/* Creates a loader. *others_known tells whether other trusted peers exist. If it is true at the
- * commit, the default method is CONSENSUS_UPDATE, because the history of other peers would undo a
- * replacement. @others_known is NULL, or must outlive the loader. Returns 0 or -ENOMEM. */
+/* Creates a loader. *others_known tells whether other trusted peers exist. The loader reads this
+ * flag when the import is committed, to choose the default method:
+ * - false: CONSENSUS_REPLACE.
+ * - true: CONSENSUS_UPDATE, because merging the history of other peers would undo a replacement.
+ * @others_known is NULL, or must outlive the loader. Returns 0 or -ENOMEM. */
 int crdt_load_new(struct store *store, const atomic_bool *others_known,
 		  struct consensus_loader **ret);
 
@@ -54,8 +58,8 @@ int crdt_load_resume(struct store *store);
 /* ---- chains of blocks ---- */
 
 /* Encodes imported pins as a chain of blocks, holding one block in memory. It ends each block where
- * ipfs-cluster-service does, so that the same dump gives the same head. See "Import" in
- * docs/formats.md. */
+ * ipfs-cluster-service does, so that the same dump gives the same head (the CID of the last block).
+ * See "Import" in docs/formats.md. */
 struct chain;
 
 /* Receives each finished block, from height 1 upwards. @data is valid until the callback returns.

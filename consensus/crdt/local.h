@@ -1,11 +1,11 @@
 /*
- * Builds the deltas (delta.h) for this peer's own pins and unpins. Each change is applied to the
- * store at once, so that later changes in the same transaction see it. A delta may change a CID
- * only once, so call local_cut before a second change.
+ * Builds the deltas (delta.h) for this peer's own pins and unpins. A delta is the set of changes in
+ * one block. A pin adds an element, which sets the value of a CID. An unpin adds tombstones, each
+ * of which removes one earlier element. A new block links to the heads, the latest blocks of the
+ * history. The store identifies each block by a local block number.
  *
- * A delta is the set of changes in one block. A pin adds an element, which sets the value of a CID.
- * An unpin adds tombstones, each of which removes one earlier element. A new block links to the
- * heads, the latest blocks of the history.
+ * Each change is applied to the store at once, so that later changes in the same transaction see
+ * it. A delta may change a CID only once, so call local_cut before changing the same CID again.
  *
  * Only the writer thread calls these functions. The caller owns the struct local_delta and its
  * transaction, and aborts the transaction after an error. See "Local writes" in docs/crdt.md.
@@ -53,23 +53,24 @@ bool local_full(const struct local_delta *local);
 /* Stores the delta as a block, and starts a new empty delta in @local. Returns 0 or -errno. */
 int local_cut(struct local_delta *local);
 
-/* Pins @cid with the protobuf @value, in the delta and in the pinset. @rank is its priority in the
- * pin queue (store/status.h). Sets *ret_serial to the number of its row in the store. Returns 0 or
- * -errno. */
+/* Pins @cid with the protobuf @value, in the delta and in the pinset. @rank is the pin's priority
+ * in the pin queue (store/status.h). Sets *ret_serial to the number of the pin's row in the store.
+ * Returns 0 or -errno. */
 int local_put(struct local_delta *local, const struct cid *cid, const void *value, size_t len,
 	      uint8_t rank, uint64_t *ret_serial);
 
-/* Lists the elements that an unpin of a CID would remove now, which are those without a
- * tombstone. @kid is the store's number for that CID (store/pinset.h). Appends the block number of
- * each element to @ret as a uint64_t. An unpin that crdt.batching delays (pending.h) later passes
- * this list to local_del, so that it does not remove pins that arrive in between. Returns 0 or
- * -errno. */
+/* Lists the elements of a CID that no tombstone has removed: appends the block number of each
+ * element to @ret as a uint64_t. @kid is the store's number for the CID (store/pinset.h). Returns 0
+ * or -errno.
+ *
+ * The list is for an unpin that the setting crdt.batching delays (pending.h). The unpin later
+ * passes the list to local_del, so that elements which arrive during the delay are not removed. */
 int local_seen(const struct store_txn *txn, uint64_t kid, struct buf *ret);
 
 /* Unpins @cid by adding a tombstone for each of its elements. If @only is not NULL, it is a list
- * from local_seen, and only those elements are removed. If the store knows the CID, sets
- * *ret_serial to the number that its row had. Returns 1 if a tombstone was added, 0 if there was no
- * element to remove, or -errno. */
+ * from local_seen, and only those elements are removed. If pinset_key finds the CID in the store,
+ * sets *ret_serial to the number of the pin's row before the unpin. Returns 1 if a tombstone was
+ * added, 0 if there was no element to remove, or -errno. */
 int local_del(struct local_delta *local, const struct cid *cid, const struct buf *only,
 	      uint64_t *ret_serial);
 

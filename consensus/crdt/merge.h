@@ -1,16 +1,19 @@
 /*
- * Merges blocks of other peers: applies their deltas (delta.h) to the pinset, and updates the
- * heads. Blocks may arrive in any order. When no merge is under way, the heads are the merged
- * blocks to which no other merged block links.
+ * Merges blocks of other peers into the pinset. Blocks may arrive in any order.
  *
- * A delta consists of elements, which set the value of a key (pin a CID), and tombstones, which
- * remove earlier elements. The wanted list is the store's list of blocks that still have to be
- * merged.
+ * Terms:
+ * - A delta is the set of changes in one block (delta.h). It consists of elements, which set the
+ *   value of a key (pin a CID), and tombstones, which remove earlier elements.
+ * - The heads are the latest blocks of the history. When no merge is under way, they are the merged
+ *   blocks to which no other merged block links.
+ * - To merge a block means to apply its delta to the pinset, and to update the heads.
+ * - The wanted list is the store's list of blocks that still have to be merged (store/blocks.h).
  *
  * Several blocks are merged together, with their elements in key order, because neighbouring keys
- * share pages of the store. This can take several transactions. A block is stored first, and stays
- * in the wanted list (store/blocks.h) until its merge is complete, so it neither becomes a head too
- * early nor is forgotten. After a crash, its merge starts again and gives the same result.
+ * share pages of the store. A merge can span several transactions. The first one stores the block
+ * and adds it to the wanted list. The block leaves that list only when the merge is complete, so a
+ * partly merged block neither becomes a head nor is forgotten. After a crash, the merge starts
+ * again and gives the same result.
  *
  * The caller owns each struct merge. Functions that change the store run on the writer thread; the
  * others may run on any thread. See "Receiving" in docs/crdt.md.
@@ -46,8 +49,8 @@ struct merge {
 	/* Receives the changed pins. It is NULL unless the caller sets it after merge_open. */
 	const struct set_observer *observer;
 	uint64_t number; /* the number of the block in the store */
-	/* The progress of the merge. When a transaction fails, the caller must restore the value
-	 * from before that transaction. */
+	/* The progress of the merge. When a transaction fails, the caller must reset @place to its
+	 * value from before that transaction. */
 	struct merge_place place;
 };
 
@@ -77,8 +80,8 @@ bool merge_is_done(const struct merge *merge);
 void merge_close(struct merge *merge);
 
 /* Returns 1 if the block @cid is completely merged, 0 if not, or -errno. *ret receives the store's
- * record of the block. ret->stored always tells whether the block's bytes are stored, and the other
- * fields are valid only if they are. */
+ * record of the block. ret->stored always tells whether the block's bytes are stored. The other
+ * fields are valid only if ret->stored is true. */
 int merge_was_done(const struct store_txn *txn, const struct cid *cid, struct block_row *ret);
 
 /* Merges a whole block in the one transaction @txn, and reports changed pins to @observer, which

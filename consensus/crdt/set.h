@@ -1,11 +1,15 @@
 /*
- * The rules of the replicated set, which determine the visible value of each key from its elements
- * and tombstones (delta.h). Among the elements without a tombstone, the highest priority wins, and
- * among equal priorities the value that is greatest in a bytewise comparison.
+ * The rules of the replicated set, which determine the visible value of each key.
  *
- * A key is normally a pinned CID, and its value the encoded pin. An element records that a block
- * has set a value for a key; its priority is the height of that block in the DAG. A tombstone
- * removes one element. A delta is the elements and tombstones of one block.
+ * Terms (see also delta.h):
+ * - A key is normally a pinned CID, and its value is the encoded pin.
+ * - An element records that a block has set a value for a key. The element's priority is the height
+ *   of that block in the DAG.
+ * - A tombstone removes one element.
+ * - A delta is the elements and tombstones of one block.
+ *
+ * Among a key's elements without a tombstone, the element with the highest priority wins, and its
+ * value is visible. Among equal priorities, the bytewise greatest value wins.
  *
  * merge.c applies a delta in three steps: set_tombstone for each tombstone, set_recompute for each
  * key that got a tombstone, and set_key for each key that has elements. ipfs-cluster-service
@@ -39,10 +43,10 @@ struct set_observer {
  * until set_recompute. Returns 0 or -errno. */
 int set_tombstone(struct store_txn *txn, const struct delta_entry *entry);
 
-/* Sets the pin of entry->key to the winning value among its elements without a tombstone, or
- * removes the pin if there is none. Does not overwrite a local change that crdt.batching has not
- * written to a block yet (pending.h). @observer may be NULL. Sets *ret_read to the total size in
- * bytes of the blocks that were read. Returns 0 or -errno. */
+/* Sets the pin of entry->key to the winning value among the key's elements without a tombstone.
+ * Removes the pin if no such element exists. Does not overwrite a local change whose block is still
+ * delayed by the setting crdt.batching (pending.h). @observer may be NULL. Sets *ret_read to the
+ * total size in bytes of the blocks that were read. Returns 0 or -errno. */
 int set_recompute(struct store_txn *txn, const struct delta_entry *entry,
 		  const struct set_observer *observer, size_t *ret_read);
 
@@ -51,9 +55,9 @@ int set_recompute(struct store_txn *txn, const struct delta_entry *entry,
  * with @priority. They must be in the order of the delta. @observer may be NULL. Returns 0 or
  * -errno.
  *
- * Each element is compared with the value from before the delta, and the last one that wins against
- * that value (by priority, then by bytes) becomes the pin. A repeated call does nothing, so a merge
- * can be restarted.
+ * Each element is compared, by priority and then by bytes, with the key's value from before the
+ * delta. The elements are not compared with each other: the last element that beats the old value
+ * becomes the pin. A repeated call does nothing, so a merge can be restarted.
  */
 int set_key(struct store_txn *txn, uint64_t number, uint64_t priority,
 	    const struct delta_entry *const *group, size_t n, const struct set_observer *observer);
@@ -69,9 +73,10 @@ int set_compare_keys(const struct delta_entry *a, const struct delta_entry *b);
 /* Returns true if two entries have the same key. */
 bool set_same_key(const struct delta_entry *a, const struct delta_entry *b);
 
-/* Implements consensus_ops.each_value: calls @each for every value of the pin @row that has no
- * tombstone. @from_block is a local block number that lets the caller skip pins without recent
- * values: if all values are in blocks with lower numbers, @each is not called. It only reads, so
- * any thread may call it. Returns 0 or -errno. */
+/* Implements consensus_ops.each_value: calls @each with each live value of the pin @row. A value is
+ * live if no tombstone has removed its element. @from_block, a local block number, lets the caller
+ * skip pins without recent values. If all live values are in blocks numbered below @from_block,
+ * @each is not called at all. The function only reads, so any thread may call it. Returns 0 or
+ * -errno. */
 int set_each_value(const struct store_txn *txn, const struct pin_row *row, uint64_t from_block,
 		   int (*each)(void *arg, const struct consensus_value *value), void *arg);

@@ -11,11 +11,17 @@
  * 0. */
 uint8_t availability_disk_error(const struct raft_node *node);
 
-/* Checks whether disk errors block changes, because this peer cannot apply entries or no quorum of
- * voters can write. Returns -errno with the reason in @e if so, and otherwise 0. */
+/* Checks whether disk errors block changes of the pinset. Returns -errno, with the reason in @e, in
+ * two cases:
+ * - This peer cannot apply log entries to its store.
+ * - At least one voter has a disk error, and no majority of the voters can write.
+ * Otherwise returns 0. */
 int availability_explain(const struct raft_node *node, struct err *e);
 
-/* Detects that disk errors have kept an entry that this peer proposed waiting for 10 seconds
- * (WAIT_MS in availability.c). It then makes all pending proposals time out at once, and sets
- * node->disks_full, so that new changes are refused until the errors end. Call it periodically. */
+/* Stops waiting for changes that disk errors block. Call it periodically.
+ *
+ * If an entry that this peer proposed has waited for 10 seconds (WAIT_MS in availability.c), the
+ * function calls availability_explain. If that call reports an error, all pending proposals time
+ * out at once, and node->disks_full is set, so that new changes are refused. A later
+ * availability_update clears node->disks_full when the error has ended. */
 void availability_update(struct raft_node *node);

@@ -1,7 +1,8 @@
 /*
- * Bootstraps (starts) a raft cluster from an imported pinset, on a peer that has no cluster or runs
- * offline. The pins can also come from the peer's former cluster of ipfs-cluster-service. Each
- * function names the thread that may call it.
+ * Bootstraps (starts) a raft cluster from an imported pinset. This happens on a peer that belongs
+ * to no cluster, or that runs offline (without network and libraft). The pins can also come from
+ * the peer's former cluster of ipfs-cluster-service. Each function names the thread that may call
+ * it.
  */
 #pragma once
 
@@ -23,14 +24,18 @@ int bootstrap_import(struct raft_node *node, struct bulk *bulk, struct consensus
  * bootstrap must be retried, or another -errno. */
 int bootstrap_take_over(struct raft_node *node, void *none, struct err *e);
 
-/* Retries an unfinished bootstrap when node->resume_ms is reached, or starts one if the user has
- * created the file RAFT_NEW_CLUSTER. Call it periodically on the loop thread. */
+/* Retries an unfinished bootstrap when the time node->resume_ms is reached. On a peer without a
+ * cluster, also starts a first bootstrap once node_may_found is true, for example because the user
+ * has created the file RAFT_NEW_CLUSTER. Call it periodically on the loop thread. */
 void bootstrap_import_retry(struct raft_node *node);
 
-/* Detects that the member @from has restarted the cluster from an imported pinset. Its @lineage,
- * the cluster's ID and the term in which it last started (storage/folder.h), is then later than
- * this peer's. In that case, this peer dumps its own pins to a file and adopts the lineage. It does
- * not stand for election until it has the imported pinset, because as the leader it would undo the
- * import. Call it on the loop thread for each received frame. */
+/* Detects that the member @from has bootstrapped the cluster again, from an imported pinset. Call
+ * it on the loop thread for each received frame (a message between peers).
+ *
+ * A lineage consists of the cluster's ID and the term of the cluster's latest bootstrap
+ * (storage/folder.h). If the sender's @lineage shows a later bootstrap than this peer's lineage,
+ * this peer dumps its own pins to a file and adopts @lineage. This peer then does not stand for
+ * election until it has received the imported pinset, because as the leader it would undo the
+ * import. */
 void bootstrap_import_follow(struct raft_node *node, const struct peerid *from,
 			     const uint8_t lineage[16]);

@@ -1,11 +1,12 @@
 /*
- * Replaces a raft cluster of ipfs-cluster-service, the former cluster, with a cluster of pinfs. The
- * member with the most recent former log is the founder: it bootstraps the new cluster with its
- * pins, and the others join. The functions that take a node run on the loop thread.
+ * Replaces a raft cluster of ipfs-cluster-service, the former cluster, with a cluster of pinfs. A
+ * peer's former log is the raft log that ipfs-cluster-service left on its disk. The member with the
+ * most recent former log is the founder: it bootstraps the new cluster with its pins, and the
+ * others join. The functions that take a node run on the loop thread.
  *
  * Normal path: every second, the waiting peers tell each other where their former logs end, and ask
- * to join like any new peer. The founder starts the cluster as soon as it has the reports of all
- * other members (founder_is_self).
+ * to join like any new peer. The founder starts the cluster as soon as it has received the reports
+ * of all other members (founder_is_self).
  *
  * Failures:
  * - A peer restarts or loses its connection: it must report its log again, because it may have run
@@ -35,8 +36,8 @@ struct founder_candidate {
 };
 
 /* Returns whether @self must bootstrap the cluster: all @n other members have reported, and @self
- * has the most recent log. The logs do not change while the peers wait, so at most one peer gets
- * true. */
+ * has the most recent log. The logs do not change while the peers wait, so the result is true on at
+ * most one peer. */
 bool founder_is_self(const struct founder_candidate *self, const struct founder_candidate *others,
 		     size_t n);
 
@@ -45,9 +46,9 @@ bool founder_is_self(const struct founder_candidate *self, const struct founder_
 const struct founder_candidate *founder_latest(const struct founder_candidate *self,
 					       const struct founder_candidate *others, size_t n);
 
-/* Starts to wait for the other members if the node has a former cluster. If this peer was its only
- * member, bootstraps the new cluster with its pins at once. Call it after bootstrap_start, before
- * the loop runs. Returns 0 or -errno. */
+/* Starts to wait for the reports of the former cluster's other members. If there are no other
+ * members, bootstraps the new cluster at once with the former cluster's pins. Does nothing without
+ * a former cluster. Call it after bootstrap_start, before the loop runs. Returns 0 or -errno. */
 int former_cluster_start(struct raft_node *node, struct err *e);
 
 /* Reports the end of this peer's former log to the other members, and bootstraps the cluster if

@@ -15,9 +15,9 @@
 struct bulk;
 struct host;
 
-/* Describes the raft cluster of ipfs-cluster-service to which this peer belonged before it ran
- * pinfs. Its members bootstrap one cluster of pinfs with its pins; see "Replacing
- * ipfs-cluster-service" in docs/raft.md. */
+/* Describes the former cluster: the raft cluster of ipfs-cluster-service to which this peer
+ * belonged before it ran pinfs. The former members bootstrap (create) one cluster of pinfs, which
+ * starts with the former cluster's pins; see "Replacing ipfs-cluster-service" in docs/raft.md. */
 struct raft_former {
 	uint64_t term, index; /* Term and index of the last entry in this peer's former log. */
 	const struct peerid *members;
@@ -26,9 +26,9 @@ struct raft_former {
 	int (*fill)(void *arg, struct bulk *bulk, struct err *e);
 	void *arg;
 	const char *name; /* Names the store of ipfs-cluster-service in messages. */
-	/* Number of pins to which ipfs-cluster-service has probably given the expiry of another pin
-	 * by mistake. They are recognised by sharing their expire_at with many other pins. The
-	 * number is used for a warning in the log. */
+	/* Number of pins whose expire_at is shared by many other pins. ipfs-cluster-service has
+	 * probably given such a pin the expiry of another pin by mistake. The number is used for a
+	 * warning message. */
 	uint64_t suspicious;
 };
 

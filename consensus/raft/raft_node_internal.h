@@ -6,14 +6,16 @@
  * Terms:
  * - The peerset is the list of the cluster's members, which libraft calls the configuration.
  * - A server ID identifies a member in libraft. A peer gets a new one whenever it loses its log.
- * - A lineage identifies a cluster and the term in which it last started (storage/folder.h).
- * - A hello is the first frame of a stream, with the sender's server ID and lineage.
- * - A load is an import or a large batch that is replicated in parts (entries/entry.h).
- * - A reset moves the peer's pins, log and identity to a backup, and leaves it without a cluster.
- * - The former cluster is the cluster of ipfs-cluster-service that pinfs replaces.
+ * - To bootstrap means to create a cluster, or to recreate it from an imported pinset. The option
+ *   --bootstrap, however, names the peers of a cluster to join.
+ * - A lineage is a cluster's ID and the term of the cluster's latest bootstrap (storage/folder.h).
+ * - A frame is a message on a stream between two peers. A hello is the first frame of a stream,
+ *   with the sender's server ID and lineage.
  * - The identity of a peer is its server ID and lineage, which it stores in the file peer.json.
- * - To bootstrap means to start a new cluster. The option --bootstrap, however, names the peers of
- *   a cluster to join.
+ * - A load is an import or a large batch that is replicated in parts (entries/entry.h).
+ * - A reset moves the peer's pins, log and identity to a backup, and leaves the peer without a
+ *   cluster.
+ * - The former cluster is the cluster of ipfs-cluster-service that pinfs replaces.
  *
  * Each file calls only files that are listed before it:
  *
@@ -63,8 +65,8 @@ enum frame {
 	/* Refuses a proposed entry. The payload is the entry's sequence number (u64). */
 	FRAME_LOST,
 	/* Asks to make the sender a member. The payload is a request number and a flag (u64 each).
-	 * A sender that has lost its log sets the flag. It is then admitted only if the cluster
-	 * still lists it as a member. */
+	 * A sender that has lost its log sets the flag. With the flag, the sender is admitted only
+	 * if the cluster still lists its peer ID as a member. */
 	FRAME_JOIN,
 	/* Asks to remove a member. The payload is a request number (u64) and the member's peer
 	 * ID. */
@@ -132,18 +134,19 @@ struct peerset {
 
 	/* ---- joining a cluster ---- */
 	bool want_join; /* This peer is trying to join a cluster. */
-	/* A message that says why this peer has lost its cluster. While it is set, the peer asks
-	 * for readmission as soon as a member contacts it. It is NULL if no cluster was lost, or
-	 * the user has named a cluster to join. */
+	/* A message that says why this peer no longer belongs to its cluster, such as "it was
+	 * removed from its cluster". While @lost is set, this peer asks for readmission as soon as
+	 * a member contacts it. @lost is NULL if this peer has not lost a membership, or if the
+	 * user has named a cluster to join. */
 	const char *lost;
 	/* This peer has left its own empty cluster to join the peers of --bootstrap. */
 	bool migrated;
-	/* This peer must not bootstrap a cluster. It leaves that to @join_target, which has pins
-	 * from ipfs-cluster-service that the new cluster must start with. */
+	/* This peer must not bootstrap a cluster, because the peer @join_target will do so. The new
+	 * cluster must start with the pins that ipfs-cluster-service left on @join_target. */
 	bool yields;
 	int64_t hello_ms; /* When to send the next hello to the peers of --bootstrap. */
-	/* The peer whose cluster to join. If it is empty, the configured peers are asked, such as
-	 * those of --bootstrap. */
+	/* The peer whose cluster to join. If this field is empty, the configured peers are asked,
+	 * such as those of --bootstrap. */
 	struct peerid join_target;
 	struct peerid admitted_by; /* The peer that last accepted this peer's request to join. */
 	struct peerid contact;     /* The presumed leader, which is asked first for admission. */
@@ -181,8 +184,8 @@ struct peerset {
 	int64_t state_ms;   /* When to send this peer's status to the members next. */
 	int64_t dial_ms;    /* When to dial disconnected members next. */
 	struct rate losses; /* Limits how often a lost connection causes an immediate redial. */
-	/* The earliest time for the next check whether a sender that is not a member was removed
-	 * from the cluster (peerset_check_nonmember). */
+	/* The earliest time at which peerset_check_nonmember may start another check. Such a check
+	 * finds out whether the sender of a frame was removed from the cluster. */
 	int64_t removal_check_ms;
 	struct peer_report reports[CONSENSUS_PEERS_MAX];
 	size_t n_reports;
@@ -242,8 +245,8 @@ struct node_view {
 	struct former_cluster former;
 };
 
-/* The last observed progress of an unfinished import or large batch. It is used to detect that the
- * proposer has abandoned it. */
+/* The last observed progress of an unfinished load. A lack of progress shows that the proposing
+ * peer has abandoned the load. */
 struct staged_load {
 	uint64_t load; /* The ID of the load, or 0 if no load is open. */
 	/* Number of the load's parts that the store has received and holds until the commit. */
@@ -277,8 +280,8 @@ struct raft_node {
 	/* The worker thread's call that waits for libraft to stop, or NULL. */
 	struct loop_call *stop_call;
 	int64_t started_ms; /* When libraft last started. */
-	/* This peer is a voter, and its store has every entry that was committed when libraft
-	 * started. */
+	/* This peer is a voter, and its store has applied every entry that was committed when
+	 * libraft started. */
 	bool complete;
 	bool disks_full; /* Changes are refused because no quorum can write to its disks. */
 	uint64_t applied_at_start; /* The store's applied index when libraft started. */
@@ -303,11 +306,11 @@ struct raft_node {
 	int64_t resume_ms; /* When to retry an unfinished bootstrap, or 0 if there is none. */
 	struct former_cluster former;
 
-	/* Another member has restarted the cluster from an imported pinset, which this peer has not
-	 * received yet. Until it has, this peer does not stand for election. */
+	/* Another member has bootstrapped the cluster again from an imported pinset. This peer does
+	 * not stand for election until it has received that pinset. */
 	bool awaits_import;
-	/* The earliest time for another attempt to adopt the lineage of such a restarted cluster
-	 * (bootstrap_import_follow). */
+	/* The earliest time at which bootstrap_import_follow may try again to adopt the lineage of
+	 * another member's later bootstrap. */
 	int64_t follow_ms;
 
 	/* Whether consensus_ops.stopping and consensus_ops.close have been called. */
@@ -318,8 +321,9 @@ struct raft_node {
 	/* The contents of peer.json. Once the loop runs, only the worker thread writes this
 	 * field. */
 	struct folder_peer stored;
-	/* The current bootstrap has already moved the old log to a backup. A retry then deletes the
-	 * log of the failed attempt, because another backup would displace an older one. */
+	/* The current bootstrap has already moved the old log to a backup. A retry of the bootstrap
+	 * then deletes the failed attempt's log without a backup. The number of backups is limited,
+	 * so a second backup could push out an older one. */
 	bool log_archived;
 
 	/* Protects @view, and @stored when threads other than the worker read it. */
@@ -372,9 +376,12 @@ int node_read_applied(const struct raft_node *node, struct store_applied *ret, u
  * commit. Call it on the worker thread, or before the loop runs. Returns 0 or -errno. */
 int node_write_applied(struct raft_node *node, const struct store_applied *applied);
 
-/* Returns whether the settings select this peer to bootstrap the cluster. That requires that it is
- * not in offline mode, has neither --bootstrap peers to join nor a former cluster to take over, and
- * that no peer in init_peerset has a lower ID. Any thread may call it. */
+/* Returns whether the settings select this peer to bootstrap the cluster. Any thread may call it.
+ * The result is true if all of the following hold:
+ * - This peer is not in offline mode.
+ * - The option --bootstrap names no peers to join.
+ * - There is no former cluster to take over.
+ * - No peer in the setting init_peerset has a lower peer ID than this peer. */
 bool node_is_founder(const struct raft_node *node);
 
 /* Returns whether node_is_founder is true and the user has permitted a bootstrap, with the file
@@ -397,9 +404,10 @@ const struct raft_server *peerset_find_address(const struct raft_node *node, con
  * only the peers that it was told to join, because others may belong to another cluster. */
 bool peerset_is_join_target(const struct raft_node *node, const struct peerid *peer);
 
-/* Returns whether this peer has no list of members yet, and @peer is the presumed leader or another
- * peer that it may ask for admission. Without the list, membership cannot be checked, so the
- * answers of such a peer are trusted. */
+/* Returns whether this peer trusts the answers of @peer while joining a cluster. A joining peer
+ * cannot check membership until it has received the peerset. Until then, the result is true if
+ * @peer is the presumed leader (peerset.contact), or if peerset_is_join_target is true for @peer.
+ * Once this peer has received the peerset, the result is false. */
 bool peerset_is_contact(const struct raft_node *node, const struct peerid *peer);
 
 /* ---- availability.c ---- */
@@ -425,9 +433,9 @@ void raft_node_stop_core(struct raft_node *node, void (*down)(struct raft_node *
 /* Restarts a failed libraft once the retry delay has passed. Call it periodically. */
 void raft_node_restart_if_due(struct raft_node *node);
 
-/* Copies the state of libraft, which must be running, to *ret. The applied index is at least the
- * one that the store had at the start, because libraft does not know that index until it has a
- * quorum. */
+/* Copies the state of libraft, which must be running, to *ret. Raises ret->applied to at least
+ * node->applied_at_start, because after a start libraft's own applied index can lag behind the
+ * store's until a quorum is reached. */
 void raft_node_state(const struct raft_node *node, struct core_state *ret);
 
 /* ---- peerset_change.c: membership changes on the leader ---- */
@@ -436,9 +444,9 @@ void raft_node_state(const struct raft_node *node, struct core_state *ret);
  * answers all queued changes with -EAGAIN. */
 void peerset_change_update(struct raft_node *node);
 
-/* Queues the removal of @peer if @removal is true, and otherwise its addition with the server
- * ID @id. The result goes to the peer @asker under the number @request. A peer that is not the
- * leader answers -EAGAIN at once. */
+/* Queues the removal of @peer if @removal is true, and otherwise its addition with the server ID
+ * @id. The result is sent to the peer @asker, as the answer to its request number @request. If this
+ * peer is not the leader, the answer is -EAGAIN and is sent at once. */
 void peerset_request_change(struct raft_node *node, const struct peerid *asker, uint64_t request,
 			    bool removal, const struct peerid *peer, uint64_t id);
 
@@ -448,8 +456,8 @@ void peerset_send_answer(struct raft_node *node, const struct peerid *asker, uin
 			 int status, const char *text);
 
 /* Handles the peer @from, which sends frames like a member although its server ID @id is not in the
- * list of members. Checks whether that server was removed, and if so tells it with FRAME_REMOVED.
- * The check first commits an empty entry, to be sure that the list of members is current. */
+ * list of members. First commits an empty entry, to be sure that the list of members is current.
+ * Then sends FRAME_REMOVED to @from if the server @id was removed from the cluster. */
 void peerset_check_nonmember(struct raft_node *node, const struct peerid *from, uint64_t id);
 
 /* Cancels the queued membership changes, and fails this peer's own requests with -EROFS and the
@@ -465,8 +473,12 @@ void peerset_init(struct peerset *peerset);
  * exchange of statuses. */
 void peerset_update(struct raft_node *node);
 
-/* Returns whether @from is allowed to send a frame of this @kind. The rules are in "Raft between
- * peers" in docs/formats.md. */
+/* Returns whether @from is allowed to send a frame of this @kind. The allowed senders are:
+ * - FRAME_LOST: members.
+ * - FRAME_LOG_END: peers without a cluster.
+ * - FRAME_STATE: peers with the same lineage as this peer.
+ * - FRAME_ANSWER and FRAME_ACCEPTED: members, and peers for which peerset_is_contact is true.
+ * For other kinds, returns true. See "Raft between peers" in docs/formats.md. */
 bool peerset_accepts_frame(const struct raft_node *node, const struct peerid *from,
 			   const struct transport_hello *hello, enum frame kind);
 
@@ -485,13 +497,16 @@ void peerset_join(struct consensus *consensus, struct consensus_peer *request);
 void peerset_remove(struct consensus *consensus, struct consensus_peer *request);
 
 /* Makes this peer leave its own cluster and join the peers of --bootstrap. This is for a peer that
- * was first started without that option. It leaves only if it is the sole member, has no pins, and
- * has seen one of those peers in another cluster. */
+ * was first started without that option. This peer leaves only if all of the following hold:
+ * - This peer is the only member of its cluster.
+ * - The pinset is empty.
+ * - A hello has recently shown that a peer of --bootstrap belongs to another cluster. */
 void peerset_migrate(struct raft_node *node);
 
-/* Makes this peer join @peer, which waits to bootstrap a cluster with its pins from
- * ipfs-cluster-service. Otherwise @peer would keep waiting, or would join this peer without those
- * pins. Does nothing if this peer has pins, or has a cluster with other members. */
+/* Makes this peer join @peer instead of running a cluster of its own. @peer is waiting to bootstrap
+ * a cluster with the pins that ipfs-cluster-service left there. Without this call, @peer would keep
+ * waiting, or would join this peer's cluster, which lacks those pins. Does nothing if this peer
+ * stores pins, or belongs to a cluster with other members. */
 void peerset_yield(struct raft_node *node, const struct peerid *peer);
 
 /* Sends, retries and times out this peer's membership requests, and detects when this peer has
@@ -506,8 +521,8 @@ void peerset_handle_answer(struct raft_node *node, uint64_t request, int status,
  * starts libraft. */
 void peerset_handle_accepted(struct raft_node *node, const uint8_t cluster[16]);
 
-/* Breaks the deadlock in which @peer and this peer have no cluster and ask to join each other: the
- * peer with the lower ID bootstraps one. Call it when @peer asks to join. */
+/* Breaks the deadlock in which @peer and this peer have no cluster and ask to join each other. The
+ * peer with the lower peer ID bootstraps a cluster. Call it when @peer asks to join. */
 void peerset_resolve_mutual_join(struct raft_node *node, const struct peerid *peer);
 
 /* Starts to rejoin through @member if this peer has lost its cluster. Call it when a message of
@@ -562,13 +577,14 @@ int load_many(struct consensus *consensus, const struct consensus_many *many, st
  * loaded. */
 int load_is_open(const struct raft_node *node, struct err *e);
 
-/* Checks whether the encoded @entry of @n bytes may be proposed now. During an import or large
- * batch, no entry may change other pins or begin another load. Returns 0 if the entry is allowed,
- * and otherwise the error of load_is_open. */
+/* Checks whether the encoded @entry of @n bytes may be proposed now. While a load is unfinished,
+ * two kinds of entries are forbidden: an ENTRY_CHANGES that contains operations, and the first part
+ * of another load. Returns 0 if the entry is allowed, and otherwise the error of load_is_open. */
 int load_forbids(const struct raft_node *node, const void *entry, size_t n, struct err *e);
 
 /* Aborts an import or large batch that the proposing peer no longer continues, for example after a
- * restart. Until then, it blocks all other changes. Call it periodically while libraft runs. */
+ * restart. Such an abandoned load blocks all other changes until it is aborted. Call this function
+ * periodically while libraft runs. */
 void load_abort_orphans(struct raft_node *node);
 
 /* ---- bootstrap.c: call these on the worker thread, or before the loop runs ---- */
@@ -577,10 +593,11 @@ void load_abort_orphans(struct raft_node *node);
  * or -errno. */
 int bootstrap_cluster(struct raft_node *node, struct err *e);
 
-/* Begins a bootstrap: records a new lineage in peer.json and in *applied, the store's position in
- * the log. @members lists the new cluster's members, encoded by message_put_configuration. If it is
- * NULL or empty, this peer is the only member. The caller then stores *applied and any new pins in
- * one transaction, and calls bootstrap_finish. Returns 0 or -errno. */
+/* Begins a bootstrap: records a new lineage in peer.json and in applied->lineage. *applied is the
+ * store's record of how far the log was applied. @members lists the new cluster's members, encoded
+ * by message_put_configuration. If @members is NULL or empty, this peer is the only member. The
+ * caller then stores *applied and any new pins in one transaction, and calls bootstrap_finish.
+ * Returns 0 or -errno. */
 int bootstrap_prepare(struct raft_node *node, const struct buf *members,
 		      struct store_applied *applied, struct err *e);
 
@@ -588,8 +605,11 @@ int bootstrap_prepare(struct raft_node *node, const struct buf *members,
  * cluster in peer.json. Returns 0 or -errno. */
 int bootstrap_finish(struct raft_node *node, struct err *e);
 
-/* Completes an interrupted bootstrap if its pins have reached the store. Otherwise bootstraps again
- * if the peer is permitted to, or discards the attempt. @none is not used. Returns 0 or -errno. */
+/* Continues after an interrupted bootstrap. The first matching case applies:
+ * 1. If the bootstrap's pins have reached the store, completes the bootstrap.
+ * 2. If this peer belongs to no cluster and is permitted to bootstrap, starts a new bootstrap.
+ * 3. Otherwise discards the interrupted attempt, if there is one.
+ * @none is not used. Returns 0 or -errno. */
 int bootstrap_resume(struct raft_node *node, void *none, struct err *e);
 
 /* Implements consensus_ops.clean (rm -r state) by resetting the peer. If the peer was the only
@@ -598,8 +618,8 @@ int bootstrap_resume(struct raft_node *node, void *none, struct err *e);
 int bootstrap_reset(struct consensus *consensus, struct err *e);
 
 /* Loads the peer's identity at the start, and sets node->phase. Also completes an interrupted
- * bootstrap or reset, and moves data that do not belong to this identity, such as pins from crdt
- * mode, to a backup. Returns 0 or -errno. */
+ * bootstrap or reset. Data that do not belong to the loaded identity, such as pins from crdt mode,
+ * are moved to a backup. Returns 0 or -errno. */
 int bootstrap_start(struct raft_node *node, struct err *e);
 
 /* ---- reset.c: by default, call these on the worker thread, or before the loop runs ---- */
@@ -625,8 +645,8 @@ int reset_write_dump(struct raft_node *node, const char *name, struct err *e);
 int reset_archive_log(const struct raft_node *node, struct err *e);
 
 /* Moves the pinset, the log and the identity to a backup, and gives the peer a new identity without
- * a cluster. @begins records that the peer must then bootstrap a new cluster. Returns 0 or
- * -errno. */
+ * a cluster. If @begins is true, the new identity records that the peer must then bootstrap a new
+ * cluster. Returns 0 or -errno. */
 int reset_archive(struct raft_node *node, bool begins, struct err *e);
 
 /* If the stored pins do not belong to the cluster with the lineage @cluster, dumps them to

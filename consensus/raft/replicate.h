@@ -1,9 +1,11 @@
 /*
- * Replicates a load, which is an import or a large batch, through the raft log. A first entry opens
- * the load, which blocks other changes (open_load.c). Then the load is checked against the current
- * pinset, its parts are proposed, and a commit entry applies them.
+ * Replicates a load, which is an import or a large batch of pins and unpins, through the raft log:
+ * 1. A first entry opens the load. An open load blocks other changes (open_load.c).
+ * 2. The load is checked against the current pinset.
+ * 3. The load's changes are proposed as a series of entries, called parts.
+ * 4. A commit entry applies all parts to the pinset.
  *
- * This runs on the worker thread (entries/worker.h). The caller owns the spool.
+ * replicate_load runs on the worker thread (entries/worker.h). The caller owns replication.spool.
  */
 #pragma once
 

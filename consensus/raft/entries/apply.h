@@ -17,12 +17,12 @@ struct apply;
 struct apply_events {
 	/* Reports that the entry at @index was applied. @report is valid during the call. */
 	void (*applied)(void *arg, uint64_t index, struct fsm_report *report);
-	/* Reports that a snapshot was loaded. @changed is false if the store already had all
-	 * entries of the snapshot. */
+	/* Reports that a snapshot was loaded. @changed is false if the store had already applied
+	 * all entries of the snapshot. */
 	void (*loaded)(void *arg, bool changed);
-	/* Reports that applying has failed with @status and will be retried, or, if @status is 0,
-	 * that a retry has succeeded. A damaged snapshot (-EBADMSG) is not retried, and blocks all
-	 * later entries. */
+	/* With a negative @status, reports that applying has failed and will be retried. With
+	 * @status 0, reports that a retry has succeeded. A damaged snapshot (-EBADMSG) is not
+	 * retried, and blocks all later entries. */
 	void (*stuck)(void *arg, int status, const char *why);
 	void *arg;
 	/* This peer's ID in libraft, by which its own entries are recognised. Lines for the audit
@@ -40,9 +40,9 @@ int apply_new(struct store *store, uv_loop_t *loop, const struct apply_events *e
 int apply_entry(struct apply *apply, uint64_t index, uint64_t term, bool here, const void *entry,
 		size_t n);
 
-/* Queues the data of a snapshot (image.h), which replace the pinset unless the store already has
- * all entries of the snapshot. @data must come from raft_malloc. Returns 0 and takes ownership of
- * @data, or returns -ENOMEM. */
+/* Queues the data of a snapshot (image.h), which replace the pinset unless the store has already
+ * applied all entries of the snapshot. @data must come from raft_malloc. Returns 0 and takes
+ * ownership of @data, or returns -ENOMEM. */
 int apply_image(struct apply *apply, void *data, size_t n);
 
 /* Sets whether entries may be delayed briefly (BATCH_MS in apply.c) so that more of them share a

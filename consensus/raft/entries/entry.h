@@ -1,10 +1,13 @@
 /*
  * Encodes and decodes the contents of raft log entries.
  *
- * A change sets or removes one pin. An operation is a list of changes that is applied atomically. A
- * load is an imported pinset or a large batch of changes that spans several entries: each peer
- * stages these parts, which means that it stores them without changing the pinset, and a final
- * commit entry applies them.
+ * Terms:
+ * - A change sets or removes one pin.
+ * - An operation is a list of changes that is applied atomically.
+ * - A load is an imported pinset or a large batch of changes. It spans several entries, its parts.
+ * - To stage a part means to store it without changing the pinset. Each peer stages the parts of a
+ *   load, and a final ENTRY_COMMIT applies them.
+ * - The proposer of an entry is the peer that asked the leader to append the entry.
  *
  * Every peer must apply the same bytes in the same way, so the meaning of an entry kind never
  * changes. The functions have no shared state, and any thread may call them.
@@ -74,7 +77,7 @@ struct entry_change {
 };
 
 /* Returns the hash of a pin's encoded value for entry_change.base, which detects concurrent changes
- * of the pin. The result is never 0, which stands for "not pinned". */
+ * of the pin. The result is never 0, because a base of 0 stands for "not pinned". */
 uint64_t entry_base(const uint8_t *value, size_t n);
 
 /* ---- encoding. Functions with a result return 0 or -ENOMEM ---- */

@@ -1,10 +1,10 @@
 /*
  * The replicated state machine: applies committed entries (entry.h) to the store, with the same
- * result on every peer. The applied index is written in the same transaction, so each entry is
- * applied exactly once.
+ * result on every peer. The applied index is the log index of the last applied entry. It is written
+ * in the same transaction as the entry's changes, so each entry is applied exactly once.
  *
- * Entries are applied on the store's writer thread. Each one yields a report, which the caller owns
- * and uses to complete the operations that wait for the entry.
+ * Entries are applied on the store's writer thread. Each entry yields a report, which the caller
+ * owns and uses to complete the operations that wait for the entry.
  *
  * Source: "Entries of the raft log" in docs/formats.md.
  */
@@ -16,9 +16,11 @@
 /* The result of one operation of an entry. */
 enum fsm_outcome {
 	FSM_APPLIED,
-	/* The operation had no effect, because one of its pins has changed since it was proposed.
-	 * For an entry of an import or a large batch, it means that the entry does not fit the
-	 * parts received so far, for example because a part is missing. */
+	/* The operation had no effect. The cause depends on the entry:
+	 * - In ENTRY_CHANGES, one of the operation's pins has changed since the operation was
+	 *   proposed.
+	 * - In an import or a large batch, the entry does not continue the parts received so far,
+	 *   for example because a part is missing. */
 	FSM_STALE,
 };
 
@@ -35,8 +37,8 @@ struct fsm_change {
  * fsm_report_clear. */
 struct fsm_report {
 	struct entry_head head;
-	/* The entry was skipped because the store already had it, for example before a restart.
-	 * Only @revision_before is set. */
+	/* The entry was skipped because the store had already applied it, for example before a
+	 * restart. Only @revision_before is set. */
 	bool seen;
 	/* The entry was skipped as a duplicate or a late arrival: an entry from the same peer with
 	 * an equal or higher sequence number was applied before. */
@@ -46,8 +48,9 @@ struct fsm_report {
 	/* The entry has committed an import or a large batch. Any pin may have changed, and
 	 * @changes is empty. */
 	bool unlisted;
-	/* The pinset's change counter (store_info.revision) before the entry. It tells the proposer
-	 * whether the pinset has changed since it computed the entry. */
+	/* The pinset's change counter (store_info.revision) before the entry. The peer that
+	 * proposed the entry uses this value to check whether the pinset has changed since the
+	 * entry was computed. */
 	uint64_t revision_before;
 	/* One enum fsm_outcome for each operation. Kinds other than ENTRY_CHANGES have one outcome
 	 * in total. */
@@ -80,8 +83,11 @@ int fsm_run(struct store *store, uint64_t index, uint64_t term, const void *entr
 
 struct consensus_op;
 
-/* Adds the operation @op to an @entry that this peer will propose: calls op->decide to compute the
- * pins and unpins, and appends these changes. Also applies them to @txn, so that the next operation
- * sees them; the caller aborts @txn afterwards. Returns 1 if changes were appended, 0 if there are
- * none or @op was refused (see op->status), or -errno. */
+/* Adds the operation @op to an @entry that this peer will propose:
+ * 1. Calls op->decide to compute the changes (pins and unpins).
+ * 2. Appends the changes to @entry.
+ * 3. Applies the changes to @txn, so that the next operation sees them. The caller aborts @txn
+ *    after the last operation.
+ * Returns 1 if changes were appended, or -errno on failure. Returns 0 if @op changes nothing or was
+ * refused; after a refusal, op->status is negative. */
 int fsm_dry_run(struct store_txn *txn, struct consensus_op *op, struct buf *entry);

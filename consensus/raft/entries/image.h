@@ -1,7 +1,8 @@
 /*
- * Encodes and loads images. An image is the data of a raft snapshot: the pinset, the applied state
- * (how far the log was applied, struct store_applied), and the parts of an unfinished import or
- * large batch that have been received so far.
+ * Encodes and loads images. An image is the data of a raft snapshot, and contains:
+ * - the pinset;
+ * - the applied state, which records how far the log was applied (struct store_applied);
+ * - if an import or a large batch is unfinished, the parts of it that have been received so far.
  *
  * Any thread that may block can call these functions, except image_load. The caller owns the bytes
  * of an image.

@@ -23,7 +23,7 @@ struct load_spool {
 };
 
 /* Initialises an empty spool, whose temporary file will be in @folder. @origin is this peer's
- * server ID, and the ID @load must be unique among its loads. */
+ * server ID. @load is the ID of the load, and must be unique among this peer's loads. */
 void load_spool_init(struct load_spool *spool, const char *folder, uint64_t origin, uint64_t load);
 
 /* Frees the spool's memory and its temporary file. */

@@ -35,11 +35,12 @@ void operations_init(struct operations *operations, struct store *store,
 /* Queues @op for a later operations_update. @op must stay valid until its done callback. */
 void operations_add(struct operations *operations, struct consensus_op *op);
 
-/* Advances the queue. @why is 0 if entries can be proposed now, or otherwise -errno, for example
- * without a leader. With 0, starts the next group, unless a group is in progress or too many
- * proposals are pending (proposals_have_room). With -errno, operations that have been queued for
- * wait_ms fail with @why and the message @reason. If @final is true, they fail without that
- * wait. */
+/* Starts or fails queued operations, depending on @why:
+ * - If @why is 0, entries can be proposed now. The next group starts, unless a group is in progress
+ *   or too many proposals are pending (proposals_have_room).
+ * - If @why is -errno, entries cannot be proposed, for example without a leader. The operations
+ *   that have been queued for operations->wait_ms fail with @why and the message @reason. If @final
+ *   is true, all queued operations fail at once. */
 void operations_update(struct operations *operations, int why, const char *reason, bool final);
 
 /* Returns whether no operation is queued or in progress. */

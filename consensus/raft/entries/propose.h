@@ -1,7 +1,7 @@
 /*
  * Tracks proposals: the entries that this peer asks the leader to append to the log. Each proposal
- * gets a sequence number, and is sent repeatedly until this peer has applied it, it can no longer
- * be applied, or it times out.
+ * is given a sequence number. Its entry is sent repeatedly until this peer has applied the entry,
+ * the entry can no longer be applied, or the proposal times out.
  *
  * All functions run on the loop thread. The caller owns each proposal and its entry.
  */
@@ -38,11 +38,12 @@ struct proposal {
 	struct list item;
 	uint64_t number;  /* The sequence number in the entry's ID. */
 	int64_t since_ms; /* When the proposal was added. */
-	/* When the entry was last sent. It is 0 if the entry is unsent or lost, and INT64_MAX if
-	 * the local libraft has accepted it. */
+	/* When the entry was last sent. The value is 0 if the entry is unsent or lost. It is
+	 * INT64_MAX if this peer is the leader and its libraft has accepted the entry. */
 	int64_t sent_ms;
-	/* The number of copies that a leader may have: how often the entry was sent, minus the
-	 * refusals. If it is 0 at the deadline, the entry is certain not to be applied. */
+	/* The number of copies of the entry that a leader may have accepted: the number of sends
+	 * minus the number of refusals. If @copies is 0 at the deadline, the entry will never be
+	 * applied. */
 	unsigned copies;
 };
 
@@ -59,11 +60,12 @@ struct proposals {
 	/*
 	 * Sends an entry to the leader. @sent_ms is the time of the previous attempt, or 0.
 	 * Returns:
-	 * 0 if the entry was sent over the network;
-	 * 1 if the local libraft has accepted it, and will report a loss through proposals_lost;
-	 * -EAGAIN if there is no leader, or the previous copy is still in the send queue;
-	 * -EBUSY if the entry is not allowed now, which drops the proposal unless a leader may
-	 *        already have a copy.
+	 * - 0: the entry was sent over the network.
+	 * - 1: this peer's libraft has accepted the entry. A later loss of the entry is reported
+	 *   through proposals_lost.
+	 * - -EAGAIN: there is no leader, or the previous copy is still in the send queue.
+	 * - -EBUSY: the entry is not allowed now. The proposal is then dropped, unless a leader
+	 *   may have accepted an earlier copy.
 	 */
 	int (*send)(void *arg, const struct buf *entry, uint64_t number, int64_t sent_ms);
 	void *arg;
@@ -100,9 +102,10 @@ int64_t proposals_waited_ms(const struct proposals *proposals);
 /* Shortens the deadlines of all pending proposals to at most @ms from now. */
 void proposals_limit_wait(struct proposals *proposals, int64_t ms);
 
-/* Completes the proposal whose applied entry @report describes. Also drops the proposals with lower
- * sequence numbers, because all peers would now skip their entries. Ignores the entries of other
- * peers. */
+/* Completes the proposal of the entry that this peer has just applied; @report is the result of
+ * applying that entry. Also completes the proposals with lower sequence numbers as
+ * PROPOSAL_DROPPED, because peers apply the entries of one proposer only in ascending order.
+ * Ignores the entries of other peers. */
 void proposals_applied(struct proposals *proposals, const struct fsm_report *report);
 
 /* Completes the proposals up to @number with PROPOSAL_UNKNOWN. Call it when this peer has received
@@ -110,6 +113,6 @@ void proposals_applied(struct proposals *proposals, const struct fsm_report *rep
  * entry. */
 void proposals_skipped(struct proposals *proposals, uint64_t number);
 
-/* Completes all proposals: with PROPOSAL_UNKNOWN if a leader may have the entry, and otherwise with
- * PROPOSAL_DROPPED. */
+/* Completes all proposals: with PROPOSAL_UNKNOWN if a leader may have accepted the entry, and
+ * otherwise with PROPOSAL_DROPPED. */
 void proposals_end(struct proposals *proposals);

@@ -1,6 +1,6 @@
 /*
  * Runs one instance of libraft, together with its I/O backend (io.h) and the guard that works
- * around its defects (guard.h). The rest of the node drives libraft through this header, and
+ * around libraft's defects (guard.h). The rest of the node drives libraft through this header, and
  * decides what a committed entry means.
  *
  * All functions run on the loop thread. The callbacks in struct core_events are called from within
@@ -26,21 +26,23 @@ struct core;
 struct core_events {
 	/* Receives each committed entry once, in log order. @entry is valid during the call. @here
 	 * tells whether this peer has already written the entry to its own log; the other members
-	 * can commit an entry before that. Returns 0 or -ENOMEM, or 1 to request a snapshot. That
-	 * is useful after an import has replaced the pinset, when a snapshot is smaller than the
-	 * log. */
+	 * can commit an entry before that. Returns 0, -ENOMEM, or 1 to ask libraft to take a
+	 * snapshot. A snapshot is useful after an import has replaced the pinset, because the
+	 * snapshot is then smaller than the log. */
 	int (*committed)(void *arg, uint64_t index, uint64_t term, bool here, const void *entry,
 			 size_t n);
-	/* Receives a snapshot that replaces all entries so far, at the start or because this peer
-	 * was too far behind. @n is 0 if the store has already applied all entries of the snapshot
-	 * (core_options.applied). Returns 0 and takes ownership of @data, which come from
-	 * raft_malloc, or returns -errno. */
+	/* Receives a snapshot that replaces all entries so far. The snapshot comes from the disk
+	 * when libraft starts, or from the leader when this peer is too far behind. @n is 0 if the
+	 * store has already applied all entries of the snapshot (core_options.applied). Returns 0
+	 * and takes ownership of @data, which come from raft_malloc, or returns -errno. */
 	int (*restored)(void *arg, void *data, size_t n);
 	/* Writes the data of a new snapshot to @ret, on a thread of libuv's pool. The data must
 	 * include every entry committed so far. Returns 0 or -errno. */
 	int (*image)(void *arg, struct spool *ret);
-	/* Sends a message to another member, like core_io_options.send in io.h. Report the end of a
-	 * transfer of @data with core_sent. */
+	/* Sends an encoded message to the member whose peer ID is the text @address. @data is NULL,
+	 * or the @len bytes of a snapshot. When the transfer of @data has ended, the owner must
+	 * call core_sent with @token; @data is valid until then. Returns 0, or -errno if the
+	 * message is lost. */
 	int (*send)(void *arg, const char *address, const struct buf *message, const void *data,
 		    size_t len, void *token);
 	/* Reports that the role, the leader or the members may have changed, or that a membership
@@ -49,8 +51,8 @@ struct core_events {
 	/* Reports that the entry that was passed to core_apply with @number might never be
 	 * committed, because this peer has lost leadership or is closing libraft. */
 	void (*lost)(void *arg, uint64_t number);
-	/* Reports that libraft cannot continue. The owner must close it, and start a new instance
-	 * from disk. */
+	/* Reports that libraft cannot continue. The owner must call core_close, and start a new
+	 * instance from disk. */
 	void (*failed)(void *arg, const char *why);
 	void *arg;
 };
@@ -78,8 +80,11 @@ void core_close(struct core *core, void (*closed)(void *arg), void *arg);
  * as the leader. Callbacks may call this function. */
 void core_pause_entries(struct core *core, bool full);
 
-/* Starts an overdue snapshot, and extends the timeout of snapshots that are still being sent, so
- * that libraft does not send a second copy over a slow link. Call it periodically on the leader. */
+/* Helps libraft to send and take snapshots. Call it periodically on the leader.
+ * - Restarts the timeout of each snapshot that is still being sent, so that libraft does not send a
+ *   second copy over a slow link.
+ * - If a new snapshot is needed, appends an empty entry, because libraft takes a snapshot only when
+ *   it applies an entry. */
 void core_maintain(struct core *core);
 
 /* Keeps this peer from standing for election while @waits is true; it still votes. This is for a
@@ -97,8 +102,8 @@ void core_yield_leadership(struct core *core);
 int core_received(struct core *core, uint64_t from, const char *address, const void *body, size_t n,
 		  void *data, size_t len, struct err *e);
 
-/* Tells libraft that the transfer of a snapshot has ended. @token is the value that
- * core_events.send got with the snapshot's data. @status is 0 or -errno. */
+/* Tells libraft that the transfer of a snapshot has ended. @token is the value that was passed to
+ * core_events.send with the snapshot's data. @status is 0 or -errno. */
 void core_sent(struct core *core, void *token, int status);
 
 /* Returns whether this peer is the leader and accepts entries. */
@@ -125,19 +130,22 @@ enum core_change {
  * Starts a membership change for the server @id; core_members shows the result. The caller must not
  * remove the last voter. A leader that is asked to remove itself steps down instead. Returns 0 or
  * -errno, in particular:
- * -EAGAIN if the caller must ask again, possibly at another leader;
- * -EBUSY if another change is in progress;
- * -EEXIST if the server is already a member, or already has the role;
- * -ENOENT if the server is not a member.
+ * - -EAGAIN: the caller must repeat the request later, possibly to another leader;
+ * - -EBUSY: another change is in progress;
+ * - -EEXIST: the server is already a member, or already has the role;
+ * - -ENOENT: the server is not a member.
  */
 int core_change(struct core *core, enum core_change what, uint64_t id, const char *address);
 
 /* Returns whether a membership change that core_change started is still in progress. */
 bool core_is_changing(const struct core *core);
 
-/* Calls @fn for each RAFT_COMMAND entry (entries/entry.h) after @index in the log, committed or
- * not. Returns 0, or 1 if some entries were left out because a snapshot has replaced them. Returns
- * -EAGAIN without calling @fn if that snapshot has not been restored yet. */
+/* Calls @fn for each log entry after @index, committed or not, that is of libraft's type
+ * RAFT_COMMAND (the entries of entries/entry.h). Normally returns 0. If a snapshot has replaced
+ * some of the entries after @index, there are two cases:
+ * - The snapshot has been restored (core_events.restored): calls @fn for the remaining entries, and
+ *   returns 1.
+ * - The snapshot has not been restored yet: returns -EAGAIN without calling @fn. */
 int core_read_log(struct core *core, uint64_t index,
 		  void (*fn)(void *arg, const void *entry, size_t n), void *arg);
 

@@ -1,22 +1,30 @@
 /*
  * The guard sits between libraft and its I/O backend (raft_io), and works around defects of
- * libraft. Without the guard, elections depend on data that are not on disk yet, followers
- * acknowledge entries that they have not compared with the leader's log, and libraft continues
- * after disk errors. The guard delays messages and timer ticks until libraft can handle them
- * correctly, and starts each term with a barrier, which is an empty entry. libraft.c has the
- * workarounds that only one version needs.
+ * libraft. Without the guard:
+ * - elections depend on data that are not on disk yet;
+ * - followers acknowledge entries that they have not compared with the leader's log;
+ * - libraft continues after disk errors.
+ *
+ * The guard delays messages and timer ticks until libraft can handle them correctly. It also makes
+ * a leader start each term with a barrier, which is an empty entry. libraft.c contains the
+ * workarounds that only one version of libraft needs.
  *
  * All functions run on the loop thread. The owner provides the memory of the guard, of libraft and
  * of the backend.
  *
- * The backend must perform appends and truncations in order, never call back from within a call,
- * accept every reply for sending, and report lost AppendEntries messages as sent.
+ * Rules for the backend:
+ * - Perform appends and truncations in order.
+ * - Never run a callback before the call that started the request has returned.
+ * - Never refuse to send a reply.
+ * - Report an AppendEntries message as sent even if it was lost.
  *
  * Rules for the owner:
  * - Call raft_apply and change members only while guard_accepts_entries is true.
  * - Never call raft_transfer, and never demote a voter.
- * - Remove neither the last voter nor the leader; see guard_yield_leadership.
- * - The state machine's apply must not fail, and its snapshot may fail only with RAFT_BUSY.
+ * - Remove neither the last voter nor the leader. A leader must step down before its removal
+ *   (guard_yield_leadership).
+ * - The state machine's callback raft_fsm.apply must not fail, and raft_fsm.snapshot may fail only
+ *   with RAFT_BUSY.
  *
  * Source: docs/decisions/0017-a-guard-corrects-libraft.md.
  */
@@ -50,12 +58,12 @@ struct guard {
 	struct append *refused;
 	struct snapshot_members members;
 	unsigned appends, installs; /* Numbers of log appends and snapshot installs in progress. */
-	/* When the disk last finished a write, or got an append while it was idle. It is used to
-	 * detect a stalled disk. */
+	/* When the disk last finished a write, or began an append after being idle. The guard uses
+	 * this time to detect a stalled disk. */
 	raft_time disk_progress;
 	/* libraft_tick divides time into periods of one election timeout. hears[0] is the start of
-	 * the previous period, and hears[1] that of the current one. A member counts as reachable
-	 * if it has replied since hears[0]. */
+	 * the previous period, and hears[1] that of the current one. A member is considered
+	 * reachable if it has replied since hears[0]. */
 	raft_time hears[2];
 	/* When guard_send_alive last sent a keep-alive reply to a leader. */
 	raft_time alive_sent;
@@ -102,8 +110,10 @@ void guard_clear(struct guard *guard);
  * and tick. The owner may call it after raft_start, to avoid waiting for the first tick. */
 void guard_process(struct guard *guard);
 
-/* Returns whether this peer is the leader and may append entries. That requires that it has
- * committed an entry in its term, is neither paused nor stepping down, and has a working disk. */
+/* Returns whether this peer is the leader and may append entries. All of the following must hold:
+ * - The leader has committed an entry in its term.
+ * - Neither guard_pause_entries nor guard_yield_leadership is in effect.
+ * - The disk is not stalled, and guard_failed is false. */
 bool guard_accepts_entries(const struct guard *guard);
 
 /* Returns the index up to which the log of the member @id is known to match the leader's log, or 0
@@ -119,8 +129,9 @@ void guard_pause_entries(struct guard *guard, bool full);
 void guard_forbid_candidacy(struct guard *guard, bool waits);
 
 /* Makes the leader step down as soon as another voter has the whole log. A leader that is to be
- * removed calls this, and then asks the next leader for the removal. It must not remove itself: if
- * the entry with its removal reached no other voter, no leader could be elected. */
+ * removed calls this function, and then asks the next leader for the removal. A leader must not
+ * remove itself: if the entry with its removal reached no other voter, no leader could be
+ * elected. */
 void guard_yield_leadership(struct guard *guard);
 
 /* Returns whether libraft or the disk has failed, so that the state in memory may differ from the

@@ -59,8 +59,9 @@ void guard_deliver(struct guard *guard, struct raft_message *message);
  * reply acknowledges no entries, and is sent at most once per heartbeat interval. */
 void guard_send_alive(struct guard *guard, const struct raft_message *message);
 
-/* If the leader's commit index has advanced beyond its earlier value @before, sends it to the
- * members whose logs are up to date, so that they need not wait for a heartbeat. */
+/* Sends the leader's commit index to the members whose logs are up to date, so that they need not
+ * wait for a heartbeat. Does nothing unless the commit index is greater than @before, its earlier
+ * value. */
 void guard_send_commit_index(struct guard *guard, raft_index before);
 
 /* Implements raft_io.send: passes each message to the backend. It first corrects libraft's replies,

@@ -50,9 +50,10 @@ void core_io_free(struct core_io *backend);
 int core_io_received(struct core_io *backend, raft_id from, const char *address,
 		     const uint8_t *body, size_t n, void *data, size_t len, struct err *e);
 
-/* Reports that the snapshot data that `send` got with @token are no longer used. A negative @status
- * means that they were not delivered. Do not call it from within `send` or another call of
- * libraft. */
+/* Reports that the transfer of a snapshot has ended, so that its data may be freed. @token is the
+ * value that was passed to core_io_options.send with the data. A negative @status means that the
+ * snapshot was not delivered. Do not call this function from within core_io_options.send or from
+ * within libraft. */
 void core_io_sent(struct core_io *backend, void *token, int status);
 
 /* Returns the size of the newest snapshot's data, or 0 if there is no snapshot. */

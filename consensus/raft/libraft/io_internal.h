@@ -24,8 +24,8 @@ struct job {
 	int status;       /* The result of @run, or -ECANCELED if the job was cancelled. */
 	/* Does the work on a thread of the pool. Returns 0 or -errno. */
 	int (*run)(struct disk *disk, struct job *job);
-	/* Reports the result and frees the job, on the loop thread. After a failure, it is called
-	 * only when libraft closes. */
+	/* Reports the result and frees the job, on the loop thread. If @run has failed, @done is
+	 * called only when libraft closes. */
 	void (*done)(struct core_io *backend, struct job *job);
 };
 

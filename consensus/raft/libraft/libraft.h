@@ -5,8 +5,8 @@
  * access a struct raft.
  *
  * Version 0.22 hides two structs that the guard (guard.h, the workarounds for libraft's defects)
- * needs, so this header repeats their declarations. No later version has this interface, so the two
- * structs will not change.
+ * needs, so this header repeats their declarations. No later version of libraft offers the
+ * interface that pinfs uses, so the two structs will not change.
  */
 #pragma once
 
@@ -37,8 +37,9 @@ static inline bool libraft_snapshot_busy(const struct raft *raft)
 	return raft->snapshot.pending.term != 0 || raft->snapshot.put.data;
 }
 
-/* Returns whether the leader must take a new snapshot before it can replicate to new members. That
- * is never the case with 0.15; version 0.22 cannot send a snapshot that ends at index 1. */
+/* Returns whether the leader must take a new snapshot before it can replicate to new members.
+ * Always false with 0.15. With 0.22, true on a leader whose snapshot ends at index 1, because that
+ * version cannot send such a snapshot. */
 static inline bool libraft_needs_snapshot(const struct raft *raft)
 {
 	return false;
@@ -233,7 +234,7 @@ void libraft_receive_entries(struct guard *guard, struct raft_message *message);
  * earlier term merely because a majority has stored it, which Raft forbids. */
 void libraft_receive_result(struct guard *guard, struct raft_message *message);
 
-/* Passes an outgoing message to the backend. Returns 0 or an error code of libraft. With version
- * 0.22, errors go to @cb instead. */
+/* Passes an outgoing message to the I/O backend. With version 0.15, returns 0 or an error code of
+ * libraft. With version 0.22, always returns 0, and reports an error through @cb. */
 int libraft_send(struct guard *guard, struct raft_io_send *req, struct raft_message *message,
 		 raft_io_send_cb cb);

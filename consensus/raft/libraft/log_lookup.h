@@ -18,7 +18,8 @@ const struct raft_entry *log_lookup_entry(const struct raft_log *log, raft_index
  * Returns 0 if the term is unknown. */
 raft_term log_lookup_term(const struct raft_log *log, raft_index index);
 
-/* The list of members that the last snapshot has. The struct is zeroed if there is no snapshot. */
+/* The list of members that is stored in the last snapshot. The struct is zeroed if there is no
+ * snapshot. */
 struct snapshot_members {
 	struct buf encoded;
 	raft_index index; /* Index of the log entry that set this list of members. */

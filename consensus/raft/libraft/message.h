@@ -1,6 +1,7 @@
 /*
  * Encodes and decodes the messages that libraft exchanges between peers. The decoder validates all
- * of its input. Any thread may call these functions.
+ * of its input. Any thread may call these functions. A configuration is libraft's name for the list
+ * of members.
  *
  * A message begins with a byte for the format (1) and one for its type; numbers are little-endian:
  *

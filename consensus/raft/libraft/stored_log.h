@@ -1,7 +1,7 @@
 /*
  * Reads the members, the term and the last index from the raft log on disk, while libraft is
- * stopped. Reading blocks. One thread at a time may read, and the process must hold the lock file
- * cluster.lock (daemon/lockfile.h).
+ * stopped. stored_log_read does blocking I/O. One thread at a time may read, and the process must
+ * hold the lock file cluster.lock (daemon/lockfile.h).
  */
 #pragma once
 

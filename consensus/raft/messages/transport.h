@@ -5,8 +5,8 @@
  *
  * Frames to a peer arrive in order, except that frames with bulk data (a large attachment, such as
  * a snapshot) use a separate stream. Delivery is not acknowledged, and queued frames are lost when
- * a stream breaks. Each stream begins with a hello frame, which has the sender's raft identity. The
- * libp2p handshake has already proved the sender's peer ID.
+ * a stream breaks. Each stream begins with a hello frame, which tells the sender's ID in libraft
+ * and its cluster. The libp2p handshake has already proved the sender's peer ID.
  *
  * All functions and callbacks run on the loop thread. The host must outlive the transport.
  *
@@ -47,8 +47,9 @@ struct transport;
 struct transport_hello {
 	/* The number that identifies the sender in libraft (its server ID). */
 	uint64_t id;
-	/* Identifies the sender's cluster and the term in which that cluster last started (the
-	 * lineage, see storage/folder.h). It is all zeroes if the sender has no cluster. */
+	/* The lineage of the sender's cluster (storage/folder.h): the cluster's ID, and the term in
+	 * which the cluster was created or last recreated from an imported pinset. All zeroes if
+	 * the sender belongs to no cluster. */
 	uint8_t cluster[16];
 };
 
@@ -66,7 +67,8 @@ struct transport_events {
 		     uint8_t kind, const uint8_t *body, size_t n, void *data, size_t len,
 		     struct err *e);
 	/* Reports that the bulk data that were sent with @token can be freed. @status is 0 if all
-	 * bytes were written to the stream. It is never called from within a transport function. */
+	 * bytes were written to the stream. The callback is never called from within a transport
+	 * function. */
 	void (*sent)(void *arg, void *token, int status);
 	/* Reports that a peer that supports TRANSPORT_PROTOCOL has connected (@up) or
 	 * disconnected. */
@@ -101,7 +103,7 @@ int transport_send(struct transport *transport, const struct peerid *to, uint8_t
 		   const void *body, size_t n, const void *data, size_t len, void *token);
 
 /* Returns whether a frame that was queued for @to at or before the time @ms (clock_mono_ms) may
- * still be unsent. Frames with bulk data do not count. */
+ * still be unsent. Frames with bulk data are ignored. */
 bool transport_has_backlog(const struct transport *transport, const struct peerid *to, int64_t ms);
 
 /* Returns whether @peer is connected and supports TRANSPORT_PROTOCOL. */
@@ -113,6 +115,6 @@ void transport_reset_peer(struct transport *transport, const struct peerid *peer
 /* Keeps @peer connected: while it is disconnected, the host dials it with growing delays. */
 void transport_keep(struct transport *transport, const struct peerid *peer);
 
-/* Cancels all transfers and reports them through `sent`, frees the transport, and then calls
- * @closed. Call it before the host is closed. */
+/* Cancels all transfers of bulk data, and reports each through transport_events.sent. Then frees
+ * the transport and calls @closed. Call it before the host is closed. */
 void transport_close(struct transport *transport, void (*closed)(void *arg), void *arg);

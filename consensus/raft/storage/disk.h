@@ -43,8 +43,8 @@ struct disk_entry {
  * so that no other process uses the folder. An incomplete write at the end of the log is removed,
  * because it was never acknowledged.
  *
- * Returns 0 or -errno. Any other damage gives -EBADMSG, with the file and position in @e. The files
- * are then unchanged, and libraft must not start from them.
+ * Returns 0 or -errno. Damage other than such an incomplete write gives -EBADMSG, with the file and
+ * position in @e. The files are then unchanged, and libraft must not start from them.
  */
 int disk_open(const char *folder, struct disk **ret, struct err *e);
 

@@ -105,9 +105,9 @@ int segment_open(const char *folder, uint64_t number, struct segment *ret, struc
 /* Closes the log file if it is open, and frees its read buffer. */
 void segment_close(struct segment *segment);
 
-/* Reads the batch at offset @at, verifies each entry, and passes it to @fn, which may be NULL.
- * Returns 1 with the batch's header in *ret if the batch is complete, 0 if there is no complete
- * batch, or the -errno of reading or of @fn. */
+/* Reads the batch at offset @at. Each entry is verified and then passed to @fn, which may be NULL.
+ * Returns 1 if the batch is complete, and stores its header in *ret. Returns 0 if no complete batch
+ * is at @at, or -errno if reading or @fn fails. */
 int segment_batch(struct segment *segment, uint64_t at, struct batch_head *ret,
 		  segment_entry_fn *fn, void *arg);
 

@@ -2,10 +2,13 @@
  * Manages the folder raft/, which holds the peer's raft identity and its log, and the backups of
  * that folder in raft.old.0, raft.old.1 and so on.
  *
- * A lineage identifies one history of a cluster. It has 12 random bytes that identify the cluster,
- * and 4 bytes with the term in which the history started (big-endian). When members restart their
- * cluster from an imported pinset, they keep the 12 random bytes, and the new term is above any
- * that a member can have seen.
+ * To bootstrap means to create a cluster, or to recreate it from an imported pinset. Each bootstrap
+ * begins a new history of the cluster. A lineage identifies one such history, and consists of:
+ * - 12 random bytes that identify the cluster;
+ * - 4 bytes (big-endian) with the first term, which is the raft term of the bootstrap.
+ *
+ * When a cluster is recreated with the same members, the new lineage keeps the 12 random bytes. Its
+ * first term is higher than any term that a member can have seen.
  *
  * Functions that use files block, and one thread at a time may call them. The process must hold the
  * lock file cluster.lock (daemon/lockfile.h).
@@ -41,7 +44,7 @@
 /* The raft identity of this peer, as stored in peer.json. */
 struct folder_peer {
 	/* The server ID for libraft. Each new folder gets a random ID, so that a peer that has lost
-	 * its stored vote counts as another server. */
+	 * its stored vote is treated as a different server. */
 	uint64_t id;
 	/* The lineage of the peer's cluster, or zeroes if it has no cluster. */
 	uint8_t cluster[16];
