@@ -16,8 +16,9 @@ struct blocking_kubo {
 	/* ---- the caller may set these after blocking_kubo_init ---- */
 
 	int64_t block_timeout_ms; /* timeout of blocking_kubo_get_block */
-	/* Returns 0 if Kubo has disk space for @bytes more, and otherwise -errno. It is polled
-	 * during blocking_kubo_pin, which fails with -ENOSPC after an error. It may be NULL. */
+	/* An optional callback that returns 0 if Kubo has disk space for @bytes more, and otherwise
+	 * -errno. blocking_kubo_pin polls the callback, and fails with -ENOSPC if the callback
+	 * returns an error. */
 	int (*check_room)(void *arg, uint64_t bytes, struct err *e);
 	void *room_arg; /* the first argument of @check_room */
 
@@ -64,10 +65,10 @@ int blocking_kubo_import_send(struct blocking_kubo *kubo, const void *data, size
 /* Completes the import, or aborts it if @cancels is set, and waits for its result. */
 int blocking_kubo_import_end(struct blocking_kubo *kubo, bool cancels);
 
-/* Pins @cid recursively. If Kubo has pinned @similar, a tree that shares blocks with @cid, it reads
- * only the blocks that differ. */
+/* Pins @cid recursively. @similar is a tree that shares blocks with @cid. If @similar is pinned
+ * already, Kubo reads only the blocks that differ. */
 int blocking_kubo_pin(struct blocking_kubo *kubo, const struct cid *similar, const struct cid *cid);
 
-/* Syncs Kubo's repository to disk (ipfs/kubo_sync.h). If Kubo runs on another machine, it syncs
- * nothing, and still returns 0. */
+/* Syncs Kubo's repository to disk (ipfs/kubo_sync.h). Does nothing and returns 0 if Kubo runs on
+ * another machine. */
 int blocking_kubo_sync(struct blocking_kubo *kubo);

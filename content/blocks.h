@@ -2,8 +2,8 @@
  * Fetches IPFS blocks into the cache (block_cache.h). The search for a block has up to three steps:
  *
  *   1. A reader thread looks for the block in the files of Kubo's repository.
- *   2. A local request gets it from Kubo, which answers at once.
- *   3. A remote request makes Kubo fetch it from other IPFS nodes.
+ *   2. A "local request" asks Kubo for its own copy of the block. Kubo answers at once.
+ *   3. A "remote request" makes Kubo fetch the block from other IPFS nodes.
  *
  * Threads: any thread that holds content.lock, unless a function says otherwise.
  */
@@ -18,8 +18,8 @@
 #define LOCAL_REQUESTS_MAX 16
 #define REMOTE_REQUESTS_MAX 64
 
-/* The higher limit of remote requests that applies to blocks for which a task waits, so that
- * read-ahead of missing blocks does not delay them. */
+/* Replaces REMOTE_REQUESTS_MAX for a block that a task (task.h) is waiting for. This limit is
+ * higher, so that read-ahead requests for missing blocks do not delay the task. */
 #define NEEDED_REQUESTS_MAX 256
 
 /* The short timeout, within which a reachable peer normally sends a block. Kubo is taken to hang if
@@ -29,9 +29,9 @@
 /* The full timeout, after which a block counts as missing. */
 #define CONTENT_TIMEOUT_MS 15000
 
-/* Gets the decoded block @cid, and starts to fetch it if it is not cached. @ret points into the
- * cache, and is valid until this run of the task ends. Returns 0, CONTENT_WAIT, or -errno with the
- * reason in task->error. */
+/* Decodes the block @cid into @ret. If the block is not cached, starts a search that goes as far as
+ * @reach allows. @ret points into the cache, and is valid until the task's run callback returns.
+ * Returns 0, CONTENT_WAIT while the search lasts, or -errno with the reason in task->error. */
 int block_get(struct content_task *task, const struct cid *cid, enum block_reach reach,
 	      struct unixfs *ret);
 
@@ -39,9 +39,14 @@ int block_get(struct content_task *task, const struct cid *cid, enum block_reach
  * argument. */
 int block_get_for_task(void *task, const struct cid *cid, struct unixfs *ret);
 
-/* Call it after block_get has returned CONTENT_WAIT in this run of the task. Returns whether that
- * block is unlikely to arrive soon. That is so if Kubo hangs, if other nodes have not sent the
- * block within @wait_ms, or if they failed to send it in the last minute. */
+/*
+ * Returns whether the block for which block_get has just returned CONTENT_WAIT is unlikely to
+ * arrive soon. Both calls must be in the same run of the task. The result is true in three cases:
+ *
+ *   - Kubo hangs.
+ *   - Other IPFS nodes have not sent the block within @wait_ms.
+ *   - Other IPFS nodes have failed to send the block in the last minute.
+ */
 bool block_is_overdue(const struct content_task *task, int64_t wait_ms);
 
 /* Queues the block to be read from Kubo's files with low priority. It causes no request to Kubo. */
@@ -53,5 +58,5 @@ void blocks_send_requests(struct content *content);
 
 /* Sets @e to a message that Kubo has lost a block, and returns -EIO. Call it if Kubo returns zero
  * bytes, as it can after a power failure. Such an answer is always wrong, because a block that
- * really is empty is never requested. It needs no lock. */
+ * really is empty is never requested. The function needs no lock. */
 int block_explain_loss(struct err *e);

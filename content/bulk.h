@@ -1,7 +1,9 @@
 /*
- * Fetches all blocks of a folder with one request to Kubo, which reads many small files three times
- * as fast. The blocks arrive in the order of the folder, and each task resumes as soon as it has
- * its block. This is not used while the files of a running Kubo can be read directly.
+ * A "bulk request" fetches all blocks of a folder with one request to Kubo. For many small files,
+ * that is three times as fast as one request per block. The blocks arrive in the order of the
+ * folder, and each waiting task (task.h) resumes as soon as its block has arrived.
+ *
+ * No bulk request is made while pinfs can read blocks directly from the files of a running Kubo.
  *
  * Threads: any thread that holds content.lock.
  */
@@ -12,13 +14,17 @@
 
 struct node;
 
-/* Returns at which lookup in a listed folder the bulk request is to start (1 means the first), for
- * the countdown node.bulk_after. A large folder waits longer, because a program may want only a few
- * of its files. Returns 0 if the folder has too few files, or if their total or average size is too
- * large. */
+/*
+ * Decides when the bulk request is due for a folder that a program has just listed. The caller
+ * stores the result in the countdown node.bulk_after:
+ *
+ *   - N > 0: at the Nth lookup in the folder. N grows with the number of files, because a program
+ *     may want only a few files of a large folder.
+ *   - 0: never. The folder has too few files, or their total or average size is too large.
+ */
 uint32_t bulk_after(const struct folder_listing *listing);
 
-/* Starts the bulk request for @folder if it is due. While that request runs, the task waits for it
- * instead of requesting single blocks. Call it before the task reads an entry of @folder. Does
- * nothing if @folder is NULL. */
+/* Starts the bulk request for @folder if the countdown folder->bulk_after has reached 1. While the
+ * bulk request runs, the task waits instead of requesting single blocks. Call this function before
+ * the task reads an entry of @folder. Does nothing if @folder is NULL. */
 void bulk_request(struct content_task *task, struct node *folder);

@@ -1,7 +1,10 @@
 /*
  * Access to files/ for a front end other than the kernel, such as the web page. A client does the
- * kernel's part: it resolves paths, checks permissions, and holds references to nodes. Each step is
- * a task (task.h), so the rules and limits of the mount apply.
+ * kernel's part: it resolves paths, checks permissions, and holds references to nodes (the files
+ * and folders in memory). Each step is a task (task.h), so the rules and limits of the mount apply.
+ *
+ * Local changes are kept in the "overlay" until they are stored as a new pin, called a "version".
+ * An "earlier version" is a version that has been replaced or removed.
  *
  * Unless its comment says otherwise, a function returns 0, or -errno with a message for the user in
  * client.error. The codes are those of operations.h, except that a hanging Kubo is -ECONNABORTED.
@@ -22,8 +25,9 @@
 struct client {
 	struct content *content;
 	struct change_caller caller; /* the user, for the audit log */
-	/* The user is treated as neither root nor the user who runs pinfs. In new files, the
-	 * owner's permission bits are then copied to the group bits (content_guest_mode). */
+	/* The user is a guest: neither root nor the user who runs pinfs. In the files that a guest
+	 * creates, the owner's permission bits are copied to the group bits
+	 * (content_guest_mode). */
 	bool is_guest;
 	/* Returns whether @mode gives the user all permissions in @wanted (R_OK, W_OK, X_OK). The
 	 * pointer is NULL if modes do not restrict this user. */
@@ -126,8 +130,8 @@ int client_list_versions(struct client *client, const char *name, size_t max, st
 /* ---- client_walk.c: walking a tree ---- */
 
 /* A depth-first walk. The caller sets the first two fields, and zeroes the others. Each
- * client_walk_next drops the node references that the client has gained since the previous step. So
- * entries that the caller has looked up meanwhile become invalid too. */
+ * client_walk_next drops the node references that the client has gained since the previous step. An
+ * entry that the caller looks up between two steps is therefore valid only until the next step. */
 struct client_walk {
 	bool only_overlay; /* Visit only the entries that have changes in the overlay. */
 	enum client_wait wait;
@@ -155,8 +159,9 @@ int client_walk_next(struct client *client, struct client_walk *walk);
 /* Frees the walk and drops its references, whether it is complete or not. */
 void client_walk_end(struct client *client, struct client_walk *walk);
 
-/* Checks that the user may read everything below @entry, or remove it if @removes is set. Returns
- * 0, -EACCES if not, or another -errno. */
+/* Checks the user's permission to read everything below @entry. If @removes is set, checks the
+ * permission to remove everything instead. Returns 0, -EACCES if a permission is missing, or
+ * another -errno. */
 int client_check_tree(struct client *client, const struct client_entry *entry, bool removes);
 
 /* ---- client_edit.c: changes, which are durable only after client_sync ---- */
@@ -189,9 +194,9 @@ int client_sync(struct client *client);
  * that takes longer than @wait_ms. */
 int client_store(struct client *client, const char *name, int64_t wait_ms);
 
-/* An upload of one file. It is written under a temporary name and then renamed, so that it appears
- * complete or not at all. The caller sets the first three fields, zeroes the others, and keeps
- * @folder and @name valid until client_upload_end. */
+/* An upload of one file. The file is written under a temporary name and then renamed, so that it
+ * appears complete or not at all. The caller sets the first three fields, zeroes the others, and
+ * keeps @folder and @name valid until client_upload_end. */
 struct client_upload {
 	const struct client_entry *folder;
 	const char *name;
@@ -219,23 +224,29 @@ void client_upload_end(struct client *client, struct client_upload *upload);
 
 /* ---- client_history.c: changes that can be undone ---- */
 
-/* A function with the parameter @ret_undo removes or replaces files. So that an earlier version
- * keeps these files, it first stores the pending changes of their top-level name. It then makes its
- * change and syncs it to disk. To @ret_undo, it appends the NUL-terminated paths with which
- * client_restore can bring those files back. If no version can be stored, as while Kubo is down,
- * the change is still made, but no path is appended. */
+/*
+ * A function with the parameter @ret_undo removes or replaces files, in these steps:
+ *
+ *   1. It stores the pending changes of the top-level name, so that a version contains the files.
+ *   2. It removes or replaces the files, and syncs this change to disk.
+ *   3. It appends NUL-terminated paths to @ret_undo. Passing these paths to client_restore brings
+ *      the old files back.
+ *
+ * If step 1 fails, as while Kubo is down, step 2 is still done, but no path is appended.
+ */
 
 /* Removes the @names, each NUL-terminated, from the folder @path. Missing names are skipped. */
 int client_delete(struct client *client, const char *path, const struct buf *names,
 		  struct buf *ret_undo);
 
-/* Restores @source, a path of the form NAME~versions/TIME/REST, to NAME/REST, and replaces what is
- * there. Appends the restored path to @ret_path. */
+/* Restores a file or folder from an earlier version. @source has the form NAME~versions/TIME/PATH.
+ * It is copied to NAME/PATH, and replaces any entry there. Appends NAME/PATH to @ret_path. */
 int client_restore(struct client *client, const char *source, struct buf *ret_path,
 		   struct buf *ret_undo);
 
-/* Resolves a merge conflict. If @keeps_copy is set, the conflict copy at the path @copy replaces
- * the original file. Otherwise the copy is removed. */
+/* Resolves a merge conflict. After two peers have changed the same file, one result keeps the
+ * original name, and the second result is the "conflict copy" at the path @copy. If @keeps_copy is
+ * set, the copy replaces the original file. Otherwise the copy is removed. */
 int client_resolve(struct client *client, const char *copy, bool keeps_copy, struct buf *ret_undo);
 
 /* Parses the path @copy of a conflict copy. Appends the NUL-terminated path of the original file to

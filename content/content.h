@@ -1,11 +1,13 @@
 /*
- * The folder files/: the content of all named pins as a writable tree. Each top-level name is a
- * pin, and the files below it are read from Kubo on demand. Local changes are kept in an overlay on
- * that content (overlay/overlay.h) until they are stored as a new pin, which is called a version.
+ * The folder files/: the content of all named pins as a writable tree. Each name directly in files/
+ * (a "top-level name") is a pin, whose files are read from Kubo on demand. Local changes are kept
+ * in an overlay on the pinned content (overlay/overlay.h) until they are stored as a new pin,
+ * called a "version". The replaced pin becomes an "earlier version", which expires later.
  *
- * A change is "safe" when one peer to which its version is allocated has all content. That can be
- * this peer, so there may be only one copy (see content_cluster.is_safe). Until then, the change is
- * "unstored", even if its version is already in the pinset.
+ * A version and its changes are "safe" when one of the peers to which the pin is allocated stores
+ * all blocks of the version. That peer can be the local one, so there may be only one copy (see
+ * content_cluster.is_safe). A change that is not safe yet is "unstored", even if its version is
+ * already in the pinset.
  *
  * A write takes this path:
  *
@@ -45,44 +47,51 @@ struct content_cluster {
 	/* Pins a new version, with the options of the pin that it is based on. Returns 0 when the
 	 * pinset has the version, or -errno. */
 	int (*pin)(void *arg, const struct version_pin *version, struct err *e);
-	/* Pins the @results of merging the concurrent versions @heads: the merged version, and any
-	 * conflict copies that are pins of their own. Returns 0, -ECANCELED if the merge is no
-	 * longer needed, or another -errno. */
+	/* Pins the @results of a merge of the concurrent versions @heads. The results are the
+	 * merged version, and any conflict copies (the losing sides of conflicts) that need
+	 * separate pins. Returns 0, -ECANCELED if the merge is no longer needed, or another
+	 * -errno. */
 	int (*pin_merge)(void *arg, const struct merged *results, size_t n_results,
 			 const struct lineage *heads, size_t n_heads, struct err *e);
 	/* Unpins an earlier version on behalf of @caller. Returns 0 or -errno. */
 	int (*unpin)(void *arg, const struct cid *cid, const struct change_caller *caller,
 		     struct err *e);
-	/* Checks once whether the version @cid is safe; the publishers poll it. Returns 1 if a peer
-	 * to which the pin is allocated has all its content, 0 if none has, or -errno. It also
-	 * returns 1 in two other cases: the pin was removed, so that nothing is left to store; or
-	 * the pin is for all peers, no peer that holds copies answers, and this peer keeps the
-	 * content in their place. */
+	/*
+	 * Checks once whether the version @cid is safe; the publishers poll this callback. Returns
+	 * 1 in the following cases, and otherwise 0 or -errno:
+	 *
+	 *   - A peer to which the pin is allocated stores all blocks of the pin.
+	 *   - The pin was removed, so nothing is left to store.
+	 *   - The pin is meant for all peers, but none of the peers that store copies answers. This
+	 *     peer, which normally stores no copies, keeps the content instead.
+	 */
 	int (*is_safe)(void *arg, const struct cid *cid, struct err *e);
 
 	/* ---- callbacks that return at once ---- */
 
 	/* Prevents the expiry of versions that were replaced since @since (Unix seconds), because
-	 * unstored changes may refer to their blocks. INT64_MAX means that all changes are safe. */
+	 * unstored changes may refer to their blocks. The value INT64_MAX ends this protection,
+	 * once all changes are safe. */
 	void (*keep)(void *arg, int64_t since);
 	/* Registers a hold: a temporary pin of @cid in the local Kubo, which lasts until @release
 	 * or the next start of the peer. */
 	void (*hold)(void *arg, const struct cid *cid);
 	/* Releases one hold of @cid. */
 	void (*release)(void *arg, const struct cid *cid);
-	/* Charges the removal of the pin @cid to the mass-removal limit. Returns 1 if it was
-	 * counted, 0 if it does not count, or -EPERM if the limit forbids it. */
+	/* Charges the removal of the pin @cid to the mass-removal limit, which guards against
+	 * removing too many pins. Returns 1 if the removal was charged, 0 if the pin is exempt, or
+	 * -EPERM if the limit forbids the removal. */
 	int (*count_removal)(void *arg, const struct cid *cid, struct err *e);
-	/* Returns -EPERM if the mass-removal limit forbids removing @cid. It counts nothing. */
+	/* Returns -EPERM if the mass-removal limit forbids removing @cid. Charges nothing. */
 	int (*check_removal)(void *arg, const struct cid *cid, struct err *e);
-	/* Takes back one removal that @count_removal has counted. */
+	/* Undoes one call of @count_removal that returned 1. */
 	void (*uncount_removal)(void *arg);
 	/* Returns 0 if Kubo has disk space for @bytes more, -EAGAIN if it must collect garbage
 	 * first, or -ENOSPC. */
 	int (*request_room)(void *arg, uint64_t bytes, struct err *e);
-	/* Returns how many bytes the redo log must leave free on its disk, beyond its own reserve
-	 * (redo_has_room). It is 0 unless that disk also has a Kubo repository that pinfs
-	 * created. */
+	/* Returns how many bytes the redo log must leave free on its disk, in addition to the log's
+	 * own reserve (redo_has_room). Returns 0 unless the log shares the disk with a Kubo
+	 * repository that pinfs created. */
 	uint64_t (*disk_floor)(void *arg);
 	/* Returns -ENOSPC if pinning @cid has failed on this peer for lack of space, or else 0. */
 	int (*check_room_of)(void *arg, const struct cid *cid, struct err *e);
@@ -90,10 +99,12 @@ struct content_cluster {
 	bool (*is_up)(void *arg, const struct peerid *member);
 	/* Returns whether new versions are to get stamps, the metadata that merging needs. */
 	bool (*wants_stamps)(void *arg);
-	/* Returns whether storing versions is suspended, as during a join. It may be NULL. */
+	/* Returns whether storing versions is suspended, as while this peer joins a cluster. The
+	 * callback may be NULL. */
 	bool (*is_paused)(void *arg);
-	/* Returns whether the folder that has the version vector @lineage (types/lineage.h) still
-	 * exists, even under another name. Earlier versions do not count. */
+	/* Returns whether a folder still exists, even under another name. @lineage is the version
+	 * vector (types/lineage.h) of one version of the folder. Returns false if only earlier
+	 * versions of the folder are left. */
 	bool (*has_relative)(void *arg, const struct lineage *lineage);
 	/* Takes the next merge job: an array of the concurrent versions of one folder, with this
 	 * peer's version first. The caller frees the array and calls @end_merge. Returns false if
@@ -125,8 +136,8 @@ struct content_options {
 int content_new(const struct content_options *opt, struct content **ret, struct err *e);
 
 /* Requests that all changes are stored now, for a shutdown that began at @began_ms (clock_mono_ms).
- * Does not wait: call it repeatedly. Returns true when each name is safe or has failed to be
- * stored. */
+ * Does not wait: call it repeatedly. Returns true once no top-level name is pending: for each name,
+ * either the changes are safe, or an attempt to store them has failed since @began_ms. */
 bool content_flush(struct content *content, int64_t began_ms);
 
 /* Begins the shutdown: from now on, tasks fail with -ESHUTDOWN instead of waiting. The kernel's
@@ -139,8 +150,9 @@ void content_free(struct content *content);
 
 /* ---- tasks and events ---- */
 
-/* Submits a task. The calling thread runs it directly if the lock is free and the task's flags
- * allow that; otherwise the content thread does. So the task may have ended when this returns. */
+/* Submits a task, which may end before this function returns. If content.lock is free and the
+ * task's flags allow it, the calling thread runs the task at once. Otherwise the content thread
+ * runs the task. */
 void content_post(struct content *content, struct content_task *task);
 
 /* Reports that the pinset has changed, so that outdated names expire from the kernel's cache. Does
@@ -159,9 +171,9 @@ bool content_is_used(struct content *content);
  * ms, appends a line that says so. Returns 0 or -errno. */
 int content_progress(struct content *content, struct buf *out);
 
-/* Returns whether the top-level @name exists in the overlay, so that the pinset may not have it
- * yet. Also returns true if the lock stays busy for 100 ms, or the redo log has not been replayed
- * yet. */
+/* Returns whether the top-level @name exists in the overlay. Such a name may still be missing from
+ * the pinset. Also returns true if the answer is unknown: content.lock stays busy for 100 ms, or
+ * the redo log has not been replayed yet. */
 bool content_has_unstored(struct content *content, const char *name);
 
 /* Appends the lines of health/problems about files/ to @out, such as names that could not be stored
@@ -171,8 +183,9 @@ int content_problems(struct content *content, struct buf *out);
 
 /* ---- joining a cluster: call these while content_cluster.is_paused returns true ---- */
 
-/* Receives a top-level name with unstored changes, the pin that they are based on, and the file
- * mode of the name, which is 0 if it was removed. Returns 0, or -errno to end the iteration. */
+/* Receives a top-level @name with unstored changes. @base is the pin that the changes are based on.
+ * @mode is the file mode of @name, or 0 if @name was removed. Returns 0, or -errno to end the
+ * iteration. */
 typedef int (*content_unstored_each)(void *arg, const char *name, const struct cid *base,
 				     mode_t mode);
 

@@ -3,9 +3,14 @@
  * log as one batch with a sequence number, and survives a power failure once the log is synced. The
  * log thread (log_thread.h) performs the syncs, and one sync serves all waiters.
  *
- * There is no periodic sync. The log is synced for fsync(2), when a segment (a part of the log) is
- * full, before and after a version is pinned, after a failure to store one, before changes or files
- * of the log are dropped, and at shutdown.
+ * There is no periodic sync. The log is synced:
+ *
+ *   - for fsync(2);
+ *   - when a segment (a part of the log) is full;
+ *   - before and after changes are pinned as a new version;
+ *   - after an attempt to store a version has failed;
+ *   - before changes are dropped from the overlay, or files of the log are deleted;
+ *   - at shutdown.
  *
  * Threads: any thread that holds content.lock.
  */
@@ -38,8 +43,8 @@ struct durable {
 	uint32_t last_segment; /* the newest log segment that durable_note_batches has seen */
 	bool rests;            /* The log thread is idle, and must be woken after the next batch. */
 	unsigned waits;        /* number of threads that are blocked on the disk */
-	/* The task that adds files which have long been half-written to versions
-	 * (overlay_expose_drafts). */
+	/* The task that runs overlay_expose_drafts. That function lets versions include the files
+	 * that programs have been writing for a long time. */
 	struct content_task exposure;
 	bool exposes; /* The task @exposure is posted, and has not ended. */
 };
@@ -50,8 +55,8 @@ void durable_init(struct content *content);
 /* Requests a sync of all changes so far, without waiting for it. */
 void durable_sync_soon(struct content *content);
 
-/* Makes the task wait until all changes are on disk that existed when the task first called this
- * function. Returns 0, CONTENT_WAIT, -ESHUTDOWN, or the error of the disk. */
+/* Makes the task wait for a sync. The sync covers all changes that were made before the task's
+ * first call of this function. Returns 0, CONTENT_WAIT, -ESHUTDOWN, or the error of the disk. */
 int durable_sync_task(struct content_task *task);
 
 /* Blocks the calling thread until all changes so far are on disk, and releases the lock meanwhile.

@@ -1,10 +1,12 @@
 /*
- * Removes earlier versions, for `rm -r` in a folder NAME~versions.
+ * Implements `rm -r` in the folder NAME~versions. That folder shows the "earlier versions" of
+ * files/NAME: the pins that were replaced or removed, and have not expired yet.
  *
  * A version cannot be changed, so it is removed as a whole or not at all. `rm -r` would first
- * remove each file in it, which needs all blocks. To avoid that, the version looks like an empty
- * folder to rm, and the rmdir that follows unpins it. That is safe, because rm lists a folder only
- * to remove all of it. Other programs might mean to remove a single file, and are refused.
+ * remove each file of the version, and listing these files needs all blocks. So pinfs shows the
+ * version to rm as an empty folder, and unpins the version when rm calls rmdir. Hiding the files is
+ * safe, because rm lists a folder only to remove the whole folder. Other programs might mean to
+ * remove a single file, and are refused.
  *
  * Threads: call the functions from a task.
  */
@@ -14,9 +16,9 @@
 
 struct node;
 
-/* Returns whether @name is an existing folder NAME~versions. Such a folder stays for 10 seconds
- * after its last version was removed, so that rm can finish. A pin with the same name takes
- * precedence, which the caller checks. */
+/* Returns whether @name is an existing folder NAME~versions. Such a folder continues to exist for
+ * 10 seconds after its last version was removed, so that rm can finish. The caller must check for a
+ * pin that is itself called @name, because such a pin hides the folder. */
 bool earlier_is_folder(struct content *content, const char *name);
 
 /* Returns whether the node @folder is a folder NAME~versions and the calling program is rm. */
@@ -25,13 +27,19 @@ bool earlier_is_removed(struct content_task *task, uint64_t folder);
 /* Sets task->error to a message that earlier versions are read-only, and returns -EROFS. */
 int earlier_refuse(struct content_task *task);
 
-/* Delays the lookup of @folder ("NAME~versions") if NAME was just removed, until the removed
- * content is an earlier version. Returns 0, CONTENT_WAIT or -errno. */
+/* Delays the lookup of @folder ("NAME~versions") if NAME was just removed. The task waits until the
+ * cluster has stored the removal, so that @folder shows the removed content. Returns 0,
+ * CONTENT_WAIT or -errno. */
 int earlier_await_removal(struct content_task *task, const char *folder);
 
-/* Unpins the earlier version task->name in @folder. Returns 0; CONTENT_WAIT; -EROFS for an rmdir by
- * a program other than rm; -EBUSY if local changes may refer to blocks of the version, and storing
- * them first has failed; or another -errno. */
+/*
+ * Unpins the earlier version task->name in @folder. First waits until the cluster has stored all
+ * local changes that may refer to blocks of that version. Returns 0, CONTENT_WAIT, or -errno, such
+ * as:
+ *
+ *   -EROFS  @is_rmdir is set, and the calling program is not rm.
+ *   -EBUSY  Storing the local changes has failed.
+ */
 int earlier_remove(struct content_task *task, struct node *folder, bool is_rmdir);
 
 /* Removes the node of a folder NAME~versions. Returns 0, or -ENOTEMPTY if it still has versions. */

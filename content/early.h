@@ -1,11 +1,13 @@
 /*
- * Uploads the finished leaves (data blocks) of large files to Kubo while programs still write, so
- * that little is left to send when the version is stored. Sender threads upload the leaves in
- * batches. Each batch has a hold, which is a temporary pin in Kubo. A version that contains such a
- * leaf reuses its CID and shares its hold.
+ * Uploads the finished leaves (data blocks) of large files to Kubo while programs still write.
+ * Little is then left to send when the files are stored as a new pin (a version).
  *
- * This is only an optimization: the redo log does not record it, and a version builds every leaf
- * that is not found here.
+ * Sender threads upload the leaves in batches. Each batch is protected by a "hold", which is a
+ * temporary pin in Kubo. A version that contains an uploaded leaf reuses the CID of the leaf, and
+ * shares the hold of the batch.
+ *
+ * This is only an optimization: the redo log does not record the uploads. A leaf that was not
+ * uploaded early is built with the rest of the version.
  *
  * Threads: any thread that holds content.lock.
  */
@@ -41,10 +43,16 @@ void early_deinit(struct content *content);
 /* Queues the leaves that a program has completed by appending @n bytes to @file. */
 void early_note_append(struct content *content, const struct node *file, size_t n);
 
-/* Lets a version that is being built reuse an uploaded leaf; each leaf can be claimed once. Returns
- * false if the caller has to build the leaf itself. Otherwise returns true with the leaf's CID and
- * block size, and adds the struct hold of its batch to the array @holds, unless it is there
- * already. The caller must release those holds. If the leaf is still being uploaded and *@may_wait
- * is set, the function waits without the lock; a timeout clears *@may_wait. */
+/*
+ * Claims the uploaded @leaf for a version that is being built. Each leaf can be claimed once.
+ * Returns false if the caller has to build the leaf itself.
+ *
+ * On success, sets @ret to the leaf's CID and *@ret_bytes to its block size. Also adds the struct
+ * hold of the leaf's batch to the array @holds, without creating a duplicate. The caller must
+ * release the holds in that array.
+ *
+ * If the leaf is still being uploaded and *@may_wait is set, the function releases the lock and
+ * waits. A timeout clears *@may_wait.
+ */
 bool early_take(struct content *content, const struct leaf *leaf, bool *may_wait, struct buf *holds,
 		struct cid *ret, size_t *ret_bytes);

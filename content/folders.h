@@ -12,14 +12,16 @@
 struct node;
 struct place;
 
-/* Looks up @name in the IPFS folder @cid, ignoring the overlay, and gets the entry's CID and the
- * total size of its blocks. @folder is the node of that folder, for read-ahead, or NULL. Returns 0,
- * CONTENT_WAIT, -ENOENT or another -errno. */
+/* Looks up @name in the IPFS folder @cid, and ignores local changes (the overlay). Sets @ret_cid to
+ * the entry's CID, and *@ret_size to the total size of the entry's blocks. @folder is the node of
+ * the IPFS folder; it serves for read-ahead, and may be NULL. Returns 0, CONTENT_WAIT, -ENOENT or
+ * another -errno. */
 int folder_find(struct content_task *task, const struct cid *cid, struct node *folder,
 		const char *name, struct cid *ret_cid, uint64_t *ret_size);
 
 /* Loads the entries of the folder at @place into @listing, with the changes of the overlay applied.
- * @name is the name of the folder, and is needed only for NAME~versions. Returns 0, -errno, or
- * CONTENT_WAIT; the next call then continues, or starts over if the folder's CID has changed. */
+ * @name is the name of the folder, and is needed only for a folder NAME~versions (names.h). Returns
+ * 0, -errno, or CONTENT_WAIT. After CONTENT_WAIT, the next call continues to fill @listing, or
+ * starts over if the folder's CID has changed. */
 int folder_list(struct content_task *task, struct folder_listing *listing,
 		const struct place *place, const char *name);

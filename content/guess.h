@@ -1,7 +1,7 @@
 /*
- * Keeps `ls` and `rm -r` responsive when content is unavailable. If the first block of an entry,
- * which has its type and size, does not arrive soon (a miss), the program gets a guess: provisional
- * attributes, marked by attr.provisional.
+ * Keeps `ls` and `rm -r` responsive when content is unavailable. The type and size of a file or
+ * folder are in its first block. A "miss" means that this block does not arrive soon. After a miss,
+ * the program is shown a "guess": provisional attributes, marked by attr.provisional.
  *
  * Invariant: a guess never makes a program such as cp report success for an incomplete copy. A
  * guessed folder cannot be listed without its block. A guessed file cannot be opened without its
@@ -15,8 +15,8 @@
 #include "content/operations.h"
 #include "content/overlay/overlay.h"
 
-/* Misses are counted by kind, so that missing content of one kind does not use up the budget for
- * another kind. */
+/* Misses are counted by kind, so that many misses of one kind do not shorten the search for content
+ * of another kind. */
 enum miss_kind {
 	MISS_PINNED,   /* a pin that the local Kubo should have */
 	MISS_UNPINNED, /* a pin that Kubo has yet to fetch, or that only other peers store */
@@ -27,8 +27,8 @@ enum miss_kind {
 /* The number of calling threads whose misses are tracked at the same time. */
 #define MISS_BUDGETS 16
 
-/* The recent misses of one calling thread. The more misses it has, the less time and the fewer
- * requests are spent on its next missing block. Other threads are not affected. */
+/* The recent misses of one calling thread. As the misses add up, pinfs spends less time and fewer
+ * requests on the thread's next missing block. Other threads are not affected. */
 struct miss_budget {
 	pid_t thread;
 	int64_t until_ms; /* monotonic time at which this record expires */
@@ -37,15 +37,19 @@ struct miss_budget {
 	bool has_short_timeout; /* All lookups of the thread wait only CONTENT_MOMENT_MS. */
 };
 
-/* Gets the attributes of the pin at @place, or guesses them if its first block is overdue. @reach
- * limits the search for that block. If the calling thread has recent misses, its struct miss_budget
- * sets the limit instead. Returns 0, CONTENT_WAIT or -errno. */
+/* Gets the attributes of the pin at @place, or guesses them after a miss. @reach limits the search
+ * for the pin's first block. If the calling thread has recent misses, its struct miss_budget sets
+ * the limit instead. Returns 0, CONTENT_WAIT or -errno. */
 int guess_pin_attr(struct content_task *task, const struct place *place, enum block_reach reach,
 		   struct attr *ret);
 
-/* Gets the attributes of an entry inside a pinned folder. Guesses them for a raw block that Kubo
- * does not have locally, and for any missing block if the caller is `rm -r`. Returns 0,
- * CONTENT_WAIT or -errno. */
+/*
+ * Gets the attributes of an entry inside a pinned folder. Returns 0, CONTENT_WAIT or -errno. The
+ * attributes are guessed in two cases:
+ *
+ *   - The entry is a raw block (plain file bytes) that the local Kubo lacks.
+ *   - The entry's first block is missing, and the calling program is `rm -r`.
+ */
 int guess_entry_attr(struct content_task *task, const struct place *place, struct attr *ret);
 
 /* Makes the task wait only CONTENT_MOMENT_MS for blocks (the short timeout) if a recent lookup of
@@ -56,21 +60,26 @@ void guess_begin_lookup(struct content_task *task);
  * timeout. */
 void guess_note_timeout(struct content_task *task);
 
-/* Returns whether to ignore the entries that @folder has in IPFS. That is done if its blocks are
- * unavailable and the caller is `rm -r`, which can then still remove the folder. Remembers that
- * decision in the node. @result is the result of reading the folder, or 0 before the attempt.
- * Returns false if @folder is NULL. */
+/* Returns whether to skip @folder, which means to ignore its entries in IPFS. A folder is skipped
+ * if its blocks are unavailable and the calling program is `rm -r`, so that rm can still remove the
+ * folder. The decision is recorded in folder->remover. @result is the result of reading the folder,
+ * or 0 if no read was tried yet. Returns false if @folder is NULL. */
 bool guess_skips_folder(struct content_task *task, struct node *folder, int result);
 
-/* Returns the task's target if it is a folder that guess_skips_folder has skipped for the calling
- * thread, and otherwise NULL. */
+/* Returns the node on which the task operates, if guess_skips_folder has skipped that node for the
+ * calling thread. Otherwise returns NULL. */
 const struct node *guess_skipped_folder(struct content_task *task);
 
 /* Marks @shown as provisional, with short cache timeouts, if the attributes of the node @number are
  * a guess. Records the guessed size for guess_check_open. */
 void guess_show(struct content_task *task, uint64_t number, struct content_node *shown);
 
-/* Fetches the real size of a file before it is opened, unless the open @empties the file. Returns
- * 0; CONTENT_WAIT; -EIO if a size that was too small has been shown; -ESTALE if the kernel must
- * look up the file again to correct its size; or the error of the fetch. */
+/*
+ * Fetches the real size of the file @node before an open, and compares it with the guessed size. If
+ * the open truncates the file (@empties), nothing is fetched. Returns 0, CONTENT_WAIT, the error of
+ * the fetch, or:
+ *
+ *   -EIO     A program was shown a guessed size that was too small.
+ *   -ESTALE  The kernel still caches a wrong size, and must look up the file again.
+ */
 int guess_check_open(struct content_task *task, struct node *node, bool empties);

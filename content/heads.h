@@ -12,17 +12,17 @@
 
 struct content;
 
-/* Reads the lineage of the version @cid, even if it has left the pinset. Leaves @ret empty if
- * @shown is an alias that ends with the last characters of @cid, as in "NAME~k3q7xyza" (names.h).
- * Returns 0 or -errno. */
+/* Reads the lineage of the version @cid, even if that version has left the pinset. Leaves @ret
+ * empty if @shown ends with "~" and the last characters of @cid, as in "NAME~k3q7xyza". Such a
+ * suffix tells pins of the same name apart (names.h). Returns 0 or -errno. */
 int heads_read_lineage(struct content *content, const char *shown, const struct cid *cid,
 		       struct lineage *ret);
 
-/* Reads the lineage of the last version of a folder that was removed. Leaves @ret empty if there is
- * none, or if the folder still exists under any name. Returns 0 or -errno. */
+/* Reads the lineage of the last version of the removed folder @shown. Leaves @ret empty if the
+ * pinset has no such version, or if the folder still exists under any name. Returns 0 or -errno. */
 int heads_find_removed(struct content *content, const char *shown, struct lineage *ret);
 
-/* Searches for a version of the same name that includes all edits of @version, such as the result
- * of a merge. Earlier (replaced) versions do not count. Returns 1 with its CID in @ret, 0 if there
- * is none, or -errno. */
+/* Searches for a successor of @version: a version with the same name that includes all edits of
+ * @version, such as the result of a merge. Earlier (replaced) versions are ignored. Returns 1 with
+ * the successor's CID in @ret, 0 if there is no successor, or -errno. */
 int heads_find_successor(struct content *content, const struct lineage *version, struct cid *ret);

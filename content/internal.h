@@ -24,8 +24,9 @@ _Static_assert(CONTENT_WAIT == OVERLAY_WAIT && CONTENT_ROOT == OVERLAY_ROOT &&
 		   CONTENT_NODE_BITS == OVERLAY_NUMBER_BITS,
 	       "tasks pass on what the overlay returns");
 
-/* The name of an unlisted folder of the root in which any CID can be looked up. Only clients
- * (client.h) can reach it, because the kernel never sends a name with a slash. */
+/* The name of a hidden folder in files/. Looking up any CID as a name in this folder gives the
+ * content of that CID. Only clients (client.h) can reach the folder, because the kernel never sends
+ * a name with a slash. */
 #define CONTENT_BY_CID "/ipfs"
 
 struct content {
@@ -41,8 +42,8 @@ struct content {
 	uv_loop_t loop;
 	uv_thread_t thread;
 	struct mbox mbox;
-	/* The messages that tell the content thread to replay the redo log, to do the work of
-	 * content_wake, and to shut down. */
+	/* Messages to the content thread: @load replays the redo log, @wake is posted by
+	 * content_wake, and @end shuts the thread down. */
 	struct mbox_msg load, wake, end;
 	struct kubo *kubo; /* the client that fetches blocks; NULL if offline */
 	uv_timer_t timer;  /* reruns waiting tasks, and empties an idle block cache */

@@ -3,9 +3,12 @@
  * requests for them. Such a cached name is a lease. Folders get no leases, and are looked up each
  * second.
  *
- * The kernel sees the changes that are made through the mount. For all others, the lease thread
- * sends it an expiry notice: for one name if a client (client.h) has changed it, and for all leases
- * below a top-level name if the pinset gives that name other content.
+ * The kernel sees the changes that are made through the mount. For any other change, the lease
+ * thread sends "expiry notices", each of which makes the kernel look up one name again:
+ *
+ *   - If a client (client.h) has changed a name, the lease of that name expires.
+ *   - If the pinset gives new content to a top-level name, all leases below that name expire. These
+ *     leases form a "group".
  *
  * Invariant: a node with a lease is in the group of its top-level name, or is queued to expire.
  *
@@ -29,16 +32,17 @@ struct leases {
 	struct list groups; /* all lease groups, the most recently used one first */
 	size_t n_groups, n_leases;
 	struct buf due; /* numbers of the nodes to expire now */
-	/* The numbers of the nodes to expire once no task waits in their folder. The kernel locks
-	 * the folder for such a task, so a notice would block. */
+	/* The numbers of the nodes whose expiry is postponed while a task waits in their parent
+	 * folder. The kernel locks the folder during that task, so a notice would block. */
 	struct buf deferred;
-	/* The numbers of the nodes to expire a second time at @again_ms, because the first notice
-	 * may have overtaken the answer that granted the lease. */
+	/* The numbers of the nodes to expire a second time at @again_ms. The first notice may have
+	 * reached the kernel before the lookup reply that granted the lease. */
 	struct buf again;
 	int64_t again_ms;
 	struct buf bypassed; /* pending expiry notices for the names that clients have changed */
-	bool is_behind; /* A group of leases has ended, and the kernel has not been told yet. */
-	bool runs;      /* The lease thread was started. */
+	/* The leases of a group were queued in @due, and their notices are not all sent yet. */
+	bool is_behind;
+	bool runs; /* The lease thread was started. */
 
 	/* ---- used without the lock ---- */
 
@@ -59,15 +63,22 @@ void leases_stop(struct content *content);
 void leases_deinit(struct leases *leases);
 
 /* Returns the group for leases in @folder, or NULL if no lease can be granted there at the moment.
- * A lookup calls it before it reads the pinset, and passes the result to leases_grant. */
+ * A lookup calls this function before reading the pinset, and passes the result to leases_grant. */
 struct lease_group *leases_prepare(struct content_task *task, const struct node *folder);
 
-/* Grants or renews the lease of @node. No new lease is granted if @group is NULL, for a folder, for
- * guessed attributes, or at the limit of leases. */
+/*
+ * Renews the lease of @node, or grants a new lease in @group. No new lease is granted if:
+ *
+ *   - @group is NULL;
+ *   - @node is a folder;
+ *   - the attributes of @node are a guess (guess.h); or
+ *   - the number of leases has reached its limit.
+ */
 void leases_grant(struct content *content, struct lease_group *group, struct node *node);
 
-/* Delays the lookup of a top-level name by up to half a second while expiry notices are pending, so
- * that a program which sees a new version also sees its files. Returns 0 or CONTENT_WAIT. */
+/* Delays the lookup of a top-level name by up to half a second while expiry notices are pending. A
+ * program that sees a new version of that name then also sees the new files below it. Returns 0 or
+ * CONTENT_WAIT. */
 int leases_await_expiry(struct content_task *task);
 
 /* Records that this peer is about to pin @version, made from @base, under the top-level @name. The
@@ -75,8 +86,9 @@ int leases_await_expiry(struct content_task *task);
 void leases_note_version(struct content *content, const char *name, const struct cid *base,
 			 const struct cid *version);
 
-/* Call it after @name in @folder was renamed to @to_name in @to_folder. If a file was moved, its
- * lease ends. If a folder was moved out of its top-level name, all leases below that name end. */
+/* Ends the leases that a rename has made invalid. Call it after @name in @folder was renamed to
+ * @to_name in @to_folder. A moved file loses its lease. If a folder has left a top-level name, all
+ * leases below that top-level name end. */
 void leases_note_move(struct content *content, uint64_t folder, const char *name,
 		      uint64_t to_folder, const char *to_name);
 

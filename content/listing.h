@@ -16,8 +16,8 @@
 
 struct folder_listing {
 	struct buf entries; /* a struct listing_entry for each entry of the folder */
-	/* A struct listing_entry for each block of the folder itself that was found so far. A large
-	 * folder is split into many blocks (shards). */
+	/* The blocks that encode the folder itself; a large folder is split into many blocks
+	 * (shards). The buffer has a struct listing_entry for each block found so far. */
 	struct buf blocks;
 	struct buf bytes;   /* storage for the CIDs and names of @entries and @blocks */
 	size_t blocks_read; /* how many of @blocks have been read */

@@ -1,8 +1,11 @@
 /*
- * The thread that maintains the overlay's redo log. It performs the syncs that durable.h requests,
- * frees the space of obsolete records, and creates or deletes the ballast file, which reserves disk
- * space (segments.h). It also lets versions include files that have been half-written for a long
- * time (overlay_expose_drafts).
+ * The thread that maintains the overlay's redo log. The thread:
+ *
+ *   - performs the syncs that durable.h requests;
+ *   - frees the space of obsolete records;
+ *   - creates or deletes the ballast file, which reserves disk space (segments.h);
+ *   - schedules overlay_expose_drafts, so that files which programs have been writing for a long
+ *     time are stored in the cluster although they are incomplete.
  *
  * Threads: any thread that holds content.lock.
  */

@@ -1,17 +1,21 @@
 /*
  * Maps the top-level names of files/ to pins.
  *
- * If several pins have the name "site", the newest one appears as "site". The others get a mark,
- * which is the end of their CID: "site~k3q7xyza". Earlier versions appear, named by the time when
- * they were stored, in the unlisted folder "site~versions".
+ * Each stored state of a name is a pin, called a "version". A version is "present" until it is
+ * replaced or removed, and "earlier" from then on.
+ *
+ * If several present pins have the name "site", the newest one appears as "site". The others appear
+ * with a "mark", which is the end of their CID: "site~k3q7xyza". Earlier versions appear in the
+ * unlisted folder "site~versions", where each is named by the time at which it was stored.
  *
  * All peers show the same names, with two exceptions:
  *
- *   - Until concurrent versions of a folder are merged, a peer gives the plain name to the
- *     version with its own last edit, and hides the versions that another one includes.
- *   - While the present version cannot be fetched, a peer falls back to the last version that it
- *     has completely. That happens if the peer that wrote it is down, or fetching a block
- *     has stalled.
+ *   - A folder has concurrent versions that are not merged yet. On each peer, the unmarked name
+ *     then shows the version that contains this peer's last edit. A version is hidden if another
+ *     version includes all its edits.
+ *   - The present version cannot be fetched, because its writer (a peer) is down or the fetch of a
+ *     block has stalled. A peer then "falls back": it shows the last version of which it stores all
+ *     blocks.
  *
  * Threads: functions that take a struct content need content.lock.
  */
@@ -25,11 +29,12 @@
 /* The pin that a name in files/ stands for. */
 struct named_pin {
 	struct cid cid;
-	int64_t time_ns;  /* the modification time to show for content that has none */
-	int64_t replaced; /* for an earlier version, the Unix time at which it became one */
-	/* Identifies a version whose blocks may be unavailable, for name_mark_stalled. It is a
-	 * non-zero hash of @cid if this is a present version that was written through files/, and
-	 * the local Kubo has not pinned it. Otherwise it is 0. */
+	int64_t time_ns; /* the modification time to show for content that has none */
+	/* For an earlier version, the Unix time at which it was replaced or removed. */
+	int64_t replaced;
+	/* Identifies a version whose blocks may be unavailable, for name_mark_stalled. The value is
+	 * 0, except for a present version that was written through files/ and is not pinned by the
+	 * local Kubo. For such a version, the value is a non-zero hash of @cid. */
 	uint64_t incomplete;
 };
 
@@ -56,9 +61,9 @@ struct names {
 
 /* ---- lookups ---- */
 
-/* Finds the pin that @name shows in the folder @versions ("NAME~versions"), or in the root if
- * @versions is NULL. In the root, this can fall back to the last complete version. Returns 0,
- * -ENOENT, or an error of the store. */
+/* Finds the pin that appears as @name in the folder @versions ("NAME~versions"). If @versions is
+ * NULL, @name is a top-level name, and the lookup can fall back to the last complete version.
+ * Returns 0, -ENOENT, or an error of the store. */
 int name_find(struct content *content, const char *versions, const char *name,
 	      struct named_pin *ret);
 
@@ -77,7 +82,8 @@ bool name_is_own_pin(struct content *content, const struct cid *cid);
 bool name_is_pinned_here(struct content *content, const struct cid *cid);
 
 /* Records that a block of a version cannot be fetched, so that name_find avoids that version for
- * five minutes. @incomplete is its named_pin.incomplete. Returns false if it was marked already. */
+ * five minutes. @incomplete is the version's named_pin.incomplete. Returns false if the version is
+ * already being avoided. */
 bool name_mark_stalled(struct content *content, uint64_t incomplete);
 
 /* ---- listings ---- */
@@ -90,7 +96,7 @@ typedef int (*name_each)(void *arg, const char *name, const struct named_pin *pi
 int names_page(struct content *content, uint64_t *at, name_each each, void *arg);
 
 /* Calls @each for the earlier versions in @folder ("NAME~versions"), newest first. Returns 0, the
- * first other result of @each, or -ENOENT if no pin has that name. */
+ * first non-zero result of @each, or -ENOENT if no pin is called NAME. */
 int name_versions(struct content *content, const char *folder, name_each each, void *arg);
 
 /* Returns whether @folder has the form "NAME~versions", and NAME has an earlier version. */
@@ -105,6 +111,7 @@ bool name_without_mark(const char *shown, const struct cid *cid, char ret[NAME_M
 /* Extracts NAME from "NAME~versions". Returns false if @folder has another form. */
 bool name_of_versions(const char *folder, char ret[NAME_MAX + 1]);
 
-/* Extracts NAME from "NAME~stored", the virtual file whose readers wait until the cluster has NAME.
- * The file "~stored" waits for all names, and gives "". Returns false if @file has another form. */
+/* Extracts NAME from "NAME~stored". A reader of that virtual file waits until the cluster has
+ * stored the changes of NAME. For the file "~stored", which stands for all names, sets @ret to "".
+ * Returns false if @file has another form. */
 bool name_of_stored(const char *file, char ret[NAME_MAX + 1]);

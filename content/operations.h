@@ -2,12 +2,17 @@
  * The file system operations on files/. tree.c implements those that read, edit.c those that change
  * the tree, and sync.c implements content_fsync.
  *
- * An operation acts on the target of its task: task->node, or the entry task->name of that folder.
- * A node is a file, folder or symbolic link that is identified by a number, and stays in memory
- * while a front end holds references to it. Its "first block" is the root of its tree of blocks,
- * and has its attributes. The folder NAME~versions has the earlier versions of the top-level name
- * NAME (names.h). Reading the virtual file NAME~stored waits until the cluster has the changes of
- * NAME (sync.h).
+ * Terms:
+ *
+ *   node           A file, folder or symbolic link, identified by a number. A node remains in
+ *                  memory while a front end holds references to it.
+ *   target         What an operation acts on: either "the task's node" task->node, or "the task's
+ *                  entry" task->name in the folder task->node.
+ *   first block    The root of a node's tree of blocks, which contains the node's attributes.
+ *   overlay        The local changes that the cluster has not stored yet.
+ *   NAME~versions  The folder that shows the earlier versions of files/NAME (names.h).
+ *   NAME~stored    A virtual file whose readers wait until the cluster has stored the changes of
+ *                  files/NAME (sync.h).
  *
  * Unless its comment says otherwise, each operation returns one of these results:
  *
@@ -49,22 +54,23 @@ struct content_open;
 /* The attributes of a node, and how long the kernel may cache them. */
 struct content_node {
 	struct stat st; /* has no owner or group; st_ino is the number of the node */
-	/* The inode number to report to the calling program. It differs from st_ino only for the
-	 * thread that has just made the node with link(2), which sees the number of the source. */
+	/* The inode number to report to the calling program. It equals st_ino, with one exception.
+	 * A thread that has just created this node with link(2) is shown the number of the link's
+	 * source file. */
 	uint64_t shown_number;
 	/* The seconds for which the kernel may cache the name and the attributes. */
 	double name_timeout, attr_timeout;
 	bool provisional; /* The type or size is a guess, because the first block is missing. */
 	bool versions;    /* The node is a folder NAME~versions. */
 	bool written;     /* A program has the file open for writing. */
-	/* The last guest (a user other than root and the one who runs pinfs) who created the node
-	 * or set its mode; 0 if there is none. Owners are not stored, so the mount uses this to
-	 * show that user as the owner. It is remembered only while the node is in memory. */
+	/* The last guest who created the node or set its mode, or 0. A guest is any user other than
+	 * root and the user who runs pinfs. Owners are not stored, so the mount shows this guest as
+	 * the owner. The value is lost when the node leaves memory. */
 	uid_t guest;
 };
 
 /* Returns @mode with the owner's permission bits copied to the group bits. Owners are not stored,
- * so guests need this to keep access to the files that they create. */
+ * so guests need the group bits to keep access to the files that they create. */
 static inline mode_t content_guest_mode(mode_t mode)
 {
 	return mode | (mode & S_IRWXU) >> 3;
@@ -100,12 +106,13 @@ struct content_opened {
 	struct buf preload;
 };
 
-/* Opens the task's file with the @flags of open(2). If the caller is sync(1), or the file is
- * NAME~stored, first waits until the cluster has the changes of the top-level name. */
+/* Opens the task's file with the @flags of open(2). If the calling program is sync(1), or the file
+ * is NAME~stored, first waits until the cluster has stored the changes of the file's top-level
+ * name. */
 int content_open_file(struct content_task *task, int flags, struct content_opened *ret);
 
-/* Opens the task's folder, without reading its entries. If the caller is sync(1), first waits until
- * the cluster has the changes of the top-level name. */
+/* Opens the task's folder, without reading its entries. If the calling program is sync(1), first
+ * waits until the cluster has stored the changes of the folder's top-level name. */
 int content_open_folder(struct content_task *task, struct content_open **ret);
 
 /* Closes and frees an open file or folder. Always returns 0. */
@@ -147,7 +154,8 @@ int content_create(struct content_task *task, mode_t mode, int flags, struct con
 		   struct content_open **ret_open);
 
 /* Writes all @size bytes at @offset: overlay_write appends them to the redo log, without a sync. If
- * the disk or the memory is full, waits as long as storing a version can make room. */
+ * the disk or the memory is full, the task waits as long as room can be freed by storing changes in
+ * the cluster. */
 int content_write(struct content_task *task, struct content_open *open, uint64_t offset,
 		  const void *data, size_t size);
 
@@ -176,7 +184,8 @@ int content_remove(struct content_task *task, enum content_removal kind);
 int content_rename(struct content_task *task, uint64_t to_folder, const char *to_name,
 		   unsigned flags);
 
-/* The attributes that content_set_attr changes. Each value counts only if its flag is set. */
+/* The attributes that content_set_attr changes. Each value is used only if its has_* flag is
+ * set. */
 struct content_new_attr {
 	bool has_size, has_mode, has_mtime;
 	uint64_t size;
@@ -192,9 +201,14 @@ int content_set_attr(struct content_task *task, const struct content_new_attr *a
 /* Tells the overlay that a program has closed one descriptor of the open file. */
 int content_flush_file(struct content_task *task, struct content_open *open);
 
-/* Waits until all changes are on the local disk. If the caller is sync(1), its open has already
- * waited for the cluster, and an error of that wait is returned here instead. A program whose name
- * is unknown, as in another container, may be sync(1). So its fsync of the root or a top-level name
- * also waits for the cluster. It may also be a database, so that wait skips names with files that
- * are open for writing. */
+/*
+ * Waits until all changes are on the local disk. Two kinds of calling programs are special:
+ *
+ *   - sync(1) has already waited for the cluster when it opened the file. If that wait failed, this
+ *     function returns the saved error instead of waiting for the disk.
+ *   - A program whose name is unknown, as in another container, may be sync(1). So an fsync of the
+ *     root or of a top-level name also waits for the cluster, unless @open is open for writing.
+ *     Because the program may instead be a database, this wait skips the top-level names in which a
+ *     file is open for writing.
+ */
 int content_fsync(struct content_task *task, struct content_open *open);

@@ -2,10 +2,14 @@
  * The publisher threads, which store the changes of files/ in the cluster.
  *
  * A publisher takes the top-level name that is due next (change_next), and calls version_attempt
- * (overlay/version.h). That function takes a snapshot of the overlay and builds its blocks. Through
- * the callbacks of this module, it uploads the blocks to Kubo (upload.h), syncs the redo log
- * (durable.h), and pins the new root (content_cluster.pin). Later calls poll whether a peer has all
- * content of that pin. Each call is an "attempt".
+ * (overlay/version.h). Each such call is an "attempt". Attempts do these steps, with the callbacks
+ * of this module:
+ *
+ *   1. Take a snapshot of the overlay (the local changes), and build its blocks.
+ *   2. Upload the blocks to Kubo (upload.h).
+ *   3. Sync the redo log (durable.h).
+ *   4. Pin the root block as the new "version" of the name (content_cluster.pin).
+ *   5. Poll, in later attempts, whether a peer stores all blocks of the version.
  *
  * Threads: the publish_* functions need content.lock. A struct publisher is used by one thread.
  */
@@ -21,7 +25,7 @@
 /* The state of a thread that stores versions, or that merges them (merger.c). */
 struct publisher {
 	struct content *content;
-	struct blocking_kubo kubo; /* reads blocks while the upload occupies its own client */
+	struct blocking_kubo kubo; /* reads blocks; @upload has a separate client */
 	struct upload upload;
 	struct err error;            /* why the current attempt has failed */
 	const struct change *change; /* the top-level name that is being stored, or NULL */

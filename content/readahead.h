@@ -24,12 +24,13 @@ struct readahead {
 	uint64_t window;    /* the largest amount by which @requested may exceed @lookups */
 };
 
-/* Remembers the entries of a folder that a program has listed. It may evict the state of another
- * folder. The root and very small folders are ignored. */
+/* Remembers the entries of a folder that a program has listed. If all READAHEADS slots are in use,
+ * the state of another folder is dropped. The root and very small folders are ignored. */
 void readahead_begin(struct content *content, uint64_t folder,
 		     const struct folder_listing *listing);
 
-/* Counts a lookup in @folder, and requests the next entries if the window has room for them. */
+/* Records a lookup in @folder, and requests the root blocks of the next entries, as far as
+ * readahead.window allows. */
 void readahead_continue(struct content *content, uint64_t folder);
 
 /* Frees the read-ahead state of all folders. */

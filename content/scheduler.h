@@ -10,5 +10,5 @@ struct content;
 struct list;
 
 /* Runs each task of the wait list @waiters once, and then evicts excess blocks from the cache. A
- * task that has to wait again returns to a wait list. Do not call it from a task. */
+ * task that has to wait again returns to a wait list. Do not call this function from a task. */
 void tasks_resume(struct content *content, struct list *waiters);

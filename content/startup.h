@@ -1,7 +1,7 @@
 /*
- * Makes files/ writable: opens the overlay's redo log, and starts the log thread and the
- * publishers. That happens at the start of a peer that has used files/ before, and otherwise at the
- * first change.
+ * Makes files/ writable: opens the overlay's redo log, and starts the log thread (log_thread.h) and
+ * the publisher threads (publish.h). If files/ was changed on this peer before, these steps run
+ * when the peer starts. Otherwise they run at the first change.
  *
  * Threads: any thread that holds content.lock.
  */

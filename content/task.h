@@ -39,7 +39,8 @@ struct task_caller {
 	/* The identity of a client (client.h) for the audit log; NULL for a kernel request. */
 	const struct change_caller *client;
 
-	/* The following facts cost system calls, so they are callbacks. Each may be NULL. */
+	/* Identifying the program costs system calls, so the following callbacks do it on demand.
+	 * Each callback may be NULL. */
 
 	/* Writes the name of the calling program to @out, which has room for @cap bytes. */
 	void (*get_program)(struct content_task *task, char *out, size_t cap);
@@ -55,16 +56,16 @@ struct task_run {
 	bool awaits_bulk;
 	/* The first and the last block that the run has found missing; NULL if there was none. */
 	struct block *first_awaited, *last_awaited;
-	/* The named_pin.incomplete of the version that the run reads: a hash of its CID if Kubo may
-	 * have only a part of it, and otherwise 0. If a block cannot be fetched, it tells which
-	 * version to avoid (name_mark_stalled). */
+	/* Identifies the pin that this run reads, if Kubo may lack some of its blocks; otherwise 0.
+	 * The value is a hash of the pin's CID (named_pin.incomplete). If a block cannot be
+	 * fetched, the value is passed to name_mark_stalled, so that lookups avoid the pin. */
 	uint64_t incomplete_version;
 };
 
 /* The state that content/ keeps from one run of a task to the next. */
 struct task_progress {
-	/* The target folder of a rename, or the source of a link; otherwise 0. Like
-	 * content_task.node, the kernel keeps this node locked while the task waits. */
+	/* The target folder of a rename, or the source of a link; otherwise 0. While the task
+	 * waits, the kernel keeps both this node and content_task.node locked. */
 	uint64_t second_node;
 	/* The task waits only CONTENT_MOMENT_MS for a block, in place of CONTENT_TIMEOUT_MS. */
 	bool has_short_timeout;
@@ -102,17 +103,18 @@ struct content_task {
 	 * is empty. */
 	uint64_t node;
 	const char *name;
-	/* The task writes to the disk, or must run after the tasks that do. */
+	/* The task writes to the disk, or must run after the writing tasks posted before it. */
 	bool changes;
 	/* The posting thread can afford to wait for the disk, so content_post may run the task
 	 * directly although @changes is set. */
 	bool changes_at_once;
-	/* The task calls content_close. close(2) returns before this task has run, but the
-	 * program's next call must find the file closed. So if @changes is set too, no task that is
-	 * posted later may run before this one. */
+	/* The task calls content_close. close(2) returns before the task has run, but the program's
+	 * next system call must find the file closed. So if @changes is set too, tasks that are
+	 * posted later never overtake this task. */
 	bool closes;
 	/* The run callback sets this to cancel the task: the operation then returns -EINTR instead
-	 * of waiting. A task that waits for blocks or versions runs at least every 100 ms. */
+	 * of waiting. To let the callback do so in time, a task that waits for blocks or stored
+	 * versions is run at least every 100 ms. */
 	bool interrupted;
 
 	/* ---- set by content/ ---- */
@@ -134,8 +136,8 @@ struct content_task {
 
 /* ---- for the files of content/, which hold content.lock ---- */
 
-/* How long a failed fetch of a block is cached, so that new tasks get its error without a retry.
- * The kernel repeats each failed read, and the second read must not wait again. */
+/* How long a failed fetch of a block is cached, so that new tasks fail with the same error without
+ * a retry. The kernel repeats each failed read, and the second read must not wait again. */
 #define CONTENT_FAILED_MS 1000
 
 /* A read of a file that waits for a block, with the bytes that it has so far. */
@@ -162,8 +164,9 @@ int task_yield(struct content_task *task);
  * stopping, or -EINTR if the task was interrupted. */
 int task_may_wait(struct content_task *task);
 
-/* Returns whether a fetch that failed at the monotonic time @failed_ms is so recent that the task
- * gets the same error, without a new fetch. Returns false if @failed_ms is 0. */
+/* Returns whether the task reuses the error of a failed fetch instead of fetching again. The result
+ * is true if the task was posted no later than CONTENT_FAILED_MS after the failure. @failed_ms is
+ * the monotonic time of the failure; for 0, the result is false. */
 bool task_accepts_failure(const struct content_task *task, int64_t failed_ms);
 
 /* Fills @ret with the user and program of the task, for the audit log. Leaves ret->other_uids

@@ -19,8 +19,9 @@ void content_enter(struct content *content, struct err *e);
 /* Takes content.lock, which the caller must not hold, and calls content_enter. */
 void content_lock(struct content *content, struct err *e);
 
-/* Wakes the content thread. That thread then sends the queued block requests, starts its timer, and
- * resumes the tasks that wait for blocks if content.arrived is set. */
+/* Wakes the content thread. That thread then sends the queued block requests, and starts
+ * content.timer. If content.arrived is set, the thread also resumes the tasks that wait for
+ * blocks. */
 void content_wake(struct content *content);
 
 /* Starts a detached worker thread, which must end with thread_end. Returns 0 or -errno. */
@@ -32,6 +33,7 @@ void thread_end(struct content *content);
 
 /* Wakes all worker threads after content.stopping was set, and waits until they have ended. The
  * caller must not hold the lock. Returns false if a thread still waits for the disk after 3
- * seconds; @content must then never be freed. Abandoning that thread is safe: no program was told
- * that its data is on disk, and the next start finds the changes. */
+ * seconds; @content must then never be freed. Abandoning that thread is safe. No program was told
+ * that the unsynced changes are on disk, and the next start of the peer finds them in the redo
+ * log. */
 bool threads_stop(struct content *content);

@@ -1,7 +1,8 @@
 /*
- * The on-disk format of the redo log (redo.h). The records file of a segment consists of a header
- * and batches. A *batch* is one atomic change: a header, and *records* that put or delete items of
- * the map. File content is in the separate data file of the segment.
+ * The on-disk format of the redo log (redo.h). The log is a series of *segments*, each with two
+ * files. The *data file* contains file content. The *records file* consists of a header and
+ * batches. A *batch* is one atomic change: a header, and *records* that put or delete items of the
+ * overlay's map (map.h).
  *
  * Pure functions, for any thread. Decoded batches and records point into the caller's bytes.
  * Source: "The log of files/" in docs/formats.md.
@@ -40,8 +41,9 @@ struct batch_head {
 	uint32_t data, data_at;
 	uint64_t data_sum; /* checksum of the bytes in the data file */
 	uint64_t seq;      /* sequence number: 1 above that of the previous batch */
-	/* All batches up to this sequence number were on disk when this batch was written. A replay
-	 * uses this to tell damage from the loss of unsynced batches in a power failure. */
+	/* All batches up to this sequence number were on disk when this batch was written. If a
+	 * replay cannot read one of those batches, the log is damaged. The loss of a later batch
+	 * can be the normal result of a power failure. */
 	uint64_t synced;
 };
 
@@ -55,8 +57,8 @@ uint32_t segment_format(const uint8_t *file, size_t n);
 /* Returns the checksum of @n bytes, as the header of a batch stores it. */
 uint64_t batch_checksum(const void *data, size_t n);
 
-/* Completes an encoded batch: writes @head, with the magic number and the checksum, to the start of
- * @batch. The buffer has room for the header there, followed by the records. */
+/* Completes the encoded batch in the buffer @batch, which contains space for a header and then the
+ * records. Writes @head into that space, and fills in the magic number and the checksum. */
 void batch_seal(uint8_t *batch, struct batch_head head);
 
 /* A batch that was found in a records file. */

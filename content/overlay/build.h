@@ -1,13 +1,14 @@
 /*
- * Builds the IPFS blocks in which a snapshot of the overlay differs from its bases, the pinned
- * content below it (overlay.h). The work grows with the changes, not with the size of the changed
- * files and folders. Content that was written on this peer gets the same CIDs as with "ipfs add".
- * The *first block* of a file or folder is the root of its tree of blocks. *Stamps* are metadata
- * for merging, which say which version wrote an entry (stamping.h).
+ * Builds the IPFS blocks of a new version from a snapshot of the overlay (overlay.h). The *base* of
+ * a file or folder is the pinned content that its changes apply to. Only the blocks that differ
+ * from the bases are built. The work grows with the changes, not with the size of the changed files
+ * and folders. Content that was written on this peer gets the same CIDs as with "ipfs add". The
+ * *first block* of a file or folder is the root of its tree of blocks. *Stamps* are metadata for
+ * merging, which say which version wrote an entry (stamping.h).
  *
- * A build is used by one thread, without the lock of the overlay. It owns the memory of all links
- * and blocks that it returns, until build_deinit. Functions that return int return 0 or -errno
- * unless they say otherwise.
+ * A build is used by one thread, without the lock of the overlay. The build owns the memory of all
+ * links and blocks that it returns, until build_deinit. Functions that return int return 0 or
+ * -errno unless they say otherwise.
  */
 #pragma once
 
@@ -40,9 +41,10 @@ struct built {
 	uint64_t number, content;
 	uint64_t size;    /* file size in bytes */
 	struct link link; /* the content of the entry in the new version */
-	/* Normally equal to @link. If entries were added to a folder and removed again, as with a
-	 * lock file, only its mtime has changed. @untouched then links to the folder's base, since
-	 * that alone is no reason for a new version. */
+	/* Equal to @link, except for a folder in which entries were only added and removed again,
+	 * as happens with a lock file. Only the mtime of such a folder has changed, which is no
+	 * reason for a new version. So @untouched links to the folder's base, while @link has the
+	 * new mtime. */
 	struct link untouched;
 	bool is_folder;
 	/* The file was damaged in the log, so the version keeps the entry as it is in the base of
@@ -57,16 +59,16 @@ struct build {
 	const struct overlay_limits *limits;
 	const struct version_io *io;
 	/* The sequence number of the previous version if Kubo still has its blocks, and otherwise
-	 * 0. Files are then built on their content in that version (inode.built), so that the same
-	 * bytes are not uploaded again. */
+	 * 0. If the number is not 0, each file is built on top of its content in the previous
+	 * version (inode.built). This avoids uploading the same bytes again. */
 	uint64_t trusted;
 
 	bool stamps; /* the result will be stamped or merged (stamping.h) */
 	/* Makes build_send also upload the blocks that build_load has read, because Kubo may have
 	 * lost blocks that only the previous version has. */
 	bool resends;
-	/* The snapshot has no entries below the top-level name, as for a single file. The first
-	 * block of a file is then cached like that of a folder. */
+	/* The snapshot has no entries below the top-level name, as for a single file. The cache
+	 * then keeps the bytes of a file's first block, as it always does for folder blocks. */
 	bool is_one_file;
 
 	/* An array of struct hold: the temporary pins of reused blocks that were uploaded while
@@ -75,21 +77,26 @@ struct build {
 	struct bump memory;     /* arena for CIDs, names and cached blocks */
 	struct byte_map blocks; /* the block cache: struct known_block, by CID */
 	struct buf results;     /* array of struct built, parents before their children */
-	/* For holes in files: the full tree of zero bytes of each height, which is built once. */
+	/* For holes in files: zeros[h] is a full tree of height h whose file bytes are all zero.
+	 * Each of these trees is built only once. */
 	struct link zeros[BUILD_DEPTH_MAX + 1];
 };
 
 /* ---- build.c ---- */
 
-/* Builds the top-level name @name, and fills @build->results, which stays empty if the snapshot
- * lacks the name. Returns 0 or -errno. Returns 1 if only the mtimes of folders have changed,
- * because entries were added and removed again. All results then have their built.untouched links,
- * and the caller can discard the upload. */
+/*
+ * Builds the top-level name @name, and fills @build->results. There are no results if the snapshot
+ * lacks the name. Returns 0, 1 or -errno.
+ *
+ * 1 means that the content equals its base, apart from the mtimes of folders in which entries were
+ * added and removed again. In each result, built.link is then set to built.untouched, and the
+ * caller can discard the upload.
+ */
 int build_name(struct build *build, const char *name);
 
-/* Gives the root of the build another CID by advancing its mtime by a nanosecond. This is needed if
- * another name has the same CID, because a CID can have only one pin. @untimed_ns is the mtime to
- * start from if the root block stores none. */
+/* Gives the root of the build another CID by advancing its mtime by a nanosecond. Call it if
+ * another top-level name is pinned with the root's CID, because a CID can have only one pin.
+ * @untimed_ns is the mtime to start from if the root block stores none. */
 int build_other_root(struct build *build, int64_t untimed_ns);
 
 /* Adds the @stamp of a version to the first block of @root, so that the version has a unique CID.
@@ -121,8 +128,8 @@ struct known_block {
 	/* Index for lookups by name; NULL until build_true_name needs it. */
 	struct unixfs_index *index;
 	bool is_unsent; /* build_send has to upload the block if the version uses it */
-	/* The stamped copy that stamp_edit has made of this folder. It has no CID if there is
-	 * none. */
+	/* The stamped copy that stamp_edit has made of this folder. The link has no CID if no copy
+	 * was made. */
 	struct link replacement;
 };
 
@@ -154,15 +161,19 @@ int build_load(struct build *build, const struct link *link, struct known_block 
 /* Returns the cache entry of a block, or NULL if the block is not cached. */
 struct known_block *build_find(const struct build *build, const struct link *link);
 
-/* Translates a name that programs see into the name that @folder stores. The two differ only if
- * Linux cannot hold the stored name (types/unixfs_names.h). Updates *@name and its length *@n in
- * that case. */
+/* Translates a name that programs see into the name that @folder stores. The two differ only if the
+ * stored name is not valid on Linux (types/unixfs_names.h). In that case, *@name and its length *@n
+ * are replaced by the stored name. */
 int build_true_name(struct build *build, const struct cid *folder, const char **name, size_t *n);
 
-/* Adds a new block to the version, and sets @ret to its link. @below is the total size of the
- * blocks below it. Folder blocks wait in the cache for build_send, since later steps replace many
- * of them. File blocks go directly to version_io.put_block, which may buffer them;
- * build.is_one_file has the exception. */
+/*
+ * Adds the new @block to the version, and sets @ret to its link. @below is the total size of the
+ * block's descendants.
+ *
+ *   - A folder block waits in the cache for build_send, because later steps replace many folder
+ *     blocks. If build.is_one_file is set, the first block of the file waits there too.
+ *   - Any other block goes directly to version_io.put_block, which may buffer it.
+ */
 int build_put(struct build *build, const struct buf *block, uint64_t below, struct link *ret);
 
 /* Uploads the cached blocks that are reachable from @root and were not uploaded yet. */
@@ -170,10 +181,10 @@ int build_send(struct build *build, const struct link *root);
 
 /* ---- build_file.c ---- */
 
-/* Builds a file of @size bytes with the mode and mtime of @attr. Its bytes are those of @base,
- * overlaid with the extents (written ranges) whose sequence number is above @after. @content is the
- * file's inode.content, the key of its extents. Returns 0, -errno, or 1 if the bytes are those of
- * @base and nothing was built. */
+/* Builds a file of @size bytes with the mode and mtime of @attr. The file's bytes are those of
+ * @base, overlaid with the extents (written ranges) whose sequence number is above @after. @content
+ * is the file's inode.content, the key of its extents. Returns 0, -errno, or 1 if nothing was built
+ * because the bytes equal those of @base. */
 int build_file(struct build *build, uint64_t content, uint64_t after, const struct base *base,
 	       uint64_t size, const struct unixfs *attr, struct link *ret);
 
@@ -190,17 +201,17 @@ struct folder_edit {
 	const struct entry_stamps *stamps;
 };
 
-/* Builds a folder by applying @n edits to @base, and reorders @edits. The edits have the names that
- * programs see. @attr has the new mode and mtime, or is NULL to keep those of the base. Sets
- * *@ret_differs if an entry has really changed, which means that the folder_edit.untouched of an
- * edit differs from the entry in the base. */
+/* Builds a folder by applying @n edits to @base, and reorders @edits. The names in @edits are the
+ * names that programs see (build_true_name). @attr has the new mode and mtime, or is NULL to keep
+ * those of the base. Sets *@ret_differs to whether, for any edit, folder_edit.untouched differs
+ * from the entry in @base. */
 int build_folder(struct build *build, const struct base *base, struct folder_edit *edits, size_t n,
 		 const struct unixfs *attr, struct link *ret, bool *ret_differs);
 
 /* Builds a folder like build_folder, and writes @stamps and the stamps of the entries into its
- * blocks. The edits have the names as blocks store them, not the short forms that programs see for
- * names that Linux cannot hold. Unedited entries keep their stamps if these were written for the
- * same folder, which @stamps->born identifies. */
+ * blocks. The names in @edits are the stored names, as build_true_name returns them. An entry
+ * without an edit keeps its stamps only if its block was written for this folder: the block's
+ * creation stamp must equal @stamps->born. */
 int build_stamped_folder(struct build *build, const struct link *base, struct folder_edit *edits,
 			 size_t n, const struct unixfs *attr, const struct block_stamps *stamps,
 			 struct link *ret);

@@ -1,9 +1,10 @@
 /*
  * The table of the top-level names of files/ that have changes in the overlay, and the schedule by
- * which they are stored. A version of a name is *safe* when a peer that is to keep it has all of
- * its blocks. It is then *retired*: its changes leave the overlay. A *draft* is a file that is
- * still being written from scratch. *Sequence numbers* count the batches of the redo log. overlay.h
- * defines the other terms.
+ * which they are stored. A *version* is the content of a name at one snapshot. An *attempt* is one
+ * run of version_attempt, which builds, pins or checks a version. A version is *safe* when a peer
+ * to which its pin is allocated stores the whole version. The version is then *retired*: its
+ * changes leave the overlay. A *draft* is a file that is still being written from scratch.
+ * *Sequence numbers* count the batches of the redo log. overlay.h defines the other terms.
  *
  * The table is in memory only; what has to survive a restart is in struct name_state.
  *
@@ -35,10 +36,17 @@ struct change_caller {
 	unsigned n_other_uids;
 };
 
-/* The progress of storing one top-level name. A change makes the name *dirty*. Then a version is
- * built, pinned, and retired when it is safe. Afterwards the name is *idle*: only drafts and folder
- * mtimes can be left in the overlay. The struct exists while the map has the name's struct
- * name_state (an ITEM_NAME), or a file below it is open for writing. */
+/*
+ * The progress of storing one top-level name. A name goes through these steps:
+ *
+ *   1. A program changes the name or a file below it. The name is now *dirty*.
+ *   2. A version is built and pinned.
+ *   3. The version becomes safe, and is retired. The name is now *idle*: only drafts and folder
+ *      mtimes can be left in the overlay.
+ *
+ * The struct exists while the overlay's map contains an ITEM_NAME (struct name_state) for the name,
+ * or while a file below the name is open for writing.
+ */
 struct change {
 	struct hash_link by_name; /* in changes.by_name */
 	struct list link;         /* in changes.all */
@@ -76,8 +84,8 @@ struct change {
 	int64_t tried_ms;   /* when the last attempt ended */
 	int64_t asked_ms;   /* when a program last began to wait for a version */
 	int64_t failing_ms; /* when attempts began to fail; 0: they are not failing */
-	/* The earliest time to retry after moving the name to another peer's version has failed
-	 * (overlay_rebase). */
+	/* The earliest time at which a failed overlay_rebase is retried. That function makes the
+	 * name follow another peer's version. */
 	int64_t follow_ms;
 
 	bool busy;         /* an attempt to store the name is running */
@@ -86,14 +94,15 @@ struct change {
 
 	/* The publisher sets these when an upload fails because Kubo's disk is full. @lacked_bytes
 	 * is the space that the upload needs, or 0 if the last upload did not fail for that reason.
-	 * @lacked_live is redo.live_data at that time: if that has shrunk since, the files that did
-	 * not fit may be gone. */
+	 * @lacked_live is redo.live_data at the time of the failure. If redo.live_data is lower
+	 * now, the user may have removed the files that did not fit. */
 	uint64_t lacked_bytes, lacked_live;
 
-	/* After a move such as `mv a/x b/`, a and b are each other's partner, so that b can be
-	 * stored first. Only the last move counts. NULL if there was none. */
+	/* The other top-level name in this name's last move between two names, or NULL. For
+	 * example, `mv src/x dst/` makes "src" and "dst" each other's partner, so that "dst" can be
+	 * stored first. */
 	struct change *partner;
-	/* Sequence number of the move to @partner; 0 if this name was its target. */
+	/* The sequence number of the move to @partner; 0 if the content was moved to this name. */
 	uint64_t moved_away;
 
 	int64_t safe_s;      /* cached copy of name_state.safe_s */
@@ -122,8 +131,8 @@ struct change *change_find(const struct overlay *overlay, const char *name);
  * unlinked. */
 struct change *change_of(const struct overlay *overlay, const struct inode *inode);
 
-/* Frees each idle struct change that has neither an ITEM_NAME nor a file that is open for
- * writing. */
+/* Frees the struct change of each idle name, unless the name still has an ITEM_NAME or a file that
+ * is open for writing. */
 void changes_sweep(struct overlay *overlay);
 
 /* Returns whether all changes of the name, except drafts, are safely stored in the cluster. */
@@ -147,21 +156,26 @@ bool change_has_removed(const struct overlay *overlay, const char *name, const s
 /* Returns whether the name has changes or drafts that are not safely stored in the cluster. */
 bool name_state_is_unstored(const struct name_state *state);
 
-/* Returns the Unix second before which all changes of all names are safely stored, or INT64_MAX if
- * every change is. */
+/* Returns a Unix time in seconds. All changes that were made before that time, in any name, are
+ * safe. Returns INT64_MAX if all changes are safe. */
 int64_t changes_safe_until(const struct overlay *overlay);
 
 /* ---- schedule.c ---- */
 
-/* Returns the name whose attempt is due first, and sets @ret_due_ms to that monotonic time. Returns
- * NULL, with INT64_MAX, if no attempt is scheduled. */
+/* Returns the name whose attempt is due first, and sets @ret_due_ms to that monotonic time. If no
+ * attempt is scheduled, returns NULL and sets the time to INT64_MAX. */
 struct change *change_next(struct overlay *overlay, int64_t *ret_due_ms);
 
 /* Returns whether a new version of the name is due and may be built now. After a move between two
- * names, one may have to wait for a version of the other (change.partner). */
+ * names, the result can be false until a version of change.partner is stored. */
 bool change_may_build(const struct overlay *overlay, const struct change *change);
 
-/* Requests that the changes of the name before the sequence number @seq are stored at once, for a
- * program that has waited since @began_ms. Returns 0 if they are safe, OVERLAY_WAIT if the program
- * has to wait, or the error of an attempt that has failed since @began_ms. */
+/*
+ * Requests that the name is stored at once. A program has been waiting since @began_ms for the
+ * name's changes with sequence numbers below @seq. Returns:
+ *
+ *   0             if those changes are safe;
+ *   OVERLAY_WAIT  if the program has to wait;
+ *   -errno        if the last attempt has failed, at or after @began_ms.
+ */
 int change_await(struct overlay *overlay, struct change *change, uint64_t seq, int64_t began_ms);

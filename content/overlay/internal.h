@@ -3,8 +3,8 @@
  * holds the lock of the overlay. The *open batch* is the atomic change of the redo log that
  * redo_begin has begun. A name is *dirty* if it has changed since its last version. A *draft* is a
  * file that is being written from scratch. A *lineage* is a version vector. A *base* is the pinned
- * content that changes apply to, and a *whiteout* hides a name of it. overlay.h defines the other
- * terms.
+ * content that changes apply to, and a *whiteout* is a folder entry that hides a name of the base.
+ * overlay.h defines the other terms.
  *
  * Each file calls only files that are listed before it, and no file calls into content/ except
  * through struct redo_disk, struct overlay_base and struct version_io.
@@ -69,9 +69,9 @@ int overlay_commit(struct overlay *overlay, const void *data, size_t n);
  * the clock has not advanced. */
 void inode_set_ctime(const struct overlay *overlay, struct inode *inode);
 
-/* Call it when @inode leaves the overlay. Copies its attributes and base to the struct node with
- * the same number, if there is one, which describes the file from then on. @folder is the CID of
- * its parent folder, or NULL if that is unknown. */
+/* Copies the attributes and the base of @inode to the struct node with the same number, if that
+ * node exists. Call it when @inode leaves the overlay, because only the node describes the file
+ * from then on. @folder is the CID of the inode's parent folder, or NULL if the CID is unknown. */
 void inode_save_to_node(struct overlay *overlay, const struct inode *inode,
 			const struct cid *folder);
 
@@ -124,9 +124,9 @@ struct change *change_add(struct overlay *overlay, const char *name);
 /* Frees every struct change, and leaves an empty table. */
 void changes_deinit(struct overlay *overlay);
 
-/* Finds or creates the state of a top-level name, and marks it dirty. Call it before the name gets
- * an entry in the overlay. @base is its pin, or undefined for a new name. Returns 0 or -errno, also
- * if overlay_base.may_change refuses. */
+/* Finds or creates the state of the top-level @name, and marks the name dirty. Call it before
+ * adding an entry for @name to the overlay. @base is the name's pin, or undefined for a new name.
+ * Returns 0, the error with which overlay_base.may_change refuses the name, or another -errno. */
 int change_begin(struct overlay *overlay, const char *name, const struct cid *base,
 		 struct change **ret);
 
@@ -135,8 +135,8 @@ int change_begin(struct overlay *overlay, const char *name, const struct cid *ba
 int change_touch(struct overlay *overlay, struct change *change);
 
 /* Records that content of the top-level name @from is about to be moved or linked into @to. No
- * blocks are copied, so the pins that have them must not expire until the cluster has stored @to.
- * @from is NULL for content that is not in the overlay. Returns 0 or -errno. */
+ * blocks are copied, so the pins that contain the blocks must not expire until the cluster has
+ * stored @to. @from is NULL for content that is not in the overlay. Returns 0 or -errno. */
 int change_borrow(struct overlay *overlay, struct change *to, struct change *from);
 
 /* Records that content is about to move between two names: calls change_borrow, and schedules @from
@@ -160,33 +160,41 @@ bool change_is_idle(const struct change *change);
 
 /* ---- rebase.c ---- */
 
-/* Moves an idle top-level name to the version that the pinset has now, if that differs from its
- * base. Returns 0, OVERLAY_WAIT, -EINTR, -ESHUTDOWN, or the error of looking up the name's pin.
- * After a conflict or another error, it returns 0, and the rebase is retried after a minute. */
+/*
+ * Sets the base of the top-level @name to the name's present pin, for example after another peer
+ * has stored a version. Does nothing if that pin is the base already, or if the name is not idle
+ * (change_is_idle).
+ *
+ * Returns 0, OVERLAY_WAIT, -EINTR, -ESHUTDOWN, or the error of looking up the pin. After any other
+ * failure, such as a conflict between the new version and a draft, the function returns 0, and
+ * skips the name for a minute.
+ */
 int overlay_rebase(struct overlay *overlay, const char *name);
 
 /* ---- drafts.c ---- */
 
 /* Returns whether a file becomes a draft when it is created or emptied through a descriptor with
- * these open(2) flags: O_TRUNC or O_WRONLY, and not O_APPEND. */
+ * these open(2) flags. The flags must include O_TRUNC or O_WRONLY, and must not include
+ * O_APPEND. */
 bool draft_begins_with(int flags);
 
 /* Makes @inode a draft, and adds its ITEM_DRAFT to the open batch. @previous is the content that
- * versions get until the draft ends, or NULL for a new file. The caller adds @inode to the batch
- * with redo_put_inode. */
+ * versions contain for the file until the draft ends, or NULL for a new file. The caller adds
+ * @inode to the batch with redo_put_inode. */
 void draft_begin(struct overlay *overlay, struct inode *inode, const struct inode *previous);
 
-/* Marks the top-level name dirty whose versions contain @inode (change_touch). Does nothing if
- * versions omit the inode, as they do an unlinked file. Call it before beginning a batch that
+/* Calls change_touch for the top-level name whose versions contain @inode. Does nothing if no
+ * version would contain the inode, as for an unlinked file. Call it before beginning a batch that
  * changes the inode. Returns 0 or -errno. */
 int inode_touch(struct overlay *overlay, const struct inode *inode);
 
 /* Counts @n bytes that were written to @inode towards the size at which the next version is due. */
 void inode_count_bytes(struct overlay *overlay, const struct inode *inode, uint64_t n);
 
-/* Marks the top-level name of @inode dirty. If a draft directly in files/ was stored as
- * NAME.partial-ID, that is a top-level name of its own, and is marked too. Call it before beginning
- * a batch that uses draft_end. Returns 0 or -errno. */
+/* Prepares for draft_end by marking the top-level name of @inode dirty. Call it before beginning
+ * the batch. A draft directly in files/ may have been stored under a second top-level name,
+ * NAME.partial-ID (draft_expose_if_due). That name is then marked dirty too. Returns 0 or
+ * -errno. */
 int draft_prepare_end(struct overlay *overlay, const struct inode *inode);
 
 /* Turns a draft into an ordinary file, and adds the records for that to the open batch. The caller
@@ -227,8 +235,8 @@ void inode_of_base(const struct node *node, const struct place *place, struct in
 
 /* ---- files.c ---- */
 
-/* Initialises @ret as an open file of @node, with the flags of open(2), and counts it in the
- * node. */
+/* Initialises @ret as an open file of @node, with the flags of open(2). Increments node.opens, and
+ * also node.writers if @flags allow writing. */
 void file_attach(struct overlay *overlay, struct node *node, int flags, struct overlay_file *ret);
 
 /* ---- retire.c ---- */
@@ -242,7 +250,7 @@ struct version_io;
 int retire_note(struct overlay *overlay, struct change *change, const struct build *build,
 		uint64_t seq, bool has_times);
 
-/* Call it when a peer has all blocks of the name's last version. The CIDs of that version become
- * the bases, and the items that it includes leave the overlay. May release the lock. Returns 0 or
- * -errno. */
+/* Makes the CIDs of the name's last version the new bases, and drops the changes that this version
+ * includes from the overlay. Call it once a peer stores all blocks of the version. May release the
+ * lock. Returns 0 or -errno. */
 int retire_version(struct overlay *overlay, struct change *change, const struct version_io *io);

@@ -3,9 +3,9 @@
  * names), and their encoding, which is the same in the map and in the redo log.
  *
  * A *base* is the pinned content that changes apply to. *Sequence numbers* count the batches of the
- * log. A version is *pending* from its build until a peer that is to keep it has all of its blocks.
- * It is then *safe*, and is *retired*: its changes leave the overlay. overlay.h defines the other
- * terms.
+ * log. A *version* is the content of a top-level name at one snapshot. It is *pending* from its
+ * build until a peer to which its pin is allocated stores the whole version. The version is then
+ * *safe*, and is *retired*: its changes leave the overlay. overlay.h defines the other terms.
  *
  * Pure functions, for any thread that may read the map. Decoded values are copies; returned items
  * belong to the map.
@@ -60,33 +60,34 @@ enum draft_flaw {
 	DRAFT_DAMAGED, /* a part of the log could not be read */
 };
 
-/* The state of a draft: a file that a program writes from scratch. Until it is complete, versions
- * have the previous content, or omit the file if it is new. */
+/* The state of a draft: a file that a program writes from scratch. Until the draft is complete,
+ * versions contain the file's previous content, or omit the file if it is new. */
 struct draft {
 	int64_t since_ns; /* wall-clock time at which the draft began; 0: the file is no draft */
 	bool closed;      /* a descriptor of the file was closed after the last write */
 	enum draft_flaw flaw;
-	/* Versions contain an old or large draft under the separate name NAME.partial-ID. This is
-	 * that ID, or 0 if they do not contain the draft. */
+	/* Versions contain an old or large draft under the separate name NAME.partial-ID. This
+	 * field is the ID in that name, or 0 while versions omit the draft. */
 	uint32_t partial;
 };
 
-/* A file, folder or symbolic link in the overlay: the value of an ITEM_INODE. The value of an
- * ITEM_DRAFT is the inode as it was before the draft emptied the file, or is empty if the file is
- * new. */
+/* A file, folder or symbolic link in the overlay: the value of an ITEM_INODE. An ITEM_DRAFT uses
+ * the same struct, for the inode as it was before the draft emptied the file. The ITEM_DRAFT of a
+ * new file has no value. */
 struct inode {
 	uint64_t number; /* the inode number, which is the id in the item's key */
 	uint64_t parent; /* inode number of the folder; 0: the file is unlinked but still open */
 	char name[NAME_MAX + 1];
-	/* The id under which the file's extents are stored. It is the sequence number at which the
-	 * inode entered the overlay or was last emptied, so it also distinguishes the inode from an
-	 * earlier one with the same number. */
+	/* The id in the keys of the file's extents. The id is the sequence number at which the
+	 * inode entered the overlay or was last emptied. So two inodes that use the same @number
+	 * one after the other have different ids. */
 	uint64_t content;
 	struct attr attr;
-	int64_t untimed_ns; /* in a folder: the mtime shown for content below it that stores none */
-	/* The sequence numbers of the last changes that the base lacks, or 0 if there is none.
-	 * @touched is for the mtime that a folder gets when an entry is added or removed, and
-	 * @changed for all other changes. */
+	/* For a folder: the mtime to show for descendants whose blocks store no mtime. */
+	int64_t untimed_ns;
+	/* @touched is the sequence number at which a folder's mtime last changed because an entry
+	 * was added or removed. @changed is the sequence number of the last change of any other
+	 * kind. Each field is 0 if the base includes all such changes. */
 	uint64_t changed, touched;
 	struct draft draft;
 	struct base base; /* the content that programs see wherever no extent or entry covers it */
@@ -121,16 +122,17 @@ struct name_state {
 	 * but @origin only when that version is retired. */
 	struct cid origin;
 
-	/* The sequence number of a recent change. It is updated at least for the first change after
-	 * each snapshot, so it shows whether a version includes all changes. */
+	/* The sequence number of a recent change. The field is updated at least for the first
+	 * change after each snapshot. So a value above the sequence number of a version means that
+	 * the version lacks a change. */
 	uint64_t changed;
 	uint64_t stored; /* sequence number of the last retired version */
 	/* The sequence number of the last removal of the name that no pinned version includes yet,
 	 * or 0. */
 	uint64_t ended;
-	/* The sequence number at which the name lost the lineage (version vector) of @base, for
-	 * example because a rename took it to another name; or 0. If it is set, the next version
-	 * replaces that pin without claiming to include its edits. */
+	/* The sequence number at which the name lost the lineage (version vector) of @base, or 0.
+	 * For example, a rename moves the lineage to the new name. If the field is not 0, the next
+	 * version replaces @base without claiming to include the edits of @base. */
 	uint64_t abandoned;
 
 	/* The sequence number of the pending version, which is built but not retired; 0 if there is
@@ -142,8 +144,8 @@ struct name_state {
 	struct cid source; /* the pin that the content was moved or restored from, or undefined */
 	bool pinned;       /* the pending version has reached the pinset */
 	/* When the pending version was built, its CID was already pinned as an earlier version of
-	 * the name. So finding it among the earlier versions does not prove that the request to pin
-	 * it has succeeded. */
+	 * the name. Normally, finding the CID among the earlier versions proves that the pin
+	 * request has succeeded. If this flag is set, that conclusion is not valid. */
 	bool was_earlier;
 
 	/* Unix seconds. All changes before @safe_s are safely stored, and the pending version
@@ -152,21 +154,22 @@ struct name_state {
 	/* A lower bound, in Unix seconds, for the time of the changes that are not pinned yet. */
 	int64_t first_s;
 
-	/* After `mv a b` directly in files/, the state of a has the number of the moved inode here,
-	 * so that its lineages can follow it to b. Otherwise 0. */
+	/* After `mv old new` directly in files/, this field of "old" is the number of the moved
+	 * inode. The number lets the lineages of "old" be transferred to "new". Otherwise the field
+	 * is 0. */
 	uint64_t moved_root;
 	bool moved;      /* if the name is gone, it was renamed, not removed */
 	bool borrows;    /* the name may have content that came from other top-level names */
 	bool partial;    /* the name is the NAME.partial-ID of an incompletely written file */
 	bool has_drafts; /* the name contained drafts when its last version was retired */
-	/* The name was imported from a local copy that release 8444df97 left on disk, and that copy
-	 * may still exist. */
+	/* The name was imported from the plain files in which an old release (commit 8444df97) kept
+	 * its changes. Those files may still exist. */
 	bool converted;
 	uid_t uid; /* the last user who changed the name */
 };
 
-/* Selects one of the two lineages (version vectors) of a top-level name. It is the id of an
- * ITEM_LINEAGE, whose value is a struct lineage. */
+/* Selects one of the two lineages (version vectors) of a top-level name. The enum value is the id
+ * in the key of an ITEM_LINEAGE. The value of that item is a struct lineage. */
 enum lineage_of {
 	LINEAGE_OF_ORIGIN,  /* the lineage of the pin that the changes are based on */
 	LINEAGE_OF_VERSION, /* the lineage of the last built version, until that is retired */
@@ -244,6 +247,7 @@ struct visit {
 	size_t first, n; /* array index of the entry's first child, and the number of children */
 };
 
-/* Lists the entry of the top-level name @name and all entries below it, breadth first, as struct
- * visit in the empty buffer @ret. Lists nothing if @map lacks the name. Returns 0 or -ENOMEM. */
+/* Fills the empty buffer @ret with one struct visit per entry: first the top-level name @name, and
+ * then all entries below it, breadth first. Lists nothing if @map lacks the name. Returns 0 or
+ * -ENOMEM. */
 int subtree_list(const struct map *map, const char *name, struct buf *ret);

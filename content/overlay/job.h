@@ -1,7 +1,8 @@
 /*
  * The state of one version of a top-level name while it is being built. Private to version.c, which
- * owns the job, and version_stamps.c, which has the functions below. Only the thread of the attempt
- * uses a job. It holds the lock of the overlay unless a function says otherwise.
+ * owns the job, and version_stamps.c, which has the functions below. Only the thread that runs
+ * version_attempt uses a job. That thread holds the lock of the overlay unless a function says
+ * otherwise.
  *
  * A *stamp* is the logical timestamp of a version, and a *lineage* is its version vector. Merging
  * needs both (stamping.h).
@@ -42,23 +43,23 @@ static inline struct built *job_root(const struct job *job)
 	return (struct built *)(void *)job->build.results.data;
 }
 
-/* After `mv a b` directly in files/, moves the lineages of a to b. @change may be either name. Call
- * it before taking the snapshot. Returns 0 or -errno. */
+/* After `mv old new` directly in files/, moves the lineages of "old" to "new". @change may be
+ * either name. Call it before taking the snapshot. Returns 0 or -errno. */
 int change_follow_rename(struct overlay *overlay, struct change *change);
 
 /* Sets @job->before, and decides whether the build prepares for stamps. Call it when the snapshot
  * is taken. Returns 0 or -errno. */
 int job_read_lineage(struct job *job);
 
-/* Stamps the results of the build, and sets @job->lineage. Call it without the lock. Returns 1 if
- * it has done so, 0 if this version gets no stamps, or -errno. */
+/* Stamps the results of the build, and sets @job->lineage. Call it without the lock. Returns 1 on
+ * success, 0 if this version is stored without stamps, or -errno. */
 int job_stamp(struct job *job);
 
 /* Records on disk that this peer has used @job->stamp, if there is one. Call it without the lock.
  * Returns 0 or -errno. */
 int job_record_stamp(struct job *job);
 
-/* Drops the lineage of a previous version whose blocks are lost (@job->has_lost_before), and
- * schedules a rebuild on the last version that the cluster has stored completely. Returns 0 or
- * -errno. */
+/* Drops the lineage of the previous version, whose blocks are lost (@job->has_lost_before).
+ * Schedules a new build, which starts from the last version that the cluster has stored completely.
+ * Returns 0 or -errno. */
 int job_abandon_before(struct job *job);

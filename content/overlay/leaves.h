@@ -1,17 +1,17 @@
 /*
  * Identifies a *leaf*, a data block of a large file, by the position of its bytes in the redo log.
- * The log never overwrites the bytes of an extent, so equal positions mean equal blocks. This lets
- * a leaf be uploaded while the file is still being written, and be reused by the next version.
+ * The log never overwrites file bytes, so equal positions mean equal blocks. This lets a leaf be
+ * uploaded while the file is still being written, and be reused by the next version.
  *
  * Any thread that may read the map may call the functions. A struct leaf is a plain value, and does
- * not keep its bytes in the log.
+ * not prevent the log from dropping the leaf's bytes.
  */
 #pragma once
 
 #include "content/overlay/redo.h"
 
 /* The maximum number of log ranges in a leaf. A leaf that is written sequentially can cross the end
- * of one log segment, and then has two. */
+ * of one log segment, and then consists of two ranges. */
 #define LEAF_PIECES 2
 
 /* The position of a leaf in its file and in the log. The struct has no padding, so memcmp compares
@@ -23,8 +23,8 @@ struct leaf {
 	} pieces[LEAF_PIECES];
 };
 
-/* Describes the @n bytes at @off of the file whose inode.content is @content. Returns false if they
- * are not all in the log, or are in more than LEAF_PIECES ranges. */
+/* Sets @ret to the position of the @n bytes at @off of the file whose inode.content is @content.
+ * Returns false if these bytes are not all in the log, or are in more than LEAF_PIECES ranges. */
 bool leaf_find(const struct map *map, uint64_t content, uint64_t off, size_t n, struct leaf *ret);
 
 /* Returns the number of file bytes in the leaf. */

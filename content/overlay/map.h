@@ -1,7 +1,7 @@
 /*
- * A persistent (copy-on-write) ordered map, which holds the items of the overlay. A snapshot is a
- * reference to the root, and a later change copies the shared nodes on its path. NULL is the empty
- * map. The map owns its items.
+ * A persistent (copy-on-write) ordered map, which holds the items of the overlay. The map is a
+ * tree, and a snapshot is a reference to its root. A later change copies the shared tree nodes
+ * between the root and the changed item. NULL is the empty map. The map owns its items.
  *
  * Any thread may read a snapshot without a lock. Changes, map_snapshot and map_release need the
  * lock of the overlay, because they count references.
@@ -68,13 +68,13 @@ struct map *map_snapshot(struct map *map);
 void map_release(struct map *map);
 
 /* Adds or replaces the item with @key, copying key and value. @seq and @segment become item.seq and
- * item.segment. Pointers to a replaced item become invalid unless a snapshot has it. Returns 0, or
- * -ENOMEM with the items unchanged. */
+ * item.segment. Pointers to a replaced item become invalid unless a snapshot contains the item.
+ * Returns 0, or -ENOMEM with the items unchanged. */
 int map_put(struct map **map, const struct key *key, uint64_t seq, uint32_t segment,
 	    const void *value, size_t size);
 
 /* Deletes the item with @key, if there is one. Pointers to the item become invalid unless a
- * snapshot has it. Returns 0, or -ENOMEM with the items unchanged. */
+ * snapshot contains the item. Returns 0, or -ENOMEM with the items unchanged. */
 int map_delete(struct map **map, const struct key *key);
 
 /* Returns the item with @key, or NULL if there is none. */
@@ -97,11 +97,11 @@ const struct item *map_next_of_kind(const struct map *map, const struct key *key
 	     item; item = map_next_of_kind(                                                        \
 		       map, &(struct key){ kind_, item->id, item->end, item->name }))
 
-/* Returns the number of the oldest log segment that any item needs, or UINT32_MAX if the map is
- * empty. */
+/* Returns the lowest item.segment in @map, which is the oldest segment of the redo log that is
+ * still needed. Returns UINT32_MAX if the map is empty. */
 uint32_t map_oldest(const struct map *map);
 
-/* Calls @each, in key order, for the items that need the log segment @segment or an older one.
- * Stops at the first nonzero result and returns it; otherwise returns 0. */
+/* Calls @each, in key order, for the items whose item.segment is at most @segment. Stops at the
+ * first nonzero result and returns it; otherwise returns 0. */
 int map_visit(const struct map *map, uint32_t segment,
 	      int (*each)(void *arg, const struct item *item), void *arg);

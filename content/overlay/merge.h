@@ -1,8 +1,12 @@
 /*
- * Decides whether a merge needs a conflict copy, and names the copy. Private to merge.c and
- * merge_copies.c. A *unit* is a group of files that is merged as one, such as the database X with
- * X-wal, and X is its *stem*. stamping.h has the public functions, and the rules for threads and
- * memory.
+ * Decides whether a merge needs a conflict copy, and names the copy. If two peers have changed the
+ * same file, one result keeps the name, and the second result becomes the *conflict copy*. Private
+ * to merge.c and merge_copies.c.
+ *
+ * A *unit* is a group of files that is merged as one, such as the database "db" with its log
+ * "db-wal". The name without a suffix, "db", is the *stem* of the unit.
+ *
+ * stamping.h has the public functions, and the rules for threads and memory.
  */
 #pragma once
 
@@ -23,10 +27,16 @@ struct stamp unit_born(const struct unit *unit);
 int units_are_equal(struct build *build, const struct entry_name names[UNIT_FILES],
 		    const struct unit *a, const struct unit *b);
 
-/* Sets @ret to the name for a conflict copy of @unit, such as "a.conflict-HOST-TIME.txt" for the
- * @true_stem "a.txt". HOST is the peer that wrote the unit, as the version vector @seen names it.
- * @attempt starts at 1; a higher one is added to the name, to avoid names that are taken. With the
- * unit's suffixes, the name has at most @name_max bytes. Returns 0 or -errno. */
+/*
+ * Sets @ret to the stem for a conflict copy of @unit. For the @true_stem "a.txt", the result is
+ * "a.conflict-HOST-TIME.txt". Returns 0 or -errno.
+ *
+ *   - HOST is the name of the peer that wrote the unit, taken from the version vector @seen.
+ *   - TIME is normally the latest mtime of the unit's files.
+ *   - @attempt starts at 1, and the caller increments it if the name is taken. From 2 on, the
+ *     number follows TIME, as in "a.conflict-HOST-TIME-2.txt".
+ *   - The stem is shortened so that each file name of the copy has at most @name_max bytes.
+ */
 int conflict_stem(struct build *build, const struct lineage *seen, const struct unit *unit,
 		  struct entry_name true_stem, unsigned attempt, size_t name_max,
 		  struct entry_name *ret);

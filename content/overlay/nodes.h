@@ -3,9 +3,9 @@
  * number and by name. Nodes are in memory only. A changed node also has an inode with the same
  * number in the overlay.
  *
- * The node of a folder stands for a path, and shows its present content. The node of a file stands
- * for one file: if another peer replaces the file, the name gets a new node, so the kernel's cache
- * stays valid.
+ * The node of a folder stands for a path, and shows whatever content is at that path now. The node
+ * of a file stands for one particular file. If another peer replaces the file, a new node is
+ * created for the name. So the bytes that the kernel has cached for the old node remain valid.
  *
  * The caller holds the lock of the overlay. The table owns the nodes, and counts their references.
  */
@@ -40,8 +40,9 @@ struct node {
 	unsigned opens, writers; /* the number of open files, and how many of them can write */
 	enum node_role role;
 	bool gone; /* the node was removed or replaced, so no name leads to it */
-	/* The node was changed while this peer ran, so its number and ctime cannot be derived from
-	 * its content. It stays cached when the kernel forgets it. */
+	/* The node was changed on this peer since pinfs started, so its number and ctime cannot be
+	 * derived from its content. The node therefore remains cached after the kernel has
+	 * forgotten it. */
 	bool is_local;
 
 	/* The cached attributes. If the overlay has an inode for the node, that inode overrides
@@ -51,20 +52,23 @@ struct node {
 	uint16_t cid_len;
 	uint8_t *cid;    /* binary CID of the content; for a folder, as of its last lookup */
 	uint64_t blocks; /* total size of the content's blocks, in bytes; 0: unknown */
-	/* The node_hash of the parent folder's CID when @cid was looked up, or 0 if unknown. While
-	 * the parent has that CID, a lookup reads no block. */
+	/* The node_hash of the parent folder's CID when @cid was looked up, or 0 if unknown. As
+	 * long as the parent's CID still has this hash, a lookup reuses @cid without reading a
+	 * block. */
 	uint64_t under;
 
-	/* The last user, other than root and the user of this process, who created the node or set
-	 * its mode; 0 if there is none. The mount can show that user as the owner. This field and
-	 * the following ones belong to content/; the overlay does not use them. */
+	/* The last guest who created the node or set its mode, or 0. A guest is any user other than
+	 * root and the user who runs pinfs. The mount can show the guest as the owner. This field
+	 * and the following ones belong to content/; the overlay does not use them. */
 	uid_t guest;
-	/* The size that was guessed and shown to programs since the last open, because the file's
-	 * root block was missing; or 0. If it was too small, the next open fails. */
+	/* The guessed size that programs were shown since the last open, or 0. A size is guessed
+	 * while the file's root block is missing. If the guess was too small, the next open
+	 * fails. */
 	uint64_t guessed_size;
 	bool shows_guess; /* the kernel still caches a guessed size for the file */
-	/* The thread of an `rm -r` from which the pinned entries of this folder are hidden, because
-	 * their blocks are unavailable (content/guess.h); or 0. */
+	/* The thread ID of an `rm -r` that is removing this folder although the folder's blocks are
+	 * unavailable, or 0. The folder's pinned entries are hidden from that thread
+	 * (content/guess.h). */
 	pid_t remover;
 	/* The monotonic time at which the kernel was last allowed to cache the node's name
 	 * (content/leases.h); 0 if it has no such lease. */
@@ -106,9 +110,9 @@ struct node *node_named(const struct nodes *nodes, uint64_t parent, const char *
  * its ancestors was removed. */
 const struct node *node_top(const struct nodes *nodes, const struct node *node);
 
-/* Returns an inode number that no node and no inode of @map has. It is a hash of the parent, the
- * name, the file type and, except for a folder, @cid. So it is the same after a restart, and backup
- * programs recognise files by it. */
+/* Returns an inode number that no node and no inode of @map has. The number is a hash of @parent,
+ * @name, the file type and, except for a folder, @cid. A file therefore has the same number after a
+ * restart, which lets backup programs recognise the file. */
 uint64_t node_choose_number(const struct nodes *nodes, const struct map *map, uint64_t parent,
 			    const char *name, mode_t mode, const struct cid *cid);
 

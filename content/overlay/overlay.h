@@ -12,13 +12,15 @@
  *   sequence number  the number of a batch in the log. It orders changes and snapshots.
  *   version          the content of a top-level name at one snapshot
  *   attempt          one run of version_attempt, which builds, pins or checks a version
- *   safe             A version is safe when a peer that is to keep it has all of its blocks.
- *                    That can be this peer. A version whose pin was removed also counts as safe.
- *   retire           to drop the changes that a safe version includes from the overlay. (In
+ *   safe             A version is safe when a peer to which its pin is allocated stores the whole
+ *                    version. That peer can be the local one. A version whose pin was removed is
+ *                    safe too.
+ *   retire           to drop changes from the overlay because a safe version includes them. (In
  *                    cluster/versions/, the word means to make a pin an earlier version.)
  *   pending          A version is pending from its build until it is retired.
  *   draft            a file that a program has created or emptied, and writes from scratch. Until
- *                    it is complete, versions have the previous content, or omit a new file.
+ *                    the draft is complete, versions contain the file's previous content, or omit a
+ *                    new file.
  *   first block      the root of the tree of blocks of a file or folder; it has the attributes
  *   stamp            the logical timestamp of a version, which merging needs (types/stamp.h)
  *   lineage          the version vector of a version: the edits it includes (types/lineage.h)
@@ -32,17 +34,19 @@
  * return OVERLAY_WAIT. A parameter @folder is an inode number.
  *
  * Invariants. overlay_check_invariants checks 1 to 7, which hold whenever the lock is free:
- *   1. Inodes and entries agree: an inode that is not unlinked has the entry with its name in its
- *      parent, and each entry other than a whiteout leads to an inode with that parent.
+ *   1. Inodes and entries agree. Unless an inode is unlinked, its parent folder has an entry with
+ *      the inode's name and number. Each entry other than a whiteout leads to an inode whose parent
+ *      is the entry's folder.
  *   2. The folder of each entry is the root or an inode of the overlay.
- *   3. Each entry of the root and each lineage has an ITEM_NAME, which has a struct change.
+ *   3. Each entry of the root and each lineage belongs to a top-level name with an ITEM_NAME. Each
+ *      ITEM_NAME has a struct change.
  *   4. A struct change and its ITEM_NAME agree on whether a version is pending, and pinned.
  *   5. An inode is a draft if and only if it has an ITEM_DRAFT.
  *   6. A top-level name is not safe while one of its inodes, except a draft, has a change.
- *   7. The extents of a file do not overlap, their bytes are in the log, and the log counts these
- *      bytes as live.
- * The others concern sequences of operations, and tests/sim/test_overlay_sim.c checks them:
- *   8. Programs see the overlay, and where that has nothing, the base of the inode.
+ *   7. The extents of a file do not overlap, their bytes are in the log, and redo.live_data
+ *      includes these bytes.
+ * Invariants 8 to 10 concern sequences of operations, and tests/sim/test_overlay_sim.c checks them:
+ *   8. Programs see the overlay. Where the overlay has no change, they see the inode's base.
  *   9. An operation reads first, and then commits one batch. Earlier batches, such as those of a
  *      copy-up, change nothing that programs see.
  *  10. A change leaves the overlay only when a version that includes it is safe, or when the
@@ -91,8 +95,9 @@ struct overlay_base {
 	 * if there is no such entry. */
 	int (*find)(void *arg, struct place *place, struct node *folder, const char *name);
 
-	/* Reads the attributes of @place, except for the ctime. @parent is the inode number of its
-	 * folder. Unless @strict is set, it may guess them if the block is unavailable. */
+	/* Reads the attributes of @place, except for the ctime. @parent is the inode number of the
+	 * folder that contains @place. Unless @strict is set, the callback may guess the attributes
+	 * if the first block is unavailable. */
 	int (*attr)(void *arg, const struct place *place, uint64_t parent, bool strict,
 		    struct attr *ret);
 
@@ -101,8 +106,9 @@ struct overlay_base {
 	int (*check_empty)(void *arg, const struct place *place);
 
 	/* Reads the lineage of the pin @cid, which has the top-level name @name. For a pin without
-	 * stamps, it is derived from the CID and the name (lineage_of_origin). @ret stays empty if
-	 * @name is only an alias of the pin, such as NAME~abcd1234. */
+	 * stamps, the lineage is derived from the CID and the name (lineage_of_origin). @ret is
+	 * left empty if @name has the form NAME~abcd1234, where the suffix is the end of @cid
+	 * (content/names.h). */
 	int (*lineage)(void *arg, const char *name, const struct cid *cid, struct lineage *ret);
 
 	/* Decides whether a top-level name may enter the overlay, and returns -errno to refuse.
@@ -110,8 +116,8 @@ struct overlay_base {
 	int (*may_change)(void *arg, const char *name, bool exists);
 
 	/* Decides whether pinned content below a top-level name may be removed, and returns -errno
-	 * to refuse. @whole says that the name itself is removed; the callback may then set @base
-	 * to another pin that the removal applies to. */
+	 * to refuse. @base is the pin of the name. @whole says that the name itself is removed. In
+	 * that case, the callback may change @base, so that a different pin is removed. */
 	int (*may_remove)(void *arg, struct change *change, bool whole, struct cid *base);
 
 	/* Is called before each change of a top-level name, and must record in @change->caller who
@@ -122,15 +128,16 @@ struct overlay_base {
 /* The size limits and delays of an overlay. */
 struct overlay_limits {
 	uint64_t memory; /* maximum bytes of memory for items and names */
-	/* A name is stored without waiting for @quiet_ms after this many written bytes or changes.
-	 * A draft that reaches @version_bytes is stored although it is incomplete, under the
-	 * separate name NAME.partial-ID. */
+	/* After @version_bytes written bytes or @version_changes changes, a name is stored without
+	 * waiting for @quiet_ms. A draft that reaches @version_bytes is stored although it is
+	 * incomplete, under the separate name NAME.partial-ID. */
 	uint64_t version_bytes, version_changes;
 	/* A name is stored @quiet_ms after its last change, and at the latest @busy_ms after its
 	 * first. A draft that is older than @busy_ms is stored as NAME.partial-ID. */
 	int64_t quiet_ms, busy_ms;
-	/* The shape of block trees, which only tests change: the bytes in a leaf, the children of
-	 * an inner file block, and the size above which a folder is sharded. */
+	/* The shape of block trees, which only tests change. A data block holds @leaf_bytes, and an
+	 * inner block of a file has up to @file_width children. A folder larger than @split_bytes
+	 * is split into several blocks. */
 	size_t leaf_bytes, file_width, split_bytes;
 	size_t nodes_kept; /* maximum number of unreferenced nodes that stay cached */
 };
@@ -154,8 +161,8 @@ struct overlay {
 	bool was_damaged;      /* the recovery has found damage in the log */
 	struct buf damaged;    /* the paths affected by log damage, each NUL-terminated */
 
-	/* The wall clock (@now_ns) and the monotonic clock (@now_ms). The caller sets them, and the
-	 * next two fields, whenever it has taken the lock. */
+	/* The wall clock (@now_ns) and the monotonic clock (@now_ms). Each time the caller has
+	 * taken the lock, it sets both clocks, @is_paused and @error. */
 	int64_t now_ns, now_ms;
 	bool is_paused;    /* suspends the storing and rebasing of all names */
 	struct err *error; /* receives the reason of a failure; may be NULL */
@@ -213,11 +220,12 @@ int overlay_lookup(struct overlay *overlay, uint64_t folder, const char *name, s
 int overlay_attr(struct overlay *overlay, struct node *node);
 
 /* If the size of a file was guessed because its first block was missing, reads that block and sets
- * the real size. Unless @strict is set, the guess may stay if the block is unavailable. */
+ * the real size. If the block is still unavailable and @strict is false, the function may keep the
+ * guess and return 0. */
 int overlay_confirm_size(struct overlay *overlay, struct node *node, bool strict);
 
-/* Returns whether the overlay has an entry or a whiteout for @name in the folder @place, which
- * hides that name in the base. */
+/* Returns whether the overlay has an entry or a whiteout for @name in the folder @place. Either one
+ * hides @name in the base. */
 bool overlay_hides(const struct overlay *overlay, const struct place *place, const char *name);
 
 /* Calls @each for the entries that the overlay has in the folder @place. @type has the S_IFMT bits,
@@ -242,8 +250,8 @@ int overlay_create(struct overlay *overlay, uint64_t folder, const char *name, m
 		   int flags, struct overlay_file *ret);
 
 /* Implements link(2) as a copy-on-write copy of @source, and sets @ret to the new node with one
- * reference. Fails like overlay_make, or returns -EPERM if @source is open for writing, or is a
- * folder outside of NAME~versions. */
+ * reference. Fails like overlay_make. Also returns -EPERM if @source is open for writing, or if
+ * @source is a folder outside of NAME~versions (the earlier versions of NAME). */
 int overlay_link(struct overlay *overlay, struct node *source, uint64_t folder, const char *name,
 		 struct node **ret);
 
@@ -252,14 +260,14 @@ int overlay_link(struct overlay *overlay, struct node *source, uint64_t folder, 
 int overlay_remove(struct overlay *overlay, uint64_t folder, const char *name, bool is_folder);
 
 /* Renames an entry, like renameat2(2) with these @flags. Moving an earlier version out of
- * NAME~versions makes a copy, and the version also stays there. */
+ * NAME~versions copies the version, and does not remove it from NAME~versions. */
 int overlay_rename(struct overlay *overlay, uint64_t folder, const char *name, uint64_t to_folder,
 		   const char *to_name, unsigned flags);
 
 /* ---- relabel.c ---- */
 
 /* Moves the changes and the node of the top-level name @from to @to, after the cluster has renamed
- * its pins. No attempt may be running for @from, and @to must not be in the overlay. */
+ * the pins of @from. No attempt may be running for @from, and @to must not be in the overlay. */
 int overlay_relabel(struct overlay *overlay, const char *from, const char *to);
 
 /* ---- files.c ---- */
@@ -269,16 +277,21 @@ int overlay_relabel(struct overlay *overlay, const char *from, const char *to);
 int overlay_open(struct overlay *overlay, struct node *node, int flags, struct overlay_file *ret);
 
 /* Handles each close(2) of a descriptor: marks a draft as closed, so that the recovery after a
- * crash counts it as complete. Does nothing if @file is read-only, or @file->failed is set. */
+ * crash treats the draft as complete. Does nothing if @file is read-only, or @file->failed is
+ * set. */
 int overlay_flush(struct overlay *overlay, struct overlay_file *file);
 
 /* Handles fsync(2): ends the file's draft, so that the next version includes the file. Does nothing
  * if @file is read-only, or @file->failed is set. The caller syncs the log afterwards. */
 int overlay_fsync(struct overlay *overlay, struct overlay_file *file);
 
-/* Releases @file after its last descriptor was closed. The last writer ends a draft, unless one of
- * its writes has failed. @by_program is false if the peer stops while the file is open; a draft
- * then stays unfinished. */
+/*
+ * Releases @file after its last descriptor was closed. If the file is a draft and @file is its last
+ * writer, the draft ends, except in two cases:
+ *
+ *   - A write has failed (@file->failed).
+ *   - @by_program is false, which means that the peer is stopping while the file is open.
+ */
 void overlay_close(struct overlay *overlay, struct overlay_file *file, bool by_program);
 
 /* Writes @n bytes, at most BATCH_DATA_MAX, at the offset @off, as one batch of the log. Does not
@@ -307,16 +320,17 @@ int overlay_set_attr(struct overlay *overlay, struct node *node, const struct at
 typedef int (*overlay_base_reader)(void *arg, const struct base *base, uint64_t off, size_t n,
 				   struct buf *out);
 
-/* Appends @n bytes of a file or of a link's target, from the offset @off, to @out, or fewer at its
- * end. Calls @read_base for the ranges that are unchanged. */
+/* Reads @n bytes at the offset @off of a file or of a link's target, and appends them to @out.
+ * Appends fewer bytes at the end of the file. Calls @read_base for the ranges that are
+ * unchanged. */
 int overlay_read(struct overlay *overlay, const struct node *node, uint64_t off, size_t n,
 		 overlay_base_reader read_base, void *arg, struct buf *out);
 
 /* ---- drafts.c ---- */
 
 /* Makes future versions include the drafts that are older than overlay_limits.busy_ms, so that a
- * long write also reaches the cluster. A draft of the file NAME appears there as NAME.partial-ID.
- * With @all, it adds drafts of any age. Empty drafts are skipped. */
+ * long write also reaches the cluster. A draft of the file NAME appears in these versions as
+ * NAME.partial-ID. With @all, drafts of any age are included. Empty drafts are skipped. */
 int overlay_expose_drafts(struct overlay *overlay, bool all);
 
 /* Calls @each for the drafts that no program has open for writing, such as those that a failed
@@ -333,16 +347,16 @@ int overlay_each_unfinished(struct overlay *overlay,
 int overlay_recover(struct overlay *overlay, struct err *e);
 
 /* Completes the recovery. If overlay_recover leaves @overlay->log.unchecked set, the caller runs
- * redo_verify for each segment, and passes the @n ranges with wrong checksums as @damaged. They
- * become zeros, and their files become damaged drafts, so that they replace no good file. No
- * version is built before this call. */
+ * redo_verify for each segment, and passes the @n ranges with wrong checksums as @damaged. These
+ * ranges are replaced by zeros. Each affected file becomes a draft with DRAFT_DAMAGED, so that it
+ * does not replace a good file in the next version. No version is built before this call. */
 int overlay_end_check(struct overlay *overlay, const struct redo_range *damaged, size_t n);
 
 /* ---- import.c: before any program or attempt uses the overlay ---- */
 
-/* Begins to import a top-level name from a local copy that an earlier release has left on disk. The
- * overlay must not have the name yet. It starts as a whiteout, and name_state.converted is set
- * until overlay_import_end. */
+/* Begins to import a top-level name from the plain files in which an old release kept its changes
+ * (content/convert.h). The overlay must not have the name yet. The name starts as a whiteout, and
+ * name_state.converted is set until overlay_import_end. */
 int overlay_import_begin(struct overlay *overlay, const char *name, const struct name_state *state);
 
 /* Adds an imported inode, whose parent must have been added, and sets @inode->number and

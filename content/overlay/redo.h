@@ -1,15 +1,16 @@
 /*
  * The redo log (write-ahead log), which makes the changes of a map durable. Each change is one
  * *batch* of records with a sequence number, and is applied completely or not at all. The log is a
- * series of numbered *segments*. There is no checkpoint: a start replays all segments, and the
- * *cleaner* appends the live items of the oldest segment again, so that the segment can be deleted.
- * An *extent* is an item that maps a byte range of a file to bytes in the log.
+ * series of numbered *segments*. There is no checkpoint: a start replays all segments. To free
+ * space, the *cleaner* appends the *live* items of the oldest segment (those still in the map) to
+ * the log again, and then deletes that segment. An *extent* is an item that maps a byte range of a
+ * file to bytes in the log.
  *
  * Invariants:
  *   1. Replaying the segments gives the map.
  *   2. After a power failure, the map is as it was after the batch redo.synced or a later one.
- *   3. A file is deleted only when the batches that made it garbage are on disk, and no snapshot
- *      needs it.
+ *   3. A file of a segment is deleted only when no snapshot needs the file, and the batches that
+ *      made the file obsolete are on disk.
  *
  * The caller holds the lock of the overlay, unless a function says otherwise. The log owns the map.
  */
@@ -21,8 +22,9 @@
 #include "util/err.h"
 #include "util/list.h"
 
-/* The two files of a segment. File content has its own file, so that adjacent writes form one
- * extent, and so that it can be deleted before the records. */
+/* The two files of a segment: the records, and the data that programs have written. Keeping the
+ * data separate lets adjacent writes form one extent, and lets the data be deleted before the
+ * records. */
 enum redo_file {
 	REDO_RECORDS,
 	REDO_DATA,
@@ -80,7 +82,7 @@ struct segment {
 	uint64_t unused_seq;
 };
 
-/* An immutable view of the map. The log keeps the file content that it refers to. */
+/* An immutable view of the map. The log keeps the file content that the snapshot refers to. */
 struct redo_snapshot {
 	struct list link; /* in redo.snapshots */
 	struct map *map;
@@ -98,14 +100,15 @@ struct redo {
 
 	uint64_t seq;     /* sequence number of the last batch */
 	uint64_t changed; /* sequence number of the last batch that has records */
-	/* No snapshot or version has a higher sequence number than this. Only newer extents may be
-	 * joined with an adjacent write. */
+	/* No snapshot or version has a higher sequence number than this. A write may extend an
+	 * adjacent extent only if the extent's sequence number is above @frozen. */
 	uint64_t frozen;
 	uint64_t synced; /* all batches up to this sequence number are on disk */
-	/* Each batch records @synced in its header. This is the highest value written so far. */
+	/* The highest value of @synced that was written to the log. Each batch header records the
+	 * value that @synced had when the batch was written. */
 	uint64_t marked;
-	/* The highest value of @marked that has itself been synced. A replay after a power failure
-	 * knows that the batches up to this one were on disk. */
+	/* Like @marked, but only from batch headers that are synced themselves. So even after a
+	 * power failure, a replay can tell that all batches up to @proven had reached the disk. */
 	uint64_t proven;
 	/* The error of the first failed sync, or 0. It is permanent, because a later sync would not
 	 * prove that the data is on disk. */
@@ -185,12 +188,13 @@ bool redo_is_full(const struct redo *log);
  * batch to the map. Returns 0, or -errno with nothing changed. */
 int redo_commit(struct redo *log, const void *data, size_t n);
 
-/* Returns whether @n more bytes fit on the disk without using the reserve for removals, the cleaner
- * and storing versions. */
+/* Returns whether @n more bytes fit on the disk without using the log's reserve. The reserve is
+ * free space that is kept for removals, for the cleaner, and for storing versions. */
 bool redo_has_room(struct redo *log, uint64_t n);
 
-/* Returns whether the disk lacks room for a second copy of the log's file content, which Kubo needs
- * if it uses the same disk. Less than one segment of content never counts as tight. */
+/* Returns whether the disk lacks room for a second copy of the log's file content. Kubo needs room
+ * for such a copy if it uses the same disk. Returns false if the live content is no larger than one
+ * segment. */
 bool redo_is_tight(const struct redo *log);
 
 /* ---- snapshots and durability ---- */
@@ -209,16 +213,16 @@ int redo_read(const struct redo *log, const struct extent *extent, uint64_t off,
 /* Makes all committed batches durable. May release the lock. Returns 0 or -errno. */
 int redo_sync(struct redo *log);
 
-/* Syncs the log at shutdown, and starts a new segment. If the previous segment later loses its end,
- * the next replay can then detect the gap. Starts no segment if the map is empty. May release the
- * lock. Returns 0 or -errno. */
+/* Syncs the log at shutdown, and starts a new segment. If the end of the previous segment is later
+ * lost, a replay detects a gap in the sequence numbers before the new segment. Starts no segment if
+ * the map is empty. May release the lock. Returns 0 or -errno. */
 int redo_seal(struct redo *log);
 
 /* ---- redo_clean.c ---- */
 
 /* Runs one step of the log's garbage collection. @idle says that no program is writing, so even a
- * little garbage is collected. One thread at a time may call it, and it may release the lock.
- * Returns 1 after a step, 0 if there is nothing to do, or -errno. */
+ * little garbage is collected. One thread at a time may call this function, which may release the
+ * lock. Returns 1 after a step, 0 if there is nothing to do, or -errno. */
 int redo_clean(struct redo *log, bool idle);
 
 /* ---- redo_replay.c ---- */
@@ -229,8 +233,8 @@ struct redo_damage {
 	 * may belong to no inode. */
 	void (*suspect)(void *arg, uint64_t number);
 
-	/* Reports an inode whose change is lost, because the replay has cut the log at corrupt
-	 * unsynced bytes, and discarded all batches from there on. */
+	/* Reports an inode whose change is lost. This happens when the replay finds corrupt bytes
+	 * in the unsynced end of the log, and discards all batches from there on. */
 	void (*discarded)(void *arg, const struct inode *inode);
 	void *arg;
 	bool found; /* set by the replay if the log is damaged */

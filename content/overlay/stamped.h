@@ -3,8 +3,9 @@
  * differ, for stamp_edit.c and merge.c. Only the necessary blocks are read, so the work grows with
  * the differences. A *stamp* identifies the version that wrote or changed an entry.
  *
- * A *unit* is a group of files that is merged as one: the database X with X-wal, X-shm and
- * X-journal. X is the *stem* of the unit. Any other file is a unit with one file.
+ * A *unit* is a group of files that is merged as one: a database file with any name X, and the
+ * files X-wal, X-shm and X-journal beside it. The name X is the *stem* of the unit. Any other file
+ * is a unit with one file.
  *
  * The thread of the build calls the functions, without the lock of the overlay. Returned names and
  * links point into the memory of the build.
@@ -49,7 +50,8 @@ static inline uint32_t folder_mode(uint32_t stored)
 
 /* ---- one folder ---- */
 
-/* A folder that is open for lookups and comparisons. Its shards are read on demand. */
+/* A folder that is open for lookups and comparisons. A large folder consists of several blocks
+ * (shards), which are read on demand. */
 struct stamped_folder {
 	struct build *build;
 	struct block_stamps stamps; /* the stamps that entries inherit if they have none */
@@ -85,9 +87,9 @@ int stamped_is_folder(struct build *build, const struct stamped_entry *entry);
 int stamped_differences(struct stamped_folder *a, struct stamped_folder *b, bool by_stamps,
 			struct buf *ret);
 
-/* Compares two existing files or folder trees, ignoring modes and mtimes. If their @name is that of
- * a git repository, its file "index" is ignored too. Returns 1 if they are equal, 0 if not, or
- * -errno. */
+/* Compares two existing files or folder trees, ignoring modes and mtimes. @name is the name of both
+ * entries. In a git repository (is_repository), the file "index" is ignored too. Returns 1 if @a
+ * and @b are equal, 0 if not, or -errno. */
 int stamped_same_content(struct build *build, struct entry_name name, const struct stamped_entry *a,
 			 const struct stamped_entry *b);
 
@@ -104,16 +106,17 @@ extern const char *const unit_suffixes[UNIT_FILES];
 void units_of_names(struct buf *names);
 
 /* Sets @ret to @stem followed by unit_suffixes[@file]. Returns 1 on success, or -errno. Returns 0
- * if that name belongs to another unit, as the stem "a-wal" is itself a file of the unit "a". */
+ * if the resulting name belongs to another unit. For example, the stem "a-wal" and the suffix ""
+ * give "a-wal", which is a file of the unit with the stem "a". */
 int unit_file_name(struct build *build, struct entry_name stem, size_t file,
 		   struct entry_name *ret);
 
-/* Returns the name that programs see: @name itself, or, if Linux cannot hold it, a short form that
- * is written to @room. */
+/* Returns the name that programs see for the stored @name. If @name is valid on Linux, the result
+ * is @name itself. Otherwise the result is a short form, which is written to @room. */
 struct entry_name shown_name(struct entry_name name, char room[UNIXFS_SHORT_MAX]);
 
-/* Returns whether @name is that of a git repository, or of a conflict copy of one. Such a folder is
- * merged as a whole, like one file. */
+/* Returns whether @name ends with ".git", as for a git repository, or names a conflict copy of a
+ * folder ".git". Such a folder is merged as a whole, like one file. */
 bool is_repository(struct entry_name name);
 
 /* ---- results ---- */
@@ -123,10 +126,17 @@ bool is_repository(struct entry_name name);
 int stamped_edit_of(struct build *build, const struct block_stamps *folder, struct entry_name name,
 		    const struct stamped_entry *entry, struct folder_edit *ret);
 
-/* Completes a version with the content @root: adds the new stamp to @lineage and to the root block,
- * and sets @ret_root. On entry, the version vector @lineage has the pin's name and the versions
- * that the new one includes. Conflict copies that no longer exist are removed from its list, and
- * the list is cut to its maximum length. Returns 0 or -errno. */
+/*
+ * Completes a new version with the content @root. The caller has filled the version vector @lineage
+ * with the pin's name, and with the versions that the new version includes. The function:
+ *
+ *   1. adds @stamping->stamp to @lineage;
+ *   2. removes the conflict copies that no longer exist from the list in @lineage, and cuts that
+ *      list to its maximum length;
+ *   3. adds the stamp to the root block, and sets @ret_root to the resulting block.
+ *
+ * Returns 0 or -errno.
+ */
 int stamped_finish(const struct stamping *stamping, const struct stamped_entry *root,
 		   struct lineage *lineage, struct link *ret_root);
 

@@ -1,8 +1,9 @@
 /*
  * Stamps the versions of a folder, and merges concurrent versions. A *stamp* identifies a version,
- * and each entry of a folder has the stamps of the versions that wrote it (types/stamp.h). The
- * *lineage* of a version is its version vector (types/lineage.h). A *head* is a version that no
- * other one includes. docs/merging.md has the rules.
+ * and each entry of a folder has the stamps of the versions that wrote the entry (types/stamp.h).
+ * The *lineage* of a version is its version vector (types/lineage.h). A *head* is a version whose
+ * edits no other version includes. A *conflict copy* keeps the losing side of two conflicting edits
+ * under a new name. docs/merging.md has the rules.
  *
  * The functions read and write blocks only through a struct build, in which the caller sets
  * build.limits, build.io, build.stamps and build.memory.left. Returned links are valid as long as
@@ -13,9 +14,11 @@
  *   1. The result includes all edits of each head.
  *   2. The result adds no edit. So merges of the same edits are equivalent, and peers converge.
  *   3. The result has the stamp of the merge, which is later than the stamp of each head.
- *   4. An entry in which two heads differ keeps its entry_stamps.changed only if it comes from a
- *      head that has seen the other head's entry. Otherwise it gets the stamp of the merge, even if
- *      its content stays, or a later merge would bring deleted files back.
+ *   4. Suppose that the heads A and B differ in an entry. The merged entry keeps A's
+ *      entry_stamps.changed only if it comes from A, and A's lineage includes the last change of
+ *      B's entry. The same holds with A and B swapped. In all other cases, that field is set to the
+ *      stamp of the merge, even if the content is unchanged. Without the new stamp, a later merge
+ *      would bring deleted files back.
  *   5. A conflict copy of the root has another name than the result, and an unrelated lineage.
  * tests/sim/test_merge_sim.c also checks that no write is lost and no deleted file comes back.
  */
@@ -42,9 +45,10 @@ struct edit {
 	bool is_forced; /* a version is made even if the content equals @base */
 };
 
-/* Compares the edited content with its base, reading only blocks that differ, and stamps the
- * changed entries. Sets @ret_root to a stamped tree with the same files as @edit->root, and @ret to
- * its lineage. Returns 0, -errno, or 1 if nothing differs; both outputs then describe the base. */
+/* Compares @edit->root with @edit->base, reading only blocks that differ, and stamps the changed
+ * entries. Sets @ret_root to a stamped tree with the same files as @edit->root, and @ret to the
+ * lineage of the new version. Returns 0, -errno, or 1 if nothing differs; both outputs then
+ * describe the base. */
 int stamp_edit(const struct stamping *stamping, const struct edit *edit, struct link *ret_root,
 	       struct lineage *ret);
 
@@ -56,17 +60,23 @@ struct merged {
 	struct lineage lineage;
 };
 
-/* Merges @n stamped versions, at least two, with the stamp from merge_next_stamp. Appends a struct
- * merged for the result to the empty buffer @ret. A conflict copy of the root itself, as of a file
- * directly in files/, needs a pin of its own. So one more struct merged is appended for each such
- * copy, stamped with a new writer ID from @own. The caller calls merged_free_all even after a
- * failure. Returns 0 or -errno. */
+/*
+ * Merges the @n stamped versions @heads; @n is at least 2. @stamping->stamp must come from
+ * merge_next_stamp. Fills the empty buffer @ret with an array of struct merged:
+ *
+ *   - The first element is the merged version.
+ *   - Each further element is a conflict copy of the root itself, as when two peers have changed a
+ *     file directly in files/. Such a copy needs its own pin, and is stamped with a new writer ID
+ *     from @own.
+ *
+ * Returns 0 or -errno. The caller calls merged_free_all even after a failure.
+ */
 int merge_versions(const struct stamping *stamping, const struct lineage *heads, size_t n,
 		   const struct own_writers *own, struct buf *ret);
 
-/* Chooses the stamp for a merge of @heads, which is later than all of theirs. @now_s is the Unix
- * time. Returns 0, -ENOMEM, or -E2BIG if the folder has reached its limit of writers or stamp
- * numbers. */
+/* Chooses the stamp for a merge of @heads. The new stamp is later than the stamp of each head.
+ * @now_s is the Unix time. Returns 0, -ENOMEM, or -E2BIG if the folder has reached its limit of
+ * writers or stamp numbers. */
 int merge_next_stamp(const struct lineage *heads, size_t n, int64_t now_s,
 		     const struct own_writers *own, struct stamp *ret);
 
@@ -75,8 +85,9 @@ void merged_free_all(struct buf *merged);
 
 /* ---- merge_invariants.c ---- */
 
-/* Checks the @results of a successful merge_versions, which got the same other arguments, against
- * the invariants at the top of this file. Invariant 4 is checked for merges of two heads, as far as
- * their blocks can be read. Returns NULL, or a static text that describes the first violation. */
+/* Checks the @results of a successful merge_versions against the invariants at the top of this
+ * file. @stamping, @heads and @n must be the arguments of that merge. Invariant 4 is checked only
+ * for merges of two heads, as far as their blocks can be read. Returns NULL, or a static text that
+ * describes the first violation. */
 const char *merge_check_invariants(const struct stamping *stamping, const struct lineage *heads,
 				   size_t n, const struct buf *results);

@@ -1,18 +1,19 @@
 /*
  * Stores a top-level name of the overlay in the cluster, as a new version. The version is *safe*
- * when a peer that is to keep it has all of its blocks. A *base* is the pinned content that changes
- * apply to. overlay.h defines the other terms. A version goes through these steps, each of which
- * can fail and be retried:
+ * when a peer to which its pin is allocated stores all the version's blocks. A *base* is the pinned
+ * content that changes apply to. overlay.h defines the other terms. A version goes through these
+ * steps, each of which can fail and be retried:
  *
  *   freeze   Take a snapshot of the overlay. Its sequence number identifies the version.
- *   build    Upload the blocks in which the snapshot differs from its bases to Kubo.
+ *   build    Build the blocks that differ from the bases, and upload them to Kubo.
  *   stamp    If the folder may have to be merged, stamp the changed entries (stamping.h).
  *   note     Record the new CIDs in inode.built, and sync the log.
  *   pin      Add the version to the pinset.
  *   retire   Once the version is safe, make its CIDs the bases, and drop the items it includes.
  *
- * Several threads may run attempts, each for another name and with its own struct version_io. The
- * arguments of callbacks are valid only during the call.
+ * An *attempt* is one call of version_attempt, which runs the steps that are due. Several threads
+ * may run attempts, each for a different name and with its own struct version_io. The arguments of
+ * callbacks are valid only during the call.
  */
 #pragma once
 
@@ -25,8 +26,8 @@ enum name_use {
 	NAME_SHOWS, /* the CID is a present pin with this name */
 	NAME_HAD,   /* the CID is an earlier version of this name */
 	NAME_LACKS, /* the CID is not pinned */
-	/* This name can take the pin over: the CID is an earlier version of another name, or that
-	 * name was removed or renamed in the overlay. */
+	/* The CID is pinned under another name, but this name can take the pin over. Either the pin
+	 * is only an earlier version, or the other name was removed or renamed in the overlay. */
 	NAME_CAN_GET,
 	NAME_TAKEN, /* the CID is the present pin of another name, which keeps it */
 };
@@ -62,9 +63,9 @@ struct hold {
 /* Copies the CID that @hold pins to @ret. */
 void hold_cid(const struct hold *hold, struct cid *ret);
 
-/* The callbacks through which one attempt uses Kubo, the cluster and the lock of the overlay. Those
- * from @get_block to @record_stamp are called without the lock, and the later ones with it. They
- * return 0 or -errno unless they say otherwise. */
+/* The callbacks through which one attempt uses Kubo, the cluster and the lock of the overlay. The
+ * callbacks from @get_block to @record_stamp are called without the lock. The callbacks from
+ * @sync_log on are called with the lock. All return 0 or -errno unless they say otherwise. */
 struct version_io {
 	void *arg;         /* first argument of all callbacks */
 	struct err *error; /* receives the reason of a failure */
@@ -85,15 +86,15 @@ struct version_io {
 	unixfs_block_fn put_block;
 
 	/* Returns whether the data block @leaf was already uploaded while its file was being
-	 * written. If so, it sets the CID and size of the block, and adds the struct hold that
-	 * protects it to the array @holds, unless it is there already. The caller has to release
-	 * these holds. The callback may be NULL. */
+	 * written. If so, sets @ret to the block's CID and *@ret_bytes to its size. The struct hold
+	 * that protects the block is then added to the array @holds, without creating a duplicate.
+	 * The caller has to release these holds. The callback may be NULL. */
 	bool (*take_leaf)(void *arg, const struct leaf *leaf, struct buf *holds, struct cid *ret,
 			  size_t *ret_bytes);
 
 	/* Completes the upload, and waits until Kubo has the blocks. Kubo's disk is synced only if
-	 * it is on this machine. Returns 1 with their hold in @ret, 0 if the upload was empty, or
-	 * -errno. */
+	 * Kubo runs on this machine. Returns 1 with the hold of the upload in @ret, 0 if the upload
+	 * was empty, or -errno. */
 	int (*end_upload)(void *arg, struct hold *ret);
 
 	/* Discards the current upload. */
@@ -106,10 +107,14 @@ struct version_io {
 	 * still have been committed. */
 	int (*pin)(void *arg, const struct version_pin *pin);
 
-	/* Checks once whether the version @cid is safe; attempts poll it. Returns 1 if a peer to
-	 * which the pin is allocated has all of its blocks. Also returns 1 if the pin was removed
-	 * meanwhile, because nothing is left to store then. Returns 0 if no such peer has them yet,
-	 * or -errno; -EIO if a peer reports a failure. */
+	/*
+	 * Checks once whether the version @cid is safe; attempts poll this callback. Returns:
+	 *
+	 *   1       if a peer to which the pin is allocated stores all blocks of the pin, or if the
+	 *           pin was removed, so that nothing is left to store;
+	 *   0       if the version is not safe yet;
+	 *   -errno  after an error; -EIO means that a peer reports a failure.
+	 */
 	int (*is_safe)(void *arg, const struct cid *cid);
 
 	/* Returns 1 if a present version that includes all edits of @lineage is safe, and 0 if none
@@ -117,8 +122,9 @@ struct version_io {
 	int (*has_safe_successor)(void *arg, const struct lineage *lineage);
 
 	/* Records durably that this peer has used @stamp. A stamp is a writer ID and a number.
-	 * Returns -EBUSY if the last recorded number of that writer is not @last, because another
-	 * version has used the writer meanwhile. */
+	 * @last is the number that the caller expects to be recorded for that writer ID so far.
+	 * Returns -EBUSY if the recorded number differs, because another version has used the ID
+	 * meanwhile. */
 	int (*record_stamp)(void *arg, struct stamp stamp, uint64_t last);
 
 	/* Makes all committed batches of the log durable. May release the lock. */
@@ -136,9 +142,9 @@ struct version_io {
 	/* Returns whether folders that have no stamps yet get them with their next version. */
 	bool (*wants_stamps)(void *arg);
 
-	/* Sets @ret to the lineage of the last version of the removed folder @name, which a new
-	 * folder with that name continues. @ret stays empty if there is no such version, if it has
-	 * no stamps, or if the folder still exists under another name. */
+	/* Sets @ret to the lineage (version vector) of the last version of the removed folder
+	 * @name. A new folder with the same name continues that lineage. @ret is left empty if no
+	 * such version with stamps exists, or if the folder still exists under another name. */
 	int (*removed_lineage)(void *arg, const char *name, struct lineage *ret);
 };
 
