@@ -1,6 +1,6 @@
 /*
  * Lookups and open files. tree.c implements the reading operations of operations.h, and shares the
- * functions below with edit.c and the clients.
+ * functions below with edit.c, client.c and client_edit.c.
  *
  * Threads: any thread that holds content.lock.
  * Ownership: each struct content_open is in the list content.open until tree_free_open.
@@ -16,15 +16,20 @@
 struct content_open {
 	struct list link;
 	uint64_t node;
-	uid_t uid;           /* the user who opened the file or folder */
-	pid_t thread;        /* the thread that opened the file or folder */
-	struct err unstored; /* why storing failed during an open by sync(1); fsync reports it */
+	uid_t uid;    /* the user who opened the file or folder */
+	pid_t thread; /* the thread that opened the file or folder */
+	/* When sync(1) opens a file or folder, the open waits until the cluster has stored the
+	 * changes. If that wait fails, the error is saved here, and the following fsync returns
+	 * it. */
+	struct err unstored;
 
 	/* ---- for files ---- */
 
-	struct overlay_file file; /* file.node is NULL for a folder and for NAME~stored. */
-	struct reader reader;     /* reads the bytes that are in IPFS and not in the overlay */
-	struct buf text;          /* the contents of a virtual file NAME~stored */
+	/* file.node is NULL for a folder. It is also NULL for NAME~stored, the virtual file whose
+	 * readers wait until the cluster has stored the changes of files/NAME. */
+	struct overlay_file file;
+	struct reader reader; /* reads the bytes that are in IPFS and not in the overlay */
+	struct buf text;      /* the contents of a virtual file NAME~stored */
 
 	/* ---- for folders ---- */
 
@@ -52,8 +57,8 @@ struct recent_link {
 	int64_t until_ms;
 };
 
-/* Looks up task->name in task->node, and adds one reference to the node that it finds. Returns 0,
- * CONTENT_WAIT or -errno. */
+/* Looks up task->name in the folder task->node, and adds one reference to the node found. Returns
+ * 0, -errno, or CONTENT_WAIT if the task has to wait and will run again. */
 int tree_lookup(struct content_task *task, struct node **ret);
 
 /* Fills @ret with the attributes and cache timeouts of @node, for an answer to the kernel. */
@@ -62,8 +67,8 @@ void tree_show(struct content_task *task, const struct node *node, struct conten
 /* Allocates an open file or folder for the task's node. Returns NULL if memory is lacking. */
 struct content_open *tree_new_open(struct content_task *task);
 
-/* Finishes an attempt to open: stores @open in @ret if @result is 0, and otherwise frees @open
- * unless it is NULL. Returns @result. */
+/* Finishes an attempt to open. If @result is 0, stores @open in @ret. Otherwise frees @open, which
+ * may be NULL. Returns @result. */
 int tree_end_open(struct content_task *task, struct content_open *open, int result,
 		  struct content_open **ret);
 

@@ -1,7 +1,7 @@
 /*
- * Reports the unstored changes: those that are in the overlay of this peer, and of which no peer
- * has pinned a complete version yet. unstored.c also implements the functions of content.h for
- * status/files and health/problems, and content_flush.
+ * Reports the unstored changes of files/. A local change is "unstored" until a peer has completely
+ * pinned a version that contains the change. unstored.c also implements the functions of content.h
+ * for status/files and health/problems, and content_flush.
  *
  * Threads: any thread that holds content.lock.
  */

@@ -1,7 +1,8 @@
 /*
- * Streams the new blocks of a version to Kubo in a single request. The request ends with a folder
- * that links to all its blocks, and Kubo pins that folder. This temporary pin is called a hold.
- * With separate requests, Kubo's garbage collection could delete blocks before they are pinned.
+ * Streams the new blocks of a version of a file or folder to Kubo in a single request. The request
+ * ends with an extra folder that links to every uploaded block, and Kubo pins the extra folder.
+ * This temporary pin is called a hold. With separate requests, Kubo's garbage collection could
+ * delete blocks before they are pinned.
  *
  * Threads: one thread uses an upload, without content.lock.
  * Ownership: the caller zeroes the struct, and initializes and closes upload.kubo.
@@ -12,9 +13,9 @@
 #include "content/content.h"
 #include "util/bump.h"
 
-/* The request starts only when this many bytes are buffered, or at upload_commit. A build can find
- * out at its end that nothing has changed. It has seldom produced more than this by then, so its
- * blocks can be discarded before Kubo sees them. */
+/* The request starts only when this many bytes are buffered, or at upload_commit. The code that
+ * builds a version may notice only at the end that nothing has changed. By then, it has seldom
+ * filled the buffer, so the needless blocks can be discarded before Kubo sees them. */
 #define UPLOAD_FIRST_BYTES ((size_t)1 << 20)
 
 struct upload {

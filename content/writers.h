@@ -1,10 +1,11 @@
 /*
  * Remembers which stamps this peer has used. A stamp (types/stamp.h) identifies a version of a
- * folder for merging. It consists of a writer, which is a random ID, and an increasing number.
+ * folder for merging. A stamp consists of a writer, which is a random ID, and an increasing number.
  *
- * The file files/writers in the data folder has the last number of each writer of this peer. It is
- * a table of fixed size, in which a new writer can overwrite another one. That is safe: a peer that
- * has forgotten a writer chooses a new random ID, so it never uses a stamp twice.
+ * The file files/writers in the data folder records the last number that this peer has used with
+ * each writer. The file is a table of fixed size, in which a new writer can overwrite another one.
+ * That is safe: a peer that has forgotten a writer chooses a new random ID, so it never uses a
+ * stamp twice.
  *
  * Threads: any; the module has its own lock.
  */
@@ -29,7 +30,7 @@ void writers_init(struct writers *writers, const char *data_folder, const char *
 /* Closes the file. */
 void writers_deinit(struct writers *writers);
 
-/* Changes the last number of the writer of @stamp from @last (0 for a new writer) to that of
- * @stamp, and syncs the file. Returns 0, -EBUSY if the recorded number is not @last, or another
- * -errno. */
+/* Records stamp.number as the last number of stamp.writer, and syncs the file. @last is the number
+ * that the caller expects to replace, or 0 for a new writer. Returns 0, -EBUSY if the file contains
+ * a different number than @last, or another -errno. */
 int writers_record(struct writers *writers, struct stamp stamp, uint64_t last, struct err *e);

@@ -18,14 +18,15 @@ struct bootstrap {
 	struct peerid *peers; /* The bootstrap peers. The local peer is never among them. */
 	size_t n;
 	bool is_invited; /* True if the only bootstrap peer comes from an invitation. */
-	/* The number of trusted peers in the configuration before --bootstrap has added any.
-	 * Invitations list only these, because the added ones are trusted only for this run. */
+	/* The number of trusted peers in the configuration before bootstrap_read appended the peers
+	 * of --bootstrap. Invitations omit the appended peers, which are trusted only for this
+	 * run. */
 	size_t n_trusted_before;
 };
 
-/* Fills @ret, which must be zeroed. Like ipfs-cluster-service, it adds the peers of --bootstrap to
- * the addresses in @config, and to its trusted peers unless options->no_trust is set. No file
- * changes. The caller frees ret->peers, also after an error. Returns 0, -EINVAL for an invalid
- * address, or -ENOMEM. */
+/* Fills @ret, which must be zeroed. Like ipfs-cluster-service, also appends the peers of
+ * --bootstrap to two lists in @config: cluster.peer_addresses and, unless options->no_trust is set,
+ * crdt.trusted_peers. No file is written. The caller frees ret->peers, also after an error. Returns
+ * 0, -EINVAL for an invalid address, or -ENOMEM. */
 int bootstrap_read(const struct options *options, struct config *config, struct bootstrap *ret,
 		   struct err *e);

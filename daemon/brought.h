@@ -4,7 +4,7 @@
  * raft, the pins are dumped to NEWCOMER_PINS_FILE (joining.pins in the configuration folder), and
  * added to the cluster after the join.
  *
- * --join requests this by creating an empty NEWCOMER_PINS_FILE. The next start writes the dump
+ * --join requests the dump by creating an empty NEWCOMER_PINS_FILE. The next start writes the dump
  * under a temporary name, empties the store, and then renames the dump. So the pins are always in
  * the store or in a complete dump, and each step can be repeated after a crash.
  *

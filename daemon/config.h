@@ -58,7 +58,8 @@ struct config {
 };
 
 /* Loads the configuration from @folder, and logs warnings about unknown keys and doubtful values.
- * hash_init must have run. Returns 0, -EINVAL if it is missing or invalid, or another -errno. */
+ * hash_init must have run. Returns 0, -EINVAL if the configuration is missing or invalid, or
+ * another -errno. */
 int config_load(const char *folder, struct config **ret, struct err *e);
 
 /* Parses the text of service.json into a configuration without identity and folder. Environment
@@ -95,9 +96,9 @@ char *config_resolve_folder(const struct config *config, const char *path);
  * the reason although the call succeeds. Returns 0 or -errno. */
 int config_peek(const char *folder, struct config **ret, struct err *why);
 
-/* Returns the path of the data folder, which holds data.mdb, for the configuration in @folder, or
- * the default path if service.json is unusable. The caller frees it. Returns NULL if memory is
- * short. */
+/* Returns the path of the data folder, which holds data.mdb, as configured in @folder. If
+ * service.json is unusable, returns the default path. The caller frees the result, which is NULL if
+ * memory is short. */
 char *config_data_folder(const char *folder);
 
 /* Returns the path of ipfs-cluster-service's raft folder, without trailing slashes. The caller

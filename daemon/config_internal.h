@@ -15,9 +15,9 @@
  * or NULL if it is missing. Names are not case-sensitive. */
 json_t *config_doc_get(json_t *doc, const char *path);
 
-/* Parses JSON text in any encoding that util/plain_text.h reads, and wipes its temporary copy. The
- * caller owns *ret. Returns 0, -ENOMEM, or -EINVAL with a message that names @file, the line and
- * the column. */
+/* Parses JSON text in any encoding that util/plain_text.h reads, and wipes the temporary copy of
+ * the text. The caller owns *ret. Returns 0, -ENOMEM, or -EINVAL with a message that names @file,
+ * the line and the column. */
 int config_text_load(const char *file, const void *data, size_t len, json_t **ret, struct err *e);
 
 /* Sets the section @path of @doc, such as "consensus.crdt", to @section. The caller keeps its own
@@ -33,7 +33,7 @@ int config_doc_peername(json_t *cluster);
 int config_doc_text(const json_t *doc, struct buf *out);
 
 /* Loads identity.json from @folder; CLUSTER_ID and CLUSTER_PRIVATEKEY override its values. If the
- * file is missing, it reads "id" and "private_key" from the section @cluster (may be NULL), where
- * ipfs-cluster-service kept them before 0.11. Returns 0, -EINVAL if the identity is missing or
- * invalid, or another -errno. */
+ * file is missing, the keys "id" and "private_key" are read from @cluster, the section "cluster" of
+ * service.json. ipfs-cluster-service kept the identity there before 0.11. @cluster may be NULL.
+ * Returns 0, -EINVAL if the identity is missing or invalid, or another -errno. */
 int config_identity_load(const char *folder, json_t *cluster, struct identity *ret, struct err *e);

@@ -23,10 +23,16 @@ enum exit_code {
  * configuration. */
 int daemon_code_of(int r);
 
-/* Runs the peer until a signal, an unmount or a failure stops it. Unless @ready is NULL, it is
- * called once, when the mount exists. If the peer is joining a cluster, that call waits until it
- * has joined, has reached none of the bootstrap peers, or 5 s have passed (welcome.h). Returns an
- * exit code, with the reason for a failed start in @e. */
+/*
+ * Runs the peer until a signal, an unmount or a failure stops it. Returns an exit code, with the
+ * reason for a failed start in @e.
+ *
+ * @ready, which may be NULL, is called once, when the mount exists. A peer that is joining a
+ * cluster delays the call until the first of these events (welcome.h):
+ * - The peer has joined.
+ * - Dialling has failed for every bootstrap peer.
+ * - 5 s have passed.
+ */
 int daemon_run(const struct options *options, void (*ready)(void *arg), void *arg, struct err *e);
 
 /* Implements --check: tests each requirement for starting the peer, and prints one line about it.

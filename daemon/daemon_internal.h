@@ -68,8 +68,8 @@ struct daemon {
 	bool failed; /* True if the store has failed, so the process exits with an error. */
 };
 
-/* Returns true if the peer is offline or read-only. If an earlier run has left changes in files/
- * that are not stored in the cluster yet, such a peer does not store them. */
+/* Returns true if the peer is offline or read-only. Such a peer cannot store changes of files/ in
+ * the cluster, so any changes that an earlier run has left on the local disk are "idle". */
 static inline bool daemon_has_idle_changes(const struct daemon *daemon)
 {
 	return daemon->opt->offline || daemon->opt->read_only;

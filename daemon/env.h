@@ -8,8 +8,8 @@
 #pragma once
 
 /* Strips white space, byte-order marks and enclosing quotes from all CLUSTER_* variables and
- * IPFS_CLUSTER_PATH, and unsets empty variables. A value of only spaces stays: it means an empty
- * list. */
+ * IPFS_CLUSTER_PATH, and unsets empty variables. A value of only spaces is left unchanged, because
+ * it means an empty list. */
 void env_clean(void);
 
 /* Calls @warn for each unknown CLUSTER_* variable, and suggests the most similar known name. */

@@ -10,14 +10,14 @@
 #include "util/err.h"
 
 /*
- * Checks that no untrusted user owns one of the three folders, owns a symbolic link in it, or may
- * write to it. Root and the current user are trusted. If the process runs as root, the owner of
+ * Checks that no untrusted user owns one of the three folders, owns a symbolic link in one, or may
+ * write to one. Root and the current user are trusted. If the process runs as root, the owner of
  * @config is trusted too. A folder may be missing.
  *
  * For a container's volume, a wrong owner or mode is only logged, because volumes often have mode
- * 0777 but are only accessible from inside.
+ * 0777 but are only accessible from inside the container.
  *
- * Returns 0, -EINVAL if a folder is unsafe, -ENOENT if it is a dangling link, or -ENOTDIR.
+ * Returns 0, -EINVAL if a folder is unsafe, -ENOENT if a folder is a dangling link, or -ENOTDIR.
  */
 int folders_check(const char *config, const char *data, const char *raft, struct err *e);
 
@@ -26,12 +26,16 @@ int folders_check(const char *config, const char *data, const char *raft, struct
 int folders_check_apart(const char *mountpoint, const char *config, const char *data,
 			const char *raft, struct err *e);
 
-/* Does nothing unless root runs the peer of another user, as with sudo. In that case, it remembers
- * the folders, so that folders_return can give the new files in them to that user. A missing data
- * folder outside @config is created for that user. It also blocks SIGINT, SIGTERM and SIGHUP until
- * the daemon handles them, so that folders_return is not skipped. */
+/*
+ * Prepares for root to run another user's peer, as with sudo. Does nothing unless the process runs
+ * as root and the folder @config belongs to another user. The steps are:
+ * 1. If @data is missing and lies outside @config, create it for the owner of @config.
+ * 2. Remember the three folders for folders_return.
+ * 3. Block SIGINT, SIGTERM and SIGHUP, which would end the process before folders_return. The
+ *    daemon unblocks the signals when it can handle them.
+ */
 void folders_borrow(const char *config, const char *data, const char *raft);
 
-/* Makes the user who owns the peer the owner of root's files in the folders that were passed to
- * folders_borrow. As a side effect, it changes the working directory. */
+/* Searches the folders that folders_borrow has remembered, and transfers the files that root owns
+ * to the owner of the configuration folder. As a side effect, changes the working directory. */
 void folders_return(void);

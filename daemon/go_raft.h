@@ -1,7 +1,7 @@
 /*
- * Migrates a raft peer from ipfs-cluster-service: provides its last log position, its members and
- * its pins to the raft node of pinfs, as a struct raft_former. The old store is only read, so the
- * user can switch back to ipfs-cluster-service.
+ * Migrates a raft peer from ipfs-cluster-service. The last log position, the members and the pins
+ * are read from the old store, and passed to the raft node of pinfs as a struct raft_former. The
+ * old store is only read, so the user can switch back to ipfs-cluster-service.
  *
  * The functions block, so call them while the event loop is not running. The caller owns the
  * struct.
@@ -24,14 +24,20 @@ struct go_raft {
 	struct raft_former former;
 };
 
-/* Returns the folder for the raft files of pinfs. Normally this is the configured raft folder. If
- * ipfs-cluster-service has a store there, ".pinfs" is appended to the path, to keep the files
- * apart. The exception is a folder in which pinfs 0.1 has already put its files beside that store.
- * The caller frees the path. Returns NULL if memory is short. */
+/*
+ * Returns the folder for the raft files of pinfs. With FOLDER as the configured raft folder, the
+ * first rule that applies decides:
+ * 1. FOLDER.pinfs, if that path exists.
+ * 2. FOLDER, if pinfs already has files there. pinfs 0.1 put its files beside the old store.
+ * 3. FOLDER.pinfs, if FOLDER contains a store of ipfs-cluster-service, to keep the files apart.
+ * 4. FOLDER.
+ * The caller frees the path. Returns NULL if memory is short.
+ */
 char *go_raft_own_folder(const struct config *config);
 
-/* Returns true if a raft store of ipfs-cluster-service awaits migration: it exists, and pinfs has
- * had neither raft state nor pins here. */
+/* Returns true if a raft store of ipfs-cluster-service exists and awaits migration. A store awaits
+ * migration as long as pinfs has neither set up this peer's raft state nor ever stored pins for the
+ * peer. */
 bool go_raft_is_due(const struct config *config);
 
 /* Reads the raft store of ipfs-cluster-service into @ret, which must not move while the raft node

@@ -2,14 +2,16 @@
  * Decides at startup whether to import ("take over") a Go store: a datastore that
  * ipfs-cluster-service has left in the configuration folder.
  *
- * The import is automatic if pinfs has never had pins here, or if its CRDT history already includes
- * an earlier import of that store, so that only newer changes are added. In other cases an import
- * could bring back removed pins, so the user chooses: -o fresh ignores the store, and -o salvage
- * imports it.
+ * The import is automatic in two cases:
+ * - pinfs has never stored pins for this peer.
+ * - The CRDT history of pinfs includes an earlier import of the same Go store. Only the newer
+ *   changes are then added.
+ * In other cases an import could bring back removed pins, so the user chooses: -o fresh ignores the
+ * Go store, and -o salvage imports it.
  *
- * service.json selects the Go store. There can be others, such as badger/ beside pebble/. If
- * exactly one of them has pins, while the selected store and pinfs have never had any, it is used
- * instead.
+ * A folder can contain several Go stores, such as badger/ beside pebble/. Normally service.json
+ * selects one. If the selected store is empty and pinfs has never stored pins, the other Go stores
+ * are searched. If exactly one of them contains pins, that one is imported.
  *
  * Call these functions before the event loop runs. The caller owns their results.
  */
@@ -21,10 +23,13 @@
 #include "store/store.h"
 #include "util/err.h"
 
-/* The name of a file in the configuration folder. It records the modification time that the Go
- * store had when pinfs last imported or ignored it, to detect later changes. After an import, it
- * also has a hash that identifies the receiving pinset, to detect that this pinset was deleted or
- * replaced since. */
+/*
+ * The name of a file in the configuration folder, which records:
+ * - The modification time of the Go store when pinfs last imported or ignored that store. A newer
+ *   time shows that the Go store has changed.
+ * - After an import, a hash that identifies the pinset of pinfs. A different hash shows that the
+ *   pinset was deleted or replaced since the import.
+ */
 #define GO_STORE_STAMP "go-store"
 
 enum go_store_plan {

@@ -7,8 +7,12 @@
 
 #include "util/err.h"
 
-/* Copies @path to *ret, which the caller frees. A first component "~", "$HOME" or "${HOME}" becomes
- * $HOME, or else the current user's home folder; "~name" becomes that user's home folder. The path
- * stays unchanged if it exists literally and its expansion does not. Returns 0, -EINVAL for an
- * unknown user, or -ENOMEM. */
+/*
+ * Copies @path to *ret, which the caller frees, and expands the first component:
+ * - "~", "$HOME" and "${HOME}" become the value of the variable HOME. If HOME is unset or empty,
+ *   they become the current user's home folder.
+ * - "~name" becomes the home folder of the user "name".
+ * If @path exists as written and the expanded path does not exist, @path is copied unchanged.
+ * Returns 0, -EINVAL for an unknown user, or -ENOMEM.
+ */
 int home_expand(const char *path, char **ret, struct err *e);

@@ -48,10 +48,11 @@ struct init_options {
 	bool force;        /* Replace existing files, and keep dated backups of them. */
 	bool random_ports; /* Choose free ports instead of the default ports. */
 	/* The value for the setting fuse.http_rights, which says what HTTP clients without a
-	 * password may do. With NULL, a new file gets "mount": the same as in the mount. */
+	 * password may do. With NULL, a new service.json defaults to the value "mount", which gives
+	 * local users the same rights as in the mount. */
 	const char *http_rights;
-	/* Enable the setting fuse.on_demand: hold no copies, and fetch content only when it is
-	 * read. */
+	/* Enable the setting fuse.on_demand: the peer stores no copies of pinned content for the
+	 * cluster, and fetches content only when it is read. */
 	bool on_demand;
 	const struct init_join *join; /* The cluster to join, or NULL without --join. */
 	/* Reads the cluster secret for --custom-secret. With NULL, a new configuration gets
@@ -88,8 +89,8 @@ struct init_result {
 int config_init(const struct init_options *options, struct init_result *ret, struct err *e);
 
 /* Loads the peer's identity from @folder or the environment, or else generates one without storing
- * it. The caller wipes @ret with identity_clear. Unless @ret_is_new is NULL, it is set to true if
- * the folder had no identity. Returns 0 or -errno. */
+ * it. The caller wipes @ret with identity_clear. *ret_is_new is set to true if the folder had no
+ * identity; @ret_is_new may be NULL. Returns 0 or -errno. */
 int init_find_identity(const char *folder, struct identity *ret, bool *ret_is_new, struct err *e);
 
 /* Checks that no CLUSTER_* variable would override the invitation's secret or cluster name with a

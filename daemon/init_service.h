@@ -42,7 +42,7 @@ int init_service_ports(json_t *doc, struct err *e);
  * -ENOMEM, also if @value is NULL. */
 int init_service_set_fuse(json_t *doc, const char *key, json_t *value, struct err *e);
 
-/* Copies the invitation's secret into the service.json document @doc. If @is_new is true, the peer
- * was never a member, and also gets the other cluster-wide settings, such as the consensus mode.
- * Returns 0 or -errno. */
+/* Copies the invitation's secret into the service.json document @doc. @is_new means that the peer
+ * has never been a member of the inviting cluster. In that case, the other cluster-wide settings,
+ * such as the consensus mode, are copied too. Returns 0 or -errno. */
 int init_service_join(json_t *doc, const struct invitation *invitation, bool is_new, struct err *e);

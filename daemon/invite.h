@@ -1,6 +1,6 @@
 /*
  * Renders the file peers/invite of the mount, which contains the cluster secret. Any thread may
- * call it. The caller owns the output buffer.
+ * call invite_render. The caller owns the output buffer.
  */
 #pragma once
 

@@ -1,7 +1,7 @@
 /*
  * Implements --join: configures the peer as a member of the cluster that an invitation describes.
- * The peer then joins when it starts (welcome.h). The work runs in a child process, so call it
- * before any thread exists.
+ * The peer then joins when it starts (welcome.h). The work runs in a child process, so call
+ * join_configure before any thread exists.
  */
 #pragma once
 

@@ -1,13 +1,13 @@
 /*
- * cluster.lock: ensures that only one process, pinfs or ipfs-cluster-service, uses a
- * configuration folder.
+ * cluster.lock: ensures that only one process, pinfs or ipfs-cluster-service, uses a configuration
+ * folder.
  *
- * The lock is a POSIX record lock (fcntl, exclusive, whole file) on an empty file, as
- * ipfs-cluster-service takes it. Such a lock belongs to the process, not to a descriptor:
- * closing any descriptor of the file silently releases it. Therefore this module opens the file
- * once, and nothing else in the process may open it, not even to read it. The lock is not
- * inherited by fork: take it in the process that will hold it. After a crash the file remains,
- * but locks nothing. Source: go4.org/lock (lock_unix.go), go-fs-lock.
+ * The lock is a POSIX record lock (fcntl, exclusive, whole file) on an empty file, as in
+ * ipfs-cluster-service. Such a lock belongs to the process, not to a descriptor: closing any
+ * descriptor of the file silently releases the lock. Therefore this module opens the file once, and
+ * nothing else in the process may open it, not even to read it. The lock is not inherited by fork:
+ * take it in the process that will hold it. After a crash the file remains, but locks nothing.
+ * Source: go4.org/lock (lock_unix.go), go-fs-lock.
  */
 #pragma once
 
@@ -31,8 +31,9 @@ int lockfile_take(const char *folder, struct lockfile *ret, struct err *e);
  * process holds the lock, because that would release the lock. */
 int lockfile_check(const char *folder, struct err *e);
 
-/* Returns the PID of the process that has locked @folder, 0 if there is none, or -1 if it is in
- * another PID namespace. Do not call it while this process holds the lock. */
+/* Returns the PID of the process that has locked @folder, 0 if @folder is not locked, or -1 if the
+ * holder is in another PID namespace. Do not call this function while this process holds the lock,
+ * because the call would release the lock. */
 pid_t lockfile_holder(const char *folder);
 
 /* Removes the lock file and releases the lock. Does nothing if the lock is not held. */

@@ -1,7 +1,7 @@
 /*
  * Manages the folder on which the peer is mounted. An existing folder is not changed. A missing
- * folder is created just before the mount, and removed after the unmount. It gets mode 0, so that
- * after a crash no program mistakes it for an empty pinset.
+ * folder is created just before the mount, and removed after the unmount. The new folder has mode
+ * 0, so that after a crash no program mistakes the bare folder for a mount without pins.
  *
  * The file "mounted" in the data folder records the mount point, for the cleanup after a crash and
  * for processes that find the configuration locked.
@@ -36,9 +36,9 @@ struct mountpoint {
  * a crashed process has left there. The caller frees the path. Returns 0 or -errno. */
 int mountpoint_find(const struct options *options, struct mountpoint *ret, struct err *e);
 
-/* Writes the absolute @path to @ret, with symbolic links resolved, and creates nothing. Returns the
- * number of missing folders at its end, or -errno if @path is invalid or this user may not create
- * those folders. */
+/* Writes the absolute @path to @ret, with symbolic links resolved, and creates nothing. Returns how
+ * many components at the end of @path do not exist: 2 for /a/b/c if only /a exists. Returns -errno
+ * if @path is invalid, or if this user may not create the missing folders. */
 int mountpoint_resolve(const char *path, char ret[PATH_MAX], struct err *e);
 
 /* Creates the mount point if it is missing, and records it in @data_folder. If the previous record
@@ -50,10 +50,10 @@ int mountpoint_create(struct mountpoint *mountpoint, const char *data_folder, st
  * not replaced. Any thread may call it after the unmount. */
 void mountpoint_remove(const struct mountpoint *mountpoint);
 
-/* Waits up to 10 s for the previous pinfs process to exit, if its mount is gone but it still holds
- * the lock of @config_folder. This lets a start succeed directly after an unmount. */
+/* If the previous pinfs process has unmounted but still holds the lock of @config_folder, waits up
+ * to 10 s for that process to exit. This lets a start succeed directly after an unmount. */
 void mountpoint_wait_for_end(const char *config_folder, const char *data_folder);
 
-/* Returns the mount point that is recorded in @data_folder, which the caller frees, or NULL if
- * nothing is mounted there. */
+/* Returns the path of the mount point that is recorded in @data_folder, or NULL if nothing is
+ * mounted at that path. The caller frees the path. */
 char *mountpoint_in_use(const char *data_folder);

@@ -33,13 +33,14 @@ struct options {
 	size_t n_bootstrap;
 	bool force, random_ports, custom_secret;
 	const char *http_rights; /* The value of --http-rights, or NULL if it was not given. */
-	/* The name of the last option on the command line that is only valid with --init, or NULL.
-	 * The error message names it if --init is missing. */
+	/* Some options are only valid with --init. This is the name of the last such option on the
+	 * command line, or NULL. It is used in the error message if --init is missing. */
 	const char *for_init;
 	/* The text given to --join, or empty. It contains the secret, so it is wiped in argv. */
 	struct buf invitation;
 	unsigned invitation_words; /* The number of arguments that made up the invitation. */
-	/* --on-demand: hold no copies, and fetch content only when it is read. */
+	/* --on-demand: the peer stores no copies of pinned content for the cluster, and fetches
+	 * content only when it is read. */
 	bool on_demand;
 	bool no_trust; /* Do not add the bootstrap peers to the trusted peers. */
 	/* The options -f and -d, and -o offline, ro, fresh and salvage (see options_help). @fresh
@@ -48,9 +49,9 @@ struct options {
 	bool foreground, debug, offline, read_only, fresh, salvage;
 	bool no_mount; /* Serve only the HTTP interfaces, without a FUSE mount. */
 	bool by_mount; /* True if the arguments show that mount(8) has started pinfs. */
-	/* The Unix groups that may read the mount, change pins, and use state/ and backups/. They
-	 * override the settings fuse.access, fuse.write and fuse.backup. NULL keeps the configured
-	 * group. */
+	/* Three Unix groups: @access may read the mount, @write may change pins, and @backup may
+	 * use state/ and backups/. They override the settings fuse.access, fuse.write and
+	 * fuse.backup. NULL keeps the configured group. */
 	char *access, *write, *backup;
 	struct buf fuse; /* The options to pass to libfuse, separated by commas. */
 	/* The owned strings that @config and @mountpoint point to. */
@@ -68,8 +69,8 @@ int options_make_absolute(struct options *options, struct err *e);
 /* Frees the memory that @options owns, and wipes the invitation. */
 void options_clear(struct options *options);
 
-/* Returns the section "fuse" of @config, with the groups that the command line overrides. Its
- * strings are borrowed from @options and @config. */
+/* Returns a copy of the section "fuse" of @config, in which the Unix groups given on the command
+ * line replace the configured groups. The strings are borrowed from @options and @config. */
 struct fs_config options_fs_config(const struct options *options, const struct config *config);
 
 /* The text that --help prints. */

@@ -11,7 +11,7 @@
 
 /* Installs a SIGBUS handler that logs which memory-mapped file is unreadable, and exits. The kernel
  * sends SIGBUS if such a file (data.mdb, or a store of ipfs-cluster-service) is truncated or its
- * disk fails. Call it before opening a store. */
+ * disk fails. Call this function before opening a store. */
 void process_explain_bus_errors(void);
 
 /* Checks that enough threads can be created, and starts libuv's thread pool. Without the check,
@@ -23,8 +23,8 @@ int process_start_pool(uv_loop_t *loop, uv_work_t *job, struct err *e);
 /* The heap is trimmed when at least this many bytes were freed. */
 #define PROCESS_SPARE_BYTES (16u << 20)
 /* Returns free heap pages to the kernel if at least PROCESS_SPARE_BYTES were freed since the last
- * trim. Call it periodically: malloc keeps free blocks between used ones, which after a flood of
- * connections can be most of the heap. */
+ * trim. Call it periodically: malloc keeps free blocks between used ones. After a flood of
+ * connections, such free blocks can make up most of the heap. */
 void process_return_memory(void);
 
 /* A message for process_notify that extends systemd's start timeout to one hour. Verifying the data

@@ -21,7 +21,7 @@ int secret_make(char ret[SECRET_TEXT]);
  * or -EINVAL if the line is missing or too long. */
 int secret_read(char ret[INIT_SECRET_MAX], struct err *e);
 
-/* Gets a secret from @ask, usually secret_read, and writes it to @ret. Returns 0, -EINVAL unless it
- * is 64 hexadecimal digits, or another -errno. */
+/* Calls @ask, usually secret_read, to read a secret, and writes the secret to @ret. Returns 0,
+ * -EINVAL if the secret is not 64 hexadecimal digits, or another -errno. */
 int secret_ask(int (*ask)(char ret[INIT_SECRET_MAX], struct err *e), char ret[SECRET_TEXT],
 	       struct err *e);

@@ -23,18 +23,20 @@ struct spare {
 	char *folder;            /* The path of the folder with the copy. */
 	const char *data_folder; /* The folder of the main store. The caller owns the string. */
 	bool recovered; /* True if this start has found the main store damaged or missing. */
-	/* True if the caller must open the copy in place of the main store, which is unusable and
-	 * cannot be replaced because its disk is read-only. */
+	/* True if the caller must open the copy in place of the main store. This happens if the
+	 * main store is unusable, and a read-only disk prevents replacing it. */
 	bool in_use;
 	struct store *store;
 	uv_work_t work;
 	bool busy;       /* True while a copy is being written. */
 	int64_t next_ms; /* The earliest time (clock_mono_ms) for the next copy. */
-	/* The time of the last change of the pinset (store_info.changed_ns) in the copy, which
-	 * tells whether the copy is outdated. It is 0 if copying has failed or there is no copy. */
+	/* The value of store_info.changed_ns, the time of the pinset's last change, when the copy
+	 * was made. If the store now reports another value, the copy is outdated. The field is 0 if
+	 * copying has failed or there is no copy. */
 	int64_t copied_ns;
-	/* The store_info.generation at the last attempt to copy. It changes when the whole pinset
-	 * is replaced or deleted, and the next copy then does not wait for @next_ms. */
+	/* The store_info.generation at the last attempt to copy. A store's generation changes when
+	 * the whole pinset is replaced or deleted. After such a change, the next copy does not wait
+	 * for @next_ms. */
 	uint64_t generation;
 	int status; /* The result of the last attempt to copy: 0 or -errno. */
 };
@@ -45,9 +47,9 @@ struct spare {
 int spare_recover(struct spare *spare, const char *config_folder,
 		  const struct store_options *store_options, struct err *e);
 
-/* Starts updating the copy if the store has changed and an update is due. Call it periodically, but
- * only while the peer has the cluster's pinset (cluster_complete), so that a store that is still
- * being filled does not replace a good copy. */
+/* Starts updating the copy if the store has changed and an update is due. Call this function
+ * periodically, but only while the local pinset is complete (cluster_complete). Otherwise a
+ * half-filled store could replace a good copy. */
 void spare_tick(struct spare *spare, struct store *store, uv_loop_t *loop);
 
 /* Cancels a running update of the copy. The previous copy stays intact. */

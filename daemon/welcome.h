@@ -31,8 +31,9 @@ struct welcome_options {
 	const struct brought *brought;
 	const char *mountpoint; /* The path of the mount, or NULL with --no-mount. */
 	const struct bootstrap *bootstrap;
-	/* Called once, when the peer has joined, all bootstrap dials have failed, or 5 s have
-	 * passed. If there is nothing to join, welcome_start calls it at once. May be NULL. */
+	/* Called once, at the first of three events: the peer has joined, all dials to bootstrap
+	 * peers have failed, or 5 s have passed. Without a network or without bootstrap peers,
+	 * welcome_start makes the call at once. May be NULL. */
 	void (*answered)(void *arg);
 	void *arg;
 };
@@ -53,6 +54,6 @@ struct welcome {
  * join. @welcome must outlive the event loop. */
 void welcome_start(struct welcome *welcome, const struct welcome_options *opt);
 
-/* Stops watching the join, without calling welcome_options.answered. Does nothing if it is not
- * being watched. */
+/* Stops watching the join, without calling welcome_options.answered. Does nothing if the join is
+ * not being watched. */
 void welcome_stop(struct welcome *welcome);

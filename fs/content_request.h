@@ -21,8 +21,13 @@ enum content_access {
 
 struct content_request;
 
-/* Performs the operation of a request, and answers the kernel if it succeeds. Returns 0 after that
- * answer, CONTENT_WAIT to be called again, or -errno, which is then sent to the kernel. */
+/*
+ * Performs the operation of a request. There are three results:
+ * - 0: the operation has succeeded, and this function has answered the kernel.
+ * - CONTENT_WAIT: the operation must wait, and this function will be called again.
+ * - A negative errno: the operation has failed, and content_request.c sends the error to the
+ *   kernel.
+ */
 typedef int (*content_request_serve)(struct content_request *request);
 
 struct content_request {
@@ -89,8 +94,8 @@ struct content_request {
 uint64_t content_request_node(fuse_ino_t ino);
 
 /* Creates the request for the entry @name of the folder @ino, or for @ino itself if @name is "".
- * The caller sets the arguments, and passes the task to requests_post_task. Returns NULL, after it
- * has answered the kernel, if the change is not allowed or memory is lacking. */
+ * Afterwards, fill in request->args, and pass request->task to requests_post_task. If the change is
+ * not allowed or memory is lacking, answers the kernel with the error and returns NULL. */
 struct content_request *content_request_new(fuse_req_t req, fuse_ino_t ino, const char *name,
 					    enum content_access access,
 					    content_request_serve serve);

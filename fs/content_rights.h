@@ -2,10 +2,12 @@
  * Access control for files/. A change needs the right to change pins, which this module checks. In
  * addition, the kernel checks file modes against the owner and group that this module reports.
  *
- * Owners are not stored. A guest is a user other than root and the user who runs pinfs. Files that
- * a guest creates belong to the group that may change pins, and the owner's permission bits are
- * copied to the group bits. The kernel lets only a file's owner set modes and times, so a guest is
- * reported as the owner of group-writable files, and of the files that this guest has just created.
+ * pinfs does not store the owners of files, and normally reports the user who runs pinfs as the
+ * owner. Every other user except root is a "guest". Two rules let guests work with files:
+ * 1. A file that a guest creates belongs to the Unix group that may change pins. The owner's
+ *    permission bits are copied to the group bits.
+ * 2. The kernel lets only a file's owner set modes and times. So a guest who may change pins is
+ *    shown as the owner of group-writable files, and of the files that this guest has just created.
  *
  * Threads: any, until the kernel request @req is answered, unless a function says otherwise.
  */

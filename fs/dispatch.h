@@ -1,14 +1,16 @@
 /*
- * The handlers of kernel requests for all nodes outside files/. The table in dispatch.c leads here.
- * The parameters of the do_* functions are those of libfuse's struct fuse_lowlevel_ops.
+ * The handlers of kernel requests for all nodes outside files/. They are called through the table
+ * of FUSE handlers in dispatch.c. The parameters of the do_* functions are those of libfuse's
+ * struct fuse_lowlevel_ops.
  *
  * A handler finds the functions for the node's kind (struct node_ops), calls one of them, and sends
  * exactly one answer. There are three special cases:
  *
- *   - The kind does not support the request. It is refused, with the reason in the file `why`.
- *   - The node shows a revision (one state of a file's text) that no longer exists. The answer is
- *     ESTALE, and the kernel looks up the name again.
- *   - The request needs the event loop. The function returns CALL_LATER, and the loop answers.
+ * - The kind does not support the request. The request is refused, with the reason in the file
+ *   `why`.
+ * - The node shows a revision (one state of a file's text) that no longer exists. The answer is
+ *   ESTALE, and the kernel looks up the name again.
+ * - The request needs the event loop. The kind's function returns CALL_LATER, and the loop answers.
  *
  * Threads: only the FUSE thread calls these functions.
  */
@@ -22,10 +24,14 @@
 	struct call call = { .fs = fuse_req_userdata(r), .req = (r), .ino = (node) };              \
 	__attribute__((unused)) const struct node_ops *ops = node_ops(node)
 
-/* Returns whether lookups of this file are remembered per process (last_seen.h), so that an open
- * after a stat(2) gets the revision whose size stat reported. Pins are excluded, because they
- * change rarely and are opened often. The file `why` is excluded, because its text depends on the
- * user, and all programs outside of our PID namespace count as one program. */
+/*
+ * Returns whether lookups of the file @ino are remembered per process (last_seen.h), so that an
+ * open after a stat(2) finds the revision whose size stat reported. This is true for all files with
+ * revisions, except:
+ * - The files of pins, which change rarely and are opened often.
+ * - The file `why`, whose text depends on the user. Processes outside our PID namespace cannot be
+ *   told apart, so one user could see the text of another.
+ */
 static inline bool has_last_seen(uint64_t ino)
 {
 	return node_is_revision(ino) && node_kind(ino) != KIND_PIN && fixed_of(ino) != FIXED_WHY;
@@ -85,8 +91,9 @@ void do_readdir(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct f
 void do_readdirplus(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 		    struct fuse_file_info *fi);
 
-/* Handles fsync(2) of a folder: makes the names of ordinary files in pins/, such as editor backups
- * (ops/plain.h), durable. Pins need no sync, because each change of a pin is durable. */
+/* Handles fsync(2) of a folder. Besides pins, pins/ can contain ordinary files such as editor
+ * backups (ops/plain.h), whose names this function syncs to disk. Pins need no sync, because each
+ * change of a pin is already durable. */
 void do_fsyncdir(fuse_req_t req, fuse_ino_t ino, int datasync, struct fuse_file_info *fi);
 
 /* Frees an open folder. */
@@ -94,19 +101,24 @@ void do_releasedir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 
 /* ---- dispatch_files.c ---- */
 
-/* Begins to collect the text of a file that needs answers from other peers, when a program looks up
- * that file. Returns 0 if the lookup can be answered now, or -errno. Returns CALL_LATER if the
- * caller must not answer: either an error was sent, or the loop will make the kernel repeat the
- * lookup when the text is ready. */
+/*
+ * Begins to collect the text of a file that needs answers from other peers, when a program looks up
+ * that file. Returns:
+ * - 0 if do_lookup can answer now.
+ * - CALL_LATER if do_lookup must not answer. Either an error was already sent, or the event loop
+ *   will make the kernel repeat the lookup when the text is ready.
+ * - A negative errno on other failures.
+ */
 int files_prepare(struct call *call, uint64_t ino);
 
-/* Makes the texts that the event loop has finished collecting from other peers available: each
- * becomes a revision, which the waiting program gets when the kernel retries its request. It is
- * called before each lookup and open. */
+/* Creates a revision from each text that the event loop has finished collecting from other peers.
+ * When the kernel retries the lookup or open that waited for the text, the retry finds the
+ * revision. This function is called before each lookup and open. */
 void files_publish_prepared(struct fs *fs);
 
-/* Opens a file. If the program must use another node ID of the file, for example because each
- * writer gets its own, answers ESTALE. The kernel then retries with that node (retry.h). */
+/* Opens a file. Sometimes the program must use another node ID than @ino, for example because each
+ * writer needs a separate ID. The answer is then ESTALE, and the kernel retries the open with the
+ * other ID (retry.h). */
 void do_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 
 /* Creates and opens a file, or answers EPERM if the folder does not allow that. */

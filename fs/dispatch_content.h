@@ -1,9 +1,10 @@
 /*
- * The handlers of kernel requests for nodes below files/. The table in dispatch.c leads here.
+ * The handlers of kernel requests for nodes below files/. They are called through the table of FUSE
+ * handlers in dispatch.c.
  *
  * Each handler copies its arguments into a struct content_request, and posts the request's task.
- * The task calls an operation of content/operations.h and answers the kernel, possibly later and
- * on another thread. The parameters are those of libfuse's struct fuse_lowlevel_ops.
+ * The task calls an operation of content/operations.h and answers the kernel, possibly later and on
+ * another thread. The parameters are those of libfuse's struct fuse_lowlevel_ops.
  *
  * Threads: the FUSE thread calls the handlers.
  */
@@ -38,9 +39,9 @@ void do_content_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode
 void do_content_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off,
 		     struct fuse_file_info *fi);
 
-/* Copies @buf, and passes the bytes to content_write. The answer is sent when they are in the redo
- * log, which records local changes on this peer's disk. That is before they are synced or stored in
- * the cluster. */
+/* Copies @buf, and passes the bytes to content_write. The answer is sent when the bytes are in the
+ * redo log, which records local changes on this peer's disk. The answer does not wait until the
+ * bytes are synced or stored in the cluster. */
 void do_content_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t size, off_t off,
 		      struct fuse_file_info *fi);
 
@@ -58,12 +59,11 @@ void do_content_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *f
  * Handles fsync(2) of a file or folder: answers when all changes are on the local disk. There are
  * two special cases (see content_fsync):
  *
- * An open by sync(1) waits until the changes are stored in the cluster. If that has failed, the
- * fsync answers with that error instead.
- *
- * An unidentified program, such as one in another container, may be sync(1). So its fsync of files/
- * or of an entry directly in files/ also waits for the cluster, except for entries with files that
- * are open for writing.
+ * 1. When sync(1) opens a file or folder, the open waits until the cluster has stored the changes.
+ *    If that wait has failed, the following fsync reports the error.
+ * 2. A program that pinfs cannot identify, as in another container, may be sync(1). So if such a
+ *    program syncs files/ or files/NAME, the fsync also waits for the cluster. The wait skips each
+ *    NAME in which a file is open for writing, because the program may instead be a database.
  */
 void do_content_fsync(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 

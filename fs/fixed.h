@@ -79,14 +79,16 @@ struct fixed_file {
 	enum node_class class; /* determines the file type, mode and group */
 	const struct node_ops *ops;
 	/* Lookups find the file, but listings omit it. This applies to deprecated names, secrets,
-	 * rsync's temporary folders, and files/ (but see files_is_listed). */
+	 * and rsync's temporary folders. The flag is also set for the entry "files", which is
+	 * nevertheless listed if files_is_listed returns true. */
 	bool unlisted;
 };
 
 extern const struct fixed_file fixed_files[FIXED_NR];
 
-/* Extracts the enum fixed from the serial of a fixed file, the low part of its node ID. For state/,
- * the serial's higher bits count how often the folder was removed (see fixed_id_now). */
+/* The low part of a node ID is called its serial (node_serial). For a fixed file, serial &
+ * FIXED_MASK is the enum fixed. For state/, the serial's higher bits hold the number of times that
+ * the folder was removed (see fixed_id_now). */
 #define FIXED_MASK 0xffULL
 
 /* Returns the node ID that the fixed file has when the mount starts. */
@@ -127,8 +129,8 @@ int fixed_attr(struct call *call, uint64_t ino, struct stat *st);
 #define DELAYED_NAME_MAX (sizeof(DELAYED_FOLDER) + NAME_MAX)
 
 /* Resolves a name inside DELAYED_FOLDER; call it for each request that has a file name. If @dir is
- * such a folder, writes the real name to @room, points *name to it, and returns the parent folder.
- * Otherwise returns @dir. */
+ * a DELAYED_FOLDER, writes ".~tmp~" followed by *name to @room, points *name to @room, and returns
+ * the parent of @dir. Otherwise returns @dir. */
 uint64_t fixed_resolve(struct fs *fs, uint64_t dir, const char **name, char room[DELAYED_NAME_MAX]);
 
 /* The node ID of the root of files/. In the mount, this folder is called ".files", and "files" is a

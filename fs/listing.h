@@ -1,11 +1,11 @@
 /*
- * A listing is the state of an open folder. It reads from a view, a snapshot of the store, so that
- * each pin appears once even while pins change or an import finishes. If the reader pauses, the
- * view is closed. The listing then continues with the current pinset, or fails with ESTALE if an
- * import has invalidated its cookies (positions).
+ * A listing is the state of an open folder. The listing reads from a view, a snapshot of the store,
+ * so that each pin appears once even while pins change or an import finishes. If the reader pauses,
+ * the view is closed. The listing then continues with the current pinset. But an import can
+ * invalidate the cookies, which are the positions in a listing. Continuing then fails with ESTALE.
  *
  * While a folder is open, its readers also see a frozen modification time: the time that the folder
- * had when the first of them opened it. GNU tar fails if that time changes while it copies the
+ * had when the first of them opened it. GNU tar fails if that time changes while tar copies the
  * folder.
  *
  * Call the functions on the FUSE thread, unless noted otherwise. struct fs owns the listings.
@@ -58,15 +58,15 @@ bool listing_is_present(struct call *call, const struct listing *listing,
  * open. */
 void listing_keep_times(struct call *call, uint64_t folder, struct stat *st);
 
-/* Returns whether the kernel may cache the attributes @st of @folder. All programs share that
- * cache, so the result is false while a program that has the folder open must see a frozen time
- * other than the one in @st. The kernel then asks for the attributes before each access to a file
- * in the folder. */
+/* Returns whether the kernel may cache the attributes @st of @folder. The result is false if a
+ * reader of the folder must see a frozen time that differs from the time in @st, because all
+ * programs share the cache. Without caching, the kernel asks for the attributes before each access
+ * to a file in the folder. */
 bool listing_may_cache(const struct fs *fs, uint64_t folder, const struct stat *st);
 
 /* Closes all listings at shutdown. */
 void listing_forget(struct fs *fs);
 
-/* Closes the views of listings that are idle, or that keep the store from reusing pages that it
- * needs. Any thread may call it. */
+/* Closes the views of idle listings. An open view keeps the store from reusing freed pages, so
+ * views are also closed when the store needs those pages. Any thread may call this function. */
 void listing_close_idle(struct fs *fs, int64_t now_ms);

@@ -22,14 +22,16 @@ int requests_start(struct fs *fs);
  * never started. */
 void requests_stop(struct fs *fs);
 
-/* Passes a task of files/ to content_post, which may run it directly. This must be the last step of
- * a handler, because its thread may no longer be the FUSE thread afterwards. */
+/* Passes a task of files/ to content_post, which may run the task on the calling thread. If the
+ * task blocks, the standby thread becomes the FUSE thread. So this call must be the last step of a
+ * handler. */
 void requests_post_task(struct fs *fs, struct content_task *task);
 
 /* Returns whether the kernel supports requests_expire_name, as Linux does since 6.2. Only the FUSE
  * thread may call it. */
 bool requests_can_expire(const struct fs *fs);
 
-/* Makes the kernel look up @name in the FUSE node @folder again before its next use. Blocks until
- * no request in that folder is running, so a thread that answers requests must not call it. */
+/* Makes the kernel look up @name in the FUSE node @folder again before the name is next used.
+ * Blocks until no request in that folder is running, so a thread that answers requests must not
+ * call this function. */
 void requests_expire_name(struct fs *fs, uint64_t folder, const char *name);

@@ -3,10 +3,10 @@
  * name again and retries, without the program noticing. This table reserves the node that the
  * second lookup returns to the thread.
  *
- * Each writer gets a private node this way, a node ID of the file that no other program uses, so
- * that what the kernel caches for its writes (at first a size of 0) does not affect the readers of
- * the file. A reader can be redirected to a revision: a node that shows one snapshot of the file's
- * text (revision.h).
+ * A writer is redirected to a private node: a node ID of the file that no other program uses. The
+ * kernel caches size and content per node, so the writer's changes, such as a truncation to 0
+ * bytes, do not affect readers. A reader can be redirected to a revision: a node that shows one
+ * snapshot of the file's text (revision.h).
  *
  * Only the FUSE thread uses the table, which is part of struct fs. @file is the ID that all nodes
  * of a file share (node_file).
@@ -39,16 +39,17 @@ struct retries {
 /* Returns a new private node of @file, for a program that writes. */
 uint64_t retry_private_node(struct retries *retries, uint64_t file);
 
-/* Reserves @node for the thread: its lookups of that file return @node until it opens the node, or
- * the reservation expires. */
+/* Reserves @node for @thread. When the thread looks up the file that @node belongs to, the lookup
+ * returns @node. The reservation lasts until the thread opens the node, or until a timeout. */
 void retry_expect(struct retries *retries, pid_t thread, uid_t uid, uint64_t node);
 
 /* Returns the node of @file that is reserved for the thread, or 0 if there is none. */
 uint64_t retry_find(struct retries *retries, pid_t thread, uid_t uid, uint64_t file);
 
-/* Returns whether a node of @file is reserved for the thread, in which case its lookup is a retry
- * and need not query other peers again. The reservation is not dropped, because the kernel may look
- * up the name twice. But if it is for a revision, it now expires within 100 ms. */
+/* Returns whether a node of @file is reserved for the thread. If so, the thread's lookup is a
+ * retry, and need not ask other peers for the file's text again. The reservation is kept, because
+ * the kernel may look up the name twice. If the reserved node is a revision, this call shortens the
+ * reservation to at most 100 ms from now. */
 bool retry_repeats(struct retries *retries, pid_t thread, uid_t uid, uint64_t file);
 
 /* Drops the revisions that are reserved for the thread, but not its private nodes. Call it when a

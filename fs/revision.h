@@ -1,11 +1,13 @@
 /*
  * A cache of revisions. A revision is an immutable snapshot of the text of a generated file.
  *
- * The kernel caches the size and pages of a file by node, and answers sendfile, mmap and fstat
- * from that cache. Therefore a node shows one revision forever: its number contains bits of a
- * hash of the content, and when a file changes, its name leads to another node. The text of a
- * revision is kept while it is open, and for a moment after a lookup, so that a program opens
- * the text whose size it was told. All open files of a revision share its text.
+ * The kernel caches the size and pages of a file by node, and answers sendfile, mmap and fstat from
+ * that cache. Therefore a node shows one revision forever. The node ID contains bits of a hash of
+ * the text, so a lookup of a changed file returns another node.
+ *
+ * A revision is kept while a program has it open. It is also kept for a moment after a lookup, so
+ * that an open after stat(2) finds the text whose size stat reported. All open files of a revision
+ * share its text.
  *
  * Only the FUSE thread calls the functions. The set owns its revisions.
  */
@@ -44,9 +46,10 @@ uint64_t revision_node(uint64_t file, const void *content, size_t n);
  * in the cache. */
 struct revision *revision_find(struct revision_set *set, uint64_t node);
 
-/* Sets *ret to the revision with the content @text. If it is new, it takes over the memory of @text
- * and leaves @text empty; otherwise @text is unchanged. If a different text already has the ID
- * @node, the revision gets the next free ID. May evict unopened revisions. Returns 0 or -ENOMEM. */
+/* Sets *ret to the revision with the content @text. If no such revision is cached, creates one, and
+ * moves the memory of @text into the revision, leaving @text empty. Otherwise @text is unchanged.
+ * If a different text already has the ID @node, the revision gets the next free ID. May evict
+ * unopened revisions. Returns 0 or -ENOMEM. */
 int revision_add(struct revision_set *set, uint64_t node, struct buf *text, int64_t mtime_ns,
 		 struct revision **ret);
 

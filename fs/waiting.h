@@ -34,18 +34,22 @@ void waiting_set_free(struct waiting_set *set);
  * request can report an error, so errors appear only in `why` and `audit`. Call it on the FUSE
  * thread.
  *
- * Blocks until the change is made, for at most 1.5 s. The kernel queues the RELEASE before the
- * program continues, and this thread answers in order, so the program's next command sees the
- * change.
+ * Blocks until the change is made, for at most 1.5 s. The program's next command then sees the
+ * change, because the kernel queues the FUSE request RELEASE for the closed file first, and the
+ * FUSE thread handles requests in order.
  *
  * If @rq fails or is NULL, and the program had removed the pin before (@handle->old), that pin is
- * restored. A running import or a full disk can prevent the restoration, so that is retried until
- * it succeeds or the peer stops.
+ * restored. A running import or a full disk can prevent the restoration, which is then retried
+ * until it succeeds or the peer stops.
  */
 void waiting_post_late(struct handle *handle, struct cluster_request *rq);
 
-/* Returns the timeout of a request in milliseconds. It is normally @configured_ms. A request that
- * reads or writes a dump of @bytes bytes gets extra time in proportion to that size. For other
- * requests (@bytes is 0), the timeout is capped below 2 s if @folder is true: the kernel then keeps
- * a folder locked until the answer, which blocks other programs. */
+/*
+ * Returns the timeout of a request in milliseconds. The first case that applies decides:
+ * 1. @bytes is not 0, because the request reads or writes a dump of that size. The timeout is
+ *    @configured_ms, plus extra time in proportion to @bytes.
+ * 2. @folder is true, because the kernel keeps a folder locked until the answer. The lock blocks
+ *    other programs, so @configured_ms is capped at a value below 2 s.
+ * 3. Otherwise the timeout is @configured_ms.
+ */
 int64_t waiting_deadline(int64_t configured_ms, bool folder, uint64_t bytes);

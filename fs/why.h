@@ -11,8 +11,9 @@
 #include "util/buf.h"
 
 #define WHY_KEPT 64 /* maximum number of entries per user */
-/* Maximum number of entries in total. Beyond it, the oldest entry of another user is evicted, but
- * never one of root or of the mount's owner. */
+/* Maximum number of entries in total. At this limit, a new entry evicts the oldest entry that
+ * belongs to a different user. Entries of root and of the mount's owner are exempt from this
+ * eviction. */
 #define WHY_KEPT_ALL 1024
 
 struct why;

@@ -9,7 +9,7 @@
  * of failing.
  *
  * Unless stated otherwise, functions return 0, or an error that ends the reading. One thread uses a
- * reader. Spans point into its mapped files or buffers.
+ * reader. Each struct span points into the reader's mapped files or buffers.
  */
 #pragma once
 
@@ -41,14 +41,16 @@ struct badger {
 	struct badger_value_log *logs; /* sorted by id */
 	size_t n_logs;
 	bool damaged; /* Damage has been found in this pass. */
-	/* True while a salvage reads records of a value log that the tables already cover. They are
-	 * reported with SCAN_COPY, so they only stand in for values that are unreadable. */
+	/* True while a salvage reads the part of a value log whose changes are already in the
+	 * tables. These records are reported with the flag SCAN_COPY: the scan uses them only to
+	 * replace unreadable values. */
 	bool only_values;
 	struct buf key, block; /* the current key and block of a table */
 	/* In version 1, the position in the value logs up to which the tables have all changes. */
 	struct {
-		/* The version of the newest entry "!badger!head", whose value gives this position;
-		 * 0 if none has been read. */
+		/* Badger stores this position as the value of its internal key "!badger!head".
+		 * @version is the highest version of that key that was read so far, or 0 if none
+		 * was read. */
 		uint64_t version;
 		uint64_t log, at; /* the ID of a value log, and the offset in it */
 	} head;
@@ -117,6 +119,7 @@ int badger_read_table3(struct badger *badger, struct span file);
 int badger_record(const struct badger *badger, struct span file, size_t at,
 		  struct badger_entry *ret, size_t *end);
 
-/* Reports all entries of a log from the offset @at on. If @last is true, as for the newest log, it
- * may end in an incomplete record or transaction, as after a crash; otherwise that is damage. */
+/* Reports all entries of a log from the offset @at on. Set @last for the newest log, which a crash
+ * may have left with an incomplete record or transaction at the end. Without @last, an incomplete
+ * end is treated as damage. */
 int badger_read_log(struct badger *badger, struct span file, size_t at, bool last);

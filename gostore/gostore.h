@@ -29,9 +29,9 @@ enum gostore_kind gostore_kind(const char *folder);
 /* Which store to read, and how. The strings are borrowed. */
 struct gostore {
 	const char *folder; /* for example ~/.ipfs-cluster/pebble */
-	/* The key prefix of a crdt store: its setting datastore_namespace. If there is no data
-	 * under this prefix, and exactly one other prefix has pins or blocks, that one is read
-	 * instead. */
+	/* The key prefix of a crdt store: the value of the setting datastore_namespace. If there is
+	 * no data under this prefix, and exactly one other prefix has pins or blocks, the other
+	 * prefix is read instead. */
 	const char *prefix;
 	/* True to read what is left of a damaged store. Otherwise damage fails with -EBADMSG and a
 	 * message that names the file. Do not salvage an intact store: obsolete data would be read
@@ -68,10 +68,10 @@ struct gostore_raft {
 	uint64_t term, index;
 	struct peerid members[GOSTORE_MEMBERS_MAX];
 	size_t n_members;
-	/* The number of pins whose expiry is probably wrong, because more than 100 pins expire in
-	 * the same second. That is the symptom of a bug in ipfs-cluster-service, which copies
-	 * options from one pin to later ones. They cannot be repaired once the log no longer has
-	 * the original requests. */
+	/* The number of pins whose expiry time is probably wrong. A bug in ipfs-cluster-service
+	 * copies options from one pin to later pins. The bug is suspected if more than 100 pins
+	 * expire in the same second. Such pins cannot be repaired if the raft log no longer
+	 * contains the original requests. */
 	uint64_t suspicious;
 };
 

@@ -16,15 +16,16 @@ typedef int (*lsm_record_fn)(void *arg, struct span record, struct err *e);
 int lsm_log_records(const struct lsm_file *file, uint64_t number, lsm_record_fn fn, void *arg,
 		    struct err *e);
 
-/* The value of *@first with which lsm_log_read does not check for missing changes. */
+/* A value for the argument *@first of lsm_log_read that turns off the check for missing changes. */
 #define LSM_ANY_VERSION UINT64_MAX
 
 /*
  * Passes all entries of a write-ahead log to file->scan (scan.h). @number is as for
  * lsm_log_records. Returns 0 or -errno.
  *
- * *@first detects a gap between the tables and the log: if the log's first entry has a higher
- * sequence number, changes are missing. After that check, *@first is set to LSM_ANY_VERSION, so
- * that the following logs are not checked.
+ * Each entry has a sequence number. *@first is the highest number with which the log may begin. If
+ * the log begins with a higher one, changes are missing between the tables and the log, and this
+ * gap is reported as damage. After that check, *@first is set to LSM_ANY_VERSION, so that the
+ * following logs are not checked.
  */
 int lsm_log_read(const struct lsm_file *file, uint64_t number, uint64_t *first, struct err *e);

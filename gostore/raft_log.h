@@ -38,6 +38,6 @@ void raft_log_close(struct raft_log *log);
  * -EBADMSG or -ENOMEM. */
 int raft_log_read(struct raft_log *log, struct err *e);
 
-/* Replaces the entries with those that are still readable in a damaged @log->file. It may follow a
- * failed raft_log_read. Returns 0 or -ENOMEM. */
+/* Replaces @log->entries with the entries that are still readable in the damaged @log->file. This
+ * function may be called after raft_log_read has failed. Returns 0 or -ENOMEM. */
 int raft_log_salvage(struct raft_log *log);

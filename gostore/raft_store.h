@@ -1,11 +1,12 @@
 /*
  * Opens a raft store of ipfs-cluster-service: its latest snapshot, and the log entries to replay on
- * it. One thread uses a store, which owns its mapped files.
+ * that snapshot. One thread uses a store, which owns its mapped files.
  *
  * The log usually still has thousands of entries from before the snapshot. Replaying them does not
- * change which pins exist, but it repairs options: ipfs-cluster-service decodes all entries into
- * the same variable, so a pin inherits options that it lacks from earlier pins. The snapshot has
- * these wrong options, and the log has the requested ones.
+ * change which pins exist, but it repairs the options of pins. ipfs-cluster-service decodes all
+ * entries into the same variable, so an option that one pin does not set keeps the value from an
+ * earlier pin. The snapshot contains these wrong options, while the log contains the options that
+ * were requested.
  *
  * These old entries are only replayed if no entry is missing between them and the snapshot. A gap
  * arises when a peer that was offline for long gets a snapshot from the leader.
@@ -19,8 +20,8 @@
 struct raft_store {
 	struct snapshot snapshot;
 	struct raft_log log;
-	/* The entries to replay; @end is exclusive. They start before the snapshot or directly
-	 * after it, and run to the end of the log. */
+	/* The entries to replay; @end is exclusive. @first is the entry that follows the snapshot,
+	 * or an older entry as explained above. The range runs to the end of the log. */
 	const struct raft_log_entry *first, *end;
 };
 

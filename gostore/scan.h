@@ -1,8 +1,9 @@
 /*
  * Finds the live entry of each key in a store: its newest version, unless that is a deletion. The
- * files have many versions in any order, so a reader (readers.h) reports all entries twice. In the
- * first pass, the scan remembers only a hash of each key, its version and the number of the entry.
- * In the second pass, it asks for the values of the live entries.
+ * files contain many versions in any order, so a reader (readers.h) reports all entries twice:
+ * 1. In the first pass, the scan remembers no values. For each entry, it records a hash of the key,
+ *    the version, and the position in the order of reports.
+ * 2. In the second pass, the scan asks the reader for the values of the live entries.
  *
  * To salvage means to skip damaged data with a warning in place of failing. One thread uses a scan,
  * which exists only during scan_run or scan_once. Private to gostore/.
@@ -86,8 +87,8 @@ bool scan_wants(const struct scan *scan, struct span key);
 int scan_entry(struct scan *scan, struct span key, uint64_t version, unsigned flags);
 
 /* Passes the value that scan_entry has asked for to the callback of the query, and returns the
- * callback's result. Returns 0 without calling it if the scan is going to fail because a live value
- * is unreadable. */
+ * callback's result. If the value of any live entry is unreadable and the scan is therefore going
+ * to fail, skips the callback and returns 0. */
 int scan_value(struct scan *scan, struct span value);
 
 /* Returns whether the entry just reported is live, but has no readable value anywhere. The reader

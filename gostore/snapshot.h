@@ -33,8 +33,9 @@ int snapshot_open(struct scan *scan, struct snapshot *ret, struct snapshot_damag
 		  struct err *e);
 
 /* Replaces the open @snapshot with the oldest intact one that includes the log at least up to the
- * entry @index (raft_store_rebase explains why). Keeps @snapshot if no older one qualifies.
- * @ret_damage describes a damaged snapshot that was skipped. Returns 0 or -errno. */
+ * entry @index. Older snapshots are preferred, because a bug in ipfs-cluster-service can bring
+ * removed pins back into later ones. Keeps @snapshot if no older one qualifies. @ret_damage
+ * describes a damaged snapshot that was skipped. Returns 0 or -errno. */
 int snapshot_open_oldest(struct scan *scan, uint64_t index, struct snapshot *snapshot,
 			 struct snapshot_damage *ret_damage, struct err *e);
 
@@ -47,6 +48,6 @@ struct snapshot_pin {
 	struct span value; /* the pin as protobuf */
 };
 
-/* Reads the next pin at @cursor, which starts as cursor_of(snapshot->state). Returns 1, 0 at the
- * end, or -EBADMSG. */
+/* Reads the next pin at @cursor, which starts as cursor_of(snapshot->state). Returns 1 with the pin
+ * in @ret, 0 at the end, or -EBADMSG. */
 int snapshot_next(struct cursor *cursor, struct snapshot_pin *ret);

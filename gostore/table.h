@@ -10,13 +10,13 @@
 #include "gostore/lsm_entry.h"
 #include "util/buf.h"
 
-/* The versions of the table format. Each keeps the changes of the earlier ones. Tables of RocksDB
- * are read as TABLE_PEBBLE_1. */
+/* The versions of the table format. Each version includes the format changes of all lower versions.
+ * Tables of RocksDB are read as TABLE_PEBBLE_1. */
 enum {
 	TABLE_LEVELDB = 0,
 	TABLE_PEBBLE_1 = 1,
-	/* In row-oriented blocks, the value of an LSM_SET begins with a byte that tells whether it
-	 * is stored outside the block. */
+	/* In row-oriented blocks, the value of an LSM_SET begins with a byte that tells whether the
+	 * actual value is stored outside the block. */
 	TABLE_VALUE_PREFIX = 3,
 	TABLE_COLUMNS = 5,            /* Data and index blocks are stored in columns. */
 	TABLE_COLUMNS_META = 6,       /* The metaindex block is stored in columns. */
@@ -41,14 +41,14 @@ struct table {
 	struct buf key; /* the key of the current entry */
 	/* Buffers for decompression: one for a data block, and one for each level of the index. */
 	struct buf unpacked[3];
-	/* The offset of the last visited block plus 1, or 0 if there was none: [0] for data blocks,
-	 * and the others for the levels of the index. Offsets must increase, so that a malformed
-	 * index cannot list one block many times. */
+	/* The offset of the last visited block plus 1, or 0 if there was none. last[0] is for data
+	 * blocks, and the other elements are for the levels of the index. Offsets must increase, so
+	 * that a malformed index cannot list one block many times. */
 	uint64_t last[3];
 };
 
-/* Reports all entries of the table @file to its scan. @format is the version to assume when a table
- * without a footer is salvaged. Returns 0 or -errno. */
+/* Reports all entries of the table @file to file->scan. @format is the version to assume when a
+ * table without a footer is salvaged. Returns 0 or -errno. */
 int table_read(const struct lsm_file *file, unsigned format, struct err *e);
 
 /* ---- shared by the files table*.c ---- */

@@ -1,7 +1,7 @@
 /*
  * The folder handlers of the root and of state/, which support drafts. A draft is a temporary file
  * (plain.h) that a program writes and then renames to batch, state/import or state/check, as rsync
- * and editors do. The rename has the effect of writing the draft's content to that file.
+ * and editors do. The rename has the effect of writing the draft's content to the target file.
  *
  * Private to fs/. The handlers run on the FUSE thread, and return what struct node_ops describes.
  */
@@ -16,14 +16,18 @@ int drafts_lookup(struct call *call, uint64_t dir, const char *name, struct node
 /* Fills @ret with the next entry of the folder: first the fixed files, then the drafts. */
 int drafts_next(struct call *call, uint64_t dir, struct node_list *list, struct node_entry *ret);
 
-/* Creates a draft, if @name looks like the name of a temporary file. If @name is batch, import or
- * check, which the calling process has removed before (as mv does), opens that file again. Refuses
- * all other names. */
+/*
+ * Creates and opens the file @name. There are three cases:
+ * - @name looks like the name of a temporary file: a draft is created.
+ * - @name is "batch", "import" or "check", and the calling process has removed that file before, as
+ *   mv does: the existing file is opened again.
+ * - Any other name is refused.
+ */
 int drafts_create(struct call *call, uint64_t dir, const char *name, struct handle *handle,
 		  struct node_entry *ret);
 
-/* Deletes a draft. The file batch and the fixed files in state/ are only hidden from the calling
- * process (last_seen.h). Other files cannot be deleted. */
+/* Removes the file @name. A draft is really deleted. The file `batch` and the fixed files in state/
+ * are only hidden from the calling process (last_seen.h). Other files cannot be removed. */
 int drafts_unlink(struct call *call, uint64_t dir, const char *name);
 
 /* Renames a draft. If @newname is batch, import or check, queues the draft for drafts_copy and

@@ -3,7 +3,8 @@
  * transaction, which keeps LMDB from reusing freed pages. So a dump that is read slowly is moved to
  * a temporary file.
  *
- * struct fs owns the set. Start, check and stop it on the event loop's thread.
+ * struct fs owns the struct export_set with these dumps. Start, check and stop the set on the event
+ * loop's thread.
  */
 #pragma once
 
@@ -17,7 +18,8 @@ struct fs;
 /* Returns an empty set that creates its temporary files in @folder, or NULL if out of memory. */
 struct export_set *export_set_new(const char *folder);
 
-/* Registers fs->exports with the store, which can then ask it to release its read transactions. */
+/* Registers fs->exports with the store. The store can then ask fs->exports to end the dumps' read
+ * transactions. */
 void export_set_start(struct fs *fs);
 
 /* Closes the read transactions of idle folder listings, and starts moving a dump that blocks the
@@ -32,11 +34,13 @@ void export_set_free(struct export_set *set);
 
 /* ---- programs that copy the tree; FUSE thread ---- */
 
-/* Marks the calling process, which is listing state/, as one that copies the whole mount. Reading
- * state/import returns a dump of the pinset. For a marked process, that dump has the import option
- * "merge", so that copying it back into the mount later cannot remove newer pins. */
+/* Marks the calling process, which is listing state/, as one that copies the whole mount. Such a
+ * copy includes state/import, which reads as a dump of the pinset. Restoring the copy would import
+ * that old dump, and remove newer pins. To prevent this, the dump that a marked process reads
+ * contains the import option "merge". */
 void export_note_copier(struct call *call);
 
-/* Removes the mark of export_note_copier from the calling process. Call it when the process writes
- * a dump: it may read the file back to verify it, and must then not find an added option. */
+/* Removes the mark of export_note_copier from the calling process. Call this function when the
+ * process writes a dump. The process may read the file back to verify it, and must not find the
+ * option "merge" added. */
 void export_forget_copier(struct call *call);

@@ -1,8 +1,10 @@
 /*
  * Ordinary files in the mount, which are stored in this peer's data folder and are not replicated.
- * Files in pins/ whose names are not CIDs, such as editor backups and notes, stay until they are
- * removed. Drafts, the temporary files beside batch and state/import (drafts.h), stay until the
- * next start.
+ * There are two kinds:
+ * - Files in pins/ whose names are not CIDs, such as editor backups and notes. They are kept until
+ *   a user removes them.
+ * - Drafts: temporary files that a program is going to rename to `batch` or state/import
+ *   (drafts.h). Leftover drafts are deleted at the next start.
  *
  * Call the functions on the FUSE thread. fs->plain_files owns each struct plain_file.
  */
@@ -23,9 +25,10 @@ struct plain_file {
 	uint64_t size;
 	int64_t mtime_ns;
 	bool is_link; /* the file is a symbolic link */
-	/* For a draft, the sequence number that the next pin would have got when the draft was
-	 * created. If the draft is renamed to state/import, the import recognises newer pins by it.
-	 * It is 0 for files in pins/. */
+	/* The store numbers its pins in sequence. For a draft, this is the next unused number at
+	 * the time when the draft was created. If the draft is renamed to state/import, the import
+	 * uses the number to recognise pins that are newer than the draft. The field is 0 for files
+	 * in pins/. */
 	uint64_t base;
 	unsigned open;        /* number of open descriptors */
 	bool removed;         /* the file was deleted or replaced, and is freed at its last close */
@@ -59,9 +62,9 @@ int plain_next(struct fs *fs, enum fixed dir, uint64_t first, const struct node_
 /* Fills @ret with the name and attributes of @file. */
 void plain_entry(struct fs *fs, const struct plain_file *file, struct node_entry *ret);
 
-/* Completes the renames that had to wait for the cluster, such as of an ordinary file to <cid>.json
- * or back, if their requests have finished (see plain_changes). Call it before each FUSE
- * request. */
+/* Completes each rename whose cluster request has finished (see plain_changes). Such a request is
+ * needed, for example, to rename an ordinary file to <cid>.json, which pins the CID. Call this
+ * function before each FUSE request. */
 void plain_settle(struct fs *fs);
 
 /* Creates the empty file @name in @dir, opens it as @handle, and describes it in @ret. Returns 0 or
@@ -101,8 +104,10 @@ int plain_rename(struct call *call, struct plain_file *file, const char *name);
 /* Deletes the file from disk. Frees @file at once, or at its last close if it is open. */
 void plain_remove(struct fs *fs, struct plain_file *file);
 
-/* Records that a rename of @file waits for a cluster request, whose result arrives in @handle.
- * Takes a reference to @handle. When the request has succeeded, plain_settle completes the rename.
- * If @file was renamed to a pin, batch or import, it is deleted. If a pin was renamed to @file,
- * @file becomes visible. */
+/*
+ * Records that a rename of @file waits for a cluster request, whose result arrives in @handle.
+ * Takes a reference to @handle. When the request has succeeded, plain_settle completes the rename:
+ * - If @file was renamed to <cid>.json, `batch` or state/import, @file is deleted.
+ * - If <cid>.json was renamed to @file, @file becomes visible.
+ */
 void plain_changes(struct fs *fs, struct plain_file *file, struct handle *handle);

@@ -45,9 +45,9 @@ int view_of_pin(struct call *call, const struct pin_row *pin, struct view_row *r
 int view_next_pin(struct call *call, enum status status, struct status_place *place,
 		  struct view_row *ret);
 
-/* Finds the next pending unpin after the serial @after. Only the first 1024 unpins are listed; *end
- * caches the serial of the last of them, and must be 0 at first. Returns 0, -ENOENT after the last
- * unpin, or another -errno. */
+/* Finds the next pending unpin after the serial @after. Only the first 1024 unpins are listed. Set
+ * *end to 0 before the first call; the function stores there the serial at which the listing ends.
+ * Returns 0, -ENOENT after the last unpin, or another -errno. */
 int view_next_unpin(struct call *call, uint64_t after, uint64_t *end, struct view_row *ret);
 
 /* The message for an attempt to delete a symbolic link to a pin. */
