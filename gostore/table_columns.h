@@ -33,8 +33,7 @@ struct numbers {
 
 /* A column of byte strings. */
 struct strings {
-	/* Offsets in @bytes: string i begins at the offset in row i, and ends at that in row i +
-	 * 1. */
+	/* Offsets in @bytes. Row i holds the start of string i, and the next row holds its end. */
 	struct numbers ends;
 	struct span bytes;
 };

@@ -18,7 +18,7 @@ struct rows {
  * NULL. */
 struct rows rows_open(struct span block, struct buf *key);
 
-/* Reads the next row into *@key and *@value. *@key is valid until the next call; if the iterator
- * has no key buffer, it is only the stored suffix. Returns 1 for a row, 0 at the end, -ENOMEM, or
- * -EBADMSG if the row or the block is malformed. */
+/* Reads the next row into *@key and *@value. *@key is valid until the next call. If the iterator
+ * has no key buffer, *@key is only the stored suffix. Returns 1 for a row, 0 at the end, -ENOMEM,
+ * or -EBADMSG if the row or the block is malformed. */
 int rows_next(struct rows *rows, struct span *key, struct span *value);

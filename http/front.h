@@ -44,14 +44,17 @@ struct http_front_options {
  * address that is in use is not an error: listening is retried in the background. */
 int http_front_new(const struct http_front_options *opt, struct http_front **ret, struct err *e);
 
-/* Replies to waiting requests with an error, and ends the thread. Call it after the peer has
- * drained its requests, and before the peer is freed. */
+/* Replies to waiting HTTP requests with an error, and ends the HTTP thread. Call it when
+ * cluster_close reports that the peer's running requests have ended, and before the peer is
+ * freed. */
 void http_front_stop(struct http_front *front);
 
 /* Frees the stopped front end. Call it after the cluster has run its last callback. @front may be
  * NULL. */
 void http_front_free(struct http_front *front);
 
-/* Appends a line for each listen address that is unavailable or unsafe. Returns 0 or -errno. @front
- * may be NULL. Any thread may call it. */
+/* Appends a line for each listen address that is unusable or unsafe. An address is unsafe if other
+ * machines can use it without a password, or send their passwords to it without TLS. The metrics
+ * interface is public, and never reported as unsafe. Returns 0 or -errno. @front may be NULL. Any
+ * thread may call this function. */
 int http_front_problems(struct http_front *front, struct buf *out);

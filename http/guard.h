@@ -1,7 +1,7 @@
 /*
  * Access control based on request headers: passwords, tokens, and protection against cross-site
- * requests. Without that, the scripts of any web site could reach a peer on loopback through its
- * owner's browser.
+ * requests. Without this protection, the scripts of any web site could reach a peer on loopback
+ * through its owner's browser.
  *
  * The functions keep no state, and any thread may call them.
  */
@@ -37,17 +37,22 @@ enum http_auth http_guard_auth(const struct http_config *cfg, const char *author
 			       const char **ret_user);
 
 /*
- * Checks a request for cross-site forgery and DNS rebinding. Returns NULL if it is allowed, or a
- * static message with the reason for refusing it.
+ * Protects against requests that the page of another site makes through a browser. Returns NULL if
+ * the request is allowed, or a static message with the reason for refusing it.
  *
- * The CORS settings apply to the API routes, but not to those below /web/. A request without Origin
- * is taken to come from a program or from this peer's page, unless Sec-Fetch-Site says otherwise.
+ * Against cross-site request forgery:
+ *  - Another site may request a change only if the CORS settings allow its Origin and the method.
+ *    Below /web/, another site may never request a change.
+ *  - A request without Origin is assumed to come from a program or from this peer's page, unless
+ *    the header Sec-Fetch-Site reports another site.
  *
- * If no password is configured, a browser's Host must be one that no other site can point at this
- * peer: an IP address, a name outside public DNS such as nas.local, or a host in
- * cors_allowed_origins. Requests with Sec-Fetch-Site are exempt, because browsers send it only over
- * HTTPS and to loopback. The rule also applies to GET /, so that loading this peer's page is
- * refused exactly if the requests of its scripts would be.
+ * Against DNS rebinding, in which another site points its own host name at this peer:
+ *  - If no password is configured, a browser must send a trusted Host header. Trusted are IP
+ *    addresses, names outside public DNS such as nas.local, and the hosts in cors_allowed_origins.
+ *  - Host is not checked in a request with Sec-Fetch-Site, because browsers send that header only
+ *    over HTTPS and to loopback.
+ *  - Host is also checked for GET /. So this peer's page does not load under a name for which the
+ *    requests of its scripts would be refused.
  */
 const char *http_guard_site(const struct http_config *cfg, const struct http_head *head);
 

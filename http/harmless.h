@@ -29,8 +29,9 @@ enum harmless_verdict {
 };
 
 /* Decides whether a route of @kind may ignore @param. @query has all parameters of the request. For
- * HARMLESS_NOT_VALUE, *ret_instead is set to an equivalent to suggest, such as mode=direct for
- * recursive=false; its name is NULL if there is none. @ret_instead may be NULL. */
+ * HARMLESS_NOT_VALUE, *ret_instead is set to an equivalent parameter to suggest to the client, such
+ * as mode=direct for recursive=false. If there is no equivalent, ret_instead->name is NULL.
+ * @ret_instead may be NULL. */
 enum harmless_verdict harmless_judge(enum http_kind kind, const struct http_query *query,
 				     const struct http_param *param,
 				     struct http_param *ret_instead);

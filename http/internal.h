@@ -1,7 +1,7 @@
 /*
  * The internals of the HTTP server, which is built on libmicrohttpd. The front end owns a server
- * for each enabled interface (API). A server owns a listener for each of its addresses, and its
- * requests. The head of a request is its request line and headers.
+ * for each enabled interface (API). A server owns the requests that it receives, and one listener
+ * per address. The head of a request is its request line and headers.
  *
  * Private to http/. Everything runs on the HTTP thread, unless noted otherwise.
  */
@@ -32,14 +32,14 @@ struct http_interface {
 	bool is_proxy;
 	/* The interface is the Pinning Service API, which Kubo calls on behalf of all its users.
 	 * The Unix user behind a connection therefore grants no rights: otherwise everybody would
-	 * get those of the user who runs Kubo. */
+	 * have the rights of the user who runs Kubo. */
 	bool is_for_kubo;
 	/* An optional, asynchronous access check that runs before a route's handler. It is skipped
 	 * for routes that stream their request body (http_route.begin). It calls @next to admit the
 	 * request, or replies with an error. */
 	void (*admit)(struct http_request *rq, void (*next)(struct http_request *rq));
-	/* The fallback route for requests that match no other; if NULL, they get 404. With a
-	 * fallback, paths keep their trailing slash. */
+	/* The fallback route for requests that match no other route; if NULL, they are answered
+	 * with 404. Only an interface without a fallback removes trailing slashes from paths. */
 	const struct http_route *otherwise;
 	/* Optional hook that runs on the HTTP thread before the server listens. */
 	void (*start)(struct http_server *server);
@@ -195,9 +195,13 @@ ssize_t http_send(const struct http_request *rq, const void *data, size_t n);
 
 /* ---- permit.c ---- */
 
-/* Returns whether the server authorises clients by the rights of their Unix user. It does not if it
- * has passwords, if its interface is open to everybody (http_interface.is_public), or if the front
- * end was given no rights to apply. */
+/*
+ * Returns whether the server authorises clients by the rights of their Unix user. The result is
+ * false in each of these cases:
+ *  - Passwords are configured for the server.
+ *  - The interface is open to everybody (http_interface.is_public).
+ *  - http_front_options.rights is NULL.
+ */
 bool http_uses_rights(const struct http_server *server);
 
 /* Determines the client's Unix user and groups, for http_permit and http_may. Returns true when
@@ -225,8 +229,9 @@ struct http_lookup {
 /* Queues @lookup, whose callbacks the caller has set. */
 void http_lookup_start(struct http_front *front, struct http_lookup *lookup);
 
-/* Tries to cancel a lookup whose @found has not been called yet. Returns true if it had not
- * started; the caller then owns @lookup again. Returns false if it keeps running. */
+/* Tries to cancel a lookup whose @found has not been called yet. Returns true if the lookup was
+ * still queued; the caller then owns @lookup again. Returns false if the lookup has started, and
+ * lets it continue. */
 bool http_lookup_cancel(struct http_lookup *lookup);
 
 /* Frees the queued lookups, and abandons the running ones, which free themselves when they
@@ -292,9 +297,10 @@ void http_refuse_rest(struct http_request *rq, unsigned status, const char *type
 
 /* ---- cluster requests (ask.c) ---- */
 
-/* Posts @peer_rq to the cluster without tying it to one HTTP request. Calls @done with @arg, which
- * must not be NULL, on the HTTP thread, and then frees @peer_rq. Returns a handle that is valid
- * until then. If out of memory, frees @peer_rq and returns NULL. */
+/* Posts @peer_rq to the cluster without tying it to one HTTP request. When the cluster has
+ * answered, calls @done on the HTTP thread, and then frees @peer_rq. @arg must not be NULL. Returns
+ * a handle for http_ask_forget, which is valid until @done is called. If out of memory, frees
+ * @peer_rq and returns NULL. */
 struct http_asked *
 http_ask_for(struct http_front *front, struct cluster_request *peer_rq,
 	     void (*done)(void *arg, struct cluster_request *peer_rq, int status), void *arg);
@@ -319,9 +325,9 @@ int http_write_parameters(struct buf *out, const char *body, size_t n);
 
 /* ---- routing ---- */
 
-/* Returns whether @path matches a route's @pattern. Copies the segments that match the pattern's
- * braces to @storage, and points @vars to them. @storage needs strlen(path) + HTTP_VARS_MAX + 1
- * bytes. */
+/* Returns whether @path matches a route's @pattern. Copies the variable segments of @path to
+ * @storage, and points @vars to the copies. For example, the pattern "/pins/{cid}" and the path
+ * "/pins/abc" set vars[0] to "abc". @storage needs strlen(path) + HTTP_VARS_MAX + 1 bytes. */
 bool http_route_matches(const char *pattern, const char *path, char *storage,
 			const char *vars[HTTP_VARS_MAX]);
 

@@ -14,15 +14,15 @@
 #include "ipfs/kubo_add.h"
 #include "util/err.h"
 
-/* Parses the pin options in @query into the members pin, keys, mode and adds of @item. Copies the
- * strings, and leaves the CID to the caller. Returns 0, -ENOMEM, or -EINVAL if an option is
+/* Parses the pin options in @query into item->pin, item->keys, item->mode and item->adds. Copies
+ * the strings, and leaves the CID to the caller. Returns 0, -ENOMEM, or -EINVAL if an option is
  * invalid; unlike ipfs-cluster-service, pinfs then pins nothing. */
 int rest_pin_options(const struct http_query *query, struct cluster_item *item, struct err *e);
 
-/* Warns a client that has added content which was already pinned: the existing pin may have kept
- * options other than the requested ones. Appends a message to @out for each item of the finished
- * request @change to which that applies (see cluster_item.adds). After the first few items, the
- * rest are only counted. */
+/* Appends warnings for a client that has added content which was already pinned. The existing pin
+ * may have kept options that differ from the requested ones (cluster_item.adds). @change is the
+ * finished request that pinned the content. The text describes the first few pins with differing
+ * options, and ends with "and N more" if there are others. */
 void rest_explain_added(const struct http_request *rq, const struct cluster_request *change,
 			struct buf *out);
 

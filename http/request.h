@@ -30,17 +30,19 @@
  * Nothing here may block: no long locks, no files on slow disks, no sleep. Work on many pins is
  * done in steps, between which other clients are served: see http_reply_stream and http_next_turn.
  *
- * The names behind the question mark, with | between them, are the parameters that the route knows.
- * HTTP_PIN adds the options of a pin. All others are refused, or removed from rq->query if they are
- * harmless (harmless.h); that depends on the method and on the flags that tell the kind of the
- * route. A body that is a JSON object or a form has parameters, too, unless the route takes bodies
- * itself.
+ * In the row, the names after the question mark are the route's parameters, separated by "|".
+ *  - With the flag HTTP_PIN, the route also accepts the options of a pin as parameters.
+ *  - An unknown parameter is removed from rq->query if it is safe to ignore, which depends on the
+ *    route's method and flags (harmless.h). Otherwise the request is refused.
+ *  - By default, a body that is a JSON object or a form is parsed as further parameters.
  *
- * Routes that change the pinset or the cluster have the flag HTTP_CHANGES, for read-only peers and
- * for users who may only read. They must not use the method GET, which web pages of other sites may
- * call. HTTP_BACKUP protects the data of state/, backups/ and audit. `body_max` is the maximum size
- * of a body, which is then in rq->body. `take` receives bodies that are too large for memory, see
- * below.
+ * A route that needs the body itself sets http_route.body_max to a size limit, and finds the body
+ * in rq->body. For bodies that are too large for memory, it sets the callback http_route.take.
+ *
+ * A route that changes the pinset or the cluster needs the flag HTTP_CHANGES. The server then
+ * refuses the request if the peer is read-only or the user may only read. Such a route must not use
+ * the method GET, which web pages of other sites may call. A route that exposes the data of state/,
+ * backups/ or the audit log needs the flag HTTP_BACKUP.
  *
  * To add an interface (another port), write a table like that of http/rest/rest.c, fill its struct
  * http_config in daemon/conf_api.c, and add a line to http_front_new.
@@ -280,9 +282,12 @@ bool http_reply_live(struct http_request *rq, http_next next);
 void http_ask(struct http_request *rq, struct cluster_request *peer_rq,
 	      void (*done)(struct http_request *rq, struct cluster_request *peer_rq, int status));
 
-/* Replaces one pin by another. This takes two cluster requests: it pins the only item of @peer_rq,
- * and then unpins the CID in that item's pin_update. @done gets the first request if that failed,
- * and otherwise the second one. */
+/*
+ * Replaces one pin by another, with two cluster requests:
+ *  1. @peer_rq pins its only item. If this step fails, @done is called with @peer_rq.
+ *  2. Otherwise a new request unpins the old CID, which is in the field pin_update of the item's
+ *     pin. @done is called with the new request.
+ */
 void http_ask_replacement(struct http_request *rq, struct cluster_request *peer_rq,
 			  void (*done)(struct http_request *rq, struct cluster_request *peer_rq,
 				       int status));

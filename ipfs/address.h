@@ -20,7 +20,11 @@ struct kubo_address {
 	char connect_to[ADDRESS_HOST_MAX + 32];
 };
 
-/* Converts @address, which is either /unix/PATH, or a host (ip4, ip6, dns, dns4, dns6) with a TCP
- * port and optionally /http, /https, /tls/http or /tls/sni/NAME/http. Returns 0, or -EINVAL with a
- * message that names the address. */
+/*
+ * Converts @address, which must have one of two forms:
+ *  - /unix/PATH.
+ *  - A host (ip4, ip6, dns, dns4 or dns6) and a TCP port, such as /ip4/127.0.0.1/tcp/5001. One of
+ *    /http, /https, /tls/http and /tls/sni/NAME/http may follow.
+ * Returns 0, or -EINVAL with a message that names the address.
+ */
 int kubo_address_parse(const struct multiaddr *address, struct kubo_address *ret, struct err *e);

@@ -49,15 +49,20 @@ struct http_ops {
 /* The limits of a request. 0 means no limit. */
 struct http_limits {
 	int64_t total_ms; /* the timeout of the whole request */
-	/* The request times out if this time passes after its start, or after the last call of
-	 * http_touch, which reports progress. */
+	/* The timeout for a request without progress. It starts with the request, and the caller
+	 * restarts it by reporting progress with http_touch. */
 	int64_t idle_ms;
 	size_t body_max; /* the largest response body, in bytes */
 };
 
-/* Creates a client; curl_global_init must have been called. Requests go to the Unix socket @socket,
- * or to @connect_to ("::host:port") in place of the host in their URL. @authorization is a header
- * line for all requests. Pass "" for each string that is not used. Returns 0 or -errno. */
+/*
+ * Creates a client; curl_global_init must have been called. Each of the three strings is optional,
+ * and "" leaves it unset:
+ *  - @socket: the path of a Unix socket to use instead of TCP.
+ *  - @connect_to: the "::host:port" to connect to instead of the host in a request's URL.
+ *  - @authorization: a header line to send with every request.
+ * Returns 0 or -errno.
+ */
 int http_new(uv_loop_t *loop, const char *socket, const char *connect_to, const char *authorization,
 	     struct http **ret);
 

@@ -20,8 +20,9 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-/* The largest number of addresses per node; further ones are ignored. Kubo announces four for each
- * IP address, so this covers a host with the 31 networks that Docker creates at most by default. */
+/* The largest number of multiaddresses per Kubo node; further ones are ignored. Kubo announces four
+ * multiaddresses for each IP address, so the limit allows for 40 IP addresses. That is enough for a
+ * host with Docker, which by default creates at most 31 networks. */
 #define KUBO_ADDRESSES_MAX 160
 
 struct kubo;
@@ -47,11 +48,18 @@ struct kubo_config {
 	bool unpin_disable; /* makes kubo_pin_rm fail */
 };
 
-/* Reports the end of a call. @status is 0, or -ECONNREFUSED and similar (Kubo is unavailable),
- * -ETIMEDOUT, -ECANCELED, -ENOENT (not pinned, or no such local block), -EREMOTEIO (Kubo returned
- * an error), -EBADMSG (invalid response) or -EFBIG. On failure, @e has the message, worded as in
- * ipfs-cluster-service where possible. The other callbacks of this header get the same @status and
- * @e. */
+/*
+ * Reports the end of a call. @status is 0 or one of these errors:
+ *   -ECONNREFUSED  Kubo is unavailable; similar socket errors mean the same
+ *   -ETIMEDOUT     the call has timed out
+ *   -ECANCELED     the call was cancelled
+ *   -ENOENT        the CID is not pinned, or Kubo does not have the block locally
+ *   -EREMOTEIO     Kubo has returned an error
+ *   -EBADMSG       the response is invalid
+ *   -EFBIG         a size limit was exceeded
+ * On failure, @e has the message, worded as in ipfs-cluster-service where possible. @status and @e
+ * mean the same in the other callbacks of this header.
+ */
 typedef void (*kubo_done)(void *arg, int status, const struct err *e);
 
 /* Initialises libcurl. Call it once per process, before any thread starts. Returns 0 or -ENOMEM. */
@@ -91,7 +99,7 @@ struct kubo_id {
 };
 typedef void (*kubo_id_done)(void *arg, int status, const struct kubo_id *id, const struct err *e);
 
-/* Asks Kubo for its identity ("id"). */
+/* Asks Kubo for its identity, with the RPC call "id". */
 int kubo_id(struct kubo *kubo, kubo_id_done done, void *arg, struct kubo_call **ret_call);
 
 /* The sizes in struct kubo_repo are capped at this value. A Kubo without a storage limit reports
@@ -114,17 +122,20 @@ int kubo_repo_stat(struct kubo *kubo, kubo_repo_done done, void *arg, struct kub
 /* Receives the value of IPFS_PATH, or "" if it is not set. */
 typedef void (*kubo_path_done)(void *arg, int status, const char *path, const struct err *e);
 
-/* Asks for the variable IPFS_PATH in Kubo's environment (diag/sys). repo/stat names the repository
- * too, but only after it has counted all blocks. */
+/* Asks for the environment variable IPFS_PATH of Kubo, which is the path of its repository. Uses
+ * the RPC call diag/sys, because repo/stat reports the path only after counting all blocks. */
 int kubo_ipfs_path(struct kubo *kubo, kubo_path_done done, void *arg, struct kubo_call **ret_call);
 
 /* Receives the number of blocks that a call has fetched or read so far. */
 typedef void (*kubo_progress)(void *arg, uint64_t nodes);
 
-/* Pins @cid (pin/add): recursively if @depth is -1, or directly if it is 0. With @local, Kubo does
- * not use the network, and the call ends with -ENOENT if it lacks the root block. The call times
- * out if it makes no progress for kubo_config.pin_timeout_ms. A positive @depth gives -EINVAL.
- * @name and @progress may be NULL. */
+/*
+ * Pins @cid (pin/add). The call times out if it makes no progress for kubo_config.pin_timeout_ms.
+ *  - @depth is -1 for a recursive pin, or 0 for a direct pin. A positive value gives -EINVAL.
+ *  - With @local, Kubo does not use the network. The call then ends with -ENOENT if Kubo lacks the
+ *    root block.
+ *  - @name is the name of the pin in Kubo. @name and @progress may be NULL.
+ */
 int kubo_pin_add(struct kubo *kubo, const struct cid *cid, int32_t depth, bool local,
 		 const char *name, kubo_progress progress, kubo_done done, void *arg,
 		 struct kubo_call **ret_call);
@@ -155,8 +166,8 @@ int kubo_pin_rm(struct kubo *kubo, const struct cid *cid, kubo_done done, void *
 int kubo_pin_lock(struct kubo *kubo, kubo_done done, void *arg, struct kubo_call **ret_call);
 
 /* Tests whether Kubo answers queries about pins. The call ends with -ECONNABORTED while Kubo shuts
- * down. A call such as "id" cannot detect that, because Kubo still answers it during the shutdown,
- * which can take hours. */
+ * down. A shutdown can take hours, and kubo_id cannot detect it, because Kubo keeps answering the
+ * RPC call "id". */
 int kubo_pins_ready(struct kubo *kubo, kubo_done done, void *arg, struct kubo_call **ret_call);
 
 /* How Kubo pins a CID: not at all, only its root block, or with all linked blocks. */
@@ -168,9 +179,9 @@ enum kubo_pin_kind {
 typedef void (*kubo_pin_kind_done)(void *arg, int status, enum kubo_pin_kind kind,
 				   const struct err *e);
 
-/* Asks whether @cid has a pin of this @kind (pin/ls). @done gets @kind or KUBO_UNPINNED. The kind
- * is required, since Kubo would otherwise search all recursive pins for a CID that is not
- * pinned. */
+/* Asks whether @cid has a pin of this @kind (pin/ls). @done receives @kind if so, and KUBO_UNPINNED
+ * if not. @kind must be KUBO_DIRECT or KUBO_RECURSIVE. Without a kind, Kubo would search through
+ * all recursive pins whenever @cid is not pinned. */
 int kubo_pin_ls_one(struct kubo *kubo, const struct cid *cid, enum kubo_pin_kind kind,
 		    kubo_pin_kind_done done, void *arg, struct kubo_call **ret_call);
 
@@ -213,8 +224,9 @@ int kubo_swarm_peers(struct kubo *kubo, kubo_peers_done done, void *arg,
 typedef void (*kubo_folders_done)(void *arg, int status, const char *settings, const struct err *e);
 
 /* Reads Kubo's settings for sharding large folders, as a text such as "256KiB links": the size
- * threshold, and the method of estimating a folder's size. The parameters of "add" cannot override
- * these settings, so nodes with different settings give the same folder different CIDs. */
+ * threshold, and the method of estimating a folder's size. The parameters of the RPC call "add"
+ * cannot override these settings, so nodes with different settings give the same folder different
+ * CIDs. */
 int kubo_folders(struct kubo *kubo, kubo_folders_done done, void *arg, struct kubo_call **ret_call);
 
 typedef void (*kubo_routing_done)(void *arg, int status, const char *type, const struct err *e);
@@ -235,8 +247,8 @@ struct kubo_command {
 /* Receives a command once for each of its arguments, or once if it has none. */
 typedef void (*kubo_command_each)(void *arg, const struct kubo_command *command);
 
-/* Reports the end of kubo_commands. Kubo lists the request for the list as a command too, and @last
- * is its sequence number (kubo_command.id). */
+/* Reports the end of kubo_commands. Kubo's list includes the command diag/cmds that has asked for
+ * the list. @last is the sequence number (kubo_command.id) of that command. */
 typedef void (*kubo_commands_done)(void *arg, int status, uint64_t last, const struct err *e);
 
 /* Lists the commands that Kubo is running for any client, and about ten finished ones
@@ -258,8 +270,9 @@ int kubo_dag_find(struct kubo *kubo, const struct cid *cid, kubo_progress progre
 		  void *arg, struct kubo_call **ret_call);
 
 /* Stores a block without pinning it (block/put), with the codec and hash function of @cid. @data
- * must stay valid until @done. Fails with -EOPNOTSUPP if Kubo has no name for the hash function, or
- * with -EBADMSG if the bytes do not match @cid; Kubo then stores them under their true CID. */
+ * must stay valid until @done. Returns -EOPNOTSUPP if Kubo has no name for the hash function. If
+ * the bytes do not match @cid, Kubo stores them under their true CID, and the call ends with
+ * -EBADMSG. */
 int kubo_block_put(struct kubo *kubo, const struct cid *cid, const void *data, size_t n,
 		   kubo_done done, void *arg, struct kubo_call **ret_call);
 

@@ -40,9 +40,10 @@ struct kubo_add_ops {
 	kubo_done done;
 };
 
-/* Starts an upload (add, or dag/import for CAR files). Kubo's garbage collection cannot run until
- * Kubo has pinned the roots: the top-level files and folders, or the roots of the CAR files. Even
- * if the call fails, the roots that `each` has received may be pinned. */
+/* Starts an upload with the RPC call "add", or "dag/import" for CAR files. The roots of an upload
+ * are its top-level files and folders, or the roots of its CAR files. Kubo's garbage collection
+ * cannot run until Kubo has pinned the roots. A root that was reported to kubo_add_ops.each may
+ * remain pinned even if the upload fails later. */
 int kubo_add(struct kubo *kubo, const struct kubo_add_options *opt, const struct kubo_add_ops *ops,
 	     void *arg, struct kubo_call **ret_call);
 

@@ -17,7 +17,8 @@
 #include "ipfs/stream.h"
 #include "util/buf.h"
 
-/* The largest JSON value in bytes, enough for the "id" of a node with many addresses. */
+/* The largest JSON value in bytes. It is enough for the response to the RPC call "id", even if Kubo
+ * lists many addresses there. */
 #define KUBO_VALUE_MAX (1 << 20)
 /* The largest response of swarm/peers in bytes, enough for about 20 000 connections. */
 #define KUBO_PEERS_MAX (4 << 20)

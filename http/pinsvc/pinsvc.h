@@ -14,7 +14,7 @@
 #define PINSVC_DELEGATES_MAX 20 /* the specification's limit of delegate addresses per pin */
 
 /* The delegates: the addresses of the members' Kubo nodes, to which a client connects so that its
- * content reaches the cluster. They are read once per request. */
+ * content reaches the cluster. The addresses are read once per HTTP request. */
 struct pinsvc_delegates {
 	struct pinsvc_delegate {
 		struct peerid peer; /* the cluster peer */
@@ -34,9 +34,10 @@ void pinsvc_delegates_clear(struct pinsvc_delegates *delegates);
 int pinsvc_delegates_write(const struct pin *pin, const struct pinsvc_delegates *delegates,
 			   struct buf *out);
 
-/* Returns the overall status of a pin: the first of failed, queued, pinning and pinned that applies
- * to any peer, or else queued. @holders is a mask of the statuses on the peers to which the pin is
- * allocated: the bit 1 << s is set if one of them has the enum status s. */
+/* Combines the statuses of a pin on the peers to which it is allocated. In @holders, the bit 1 << s
+ * is set if one of these peers reports the enum status s. Tests for failed, queued, pinning and
+ * pinned, in this order, and returns the first status that some peer reports. Returns PINSVC_QUEUED
+ * if no peer reports any of the four. */
 enum pinsvc_status pinsvc_status_of(uint32_t holders);
 
 /* Appends the specification's PinStatus object for @pin, without a newline. @why explains why the

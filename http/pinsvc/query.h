@@ -37,18 +37,23 @@ enum pinsvc_match {
 	PINSVC_IPARTIAL
 };
 
-/* The creation time that this API reports can be later than the pin's real timestamp, to make it
- * unique (see below). This is the maximum difference in seconds. */
+/* The maximum number of seconds that this API adds to a pin's timestamp to report a unique creation
+ * time (struct pinsvc_time). */
 #define PINSVC_AHEAD_MAX_S 30
 
 /*
  * The creation time of a pin in this API. Clients use it as the cursor for the next page, and some
  * keep only milliseconds, so times must be unique to the millisecond.
  *
- * The pinset stores only whole seconds. So the fraction encodes the pin's serial (its sequence
- * number in the store): the three lowest base-999 digits, each plus one, become the milli-, micro-
- * and nanoseconds. If one second uses more than 999 serials, later pins spill over into the
- * following seconds. A new pin uses two to four serials.
+ * The pinset stores only whole seconds, so the fraction is made from the pin's serial, its sequence
+ * number in the store:
+ *  1. Take the three lowest digits of the serial in base 999, lowest first. For example, the serial
+ *     2003 is 5 + 2 * 999, so its digits are 5, 2, 0.
+ *  2. Add one to each digit: 6, 3, 1.
+ *  3. Use the results as milli-, micro- and nanoseconds: the fraction is .006003001.
+ *
+ * The milliseconds repeat after 999 serials, and a new pin uses two to four serials. If more than
+ * 999 serials are used within one second, the later pins are therefore reported with later seconds.
  */
 struct pinsvc_time {
 	bool given; /* false if the query has no such time */
@@ -62,9 +67,13 @@ int pinsvc_time_parse(const char *text, struct pinsvc_time *ret);
 /* Returns the creation time that the API reports for the pin in @row. */
 struct pinsvc_time pinsvc_time_of(const struct store_txn *txn, const struct pin_row *row);
 
-/* Searches for the pin with the creation time @at, and sets *ret to its serial if there is one.
- * *ret and the cursor *next must be 0 at first. Returns 0 when done, 1 to be called again with a
- * new transaction, or -EINVAL if the time was rounded and matches several pins. */
+/*
+ * Does one step of the search for the pin with the creation time @at. Set *ret and the cursor *next
+ * to 0 before the first step. Returns:
+ *  - 0 when done. *ret is the pin's serial, or still 0 if no pin matches.
+ *  - 1 to be called again with a new transaction.
+ *  - -EINVAL if several pins match, because the client has dropped digits of the fraction.
+ */
 int pinsvc_time_find(const struct store_txn *txn, const struct pinsvc_time *at, uint64_t *next,
 		     uint64_t *ret, struct err *e);
 

@@ -2,14 +2,18 @@
  * Selects the pins for one page of GET /pins, and counts all matches. It works in steps on the HTTP
  * thread, so that other clients are served in between. The caller owns the struct.
  *
- * If possible, only a list of candidates is read: the pins with the requested CIDs or exact name,
- * or, if the query asks for the statuses queued, pinning or failed, the unfinished pins (those that
- * a member has not pinned in its Kubo yet). If the query filters only by status, the store knows
- * the total, so reading stops at the end of the page.
+ * In general, the first page scans the whole pinset to count the matches, and later pages stop when
+ * they are full. Three shortcuts avoid the full scan:
+ *  1. If the query gives CIDs or an exact name, only the pins with those CIDs or that name are
+ *     read.
+ *  2. If the query excludes the status "pinned", only the unfinished pins are read: those that a
+ *     member has not pinned in its Kubo yet.
+ *  3. If the query filters only by status and includes "pinned", the total is computed from the
+ *     store's number of pins. Reading stops at the end of the page.
  *
- * All other queries scan the pinset. So do queries by status if a member does not reply, or if some
- * pins have too few copies. The first page scans the whole pinset to count the matches; later pages
- * stop when they are full.
+ * To filter by status, shortcuts 2 and 3 rely on each member's list of unfinished pins. A filter by
+ * status cannot use these two shortcuts if a member does not reply, or if some pins have too few
+ * copies.
  */
 #pragma once
 
@@ -63,6 +67,6 @@ void pinsvc_select_deinit(struct pinsvc_selection *selection);
  * page is complete, -EINVAL if a time in the query is ambiguous, or another -errno. */
 int pinsvc_select(struct pinsvc_selection *selection, const struct store_txn *txn, struct err *e);
 
-/* Empties the page, so that pinsvc_select continues after its last pin. The page must have at least
- * one pin. */
+/* Empties the current page, which must have at least one pin. Further calls of pinsvc_select then
+ * select the following page. */
 void pinsvc_select_next_page(struct pinsvc_selection *selection);

@@ -1,6 +1,6 @@
 /*
- * The IPFS proxy. It offers Kubo's RPC API, but applies pin/{add,ls,rm,update} and repo/{gc,stat}
- * to the cluster, and forwards all others to Kubo.
+ * The IPFS proxy. It offers Kubo's RPC API, but applies the commands pin/{add,ls,rm,update} and
+ * repo/{gc,stat} to the cluster, and forwards all other commands to Kubo.
  *
  * Private to http/proxy/. Everything runs on the HTTP thread, and the state of a command belongs to
  * its request.
@@ -69,15 +69,15 @@ struct proxy_answer {
 
 /* Sends Kubo a request with the client's headers and no body. Calls @done with the status 0 for any
  * HTTP response, or with -errno. @next is only passed on as answer->next, so that @done can
- * continue with it. If the request cannot be started, replies to @rq with an error instead. Each
- * @rq can have one such call at a time. */
+ * continue with it. If the request to Kubo cannot be started, replies to @rq with an error instead.
+ * Each @rq can have one such call at a time. */
 void proxy_ask_kubo(struct http_request *rq, const char *method, const char *target,
 		    void (*done)(struct http_request *rq, int status,
 				 const struct proxy_answer *answer, const struct err *e),
 		    void (*next)(struct http_request *rq));
 
-/* Calls @next, unless the client is a web page that Kubo's CORS settings do not allow; then replies
- * with an error. */
+/* Replies with an error if the client is a web page that Kubo's CORS settings do not allow.
+ * Otherwise calls @next. */
 void site_admit(struct http_request *rq, void (*next)(struct http_request *rq));
 
 /* Calls @next if Kubo needs no password, or accepts the client's password for this command.
@@ -94,8 +94,8 @@ void site_refuse_password(struct http_request *rq);
 #define HEADERS_BYTES_MAX (64u << 10) /* size limit of a forwarded header list */
 
 /* Collects the client's headers that are forwarded to Kubo. Sets *ret to a NULL-terminated array of
- * strings, which are stored in @lines; the caller frees both. Omits Content-* unless @has_body is
- * set, and Accept-Encoding if @plain is set. Returns 0 or -errno. */
+ * strings, which are stored in @lines; the caller frees the array and @lines. Omits Content-*
+ * unless @has_body is set, and Accept-Encoding if @plain is set. Returns 0 or -errno. */
 int site_headers(const struct http_request *rq, bool has_body, bool plain, struct buf *lines,
 		 const char ***ret);
 

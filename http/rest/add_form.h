@@ -3,9 +3,10 @@
  * by its own CID. Such a pin would replace an existing pin of a user, and the two could not be told
  * apart afterwards. Instead, Kubo pins a guard: a unique folder that contains the content.
  *
- * The file a/b is sent as 1/SECRET/a/b, where SECRET is random and the folder 1 is the guard. Each
- * top-level entry gets its own number, because Kubo builds and pins each one separately. A CAR file
- * gets a guard as its new root (add_car.h).
+ * Each top-level file or folder of the upload has its own guard, because Kubo builds and pins each
+ * one separately. The guards are named by numbers. For example, if the folder "a" has the guard
+ * "1", the file a/b is sent as 1/SECRET/a/b. SECRET is a random name that makes the guard unique. A
+ * CAR file gets a guard as its new root (add_car.h).
  *
  * The caller owns the struct, and uses it on one thread.
  */
@@ -75,6 +76,6 @@ enum add_form_kind {
 enum add_form_kind add_form_find(const struct add_form *form, const char *path, const char **ret);
 
 /* Extracts the file name from @head, the headers of one part of a form, as Kubo does (boxo,
- * files/multipartfile.go). Sets @ret to the path without outer slashes, "." and ".."; it is empty
- * if the file has no name. Returns 0 or -errno. */
+ * files/multipartfile.go). Sets @ret to the path without leading or trailing slashes, and without
+ * "." and ".." segments. @ret is empty if the file has no name. Returns 0 or -errno. */
 int add_name_read(const char *head, struct buf *ret);

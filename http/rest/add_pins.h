@@ -1,11 +1,13 @@
 /*
- * The temporary pins in Kubo that protect an upload of POST /add from garbage collection. During
- * the upload, Kubo pins guards (add_form.h): unique folders around the content. Afterwards each
- * root, a top-level CID of the content, is pinned itself. If a root was already pinned, that pin
- * belongs to a user or to another request, and this upload does not remove it.
+ * The temporary pins in Kubo that protect an upload of POST /add from garbage collection:
+ *  1. During the upload, Kubo pins guards (add_form.h): unique folders around the content.
+ *  2. After the upload, Kubo also pins the roots: the top-level CIDs of the content.
+ * If a root was already pinned, the existing pin belongs to a user or to another request, and this
+ * upload does not remove that pin.
  *
- * Uploads of the same content share a temporary pin, so these pins are reference-counted. The
- * tracker (cluster/tracker/), which keeps Kubo's pins in line with the pinset, removes them.
+ * Uploads of the same content share a temporary pin, so these pins are reference-counted. Temporary
+ * pins are removed by the tracker (cluster/tracker/), which keeps Kubo's pins in line with the
+ * pinset.
  *
  * The caller owns the struct, and uses it on the HTTP thread.
  */
@@ -58,10 +60,13 @@ void add_pins_lend(const struct add_pins *pins);
  * cluster does not need. */
 void add_pins_end(struct add_pins *pins);
 
-/* Has the guards unpinned from Kubo, normally by the tracker. If the setting unpin_disable forbids
- * the tracker to unpin, this function unpins them itself. During a shutdown, it leaves them pinned.
- * Calls @ended, possibly before it returns. Call it at the end of the upload, after closing
- * @pins->kubo. */
+/*
+ * Releases the guards at the end of the upload. Close @pins->kubo first.
+ *  - Normally, asks the tracker to unpin the guards from Kubo.
+ *  - If the setting unpin_disable forbids the tracker to unpin, asks Kubo directly.
+ *  - During a shutdown, leaves the guards pinned.
+ * In each case, calls @ended, possibly before this function returns.
+ */
 void add_pins_end_guards(struct add_pins *pins, struct http_front *front, void (*ended)(void *arg),
 			 void *arg);
 

@@ -31,8 +31,8 @@ void rest_get_allocations(struct http_request *rq);
 /* ---- network.c ---- */
 
 /* Handles DELETE /peers/{peer}: removes a member in raft mode. In crdt mode, it reallocates the
- * peer's pins unless disable_repinning is set, and replies 500 in either case, as
- * ipfs-cluster-service does. */
+ * peer's pins unless disable_repinning is set. As with ipfs-cluster-service, the reply in crdt mode
+ * is 500, whether or not pins were reallocated. */
 void rest_delete_peer(struct http_request *rq);
 
 /* Handles GET /health/alerts: lists the alerts about members whose metrics have expired. */

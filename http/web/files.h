@@ -17,7 +17,7 @@
 /* ---- paths.c ---- */
 
 /* Writes @path to the empty buffer @ret as a C string without "." or extra slashes, as
- * content/client.h expects it. Returns 0, -EINVAL if it contains "..", or another -errno. */
+ * content/client.h expects it. Returns 0, -EINVAL if @path contains "..", or another -errno. */
 int files_clean_path(struct job *job, const char *path, struct buf *ret);
 
 /* Reads a path from the query parameter called @parameter: unescapes it, and writes it to @ret as
@@ -65,16 +65,21 @@ void files_set_version(json_t *object, const struct files_version *version);
 
 /* ---- copies.c ---- */
 
-/* Asks the peers how many copies of each CID in @pins, an array of struct cid, exist. Sets the keys
- * "copies" and "too_few" in the corresponding element of the JSON array @objects. The keys stay
- * unset if the query times out. */
+/* Asks the peers how many copies of each pin exist. @pins is an array of struct cid, and @objects
+ * is a JSON array with one object per CID. In each object, sets the key "copies" to the pair
+ * [present, wanted], and "too_few" to whether the pin has too few copies. Sets no keys if the query
+ * times out. */
 void files_set_copies(struct job *job, const struct buf *pins, json_t *objects);
 
 /* ---- download.c ---- */
 
-/* Sends a file, the target of a symbolic link as text, or a folder as a tar archive whose top
- * folder is called @folder_name. The browser gets the file name @name, with ".tar" for a folder.
- * Returns 0 or -errno. */
+/*
+ * Sends @entry as a download with the file name @name:
+ *  - For a file, sends the content.
+ *  - For a symbolic link, sends the target path as text.
+ *  - For a folder, sends a tar archive whose top folder is @folder_name, and adds ".tar" to @name.
+ * Returns 0 or -errno.
+ */
 int files_download(struct job *job, const struct client_entry *entry, const char *name,
 		   const char *folder_name);
 

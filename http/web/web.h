@@ -21,8 +21,12 @@ struct web_file {
 };
 extern const struct web_file web_files[]; /* ends with a row whose name is NULL */
 
-/* A parsed search for pins. A pin matches if each word occurs in its name, or is its CID in full or
- * as the page abbreviates it. It also matches if the whole text is its CID in any encoding. */
+/*
+ * A parsed search for pins. A pin matches in either of two cases:
+ *  - Each word of the search occurs in the pin's name, or is the pin's CID. The CID may be
+ *    complete, or abbreviated as on the page.
+ *  - The whole search text is the pin's CID, in any encoding.
+ */
 struct web_search {
 	struct buf text; /* the case-folded words, each terminated by a zero */
 	struct cid cid;  /* the search text as a CID; undefined if it is not a CID */
@@ -52,13 +56,13 @@ void web_get_file(struct http_request *rq);
 /* Handles GET /web/state: replies with the counters and problems that the overview shows. */
 void web_get_state(struct http_request *rq);
 
-/* Handles GET /web/events: lists the events after the log position "after", or else the latest
- * ones. */
+/* Handles GET /web/events: lists the events that follow the log position in the parameter "after".
+ * Without that parameter, lists the latest events. */
 void web_get_events(struct http_request *rq);
 
-/* Handles GET /web/pins: lists the pins that match "search" and "status", sorted and with their
- * status in the whole cluster. The statuses of other members come from a cache. With cids=true, it
- * lists only the CIDs. */
+/* Handles GET /web/pins: lists the pins that match the parameters "search" and "status", sorted and
+ * with their status in the whole cluster. The statuses of other members come from a cache. With
+ * cids=true, it lists only the CIDs. */
 void web_get_pins(struct http_request *rq);
 
 /* Handles GET /web/content/{cid}: sends a file, or a folder as a tar archive. With the parameter
@@ -123,13 +127,18 @@ void web_post_resolve(struct http_request *rq);
  * the peer (http_is_owner). */
 void web_post_invitation(struct http_request *rq);
 
-/* Handles GET /web/sharing: tells whether a public gateway can find the content. The reply's "mode"
- * is "public" if so, "private" if Kubo is in a private network, "open" if Kubo is in the public
- * network but announces no content, or "unknown" if Kubo could not be queried. */
+/*
+ * Handles GET /web/sharing: tells whether a public gateway can find the content of this peer's
+ * Kubo. The key "mode" of the reply is one of:
+ *  - "public": a gateway can find the content.
+ *  - "private": Kubo is in a private network.
+ *  - "open": Kubo is in the public network, but announces no content.
+ *  - "unknown": Kubo could not be queried.
+ */
 void web_get_sharing(struct http_request *rq);
 
-/* Returns whether this client cannot change pins, because the peer is read-only or a follower, or
- * the client lacks the right. A temporary obstacle, such as a missing leader, does not count. */
+/* Returns true if the client lacks the right to change pins, or if the peer is read-only or has the
+ * setting follower_mode. Ignores temporary obstacles to a change, such as a missing raft leader. */
 bool web_is_read_only(const struct http_request *rq);
 
 /* Replies with a static error page to a GET / that http_guard_site has refused because its host
@@ -156,11 +165,15 @@ void web_post_backup(struct http_request *rq);
  * dump of the current pinset. */
 void web_get_backup(struct http_request *rq);
 
-/* Begins POST /web/restore, which imports a dump, or POST /web/check, its dry run. The dump is the
- * request body, or the file in backups/ that the parameter "backup" names. "allow" is the number of
- * removals that the user has confirmed despite the mass-removal limit; a check ignores it. A check
- * replies with a value "since"; a restore that passes it back keeps the pins made after the
- * check. */
+/*
+ * Begins POST /web/restore, which imports a dump, or POST /web/check, which is a dry run of the
+ * import. The parameters are:
+ *  - "backup": the name of the dump in backups/. By default, the dump is the request body.
+ *  - "allow": the number of unpins that the user has confirmed despite the mass-removal limit,
+ *    which caps how many pins are removed at once. A dry run ignores this parameter.
+ *  - "since": the value of the key "since" in the reply to an earlier dry run. The import then
+ *    keeps the pins that were made after that dry run.
+ */
 void web_begin_dump(struct http_request *rq);
 
 /* Passes a piece of an uploaded dump to the import, and replies 400 if that fails. Returns @n. */
@@ -175,14 +188,18 @@ void web_post_dump(struct http_request *rq);
 uint64_t web_number(const struct http_request *rq, const char *option);
 
 /* Checks that the client may use the parameter "allow", which permits more unpins at once than the
- * mass-removal limit does. That needs the right to use backups (RIGHT_BACKUP). Returns false after
- * replying 403 if the client uses it without that right. */
+ * mass-removal limit does. If the client sends "allow" but lacks RIGHT_BACKUP, replies 403 and
+ * returns false. */
 bool web_may_allow(struct http_request *rq);
 
-/* Replies with the result of a change of pins; it is a callback for http_ask. The reply's key
- * "change" identifies the change for POST /web/undo. A change that is too large for one transaction
- * has the key "backup" instead, which names the dump made before it. If the mass-removal limit
- * refuses the change, the reply is 403 with the value of "allow" that a retry needs. */
+/*
+ * A callback for http_ask that replies with the result of a change of pins.
+ *  - Normally, the key "change" of the reply identifies the change for POST /web/undo.
+ *  - If the change was too large for one transaction, the reply has the key "backup" instead. Its
+ *    value names the dump that was written before the change.
+ *  - If the mass-removal limit refused the change, the status is 403. The reply tells which value
+ *    of the parameter "allow" a retry needs.
+ */
 void web_on_changed(struct http_request *rq, struct cluster_request *peer_rq, int status);
 
 /* Handles GET /web/changes: lists the latest changes of pins from the audit log. The parameter

@@ -6,8 +6,8 @@
  *
  * The module does no I/O: received messages go into bitswap_feed, the `send` callback gets outgoing
  * messages, and the caller passes the time. Only bitswap_tick, bitswap_feed and bitswap_writable
- * send, in as few messages as possible. The other functions only queue their changes, after which
- * bitswap_deadline returns 0.
+ * send, in as few messages as possible. The other functions only queue their changes.
+ * bitswap_deadline then returns 0, which tells the caller to run bitswap_tick at once.
  *
  * Threads: one thread at a time.
  * Ownership: the caller stores the blocks. Pointers passed to callbacks are valid during the call.
@@ -96,8 +96,8 @@ int bitswap_peer_up(struct bitswap *bitswap, const struct peerid *peer, uint64_t
 void bitswap_peer_down(struct bitswap *bitswap, const struct peerid *peer, uint64_t now_ms);
 
 /* Processes one message from a peer, and sends the answers. It ignores peers that bitswap_peer_up
- * has not added. Returns 0, or -EBADMSG if the message is malformed; it then has no effect, and the
- * caller should reset the stream. */
+ * has not added. Returns 0, or -EBADMSG if the message is malformed. A malformed message has no
+ * effect, and the caller should reset the stream. */
 int bitswap_feed(struct bitswap *bitswap, const struct peerid *from, const uint8_t *message,
 		 size_t n, uint64_t now_ms, struct err *e);
 

@@ -3,8 +3,12 @@
  * and time. bitswap_wants.c handles the local peer's block requests ("wants"), and bitswap_ledger.c
  * the requests of remote peers ("demands"). bitswap.h describes threads and ownership.
  *
- * A "wantlist" is a list of wants in a message. One peer at a time is asked to send a wanted block.
- * The others may be asked whether they have it, and answer with HAVE or DONT_HAVE.
+ * A "wantlist" is a list of wants in a message.
+ *
+ * Each want has a "search" (or "round") for a peer that delivers the block. One peer at a time is
+ * asked to send the block. The other peers may be asked whether they have the block, and answer
+ * with HAVE or DONT_HAVE. If no peer delivers the block, a new search begins after
+ * BITSWAP_AGAIN_MS.
  */
 #pragma once
 
@@ -27,8 +31,8 @@ struct bpeer {
 	uint64_t told;
 	/* The wants that must be sent to the peer, for the first time or again. */
 	uint64_t owed;
-	/* The wants whose block the peer was asked to send in the current round. A round is one
-	 * search among all peers; if it fails, the next begins after BITSWAP_AGAIN_MS. */
+	/* The wants whose block the peer was asked to send. A want's bit is cleared when a new
+	 * search for its block begins. */
 	uint64_t tried;
 	uint64_t has;       /* The wants that the peer has answered with HAVE. */
 	struct buf cancels; /* Encoded cancel entries that have yet to be sent. */
@@ -54,8 +58,8 @@ struct want {
 	struct peerid hint;  /* The peer to ask first. Its length is 0 if there is none. */
 	struct bpeer *asked; /* The peer from which the block is currently expected, or NULL. */
 	uint64_t asked_ms;   /* The time of the request to @asked. */
-	/* True if the current search has asked all peers whether they have the block, apart from
-	 * those that it had already asked to send it. */
+	/* True once the current search has asked the peers whether they have the block. This
+	 * question goes to every peer that was not yet asked to send the block. */
 	bool spread;
 	uint64_t due_ms; /* The time at which to ask another peer, or to restart the search. */
 };
@@ -136,5 +140,5 @@ void ledger_have(struct bitswap *bitswap, const struct cid *cid);
 int ledger_write(struct bitswap *bitswap, struct bpeer *peer, struct buf *message);
 
 /* Removes the requests that ledger_write has answered. A request that was answered with DONT_HAVE
- * stays, and waits for the block. */
+ * is not removed, but moves to bpeer.waiting until the block is stored locally. */
 void ledger_sent(struct bitswap *bitswap, struct bpeer *peer);

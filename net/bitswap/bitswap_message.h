@@ -59,9 +59,13 @@ struct bitswap_visitor {
 	void *arg;
 };
 
-/* Parses a message, and passes its parts to @visitor. It skips CIDs longer than BITSWAP_CID_MAX,
- * CIDs with the identity hash (which contain their data), and blocks that are too large or have an
- * unsupported hash. Returns 0, or -EBADMSG without any callback if the message has invalid
- * protobuf, a missing CID or an invalid CID prefix. */
+/*
+ * Parses a message, and passes its parts to @visitor. Skips these parts:
+ *  - CIDs longer than BITSWAP_CID_MAX.
+ *  - CIDs with the identity hash, which contain their data.
+ *  - Blocks that are too large or have an unsupported hash.
+ * Returns 0, or -EBADMSG for invalid protobuf, a missing CID or an invalid CID prefix. If the
+ * result is -EBADMSG, no callback has run.
+ */
 int bitswap_read(const uint8_t *data, size_t n, const struct bitswap_visitor *visitor,
 		 struct err *e);

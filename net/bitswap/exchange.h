@@ -1,10 +1,12 @@
 /*
- * The exchange runs bitswap (bitswap.h) over the host's streams. It opens one stream to a peer when
- * it has requests or answers to send, and only reads the streams that peers open. A peer takes part
- * if it reports that it supports the protocol, or opens a stream for it.
+ * The exchange runs bitswap (bitswap.h) over the streams of the host, the local libp2p endpoint. To
+ * send requests or answers to a peer, the exchange opens one stream. It never writes to the streams
+ * that peers open. A peer takes part once it reports that it supports bitswap, or opens a bitswap
+ * stream.
  *
  * Threads: only the event loop's thread.
- * Ownership: the exchange owns its streams and its bitswap instance. exchange_close frees it.
+ * Ownership: the exchange owns its streams and its bitswap instance. exchange_close frees the
+ * exchange.
  *
  * Source: "Bitswap" in docs/network.md.
  */
@@ -14,8 +16,8 @@
 #include "net/host/host.h"
 
 #define EXCHANGE_PROTOCOL "/ipfs/bitswap/1.2.0"
-/* Maximum bytes for the incomplete messages of all peers. Above it, a stream of the peer that uses
- * the most memory is reset. */
+/* Maximum bytes for the incomplete messages of all peers. Above this limit, a stream of the peer
+ * that uses the most memory is reset. */
 #define EXCHANGE_PARTIAL_MAX (32u << 20)
 
 struct exchange;

@@ -1,8 +1,11 @@
 /*
- * One connection to a peer. It begins as a TCP socket, and is then upgraded: it is encrypted with
- * the cluster secret (libp2p's "private network"), the peers agree on the security protocol Noise
- * by multistream-select, and the Noise handshake authenticates them. After the upgrade the
- * connection is open, and carries streams (stream.h) in a yamux session.
+ * One connection to a peer. It begins as a TCP socket, and is then "upgraded" in three steps:
+ *  1. All further bytes are encrypted with the cluster secret (libp2p's "private network").
+ *  2. The peers agree on the security protocol Noise, using libp2p's multistream-select.
+ *  3. The Noise handshake authenticates both peers.
+ *
+ * After the upgrade the connection is open, and carries streams (stream.h) through the multiplexer
+ * yamux.
  *
  * After a failed upgrade, nothing more is sent to the peer. The socket is always read, however
  * slowly the owners of streams consume their data: yamux's flow control provides the backpressure.
@@ -69,10 +72,14 @@ struct conn_context {
 int conn_dial(const struct conn_context *ctx, const struct sockaddr *to,
 	      const struct peerid *expected, uint64_t timeout_ms, struct conn **ret, struct err *e);
 
-/* Accepts a connection from @listener, after libuv has reported it to the uv_connection_cb. Returns
- * 0, and the loop later calls `open` or `closed`; or -EAGAIN if no connection is pending. After any
- * other error, retry later: the connection may still be pending, and libuv reports no further
- * connection until it is accepted. */
+/*
+ * Accepts a connection from @listener, after libuv has called the listener's uv_connection_cb.
+ * Returns:
+ *  - 0 on success. The loop later calls the callback `open` or `closed`.
+ *  - -EAGAIN if no connection is pending.
+ *  - Another -errno, after which the caller must retry later. The connection may still be pending,
+ *    and libuv reports no new connections until the pending one is accepted.
+ */
 int conn_accept(const struct conn_context *ctx, uv_stream_t *listener, struct conn **ret,
 		struct err *e);
 

@@ -8,10 +8,10 @@
  * secret), Noise and yamux. Setting them up is the "upgrade" of a connection. The "owner" of a
  * stream is the module that has opened or accepted it, and gets its callbacks (struct stream_ops).
  *
- * A turn is the handling of one libuv callback for a connection. Functions such as stream_write
- * only change state and make the connection's timer fire at once. The timer's callback then sends
- * the data or closes the socket. So the owner of a stream gets no callback from within its own
- * call, except from conn_close.
+ * A turn is the handling of one libuv callback for a connection. Sending data and closing the
+ * socket are postponed to the end of a turn. Functions such as stream_write only change state, and
+ * request a turn by making the connection's timer fire at once. So these functions never run a
+ * callback of a stream's owner before they return. The exception is conn_close.
  *
  * conn.h and stream.h describe threads and ownership. Times are in ms of the loop's clock (uv_now).
  */
@@ -152,7 +152,8 @@ struct stream {
 	struct fifo tokens;
 	struct fifo queue; /* Unsent bytes that the owner has passed to stream_write. */
 	/* True once any byte of @queue was sent. If the peer then rejects the first proposed
-	 * protocol, no other can be tried, because it reads those bytes as the next proposal. */
+	 * protocol, no other protocol can be tried, because the peer reads those bytes as the next
+	 * proposal. */
 	bool spoke;
 	/* @shut is set when the owner has finished writing, @sent_fin when the FIN was passed to
 	 * yamux, and @got_eof when the peer's FIN has arrived. */
@@ -163,12 +164,16 @@ struct stream {
 	/* Bytes received while @held, for which the peer has not got new flow-control credit
 	 * yet. */
 	size_t n_held;
-	/* The number of running callbacks. The stream is not freed while it is above 0. */
+	/* The number of running callbacks. The stream is not freed while this number is above 0. */
 	unsigned busy;
-	/* The stream is reset at the earlier of these times; UINT64_MAX means never. @deadline is
-	 * the timeout of the protocol negotiation, or of a peer that does not read or close
-	 * (STREAM_STUCK_MS, STREAM_LINGER_MS). The owner sets @owner_deadline with
-	 * stream_end_within. */
+	/*
+	 * The stream is reset at the earlier of these times; UINT64_MAX means never. The owner sets
+	 * @owner_deadline with stream_end_within. @deadline is one of three timeouts:
+	 *  - STREAM_NEGOTIATE_MS, during the protocol negotiation.
+	 *  - STREAM_STUCK_MS, for a peer that does not read while all send queues together are
+	 *    full.
+	 *  - STREAM_LINGER_MS, for a peer that does not read or close after stream_close.
+	 */
 	uint64_t deadline, owner_deadline;
 	struct list all; /* Links the stream into conn.streams. */
 	/* After stream_write has returned -EAGAIN, links the stream into the global list of blocked
@@ -222,9 +227,10 @@ void stream_pump(struct stream *stream);
  * blocked streams that have room again. */
 void stream_count_dequeued(size_t n);
 
-/* Returns true if stream.deadline must be ignored, because it was only set while all send queues
- * together were full (STREAM_STUCK_MS), and they have room again. Returns false during the protocol
- * negotiation and after stream_close, when the deadline has another purpose. */
+/* Returns whether stream.deadline must be ignored. The result is false during the protocol
+ * negotiation and after stream_close. At other times, the deadline is the timeout STREAM_STUCK_MS,
+ * which applies only while all send queues together are full. The result is then true if the queues
+ * have room again. */
 bool stream_deadline_is_obsolete(const struct stream *stream);
 
 /* Calls `drained` for each stream of the connection that has room again after stream_write has

@@ -28,10 +28,15 @@ void frame_reader_init(struct frame_reader *reader, size_t max);
 /* Discards an incomplete frame and frees its buffer. The reader can be used again. */
 void frame_reader_clear(struct frame_reader *reader);
 
-/* Consumes @n received bytes, and calls @fn with the payload of each complete frame. Returns 0, the
- * first negative result of @fn, -ENOMEM, -EFBIG if a payload is too large, or -EPROTO if a length
- * prefix has more than 4 bytes or more bytes than its value needs. Do not feed more bytes after an
- * error. */
+/*
+ * Consumes @n received bytes, and calls @fn with the payload of each complete frame. Returns 0, or
+ * one of these errors, after which no more bytes may be fed:
+ *  - The first negative result of @fn.
+ *  - -EFBIG if a payload exceeds reader->max.
+ *  - -EPROTO if a length prefix has more than 4 bytes, or is not the shortest encoding of the
+ *    length.
+ *  - -ENOMEM.
+ */
 int frame_feed(struct frame_reader *reader, const uint8_t *data, size_t n,
 	       int (*fn)(void *arg, const uint8_t *frame, size_t n), void *arg, struct err *e);
 

@@ -15,8 +15,8 @@
 
 struct inbox {
 	size_t frame_max; /* The largest accepted frame, in bytes. */
-	/* Maximum bytes for the incomplete frames of all peers. Above it, the inbox resets a stream
-	 * of the peer that uses the most memory. */
+	/* Maximum bytes for the incomplete frames of all peers. Above this limit, the inbox resets
+	 * a stream of the peer that uses the most memory. */
 	size_t partial_max;
 	/* Receives each complete frame. Returns 0, or -errno to have the stream reset. */
 	int (*frame)(void *arg, const struct peerid *from, const uint8_t *data, size_t n,

@@ -1,8 +1,8 @@
 /*
  * Implements multistream-select, by which the two ends of a connection or stream agree on a
- * protocol. Both send a header. The side that has opened it (the opener) then proposes protocols
- * until the other side (the acceptor) confirms one. Each message is a token: a length prefix, a
- * text and a newline.
+ * protocol. The "opener" is the end that has opened the connection or stream, and the "acceptor" is
+ * the other end. Both ends send a header. The opener then proposes protocols until the acceptor
+ * confirms one. Each message is a token: a length prefix, a text and a newline.
  *
  * The module does no I/O: received bytes go into mss_feed, and bytes to send are appended to a
  * buffer. One thread at a time may use a struct mss, which owns no memory.

@@ -70,9 +70,10 @@ void noise_handshake_finish(struct noise_handshake *handshake, bool dialer);
 
 /*
  * Verifies the decrypted payload of message 2 or 3, and stores the sender's ID in @ret_peer. The
- * payload contains the sender's identity key, its signature of @static_key, and the stream
- * multiplexers that it supports. Any thread may call this function. Returns 0, or -EPROTO if the
- * payload is malformed, its signature is invalid, or it does not list yamux.
+ * payload contains the sender's identity key, a signature of @static_key made with the identity
+ * key, and the stream multiplexers that the sender supports. Any thread may call this function.
+ * Returns 0, or -EPROTO if the payload is malformed, has an invalid signature, or does not list
+ * yamux.
  *
  * Source: libp2p noise; tests/vectors/noise.json.
  */

@@ -37,8 +37,9 @@ void pnet_init(struct pnet *pnet, const uint8_t key[PNET_KEY]);
  * size. */
 void pnet_encrypt(struct pnet *pnet, uint8_t *data, size_t n);
 
-/* Decrypts the next @n received bytes in place. A connection begins with the peer's nonce, so the
- * function returns how many bytes at the start of @data were nonce; the rest is plaintext. */
+/* Decrypts the next @n received bytes in place. The first PNET_NONCE bytes of a connection are the
+ * peer's nonce, not encrypted data. Returns the number of nonce bytes at the start of @data, which
+ * the caller must skip. The plaintext follows those bytes. */
 size_t pnet_decrypt(struct pnet *pnet, uint8_t *data, size_t n);
 
 /* Wipes @pnet, but not the caller's key. */

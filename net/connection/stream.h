@@ -26,9 +26,9 @@
 #define STREAM_QUEUE_MAX (4u << 20) /* Maximum bytes in the send queue of one stream. */
 /* Maximum bytes in the send queues of all streams of the process together. */
 #define STREAM_QUEUE_TOTAL_MAX (64u << 20)
-/* A stream whose own queue stays within STREAM_QUEUE_SMALL may still write until all queues
- * together exceed STREAM_QUEUE_TOTAL_MAX by this many bytes. Otherwise peers that do not read could
- * fill the queues, and block all other streams. */
+/* Extra bytes beyond STREAM_QUEUE_TOTAL_MAX. A write may use this reserve only if the stream's own
+ * queue then holds at most STREAM_QUEUE_SMALL bytes. Without the reserve, peers that do not read
+ * could use up the total, and block all other streams. */
 #define STREAM_QUEUE_RESERVE (32u << 20)
 #define STREAM_QUEUE_SMALL (64u << 10) /* A send queue counts as small up to this many bytes. */
 /* While STREAM_QUEUE_TOTAL_MAX blocks writes, a stream with more than STREAM_QUEUE_SMALL bytes
@@ -43,9 +43,8 @@ struct stream_ops {
 	/* Called when the peer has accepted @protocol, one of the protocols passed to stream_open.
 	 * May be NULL. */
 	void (*agreed)(void *arg, struct stream *stream, const char *protocol);
-	/* Receives data from the peer, and may close or reset @stream. When it returns, the bytes
-	 * count as consumed, so flow control lets the peer send more. stream_hold postpones
-	 * that. */
+	/* Receives data from the peer, and may close or reset @stream. When the callback returns,
+	 * flow control lets the peer send more data, unless stream_hold is in effect. */
 	void (*data)(void *arg, struct stream *stream, const uint8_t *bytes, size_t n);
 	/* Called when the peer has finished sending. May be NULL. */
 	void (*eof)(void *arg, struct stream *stream);
