@@ -3,9 +3,9 @@
  * transaction as the effect of each log entry, so that every entry takes effect exactly once.
  *
  * A load is a change that is too large for one log entry: an import, or a long list of changes that
- * a user wrote to the file `batch`. It is split into several entries, its parts. The parts are
- * staged (stored, but not applied) until a later entry commits the load. Parts of any other load
- * than store_applied.load are deleted in the background.
+ * a user wrote to the file `batch`. A load is split into several log entries, its parts. The parts
+ * are staged (stored, but not applied) until a later entry commits the load. store_applied.load
+ * identifies the current load. Staged parts of all other loads are deleted in the background.
  *
  * Any thread may read; only the writer thread writes. See "Store" in docs/formats.md.
  */
@@ -25,7 +25,7 @@ struct store_applied {
 	uint64_t logged;
 	/* ID of the raft log to which @index refers (consensus/raft/storage/folder.h). A log with a
 	 * new ID begins when a peer imports a pinset without the other members, and restarts the
-	 * cluster from it. The field is unrelated to types/lineage.h. */
+	 * cluster with that pinset. The field is unrelated to types/lineage.h. */
 	uint8_t lineage[16];
 	/* ID of the load whose parts are being received, or 0 if there is none. */
 	uint64_t load;
@@ -47,22 +47,22 @@ struct store_applied {
  * Returns 0 or -errno. */
 int store_applied_get(const struct store_txn *txn, struct store_applied *ret);
 
-/* Reads the last committed position in the raft log, using a transaction of its own. Returns 0 or
- * -errno. */
+/* Reads the position in the raft log as of the store's last commit, using a transaction of its own.
+ * Returns 0 or -errno. */
 int store_applied_read(struct store *store, struct store_applied *ret);
 
 /* Stores the position @applied in the write transaction @txn. Returns 0 or -errno. */
 int store_applied_set(struct store_txn *txn, const struct store_applied *applied);
 
-/* Stores the position @applied in a fully synced transaction of its own. Use it for a change that
- * the raft log could not replay after a power cut. Call it from a job on the writer thread. Returns
- * 0 or -errno. */
+/* Stores the position @applied in a fully synced transaction of its own. Use this function for a
+ * change that the raft log could not replay after a power cut. Call it from a job on the writer
+ * thread (store_submit_job), outside any transaction. Returns 0 or -errno. */
 int store_applied_write(struct store *store, const struct store_applied *applied);
 
 /* ---- staged parts of a load ---- */
 
 /* Stages the @n bytes at @data as part number @part of the load @load. The store must have been
- * opened with external_wal. Returns 0 or -errno. */
+ * opened in raft mode (store_options.external_wal). Returns 0 or -errno. */
 int staged_put(struct store_txn *txn, uint64_t load, uint32_t part, const void *data, size_t n);
 
 /* Reads part number @part of the load @load. *ret is valid until the transaction ends. Returns 0,

@@ -3,13 +3,15 @@
  *
  * Terms:
  * - A block contains a delta, which is a set of pins and unpins, and links to earlier blocks. Each
- *   block has a local number, which it can get before its bytes arrive. To merge a block means to
- *   apply its delta to the pinset.
+ *   block has a local number, which can be assigned before the block's bytes arrive. To merge a
+ *   block means to apply its delta to the pinset.
+ * - The height orders the blocks: a new block is higher than all blocks to which it links.
  * - A head is a merged block to which no other merged block links.
  * - An element records that a block has set a value for a key, which is normally a pinned CID. A
  *   tombstone records that this element was removed. @kid is the number of the key (pinset.h).
- * - The wanted list contains the blocks that still have to be merged: a merged block links to them,
- *   or their merge has begun. A block is merged if its bytes are stored and it is not in this list.
+ * - The wanted list contains the blocks that still have to be merged. A block enters the list when
+ *   a merged block links to it, or when its own merge begins. Every block with stored bytes that is
+ *   not in the list is merged.
  * - A pending operation is a local pin or unpin that is not in a block yet, because the setting
  *   crdt.batching collects several of them for one block.
  *
@@ -24,9 +26,10 @@
 #include "store/store.h"
 #include "types/cid.h"
 
-/* The key by which a block is found: a type byte, and the block's sha2-256 digest. If the block's
- * CID uses another hash function, the BLAKE2b hash of its multihash replaces the digest. If a
- * tombstone names the block by arbitrary text, the BLAKE2b hash of that text does. */
+/* The key by which a block is found: a type byte, followed by a hash. The hash is:
+ * - normally, the sha2-256 digest in the block's CID;
+ * - the BLAKE2b hash of the CID's multihash, if the CID uses another hash function;
+ * - the BLAKE2b hash of the text, if a tombstone names the block by arbitrary text. */
 struct block_id {
 	uint8_t bytes[33];
 };
@@ -68,8 +71,9 @@ int blocks_get(const struct store_txn *txn, const struct cid *cid, struct block_
  * or -errno. */
 int blocks_number(struct store_txn *txn, const struct block_id *id, uint64_t *ret);
 
-/* Stores a block unless its bytes are stored already, and sets *ret_number to its number. The block
- * then counts as merged, unless it is in the wanted list. Returns 0 or -errno. */
+/* Stores a block unless its bytes are stored already, and sets *ret_number to its number.
+ * Afterwards block_row.merged is true, unless the block is in the wanted list. Returns 0 or
+ * -errno. */
 int blocks_put(struct store_txn *txn, const struct cid *cid, const uint8_t *data, size_t len,
 	       uint64_t height, uint64_t *ret_number);
 
@@ -94,9 +98,9 @@ int heads_del(struct store_txn *txn, uint64_t number);
 /* Sets *ret to the number of heads. Returns 0 or -errno. */
 int heads_count(const struct store_txn *txn, uint64_t *ret);
 
-/* Adds the block @number to the wanted list. @linked is true if a merged block links to it, so that
- * it must not become a head when it is merged. A later call does not clear that flag. Returns 0 or
- * -errno. */
+/* Adds the block @number to the wanted list. @linked is true if a merged block links to the wanted
+ * block, which therefore must not become a head. Once set, the flag is not cleared by a later call
+ * with @linked false. Returns 0 or -errno. */
 int wanted_put(struct store_txn *txn, uint64_t number, bool linked);
 
 /* Removes the block @number from the wanted list. Returns 1 if a merged block links to it, 0 if

@@ -33,13 +33,14 @@ struct bulk_pin {
 	const char *name; /* the name of the pin; need not be terminated */
 	size_t name_len;
 	int64_t timestamp, expire_at; /* Unix seconds, or PIN_TIME_UNSET */
-	/* Bytes of the pin's JSON document and of its line in the dump, with the final newline. */
+	/* The lengths in bytes of the pin's JSON document and of the pin's line in the dump (the
+	 * pinset as text). Both include the final newline. */
 	uint32_t document_len, line_len;
 	/* Index (from 0) and height of the CRDT block that contains the pin. */
 	uint64_t block, height;
 };
 
-/* Creates an empty new pinset. Its temporary files are in @folder; that string must outlive it.
+/* Creates an empty new pinset. Its temporary files are in @folder; that string must outlive *ret.
  * Returns 0 or -ENOMEM. */
 int bulk_new(const char *folder, struct bulk **ret);
 
@@ -51,14 +52,14 @@ void bulk_free(struct bulk *bulk);
  * such as -ENOSPC or -ENOMEM. */
 int bulk_add(struct bulk *bulk, const struct bulk_pin *pin);
 
-/* Decodes the protobuf @value, and adds it as a pin that belongs to no CRDT block. @priority, in
- * raft mode an index of the log, is stored as bulk_pin.height. Returns 0, -EBADMSG if @value is not
- * a valid pin, or an error of bulk_add. */
+/* Decodes the protobuf @value, and adds it as a pin that belongs to no CRDT block. @priority is
+ * stored as bulk_pin.height; in raft mode, pass an index of the log. Returns 0, -EBADMSG if @value
+ * is not a valid pin, or an error of bulk_add. */
 int bulk_add_value(struct bulk *bulk, const struct cid *cid, const void *value, size_t len,
 		   uint64_t priority);
 
-/* Adds the next CRDT block; the first one has the index 0. The last block becomes the head. Returns
- * 0 or -errno. */
+/* Adds the next CRDT block; the first one has the index 0. The last block that is added becomes the
+ * CRDT's head (its newest block). Returns 0 or -errno. */
 int bulk_add_block(struct bulk *bulk, const struct cid *cid, const void *data, size_t len,
 		   uint64_t height);
 
@@ -89,10 +90,11 @@ struct bulk_check {
 	const atomic_bool *abort;
 };
 
-/* Atomically replaces the pinset, blocks and heads by those of @bulk, and counts the differences in
- * *ret. bulk_seal must have been called. A pin keeps the status "pinned" if its type, depth,
- * minimum replication and allocations are unchanged. Removed CIDs are queued to be unpinned in
- * Kubo. Call it from a job on the writer thread. Returns 0, or -errno with the pinset unchanged. */
+/* Atomically replaces the pinset, blocks and heads by those of @bulk, and stores the numbers of
+ * differences in *ret. bulk_seal must have been called. A pin keeps the status "pinned" if its
+ * type, depth, minimum replication and allocations are unchanged. Removed CIDs are queued to be
+ * unpinned in Kubo. Call this function from a job on the writer thread (store_submit_job), outside
+ * any transaction. Returns 0, or -errno with the pinset unchanged. */
 int bulk_load(struct store *store, struct bulk *bulk, const struct bulk_check *check,
 	      struct bulk_counts *ret, struct err *e);
 
@@ -107,17 +109,18 @@ struct bulk_change {
 	size_t value_len;
 };
 
-/* Compares @bulk with a snapshot of the pinset, and counts the differences in *ret. bulk_seal must
- * have been called. Calls @fn, unless it is NULL, for each difference in key order. Any thread that
- * may block can call it. Returns 0, -ECANCELED if *abort was set, the error of @fn, or another
- * -errno. */
+/* Compares @bulk with a snapshot of the pinset, and stores the numbers of differences in *ret.
+ * bulk_seal must have been called. Calls @fn, unless it is NULL, for each difference in key order.
+ * Any thread that may block can call bulk_diff. Returns 0, -ECANCELED if *abort was set, the error
+ * of @fn, or another -errno. */
 int bulk_diff(struct store *store, struct bulk *bulk, const atomic_bool *abort,
 	      int (*fn)(void *arg, const struct bulk_change *change), void *arg,
 	      struct bulk_counts *ret);
 
-/* Records the progress of an import that does not replace the pinset at once, but applies the
- * differences in several transactions. While the mark is in the store, the import cannot be undone
- * and has to be completed. bulk_load deletes the mark. */
+/* The progress mark of an import. Some imports do not replace the pinset at once, but apply the
+ * differences in several transactions. The mark records how much such an import has applied. While
+ * the mark is in the store, the import cannot be undone and has to be completed. bulk_load deletes
+ * the mark. */
 struct bulk_mark {
 	/* The import's pins and unpins are listed in a file of @end bytes. The first @offset bytes
 	 * have been applied. */

@@ -21,7 +21,7 @@
 /* The header of a pin in bulk.records. It is followed by the CID, the protobuf, and the pin's name
  * as name_folder encodes it. */
 struct bulk_record {
-	/* The header that the pin's row will have in the store. Its fields kid and name are not
+	/* The header that the pin's row will have in the store. head.kid and head.name are not
 	 * assigned yet. */
 	struct pin_row_head head;
 	uint64_t block; /* index of the pin's CRDT block, or BULK_NO_BLOCK */
@@ -60,8 +60,8 @@ void bulk_view(const struct bulk *bulk, uint64_t offset, struct bulk_view *ret);
 
 /* What the new pinset and the current one contain for one key. */
 struct bulk_step {
-	/* Whether the new pinset (@is_new) and the current one (@is_old) have a readable pin for
-	 * the key. */
+	/* @is_new is true if the new pinset has a pin for the key. @is_old is true if the current
+	 * pinset has one that is valid (without the flag PIN_ROW_UNREADABLE). */
 	bool is_new, is_old;
 	/* Offset in bulk.records of the last pin that was added for the key. */
 	uint64_t record;
@@ -74,9 +74,9 @@ struct bulk_step {
 	bool repeated; /* the key was added several times with differing values */
 };
 
-/* Calls @fn, in key order, for each key that is in @bulk or in the pinset of @txn, and counts the
- * differences in *ret. During a call of @fn, *ret covers only the earlier keys. Returns 0,
- * -ECANCELED if *abort was set, -ENOSPC if the disk is nearly full, the error of @fn, or another
+/* Calls @fn, in key order, for each key that is in @bulk or in the pinset of @txn, and stores the
+ * numbers of differences in *ret. During a call of @fn, *ret covers only the earlier keys. Returns
+ * 0, -ECANCELED if *abort was set, -ENOSPC if the disk is nearly full, the error of @fn, or another
  * -errno. */
 int bulk_walk(const struct bulk *bulk, const struct store_txn *txn, const atomic_bool *abort,
 	      int (*fn)(void *arg, const struct bulk_step *step), void *arg,
@@ -103,8 +103,8 @@ struct bulk_plan {
 	uint64_t base;
 	struct spool rows; /* one struct bulk_row per pin, in key order */
 	struct spool gone; /* length and CID of each pin that is to be unpinned */
-	/* Records, as notes_keeps encodes them, of the versions of folders in files/ that leave the
-	 * pinset but stay pinned in Kubo (NOTE_KEPT in notes.h). */
+	/* One record for each version of a folder in files/ that leaves the pinset, but remains
+	 * pinned in Kubo. Each record is a NOTE_KEPT (notes.h), encoded by notes_keeps. */
 	struct spool kept;
 	/* For each row, the number that identifies its name in the name index, as a uint64_t. */
 	struct spool name_of;

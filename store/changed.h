@@ -3,8 +3,8 @@
  * changes that were made while the user was still writing the dump to be imported.
  *
  * Each change gets a serial, which is a number from the store's increasing counter. New pins are
- * not logged: their rows get serials from the same counter, which already show when they were
- * added.
+ * not logged, because the row of a new pin is numbered from the same counter. The row's serial
+ * therefore already shows when the pin was added.
  *
  * The log is not persistent, and its size is limited: the oldest entries are dropped first.
  *

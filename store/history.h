@@ -1,13 +1,18 @@
 /*
  * The history of a name in files/ lists the versions with that name, and says which of them the
- * local Kubo has. A version is the state of a folder at one moment, stored as a pin. It is present
- * until it is replaced or removed, and complete if the local Kubo has all its content.
+ * local Kubo has. A version is the state of a folder at one moment, stored as a pin. A version is
+ * called:
+ * - "present" until it is replaced or removed;
+ * - "complete" if the local Kubo has all its content;
+ * - "kept" if it has left the pinset, but is still pinned in Kubo (NOTE_KEPT in notes.h).
  *
  * Invariant: once a peer has all the content of a version, it keeps at least one complete version
- * of that name as long as the name exists. Otherwise all content could be lost: a member could pin
- * a new version and leave before any peer has copied it, while the earlier versions expire. So each
- * complete version that leaves the pinset stays pinned in Kubo as a kept version (NOTE_KEPT in
- * notes.h), until history_fate allows its removal.
+ * of that name as long as the name exists. Otherwise all content could be lost, in these steps:
+ * 1. A member pins a new version.
+ * 2. That member leaves the cluster before any peer has copied the new version.
+ * 3. The earlier versions expire.
+ * So each complete version that leaves the pinset becomes a kept version, until history_fate allows
+ * unpinning it.
  *
  * The caller owns a history, which does not point into the store. Any thread may call these
  * functions.
@@ -52,9 +57,9 @@ struct history_entry {
 	/* Time in Unix seconds at which the version was stored (version_info.stored). It orders the
 	 * versions of a name. */
 	int64_t stored;
-	/* If several pins have one name, files/ lists one as NAME and the others as NAME~CID. True
-	 * if this pin keeps that suffix although NAME was removed, so that it does not take the
-	 * place of the removed folder. */
+	/* If several pins have one name, files/ lists one as NAME and the others as NAME~CID. When
+	 * NAME is removed, this flag is set on the other pins. They are then still listed as
+	 * NAME~CID, so that none of them appears in place of the removed folder. */
 	bool suffixed;
 	bool made;    /* the pin was created through files/, not by another program */
 	bool removed; /* the version was the last one before its name was removed */
@@ -68,10 +73,12 @@ struct history {
 	struct history_entry *entries;
 	size_t n;
 	struct buf cids; /* the binary CIDs of all entries */
-	/* Input for history_fate, set by the caller. After mv has moved content to another name, a
-	 * kept version of the source may be the only copy until the destination is pinned. This is
-	 * the time in Unix seconds of the latest move whose destination this peer still has to pin.
-	 * It is 0 if there is no such move, and INT64_MAX if that is not known yet. */
+	/* Input for history_fate, set by the caller. When mv moves content to another folder, a
+	 * kept version of the source folder may be the only copy until this peer has pinned the
+	 * destination. Until then, the move is "awaited". The value is:
+	 * - the time of the latest awaited move, in Unix seconds;
+	 * - 0 if no move is awaited;
+	 * - INT64_MAX if the caller does not know yet. */
 	int64_t awaited_move;
 };
 
@@ -97,8 +104,8 @@ int history_add(struct history *history, const struct history_entry *entry, cons
 /* Copies the CID of @entry, which belongs to @history, to *ret. */
 void history_cid(const struct history *history, const struct history_entry *entry, struct cid *ret);
 
-/* Returns whether the local Kubo has the content of @pin, judging by its @status. Only recursive
- * data pins count as copies. */
+/* Returns whether the local Kubo has the content of @pin, judging by its @status. The result is
+ * always HISTORY_NO_COPY unless @pin is a recursive pin of type PIN_TYPE_DATA. */
 enum history_copy history_copy_of(const struct pin *pin, const struct status_row *status);
 
 /* Returns the entry in HISTORY_PRESENT with the latest timestamp, or NULL if there is none. The
@@ -108,7 +115,7 @@ const struct history_entry *history_newest(const struct history *history,
 
 /*
  * Returns the version to show while the present one cannot be fetched: the latest version that the
- * local Kubo has. Returns NULL in these cases:
+ * local Kubo has (HISTORY_HELD or HISTORY_COMPLETE). Returns NULL in these cases:
  * - There is no present version.
  * - The present version is only listed as NAME~CID (history_entry.suffixed).
  * - Kubo has the present version, so no substitute is needed.
@@ -127,5 +134,12 @@ enum history_fate {
 	HISTORY_UNPIN,
 };
 
-/* Returns whether to keep or unpin @kept, an entry of @history in the state HISTORY_KEPT. */
+/* Returns whether to keep or unpin @kept, an entry of @history in the state HISTORY_KEPT. The
+ * present version is the result of history_newest. The first matching rule decides:
+ * 1. The name is gone (the present version is missing or listed only as NAME~CID): HISTORY_UNPIN,
+ *    but HISTORY_KEEP while @kept may be the only copy of moved content (history.awaited_move).
+ * 2. The present version is complete: HISTORY_UNPIN.
+ * 3. Another complete version was stored after @kept, or has the same CID: HISTORY_UNPIN.
+ * 4. The present version is allocated only to other peers: HISTORY_HAND_OVER.
+ * 5. Otherwise: HISTORY_KEEP. */
 enum history_fate history_fate(const struct history *history, const struct history_entry *kept);

@@ -249,8 +249,9 @@ int table_append(struct store_txn *txn, enum table table, MDB_val key, MDB_val *
 		 unsigned flags);
 
 /* Commits @txn on the writer thread, and ends it even on failure. Returns 0 or -errno. A short
- * write on a full disk, which LMDB reports as EIO, gives -ENOSPC. If the meta page could not be
- * written, the result is -EIO and the store becomes unusable (store_broken). */
+ * write on a full disk, which LMDB reports as EIO, gives -ENOSPC. If LMDB could not write its meta
+ * page (the last write of a commit), the result is -EIO and the store becomes unusable
+ * (store_broken). */
 int txn_commit(struct store *store, MDB_txn *txn);
 
 /* Deletes the row with @key, if it exists. Returns 0 or -errno. */
@@ -305,9 +306,9 @@ void sweep_note(int *last, const char *what, int status);
 int generation_create(struct store *store, struct generation **ret);
 
 /* Schedules all generations on disk except @current to be dropped. It is called at the start, to
- * remove tables that an unfinished import or a reader left behind. Generations that find no slot in
- * store.gens wait for the next start. @main_dbi is LMDB's unnamed database, which lists the tables.
- * Returns 0 or -errno. */
+ * remove tables that an unfinished import or a reader left behind. If store.gens is full, the
+ * remaining generations are left on disk until the next start. @main_dbi is LMDB's unnamed
+ * database, which lists the tables. Returns 0 or -errno. */
 int generation_adopt(struct store *store, MDB_txn *txn, MDB_dbi main_dbi, uint64_t current);
 
 /* ---- the environment: map.c, env.c ---- */
@@ -332,9 +333,9 @@ void reads_note_commit(struct store *store, int status);
  * much space. */
 void reads_check_cost(struct store *store);
 
-/* Makes the following commits fully synced if @yes is true. Otherwise restores the default, in
- * which a store with store_options.external_wal (raft mode) does not sync the end of a commit. Runs
- * on the writer thread. */
+/* Makes the following commits fully synced if @yes is true. Otherwise restores the default. The
+ * default differs only with store_options.external_wal (raft mode): LMDB then does not sync its
+ * meta page, the last write of a commit. Runs on the writer thread. */
 void sync_at_once(struct store *store, bool yes);
 
 /* Tests whether the disk accepts writes, if the periodic check is due, and updates the result of
@@ -379,7 +380,7 @@ void unpins_index(struct store *store);
 /* Empties the unpin queue. Returns 0 or -errno. */
 int unpins_clear(struct store_txn *txn);
 
-/* Moves the CIDs that an import removed from TABLE_GONE to the unpin queue. Runs on the writer
- * thread, outside a transaction. Returns 0 or -errno; a failure is retried after the next change,
- * import or start. */
+/* Moves the CIDs in TABLE_GONE, whose pins an import has removed, to the unpin queue. Runs on the
+ * writer thread, outside a transaction. Returns 0 or -errno; a failure is retried after the next
+ * change, import or start. */
 int bulk_settle(struct store *store);

@@ -1,8 +1,8 @@
 /*
  * Indexes the names of pins in the background. The name index is sorted by text, so each new pin
- * would dirty another page of it. A transaction that adds many pins therefore skips the index
- * (names_later in pinset.h), and store_info.names_after records the serial (row number) after which
- * pins may be missing from it.
+ * would dirty another page of the index. A transaction that adds many pins therefore skips the
+ * index (the function names_later in pinset.h). Pins whose serial (row number) is above
+ * store_info.names_after may then be missing from the index.
  *
  * The writer thread adds the missing names in rounds. A round sorts thousands of names, and inserts
  * them in several transactions of bounded size. After a crash, the round starts again and skips the
@@ -35,8 +35,8 @@ struct store_info;
 
 /* The state of one round of indexing. */
 struct later_names {
-	/* The value of store_info.generation when the names were read. If it has changed, the
-	 * pinset was replaced, and the names are obsolete. */
+	/* The value of store_info.generation when the names were read. If the store's current value
+	 * differs, the pinset has been replaced, and the names are obsolete. */
 	uint64_t generation;
 	uint64_t last;       /* serial of the last row that was read */
 	bool ends;           /* the round has read up to the end of the pinset */

@@ -15,8 +15,9 @@
 #include "types/name.h"
 
 enum note_kind {
-	/* The version has left the pinset, but is not queued to be unpinned in Kubo, because it may
-	 * be the last complete version of its name on this peer (history.h). */
+	/* The version has left the pinset, but is not queued to be unpinned in Kubo. The reason is
+	 * that the version may be the folder's last version of which this peer has all the content
+	 * (history.h). */
 	NOTE_KEPT,
 	/* This peer has created the version, and no other member is known to have a copy of its
 	 * content. */
@@ -51,10 +52,10 @@ struct note_place {
 int notes_next(const struct store_txn *txn, enum note_kind kind, const char *folder,
 	       struct note_place *place, struct note *ret);
 
-/* Reads the lineage of the version @cid with the name @folder from its NOTE_KEPT. The lineage says
- * which earlier versions it includes (types/lineage.h), and is needed to merge changes that were
- * made on top of this version. Returns 0, or -ENOENT if there is no such note or the version had no
- * lineage. */
+/* Reads the lineage from the NOTE_KEPT note of the version @cid with the name @folder. A lineage
+ * (types/lineage.h) says which earlier versions a version includes. The lineage is needed to merge
+ * changes that were made on top of the version @cid. Returns 0, or -ENOENT if there is no such note
+ * or the version had no lineage. */
 int notes_read_lineage(const struct store_txn *txn, const char *folder, const struct cid *cid,
 		       struct lineage *ret);
 
@@ -74,9 +75,10 @@ int notes_release(struct store_txn *txn, const struct cid *cid);
 
 /* ---- private to store/ ---- */
 
-/* Decides whether the pin @row stays pinned in Kubo when it leaves the pinset, which is the case
- * for a version whose content Kubo has. If so, appends an encoded NOTE_KEPT to @ret and returns 1.
- * Otherwise returns 0 or -errno. */
+/* Decides whether the pin @row must remain pinned in Kubo after leaving the pinset. The pin must
+ * remain if it is a version of a folder, and its status shows a copy in the local Kubo
+ * (history_copy_of). In that case, appends an encoded NOTE_KEPT to @ret and returns 1. Otherwise
+ * returns 0 or -errno. */
 int notes_keeps(const struct store_txn *txn, const struct pin_row *row, struct buf *ret);
 
 /* Stores the encoded notes at @data, which are the output of notes_keeps. Returns 0 or -errno. */

@@ -9,8 +9,8 @@
  * - The serial of a row numbers the pins in the order of their arrival, and serves as inode number
  *   and directory offset. A CID gets a new serial when it is pinned again after an unpin.
  * - The key number (kid) stands for a key in the CRDT's records of additions (elements) and
- *   removals (tombstones). These outlast the pin, so in crdt mode a key keeps its number after an
- *   unpin.
+ *   removals (tombstones). These records outlast the pin, so in crdt mode a key keeps its number
+ *   after an unpin.
  * - A folder name is the name of a pin as name_folder (types/name.h) encodes it for the folder
  *   by-name/ of the mount. A name number identifies each folder name in the name index.
  *
@@ -34,9 +34,9 @@ enum {
 	/* The value is stored and the user was told so, but it is not in a CRDT block yet: the
 	 * setting crdt.batching collects several changes for one block. */
 	PIN_ROW_PENDING = 1 << 1,
-	/* The last change did not advance the pin's timestamp. The mtime of the pin's file
-	 * (pin_row.modified_ns) must advance anyway, so it is the time of the change instead of the
-	 * timestamp. */
+	/* The last change did not move the pin's timestamp to a later second than the previous
+	 * mtime of the pin's file. The mtime (pin_row.modified_ns) must advance with each change,
+	 * so this row's mtime is derived from the time of the change instead of the timestamp. */
 	PIN_ROW_SAME_TIME = 1 << 2,
 };
 
@@ -52,7 +52,8 @@ struct pin_row {
 	/* The name number, or 0 if the name was left to background indexing. Read it with
 	 * pinset_name_number. */
 	uint64_t name;
-	/* Bytes of the pin's JSON document and of its line in the dump, with the final newline. */
+	/* The lengths in bytes of the pin's JSON document and of the pin's line in the dump. Both
+	 * include the final newline. */
 	uint32_t document_len, line_len;
 	uint32_t flags;     /* PIN_ROW_* bits; the higher bits are private */
 	const uint8_t *cid; /* the CID in binary form */
@@ -216,8 +217,9 @@ int pinset_set(struct store_txn *txn, const struct sortkey *key, struct key_row 
 	       uint32_t flags, uint8_t rank);
 
 /* Deletes the pin of @key, if there is one, and sets key_row->serial to 0. Queues the CID to be
- * unpinned in Kubo, unless it may be this peer's last complete version of a folder in files/
- * (NOTE_KEPT in notes.h). Returns 0 or -errno. */
+ * unpinned in Kubo. The exception is a version of a folder in files/, if the version's content is
+ * in the local Kubo. Such a version may be this peer's last copy of the folder, so it is recorded
+ * as NOTE_KEPT (notes.h) instead. Returns 0 or -errno. */
 int pinset_unset(struct store_txn *txn, const struct sortkey *key, struct key_row *key_row);
 
 /* After this call, pins that @txn adds are not entered in the name index at once, but later in the

@@ -36,8 +36,9 @@ void removed_clear(struct removed *removed);
 /* The size and the time of the dump that removed_write would write. */
 struct removed_dump {
 	uint64_t bytes, pins;
-	/* Unix time of the last change of the pinset. If the only changes were the removals of the
-	 * saved pins, the dump equals the pinset before them, and gets the time of that pinset. */
+	/* Unix time of the last change of the pinset. Exception: if nothing has changed but the
+	 * removal of the saved pins, the dump equals the pinset before those removals. The time is
+	 * then that of the last change before the removals. */
 	int64_t changed_ns;
 };
 
@@ -47,7 +48,7 @@ void removed_measure(const struct removed *removed, const struct store_txn *txn,
 		     struct removed_dump *ret);
 
 /* Writes a dump to @fd that contains the pinset of @txn, and the saved pins that are missing from
- * it. @abort may be NULL. Returns 0, -ECANCELED if another thread has set *abort, or another
- * -errno. */
+ * that pinset. @abort may be NULL. Returns 0, -ECANCELED if another thread has set *abort, or
+ * another -errno. */
 int removed_write(const struct removed *removed, const struct store_txn *txn, int fd,
 		  const atomic_bool *abort);

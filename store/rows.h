@@ -24,7 +24,7 @@ struct pin_row_head {
 	uint64_t name;
 	uint32_t document_len, line_len;
 	/* The low 3 bits are PIN_ROW_* flags. The high 13 bits are the fractional part of
-	 * @changed_s. */
+	 * @changed_s, in units of 1/8192 s. */
 	uint16_t flags;
 	uint16_t cid_len;
 	/* Unix time of the last change on this peer; 0 if an older release wrote the row. */
@@ -33,13 +33,13 @@ struct pin_row_head {
 
 /*
  * Records in @head the time of a change, from which the mtime of the pin's file is derived. @old is
- * the replaced row, or NULL for a new pin. If @equal is set, the value is unchanged and keeps the
- * time of @old.
+ * the replaced row, or NULL for a new pin. If @equal is set, the value is unchanged, and the time
+ * of @old is copied.
  *
  * Backup programs skip a file whose mtime has not advanced, and many compare whole seconds. So each
  * change moves the mtime to a later second:
- * - Normally, the pin's timestamp is in a later second than the old mtime, and gives the seconds of
- *   the new one. If @now_ns is in that same second, it gives the fraction.
+ * - Normally, the pin's timestamp is in a later second than the old mtime. The new mtime is then
+ *   the time within the timestamp's second that is closest to @now_ns.
  * - Otherwise the mtime is @now_ns, but at least the start of the second after the old mtime.
  */
 void pin_row_date(struct pin_row_head *head, const struct pin_row *old, bool equal, int64_t now_ns);

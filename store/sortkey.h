@@ -1,7 +1,10 @@
 /*
  * Sort keys order pins as a dump of ipfs-cluster-service does. That program sorts by the base32
- * text of the CID, in which the digits 2-7 come before A-Z. A sort key is therefore the CID with 6
- * added (modulo 32) to each group of five bits, so that byte order equals text order.
+ * text of the CID. Base32 writes each group of five bits as one character: the values 0-25 as A-Z,
+ * and 26-31 as the digits 2-7. But in text order, digits come before letters.
+ *
+ * A sort key is therefore the binary CID with 6 added (modulo 32) to each group. The values of the
+ * digits become 0-5, and those of the letters 6-31, so that byte order equals text order.
  *
  * The functions have no state, and any thread may call them.
  */
@@ -27,9 +30,9 @@ struct sortkey {
  * its first 368 bytes, followed by the BLAKE2b-256 hash of the CID. */
 void sortkey_of_cid(const uint8_t *cid, size_t n, struct sortkey *ret);
 
-/* Computes the sort key for a @key from a CRDT delta. If @key is "/" and the canonical base32 of a
- * CID, sets *ret_cid and returns 0. For any other text, makes *ret_cid undefined and returns 1:
- * such keys take part in the CRDT, but are not pins. */
+/* Computes the sort key for @key, the text by which a CRDT block names a pin. If @key is "/" and
+ * the canonical base32 of a CID, sets *ret_cid and returns 0. For any other text, sets ret_cid->len
+ * to 0 and returns 1: such keys take part in the CRDT, but are not pins. */
 int sortkey_of_delta_key(const char *key, size_t n, struct sortkey *ret, struct cid *ret_cid);
 
 /* Compares two sort keys bytewise. Returns a negative number, 0 or a positive number, like

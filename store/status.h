@@ -32,8 +32,8 @@ struct status_row {
 	/* True if the pin had the status "pinned" before it was changed, for example renamed. Each
 	 * change queues the pin again, but Kubo probably still has the content. */
 	bool held;
-	/* True if this peer could not pin the content, and handed its allocation to another peer.
-	 * The flag stays set until the content is pinned here. */
+	/* True if this peer could not pin the content, and therefore had the pin allocated to
+	 * another peer. The flag stays set until the content is pinned here. */
 	bool passed_on;
 	uint32_t attempts; /* number of attempts to pin the content */
 	int64_t since_ns;  /* Unix time of the last change of the status */
@@ -67,18 +67,19 @@ int status_put(struct store_txn *txn, uint64_t serial, const struct status_row *
  * -errno. */
 int status_del(struct store_txn *txn, uint64_t serial);
 
-/* Delay between the removal of a pin and its unpin in Kubo. If a program deletes the pin's file and
- * creates it again, no peer unpins the content in between. The delay is short because
- * ipfs-cluster-ctl expects the result after one second. */
+/* Delay between the removal of a pin and its unpin in Kubo. A program may delete the pin's file and
+ * at once create it again; the delay keeps peers from unpinning the content in between. The delay
+ * is short because ipfs-cluster-ctl expects the result after one second. */
 #define UNPIN_DELAY_NS 500000000LL
 
 /* Special value of unpin_row.due_ns for a CID that Kubo pins temporarily while a client uploads
  * content, as in POST /add. The unpin is due when the upload has ended, or after a restart. */
 #define UNPIN_UPLOAD_NS INT64_MAX
 
-/* Special value of unpin_row.due_ns for a version of a folder in files/ that this peer kept in Kubo
- * after it had left the pinset, until a user asked to drop it (notes_release). The unpin is due at
- * once, even if a pin that is being fetched could reuse the blocks. */
+/* Special value of unpin_row.due_ns for a kept version that a user has asked to drop
+ * (notes_release). A kept version is a version of a folder in files/ that has left the pinset, but
+ * is still pinned in Kubo. The unpin is due at once, even if a pin that is being fetched could
+ * reuse the blocks. */
 #define UNPIN_RELEASED_NS 1
 
 /* An entry of the unpin queue. */
@@ -103,8 +104,8 @@ int unpin_next(const struct store_txn *txn, uint64_t after, struct unpin_row *re
  * or -ENOENT if no entry is found. */
 int unpin_find(const struct store_txn *txn, const struct cid *cid, struct unpin_row *ret);
 
-/* Appends the binary CID @cid to the unpin queue, replacing an earlier entry for it.
- * unpin_row.due_ns explains @due_ns. Returns 0 or -errno. */
+/* Appends the binary CID @cid to the unpin queue, replacing an earlier entry for it. @due_ns is the
+ * earliest Unix time of the unpin, or UNPIN_UPLOAD_NS or UNPIN_RELEASED_NS. Returns 0 or -errno. */
 int unpin_add(struct store_txn *txn, const uint8_t *cid, size_t n, int64_t due_ns);
 
 /* Overwrites the queue entry row->sequence with @row, which must have the same CID. Returns 0 or

@@ -1,6 +1,6 @@
 /*
  * The store is the peer's LMDB database, data.mdb. It contains the pinset with its indexes, the
- * blocks of the CRDT, and the status of each pin. No other folder uses LMDB.
+ * blocks of the CRDT, and the status of each pin. Only the code in store/ uses LMDB.
  *
  * Terms:
  * - A snapshot is the state that a read transaction sees. While it is open, it retains disk space:
@@ -8,10 +8,10 @@
  * - A batch is a callback that the writer thread runs inside a write transaction.
  * - A job is a callback that the writer thread runs outside a transaction, so that it can commit
  *   several transactions of its own.
- * - A generation is one complete set of the tables of a pinset. Their names end in its number, and
- *   the table "meta" says which number is current. An import fills a new generation and switches to
- *   it in one transaction; store_clean switches to an empty one. The old generation is dropped
- *   after its last reader has ended.
+ * - A generation is one complete set of the tables of a pinset. The name of each table ends in the
+ *   generation's number, and the table "meta" says which number is current. An import fills a new
+ *   generation and switches to it in one transaction; store_clean switches to an empty one. The old
+ *   generation is dropped after its last reader has ended.
  * - A serial is a number from a counter that only increases. Serials identify pins, names and other
  *   rows.
  * - The dump is the pinset as text, with one line of JSON per pin.
@@ -54,9 +54,10 @@ struct store_options {
 	 * The caller guarantees that no other process changes the data. Used for read-only disks
 	 * and for copies. */
 	bool read_only;
-	/* True in raft mode, where the raft log serves as a write-ahead log: it is synced, and
-	 * contains all changes of the pinset. The store then does not sync the end of each commit,
-	 * so a power cut may undo the last transaction as a whole. */
+	/* True in raft mode, where the raft log serves as a write-ahead log: the raft log is
+	 * synced, and contains all changes of the pinset. The store then does not sync the last
+	 * write of each commit (LMDB's meta page), so a power cut may undo the last transaction as
+	 * a whole. */
 	bool external_wal;
 	/* If true, the database files are unlinked as soon as they are open, so that they disappear
 	 * even if the process is killed. */
@@ -117,9 +118,9 @@ void store_close(struct store *store);
 /* Returns true if the last process that wrote to the store did not close it cleanly. */
 bool store_was_killed(const struct store *store);
 
-/* Returns NULL while the store is usable. After LMDB has failed to write its meta page, returns a
- * message for the user; all transactions then fail with -EIO. Opening the store again restores the
- * last durable state. Any thread may call it. */
+/* Returns NULL while the store is usable. After LMDB has failed to write its meta page (the last
+ * write of a commit), returns a message for the user; all transactions then fail with -EIO. Opening
+ * the store again restores the last durable state. Any thread may call this function. */
 const char *store_broken(const struct store *store);
 
 /* Returns 0 if the store accepts changes. Otherwise returns -EFBIG if data.mdb is full and has its
@@ -132,7 +133,7 @@ int store_writable(const struct store *store);
 int store_explain_refusal(const struct store *store, struct err *e);
 
 /* Returns true if another program has replaced, deleted or overwritten data.mdb. The pins can still
- * be read, but changes fail with -EIO, because they would be lost at the next start. */
+ * be read, but changes fail with -EIO, because the changes would be lost at the next start. */
 bool store_is_replaced(const struct store *store);
 
 /* Returns the time (clock_mono_ms) of the last commit or call of store_note_progress. As long as

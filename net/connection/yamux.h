@@ -19,8 +19,8 @@
 #include "util/err.h"
 
 #define YAMUX_HEADER 12 /* The size of a frame header in bytes. */
-/* The initial flow-control window of a stream in each direction, in bytes. The local receive window
- * never grows. */
+/* The credit in bytes with which a stream starts in each direction (the flow-control window). The
+ * local side never lets the peer's credit exceed this value. */
 #define YAMUX_WINDOW (256u * 1024)
 /* The peer is granted new credit for a stream (a window update) when at least this many bytes were
  * reported to yamux_consumed since the last update. */
@@ -66,8 +66,8 @@ struct yamux_events {
 	/* Called when the peer has reset the stream, or the session has reset it because the peer
 	 * violated the protocol or a limit. */
 	void (*reset)(void *arg, struct yamux_stream *stream, uint32_t code);
-	/* Called when the stream can accept data again, after yamux_write has accepted fewer bytes
-	 * than it was given. */
+	/* Called when the stream can accept data again, after a yamux_write has queued only some of
+	 * the bytes, or none. */
 	void (*writable)(void *arg, struct yamux_stream *stream);
 	void *arg;
 };
@@ -80,8 +80,9 @@ int yamux_new(bool dialer, const struct yamux_events *events, uint64_t now_ms, s
 void yamux_free(struct yamux *yamux);
 
 /* Processes received bytes, and calls the callbacks. Returns 0, -EPROTO if the peer has violated
- * the protocol, -ECONNRESET if it has ended the session, or another -errno. After an error, send
- * the output of one more yamux_drain, which may be a go-away frame, and close the connection. */
+ * the protocol, -ECONNRESET if the peer has ended the session, or another -errno. After an error,
+ * call yamux_drain once more, send its output, and close the connection. That output may be a
+ * go-away frame, which tells the peer that the session has ended. */
 int yamux_feed(struct yamux *yamux, const uint8_t *data, size_t n, uint64_t now_ms, struct err *e);
 
 /* Moves all queued frames to @out, pings first. It then calls `writable` for the streams that

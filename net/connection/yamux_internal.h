@@ -64,7 +64,8 @@ struct yamux {
 	bool awaiting_pong;
 	uint32_t ping_value; /* The value in the last ping, which the reply must repeat. */
 	uint64_t pinged;     /* The time in ms at which the last ping was queued. */
-	/* The time in ms at which the unanswered ping times out, or else the next ping is due. */
+	/* The time in ms at which the next ping is due. While @awaiting_pong is true, it is instead
+	 * the time at which the last ping times out. */
 	uint64_t deadline;
 	uint64_t rtt; /* The last round-trip time in ms, or 0 if none was measured. */
 

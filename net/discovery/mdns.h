@@ -30,12 +30,13 @@ struct mdns;
 
 struct mdns_options {
 	uv_loop_t *loop;
-	/* The host whose addresses are announced. It must outlive the mdns object. */
+	/* The host whose addresses are announced. The host must outlive the mdns object. */
 	const struct host *host;
-	/* Receives a discovered peer. If it returns true, the same peer is only reported again
-	 * after a pause, which grows each time. It returns false if it cannot handle the peer now,
-	 * and is then called again with the peer's next announcement. It must not call
-	 * mdns_close. */
+	/* Receives a discovered peer, and must not call mdns_close. The callback returns:
+	 * - true if it has handled the peer. The same peer is then reported again only after a
+	 *   pause, which grows with each report.
+	 * - false if it cannot handle the peer now. The peer is then reported again as soon as its
+	 *   next announcement arrives. */
 	bool (*found)(void *arg, const struct mdns_found *peer);
 	void *arg;
 };

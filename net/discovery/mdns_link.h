@@ -4,6 +4,9 @@
  * often a discovered peer is reported to the caller (mdns_listener.found). Any machine on the
  * network can send anything, so all state is bounded.
  *
+ * A query asks for peers. A response lists the addresses of its sender, and is also called an
+ * announcement.
+ *
  * The module does no I/O. Times are in ms of any monotonic clock. The caller owns all structs, and
  * one thread at a time may use them.
  *
@@ -24,8 +27,8 @@
 /* The length of the random DNS label under which the local peer announces itself (its "instance
  * name"). */
 #define MDNS_LABEL_LEN 40
-/* The interval between the first two queries. Each further interval is 1.5 to 2.5 times as long, up
- * to MDNS_ASK_MOST_MS. */
+/* The interval between the first two queries. Each further interval is 1.5 to 2.5 times the
+ * previous one, up to MDNS_ASK_MOST_MS. */
 #define MDNS_ASK_FIRST_MS 4000
 #define MDNS_ASK_MOST_MS 60000
 /* Responses and the first query are delayed by a random time between these bounds, so that not all
@@ -33,7 +36,8 @@
 #define MDNS_DELAY_LEAST_MS 20
 #define MDNS_DELAY_MOST_MS 120
 #define MDNS_ANSWER_MS 1000 /* The minimum interval between two responses on a link. */
-/* The number of unsolicited responses that are sent when the local addresses have changed. */
+/* The number of responses that are sent unsolicited (without a query) when the local addresses have
+ * changed. */
 #define MDNS_ANNOUNCEMENTS 2
 /* A link processes a burst of this many received messages, and then one message per
  * MDNS_HEARD_RATE_MS. It drops the rest. */
@@ -45,14 +49,14 @@
 #define MDNS_ADDRESSES_MAX 16 /* Maximum number of addresses of a peer. The rest is ignored. */
 /* Maximum number of remembered peers. Further peers are ignored until an entry expires. */
 #define MDNS_PEERS_MAX 256
-/* The minimum interval before a discovered peer is reported to the caller again. It doubles with
- * each report, up to MDNS_AGAIN_MOST_MS. */
+/* The minimum interval before a discovered peer is reported to the caller again. The interval
+ * doubles with each report, up to MDNS_AGAIN_MOST_MS. */
 #define MDNS_AGAIN_FIRST_MS 60000
 #define MDNS_AGAIN_MOST_MS (60 * 60 * 1000)
 /* A remembered peer expires this long after its last announcement. */
 #define MDNS_FORGET_MS (2 * 60 * 60 * 1000)
 
-/* A discovered peer with at least one address. Each address includes /p2p. */
+/* A discovered peer with at least one address. Each address includes /p2p/<peer ID>. */
 struct mdns_found {
 	struct peerid peer;
 	struct multiaddr v[MDNS_ADDRESSES_MAX];
@@ -63,9 +67,13 @@ struct mdns_found {
  * TCP port, and optionally a peer ID. */
 bool mdns_is_suitable(const struct multiaddr *address);
 
-/* Reads the usable addresses in the TXT record @txt into @ret. The first of them determines the
- * peer, and addresses of other peers are skipped. @near means that this machine has sent the
- * record, so loopback addresses are usable. Returns false if there is no usable address. */
+/* Reads a peer and its usable addresses from the TXT record @txt into @ret. An address is usable if
+ * it contains a peer ID and passes mdns_is_suitable, with two exceptions:
+ * - Addresses that cannot be dialled from anywhere, such as 0.0.0.0, are never usable.
+ * - Loopback addresses are usable only if @near is true, which means that this machine has sent the
+ *   record.
+ * The first usable address determines the peer, and addresses of other peers are skipped. Returns
+ * false if there is no usable address. */
 bool mdns_found_read(const struct mdns_entry *txt, bool near, struct mdns_found *ret);
 
 /* Remembers discovered peers, to limit how often each is reported. A zeroed struct is empty. */
@@ -102,8 +110,9 @@ int mdns_self_init(struct mdns_self *self, const struct peerid *id);
 /* Frees the encoded messages. */
 void mdns_self_deinit(struct mdns_self *self);
 
-/* Rebuilds the response from the @n local @addresses, which have no /p2p. Returns 1 if the response
- * has changed, 0 if it has not, or -ENOMEM, which keeps the old response. */
+/* Rebuilds the response from the @n local @addresses, which must be given without /p2p/<peer ID>.
+ * Returns 1 if the response has changed, 0 if it has not, or -ENOMEM, which keeps the old
+ * response. */
 int mdns_self_set(struct mdns_self *self, const struct multiaddr *addresses, size_t n);
 
 /* The schedule of queries and responses on one link. */
@@ -128,7 +137,7 @@ uint64_t mdns_link_deadline(const struct mdns_link *link);
 /* Returns true if the caller must send the query now, and then schedules the next query. */
 bool mdns_link_query_due(struct mdns_link *link, uint64_t now_ms);
 
-/* Returns true if the caller must send the response now, and then counts it as sent. */
+/* Returns true if the caller must send the response now, and then records the response as sent. */
 bool mdns_link_response_due(struct mdns_link *link, uint64_t now_ms);
 
 /* The shared state and the callback that mdns_link_receive uses. */

@@ -24,10 +24,10 @@
 #define MDNS_LABEL_MAX 63
 #define MDNS_JUMPS_MAX 16 /* Maximum number of compression pointers in one name. */
 
-/* The TTL of the records that pinfs sends. ipfs-cluster-service dials a discovered peer only once
- * per TTL. If pinfs sent 3200 s, as that program does, a failed dial to pinfs would not be retried
- * for almost an hour. The short TTL also makes it unnecessary to withdraw the records at
- * shutdown. */
+/* The lifetime (TTL) of the records that pinfs sends. The TTL is short for two reasons:
+ * 1. ipfs-cluster-service dials a discovered peer only once per TTL. With that program's own TTL of
+ *    3200 s, a failed dial to pinfs would not be retried for almost an hour.
+ * 2. pinfs need not withdraw its records at shutdown. */
 #define MDNS_TTL_S 20
 /* The port in the SRV record. Peers ignore it; ipfs-cluster-service sends the same value. */
 #define MDNS_SRV_PORT 4001
@@ -85,8 +85,9 @@ int mdns_read(const uint8_t *data, size_t n, struct mdns_reader *ret);
  * message, or -EBADMSG if it is malformed. */
 int mdns_next(struct mdns_reader *reader, struct mdns_entry *ret);
 
-/* Finds the string at offset *at of a TXT record, and advances *at, which starts at 0. Returns
- * false at the end of the record, or if the rest is malformed. */
+/* Reads the next string of the TXT record @entry. *at is the offset in the record: start with 0,
+ * and each call advances it. *ret then points to the *ret_n bytes of the string, which has no
+ * terminating zero. Returns false at the end of the record, or if the rest is malformed. */
 bool mdns_text(const struct mdns_entry *entry, size_t *at, const char **ret, size_t *ret_n);
 
 /* Returns true if @name is the name of the discovery service. */
@@ -103,7 +104,8 @@ bool mdns_is_instance_of(const struct mdns_name *name, const char *label);
 int mdns_write_question(struct buf *out);
 
 /* Writes a response that announces as many of the @n @addresses as fit. Each address must end in
- * /p2p. @label is the instance name: 1 to MDNS_LABEL_MAX lower-case letters and digits. @out must
- * be empty and allow MDNS_SENT_MAX bytes. Returns the number of addresses written, or -ENOMEM. */
+ * /p2p/<peer ID>. @label is the instance name: 1 to MDNS_LABEL_MAX lower-case letters and digits.
+ * @out must be empty and allow MDNS_SENT_MAX bytes. Returns the number of addresses written, or
+ * -ENOMEM. */
 int mdns_write_answer(const char *label, const struct multiaddr *addresses, size_t n,
 		      struct buf *out);

@@ -1,7 +1,7 @@
 /*
- * Caches recent messages for peers that request them by ID (IWANT). Their age is counted in
- * heartbeats, the periodic maintenance runs of gossip. Above GOSSIP_CACHE_BYTES_MAX, the oldest
- * messages are evicted. hash_init must have run.
+ * Caches recent messages for peers that request them by ID (IWANT). The age of a message is
+ * measured in heartbeats, the periodic maintenance runs of gossip. Above GOSSIP_CACHE_BYTES_MAX,
+ * the oldest messages are evicted. hash_init must have run.
  *
  * Threads: one thread at a time.
  * Ownership: the cache owns copies of the messages.

@@ -5,14 +5,16 @@
  * A topic is identified by its index in gossip.topics. A set of topics is a bit mask in which bit 0
  * is the first topic. gossip.h describes threads and ownership.
  *
- * The mesh of a topic is the set of connected peers to which its messages are forwarded. The
- * control message GRAFT adds a peer to it. PRUNE removes one, which may then not rejoin for a time
- * (the backoff). At each periodic heartbeat, peers outside the mesh are offered the IDs of recent
- * messages (IHAVE), and can request them (IWANT).
+ * The mesh of a topic is the set of connected peers to which the topic's messages are forwarded.
+ * The heartbeat is a periodic maintenance run. There are four control messages:
+ * - GRAFT adds a peer to a mesh.
+ * - PRUNE removes a peer from a mesh. The peer may not rejoin for a time (the backoff).
+ * - IHAVE offers the IDs of recent messages to peers outside the mesh, at each heartbeat.
+ * - IWANT requests messages by ID.
  *
- * A peer that subscribes to a topic is brought up to date with the "retained" messages, which
- * gossip_publish_latest has stored, and with a "greeting", a message whose data the topic's `greet`
- * callback provides.
+ * A peer that subscribes to a topic is brought up to date with:
+ * - the "retained" messages, which gossip_publish_latest has stored;
+ * - a "greeting", which is a message with data from the topic's `greet` callback.
  */
 #pragma once
 
@@ -34,9 +36,9 @@ struct gossip_peer {
 	bool heard;    /* True while the incoming stream from the peer is open. */
 	bool told;     /* True once the peer has sent its subscriptions. */
 	bool outbound; /* True if the local peer has dialled the connection. */
-	/* True if the peer is known to send its gossip_publish_latest messages directly to all
-	 * peers that it is connected to. If such a message arrives through a third peer, the local
-	 * peer therefore need not forward it. */
+	/* True if this peer is known to send its gossip_publish_latest messages directly to all
+	 * peers that it is connected to. The local peer therefore does not forward such a message
+	 * of this peer if it arrives through a third peer. */
 	bool direct;
 	/* @subscribed is the bit mask of the topics that the peer subscribes to. @mesh has the
 	 * topics whose local mesh contains the peer. */
@@ -46,8 +48,10 @@ struct gossip_peer {
 	uint32_t greeted;
 	/* For each topic, the time before which neither side may send GRAFT, or 0. */
 	uint64_t backoff_ms[GOSSIP_TOPICS_MAX];
-	/* Counts since the last heartbeat: the peer's frames with IHAVE, its messages with invalid
-	 * signatures, and the messages that were requested from it. */
+	/* Counters since the last heartbeat:
+	 * - @ihave_rpcs: frames with IHAVE from the peer;
+	 * - @bad_signatures: messages with an invalid signature from the peer;
+	 * - @asked: messages that were requested in reply to the peer's IHAVE. */
 	unsigned ihave_rpcs, bad_signatures, asked;
 	size_t given; /* Bytes sent in reply to the peer's IWANT since the last heartbeat. */
 };
@@ -62,9 +66,11 @@ struct gossip_said {
 
 struct gossip {
 	struct gossip_config cfg;
-	/* The parameters D, Dlo, Dhi, Dout and Dlazy of the gossipsub specification: the target
-	 * size of a mesh, its lower and upper bound, its minimum of peers that the local peer has
-	 * dialled, and the base number of peers that get IHAVE. */
+	/* The parameters D, Dlo, Dhi, Dout and Dlazy of the gossipsub specification:
+	 * - @d: the target size of a mesh;
+	 * - @d_low and @d_high: the lower and upper bound of that size;
+	 * - @d_out: the minimum number of peers in a mesh that the local peer has dialled;
+	 * - @d_lazy: the minimum number of peers that are sent IHAVE, if so many exist. */
 	unsigned d, d_low, d_high, d_out, d_lazy;
 	struct gossip_topic topics[GOSSIP_TOPICS_MAX];
 	/* The owned strings that the names in @topics point to. */
@@ -108,8 +114,8 @@ struct gossip_bytes gossip_topic_name(const struct gossip *gossip, unsigned topi
 /* Returns the index of the topic @name, or -1 if the local peer has not subscribed to it. */
 int gossip_topic_find(const struct gossip *gossip, struct gossip_bytes name);
 
-/* Queues @frame for @peer. If the queue is full, it counts the frame as dropped and returns
- * false. */
+/* Queues @frame for @peer, and returns true. If the queue is full, increments gossip.counts.dropped
+ * and returns false. */
 bool gossip_send(struct gossip *gossip, const struct gossip_peer *peer, const struct buf *frame);
 
 /* Appends to @out a message with the data that the topic's `greet` callback provides for @peer, if
@@ -133,8 +139,8 @@ bool gossip_peer_backs_off(const struct gossip_peer *peer, unsigned topic, uint6
 void gossip_peer_subscription(struct gossip *gossip, struct gossip_peer *peer,
 			      struct gossip_bytes topic, bool subscribe);
 
-/* Sends @peer the retained messages (gossip_latest.h) and the `greet` message of each topic to
- * which it has newly subscribed. */
+/* Sends @peer the retained messages (gossip_latest.h) and the greeting of each topic to which @peer
+ * has newly subscribed. */
 void gossip_peer_send_latest(struct gossip *gossip, struct gossip_peer *peer, uint64_t now_ms);
 
 /* Resets the peers' per-heartbeat counters, and frees the slots of disconnected peers whose backoff
@@ -150,9 +156,10 @@ void gossip_control_ihave(void *turn, struct gossip_bytes topic, const struct go
 /* Handles one ID of a received IWANT: adds the message to the reply if it is cached. */
 void gossip_control_iwant(void *turn, const struct gossip_id *id);
 
-/* Handles a received GRAFT by adding the peer to the mesh. It refuses, and replies with PRUNE, in
- * two cases: the peer's backoff has not ended, or the mesh is full and the remote peer has dialled
- * the connection. */
+/* Handles a received GRAFT by adding the peer to the mesh. The GRAFT is refused with a PRUNE in two
+ * cases:
+ * 1. The peer's backoff has not ended.
+ * 2. The mesh is full (gossip.d_high peers), and the remote peer has dialled the connection. */
 void gossip_control_graft(void *turn, struct gossip_bytes topic);
 
 /* Handles a received PRUNE: removes the peer from the mesh, and starts a backoff of @backoff_s
@@ -173,8 +180,9 @@ void gossip_control_answer(struct gossip_turn *turn);
 /* Returns the number of peers in the mesh of @topic. */
 size_t gossip_mesh_size(const struct gossip *gossip, unsigned topic);
 
-/* Adds @peer to the mesh of each topic in the mask @topics that has too few peers, unless a backoff
- * forbids it. Returns the mask of the topics for which the caller must send GRAFT. */
+/* Adds @peer to the mesh of each topic in the mask @topics if that mesh has fewer than gossip.d_low
+ * peers. Skips topics for which the peer's backoff has not ended. Returns the mask of the topics
+ * for which the caller must send GRAFT. */
 uint32_t gossip_mesh_join(struct gossip *gossip, struct gossip_peer *peer, uint32_t topics,
 			  uint64_t now_ms);
 

@@ -1,14 +1,16 @@
 /*
  * Computes the IDs of the recent messages of a newly seen author (a peer that publishes gossip
- * messages), so that they can be requested.
+ * messages), so that the messages can be requested.
  *
- * This speeds up the first sync with ipfs-cluster-service, which cannot be asked for its CRDT
- * heads. It announces them only every one or two minutes, but caches its messages for one minute,
- * so its last announcement can often still be requested by ID.
+ * This speeds up the first sync with ipfs-cluster-service, which cannot be asked for its CRDT heads
+ * (the newest blocks of the pinset's history). That program publishes its heads only every one or
+ * two minutes. But it caches each message for one minute, so the last message with heads can often
+ * still be requested by ID.
  *
  * An author numbers its messages consecutively across all topics. So the first message that
- * arrives, usually a metric within 15 s, reveals the earlier IDs. Peers answer a request for an ID
- * (IWANT) even if they have not offered it (IHAVE).
+ * arrives, usually a metric within 15 s, reveals the earlier IDs. An ID consists of the author and
+ * the number: if message 100 arrives first, the IDs with 99, 98 and so on are requested. Peers
+ * answer a request for an ID (IWANT) even if they have not offered it (IHAVE).
  *
  * One thread at a time may use the struct, which starts zeroed and owns no memory.
  *

@@ -32,7 +32,7 @@ struct gossip_id {
 	uint8_t bytes[GOSSIP_ID_BYTES];
 };
 
-/* A published message. @from is the author's peer ID, and @key its optional public key. */
+/* A published message. @from is the author's peer ID, and @key the author's optional public key. */
 struct gossip_message {
 	struct gossip_bytes from, data, seqno, topic, signature, key;
 };

@@ -25,7 +25,7 @@
  * overlap can follow a restart, because old messages are cached and forwarded for a minute or
  * two. */
 #define GOSSIP_TWINS_MS (3 * 60 * 1000)
-/* A process counts as stopped if no message of it has arrived for this time. */
+/* A process is assumed to have stopped if no message from it has arrived for this time. */
 #define GOSSIP_TWINS_SILENT_MS 60000
 
 /* The consecutively numbered messages of one process. */

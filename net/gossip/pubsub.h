@@ -1,7 +1,7 @@
 /*
- * Runs gossipsub, libp2p's publish/subscribe protocol (gossip.h), over the host's streams. It
- * writes to one outgoing stream for each peer that supports the protocol, and only reads the
- * streams that peers open.
+ * Runs gossipsub, libp2p's publish/subscribe protocol (gossip.h), over the host's streams. Each
+ * stream is used in one direction. For sending, the module opens one stream to each peer that
+ * supports the protocol. For receiving, it reads the streams that the peers open.
  *
  * Threads: only the event loop's thread.
  * Ownership: the object owns its streams and its gossip instance. pubsub_close frees it.
@@ -25,9 +25,10 @@
  * the last PUBSUB_STRIKES_MS. */
 #define PUBSUB_STRIKES_MAX 4
 #define PUBSUB_STRIKES_MS (10 * 60 * 1000)
-/* A broken outgoing stream is reopened after a random delay of up to this time. The delay is random
- * because two processes with the same peer ID displace each other's streams: with a fixed delay,
- * the periodic messages of one process could be lost every time. */
+/* A broken outgoing stream is reopened after a random delay of up to this time. The randomness
+ * matters if two processes use the same peer ID. A receiver keeps one stream per peer ID, so each
+ * new stream breaks the stream of the other process. With a fixed delay, the periodic messages of
+ * one process could be lost every time. */
 #define PUBSUB_REOPEN_MS 1000
 
 struct pubsub;
@@ -50,13 +51,14 @@ int pubsub_subscribe(struct pubsub *pubsub, const struct gossip_topic *topic);
  * not notified. */
 void pubsub_leave(struct pubsub *pubsub, const char *topic);
 
-/* Publishes a message on @topic. Unless @ret_reached is NULL, it gets the number of peers for which
- * the message was queued. Returns 0 or an error of gossip_publish. */
+/* Publishes a message on @topic. Sets *ret_reached to the number of peers for which the message was
+ * queued; @ret_reached may be NULL. Returns 0 or an error of gossip_publish. */
 int pubsub_publish(struct pubsub *pubsub, const char *topic, const void *data, size_t n,
 		   size_t *ret_reached);
 
 /* Publishes a message like pubsub_publish, and retains it for peers that subscribe within
- * @valid_ms. It replaces the retained message with the same @key (see gossip_publish_latest). */
+ * @valid_ms. The message replaces the topic's retained message with the same @key (see
+ * gossip_publish_latest). */
 int pubsub_publish_latest(struct pubsub *pubsub, const char *topic, const char *key,
 			  uint64_t valid_ms, const void *data, size_t n, size_t *ret_reached);
 

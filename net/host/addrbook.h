@@ -45,17 +45,22 @@ int addrbook_new(struct addrbook **ret);
 /* Frees the book and its addresses. @book may be NULL. */
 void addrbook_free(struct addrbook *book);
 
-/* Appends @address, without a trailing /p2p part, to the addresses of @peer. An address with
- * several sources gets the latest of their expiries. If the book has no room for a new peer, it
- * evicts a peer whose addresses are all ADDRBOOK_REPORTED or ADDRBOOK_DISCOVERED. Adding an
- * ADDRBOOK_REPORTED address never causes such an eviction. Returns 0, -EINVAL if @address is empty
- * or names another peer, -ENOSPC if a limit is reached, or -ENOMEM. */
+/* Appends @address to the addresses of @peer. A trailing /p2p/<peer ID> is removed first. An
+ * address that was added from several sources expires at the latest of their expiry times.
+ *
+ * If @peer is new and the book is full, the result depends on @source:
+ * - With ADDRBOOK_REPORTED, the call fails.
+ * - With any other source, the book tries to evict a peer whose addresses are all ADDRBOOK_REPORTED
+ *   or ADDRBOOK_DISCOVERED.
+ *
+ * Returns 0, -EINVAL if @address is empty or names another peer, -ENOSPC if a limit is reached, or
+ * -ENOMEM. */
 int addrbook_add(struct addrbook *book, const struct peerid *peer, const struct multiaddr *address,
 		 enum addrbook_source source, uint64_t now_ms);
 
 /* Lets the addresses that @peer has announced so far expire at the time @until at the latest. Call
- * it before adding the addresses of a new announcement, so that those which the peer no longer
- * announces expire. */
+ * this function before adding the addresses of a new announcement. addrbook_add then renews the
+ * addresses that @peer has announced again, and the rest expire. */
 void addrbook_expire_announced(struct addrbook *book, const struct peerid *peer, uint64_t until);
 
 /* Records that @peer has disconnected: its announced addresses expire within 15 minutes. */

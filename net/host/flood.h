@@ -20,8 +20,8 @@
 #define FLOOD_BURST 16      /* An address may open this many connections in a burst. */
 /* After a burst, an address may open one connection per this interval. */
 #define FLOOD_RATE_MS 5000
-/* Maximum number of tracked addresses. A new address evicts the address that has the most of its
- * FLOOD_BURST connections left. */
+/* Maximum number of tracked addresses. When the table is full, a new address evicts the least
+ * active one: the address with the largest unused share of its burst (FLOOD_BURST). */
 #define FLOOD_KNOWN_MAX 256
 
 /* The IPv4 address or IPv6 prefix under which a connection is counted. */
@@ -44,11 +44,13 @@ void flood_key(const struct sockaddr *address, struct flood_key *ret);
 /* Returns true if both keys stand for the same address or prefix. */
 bool flood_key_equal(const struct flood_key *a, const struct flood_key *b);
 
-/* Counts a new connection from the address @key, which already has @n connections. Returns false if
- * the connection exceeds a limit and must be rejected. */
+/* Decides whether to accept a new connection from the address @key, which already has @n
+ * connections. Returns false if the connection exceeds FLOOD_AT_ONCE_MAX or the rate limit, and
+ * must be rejected. Otherwise charges the connection to the address's rate limit, and returns
+ * true. */
 bool flood_admit(struct flood *flood, const struct flood_key *key, size_t n, uint64_t now_ms);
 
 /* Undoes the effect of one successful flood_admit on the rate limit of the address @key. The host
- * calls it when the connection turns out to come from a peer to which it wants to stay connected
- * (host_keep), so that the reconnects of such peers do not use up the limit. */
+ * calls this function when the handshake reveals a peer that must stay connected (host_keep). The
+ * reconnects of such peers therefore do not use up the limit. */
 void flood_excuse(struct flood *flood, const struct flood_key *key);

@@ -3,8 +3,10 @@
  * connections, and selects the connection for each stream. It serves the identify and ping
  * protocols, and other modules register further protocols.
  *
- * A peer is "connected" while it has an open connection, and "up" once it has also reported its
- * protocols through identify. A "kept" peer is redialled whenever it is not connected (host_keep).
+ * Identify is the protocol by which a peer reports its addresses and the protocols that it
+ * supports. A peer is "connected" while it has an open connection, and "up" once it has also
+ * reported its protocols through identify. A "kept" peer is redialled whenever it is not connected
+ * (host_keep).
  *
  * Threads: only the event loop's thread.
  * Ownership: the host owns its listeners, connections and address book. host_close frees it.
@@ -106,15 +108,15 @@ void host_unwatch(struct host *host, struct host_watch *watch);
 /* Returns the ID of the local peer. */
 const struct peerid *host_self(const struct host *host);
 
-/* Returns the addresses that the host announces, without /p2p, and sets *ret_n to their number.
- * They are valid until the caller returns to the event loop. */
+/* Returns the addresses that the host announces, without /p2p/<peer ID>, and sets *ret_n to their
+ * number. They are valid until the caller returns to the event loop. */
 const struct multiaddr *host_addresses(const struct host *host, size_t *ret_n);
 
 /* ---- the address book ---- */
 
 /* Adds an address of @peer to the address book, even if it cannot be dialled. @address may end in
- * /p2p. Returns 0, -EINVAL if @address names another peer, -ENOSPC if a limit of the address book
- * is reached, or -ENOMEM. */
+ * /p2p/<peer ID>. Returns 0, -EINVAL if @address names another peer, -ENOSPC if a limit of the
+ * address book is reached, or -ENOMEM. */
 int host_learn(struct host *host, const struct peerid *peer, const struct multiaddr *address,
 	       enum addrbook_source source);
 
@@ -143,15 +145,15 @@ typedef void (*host_connect_done)(void *arg, const struct peerid *peer, int stat
 				  const struct err *why);
 
 /* Dials @peer at its known addresses, unless it is connected. Returns 0, and the loop later calls
- * @done once; @done may be NULL. After an error, no callback follows, and the result is -EINVAL if
- * @peer is the local peer, -ECANCELED if the host is closing, or -ENOMEM. */
+ * @done once; @done may be NULL. If host_connect itself fails, @done is never called. The errors
+ * are -EINVAL if @peer is the local peer, -ECANCELED if the host is closing, or -ENOMEM. */
 int host_connect(struct host *host, const struct peerid *peer, host_connect_done done, void *arg);
 
 /* Keeps @peer connected: dials it at once, and redials after each failure or disconnect, with a
  * jittered backoff that doubles from 5 s to 5 minutes. The peer's connections are not closed when
  * the host has too many (host_options.high_water), and its addresses do not expire. If
- * HOST_KEPT_MAX peers are already kept, @peer replaces the newest kept peer that is not
- * connected. */
+ * HOST_KEPT_MAX peers are already kept, the host stops keeping one of the disconnected ones. It
+ * chooses the peer that was added to the host last. */
 void host_keep(struct host *host, const struct peerid *peer);
 
 /* Works like host_keep, for a peer that is likely to dial the local peer at the same time. To avoid
@@ -170,13 +172,14 @@ bool host_speaks(const struct host *host, const struct peerid *peer, const char 
  * false. @fn must not connect or disconnect peers. */
 void host_each(struct host *host, bool (*fn)(void *arg, const struct peerid *peer), void *arg);
 
-/* Returns the name and version of its software that @peer has sent, such as "pinfs/1.0", or "" if
- * it is unknown. The text is untrusted, and is valid until the caller returns to the event loop. */
+/* Returns the software name and version that @peer has reported, such as "pinfs/1.0", or "" if
+ * there is no report. The text is untrusted, and is valid until the caller returns to the event
+ * loop. */
 const char *host_agent(const struct host *host, const struct peerid *peer);
 
 /* Copies to @ret the public IP address under which @peer sees the local peer, such as that of a NAT
- * router. @peer reports it through identify, and only reports on connections that the local peer
- * has dialled are used. Returns the length of the address in bytes, or 0 if it is unknown. */
+ * router. @peer reports that address through identify. A report is ignored unless the local peer
+ * has dialled the connection. Returns the length of the address in bytes, or 0 if it is unknown. */
 size_t host_seen_from(const struct host *host, const struct peerid *peer, uint8_t ret[16]);
 
 /* Stores the remote address of the connection to @peer in @ret. Returns false if @peer is not

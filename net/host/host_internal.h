@@ -9,10 +9,12 @@
  * a module learns that peers connect and disconnect (struct host_watch). A "dial" is an attempt to
  * connect to one peer, which can try several addresses at once.
  *
- * Watches and owners of streams are called while a connection handles an event; the callback of
- * host_connect is only called from the host's timer. Each callback may call any function of host.h,
- * and can thereby free objects. So after calling a watch, conn_close or waiters_run, use only:
- * - connections and their peers, which the loop frees later;
+ * Callbacks of other modules may call any function of host.h, and can thereby free objects of the
+ * host. Watches and the owners of streams are called while a connection handles an event. The
+ * owners are also called during conn_close. The callbacks of host_connect are called only by
+ * waiters_run, from the host's timer. So after calling a watch, conn_close or waiters_run, use
+ * only:
+ * - connections and their peers, because the loop frees these only later;
  * - a peer whose `held` flag is set.
  *
  * host.h describes threads and ownership. Times are in ms of the loop's clock (host_now).
@@ -61,10 +63,10 @@ struct link {
 	/* The remote peer, or NULL if the connection is not open yet or was rejected. */
 	struct peer *peer;
 	struct list of_peer; /* The entry in peer.links. */
-	/* For an incoming connection, the remote IP address or prefix against whose limits it is
-	 * counted (flood.h). */
+	/* The remote IP address or prefix of an incoming connection, for the limits per address
+	 * (flood.h). */
 	struct flood_key from;
-	/* The dial that has started the connection, or NULL once it is open. */
+	/* The dial that has started the connection, or NULL once the connection is open. */
 	struct dial *dial;
 };
 
@@ -83,8 +85,8 @@ struct peer {
 	uint8_t seen_ip[16]; /* The local public IP address, as this peer has observed it. */
 	size_t seen_len;     /* The number of bytes in @seen_ip, or 0 if it is unknown. */
 	unsigned asks;       /* The number of unanswered identify requests to the peer. */
-	/* The time at which to retry identify, if the peer is connected but not identified, and no
-	 * request is pending. */
+	/* The time at which to retry a failed identify request. Unused while the peer is
+	 * disconnected, @up is true, or @asks is not 0. */
 	uint64_t ask_at;
 
 	bool kept; /* True if the peer is redialled whenever it is not connected (host_keep). */
@@ -139,7 +141,8 @@ struct host {
 
 	bool closing, timer_closing;
 	/* The number of connections that have not ended. Unlike @n_links, it includes those that
-	 * were rejected at once and are still closing. The host is not freed until it is 0. */
+	 * were rejected at once and are still closing. The host is not freed until @n_conns is
+	 * 0. */
 	size_t n_conns;
 	size_t n_handles; /* The number of listening sockets that are open or still closing. */
 	void (*closed)(void *arg);
@@ -166,8 +169,9 @@ struct peer *peer_find(const struct host *host, const struct peerid *id);
 /* Finds or creates the record of the peer @id. Returns 0 or -ENOMEM. */
 int peer_make(struct host *host, const struct peerid *id, struct peer **ret);
 
-/* Frees @peer unless it has a connection, a dial or a pending host_connect call, or its `kept` or
- * `held` flag is set. */
+/* Frees @peer, unless one of these still needs it:
+ * - a connection, a dial or a pending host_connect call;
+ * - the flag peer.kept or peer.held. */
 void peer_free_if_unused(struct host *host, struct peer *peer);
 
 /* Returns the peer's oldest open connection, or NULL if there is none or @peer is NULL. */
@@ -180,8 +184,8 @@ bool peer_speaks(const struct peer *peer, const char *protocol);
  * @peer. @changed tells whether the peer's protocols differ from before. */
 void peer_identified(struct host *host, struct peer *peer, bool changed);
 
-/* Handles the end of a connection to @peer. If it was the last connection, it notifies the watches,
- * and may free @peer. */
+/* Handles the end of a connection to @peer. Does nothing if another connection to @peer remains.
+ * Otherwise calls the watches' `down` callback if peer.up was true, and may free @peer. */
 void peer_lost(struct host *host, struct peer *peer);
 
 /* Schedules the next dial of a peer that must stay connected (host_keep), and doubles the delay for

@@ -3,7 +3,7 @@
  * protocols, addresses and agent version (the name and version of its software). On a new
  * connection, each side opens an identify stream, and the other side answers. After a change, a
  * peer opens a push stream and sends the message unasked. A message consists of length-prefixed
- * frames, and ends with the stream.
+ * frames. The end of the stream marks the end of the message.
  *
  * The module does no I/O. One thread at a time may use a reader. The caller owns readers and
  * decoded messages, and clears them.

@@ -1,10 +1,10 @@
 /*
- * Reads and writes the peerstore file, which lists the addresses of known peers: one multiaddr with
- * /p2p per line. Lines that do not begin with '/' are comments.
+ * Reads and writes the peerstore file, which lists the addresses of known peers: one multiaddr per
+ * line, including /p2p/<peer ID>. Lines that do not begin with '/' are comments.
  *
- * Users may edit the file, in any encoding that util/plain_text.h reads, and their lines are
- * preserved in order. pinfs only replaces the addresses in its own block, between two marker
- * comments.
+ * Users may edit the file, in any encoding that util/plain_text.h reads. Two marker comments
+ * enclose the section that pinfs writes, and pinfs replaces only the addresses in that section. The
+ * users' lines are preserved in order.
  *
  * Threads: file access blocks, so do it before the event loop runs, or in libuv's thread pool.
  * Ownership: the caller frees a struct peerstore with peerstore_clear.
@@ -31,9 +31,9 @@ struct peerstore {
 /* Receives the number (from 1) of an invalid line, which is skipped, and the reason. */
 typedef void (*peerstore_bad)(void *arg, size_t line, const struct err *why);
 
-/* Reads the addresses of the file @path into @ret. A missing file counts as empty. @bad is called
- * for each invalid line, and may be NULL. Returns 0, -EFBIG if the file has too many bytes or
- * addresses, or another -errno. */
+/* Reads the addresses of the file @path into @ret. A missing file yields an empty list. @bad is
+ * called for each invalid line, and may be NULL. Returns 0, -EFBIG if the file has too many bytes
+ * or addresses, or another -errno. */
 int peerstore_read(const char *path, peerstore_bad bad, void *arg, struct peerstore *ret,
 		   struct err *e);
 
@@ -50,10 +50,10 @@ void peerstore_clear(struct peerstore *peerstore);
  * character or invalid UTF-8, or -errno if the buffer cannot grow. */
 int peerstore_line(const struct multiaddr *address, struct buf *out);
 
-/* Appends to @out an updated copy of @text, the content of a peerstore file: the addresses between
- * pinfs's two marker comments are replaced with the @n @addresses. It leaves out addresses that a
- * user's line already has, or that peerstore_line rejects. Returns 0, -EINVAL if @text is binary
- * data, or another -errno. */
+/* Appends to @out an updated copy of @text, the content of a peerstore file. In the copy, the @n
+ * @addresses replace the addresses between pinfs's two marker comments. An address is left out if a
+ * user's line already contains it, or if peerstore_line rejects it. Returns 0, -EINVAL if @text is
+ * binary data, or another -errno. */
 int peerstore_merge(const char *text, size_t len, const struct multiaddr *addresses, size_t n,
 		    struct buf *out, struct err *e);
 

@@ -49,8 +49,8 @@ int targets_look_up(struct targets *targets, const struct multiaddr *address,
 
 #define DNSADDR_TEXT_MAX 1024 /* TXT records with more bytes are skipped. */
 
-/* Reads the multiaddrs in the TXT records of the DNS response @answer. Those that end in the ID of
- * @peer are copied to @ret, up to @cap of them. Malformed records are skipped. Returns the number
- * of addresses, or -EBADMSG if @answer is not a DNS message. */
+/* Reads the multiaddrs in the TXT records of the DNS response @answer. Copies to @ret the
+ * multiaddrs that end in the ID of @peer, at most @cap. Malformed records are skipped. Returns the
+ * number of addresses, or -EBADMSG if @answer is not a DNS message. */
 int dnsaddr_read(const uint8_t *answer, size_t n, const struct peerid *peer, struct multiaddr *ret,
 		 size_t cap);

@@ -72,7 +72,7 @@ struct gorpc_method {
 	void (*argument)(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
 	/* Called if the call is aborted, as when the remote peer cancels it or disconnects. The
 	 * callback may only use gorpc_call_peer and gorpc_call_arg, and @call is freed afterwards.
-	 * It may be NULL if the method always ends its calls within `argument`. */
+	 * `cancelled` may be NULL if the method always ends its calls within `argument`. */
 	void (*cancelled)(void *arg, struct gorpc_call *call);
 	int access; /* The method's access level, which only gorpc_config.allowed interprets. */
 };
@@ -94,10 +94,12 @@ void gorpc_call_set_arg(struct gorpc_call *call, void *arg);
 /* Returns the pointer that gorpc_call_set_arg has stored, or NULL. */
 void *gorpc_call_arg(const struct gorpc_call *call);
 
-/* Sends a result value, which must be one complete msgpack object. Returns 0, or an error without
- * sending anything: -EAGAIN if the send queue is full (see gorpc_on_writable), -EFBIG if the value
- * and its header exceed STREAM_QUEUE_MAX, or -ENOMEM. A unary method may call this function only
- * once. If its value could not be sent, its later gorpc_finish resets the stream. */
+/* Sends a result value, which must be one complete msgpack object. Returns 0, -EAGAIN if the send
+ * queue is full (see gorpc_on_writable), -EFBIG if the value and its header exceed
+ * STREAM_QUEUE_MAX, or -ENOMEM. After an error, nothing has been sent.
+ *
+ * A unary method may use gorpc_reply only once per call. If that attempt fails, the later
+ * gorpc_finish resets the stream. */
 int gorpc_reply(struct gorpc_call *call, const void *value, size_t n);
 
 /* Sets the callback that runs when the send queue has room again, after gorpc_reply has returned
@@ -151,8 +153,9 @@ struct gorpc_handler {
  * yet. @cfg and all that it points to must outlive the endpoint. Returns 0 or -errno. */
 int gorpc_new(struct host *host, const struct gorpc_config *cfg, struct gorpc **ret, struct err *e);
 
-/* Ends all calls before it returns, and refuses new calls. Incoming calls get `cancelled`, and
- * outgoing calls get `done` with -ECANCELED. Call it before host_close. */
+/* Ends all calls before it returns, and refuses new calls. Runs the `cancelled` callback of
+ * incoming calls, and the `done` callback of outgoing calls with -ECANCELED. Call this function
+ * before host_close. */
 void gorpc_close(struct gorpc *gorpc);
 
 /* Frees the endpoint. Call it after gorpc_close, in a later iteration of the event loop. */
