@@ -1,6 +1,7 @@
 /*
- * Checks whether a data.mdb is intact, after a crash or after another program copied it while it
- * was changing. The functions open the file read-only, block while they read, and close it again.
+ * Checks whether data.mdb, the LMDB file of the store, is intact. A crash can damage the file, and
+ * a copy that was made during a write can be inconsistent. The functions open the file read-only,
+ * block while they read, and close the file again.
  */
 #pragma once
 
@@ -15,12 +16,13 @@
 int store_verify(const struct store_options *opt);
 
 /*
- * Checks data.mdb like store_verify, but in this process, so use it only for a file that is
- * expected to be intact.
+ * Checks data.mdb like store_verify, but in this process. Damaged pages can crash the caller, so
+ * the file should be one that is expected to be intact.
  *
  * If @end is not NULL, even a cleanly closed file is read completely, and there are two more
- * results: -ECANCELED if another thread sets *end, and -EINPROGRESS if the file contains a partly
- * applied import, or another unfinished change that takes several transactions (a large batch, see
- * store.h).
+ * results:
+ * - -ECANCELED if another thread sets *@end to true.
+ * - -EINPROGRESS if the file contains an unfinished change that needs several transactions, such as
+ *   a partly applied import. store.h calls such a change a large batch.
  */
 int store_verify_here(const struct store_options *opt, const atomic_bool *end);

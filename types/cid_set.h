@@ -1,11 +1,11 @@
 /*
  * A compact set of CIDs. The caller can attach a 64-bit value, called a note, to each CID. The set
- * stores only a keyed 64-bit hash of each CID: collisions do not occur in practice, and nobody can
- * construct one. A set owns its memory, and one thread at a time may use it.
+ * stores only a keyed 64-bit hash of each CID. Collisions do not occur in practice, and cannot be
+ * constructed without the key. A set owns its memory, and one thread at a time may use a set.
  *
- * A set can hold millions of CIDs, so it does not use util/hash_table.h. A flat array of hashes
- * with linear probing takes about 20 bytes per CID, or 40 with notes, and needs neither a link nor
- * an allocation for each CID.
+ * A set can hold millions of CIDs, so it does not use util/hash_table.h, which needs a struct
+ * hash_link and an allocation for each CID. Instead, the hashes are in a flat array with linear
+ * probing. The array needs about 20 bytes per CID, or 40 with notes.
  */
 #pragma once
 

@@ -17,6 +17,9 @@ void cid_text_trim(struct pin_text *text);
  * Also rejects IPNS names, and paths to files below a CID. */
 int cid_text_parse(const char *text, size_t n, struct cid *ret, struct err *e);
 
-/* Decodes the parameter "filename" of the URL @text into @ret, which has room for @n bytes. Returns
- * the length of the name, or 0 if the parameter is missing or is not one line of UTF-8. */
+/*
+ * Decodes the query parameter "filename" of the URL @text (@n bytes) into @ret, without a
+ * terminating zero. @ret must also have room for @n bytes. Returns the length of the name, or 0 if
+ * the parameter is missing or is not one line of UTF-8.
+ */
 size_t cid_text_file_name(const char *text, size_t n, char *ret);

@@ -13,13 +13,18 @@
 #include "types/rpc_types.h"
 #include "util/buf.h"
 
-/* Appends the start of the status object: the fields of the pin, and the opening brace of
- * "peer_map". */
+/*
+ * Appends the start of the status object: the fields of the pin, and the opening brace of the
+ * member "peer_map". That member has one entry per peer. @texts caches the text of peer IDs.
+ */
 int global_pin_json_begin(const struct rpc_pin_info *info, struct peer_texts *texts,
 			  struct buf *out);
 
-/* Appends the first half of a peer's entry in "peer_map": its IDs, name and addresses, which are
- * the same for all its pins. Writes no comma before the entry. */
+/*
+ * Appends the first half of a peer's entry in "peer_map": the ID and name of the peer, and the ID
+ * and addresses of its Kubo node. This half does not depend on the pin. Writes no comma before the
+ * entry.
+ */
 int global_pin_json_peer(const struct rpc_pin_info *info, struct peer_texts *texts,
 			 struct buf *out);
 

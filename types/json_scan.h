@@ -1,8 +1,10 @@
 /*
- * A JSON tokenizer with the rules of Go's decoder: strict RFC 8259 syntax, but invalid UTF-8 and
- * lone surrogates in strings become U+FFFD, \u0000 is allowed, and duplicate keys and numbers of
- * any size are reported as written, with their position. It is used for documents from users and
- * other peers, because jansson rejects or hides these cases; all other JSON uses jansson.
+ * A JSON tokenizer with the rules of Go's decoder. The syntax is strict RFC 8259, and:
+ * - In strings, invalid UTF-8 and lone surrogates become U+FFFD, and \u0000 is allowed.
+ * - Duplicate keys and numbers of any size are reported as written, with their position.
+ *
+ * The library jansson rejects or hides these cases, so this tokenizer reads the documents from
+ * users and other peers. All other JSON uses jansson.
  *
  * The functions neither allocate nor recurse. One thread at a time may use a struct scan.
  */
@@ -81,8 +83,10 @@ int scan_member(struct scan *scan, bool *first, struct scan_token *ret_key);
  * after the last element, or -EINVAL. */
 int scan_element(struct scan *scan, bool *first);
 
-/* Returns whether a string contains half a surrogate pair, which shows that a program has truncated
- * it in UTF-16. */
+/*
+ * Returns whether the string @token contains an unpaired surrogate escape, such as \ud83d alone.
+ * Such an escape remains when a program truncates UTF-16 text in the middle of a character.
+ */
 bool scan_is_cut(const struct scan_token *token);
 
 /* Unescapes a string token into @out, which needs room for up to 3 * @token->n bytes. Returns the

@@ -1,16 +1,19 @@
 /*
- * A lineage records the history of one version of a top-level folder in files/, so that versions
- * from different peers can be merged. It is stored in the metadata of the version's pin.
+ * Changes to a top-level folder in files/ are stored as a new pin, the folder's next *version*. A
+ * lineage records the history of one version, so that versions from different peers can be merged.
+ * The lineage is stored in the metadata of the version's pin.
  *
- * - A *writer* is a random ID under which one peer makes a series of versions (types/stamp.h).
- * - A *stamp* identifies a version. It consists of a writer and an increasing number.
+ * - A *writer* is a random ID under which one peer makes a series of versions (types/stamp.h). Its
+ *   kind is WRITER_EDIT for changes by users, or WRITER_MERGE for the results of merges.
+ * - A *stamp* identifies a version. A stamp consists of a writer and an increasing number.
  * - A version *includes* itself and all versions from which it was made by edits and merges.
  * - The *version vector* lists, for each writer, the latest stamp that the version includes.
- * - A *conflict copy* is the losing one of two conflicting entries, which a merge has renamed.
- * - A pin is *stamped* if it has a lineage for its own CID and name.
- * - An *origin* is a pin without stamps from which a folder descends.
+ * - If two files or subfolders conflict, a merge renames the losing one to a *conflict copy*.
+ * - A pin is *stamped* if its metadata contains a lineage with the pin's own CID and name.
+ * - An *origin* is a pin without stamps from which a folder descends. In the version vector, a
+ *   writer of the kind WRITER_ORIGIN stands for the origin.
  * - Two versions are *related*, that is, versions of one folder, if they share a writer.
- * - A version *covers* another if it includes all edits of the other.
+ * - Version A *covers* version B if A includes all edits of B.
  *
  * A lineage owns heap memory until lineage_deinit. A lineage passed as @ret must be zeroed or
  * valid, and is replaced. Any thread may call these functions.
@@ -26,9 +29,11 @@
 #define LINEAGE_HOST_MAX 48             /* maximum bytes of a peer's name */
 #define LINEAGE_CONFLICTS_MAX 20        /* maximum number of listed conflict copies */
 #define LINEAGE_CONFLICT_BYTES_MAX 8192 /* maximum bytes of all paths of conflict copies */
-/* Maximum number of writers of merged versions (WRITER_MERGE) in a version vector. Beyond that, the
- * one with the oldest stamp is evicted. That is safe: a later merge treats the changes of an
- * evicted writer as new. */
+/*
+ * Maximum number of WRITER_MERGE writers in a version vector. Adding one more evicts the
+ * WRITER_MERGE writer with the oldest stamp. Eviction is safe: a later merge treats the changes of
+ * the evicted writer as new.
+ */
 #define LINEAGE_MERGERS_MAX 32
 
 /* One entry of a version vector. */
@@ -59,9 +64,11 @@ void lineage_deinit(struct lineage *lineage);
 /* Replaces @ret by a deep copy of @from. Returns 0 or -ENOMEM. */
 int lineage_copy(struct lineage *ret, const struct lineage *from);
 
-/* Derives a lineage for a pin that has none, such as one that another program has made. The result
- * depends only on the pin's @cid and its @name of @n bytes, so all peers derive the same one, and
- * their first edits of that pin can be merged. Returns 0 or -ENOMEM. */
+/*
+ * Derives a lineage for a pin that stores none, such as a pin made by another program. The result
+ * depends only on the pin's @cid and its @name of @n bytes. So all peers derive the same lineage,
+ * and their first edits of the pin can be merged. Returns 0 or -ENOMEM.
+ */
 int lineage_of_origin(const struct cid *cid, const char *name, size_t n, struct lineage *ret);
 
 /* ---- queries ---- */
@@ -112,37 +119,49 @@ struct own_writers {
 	const char *host;              /* the name of this peer */
 };
 
-/* Chooses the stamp for a new version that is made from @base. If this peer has a writer of this
- * @kind whose latest version is included in @base, the stamp reuses that writer. Otherwise it gets
- * a new writer ID, because each version of a writer must include all its earlier ones. The stamp's
- * number is one more than that of @base, or the Unix time @now_s if that is higher. The caller must
- * record the stamp durably before it pins the version. Returns 0, or -E2BIG if the folder has
- * reached STAMP_WRITERS_MAX or STAMP_NUMBER_MAX. */
+/*
+ * Chooses the stamp for a new version that is made from @base.
+ * - Writer: reuses one of this peer's writers of this @kind, if @base includes that writer's latest
+ *   version. Otherwise creates a writer ID, because each version of a writer must include all
+ *   earlier versions of the same writer.
+ * - Number: the highest stamp number in @base plus 1, or the Unix time @now_s, whichever is higher.
+ *
+ * The caller must record the stamp durably before pinning the version. Returns 0, or -E2BIG if the
+ * folder would exceed STAMP_WRITERS_MAX or STAMP_NUMBER_MAX.
+ */
 int lineage_next_stamp(const struct lineage *base, enum writer_kind kind, int64_t now_s,
 		       const struct own_writers *own, struct stamp *ret);
 
-/* Returns whether the version includes this peer's latest edit, that is, the last stamp of at least
- * one of its WRITER_EDIT writers. Among concurrent versions of a folder, files/ prefers to show
- * such a version. */
+/*
+ * Returns whether @lineage includes the latest version of at least one WRITER_EDIT writer of this
+ * peer. Among concurrent versions of a folder, files/ prefers to show one for which the result is
+ * true.
+ */
 bool lineage_has_own_edit(const struct lineage *lineage, const struct own_writers *own);
 
 /* Adds @stamp to the version vector. @host is the name of the writer's peer, and may be any text.
  * Returns 0, -ENOMEM, or -E2BIG if there are too many writers. */
 int lineage_see(struct lineage *lineage, struct stamp stamp, const char *host);
 
-/* Merges the version vector and the list of conflict copies of @other into @lineage. Also takes the
- * folder name of @other if it is the more recent name, that is, if @other->named is the later
- * stamp. Returns 0, -ENOMEM, or -E2BIG if there are too many writers. */
+/*
+ * Merges the version vector and the list of conflict copies of @other into @lineage. If
+ * @other->named is later than @lineage->named, also copies the fields @name and @named from @other.
+ * Returns 0, -ENOMEM, or -E2BIG if there are too many writers.
+ */
 int lineage_join(struct lineage *lineage, const struct lineage *other);
 
 /* Adds @path to the list of conflict copies, or sets has_more_conflicts if the list is full.
  * Returns 0 or -ENOMEM. */
 int lineage_add_conflict(struct lineage *lineage, const char *path);
 
-/* Rewrites @lineage for a restore, in which a folder is set back to the older pin with @cid and
- * @name, as by the import of a dump. @stamp identifies the restore, and @host names its peer.
- * @lineage must already include all versions that the restore undoes. Every file then counts as
- * newly written at @stamp, so that no merge undoes the restore. Returns 0, -ENOMEM or -E2BIG. */
+/*
+ * Records a restore in @lineage. A restore sets a folder back to the older pin with @cid and @name,
+ * as the import of a dump can do. @stamp identifies the restore, and @host names the restoring
+ * peer. @lineage must already include all versions that the restore undoes.
+ *
+ * Marks the whole folder as created at @stamp. Later merges therefore treat every file as newly
+ * written, and do not undo the restore. Returns 0, -ENOMEM or -E2BIG.
+ */
 int lineage_restore(struct lineage *lineage, const struct cid *cid, const char *name,
 		    struct stamp stamp, const char *host);
 

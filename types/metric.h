@@ -31,13 +31,17 @@ struct metric {
 	 * groups peers by the value, as it does for tags. */
 	bool valid, partitionable;
 	bool stranger; /* true if @peer is not a trusted peer; set by the receiver */
-	/* If true, the metric is not evicted after it has expired. It is set only locally, for
-	 * metrics that store a lasting flag of a member, such as that peers/remove has taken it out
-	 * of service (cluster/members/marks.h). */
+	/*
+	 * If true, the metric is not evicted after its expiry. Only the local peer sets this field,
+	 * to store a lasting fact about @peer (cluster/members/marks.h). An example is that a user
+	 * has taken @peer out of service through the file peers/remove.
+	 */
 	bool kept;
-	/* True for a "ping" metric, a peer's sign of life, that the peer did not send. The local
-	 * peer has created or renewed it because the other peer has connected
-	 * (monitor_note_connected). */
+	/*
+	 * True if the local peer created or renewed this metric itself, because @peer has connected
+	 * (monitor_note_connected). Applies only to the metric named "ping", which @peer normally
+	 * sends as a sign of life.
+	 */
 	bool noted;
 };
 

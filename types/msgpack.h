@@ -94,15 +94,19 @@ struct mp_field {
 	/* @at is the offset of the member in the C struct. For a list, @n is the offset of the
 	 * member that holds the number of entries. */
 	size_t at, n;
-	/* The size of the C value in bytes. Before decoding, mp_read zeroes the first @size bytes
-	 * of its result, using the @size of the top-level field. */
+	/*
+	 * The size of the C value in bytes. If this mp_field is the argument of mp_read, that
+	 * function zeroes the first @size bytes of its result before decoding.
+	 */
 	size_t size;
 	/* The fields of an MP_STRUCT, or the description of one element of an MP_STRUCTS. */
 	const struct mp_field *fields;
 	bool always; /* if true, the field is written even if it is zero */
-	/* If true, invalid UTF-8 and invalid list entries make mp_read fail. Otherwise it repairs
-	 * the text and skips the entries. The setting of the top-level field applies to the whole
-	 * object. */
+	/*
+	 * If true, invalid UTF-8 and invalid list entries make mp_read fail. If false, mp_read
+	 * replaces invalid bytes by U+FFFD, and skips invalid entries. The flag of the mp_field
+	 * passed to mp_read also applies to all nested fields.
+	 */
 	bool checked;
 };
 

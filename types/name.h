@@ -20,10 +20,17 @@ size_t name_folder(const char *name, size_t n, char out[NAME_FOLDER_MAX + 1]);
  * is truncated, and ends in "~" and 16 hex digits of its hash. */
 size_t name_cut(const char *name, size_t n, char out[NAME_FOLDER_MAX + 1]);
 
-/* Converts a folder name in by-name/ to the name in files/. Decodes the percent escapes, except
- * where the result would be no valid file name: "/", a zero byte, and the names "." and ".." stay
- * encoded. A "%" also stays encoded where it would look like the start of an encoded "/": the pin
- * "a/b" is shown as "a%2Fb", so the pin "a%2Fb" is shown as "a%252Fb". */
+/*
+ * Converts a folder name in by-name/ to the name in files/, by decoding the percent escapes. The
+ * following remain encoded:
+ * - "/", a zero byte, and the whole names "." and "..", because Linux forbids such file names.
+ * - A "%" that would look like the start of an encoded "/".
+ *
+ * Examples, as pin name -> @folder -> @out:
+ * - "50%" -> "50%25" -> "50%"
+ * - "a/b" -> "a%2Fb" -> "a%2Fb"
+ * - "a%2Fb" -> "a%252Fb" -> "a%252Fb"
+ */
 void name_shown(const char *folder, size_t n, char out[NAME_FOLDER_MAX + 1]);
 
 /* Converts a name in files/ to the name of its pin, such as "a%2Fb" to "a/b". Returns the

@@ -52,7 +52,10 @@ int pb_last(const uint8_t *data, size_t n, struct pb_field *ret, unsigned n_ret)
 
 /* ---- writing ---- */
 
-/* Appends fields to a buffer. After an error, further writes do nothing, and pb_end returns it. */
+/*
+ * Appends fields to a buffer. After an error, further writes do nothing, and pb_end returns the
+ * error.
+ */
 struct pb_writer {
 	struct buf *out;
 	size_t before; /* the length of @out when the writer was created */

@@ -1,6 +1,7 @@
 /*
- * Peer IDs of libp2p: the multihash of a public key (38 bytes for Ed25519, which contain the key;
- * 34 for hashed keys). The text form is base58; the CID form is accepted too. Pure functions.
+ * Peer IDs of libp2p. An ID is the multihash of a public key. The ID of an Ed25519 key has 38 bytes
+ * and contains the key itself; an ID that contains only a key's hash has 34 bytes. The text form is
+ * base58, but the parser also accepts an ID written as a CID. Pure functions.
  * Source: libp2p specs peer-ids; tests/vectors/identity.json.
  */
 #pragma once

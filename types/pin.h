@@ -38,8 +38,10 @@ enum pin_mode {
 
 #define PIN_DEPTH_RECURSIVE (-1) /* the max_depth of a recursive pin */
 #define PIN_DEPTH_DIRECT 0       /* the max_depth of a direct pin */
-/* The value of a timestamp or expire_at that is not set. The Unix epoch itself also counts as
- * unset. */
+/*
+ * The value of pin.timestamp or pin.expire_at when the field is not set. So these fields cannot
+ * represent the Unix epoch itself.
+ */
 #define PIN_TIME_UNSET 0
 
 /* Maximum size of one pin as JSON or protobuf, far above practical use. Larger pins are
@@ -87,8 +89,10 @@ struct pin {
 	/* In sharded content, the CID of a related pin: a PIN_TYPE_META pin, for example, refers to
 	 * its PIN_TYPE_CLUSTERDAG pin. Undefined (length 0) if absent. */
 	struct cid reference;
-	/* If `pin update OLD NEW` has made this pin, the CID OLD. Undefined (length 0) if
-	 * absent. */
+	/*
+	 * The CID OLD, if `ipfs-cluster-ctl pin update OLD NEW` or an equivalent request has made
+	 * this pin. Undefined (length 0) if absent.
+	 */
 	struct cid pin_update;
 };
 
@@ -147,6 +151,8 @@ bool pin_factors_agree(int32_t min, int32_t max);
 /* Returns whether all peers are to store the pin, that is, both replication factors are -1. */
 bool pin_is_for_all(const struct pin *pin);
 
-/* Returns whether the peer @self is to store the pin: the pin is for all peers, or allocated to
- * it. */
+/*
+ * Returns whether the peer @self is to store the pin: the pin is for all peers, or @self is in
+ * @pin->allocations.
+ */
 bool pin_is_for(const struct pin *pin, const struct peerid *self);

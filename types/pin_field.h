@@ -114,9 +114,11 @@ static inline uint64_t pin_number(const struct pin *pin, const struct pin_field 
 	}
 }
 
-/* Returns whether the pin's JSON contains the field. The fields in PIN_KEY_ALL are always written,
- * as ipfs-cluster-service does. Any other field is written only if it is set, so that it does not
- * change the JSON of existing pins. */
+/*
+ * Returns whether the pin's JSON contains the field. The fields in PIN_KEY_ALL are always written,
+ * as ipfs-cluster-service does. Any other field is written only if set, so adding a row to
+ * pin_fields does not change the JSON of existing pins.
+ */
 static inline bool pin_has_key(const struct pin *pin, const struct pin_field *field)
 {
 	return (field->option.key & PIN_KEY_ALL) || pin_number(pin, field) != 0;

@@ -19,7 +19,10 @@ struct pin_heading {
 /* Returns the option that the column @heading stands for, or NULL if it stands for none. */
 const struct pin_heading *pin_heading_find(struct pin_text heading);
 
-/* Sets the option @heading from the cell @value. Ignores placeholders such as "N/A". Returns 0, or
- * -EINVAL with a message that names the option and the heading @column. */
+/*
+ * Sets the option @heading->option from the table cell @value. @column is the heading as the user
+ * wrote it. Does nothing if @value is a placeholder such as "N/A". Returns 0, or -EINVAL with a
+ * message that names the option and @column.
+ */
 int pin_heading_set(struct pin_options *options, const struct pin_heading *heading,
 		    const char *column, struct pin_text value, struct err *e);

@@ -33,9 +33,13 @@ int pin_json_change(const struct pin *before, const struct pin *after, struct bu
  * newline. Returns 0 or -errno. */
 int pin_json_document(const struct pin *pin, struct buf *out);
 
-/* Checks that a pin can be stored, which requires that its JSON can be read back from pins/ or from
- * a dump. Returns 0, -EINVAL if a text is not UTF-8, -EFBIG if the document exceeds PIN_BYTES_MAX
- * or the metadata PIN_LIST_MAX, or an error of pin_json_line. */
+/*
+ * Checks that a pin can be stored, which requires that its JSON can be read back from pins/ or from
+ * a dump. Returns 0, an error of pin_json_line, or:
+ * - -EINVAL if a text in the pin is not UTF-8.
+ * - -EFBIG if the indented JSON exceeds PIN_BYTES_MAX, or the metadata has more than PIN_LIST_MAX
+ *   entries.
+ */
 int pin_json_check(const struct pin *pin, struct err *e);
 
 /* Returns the length of the pin's indented document, without rendering it. @line is the length of
@@ -43,13 +47,16 @@ int pin_json_check(const struct pin *pin, struct err *e);
 size_t pin_json_document_len(const struct pin *pin, size_t line);
 
 /*
- * Decodes one JSON object: a pin, or an entry of a listing from pinfs, ipfs-cluster-service, Kubo
- * or a pinning service. pin_option.h defines the names and values. If a key repeats, the last value
- * wins, but metadata objects are merged. null keeps the default. The old form {"cid":{"/":...}} is
- * accepted. Does not recurse on the input.
+ * Decodes one JSON object into @pin. The object is a complete pin, or one entry of a list that
+ * pinfs, ipfs-cluster-service, Kubo or a pinning service has printed. pin_option.h defines the keys
+ * and values.
+ * - If a key repeats, the last value wins, but metadata objects are merged.
+ * - A key with the value null leaves its field at the default.
+ * - The old form of a CID, {"cid":{"/":...}}, is accepted.
  *
- * Resets @pin first; its data is then in its arena or in @text. @mode receives the value of "mode"
- * (recursive by default), and @keys which keys were found.
+ * Resets @pin first. The decoded strings and lists point into the pin's arena or into @text. *@mode
+ * receives the value of the key "mode", by default PIN_MODE_RECURSIVE. @keys records which keys
+ * were found. Nested input causes no recursion.
  *
  * Returns 0, -ENOMEM, -EFBIG beyond PIN_BYTES_MAX or PIN_LIST_MAX, or -EINVAL for invalid input. An
  * invalid value never falls back to a default. The message names the key, the line and the column.
@@ -57,10 +64,14 @@ size_t pin_json_document_len(const struct pin *pin, size_t line);
 int pin_json_decode(const char *text, size_t n, struct pin *pin, enum pin_mode *mode,
 		    struct pin_json_keys *keys, struct err *e);
 
-/* Decodes one entry of a list like pin_json_decode. @line and @column are its position in the file,
- * for messages. Other programs use some keys, such as "type", with another meaning
- * (PIN_OPTION_LOOSE). So if the entry comes from another program, invalid values of those keys are
- * ignored. */
+/*
+ * Decodes one entry of a list like pin_json_decode. @line and @column are the entry's position in
+ * the file, for messages.
+ *
+ * Other programs give another meaning to the keys flagged PIN_OPTION_LOOSE, such as "type". So
+ * invalid values of these keys are ignored in a foreign entry. An entry is foreign if it contains
+ * no key for a replication factor, the mode, the depth or the expiry.
+ */
 int pin_json_decode_entry(const char *text, size_t n, uint64_t line, uint64_t column,
 			  struct pin *pin, enum pin_mode *mode, struct pin_json_keys *keys,
 			  struct err *e);

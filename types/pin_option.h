@@ -103,9 +103,14 @@ const struct pin_option *pin_option_find(const char *name, size_t n);
 /* Records in @keys that the input has the unknown key @name, and whether it looks like a typo. */
 void pin_option_note_unknown(struct pin_json_keys *keys, const char *name, size_t n);
 
-/* Checks the unknown keys that @keys records. Returns -EINVAL with a message if one looks like a
- * typo or, with @strict, if there is any; otherwise returns 0. Input that has all keys of
- * PIN_KEY_ALL always passes: it is a complete pin, to which a newer release may have added keys. */
+/*
+ * Checks the unknown keys that @keys records. The first matching case decides the result:
+ * 1. 0 if the input contains all keys of PIN_KEY_ALL. Such input is a complete pin, to which a
+ *    newer release may have added keys.
+ * 2. -EINVAL with a message if an unknown key looks like a typo.
+ * 3. -EINVAL with a message if @strict is true and any key is unknown.
+ * 4. Otherwise 0.
+ */
 int pin_option_check_unknown(const struct pin_json_keys *keys, bool strict, struct err *e);
 
 /* Checks the keys of a pin request like pin_option_check_unknown. Also rejects an entry of a status
@@ -118,10 +123,15 @@ int pin_option_check_request(const struct pin_json_keys *keys, bool strict, stru
 int pin_option_set(struct pin_options *options, const struct pin_option *option, const char *text,
 		   size_t n, struct err *e);
 
-/* Sets the option called @name from @value. A list is comma-separated, and the name meta-KEY sets a
- * metadata entry. An empty value of any other option is ignored, and an unknown name is only
- * recorded in @options->keys. Returns the same codes as pin_option_set, but the message also names
- * the option. */
+/*
+ * Sets the option called @name from the @n bytes at @value.
+ * - The name "meta-KEY" sets the metadata entry KEY.
+ * - With any other name, an empty @value is ignored.
+ * - If the option is a list, commas separate the entries in @value.
+ * - An unknown @name is no error, and is recorded in @options->keys.
+ *
+ * Returns the same codes as pin_option_set, but the message also names the option.
+ */
 int pin_option_set_text(struct pin_options *options, const char *name, const char *value, size_t n,
 			struct err *e);
 

@@ -1,11 +1,15 @@
 /*
- * A streaming parser for files of pins that users supply: a dump, a listing of another program, a
- * table such as CSV, or a list of CIDs, in any encoding of util/plain_text.h. docs/input.md
- * describes the formats. All features that accept such files use this parser, so they agree.
+ * A streaming parser for files of pins that users supply. All features that accept such files use
+ * this parser. A file can have any encoding of util/plain_text.h, and is one of these
+ * (docs/input.md):
+ * - a dump, which contains complete pins as JSON
+ * - a *listing*: output such as that of `ipfs pin ls`, with only some options of each pin
+ * - a table, such as CSV
+ * - a list of CIDs.
  *
- * The reader accepts the bytes in pieces of any size, and invokes a callback for each pin. It
- * buffers at most one pin, line or part of a list, plus PIN_HELD_BYTES. One thread at a time may
- * use a reader.
+ * An *entry* is the JSON value, row or line for one CID. The reader accepts the bytes in pieces of
+ * any size, and invokes a callback for each entry. The reader buffers at most one pin, line or part
+ * of a list, plus PIN_HELD_BYTES. One thread at a time may use a reader.
  */
 #pragma once
 
@@ -27,8 +31,10 @@ struct import_options {
 	bool given;       /* true if the file begins with an "import" object */
 	unsigned method;  /* the key "method": 0 if absent, 1 "replace", 2 "update", 3 "merge" */
 	unsigned peerset; /* the key "peerset": 0 if absent, 1 "keep", 2 "single" */
-	/* Values that override those of each imported pin: the replication factors unless they are
-	 * 0, and the allocations if @has_allocations is true. */
+	/*
+	 * Overrides for every imported pin. A replication factor in @pin applies unless it is 0.
+	 * The allocations in @pin apply if @has_allocations is true.
+	 */
 	struct pin pin;
 	bool has_allocations;
 };
@@ -53,8 +59,10 @@ enum pin_entry {
  * be a pin, or just a file that `ipfs add` lists before its folder "dir". Only later entries tell
  * which. */
 #define PIN_HELD_BYTES (4u << 20)
-/* Buffer size for a folder name in the output of `ipfs add`. Of a longer name, only the part that
- * fits is compared. */
+/*
+ * Buffer size for a folder name in the output of `ipfs add`. When the reader matches files to their
+ * folder, longer folder names are truncated to fit.
+ */
 #define PIN_FOLDER_BYTES 256
 
 struct pin_reader {
@@ -109,12 +117,16 @@ struct pin_reader {
 	/* The position of a skipped title, which is a line without a CID above the first entry. Its
 	 * line number is 0 if there is none. */
 	struct text_pos title;
-	/* True if the title line is just the word "cid". A number in the first cell of a row is
-	 * then taken as a row number. */
+	/*
+	 * True if the title line is just the word "cid". A number in the first cell of a row is
+	 * then skipped as a row number.
+	 */
 	bool title_is_cid;
-	/* True if a skipped title line contains a cell separator, so that it might really be a row
-	 * or headings. The file is then accepted only if column headings follow before the first
-	 * CID. */
+	/*
+	 * True if a skipped title line contains a cell separator, and so might really belong to a
+	 * table. The reader then fails at the first CID, unless a line of column headings precedes
+	 * that CID.
+	 */
 	bool unclear;
 	/* `ipfs add` prints the files of a folder before the folder itself. This is the name of the
 	 * folder whose files have been read and whose own entry must still follow, or "" if there

@@ -42,10 +42,14 @@ int reader_take_arrived(struct pin_reader *reader, pin_reader_fn fn, void *arg, 
 int reader_take_canonical(struct pin_reader *reader, size_t line_len, pin_reader_fn fn, void *arg,
 			  struct err *e);
 
-/* Passes the entries in @reader->held to @fn as pins. They were held back because names such as
- * "dir/a" suggested files of an added folder, but no entry for that folder has followed. Empties
- * the buffer without overwriting it, so that pin_reader_peek can restore it. Returns 0 or
- * -errno. */
+/*
+ * Passes the entries in @reader->held to @fn as pins. The entries were held back because a name
+ * such as "dir/a" may be just a file in the output of `ipfs add`. Call this function when no entry
+ * for the folder "dir" has followed.
+ *
+ * Sets the length of @reader->held to 0 but leaves the bytes intact, so that pin_reader_peek can
+ * restore the entries. Returns 0 or -errno.
+ */
 int reader_take_held(struct pin_reader *reader, pin_reader_fn fn, void *arg, struct err *e);
 
 /* Parses a line that is not JSON, given without its newline, and calls @fn if it has an entry.
@@ -70,7 +74,9 @@ int reader_note_added(struct pin_reader *reader, struct err *e);
  * whether the path has more components. */
 bool reader_top_folder(const struct pin_reader *reader, char ret[PIN_FOLDER_BYTES]);
 
-/* Names the current entry after the parameter "filename" of the URL @link, unless the entry has a
- * name. The name does not count as given by the user, so an existing pin keeps its own. Returns 0
- * or -ENOMEM. */
+/*
+ * If the current entry is unnamed, names it after the query parameter "filename" of the URL @link.
+ * Does not set PIN_KEY_NAME in @reader->keys.given, so an existing pin of the same CID is not
+ * renamed. Returns 0 or -ENOMEM.
+ */
 int reader_name_by_link(struct pin_reader *reader, struct pin_text link);

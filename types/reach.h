@@ -25,8 +25,10 @@ enum reach reach_of(const struct multiaddr *address);
  * (RFC 6724, rules 2 and 9). */
 unsigned reach_closeness(const struct multiaddr *address, const struct multiaddr *from);
 
-/* Returns whether the address @said, announced by a peer that connects from @remote, may be
- * reachable from here. That requires a scope other than REACH_NOWHERE that is at least as wide as
- * that of @remote. For example, a loopback address is useless if the peer connects from another
- * machine. */
+/*
+ * Returns whether the address @said, announced by a peer that connects from @remote, may be
+ * reachable from here. The scope of @said must be at least as wide as the scope of @remote, and
+ * must not be REACH_NOWHERE. For example, a loopback address is useless if the peer connects from
+ * another machine.
+ */
 bool reach_is_useful(const struct multiaddr *said, const struct multiaddr *remote);

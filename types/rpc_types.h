@@ -73,7 +73,7 @@ struct rpc_pin_info {
 	size_t n_origins, n_ipfs_addresses;
 	const struct pin_meta *metadata;
 	size_t n_metadata;
-	/* @created is the timestamp of the pin, and @since the time when it got @status. */
+	/* @created is the timestamp of the pin. @since is when the status changed to @status. */
 	struct rpc_time created, since;
 	/* STATUS_UNDEFINED if the peer sent a status that pinfs does not know. */
 	enum status status;

@@ -1,7 +1,10 @@
 /*
- * Stamps record which version of a folder in files/ has written an entry, so that versions can be
- * merged. A *stamp* is a logical timestamp: a number and a writer. A *writer* is a random 64-bit ID
- * under which one peer makes a series of versions.
+ * Changes to a top-level folder in files/ are stored as a new pin, the folder's next *version*. To
+ * merge versions, pinfs records which version wrote each *entry* (file, subfolder or symbolic
+ * link).
+ *
+ * A *writer* is a random 64-bit ID under which one peer makes a series of versions. A *stamp*
+ * identifies a version by its writer and a number, which is a logical time.
  *
  * The stamps of an entry are stored in the block of its parent folder. Pure functions.
  * Source: "Stamps" in docs/formats.md; docs/merging.md.
@@ -16,14 +19,17 @@
 #include "util/buf.h"
 
 #define STAMP_NUMBER_MAX ((uint64_t)1 << 56)
-#define STAMP_WRITERS_MAX 500 /* maximum number of writers of one folder, and so of one block */
+/* Maximum number of writers in the history of a top-level folder, or in one block's stamps. */
+#define STAMP_WRITERS_MAX 500
 
 /* What kind of versions a writer makes. The kind is stored in the two lowest bits of its ID. */
 enum writer_kind {
 	WRITER_EDIT,  /* versions with the changes that users have made on one peer */
 	WRITER_MERGE, /* versions that a peer makes by merging other versions */
-	/* Belongs to no peer. It stands for the folder's initial content if that was a pin without
-	 * stamps, such as one that another program has made. */
+	/*
+	 * A folder can begin as a pin without stamps, such as a pin made by another program. A
+	 * writer of this kind stands for that initial content, and belongs to no peer.
+	 */
 	WRITER_ORIGIN,
 };
 
@@ -93,14 +99,18 @@ bool entry_stamps_equal(const struct entry_stamps *a, const struct entry_stamps 
 
 /* The stamps that apply to a whole block of a folder, not to one of its links. */
 struct block_stamps {
-	/* The creation stamp (entry_stamps.born) of the folder for which the block was written. If
-	 * the block is found in a folder with another creation stamp, all stamps in the block are
-	 * ignored. So when a folder is moved or restored, giving it a new creation stamp
-	 * invalidates the old stamps without rewriting its blocks. */
+	/*
+	 * The creation stamp (entry_stamps.born) of the folder at the time when this block was
+	 * written. If the folder's current creation stamp differs, readers ignore all stamps in the
+	 * block. A move or restore gives the folder a new creation stamp, and so invalidates the
+	 * old stamps without rewriting any of the folder's blocks.
+	 */
 	struct stamp born;
-	/* The default for entry_stamps.changed. An entry without stamps of its own counts as
-	 * created with its folder, and as last changed at this stamp. If the folder has several
-	 * blocks, only the value in its root block is used. */
+	/*
+	 * The default for entry_stamps.changed. For an entry without stored stamps, readers assume
+	 * entry_stamps.born = @born and entry_stamps.changed = @rest. If the folder has several
+	 * blocks, only the @rest of its root block is used.
+	 */
 	struct stamp rest;
 };
 
@@ -125,9 +135,12 @@ struct stamps_reader {
  * block without stamps, @n is 0 and @data may be NULL. Returns 0 or -EBADMSG. */
 int stamps_reader_init(struct stamps_reader *reader, const uint8_t *data, size_t n);
 
-/* Initialises a reader for the stamps in @block, which belongs to a folder with the creation stamp
- * @born. The reader yields no stamps if they are malformed or were written for another folder. The
- * cursor @block->entries must still be at the first link, so call this before unixfs_next. */
+/*
+ * Initialises a reader for the stamps in @block. @born is the creation stamp of the folder to which
+ * @block belongs. The reader yields nothing if the stamps are malformed, or if the stored
+ * block_stamps.born differs from @born. The cursor @block->entries must still be at the first link,
+ * so call this function before unixfs_next.
+ */
 void stamps_reader_of(const struct unixfs *block, struct stamp born, struct stamps_reader *ret);
 
 /* Advances to the next link of the block. Returns true with its stamps in @ret, or false if that

@@ -47,9 +47,11 @@ struct unixfs {
 	const struct unixfs_index *index;
 };
 
-/* Decodes the block @bytes, whose format @cid tells. A block of another format, or dag-pb without
- * valid UnixFS data, is decoded as a file that contains the block's bytes. Returns 0, or -EBADMSG
- * if a dag-pb block is not valid protobuf. */
+/*
+ * Decodes the block @bytes, whose CID is @cid. If the codec of @cid is not dag-pb, or the block
+ * lacks valid UnixFS data, the result is a file that contains the block's bytes. Returns 0, or
+ * -EBADMSG if a dag-pb block is not valid protobuf.
+ */
 int unixfs_decode(const struct cid *cid, const uint8_t *bytes, size_t n, struct unixfs *ret);
 
 /* Fields that pinfs adds to the UnixFS data of a block. Other programs skip them. */
@@ -92,8 +94,11 @@ int unixfs_next_part(struct unixfs *file, struct unixfs_entry *ret, uint64_t *re
  * with the seed 0. Each level of shards uses the next bits, from the highest down. */
 uint64_t unixfs_hash(const char *name, size_t n);
 
-/* Maximum length of a shard prefix: the hexadecimal slot number with which each link name in a
- * shard begins. A link whose name is only the prefix leads to a child shard. */
+/*
+ * Maximum length of a *prefix*. A shard has numbered *slots*, and the hash of a name selects one
+ * slot. Each link name in a shard begins with a prefix, which is the slot number in hexadecimal. A
+ * link whose name is only the prefix leads to a child shard.
+ */
 #define UNIXFS_PREFIX_MAX 8
 
 /* Returns the number of hexadecimal digits that precede each name in @shard, or 0 if the block is

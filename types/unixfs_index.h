@@ -36,9 +36,11 @@ void unixfs_index_init(struct unixfs_index *index, struct unixfs *block);
 
 /* ---- lookups; if the block has links, call unixfs_index_init first ---- */
 
-/* Supplies the decoded block @cid, with an index if it has links. The block must stay valid at
- * least until the next call. Returns 0; any other value stops the operation, and is passed on to
- * its caller. */
+/*
+ * A callback that stores the decoded block @cid in @ret, with an index if the block has links. The
+ * block must remain valid at least until the next call. Returns 0 on success. With any other value,
+ * the function that invoked the callback stops and returns the same value.
+ */
 typedef int (*unixfs_get_fn)(void *arg, const struct cid *cid, struct unixfs *ret);
 
 /*

@@ -17,8 +17,10 @@
  * rsync and conflict copies add. */
 #define UNIXFS_SHORT_MAX 160
 
-/* Returns whether @name is a valid Linux file name: not empty, "." or "..", at most NAME_MAX bytes
- * long, and without "/" or a zero byte. */
+/*
+ * Returns whether @name is a valid Linux file name. A valid name has 1 to NAME_MAX bytes, contains
+ * neither "/" nor a zero byte, and is neither "." nor "..".
+ */
 bool unixfs_name_fits(const char *name, size_t n);
 
 /* Writes the short form "START~HASH~1.ext" of @name, without a terminating zero. Returns its

@@ -1,12 +1,15 @@
 /*
- * Each top-level file or folder of files/, called a *name*, is stored as a pin. Changing it creates
- * a new pin, its next *version*. This module reads and writes the metadata keys of such pins.
+ * Each top-level file or folder of files/, called a *name*, is stored as a pin. Changing the
+ * content creates a new pin, the next *version* of the name. This module reads and writes the
+ * metadata keys of such pins.
  *
- * The keys begin with "pinfs.". A pin is *marked* if "pinfs.cid" equals its own CID. Otherwise the
- * keys are ignored, because `pin update` and older pinfs releases copy metadata to other CIDs.
- * An *earlier version* is one that was replaced or removed, and is kept for a while. It also has
- * the key "replaced". That key has no prefix: it dates from the first release with files/, which
- * wrote no other key.
+ * The keys begin with "pinfs.". A pin is *marked* if the value of its key "pinfs.cid" is the pin's
+ * own CID. The "pinfs." keys of an unmarked pin are ignored, because `pin update` and older pinfs
+ * releases copy metadata to pins of other CIDs.
+ *
+ * An *earlier version* is one that was replaced or removed. Its pin is kept for a *retention
+ * period*, and also has the key "replaced". That key has no prefix: it dates from the first release
+ * with files/, which wrote no other key.
  *
  * Functions that change a pin allocate from its arena. Any thread may call these functions.
  * Source: "Versions of files/" in docs/formats.md.
@@ -38,9 +41,12 @@ enum version_end {
 /* The version metadata of a pin, decoded. All times are Unix seconds. */
 struct version_info {
 	bool marked; /* true if "pinfs.cid" equals the pin's CID, so its "pinfs." keys are valid */
-	/* If several pins have the same name, files/ lists one as NAME and the others as NAME~CID.
-	 * This flag is set on the others when NAME is removed, so that they keep their suffix and
-	 * none of them appears as NAME. */
+	/*
+	 * True if files/ must list this pin as NAME~CID, never as NAME. Of several pins with the
+	 * same name, files/ lists the newest as NAME and the rest as NAME~CID. Removing NAME sets
+	 * this flag on the next newest pin, unless both pins are versions of one folder. So NAME
+	 * does not reappear with unrelated content.
+	 */
 	bool suffixed;
 	/* When the version was stored, which orders the versions of a name. Unlike the timestamp of
 	 * the pin, it does not change with options or allocations. If the metadata lacks this time,
@@ -51,18 +57,27 @@ struct version_info {
 	 * is empty, and the fields from @since to @untimed are zero. */
 	struct peerid writer;
 	int64_t since; /* the time of the first change in this version; 0 if unknown */
-	/* Identifies the clock from which @since was read. The ID changes, for example, when the
-	 * peer restarts or its clock is set. If the ID differs when the version is replaced, the
-	 * version's age is uncertain, so it is kept for days instead of an hour. */
+	/*
+	 * Identifies the clock from which @since was read. A peer's clock ID changes, for example,
+	 * when the peer restarts or its clock is set. A peer with a different clock ID cannot be
+	 * sure of this version's age. If such a peer replaces the version, the retention period is
+	 * days instead of an hour.
+	 */
 	uint64_t clock;
-	/* When this name last received content from another name, as by `mv files/a/x files/b/`; 0
-	 * if never. This version may then depend on blocks of removed names, so a peer that is
-	 * still fetching it does not evict its last copies of those names. */
+	/*
+	 * When content was last moved into this name from another name, as by `mv files/a/x
+	 * files/b/`; 0 if never. An old version of files/a may hold the only copy of x. So while a
+	 * peer is still fetching this version of files/b, the peer does not evict its last copies
+	 * of removed names.
+	 */
 	int64_t borrowed;
 	uint64_t size; /* total bytes of the version's blocks; 0 if unknown */
-	/* True if a change has already shrunk the content by more than a tenth in the clock hour
-	 * that contains @since. The version before such a change is kept for days instead of an
-	 * hour. This flag limits that to once per hour (cluster/versions/retention.h). */
+	/*
+	 * True if a change has already shrunk the content by more than a tenth in the hour of
+	 * @since, such as 14:00 to 14:59. The first such change in an hour gives the replaced
+	 * version a retention period of days instead of an hour. With this flag set, further
+	 * shrinking does not lengthen the period (cluster/versions/retention.h).
+	 */
 	bool shrunk;
 	/* The modification time that files/ shows for files and folders whose blocks store none,
 	 * such as those from `ipfs add`. 0 means the timestamp of the pin. */
@@ -74,13 +89,16 @@ struct version_info {
 	/* When the pin became an earlier version, by the clock of the peer that replaced it; 0 if
 	 * the value cannot be parsed. */
 	int64_t replaced;
-	/* For how many seconds this earlier version is to be kept, if its expiry is not set yet.
-	 * Setting the expiry has to wait until a peer knows the cluster time, the median of the
-	 * members' clocks (cluster/members/clocks.h). 0 once the expiry is decided. */
+	/*
+	 * The length of a retention period that has not begun, in seconds; 0 once the pin's expiry
+	 * is computed. A peer normally computes the expiry only when it can determine
+	 * the *cluster time*, the median of the members' clocks (cluster/members/clocks.h).
+	 */
 	int64_t pending_s;
-	/* The start, in cluster time, of the period for which this earlier version is kept. The
-	 * pin's expiry was computed from it. It is 0 if the pin has no expiry, or if no such period
-	 * has begun. */
+	/*
+	 * The start of the retention period, in cluster time. The pin's expiry was computed from
+	 * this start. 0 if the pin has no expiry, or if the period has not begun.
+	 */
 	int64_t dated;
 };
 
@@ -97,17 +115,20 @@ static inline bool version_is_earlier(const struct version_info *info)
 	return info->end != VERSION_PRESENT;
 }
 
-/* Returns whether the pin was made by writing to files/, or was turned into an earlier version by
- * pinfs. A key "replaced" whose value is not a time does not count, because it is a user's own
- * metadata. */
+/*
+ * Returns whether the pin was made by writing to files/, or was turned into an earlier version by
+ * pinfs. Ignores a metadata key "replaced" whose value is not a time, because a user has set such a
+ * key.
+ */
 static inline bool version_is_of_files(const struct version_info *info)
 {
 	return version_is_made(info) || info->replaced > 0;
 }
 
-/* Returns the Unix time from which the pin counts as an earlier version: when it was replaced
- * (@info->replaced), or when the countdown to its expiry began (@info->dated), whichever is
- * later. */
+/*
+ * Returns the later of two Unix times: when the pin became an earlier version (@info->replaced),
+ * and when its retention period began (@info->dated).
+ */
 static inline int64_t version_earlier_since(const struct version_info *info)
 {
 	return info->dated > info->replaced ? info->dated : info->replaced;
@@ -124,10 +145,15 @@ bool version_pin_is_earlier(const struct pin *pin);
  * false, the pin has none, and the caller need not decode it. */
 bool version_info_may_be_in(const uint8_t *value, size_t n);
 
-/* Writes @info to the metadata of @pin, and sets "pinfs.cid" to the pin's CID. Unknown "pinfs."
- * keys, which a newer release may have written, are kept if "pinfs.cid" already had that value.
- * Sets "replaced" if @info is an earlier version, and otherwise leaves that key alone. Returns 0 or
- * -ENOMEM. */
+/*
+ * Writes @info to the metadata of @pin, and marks the pin by setting "pinfs.cid" to its CID.
+ * - If the pin was already marked, keeps unknown "pinfs." keys, which a newer release may have
+ *   written. Otherwise removes all old "pinfs." keys.
+ * - If @info describes an earlier version, sets the key "replaced". Otherwise leaves that key
+ *   unchanged.
+ *
+ * Returns 0 or -ENOMEM.
+ */
 int version_info_write(struct pin *pin, const struct version_info *info);
 
 /* Stores @text, the version's history (types/lineage.h) in base64, under VERSION_LINEAGE_KEY, and
@@ -154,8 +180,14 @@ int version_info_set_copies_time(struct pin *pin, int64_t time);
  * -ENOMEM. */
 int version_info_clear(struct pin *pin);
 
-/* Preserves the version metadata when a user overwrites a pin, as by writing pins/CID.json: copies
- * it from the existing pin @stored to the new pin @document. If @stored is a version and @document
- * has no name, the name is copied too, and an earlier version remains an earlier version. @document
- * borrows the copied texts from @stored. Returns 0 or -ENOMEM. */
+/*
+ * Preserves the version metadata when a user overwrites a pin, as by writing pins/CID.json. Copies
+ * the "pinfs." keys that still apply from the existing pin @stored to the new pin @document. Does
+ * nothing if @stored is not marked.
+ * - An unnamed @document receives the name of @stored, if @stored was made through files/ or is an
+ *   earlier version.
+ * - An earlier version remains one only if @document is unnamed or contains the key "replaced".
+ *
+ * @document borrows the copied texts from @stored. Returns 0 or -ENOMEM.
+ */
 int version_info_keep(const struct pin *stored, struct pin *document);

@@ -8,9 +8,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Makes room for one more element in the array @v, which has @n elements; @v may be reallocated. @v
- * must be NULL at first and grow only through this macro, because its capacity is not stored: it
- * doubles whenever @n is a power of two. Returns 0, or -ENOMEM with the array unchanged. */
+/*
+ * Makes room for one more element in the array @v, which has @n elements; @v may be reallocated.
+ * The capacity is not stored: the macro doubles the allocation whenever @n is a power of two. So @v
+ * must be NULL at first, and grow only through this macro. Returns 0, or -ENOMEM with the array
+ * unchanged.
+ */
 #define array_room(v, n) array_room_for(&(v), n, sizeof(*(v)))
 
 /* Implements array_room. @array is the address of the array's pointer, and @size the size of one

@@ -4,10 +4,12 @@
  * Encoders append to @out, without a multibase prefix (the character that names the encoding). They
  * return 0, -ENOMEM, or -EFBIG if the input is too long or @out reaches its size limit.
  *
- * Decoders read the @n characters at @text and write at most @cap bytes to @out. They return the
- * number of bytes, -EFBIG if these do not fit, or -EINVAL for a character that the encoder would
- * not have written, or if the unused bits of the last character are not zero. Only multibase_decode
- * expects a prefix.
+ * Decoders read the @n characters at @text and write at most @cap bytes to @out. Only
+ * multibase_decode expects a prefix. Decoders return the number of bytes written, or:
+ * - -EFBIG if the result exceeds @cap bytes.
+ * - -EINVAL if a character is invalid in the encoding, or if the unused bits of the last character
+ *   are not zero.
+ *
  * Source: multiformats/multibase, RFC 4648; tests/vectors/cid.json.
  */
 #pragma once

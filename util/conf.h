@@ -2,14 +2,21 @@
  * Reads sections of the configuration file. A table describes each section: each row (struct
  * conf_key) defines a key's JSON form, allowed values, default, and field in a C struct.
  *
- * There are two steps. conf_normalize turns the user's section into a normalized one: defaults
- * filled in, environment variables applied, every value checked and in canonical form, keys in the
- * order of the table. conf_store copies that into the module's struct. Output always shows the
- * normalized JSON, so keys without a field in the struct are not lost.
+ * There are two steps:
+ * 1. conf_normalize turns the user's JSON into a *normalized* section. This step fills in defaults,
+ *    applies environment variables, and checks every value. The result has the values in canonical
+ *    form, and the keys in the order of the table.
+ * 2. conf_store copies the values of the normalized section into the C struct.
  *
- * The rules are those of ipfs-cluster-service, whose files pinfs shares: null means absent, keys
- * are not case-sensitive, and some keys get their default only if their whole section is missing
- * (CONF_ZERO). Any thread may call these functions.
+ * A configuration is always printed from the normalized JSON, so keys without a field in the struct
+ * are not lost.
+ *
+ * pinfs shares its configuration files with ipfs-cluster-service, and follows the same rules:
+ * - A key with the value null is treated as absent.
+ * - Keys are not case-sensitive.
+ * - The default of a key with the flag CONF_ZERO applies only if the whole section is missing.
+ *
+ * Any thread may call these functions.
  * Source: ipfs-cluster 1.1.6 config/util.go, envconfig (kelseyhightower), Go encoding/json.
  */
 #pragma once
@@ -68,7 +75,8 @@ enum conf_flag {
 
 /* The allowed range of a number, or of a duration in nanoseconds. */
 struct conf_range {
-	int64_t min, max; /* the limits themselves are allowed values, except for a CONF_DOUBLE */
+	/* The limits are exclusive for a CONF_DOUBLE, and inclusive for all other types. */
+	int64_t min, max;
 	/* The range in words, such as "above 0". Error messages print it after "must be a number"
 	 * or "must be a duration". */
 	const char *text;
@@ -130,8 +138,10 @@ struct conf_map {
  * and the handling of warnings and invalid values. */
 struct conf_source {
 	const char *file; /* the file's name for messages, such as "service.json" */
-	/* Looks up an environment variable; an empty value counts as not set. If the callback is
-	 * NULL, the environment is ignored. */
+	/*
+	 * Looks up an environment variable like getenv(3). A variable with an empty value is
+	 * ignored. If the callback is NULL, the whole environment is ignored.
+	 */
 	char *(*getenv)(const char *name);
 	void (*warn)(void *arg, const char *msg); /* receives each warning; may be NULL */
 	void *arg;                                /* passed to @warn */
@@ -153,9 +163,10 @@ int conf_store(const struct conf_section *section, json_t *doc, const struct con
 /* Frees everything that conf_store allocated. */
 void conf_clear(const struct conf_section *section, void *conf);
 
-/* Finds the keys that the user has set in the normalized section @doc although they have no effect
- * in pinfs (CONF_IDLE), and calls @each with the path of each. Keys that are zero, empty or at
- * their default are skipped. */
+/*
+ * Reports settings that have no effect in pinfs: calls @each with the path of every CONF_IDLE key
+ * in the normalized section @doc. Skips keys whose value is zero, empty or the default.
+ */
 void conf_each_idle(const struct conf_section *section, json_t *doc,
 		    void (*each)(void *arg, const char *path), void *arg);
 

@@ -19,8 +19,10 @@ struct conf_place {
 int conf_check(const struct conf_key *key, json_t *in, const struct conf_place *at, json_t **ret,
 	       struct err *e);
 
-/* Returns whether @value is the zero value for the type of the key @key: false, 0, "", [] or null.
- * For a duration, only "" counts, not the "0s" that conf_zero returns. */
+/*
+ * Returns whether @value is the zero value for the type of the key @key: false, 0, "", [] or null.
+ * For a duration, returns true for "" but false for "0s", although conf_zero returns "0s".
+ */
 bool conf_is_zero(const struct conf_key *key, const json_t *value);
 
 /* Returns a new reference to the default of the key @key, or to its zero value if it has no
@@ -38,15 +40,22 @@ int conf_wrong(const struct conf_key *key, const struct conf_place *at, struct e
 void conf_warn(const struct conf_source *src, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* Converts the @text of an environment variable to a new JSON value: an integer if the key @key
- * takes one and @text is a decimal, octal (010) or hexadecimal (0x10) number; otherwise a string.
- * Returns NULL if there is no memory. */
+/*
+ * Converts the @text of an environment variable to a new JSON value. If @key has an integer type, a
+ * decimal, octal (010) or hexadecimal (0x10) number becomes a JSON integer. In all other cases, the
+ * result is a JSON string. Returns NULL if there is no memory.
+ */
 json_t *conf_env_value(const struct conf_key *key, const char *text);
 
-/* Converts @value to the JSON type that the key @key expects. This applies to a value that was
- * written as a string ("3", "true", "a,b", "key:value", or JSON text), and to an integer that was
- * written as 3.0. Takes over the reference to @value. Returns the converted value, or @value itself
- * if no conversion applies. */
+/*
+ * Converts @value to the JSON type that the key @key expects, in two cases:
+ * - A string spells a value of that type: "3" an integer, "true" a boolean, "a,b" a list, or
+ *   "key:value" an object. The string may also contain JSON text.
+ * - A real number such as 3.0 stands for an integer.
+ *
+ * Consumes the caller's reference to @value. Returns the converted value, or @value itself if no
+ * conversion applies.
+ */
 json_t *conf_unquote(const struct conf_key *key, json_t *value);
 
 /* Writes the name of the environment variable for @key: @prefix, "_", and @key in upper case

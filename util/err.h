@@ -1,7 +1,7 @@
 /*
  * Errors. Functions return 0 (or a count) on success and -errno on failure, because most results
  * are returned to FUSE. If users will read the error, the last parameter is a struct err for the
- * message; it may be NULL, and is unchanged on success.
+ * message. The pointer may be NULL, and the struct is unchanged on success.
  *
  * Meaning of the codes throughout this program:
  * -EINVAL        invalid input of a user       -EBADMSG   malformed bytes from disk or a peer

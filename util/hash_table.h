@@ -1,8 +1,8 @@
 /*
  * An intrusive hash table with chaining.
  *
- * An entry is a struct of the caller that contains a struct hash_link. The table knows no keys: the
- * caller passes the hash of a key, and compares the keys of the entries that have this hash.
+ * An entry is a struct of the caller that contains a struct hash_link. The table stores no keys:
+ * the caller passes the hash of a key, and compares the keys of the entries that have this hash.
  *
  *	hash_table_add(&users, &user->by_name, hash_short(name, strlen(name)));
  *
@@ -11,7 +11,7 @@
  *			return user;
  *
  * The table mixes the bits of a hash, so an integer key can be its own hash. Keys that peers or
- * users choose need a keyed hash (hash_short in types/hash.h), or they can be made to collide.
+ * users choose need a keyed hash (hash_short in types/hash.h), to prevent deliberate collisions.
  *
  * No operation fails. The bucket array grows with the number of entries, and never shrinks. If a
  * larger array cannot be allocated, lookups are slower until a later insertion can allocate it.
@@ -55,7 +55,8 @@ void hash_table_remove(struct hash_table *table, struct hash_link *link);
 /*
  * Runs the loop body for each entry that was added with @hash, newest first. Declares @entry as a
  * pointer to @type, the struct whose field @member is the link. Evaluates @hash once.
- * The body may remove and free @entry. After any other change of the table, it must leave the loop.
+ * The body may remove and free @entry. A body that changes the table in any other way must then
+ * leave the loop.
  */
 #define hash_table_each_match(type, entry, table, hash, member)                                    \
 	HASH_TABLE_LOOP(type, entry, member, hash_table_first_match(table, hash),                  \
@@ -64,7 +65,8 @@ void hash_table_remove(struct hash_table *table, struct hash_link *link);
 /*
  * Runs the loop body for each entry of the table, in no particular order. Declares @entry as a
  * pointer to @type, the struct whose field @member is the link.
- * The body may remove and free @entry. After any other change of the table, it must leave the loop.
+ * The body may remove and free @entry. A body that changes the table in any other way must then
+ * leave the loop.
  * If hash_table_deinit follows the loop, the body may free @entry without removing it.
  */
 #define hash_table_each(type, entry, table, member)                                                \

@@ -27,7 +27,7 @@ struct path {
  * ENAMETOOLONG instead of accessing another file. */
 struct path path_in(const char *dir, const char *name);
 
-/* Returns whether "@dir/@name" exists. A dangling symbolic link counts as missing. */
+/* Returns whether "@dir/@name" exists. Returns false for a dangling symbolic link. */
 bool path_has(const char *dir, const char *name);
 
 /* Returns the next entry of @dir like readdir, but skips "." and "..". */
@@ -44,9 +44,11 @@ int path_mkdirs(const char *path, mode_t mode, struct err *e);
  * than @max bytes, or another -errno. */
 int path_read(const char *path, size_t max, struct buf *out, struct err *e);
 
-/* Replaces the file @path atomically: after a crash it has either the old or the new content.
- * Writes and syncs a temporary file beside it, renames that, and syncs the folder. Returns 0 or
- * -errno. */
+/*
+ * Replaces the file @path atomically: after a crash, the file has either the old or the new
+ * content. Writes and syncs a temporary file in the same folder, renames the temporary file to
+ * @path, and syncs the folder. Returns 0 or -errno.
+ */
 int path_write_atomic(const char *path, const void *data, size_t len, mode_t mode, struct err *e);
 
 /* Replaces the content of a file that users also edit. Keeps its owner and mode, and follows a
@@ -68,9 +70,12 @@ int path_refuse_link(const char *path, struct err *e);
  * or -errno. */
 int path_open_new(const char *path, int flags, mode_t mode);
 
-/* Checks that it is safe to write through @path. Returns -EPERM if @path is a symbolic link whose
- * owner is not root, not the user of this process, and not the owner of its target. Such a link
- * could make a root process overwrite any file. Otherwise returns 0. */
+/*
+ * Checks that writing through @path is safe: another user's symbolic link could make a root process
+ * overwrite any file. Returns 0 if @path is not a symbolic link. Also returns 0 if the link belongs
+ * to root, to the user of this process, or to the owner of the link's target. Otherwise returns
+ * -EPERM.
+ */
 int path_check_link(const char *path, struct err *e);
 
 /* Syncs the folder @dir, which makes renames and unlinks in it durable. Returns 0 or -errno. */

@@ -1,8 +1,10 @@
 /*
  * Escapes untrusted text (names, keys, addresses, paths, errors of other services), so that it is
- * safe in lines that users or terminals read. The code that writes such lines (log_write,
- * quote_print, and the files "why" and "health/problems" of the mount) escapes each whole line, so
- * that no caller can forget it. JSON has its own escapes. Any thread may call these functions.
+ * safe in lines that users or terminals read.
+ *
+ * log_write, quote_print, and the mount's files "why" and "health/problems" escape each whole line
+ * themselves. So code that supplies a message cannot forget the escaping. JSON has its own escapes.
+ * Any thread may call these functions.
  */
 #pragma once
 

@@ -16,5 +16,7 @@ struct rate {
  * once, then one per @every_ms. @now_ms may come from any monotonic clock. */
 bool rate_take(struct rate *rate, unsigned burst, uint64_t every_ms, uint64_t now_ms);
 
-/* Gives back the token of the last successful rate_take. @every_ms must be the same as there. */
+/*
+ * Gives back the token of the last successful rate_take. Pass the same @every_ms as to rate_take.
+ */
 void rate_return(struct rate *rate, uint64_t every_ms);

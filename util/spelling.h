@@ -25,11 +25,17 @@ int spelled_size(const char *text, size_t n, uint64_t *ret);
  * Returns 0, -EINVAL, or -ERANGE for too many days or weeks. */
 int spelled_duration(const char *text, size_t n, int64_t *ret_ns);
 
-/* Tests whether @name (@n bytes) is probably a typo of @known. Returns the distance between the two
- * words if so, and otherwise SIZE_MAX. To get the distance, remove their common prefix and suffix,
- * and add the lengths of the two remainders: "metdata" and "metadata" have the distance 1. @name
- * counts as a typo if the distance is at most a quarter of the length of @known, or if only two
- * adjacent letters are swapped. Letter case is ignored, and "_", "-" and a space count as equal. */
+/*
+ * Tests whether @name (@n bytes) is probably a typo of @known. Returns the distance between the two
+ * words if so, and otherwise SIZE_MAX.
+ *
+ * The distance is the number of bytes left in both words after removing their common prefix and
+ * suffix. For "metdata" and "metadata", removing "met" and "data" leaves "" and "a", so the
+ * distance is 1. The comparison ignores letter case, and treats "_", "-" and a space as equal.
+ *
+ * @name is a typo if the distance is at most a quarter of the length of @known, or if only two
+ * adjacent letters are swapped.
+ */
 size_t spelled_distance(const char *name, size_t n, const char *known);
 
 #define SPELLED_FIX_MAX 128 /* buffer size for the advice that spelled_time writes */

@@ -1,7 +1,11 @@
 /*
- * Named durations that end-to-end tests can override, so that they neither wait for a timer nor
- * race with it: PINFS_TEST_TIMERS="pin_retry=1h,mdns_check=1s". The variable is not for users.
- * A timer gets its name where its constant is defined: #define CHECK_MS timer_ms("check", 10000).
+ * Named durations that end-to-end tests can override. A test shortens a timer to avoid waiting, or
+ * lengthens a timer to avoid a race. The test sets an environment variable, which is not meant for
+ * users: PINFS_TEST_TIMERS="pin_retry=1h,mdns_check=1s".
+ *
+ * To define a timer named "check" with a default of 10 s, write:
+ * #define CHECK_MS timer_ms("check", 10000)
+ *
  * After timer_init, any thread may call timer_ms.
  */
 #pragma once
