@@ -144,7 +144,7 @@ static int walk(struct bolt *bolt, struct page root, element_fn fn, void *arg)
 
 struct search {
 	const char *name;
-	struct span value; /* of the bucket, once found */
+	struct span value; /* the value of the bucket, once it is found */
 };
 
 static int find_bucket(void *arg, const struct element *element)

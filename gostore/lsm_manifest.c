@@ -27,7 +27,7 @@ enum field {
 /* A table was added to a level, or removed from it. */
 struct step {
 	uint64_t file, level;
-	size_t number; /* of the step */
+	size_t number; /* the position of the step in the manifest */
 	bool added;
 };
 

@@ -2,7 +2,7 @@
 
 #define VERSION 1
 #define HEADER 7u      /* version, number of columns, number of rows */
-#define DESCRIPTION 5u /* of each column: type, position */
+#define DESCRIPTION 5u /* bytes that describe one column: its type and position */
 #define SHIFT_MAX 16
 
 enum type {

@@ -6,7 +6,7 @@
 #include "gostore/table_columns.h"
 #include "gostore/table_rows.h"
 
-#define LENGTH_MAX (4u << 20) /* of a block that is found, in bytes */
+#define LENGTH_MAX (4u << 20) /* the largest block that the search finds, in bytes */
 #define ATTEMPTS_MAX 100      /* to find the next block; then the rest is skipped */
 #define ROWS_TRIED 16         /* to tell data from an index */
 #define COMPRESSION_LAST 8

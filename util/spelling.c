@@ -174,7 +174,7 @@ enum {
 /* The parts of a time, which may have any order. */
 static const struct part {
 	unsigned gives;
-	const char *formats[9]; /* of strptime; "%bT" reads "Sept" */
+	const char *formats[9]; /* formats for strptime; "%bT" reads "Sept" */
 } parts[] = {
 	{ 0, { "%a" } },
 	{ DAY | YEAR,
@@ -188,7 +188,7 @@ static const struct part {
 
 struct moment {
 	struct tm tm;
-	long offset;    /* of the zone */
+	long offset;    /* the offset of the time zone from UTC */
 	unsigned has;   /* parts */
 	bool ambiguous; /* unclear whether day or month comes first */
 	bool contradicts;
