@@ -17,13 +17,14 @@
 #include "types/multiaddr.h"
 #include "util/conf.h"
 
-/* An array of multiaddresses. Its layout must match struct conf_list. */
+/* An array of multiaddresses. The configuration parser fills it as a struct conf_list
+ * (util/conf.h), so both structs must have the same layout. */
 struct multiaddrs {
 	struct multiaddr *v;
 	size_t n;
 };
 
-/* An array of strings. Its layout must match struct conf_list. */
+/* An array of strings. It must also have the layout of struct conf_list. */
 struct names {
 	char **v;
 	size_t n;
@@ -32,7 +33,8 @@ struct names {
 /* The settings of the gossipsub protocol. */
 struct pubsub_config {
 	int64_t heartbeat_interval_ms;
-	int32_t d_factor; /* A multiplier for gossipsub's numbers of mesh neighbours. */
+	/* Multiplies the default number of neighbours to which a peer forwards messages. */
+	int32_t d_factor;
 	int32_t history_gossip;
 	int32_t history_length;
 	bool flood_publish;
@@ -79,8 +81,9 @@ struct cluster_config {
 /* The section "pin_tracker.stateless" of service.json. */
 struct tracker_config {
 	int32_t concurrent_pins;
-	/* A failed pin is retried after the other failed pins if it exceeds one of these two
-	 * limits, on its age and on its number of attempts. */
+	/* A pin loses its priority in the tracker's queue if it is older than the first limit, or
+	 * has had more attempts than the second. Failed pins that have priority are retried before
+	 * those that have lost it. */
 	int64_t priority_pin_max_age_ms;
 	int32_t priority_pin_max_retries;
 };

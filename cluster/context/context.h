@@ -31,8 +31,9 @@ struct request_queue {
 	/* Runs whenever a request or other work ends, so that a shutdown can continue once @running
 	 * is 0. */
 	void (*idle)(struct cluster *cluster);
-	struct list held;   /* The requests that wait, for example for the end of an import. */
-	bool starting_held; /* request_start_held is running, and must not be re-entered. */
+	struct list held; /* The requests that wait, for example for the end of an import. */
+	/* True while the requests in @held are being started. It prevents a recursive start. */
+	bool starting_held;
 	/* Number of unfinished requests, plus other work that work_begin has registered. */
 	unsigned running;
 };
@@ -58,25 +59,26 @@ struct cluster {
 	struct list pending_kubo_calls;
 	/* Limits the rate of log lines about peers that are not listed in trusted_peers. */
 	struct rate stranger_lines;
-	/* The automatic backup of the pinset from before a mass removal has failed. The next tick
-	 * of the peer's timer clears this flag, which allows a retry. */
+	/* A mass removal causes an automatic backup of the earlier pinset. This flag is set if that
+	 * backup fails, and delays the retry. The next tick of the peer's timer clears it. */
 	bool dump_failed;
-	/* The time (uv_now) for which a rescue dump to backups/ is planned. The dump is needed if
-	 * the store's file was replaced on disk while in use, because the next stop would lose the
-	 * pins. The value is 0 if the file is in place, and UINT64_MAX once the dump has
-	 * started. */
+	/* If another program replaces or deletes the store's file, the pins can only be read until
+	 * the peer stops. So the peer rescues them with a dump to backups/. This is the time
+	 * (uv_now) for which that dump is planned. It is 0 if the file is in place, and UINT64_MAX
+	 * once the dump has started. */
 	uint64_t rescue_ms;
 
 	struct request_queue requests;
 	/* Number of running imports and large batches of pins and unpins. Other changes wait while
 	 * it is not 0. */
 	atomic_int large_changes;
-	/* Grows whenever any pin may have changed, as by an import (pinset_invalidate). A module
-	 * that sees a new value knows that it has to scan the whole pinset again. */
+	/* Counts the changes of the pinset that were not reported pin by pin, such as imports. A
+	 * module that sees a new value has to scan the whole pinset again. */
 	uint64_t invalidations;
 	bool closing; /* cluster_close has been called. */
 	bool ended;   /* The shutdown has finished all requests, and no further one can start. */
-	pthread_mutex_t lock; /* Protects the state of the features that other threads read. */
+	/* Protects those parts of the structs below that other threads read. */
+	pthread_mutex_t lock;
 
 	/* The state of each feature. Each struct is private to the module that defines it. */
 	struct balance *balance;
@@ -94,7 +96,9 @@ struct cluster {
 	struct peer_adds *peer_adds;
 	struct peer_names *peer_names;
 	struct privacy *privacy;
-	struct removed_parts *removed_parts; /* pins/change.c defines this struct. */
+	/* The shards of recently unpinned content. pins/change.c remembers them, to restore them if
+	 * the unpin was only a step of an edit. */
+	struct removed_parts *removed_parts;
 	struct repins *repins;
 	struct seen *seen;
 	struct space *space;
@@ -121,7 +125,8 @@ void work_end(struct cluster *cluster);
  * which is 0 in crdt mode. Any thread may call it. */
 size_t cluster_peerset(const struct cluster *cluster, struct peerid *ret, size_t max);
 
-/* Returns whether this peer is in raft mode and belongs to no cluster. Any thread may call it. */
+/* Returns whether this peer is in raft mode and belongs to no cluster, for example because it has
+ * not joined one yet. Any thread may call it. */
 bool cluster_is_blank(const struct cluster *cluster);
 
 /* Returns whether @peer takes part in the cluster: as a member in raft mode, or as this peer or a
@@ -136,6 +141,6 @@ size_t cluster_known_others(const struct cluster *cluster);
  * -ENOENT if the CID is not pinned, or another -errno. */
 int cluster_read_pin(const struct cluster *cluster, const struct cid *cid, struct pin *ret);
 
-/* Returns the serial number that the store will give to the next new pin, or 0 if the store cannot
- * be read. Any thread may call it. */
+/* The store gives each new pin an ascending serial number. Returns the next such number, or 0 if
+ * the store cannot be read. Any thread may call it. */
 uint64_t cluster_next_serial(struct cluster *cluster);

@@ -22,8 +22,9 @@ void audit_line(struct cluster *cluster, const struct cluster_who *who, const ch
 /* The location of consecutive lines in the audit log. */
 struct audit_place {
 	/* The lines occupy the byte positions from @from up to @to. If @to is 0, the location is
-	 * unset. @start was the position of the log's first byte when the lines were written;
-	 * journal_read needs @start as its argument @base. */
+	 * unset. A full log loses its oldest lines, so the position at which it begins grows.
+	 * @start is where it began when these lines were written. To read them back, pass @start as
+	 * the @base of journal_read (journal/journal.h). */
 	uint64_t start, from, to;
 };
 
@@ -37,9 +38,9 @@ struct audit_place audit_lines(struct cluster *cluster, const struct cluster_who
  * JSON members, or NULL. */
 void event_line(struct cluster *cluster, const char *event, const char *more, ...);
 
-/* Returns whether @line is kept when the audit log is full and its older file is discarded. The log
- * keeps successful operations from the Unix time @since_s on, and drops refusals, failures, and
- * changes merged from other members. */
+/* A full audit log discards its older lines. Returns whether @line must be kept nevertheless. That
+ * is true for successful operations from the Unix time @since_s on. It is false for refusals,
+ * failures, and changes merged from other members. */
 bool audit_keeps(const char *line, size_t n, int64_t since_s);
 
 /* Records in the audit log that an operation on @path was refused or failed with the -errno @code,

@@ -41,8 +41,8 @@ struct unstored_name {
 
 /* The callbacks from the peer to the mount. They run on the loop thread. */
 struct cluster_events {
-	/* Reports that the pin with @serial has changed, so that the kernel's cache of it is
-	 * stale. */
+	/* Reports that a pin has changed, so that the kernel's cache of it is stale. @serial is the
+	 * number that identifies the pin in the store. */
 	void (*pin_changed)(void *arg, uint64_t serial);
 	/* Reports that any pin may have changed, for example by an import. */
 	void (*all_changed)(void *arg);
@@ -72,18 +72,19 @@ struct cluster_options {
 	/* How many dumps backups/ keeps, and for how many days the audit log keeps its lines. */
 	unsigned backups_rotate, audit_days;
 	int32_t versions_days; /* For how many days earlier versions in files/ are kept. */
-	/* Merge the changes that peers make to one folder concurrently (fuse.merge). Merging begins
-	 * once this peer has seen another member for the first time (seen_had_member in
-	 * members/seen.h). */
+	/* Merge the changes that peers make concurrently to one folder of files/. Merging begins
+	 * once this peer has seen another member for the first time. This is the setting fuse.merge
+	 * of service.json. */
 	bool merge;
-	/* This peer holds no copies, and fetches content when it is read (fuse.on_demand,
-	 * members/no_copies.h). */
+	/* This peer holds no copies of pinned content, and fetches content when it is read. This is
+	 * the setting fuse.on_demand of service.json; see members/no_copies.h. */
 	bool on_demand;
-	/* Appends a struct cid to @ret for each version in files/ that is the base of unstored
-	 * changes: local changes that are in no pin yet. The callback reads the CIDs from
-	 * @data_folder, on any thread, and returns 0 or -errno. The callback may be NULL. */
+	/* Lists the versions in files/ on top of which there are local changes that are in no pin
+	 * yet. It reads their CIDs from @data_folder, and appends each to @ret as a struct cid. It
+	 * runs on any thread, and returns 0 or -errno. The callback may be NULL. */
 	int (*unstored_bases)(const char *data_folder, struct buf *ret);
-	/* The configuration folder. Its file CLUSTER_STORE_ID says which store has the pinset. */
+	/* The configuration folder. The peer records the ID of its store there, in the file
+	 * store-id, to notice when it is started with another store. */
 	const char *config_folder;
 	const char *data_folder; /* The folder for backups, audit, events and temporary files. */
 	struct peerid self;
@@ -91,7 +92,8 @@ struct cluster_options {
 	struct mbox *mbox; /* Carries requests from other threads to @loop. */
 	uv_loop_t *loop;
 	struct kubo *kubo; /* The client of Kubo, or NULL in offline mode. */
-	/* ipfs-cluster-service has run on this peer's folder since pinfs last started. */
+	/* ipfs-cluster-service has run on this peer's folder, and this is the first start of pinfs
+	 * since then. */
 	bool took_over;
 	bool offline;   /* The peer runs without network and without Kubo. */
 	bool read_only; /* The peer must not write to its configuration and data folders. */

@@ -38,7 +38,8 @@ struct cluster_who {
 	char address[64];   /* The network address of an HTTP client; otherwise "". */
 	char user[64];      /* The name with which an HTTP client has authenticated, or "". */
 	struct peerid peer; /* The peer that has made the request, or empty if a user has. */
-	/* Further authors: one version of a folder in files/ can have changes of several users. */
+	/* The authors besides @uid. A request has several authors if it publishes a version of a
+	 * folder in files/ that several users have changed. */
 	uid_t other_uids[CLUSTER_OTHER_UIDS_MAX];
 	unsigned n_other_uids;
 };
@@ -52,49 +53,57 @@ struct cluster_item {
 
 	/* ---- conditions ---- */
 
-	/* With @unpin or @replaces, skip the item instead of failing if the CID is not pinned. */
+	/* An unpin, or an edit of an existing pin (@replaces), normally fails if the CID is not
+	 * pinned. With this flag, the item is skipped instead. */
 	bool if_pinned;
-	/* The item undoes an earlier change, and is skipped if the pin was changed again since.
-	 * @left is the hash (change_state in pins/change.h) of the pin as the earlier change left
-	 * it, or 0 if that change removed the pin. */
+	/* With @reverts, the item is skipped unless the pin is still as an earlier change left it.
+	 * So undoing that change does not overwrite a later one. @left is the hash of the expected
+	 * pin, or 0 if the earlier change removed the pin. change_state (pins/change.h) computes
+	 * the hash. */
 	bool reverts;
 	uint64_t left;
-	/* The serial number in the store of the pin that the caller saw, or 0. The number matters
-	 * when an editor removes a pin's file and fails to write the file again, so that the pin
-	 * must be restored (pins/latest.h):
-	 * - A restore (@as_it_was) is skipped if the CID was pinned again after the pin with this
-	 *   number.
-	 * - An unpin does not compare this number with the stored pin.
-	 * - An unpin with the number 0 that fails with -ENOENT prevents the restore of earlier pins
-	 *   of its CID. This applies only if the request has no other item. */
+	/* The number that the store gave to the pin that the caller saw, or 0.
+	 *
+	 * Some editors save a pin's file by removing it and writing it again. If the write fails,
+	 * the old pin is restored. This number keeps the restore from overriding another request
+	 * (pins/latest.h):
+	 * - In a restore (@as_it_was), it identifies the old pin. The restore is skipped if the CID
+	 *   has had a newer pin since.
+	 * - In an unpin, it only matters whether the number is 0. With 0, the caller wants no pin
+	 *   of this CID at all. If such an unpin fails with -ENOENT, it still prevents the restore,
+	 *   provided that it is the only item of its request. */
 	uint64_t serial;
 
 	/* ---- options of an unpin ---- */
 
-	/* The pin is a part of content that was split into several pins (shards). It is removed
-	 * with the meta-pin, which stands for the whole content (pins/sharded.h). */
+	/* Content can be split into several pins, called parts, with a meta-pin that stands for the
+	 * whole (pins/sharded.h). A part cannot be unpinned alone. This flag marks an item that
+	 * removes or restores a part along with its meta-pin. */
 	bool is_part;
 	bool unlimited; /* The removal does not count for the mass-removal limit. */
 	/* If this is not 0, the unpin fails with -EBUSY unless the pin still has this modification
-	 * time. Renaming a pin's file to an ordinary name copies its JSON document and then unpins
-	 * it; the check prevents the loss of a change made in between. */
+	 * time. The mount sets it for a rename such as `mv CID.json old.txt`, which copies the
+	 * pin's JSON document and then unpins the CID. Without the check, a change between these
+	 * two steps would be lost. */
 	int64_t read_ns;
 
 	/* ---- options of a pin ---- */
 
 	/* The item edits an existing pin, and fails with -ESTALE if that pin is gone. */
 	bool replaces;
-	/* Act like touch(1): create the pin with default options, or, if it exists, only retry it
-	 * where it has failed. */
+	/* Act like touch(1): create the pin with default options. An existing pin stays unchanged,
+	 * and is only retried on the peers on which it has failed. */
 	bool touch;
-	/* An editor has saved the pin's file by removing it and creating it again, and this item is
-	 * the second step. @removed is the pin that the first step removed, or NULL; the item owns
-	 * it. */
+	/* An editor can save a pin's file by removing it and creating it again. @returns says that
+	 * this item is the second step. @removed is the pin that the first step removed, and the
+	 * item owns it. @removed is optional: if it is set, the item is treated as an edit of that
+	 * pin. */
 	bool returns;
 	struct pin *removed;
 	/* Store @pin unchanged, without choosing defaults, allocations or a timestamp again. */
 	bool as_it_was;
-	/* The item restores @pin for an undo. The pin is stored unchanged if each of its allocated
+	/* The item restores @pin for an undo. This flag decides the allocations, whereas @reverts
+	 * decides whether the item is skipped. The pin is stored unchanged if each of its allocated
 	 * peers is a live member or in maintenance. Otherwise peers are allocated anew, and the
 	 * item succeeds even if too few peers are available. */
 	bool undoes;
@@ -102,10 +111,14 @@ struct cluster_item {
 	 * can only improve the stored pin, for example by a later expiry or more copies
 	 * (pins/added.h). */
 	bool adds;
-	bool uploaded; /* Kubo has already pinned the content for the client (uploads.h). */
+	/* A client has uploaded the content, and Kubo already pins it. The peer protects that pin
+	 * of Kubo until the request ends (uploads.h). */
+	bool uploaded;
 	/* Change only the options that the user's document contained (@keys). The exception is
-	 * expire_at, which is replaced even if the document lacks that key. If pin.pin_update names
-	 * another pin to copy options from, the item's options override the copied ones. */
+	 * expire_at, which is replaced even if the document lacks that key.
+	 *
+	 * A pin can name another pin to copy options from, in its field pin_update. With this flag,
+	 * the options in the document override the copied ones. */
 	bool partial;
 	/* With @partial, keep the stored expire_at if the document lacks that key. */
 	bool keeps_expiry;
@@ -206,11 +219,12 @@ void cluster_request_free(struct cluster_request *rq);
 /* Passes the request to the peer's loop, and returns at once. */
 void cluster_post(struct cluster *cluster, struct cluster_request *rq);
 
-/* Cancels a posted request whose @done has not been called yet. There are three cases:
- * 1. The handler has called request_begin. Returns false, and the request continues. However, an
+/* Cancels a posted request whose @done has not been called yet. The code that carries out a request
+ * can mark a point of no return, by calling request_begin. There are three cases:
+ * 1. The request has passed that point. Returns false, and the request continues. However, an
  *    import aborts if it has not switched to the new pinset yet.
- * 2. The handler has started, and is one of those that never call request_begin. Returns true, but
- *    the request finishes normally.
+ * 2. The request is running, and its verb has no such point. Returns true, but the request finishes
+ *    normally.
  * 3. Otherwise returns true, and the request ends with -EINTR. */
 bool cluster_request_cancel(struct cluster_request *rq);
 
@@ -228,13 +242,15 @@ int request_begin(struct cluster_request *rq, struct err *e);
 
 /* ---- private to cluster/, and only for the loop's thread ---- */
 
-/* Starts a request that this peer makes by itself, without letting it wait in the queue. */
+/* Starts a request that this peer makes by itself. It starts at once, even if a posted request
+ * would have to wait, for example for the end of an import. */
 void request_start_own(struct cluster *cluster, struct cluster_request *rq);
 
 /* Starts the waiting requests that may start now, and ends those that were cancelled. */
 void request_start_held(struct cluster *cluster);
 
-/* Ends the request by calling its @done. A failure without a message gets a general one. */
+/* Ends the request by calling its @done. If @status is negative and rq->error is not set, a message
+ * for @status is stored there first. */
 void request_end(struct cluster_request *rq, int status);
 
 /* Writes a line for @operation to the audit log, with the JSON member "@key":"@value", and then

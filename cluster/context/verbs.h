@@ -36,7 +36,7 @@ enum cluster_verb {
 	 * other peer's cluster, unless this peer already belongs to a cluster. */
 	CLUSTER_PEER_ADD,
 	/* In raft mode, connects to another peer and makes it join the cluster of this peer. The
-	 * answer is the other peer's description, as GET /id shows it. */
+	 * answer describes the other peer, in the format of GET /id of the REST API. */
 	CLUSTER_PEER_INVITE,
 	/* Takes a member out of service, and reallocates its pins. */
 	CLUSTER_PEER_REMOVE,
@@ -47,8 +47,8 @@ enum cluster_verb {
 	CLUSTER_REPIN,
 	/* Starts or stops moving content to the peers with emptier disks. */
 	CLUSTER_BALANCE,
-	/* Unpins from Kubo the local copy of a pin that is allocated to other peers. Normally that
-	 * copy stays until those peers have the content. */
+	/* After a pin was reallocated to other peers, this peer normally keeps its copy until they
+	 * have the content. This verb unpins that copy from Kubo without waiting for them. */
 	CLUSTER_RELEASE,
 
 	/* ---- these verbs call other members or Kubo, and leave the pinset as it is ---- */
@@ -64,16 +64,17 @@ enum cluster_verb {
 	CLUSTER_STATUSES,
 	/* Makes all members retry their failed pins, and fetches the new statuses (rpc/query.h). */
 	CLUSTER_RECOVER_ALL,
-	/* Runs Kubo's garbage collection on one member after the other. The answer has the format
-	 * GlobalRepoGC of ipfs-cluster-service. */
+	/* Runs Kubo's garbage collection on one member after the other. The answer has the result
+	 * of each member, as ipfs-cluster-service encodes its Go type GlobalRepoGC. */
 	CLUSTER_GC_ALL,
 	/* Asks Kubo which CID a path leads to. */
 	CLUSTER_RESOLVE,
 	/* Fetches the sizes of the Kubo repositories of the other members. The answer is
-	 * {"peers":{ID:{"used","total"}},"RepoSize","StorageMax"}; the last two are sums. */
+	 * {"peers":{ID:{"used","total"}},"RepoSize","StorageMax"}. "RepoSize" is the sum of all
+	 * "used" values, and "StorageMax" is the sum of all "total" values. */
 	CLUSTER_REPO_STAT,
-	/* Finds out how the members and their Kubos are connected. The answer has the format
-	 * ConnectGraph of ipfs-cluster-service. */
+	/* Finds out how the members and their Kubos are connected. The answer lists the
+	 * connections, as ipfs-cluster-service encodes its Go type ConnectGraph. */
 	CLUSTER_GRAPH,
 };
 
@@ -85,14 +86,16 @@ struct recover_args {
 
 /* The result of CLUSTER_CLEAN. */
 struct clean_result {
-	char *backup_name; /* The file in backups/ that has the removed pins. It can be NULL. */
+	/* The file in backups/ that has the removed pins, or NULL if there was no memory for the
+	 * name. */
+	char *backup_name;
 };
 
 /* The arguments of CLUSTER_BACKUP and CLUSTER_BACKUP_REMOVE. */
 struct backup_args {
 	char *name; /* The file in backups/. With NULL, a new backup gets an automatic name. */
-	/* Private: for the automatic backup during a mass removal, the pinset as it was before the
-	 * first removal. With NULL, the present pinset is dumped. */
+	/* Private: the pinset to dump, or NULL for the present one. The automatic backup during a
+	 * mass removal sets it to the pinset as it was before the first removal. */
 	struct burst_snapshot *snapshot;
 };
 
@@ -112,8 +115,9 @@ struct peer_add_args {
 struct peer_remove_args {
 	char *member;       /* The ID or the name of the member, as the user wrote it. */
 	struct peerid peer; /* Private: the ID that @member stands for. */
-	/* Private: this request has marked the member as retired, so that it gets no new pins. If
-	 * the request fails, the mark may have to be cleared again (peer_remove_end). */
+	/* Private: this request has marked the member as retired, so that it gets no new pins. The
+	 * mark is cleared again if the request fails with an error other than -ENOSPC or
+	 * -ETIMEDOUT. */
 	bool has_retired;
 	/* Private: the time (uv_now) until which the request waits for the member to leave. */
 	uint64_t deadline_ms;
@@ -139,13 +143,14 @@ struct release_args {
 
 /* The results of CLUSTER_ERRORS and CLUSTER_MISSING, beside the lines in the answer. */
 struct errors_result {
-	/* The number of pins that members have reported but that cluster_request.answer does not
-	 * list, because the answer was full or their status could not be decoded. The request adds
-	 * to the value that the caller has set. For CLUSTER_MISSING it is a lower bound, because
-	 * that request stops reading when the answer is full. */
+	/* The number of pins that members have reported but that the answer does not list, because
+	 * it was full or their status could not be decoded. The caller may initialise it with the
+	 * number of unlisted pins of this peer; the request adds to that. For CLUSTER_MISSING it is
+	 * a lower bound, because that request stops reading when the answer is full. */
 	uint64_t n_unlisted;
-	/* Which members have replied: {"answered":[ID],"silent":[ID],"reasons":{ID:TEXT}}. It is
-	 * NULL if memory was short. */
+	/* Which members have replied: {"answered":[ID],"silent":[ID],"reasons":{ID:TEXT}}.
+	 * "reasons" has an error message for each silent member. The string is NULL if memory was
+	 * short. */
 	char *members_json;
 };
 
@@ -153,11 +158,11 @@ struct errors_result {
 struct statuses_args {
 	struct cid *cids;
 	size_t n_cids;
-	/* The wanted statuses as a set of status_bit values, or 0 for all pins. It applies only if
-	 * @n_cids is 0. */
+	/* A bit mask of the wanted statuses, or 0 for all pins. status_bit (types/status.h) gives
+	 * the bit of a status. The mask applies only if @n_cids is 0. */
 	uint32_t filter;
-	/* If @n_cids is 1, also report the peers to which the pin is allocated but that are down or
-	 * no longer members. They get an error as their status. */
+	/* A pin can be allocated to peers that are down or no longer members. With this flag, they
+	 * are reported too, with an error as their status. It applies only if @n_cids is 1. */
 	bool includes_absent_holders;
 };
 
