@@ -15,7 +15,8 @@ struct raft_config {
 	/* The folder of the raft log. An empty string means raft/ in the configuration folder. */
 	char *data_folder;
 	/* The initial members. The peer with the lowest ID starts the cluster, and the others join
-	 * it. The layout must match struct conf_list. */
+	 * it. The parser of service.json fills this field as a generic list (struct conf_list in
+	 * util/conf.h), so the layouts must match. */
 	struct {
 		struct peerid *v;
 		size_t n;
@@ -29,9 +30,10 @@ struct raft_config {
 	int64_t election_timeout_ms;
 	/* Maximum number of log entries that are kept after a snapshot, for members that lag. */
 	uint64_t trailing_logs;
-	/* Number of new log entries after which a snapshot is normally taken. Depending on the size
-	 * of the entries, it can be taken earlier or later. */
+	/* Number of new log entries after which a snapshot is normally taken. It is taken earlier
+	 * if the new entries reach 64 MiB. It is postponed while their total size is small compared
+	 * with the last snapshot. */
 	uint64_t snapshot_threshold;
-	/* This setting has no effect. It is only validated against @heartbeat_timeout_ms. */
+	/* This setting has no effect, but a value above @heartbeat_timeout_ms is refused. */
 	int64_t leader_lease_timeout_ms;
 };

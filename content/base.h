@@ -5,8 +5,8 @@
  * - check that a change is allowed;
  * - report each change. The report wakes the threads that store changes in the cluster (publish.h).
  *
- * Threads: the callbacks run with content.lock held, on behalf of the running task
- * (content.running; see task.h).
+ * Threads: the callbacks run with content.lock held. They act for the task that is running. A task
+ * is one operation on the content, such as a read (task.h).
  */
 #pragma once
 

@@ -24,9 +24,9 @@ struct unixfs_index;
 
 /* How far the search for a block goes, from the widest search to the narrowest. */
 enum block_reach {
-	/* Waits up to CONTENT_TIMEOUT_MS for other IPFS nodes to send the block. */
+	/* Waits up to 15 s (CONTENT_TIMEOUT_MS) for other IPFS nodes to send the block. */
 	BLOCK_ANYWHERE,
-	/* Waits only up to CONTENT_MOMENT_MS for other IPFS nodes to send the block. */
+	/* Waits only up to 1 s (CONTENT_MOMENT_MS) for other IPFS nodes to send the block. */
 	BLOCK_SOON,
 	/* Asks the local Kubo, which contacts no other node. */
 	BLOCK_IN_KUBO,
@@ -62,7 +62,8 @@ struct block {
 	size_t n;             /* length of @data */
 	struct unixfs_index *index; /* index of the block's links, built on first use; or NULL */
 	uint16_t cid_len;
-	uint8_t cid[]; /* only the used bytes, because a struct cid takes a KiB */
+	/* The block's CID in binary form, @cid_len bytes long. A struct cid would take a KiB. */
+	uint8_t cid[];
 };
 
 /* The cache, and the state of the fetches that fill it. */
@@ -76,16 +77,20 @@ struct blocks {
 	unsigned readers;       /* number of threads that read Kubo's files */
 	unsigned idle_readers;  /* number of reader threads that wait for @wake_reader */
 	uv_cond_t wake_reader;
-	enum kubo_disk disk; /* result of the last search for Kubo's repository */
+	/* Whether a reader thread found Kubo's repository on this machine at the last attempt. */
+	enum kubo_disk disk;
 
-	/* The blocks that wait for a request to Kubo, and the number of running requests. Index 0
-	 * is for Kubo's local blocks, and index 1 for blocks from other nodes. */
+	/* @queue has the blocks whose request to Kubo is not sent yet. @running counts the requests
+	 * that are sent and unanswered. In both arrays, index 0 is for requests for Kubo's own copy
+	 * of a block. Index 1 is for requests that make Kubo fetch from other nodes. */
 	struct list queue[2];
 	unsigned running[2];
-	int64_t heard_ms; /* monotonic time since which Kubo has left requests unanswered */
-	unsigned n_bulk;  /* number of running requests for whole folders (bulk.h) */
-	int64_t down_ms;  /* monotonic time at which Kubo was last unreachable; 0 if never */
-	struct err down;  /* the error that occurred at @down_ms */
+	/* The monotonic time from which Kubo's silence is measured, to detect that it hangs. It is
+	 * set when a request ends without a timeout, and when one is sent while running[0] is 0. */
+	int64_t heard_ms;
+	unsigned n_bulk; /* number of running requests for whole folders (bulk.h) */
+	int64_t down_ms; /* monotonic time at which Kubo was last unreachable; 0 if never */
+	struct err down; /* the error that occurred at @down_ms */
 };
 
 /* Initializes a zeroed cache. */
@@ -118,14 +123,16 @@ void block_put(struct content *content, const struct cid *cid, const uint8_t *da
  * entries until the cache uses at most CONTENT_CACHE_BYTES. Do not call it from a task. */
 void block_put_built(struct content *content, const struct cid *cid, const uint8_t *data, size_t n);
 
-/* Returns whether the bytes of the block are in the cache, so that block_get will not wait. */
+/* Returns whether the bytes of the block are in the cache, so that a task can read them without
+ * waiting. */
 bool block_is_cached(struct content *content, const struct cid *cid);
 
-/* Appends the bytes of the block @cid to @out, without fetching. The bytes come from the cache, or
- * from the CID itself, for example if the CID embeds the block (cid_block). Returns whether the
- * bytes were appended. */
+/* Appends the bytes of the block @cid to @out, without fetching. The bytes normally come from the
+ * cache. No cache entry is needed if the CID embeds the block or names the empty block. Returns
+ * whether the bytes were appended. */
 bool block_copy(struct content *content, const struct cid *cid, struct buf *out);
 
-/* Moves the blocks for which the task waits to the front of the queue for other IPFS nodes, so that
- * they overtake read-ahead. */
+/* Lets the blocks that @task waits for overtake those that were only requested in advance. It
+ * affects only blocks that must come from other IPFS nodes, and moves them to the front of their
+ * queue. */
 void blocks_prioritize(struct content_task *task);

@@ -17,8 +17,8 @@ struct blocking_kubo {
 
 	int64_t block_timeout_ms; /* timeout of blocking_kubo_get_block */
 	/* An optional callback that returns 0 if Kubo has disk space for @bytes more, and otherwise
-	 * -errno. blocking_kubo_pin polls the callback, and fails with -ENOSPC if the callback
-	 * returns an error. */
+	 * -errno. While blocking_kubo_pin runs, it asks every 100 ms whether another 8 MiB would
+	 * fit. It fails with -ENOSPC if the callback returns an error. */
 	int (*check_room)(void *arg, uint64_t bytes, struct err *e);
 	void *room_arg; /* the first argument of @check_room */
 
@@ -66,7 +66,8 @@ int blocking_kubo_import_send(struct blocking_kubo *kubo, const void *data, size
 int blocking_kubo_import_end(struct blocking_kubo *kubo, bool cancels);
 
 /* Pins @cid recursively. @similar is a tree that shares blocks with @cid. If @similar is pinned
- * already, Kubo reads only the blocks that differ. */
+ * already, Kubo reads only the blocks that differ. If that shortcut fails, @cid is pinned in the
+ * ordinary way. */
 int blocking_kubo_pin(struct blocking_kubo *kubo, const struct cid *similar, const struct cid *cid);
 
 /* Syncs Kubo's repository to disk (ipfs/kubo_sync.h). Does nothing and returns 0 if Kubo runs on

@@ -22,8 +22,8 @@
  * higher, so that read-ahead requests for missing blocks do not delay the task. */
 #define NEEDED_REQUESTS_MAX 256
 
-/* The short timeout, within which a reachable peer normally sends a block. Kubo is taken to hang if
- * it answers no local request for twice this time. */
+/* The short timeout, within which a reachable peer normally sends a block. Kubo counts as hanging
+ * if local requests are running and no answer has come for twice this time. */
 #define CONTENT_MOMENT_MS timer_ms("files_moment", 1000)
 
 /* The full timeout, after which a block counts as missing. */
@@ -31,12 +31,13 @@
 
 /* Decodes the block @cid into @ret. If the block is not cached, starts a search that goes as far as
  * @reach allows. @ret points into the cache, and is valid until the task's run callback returns.
- * Returns 0, CONTENT_WAIT while the search lasts, or -errno with the reason in task->error. */
+ * Returns 0, or -errno with the reason in task->error. While the search lasts, returns
+ * CONTENT_WAIT, which means that the task will be run again later. */
 int block_get(struct content_task *task, const struct cid *cid, enum block_reach reach,
 	      struct unixfs *ret);
 
-/* Calls block_get with BLOCK_ANYWHERE. It has the type unixfs_get_fn, with a task as its
- * argument. */
+/* Calls block_get with BLOCK_ANYWHERE. Pass it to UnixFS functions that get their blocks through a
+ * callback (unixfs_get_fn). @task is a struct content_task. */
 int block_get_for_task(void *task, const struct cid *cid, struct unixfs *ret);
 
 /*
@@ -56,7 +57,7 @@ void block_read_ahead(struct content *content, const struct cid *cid);
  * it. */
 void blocks_send_requests(struct content *content);
 
-/* Sets @e to a message that Kubo has lost a block, and returns -EIO. Call it if Kubo returns zero
- * bytes, as it can after a power failure. Such an answer is always wrong, because a block that
- * really is empty is never requested. The function needs no lock. */
+/* Sets @e to a message that Kubo has lost a block, and returns -EIO. Call it if Kubo answers with
+ * an empty block, as it can after a power failure. Such an answer is always wrong: a block that
+ * really is empty is recognized by its CID, and never requested. The function needs no lock. */
 int block_explain_loss(struct err *e);

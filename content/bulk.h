@@ -16,7 +16,7 @@ struct node;
 
 /*
  * Decides when the bulk request is due for a folder that a program has just listed. The caller
- * stores the result in the countdown node.bulk_after:
+ * stores the result in the field bulk_after of the folder's struct node. The request is due:
  *
  *   - N > 0: at the Nth lookup in the folder. N grows with the number of files, because a program
  *     may want only a few files of a large folder.
@@ -24,7 +24,8 @@ struct node;
  */
 uint32_t bulk_after(const struct folder_listing *listing);
 
-/* Starts the bulk request for @folder if the countdown folder->bulk_after has reached 1. While the
- * bulk request runs, the task waits instead of requesting single blocks. Call this function before
- * the task reads an entry of @folder. Does nothing if @folder is NULL. */
+/* Starts the bulk request for @folder if it is due. Each successful lookup in the folder counts
+ * folder->bulk_after down, and the request is due at 1. While the bulk request runs, the task waits
+ * instead of requesting single blocks. Call this function before the task reads an entry of
+ * @folder. Does nothing if @folder is NULL. */
 void bulk_request(struct content_task *task, struct node *folder);

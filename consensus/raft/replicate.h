@@ -26,8 +26,9 @@ struct replication {
 	const atomic_bool *abort; /* An optional flag that another thread sets to cancel. */
 	/* Checks the load against the current pinset, and fills @spool if its contents depend on
 	 * the pinset. It is called after the load's first entry has blocked other changes. It is
-	 * called again if pins have changed nevertheless, for example under a new leader. Returns 1
-	 * to replicate the load, 0 if there is nothing to do, or -errno to refuse it. */
+	 * called again if pins have changed since that call. They can change when a new leader
+	 * forces the load to start over. Returns 1 to replicate the load, 0 if there is nothing to
+	 * do, or -errno to refuse it. */
 	int (*decide)(void *arg, struct err *e);
 	void *arg;
 };

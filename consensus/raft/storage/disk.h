@@ -39,9 +39,9 @@ struct disk_entry {
 };
 
 /*
- * Opens @folder, and creates it if it is missing. The process must hold the lock file cluster.lock,
- * so that no other process uses the folder. An incomplete write at the end of the log is removed,
- * because it was never acknowledged.
+ * Opens @folder, and creates it if it is missing. The process must hold the lock file cluster.lock
+ * in its configuration folder, so that no other process uses @folder. An incomplete write at the
+ * end of the log is removed, because it was never acknowledged.
  *
  * Returns 0 or -errno. Damage other than such an incomplete write gives -EBADMSG, with the file and
  * position in @e. The files are then unchanged, and libraft must not start from them.
@@ -93,8 +93,8 @@ struct disk_snapshot {
 	uint64_t configuration_index; /* Index of the log entry that set @configuration. */
 	const void *configuration;    /* The list of members, in libraft's encoding. */
 	size_t configuration_len;
-	/* Length of the snapshot's data in bytes. disk_snapshot_write ignores this field, and
-	 * stores the value of its parameter @len. */
+	/* Length of the snapshot's data in bytes. Callers of disk_snapshot_write need not set it,
+	 * because they pass the length separately. */
 	uint64_t len;
 };
 
@@ -109,11 +109,13 @@ int disk_snapshot_write(struct disk *disk, const struct disk_snapshot *descripti
 
 /* Atomically makes the result of the last disk_snapshot_write the newest snapshot, and deletes the
  * previous one. The log keeps its entries from index @first on. If @first is 0, the log is emptied
- * and continues after the snapshot. Returns 0 or -errno. */
+ * and continues after the snapshot. Pass 0 for a snapshot that was not made from this log, such as
+ * one that the leader has sent. Returns 0 or -errno. */
 int disk_snapshot_adopt(struct disk *disk, uint64_t first);
 
-/* Reads the newest snapshot and verifies its checksums. The caller frees *ret with free, and
- * *ret_data with raft_free. Returns 0, -ENOENT if there is no snapshot, -EBADMSG if it is damaged,
- * or another -errno. */
+/* Reads the newest snapshot and verifies its checksums. *ret receives the metadata, which the
+ * caller releases with free. *ret_data receives the data, which the caller releases with libraft's
+ * raft_free. Returns 0, -ENOENT if there is no snapshot, -EBADMSG if it is damaged, or another
+ * -errno. */
 int disk_snapshot_read(struct disk *disk, struct disk_snapshot **ret, void **ret_data,
 		       struct err *e);

@@ -40,7 +40,8 @@ struct disk_state {
 	char magic[8];
 	uint64_t check; /* Checksum of the fields below. */
 	uint64_t term, vote;
-	/* Index of the log's first entry. The files may still contain earlier entries. */
+	/* Index of the log's first entry. The files may still contain earlier entries, because old
+	 * entries are deleted only in whole files. */
 	uint64_t first;
 	/* Numbers of the first and the last log file. Without log files, @from is @to + 1. */
 	uint64_t from, to;
@@ -52,19 +53,21 @@ struct segment_head {
 	char magic[8];
 	uint64_t check;  /* Checksum of the fields below. */
 	uint64_t number; /* The number in the file's name. */
-	/* The index that followed the log's last entry when this file was created. */
+	/* The index of the first entry that is appended to this file. */
 	uint64_t next;
-	/* A random value that goes into the checksum of each batch header. It keeps entry data that
-	 * look like a batch header from being accepted as one. */
+	/* A random value that goes into the checksum of each batch header. After an interrupted
+	 * write, segment_rest searches the rest of the file for batch headers. The salt keeps it
+	 * from mistaking the data of an entry for one. */
 	uint64_t salt;
 };
 
 /* The header of a batch: the log entries that were written with one sync. */
 struct batch_head {
 	uint32_t magic;
-	/* Number of entries. A batch without entries truncates the log at @first. */
+	/* Number of entries. A batch with 0 entries is a truncation: it removes all entries from
+	 * index @first on. */
 	uint32_t count;
-	uint64_t first; /* Index of the batch's first entry. */
+	uint64_t first; /* Index of the first entry that the batch adds or removes. */
 	uint64_t bytes; /* Total size of the entries that follow this header. */
 	uint64_t check; /* Checksum of the fields above, the file's salt and the batch's offset. */
 };
@@ -111,10 +114,10 @@ void segment_close(struct segment *segment);
 int segment_batch(struct segment *segment, uint64_t at, struct batch_head *ret,
 		  segment_entry_fn *fn, void *arg);
 
-/* Scans a log file from @at, the end of its last complete batch, to distinguish damage from an
- * interrupted write. Returns 1 if a later batch exists, which proves that the batch at @at was
- * synced and is damaged. Otherwise returns 0 or -errno. *ret_dirty tells whether any scanned byte
- * was not zero. */
+/* Tells damage from an interrupted write, after segment_batch has found no complete batch at offset
+ * @at. Scans the file from @at to its end. Returns 1 if it finds the valid header of a later batch.
+ * That proves that the batch at @at was synced, and so is damaged. Otherwise returns 0 or -errno.
+ * *ret_dirty tells whether any scanned byte was not zero. */
 int segment_rest(struct segment *segment, uint64_t at, bool *ret_dirty);
 
 /* Encodes the @n entries in @entries as a batch for the file offset @at, and replaces the contents
@@ -125,8 +128,8 @@ int segment_render(const struct segment *segment, uint64_t at, uint64_t first,
 
 /* ---- the disk ---- */
 
-/* A range of consecutive valid entries in one log file. The log is a sequence of such runs. A run
- * ends where the log was truncated, or at the end of its file. */
+/* A range of consecutive entries in one log file, none of which a truncation has removed. The log
+ * is a sequence of such runs. A run ends where the log was truncated, or at the end of its file. */
 struct run {
 	uint64_t segment, at; /* Number of the log file, and offset of the run's first batch. */
 	uint64_t first, end;  /* Index of the first entry, and the index after the last entry. */
@@ -135,8 +138,8 @@ struct run {
 
 /* Describes one snapshot file. */
 struct snapshot {
-	/* This field must come first, because callers of disk_snapshot_read free the whole struct
-	 * through it. */
+	/* This field must come first: disk_snapshot_read returns its address, and the caller passes
+	 * that address to free. */
 	struct disk_snapshot info;
 	uint64_t number; /* The number in the file's name. */
 	uint64_t check;  /* Checksum of the file's header. */
@@ -154,10 +157,12 @@ struct disk {
 	uint64_t next;       /* The index that the next appended entry gets. */
 	struct segment tail; /* The last log file, to which batches are appended. */
 	uint64_t end;        /* The offset after the last batch in @tail. */
-	uint64_t full;       /* The size in bytes above which a new log file is started. */
-	bool dirty;          /* An interrupted write has left non-zero bytes after @end. */
-	/* The log ends with the marker of a clean shutdown, the empty batch that log_close
-	 * writes. */
+	/* The size in bytes above which a new log file is started. It is DISK_SEGMENT_BYTES, except
+	 * in tests. */
+	uint64_t full;
+	bool dirty; /* An interrupted write has left non-zero bytes after @end. */
+	/* The log already ends with the marker of a clean shutdown, so log_close need not write
+	 * one. */
 	bool sealed;
 	struct run *runs; /* The locations of all log entries, in index order. */
 	size_t n_runs;
@@ -182,23 +187,27 @@ static inline void disk_unlink(const char *folder, const char *kind, uint64_t nu
 	unlink(disk_path(folder, kind, number).s);
 }
 
-/* Replaces the file `state` and disk->state with @state. Returns 0 or -errno. After an error,
- * either the old state is still valid or disk->broken is set. */
+/* Replaces the file `state` and disk->state with @state. Returns 0 or -errno. If the sync after the
+ * rename fails, either state may be on disk, so disk->broken is set. After any other error, the old
+ * state is still valid. */
 int state_save(struct disk *disk, const struct disk_state *state);
 
 /* Reads and verifies the log files that disk->state names, without changing them. Returns 0,
  * -EBADMSG if the log is damaged, or another -errno. */
 int log_load(struct disk *disk, struct err *e);
 
-/* Removes an incomplete write at the end of the log. Returns 0 or -errno. */
+/* Removes what a failed or interrupted write has left, by cutting the last log file at disk->end.
+ * Returns 0 or -errno. */
 int log_truncate_tail(struct disk *disk);
 
-/* Closes the log. First appends an empty batch, which proves to the next start that all earlier
- * batches were synced. */
+/* Appends the marker of a clean shutdown, and closes the log. The marker is an empty batch that
+ * truncates after the last entry, so it removes nothing. It proves to the next start that all
+ * earlier batches were synced. */
 void log_close(struct disk *disk);
 
-/* Drops the entries before disk->state.first, after a snapshot has replaced them. Deletes the log
- * files with the numbers @from to disk->state.from - 1. */
+/* Drops the entries before disk->state.first, after a snapshot has replaced them. Also deletes the
+ * log files that disk->state no longer names. @from is the number of the first log file in the
+ * previous state. */
 void log_trim(struct disk *disk, uint64_t from);
 
 /* Returns the number of the first log file that has an entry with index @first or higher. If no
@@ -206,5 +215,6 @@ void log_trim(struct disk *disk, uint64_t from);
 uint64_t log_first_segment(const struct disk *disk, uint64_t first);
 
 /* Verifies the snapshot that disk->state names, and sets disk->snapshot. A damaged snapshot is
- * ignored if the log still has all entries. Returns 0 or -errno. */
+ * ignored if the log still begins at index 1, because no entry is missing then. Returns 0 or
+ * -errno. */
 int snapshot_load(struct disk *disk, struct err *e);

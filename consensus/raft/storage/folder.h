@@ -33,8 +33,9 @@
  * was removed from its cluster. */
 #define FOLDER_PINSET "pinset.json"
 
-/* The dump of a pinset that another member's import has replaced. The %u in the name is the term in
- * which the replaced history started. */
+/* The dump of this peer's former pinset. It is written when another member has recreated the
+ * cluster from an imported pinset, before this peer adopts that pinset. The %u is the first term of
+ * the former lineage. */
 #define FOLDER_FORMER "pinset.%u.json"
 
 /* The names under which ipfs-cluster-service stores its raft log and its snapshots. */
@@ -51,11 +52,13 @@ struct folder_peer {
 	/* The peer has been a voting member of this cluster. If the list of members lacks the peer,
 	 * this flag tells whether it was removed (true) or is still joining (false). */
 	bool voted;
-	/* The lineage of a cluster that this peer is bootstrapping, or zeroes. An interrupted
-	 * bootstrap is completed if the store already has this lineage. */
+	/* The lineage of a cluster that this peer is bootstrapping, or zeroes. A bootstrap writes
+	 * its lineage here first, and then to the database of the pinset. If it is interrupted
+	 * after both writes, the next start completes it. */
 	uint8_t founding[16];
 	/* The peer must bootstrap an empty cluster, because it has no cluster that it could rejoin.
-	 * For example, it was the only member when the user ran `rm -r state`. */
+	 * For example, the user has reset the only member with `rm -r state`, so no other peer
+	 * could readmit it. */
 	bool begins;
 };
 
@@ -83,7 +86,8 @@ bool folder_same_lineage(const uint8_t a[16], const uint8_t b[16]);
 /* Returns whether two lineages belong to the same cluster, whatever their first terms are. */
 bool folder_same_cluster(const uint8_t a[16], const uint8_t b[16]);
 
-/* Returns the low 32 bits of the term in which @lineage started. */
+/* Returns the term in which @lineage started. A lineage stores only the low 32 bits of that
+ * term. */
 uint32_t folder_first_term(const uint8_t lineage[16]);
 
 /* Returns whether the lineages @a and @b belong to the same cluster, and @a started later. */
