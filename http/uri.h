@@ -7,7 +7,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* Maximum number of parameters in a request. Each metadata entry of a pin counts as one. */
+/* Maximum number of parameters in a request. A request can have many, because each metadata entry
+ * of a pin is sent as a parameter of its own. */
 #define HTTP_QUERY_MAX 8192
 
 struct http_param {
@@ -20,9 +21,12 @@ struct http_query {
 	char *text; /* the buffer that the names and values point into */
 };
 
-/* Percent-decodes the @n bytes at @text into @to, which needs @n + 1 bytes. Returns a pointer to
- * the terminating zero, or NULL for an invalid escape. With @plus, the rules for queries apply: "+"
- * is a space, and invalid escapes are copied unchanged. */
+/*
+ * Percent-decodes the @n bytes at @text into @to, which needs @n + 1 bytes. Returns a pointer to
+ * the terminating zero.
+ *  - Set @plus for a query: "+" becomes a space, and invalid escapes are copied unchanged.
+ *  - Without @plus, an invalid escape makes the function return NULL.
+ */
 char *http_uri_decode(const char *text, size_t n, bool plus, char *to);
 
 /* Sets *ret to the decoded path of @target, without the query; the caller frees it. Returns 0,
@@ -33,8 +37,9 @@ int http_uri_path(const char *target, char **ret);
  * none. */
 const char *http_uri_query(const char *target);
 
-/* Parses and decodes a query such as "a=1&b=2". A name such as "meta[app]" becomes "meta-app".
- * Returns 0, -ENOMEM, or -EFBIG if there are too many parameters. */
+/* Parses and decodes a query such as "a=1&b=2". JavaScript programs write the keys of an object in
+ * brackets, so a name such as "meta[app]" is converted to "meta-app". Returns 0, -ENOMEM, or -EFBIG
+ * if there are too many parameters. */
 int http_query_parse(const char *text, struct http_query *ret);
 
 /* Frees the parameters, and leaves @query empty. */

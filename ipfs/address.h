@@ -14,9 +14,10 @@
 struct kubo_address {
 	char base[ADDRESS_HOST_MAX + 32]; /* the base URL: "http://host:port/api/v0/" */
 	char socket[ADDRESS_SOCKET_MAX];  /* the path of a Unix socket, or "" for TCP */
-	/* With /tls/sni/NAME, @base contains NAME in place of the host, so that TLS uses that name.
-	 * This field then has the host to connect to, as "::host:port" (CURLOPT_CONNECT_TO).
-	 * Otherwise it is "", and the client connects to the host in @base. */
+	/* A multiaddress can give the server name for TLS, as /tls/sni/NAME. @base then contains
+	 * NAME in place of the host, and this field has the host to connect to, as "::host:port"
+	 * (CURLOPT_CONNECT_TO). Otherwise it is "", and the client connects to the host in
+	 * @base. */
 	char connect_to[ADDRESS_HOST_MAX + 32];
 };
 

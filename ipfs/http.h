@@ -3,8 +3,8 @@
  * uv_timer for all timeouts. Use it only on the loop's thread.
  *
  * The client owns its requests. Each started request ends with exactly one call of http_ops.done.
- * The functions that start, cancel and close never run callbacks themselves, and callbacks may call
- * these functions.
+ * Callbacks run later from the loop, never inside a function that starts or cancels a request or
+ * closes the client. Callbacks may call those functions.
  */
 #pragma once
 
@@ -36,13 +36,14 @@ struct http_answer {
 
 /* The callbacks of a request. */
 struct http_ops {
-	/* Receives the next bytes of the response body; @code is the HTTP status. Runs inside curl.
-	 * A negative result ends the request and becomes the @status of @done. If the callback has
-	 * set a message in @e, @done gets that too. */
+	/* Receives the next bytes of the response body; @code is the HTTP status. It is called from
+	 * one of curl's callbacks. A negative result ends the request and becomes the @status of
+	 * @done. If the callback has set a message in @e, @done gets that too. */
 	int (*body)(void *arg, int code, const void *data, size_t n, struct err *e);
 	/* Reports the end of the request. @status is 0 for a complete response with any HTTP
-	 * status. Otherwise it is -ETIMEDOUT, -ECANCELED, -EFBIG, -EBADMSG (not HTTP), the error
-	 * that @body returned, or the reason why the connection failed. */
+	 * status. Otherwise it is -ETIMEDOUT, -ECANCELED, -EFBIG (the response body exceeds its
+	 * limit), -EBADMSG (not HTTP), the error that @body returned, or the reason why the
+	 * connection failed. */
 	void (*done)(void *arg, int status, const struct http_answer *answer, const struct err *e);
 };
 
@@ -66,8 +67,8 @@ struct http_limits {
 int http_new(uv_loop_t *loop, const char *socket, const char *connect_to, const char *authorization,
 	     struct http **ret);
 
-/* Cancels all requests, calls their callbacks, closes all handles, frees the client, and calls
- * @closed. */
+/* Cancels all requests, and returns at once. Later, the loop runs the `done` callback of each
+ * request, closes all handles, frees the client, and calls @closed. */
 void http_close(struct http *http, void (*closed)(void *arg), void *arg);
 
 /* The content of a file to upload as a multipart form. The bytes must stay valid until the request
@@ -83,10 +84,13 @@ int http_post(struct http *http, const char *url, const struct http_file *file,
 	      const struct http_limits *limits, const struct http_ops *ops, void *arg,
 	      struct http_req **ret);
 
-/* Describes a request whose bodies are streamed in both directions, such as one that is proxied for
- * another client. The callbacks run inside curl. For backpressure, http_ops.body may return
- * -EAGAIN: it then gets the same bytes again after http_continue, and the idle timeout is suspended
- * meanwhile. */
+/*
+ * Describes a request that streams both its own body and the response body, as a proxy does. Its
+ * callbacks are called from those of curl.
+ *
+ * For such a request, http_ops.body may return -EAGAIN to pause the response. It gets the same
+ * bytes again after http_continue. The idle timeout is suspended during the pause.
+ */
 struct http_forward {
 	const char *method;
 	/* The request headers as a NULL-terminated list, or NULL. Each is "Name: value", or "Name;"
@@ -115,8 +119,8 @@ void http_continue(struct http_req *req);
 /* Makes the request end with -ECANCELED, unless it has ended already. */
 void http_cancel(struct http_req *req);
 
-/* Returns whether the request was cancelled or has ended. Its callback done may still be
- * pending. */
+/* Returns whether the result of the request is known: it has completed, failed or been cancelled.
+ * That is already true while http_ops.done is waiting to be called. */
 bool http_is_over(const struct http_req *req);
 
 /* Restarts the idle timeout of the request. */

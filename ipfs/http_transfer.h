@@ -44,10 +44,12 @@ struct http_req {
 	bool with_curl;  /* @easy has been added to the multi handle. */
 	curl_mime *form; /* the multipart form with @file, or NULL */
 	struct http_file file;
-	size_t sent;                 /* the bytes of @file that curl has read */
-	struct http_forward forward; /* set by http_forward; otherwise its method is NULL */
-	struct curl_slist *headers;  /* the request headers */
-	bool paused;                 /* A callback has returned -EAGAIN. */
+	size_t sent; /* the bytes of @file that curl has read */
+	/* The method and callbacks of a streamed request. For a request that http_post has started,
+	 * forward.method is NULL. */
+	struct http_forward forward;
+	struct curl_slist *headers; /* the request headers */
+	bool paused;                /* A callback has returned -EAGAIN. */
 	/* True if http_continue was called, but the timer has not resumed the transfer yet. */
 	bool continues;
 	const struct http_ops *ops;
@@ -72,8 +74,8 @@ bool http_transfer_set(struct http_req *req);
  * the timer or a poll callback. */
 void http_decide(struct http_req *req, int status);
 
-/* Converts the result @rc of the transfer @easy to 0 or -errno, and sets the message. @detail is
- * the text in its CURLOPT_ERRORBUFFER. */
+/* Converts the result @rc of the transfer @easy to 0 or -errno, and sets the message in @e. @detail
+ * is curl's error text for the transfer (CURLOPT_ERRORBUFFER). */
 int http_error_curl(CURL *easy, CURLcode rc, const char *url, const char *detail, struct err *e);
 
 /* Sets the message for a timeout before a connection was established, and returns -EHOSTUNREACH. */

@@ -4,8 +4,8 @@
  * Kubo 0.42 RPC (/api/v0, POST only).
  *
  * A function that starts a call returns 0 and sets *@ret_call, unless @ret_call is NULL. The client
- * owns the call, which has a timeout and ends with exactly one invocation of @done, never from
- * inside the starting function. If the function returns -errno, no callback runs.
+ * owns the call. Each call has a timeout. @done runs exactly once, after the starting function has
+ * returned. If that function returns -errno, no callback runs.
  */
 #pragma once
 
@@ -33,7 +33,8 @@ struct kubo_call;
 /* The section ipfs_connector.ipfshttp of the configuration. */
 struct kubo_config {
 	struct multiaddr node_multiaddress; /* the address of Kubo's RPC */
-	/* A secret in the format of Kubo's API.Authorizations. "" or NULL means none. */
+	/* The credentials for Kubo's RPC, as in Kubo's setting API.Authorizations: for example
+	 * "bearer:TOKEN" or "basic:USER:PASSWORD". "" or NULL means none. */
 	char *auth_secret;
 	/* The longest pause between attempts to connect Kubo to the Kubo of another peer. 0
 	 * disables these attempts. */
@@ -42,8 +43,8 @@ struct kubo_config {
 	int64_t pin_timeout_ms;          /* how long pinning may make no progress */
 	int64_t unpin_timeout_ms;
 	int64_t repogc_timeout_ms;
-	/* The peer publishes its metrics, such as free space, ahead of schedule after this many
-	 * operations in Kubo, such as pins. 0 disables that. */
+	/* Operations in Kubo change the peer's metrics, such as free space. So the peer publishes
+	 * its metrics early after this many starts or ends of operations. 0 disables that. */
 	int32_t informer_trigger_interval;
 	bool unpin_disable; /* makes kubo_pin_rm fail */
 };
@@ -71,7 +72,8 @@ void kubo_global_cleanup(void);
 /* Creates a client. Returns 0, -ENOMEM, or -EINVAL for an invalid address or secret. */
 int kubo_new(uv_loop_t *loop, const struct kubo_config *cfg, struct kubo **ret, struct err *e);
 
-/* Cancels all calls, runs their callbacks, frees the client, and calls @closed. */
+/* Cancels all calls, and returns at once. Later, the loop runs their callbacks, frees the client,
+ * and calls @closed. */
 void kubo_close(struct kubo *kubo, void (*closed)(void *arg), void *arg);
 
 /* Cancels a call, which then ends with -ECANCELED. */
@@ -82,7 +84,7 @@ struct kubo_counts {
 	uint64_t pins_asked, pins_failed; /* started and failed calls of pin/add and pin/update */
 	/* The started, failed and successful calls of block/put. */
 	uint64_t blocks_asked, blocks_failed, blocks_put;
-	uint64_t block_bytes; /* total size of the blocks in block/put */
+	uint64_t block_bytes; /* bytes stored by successful calls of block/put */
 };
 
 /* Copies the statistics to @ret. Any thread may call it. */
@@ -107,8 +109,8 @@ int kubo_id(struct kubo *kubo, kubo_id_done done, void *arg, struct kubo_call **
  * doubles, and a thousand of them can be added without overflow. */
 #define KUBO_NO_LIMIT (UINT64_C(1) << 53)
 
-/* The size of Kubo's repository and its limit in bytes, and the field NumObjects of the response.
- * Do not use @num_objects as the number of blocks: kubo_repo_stat does not make Kubo count them. */
+/* The size of Kubo's repository and its limit, in bytes. @num_objects is Kubo's field for the
+ * number of blocks. Do not rely on it, because kubo_repo_stat tells Kubo to skip counting them. */
 struct kubo_repo {
 	uint64_t repo_size, storage_max, num_objects;
 };
@@ -140,15 +142,20 @@ int kubo_pin_add(struct kubo *kubo, const struct cid *cid, int32_t depth, bool l
 		 const char *name, kubo_progress progress, kubo_done done, void *arg,
 		 struct kubo_call **ret_call);
 
-/* Pins @to, reusing the recursive pin @from, which stays pinned (pin/update with unpin=false). Kubo
- * reports no progress, so pin_timeout_ms limits the whole call. */
+/* Pins @to by fetching only what differs from @from (pin/update with unpin=false). @from must have
+ * a recursive pin, and keeps it. Kubo reports no progress, so pin_timeout_ms limits the whole
+ * call. */
 int kubo_pin_update(struct kubo *kubo, const struct cid *from, const struct cid *to, kubo_done done,
 		    void *arg, struct kubo_call **ret_call);
 
-/* Makes Kubo fetch the blocks of @to that differ from those of @from, without pinning them. The
- * blocks are requested in parallel, whereas pin/update fetches them one by one, at 40 ms each. The
- * call follows only the links of UnixFS, and ends with -EFBIG if it would have to track too many
- * blocks. pin_timeout_ms limits the time for each block. @progress can be NULL. */
+/*
+ * Makes Kubo fetch the blocks of @to that differ from those of @from, without pinning them. The
+ * blocks are requested in parallel, whereas pin/update fetches them one by one, at 40 ms each.
+ *  - The call follows only the links of files and folders (UnixFS).
+ *  - It ends with -EFBIG if it would have to remember too many blocks.
+ *  - kubo_config.pin_timeout_ms limits the time for each block.
+ *  - @progress can be NULL.
+ */
 int kubo_fetch_diff(struct kubo *kubo, const struct cid *from, const struct cid *to,
 		    kubo_progress progress, kubo_done done, void *arg, struct kubo_call **ret_call);
 
@@ -156,11 +163,11 @@ int kubo_fetch_diff(struct kubo *kubo, const struct cid *from, const struct cid 
 int kubo_pin_rm(struct kubo *kubo, const struct cid *cid, kubo_done done, void *arg,
 		struct kubo_call **ret_call);
 
-/* The CID of the empty block with the identity hash, which Kubo never has to fetch. kubo_pin_lock
- * and kubo_pins_ready pass it to Kubo as a dummy argument. */
+/* A CID of the empty block. It contains the data itself (identity hash), so Kubo never has to fetch
+ * the block. kubo_pin_lock and kubo_pins_ready pass it to Kubo as a dummy argument. */
 #define KUBO_LOCK_CID "bafkqaaa"
 
-/* Waits until Kubo can change pins, and then calls @done. Pins cannot change while a garbage
+/* Starts a call that ends as soon as Kubo can change pins. Pins cannot change while a garbage
  * collection runs or waits to run. To wait, the function sends a pin/update from KUBO_LOCK_CID to
  * the same CID, which needs Kubo's pin lock but changes nothing. */
 int kubo_pin_lock(struct kubo *kubo, kubo_done done, void *arg, struct kubo_call **ret_call);
@@ -180,8 +187,9 @@ typedef void (*kubo_pin_kind_done)(void *arg, int status, enum kubo_pin_kind kin
 				   const struct err *e);
 
 /* Asks whether @cid has a pin of this @kind (pin/ls). @done receives @kind if so, and KUBO_UNPINNED
- * if not. @kind must be KUBO_DIRECT or KUBO_RECURSIVE. Without a kind, Kubo would search through
- * all recursive pins whenever @cid is not pinned. */
+ * if not. @kind must be KUBO_DIRECT or KUBO_RECURSIVE. There is no query for both kinds at once,
+ * because it would be slow: Kubo would search through all recursive pins whenever @cid is not
+ * pinned. */
 int kubo_pin_ls_one(struct kubo *kubo, const struct cid *cid, enum kubo_pin_kind kind,
 		    kubo_pin_kind_done done, void *arg, struct kubo_call **ret_call);
 
@@ -224,9 +232,8 @@ int kubo_swarm_peers(struct kubo *kubo, kubo_peers_done done, void *arg,
 typedef void (*kubo_folders_done)(void *arg, int status, const char *settings, const struct err *e);
 
 /* Reads Kubo's settings for sharding large folders, as a text such as "256KiB links": the size
- * threshold, and the method of estimating a folder's size. The parameters of the RPC call "add"
- * cannot override these settings, so nodes with different settings give the same folder different
- * CIDs. */
+ * threshold, and the method of estimating a folder's size. Nodes with different settings can give
+ * the same uploaded folder different CIDs. No option of an upload overrides the settings. */
 int kubo_folders(struct kubo *kubo, kubo_folders_done done, void *arg, struct kubo_call **ret_call);
 
 typedef void (*kubo_routing_done)(void *arg, int status, const char *type, const struct err *e);
@@ -247,8 +254,8 @@ struct kubo_command {
 /* Receives a command once for each of its arguments, or once if it has none. */
 typedef void (*kubo_command_each)(void *arg, const struct kubo_command *command);
 
-/* Reports the end of kubo_commands. Kubo's list includes the command diag/cmds that has asked for
- * the list. @last is the sequence number (kubo_command.id) of that command. */
+/* Reports the end of kubo_commands. @last is the highest kubo_command.id in the list. It belongs to
+ * the request for the list, which Kubo also counts as a command. */
 typedef void (*kubo_commands_done)(void *arg, int status, uint64_t last, const struct err *e);
 
 /* Lists the commands that Kubo is running for any client, and about ten finished ones
@@ -270,9 +277,9 @@ int kubo_dag_find(struct kubo *kubo, const struct cid *cid, kubo_progress progre
 		  void *arg, struct kubo_call **ret_call);
 
 /* Stores a block without pinning it (block/put), with the codec and hash function of @cid. @data
- * must stay valid until @done. Returns -EOPNOTSUPP if Kubo has no name for the hash function. If
- * the bytes do not match @cid, Kubo stores them under their true CID, and the call ends with
- * -EBADMSG. */
+ * must stay valid until @done. Returns -EOPNOTSUPP if pinfs cannot translate the hash function to a
+ * name that Kubo accepts. If the bytes do not match @cid, Kubo stores them under their true CID,
+ * and the call ends with -EBADMSG. */
 int kubo_block_put(struct kubo *kubo, const struct cid *cid, const void *data, size_t n,
 		   kubo_done done, void *arg, struct kubo_call **ret_call);
 
@@ -283,7 +290,8 @@ typedef void (*kubo_resolve_done)(void *arg, int status, const struct cid *cid,
 int kubo_resolve(struct kubo *kubo, const char *path, kubo_resolve_done done, void *arg,
 		 struct kubo_call **ret_call);
 
-/* Receives the CID of a removed block in @key, or an error of the collection in @error. */
+/* Receives the CID of a removed block in @key, or an error of the collection in @error. The
+ * argument that Kubo has not reported is NULL. */
 typedef void (*kubo_gc_each)(void *arg, const char *key, const char *error);
 
 /* Runs Kubo's garbage collection (repo/gc), and calls @each for each removed block or error. */
@@ -304,12 +312,13 @@ unsigned kubo_port(const struct kubo *kubo);
 
 /* ---- content ---- */
 
-/* The largest block that is accepted, in bytes. Nodes exchange blocks of at most 2 MiB. */
+/* The largest block that pinfs reads from Kubo, in bytes. It is twice the 2 MiB that IPFS nodes
+ * allow for the blocks that they exchange. */
 #define KUBO_BLOCK_MAX (4 << 20)
 
-/* Receives the whole body of a response. @data is freed after the callback, unless the callback
- * moves the memory out of it and leaves an empty buffer. @status is -ENOENT if Kubo does not have
- * the block. */
+/* Receives the whole body of a response. @data is freed after the callback. To keep the bytes, the
+ * callback copies the struct buf and leaves an empty one in *@data. @status is -ENOENT if Kubo does
+ * not have the block. */
 typedef void (*kubo_data_done)(void *arg, int status, struct buf *data, const struct err *e);
 
 /* Reads the block @cid (block/get). With @local, Kubo does not ask other nodes for it. */

@@ -41,9 +41,9 @@ struct kubo_add_ops {
 };
 
 /* Starts an upload with the RPC call "add", or "dag/import" for CAR files. The roots of an upload
- * are its top-level files and folders, or the roots of its CAR files. Kubo's garbage collection
- * cannot run until Kubo has pinned the roots. A root that was reported to kubo_add_ops.each may
- * remain pinned even if the upload fails later. */
+ * are its top-level files and folders, or the roots of its CAR files. With @opt->pin, Kubo's
+ * garbage collection cannot run until Kubo has pinned the roots. A root that was reported to
+ * kubo_add_ops.each may remain pinned even if the upload fails later. */
 int kubo_add(struct kubo *kubo, const struct kubo_add_options *opt, const struct kubo_add_ops *ops,
 	     void *arg, struct kubo_call **ret_call);
 
@@ -51,7 +51,7 @@ int kubo_add(struct kubo *kubo, const struct kubo_add_options *opt, const struct
 void kubo_add_continue(struct kubo_call *call);
 
 /* Aborts an upload by ending its request body early. Kubo gets a few seconds to report what it has
- * pinned so far. */
+ * pinned so far. The callback `done` runs when Kubo has responded, or when that time is up. */
 void kubo_add_abort(struct kubo_call *call);
 
 /* Receives the length of a file, or the total size of a folder with its contents, in bytes. */

@@ -17,8 +17,8 @@
 #include "ipfs/stream.h"
 #include "util/buf.h"
 
-/* The largest JSON value in bytes. It is enough for the response to the RPC call "id", even if Kubo
- * lists many addresses there. */
+/* The size limit in bytes for the large JSON responses of the RPC calls "id" and diag/cmds. It is
+ * enough even if Kubo lists many addresses in "id". */
 #define KUBO_VALUE_MAX (1 << 20)
 /* The largest response of swarm/peers in bytes, enough for about 20 000 connections. */
 #define KUBO_PEERS_MAX (4 << 20)
@@ -48,8 +48,9 @@ struct kubo {
 	struct kubo_config cfg;
 	char *base; /* the base URL: "http://host:port/api/v0/" */
 	atomic_uint_fast64_t counts[KUBO_COUNTS];
-	/* The number of running block requests of all kubo_fetch_diff calls together, and the
-	 * expected size of their responses in bytes. Both limit how many more are started. */
+	/* The load that all kubo_fetch_diff calls together put on Kubo: the number of running block
+	 * requests, and the expected bytes of their responses. While either is at its limit, each
+	 * call starts a request only if it has none running. */
 	unsigned diff_requests;
 	uint64_t diff_bytes;
 	void (*closed)(void *arg);
@@ -66,11 +67,14 @@ struct kubo_call_ops {
 	/* Handles one JSON value of the response. Runs inside curl. Returns 0, or -errno to fail
 	 * the call. */
 	int (*value)(struct kubo_call *call, json_t *value, struct err *e);
-	/* Handles a part of a response that is not JSON, in place of @value. */
+	/* Receives the next raw bytes of the response. Calls whose response is not JSON set this
+	 * callback instead of @value. */
 	int (*bytes)(struct kubo_call *call, const void *data, size_t n, struct err *e);
-	/* Reports the result to the caller. If it is NULL, kubo_call.done is called directly. */
+	/* Runs at the end of the call, and passes the result to the caller's callback. May be NULL
+	 * if that callback is a plain kubo_done, which is stored in kubo_call.done. */
 	void (*done)(struct kubo_call *call, int status, const struct err *e);
-	/* Supplies a streamed request body, like http_forward.read. NULL for other calls. */
+	/* Copies up to @n bytes of a streamed request body to @to. Returns their number, 0 at the
+	 * end, -EAGAIN to pause, or another -errno. NULL if the call streams no request body. */
 	ssize_t (*read)(struct kubo_call *call, void *to, size_t n);
 	/* Cancels a call that consists of other calls and has no HTTP request of its own, such as
 	 * kubo_fetch_diff. NULL for other calls. */
@@ -107,7 +111,8 @@ static inline void kubo_count(struct kubo *kubo, enum kubo_count which, uint64_t
 void *kubo_call_new(struct kubo *kubo, size_t size, const struct kubo_call_ops *ops,
 		    const char *path, void *arg);
 
-/* Appends @text to the path unchanged. kubo_call_start reports a failure of any append. */
+/* Appends @text to the path unchanged. If this or any other append fails, kubo_call_start later
+ * returns -ENOMEM. */
 void kubo_call_path_raw(struct kubo_call *call, const char *text);
 
 /* Appends @text to the path, with URL escaping. */
@@ -116,7 +121,7 @@ void kubo_call_path_text(struct kubo_call *call, const char *text);
 /* Appends the text form of @cid to the path. */
 void kubo_call_path_cid(struct kubo_call *call, const struct cid *cid);
 
-/* Sends the request, with the timeouts of struct http_limits. Takes ownership of @call, also on
- * failure. Returns 0 or -errno. */
+/* Sends the request. @total_ms limits the whole call, and @idle_ms the time without progress; 0
+ * means no limit. Takes ownership of @call, also on failure. Returns 0 or -errno. */
 int kubo_call_start(struct kubo_call *call, int64_t total_ms, int64_t idle_ms,
 		    struct kubo_call **ret_call);

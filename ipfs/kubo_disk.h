@@ -25,8 +25,9 @@ enum kubo_disk {
 	KUBO_DISK_STOPPED,
 };
 
-/* Finds the repository that the command ipfs would use ($IPFS_PATH or ~/.ipfs), and returns whether
- * it belongs to the Kubo that @cfg names. */
+/* Sets *@ret_repository to the repository that the command `ipfs` would use: $IPFS_PATH or ~/.ipfs.
+ * The result tells whether that repository belongs to the Kubo at the address in @cfg, and whether
+ * that Kubo is running. */
 enum kubo_disk kubo_disk_find(const struct kubo_config *cfg, struct path *ret_repository);
 
 /* Returns the parsed JSON file @name of a repository, which the caller releases, or NULL if it
@@ -38,10 +39,10 @@ json_t *kubo_disk_document(const char *repository, const char *name);
  * function is not sha2-256. */
 uint8_t *kubo_disk_read(const struct path *repository, const struct cid *cid, size_t *ret_n);
 
-/* Returns whether the repository was created by the command pinfs-kubo, which marks it with the
- * file created-by-pinfs. */
+/* Returns whether the repository was created by pinfs-kubo, the script that installs and runs Kubo
+ * for pinfs. The script marks such a repository with the file created-by-pinfs. */
 bool kubo_disk_is_own(const struct path *repository);
 
-/* Finds the folder with the block files. Returns false if the repository does not use Kubo's
- * default datastores. */
+/* Finds the folder with the block files. Returns false if the repository does not keep its blocks
+ * in the folder blocks/, as Kubo does by default. */
 bool kubo_disk_blocks(const struct path *repository, struct path *ret);

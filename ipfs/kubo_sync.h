@@ -3,10 +3,10 @@
  * destroy pinned content. A sync of all file systems waits for every disk of the machine, even for
  * a network file system that hangs, so it is the last resort:
  *
- * - If the repository is found, the file systems of its datastores are synced (syncfs). If that
- *   fails, all file systems are synced (sync).
- * - Otherwise, if Kubo may be on this machine, all file systems are synced.
- * - Otherwise nothing is done, since this machine does not have the content.
+ *  - If the repository is found, the file systems that hold its data are synced (syncfs). If that
+ *    fails, all file systems are synced (sync).
+ *  - Otherwise, if Kubo's address may lead to this machine, all file systems are synced.
+ *  - Otherwise nothing is done, since this machine does not have the content.
  *
  * One thread at a time may call kubo_sync. It must not be the loop thread, because the function
  * waits for the disk and for DNS.
@@ -19,7 +19,9 @@
 /* Whether Kubo runs on this machine. */
 enum kubo_place {
 	KUBO_PLACE_UNKNOWN,
-	KUBO_PLACE_HERE, /* Kubo may be on this machine, for example in a container. */
+	/* Kubo may be on this machine. Its address is local, or is reached through a virtual
+	 * interface that can lead to a container. */
+	KUBO_PLACE_HERE,
 	KUBO_PLACE_ELSEWHERE,
 };
 
@@ -29,13 +31,15 @@ struct kubo_sync {
 	char id[PEERID_TEXT_MAX]; /* its peer ID */
 	struct path ipfs_path;    /* its IPFS_PATH (see kubo_ipfs_path), or "" if unknown */
 
-	/* Whether Kubo is on this machine. kubo_sync sets it when it first needs to know. */
+	/* Whether Kubo is on this machine. kubo_sync sets it from @address when it cannot find the
+	 * repository. */
 	enum kubo_place place;
 };
 
 /* Flushes the content of this Kubo to disk as described above, and waits for that. */
 void kubo_sync(struct kubo_sync *kubo);
 
-/* Finds the repository of this Kubo on this machine, and returns false if there is none. Any thread
- * may call it; it reads a few small files. */
+/* Finds the repository of this Kubo among @kubo->ipfs_path, $IPFS_PATH and ~/.ipfs. The repository
+ * must have Kubo's peer ID, and be in use. Returns false if none matches. Any thread may call it;
+ * it reads a few small files. */
 bool kubo_sync_find(const struct kubo_sync *kubo, struct path *ret);

@@ -41,7 +41,8 @@ struct swarm_key swarm_key_parse(const char *text, size_t n);
 struct swarm_key swarm_key_read(const char *repository, int64_t started_ns);
 
 /* Writes the key that is derived from @secret to SWARM_KEY_FILE in @folder, unless the file has it
- * already. If @secret is NULL, the file is made empty. Returns 0 or -errno. */
+ * already. @secret is NULL for a cluster without a secret; the file is then made empty. Returns 0
+ * or -errno. */
 int swarm_key_write(const char *folder, const uint8_t *secret, struct err *e);
 
 /* Returns true if @address, a multiaddress that a Kubo announces, proves that this Kubo has no

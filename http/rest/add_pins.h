@@ -1,6 +1,7 @@
 /*
  * The temporary pins in Kubo that protect an upload of POST /add from garbage collection:
- *  1. During the upload, Kubo pins guards (add_form.h): unique folders around the content.
+ *  1. During the upload, Kubo pins guards (add_form.h). A guard is a folder around the content. It
+ *     contains a random name, so its pin cannot replace an existing pin of a user.
  *  2. After the upload, Kubo also pins the roots: the top-level CIDs of the content.
  * If a root was already pinned, the existing pin belongs to a user or to another request, and this
  * upload does not remove that pin.
@@ -52,8 +53,8 @@ size_t add_pins_roots(const struct add_pins *pins, const struct add_root **ret);
 void add_pins_secure(struct add_pins *pins, kubo_done done, void *arg);
 
 /* Takes an extra reference to the roots' temporary pins, for the cluster request that is about to
- * pin them. That request drops the reference itself, so the content stays protected if the client
- * disconnects. */
+ * add the roots to the pinset. That request drops the reference itself, so the content stays
+ * protected if the client disconnects. */
 void add_pins_lend(const struct add_pins *pins);
 
 /* Drops the upload's references to the roots. The tracker then unpins from Kubo those that the
@@ -63,7 +64,8 @@ void add_pins_end(struct add_pins *pins);
 /*
  * Releases the guards at the end of the upload. Close @pins->kubo first.
  *  - Normally, asks the tracker to unpin the guards from Kubo.
- *  - If the setting unpin_disable forbids the tracker to unpin, asks Kubo directly.
+ *  - If the setting unpin_disable forbids the tracker to unpin, asks Kubo directly. For that, it
+ *    opens a new client in @pins->kubo, on the event loop of the HTTP front end @front.
  *  - During a shutdown, leaves the guards pinned.
  * In each case, calls @ended, possibly before this function returns.
  */

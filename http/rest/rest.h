@@ -30,9 +30,13 @@ void rest_get_allocations(struct http_request *rq);
 
 /* ---- network.c ---- */
 
-/* Handles DELETE /peers/{peer}: removes a member in raft mode. In crdt mode, it reallocates the
- * peer's pins unless disable_repinning is set. As with ipfs-cluster-service, the reply in crdt mode
- * is 500, whether or not pins were reallocated. */
+/*
+ * Handles DELETE /peers/{peer}.
+ *  - In raft mode, removes the member.
+ *  - In crdt mode, there is no list of members to change, so the reply is the error 500, as with
+ *    ipfs-cluster-service. The peer's pins are still reallocated, unless the setting
+ *    disable_repinning forbids that.
+ */
 void rest_delete_peer(struct http_request *rq);
 
 /* Handles GET /health/alerts: lists the alerts about members whose metrics have expired. */
@@ -62,11 +66,18 @@ void rest_get_peers(struct http_request *rq);
  * this peer's Kubo. */
 void rest_post_gc(struct http_request *rq);
 
-/* Handles POST /peers/{maintenance|remove|balance}/{text}, which acts like writing {text} to the
- * file peers/maintenance, peers/remove or peers/balance of the mount. */
+/*
+ * Handles three routes:
+ *  - POST /peers/maintenance/{text} announces that a peer may be down for a while, so that its pins
+ *    are not reallocated. {text} is "PEER DURATION", or "DURATION" for this peer.
+ *  - POST /peers/remove/{text} takes the member with that name or ID out of service.
+ *  - POST /peers/balance/{text} starts ("1") or stops ("0") moving content to emptier disks.
+ * Each acts like writing {text} to the file of the same name in peers/ of the mount.
+ */
 void rest_post_order(struct http_request *rq);
 
-/* Handles POST /peers/repin, which acts like a write to peers/repin in the mount. */
+/* Handles POST /peers/repin: reallocates the pins that have too few copies on live peers. A write
+ * to peers/repin in the mount does the same. */
 void rest_post_repin(struct http_request *rq);
 
 /* Handles GET /peers/balance: reports whether the members are balancing their disks, and how many
@@ -113,15 +124,17 @@ void rest_post_pin(struct http_request *rq);
 
 /* ---- add.c: POST /add, which uploads content to Kubo and pins it in the cluster ---- */
 
-/* Validates the parameters of POST /add, and starts the upload. Implements http_route.begin. */
+/* Validates the parameters of POST /add, and starts the upload. The server calls it when the
+ * request headers have arrived. */
 void rest_begin_add(struct http_request *rq);
 
-/* Passes a piece of the upload on to Kubo, and returns the number of bytes accepted. Implements
- * http_route.take. */
+/* Passes a piece of the request body on to Kubo, and returns @n. If too many bytes are already
+ * waiting for Kubo, pauses the connection and returns 0. The server then offers the piece again
+ * later. */
 size_t rest_take_add(struct http_request *rq, const void *data, size_t n);
 
-/* Ends the upload to Kubo after the last piece of the body. The content is pinned in the cluster
- * later, when Kubo has responded. Implements http_route.handle. */
+/* Ends the upload to Kubo. The server calls it after the last piece of the request body. The
+ * content is pinned in the cluster later, when Kubo has responded. */
 void rest_post_add(struct http_request *rq);
 
 /* ---- rest.c ---- */

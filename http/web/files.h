@@ -1,10 +1,10 @@
 /*
  * What the routes below /web/files/ and /web/content/ share: how paths, entries and versions are
- * written in requests and replies. Call the functions on the thread of a job (job.h), unless noted
- * otherwise. The caller owns the JSON values that they return.
+ * written in requests and replies. Call the functions on the thread of a job, unless noted
+ * otherwise. A job (job.h) serves one request. The caller owns the returned JSON values.
  *
  * A name can have any bytes, but JSON has only UTF-8. So names and paths are escaped in both
- * directions: "%" and each byte that is not valid UTF-8 are written as %XX.
+ * requests and replies: "%" and each byte that is not valid UTF-8 are written as %XX.
  */
 #pragma once
 
@@ -16,15 +16,16 @@
 
 /* ---- paths.c ---- */
 
-/* Writes @path to the empty buffer @ret as a C string without "." or extra slashes, as
- * content/client.h expects it. Returns 0, -EINVAL if @path contains "..", or another -errno. */
+/* Normalises @path for the functions of content/client.h: removes "." segments, and leading,
+ * trailing and repeated slashes. Writes the result to the empty buffer @ret as a C string. Returns
+ * 0, -EINVAL if a segment is "..", or another -errno. */
 int files_clean_path(struct job *job, const char *path, struct buf *ret);
 
 /* Reads a path from the query parameter called @parameter: unescapes it, and writes it to @ret as
  * files_clean_path does. A missing parameter gives the empty path. Returns 0 or -errno. */
 int files_read_path(struct job *job, const char *parameter, struct buf *ret);
 
-/* Parses the request body, a JSON array of escaped file names, and appends each name with a
+/* Parses the request body, a JSON array of escaped file names. Appends each name to @ret, with a
  * terminating zero. Returns 0, -EINVAL or -ENOMEM. */
 int files_read_names(struct job *job, struct buf *ret);
 
@@ -83,6 +84,7 @@ void files_set_copies(struct job *job, const struct buf *pins, json_t *objects);
 int files_download(struct job *job, const struct client_entry *entry, const char *name,
 		   const char *folder_name);
 
-/* Starts a job that runs @work to send content. Replies 403 instead if the browser wants to run the
- * content as a script. Call it on the HTTP thread. */
+/* Starts a job that runs @work to send content. Pinned content must not run as a part of the page.
+ * So the reply is 403 instead if the header Sec-Fetch-Dest says that the browser is loading a
+ * script or a worker. Call it on the HTTP thread. */
 void files_start_download(struct http_request *rq, job_work work);

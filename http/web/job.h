@@ -29,17 +29,21 @@ struct job {
 	struct cluster *cluster;
 	bool may_write; /* The user may change pins, and the peer is not read-only. */
 	struct http_query query;
-	char *variable;   /* copy of the path variable rq->vars[0], or NULL */
+	/* The path segment that matched the first placeholder of the route, such as {cid}. It is a
+	 * copy. NULL if the route has no placeholder. */
+	char *variable;
 	char *range;      /* copy of the request's Range header, or NULL */
 	struct buf body;  /* the request body; empty if the route streams it with job_take */
 	struct buf reply; /* the JSON body of the reply */
-	unsigned status;  /* HTTP status of a streamed reply or an error; 0 selects the default */
+	/* The HTTP status of a streamed reply or an error. If it is 0, a streamed reply gets 200,
+	 * and the status of an error is derived from its errno. */
+	unsigned status;
 
 	/* Properties of a streamed reply. Set them before the first job_send. */
 	const char *type; /* Content-Type; "" lets the browser detect it; NULL for a JSON reply */
 	uint64_t length;  /* total size in bytes; 0 if unknown */
-	/* Extra headers of the reply (http/headers.h). An error reply has them only if @status is
-	 * 400 or more. */
+	/* Extra headers of the reply (http/headers.h). If the job fails before it has sent
+	 * anything, they are dropped, unless the job has set @status to 400 or more. */
 	struct buf headers;
 
 	/* Private members that only the HTTP thread uses. */
@@ -70,7 +74,8 @@ struct job {
 /* ---- HTTP thread ---- */
 
 /* Starts a thread that runs @work for @rq, or replies with an error. A route that streams its
- * request body calls it from http_route.begin, and also uses job_take and job_end_body. */
+ * request body calls it as soon as the headers have arrived. That route then passes the body on
+ * with job_take and job_end_body. */
 void job_start(struct http_request *rq, job_work work);
 
 /* Passes a piece of the request body to the job. Returns @n, or pauses the connection and returns 0

@@ -24,8 +24,9 @@ extern const struct web_file web_files[]; /* ends with a row whose name is NULL 
 /*
  * A parsed search for pins. A pin matches in either of two cases:
  *  - Each word of the search occurs in the pin's name, or is the pin's CID. The CID may be
- *    complete, or abbreviated as on the page.
- *  - The whole search text is the pin's CID, in any encoding.
+ *    complete, or abbreviated to its first 7 characters, "...", and its last 6.
+ *  - The whole search text is a CID with the same hash as the pin's CID. Their encodings may
+ *    differ.
  */
 struct web_search {
 	struct buf text; /* the case-folded words, each terminated by a zero */
@@ -56,13 +57,14 @@ void web_get_file(struct http_request *rq);
 /* Handles GET /web/state: replies with the counters and problems that the overview shows. */
 void web_get_state(struct http_request *rq);
 
-/* Handles GET /web/events: lists the events that follow the log position in the parameter "after".
- * Without that parameter, lists the latest events. */
+/* Handles GET /web/events: lists the latest entries of the peer's event log. To get the entries
+ * that follow, a client passes the key "next" of the reply as the parameter "after". */
 void web_get_events(struct http_request *rq);
 
-/* Handles GET /web/pins: lists the pins that match the parameters "search" and "status", sorted and
- * with their status in the whole cluster. The statuses of other members come from a cache. With
- * cids=true, it lists only the CIDs. */
+/* Handles GET /web/pins: lists the pins that match the parameters "search" and "status". The
+ * parameter "sort" orders them by time, name or status. Each pin is listed with its status in the
+ * whole cluster. The statuses of other members come from a cache. With cids=true, it lists only the
+ * CIDs. */
 void web_get_pins(struct http_request *rq);
 
 /* Handles GET /web/content/{cid}: sends a file, or a folder as a tar archive. With the parameter
@@ -72,7 +74,8 @@ void web_get_pins(struct http_request *rq);
 void web_get_content(struct http_request *rq);
 
 /* Handles GET /web/content/{cid}/info: replies with the size of the content, and whether it is a
- * folder. It needs the same right as web_get_content. */
+ * folder. A client without the right to change pins may only ask about CIDs that are in the
+ * pinset. */
 void web_get_content_info(struct http_request *rq);
 
 /* ---- the view "Files"; docs/http.md describes its routes in detail ---- */
@@ -90,8 +93,8 @@ void web_get_download(struct http_request *rq);
  * in which the path has the same CID are listed once. */
 void web_get_history(struct http_request *rq);
 
-/* Handles GET /web/files/removed: lists the files and folders directly in files/ that were removed
- * or moved, and can still be restored from an earlier version. */
+/* Handles GET /web/files/removed: lists the top-level names of files/ that were removed or moved. A
+ * name is listed only while it can be restored from an earlier version. */
 void web_get_removed(struct http_request *rq);
 
 /* Handles GET /web/files/conflicts: lists the conflict copies, each with its original. Such a copy
@@ -112,8 +115,8 @@ void web_post_rename(struct http_request *rq);
 void web_post_remove(struct http_request *rq);
 
 /* Handles POST /web/files/restore: brings back a file or folder from an earlier version. The
- * parameter "path" has the form NAME~versions/TIME/REST, which means the path REST in the version
- * of files/NAME from TIME. That content replaces what is at NAME/REST. */
+ * parameter "path" has the form NAME~versions/TIME/SUBPATH. TIME selects a version of files/NAME.
+ * The content of SUBPATH in that version replaces files/NAME/SUBPATH. */
 void web_post_restore(struct http_request *rq);
 
 /* Handles POST /web/files/resolve: resolves a conflict between the changes of two peers, by keeping
@@ -137,12 +140,14 @@ void web_post_invitation(struct http_request *rq);
  */
 void web_get_sharing(struct http_request *rq);
 
-/* Returns true if the client lacks the right to change pins, or if the peer is read-only or has the
- * setting follower_mode. Ignores temporary obstacles to a change, such as a missing raft leader. */
+/* Returns true if the client lacks the right to change pins, or if the peer lets no client change
+ * them. The latter applies to a read-only peer, and to one with the setting follower_mode. Ignores
+ * temporary obstacles to a change, such as a missing raft leader. */
 bool web_is_read_only(const struct http_request *rq);
 
-/* Replies with a static error page to a GET / that http_guard_site has refused because its host
- * name may belong to another site (DNS rebinding). The request must have a Host header. */
+/* Refuses a GET / with status 403 and a static error page. It is used when the name in the Host
+ * header may belong to another site, as in a DNS rebinding attack. The request must have a Host
+ * header. */
 void web_refuse_page(struct http_request *rq);
 
 /* Reads the size of this peer's Kubo repository and its limit, in bytes. Returns false if they are
@@ -188,12 +193,13 @@ void web_post_dump(struct http_request *rq);
 uint64_t web_number(const struct http_request *rq, const char *option);
 
 /* Checks that the client may use the parameter "allow", which permits more unpins at once than the
- * mass-removal limit does. If the client sends "allow" but lacks RIGHT_BACKUP, replies 403 and
- * returns false. */
+ * mass-removal limit does. If the client sends "allow" but lacks the right to use state/ and
+ * backups/ (RIGHT_BACKUP), replies 403 and returns false. */
 bool web_may_allow(struct http_request *rq);
 
 /*
- * A callback for http_ask that replies with the result of a change of pins.
+ * Replies to @rq with the result of @peer_rq, a cluster request that changes pins. Pass this
+ * function as the callback when posting @peer_rq with http_ask.
  *  - Normally, the key "change" of the reply identifies the change for POST /web/undo.
  *  - If the change was too large for one transaction, the reply has the key "backup" instead. Its
  *    value names the dump that was written before the change.
@@ -202,17 +208,18 @@ bool web_may_allow(struct http_request *rq);
  */
 void web_on_changed(struct http_request *rq, struct cluster_request *peer_rq, int status);
 
-/* Handles GET /web/changes: lists the latest changes of pins from the audit log. The parameter
- * "before" is the log position for paging. */
+/* Handles GET /web/changes: lists the latest changes of pins from the audit log. To get older
+ * changes, a client passes the key "next" of the reply as the parameter "before". */
 void web_get_changes(struct http_request *rq);
 
-/* Handles POST /web/undo: reverts the change that the parameter "change" identifies. Replies 409 if
- * the audit log does not have the pins of that change. */
+/* Handles POST /web/undo: reverts the change that the parameter "change" identifies. The previous
+ * state of the pins is read from the audit log. Replies 409 if it cannot be found there any
+ * more. */
 void web_post_undo(struct http_request *rq);
 
-/* Begins POST /web/batch, which changes many pins atomically. The body has lines as for the file
- * `batch` of the mount. Pin options in the query are the defaults for those lines. With the
- * parameter "edit", only existing pins change. */
+/* Begins POST /web/batch, which changes many pins atomically. Each line of the body is one change,
+ * such as "+CID" to pin or "-CID" to unpin (see `batch` in pinfs-tree(7)). Pin options in the query
+ * are the defaults for those lines. With the parameter "edit", only existing pins change. */
 void web_begin_batch(struct http_request *rq);
 
 /* Parses a piece of the body of POST /web/batch, and replies 400 if that fails. Returns @n. */
