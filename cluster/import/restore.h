@@ -26,11 +26,14 @@ struct restore_versions {
 
 /* The input of restore_decide. */
 struct restore {
-	const struct lineage *pin; /* the lineage of the imported pin, a current version */
+	/* The lineage of the imported pin. That pin is a current version in the dump. */
+	const struct lineage *pin;
 	struct restore_versions dumped, stored; /* the versions in the dump, and in the pinset */
 	int64_t now_s;                          /* the current Unix time */
-	uint64_t random_bits; /* randomness for the writer ID in the new lineage */
-	const char *host;     /* the name of this peer */
+	/* Random bits for a new writer ID, the key under which the new lineage records the restored
+	 * version (types/stamp.h). */
+	uint64_t random_bits;
+	const char *host; /* the name of this peer */
 };
 
 /* Decides which lineage the imported pin needs. The caller initialises and frees @ret. Returns:

@@ -1,8 +1,9 @@
 /*
  * A set of stamped pins: versions of folders in files/ that have a lineage (a version vector, see
- * types/lineage.h). The set can look up the versions of one folder, because their lineages share
- * writer IDs (types/stamp.h). For each pin, the set stores only a copy of the lineage and whether
- * the version is current.
+ * types/lineage.h). A lineage lists writers, the IDs under which peers have made the folder's
+ * versions (types/stamp.h). Versions of one folder have writers in common, so the set looks them up
+ * by writer. For each pin, the set stores only a copy of the lineage and whether the version is
+ * current.
  *
  * One thread at a time uses a set.
  */
@@ -15,9 +16,9 @@ struct stamped_set {
 	struct buf records; /* for each pin, a header and its encoded lineage */
 	struct buf keys;    /* the index: one entry for each writer of each record */
 	bool is_sorted;     /* @keys is sorted by writer. */
-	/* True if a version in the set descends from a pin without a lineage, as after editing an
-	 * ordinary pin in files/. In that case, even an imported pin without a lineage can be an
-	 * old state of a folder in the set. */
+	/* True if a folder in the set began as an ordinary pin, which a user then edited in files/.
+	 * An ordinary pin has no lineage. So even an imported pin without a lineage can be an old
+	 * state of that folder. */
 	bool has_origins;
 };
 
@@ -33,12 +34,14 @@ void stamped_set_deinit(struct stamped_set *set);
 /* Adds @pin if it has a lineage, and ignores it otherwise. Returns 0 or -ENOMEM. */
 int stamped_set_add(struct stamped_set *set, const struct pin *pin);
 
-/* Iterates over the current versions, skipping earlier ones. Set the cursor *@at to 0 first.
- * Returns 1 and the next CID, 0 at the end, or -ENOMEM. */
+/* Iterates over the current versions, skipping earlier ones. Set the cursor *@at to 0 first. Copies
+ * the CID of the next version, which is part of its lineage, to @ret. Returns 1 if there was a next
+ * version, 0 at the end, or -ENOMEM. */
 int stamped_set_next_present(const struct stamped_set *set, size_t *at, struct cid *ret);
 
-/* Collects the versions that share a writer with @lineage in @ret, which must be empty. Returns 0
- * or -ENOMEM. In both cases, the caller frees @ret with stamped_set_free_found. */
+/* Fills @ret with the versions that have a writer in common with @lineage. @ret must be empty
+ * before the call. Returns 0 or -ENOMEM. In both cases, the caller frees @ret with
+ * stamped_set_free_found. */
 int stamped_set_find(struct stamped_set *set, const struct lineage *lineage,
 		     struct restore_versions *ret);
 

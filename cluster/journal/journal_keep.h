@@ -16,8 +16,8 @@ struct journal_part {
 	uint64_t len; /* size in bytes */
 };
 
-/* Returns whether @line, which has @n bytes and no newline, must outlive a rotation. @since_s is
- * the Unix time of the oldest line to retain. */
+/* Returns whether @line, which has @n bytes and no newline, must outlive a rotation. The callback
+ * also applies the age limit: lines from before the Unix time @since_s need not be kept. */
 typedef bool (*journal_keeps)(const char *line, size_t n, int64_t since_s);
 
 /* Writes the lines that @keeps selects from @first, and then from @second, to the file descriptor

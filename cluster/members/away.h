@@ -1,8 +1,9 @@
 /*
- * Maintenance: a member announces until when it may be down, by publishing a metric that expires at
- * that time. Until then, the other members do not reallocate its pins (candidates.h) and raise no
- * alerts for it (monitor.h). Peers that start meanwhile learn of the maintenance from the pings of
- * the others (marks.h).
+ * A maintenance is a planned downtime of a member. The member announces it by publishing a metric,
+ * a named value with an expiry time. The maintenance lasts until the metric expires. Until then,
+ * the other members do not reallocate its pins (candidates.h) and raise no alerts for it
+ * (monitor.h). Peers that start meanwhile learn of the maintenance from the pings of the others
+ * (marks.h).
  *
  * All functions run on the loop's thread. Their state is part of struct members.
  */
@@ -12,13 +13,14 @@
 
 struct cluster_request;
 
-/* A maintenance ends early once its peer has restarted and then run for this many
- * monitor_ping_intervals. The maintenance does not end as soon as the peer starts, because some
- * upgrades restart the host several times. */
+/* A maintenance ends early once its peer has restarted and then run for this many heartbeat
+ * intervals (the setting monitor_ping_interval). The maintenance does not end as soon as the peer
+ * starts, because some upgrades restart the host several times. */
 #define AWAY_PINGS 20
 
-/* Loads the maintenances and other member flags that away_save has stored, and sets the time at
- * which away_tick ends this peer's maintenance. Called once at the start. */
+/* Loads the maintenances and the other flags of members (marks.h) that the previous run has saved.
+ * Also starts the countdown of AWAY_PINGS intervals, in case this peer is itself in maintenance.
+ * Called once at the start. */
 void away_begin(struct members *members);
 
 /* Ends the maintenance that was announced for this peer before it started, once the peer has run
@@ -29,5 +31,6 @@ void away_tick(struct members *members);
  * "retired" (marks.h). A failure is only logged. */
 void away_save(const struct members *members);
 
-/* Handles CLUSTER_MAINTENANCE: announces or ends the maintenance of a peer, and ends @rq. */
+/* Handles a CLUSTER_MAINTENANCE request, by which a user announces or ends the maintenance of a
+ * peer. Completes @rq before returning. */
 void maintenance_start(struct cluster_request *rq);

@@ -26,9 +26,10 @@
 #define CLOCKS_MAX 512
 /* Clocks that differ by at most this time count as equal. */
 #define CLOCKS_TOLERANCE_NS (10LL * 1000000000)
-/* A peer that receives no pings from its known members cannot check its clock, and does not learn
- * of extended expiry times. So no pin expires on such a peer until the peer has been cut off for
- * this duration. Afterwards, the peer delays each expiry by the same duration. */
+/* A peer that receives no pings from its known members cannot check its clock. It also does not
+ * notice when another member postpones the expiry of a pin. So no pin expires on such a peer until
+ * the peer has been cut off for this duration. Afterwards, the peer delays each expiry by the same
+ * duration. */
 #define CLOCKS_UNHEARD_NS (86400LL * 1000000000)
 
 /* The clocks of the other members, in the array @v of @n entries. A zeroed struct is empty. */
@@ -58,9 +59,12 @@ void clocks_heard(struct clocks *clocks, const struct peerid *peer, int64_t expi
 int64_t clocks_ahead_ns(const struct clocks *clocks, int64_t wall_ns, int64_t boot_ms);
 
 /* Returns the median clock minus our wall clock, or 0 if they differ by at most
- * CLOCKS_TOLERANCE_NS. With an even number of clocks, the later of the two middle ones is used. A
- * period that starts at the median, such as the retention of an old version, then never ends too
- * early. @ping_ms is the lifetime of a ping. */
+ * CLOCKS_TOLERANCE_NS. With an even number of clocks, the later of the two middle ones is used. The
+ * later clock is the safe choice for setting a deadline, such as the expiry of an old version,
+ * because the deadline then does not come too early.
+ *
+ * @ping_ms is the lifetime of a ping. It is subtracted from each member's upper bound to estimate
+ * that member's clock. */
 int64_t clocks_late_median_ns(const struct clocks *clocks, int64_t wall_ns, int64_t boot_ms,
 			      int64_t ping_ms);
 

@@ -20,8 +20,8 @@ struct pin;
 /* A holder that has failed this many times to pin a CID is no longer expected to succeed. With the
  * default settings, these attempts span an hour. */
 #define CONFIRM_ATTEMPTS 10
-/* Maximum number of queries in a batch. A member refuses more than GORPC_CALLS_MAX concurrent calls
- * from one peer. */
+/* Maximum number of queries in a batch. The queries are sent at the same time, and a member accepts
+ * only a limited number of concurrent calls from one peer (GORPC_CALLS_MAX). */
 #define CONFIRMS_MAX 32
 
 /* A query whether the holders of one CID have pinned it, and the counts of their answers. */
@@ -42,8 +42,9 @@ struct confirm {
 	 * succeed. */
 	size_t missing;
 	struct peerid refusing; /* one of the holders that refuse to answer */
-	/* A holder that has the content uses the same Kubo node as this peer. Both peers then share
-	 * one copy, so unpinning the content here would remove it for that holder too. */
+	/* True if a holder has the content, and uses the same Kubo node as this peer. Both peers
+	 * then share one copy, so unpinning the content here would remove it for that holder
+	 * too. */
 	bool shared;
 	struct confirms *all; /* the batch that contains this query */
 };
@@ -74,7 +75,10 @@ struct confirm *confirms_add(struct confirms *all, const struct cid *cid,
 struct confirm *confirms_add_pin(struct confirms *all, struct cluster *cluster,
 				 const struct pin *pin);
 
-/* Sends each query whose confirm.pinned is below confirm.needed to its holders, except this peer.
+/* Sends each query to its holders. This peer is never asked; the caller may count the local copy in
+ * confirm.pinned beforehand. A query is skipped if confirm.pinned has reached confirm.needed
+ * already.
+ *
  * Returns true if @done will be called later, when all have answered or failed. Returns false,
  * without calling @done, if no answer is awaited. */
 bool confirms_ask(struct confirms *all, struct cluster *cluster, void (*done)(void *arg),

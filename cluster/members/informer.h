@@ -1,12 +1,13 @@
 /*
- * Publishes the metrics of this peer on the topic monitor.metrics. All functions run on the
- * loop's thread. The caller owns the informer until informer_close.
+ * The informer publishes the metrics of this peer, which are named values with an expiry time. It
+ * uses the pubsub topic "monitor.metrics". All functions run on the loop's thread. The caller owns
+ * the informer until informer_close.
  *
  * A ping, the metric that shows that the peer is alive, is published every monitor_ping_interval
  * and is valid for twice that time. Free space (or the repository size), queue length and tags are
- * published twice per metric_ttl. So is the number of pins, if service.json has a section for that
- * metric. A failed publication is retried after half of the usual interval. Unknown values are not
- * published.
+ * published twice per metric_ttl. Both intervals are settings in service.json. The number of pins
+ * is also published twice per metric_ttl, but only if service.json has a section for that metric. A
+ * failed publication is retried after half of the usual interval. Unknown values are not published.
  *
  * Source: ipfs-cluster 1.1.6 informer/{disk,pinqueue,tags,numpin}, cluster.go; "Metrics" in
  * docs/formats.md.
@@ -25,7 +26,8 @@ struct informer;
  * run on the loop's thread. */
 struct informer_source {
 	/* Reports the size of Kubo's repository and its limit in bytes, as of Kubo's last answer.
-	 * Returns false if no disk metric is to be published, as when the values are unknown. */
+	 * The disk metric (free space or repository size) is computed from these values. Returns
+	 * false to suppress that metric, for example because the values are unknown. */
 	bool (*repo)(void *arg, uint64_t *ret_size, uint64_t *ret_max);
 	/* Asks Kubo for the size of its repository again. The owner of the informer calls
 	 * informer_publish_disk when the answer arrives. */
@@ -33,10 +35,11 @@ struct informer_source {
 	/* Returns the number of pins that have @status on this peer. */
 	uint64_t (*count)(void *arg, enum status status);
 	/* Appends the JSON value of a ping:
-	 * {"peer_name":..,"ipfs_id":..,"ipfs_folders":..,"ipfs_addresses":[..]}. After an error the
-	 * ping has no value. */
+	 * {"peer_name":..,"ipfs_id":..,"ipfs_folders":..,"ipfs_addresses":[..]}. If the callback
+	 * returns a negative errno, the ping is still published, with an empty value. */
 	int (*ping)(void *arg, struct buf *out);
-	/* Publishes @metric to the other peers, and stores it in our own monitor. */
+	/* Publishes @metric to the other peers, and stores it in this peer's own table of metrics
+	 * (monitor.h). */
 	int (*publish)(void *arg, const struct metric *metric);
 	void *arg;
 };

@@ -35,8 +35,8 @@ struct link_gap {
 
 /* The missing connections of one member, as listed in its ping. */
 struct link_report {
-	/* The ping contains a report. The pings of ipfs-cluster-service and of earlier releases of
-	 * pinfs do not. */
+	/* True if the ping contains a report. The pings of ipfs-cluster-service and of earlier
+	 * releases of pinfs do not. */
 	bool is_given;
 	bool is_kubo_up; /* the sender's Kubo answers */
 	bool has_more;   /* some members did not fit into the report */
@@ -51,14 +51,15 @@ void link_report_add(struct link_report *report, const struct link_gap *gap);
 const struct link_gap *link_report_find(const struct link_report *report,
 					const struct peerid *peer);
 
-/* Returns whether the report names all members to which its sender has no connection. */
+/* Returns whether the report names all members to which its sender has no connection. That is so if
+ * the sender gave a report (is_given), and did not truncate it (has_more). */
 bool link_report_is_complete(const struct link_report *report);
 
 /* Returns whether the members @a and @b are assumed to be connected, given their reports @of_a and
- * @of_b. Both conditions must hold:
- * 1. Neither report lists the connection as missing.
- * 2. Neither report is truncated (has_more), or one report is complete (link_report_is_complete). A
- *    truncated report may have omitted the missing connection. */
+ * @of_b. They are, except in two cases:
+ * 1. One of the reports lists the connection as missing.
+ * 2. One report is truncated, and the other one is truncated too or was not given. The missing
+ *    connection may then have been left out. */
 bool link_report_allows(const struct link_report *of_a, const struct peerid *a,
 			const struct link_report *of_b, const struct peerid *b);
 

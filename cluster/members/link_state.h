@@ -36,8 +36,8 @@ struct outage {
 void outage_set(struct outage *outage, bool is_missing, int64_t now_ms);
 
 /* Records a sign of life from the other end of the missing connection. Sets is_blamed if the first
- * sign of this outage arrived at least @grace_ms ago. @grace_ms is the time that a program may need
- * to connect after its start. */
+ * sign of this outage arrived at least @grace_ms ago. @grace_ms is the time that the member's peer
+ * or Kubo may need to connect after its start. */
 void outage_note_sign(struct outage *outage, int64_t now_ms, int64_t grace_ms);
 
 /* Returns the backoff before the next dial, when dials have failed for @failing_ms. It grows from
@@ -53,8 +53,8 @@ int64_t link_poll_ms(size_t connections);
  * another ID than @node, if @list contains the address already, or if @list is full. */
 void link_add_address(struct buf *list, const struct multiaddr *address, const struct peerid *node);
 
-/* Guesses an address for a member's Kubo whose port is forwarded, or that does not announce its
- * address. The guess consists of:
+/* Guesses an address of a member's Kubo. This helps if that Kubo announces no reachable address,
+ * for example because it runs behind a forwarded port. The guess consists of:
  * - the IP address of @from, which is the address from which the member's peer has connected;
  * - the port of the first plain TCP address among Kubo's @n announced @addresses, or LINK_KUBO_PORT
  *   if there is no such address.
@@ -66,10 +66,10 @@ bool link_guess_address(const struct multiaddr *addresses, size_t n, const struc
 /* Size of a buffer for a place, which is a text "host:port", including the final zero. */
 #define LINK_PLACE_MAX 80
 /* Selects the TCP address in @addresses that other machines are most likely to reach, and writes it
- * as "10.1.0.2:4001" or "[fd00::2]:4001". @own has the addresses of this machine. Among equally
- * reachable addresses, the one closest to @own wins, as in the same subnet. An IP address that this
- * machine has too, such as that of Docker's bridge, is the last choice. Returns false if @addresses
- * has no usable address. */
+ * as "10.1.0.2:4001" or "[fd00::2]:4001". Public addresses are preferred. Ties are broken by
+ * closeness to @own, the addresses of this machine: for example, an address in our subnet wins. An
+ * IP address that this machine has too, such as that of Docker's bridge, is the last choice.
+ * Returns false if @addresses has no usable address. */
 bool link_place(const struct multiaddr *addresses, size_t n, const struct multiaddr *own,
 		size_t n_own, char ret[LINK_PLACE_MAX]);
 

@@ -36,13 +36,17 @@ void link_view_each_fault(const struct link_view *view,
 /* Returns whether @member says that its Kubo does not answer. */
 bool link_view_lacks_kubo(const struct link_view *view, const struct peerid *member);
 
-/* Returns a new JSON list with the IDs of @member and of the members connected to it. If the link
- * report of @member is complete, all members in the snapshot are considered. Otherwise only the IDs
- * in @peers are considered. @peers is a JSON list of the live members that @member has last
- * reported, and may be NULL. Must not be called from a callback of cluster_each_member or
- * cluster_find_member. */
+/* Returns a new JSON list with the IDs of @member and of the members connected to it.
+ *
+ * A link report names only missing connections, so the list is made by removing the unconnected
+ * members from a set of candidates. Normally, all members in the snapshot are candidates. If the
+ * report of @member is absent or truncated, the candidates are @peers instead. @peers is a JSON
+ * list with the IDs of the live members that @member has last reported, and may be NULL.
+ *
+ * Must not be called from a callback of cluster_each_member or cluster_find_member. */
 json_t *link_view_connected(const struct link_view *view, const struct peerid *member,
 			    const json_t *peers);
 
-/* Appends lines about unreachable ports for health/problems. Returns 0 or a negative errno. */
+/* Appends lines about unreachable ports to @out, for the mounted file health/problems. Returns 0 or
+ * a negative errno. */
 int link_view_problems(const struct cluster *cluster, struct buf *out);

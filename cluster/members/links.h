@@ -27,8 +27,8 @@ void links_tick(struct cluster *cluster);
 void links_free(struct cluster *cluster);
 
 /* Learns the Kubo node of a trusted or connected peer from its @ping, and dials the node if
- * necessary. The ping also shows that the peer is running, so that a missing connection may be due
- * to a closed port. */
+ * necessary. Also records the ping as a sign of life. If a peer keeps sending pings but stays
+ * unconnected, its port is assumed to be closed. */
 void links_note_ping(struct cluster *cluster, const struct metric *ping);
 
 /* Learns the Kubo node of a peer from its ID document @id, and dials the node if necessary. */

@@ -22,9 +22,9 @@ struct member_link {
 	struct peerid peer;
 	int64_t heard_ms; /* when the member's last ping or ID document arrived */
 	bool is_trusted;
-	/* The member's pings contain a link report. Such a member reconnects at once, as this peer
-	 * does. So this peer blames a missing connection on a closed port sooner than for other
-	 * members. */
+	/* True if the member's pings contain a link report. The member then runs this module too,
+	 * and restores lost connections at once. So this peer blames a missing connection on a
+	 * closed port sooner than for other members. */
 	bool gives_reports;
 	/* The state of each of the two connections while it is missing, indexed by enum
 	 * link_kind. */
@@ -32,9 +32,10 @@ struct member_link {
 	/* The remote address of the last connection to the member's peer; empty if there was
 	 * none. */
 	struct multiaddr from;
-	/* For how many more ticks (seconds) the member's peer is dialled if it is not connected.
-	 * The countdown begins when the member's Kubo is connected again after failed dials,
-	 * because the member's peer starts a moment after its Kubo. */
+	/* A countdown in seconds. While it runs, this peer dials the member each second, unless
+	 * they are connected. It starts when the Kubo of a trusted member becomes reachable after
+	 * failed dials. That Kubo may have just started, and a peer starts a moment after its
+	 * Kubo. */
 	unsigned peer_dials;
 
 	struct peerid node; /* the ID of the member's Kubo; empty while unknown */
@@ -43,14 +44,17 @@ struct member_link {
 	struct buf of_ping, of_id;
 	bool is_down;      /* the member reports that its Kubo does not answer */
 	bool is_connected; /* our Kubo is connected to the member's Kubo */
-	/* The Kubo connection may have been made before our Kubo started Bitswap, its protocol for
-	 * fetching blocks. Bitswap requests no blocks over such a connection. */
+	/* True if the connection to the member's Kubo may have been made before our Kubo started
+	 * Bitswap, its protocol for fetching blocks. Bitswap requests no blocks over such a
+	 * connection, so it may have to be closed and dialled again. */
 	bool is_early;
 	/* The member's Kubo has started, or changed its address, since the last dial began. */
 	bool has_news;
 	bool is_doubted;    /* the member reports the Kubo connection as missing */
 	int64_t failing_ms; /* since when dials have failed; 0 if none has */
-	/* When the last dial or connection test began, and when the next dial is due. */
+	/* @called_ms is when the last dial or connection test began. A test checks whether an
+	 * existing Kubo connection works, after @is_early or @is_doubted was set. @again_ms is when
+	 * the next dial is due. */
 	int64_t called_ms, again_ms;
 	struct link_call *call; /* the running dial or connection test, or NULL */
 };
@@ -64,10 +68,12 @@ struct links {
 	/* The poll: a request for Kubo's list of connections. It is running while poll.call is
 	 * set. */
 	struct pending_kubo_call poll;
-	int64_t poll_ms;     /* when the next poll is due */
-	bool is_silent;      /* the last poll has failed */
-	bool is_poll_wanted; /* poll once, even if no member is known */
-	bool has_answered;   /* a poll has succeeded since Kubo became available */
+	int64_t poll_ms; /* when the next poll is due */
+	bool is_silent;  /* the last poll has failed */
+	/* Forces one poll, even if there is no member to dial. It is set when Kubo becomes
+	 * available, to learn at once which connections Kubo has already. */
+	bool is_poll_wanted;
+	bool has_answered; /* a poll has succeeded since Kubo became available */
 	/* The nodes that were connected already at the first poll, perhaps before Kubo started
 	 * Bitswap. When such a node turns out to be a member's Kubo, the node is removed from this
 	 * array, and member_link.is_early is set. */
@@ -75,7 +81,7 @@ struct links {
 	size_t n_early;
 	unsigned calls;     /* number of running dials and connection tests */
 	struct peerid node; /* the ID of this peer's Kubo */
-	/* The addresses of this peer's Kubo (tracker_kubo.addresses) at the last tick, to detect
+	/* The addresses that this peer's Kubo had at the last tick. They are kept to detect
 	 * changes. */
 	struct buf addresses;
 
@@ -86,10 +92,13 @@ struct links {
 	bool is_ping_due;
 };
 
-/* Returns whether this peer should keep its Kubo connected to the Kubo node of @link. */
+/* Returns whether this peer should keep its Kubo connected to the Kubo of the member @link. That is
+ * so if the member's Kubo is known and differs from ours, unless the setting connect_swarms_delay
+ * is 0. */
 bool links_is_dialled(const struct cluster *cluster, const struct member_link *link);
 
-/* Appends the addresses at which the node of @link is dialled, as struct multiaddr. */
+/* Appends to @out the addresses at which to dial the Kubo of the member @link, each as a struct
+ * multiaddr. */
 void links_candidates(const struct member_link *link, struct buf *out);
 
 /* Starts the polls, dials and connection tests that are due. */

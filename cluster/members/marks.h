@@ -6,13 +6,13 @@
  * - A member is in maintenance, which is planned downtime (away.h).
  * - A member fetches content only on demand (fuse.on_demand, no_copies.h).
  *
- * The value of a mark is the Unix time in seconds at which it was set, or the negated time at
- * which it was cleared. Of two values, the one with the later time wins. The value of a maintenance
+ * The value of a mark is the Unix time in seconds at which it was set, or the negated time at which
+ * it was cleared. Of two values, the one with the later time wins. The value of a maintenance
  * (MONITOR_AWAY) is instead the Unix time of its end in nanoseconds, negated if it has ended early.
  *
- * The monitor owns the marks, and stores them as metrics. Each ping (heartbeat) repeats the latest
- * marks, and away_save writes them to a file. Any thread may read marks; only the loop's thread
- * changes them.
+ * The marks are stored as metrics in the monitor, the table of all peers' metrics (monitor.h),
+ * which owns them. Each ping (heartbeat) repeats the latest marks, and away_save writes them to a
+ * file. Any thread may read marks; only the loop's thread changes them.
  */
 #pragma once
 
@@ -28,7 +28,8 @@ struct members;
 #define MARK_RETIRED "retired"
 /* The mark of a member that has fuse.on_demand. Only that member sets it. */
 #define MARK_ON_DEMAND "on_demand"
-/* The mark that tells the members to balance their disks. It is set on marks_cluster. */
+/* The mark that tells the members to balance their disks. It belongs to no single member, so it is
+ * stored under the dummy peer ID marks_cluster. */
 #define MARK_BALANCE "balance"
 /* Maximum number of marks of each kind in a ping, and in the file. The latest ones are chosen. */
 #define MARKS_IN_PING 12
@@ -44,8 +45,8 @@ int64_t marks_time(struct monitor *monitor, const char *kind, const struct peeri
 /* Returns whether the mark @kind of @peer is set. @monitor may be NULL. */
 bool marks_has(struct monitor *monitor, const char *kind, const struct peerid *peer);
 
-/* Sets or clears the mark @kind of @peer, and publishes the change. Does nothing if this peer is
- * offline. */
+/* Sets or clears the mark @kind of @peer, and publishes the change. Does nothing if this peer runs
+ * without a network (-o offline). */
 void marks_set(struct cluster *cluster, const char *kind, const struct peerid *peer, bool on);
 
 /* Returns the mark value that announces a maintenance of @peer until the Unix time @end_s. If
@@ -64,7 +65,7 @@ bool marks_is_news(struct monitor *monitor, const char *kind, const struct peeri
 		   int64_t mark);
 
 /* Stores the value @mark for the mark @kind of @peer, saves it to the file, and publishes it in a
- * ping. Returns 0, or an error of monitor_put. */
+ * ping. Returns 0, or a negative errno if the monitor cannot store the mark. */
 int marks_put(struct members *members, const char *kind, const struct peerid *peer, int64_t mark);
 
 /* Adds the latest marks, at most @max of each kind, to @doc, the JSON object of a ping or of the

@@ -33,8 +33,9 @@
 #define MEMBERS_MAX 512
 /* Interval between two ID requests to one member. */
 #define MEMBERS_ASK_MS 30000
-/* Minimum average interval between this peer's ID requests, over all members. Each answer lists all
- * members, so without this limit the traffic would grow with the square of their number. */
+/* On average, this peer sends at most one ID request in this time. In a large cluster, each member
+ * is therefore asked less often than MEMBERS_ASK_MS says. Each answer lists all members, so without
+ * this limit the traffic would grow with the square of their number. */
 #define MEMBERS_ASK_PACE_MS 3000
 /* How long a member still counts as alive after its ping has expired, provided that data keeps
  * arriving from it. */
@@ -44,8 +45,8 @@
 #define MEMBERS_SEARCH_ASKS 3
 /* First interval between two searches for unconnected members. It doubles up to MEMBERS_ASK_MS. */
 #define MEMBERS_SEARCH_MS 2000
-/* In a large cluster, the first search interval is this time multiplied by the number of
- * members. */
+/* The first search interval is this time multiplied by the number of tracked peers, if the product
+ * exceeds MEMBERS_SEARCH_MS. This gives a new member time to connect to all others by itself. */
 #define MEMBERS_SEARCH_PACE_MS 100
 /* Delay of the first ID request to a peer that does not run pinfs. ipfs-cluster-service 1.1.6
  * crashes if it receives one while it is starting. */
@@ -108,7 +109,8 @@ void members_close(struct members *members, void (*closed)(void *arg), void *arg
 struct monitor *members_monitor(struct members *members);
 
 /* Publishes a metric of this peer to all connected peers, and to each peer that connects before the
- * metric expires. @members is the struct members. Returns 0 or a negative errno. */
+ * metric expires. @members points to a struct members; its type is void * so that the function can
+ * serve as a callback. Returns 0 or a negative errno. */
 int members_publish(void *members, const struct metric *metric);
 
 /* Publishes Kubo's free space and the ping at once. */
@@ -128,9 +130,11 @@ void members_kubo_worked(struct members *members, int32_t interval);
 void members_each(struct members *members, bool (*fn)(void *arg, const struct member *member),
 		  void *arg);
 
-/* Calls @fn for @peer, with the same lock as members_each. Returns false if the peer is unknown. */
+/* Calls @fn for @peer. A lock is held, so @fn must not call this module. Returns false if the peer
+ * is unknown. */
 bool members_find(struct members *members, const struct peerid *peer,
 		  void (*fn)(void *arg, const struct member *member), void *arg);
 
-/* Returns the snapshot of the network's addresses and counters. @members owns it. */
+/* Returns the snapshot of the members' addresses and of this peer's network counters (net_state.h).
+ * @members owns it. */
 struct net_state *members_net(struct members *members);

@@ -13,7 +13,8 @@
 #include "util/container.h"
 #include "util/list.h"
 
-/* Another peer that is alive, connected or in the raft peerset. struct members owns the entry. */
+/* Another peer that is alive, connected or in the raft peerset (the list of members in raft mode).
+ * struct members owns the entry. */
 struct entry {
 	struct list item; /* in members.entries, ordered by the bytes of the IDs */
 	struct members *members;
@@ -22,7 +23,8 @@ struct entry {
 	bool enrolled;       /* the peer is in the raft peerset */
 	uint64_t bytes;      /* bytes received from the peer up to the last tick */
 	int64_t ping_end_ns; /* expiry of the peer's last ping; 0 if none arrived */
-	/* The neighbour that forwarded the peer's last metric. Only the loop's thread reads it. */
+	/* The directly connected peer through which the last metric of @peer arrived. Only the
+	 * loop's thread reads it. */
 	struct peerid heard_by;
 	uint64_t rtt_ms;                  /* round-trip time; 0 if unknown */
 	char agent[128];                  /* name and version of the peer's program */
@@ -49,9 +51,9 @@ struct members {
 	uint64_t next_net_state; /* when to update @net again */
 	uint64_t search_at;      /* when to search for unconnected members again */
 	uint64_t search_ms;      /* interval between searches; 0 if none is needed */
-	/* The time at which this peer ends its own maintenance (planned downtime, away.h), if one
-	 * was announced before the peer started. The value becomes 0 at that time, or when this
-	 * peer announces a new maintenance for itself. */
+	/* This peer may have started during its own maintenance (planned downtime, away.h). It ends
+	 * such a maintenance at this time, and then sets the field to 0. Announcing a new
+	 * maintenance for itself also sets the field to 0, so that the new one is not ended. */
 	uint64_t returned_ms;
 	bool closing;
 	void (*closed)(void *arg);
@@ -84,9 +86,9 @@ static inline struct entry *members_entry(const struct members *members, const s
 
 /* ---- members_ask.c ---- */
 
-/* Sends an ID request to the peer of @entry, and schedules the next request. Sends nothing if the
- * peer is not connected, or if a request to the peer is still running. Does nothing before
- * entry.first_ask. */
+/* Sends an ID request to the peer of @entry, and schedules the next request. If the peer is not
+ * connected, or a request to it is still running, the call only schedules the next request. Before
+ * the time entry.first_ask, the call neither sends nor schedules. */
 void members_ask_entry(struct members *members, struct entry *entry);
 
 /* Requests the ID document of a peer that has just connected: at once if it runs pinfs, and
@@ -96,6 +98,7 @@ void members_ask_first(struct members *members, struct entry *entry);
 /* Returns whether @entry is alive and trusted, but not connected. */
 bool members_is_missing(const struct entry *entry);
 
-/* Dials the members that are alive but not connected, and asks other members for their addresses,
- * with exponential backoff. @missing says whether there is such a member. Called each second. */
+/* Searches for the missing members (members_is_missing): dials them, and asks connected members
+ * where to reach them. @missing says whether any member is missing. Called each second, but the
+ * searches are spaced by an exponential backoff. */
 void members_search(struct members *members, bool missing, uint64_t now);

@@ -15,16 +15,16 @@
 
 struct cluster;
 
-/* Returns this peer's ID document as `ipfs-cluster-ctl id` shows it, with all members in
- * cluster_peers. Source: type ID of ipfs-cluster 1.1.6 (api/types.go). */
+/* Returns this peer's ID document as `ipfs-cluster-ctl id` shows it. Its JSON key "cluster_peers"
+ * lists all members. Source: type ID of ipfs-cluster 1.1.6 (api/types.go). */
 json_t *cluster_id_json(const struct cluster *cluster);
 
 /* Appends this peer's ID document to @out, encoded as the answer to an ID request of another peer.
  * The addresses in it can be a few seconds old. Returns 0 or a negative errno. */
 int cluster_self_id(const struct cluster *cluster, struct buf *out);
 
-/* The error texts that are shown for a member, and for this peer's Kubo, until they first
- * answer. */
+/* Placeholders for an error text. The first is shown for a member that has not answered yet. The
+ * second is shown while this peer's Kubo has not answered yet. */
 #define SHOWN_NOT_ASKED "it has not answered yet"
 #define SHOWN_KUBO_NOT_ASKED "Kubo has not answered yet"
 /* Returns the latest ID document of @peer, in the form of cluster_id_json, or NULL if the peer is
@@ -32,7 +32,8 @@ int cluster_self_id(const struct cluster *cluster, struct buf *out);
 json_t *cluster_member_json(const struct cluster *cluster, const struct peerid *peer);
 
 /* Returns the graph of the connections between the members, according to their ID documents and
- * pings. The request CLUSTER_GRAPH adds the connections between their Kubo nodes. */
+ * pings. The connections between their Kubo nodes are left out. For a graph that includes those,
+ * post a CLUSTER_GRAPH request instead. */
 json_t *cluster_graph_json(const struct cluster *cluster);
 
 /* Returns the bytes exchanged with other peers for each protocol, in total and per second. */

@@ -54,8 +54,9 @@ struct monitor_alert {
 	int64_t expire_ns, triggered_ns;
 };
 
-/* Creates an empty monitor. monitor_check calls @alert, which may be NULL, for each new alert,
- * without holding the lock. Returns 0 or -ENOMEM. */
+/* Creates an empty monitor. @alert, which may be NULL, is called when monitor_check finds that a
+ * metric has expired. The monitor's internal lock is not held during that call. Returns 0 or
+ * -ENOMEM. */
 int monitor_new(void (*alert)(void *arg, const struct monitor_alert *alert), void *arg,
 		struct monitor **ret);
 
@@ -78,17 +79,17 @@ void monitor_note_connected(struct monitor *monitor, const struct peerid *peer, 
 /* Removes all metrics of @peer. */
 void monitor_forget(struct monitor *monitor, const struct peerid *peer);
 
-/* Raises one alert for each metric that has newly expired. Unlike ipfs-cluster-service, it does not
- * repeat the alert after 300 checks. Alerts for a peer in maintenance are deferred until the
- * maintenance ends. Called each check_interval. */
+/* Raises one alert for each metric that has newly expired. The alert is never repeated, whereas
+ * ipfs-cluster-service repeats it after 300 checks. Alerts for a peer in maintenance are deferred
+ * until the maintenance ends. Called periodically, according to the setting check_interval. */
 void monitor_check(struct monitor *monitor, int64_t now_ns);
 
 /* Returns a counter that changes whenever a metric is stored or removed. */
 uint64_t monitor_version(struct monitor *monitor);
 
-/* Calls @fn for each metric @name that is valid at @now_ns, in the byte order of the peer IDs,
- * until @fn returns false. If @now_ns is 0, invalid metrics are included. The lock is held, so @fn
- * must not call this module. */
+/* Calls @fn with each peer's metric named @name, in the byte order of the peer IDs, until @fn
+ * returns false. Metrics that are not valid at @now_ns are skipped, unless @now_ns is 0. The lock
+ * is held, so @fn must not call this module. */
 void monitor_each(struct monitor *monitor, const char *name, int64_t now_ns,
 		  bool (*fn)(void *arg, const struct metric *metric), void *arg);
 
@@ -100,9 +101,9 @@ bool monitor_find(struct monitor *monitor, const char *name, const struct peerid
 /* Calls @fn for each metric name, in byte order, until @fn returns false. The lock is held. */
 void monitor_names(struct monitor *monitor, bool (*fn)(void *arg, const char *name), void *arg);
 
-/* Lists @self and the peers whose metric @name is valid, in the byte order of their IDs. @name is,
- * for example, the value of the setting crdt.peerset_metric. The caller frees *ret. Returns 0 or
- * -ENOMEM. */
+/* Lists @self and the peers whose metric @name is valid, in the byte order of their IDs. For
+ * example, with MONITOR_PING as @name, the result is @self and the peers that are alive. The caller
+ * frees *ret. Returns 0 or -ENOMEM. */
 int monitor_members(struct monitor *monitor, const char *name, const struct peerid *self,
 		    int64_t now_ns, struct peerid **ret, size_t *ret_n);
 

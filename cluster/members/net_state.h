@@ -1,7 +1,7 @@
 /*
- * A snapshot of the network's addresses and counters, for the mount. Only the loop's thread may
- * call the libp2p host, so that thread updates the snapshot every few seconds. Any thread may read
- * it. struct members owns it.
+ * A snapshot of the members' addresses and of this peer's network counters, for the mount. Only the
+ * loop's thread may call the libp2p host, so that thread updates the snapshot every few seconds.
+ * Any thread may read it. struct members owns it.
  */
 #pragma once
 
@@ -16,10 +16,11 @@ struct members_options;
 
 struct net_state {
 	const struct members_options *opt;
-	/* Returns whether @peer is a member, so that its addresses are listed in @others. */
+	/* Returns whether @peer is a member. Only the addresses of members are listed in
+	 * @others. */
 	bool (*is_member)(void *arg, const struct peerid *peer);
-	/* Returns whether a user has taken @peer out of service through peers/remove. Such a peer
-	 * is not counted in now.trusted_known. */
+	/* Returns whether a user has taken @peer out of service through the mounted file
+	 * peers/remove. The snapshot leaves such a peer out of its count of known trusted peers. */
 	bool (*is_removed)(void *arg, const struct peerid *peer);
 	void *arg;
 
@@ -28,7 +29,9 @@ struct net_state {
 	/* The addresses of this peer and of the other members, as arrays of struct multiaddr. Each
 	 * address ends with its peer ID. */
 	struct buf own, others;
-	struct buf unreached; /* an array of struct cluster_unreached */
+	/* The trusted peers that have a known address but no connection, as an array of struct
+	 * cluster_unreached. */
+	struct buf unreached;
 };
 
 /* Initialises the lock. The caller has set the fields above the lock, and zeroed the others. */

@@ -32,10 +32,11 @@ enum newcomer_state {
 	NEWCOMER_ALONE,
 	/* The peer is joining a cluster, and has not finished yet. */
 	NEWCOMER_JOINING,
-	/* The peer has finished joining during this run. The state also applies if the peer
-	 * finished in an earlier run, but NEWCOMER_FILE still existed at this start. */
+	/* The peer has finished joining during this run. A peer also starts in this state if its
+	 * previous run finished joining, but stopped before it could delete NEWCOMER_FILE. */
 	NEWCOMER_JOINED,
-	/* The peer is no newcomer: for example, it has founded the cluster, or runs offline. */
+	/* The peer is no newcomer: for example, it has founded the cluster, or runs without a
+	 * network (-o offline). */
 	NEWCOMER_MEMBER,
 };
 
@@ -54,7 +55,8 @@ void newcomer_free(struct cluster *cluster);
  * field except `stage`, which newcomer_set_state sets. */
 struct newcomer_claim *newcomer_own_claim(const struct cluster *cluster);
 
-/* Sets the state, and the matching stage of this peer's claim. Sends no ping. */
+/* Sets the state. Also updates this peer's claim, so that later pings say whether the peer is now
+ * alone, joining or a member. Sends no ping itself. */
 void newcomer_set_state(struct cluster *cluster, enum newcomer_state state);
 
 /* Sends a ping at once, so that the other peers learn of a changed claim. */

@@ -40,17 +40,20 @@ struct newcomer_claim {
 enum newcomer_verdict {
 	VERDICT_JOINS,     /* This peer joins the other one. */
 	VERDICT_IS_JOINED, /* The other one has said that it joins this peer. */
-	VERDICT_STAYS,     /* This peer does not join the other one. */
+	/* This peer does not join the other one, and the other one has not said that it joins this
+	 * peer. */
+	VERDICT_STAYS,
 };
 
-/* Returns whether the peer @self, whose stage must be CLAIM_ALONE, joins @other. @was_first says
- * that @other evidently had the cluster secret before @self; it matters only if @other sends no
- * claim. */
+/* Decides whether the peer @self joins @other. The stage of @self must be CLAIM_ALONE.
+ *
+ * @was_first matters only if @other sends no claim. It says that @other had the cluster secret
+ * first. The caller assumes so if @self has dialled @other right after getting the secret. */
 enum newcomer_verdict newcomer_decide(const struct newcomer_claim *self,
 				      const struct newcomer_claim *other, bool was_first);
 
-/* Adds @claim to @doc, the JSON object of a ping or of the file `membership`. Returns 0 or
- * -ENOMEM. */
+/* Adds @claim to the JSON object @doc. @doc is a ping, or the content of the file `membership`, in
+ * which a peer keeps its claim across restarts. Returns 0 or -ENOMEM. */
 int newcomer_claim_write(const struct newcomer_claim *claim, json_t *doc);
 
 /* Returns the claim of @peer in @doc. Its stage is CLAIM_SILENT if @doc is NULL or has no valid

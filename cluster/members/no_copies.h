@@ -7,9 +7,9 @@
  * that is down.
  *
  * No new pins are allocated to a member without copies, and its present pins are reallocated
- * (replicas/repin.c). The member is also exempt from pins that are replicated on all peers: its
- * tracker treats them as allocated to other peers. The member keeps an existing copy only until
- * those peers have pinned the content (replicas/handover.c).
+ * (replicas/repin.c). The member is also exempt from pins that are replicated on all peers: it
+ * treats them as allocated to other peers. If the member still has a copy of a pin, it keeps the
+ * copy only until the pin's holders have pinned the content (replicas/handover.c).
  *
  * The module has no state. Any thread may call it.
  */
@@ -26,7 +26,7 @@ struct pin;
  * down. */
 bool cluster_is_on_demand(const struct cluster *cluster, const struct peerid *member);
 
-/* Returns whether @member has fuse.on_demand, or was written to peers/remove. */
+/* Returns whether @member fetches content only on demand, or was taken out of service. */
 bool cluster_holds_no_copies(const struct cluster *cluster, const struct peerid *member);
 
 /* Returns whether @member should hold a copy of @pin, whether or not it has the content yet. */

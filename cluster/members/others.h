@@ -1,6 +1,7 @@
 /*
  * Gives the front ends read access to the state of other peers: members, metrics, alerts, the
- * network, and how far this peer lags behind. If this peer runs offline, the results are empty.
+ * network, and how far this peer lags behind. If this peer runs without a network (-o offline), the
+ * results are empty.
  *
  * Any thread may call these functions, unless stated otherwise. The arguments of a callback are
  * valid only during that call.
@@ -28,7 +29,8 @@ struct cluster;
 struct member {
 	struct peerid peer;
 	bool alive, connected, trusted;
-	/* In raft mode, the peer is in the peerset, even if it is down. In crdt mode, this equals
+	/* Whether the peer counts as a member. In raft mode, this is true for each peer in raft's
+	 * list of members (the peerset), even one that is down. In crdt mode, this equals
 	 * @alive. */
 	bool present;
 	uint64_t rtt_ms;   /* round-trip time; 0 if unknown */
@@ -53,8 +55,8 @@ static inline bool member_runs_another(const struct member *member)
 void cluster_each_member(const struct cluster *cluster,
 			 bool (*fn)(void *arg, const struct member *member), void *arg);
 
-/* Calls @fn for @peer, with the same lock as cluster_each_member. Returns false if the peer is
- * unknown. */
+/* Calls @fn for @peer. A lock is held, so @fn must not call the functions of this header. Returns
+ * false if the peer is unknown. */
 bool cluster_find_member(const struct cluster *cluster, const struct peerid *peer,
 			 void (*fn)(void *arg, const struct member *member), void *arg);
 
@@ -72,9 +74,10 @@ struct cluster_network {
 	size_t connected;         /* number of all connected peers */
 	/* Unix time at which a peer last tried to connect with a different cluster secret, or 0. */
 	int64_t other_secret_ns;
-	/* In crdt mode, no changes of pins are exchanged if trusted peers are connected but no peer
-	 * subscribes to our pubsub topic. This is the Unix time at which that condition began, or 0
-	 * if it does not hold. */
+	/* In crdt mode, changes of pins are exchanged on a pubsub topic. This is the Unix time
+	 * since which no peer has subscribed to our topic, although trusted peers are connected.
+	 * That happens, for example, if they are configured with another cluster_name. Otherwise
+	 * 0. */
 	int64_t unheard_ns;
 	struct host_counts host;
 	struct gossip_counts gossip;
@@ -101,8 +104,9 @@ struct cluster_unreached {
  * except for removed peers. Returns 0 or -ENOMEM. */
 int cluster_list_unreached(const struct cluster *cluster, struct buf *out);
 
-/* Calls @fn for each peer's valid metric @name, until @fn returns false. With @any, expired and
- * invalid metrics are included. The monitor's lock is held (see monitor_each). */
+/* Calls @fn with each peer's metric named @name, until @fn returns false. Expired and invalid
+ * metrics are skipped, unless @any is true. The table of metrics is locked, so @fn must not call a
+ * function that reads metrics or alerts. */
 void cluster_each_metric(const struct cluster *cluster, const char *name, bool any,
 			 bool (*fn)(void *arg, const struct metric *metric), void *arg);
 
@@ -133,11 +137,13 @@ bool cluster_heads_of(const struct cluster *cluster, const struct peerid *peer,
  * mode, or if this peer is offline. */
 bool cluster_sync(const struct cluster *cluster, struct consensus_sync *ret);
 
-/* Appends lines for health/problems. In raft mode, the lines are about the members of the peerset.
- * In crdt mode, they name the members that do not trust this peer, and the removed peers that are
- * still trusted (trust.h). Returns 0 or a negative errno. */
+/* Appends lines for the mounted file health/problems. In raft mode, the lines report problems of
+ * the peerset, such as an unreachable voter. In crdt mode, they name the members that do not trust
+ * this peer, and the removed peers that are still trusted (trust.h). Returns 0 or a negative
+ * errno. */
 int cluster_member_problems(struct cluster *cluster, struct buf *out);
 
-/* Records that an operation in Kubo has started or ended. The call may publish this peer's metrics
- * early (see informer_trigger). Private to cluster/; runs on the loop's thread. */
+/* Records that an operation in Kubo has started or ended. Such operations make this peer's metrics
+ * stale. So every Nth call publishes the metrics early, where N is the setting
+ * informer_trigger_interval (0: never). Private to cluster/; runs on the loop's thread. */
 void kubo_activity_changed(struct cluster *cluster);
