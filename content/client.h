@@ -7,7 +7,8 @@
  * An "earlier version" is a version that has been replaced or removed.
  *
  * Unless its comment says otherwise, a function returns 0, or -errno with a message for the user in
- * client.error. The codes are those of operations.h, except that a hanging Kubo is -ECONNABORTED.
+ * client.error. The codes are those of operations.h, with one exception: if Kubo does not answer,
+ * the code is -ECONNABORTED instead of -ETIMEDOUT.
  *
  * Paths are relative to files/, and have no empty components, "." or "..". Symbolic links are never
  * followed.
@@ -25,9 +26,9 @@
 struct client {
 	struct content *content;
 	struct change_caller caller; /* the user, for the audit log */
-	/* The user is a guest: neither root nor the user who runs pinfs. In the files that a guest
-	 * creates, the owner's permission bits are copied to the group bits
-	 * (content_guest_mode). */
+	/* The user is a guest: neither root nor the user who runs pinfs. Owners are not stored, so
+	 * a guest needs the group bits to keep access to its files. When a guest creates a file,
+	 * the owner's permission bits are therefore copied to the group bits. */
 	bool is_guest;
 	/* Returns whether @mode gives the user all permissions in @wanted (R_OK, W_OK, X_OK). The
 	 * pointer is NULL if modes do not restrict this user. */
@@ -48,15 +49,19 @@ struct client_entry {
 	/* The first block (the root of the entry's tree of blocks) has not arrived, so the type or
 	 * size may be wrong. */
 	bool is_guess;
-	bool is_read_only; /* The entry is in an earlier version, or was found through a CID. */
-	struct cid cid;    /* undefined while the entry has changes in the overlay */
+	/* The entry is in an earlier version, or its path starts at a CID instead of files/. */
+	bool is_read_only;
+	struct cid cid; /* undefined while the entry has changes in the overlay */
 };
 
 /* How long a lookup waits for the first block of an entry, which has its type and size. */
 enum client_wait {
-	CLIENT_GUESS, /* Wait as stat(2) does in the mount, and accept guessed attributes. */
-	CLIENT_SOON,  /* Wait for about a second, and then fail. */
-	CLIENT_EXACT, /* Wait for the full timeout, as open(2) does in the mount, and then fail. */
+	/* Accept a guessed type and size, as stat(2) does in the mount. For a name directly in
+	 * files/, the guess is normally made within about a second. */
+	CLIENT_GUESS,
+	CLIENT_SOON, /* Wait for about a second, and then fail. */
+	/* Wait for up to 15 seconds, as open(2) does in the mount, and then fail. */
+	CLIENT_EXACT,
 };
 
 /* ---- client.c: finding and reading ---- */
@@ -109,9 +114,11 @@ void client_close(struct client *client, struct content_open *open);
 
 /* The state of a top-level name, which is a name directly in files/. */
 struct client_top {
-	bool exists;        /* The name is visible on this peer, whether it is pinned yet or not. */
-	struct cid pin;     /* the present version in the pinset; undefined if there is none */
-	char unstored[600]; /* the text that status/files shows for the name, or "" */
+	bool exists;    /* The name is visible on this peer, whether it is pinned yet or not. */
+	struct cid pin; /* the present version in the pinset; undefined if there is none */
+	/* A text for the user that says how far storing the name's local changes has got, or "" if
+	 * there is nothing to report. The file status/files of the mount shows the same text. */
+	char unstored[600];
 };
 
 /* Gets the state of the top-level @name. A name that does not exist is no error. */
@@ -119,7 +126,8 @@ int client_describe_top(struct client *client, const char *name, struct client_t
 
 /* An earlier version of a top-level name. */
 struct client_version {
-	char path[2 * (NAME_MAX + 1)]; /* "NAME~versions/TIME" */
+	/* "NAME~versions/TIME", where TIME says when the version was stored */
+	char path[2 * (NAME_MAX + 1)];
 	struct cid pin;
 };
 
@@ -129,9 +137,12 @@ int client_list_versions(struct client *client, const char *name, size_t max, st
 
 /* ---- client_walk.c: walking a tree ---- */
 
-/* A depth-first walk. The caller sets the first two fields, and zeroes the others. Each
- * client_walk_next drops the node references that the client has gained since the previous step. An
- * entry that the caller looks up between two steps is therefore valid only until the next step. */
+/*
+ * A depth-first walk. The caller sets the first two fields, and zeroes the others.
+ *
+ * The caller may look up other entries between two steps of the walk. These entries are valid only
+ * until the next step, because client_walk_next drops their references.
+ */
 struct client_walk {
 	bool only_overlay; /* Visit only the entries that have changes in the overlay. */
 	enum client_wait wait;
@@ -207,7 +218,8 @@ struct client_upload {
 	uint64_t size; /* bytes written so far */
 };
 
-/* Checks that the upload's name may be written, and creates the temporary file. */
+/* Checks that the user may create or replace the file upload->name, and creates the temporary
+ * file. */
 int client_upload_begin(struct client *client, struct client_upload *upload);
 
 /* Appends the @n bytes at @data to the temporary file. */
@@ -218,8 +230,8 @@ int client_upload_append(struct client *client, struct client_upload *upload, co
 int client_upload_commit(struct client *client, struct client_upload *upload,
 			 const int64_t *mtime_ns);
 
-/* Closes the file, and removes it unless it was committed. It also works after an interruption, and
- * leaves client->error unchanged. */
+/* Closes the file, and removes it unless it was committed. It also works while
+ * client->is_interrupted is set, and leaves client->error unchanged. */
 void client_upload_end(struct client *client, struct client_upload *upload);
 
 /* ---- client_history.c: changes that can be undone ---- */
@@ -227,7 +239,8 @@ void client_upload_end(struct client *client, struct client_upload *upload);
 /*
  * A function with the parameter @ret_undo removes or replaces files, in these steps:
  *
- *   1. It stores the pending changes of the top-level name, so that a version contains the files.
+ *   1. It stores the pending changes of the top-level name that contains the files. The old files
+ *      are then part of a version.
  *   2. It removes or replaces the files, and syncs this change to disk.
  *   3. It appends NUL-terminated paths to @ret_undo. Passing these paths to client_restore brings
  *      the old files back.
@@ -235,7 +248,8 @@ void client_upload_end(struct client *client, struct client_upload *upload);
  * If step 1 fails, as while Kubo is down, step 2 is still done, but no path is appended.
  */
 
-/* Removes the @names, each NUL-terminated, from the folder @path. Missing names are skipped. */
+/* Removes entries from the folder @path. @names is a sequence of NUL-terminated names. A name that
+ * does not exist is skipped. */
 int client_delete(struct client *client, const char *path, const struct buf *names,
 		  struct buf *ret_undo);
 
@@ -244,9 +258,9 @@ int client_delete(struct client *client, const char *path, const struct buf *nam
 int client_restore(struct client *client, const char *source, struct buf *ret_path,
 		   struct buf *ret_undo);
 
-/* Resolves a merge conflict. After two peers have changed the same file, one result keeps the
- * original name, and the second result is the "conflict copy" at the path @copy. If @keeps_copy is
- * set, the copy replaces the original file. Otherwise the copy is removed. */
+/* Resolves a merge conflict. If two peers have changed the same file, the merge keeps both files.
+ * One has the original name. The other is the "conflict copy", whose path is @copy. If @keeps_copy
+ * is set, the copy replaces the original file. Otherwise the copy is removed. */
 int client_resolve(struct client *client, const char *copy, bool keeps_copy, struct buf *ret_undo);
 
 /* Parses the path @copy of a conflict copy. Appends the NUL-terminated path of the original file to

@@ -14,7 +14,7 @@
 struct client_call {
 	/* The caller sets task.node, task.name and task.changes if the operation needs them. */
 	struct content_task task;
-	/* Performs one run of the task. Returns 0, CONTENT_WAIT or -errno. */
+	/* Performs the operation. Returns 0, -errno, or CONTENT_WAIT to be called again later. */
 	int (*work)(struct content_task *task, void *arg);
 	void *arg;        /* the operation's arguments and results, passed to @work */
 	int64_t until_ms; /* monotonic time at which the task is interrupted; 0 means never */

@@ -47,10 +47,10 @@ struct content_cluster {
 	/* Pins a new version, with the options of the pin that it is based on. Returns 0 when the
 	 * pinset has the version, or -errno. */
 	int (*pin)(void *arg, const struct version_pin *version, struct err *e);
-	/* Pins the @results of a merge of the concurrent versions @heads. The results are the
-	 * merged version, and any conflict copies (the losing sides of conflicts) that need
-	 * separate pins. Returns 0, -ECANCELED if the merge is no longer needed, or another
-	 * -errno. */
+	/* Pins the @results of a merge of the concurrent versions @heads. The first result is the
+	 * merged version. More results follow if the top-level name itself has a conflict, as when
+	 * two peers have changed a file directly in files/. Each losing side then gets its own pin.
+	 * Returns 0, -ECANCELED if the merge is no longer needed, or another -errno. */
 	int (*pin_merge)(void *arg, const struct merged *results, size_t n_results,
 			 const struct lineage *heads, size_t n_heads, struct err *e);
 	/* Unpins an earlier version on behalf of @caller. Returns 0 or -errno. */
@@ -62,8 +62,9 @@ struct content_cluster {
 	 *
 	 *   - A peer to which the pin is allocated stores all blocks of the pin.
 	 *   - The pin was removed, so nothing is left to store.
-	 *   - The pin is meant for all peers, but none of the peers that store copies answers. This
-	 *     peer, which normally stores no copies, keeps the content instead.
+	 *   - This peer keeps the content as a last resort, although it is set to store no copies
+	 *     (as with the option fuse.on_demand). It does so if the pin is meant for all peers,
+	 *     and no peer that stores copies answers.
 	 */
 	int (*is_safe)(void *arg, const struct cid *cid, struct err *e);
 
@@ -73,13 +74,14 @@ struct content_cluster {
 	 * unstored changes may refer to their blocks. The value INT64_MAX ends this protection,
 	 * once all changes are safe. */
 	void (*keep)(void *arg, int64_t since);
-	/* Registers a hold: a temporary pin of @cid in the local Kubo, which lasts until @release
-	 * or the next start of the peer. */
+	/* Tells the cluster that content/ uses a "hold", which is a temporary pin of @cid in the
+	 * local Kubo. The hold lasts until @release or the next start of the peer. */
 	void (*hold)(void *arg, const struct cid *cid);
 	/* Releases one hold of @cid. */
 	void (*release)(void *arg, const struct cid *cid);
 	/* Charges the removal of the pin @cid to the mass-removal limit, which guards against
-	 * removing too many pins. Returns 1 if the removal was charged, 0 if the pin is exempt, or
+	 * removing too many pins. A pin that was made by writing to files/, or is no longer
+	 * present, is exempt. Returns 1 if the removal was charged, 0 if the pin is exempt, or
 	 * -EPERM if the limit forbids the removal. */
 	int (*count_removal)(void *arg, const struct cid *cid, struct err *e);
 	/* Returns -EPERM if the mass-removal limit forbids removing @cid. Charges nothing. */
@@ -89,9 +91,9 @@ struct content_cluster {
 	/* Returns 0 if Kubo has disk space for @bytes more, -EAGAIN if it must collect garbage
 	 * first, or -ENOSPC. */
 	int (*request_room)(void *arg, uint64_t bytes, struct err *e);
-	/* Returns how many bytes the redo log must leave free on its disk, in addition to the log's
-	 * own reserve (redo_has_room). Returns 0 unless the log shares the disk with a Kubo
-	 * repository that pinfs created. */
+	/* Returns how many bytes the redo log must leave free on its disk. They are in addition to
+	 * the space that the log reserves for its own work. Returns 0 unless the log shares the
+	 * disk with a Kubo repository that pinfs created. */
 	uint64_t (*disk_floor)(void *arg);
 	/* Returns -ENOSPC if pinning @cid has failed on this peer for lack of space, or else 0. */
 	int (*check_room_of)(void *arg, const struct cid *cid, struct err *e);
@@ -125,7 +127,8 @@ struct content_options {
 	const char *data_folder;        /* holds the redo log; NULL makes files/ read-only */
 	struct content_cluster cluster;
 	/* Makes the kernel look up @name in the node @folder again before its next use. @arg is
-	 * cluster.arg. The callback may block until tasks have ended. */
+	 * cluster.arg. The callback may block while a task serves a kernel request in @folder,
+	 * because the kernel locks the folder for that request. */
 	void (*expire_name)(void *arg, uint64_t folder, const char *name);
 };
 
@@ -150,9 +153,10 @@ void content_free(struct content *content);
 
 /* ---- tasks and events ---- */
 
-/* Submits a task, which may end before this function returns. If content.lock is free and the
- * task's flags allow it, the calling thread runs the task at once. Otherwise the content thread
- * runs the task. */
+/* Submits a task, which may end before this function returns. If possible, the calling thread runs
+ * the task at once. Otherwise the content thread runs it, for example if another thread holds the
+ * module's lock (content.lock). A task that writes to the disk runs at once only if
+ * task->changes_at_once is set. */
 void content_post(struct content *content, struct content_task *task);
 
 /* Reports that the pinset has changed, so that outdated names expire from the kernel's cache. Does
@@ -167,8 +171,9 @@ void content_start_merges(struct content *content);
 /* Returns whether anything was ever changed in files/ on this peer. */
 bool content_is_used(struct content *content);
 
-/* Appends the lines of status/files about unstored changes to @out. If the lock stays busy for 100
- * ms, appends a line that says so. Returns 0 or -errno. */
+/* Appends lines about the progress of unstored changes to @out, for the file status/files of the
+ * mount. If content.lock stays busy for 100 ms, appends a line that says so. Returns 0 or
+ * -errno. */
 int content_progress(struct content *content, struct buf *out);
 
 /* Returns whether the top-level @name exists in the overlay. Such a name may still be missing from
@@ -193,9 +198,9 @@ typedef int (*content_unstored_each)(void *arg, const char *name, const struct c
  * @each, or -EAGAIN if the overlay is busy and the call must be repeated. */
 int content_each_unstored(struct content *content, content_unstored_each each, void *arg);
 
-/* Moves the unstored changes of the top-level name @from to @to, after its pins were renamed. Does
- * not wait. Returns 0 when the move is on disk, -EAGAIN if the call must be repeated, or another
- * -errno. */
+/* Moves the unstored changes of the top-level name @from to @to. Call it after the joining peer has
+ * renamed its pins of @from, to resolve a name conflict with the cluster. Does not wait. Returns 0
+ * when the move is on disk, -EAGAIN if the call must be repeated, or another -errno. */
 int content_rename_unstored(struct content *content, const char *from, const char *to);
 
 /* ---- reading a data folder, whether its peer runs or not ---- */

@@ -22,13 +22,16 @@
 
 /* The state of the redo log and of the log thread. */
 struct durable {
-	bool is_loaded;     /* The replay at startup has ended, or was not needed. Tasks may run. */
-	bool is_open;       /* The log accepts changes, and the threads that store them run. */
-	bool runs;          /* The log thread was started. */
-	bool ends;          /* The log thread has been told to end. */
-	struct err failure; /* why the log cannot be used; its code is 0 if it can */
+	/* Tasks may run, because the replay of the log at startup has ended. If files/ was never
+	 * changed, there is no log, and the flag is set from the start. */
+	bool is_loaded;
+	bool is_open;           /* The log accepts changes, and the threads that store them run. */
+	bool runs;              /* The log thread was started. */
+	bool ends;              /* The log thread has been told to end. */
+	struct err failure;     /* why the log cannot be used; its code is 0 if it can */
 	struct err unconverted; /* why changes in the old format (convert.h) were not converted */
-	/* The log was found damaged, and the user has not removed files/damaged yet. */
+	/* The log was found damaged. The flag stays set until the user removes files/damaged from
+	 * the data folder. That folder has copies of the damaged segments. */
 	bool is_damaged;
 	struct buf damaged; /* one line with the path of each file that the damage affects */
 
@@ -39,17 +42,20 @@ struct durable {
 	/* The sequence number of the log when the log thread last ran out of work. If the log has
 	 * advanced since, there may be new garbage to collect. */
 	uint64_t cleaned;
-	uint64_t relabelled;   /* sequence number of the last content_rename_unstored */
+	/* The sequence number at which local changes were last moved to another top-level name,
+	 * while joining a cluster. The move is complete when the log is synced up to here. */
+	uint64_t relabelled;
 	uint32_t last_segment; /* the newest log segment that durable_note_batches has seen */
 	bool rests;            /* The log thread is idle, and must be woken after the next batch. */
 	unsigned waits;        /* number of threads that are blocked on the disk */
-	/* The task that runs overlay_expose_drafts. That function lets versions include the files
-	 * that programs have been writing for a long time. */
+	/* A file that a program is still writing is at first left out of new versions. If the
+	 * writing takes long, this task makes versions include the incomplete file. */
 	struct content_task exposure;
 	bool exposes; /* The task @exposure is posted, and has not ended. */
 };
 
-/* Initializes content.log and content.segments, before any thread runs. */
+/* Initializes the struct durable of @content, and the state of the log's files (content->segments).
+ * Call it before any thread runs. */
 void durable_init(struct content *content);
 
 /* Requests a sync of all changes so far, without waiting for it. */

@@ -16,12 +16,17 @@
 
 struct node;
 
-/* Returns whether @name is an existing folder NAME~versions. Such a folder continues to exist for
- * 10 seconds after its last version was removed, so that rm can finish. The caller must check for a
- * pin that is itself called @name, because such a pin hides the folder. */
+/*
+ * Returns whether @name is an existing folder NAME~versions. Such a folder continues to exist for
+ * 10 seconds after its last version was removed, so that rm can finish.
+ *
+ * A pin can have a name that ends in "~versions", and then hides the folder. The caller must check
+ * for such a pin.
+ */
 bool earlier_is_folder(struct content *content, const char *name);
 
-/* Returns whether the node @folder is a folder NAME~versions and the calling program is rm. */
+/* Returns whether the calling program is taken to be removing versions from the node @folder. That
+ * is the case if the program is rm, and @folder is a folder NAME~versions. */
 bool earlier_is_removed(struct content_task *task, uint64_t folder);
 
 /* Sets task->error to a message that earlier versions are read-only, and returns -EROFS. */
@@ -33,9 +38,9 @@ int earlier_refuse(struct content_task *task);
 int earlier_await_removal(struct content_task *task, const char *folder);
 
 /*
- * Unpins the earlier version task->name in @folder. First waits until the cluster has stored all
- * local changes that may refer to blocks of that version. Returns 0, CONTENT_WAIT, or -errno, such
- * as:
+ * Unpins the earlier version task->name in @folder. @is_rmdir is true for rmdir(2), and false for
+ * unlink(2). First waits until the cluster has stored all local changes that may refer to blocks of
+ * that version. Returns 0, CONTENT_WAIT, or -errno, such as:
  *
  *   -EROFS  @is_rmdir is set, and the calling program is not rm.
  *   -EBUSY  Storing the local changes has failed.

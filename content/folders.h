@@ -20,8 +20,8 @@ int folder_find(struct content_task *task, const struct cid *cid, struct node *f
 		const char *name, struct cid *ret_cid, uint64_t *ret_size);
 
 /* Loads the entries of the folder at @place into @listing, with the changes of the overlay applied.
- * @name is the name of the folder, and is needed only for a folder NAME~versions (names.h). Returns
- * 0, -errno, or CONTENT_WAIT. After CONTENT_WAIT, the next call continues to fill @listing, or
- * starts over if the folder's CID has changed. */
+ * @name is the name of the folder, and is needed only to list the earlier versions of files/NAME,
+ * in the folder NAME~versions. Returns 0, -errno, or CONTENT_WAIT. After CONTENT_WAIT, the next
+ * call continues to fill @listing, or starts over if the folder's CID has changed. */
 int folder_list(struct content_task *task, struct folder_listing *listing,
 		const struct place *place, const char *name);

@@ -20,7 +20,9 @@
 enum miss_kind {
 	MISS_PINNED,   /* a pin that the local Kubo should have */
 	MISS_UNPINNED, /* a pin that Kubo has yet to fetch, or that only other peers store */
-	MISS_HINTED,   /* a file whose size is stated in its folder */
+	/* A file of one raw block that the local Kubo lacks. Its folder states a size for it, which
+	 * serves as the guess. */
+	MISS_HINTED,
 	MISS_KINDS
 };
 
@@ -34,12 +36,13 @@ struct miss_budget {
 	int64_t until_ms; /* monotonic time at which this record expires */
 	unsigned waits;   /* number of waits that timed out; each halves the next wait */
 	unsigned misses[MISS_KINDS];
-	bool has_short_timeout; /* All lookups of the thread wait only CONTENT_MOMENT_MS. */
+	/* All lookups of the thread use the short timeout of one second. */
+	bool has_short_timeout;
 };
 
-/* Gets the attributes of the pin at @place, or guesses them after a miss. @reach limits the search
- * for the pin's first block. If the calling thread has recent misses, its struct miss_budget sets
- * the limit instead. Returns 0, CONTENT_WAIT or -errno. */
+/* Gets the attributes of the pin at @place, or guesses them after a miss. @reach says where and for
+ * how long to search for the pin's first block. If the calling thread has recent misses, @reach is
+ * ignored, and the search narrows as the misses add up. Returns 0, CONTENT_WAIT or -errno. */
 int guess_pin_attr(struct content_task *task, const struct place *place, enum block_reach reach,
 		   struct attr *ret);
 
@@ -62,16 +65,17 @@ void guess_note_timeout(struct content_task *task);
 
 /* Returns whether to skip @folder, which means to ignore its entries in IPFS. A folder is skipped
  * if its blocks are unavailable and the calling program is `rm -r`, so that rm can still remove the
- * folder. The decision is recorded in folder->remover. @result is the result of reading the folder,
- * or 0 if no read was tried yet. Returns false if @folder is NULL. */
+ * folder. The folder then stays skipped for the calling thread. @result is the result of reading
+ * the folder, or 0 if no read was tried yet. Returns false if @folder is NULL. */
 bool guess_skips_folder(struct content_task *task, struct node *folder, int result);
 
 /* Returns the node on which the task operates, if guess_skips_folder has skipped that node for the
  * calling thread. Otherwise returns NULL. */
 const struct node *guess_skipped_folder(struct content_task *task);
 
-/* Marks @shown as provisional, with short cache timeouts, if the attributes of the node @number are
- * a guess. Records the guessed size for guess_check_open. */
+/* Adjusts @shown, the attributes that the kernel is about to get for the node @number. If they are
+ * a guess, marks them as provisional and shortens their cache timeouts. Records the guessed size of
+ * a file for guess_check_open. */
 void guess_show(struct content_task *task, uint64_t number, struct content_node *shown);
 
 /*

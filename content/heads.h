@@ -12,9 +12,14 @@
 
 struct content;
 
-/* Reads the lineage of the version @cid, even if that version has left the pinset. Leaves @ret
- * empty if @shown ends with "~" and the last characters of @cid, as in "NAME~k3q7xyza". Such a
- * suffix tells pins of the same name apart (names.h). Returns 0 or -errno. */
+/*
+ * Reads the lineage of the version @cid, even if that version has left the pinset. Returns 0 or
+ * -errno.
+ *
+ * If several pins have the same name, files/ shows all but one with the end of their CID as a
+ * suffix, as in "NAME~k3q7xyza". If @shown has the suffix for @cid, no lineage is read, and @ret
+ * stays empty.
+ */
 int heads_read_lineage(struct content *content, const char *shown, const struct cid *cid,
 		       struct lineage *ret);
 

@@ -42,8 +42,9 @@ struct content {
 	uv_loop_t loop;
 	uv_thread_t thread;
 	struct mbox mbox;
-	/* Messages to the content thread: @load replays the redo log, @wake is posted by
-	 * content_wake, and @end shuts the thread down. */
+	/* Messages to the content thread. @load makes it replay the redo log. @wake makes it send
+	 * the queued block requests, and resume waiting tasks if a fetch has ended. @end shuts it
+	 * down. */
 	struct mbox_msg load, wake, end;
 	struct kubo *kubo; /* the client that fetches blocks; NULL if offline */
 	uv_timer_t timer;  /* reruns waiting tasks, and empties an idle block cache */
@@ -51,8 +52,11 @@ struct content {
 	/* ---- used by any thread without the lock ---- */
 
 	atomic_bool stopping;
-	atomic_bool used;    /* the result of content_is_used */
-	atomic_uint closing; /* number of queued tasks that close a written file */
+	/* Something in files/ has been changed on this peer, in this run or an earlier one. */
+	atomic_bool used;
+	/* The number of queued tasks that close a written file. While it is not 0, all new tasks
+	 * are queued too, so that they find the file closed. */
+	atomic_uint closing;
 	atomic_uint mergers; /* number of running merges */
 	struct writers writers;
 

@@ -27,7 +27,7 @@ struct node;
 struct lease_group;
 
 struct leases {
-	/* Sends an expiry notice to the kernel; see content_options.expire_name. */
+	/* Sends an expiry notice for @name in the node @folder to the kernel. It may block. */
 	void (*expire_name)(void *arg, uint64_t folder, const char *name);
 	struct list groups; /* all lease groups, the most recently used one first */
 	size_t n_groups, n_leases;
@@ -63,7 +63,8 @@ void leases_stop(struct content *content);
 void leases_deinit(struct leases *leases);
 
 /* Returns the group for leases in @folder, or NULL if no lease can be granted there at the moment.
- * A lookup calls this function before reading the pinset, and passes the result to leases_grant. */
+ * That happens, for example, during the shutdown, or inside an earlier (replaced) version. A lookup
+ * calls this function before reading the pinset, and passes the result to leases_grant. */
 struct lease_group *leases_prepare(struct content_task *task, const struct node *folder);
 
 /*
@@ -76,9 +77,9 @@ struct lease_group *leases_prepare(struct content_task *task, const struct node 
  */
 void leases_grant(struct content *content, struct lease_group *group, struct node *node);
 
-/* Delays the lookup of a top-level name by up to half a second while expiry notices are pending. A
- * program that sees a new version of that name then also sees the new files below it. Returns 0 or
- * CONTENT_WAIT. */
+/* Delays the lookup of a top-level name by up to half a second while expiry notices are pending.
+ * Without the delay, a program could see a new version of that name, but still get the old files
+ * from the kernel's cache. Returns 0 or CONTENT_WAIT. */
 int leases_await_expiry(struct content_task *task);
 
 /* Records that this peer is about to pin @version, made from @base, under the top-level @name. The
@@ -87,11 +88,11 @@ void leases_note_version(struct content *content, const char *name, const struct
 			 const struct cid *version);
 
 /* Ends the leases that a rename has made invalid. Call it after @name in @folder was renamed to
- * @to_name in @to_folder. A moved file loses its lease. If a folder has left a top-level name, all
- * leases below that top-level name end. */
+ * @to_name in @to_folder. A moved file loses its lease. If the rename changes the top-level name in
+ * a folder's path, all leases below the old top-level name end. */
 void leases_note_move(struct content *content, uint64_t folder, const char *name,
 		      uint64_t to_folder, const char *to_name);
 
-/* Queues the expiry of a leased name that a client has removed, moved or replaced without the
- * kernel's knowledge. */
+/* Queues the expiry of @name in @folder. Call it when a client has removed, moved or replaced a
+ * name that has a lease, because the kernel does not see that change. */
 void leases_note_bypass(struct content *content, uint64_t folder, const char *name);

@@ -21,16 +21,21 @@ struct folder_listing {
 	struct buf blocks;
 	struct buf bytes;   /* storage for the CIDs and names of @entries and @blocks */
 	size_t blocks_read; /* how many of @blocks have been read */
-	uint64_t names_at;  /* the cursor for names_page, if the folder is the root of files/ */
-	bool is_complete;   /* Loading has finished or failed, so folder_list would start over. */
-	bool has_shortened; /* At least one entry has a shortened name. */
+	/* Only for files/ itself, whose names are read from the pinset in pages: the position at
+	 * which the next page starts. */
+	uint64_t names_at;
+	bool is_complete; /* Loading has finished or failed, so folder_list would start over. */
+	/* At least one entry is listed under a substitute name, because its real name is not valid
+	 * on Linux. */
+	bool has_shortened;
 };
 
 struct listing_entry {
 	size_t at;        /* offset of the CID in folder_listing.bytes; the name follows the CID */
 	uint16_t cid_len; /* 0 for an entry that comes from the overlay */
 	uint16_t name_len;
-	/* The real name is not valid on Linux, and was replaced (types/unixfs_names.h). */
+	/* The real name is not valid on Linux, for example because it is too long or contains "/".
+	 * The entry is listed under a short substitute name (types/unixfs_names.h). */
 	bool is_shortened;
 	mode_t type;    /* the S_IFMT bits, or 0 if the type is unknown */
 	uint64_t size;  /* total bytes of the entry's blocks, as the folder states them */

@@ -4,8 +4,8 @@
  *   - performs the syncs that durable.h requests;
  *   - frees the space of obsolete records;
  *   - creates or deletes the ballast file, which reserves disk space (segments.h);
- *   - schedules overlay_expose_drafts, so that files which programs have been writing for a long
- *     time are stored in the cluster although they are incomplete.
+ *   - posts a task when a program has been writing a file for a long time. That task lets the
+ *     cluster store the file although it is incomplete.
  *
  * Threads: any thread that holds content.lock.
  */
@@ -13,5 +13,6 @@
 
 struct content;
 
-/* Starts the log thread unless it is running. threads_stop ends it. Returns 0 or -errno. */
+/* Starts the log thread unless it is running. It ends at shutdown, with the other worker threads.
+ * Returns 0 or -errno. */
 int log_thread_start(struct content *content);

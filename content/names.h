@@ -32,9 +32,9 @@ struct named_pin {
 	int64_t time_ns; /* the modification time to show for content that has none */
 	/* For an earlier version, the Unix time at which it was replaced or removed. */
 	int64_t replaced;
-	/* Identifies a version whose blocks may be unavailable, for name_mark_stalled. The value is
-	 * 0, except for a present version that was written through files/ and is not pinned by the
-	 * local Kubo. For such a version, the value is a non-zero hash of @cid. */
+	/* Non-zero if the blocks of this version may be unavailable. That applies to a present
+	 * version that was written through files/, and that the local Kubo has not pinned. The
+	 * value is then a hash of @cid, which identifies the version if a fetch stalls. */
 	uint64_t incomplete;
 };
 
@@ -42,8 +42,8 @@ struct named_pin {
 #define NAMES_STALLED 16
 
 struct names {
-	/* A direct-mapped cache of lookups. Every request resolves a top-level name, which would
-	 * otherwise read up to thousands of versions. */
+	/* A direct-mapped cache of lookups. Every request resolves a top-level name. Without the
+	 * cache, each of these lookups could read thousands of versions. */
 	struct cached_name {
 		char name[NAME_MAX + 1];
 		uint64_t revision; /* the pinset revision of this result; 0 if the slot is empty */
@@ -51,7 +51,8 @@ struct names {
 		struct peerid writer; /* the peer that wrote the version; empty if unknown */
 		struct named_pin pin;
 	} cached[NAMES_CACHED];
-	/* A ring of the versions of which a block could not be fetched recently. */
+	/* A ring buffer of the versions that lookups avoid, because the fetch of one of their
+	 * blocks has stalled recently. */
 	struct {
 		uint64_t version; /* the value of named_pin.incomplete */
 		int64_t until_ms; /* monotonic time at which the version is tried again */
@@ -61,9 +62,9 @@ struct names {
 
 /* ---- lookups ---- */
 
-/* Finds the pin that appears as @name in the folder @versions ("NAME~versions"). If @versions is
- * NULL, @name is a top-level name, and the lookup can fall back to the last complete version.
- * Returns 0, -ENOENT, or an error of the store. */
+/* Finds the pin that appears as @name. For a top-level name, pass NULL as @versions; the lookup can
+ * then fall back as described above. For an earlier version, pass the name of its folder,
+ * "NAME~versions". Returns 0, -ENOENT, or an error of the store. */
 int name_find(struct content *content, const char *versions, const char *name,
 	      struct named_pin *ret);
 
@@ -104,8 +105,8 @@ bool name_has_versions(struct content *content, const char *folder);
 
 /* ---- parsing ---- */
 
-/* Extracts NAME from "NAME~k3q7xyza", where the mark is the end of @cid. Returns false if @shown
- * has another form. */
+/* Extracts NAME if @shown has the form "NAME~MARK", and MARK is the end of @cid. Otherwise returns
+ * false. */
 bool name_without_mark(const char *shown, const struct cid *cid, char ret[NAME_MAX + 1]);
 
 /* Extracts NAME from "NAME~versions". Returns false if @folder has another form. */

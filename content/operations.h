@@ -41,7 +41,8 @@ struct content_open;
 
 /* ---- the seconds for which the kernel may cache an answer ---- */
 
-/* For attributes that cannot change, and names that are expired explicitly (leases.h). */
+/* For attributes that cannot change, and for names whose changes pinfs reports to the kernel
+ * (leases.h). */
 #define CONTENT_TTL_LONG_S 86400.0
 #define CONTENT_TTL_SHORT_S 1.0 /* for names and attributes that another peer can change */
 #define CONTENT_TTL_GUESS_S 0.1 /* for guessed attributes: just long enough for one `ls -l` */
@@ -56,7 +57,8 @@ struct content_node {
 	struct stat st; /* has no owner or group; st_ino is the number of the node */
 	/* The inode number to report to the calling program. It equals st_ino, with one exception.
 	 * A thread that has just created this node with link(2) is shown the number of the link's
-	 * source file. */
+	 * source file. A hard link is really a copy here, but programs such as git check that both
+	 * numbers are equal. */
 	uint64_t shown_number;
 	/* The seconds for which the kernel may cache the name and the attributes. */
 	double name_timeout, attr_timeout;
@@ -78,8 +80,9 @@ static inline mode_t content_guest_mode(mode_t mode)
 
 /* ---- names and attributes ---- */
 
-/* Looks up the task's entry, and adds one reference to its node. @may_lease allows a long cache
- * timeout (leases.h), and requires that the kernel supports content_options.expire_name. */
+/* Looks up the task's entry, and adds one reference to its node. If @may_lease is set, the kernel
+ * may be allowed to cache the name for a day (leases.h). Set it only if the kernel can be told to
+ * expire a cached name. */
 int content_lookup(struct content_task *task, bool may_lease, struct content_node *ret);
 
 /* Drops @count references to the node with this @number. An unknown number is ignored. */
@@ -88,7 +91,8 @@ void content_forget(struct content *content, uint64_t number, uint64_t count);
 /* Gets the current attributes of the task's node. */
 int content_attr(struct content_task *task, struct content_node *ret);
 
-/* Replaces the contents of @target by the NUL-terminated target of the task's symbolic link. */
+/* Reads the task's node, which is a symbolic link. Replaces the contents of @target by the
+ * NUL-terminated path to which the link points. */
 int content_readlink(struct content_task *task, struct buf *target);
 
 /* Appends the NUL-terminated path of the task's target below files/, such as "/site/index.html",
@@ -100,7 +104,8 @@ int content_path(const struct content_task *task, struct buf *out);
 /* The result of content_open_file. */
 struct content_opened {
 	struct content_open *open;
-	bool uncached; /* The kernel must not cache the bytes of this file. */
+	/* The kernel must not cache the bytes, because the file is NAME~stored. */
+	bool uncached;
 	/* All bytes of a small file, which can be put into the kernel's page cache to save a read
 	 * request; otherwise empty. The caller frees the buffer. */
 	struct buf preload;
@@ -137,8 +142,9 @@ bool content_entry(const struct content_open *open, uint64_t index, char name[NA
 /* The largest number of folder entries that one request of the kernel gets. */
 #define CONTENT_PAGE 128
 
-/* Fetches the first blocks of CONTENT_PAGE listed pins in parallel, starting at the index @first,
- * because a program is about to look them up. Does nothing in folders other than the root. */
+/* Fetches the first blocks of up to CONTENT_PAGE entries of the folder @open in parallel, because a
+ * program is about to look them up. @first is the index of the first of these entries. Does nothing
+ * unless the folder is files/ itself. */
 int content_prefetch_page(struct content_task *task, struct content_open *open, uint64_t first);
 
 /* ---- changes: each is committed to the overlay, and stored in the cluster later ---- */
@@ -153,9 +159,9 @@ int content_make(struct content_task *task, mode_t mode, const char *link_target
 int content_create(struct content_task *task, mode_t mode, int flags, struct content_node *ret,
 		   struct content_open **ret_open);
 
-/* Writes all @size bytes at @offset: overlay_write appends them to the redo log, without a sync. If
- * the disk or the memory is full, the task waits as long as room can be freed by storing changes in
- * the cluster. */
+/* Writes all @size bytes at @offset. They are appended to the overlay's log on the local disk,
+ * without a sync. If the disk or the memory is full, the task waits as long as room can be freed by
+ * storing changes in the cluster. */
 int content_write(struct content_task *task, struct content_open *open, uint64_t offset,
 		  const void *data, size_t size);
 
@@ -198,7 +204,8 @@ struct content_new_attr {
 int content_set_attr(struct content_task *task, const struct content_new_attr *attr,
 		     struct content_node *ret);
 
-/* Tells the overlay that a program has closed one descriptor of the open file. */
+/* Tells the overlay that a program has closed one descriptor of the open file. If the file is new
+ * or was emptied, the recovery after a crash then treats it as complete. */
 int content_flush_file(struct content_task *task, struct content_open *open);
 
 /*
@@ -207,8 +214,8 @@ int content_flush_file(struct content_task *task, struct content_open *open);
  *   - sync(1) has already waited for the cluster when it opened the file. If that wait failed, this
  *     function returns the saved error instead of waiting for the disk.
  *   - A program whose name is unknown, as in another container, may be sync(1). So an fsync of the
- *     root or of a top-level name also waits for the cluster, unless @open is open for writing.
- *     Because the program may instead be a database, this wait skips the top-level names in which a
- *     file is open for writing.
+ *     root or of a top-level name also waits for the cluster, unless @open is open for writing. The
+ *     program may also be a database, which should not have to wait for the cluster. So this wait
+ *     skips each top-level name that contains a file open for writing.
  */
 int content_fsync(struct content_task *task, struct content_open *open);

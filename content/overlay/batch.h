@@ -21,8 +21,8 @@
 /* The maximum number of bytes of file content in one batch. */
 #define BATCH_DATA_MAX ((size_t)4 << 20)
 
-/* The largest size limit of a segment. The batch that crosses the limit is still written to that
- * segment, as its last batch. */
+/* Each log has a size limit for its segments, which depends on the size of the disk. That limit is
+ * at most this many bytes. A segment can exceed the limit by its last batch. */
 #define SEGMENT_BYTES_MAX ((uint64_t)32 << 20)
 
 /* The header of a segment's records file. Its numbers are little-endian. */
@@ -78,8 +78,8 @@ enum record_op {
 	 * older extents that it overlaps. */
 	RECORD_PUT = 1,
 	RECORD_DELETE, /* deletes the item with the key */
-	/* Deletes all items with the key's kind and id whose sequence number is at most
-	 * record.seq. */
+	/* Deletes the items that have the same kind and id as the key. Items with a sequence number
+	 * above record.seq are kept. */
 	RECORD_DROP,
 };
 

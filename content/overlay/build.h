@@ -36,8 +36,9 @@ struct link {
 
 /* The result of building one folder entry of the snapshot. */
 struct built {
-	/* The inode.number and inode.content of the entry's inode; 0 if the version has no inode
-	 * for the entry. */
+	/* @number is the entry's inode number. @content is the id under which the overlay keeps the
+	 * inode's content. Both are 0 if the entry was removed, or is left out of the version, like
+	 * a new file that is still being written. */
 	uint64_t number, content;
 	uint64_t size;    /* file size in bytes */
 	struct link link; /* the content of the entry in the new version */
@@ -47,8 +48,8 @@ struct built {
 	 * new mtime. */
 	struct link untouched;
 	bool is_folder;
-	/* The file was damaged in the log, so the version keeps the entry as it is in the base of
-	 * the parent folder. */
+	/* The changes of this file are not used, because the log was damaged. The version keeps
+	 * whatever the base of the parent folder has under the file's name. */
 	bool keeps_base;
 };
 
@@ -60,19 +61,22 @@ struct build {
 	const struct version_io *io;
 	/* The sequence number of the previous version if Kubo still has its blocks, and otherwise
 	 * 0. If the number is not 0, each file is built on top of its content in the previous
-	 * version (inode.built). This avoids uploading the same bytes again. */
+	 * version. This avoids uploading the same bytes again. */
 	uint64_t trusted;
 
 	bool stamps; /* the result will be stamped or merged (stamping.h) */
-	/* Makes build_send also upload the blocks that build_load has read, because Kubo may have
-	 * lost blocks that only the previous version has. */
+	/* Also upload the cached blocks that the build has only read. It is set if the changes of
+	 * the previous version are still in the overlay, and @trusted is 0. Kubo may then have lost
+	 * blocks that only that version has. */
 	bool resends;
-	/* The snapshot has no entries below the top-level name, as for a single file. The cache
-	 * then keeps the bytes of a file's first block, as it always does for folder blocks. */
+	/* The snapshot has no entries below the top-level name, as for a file directly in files/.
+	 * The first block of that file is the root of the version. The block cache then keeps its
+	 * bytes, which it otherwise does only for folder blocks. */
 	bool is_one_file;
 
-	/* An array of struct hold: the temporary pins of reused blocks that were uploaded while
-	 * their file was being written (version_io.take_leaf). */
+	/* An array of struct hold. Blocks of a large file are uploaded while the file is still
+	 * being written, and temporary pins (holds) protect them. These are the holds of the blocks
+	 * that this build has reused. */
 	struct buf early_holds;
 	struct bump memory;     /* arena for CIDs, names and cached blocks */
 	struct byte_map blocks; /* the block cache: struct known_block, by CID */
@@ -128,8 +132,8 @@ struct known_block {
 	/* Index for lookups by name; NULL until build_true_name needs it. */
 	struct unixfs_index *index;
 	bool is_unsent; /* build_send has to upload the block if the version uses it */
-	/* The stamped copy that stamp_edit has made of this folder. The link has no CID if no copy
-	 * was made. */
+	/* Adding stamps to a folder creates a new block. This is the link to that new block. It has
+	 * no CID if the folder has not been stamped. */
 	struct link replacement;
 };
 
@@ -155,7 +159,8 @@ static inline bool block_is_missing(int result)
 int build_get(struct build *build, const struct cid *cid, struct buf *bytes, struct unixfs *ret);
 
 /* Sets @ret to the cache entry of a block, and reads the block first if it is not cached. The cache
- * keeps the bytes of folders and shards, and usually only the summary of other blocks. */
+ * keeps the bytes of folders and their shards (the parts of a large folder). Of other blocks it
+ * keeps only the summary, unless build.is_one_file is set. */
 int build_load(struct build *build, const struct link *link, struct known_block **ret);
 
 /* Returns the cache entry of a block, or NULL if the block is not cached. */
@@ -172,7 +177,7 @@ int build_true_name(struct build *build, const struct cid *folder, const char **
  *
  *   - A folder block waits in the cache for build_send, because later steps replace many folder
  *     blocks. If build.is_one_file is set, the first block of the file waits there too.
- *   - Any other block goes directly to version_io.put_block, which may buffer it.
+ *   - Any other block is passed at once to build->io for upload, which may buffer it.
  */
 int build_put(struct build *build, const struct buf *block, uint64_t below, struct link *ret);
 
@@ -182,9 +187,10 @@ int build_send(struct build *build, const struct link *root);
 /* ---- build_file.c ---- */
 
 /* Builds a file of @size bytes with the mode and mtime of @attr. The file's bytes are those of
- * @base, overlaid with the extents (written ranges) whose sequence number is above @after. @content
- * is the file's inode.content, the key of its extents. Returns 0, -errno, or 1 if nothing was built
- * because the bytes equal those of @base. */
+ * @base, overlaid with the extents (written ranges) whose sequence number is above @after. @after
+ * is 0 unless @base comes from the previous version, and so already contains the older extents.
+ * @content is the id under which the snapshot keeps the file's extents. Returns 0, -errno, or 1 if
+ * nothing was built because the bytes equal those of @base. */
 int build_file(struct build *build, uint64_t content, uint64_t after, const struct base *base,
 	       uint64_t size, const struct unixfs *attr, struct link *ret);
 
@@ -194,24 +200,34 @@ int build_file(struct build *build, uint64_t content, uint64_t after, const stru
 struct folder_edit {
 	const char *name;
 	size_t name_len;
-	struct link link, untouched; /* the new content; struct built explains @untouched */
-	uint64_t hash;               /* hash of the name, set by build_folder */
+	/* @link is the new content. @untouched is the same, but without the new mtimes of folders
+	 * in which entries were only added and removed again. */
+	struct link link, untouched;
+	uint64_t hash; /* hash of the name, set by build_folder */
 	/* The stamps that build_stamped_folder writes for the entry; NULL if the entry inherits
 	 * those of the folder. */
 	const struct entry_stamps *stamps;
 };
 
-/* Builds a folder by applying @n edits to @base, and reorders @edits. The names in @edits are the
+/*
+ * Builds a folder by applying @n edits to @base, and reorders @edits. The names in @edits are the
  * names that programs see (build_true_name). @attr has the new mode and mtime, or is NULL to keep
- * those of the base. Sets *@ret_differs to whether, for any edit, folder_edit.untouched differs
- * from the entry in @base. */
+ * those of the base.
+ *
+ * Sets *@ret_differs to whether any edit really changes its entry. For this, the entry in @base is
+ * compared with folder_edit.untouched.
+ */
 int build_folder(struct build *build, const struct base *base, struct folder_edit *edits, size_t n,
 		 const struct unixfs *attr, struct link *ret, bool *ret_differs);
 
-/* Builds a folder like build_folder, and writes @stamps and the stamps of the entries into its
- * blocks. The names in @edits are the stored names, as build_true_name returns them. An entry
- * without an edit keeps its stamps only if its block was written for this folder: the block's
- * creation stamp must equal @stamps->born. */
+/*
+ * Builds a folder like build_folder, and writes @stamps and the stamps of the entries into its
+ * blocks. The names in @edits are the stored names, as build_true_name returns them.
+ *
+ * @stamps->born says which version created the folder. Entries without an edit keep their stamps if
+ * their block in @base records the same value. Otherwise they lose their stamps, as after the
+ * folder was moved or restored.
+ */
 int build_stamped_folder(struct build *build, const struct link *base, struct folder_edit *edits,
 			 size_t n, const struct unixfs *attr, const struct block_stamps *stamps,
 			 struct link *ret);
