@@ -47,9 +47,10 @@
 #define BITSWAP_ASK_MS 5000
 /* The longest wait for a block from one peer, even if that peer keeps sending data. */
 #define BITSWAP_ASK_MAX_MS 60000
-/* If no peer has delivered a block, all peers are asked again after this time. */
+/* If no peer is left to ask for a block, the search for it starts again after this time. */
 #define BITSWAP_AGAIN_MS 30000
-/* The delay before a failed or lost message is retried. bitswap_writable ends the delay early. */
+/* Sending to a peer pauses for this time after a message could not be sent, or was reported as
+ * lost. bitswap_writable ends the pause early. */
 #define BITSWAP_RETRY_MS 1000
 
 struct bitswap;
@@ -59,9 +60,9 @@ struct bitswap_config {
 	 * *ret_size, appends the data to @out unless @out is NULL, and returns 1. A result of 0 or
 	 * -errno means that the block is missing. */
 	int (*get)(void *arg, const struct cid *cid, struct buf *out, size_t *ret_size);
-	/* Receives a requested block, whose data was verified against @cid. The request has ended.
-	 * The callback may call any function of this header except bitswap_feed and
-	 * bitswap_free. */
+	/* Receives a requested block, whose data was verified against @cid. The want for this block
+	 * is already removed. The callback may call any function of this header except bitswap_feed
+	 * and bitswap_free. */
 	void (*block)(void *arg, const struct cid *cid, const struct peerid *from,
 		      const uint8_t *data, size_t n);
 	/* Queues a message, which has no length prefix yet, for the peer @to. Returns false if that
@@ -87,29 +88,30 @@ int bitswap_new(const struct bitswap_config *cfg, struct bitswap **ret);
 /* Frees the instance without sending any message. @bitswap may be NULL. */
 void bitswap_free(struct bitswap *bitswap);
 
-/* Adds a connected peer that supports bitswap, and asks it for each wanted block that is not being
- * requested from another peer. Does nothing if the peer was already added. Returns 0, -ENOSPC if
- * there are too many peers, or -ENOMEM. */
+/* Adds a connected peer that supports bitswap. If a wanted block is not expected from any other
+ * peer, the new peer is asked to send it. Does nothing if the peer was already added. Returns 0,
+ * -ENOSPC if there are too many peers, or -ENOMEM. */
 int bitswap_peer_up(struct bitswap *bitswap, const struct peerid *peer, uint64_t now_ms);
 
-/* Removes a peer and its requests. Blocks that were expected from it are requested elsewhere. */
+/* Removes a peer, and forgets the requests that it has sent. Blocks that were expected from it are
+ * requested from other peers. */
 void bitswap_peer_down(struct bitswap *bitswap, const struct peerid *peer, uint64_t now_ms);
 
 /* Processes one message from a peer, and sends the answers. It ignores peers that bitswap_peer_up
  * has not added. Returns 0, or -EBADMSG if the message is malformed. A malformed message has no
- * effect, and the caller should reset the stream. */
+ * effect, and the caller should reset the stream on which it has arrived. */
 int bitswap_feed(struct bitswap *bitswap, const struct peerid *from, const uint8_t *message,
 		 size_t n, uint64_t now_ms, struct err *e);
 
-/* Reports that part of a message has arrived from a peer, which extends the timeout of the requests
- * to that peer. */
+/* Reports that part of a message has arrived from a peer. This restarts the timeout BITSWAP_ASK_MS
+ * for the blocks that are expected from that peer. */
 void bitswap_progress(struct bitswap *bitswap, const struct peerid *from, uint64_t now_ms);
 
 /* Sends the pending messages for @peer. Call it when the peer's send queue has room again. */
 void bitswap_writable(struct bitswap *bitswap, const struct peerid *peer, uint64_t now_ms);
 
 /* Reports that messages to @peer may have been lost, for example because the stream to it broke.
- * The full wantlist is sent to it again after BITSWAP_RETRY_MS. */
+ * After BITSWAP_RETRY_MS, the local peer repeats all open wants that it had sent to @peer. */
 void bitswap_lost(struct bitswap *bitswap, const struct peerid *peer, uint64_t now_ms);
 
 /* Requests a block until it arrives or bitswap_cancel is called. @hint is the peer to ask first, or

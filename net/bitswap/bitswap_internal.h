@@ -26,8 +26,8 @@ struct bpeer {
 	bool blocked;      /* True if sending has failed, and pauses until @retry_ms. */
 	uint64_t retry_ms;
 
-	/* The wants that were sent to the peer. Like @owed, @tried and @has, it is a mask of
-	 * want.bit values. */
+	/* The set of wants that were sent to the peer. Each open want has one bit of its own
+	 * (want.bit, below). @owed, @tried and @has are sets of the same kind. */
 	uint64_t told;
 	/* The wants that must be sent to the peer, for the first time or again. */
 	uint64_t owed;
@@ -43,8 +43,8 @@ struct bpeer {
 	struct list due;     /* The peer's requests that need an answer, oldest first. */
 	struct list waiting; /* The peer's requests for locally missing blocks, oldest first. */
 	size_t n_demands;    /* The number of requests in @due and @waiting. */
-	/* The number of requests, counted from the start of @due, whose answers ledger_write has
-	 * put into the next message. */
+	/* The number of answers in the message that is being built. They belong to the first
+	 * requests in @due. */
 	size_t n_answered;
 };
 
@@ -58,8 +58,8 @@ struct want {
 	struct peerid hint;  /* The peer to ask first. Its length is 0 if there is none. */
 	struct bpeer *asked; /* The peer from which the block is currently expected, or NULL. */
 	uint64_t asked_ms;   /* The time of the request to @asked. */
-	/* True once the current search has asked the peers whether they have the block. This
-	 * question goes to every peer that was not yet asked to send the block. */
+	/* True once the current search has asked around who has the block. Peers that were already
+	 * asked to send the block do not get this question. */
 	bool spread;
 	uint64_t due_ms; /* The time at which to ask another peer, or to restart the search. */
 };
@@ -68,8 +68,8 @@ struct bitswap {
 	struct bitswap_config cfg;
 	uint64_t now_ms; /* The time that the caller has passed most recently. */
 	uint64_t due_ms; /* The time of the next timeout, or UINT64_MAX if there is none. */
-	/* True if a message may be ready for some peer to which sending is not paused
-	 * (bpeer.blocked). */
+	/* True if a message may be ready to be sent. Messages for peers to which sending is paused
+	 * do not count. */
 	bool unsaid;
 	struct list peers;
 	size_t n_peers;
@@ -90,7 +90,8 @@ struct bitswap {
 /* Records that wants or answers are waiting to be sent to @peer. */
 void bpeer_mark_pending(struct bitswap *bitswap, struct bpeer *peer);
 
-/* Makes bitswap_deadline return the time @ms or an earlier one. */
+/* Schedules a timeout at the time @ms: sets bitswap->due_ms to @ms, unless it is already
+ * earlier. */
 void bitswap_due(struct bitswap *bitswap, uint64_t ms);
 
 /* ---- bitswap_wants.c ---- */
@@ -111,14 +112,17 @@ void wants_peer_lost(struct bitswap *bitswap, struct bpeer *peer);
 /* Ends the want for a block that @peer has delivered. Returns false if the block was not wanted. */
 bool wants_block(struct bitswap *bitswap, struct bpeer *peer, const struct cid *cid);
 
-/* Records a HAVE or DONT_HAVE answer from @peer, and chooses the next peer to ask if necessary. */
+/* Records a HAVE or DONT_HAVE answer from @peer. After DONT_HAVE, the search moves on if the block
+ * was expected from @peer. After HAVE, the block is requested if it is not expected from any peer,
+ * and @peer has not been tried yet. */
 void wants_presence(struct bitswap *bitswap, struct bpeer *peer, const struct cid *cid, bool have);
 
 /* Asks the next peer, or restarts the search, for each want that has timed out. */
 void wants_tick(struct bitswap *bitswap);
 
-/* Appends to @wantlist the encoded wants or cancellations that @peer must be sent next. Call
- * wants_sent after sending the message. Returns 0 or -errno. */
+/* Appends to @wantlist the encoded entries of the next message to @peer. Pending cancellations go
+ * first, in a message that has no wants. Call wants_sent after sending the message. Returns 0 or
+ * -errno. */
 int wants_write(const struct bitswap *bitswap, const struct bpeer *peer, struct buf *wantlist);
 
 /* Records that the entries from wants_write were sent to @peer. */
@@ -135,10 +139,11 @@ void ledger_clear(struct bitswap *bitswap, struct bpeer *peer);
 /* Schedules an answer to each request that waits for the block @cid. */
 void ledger_have(struct bitswap *bitswap, const struct cid *cid);
 
-/* Appends as many answers to the requests of @peer as fit into @message. Call ledger_sent after
- * sending the message. Returns 0 or -errno. */
+/* Appends answers to the requests of @peer to @message, up to a size of about BITSWAP_REPLY_TARGET
+ * bytes. Call ledger_sent after sending the message. Returns 0 or -errno. */
 int ledger_write(struct bitswap *bitswap, struct bpeer *peer, struct buf *message);
 
-/* Removes the requests that ledger_write has answered. A request that was answered with DONT_HAVE
- * is not removed, but moves to bpeer.waiting until the block is stored locally. */
+/* Records that the answers from ledger_write were sent. A request that was answered with DONT_HAVE
+ * moves to peer->waiting, until the block is stored locally. The other answered requests are
+ * removed. */
 void ledger_sent(struct bitswap *bitswap, struct bpeer *peer);

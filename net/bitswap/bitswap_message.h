@@ -41,8 +41,8 @@ int bitswap_put_wantlist(struct buf *message, const struct buf *wantlist, bool f
  * 0, -EINVAL if the CID has no valid multihash, or -errno if the buffer cannot grow. */
 int bitswap_put_block_head(struct buf *message, const struct cid *cid, size_t n);
 
-/* Appends a HAVE or DONT_HAVE answer for @cid to @message. Returns 0, or -errno if the buffer
- * cannot grow. */
+/* Appends an answer to @message that says whether the sender has the block @cid (HAVE) or lacks it
+ * (DONT_HAVE). Returns 0, or -errno if the buffer cannot grow. */
 int bitswap_put_presence(struct buf *message, const struct cid *cid, bool have);
 
 /* ---- reading ---- */
@@ -63,9 +63,10 @@ struct bitswap_visitor {
  * Parses a message, and passes its parts to @visitor. Skips these parts:
  *  - CIDs longer than BITSWAP_CID_MAX.
  *  - CIDs with the identity hash, which contain their data.
- *  - Blocks that are too large or have an unsupported hash.
- * Returns 0, or -EBADMSG for invalid protobuf, a missing CID or an invalid CID prefix. If the
- * result is -EBADMSG, no callback has run.
+ *  - Blocks that exceed BITSWAP_BLOCK_MAX or have an unsupported hash.
+ * Returns 0, or -EBADMSG for invalid protobuf, a missing CID or an invalid CID prefix. (Each block
+ * comes with such a prefix, which is its CID without the digest.) If the result is -EBADMSG, no
+ * callback has run.
  */
 int bitswap_read(const uint8_t *data, size_t n, const struct bitswap_visitor *visitor,
 		 struct err *e);

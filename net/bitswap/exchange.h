@@ -16,15 +16,15 @@
 #include "net/host/host.h"
 
 #define EXCHANGE_PROTOCOL "/ipfs/bitswap/1.2.0"
-/* Maximum bytes for the incomplete messages of all peers. Above this limit, a stream of the peer
- * that uses the most memory is reset. */
+/* Maximum bytes for partly received messages, from all peers together. Above this limit, a stream
+ * of the peer that uses the most memory is reset. */
 #define EXCHANGE_PARTIAL_MAX (32u << 20)
 
 struct exchange;
 
 /* Creates an exchange and registers its protocol with @host, which must not have connections yet.
- * It uses only the callbacks `get` and `block` of @cfg; they receive @arg, and must not close the
- * exchange. Returns 0 or -errno. */
+ * Only two fields of @cfg are used: `get` looks up a local block, and `block` receives a requested
+ * one. Both callbacks get @arg, and must not close the exchange. Returns 0 or -errno. */
 int exchange_new(struct host *host, uv_loop_t *loop, const struct bitswap_config *cfg, void *arg,
 		 struct exchange **ret, struct err *e);
 
@@ -33,7 +33,8 @@ int exchange_new(struct host *host, uv_loop_t *loop, const struct bitswap_config
 void exchange_close(struct exchange *exchange, void (*closed)(void *arg), void *arg);
 
 /* Requests a block, which the `block` callback receives. @hint is the peer to ask first, or NULL.
- * Returns 0 or an error of bitswap_want. */
+ * Returns 0, -EAGAIN if too many requests are open, -EINVAL if the CID's hash is not sha2-256, or
+ * -ENOMEM. */
 int exchange_want(struct exchange *exchange, const struct cid *cid, const struct peerid *hint);
 
 /* Cancels the request for a block, if there is one. */

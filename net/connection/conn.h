@@ -5,10 +5,10 @@
  *  3. The Noise handshake authenticates both peers.
  *
  * After the upgrade the connection is open, and carries streams (stream.h) through the multiplexer
- * yamux.
+ * yamux. If the upgrade fails, nothing more is sent to the peer.
  *
- * After a failed upgrade, nothing more is sent to the peer. The socket is always read, however
- * slowly the owners of streams consume their data: yamux's flow control provides the backpressure.
+ * The socket is always read, even if the owner of a stream consumes its data slowly. In that case,
+ * yamux's flow control makes the peer pause that stream.
  *
  * Threads: only the event loop's thread. The process must ignore SIGPIPE.
  * Ownership: a connection frees itself after its `closed` callback has returned.
@@ -52,9 +52,9 @@ struct conn_context {
 	 * the stream's protocol. */
 	void (*inbound)(void *arg, struct conn *conn, struct stream *stream);
 	/*
-	 * Called when the connection has ended, after the owners of its streams were notified.
-	 * conn_opened_ms returns 0 if the connection was never open. @why is never NULL, and its
-	 * code is an error of the socket or one of these:
+	 * Called when the connection has ended, after the owners of its streams were notified. It
+	 * is also called for a connection that never became open; conn_opened_ms then returns 0.
+	 * @why is never NULL, and its code is an error of the socket or one of these:
 	 *   -ENONET      the peer's first bytes are invalid: it uses another secret, or none
 	 *   -EPROTO      the peer has violated a protocol, during or after the upgrade
 	 *   -EACCES      the remote peer does not have the expected ID
@@ -77,15 +77,15 @@ int conn_dial(const struct conn_context *ctx, const struct sockaddr *to,
  * Returns:
  *  - 0 on success. The loop later calls the callback `open` or `closed`.
  *  - -EAGAIN if no connection is pending.
- *  - Another -errno, after which the caller must retry later. The connection may still be pending,
- *    and libuv reports no new connections until the pending one is accepted.
+ *  - Another -errno. Call this function again later. The connection may still be pending, and libuv
+ *    reports no new connections until the pending one is accepted.
  */
 int conn_accept(const struct conn_context *ctx, uv_stream_t *listener, struct conn **ret,
 		struct err *e);
 
-/* Closes the connection. An open connection first sends a yamux go-away frame. The streams end with
- * -ECANCELED before this function returns, and their queued data is lost. The loop calls `closed`
- * later. Does nothing if the connection is already closing. */
+/* Closes the connection. An open connection first announces this to the peer, with a yamux go-away
+ * frame. The streams end with -ECANCELED before this function returns, and their queued data is
+ * lost. The loop calls `closed` later. Does nothing if the connection is already closing. */
 void conn_close(struct conn *conn);
 
 /* Sends a keepalive ping on an open connection at once. The connection ends if the peer then stays
@@ -111,7 +111,8 @@ const struct peerid *conn_peer(const struct conn *conn);
 /* Returns the remote address of the socket. */
 const struct sockaddr *conn_remote(const struct conn *conn);
 
-/* Returns the local address of the socket. It is only set for accepted connections. */
+/* Returns the local address of an accepted connection. For a dialled connection, the returned
+ * structure is all zeros. */
 const struct sockaddr *conn_local(const struct conn *conn);
 
 /* Returns the current number of streams, whichever side has opened them. */

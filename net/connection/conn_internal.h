@@ -58,7 +58,8 @@ struct conn {
 	uint64_t upgrade_deadline; /* The connection fails unless it is open by this time. */
 	struct buf sending;        /* The bytes of the socket write that is in progress. */
 	bool writing;              /* True while a socket write is in progress. */
-	/* The bytes of @sending that were still unsent at the last check for a stalled write. */
+	/* A socket write is checked periodically, to detect that it has stalled. This is the number
+	 * of bytes of @sending that were still unsent at the last check. */
 	size_t unsent;
 	/* The number of consecutive checks at which the write had made no progress. */
 	unsigned stalled_checks;
@@ -74,15 +75,16 @@ struct conn {
 	struct yamux *yamux; /* The stream multiplexer, or NULL before CONN_OPEN. */
 	/* Outgoing bytes that are not yet encrypted for the private network. */
 	struct buf wire;
-	/* The number of bytes at the start of @wire that stay unencrypted, because they are the
-	 * nonce of the private network. */
+	/* The number of bytes at the start of @wire that must stay unencrypted. They are the nonce
+	 * with which a connection of a private network begins. The peer needs it to decrypt the
+	 * rest. */
 	size_t wire_clear;
 
 	/* ---- stream.c ---- */
 
 	struct list streams;
-	/* The streams that have room again after stream_write has returned -EAGAIN, and whose owner
-	 * has yet to be told by the `drained` callback. */
+	/* The streams whose `drained` callback is due. That callback tells the owner that there is
+	 * room again, after stream_write has returned -EAGAIN. */
 	struct list relieved;
 	size_t n_opened; /* The number of current streams that the local peer has opened. */
 };
@@ -119,8 +121,8 @@ int conn_read(struct conn *conn);
 /* Starts the upgrade of a connected socket by queueing the first bytes. Returns 0 or -ENOMEM. */
 int layers_start(struct conn *conn, struct err *e);
 
-/* Passes @n bytes from the socket through the protocol layers, overwriting them. Returns 0, or
- * -errno if the connection must be closed. */
+/* Passes @n bytes from the socket through the protocol layers. @data may be decrypted in place.
+ * Returns 0, or -errno if the connection must be closed. */
 int layers_in(struct conn *conn, uint8_t *data, size_t n, struct err *e);
 
 /* Encrypts all data that is ready to be sent, and moves it to the empty buffer @out. Returns 0 or
@@ -140,7 +142,8 @@ struct stream {
 	/* The underlying yamux stream. It is NULL if the stream has ended while one of its
 	 * callbacks is still running. */
 	struct yamux_stream *muxed;
-	/* The owner's callbacks, or NULL while the stream has no owner. */
+	/* The owner's callbacks. NULL until an incoming stream gets its owner, and after
+	 * stream_close. */
 	const struct stream_ops *ops;
 	void *arg;
 	const char *protocol;      /* The name of the protocol, or NULL until it is negotiated. */
@@ -151,9 +154,9 @@ struct stream {
 	/* Unsent bytes of the protocol negotiation. They are sent before those in @queue. */
 	struct fifo tokens;
 	struct fifo queue; /* Unsent bytes that the owner has passed to stream_write. */
-	/* True once any byte of @queue was sent. If the peer then rejects the first proposed
-	 * protocol, no other protocol can be tried, because the peer reads those bytes as the next
-	 * proposal. */
+	/* True once any byte of @queue was sent. With @lazy, this can happen before the peer has
+	 * answered the first proposal of a protocol. A peer that rejects the proposal misreads
+	 * those bytes as the next one, so the stream then fails. */
 	bool spoke;
 	/* @shut is set when the owner has finished writing, @sent_fin when the FIN was passed to
 	 * yamux, and @got_eof when the peer's FIN has arrived. */
@@ -161,8 +164,8 @@ struct stream {
 	bool let_go; /* True after the owner has released the stream with stream_close. */
 	/* True while the owner applies backpressure: between stream_hold and stream_unhold. */
 	bool held;
-	/* Bytes received while @held, for which the peer has not got new flow-control credit
-	 * yet. */
+	/* The number of bytes received while @held. stream_unhold reports them to yamux as
+	 * consumed, which lets the peer send more. */
 	size_t n_held;
 	/* The number of running callbacks. The stream is not freed while this number is above 0. */
 	unsigned busy;
@@ -170,18 +173,19 @@ struct stream {
 	 * The stream is reset at the earlier of these times; UINT64_MAX means never. The owner sets
 	 * @owner_deadline with stream_end_within. @deadline is one of three timeouts:
 	 *  - STREAM_NEGOTIATE_MS, during the protocol negotiation.
-	 *  - STREAM_STUCK_MS, for a peer that does not read while all send queues together are
-	 *    full.
+	 *  - STREAM_STUCK_MS, for a peer that does not read while the send queues of the process
+	 *    are at their shared limit, STREAM_QUEUE_TOTAL_MAX.
 	 *  - STREAM_LINGER_MS, for a peer that does not read or close after stream_close.
 	 */
 	uint64_t deadline, owner_deadline;
 	struct list all; /* Links the stream into conn.streams. */
-	/* After stream_write has returned -EAGAIN, links the stream into the global list of blocked
-	 * streams, and then into conn.relieved when there is room again. */
+	/* Used after stream_write has returned -EAGAIN. While the stream waits for room, this links
+	 * it into the global list of blocked streams. When there is room, the stream moves to
+	 * conn.relieved. */
 	struct list refused;
 	/* Links the stream into the global list of streams that have more than STREAM_QUEUE_SMALL
-	 * bytes queued. These streams get the timeout STREAM_STUCK_MS when all send queues together
-	 * are full. */
+	 * bytes queued. These streams get the timeout STREAM_STUCK_MS when a write to any stream is
+	 * refused because of STREAM_QUEUE_TOTAL_MAX. */
 	struct list loaded;
 };
 
@@ -214,7 +218,8 @@ void stream_set_deadline(struct stream *stream, uint64_t ms_from_now);
 /* Cancels the timeout that stream_set_deadline has set. */
 void stream_no_deadline(struct stream *stream);
 
-/* Ends the stream: sends the peer a reset with @code, and reports the error @why to the owner. */
+/* Ends the stream. The peer is sent a reset with the reason @code, a YAMUX_RESET_* value. The
+ * owner's `ended` callback gets @why, a -errno. */
 void stream_fail(struct stream *stream, uint32_t code, int why);
 
 /* ---- stream_send.c ---- */
@@ -223,18 +228,16 @@ void stream_fail(struct stream *stream, uint32_t code, int why);
  * stream once both directions are closed. */
 void stream_pump(struct stream *stream);
 
-/* Subtracts @n bytes from the total of all send queues, and schedules the `drained` callback of
- * blocked streams that have room again. */
+/* Call it when @n bytes have left a stream's send queue. It subtracts them from the total of all
+ * send queues, and schedules the `drained` callback of blocked streams that have room again. */
 void stream_count_dequeued(size_t n);
 
-/* Returns whether stream.deadline must be ignored. The result is false during the protocol
- * negotiation and after stream_close. At other times, the deadline is the timeout STREAM_STUCK_MS,
- * which applies only while all send queues together are full. The result is then true if the queues
- * have room again. */
+/* Returns true if stream.deadline must be ignored because its reason is gone. This happens only to
+ * the timeout STREAM_STUCK_MS, when the send queues of the process have room again. During the
+ * protocol negotiation and after stream_close, the result is always false. */
 bool stream_deadline_is_obsolete(const struct stream *stream);
 
-/* Calls `drained` for each stream of the connection that has room again after stream_write has
- * returned -EAGAIN. */
+/* Calls the `drained` callback of each stream in conn->relieved, and empties that list. */
 void streams_call_drained(struct conn *conn);
 
 /* ---- stream_dialogue.c ---- */

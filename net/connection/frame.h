@@ -1,6 +1,7 @@
 /*
- * Reads and writes length-prefixed frames, as identify, gossip and bitswap use them. A frame is an
- * unsigned varint with the length of the payload, followed by the payload.
+ * Reads and writes length-prefixed frames, which the libp2p protocols "identify", "gossip" and
+ * "bitswap" use. A frame is an unsigned varint with the length of the payload, followed by the
+ * payload.
  *
  * Threads: one thread at a time for each reader.
  * Ownership: a reader owns the buffer of its incomplete frame, which frame_reader_clear frees.
@@ -41,5 +42,5 @@ int frame_feed(struct frame_reader *reader, const uint8_t *data, size_t n,
 	       int (*fn)(void *arg, const uint8_t *frame, size_t n), void *arg, struct err *e);
 
 /* Appends a frame with the payload @data of @n bytes to @out. Returns 0, -ENOMEM, or -EFBIG if @n
- * needs a prefix of more than 4 bytes or @out would exceed its limit. */
+ * needs a prefix of more than 4 bytes or @out would grow beyond its maximum size, out->max. */
 int frame_write(const void *data, size_t n, struct buf *out);

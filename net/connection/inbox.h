@@ -15,17 +15,18 @@
 
 struct inbox {
 	size_t frame_max; /* The largest accepted frame, in bytes. */
-	/* Maximum bytes for the incomplete frames of all peers. Above this limit, the inbox resets
-	 * a stream of the peer that uses the most memory. */
+	/* Maximum bytes for the incomplete frames of all peers. Above this limit, the inbox finds
+	 * the peer that uses the most memory, and resets that peer's stream with the largest
+	 * buffer. */
 	size_t partial_max;
 	/* Receives each complete frame. Returns 0, or -errno to have the stream reset. */
 	int (*frame)(void *arg, const struct peerid *from, const uint8_t *data, size_t n,
 		     struct err *e);
 	/* Called whenever data has arrived, even if it completes no frame. May be NULL. */
 	void (*progress)(void *arg, const struct peerid *from);
-	/* Called when a stream has ended, but never during the `frame` callback of that stream. If
-	 * its data could not be processed, @r is -errno and @e has the reason; otherwise @r is
-	 * 0. */
+	/* Called when a stream has ended. If it ends during its own `frame` callback, this call is
+	 * delayed until that callback has returned. If the stream's data could not be processed, @r
+	 * is -errno and @e has the reason; otherwise @r is 0. */
 	void (*ended)(void *arg, const struct peerid *from, int r, const struct err *e);
 	void *arg;
 
@@ -33,10 +34,10 @@ struct inbox {
 	size_t partial;      /* Private: the bytes allocated for incomplete frames. */
 };
 
-/* Takes ownership of @stream; call it from the protocol's `accepted` callback. If memory is short,
- * it resets the stream and returns false. */
+/* Takes ownership of @stream, which a peer has opened. Call it from the callback that announces the
+ * stream (`accepted` in stream.h). If memory is short, it resets the stream and returns false. */
 bool inbox_accept(struct inbox *inbox, struct stream *stream);
 
-/* Resets the streams of the peer @from, or all streams if @from is NULL. @code is a value of enum
- * yamux_reset. */
+/* Resets the streams of the peer @from, or all streams if @from is NULL. @code tells the peer the
+ * reason; it is a YAMUX_RESET_* value of yamux.h. */
 void inbox_reset(struct inbox *inbox, const struct peerid *from, uint32_t code);

@@ -19,8 +19,9 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-#define MSS_TOKEN_MAX 1024   /* Maximum bytes of a token's text, including the newline. */
-#define MSS_PROPOSALS_MAX 16 /* The negotiation fails if the opener proposes more protocols. */
+#define MSS_TOKEN_MAX 1024 /* Maximum bytes of a token's text, including the newline. */
+/* Maximum number of protocols that an opener may propose. One more makes the negotiation fail. */
+#define MSS_PROPOSALS_MAX 16
 
 enum mss_state {
 	MSS_RUNNING,
@@ -55,8 +56,9 @@ int mss_init_opener(struct mss *mss, const char *const *protocols, size_t n, str
  * negotiation. Returns 0 or -errno. */
 int mss_init_acceptor(struct mss *mss, const char *const *protocols, size_t n, struct buf *out);
 
-/* Processes received bytes, and appends the replies to @out. Sets *ret_used to the number of bytes
- * consumed; the rest belongs to the agreed protocol. Returns 0, -ENOMEM, or -EPROTO if the peer's
+/* Processes received bytes, and appends the replies to @out. Afterwards, mss->state tells whether
+ * the negotiation has ended. Sets *ret_used to the number of bytes consumed. In MSS_AGREED, the
+ * remaining bytes belong to the agreed protocol. Returns 0, -ENOMEM, or -EPROTO if the peer's
  * header or a token is invalid. After an error, close the connection or stream. */
 int mss_feed(struct mss *mss, const uint8_t *data, size_t n, size_t *ret_used, struct buf *out,
 	     struct err *e);

@@ -33,9 +33,10 @@ enum noise_state {
 	NOISE_FAILED
 };
 
-/* Creates a channel. If @dialer is true, it appends the first handshake message to @out. @expected
- * is the ID that the remote peer must have, or NULL to accept any peer. @self must outlive the
- * channel. Returns 0 or -errno. */
+/* Creates a channel. @dialer is true if the local peer has opened the connection; the function then
+ * appends the first handshake message to @out. @expected is the ID that the remote peer must have,
+ * or NULL to accept any peer. @self has the local peer's ID and keys, and must outlive the channel.
+ * Returns 0 or -errno. */
 int noise_new(const struct identity *self, bool dialer, const struct peerid *expected,
 	      struct buf *out, struct noise **ret);
 

@@ -3,6 +3,10 @@
  * dialer sends messages 1 and 3, and the listener sends message 2. A handshake cannot continue
  * after an error.
  *
+ * Each side generates two key pairs for a handshake, which Noise calls "ephemeral" and "static".
+ * Messages 2 and 3 end with a "payload" that proves the sender's peer ID. It contains a signature
+ * of the static key, made with the sender's permanent identity key.
+ *
  * The module is private to noise.c, which owns the structs. One thread at a time may use them.
  */
 #pragma once
@@ -18,14 +22,14 @@
 #include "util/err.h"
 
 #define NOISE_MESSAGE_1 32     /* The size of handshake message 1 in bytes. */
-#define NOISE_MESSAGE_2_MIN 96 /* The size of message 2 in bytes if its payload is empty. */
-#define NOISE_MESSAGE_3_MIN 64 /* The size of message 3 in bytes if its payload is empty. */
+#define NOISE_MESSAGE_2_MIN 96 /* The size of message 2 in bytes, not counting its payload. */
+#define NOISE_MESSAGE_3_MIN 64 /* The size of message 3 in bytes, not counting its payload. */
 
 /* The secret keys of one connection. They belong in guarded memory (sodium_malloc). */
 struct noise_secrets {
 	struct {
 		struct noise_symmetric symmetric;
-		/* The local private keys. @fixed is what Noise calls the static key. */
+		/* The local private keys: the ephemeral one, and the static one in @fixed. */
 		uint8_t ephemeral[NOISE_KEY], fixed[NOISE_KEY];
 	} handshake; /* These secrets are wiped when the handshake is complete. */
 	struct noise_cipher send, receive; /* The ciphers for the data after the handshake. */
@@ -48,7 +52,8 @@ void noise_handshake_init(struct noise_handshake *handshake, const struct identi
 /* Appends message 1, the dialer's ephemeral key, to @out. Returns 0 or -errno. */
 int noise_write_1(struct noise_handshake *handshake, struct buf *out);
 
-/* Appends message 2, the listener's keys and signed identity, to @out. Returns 0 or -errno. */
+/* Appends message 2, the listener's two public keys and its signed identity, to @out. Returns 0 or
+ * -errno. */
 int noise_write_2(struct noise_handshake *handshake, struct buf *out);
 
 /* Appends message 3, the dialer's static key and signed identity, to @out. Returns 0 or -errno. */
@@ -65,7 +70,9 @@ int noise_read_2(struct noise_handshake *handshake, const uint8_t *data, size_t 
  * -ENOMEM. */
 int noise_read_3(struct noise_handshake *handshake, const uint8_t *data, size_t n, struct err *e);
 
-/* Derives the keys for sending and receiving data, and wipes the secrets of the handshake. */
+/* Call it after message 3. It stores the keys for sending and receiving data in handshake->secrets,
+ * and wipes the secrets that only the handshake needed. @dialer is true if the local peer is the
+ * dialer. */
 void noise_handshake_finish(struct noise_handshake *handshake, bool dialer);
 
 /*

@@ -23,7 +23,10 @@ struct noise_cipher {
 };
 
 struct noise_symmetric {
-	uint8_t h[32], ck[32]; /* The handshake hash and the chaining key. */
+	/* @h is the "handshake hash", a running hash of the handshake's messages. @ck is the
+	 * "chaining key", which accumulates the Diffie-Hellman secrets. The cipher keys are derived
+	 * from @ck. */
+	uint8_t h[32], ck[32];
 	/* Encrypts handshake messages. The first noise_mix_dh sets its key. */
 	struct noise_cipher cipher;
 };
@@ -40,8 +43,8 @@ int noise_cipher_seal(struct noise_cipher *cipher, const uint8_t *ad, size_t ad_
 int noise_cipher_open(struct noise_cipher *cipher, const uint8_t *ad, size_t ad_len,
 		      const uint8_t *data, size_t n, struct buf *out);
 
-/* Initialises the state for Noise_XX_25519_ChaChaPoly_SHA256, the variant that libp2p uses, with an
- * empty prologue. */
+/* Initialises the state for Noise_XX_25519_ChaChaPoly_SHA256, the variant that libp2p uses. The
+ * "prologue", optional data that Noise hashes before the first message, is empty. */
 void noise_symmetric_init(struct noise_symmetric *state);
 
 /* Adds @n bytes to the handshake hash (MixHash in the specification). */

@@ -1,6 +1,7 @@
 /*
  * Implements libp2p's private network: all bytes of a TCP connection are encrypted with XSalsa20,
- * with cluster.secret as the key. There is no framing and no authentication.
+ * and the key is the secret that all peers of the cluster share (the setting cluster.secret). There
+ * is no framing and no authentication.
  *
  * The module does no I/O. One thread at a time may use a struct pnet, which owns no memory.
  *

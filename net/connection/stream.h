@@ -1,6 +1,7 @@
 /*
- * A stream is a two-way byte channel to a peer for one protocol. It adds protocol negotiation
- * (multistream-select) and a bounded send queue to a yamux stream.
+ * A stream is a two-way byte channel to a peer for one protocol. The multiplexer yamux carries many
+ * streams over one connection. This module adds protocol negotiation (multistream-select) and a
+ * bounded send queue to each. To "reset" a stream is to abort it.
  *
  * Threads: only the event loop's thread.
  * Ownership: the module that opens or accepts a stream is its owner, until it gets the `ended`
@@ -19,7 +20,8 @@
 #include "util/err.h"
 
 #define STREAM_NEGOTIATE_MS 10000 /* Timeout for negotiating a stream's protocol. */
-/* After stream_close, a stream is reset if it makes no progress for this time. */
+/* After stream_close, a stream is reset if the peer takes longer than this to accept more of the
+ * queued data, or to close its side. */
 #define STREAM_LINGER_MS 10000
 /* Maximum number of locally opened streams in a connection. Peers would not accept more. */
 #define STREAM_OPENED_MAX 256
@@ -27,12 +29,14 @@
 /* Maximum bytes in the send queues of all streams of the process together. */
 #define STREAM_QUEUE_TOTAL_MAX (64u << 20)
 /* Extra bytes beyond STREAM_QUEUE_TOTAL_MAX. A write may use this reserve only if the stream's own
- * queue then holds at most STREAM_QUEUE_SMALL bytes. Without the reserve, peers that do not read
- * could use up the total, and block all other streams. */
+ * queue holds at most STREAM_QUEUE_SMALL bytes, including the new ones. Without the reserve, peers
+ * that do not read could use up the total, and block all other streams. */
 #define STREAM_QUEUE_RESERVE (32u << 20)
 #define STREAM_QUEUE_SMALL (64u << 10) /* A send queue counts as small up to this many bytes. */
-/* While STREAM_QUEUE_TOTAL_MAX blocks writes, a stream with more than STREAM_QUEUE_SMALL bytes
- * queued is reset if it makes no progress for this time. */
+/* Timeout for streams whose peer does not read. It starts when any write is refused because of
+ * STREAM_QUEUE_TOTAL_MAX, and applies to each stream with more than STREAM_QUEUE_SMALL bytes
+ * queued. Such a stream is reset if it sends nothing for this time, unless the queues have room
+ * again. */
 #define STREAM_STUCK_MS 30000
 
 struct conn;
@@ -44,7 +48,8 @@ struct stream_ops {
 	 * May be NULL. */
 	void (*agreed)(void *arg, struct stream *stream, const char *protocol);
 	/* Receives data from the peer, and may close or reset @stream. When the callback returns,
-	 * flow control lets the peer send more data, unless stream_hold is in effect. */
+	 * flow control lets the peer send more data, unless the owner has paused the stream with
+	 * stream_hold. */
 	void (*data)(void *arg, struct stream *stream, const uint8_t *bytes, size_t n);
 	/* Called when the peer has finished sending. May be NULL. */
 	void (*eof)(void *arg, struct stream *stream);
@@ -86,8 +91,9 @@ int stream_open(struct conn *conn, const char *const *protocols, size_t n, bool 
 		const struct stream_ops *ops, void *arg, struct stream **ret);
 
 /* Starts negotiating one of the protocols @offers on a stream that the peer has opened. @offers
- * must outlive the connection. Call it from the callback conn_context.inbound; if that callback
- * returns without doing so, the stream is reset. Returns 0 or -ENOMEM. */
+ * must outlive the connection. Call it from the callback by which the connection announces the
+ * stream (`inbound` in conn.h). If that callback returns without doing so, the stream is reset.
+ * Returns 0 or -ENOMEM. */
 int stream_accept(struct stream *stream, const struct stream_protocol *offers, size_t n);
 
 /* Takes ownership of @stream and sets its callbacks. Call it from the protocol's `accepted`
@@ -110,17 +116,18 @@ void stream_shut(struct stream *stream);
  * data or to close its side. */
 void stream_close(struct stream *stream);
 
-/* Aborts the stream at once and ends the caller's ownership. The peer receives @code, a value of
- * enum yamux_reset. */
+/* Aborts the stream at once and ends the caller's ownership. @code tells the peer the reason; it is
+ * a YAMUX_RESET_* value of yamux.h. */
 void stream_reset(struct stream *stream, uint32_t code);
 
 /* Sets a timeout: @ms from now, the stream is reset and ends with -ETIMEDOUT. Each call replaces
  * the previous timeout, and 0 cancels it. */
 void stream_end_within(struct stream *stream, uint64_t ms);
 
-/* Applies backpressure: until stream_unhold, the peer gets no new flow-control credit, so it must
- * stop sending when it has used up its present credit. If the `data` callback calls this function,
- * the credit for the bytes passed to that callback is withheld too. */
+/* Applies backpressure. The peer may only send as many bytes as it has "credit" for, and normally
+ * gets new credit for the bytes that were delivered. Until stream_unhold it gets none, so it stops
+ * when its present credit is used up. If the `data` callback calls this function, the credit for
+ * the bytes passed to that callback is withheld too. */
 void stream_hold(struct stream *stream);
 
 /* Ends the backpressure of stream_hold, so that the peer can continue to send. */
