@@ -1,6 +1,7 @@
 /*
  * Handles the requests with which a user adds a peer: dials the peer, stores its address, and keeps
- * the connection up. In raft mode, one of the two peers then joins the peerset of the other.
+ * the connection up. In raft mode, CLUSTER_PEER_ADD then makes this peer join the other peer's
+ * cluster. CLUSTER_PEER_INVITE makes the other peer join this peer's cluster.
  *
  * Private to cluster/. All functions run on the loop's thread. The cluster owns the module's state.
  */

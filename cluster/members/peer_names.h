@@ -17,13 +17,15 @@ struct cluster;
 /* Size of a buffer for a peer name, including the final zero. */
 #define PEER_NAME_MAX 256
 
-/* Writes the last known name of @peer, escaped by quote_line. The result is "" if the name is
- * unknown, or if an untrusted peer has taken the name of a trusted one. */
+/* Writes the last known name of @peer to @ret. The name is escaped so that it prints as one line
+ * (quote_line). The result is "" if the name is unknown, or if an untrusted peer has taken the name
+ * of a trusted one. */
 void cluster_peer_name(const struct cluster *cluster, const struct peerid *peer,
 		       char ret[PEER_NAME_MAX]);
 
-/* How to resolve a name that several peers have, such as a host and its earlier installation. In
- * both modes, members are preferred to peers that were removed. */
+/* How to resolve a name that several peers have. This happens when a host is installed again, and
+ * gets a new ID under its old name. With either choice, members are preferred to peers that were
+ * removed. */
 enum peer_choice {
 	/* A member that is up is preferred to those that are down. */
 	PEER_PREFER_UP,
@@ -37,8 +39,9 @@ enum peer_choice {
 int cluster_resolve_peer(const struct cluster *cluster, const char *text, size_t n,
 			 enum peer_choice choice, struct peerid *ret, struct err *e);
 
-/* Replaces the peer names in the allocations and user_allocations of @pin by IDs, in place. Returns
- * 0, or an error of cluster_resolve_peer. */
+/* Replaces the peer names in the allocations and user_allocations of @pin by IDs. Although @pin is
+ * const, the entries of these two arrays are overwritten. Returns 0, or an error of
+ * cluster_resolve_peer. */
 int cluster_find_named(const struct cluster *cluster, const struct pin *pin, struct err *e);
 
 /* Appends @text to @out, and inserts each known peer name after that peer's ID: "12D3KooW..."

@@ -42,8 +42,8 @@ int privacy_problems(struct cluster *cluster, struct buf *out);
 /* Allocates cluster.privacy, and reads the stored mode. Returns 0 or -ENOMEM. */
 int privacy_new(struct cluster *cluster);
 
-/* Compares Kubo's swarm key with those in the members' pings, decides the mode, and stores and
- * publishes any change. Called each second. */
+/* Compares Kubo's swarm key with those in the members' pings, and decides and stores the mode. If
+ * the mode or the key has changed, tells the members in a new ping. Called each second. */
 void privacy_tick(struct cluster *cluster);
 
 /* Frees cluster.privacy, which may be NULL. */

@@ -22,9 +22,10 @@ enum privacy_mode {
 	/* No mode is stated: the file kubo-network is missing from the configuration folder, or the
 	 * ping comes from ipfs-cluster-service or an earlier release of pinfs. */
 	PRIVACY_UNSAID,
-	PRIVACY_UNDECIDED, /* The peer may still adopt the members' mode. */
-	PRIVACY_OPEN,      /* Any IPFS node can connect to Kubo. */
-	PRIVACY_PRIVATE,   /* Only nodes with the swarm key can connect. */
+	/* The peer may still adopt the members' mode, for example because it is just joining. */
+	PRIVACY_UNDECIDED,
+	PRIVACY_OPEN,    /* Any IPFS node can connect to Kubo. */
+	PRIVACY_PRIVATE, /* Only nodes with the swarm key can connect. */
 	PRIVACY_MODES_NR
 };
 
@@ -39,7 +40,9 @@ enum privacy_mode privacy_mode_parse(const char *text, size_t n);
 struct privacy_claim {
 	enum privacy_mode mode;
 	bool kubo_runs;
-	struct swarm_key key; /* SWARM_KEY_UNKNOWN unless @kubo_runs */
+	/* The swarm key of the sender's Kubo. If @kubo_runs is false, key.state is
+	 * SWARM_KEY_UNKNOWN. */
+	struct swarm_key key;
 };
 
 /* Adds @claim to the JSON object @ping. Returns 0 or -ENOMEM. */
@@ -52,8 +55,8 @@ struct privacy_claim privacy_claim_read(const json_t *ping);
 /* Returns whether both swarm keys are known, and differ. */
 bool privacy_keys_differ(const struct swarm_key *a, const struct swarm_key *b);
 
-/* Returns whether the swarm keys may be the reason why two nodes do not connect: one key is set,
- * and the other one is not known to be the same. */
+/* Returns whether the swarm keys may be the reason why two nodes do not connect: one node is known
+ * to have a key, and the other node's key is different, absent or unknown. */
 bool privacy_keys_may_differ(const struct swarm_key *a, const struct swarm_key *b);
 
 /* What a peer knows when it decides whether to adopt the mode of the members. */
@@ -64,8 +67,9 @@ struct privacy_tally {
 	enum privacy_mode own;
 	/* @own was set by the invitation with which this peer joins (pinfs --join). */
 	bool invited;
-	/* Whether this peer has waited long enough for the pings of the members that it can dial
-	 * (short), and for those of all members (long). */
+	/* This peer waits for the members' pings before it decides. @short_wait_over means that the
+	 * members that it can dial have had time to send one. @long_wait_over means that all
+	 * members have had that time. */
 	bool short_wait_over, long_wait_over;
 };
 

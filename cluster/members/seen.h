@@ -32,15 +32,16 @@ size_t seen_read(const char *data_folder, struct buf *out);
 size_t seen_members(struct cluster *cluster, struct buf *up, struct buf *down);
 
 /* Counts and lists the other members like seen_members, but leaves out those that hold no copies of
- * content, for example because of fuse.on_demand (no_copies.h). */
+ * content (no_copies.h). An example is a member that fetches content only on demand (the setting
+ * fuse.on_demand). */
 size_t seen_holders(struct cluster *cluster, struct buf *up, struct buf *down);
 
-/* Returns whether this peer has ever seen another member, in this run or an earlier one. No ping
- * from the member is needed: it is enough that the member is in the raft peerset or, in crdt mode,
- * is trusted and has connected. */
+/* Returns whether this peer has ever seen another member, in this run or an earlier one. Unlike
+ * seen_members, it also counts peers that have never sent a ping. In raft mode, it is enough that a
+ * peer is in the peerset. In crdt mode, it is enough that a trusted peer has connected. */
 bool seen_had_member(const struct cluster *cluster);
 
-/* Returns whether @peer is this peer, or has a valid ping. */
+/* Returns whether @peer is this peer, or has sent a ping that has not expired yet. */
 bool seen_is_up(const struct cluster *cluster, const struct peerid *peer);
 
 /* Returns whether a user has taken @peer out of service through peers/remove. */

@@ -23,9 +23,11 @@ struct cluster;
 struct cluster_space {
 	int64_t free;   /* total free bytes of the members */
 	int64_t growth; /* increase of the used space in bytes per day */
-	int64_t full_s; /* when @free will be used up; 0 if not foreseeable */
-	/* The member whose disk will be full first, at @first_full_s. Empty if that is not
-	 * foreseeable for any member. */
+	/* When @free will be used up. It is 0 if no growth was measured, or if the space lasts for
+	 * 100 years or more. */
+	int64_t full_s;
+	/* The member whose disk will be full first, at @first_full_s. Empty if no disk is forecast
+	 * to fill up within 100 years. */
 	struct peerid first;
 	int64_t first_full_s;
 	int64_t since_s; /* time of the oldest sample used; 0 if there is none */

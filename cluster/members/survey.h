@@ -18,7 +18,7 @@
 
 /* The default timeout for the answer of a member. */
 #define SURVEY_MS 5000
-/* How long surveys skip a member that has timed out. */
+/* How long surveys skip a member that has timed out. A skipped member is reported as failed. */
 #define SURVEY_UNRESPONSIVE_MS 30000
 /* Maximum number of members that are remembered as timed out. */
 #define SURVEY_UNRESPONSIVE_MAX 64
@@ -57,15 +57,18 @@ struct survey_call {
 	/* Receives the @n results when all members have answered or failed, possibly before
 	 * survey_start returns. @peers is freed afterwards. */
 	void (*done)(void *arg, struct survey_peer *peers, size_t n);
-	/* Receives each value that a member sends for a streaming method. The @n bytes at @data are
-	 * valid only during the call. NULL for a method that does not stream. */
+	/* A streaming method answers with a series of values. This callback receives each of them.
+	 * The @n bytes at @data are valid only during the call. NULL for a method that does not
+	 * stream. */
 	void (*value)(void *arg, struct survey_peer *peer, const uint8_t *data, size_t n);
 	void *arg;
 };
 
 /* The running surveys of a peer. The owner sets @rpc; the other fields are private. */
 struct surveys {
-	struct gorpc *rpc; /* NULL if the peer is offline: all calls then fail */
+	/* Sends the calls. It is NULL while this peer's network is not running; all calls then
+	 * fail. */
+	struct gorpc *rpc;
 	struct list list;
 	size_t n;
 	struct {
@@ -78,14 +81,16 @@ struct surveys {
 /* Initialises @all without surveys, and with @rpc set to NULL. */
 void surveys_init(struct surveys *all);
 
-/* Starts a survey. Frees the buffers of @call in any case. @r is the status (0 or -errno) with
- * which the caller has filled those buffers. If @r is an error, the function sends nothing and
- * returns @r. Otherwise returns 0, -EAGAIN if SURVEYS_MAX surveys are running, or -ENOMEM. After an
- * error, no callback is called. */
+/* Starts a survey, and frees the buffers of @call even if that fails. Returns 0, -EAGAIN if
+ * SURVEYS_MAX surveys are running, or -ENOMEM. After an error, no callback is called.
+ *
+ * Normally @r is 0. A caller that has failed to fill the buffers passes its negative errno as @r.
+ * The function then only frees the buffers, and returns @r. */
 int survey_start(struct surveys *all, struct survey_call *call, int r);
 
 /* Cancels the rest of the stream from @peer, and treats the member as having answered. Call this
- * function only as the last statement of the callback survey_call.value. The function may call
+ * function only as the last statement of the callback survey_call.value. The reason is that the
+ * survey ends at once if no other answer is outstanding. That frees @peer, and calls
  * survey_call.done, which may free survey_call.arg. */
 void survey_enough(struct survey_peer *peer);
 

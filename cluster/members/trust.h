@@ -16,8 +16,8 @@ struct cluster;
 
 /* The state of the module. It is private to trust.c, and protected by cluster.lock. */
 struct trust {
-	/* A struct peer_entry for each probed peer. Its field `number` is 1 if that peer does not
-	 * trust this one. */
+	/* The probed peers, as an array of struct peer_entry (a peer ID with a number and a time).
+	 * The number is 1 if the probed peer does not trust this peer. */
 	struct buf asked;
 	/* A struct peer_entry for each removed peer, with the time of the removal. */
 	struct buf removed;
@@ -29,8 +29,9 @@ int trust_new(struct cluster *cluster);
 /* Frees cluster.trust, which may be NULL. */
 void trust_free(struct cluster *cluster);
 
-/* Forgets whether @peer trusts this peer. Called when @peer has connected, or is neither alive nor
- * connected any more. */
+/* Forgets whether @peer trusts this peer, so that it can be probed again. Called when @peer has
+ * connected, because it may have restarted. Also called when @peer is gone: it is neither connected
+ * nor has a valid ping. */
 void trust_forget(struct cluster *cluster, const struct peerid *peer);
 
 /* Probes whether the trusted @peer trusts this peer in turn, unless it has been probed already.

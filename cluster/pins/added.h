@@ -1,7 +1,7 @@
 /*
- * The rules for adding content that is pinned already, as when a user uploads a preview that has
- * the same CID as the live site. The user did not ask to change the existing pin, so its options
- * can only improve:
+ * The rules for adding content that is pinned already. For example, a user uploads a short-lived
+ * preview that has the same CID as the live site. The preview's expiry must not remove the site.
+ * The user did not ask to change the existing pin, so its options can only improve:
  * - A name, metadata or origins can be added where the pin lacks them.
  * - The expiry can become later.
  * - The number of copies can grow.
@@ -15,7 +15,8 @@
 
 #include "cluster/context/request.h"
 
-/* Returns the options in which @item improves the pin @stored, as a mask of PIN_KEY_*. */
+/* @item is the requested pin for the added content, and @stored is the existing pin of that CID.
+ * Returns the options in which @item is better, as a mask of PIN_KEY_*. */
 unsigned added_improves(const struct cluster_item *item, const struct pin *stored);
 
 /* Returns the options that @item asks for but the resulting @pin does not have, as a mask of

@@ -35,8 +35,8 @@ struct change_plan {
 	size_t items_max; /* maximum number of items that @fill adds */
 	/* Called on the loop's thread when the request starts. */
 	void (*start)(struct change_plan *plan, struct cluster_request *rq);
-	/* Adds the items to the empty @rq, given the pinset @txn. Runs inside consensus_op.decide,
-	 * which the consensus engine may repeat, so it can be called again for the same request.
+	/* Reads the pinset through @txn, and adds the items to the empty @rq. The consensus engine
+	 * may decide a request more than once (consensus_op.decide), and calls @fill each time.
 	 * Returns 0 or a negative errno. */
 	int (*fill)(struct change_plan *plan, struct cluster_request *rq,
 		    const struct store_txn *txn, struct err *e);
@@ -70,7 +70,8 @@ struct cluster_change {
 	/* The number of removals that the user has confirmed. They may exceed the mass-removal
 	 * limit. */
 	uint64_t allowed;
-	/* Fail with -ESTALE, rather than skip an item whose pin has changed meanwhile. */
+	/* Fail with -ESTALE rather than skip an item. For example, an undo normally skips a pin
+	 * that was changed again after the change that is being undone. */
 	bool whole;
 	/* Result: the request has failed because of an item, and not because of a full disk or a
 	 * timeout. */
@@ -78,12 +79,13 @@ struct cluster_change {
 	/* Result: the number of items with each outcome, also after a dry run. An item is skipped
 	 * in two cases:
 	 * - The item undoes a change, but the pin has changed again (cluster_item.reverts).
-	 * - The item updates a pin that is gone (cluster_item.replaces with if_pinned).
+	 * - The item edits a pin that is gone, and has the flag cluster_item.if_pinned. That flag
+	 *   says that a missing pin is no error.
 	 *
-	 * An unpin with if_pinned that finds no pin counts as unchanged. */
+	 * An unpin that has this flag and finds no pin counts as unchanged, not as skipped. */
 	uint64_t pinned, unpinned, unchanged, skipped;
-	/* Result: the number of CIDs that a client has added although they were pinned already, and
-	 * whose pin did not take all requested options (added.h). */
+	/* Result: the number of pins that have kept an option although the item asked for another
+	 * value. This can happen when a client adds content that is pinned already (added.h). */
 	uint64_t kept;
 	/* Result: the removed pins, as lines of a dump. Empty if @source is used. */
 	struct buf removed;
@@ -97,7 +99,8 @@ struct cluster_change {
 	enum change_kind kind;
 	struct change_plan *plan; /* computes the items; may be NULL */
 	/* The number of unpins that are exempt from the mass-removal limit
-	 * (cluster_item.unlimited). */
+	 * (cluster_item.unlimited). An example is the automatic removal of old versions of
+	 * files/. */
 	uint64_t unlimited;
 	/* For CHANGE_REPIN: which members have which content. May be NULL. */
 	const struct copies *copies;
@@ -109,19 +112,21 @@ struct cluster_change {
 	struct buf audit;                   /* lines for the audit, one per change */
 	struct candidates_view *candidates; /* the members when the request started */
 	struct sorted *sorted;              /* the changes computed from @source */
-	struct sharded *sharded; /* parts of the sharded content that is being unpinned */
-	/* A removed pin and its parts (sharded.h), as lines of a dump. An editor may save a pin by
-	 * removing the pin's file and writing the file again. For sharded content, the removal also
-	 * unpins the parts. The request that writes the file again restores the parts from this
-	 * buffer. */
+	/* Sharded content is split into several pins, its parts (sharded.h). If the request unpins
+	 * such content, this field tracks the parts to unpin with it. */
+	struct sharded *sharded;
+	/* The main pin and the parts of sharded content that was just removed, as lines of a dump.
+	 * An editor may save a pin by removing the pin's file and writing the file again. For
+	 * sharded content, the removal also unpins the parts. The request that writes the file
+	 * again restores the parts from this buffer. */
 	struct buf returning;
 	/* @counted is the number of removals counted towards the mass-removal limit. @spent of them
 	 * were deducted from the extra removals that a user has granted in state/allow. */
 	uint64_t counted, spent;
 };
 
-/* Returns a new request with @n_items items for the caller to fill, or NULL if out of memory. The
- * request applies all items or none. */
+/* Returns a new request with @n_items items for the caller to fill, or NULL if out of memory. If
+ * one item fails, no item is applied. A skipped item is not a failure. */
 struct cluster_request *cluster_change_new(size_t n_items);
 
 /* Returns a new request whose items @plan computes, or NULL if out of memory. Takes ownership of
@@ -151,9 +156,10 @@ void pinset_announce(struct cluster *cluster);
 
 /* Finishes an import or a large batch: writes a line to the audit log and to the events, and calls
  * pinset_announce. @what names the operation, and @more has further JSON keys and values for these
- * lines. Returns the status for the request:
+ * lines. @status is the consensus engine's result for the change. Returns the status for the
+ * request:
  * - 0 if @status is 0, which means that the change is committed.
- * - -ETIMEDOUT if @status is -EINPROGRESS. The function then tells the consensus engine to resume
- *   the unfinished change. */
+ * - -ETIMEDOUT if @status is -EINPROGRESS, which means that the change is durable but not fully
+ *   applied. The function then tells the consensus engine to resume the unfinished change. */
 int request_finish_bulk_change(struct cluster_request *rq, const char *what, const char *more,
 			       int status);

@@ -21,8 +21,9 @@ void clean_start(struct cluster_request *rq);
 /* Checks whether a request that changes pins may start. Returns:
  * - 0 if the request may start.
  * - -EAGAIN if the request must wait for an import or a large batch.
- * - Another error if the store with the real pinset is missing, for example because its disk is not
- *   mounted. A change to the open store would be lost when the missing store is back. */
+ * - Another error if the store with this peer's pinset is missing, for example because its disk is
+ *   not mounted. The peer has then opened a different store. A change made there would be lost when
+ *   the missing store is back. */
 int change_ready(struct cluster_request *rq);
 
 /* Submits a change whose items come from a struct cluster_source, because they do not fit in
@@ -30,9 +31,9 @@ int change_ready(struct cluster_request *rq);
 void change_many_start(struct cluster_change *change);
 
 /* Allocates cluster.removed_parts, which remembers the parts of recently unpinned sharded content.
- * Removing the main pin (meta-pin) of such content also unpins its parts. If an editor saves the
- * pin by removing its file and writing it again, the parts are restored from this record. Returns 0
- * or -ENOMEM. */
+ * Such content consists of a main pin (meta-pin) and further pins, its parts. Removing the main pin
+ * also unpins the parts. If an editor saves the pin by removing its file and writing it again, the
+ * parts are restored from this record. Returns 0 or -ENOMEM. */
 int removed_parts_new(struct cluster *cluster);
 
 /* Frees cluster.removed_parts, which may be NULL. */
@@ -50,6 +51,7 @@ int change_decide_item(const struct store_txn *txn, struct cluster_change *chang
 int change_count_removals(struct cluster_change *change, const struct store_txn *txn,
 			  uint64_t removals, struct err *e);
 
-/* Undoes change_count_removals, for a request that has failed, is a dry run or is decided again.
- * May also run on the thread of change_decide_item. */
+/* Undoes change_count_removals, for a request that has failed or is a dry run. Also called when the
+ * consensus engine decides a request again, so that no removal counts twice. May also run on the
+ * thread of change_decide_item. */
 void change_uncount_removals(struct cluster_change *change);

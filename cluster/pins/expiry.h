@@ -19,8 +19,9 @@ struct pin;
 
 /* The state of the module. It is private to expiry.c. */
 struct expiry {
-	/* @second and @serial are the cursor of the scan through the store's index of expiry
-	 * times. */
+	/* The scan for expired pins proceeds in the order of expiry times. @second is the expiry
+	 * time of the last pin that it has visited, and @serial is that pin's number in the
+	 * store. */
 	int64_t second;
 	uint64_t serial;
 	uint64_t again_ms; /* when to scan all expired pins again */
@@ -32,17 +33,22 @@ struct expiry {
 	uint64_t version;
 	/* The monotonic time since which this peer has been cut off, or 0 if it is not. */
 	int64_t unheard_ms;
-	/* For how long this peer had been cut off before its start. */
+	/* For how long this peer had been cut off in earlier runs of the process. The file
+	 * `unheard` in the data folder keeps this duration across restarts. */
 	int64_t unheard_before_ms;
-	/* The total time of being cut off, as last saved in the file `unheard`. */
+	/* The duration that was last saved in the file `unheard`. It includes
+	 * @unheard_before_ms. */
 	int64_t unheard_saved_ms;
 	/* A ping has arrived, so the file `unheard` has been deleted. */
 	bool unheard_ended;
 	/* The cluster time at which this peer last regained contact with the members. */
 	int64_t heard_s;
-	uint64_t run;          /* result of expiry_clock_run; 0 before the first call */
+	/* A random number that changes whenever this peer's clock is set. It is 0 until
+	 * expiry_clock_run first chooses it. */
+	uint64_t run;
 	int64_t run_offset_ms; /* wall clock minus boot clock when @run was chosen */
-	/* The callback of expiry_set_guard, or NULL if no expired pin is spared. */
+	/* Decides whether an expired pin may be removed while this peer is cut off. NULL allows all
+	 * such removals. Set by expiry_set_guard. */
 	bool (*is_overdue)(const struct pin *pin, int64_t now);
 	_Atomic int64_t now_s;   /* cluster time in Unix seconds */
 	_Atomic int64_t ahead_s; /* how far our clock is ahead of cluster time */
@@ -55,7 +61,8 @@ int expiry_new(struct cluster *cluster);
 void expiry_free(struct cluster *cluster);
 
 /* Updates the cluster time, and starts removing the expired pins for which this peer is
- * responsible. Called each second. */
+ * responsible. Normally the member whose ID is closest to a pin's CID is responsible
+ * (responsible.h). Called each second. */
 void expiry_tick(struct cluster *cluster);
 
 /* Installs a veto: while this peer is cut off, it removes an expired pin only if @is_overdue

@@ -6,10 +6,12 @@
  * (go_peers_keep). replicas/repin.c removes that allocation once replication_factor_min of the
  * other holders report `pinned`.
  *
- * An allocation is temporary in each of these cases (candidates_leaves):
- * 1. The allocation follows replication_factor_max permanent allocations in the list.
+ * The pin has no flag for temporary allocations. They are recognised by either of these signs
+ * (candidates_leaves):
+ * 1. The list already has replication_factor_max permanent allocations before this one.
  * 2. The allocation names a Go peer that a user has removed through peers/remove, and the pin's
- *    timestamp is not older than that removal.
+ *    timestamp is not older than that removal. So the pin was written with the peer already
+ *    removed.
  *
  * Temporary allocations are also used when a new version replaces a pin. If the two versions share
  * no holder, the new version is temporarily allocated to the old holders too (keep_replaced in

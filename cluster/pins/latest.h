@@ -3,8 +3,8 @@
  * the store gives to a pin.
  *
  * Some programs edit a pin by removing its file and writing it again. If the write fails, the old
- * pin is restored (cluster_item.as_it_was). This cache prevents the restore if another request has
- * meanwhile pinned the CID, or has tried to remove it.
+ * pin is restored unchanged. This cache prevents the restore if another request has meanwhile
+ * pinned the CID, or has tried to remove it.
  *
  * The cache is lock-free, so any thread may use it. The cluster owns it.
  */

@@ -10,9 +10,9 @@
 
 struct cluster;
 
-/* Reads the status of the pin @serial into @row. A queued pin that Kubo is working on is reported
- * as STATUS_PINNING. The error text in @row is valid as long as @txn. Returns 0, or an error of
- * status_get. */
+/* Reads the status of a pin into @row. @serial is the pin's number in the store. A queued pin that
+ * Kubo is working on is reported as STATUS_PINNING. The error text in @row is valid as long as
+ * @txn. Returns 0, or an error of status_get. */
 int cluster_pin_status(const struct cluster *cluster, const struct store_txn *txn, uint64_t serial,
 		       struct status_row *row);
 

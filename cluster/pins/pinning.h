@@ -19,15 +19,17 @@ struct candidates_view;
 struct copies;
 struct cluster_item;
 
-/* Computes the pin that @item asks for, with allocations from @candidates. @stored gets the current
- * pin, whose CID is undefined if there is none. Returns 1 if @ret is to be stored, 0 if nothing
- * changes, or a negative errno with the reason in @e. */
+/* Computes the pin that @item asks for, with allocations from @candidates. Writes the result to
+ * @ret, and reads the existing pin into @stored. If the CID is not pinned, cid_defined is false for
+ * stored->cid. Returns 1 if @ret is to be stored, 0 if nothing changes, or a negative errno with
+ * the reason in @e. */
 int pinning_decide(const struct store_txn *txn, const struct cluster_config *cfg,
 		   const struct candidates_view *candidates, const struct cluster_item *item,
 		   struct pin *stored, struct pin *ret, struct err *e);
 
 /* Completes the minimum and maximum replication factors of @pin. @given is the mask of PIN_KEY_*
- * that the user has specified. The steps are:
+ * that the user has specified. Two factors contradict each other unless both are -1, or 1 <=
+ * minimum <= maximum. The steps are:
  * 1. If the user gave only one factor and the two factors contradict each other, the factor that
  *    was not given is reset to 0.
  * 2. Each factor of 0 is replaced by its configured default.
@@ -38,8 +40,9 @@ void pinning_fill_factors(const struct cluster_config *cfg, unsigned given, stru
 
 /* Reallocates the pin of @cid: replaces offline holders as needed, and adds copies up to the
  * maximum. If @drained is not NULL, only replaces that peer, even if it is up. Peers that have the
- * content according to @copies are preferred. Returns 1 if @ret is to replace @stored, 0 if nothing
- * changes, -ENOSPC if there are too few candidates, or another negative errno. */
+ * content according to @copies are preferred. Reads the existing pin into @stored, and writes the
+ * reallocated pin to @ret. Returns 1 if @ret is to replace @stored, 0 if nothing changes, -ENOSPC
+ * if there are too few candidates, or another negative errno. */
 int pinning_repin(const struct store_txn *txn, const struct candidates_view *candidates,
 		  const struct copies *copies, const struct peerid *drained, const struct cid *cid,
 		  struct pin *stored, struct pin *ret, struct err *e);
@@ -51,9 +54,9 @@ int pinning_repin(const struct store_txn *txn, const struct candidates_view *can
 int pinning_leave(const struct store_txn *txn, const struct cluster_item *item, struct pin *stored,
 		  struct pin *ret);
 
-/* Prepares an item for pinning_leave; @ret is the item's field `pin`. The item asks to allocate the
- * pin of @cid to the @n @peers, provided that the stored pin's timestamp is still @timestamp.
- * Returns 0 or -ENOMEM. */
+/* Fills in the item that pinning_leave will get. Pass &item->pin as @ret. The item then asks to
+ * allocate the pin of @cid to the @n @peers, provided that the stored pin's timestamp is still
+ * @timestamp. Returns 0 or -ENOMEM. */
 int pinning_leave_to(struct pin *ret, const struct cid *cid, int64_t timestamp,
 		     const struct peerid *peers, size_t n);
 
@@ -63,8 +66,8 @@ int pinning_leave_to(struct pin *ret, const struct cid *cid, int64_t timestamp,
 int pinning_place(const struct candidates_view *candidates, const struct copies *copies,
 		  const struct pin *stored, const struct pin *pin, struct pin *ret, struct err *e);
 
-/* Reads the stored pin of @cid into @ret, whose CID stays undefined if there is none. Returns 0,
- * even for a missing or corrupt pin, or a negative errno. */
+/* Reads the stored pin of @cid into @ret. Returns 0 or a negative errno. A missing or corrupt pin
+ * is no error. If the pin is missing, cid_defined stays false for ret->cid. */
 int pinning_stored(const struct store_txn *txn, const struct cid *cid, struct pin *ret);
 
 /* Returns whether @pin needs a list of allocations: it is neither replicated on all peers nor a

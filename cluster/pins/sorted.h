@@ -25,6 +25,6 @@ int sorted_add(struct sorted *sorted, const struct consensus_change *change);
  * negative errno. */
 int sorted_seal(struct sorted *sorted);
 
-/* Reads the next change into @ret, whose value must be empty. Returns 1, 0 after the last change,
- * or -ENOMEM. */
+/* Reads the next change into @ret. The buffer ret->value must be empty, because the encoded pin is
+ * appended to it. Returns 1, 0 after the last change, or -ENOMEM. */
 int sorted_next(struct sorted *sorted, struct consensus_change *ret);

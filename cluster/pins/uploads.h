@@ -1,6 +1,6 @@
 /*
- * Tracks uploads. An upload is a CID that Kubo pins for a client of this peer, as in POST /add,
- * without a request from the tracker.
+ * Tracks uploads. An upload is a CID that Kubo pins for a client of this peer, as in POST /add.
+ * Normally it is the tracker that asks Kubo to pin content, but an upload bypasses the tracker.
  *
  * This peer does not unpin such a CID between uploads_begin and uploads_end. Each upload is
  * recorded in the store, so if the process is killed, the next start ends the upload.
@@ -23,8 +23,9 @@ struct cluster_request;
 
 /* Lists the peers to which the CID of @item is allocated. If the CID is not pinned, lists the peers
  * that would be chosen with the options of @item. For a pin on all peers, lists the live members
- * that hold copies. If the item's CID is undefined, a placeholder CID is used. The caller frees
- * *ret. Returns 0, or a negative errno such as the one that pinning @item would cause. */
+ * that hold copies. A caller that does not know the CID yet may leave it undefined. The peers are
+ * then chosen for a placeholder CID. The caller frees *ret. Returns 0, or a negative errno such as
+ * the one that pinning @item would cause. */
 int uploads_peers(struct cluster *cluster, const struct cluster_item *item, struct peerid **ret,
 		  size_t *ret_n, struct err *e);
 
@@ -38,17 +39,19 @@ void uploads_begin(struct cluster *cluster, const struct cid *cids, size_t n);
  * - Any other CID is unpinned. */
 void uploads_end(struct cluster *cluster, const struct cid *cids, size_t n);
 
-/* Ends the uploads of the items of @rq that have cluster_item.uploaded, whatever @status is. Every
- * CLUSTER_CHANGE calls this at its end, on the loop's thread. */
+/* Ends the upload of each item of @rq whose content Kubo has pinned for a client (the flag
+ * cluster_item.uploaded). @status, the result of @rq, is ignored, so the uploads also end after a
+ * failure. Every CLUSTER_CHANGE calls this at its end, on the loop's thread. */
 void uploads_end_request(struct cluster_request *rq, int status);
 
 /* Ends the uploads of @cids without queuing an unpin. Use it in place of uploads_end if Kubo no
  * longer pins them. */
 void uploads_forget(struct cluster *cluster, const struct cid *cids, size_t n);
 
-/* Returns whether @cid is in this peer's queue of unpins. This peer is then responsible for Kubo's
- * pin of @cid, and will remove that pin unless the content is needed. Pins that other users of Kubo
- * have made are not in that queue. */
+/* Helps an upload that finds @cid already pinned in Kubo to tell whose pin that is. Returns whether
+ * @cid is in this peer's queue of unpins. This peer is then responsible for Kubo's pin of @cid, and
+ * will remove that pin unless the content is needed. Pins that other users of Kubo have made are
+ * not in that queue. */
 bool uploads_owns(struct cluster *cluster, const struct cid *cid);
 
 /* Returns whether an upload of @cid has begun and not ended. Runs on the loop's thread. */

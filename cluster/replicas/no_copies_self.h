@@ -15,21 +15,22 @@ struct cluster;
 struct pin;
 struct store_txn;
 
-/* Makes the local Kubo keep @pin, a new version of files/ that was written on this peer and is to
- * be replicated on all peers. A peer without copies would normally not pin the version. But as long
- * as no peer that holds copies is reachable, the local copy is the only one. @serial is the pin's
- * serial number. Returns 1 once Kubo has pinned all content, 0 if the caller must retry later, -EIO
- * if Kubo lacks some content, or another -errno. */
+/* Makes the local Kubo keep the content of @pin. @pin is a new version of files/ that was written
+ * on this peer. Its replication factors ask for a copy on every peer. A peer without copies would
+ * normally not pin the version. But as long as no peer that holds copies is reachable, the local
+ * copy is the only one. @serial is the pin's number in the store. Returns 1 once Kubo has pinned
+ * all content, 0 if the caller must retry later, -EIO if Kubo lacks some content, or another
+ * -errno. */
 int no_copies_keep(struct cluster *cluster, const struct store_txn *txn, uint64_t serial,
 		   const struct pin *pin, struct err *e);
 
 /* Returns whether this peer has been taken out of service. In crdt mode, the result is true if a
  * user has written this peer to peers/remove. In raft mode, the result is true if this peer belongs
- * to no cluster, and so is no longer part of a quorum. */
+ * to no cluster, because it has left its cluster or has not joined one yet. */
 bool no_copies_is_out_of_service(const struct cluster *cluster);
 
-/* Appends a line for health/problems if this peer has fuse.on_demand and there are pins, but no
- * known member holds copies. Returns 0 or -errno. */
+/* Appends a line for health/problems if this peer leaves pins to other peers because the setting
+ * fuse.on_demand is true, but knows no member that holds copies. Returns 0 or -errno. */
 int no_copies_problems(struct cluster *cluster, struct buf *out);
 
 /* Tells the other members and the tracker whether this peer holds copies. Call it on the loop

@@ -22,26 +22,29 @@ struct repins {
 	/* The CLUSTER_PEER_REMOVE requests that wait for their member to leave the raft cluster. */
 	struct list removals;
 	struct repin *running; /* The current pass, or NULL. */
-	/* The first tick has started the grace periods of the known members. */
+	/* The first tick has run. It gives each known member a grace period, because that member
+	 * may be starting too. */
 	bool is_begun;
-	bool is_due; /* A new pass should start as soon as @rest_ms allows. */
+	/* A new pass should start as soon as the pause between passes is over (@rest_ms). */
+	bool is_due;
 	/* More members are down than up. That suggests a network partition, so automatic
 	 * reallocation is suspended. */
 	bool cut_off;
 	struct candidates_view *seen; /* The members at the last tick, for detecting changes. */
-	/* The pinset's generation at the last check. It changes when the whole pinset is
-	 * replaced. */
+	/* The pinset's generation when repin.c last checked whether a pass is due. The generation
+	 * changes when the whole pinset is replaced. */
 	uint64_t generation;
 	/* The pinset's revision (change counter) when the last automatic pass started. */
 	uint64_t revision;
-	uint64_t seen_revision; /* The pinset's revision at the last check. */
+	/* The pinset's revision when repin.c last checked whether a pass is due. */
+	uint64_t seen_revision;
 	/* No pins are reallocated automatically before this time. It gives the other members time
 	 * to appear after this peer has started, or a partition has ended. */
 	uint64_t settled_ms;
 	uint64_t rest_ms; /* The earliest start of the next automatic pass. */
-	/* The earliest time at which a pass may again ask new holders whether they have pinned the
-	 * content. This concerns pins that move away from an ipfs-cluster-service peer: the old
-	 * peer remains allocated until the new holders confirm. */
+	/* When a pin moves away from an ipfs-cluster-service peer, that peer remains allocated
+	 * until the new holders have pinned the content. Passes ask the new holders whether they
+	 * have. This is the earliest time at which a pass may ask again. */
 	uint64_t settle_ms;
 	/* When the next periodic pass is due, if pins have changed or still need work. */
 	uint64_t again_ms;
@@ -76,8 +79,8 @@ void repin_forget_replaced(struct cluster *cluster, const struct cluster_replica
 /* Frees the list of the peers that are down. */
 void repin_forget_all(struct cluster *cluster);
 
-/* Stops tracking the peers that are up or in maintenance in @view, and sets repins.cut_off if more
- * peers are down than up. */
+/* Updates the list of down peers from @view, a snapshot of the members: removes those that are up
+ * again or in maintenance. Then sets repins.cut_off to whether more peers are down than up. */
 void repin_check_partition(struct cluster *cluster, const struct candidates_view *view);
 
 /* Returns whether the grace period of a down peer has ended since the last pass started. */
@@ -96,7 +99,8 @@ bool repin_expects(const struct cluster *cluster, const struct peerid *peer);
 bool repin_sees_all(const struct cluster *cluster);
 
 /* Prepares a pass: records which grace periods have ended, so that repin_has_news no longer reports
- * them. @any is true for an automatic pass, and false for one that a user has requested. For an
- * automatic pass, the function adds the peers that are still in their grace period to view->away,
- * so that their copies count as live. Returns 0 or -ENOMEM. */
+ * them. @any is true for an automatic pass, and false for one that a user has requested. @view is
+ * the pass's snapshot of the members. Its list `away` names the peers whose copies count as live
+ * even while they are down. For an automatic pass, the function adds the peers that are still in
+ * their grace period to that list. Returns 0 or -ENOMEM. */
 int repin_await(struct cluster *cluster, bool any, struct candidates_view *view);

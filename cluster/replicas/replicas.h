@@ -28,14 +28,14 @@ struct cluster_replicas {
 	/* Number of pins that are moving away from peers that run ipfs-cluster-service
 	 * (pins/go_peers.h). */
 	uint64_t leaving;
-	/* The peers that are down, each with the number of its pins that have fewer than
-	 * replication_factor_max holders up. */
+	/* The peers that are down. Each entry counts pins that are allocated to its peer. A pin
+	 * counts only if fewer than replication_factor_max of its holders are up. */
 	struct replicas_down down[REPLICAS_DOWN_MAX];
 	size_t n_down;
-	/* The peers that have been down for so long that their copies no longer count as live. Each
-	 * entry counts the peer's pins that have fewer live copies than replication_factor_min.
-	 * This list is separate because @down can fill up with peers whose pins all still have
-	 * enough copies. */
+	/* The down peers whose copies no longer count as live. Copies on a down peer count only
+	 * during maintenance, or for a grace period (repin_peers.h). Each entry counts the peer's
+	 * pins that have fewer live copies than replication_factor_min. This list is separate
+	 * because @down can fill up with peers whose pins all still have enough copies. */
 	struct replicas_down gone[REPLICAS_DOWN_MAX];
 	size_t n_gone;
 	bool more_gone; /* Some peers did not fit into @gone. */
