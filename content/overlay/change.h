@@ -44,8 +44,8 @@ struct change_caller {
  *   3. The version becomes safe, and is retired. The name is now *idle*: only drafts and folder
  *      mtimes can be left in the overlay.
  *
- * The struct exists while the overlay's map contains an ITEM_NAME (struct name_state) for the name,
- * or while a file below the name is open for writing.
+ * The struct exists while the overlay's map contains the name's ITEM_NAME, the item that holds its
+ * struct name_state. It also exists while a file below the name is open for writing.
  */
 struct change {
 	struct hash_link by_name; /* in changes.by_name */
@@ -64,12 +64,16 @@ struct change {
 	/* The local Kubo holds the new blocks of the pending version, so the next version can reuse
 	 * them. */
 	bool trusted;
-	bool rebuild; /* the pending version cannot become safe, and has to be built again */
+	/* The pending version has to be built again, for example because Kubo has lost its blocks,
+	 * or because another name has taken its CID. */
+	bool rebuild;
 	/* An array of struct hold: the temporary pins in Kubo that protect the uploaded blocks. */
 	struct buf holds;
 	unsigned held_versions; /* number of versions that have added to @holds */
-	size_t next_hold;       /* round-robin counter that selects the next hold to check */
-	struct buf built;       /* inode numbers of the pending version, children before parents */
+	/* Attempts check that Kubo still has the @holds, one hold at a time. This counter selects
+	 * the next one. */
+	size_t next_hold;
+	struct buf built; /* inode numbers of the pending version, children before parents */
 	/* The number of consecutive versions that were replaced before they were safe. The higher
 	 * it is, the longer the next version is delayed. */
 	unsigned superseded;
@@ -94,8 +98,9 @@ struct change {
 
 	/* The publisher sets these when an upload fails because Kubo's disk is full. @lacked_bytes
 	 * is the space that the upload needs, or 0 if the last upload did not fail for that reason.
-	 * @lacked_live is redo.live_data at the time of the failure. If redo.live_data is lower
-	 * now, the user may have removed the files that did not fit. */
+	 * @lacked_live is the number of file bytes that the overlay held at the failure
+	 * (redo.live_data). If it holds fewer now, the user may have removed the files that did not
+	 * fit. */
 	uint64_t lacked_bytes, lacked_live;
 
 	/* The other top-level name in this name's last move between two names, or NULL. For
@@ -105,13 +110,15 @@ struct change {
 	/* The sequence number of the move to @partner; 0 if the content was moved to this name. */
 	uint64_t moved_away;
 
-	int64_t safe_s;      /* cached copy of name_state.safe_s */
-	bool borrows;        /* cached copy of name_state.borrows */
-	uint64_t moved_root; /* cached copy of name_state.moved_root */
-	uid_t logged_uid;    /* cached copy of name_state.uid */
+	/* The next four fields are cached from struct name_state. All changes before @safe_s, in
+	 * Unix seconds, are safe. */
+	int64_t safe_s;
+	bool borrows;        /* the name may have content from other top-level names */
+	uint64_t moved_root; /* the inode that a rename has moved away from this name, or 0 */
+	uid_t logged_uid;    /* the last user who changed the name, according to the log */
 	struct change_caller caller;
-	/* Set by overlay_base.may_remove: the removal of this name was counted towards the
-	 * mass-removal limit. */
+	/* The removal of this name was counted towards the mass-removal limit. The callback that
+	 * permits removals (overlay_base.may_remove) sets the flag. */
 	bool counted;
 	char name[];
 };
@@ -150,7 +157,8 @@ static inline bool change_is_dirty(const struct change *change)
 /* Returns whether a program has a file at or below the name open for writing. */
 bool change_is_written(const struct overlay *overlay, const struct change *change);
 
-/* Returns whether the overlay has removed the top-level name @name, and its pin was @cid. */
+/* Returns true if both are true: the top-level name @name is removed in the overlay, and the
+ * removal applies to the pin @cid. */
 bool change_has_removed(const struct overlay *overlay, const char *name, const struct cid *cid);
 
 /* Returns whether the name has changes or drafts that are not safely stored in the cluster. */

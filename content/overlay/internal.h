@@ -87,7 +87,8 @@ void entry_set(struct overlay *overlay, uint64_t folder, const char *name, uint6
 
 /* ---- lineages.c ---- */
 
-/* Returns whether the overlay has the lineage @which for the top-level name @name. */
+/* Returns whether the overlay has the lineage @which for the top-level name @name. A name can have
+ * two: that of the pin that its changes are based on, and that of its last built version. */
 bool name_has_lineage(const struct overlay *overlay, const char *name, enum lineage_of which);
 
 /* Replaces @ret by the lineage @which of a top-level name, or empties @ret if there is none.
@@ -108,7 +109,8 @@ void name_move_lineage(struct overlay *overlay, const char *from, enum lineage_o
 /* Adds records to the open batch that delete both lineages of @name. */
 void name_drop_lineages(struct overlay *overlay, const char *name);
 
-/* Adds records to the open batch that delete the ITEM_NAME and the lineages of @name. */
+/* Adds records to the open batch that delete the lineages and the ITEM_NAME of @name. The ITEM_NAME
+ * is the item that holds the name's struct name_state. */
 void name_delete(struct overlay *overlay, const char *name);
 
 /* Adds records to the open batch that make the lineage of @pin the only lineage of @name. If @pin
@@ -126,7 +128,8 @@ void changes_deinit(struct overlay *overlay);
 
 /* Finds or creates the state of the top-level @name, and marks the name dirty. Call it before
  * adding an entry for @name to the overlay. @base is the name's pin, or undefined for a new name.
- * Returns 0, the error with which overlay_base.may_change refuses the name, or another -errno. */
+ * If the overlay has no entry for @name yet, the callback overlay_base.may_change is asked for
+ * permission. Returns 0, the error of that callback, or another -errno. */
 int change_begin(struct overlay *overlay, const char *name, const struct cid *base,
 		 struct change **ret);
 
@@ -165,9 +168,10 @@ bool change_is_idle(const struct change *change);
  * has stored a version. Does nothing if that pin is the base already, or if the name is not idle
  * (change_is_idle).
  *
- * Returns 0, OVERLAY_WAIT, -EINTR, -ESHUTDOWN, or the error of looking up the pin. After any other
- * failure, such as a conflict between the new version and a draft, the function returns 0, and
- * skips the name for a minute.
+ * Returns 0, or OVERLAY_WAIT if the caller has to repeat the call later. The only errors that it
+ * returns are -EINTR, -ESHUTDOWN, and those of looking up the pin. After any other failure, such as
+ * a conflict between the new version and a draft, the function returns 0, and skips the name for a
+ * minute.
  */
 int overlay_rebase(struct overlay *overlay, const char *name);
 
@@ -178,9 +182,9 @@ int overlay_rebase(struct overlay *overlay, const char *name);
  * O_APPEND. */
 bool draft_begins_with(int flags);
 
-/* Makes @inode a draft, and adds its ITEM_DRAFT to the open batch. @previous is the content that
- * versions contain for the file until the draft ends, or NULL for a new file. The caller adds
- * @inode to the batch with redo_put_inode. */
+/* Makes @inode a draft, and adds an ITEM_DRAFT, which saves @previous, to the open batch. @previous
+ * is the content that versions contain for the file until the draft ends, or NULL for a new file.
+ * The caller adds @inode to the batch with redo_put_inode. */
 void draft_begin(struct overlay *overlay, struct inode *inode, const struct inode *previous);
 
 /* Calls change_touch for the top-level name whose versions contain @inode. Does nothing if no
@@ -223,7 +227,8 @@ int overlay_new_node(struct overlay *overlay, const struct inode *inode, struct 
 
 /* Creates inodes for @node and its ancestors where they are missing, without copying content, and
  * sets @ret to the node's inode. @edits says that content or attributes are about to change, not
- * only the name. Returns 0, OVERLAY_WAIT or -errno. */
+ * only the name. In that case, guessed attributes are replaced by the real ones, and content that
+ * is not UnixFS is refused. Returns 0, OVERLAY_WAIT or -errno. */
 int overlay_copy_up(struct overlay *overlay, struct node *node, bool edits, struct inode *ret);
 
 /* Returns -EPERM, with the reason that content which is not UnixFS cannot be changed. */
@@ -245,12 +250,13 @@ struct build;
 struct version_io;
 
 /* Records the CIDs that @build has made in inode.built, and lists these inodes in @change->built.
- * @seq is the sequence number of the snapshot. @has_times is false if the build has left out folder
- * mtimes (build_name returned 1). May release the lock. Returns 0 or -errno. */
+ * @seq is the sequence number of the snapshot. @has_times is false if the build has left out the
+ * new mtimes of folders, which it does when nothing else differs from the base. May release the
+ * lock. Returns 0 or -errno. */
 int retire_note(struct overlay *overlay, struct change *change, const struct build *build,
 		uint64_t seq, bool has_times);
 
-/* Makes the CIDs of the name's last version the new bases, and drops the changes that this version
- * includes from the overlay. Call it once a peer stores all blocks of the version. May release the
- * lock. Returns 0 or -errno. */
+/* Drops the changes that the name's last version includes from the overlay. Each inode's content in
+ * that version becomes the inode's base. Call it once a peer stores all blocks of the version. May
+ * release the lock. Returns 0 or -errno. */
 int retire_version(struct overlay *overlay, struct change *change, const struct version_io *io);

@@ -1,6 +1,8 @@
 /*
  * The values of the overlay's items (inodes, folder entries, extents and the states of top-level
- * names), and their encoding, which is the same in the map and in the redo log.
+ * names), and their encoding, which is the same in the map and in the redo log. The *map* (map.h)
+ * holds the overlay in memory. An *item* is a key with its value, and the *id* is the first number
+ * in the key.
  *
  * A *base* is the pinned content that changes apply to. *Sequence numbers* count the batches of the
  * log. A *version* is the content of a top-level name at one snapshot. It is *pending* from its
@@ -38,8 +40,8 @@ struct base {
 	struct cid cid;  /* undefined if there is no content */
 	uint64_t blocks; /* total size of its blocks, in bytes; 0: unknown */
 	uint64_t size;   /* length of a file or of a link's target, in bytes */
-	/* The sequence number of the snapshot from which the content was built; 0 if it was not
-	 * built from this inode. */
+	/* If the content was built from the inode that contains this struct, the sequence number of
+	 * that build's snapshot. Otherwise 0. */
 	uint64_t seq;
 };
 
@@ -78,9 +80,9 @@ struct inode {
 	uint64_t number; /* the inode number, which is the id in the item's key */
 	uint64_t parent; /* inode number of the folder; 0: the file is unlinked but still open */
 	char name[NAME_MAX + 1];
-	/* The id in the keys of the file's extents. The id is the sequence number at which the
-	 * inode entered the overlay or was last emptied. So two inodes that use the same @number
-	 * one after the other have different ids. */
+	/* The id under which the map stores the file's extents (its changed byte ranges). The id is
+	 * the sequence number at which the inode entered the overlay or was last emptied. So two
+	 * inodes that use the same @number one after the other have different ids. */
 	uint64_t content;
 	struct attr attr;
 	/* For a folder: the mtime to show for descendants whose blocks store no mtime. */
@@ -90,7 +92,9 @@ struct inode {
 	 * kind. Each field is 0 if the base includes all such changes. */
 	uint64_t changed, touched;
 	struct draft draft;
-	struct base base; /* the content that programs see wherever no extent or entry covers it */
+	/* The content that the changes apply to. Programs see it in the unchanged ranges of a file,
+	 * and under the unchanged names of a folder. */
+	struct base base;
 	/* The inode's content in the pending version. It becomes @base when that version is
 	 * safe. */
 	struct base built;
@@ -122,17 +126,17 @@ struct name_state {
 	 * but @origin only when that version is retired. */
 	struct cid origin;
 
-	/* The sequence number of a recent change. The field is updated at least for the first
-	 * change after each snapshot. So a value above the sequence number of a version means that
-	 * the version lacks a change. */
+	/* The sequence number of a change, but not always of the last one. The field is updated at
+	 * least for the first change after each snapshot. So a value above the sequence number of a
+	 * version means that the version lacks a change. */
 	uint64_t changed;
 	uint64_t stored; /* sequence number of the last retired version */
-	/* The sequence number of the last removal of the name that no pinned version includes yet,
-	 * or 0. */
+	/* The sequence number at which the name was last removed, or its folder was moved away. It
+	 * is reset to 0 when a version from after that change is pinned. */
 	uint64_t ended;
 	/* The sequence number at which the name lost the lineage (version vector) of @base, or 0.
 	 * For example, a rename moves the lineage to the new name. If the field is not 0, the next
-	 * version replaces @base without claiming to include the edits of @base. */
+	 * version replaces @base even if, according to its lineage, it lacks edits of @base. */
 	uint64_t abandoned;
 
 	/* The sequence number of the pending version, which is built but not retired; 0 if there is
@@ -143,13 +147,15 @@ struct name_state {
 	uint64_t version_blocks; /* total size of the pending version's blocks, in bytes */
 	struct cid source; /* the pin that the content was moved or restored from, or undefined */
 	bool pinned;       /* the pending version has reached the pinset */
-	/* When the pending version was built, its CID was already pinned as an earlier version of
-	 * the name. Normally, finding the CID among the earlier versions proves that the pin
-	 * request has succeeded. If this flag is set, that conclusion is not valid. */
+	/* The pending version has the same CID as an earlier version that was still pinned at the
+	 * time of the build. This matters if the result of the pin request is unknown, as after a
+	 * crash. Finding the CID among the earlier versions then proves success only if this flag
+	 * is false. */
 	bool was_earlier;
 
-	/* Unix seconds. All changes before @safe_s are safely stored, and the pending version
-	 * includes all changes before @version_s. The last snapshot was taken at @frozen_s. */
+	/* Three times in Unix seconds. All changes before @safe_s are safely stored. All changes
+	 * before @version_s are in the pending version. The last snapshot was taken at
+	 * @frozen_s. */
 	int64_t safe_s, version_s, frozen_s;
 	/* A lower bound, in Unix seconds, for the time of the changes that are not pinned yet. */
 	int64_t first_s;
@@ -158,7 +164,7 @@ struct name_state {
 	 * inode. The number lets the lineages of "old" be transferred to "new". Otherwise the field
 	 * is 0. */
 	uint64_t moved_root;
-	bool moved;      /* if the name is gone, it was renamed, not removed */
+	bool moved;      /* the name last disappeared through a rename, not a removal */
 	bool borrows;    /* the name may have content that came from other top-level names */
 	bool partial;    /* the name is the NAME.partial-ID of an incompletely written file */
 	bool has_drafts; /* the name contained drafts when its last version was retired */
@@ -168,8 +174,8 @@ struct name_state {
 	uid_t uid; /* the last user who changed the name */
 };
 
-/* Selects one of the two lineages (version vectors) of a top-level name. The enum value is the id
- * in the key of an ITEM_LINEAGE. The value of that item is a struct lineage. */
+/* Selects one of the two lineages (version vectors) of a top-level name. Each is a struct lineage
+ * in an ITEM_LINEAGE, whose key has one of these constants as its id. */
 enum lineage_of {
 	LINEAGE_OF_ORIGIN,  /* the lineage of the pin that the changes are based on */
 	LINEAGE_OF_VERSION, /* the lineage of the last built version, until that is retired */
@@ -191,10 +197,10 @@ int name_state_encode(const struct name_state *state, struct buf *out);
  * NULL. Only valid items enter a map, so the decoders below cannot fail. */
 bool item_is_valid(const struct key *key, const uint8_t *value, size_t size);
 
-/* Decodes the valid value of the inode with the given @number. */
+/* Decodes the inode with the given @number. @value must satisfy item_is_valid. */
 void inode_decode(uint64_t number, const uint8_t *value, size_t size, struct inode *ret);
 
-/* Decodes the valid value of an extent. @end is the end offset from its key. */
+/* Decodes an extent. @end is the end offset from its key. @value must satisfy item_is_valid. */
 struct extent extent_decode(uint64_t end, const uint8_t *value, size_t size);
 
 /* Decodes an ITEM_INODE, or an ITEM_DRAFT that has a value. */
@@ -224,7 +230,7 @@ static inline struct key inode_key(enum item_kind kind, uint64_t number)
 }
 
 /* Finds and decodes the ITEM_INODE or ITEM_DRAFT with this inode number. Returns false if the item
- * is missing or has no value. */
+ * is missing, or is the ITEM_DRAFT of a new file, which has no value. */
 bool inode_find(const struct map *map, enum item_kind kind, uint64_t number, struct inode *ret);
 
 /* Returns whether @map has an ITEM_INODE with this number. */

@@ -17,27 +17,32 @@ struct job {
 	struct change *change;
 	struct redo_snapshot snapshot;
 	struct build build;
-	struct name_state state;             /* the state of the name at the snapshot */
-	char pin_name[LINEAGE_NAME_MAX + 1]; /* the top-level name as its pin spells it */
+	struct name_state state; /* the state of the name at the snapshot */
+	/* The name of the pin. It is the top-level name with its escapes decoded, such as "a/b" for
+	 * "a%2Fb". */
+	char pin_name[LINEAGE_NAME_MAX + 1];
 	struct cid root;   /* root of the new version; undefined if the version removes the name */
 	struct cid source; /* the pin that the content was moved or restored from, or undefined */
 	uint64_t blocks;   /* total size of the version's blocks, in bytes; 0: unknown */
-	bool has_times;  /* the version includes folder mtimes caused by added or removed entries */
-	bool keeps_base; /* the snapshot has no content to store, so the name keeps its pin */
-	bool has_hold;   /* blocks were uploaded, and @hold protects them */
+	bool has_times; /* the version includes folder mtimes caused by added or removed entries */
+	/* The snapshot has no entry for the name, or the name is a file that was damaged in the
+	 * log. There is nothing to store, so the name keeps its pin. */
+	bool keeps_base;
+	bool has_hold; /* blocks were uploaded, and the temporary Kubo pin @hold protects them */
 	struct hold hold;
 
-	struct lineage before;  /* the lineage of the version that the user has edited */
-	struct lineage lineage; /* the lineage of the new version, even if it gets no stamps */
-	bool follows_removed;   /* @before is the last version of a folder that was removed */
-	bool follows_unsafe;    /* the changes of the version @before are still in the overlay */
-	bool has_lost_before;   /* the blocks of the version @before can no longer be read */
+	/* The lineage of the *previous version*, which is the one that the user has edited. */
+	struct lineage before;
+	struct lineage lineage; /* the lineage of the new version */
+	bool follows_removed;   /* the previous version is the last one of a removed folder */
+	bool follows_unsafe;    /* the previous version's changes are still in the overlay */
+	bool has_lost_before;   /* the previous version's blocks can no longer be read */
 	/* The new stamp for job_record_stamp; its number is 0 if there is none. */
 	struct stamp stamp;
 };
 
-/* Returns the build result for the top-level name itself. It is valid only if the build has
- * results. */
+/* Returns the build result for the top-level name itself. Do not use it if @job->build.results is
+ * empty, as when the snapshot has no entry for the name. */
 static inline struct built *job_root(const struct job *job)
 {
 	return (struct built *)(void *)job->build.results.data;
@@ -47,12 +52,14 @@ static inline struct built *job_root(const struct job *job)
  * either name. Call it before taking the snapshot. Returns 0 or -errno. */
 int change_follow_rename(struct overlay *overlay, struct change *change);
 
-/* Sets @job->before, and decides whether the build prepares for stamps. Call it when the snapshot
- * is taken. Returns 0 or -errno. */
+/* Sets @job->before, and decides whether the new version may get stamps (@job->build.stamps). Call
+ * it when the snapshot is taken. Returns 0 or -errno. */
 int job_read_lineage(struct job *job);
 
 /* Stamps the results of the build, and sets @job->lineage. Call it without the lock. Returns 1 on
- * success, 0 if this version is stored without stamps, or -errno. */
+ * success, 0 if this version is stored without stamps, or -errno. A version gets no stamps if, for
+ * example, its content is not UnixFS. The caller then derives @job->lineage from the version's CID
+ * and name. */
 int job_stamp(struct job *job);
 
 /* Records on disk that this peer has used @job->stamp, if there is one. Call it without the lock.

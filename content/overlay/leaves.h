@@ -17,7 +17,9 @@
 /* The position of a leaf in its file and in the log. The struct has no padding, so memcmp compares
  * it. */
 struct leaf {
-	uint64_t content, off; /* the file's inode.content, and the leaf's offset in the file */
+	/* @content identifies the file: it is the id under which the map stores the file's written
+	 * ranges (inode.content). @off is the leaf's offset in the file. */
+	uint64_t content, off;
 	struct {
 		uint32_t segment, at, bytes; /* a range of a segment's data file; zeros if unused */
 	} pieces[LEAF_PIECES];

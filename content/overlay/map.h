@@ -17,7 +17,7 @@
 enum item_kind {
 	ITEM_INODE = 1, /* key: the inode number */
 	ITEM_ENTRY,     /* key: the inode number of the folder, and the entry's name */
-	ITEM_EXTENT,    /* key: the file's inode.content, and the extent's end offset */
+	ITEM_EXTENT,    /* key: the file's id (inode.content), and the end of a byte range */
 	ITEM_DRAFT,     /* key: the inode number */
 	ITEM_NAME,      /* key: a top-level name */
 	ITEM_LINEAGE,   /* key: an enum lineage_of, and a top-level name */

@@ -14,7 +14,8 @@
 
 /* The files that are merged as one, such as a database and its journal, in one version. */
 struct unit {
-	/* In the order of unit_suffixes; any can be absent. */
+	/* For the stem "db", these are "db", "db-wal", "db-shm" and "db-journal", in that order
+	 * (unit_suffixes). Any of them can be absent. */
 	struct stamped_entry files[UNIT_FILES];
 };
 
@@ -28,11 +29,12 @@ int units_are_equal(struct build *build, const struct entry_name names[UNIT_FILE
 		    const struct unit *a, const struct unit *b);
 
 /*
- * Sets @ret to the stem for a conflict copy of @unit. For the @true_stem "a.txt", the result is
- * "a.conflict-HOST-TIME.txt". Returns 0 or -errno.
+ * Sets @ret to the stem for a conflict copy of @unit. @true_stem is the unit's stem as the folder's
+ * block stores it. For "a.txt", the result is "a.conflict-HOST-TIME.txt". Returns 0 or -errno.
  *
  *   - HOST is the name of the peer that wrote the unit, taken from the version vector @seen.
- *   - TIME is normally the latest mtime of the unit's files.
+ *   - TIME is the latest mtime of the unit's files. If none has an mtime, TIME comes from the
+ *     stamp that unit_born returns.
  *   - @attempt starts at 1, and the caller increments it if the name is taken. From 2 on, the
  *     number follows TIME, as in "a.conflict-HOST-TIME-2.txt".
  *   - The stem is shortened so that each file name of the copy has at most @name_max bytes.

@@ -27,7 +27,7 @@ enum node_role {
 	NODE_PLAIN,    /* an ordinary file, folder or symbolic link */
 	NODE_VERSIONS, /* the folder NAME~versions, which lists earlier versions */
 	NODE_STORED,   /* NAME~stored, whose readers wait until the cluster has NAME */
-	NODE_BY_CID,   /* the internal folder CONTENT_BY_CID, whose entries are named by CID */
+	NODE_BY_CID,   /* the hidden folder in which looking up a CID gives its content */
 };
 
 /* A file, folder or symbolic link that was looked up. */
@@ -50,25 +50,29 @@ struct node {
 	struct attr attr;
 	bool has_attr; /* @attr is valid for the content @cid */
 	uint16_t cid_len;
-	uint8_t *cid;    /* binary CID of the content; for a folder, as of its last lookup */
+	/* The binary CID of the content. For a folder, it is the CID that the last lookup found. */
+	uint8_t *cid;
 	uint64_t blocks; /* total size of the content's blocks, in bytes; 0: unknown */
 	/* The node_hash of the parent folder's CID when @cid was looked up, or 0 if unknown. As
 	 * long as the parent's CID still has this hash, a lookup reuses @cid without reading a
 	 * block. */
 	uint64_t under;
 
-	/* The last guest who created the node or set its mode, or 0. A guest is any user other than
-	 * root and the user who runs pinfs. The mount can show the guest as the owner. This field
-	 * and the following ones belong to content/; the overlay does not use them. */
+	/*
+	 * This field and the following ones belong to content/; the overlay does not use them.
+	 *
+	 * @guest is the last guest who created the node or set its mode, or 0. A guest is any user
+	 * other than root and the user who runs pinfs. The mount can show the guest as the owner.
+	 */
 	uid_t guest;
 	/* The guessed size that programs were shown since the last open, or 0. A size is guessed
-	 * while the file's root block is missing. If the guess was too small, the next open
-	 * fails. */
+	 * while the file's root block is missing. If the guess was too small, the next open fails,
+	 * so that a program such as cp does not make an incomplete copy. */
 	uint64_t guessed_size;
 	bool shows_guess; /* the kernel still caches a guessed size for the file */
 	/* The thread ID of an `rm -r` that is removing this folder although the folder's blocks are
-	 * unavailable, or 0. The folder's pinned entries are hidden from that thread
-	 * (content/guess.h). */
+	 * unavailable, or 0. The folder's pinned entries are hidden from that thread, so that it
+	 * does not wait for them (content/guess.h). */
 	pid_t remover;
 	/* The monotonic time at which the kernel was last allowed to cache the node's name
 	 * (content/leases.h); 0 if it has no such lease. */
@@ -78,12 +82,13 @@ struct node {
 	/* A folder NAME~versions exists until this monotonic time even if it is empty, so that the
 	 * rm which has removed its last version can finish. */
 	int64_t stays_until_ms;
-	/* Read-ahead for a listed folder of small files: the number of lookups until all its blocks
-	 * are fetched with one request (content/bulk.h). 0 if no such request is planned. */
+	/* After a folder of small files was listed, this field counts down with each lookup in the
+	 * folder. At 1, one request fetches all blocks of the folder (content/bulk.h). 0 means that
+	 * no such request is planned. */
 	uint32_t bulk_after;
 	bool bulk; /* the read-ahead request for all blocks of this folder is running */
-	/* The number of bytes in the folder's block after the entry that was last looked up. It
-	 * detects sequential lookups, for read-ahead. */
+	/* Where the entry that was last looked up ends, in bytes before the end of the folder's
+	 * entries. If the next lookup finds the entry that begins there, read-ahead starts. */
 	ptrdiff_t after_last;
 };
 
@@ -112,7 +117,8 @@ const struct node *node_top(const struct nodes *nodes, const struct node *node);
 
 /* Returns an inode number that no node and no inode of @map has. The number is a hash of @parent,
  * @name, the file type and, except for a folder, @cid. A file therefore has the same number after a
- * restart, which lets backup programs recognise the file. */
+ * restart, which lets backup programs recognise the file. If the number is taken, the next free one
+ * is used. */
 uint64_t node_choose_number(const struct nodes *nodes, const struct map *map, uint64_t parent,
 			    const char *name, mode_t mode, const struct cid *cid);
 

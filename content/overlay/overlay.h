@@ -81,7 +81,9 @@ struct place {
 	enum place_kind kind;
 	uint64_t number; /* the inode number, for PLACE_ROOT and PLACE_OVERLAY */
 	enum node_role role;
-	struct cid cid;     /* the pinned content, or the base of the inode; can be undefined */
+	/* The pinned content, or the base of the inode. It is undefined if there is none, as for a
+	 * new file. */
+	struct cid cid;
 	uint64_t blocks;    /* total size of the blocks of @cid, in bytes; 0: unknown */
 	int64_t untimed_ns; /* the mtime to show for content that stores none */
 };
@@ -91,8 +93,8 @@ struct place {
  * OVERLAY_WAIT. */
 struct overlay_base {
 	/* Looks up @name in the folder @place, and updates @place to that entry. In PLACE_ROOT, it
-	 * finds the pin of a top-level name. @folder is the folder's node, or NULL. Returns -ENOENT
-	 * if there is no such entry. */
+	 * finds the pin of a top-level name. @folder is the folder's node. It is optional, and may
+	 * be NULL. Returns -ENOENT if there is no such entry. */
 	int (*find)(void *arg, struct place *place, struct node *folder, const char *name);
 
 	/* Reads the attributes of @place, except for the ctime. @parent is the inode number of the
@@ -106,9 +108,9 @@ struct overlay_base {
 	int (*check_empty)(void *arg, const struct place *place);
 
 	/* Reads the lineage of the pin @cid, which has the top-level name @name. For a pin without
-	 * stamps, the lineage is derived from the CID and the name (lineage_of_origin). @ret is
-	 * left empty if @name has the form NAME~abcd1234, where the suffix is the end of @cid
-	 * (content/names.h). */
+	 * stamps, the lineage is derived from the CID and the name (lineage_of_origin). If several
+	 * pins have the same name, all but one appear as NAME~abcd1234, with the end of their CID.
+	 * For such a @name, @ret is left empty. */
 	int (*lineage)(void *arg, const char *name, const struct cid *cid, struct lineage *ret);
 
 	/* Decides whether a top-level name may enter the overlay, and returns -errno to refuse.
@@ -117,7 +119,8 @@ struct overlay_base {
 
 	/* Decides whether pinned content below a top-level name may be removed, and returns -errno
 	 * to refuse. @base is the pin of the name. @whole says that the name itself is removed. In
-	 * that case, the callback may change @base, so that a different pin is removed. */
+	 * that case, the callback may set @base to another pin to remove. It does so if the name
+	 * shows an earlier version because the present one cannot be fetched. */
 	int (*may_remove)(void *arg, struct change *change, bool whole, struct cid *base);
 
 	/* Is called before each change of a top-level name, and must record in @change->caller who
@@ -129,8 +132,8 @@ struct overlay_base {
 struct overlay_limits {
 	uint64_t memory; /* maximum bytes of memory for items and names */
 	/* After @version_bytes written bytes or @version_changes changes, a name is stored without
-	 * waiting for @quiet_ms. A draft that reaches @version_bytes is stored although it is
-	 * incomplete, under the separate name NAME.partial-ID. */
+	 * waiting for a pause in the changes. A draft that reaches @version_bytes is stored
+	 * although it is incomplete, under the separate name NAME.partial-ID. */
 	uint64_t version_bytes, version_changes;
 	/* A name is stored @quiet_ms after its last change, and at the latest @busy_ms after its
 	 * first. A draft that is older than @busy_ms is stored as NAME.partial-ID. */
@@ -154,15 +157,15 @@ struct overlay {
 	const struct overlay_base *base;
 	void *arg; /* first argument of the callbacks in @base */
 	struct overlay_limits limits;
-	/* A version is being pinned. Only one is pinned at a time, so that no two names get the
-	 * same CID. */
+	/* A version is being pinned. Other versions wait, because each must first check in the
+	 * pinset that no other name has its CID. */
 	bool pinning;
 	int64_t drafts_due_ns; /* wall-clock time to call overlay_expose_drafts; INT64_MAX: never */
 	bool was_damaged;      /* the recovery has found damage in the log */
 	struct buf damaged;    /* the paths affected by log damage, each NUL-terminated */
 
-	/* The wall clock (@now_ns) and the monotonic clock (@now_ms). Each time the caller has
-	 * taken the lock, it sets both clocks, @is_paused and @error. */
+	/* The wall clock (@now_ns) and the monotonic clock (@now_ms). The caller sets these two
+	 * fields and the next two each time it has taken the lock. */
 	int64_t now_ns, now_ms;
 	bool is_paused;    /* suspends the storing and rebasing of all names */
 	struct err *error; /* receives the reason of a failure; may be NULL */
@@ -216,7 +219,8 @@ int overlay_resolve(struct overlay *overlay, uint64_t folder, struct place *ret)
  * reference. Returns -ENOENT if there is no such entry. */
 int overlay_lookup(struct overlay *overlay, uint64_t folder, const char *name, struct node **ret);
 
-/* Refreshes @node->attr. Returns -ESTALE if the path of a folder no longer leads to it. */
+/* Refreshes @node->attr. Returns -ESTALE if @node is a folder and its path no longer leads to
+ * it. */
 int overlay_attr(struct overlay *overlay, struct node *node);
 
 /* If the size of a file was guessed because its first block was missing, reads that block and sets
@@ -228,8 +232,9 @@ int overlay_confirm_size(struct overlay *overlay, struct node *node, bool strict
  * hides @name in the base. */
 bool overlay_hides(const struct overlay *overlay, const struct place *place, const char *name);
 
-/* Calls @each for the entries that the overlay has in the folder @place. @type has the S_IFMT bits,
- * or is 0 if unknown. Stops at the first nonzero result and returns it. */
+/* Calls @each for the entries that the overlay has in the folder @place. Skips whiteouts, and the
+ * entries NAME.partial-ID of drafts. @type has the S_IFMT bits, or is 0 if unknown. Stops at the
+ * first nonzero result and returns it. */
 int overlay_list(const struct overlay *overlay, const struct place *place,
 		 int (*each)(void *arg, const char *name, mode_t type), void *arg);
 
@@ -250,8 +255,9 @@ int overlay_create(struct overlay *overlay, uint64_t folder, const char *name, m
 		   int flags, struct overlay_file *ret);
 
 /* Implements link(2) as a copy-on-write copy of @source, and sets @ret to the new node with one
- * reference. Fails like overlay_make. Also returns -EPERM if @source is open for writing, or if
- * @source is a folder outside of NAME~versions (the earlier versions of NAME). */
+ * reference. Fails like overlay_make. Also returns -EPERM if @source is open for writing. A folder
+ * can only be copied from NAME~versions (the earlier versions of NAME). Other folders give -EPERM,
+ * because the copy would lack their changes in the overlay. */
 int overlay_link(struct overlay *overlay, struct node *source, uint64_t folder, const char *name,
 		 struct node **ret);
 
@@ -346,17 +352,19 @@ int overlay_each_unfinished(struct overlay *overlay,
  * Returns -EPROTONOSUPPORT if a later release has written the log. */
 int overlay_recover(struct overlay *overlay, struct err *e);
 
-/* Completes the recovery. If overlay_recover leaves @overlay->log.unchecked set, the caller runs
- * redo_verify for each segment, and passes the @n ranges with wrong checksums as @damaged. These
- * ranges are replaced by zeros. Each affected file becomes a draft with DRAFT_DAMAGED, so that it
- * does not replace a good file in the next version. No version is built before this call. */
+/* Completes the recovery. overlay_recover does not verify the checksums of file content, and sets
+ * @overlay->log.unchecked unless the overlay is empty. The caller then verifies each log segment
+ * with redo_verify, and passes the @n ranges with wrong checksums as @damaged. These ranges are
+ * replaced by zeros. Each affected file becomes a draft with DRAFT_DAMAGED, so that it does not
+ * replace a good file in the next version. No version is built before this call. */
 int overlay_end_check(struct overlay *overlay, const struct redo_range *damaged, size_t n);
 
 /* ---- import.c: before any program or attempt uses the overlay ---- */
 
 /* Begins to import a top-level name from the plain files in which an old release kept its changes
- * (content/convert.h). The overlay must not have the name yet. The name starts as a whiteout, and
- * name_state.converted is set until overlay_import_end. */
+ * (content/convert.h). The overlay must not have the name yet. The name counts as removed until
+ * overlay_import_inode adds its file or folder. It is marked as being imported
+ * (name_state.converted). */
 int overlay_import_begin(struct overlay *overlay, const char *name, const struct name_state *state);
 
 /* Adds an imported inode, whose parent must have been added, and sets @inode->number and
@@ -367,7 +375,7 @@ int overlay_import_inode(struct overlay *overlay, struct inode *inode);
 int overlay_import_bytes(struct overlay *overlay, const struct inode *inode, uint64_t off,
 			 const void *data, size_t n);
 
-/* Completes the import of @name by clearing name_state.converted. */
+/* Completes the import of @name by clearing the mark that overlay_import_begin has set. */
 int overlay_import_end(struct overlay *overlay, const char *name);
 
 /* Deletes everything that the import of @name has added. */
