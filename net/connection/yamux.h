@@ -22,19 +22,21 @@
 /* The credit in bytes with which a stream starts in each direction (the flow-control window). The
  * local side never lets the peer's credit exceed this value. */
 #define YAMUX_WINDOW (256u * 1024)
-/* The peer is granted new credit for a stream (a window update) when at least this many bytes were
- * reported to yamux_consumed since the last update. */
+/* The caller reports to yamux_consumed how many received bytes it has processed. When this many
+ * have accumulated on a stream, they are granted to the peer as new credit (a window update). */
 #define YAMUX_CREDIT_AT (YAMUX_WINDOW / 2)
 #define YAMUX_FRAME_MAX 65524 /* Maximum payload of an outgoing frame, in bytes. */
 #define YAMUX_INBOUND_MAX 256 /* Maximum number of concurrent streams opened by the peer. */
-/* Maximum bytes that all streams of a session together have received, but that were not yet
- * reported to yamux_consumed. The stream whose data would exceed the limit is reset. */
+/* Maximum number of received bytes that the caller has not processed yet, summed over all streams
+ * of a session. The stream whose data would exceed the limit is reset. */
 #define YAMUX_BUFFERED_MAX (16u << 20)
 /* Maximum number of unsent ping replies. Further pings are ignored. */
 #define YAMUX_PINGS_MAX 100
-/* yamux_write accepts no data while the send queue has this many bytes. */
+/* Outgoing frames wait in the session's send queue until yamux_drain takes them. yamux_write fills
+ * that queue only up to this many bytes. */
 #define YAMUX_QUEUE_MAX (256u * 1024)
-/* Additional bytes in the send queue that are reserved for frames without payload. */
+/* Frames without payload, such as window updates, may fill the send queue by this many bytes beyond
+ * YAMUX_QUEUE_MAX. */
 #define YAMUX_CONTROL_MAX (256u * 1024)
 #define YAMUX_KEEPALIVE_MS 30000 /* The interval between keepalive pings. */
 /* The session fails if the peer sends nothing for this time while a ping is unanswered. */
@@ -64,7 +66,7 @@ struct yamux_events {
 	/* Called when the peer has finished sending on the stream (FIN). */
 	void (*eof)(void *arg, struct yamux_stream *stream);
 	/* Called when the peer has reset the stream, or the session has reset it because the peer
-	 * violated the protocol or a limit. */
+	 * violated the protocol or a limit. @code is the reason (enum yamux_reset). */
 	void (*reset)(void *arg, struct yamux_stream *stream, uint32_t code);
 	/* Called when the stream can accept data again, after a yamux_write has queued only some of
 	 * the bytes, or none. */
@@ -87,8 +89,8 @@ int yamux_feed(struct yamux *yamux, const uint8_t *data, size_t n, uint64_t now_
 
 /* Moves all queued frames to @out, pings first. It then calls `writable` for the streams that
  * waited for room in the send queue. These callbacks may queue more frames, so call yamux_drain
- * again after sending @out. Do not call it from a callback. Returns 0, or -errno if the buffer
- * cannot grow; nothing is moved then. */
+ * again after sending @out. Do not call it from a callback. Returns 0, or -errno if @out cannot
+ * grow; nothing is moved then. */
 int yamux_drain(struct yamux *yamux, struct buf *out);
 
 /* Returns the time in ms at which to call yamux_tick, or UINT64_MAX if the session has ended. */
@@ -98,11 +100,12 @@ uint64_t yamux_deadline(const struct yamux *yamux);
  * has sent nothing for YAMUX_PONG_MS, or another error that has ended the session. */
 int yamux_tick(struct yamux *yamux, uint64_t now_ms);
 
-/* Makes the next yamux_tick send a keepalive ping, unless an earlier ping is still unanswered. */
+/* Makes the next yamux_tick send a keepalive ping, unless an earlier ping is still unanswered. Use
+ * it to check whether the connection still works. */
 void yamux_hurry(struct yamux *yamux);
 
-/* Ends the session. It queues a go-away frame with the error @code (0 for a normal close), after
- * which nothing more is sent. */
+/* Ends the session, and queues a go-away frame as its last frame. @code tells the peer the reason:
+ * 0 is a normal close, and 1 a protocol error. */
 void yamux_end(struct yamux *yamux, uint32_t code);
 
 /* Returns the round-trip time of the last answered keepalive ping, or 0 if there was none. */
@@ -119,8 +122,9 @@ void yamux_stream_set_arg(struct yamux_stream *stream, void *arg);
 void *yamux_stream_arg(const struct yamux_stream *stream);
 
 /* Queues as many of the @n bytes as flow control and the send queue allow, and returns their
- * number, which may be 0. After a short write, the `writable` callback tells when to continue.
- * After yamux_shut or a reset, yamux_write returns 0 and that callback does not follow. */
+ * number, which may be 0. After a short write, the `writable` callback tells when to continue. If
+ * the stream was closed for sending (yamux_shut) or reset, yamux_write returns 0 and that callback
+ * does not follow. */
 size_t yamux_write(struct yamux_stream *stream, const void *data, size_t n);
 
 /* Reports that the caller has processed @n received bytes, so that the peer may send more. */

@@ -29,9 +29,12 @@ struct yamux_stream {
 	uint32_t send_credit; /* The number of bytes that the local side may still send. */
 	uint32_t recv_credit; /* The number of bytes that the peer may still send. */
 	uint32_t unconsumed;  /* Received bytes not yet reported to yamux_consumed. */
-	uint32_t consumed;    /* Bytes consumed since the last window update was sent. */
+	/* Bytes that were reported to yamux_consumed, but not yet granted to the peer as new
+	 * credit. */
+	uint32_t consumed;
 	bool got_fin, sent_fin;
-	/* True if the stream has ended in both directions. Frames with its ID are then ignored. */
+	/* True if the stream has ended: it was reset, or both sides have sent FIN. Frames with its
+	 * ID are then ignored. */
 	bool gone;
 	bool short_credit;      /* True if a write waits for a window update from the peer. */
 	struct list all;        /* Links the stream into yamux.streams. */
@@ -54,7 +57,8 @@ struct yamux {
 	size_t n_head;              /* The number of bytes in @head. */
 	uint32_t payload_left;      /* The bytes of the frame's payload that have yet to arrive. */
 	bool payload_fin; /* True if the frame has a FIN, which applies after its payload. */
-	/* The stream that receives the frame's payload, or NULL to drop the payload. */
+	/* The stream that receives the frame's payload. It is NULL if that stream is unknown or has
+	 * ended, and the payload is then dropped. */
 	struct yamux_stream *current;
 
 	/* The send queues. @urgent has pings and their replies, and is sent before @out. */
@@ -72,7 +76,9 @@ struct yamux {
 	/* The -errno that has ended the session, or 0. Once it is set, no frame is queued. */
 	int failed;
 	const char *why; /* A static text that explains @failed. */
-	uint32_t detail; /* A number for the error message, such as the invalid value. */
+	/* A number that follows @why in the error message. After "unknown frame type", for example,
+	 * it is the type that was received. */
+	uint32_t detail;
 };
 
 /* A decoded frame header. */
@@ -88,11 +94,13 @@ void yamux_frame_put(const struct yamux_frame *frame, uint8_t out[YAMUX_HEADER])
 /* Decodes a frame header without validating it. */
 void yamux_frame_get(const uint8_t in[YAMUX_HEADER], struct yamux_frame *ret);
 
-/* Ends the session with the error @code, unless it has already ended. @why must be a static string.
- * Returns the session's first error. */
+/* Ends the session with the -errno @code, unless it has already ended. @why and @detail form the
+ * error message. @why must be a static string. Returns the session's first error. */
 int yamux_fail(struct yamux *yamux, int code, const char *why, uint32_t detail);
 
-/* Queues a frame without payload. If the queue is full or memory is short, the session fails. */
+/* Queues a frame without payload for the stream @id. The header field @length is not a size in such
+ * a frame. It carries the new credit of a window update, or the error code of an RST or go-away. If
+ * the queue is full or memory is short, the session fails. */
 void yamux_queue(struct yamux *yamux, enum yamux_type type, unsigned flags, uint32_t id,
 		 uint32_t length);
 
@@ -108,9 +116,10 @@ struct yamux_stream *yamux_stream_new(struct yamux *yamux, uint32_t id);
 /* Handles a FIN from the peer by calling the `eof` callback. A repeated FIN is ignored. */
 void yamux_stream_got_fin(struct yamux_stream *stream);
 
-/* Handles an RST from the peer: ends the stream and calls the `reset` callback. */
+/* Handles an RST from the peer: ends the stream and calls the `reset` callback with the peer's
+ * error @code. */
 void yamux_stream_got_reset(struct yamux_stream *stream, uint32_t code);
 
-/* Resets a stream on which the peer has violated the protocol or a limit, and calls the `reset`
- * callback. */
+/* Resets a stream on which the peer has violated the protocol or a limit. Sends the reason @code
+ * (enum yamux_reset) to the peer, and passes it to the `reset` callback. */
 void yamux_stream_refuse(struct yamux_stream *stream, uint32_t code);

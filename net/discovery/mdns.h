@@ -3,7 +3,8 @@
  *
  * A link is a network interface with one address family. Each link has a socket that is bound to
  * the multicast group, so that no packet from outside the network arrives. The port is shared with
- * other responders. If a socket cannot be opened, the error is logged and the other links continue.
+ * other mDNS programs on this machine. If a socket cannot be opened, the error is logged and the
+ * other links continue.
  *
  * Threads: only the event loop's thread.
  * Ownership: the object owns its sockets. mdns_close frees it.

@@ -39,15 +39,16 @@
 /* The number of responses that are sent unsolicited (without a query) when the local addresses have
  * changed. */
 #define MDNS_ANNOUNCEMENTS 2
-/* A link processes a burst of this many received messages, and then one message per
- * MDNS_HEARD_RATE_MS. It drops the rest. */
+/* The rate limit for received messages. A link accepts up to MDNS_HEARD_BURST messages in quick
+ * succession. After that, it accepts one message every MDNS_HEARD_RATE_MS, and drops the rest. */
 #define MDNS_HEARD_BURST 256
 #define MDNS_HEARD_RATE_MS 16
 
 /* ---- discovered peers. Source: go-libp2p 0.48 p2p/discovery/mdns ---- */
 
 #define MDNS_ADDRESSES_MAX 16 /* Maximum number of addresses of a peer. The rest is ignored. */
-/* Maximum number of remembered peers. Further peers are ignored until an entry expires. */
+/* Discovered peers are remembered, so that they are not reported too often. This is their maximum
+ * number. Further peers are ignored until a remembered peer expires. */
 #define MDNS_PEERS_MAX 256
 /* The minimum interval before a discovered peer is reported to the caller again. The interval
  * doubles with each report, up to MDNS_AGAIN_MOST_MS. */
@@ -63,8 +64,8 @@ struct mdns_found {
 	size_t n;
 };
 
-/* Returns true if @address can be used with mDNS: it has an IP address or a name below .local, a
- * TCP port, and optionally a peer ID. */
+/* Returns true if @address can be used with mDNS. Its host must be an IP address, or a name that
+ * ends in .local. A TCP port must follow the host. A peer ID at the end is optional. */
 bool mdns_is_suitable(const struct multiaddr *address);
 
 /* Reads a peer and its usable addresses from the TXT record @txt into @ret. An address is usable if
@@ -81,15 +82,17 @@ struct mdns_peers {
 	size_t n;
 	struct {
 		struct peerid id;
-		/* @heard_at is the time of the peer's last announcement, @again_at the earliest
-		 * time of its next report, and @wait the interval after that report. */
+		/* @heard_at is the time of the peer's last announcement. The peer is not reported
+		 * before the time @again_at. The next report sets @again_at to @wait ms after that
+		 * report. */
 		uint64_t heard_at, again_at, wait;
 	} v[MDNS_PEERS_MAX];
 };
 
 /* Records that the peer @id has announced itself. Returns true if the peer should be reported,
  * because it is new or the interval since its last report has passed. Further calls return true
- * too, until mdns_peers_reported is called. */
+ * too, until mdns_peers_reported is called. A new peer that does not fit into @peers is ignored,
+ * and the result is false. */
 bool mdns_peers_is_due(struct mdns_peers *peers, const struct peerid *id, uint64_t now_ms);
 
 /* Records that the peer @id was reported, and starts the interval until its next report. */
@@ -98,7 +101,8 @@ void mdns_peers_reported(struct mdns_peers *peers, const struct peerid *id, uint
 /* The local peer's messages, which are the same on every link. */
 struct mdns_self {
 	struct peerid id;
-	char label[MDNS_LABEL_LEN + 1]; /* The random name of the local service instance. */
+	/* The random name under which the local peer announces itself. */
+	char label[MDNS_LABEL_LEN + 1];
 	/* The encoded query and response. @answer is empty if there is no address to announce. */
 	struct buf question, answer;
 };
@@ -117,7 +121,9 @@ int mdns_self_set(struct mdns_self *self, const struct multiaddr *addresses, siz
 
 /* The schedule of queries and responses on one link. */
 struct mdns_link {
-	uint64_t ask_at, ask_wait; /* The time of the next query, and the interval after it. */
+	/* @ask_at is the time of the next query. The query after that one follows @ask_wait ms
+	 * later. */
+	uint64_t ask_at, ask_wait;
 	/* @answer_at is the time of the next response, or UINT64_MAX if none is scheduled.
 	 * @answered_at is the time of the last response, or 0 if none was sent. */
 	uint64_t answer_at, answered_at;
@@ -140,7 +146,7 @@ bool mdns_link_query_due(struct mdns_link *link, uint64_t now_ms);
 /* Returns true if the caller must send the response now, and then records the response as sent. */
 bool mdns_link_response_due(struct mdns_link *link, uint64_t now_ms);
 
-/* The shared state and the callback that mdns_link_receive uses. */
+/* The arguments of mdns_link_receive that are the same for all links. */
 struct mdns_listener {
 	const struct mdns_self *self;
 	struct mdns_peers *peers;

@@ -19,15 +19,18 @@
 
 #define MDNS_MESSAGE_MAX 9000 /* Maximum bytes of a received message. */
 #define MDNS_SENT_MAX 1440    /* Maximum bytes of a sent message, to fit one Ethernet packet. */
-#define MDNS_ENTRIES_MAX 128  /* A message with more questions and records is rejected. */
-#define MDNS_NAME_MAX 255     /* Maximum bytes of a name, including length bytes and final zero. */
+/* Maximum number of questions and records together in a received message. A message that exceeds it
+ * is rejected. */
+#define MDNS_ENTRIES_MAX 128
+#define MDNS_NAME_MAX 255 /* Maximum bytes of a name, including length bytes and final zero. */
 #define MDNS_LABEL_MAX 63
 #define MDNS_JUMPS_MAX 16 /* Maximum number of compression pointers in one name. */
 
-/* The lifetime (TTL) of the records that pinfs sends. The TTL is short for two reasons:
- * 1. ipfs-cluster-service dials a discovered peer only once per TTL. With that program's own TTL of
- *    3200 s, a failed dial to pinfs would not be retried for almost an hour.
- * 2. pinfs need not withdraw its records at shutdown. */
+/* The lifetime (TTL) of the records that pinfs sends. It is short because ipfs-cluster-service
+ * dials a discovered peer only once per TTL. With a TTL of 3200 s, which that program gives its own
+ * records, it would not retry a failed dial to pinfs for almost an hour.
+ *
+ * Since the records expire so soon, pinfs need not withdraw them at shutdown. */
 #define MDNS_TTL_S 20
 /* The port in the SRV record. Peers ignore it; ipfs-cluster-service sends the same value. */
 #define MDNS_SRV_PORT 4001
@@ -99,13 +102,13 @@ bool mdns_is_instance(const struct mdns_name *name);
 /* Returns true if @name is @label followed by the name of the discovery service. */
 bool mdns_is_instance_of(const struct mdns_name *name, const char *label);
 
-/* Writes a query for peers to @out, which must be empty and allow MDNS_SENT_MAX bytes. Returns 0 or
- * -ENOMEM. */
+/* Writes a query for peers to @out. @out must be empty, and able to grow to MDNS_SENT_MAX bytes.
+ * Returns 0 or -ENOMEM. */
 int mdns_write_question(struct buf *out);
 
 /* Writes a response that announces as many of the @n @addresses as fit. Each address must end in
  * /p2p/<peer ID>. @label is the instance name: 1 to MDNS_LABEL_MAX lower-case letters and digits.
- * @out must be empty and allow MDNS_SENT_MAX bytes. Returns the number of addresses written, or
- * -ENOMEM. */
+ * @out must be empty, and able to grow to MDNS_SENT_MAX bytes. Returns the number of addresses
+ * written, or -ENOMEM. */
 int mdns_write_answer(const char *label, const struct multiaddr *addresses, size_t n,
 		      struct buf *out);

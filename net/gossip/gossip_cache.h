@@ -1,7 +1,8 @@
 /*
  * Caches recent messages for peers that request them by ID (IWANT). The age of a message is
  * measured in heartbeats, the periodic maintenance runs of gossip. Above GOSSIP_CACHE_BYTES_MAX,
- * the oldest messages are evicted. hash_init must have run.
+ * the oldest messages are evicted. The cache hashes IDs with libsodium, which hash_init must have
+ * initialised.
  *
  * Threads: one thread at a time.
  * Ownership: the cache owns copies of the messages.
@@ -20,7 +21,8 @@ struct gossip_cached {
 	struct list item;       /* The entry in gossip_cache.all. */
 	struct hash_link by_id; /* The entry in gossip_cache.by_id. */
 	struct gossip_id id;
-	unsigned topic; /* The index of the message's topic. */
+	/* The message's topic, as an index into the topics that the local peer subscribes to. */
+	unsigned topic;
 	/* The value of gossip_cache.heartbeat when the message was added. */
 	uint64_t heartbeat;
 	size_t n;

@@ -36,15 +36,16 @@ struct gossip_peer {
 	bool heard;    /* True while the incoming stream from the peer is open. */
 	bool told;     /* True once the peer has sent its subscriptions. */
 	bool outbound; /* True if the local peer has dialled the connection. */
-	/* True if this peer is known to send its gossip_publish_latest messages directly to all
-	 * peers that it is connected to. The local peer therefore does not forward such a message
-	 * of this peer if it arrives through a third peer. */
+	/* True if this peer is known to send its gossip_publish_latest messages directly to
+	 * everyone that it is connected to. A copy of such a message can still arrive first by way
+	 * of another peer. That copy is not forwarded, because the author has already distributed
+	 * the message. */
 	bool direct;
 	/* @subscribed is the bit mask of the topics that the peer subscribes to. @mesh has the
 	 * topics whose local mesh contains the peer. */
 	uint32_t subscribed, mesh;
-	/* Bit mask of the topics for which gossip_peer_send_latest has already tried to send the
-	 * peer the retained messages and the greeting. */
+	/* Bit mask of the topics whose retained messages and greeting were already sent to the
+	 * peer. A topic's bit is set even if sending has failed. */
 	uint32_t greeted;
 	/* For each topic, the time before which neither side may send GRAFT, or 0. */
 	uint64_t backoff_ms[GOSSIP_TOPICS_MAX];
@@ -57,7 +58,8 @@ struct gossip_peer {
 };
 
 /* The local peer's last message on a topic. If a greeting has the same data, gossip_greet sends
- * this message again instead of signing a new one. */
+ * this message again instead of signing a new one. Peers that already have the message then
+ * recognise it as a duplicate. */
 struct gossip_said {
 	uint64_t hash; /* The hash of the message's data. */
 	/* The encoded message. It is empty if the topic has no `greet` callback. */
@@ -86,7 +88,7 @@ struct gossip {
 	uint64_t seqno; /* The sequence number of the next published message. */
 	struct gossip_said said[GOSSIP_TOPICS_MAX];
 	/* For each topic, the hash of the data of the last delivered message. A received greeting
-	 * with the same data is not forwarded. */
+	 * with the same data tells nothing new, so it is not forwarded. */
 	uint64_t heard[GOSSIP_TOPICS_MAX];
 	uint64_t deadline; /* The time in ms of the next heartbeat. */
 };
@@ -96,10 +98,11 @@ struct gossip_turn {
 	struct gossip *gossip;
 	struct gossip_peer *peer;
 	uint64_t now_ms;
-	/* @subscribed is true if the frame contains subscriptions, and @ihave if it contains
-	 * IHAVE. */
+	/* @subscribed is true if the received frame contains subscriptions. @ihave is true if it
+	 * contains IHAVE. */
 	bool subscribed, ihave;
-	/* Bit masks of the topics for which the reply has GRAFT and PRUNE. */
+	/* Bit masks of topics. The reply has a GRAFT for each topic in @graft, and a PRUNE for each
+	 * topic in @prune. */
 	uint32_t graft, prune;
 	/* @iwant has the message IDs to request from the peer. @answer has the encoded messages
 	 * that the peer has requested. */
@@ -118,9 +121,10 @@ int gossip_topic_find(const struct gossip *gossip, struct gossip_bytes name);
  * and returns false. */
 bool gossip_send(struct gossip *gossip, const struct gossip_peer *peer, const struct buf *frame);
 
-/* Appends to @out a message with the data that the topic's `greet` callback provides for @peer, if
- * any. If the local peer's last message on the topic had the same data, that message is appended
- * instead of a new one, so that peers recognise the duplicate by its ID. */
+/* Appends to @out the greeting for @peer. Appends nothing if the topic has no `greet` callback, or
+ * if the callback provides no data. If the local peer's last message on the topic had the same
+ * data, that message is appended instead of a new one, so that peers recognise the duplicate by its
+ * ID. */
 void gossip_greet(struct gossip *gossip, unsigned topic, const struct peerid *peer, uint64_t now_ms,
 		  struct buf *out);
 
@@ -166,9 +170,9 @@ void gossip_control_graft(void *turn, struct gossip_bytes topic);
  * seconds, or of the default length if that is 0. */
 void gossip_control_prune(void *turn, struct gossip_bytes topic, uint64_t backoff_s);
 
-/* Catches up on @author, whose message @id has just arrived: adds to the reply an IWANT for the
- * messages that @author published shortly before it. This happens only if the `wants_past` callback
- * of some topic returns true, and only once for each author. */
+/* Requests the messages that @author published shortly before the message @id, which has just
+ * arrived. The request is added to the reply as an IWANT. It is made only if some topic wants these
+ * messages (gossip_topic.wants_past), and only once for each author. */
 void gossip_control_past(struct gossip_turn *turn, const struct peerid *author,
 			 const struct gossip_id *id);
 
@@ -189,7 +193,8 @@ uint32_t gossip_mesh_join(struct gossip *gossip, struct gossip_peer *peer, uint3
 /* Removes @peer from the mesh of @topic, and keeps it out at least until the time @until_ms. */
 void gossip_mesh_leave(struct gossip_peer *peer, unsigned topic, uint64_t until_ms);
 
-/* Adds GRAFT and PRUNE for the topic masks @graft and @prune to @control, and sends @control to the
- * peer. If sending fails, the peer is removed from the meshes of @graft again. */
+/* Sends @peer one frame of control messages. The caller puts any IHAVE and IWANT into @control.
+ * This function adds a GRAFT for each topic in the mask @graft, and a PRUNE for each topic in the
+ * mask @prune. If sending fails, the GRAFTs are undone: @peer leaves the meshes of these topics. */
 void gossip_mesh_send_control(struct gossip *gossip, struct gossip_peer *peer, uint32_t graft,
 			      uint32_t prune, struct gossip_rpc_control *control);

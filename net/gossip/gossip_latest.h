@@ -28,15 +28,17 @@ void gossip_latest_init(struct gossip_latest *latest);
 void gossip_latest_deinit(struct gossip_latest *latest);
 
 /* Retains a copy of @frame until the time @until_ms, replacing the message with the same topic and
- * key. @topic is the topic's index, which is also its bit number in a mask of topics. @reached
- * tells whether the message was already sent to any peer. Stores nothing if memory is short. */
+ * key. @topic is the topic's index. @reached is false if the message could not be sent to any peer,
+ * for example because none was connected. Stores nothing if memory is short. */
 void gossip_latest_put(struct gossip_latest *latest, unsigned topic, const char *key,
 		       uint64_t until_ms, const struct buf *frame, bool reached);
 
-/* Appends unexpired messages of the topics in the mask @topics to @out. If @reached is true, it
- * selects the messages that were already sent to a peer, otherwise the unsent messages. The caller
- * sends the two kinds separately, because the receiver should forward only the unsent ones. Returns
- * 0, or -errno if the buffer cannot grow. */
+/* Appends retained messages that have not expired to @out. @topics is a mask in which bit i selects
+ * the topic with the index i.
+ * - If @reached is true, only messages that were already sent to some peer are appended.
+ * - If @reached is false, only messages that no peer has been sent yet are appended.
+ * The caller sends the two kinds separately, because the receiver should forward only the second
+ * kind. Returns 0, or -errno if @out cannot grow. */
 int gossip_latest_get(struct gossip_latest *latest, uint32_t topics, bool reached, uint64_t now_ms,
 		      struct buf *out);
 

@@ -21,7 +21,7 @@
 #include "net/gossip/gossip_rpc.h"
 
 /* The number of earlier messages to request. A cluster member publishes about 16 messages a minute,
- * and one for each pin. */
+ * plus one message for each pin that it adds. */
 #define GOSSIP_PAST_IDS 64
 /* Maximum number of authors whose earlier messages are requested. */
 #define GOSSIP_PAST_AUTHORS_MAX 64
@@ -32,7 +32,8 @@ struct gossip_past {
 	size_t n;
 };
 
-/* Returns true if @id is one of the earlier message IDs that gossip_past_ask has produced. */
+/* Returns true if @id is one of the IDs to request: the GOSSIP_PAST_IDS IDs that precede the first
+ * message received from the same author. */
 bool gossip_past_has(const struct gossip_past *past, const struct gossip_id *id);
 
 /* Records @id as the first message received from its author, and appends the preceding IDs to @out,

@@ -54,8 +54,9 @@ struct gossip_rpc_events {
 int gossip_rpc_read(const uint8_t *frame, size_t n, const struct gossip_rpc_events *events,
 		    void *arg, struct err *e);
 
-/* The functions that write a frame return 0, -ENOMEM, or -EFBIG if it exceeds the limit of @out.
- * After an error, @out is unchanged. Two concatenated frames form one valid frame. */
+/* The functions that write a frame return 0, -ENOMEM, or -EFBIG if the frame does not fit within
+ * the size limit of the buffer @out. After an error, @out is unchanged. Two concatenated frames
+ * form one valid frame. */
 
 /* Appends a frame that subscribes to @n topics, at most GOSSIP_TOPICS_MAX. Returns 0 or -errno. */
 int gossip_rpc_subscriptions(const struct gossip_bytes *topics, size_t n, struct buf *out);
@@ -83,12 +84,13 @@ int gossip_rpc_control(const struct gossip_rpc_control *control, struct buf *out
 
 /* ---- one message: its author, id and signature ---- */
 
-/* Parses the author's peer ID into @ret. Call it first for a received message. Returns 0, or
- * -EBADMSG if the author or the length of the sequence number is invalid. */
+/* Parses the author's peer ID into @ret. It also validates a received message, so call it before
+ * gossip_message_id and gossip_message_verify. Returns 0, or -EBADMSG if the author or the length
+ * of the sequence number is invalid. */
 int gossip_message_author(const struct gossip_message *message, struct peerid *ret);
 
-/* Computes the message ID: the first 16 bytes of the author, then the sequence number. Both fields
- * must be valid, which gossip_message_author checks. */
+/* Computes the message ID: the first 16 bytes of the author's peer ID, then the sequence number.
+ * Both fields must be valid, which gossip_message_author checks. */
 void gossip_message_id(const struct gossip_message *message, struct gossip_id *ret);
 
 /* Verifies the author's signature. Returns 0, -EBADMSG if it is missing or invalid, or -ENOMEM. */

@@ -1,7 +1,7 @@
 /*
  * Remembers the IDs of recent messages, to detect duplicates. New IDs go into the newer of two
- * sets. When the newer set is full or GOSSIP_SEEN_MS old, the older set is discarded. The newer set
- * then becomes the older one, and an empty set is started.
+ * sets. When the newer set is full or 30 minutes old (GOSSIP_SEEN_MS), the older set is discarded.
+ * The newer set then becomes the older one, and an empty set is started.
  *
  * One thread at a time may use the struct, which owns both sets. sodium_init must have run.
  */

@@ -18,8 +18,9 @@
  * evicted. */
 #define GOSSIP_TWINS_AUTHORS_MAX 512
 /* Two sequence numbers that differ by at least this amount are attributed to different processes.
- * Lost messages cannot explain such a gap, because no peer loses so many in a row. The value is
- * still small enough to tell apart processes that started one millisecond apart. */
+ * Lost messages cannot explain such a gap, because no peer loses so many in a row. A series begins
+ * with the start time in ns, so the gap corresponds to a difference of only one millisecond between
+ * two starts. */
 #define GOSSIP_TWINS_GAP 1000000ull
 /* Messages of two processes must overlap for this time to prove that both are running. A shorter
  * overlap can follow a restart, because old messages are cached and forwarded for a minute or
@@ -52,7 +53,7 @@ struct gossip_twins {
 void gossip_twins_note(struct gossip_twins *twins, const struct peerid *author, uint64_t number,
 		       uint64_t now_ms);
 
-/* Copies to @ret at most @cap peer IDs that two processes have used within the last
- * GOSSIP_TWINS_MS. Returns their number. */
+/* Copies to @ret at most @cap peer IDs that are used by two processes. Returns their number. An ID
+ * stays in the result for GOSSIP_TWINS_MS after the last proof that both processes were running. */
 size_t gossip_twins_get(const struct gossip_twins *twins, uint64_t now_ms, struct peerid *ret,
 			size_t cap);

@@ -18,8 +18,8 @@
 #define PUBSUB_PROTOCOL "/meshsub/1.1.0"
 /* Maximum bytes queued for one peer. Further frames are dropped, as ipfs-cluster-service does. */
 #define PUBSUB_QUEUE_MAX (1u << 20)
-/* Maximum bytes for the incomplete frames of all peers. Above it, the stream of the peer that uses
- * the most memory is reset. */
+/* Maximum bytes for buffering frames that have only partly arrived, summed over all peers. Above
+ * this limit, the stream of the peer that uses the most memory is reset. */
 #define PUBSUB_PARTIAL_MAX (48u << 20)
 /* A peer's streams are rejected as long as it has sent at least this many malformed frames within
  * the last PUBSUB_STRIKES_MS. */
@@ -34,8 +34,8 @@
 struct pubsub;
 
 /* Creates the object and registers its protocol with @host, which must not have connections yet.
- * cfg->send and cfg->arg are ignored. Returns 0 or -errno. After an error, close @host before the
- * loop runs. */
+ * cfg->send and cfg->arg are ignored, because this module sends the frames itself. Returns 0 or
+ * -errno. After an error, close @host before the loop runs. */
 int pubsub_new(struct host *host, uv_loop_t *loop, const struct gossip_config *cfg,
 	       struct pubsub **ret, struct err *e);
 
@@ -57,8 +57,8 @@ int pubsub_publish(struct pubsub *pubsub, const char *topic, const void *data, s
 		   size_t *ret_reached);
 
 /* Publishes a message like pubsub_publish, and retains it for peers that subscribe within
- * @valid_ms. The message replaces the topic's retained message with the same @key (see
- * gossip_publish_latest). */
+ * @valid_ms. @key names the value that the message carries, such as a metric. The message replaces
+ * the topic's retained message with the same @key (see gossip_publish_latest). */
 int pubsub_publish_latest(struct pubsub *pubsub, const char *topic, const char *key,
 			  uint64_t valid_ms, const void *data, size_t n, size_t *ret_reached);
 

@@ -17,9 +17,10 @@
 #include "types/peerid.h"
 
 #define ADDRBOOK_PEERS_MAX 4096
-#define ADDRBOOK_PER_PEER_MAX 32          /* Maximum number of addresses of one peer. */
-#define ADDRBOOK_HOUR_MS (60 * 60 * 1000) /* The lifetime of an ADDRBOOK_REPORTED address. */
-/* The lifetime of an ADDRBOOK_DISCOVERED address. */
+#define ADDRBOOK_PER_PEER_MAX 32 /* Maximum number of addresses of one peer. */
+/* The lifetime of an address from a file or from another peer (ADDRBOOK_REPORTED). */
+#define ADDRBOOK_HOUR_MS (60 * 60 * 1000)
+/* The lifetime of an unverified address, such as one from mDNS (ADDRBOOK_DISCOVERED). */
 #define ADDRBOOK_DISCOVERED_MS (5 * 60 * 1000)
 /* The addresses that a peer has announced stay valid for this time after it disconnects. */
 #define ADDRBOOK_AFTERWARDS_MS (15 * 60 * 1000)
@@ -66,15 +67,17 @@ void addrbook_expire_announced(struct addrbook *book, const struct peerid *peer,
 /* Records that @peer has disconnected: its announced addresses expire within 15 minutes. */
 void addrbook_disconnected(struct addrbook *book, const struct peerid *peer, uint64_t now_ms);
 
-/* Sets whether the book keeps the expired addresses of @peer. If @kept is true, they are only
- * removed to make room for new addresses. Returns 0, -ENOSPC or -ENOMEM. */
+/* Sets whether the book keeps the expired addresses of @peer, so that @peer can still be dialled
+ * after a long absence. If @kept is true, they are only removed to make room for new addresses.
+ * Returns 0, -ENOSPC or -ENOMEM. */
 int addrbook_keep(struct addrbook *book, const struct peerid *peer, bool kept, uint64_t now_ms);
 
 /* Returns true if @address is a known address of @peer and has not expired. */
 bool addrbook_has(const struct addrbook *book, const struct peerid *peer,
 		  const struct multiaddr *address, uint64_t now_ms);
 
-/* Copies at most @cap addresses of @peer to @ret, unexpired ones first. Returns their number. */
+/* Copies at most @cap addresses of @peer to @ret, and returns their number. Expired addresses are
+ * included only if addrbook_keep has told the book to keep them. They come last. */
 size_t addrbook_get(struct addrbook *book, const struct peerid *peer, uint64_t now_ms,
 		    struct multiaddr *ret, size_t cap);
 

@@ -21,12 +21,13 @@
 /* After a burst, an address may open one connection per this interval. */
 #define FLOOD_RATE_MS 5000
 /* Maximum number of tracked addresses. When the table is full, a new address evicts the least
- * active one: the address with the largest unused share of its burst (FLOOD_BURST). */
+ * active one: the address that is furthest from reaching its rate limit. */
 #define FLOOD_KNOWN_MAX 256
 
 /* The IPv4 address or IPv6 prefix under which a connection is counted. */
 struct flood_key {
-	uint8_t n; /* The number of bytes in @ip, or 0 if no limit applies. */
+	/* The number of bytes in @ip. It is 0 for a loopback address, which is not limited. */
+	uint8_t n;
 	uint8_t ip[16];
 };
 

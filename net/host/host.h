@@ -46,7 +46,8 @@ struct host;
 struct host_options {
 	uv_loop_t *loop;
 	const struct identity *self;
-	/* The 32-byte pre-shared key of the private network, or NULL to use no private network. */
+	/* The cluster secret: a pre-shared key of 32 bytes. Only peers with the same key can
+	 * connect. It is NULL if the cluster has no secret. */
 	const uint8_t *psk;
 	const struct multiaddr *listen;
 	size_t n_listen;
@@ -86,8 +87,9 @@ struct host_watch {
  * failed. After an error, the loop must still run to close the host's handles. */
 int host_new(const struct host_options *opt, struct host **ret, struct err *e);
 
-/* Closes all connections and listeners, and notifies watches, owners of streams and callers of
- * host_connect. The loop then frees the host and calls @closed. Call it only once. */
+/* Closes all connections and listeners. Watches and streams learn of this through their callbacks,
+ * and each pending host_connect ends with -ECANCELED. The loop then frees the host and calls
+ * @closed. Call it only once. */
 void host_close(struct host *host, void (*closed)(void *arg), void *arg);
 
 /* Registers the handler of a protocol, replacing any with the same name. Call it before the first
@@ -114,9 +116,9 @@ const struct multiaddr *host_addresses(const struct host *host, size_t *ret_n);
 
 /* ---- the address book ---- */
 
-/* Adds an address of @peer to the address book, even if it cannot be dialled. @address may end in
- * /p2p/<peer ID>. Returns 0, -EINVAL if @address names another peer, -ENOSPC if a limit of the
- * address book is reached, or -ENOMEM. */
+/* Adds an address of @peer to the address book. It does not check whether the host can dial this
+ * kind of address. @address may end in /p2p/<peer ID>. Returns 0, -EINVAL if @address names another
+ * peer, -ENOSPC if a limit of the address book is reached, or -ENOMEM. */
 int host_learn(struct host *host, const struct peerid *peer, const struct multiaddr *address,
 	       enum addrbook_source source);
 
@@ -152,13 +154,14 @@ int host_connect(struct host *host, const struct peerid *peer, host_connect_done
 /* Keeps @peer connected: dials it at once, and redials after each failure or disconnect, with a
  * jittered backoff that doubles from 5 s to 5 minutes. The peer's connections are not closed when
  * the host has too many (host_options.high_water), and its addresses do not expire. If
- * HOST_KEPT_MAX peers are already kept, the host stops keeping one of the disconnected ones. It
- * chooses the peer that was added to the host last. */
+ * HOST_KEPT_MAX peers are already kept, the host stops keeping the newest of the disconnected ones.
+ * A flood of new peers therefore cannot displace the old ones. */
 void host_keep(struct host *host, const struct peerid *peer);
 
-/* Works like host_keep, for a peer that is likely to dial the local peer at the same time. To avoid
- * two connections, the peer with the greater ID waits HOST_YIELD_MS before it dials. If @peer is
- * already kept and waits for a redial, that wait is cut short, and its backoff is reset. */
+/* Works like host_keep, for a peer that is likely to dial the local peer at the same time, as two
+ * members do that have just learned of each other. To avoid two connections, the peer with the
+ * greater ID waits HOST_YIELD_MS before it dials. If @peer is already kept and waits for a redial,
+ * that wait is cut short, and its backoff is reset. */
 void host_keep_mutual(struct host *host, const struct peerid *peer);
 
 /* Returns true if a connection to @peer is open, even if the peer has not reported its protocols
@@ -182,14 +185,16 @@ const char *host_agent(const struct host *host, const struct peerid *peer);
  * has dialled the connection. Returns the length of the address in bytes, or 0 if it is unknown. */
 size_t host_seen_from(const struct host *host, const struct peerid *peer, uint8_t ret[16]);
 
-/* Stores the remote address of the connection to @peer in @ret. Returns false if @peer is not
- * connected. */
+/* Stores the remote address of the oldest open connection to @peer in @ret. Returns false if @peer
+ * is not connected. */
 bool host_remote_address(const struct host *host, const struct peerid *peer, struct multiaddr *ret);
 
-/* Returns true if the host has ever accepted a peer's connection from a public IP address. */
+/* Returns true if the host has ever accepted a peer's connection from a public IP address. That
+ * shows that the host can be reached from the internet. */
 bool host_is_reached(const struct host *host);
 
-/* Returns true if @peer is connected, and the local peer has dialled that connection. */
+/* Returns true if the local peer has dialled the oldest open connection to @peer. Returns false if
+ * @peer has dialled it, or is not connected. */
 bool host_has_dialled(const struct host *host, const struct peerid *peer);
 
 /* Returns true if @peer is connected and its IP address belongs to this machine. */
@@ -201,19 +206,23 @@ uint64_t host_bytes_from(const struct host *host, const struct peerid *peer);
 /* Returns the last measured round-trip time to @peer, or 0 if it is unknown. */
 uint64_t host_rtt_ms(const struct host *host, const struct peerid *peer);
 
-/* Opens a stream to @peer, and proposes @protocols in order (see stream_open). The peer need not
- * have reported its protocols yet. If the peer is known to support the first protocol, data is sent
- * without waiting for the negotiation. Returns 0, -ENOTCONN if the peer is not connected, or
- * another error of stream_open. */
+/* Opens a stream to @peer, and negotiates its protocol: the stream uses the first of the @n
+ * @protocols that @peer accepts (see stream_open). The peer need not have reported its protocols
+ * yet. If the peer is known to support the first protocol, data is sent without waiting for the
+ * negotiation. Returns 0, -ENOTCONN if the peer is not connected, or another error of
+ * stream_open. */
 int host_open(struct host *host, const struct peerid *peer, const char *const *protocols, size_t n,
 	      const struct stream_ops *ops, void *arg, struct stream **ret);
 
 /* Statistics on connections since the host was created, for health reports. */
 struct host_counts {
 	/* @accepted counts incoming connections that passed the limits, even if their handshake
-	 * then failed. @dialled and @dial_failures count attempts, one for each socket address. */
+	 * then failed. @dialled counts outgoing attempts to connect, and @dial_failures those that
+	 * failed. Each IP address and port that is tried is one attempt. */
 	uint64_t accepted, dialled, dial_failures;
-	uint64_t refused; /* Connections that were rejected, normally because of a limit. */
+	/* Connections that the host rejected because of a limit, lack of memory, or shutdown, or
+	 * because the other side had the local peer's ID. */
+	uint64_t refused;
 	/* Connections whose first bytes were invalid, as with a wrong cluster secret. */
 	uint64_t bad_first_token;
 	uint64_t bad_handshake; /* Handshakes with a protocol error or an unexpected peer ID. */
