@@ -42,21 +42,21 @@ int cluster_write_prometheus(struct cluster *cluster, struct store_txn *txn, boo
 struct cluster_statuses;
 struct cluster_replies;
 
-/* Creates an iterator over the pins whose status is in @filter, a set of status_bit values; 0
- * selects all pins. CIDs that are being unpinned are listed only if the filter names their status.
- * Returns 0 or -errno. */
+/* Creates an iterator over the pins with certain statuses. @filter has the bit (1 << status) for
+ * each wanted status; 0 selects all pins. CIDs that are being unpinned are listed only if the
+ * filter names their status. Returns 0 or -errno. */
 int cluster_statuses_new(struct cluster *cluster, uint32_t filter, struct cluster_statuses **ret);
 
 /* Makes the iterator include the statuses on other members. Takes ownership of @replies, the result
  * of a CLUSTER_STATUSES query with the same filter. */
 void cluster_statuses_join(struct cluster_statuses *statuses, struct cluster_replies *replies);
 
-/* Makes the iterator list only the pins in @replies, the result of a CLUSTER_RECOVER_ALL query.
- * Takes ownership of @replies. */
+/* Makes the iterator list only the pins that a CLUSTER_RECOVER_ALL query has retried. Takes
+ * ownership of @replies, the result of that query. */
 void cluster_statuses_of(struct cluster_statuses *statuses, struct cluster_replies *replies);
 
-/* Appends the next lines to @out, and stops at the latest when @out has about @max bytes. Returns 1
- * if more lines may follow, 0 at the end of the list, or -errno. */
+/* Appends the next lines to @out. Stops once @out has reached @max bytes, but may also stop
+ * earlier. Returns 1 if more lines may follow, 0 at the end of the list, or -errno. */
 int cluster_statuses_next(struct cluster_statuses *statuses, size_t max, struct buf *out,
 			  struct err *e);
 
@@ -88,8 +88,8 @@ int cluster_holders(const struct cluster *cluster, const struct store_txn *txn,
 /* The actual and the wanted number of copies of a pin. */
 struct cluster_copies {
 	unsigned present; /* Number of complete copies on members that are up. */
-	/* Number of copies that should exist, or 0 if no single number applies, as for sharded
-	 * content. */
+	/* Number of copies that should exist. It is 0 for the pins that make up sharded content,
+	 * whose copies are not counted here. */
 	unsigned wanted;
 	/* There is no copy, or there are fewer than replication_factor_min. For a pin that is
 	 * replicated on all peers, the minimum is @wanted instead. */
@@ -97,15 +97,16 @@ struct cluster_copies {
 };
 
 /* Counts the copies of a pin. If @replies is NULL, only this peer's copy is counted. Otherwise
- * @replies must come from a query for this pin, or for all unfinished pins. Replies to the latter
- * omit finished pins. So a peer that should hold the pin, but does not mention it, is assumed to
- * have a copy. Returns 0 or -errno. */
+ * @replies must come from a query for this pin, or for all pins that are not `pinned` yet. Replies
+ * to the latter omit the complete copies. So a peer that should hold the pin, but does not mention
+ * it, is assumed to have a copy. Returns 0 or -errno. */
 int cluster_copies(const struct cluster *cluster, const struct store_txn *txn,
 		   const struct pin_row *row, const struct pin *pin,
 		   struct cluster_replies *replies, struct cluster_copies *ret);
 
-/* Counts the copies of a pin in files/ like cluster_copies, but also includes the peers that are
- * down in the wanted number. Returns 0 or -errno. */
+/* Counts the copies of a pin in files/. Calls cluster_copies, and then raises ret->wanted to
+ * include the members that hold copies but are down. It does not raise it beyond the pin's
+ * replication_factor_max. Returns 0 or -errno. */
 int cluster_folder_copies(struct cluster *cluster, const struct store_txn *txn,
 			  const struct pin_row *row, const struct pin *pin,
 			  struct cluster_replies *replies, struct cluster_copies *ret);

@@ -15,7 +15,9 @@
 
 #define REPLICAS_PART_PINS 16384 /* Maximum number of pins that one part of a scan reads. */
 #define REPLICAS_FOUND_MAX 256   /* A part ends when it has found this many pins to reallocate. */
-#define REPLICAS_LEAVING_MAX 16  /* A part ends when replicas_scan.leaving has this many pins. */
+/* A part also ends when it has found this many pins whose copies on other peers must be
+ * confirmed. */
+#define REPLICAS_LEAVING_MAX 16
 
 /* The options, the position and the results of one scan. */
 struct replicas_scan {
@@ -51,13 +53,13 @@ struct replicas_scan {
 	 * allocated until the new holders confirm their copies. */
 	bool settles;
 	/*
-	 * The pins of the last part whose copies on other peers must be confirmed. There are two
-	 * cases:
-	 * - A pin is moving away from an ipfs-cluster-service peer (pins/go_peers.h).
-	 *   confirm.holders lists the pin's remaining allocations, and confirm.time is the pin's
-	 *   timestamp.
-	 * - A pin for all peers (confirm.everywhere) needs one other copy before this peer may
-	 *   leave its cluster.
+	 * The pins whose copies on other peers must be confirmed, each as a struct confirm. The
+	 * caller asks those peers, and empties the list before the next part. A pin is listed in
+	 * two cases:
+	 * - It is moving away from an ipfs-cluster-service peer (pins/go_peers.h). In its entry,
+	 *   `holders` lists the remaining allocations, and `time` is the pin's timestamp.
+	 * - It is replicated on all peers, and needs one other copy before this peer may leave its
+	 *   cluster. Its entry has `everywhere` set.
 	 */
 	struct confirms leaving;
 
@@ -86,7 +88,7 @@ void replicas_scan_clear(struct replicas_scan *scan);
  * and sets scan->end after the last pin. Returns 0 or -errno. */
 int replicas_scan(struct replicas_scan *scan);
 
-/* Marks the failed pins that the last part has moved away, so that this peer moves each of them
- * only once. Otherwise a pin that no peer can fetch would circulate forever. Call it on the writer
- * thread, for a scan with scan->gives_failed. Returns 0 or -errno. */
+/* Marks the failed pins in scan->moves that the caller has reallocated, so that this peer moves
+ * each of them only once. Otherwise a pin that no peer can fetch would circulate forever. Call it
+ * on the writer thread, for a scan with scan->gives_failed. Returns 0 or -errno. */
 int replicas_mark_passed_on(const struct replicas_scan *scan, struct store_txn *txn);

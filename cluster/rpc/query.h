@@ -19,16 +19,16 @@ struct cluster_query {
 
 /* ---- constructors. They return NULL if memory is short ---- */
 
-/* Creates a query for @n_cids pins. The caller then writes their CIDs to the array statuses.cids of
- * the returned request. */
+/* Creates a query for @n_cids pins. The returned request has an array of that length,
+ * rq->statuses.cids, which the caller must fill with their CIDs. */
 struct cluster_request *cluster_query_pins(size_t n_cids);
 
 /* Creates a query for one pin. With @includes_absent_holders, peers that should hold the pin but
  * are down are reported with an error. */
 struct cluster_request *cluster_query_pin(const struct cid *cid, bool includes_absent_holders);
 
-/* Creates a query for all pins whose status is in @filter, a set of status_bit values. 0 selects
- * all pins. */
+/* Creates a query for the pins with certain statuses. @filter has the bit (1 << status) for each
+ * wanted status. 0 selects all pins. */
 struct cluster_request *cluster_query_filtered(uint32_t filter);
 
 /* Creates a query that makes all members, or only this peer, retry their failed pins. */
@@ -53,12 +53,12 @@ void cluster_replies_free(struct cluster_replies *replies);
 bool cluster_replies_complete(const struct cluster_replies *replies);
 
 /*
- * Iterates over the pins that only other members have reported, and stores the next CID in *ret.
- * @replies must come from a query with a non-zero filter, or from CLUSTER_RECOVER_ALL. The cursor
- * @at starts at 0.
+ * Iterates over the reported CIDs that have not been looked up in @replies yet. Functions that read
+ * the status of one pin, such as cluster_holders and cluster_copies (cluster/shown.h), mark its CID
+ * as looked up. So a caller that first looks up this peer's pins gets those that only other members
+ * have reported. A CID can appear once for each member that reported it.
  *
- * The caller first looks up this peer's own pins in @replies, for example with cluster_holders or
- * cluster_copies. The iteration skips all CIDs that were looked up. Any other CID can appear once
- * for each member that reported it. Returns 0, or -ENOENT at the end.
+ * @replies must come from a query with a non-zero filter, or from CLUSTER_RECOVER_ALL. The cursor
+ * @at starts at 0. Returns 0 with the next CID in *ret, or -ENOENT at the end.
  */
 int cluster_replies_next(struct cluster_replies *replies, size_t *at, struct cid *ret);

@@ -18,8 +18,8 @@
 int replies_new(const struct peerid *peers, size_t n, const struct peerid *self, bool cids,
 		const char *folder, struct cluster_replies **ret);
 
-/* Returns whether a reply has already supplied the name and Kubo addresses of @peer, so that the
- * caller need not decode them again. */
+/* Returns whether a reply has already supplied the name and Kubo addresses of @peer. If so, the
+ * caller can skip these fields when it decodes further statuses from @peer. */
 bool replies_knows(const struct cluster_replies *replies, const struct peerid *peer);
 
 /* Adds the status @info that @peer has reported. Returns 0, -ENOENT for an unknown peer, -EFBIG if
@@ -32,8 +32,9 @@ int replies_add(struct cluster_replies *replies, const struct peerid *peer,
 int replies_assume(struct cluster_replies *replies, const struct peerid *peer,
 		   const struct cid *cid, enum status status);
 
-/* Copies the name and the Kubo addresses of @peer from its last @ping into the table, so that they
- * can be shown even if @peer does not reply. Call it before adding rows. */
+/* Stores the name and the Kubo addresses of @peer, so that they can be shown even if @peer does not
+ * reply. They are copied from @ping, the JSON value of the last heartbeat of @peer. Call it before
+ * adding rows. */
 void replies_name(struct cluster_replies *replies, const struct peerid *peer, const json_t *ping);
 
 /* Records that the call to @peer has failed. Pins that it has not reported get STATUS_CLUSTER_ERROR
@@ -62,12 +63,13 @@ int replies_next(struct cluster_replies *replies, const struct cid *cid,
 struct replies_holders {
 	unsigned n;        /* Number of holders, including this peer if it is one. */
 	uint32_t statuses; /* The statuses on the other holders, as bits (1 << status). */
-	/* Number of other holders that are assumed to have a complete copy: those that report
-	 * `pinned`, and those that do not mention the pin. The latter are included because a query
-	 * may ask only for unfinished pins. */
+	/* Number of other holders that report `pinned` or do not mention the pin. Both are assumed
+	 * to have a complete copy, because the replies to a query for unfinished pins omit the
+	 * finished ones. */
 	unsigned finished;
-	/* The reply of the first holder that failed to pin, or else of the first one that is
-	 * unreachable or waiting. Its error is empty if no holder has a problem. */
+	/* The reply that best explains a problem with the pin. It is the first `pin_error` of
+	 * another holder. If there is none, it is the first reply with an error message whose
+	 * status is not `pinned`. Its error is empty if no holder has a problem. */
 	struct rpc_pin_info failed;
 };
 

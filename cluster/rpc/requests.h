@@ -29,6 +29,6 @@ void repo_ask_start(struct cluster_request *rq);
 /* Starts CLUSTER_GRAPH, which finds out how the members and their Kubos are connected. */
 void graph_ask_start(struct cluster_request *rq);
 
-/* Appends a struct peerid to @peers for each other current member, as the recipients of a remote
- * call (survey_call.peers). */
+/* Appends a struct peerid to @peers for each current member other than this peer. The handlers use
+ * it to list the recipients of their remote calls. */
 void ask_add_members(const struct cluster *cluster, struct buf *peers);

@@ -1,7 +1,7 @@
 /*
- * The RPC methods that this peer serves, and their helpers. They run on the loop thread, except for
- * the functions of rpc_status.c, which any thread may call with its own state. Only cluster/ may
- * include this header.
+ * The RPC methods that this peer serves, and their helpers. They run on the loop thread. The
+ * exception is rpc_status.c: any thread may call its functions, but needs a struct rpc_status of
+ * its own. Only cluster/ may include this header.
  *
  * A method receives an argument, and answers or fails the call, at once or later. If the method has
  * to wait for a commit, Kubo or another peer, it allocates a struct that embeds a struct rpc_wait.
@@ -40,8 +40,8 @@ struct rpc_server {
 enum rpc_access {
 	RPC_OPEN,    /* Any connected peer may call the method. */
 	RPC_TRUSTED, /* Only trusted peers may call the method. */
-	/* Trusted peers may call the method, but only in raft mode. ipfs-cluster-service allows no
-	 * remote calls of such a method. */
+	/* Trusted peers may call the method, but only in raft mode. This differs from
+	 * ipfs-cluster-service, which lets no other peer call such a method. */
 	RPC_MEMBERS,
 };
 
@@ -126,15 +126,17 @@ int rpc_status_of(struct rpc_status *lookup, const struct store_txn *txn, const 
 /*
  * An iterator over the statuses of this peer's pins. Each step may use a new transaction.
  *
- * Without a filter, the iterator visits every pin once, in the order of arrival. With a filter, it
- * visits the pins grouped by status, in the order of a pin's life: for example `pin_queued` before
- * `pinned`. So a pin that advances meanwhile may be visited twice, but is not missed. CIDs that are
- * being unpinned are visited only if the filter names their status.
+ * Without a filter, the iterator visits every pin once, in the order in which the pins were added
+ * to the store. With a filter, it visits the pins grouped by status, in the order of a pin's life:
+ * for example `pin_queued` before `pinned`. So a pin that advances meanwhile may be visited twice,
+ * but is not missed. CIDs that are being unpinned are visited only if the filter names their
+ * status.
  */
 struct status_walk {
 	struct rpc_status status; /* The memory behind the last result of status_walk_next. */
-	uint32_t filter;          /* The wanted statuses as status_bit values, or 0 for all pins. */
-	/* The status that is being visited, as an index into `lists` in rpc_status.c. */
+	/* The wanted statuses as bits (1 << status), or 0 for all pins. */
+	uint32_t filter;
+	/* With a filter: which group of pins is being visited, counted from 0. */
 	unsigned list;
 	struct status_place place; /* The position of the last visited pin. */
 };
@@ -149,13 +151,15 @@ void rpc_status_recovered(struct rpc_pin_info *info);
  * rpc_status_deinit(&walk->status). Returns 0 or -errno. */
 int status_walk_init(struct status_walk *walk, struct cluster *cluster, uint32_t filter);
 
-/* Advances the iterator. Returns 1 if *ret has the next status, 0 if this step found none and the
- * caller must call again, -ENOENT at the end, or another -errno. */
+/* Advances the iterator by one step. Returns 1 if *ret has the next status, -ENOENT at the end, or
+ * another -errno. Returns 0 if the step only skipped a pin or moved to the next group; the caller
+ * must then call again. */
 int status_walk_next(struct status_walk *walk, const struct store_txn *txn,
 		     struct rpc_pin_info *ret);
 
-/* The functions below implement gorpc_method.argument. @arg is the struct rpc_server, and @data is
- * the call's msgpack argument, or NULL at the end of a stream of arguments. */
+/* The functions below are the methods. The RPC layer calls them with each argument that arrives.
+ * @arg is the struct rpc_server. @data has the @n bytes of the argument in msgpack, or is NULL at
+ * the end of a stream of arguments. */
 
 /* ---- rpc_cluster.c ---- */
 
@@ -169,8 +173,8 @@ void rpc_cluster_id_stream(void *arg, struct gorpc_call *call, const uint8_t *da
  * peer's description. */
 void rpc_cluster_join(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
 
-/* Serves Cluster.PeerAdd, with which a joining peer announces itself. It only echoes the peer ID,
- * because the connection has already made that peer known. */
+/* Serves Cluster.PeerAdd, with which a joining peer announces itself. The connection has already
+ * made that peer known. So the method only replies with the peer ID from its argument. */
 void rpc_cluster_peer_add(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
 
 /* Serves Cluster.Peers: streams this peer's description and the IDs of the other members. */
@@ -200,7 +204,8 @@ void rpc_ipfs_swarm_peers(void *arg, struct gorpc_call *call, const uint8_t *dat
 void rpc_cluster_recover_all_local(void *arg, struct gorpc_call *call, const uint8_t *data,
 				   size_t n);
 
-/* Serves PinTracker.Present: replies with a Bloom filter of the CIDs that Kubo has pinned. */
+/* Serves PinTracker.Present: replies with a Bloom filter of the CIDs that Kubo has pinned. The
+ * calling peer uses it to allocate pins where their content already is. */
 void rpc_tracker_present(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
 
 /* Serves PinTracker.Recover: retries one pin on this peer, and replies with its status. */

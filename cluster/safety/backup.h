@@ -29,8 +29,9 @@ struct backup {
 	int64_t time_ns; /* when the dump was made, as Unix time */
 };
 
-/* Opens @folder, and creates it if possible. @rotate is the number of recent dumps that
- * backups_rotate retains. Returns 0 or -errno. */
+/* Opens @folder, and creates it if it is missing. It is not an error if a read-only disk or a lack
+ * of permissions prevents the creation. @rotate is the number of recent dumps that backups_rotate
+ * retains. Returns 0 or -errno. */
 int backups_open(const char *folder, unsigned rotate, struct backups **ret, struct err *e);
 
 /* Frees the handle. Accepts NULL. */
@@ -41,7 +42,7 @@ void backups_close(struct backups *backups);
  * NULL, holds copies of pins that were just removed; the dump includes these pins too.
  *
  * If @name is "" or NULL, the dump is named <serial>-<UTC time>.json. In that case, no new file is
- * written if a dump of the same pinset exists.
+ * written if a dump of the same pinset exists; *ret then describes that dump.
  *
  * Returns 0, -EINVAL if @name is invalid (it must end in .json), -EEXIST if @name is taken, or an
  * error such as -ENOSPC, which leaves no file behind.

@@ -26,15 +26,16 @@ struct cluster;
 /*
  * Checks whether the pinset of this peer is complete. Returns:
  *   - 0 if it is complete.
- *   - 0, with a warning in @why, if this new peer got pins while no other peer was connected, and
- *     has not compared pins with other peers yet.
+ *   - 0, with a warning in @why, if this peer is new and pins were added to it while no other peer
+ *     was connected. The warning lasts until it has compared pins with other peers.
  *   - -ENODATA otherwise, with the reason and the remedy in @why. The caller must then refuse to
  *     list pins, since the list would look like a smaller pinset.
  */
 int cluster_complete(const struct cluster *cluster, struct err *why);
 
-/* Returns whether the file store-id in @config_folder says that this peer has had a pinset. Returns
- * false for a new peer, and also if the file names the store @except, which may be NULL. */
+/* Returns whether this peer has had a pinset, according to the file store-id in @config_folder. A
+ * new peer has had none. Pass a store as @except to ask only about pinsets in other stores, or NULL
+ * to ask about any store. */
 bool cluster_had_pins(const char *config_folder, struct store *except);
 
 /* Returns whether the pinset of this peer is in another store than the open one, for example on a
@@ -51,13 +52,14 @@ bool cluster_caught_up(const struct cluster *cluster);
  * Marks the pinset as incomplete until the pins of other peers have arrived. This happens in two
  * cases:
  *   - This peer never had pins, and has the address of another peer.
- *   - @lacks is true: the caller has found that pins are missing.
+ *   - @lacks is true: the caller has found that pins may be missing, for example because the store
+ *     of ipfs-cluster-service was not taken over.
  */
 void cluster_expect_pins(struct cluster *cluster, bool lacks);
 
 /* Makes cluster_caught_up return false until this crdt peer has compared its pins with the other
  * peers. The wait also ends if no trusted peer is connected after a minute. Call this function if
- * ipfs-cluster-service has run on this folder. */
+ * ipfs-cluster-service has run on this folder since pinfs last started. */
 void cluster_compare_pins(struct cluster *cluster);
 
 /* ---- private to cluster/ ---- */
@@ -90,8 +92,8 @@ void complete_confirm(struct cluster *cluster);
  * (CLUSTER_CLEAN). */
 void complete_reset(struct cluster *cluster);
 
-/* Forgets that this peer had a pinset, if it is a raft peer that has no pins left because it was
- * removed from its cluster. Call it after the consensus engine has replaced the pinset. */
+/* Call it after the consensus engine has replaced the pinset. A raft peer that was removed from its
+ * cluster then has no pins left. In that case, this function forgets that the peer had a pinset. */
 void complete_check(struct cluster *cluster);
 
 /* Sets the role of this peer. The default is COMPLETE_AS_MEMBER. */
@@ -105,8 +107,12 @@ void complete_found(struct cluster *cluster);
  * peers again when a retry is due. */
 bool complete_has_joined(struct cluster *cluster);
 
-/* Returns whether changes of other peers may still arrive and pin a removed CID again, so that its
- * content should not be unpinned yet. Pass @started if this peer started recently. The result is
- * then also true for a crdt peer that has the address of another peer, but has received no
- * announcement yet. */
+/*
+ * Returns whether this peer still expects changes from other peers. Such a change could pin a
+ * removed CID again, so Kubo should not unpin its content yet. Changes are expected in these cases:
+ * - The consensus engine has not applied all known changes.
+ * - Some CRDT blocks could not be fetched recently, and may still arrive.
+ * - @started is true, and this crdt peer knows the address of another peer but has received no
+ *   announcement yet. Pass true if this peer started recently.
+ */
 bool cluster_is_behind(const struct cluster *cluster, bool started);

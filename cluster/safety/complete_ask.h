@@ -17,8 +17,10 @@
 
 /* What this peer knows about the completeness of its pinset. Times are those of uv_now. */
 struct complete {
-	char *path;                      /* the path of the file store-id */
-	char id[2 * STORE_ID_BYTES + 1]; /* the ID of the open store in hex, or "" if it has none */
+	/* The path of the file store-id, which records which store has the pinset. */
+	char *path;
+	/* The ID of the open store in hex, or "" if the store could not write an ID yet. */
+	char id[2 * STORE_ID_BYTES + 1];
 	/* If store-id names another store than the open one: the data folder of that store.
 	 * Otherwise NULL. */
 	char *missing_folder;
@@ -27,7 +29,8 @@ struct complete {
 	/* When the wait for other peers began, or 0 if that was before this process started. */
 	uint64_t waiting_since_ms;
 
-	/* True while the comparison that cluster_compare_pins requested is outstanding. */
+	/* True if ipfs-cluster-service has run on this folder, and this peer has yet to compare its
+	 * pins with the other peers. cluster_compare_pins sets it at startup. */
 	atomic_bool must_compare;
 	/* True if the pins and the history of a member have arrived since this process started, or
 	 * the cluster turned out to be new. */
@@ -37,16 +40,17 @@ struct complete {
 
 	bool is_asking;    /* Calls to other peers are in progress. */
 	uint64_t retry_ms; /* when to ask the other peers again */
-	/* The provisional answers of the calls in progress, whose lists of pins arrive as streams.
-	 * There is one entry for each peer that has sent at least one pin. */
+	/* The other peers send their lists one pin at a time. Each entry says whether the local
+	 * store has all pins that one peer has sent so far. A peer gets its entry with its first
+	 * pin. */
 	enum complete_answer answers[COMPLETE_ASKED_MAX];
 	size_t n_answers;
 };
 
-/* Returns whether the CRDT history of this peer refers to blocks that it does not have, and may
- * never get. Any thread. */
+/* Returns whether this peer knows of CRDT blocks that it has not merged yet. That includes blocks
+ * that no peer provides. Any thread may call it. */
 bool complete_lacks_blocks(const struct cluster *cluster);
 
-/* Starts a comparison if one is due. If it finds that no pins are missing, it calls
- * complete_confirm. Does nothing in raft mode. */
+/* Starts a comparison if one is due. If it finds that no pins are missing, it records that the
+ * pinset is complete. Does nothing in raft mode. */
 void complete_ask(struct cluster *cluster);

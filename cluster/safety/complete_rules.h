@@ -41,11 +41,13 @@ enum complete_event {
 	COMPLETE_ON_REPLACED,
 	/* At startup, this peer is known to lack pins. */
 	COMPLETE_ON_PINS_LACKING,
-	/* At startup and before a tick: this peer may have learned the address of another peer. */
+	/* It is time to check whether the address of another peer is known. This event occurs at
+	 * startup, and before COMPLETE_ON_TICK. */
 	COMPLETE_ON_PEER_CHECK,
 	/* A second has passed. */
 	COMPLETE_ON_TICK,
-	/* A tick has ended, including its attempt to ask the other peers for their pins. */
+	/* COMPLETE_ON_TICK was handled, and the other peers were asked for their pins if that was
+	 * due. */
 	COMPLETE_ON_TICK_END,
 	/* Other peers are joining this peer, which makes it the founder of the cluster. */
 	COMPLETE_ON_FOUNDED,
@@ -76,8 +78,8 @@ enum complete_condition {
 typedef bool (*complete_condition_fn)(const void *arg, enum complete_condition condition);
 
 /* Looks up the transition for @event in @state, and calls @holds with @arg for its conditions.
- * Returns true and the state to enter, which can be @state again, or false if the event has no
- * effect. */
+ * Returns false if the event has no effect. Otherwise returns true and stores the next state in
+ * *ret. The next state can be @state again. */
 bool complete_next_state(enum complete_state state, enum complete_event event,
 			 complete_condition_fn holds, const void *arg, enum complete_state *ret);
 
@@ -86,15 +88,15 @@ bool complete_next_state(enum complete_state state, enum complete_event event,
 /* The largest number of peers that one comparison asks for their pins. */
 #define COMPLETE_ASKED_MAX 16
 
-/* Protocol constant: a new peer refuses the call PinTracker.StatusAll with an error that begins
- * with these bytes. The RPC protocol has no code for that error. Released versions send and expect
- * this prefix, so it must never change. */
+/* When a new peer is asked for its list of pins (PinTracker.StatusAll), it refuses with an error
+ * that begins with these bytes. The RPC protocol has no code for that error. Released versions send
+ * and expect this prefix, so it must never change. */
 #define COMPLETE_WIRE_NEW_PEER "this peer is new"
 
 /* How a remote peer answered the request for its list of pins. */
 enum complete_answer {
 	COMPLETE_ANSWER_NO_PINS,     /* Its list is empty. */
-	COMPLETE_ANSWER_KNOWN_PINS,  /* The local store has every pin that was received. */
+	COMPLETE_ANSWER_KNOWN_PINS,  /* All pins that it has sent are in the local store. */
 	COMPLETE_ANSWER_UNKNOWN_PIN, /* The local store lacks a pin of its list. */
 	COMPLETE_ANSWER_NEW_PEER,    /* It is new, and waits for pins itself. */
 	COMPLETE_ANSWER_FORBIDDEN,   /* It does not trust this peer. */
@@ -104,10 +106,11 @@ enum complete_answer {
 
 /* What is known about the heads (the newest CRDT blocks) of a remote peer. */
 enum complete_heads {
-	/* It has announced no heads, or they prove nothing because the local history has gaps. */
+	/* It has announced no heads. This value is also used if its heads are merged but the local
+	 * history has gaps, because some of its pins may then still be missing. */
 	COMPLETE_HEADS_UNKNOWN,
-	/* Its heads are still unknown after several rebroadcast intervals, and no block is being
-	 * fetched. */
+	/* Its heads are still unknown, although it has had time to announce them several times. No
+	 * block is being fetched either. */
 	COMPLETE_HEADS_OVERDUE,
 	/* Its heads are part of the local history. */
 	COMPLETE_HEADS_MERGED,
@@ -145,16 +148,23 @@ enum complete_outcome {
  * COMPLETE_ANSWER_FAILED. */
 enum complete_answer complete_decode_error(const char *wire_error);
 
-/* Returns the verdict about a remote peer. An empty list gives COMPLETE_PEER_EMPTY, and a new peer
- * gives COMPLETE_PEER_NEW. With any other answer, merged heads give COMPLETE_PEER_SYNCED. The table
- * `verdicts` in complete_rules.c has the remaining combinations. */
+/*
+ * Returns the verdict about a remote peer. The first matching rule applies:
+ * 1. Its list is empty: COMPLETE_PEER_EMPTY.
+ * 2. It is new: COMPLETE_PEER_NEW.
+ * 3. Its heads are merged: COMPLETE_PEER_SYNCED.
+ * 4. The call failed: COMPLETE_PEER_SYNCED if its heads are overdue, or else COMPLETE_PEER_SILENT.
+ * 5. It sent only known pins, and announced no unmerged head: COMPLETE_PEER_SYNCED.
+ * 6. Otherwise: COMPLETE_PEER_AHEAD.
+ */
 enum complete_verdict complete_judge_peer(enum complete_answer answer, enum complete_heads heads);
 
 /*
  * Returns the result of a comparison, given the verdicts about all peers that were asked. The first
  * matching rule applies:
  *   1. A remote peer is SYNCED: COMPLETE_PINS_ARRIVED.
- *   2. A remote peer is AHEAD, or this peer is neither new nor joining: COMPLETE_KEEP_WAITING.
+ *   2. A remote peer is AHEAD, or this peer is neither new nor joining: COMPLETE_KEEP_WAITING. This
+ *      peer is new in the states COMPLETE_NEW and COMPLETE_UNCOMPARED.
  *   3. A remote peer is EMPTY, or all known peers (up to COMPLETE_ASKED_MAX) are NEW:
  *      COMPLETE_NEW_CLUSTER.
  *   4. Otherwise: COMPLETE_KEEP_WAITING.

@@ -36,12 +36,13 @@ void backup_remove_start(struct cluster_request *rq);
 /* Starts the request CLUSTER_ALLOW, which writes a dump and then allows further removals. */
 void allow_start(struct cluster_request *rq);
 
-/* Starts to dump the pinset as it was before the current series of removals, if
- * removal_limit_wants_dump says so: for example, after a large part of the pins was removed. */
+/* Starts to dump the pinset as it was before the current series of removals, if such a dump is due.
+ * It is due after a mass removal, or when the store needs the disk space that the old pinset
+ * occupies. */
 void dump_before_burst(struct cluster *cluster);
 
-/* Dumps the pins if another program has replaced the files of the open store, because these pins
- * would be lost when pinfs stops. Call it each second. */
+/* Dumps the pinset if another program has replaced the files of the store. pinfs still has the old
+ * files open, so their pins would be lost when it stops. Call it each second. */
 void dump_of_replaced_store(struct cluster *cluster);
 
 /* Dumps the current pinset before a destructive change. @what names the change in the error

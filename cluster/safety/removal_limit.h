@@ -3,10 +3,10 @@
  * pinfs-tree(7).
  *
  * Removals less than a minute apart form a burst. The number of removals in a burst is limited. A
- * further removal is refused, unless the user has confirmed it or has granted an allowance. An
- * allowance is a number of extra removals, written to state/allow. Some editors save a file by
- * removing it and writing it again. So if a removed pin is written again soon, its removal is
- * subtracted from the burst.
+ * further removal is refused, unless the user has confirmed it on the web page, or has granted an
+ * allowance. An allowance is a number of extra removals, written to state/allow. Some editors save
+ * a file by removing it and writing it again. So if a removed pin is written again soon, its
+ * removal is subtracted from the burst.
  *
  * A snapshot retains the pinset from before the burst. The snapshot is dumped to backups/ when more
  * than a tenth of the pins have been removed, or a removal was refused. If the limit is turned off,
@@ -43,7 +43,9 @@ struct removal_limit;
 enum burst_snapshot_state {
 	/* Each pin is copied before it is removed. */
 	BURST_SNAPSHOT_COPYING,
-	/* A read transaction retains all pins that were not copied. */
+	/* A read transaction retains all pins that were not copied. This state begins when there
+	 * are too many pins to copy, when removals are counted without their CIDs, or when the
+	 * snapshot is handed over for a dump. */
 	BURST_SNAPSHOT_HOLDING,
 	/* The disk was full, so the read transaction was ended. Only the copied pins remain. */
 	BURST_SNAPSHOT_PARTIAL,
@@ -63,7 +65,9 @@ void burst_snapshot_free(struct burst_snapshot *snapshot);
 /* The removals that one request is about to make. */
 struct removal_limit_removals {
 	uint64_t n; /* the number of removals that count towards the limit */
-	/* The changes of the request, including its unpins, or NULL if there is no such list. */
+	/* The changes of the request, whose unpins name the pins to copy into the snapshot. NULL if
+	 * the caller gives only a number, as for removals by other members. The snapshot then
+	 * retains the whole pinset. */
 	const struct consensus_change *changes;
 	size_t n_changes;
 	/* The number of removals that the user has confirmed for this request. If it is at least
@@ -98,8 +102,8 @@ void removal_limit_uncount(struct removal_limit *limit, uint64_t n, uint64_t spe
 void removal_limit_note_unpin(struct removal_limit *limit, const struct cid *cid, bool spent);
 
 /* Records that a pin of @cid was committed. If @cid was removed within REMOVAL_LIMIT_REWRITE_MS,
- * that removal is subtracted from the burst. Pass @is_edit if the removal and the pin are known to
- * be one edit; the age of the removal is then ignored. */
+ * that removal is subtracted from the burst. Pass @is_edit if an editor is known to have removed
+ * the pin's file and created it again. The age of the removal is then ignored. */
 void removal_limit_note_pin(struct removal_limit *limit, const struct cid *cid, bool is_edit);
 
 /*
@@ -115,7 +119,8 @@ int removal_limit_check_import(struct removal_limit *limit, uint64_t pins, uint6
 /* Deducts the removals of an import from the allowance, even if the import did not need it. */
 void removal_limit_count_import(struct removal_limit *limit, uint64_t removed);
 
-/* Returns -EPERM and the last message if a removal of the current burst was refused, or else 0. */
+/* Returns -EPERM if a removal of the current burst was refused, and copies the message of the
+ * latest refusal to @e. Returns 0 otherwise. */
 int removal_limit_refusal(struct removal_limit *limit, struct err *e);
 
 /* Returns whether the snapshot should be dumped now. One reason is a mass removal. The other is
@@ -127,8 +132,8 @@ bool removal_limit_wants_dump(struct removal_limit *limit);
  * Call it when a dump is wanted, and before removal_limit_allow. */
 struct burst_snapshot *removal_limit_take_snapshot(struct removal_limit *limit);
 
-/* Gives a snapshot that could not be dumped back to its owner, for a retry. Frees it if the owner
- * has a newer snapshot. */
+/* Gives @snapshot back to the limit from which it was taken, so that a failed dump can be retried.
+ * Frees @snapshot if that limit has a newer one. */
 void removal_limit_return_snapshot(struct burst_snapshot *snapshot);
 
 /* Allows @n removals beyond the limit within the next ten minutes. Replaces an earlier

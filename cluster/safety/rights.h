@@ -29,8 +29,8 @@ enum right {
 struct rights {
 	uid_t owner;
 	gid_t owner_group;
-	/* The group that has each right. With RIGHTS_NO_GROUP, all users have RIGHT_READ, but only
-	 * root and the owner have the other rights. */
+	/* For each right, the group that has it, or RIGHTS_NO_GROUP. If RIGHT_READ has no group,
+	 * all users have it. If another right has no group, only root and the owner have it. */
 	gid_t groups[RIGHT_NR];
 	/* True with the mount option allow_other. Without it, only root and the owner have
 	 * rights. */

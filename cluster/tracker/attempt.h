@@ -10,8 +10,9 @@
  *      pin/update.
  *   4. results.c commits the result.
  *
- * An unpin calls pin/rm. If the CID is back in the pinset as a direct pin, a pin/ls first checks
- * that Kubo has a recursive pin to remove.
+ * An unpin calls pin/rm. The CID may be back in the pinset as a direct pin, which covers only the
+ * root block. The unpin must then remove only the old recursive pin, so it first checks with pin/ls
+ * that Kubo has one.
  *
  * Failures:
  *   - A call has a connection error or times out: the operation waits in OP_UNANSWERED until the
@@ -23,8 +24,8 @@
  *     failed.
  *   - Kubo returns an error, or has no space (repo_space.h): the attempt has failed.
  *   - The operation becomes obsolete, since the pinset changed: its result is dropped. But Kubo may
- *     have pinned the CID by then. In that case, a pin that is still in the pinset is marked `held`
- *     in its status, so that the content can be unpinned later.
+ *     have pinned the CID by then. If the CID is still in the pinset, its status then records that
+ *     Kubo has it (the flag `held`), so that the content can be unpinned later.
  */
 #pragma once
 
@@ -34,7 +35,9 @@
 struct tracker_attempts {
 	struct list connects; /* The running calls that connect Kubo to the origins of pins. */
 	unsigned n_connects;
-	struct kubo_call *empty_call; /* The running call that stores an empty block, or NULL. */
+	/* The running call that stores the block of zero length in Kubo, or NULL. Kubo cannot fetch
+	 * that block from other nodes. */
+	struct kubo_call *empty_call;
 	int64_t empty_ms; /* The monotonic time at which an empty block was last sent. */
 };
 

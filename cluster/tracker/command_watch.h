@@ -5,9 +5,9 @@
  *
  *   - If a command has unpinned a CID that should be pinned here, the tracker checks whether Kubo
  *     still has that pin.
- *   - If the list omits commands since the previous poll, an unpin may have been missed. A round,
- *     which compares all pins with Kubo, is then scheduled (round_defer), unless this peer's own
- *     calls account for all new commands.
+ *   - If the list omits commands since the previous poll, an unpin may have been missed. The
+ *     tracker then schedules a round, which compares all pins with Kubo. No round is needed if all
+ *     new commands were this peer's own calls.
  *   - If the numbers have decreased, or a known number now belongs to a different command, Kubo was
  *     restarted between two polls.
  */
@@ -24,19 +24,21 @@ struct command_watch {
 
 	/* The running Kubo process has answered a poll, so the next four fields are valid. */
 	bool has_baseline;
-	uint64_t seen;         /* The number of the last command that was processed. */
-	uint64_t own_calls;    /* How many calls this peer had made to Kubo at the previous poll. */
-	uint64_t poll_id;      /* The command number that Kubo gave to the previous poll. */
+	uint64_t seen;      /* This module has examined all commands up to this number. */
+	uint64_t own_calls; /* How many calls this peer had made to Kubo at the previous poll. */
+	/* The command number of the previous poll. A poll is itself a command in Kubo's list. */
+	uint64_t poll_id;
 	char poll_started[40]; /* The start time of the previous poll, as Kubo prints it. */
 
 	uint64_t own_calls_now; /* How many calls this peer had made to Kubo at the current poll. */
 	uint64_t n_listed;      /* How many commands after @seen the current answer has listed. */
 	uint64_t last_listed;   /* The number of the last command in the current answer. */
 	char last_started[40];  /* The start time of the last command in the current answer. */
-	/* The number of the first listed unpin that is still running, or UINT64_MAX if none is. */
+	/* The lowest command number among the listed unpins that are still running, or UINT64_MAX
+	 * if there are none. The next poll examines that command again. */
 	uint64_t unfinished;
-	/* In the current answer, @poll_id belongs to another command than the previous poll, which
-	 * shows that Kubo was restarted. */
+	/* The current answer lists the command @poll_id with a start time other than @poll_started.
+	 * So Kubo was restarted, and has used that number again. */
 	bool renumbered;
 
 	int64_t restarted_ms; /* The monotonic time at which a restart was last detected, or 0. */
