@@ -1,9 +1,9 @@
 /*
  * The publisher threads, which store the changes of files/ in the cluster.
  *
- * A publisher takes the top-level name that is due next (change_next), and calls version_attempt
- * (overlay/version.h). Each such call is an "attempt". Attempts do these steps, with the callbacks
- * of this module:
+ * Each entry directly in files/ is a "top-level name", and is stored as one pin. A publisher takes
+ * the name that is due next (change_next), and calls version_attempt (overlay/version.h). Each such
+ * call is an "attempt". Attempts do these steps, with the callbacks of this module:
  *
  *   1. Take a snapshot of the overlay (the local changes), and build its blocks.
  *   2. Upload the blocks to Kubo (upload.h).
@@ -25,24 +25,28 @@
 /* The state of a thread that stores versions, or that merges them (merger.c). */
 struct publisher {
 	struct content *content;
-	struct blocking_kubo kubo; /* reads blocks; @upload has a separate client */
+	/* The client that reads blocks from Kubo. Blocks are sent by another client, in @upload. */
+	struct blocking_kubo kubo;
 	struct upload upload;
 	struct err error;            /* why the current attempt has failed */
 	const struct change *change; /* the top-level name that is being stored, or NULL */
 	_Atomic int64_t progress_ms; /* monotonic time at which the attempt last made progress */
 	size_t cached;               /* bytes that the attempt has put into the block cache */
 	uint64_t expected;           /* estimated size of the upload in bytes */
-	/* The estimated size of an earlier upload that did not fit on Kubo's disk, or 0. */
+	/* If an earlier upload of this name did not fit on Kubo's disk, this is its estimated size;
+	 * otherwise 0. It lets the retry fail early if that much space is still not free. */
 	uint64_t needed;
-	uint64_t sent;   /* bytes passed to the upload so far */
-	bool lacks_room; /* Kubo had no disk space for the last block. */
-	/* The attempt may wait for blocks that are already on their way to Kubo (early_take),
-	 * instead of building them again. The first timeout clears this flag. */
+	uint64_t sent; /* bytes passed to the upload so far */
+	/* Kubo had no disk space for the block that the attempt most recently tried to upload. */
+	bool lacks_room;
+	/* Blocks of a large file are uploaded while the file is still being written (early.h). If
+	 * this flag is set, the attempt waits for such an upload instead of building its blocks
+	 * again. The first timeout clears the flag. */
 	bool awaits_batches;
 };
 
-/* Creates the Kubo clients that the publisher does not have yet. Returns 0 or -errno. The caller
- * must call publisher_end even after a failure. */
+/* Creates the publisher's two Kubo clients. A client that an earlier call has created is kept.
+ * Returns 0 or -errno. The caller must call publisher_end even after a failure. */
 int publisher_begin(struct publisher *publisher, struct content *content,
 		    const struct kubo_config *config);
 

@@ -25,7 +25,8 @@ struct readahead {
 };
 
 /* Remembers the entries of a folder that a program has listed. If all READAHEADS slots are in use,
- * the state of another folder is dropped. The root and very small folders are ignored. */
+ * the state of another folder is dropped. Does nothing for files/ itself, or for a folder with very
+ * few entries. */
 void readahead_begin(struct content *content, uint64_t folder,
 		     const struct folder_listing *listing);
 

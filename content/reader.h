@@ -22,8 +22,9 @@ struct reader {
 /* Selects the file to read. The reader keeps its positions if @cid is the same as before. */
 void reader_open(struct reader *reader, const struct cid *cid, uint64_t size);
 
-/* Appends @n bytes at the offset @off to @out, or fewer at the end of the file. Returns 0,
- * CONTENT_WAIT or -errno. After a result other than 0, discard what was appended. */
+/* Appends @n bytes at the offset @off to @out, or fewer at the end of the file. Returns 0, -errno,
+ * or CONTENT_WAIT if @task has to wait for a block and will run again. After a result other than 0,
+ * discard what was appended. */
 int reader_get(struct content_task *task, struct reader *reader, uint64_t off, size_t n,
 	       struct buf *out);
 

@@ -23,7 +23,9 @@ struct segments {
 	const char *data_folder;
 	int folder;       /* descriptor of log/; -1 if it is not open */
 	uint32_t current; /* number of the segment that is being written */
-	int fds[2];       /* descriptors of the current segment, by enum redo_file; -1 if closed */
+	/* The descriptors of the current segment's two files, indexed by enum redo_file. A file
+	 * that is not open has -1. */
+	int fds[2];
 	bool has_new_names; /* Files may have been created since log/ was last synced. */
 	bool has_ballast;
 	/* Releases the caller's lock before a slow disk operation. */
@@ -50,7 +52,7 @@ int segments_open(struct segments *segments, bool create, struct err *e);
 void segments_close(struct segments *segments);
 
 /* Returns the size in bytes at which the log starts a new segment: a 64th of the disk, but at least
- * 256 KiB and at most SEGMENT_BYTES_MAX. */
+ * 256 KiB and at most 32 MiB (SEGMENT_BYTES_MAX). */
 uint64_t segments_size(const struct segments *segments);
 
 /* Creates a ballast file of @bytes, or deletes it if @bytes is 0. Releases the lock meanwhile, and

@@ -3,9 +3,9 @@
  * allocated stores all blocks of the pin. That peer can be the local one.
  *
  * fsync(2) normally waits only for the local disk. The program sync(1) and readers of the virtual
- * file NAME~stored also wait until the changes are safe. They wait in open(2), because the kernel
- * locks the file or folder during fsync. Writers wait for the cluster if the disk or the memory is
- * full.
+ * file NAME~stored also wait until the changes are safe. They wait in open(2). A wait in fsync
+ * would block other programs, because the kernel locks the file or folder during fsync. Writers
+ * wait for the cluster if the disk or the memory is full.
  *
  * Threads: call the functions from a task, except for sync_disk_floor.
  */
@@ -39,5 +39,7 @@ int sync_await_room(struct content_task *task, int result);
  * space for the changes that are being stored, and otherwise 0. */
 int sync_pace_writer(struct content_task *task);
 
-/* Returns how many bytes the redo log must leave free on its disk. @arg is the struct content. */
+/* Returns how many bytes the redo log must leave free on its disk, beyond the log's own reserve.
+ * The result is 0 unless the log shares the disk with a Kubo repository that pinfs created. @arg is
+ * the struct content. */
 uint64_t sync_disk_floor(void *arg);

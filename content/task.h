@@ -36,7 +36,8 @@ struct task_caller {
 	pid_t thread; /* thread ID of the calling program; 0 if it is unknown */
 	uid_t uid;
 	bool is_guest; /* The user is neither root nor the user who runs pinfs. */
-	/* The identity of a client (client.h) for the audit log; NULL for a kernel request. */
+	/* Who has made the request, for the audit log. It is set by front ends other than the
+	 * mount, such as the web page (client.h). It is NULL for a request of the kernel. */
 	const struct change_caller *client;
 
 	/* Identifying the program costs system calls, so the following callbacks do it on demand.
@@ -52,30 +53,35 @@ struct task_caller {
 
 /* The state that content/ collects during one run of a task. It is zeroed before each run. */
 struct task_run {
-	/* A bulk request (bulk.h) is fetching the folder, so the run requests no single blocks. */
+	/* All blocks of the folder in which the task works are being fetched with one request
+	 * (bulk.h). So the run does not request blocks one by one. */
 	bool awaits_bulk;
 	/* The first and the last block that the run has found missing; NULL if there was none. */
 	struct block *first_awaited, *last_awaited;
-	/* Identifies the pin that this run reads, if Kubo may lack some of its blocks; otherwise 0.
-	 * The value is a hash of the pin's CID (named_pin.incomplete). If a block cannot be
-	 * fetched, the value is passed to name_mark_stalled, so that lookups avoid the pin. */
+	/* A hash of the CID of the pin that this run reads, if Kubo may lack some blocks of that
+	 * pin; otherwise 0. If a block cannot be fetched, the hash is recorded (name_mark_stalled).
+	 * For a while, lookups then prefer a version that Kubo has completely. */
 	uint64_t incomplete_version;
 };
 
 /* The state that content/ keeps from one run of a task to the next. */
 struct task_progress {
-	/* The target folder of a rename, or the source of a link; otherwise 0. While the task
-	 * waits, the kernel keeps both this node and content_task.node locked. */
+	/* The node number of the target folder of rename(2), or of the existing file of link(2);
+	 * otherwise 0. While the task waits, the kernel keeps both this node and content_task.node
+	 * locked. */
 	uint64_t second_node;
-	/* The task waits only CONTENT_MOMENT_MS for a block, in place of CONTENT_TIMEOUT_MS. */
+	/* The task waits only 1 second for a block (CONTENT_MOMENT_MS) instead of the full timeout.
+	 * This is set if the calling thread has recently waited for a block in vain. */
 	bool has_short_timeout;
-	/* A timeout of this task was already counted in miss_budget.waits (guess.h), so later runs
-	 * must not count it again. */
+	/* Timeouts are counted for each calling thread, to shorten its next waits (guess.h). This
+	 * flag says that the task's timeout was counted, so later runs do not count it again. */
 	bool has_counted_wait;
-	/* The task has called content_list, so a later run must not restart the listing. */
+	/* The task has begun to list a folder, so a later run must not restart the listing. */
 	bool has_listed;
 	bool lists_later_page; /* The task lists a folder from an offset other than 0. */
-	bool removes_stored;   /* The task removes a folder with CONTENT_REMOVE_STORED_TREE. */
+	/* The task removes a folder together with everything that it contains in IPFS. So those
+	 * entries are ignored in the check that the folder is empty. */
+	bool removes_stored;
 	/* The task waits until the cluster has all changes before this sequence number of the redo
 	 * log. It is 0 until such a wait begins. */
 	uint64_t cluster_seq;
@@ -105,16 +111,17 @@ struct content_task {
 	const char *name;
 	/* The task writes to the disk, or must run after the writing tasks posted before it. */
 	bool changes;
-	/* The posting thread can afford to wait for the disk, so content_post may run the task
-	 * directly although @changes is set. */
+	/* A task with @changes is normally passed to the content thread. With this flag, it may run
+	 * directly on the posting thread, which can afford to wait for the disk. */
 	bool changes_at_once;
-	/* The task calls content_close. close(2) returns before the task has run, but the program's
-	 * next system call must find the file closed. So if @changes is set too, tasks that are
-	 * posted later never overtake this task. */
+	/* The task closes an open file or folder. close(2) returns before the task has run, but the
+	 * program's next system call must find the file closed. So if @changes is set too, tasks
+	 * that are posted later never overtake this task. */
 	bool closes;
-	/* The run callback sets this to cancel the task: the operation then returns -EINTR instead
-	 * of waiting. To let the callback do so in time, a task that waits for blocks or stored
-	 * versions is run at least every 100 ms. */
+	/* The caller has given up, for example after a signal. The run callback checks for that,
+	 * and sets this flag before it calls the operation. The operation then returns -EINTR
+	 * instead of waiting. To repeat the check, a task that waits for blocks or stored versions
+	 * is run at least every 100 ms. */
 	bool interrupted;
 
 	/* ---- set by content/ ---- */
@@ -169,8 +176,8 @@ int task_may_wait(struct content_task *task);
  * the monotonic time of the failure; for 0, the result is false. */
 bool task_accepts_failure(const struct content_task *task, int64_t failed_ms);
 
-/* Fills @ret with the user and program of the task, for the audit log. Leaves ret->other_uids
- * unchanged. */
+/* Fills @ret with the user and program of the task, for the audit log. The list of users who made
+ * earlier changes (ret->other_uids) stays as it is. */
 void task_identify_caller(struct content_task *task, struct change_caller *ret);
 
 /* Frees the objects that task->progress owns, after the last run of the task. */

@@ -12,16 +12,17 @@
 struct content;
 struct err;
 
-/* Prepares the overlay for use after content.lock was taken: updates its clocks and its pause flag,
- * and directs its error messages to @e, which may be NULL. */
+/* Prepares the overlay for use after content.lock was taken. Tells it the current time, and whether
+ * storing versions is suspended, as while this peer joins a cluster. Directs its error messages to
+ * @e, which may be NULL. */
 void content_enter(struct content *content, struct err *e);
 
 /* Takes content.lock, which the caller must not hold, and calls content_enter. */
 void content_lock(struct content *content, struct err *e);
 
-/* Wakes the content thread. That thread then sends the queued block requests, and starts
- * content.timer. If content.arrived is set, the thread also resumes the tasks that wait for
- * blocks. */
+/* Wakes the content thread. That thread then sends the queued block requests. It also starts the
+ * timer that reruns waiting tasks and empties an idle block cache. If a fetch has ended
+ * (content.arrived), it resumes the tasks that wait for blocks. */
 void content_wake(struct content *content);
 
 /* Starts a detached worker thread, which must end with thread_end. Returns 0 or -errno. */

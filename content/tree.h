@@ -25,8 +25,9 @@ struct content_open {
 
 	/* ---- for files ---- */
 
-	/* file.node is NULL for a folder. It is also NULL for NAME~stored, the virtual file whose
-	 * readers wait until the cluster has stored the changes of files/NAME. */
+	/* The open file in the overlay, which holds the local changes. file.node is NULL for a
+	 * folder. It is also NULL for NAME~stored, the virtual file whose readers wait until the
+	 * cluster has stored the changes of files/NAME. */
 	struct overlay_file file;
 	struct reader reader; /* reads the bytes that are in IPFS and not in the overlay */
 	struct buf text;      /* the contents of a virtual file NAME~stored */
@@ -38,7 +39,8 @@ struct content_open {
 	/* The folder is an earlier version that rm has opened. It is listed as empty, so that rm
 	 * removes it with one rmdir (earlier.h). */
 	bool looks_empty;
-	/* For content_prefetch_page: the index of the first entry whose prefetch has not
+	/* When files/ itself is listed, the first blocks of its entries are prefetched
+	 * (content_prefetch_page). This is the index of the first entry whose prefetch has not
 	 * finished. */
 	uint64_t prefetched;
 	uint64_t requested; /* index of the first entry whose prefetch has not started */

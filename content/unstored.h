@@ -1,7 +1,8 @@
 /*
  * Reports the unstored changes of files/. A local change is "unstored" until a peer has completely
  * pinned a version that contains the change. unstored.c also implements the functions of content.h
- * for status/files and health/problems, and content_flush.
+ * that report to the files status/files and health/problems, and content_flush, which requests that
+ * all changes are stored at shutdown.
  *
  * Threads: any thread that holds content.lock.
  */
@@ -18,7 +19,8 @@ struct inode;
  * -EIO. */
 int unstored_explain_draft(struct content *content, const struct inode *draft, struct err *e);
 
-/* Writes the text that status/files shows for a top-level name to @out, or "" if it shows none. */
+/* Writes to @out the text that the file status/files shows for @name, an entry directly in files/.
+ * Writes "" if it shows none. */
 void unstored_describe(struct content *content, const char *name, char *out, size_t cap);
 
 /* Logs a warning for each name and file that is still unstored at shutdown. Call it after the

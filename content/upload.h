@@ -13,9 +13,9 @@
 #include "content/content.h"
 #include "util/bump.h"
 
-/* The request starts only when this many bytes are buffered, or at upload_commit. The code that
- * builds a version may notice only at the end that nothing has changed. By then, it has seldom
- * filled the buffer, so the needless blocks can be discarded before Kubo sees them. */
+/* The request starts only when this many bytes are buffered, or at upload_commit. The delay keeps
+ * needless blocks from Kubo. The code that builds a version may notice only at the end that nothing
+ * has changed. Its blocks are then usually still in the buffer, and can be discarded. */
 #define UPLOAD_FIRST_BYTES ((size_t)1 << 20)
 
 struct upload {
@@ -23,8 +23,9 @@ struct upload {
 	bool is_running;           /* The request to Kubo has started. */
 	char type[80];             /* content type of the request, with the multipart boundary */
 	struct buf out;            /* buffered bytes of the request body */
-	struct buf entries;        /* a struct unixfs_entry for each block, for the final folder */
-	struct bump memory;        /* storage for the CIDs and names of @entries */
+	/* The entries of the extra folder: one struct unixfs_entry for each uploaded block. */
+	struct buf entries;
+	struct bump memory; /* storage for the CIDs and names of @entries */
 };
 
 /* Adds the block @cid with its @n bytes to the upload. The block may stay in a buffer until

@@ -1,10 +1,11 @@
 /*
- * The redo log (write-ahead log), which makes the changes of a map durable. Each change is one
- * *batch* of records with a sequence number, and is applied completely or not at all. The log is a
- * series of numbered *segments*. There is no checkpoint: a start replays all segments. To free
- * space, the *cleaner* appends the *live* items of the oldest segment (those still in the map) to
- * the log again, and then deletes that segment. An *extent* is an item that maps a byte range of a
- * file to bytes in the log.
+ * The redo log (write-ahead log), which makes the changes of the overlay's map durable. The map
+ * (map.h) holds *items*, such as inodes and folder entries. A *record* stores or deletes items.
+ * Each change is one *batch* of records with a sequence number, and is applied completely or not at
+ * all. The log is a series of numbered *segments*. There is no checkpoint: a start replays all
+ * segments. To free space, the *cleaner* appends the *live* items of the oldest segment (those
+ * still in the map) to the log again, and then deletes that segment. An *extent* is an item that
+ * maps a byte range of a file to bytes in the log.
  *
  * Invariants:
  *   1. Replaying the segments gives the map.
@@ -98,14 +99,17 @@ struct redo {
 	struct map *map;
 	uint64_t memory; /* bytes of memory that the items of @map take */
 
-	uint64_t seq;     /* sequence number of the last batch */
-	uint64_t changed; /* sequence number of the last batch that has records */
-	/* No snapshot or version has a higher sequence number than this. A write may extend an
-	 * adjacent extent only if the extent's sequence number is above @frozen. */
+	uint64_t seq; /* sequence number of the last batch */
+	/* The sequence number of the last batch that has records. It can be below @seq, because the
+	 * log also writes empty batches, for example after a sync. */
+	uint64_t changed;
+	/* The value of @seq at the last snapshot or replay. Items from batches up to this one may
+	 * be part of a snapshot or version. So a write may extend an adjacent extent only if that
+	 * extent comes from a later batch. */
 	uint64_t frozen;
 	uint64_t synced; /* all batches up to this sequence number are on disk */
-	/* The highest value of @synced that was written to the log. Each batch header records the
-	 * value that @synced had when the batch was written. */
+	/* Each batch header records the value that @synced had when the batch was written. This is
+	 * the highest value recorded so far. */
 	uint64_t marked;
 	/* Like @marked, but only from batch headers that are synced themselves. So even after a
 	 * power failure, a replay can tell that all batches up to @proven had reached the disk. */
@@ -117,7 +121,8 @@ struct redo {
 	struct segment *segments; /* sorted by number */
 	size_t n_segments;
 	uint32_t unsynced; /* number of the first segment that can have unsynced bytes */
-	/* After damage, the cleaner empties all segments up to this number. */
+	/* The cleaner empties all segments up to this number. A replay sets it when it finds a
+	 * damaged part of the log. */
 	uint32_t evacuate;
 	bool unchecked; /* the checksums of the replayed file content are not verified yet */
 	/* The bytes of records (an estimate) and of file content that the map still needs. */
@@ -131,8 +136,8 @@ struct redo {
 	int batch_error;         /* the first error while the open batch was filled, or 0 */
 };
 
-/* Initialises an empty log, without accessing the disk. @segment_bytes is at most
- * SEGMENT_BYTES_MAX. */
+/* Initialises an empty log, without accessing the disk. @segment_bytes is the size at which a new
+ * segment is started, at most SEGMENT_BYTES_MAX (32 MiB). */
 void redo_init(struct redo *log, const struct redo_disk *disk, void *arg, uint64_t segment_bytes);
 
 /* Frees the map and the memory of the log. All snapshots must have been released. */
@@ -150,7 +155,8 @@ static inline uint64_t redo_next(const struct redo *log)
 	return log->seq + 1;
 }
 
-/* Adds a record that stores @inode as an item of @kind, which is ITEM_INODE or ITEM_DRAFT. */
+/* Adds a record that stores @inode. @kind is ITEM_INODE, or ITEM_DRAFT for the additional item that
+ * a file has while a program writes it from scratch. */
 void redo_put_inode(struct redo *log, enum item_kind kind, const struct inode *inode);
 
 /* Adds a record that stores an item without a value. */
@@ -159,14 +165,16 @@ void redo_put_empty(struct redo *log, struct key key);
 /* Adds a record that stores the entry @name of the folder with the inode number @folder. */
 void redo_put_entry(struct redo *log, uint64_t folder, const char *name, struct entry entry);
 
-/* Adds a record that stores the state of a top-level name. */
+/* Adds a record that stores the state of a top-level name, which is an entry directly in files/. */
 void redo_put_name(struct redo *log, const char *name, const struct name_state *state);
 
-/* Adds a record that stores a lineage, which must not be empty. */
+/* Adds a record that stores @lineage, which says what edits a version includes (types/lineage.h).
+ * The lineage must not be empty. */
 void redo_put_lineage(struct redo *log, struct key key, const struct lineage *lineage);
 
-/* Adds a record that stores an extent of the file whose inode.content is @content. The item gets
- * the sequence number @seq, or that of the batch if @seq is 0. */
+/* Adds a record that stores an extent of a file. @content is the ID that all extents of the file
+ * have in their keys (inode.content). The item gets the sequence number @seq, or that of the batch
+ * if @seq is 0. */
 void redo_put_extent(struct redo *log, uint64_t content, struct extent extent, uint64_t seq);
 
 /* Adds the extent for a write of @n bytes at the file offset @off. The caller passes the bytes
@@ -176,8 +184,9 @@ void redo_put_data(struct redo *log, uint64_t content, uint64_t off, size_t n);
 /* Adds a record that deletes the item with @key. */
 void redo_delete(struct redo *log, struct key key);
 
-/* Adds a record that deletes those entries of a folder, or extents of a file, whose sequence number
- * is at most @seq. @kind and @id select the items. */
+/* Adds a record that deletes several items. If @kind is ITEM_ENTRY, they are the entries of the
+ * folder with the inode number @id. If @kind is ITEM_EXTENT, they are the extents with the content
+ * ID @id. Items with a sequence number above @seq are kept. */
 void redo_drop(struct redo *log, enum item_kind kind, uint64_t id, uint64_t seq);
 
 /* Returns whether the open batch is so large that a caller with many independent records should
@@ -192,9 +201,8 @@ int redo_commit(struct redo *log, const void *data, size_t n);
  * free space that is kept for removals, for the cleaner, and for storing versions. */
 bool redo_has_room(struct redo *log, uint64_t n);
 
-/* Returns whether the disk lacks room for a second copy of the log's file content. Kubo needs room
- * for such a copy if it uses the same disk. Returns false if the live content is no larger than one
- * segment. */
+/* Returns whether the live file content is larger than the free disk space, and also larger than
+ * one segment. If Kubo uses the same disk, it then lacks room for its own copy of that content. */
 bool redo_is_tight(const struct redo *log);
 
 /* ---- snapshots and durability ---- */
@@ -213,9 +221,9 @@ int redo_read(const struct redo *log, const struct extent *extent, uint64_t off,
 /* Makes all committed batches durable. May release the lock. Returns 0 or -errno. */
 int redo_sync(struct redo *log);
 
-/* Syncs the log at shutdown, and starts a new segment. If the end of the previous segment is later
- * lost, a replay detects a gap in the sequence numbers before the new segment. Starts no segment if
- * the map is empty. May release the lock. Returns 0 or -errno. */
+/* Syncs the log at shutdown, and starts a new segment. The new segment lets a replay notice if the
+ * end of the previous one is lost, because the sequence numbers then have a gap. Starts no segment
+ * if the map is empty. May release the lock. Returns 0 or -errno. */
 int redo_seal(struct redo *log);
 
 /* ---- redo_clean.c ---- */
@@ -242,7 +250,7 @@ struct redo_damage {
 
 /* Fills the map of a newly initialised log from its segments, and cuts off writes that a power
  * failure has torn. Damage is reported to @damage, and is no error. May release the lock. Returns 0
- * or -errno; -EPROTONOSUPPORT if a later release has written the log. */
+ * or -errno; -EPROTONOSUPPORT if the log has the format of a newer pinfs. */
 int redo_replay(struct redo *log, struct redo_damage *damage, struct err *e);
 
 /* A range of @n bytes at the offset @at of a segment's data file. */
@@ -254,9 +262,9 @@ struct redo_range {
  * checksum. Any thread may call it, without the lock. Returns 0 or -errno. */
 int redo_verify(const struct redo *log, uint32_t segment, struct buf *ret);
 
-/* Reads only the states of the top-level names (ITEM_NAME) of a log into a new map, which the
- * caller releases. It writes nothing, so another process may be using the log. Returns 0 or
- * -errno. */
+/* Reads the log on @disk into a new map, but keeps only the states of top-level names (ITEM_NAME).
+ * The caller releases the map. The function writes nothing, so another process may be using the
+ * log. Returns 0 or -errno. */
 int redo_read_names(const struct redo_disk *disk, void *arg, struct map **ret);
 
 /* ---- private to content/overlay/ ---- */

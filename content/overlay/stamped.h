@@ -7,8 +7,9 @@
  * files X-wal, X-shm and X-journal beside it. The name X is the *stem* of the unit. Any other file
  * is a unit with one file.
  *
- * The thread of the build calls the functions, without the lock of the overlay. Returned names and
- * links point into the memory of the build.
+ * Blocks are read and written through a struct build (build.h). The thread that uses the build
+ * calls the functions, without the lock of the overlay. Returned names and links point into the
+ * memory of the build.
  */
 #pragma once
 
@@ -88,8 +89,8 @@ int stamped_differences(struct stamped_folder *a, struct stamped_folder *b, bool
 			struct buf *ret);
 
 /* Compares two existing files or folder trees, ignoring modes and mtimes. @name is the name of both
- * entries. In a git repository (is_repository), the file "index" is ignored too. Returns 1 if @a
- * and @b are equal, 0 if not, or -errno. */
+ * entries. If @name is that of a git repository (is_repository), the file "index" directly in that
+ * folder is ignored too. Returns 1 if @a and @b are equal, 0 if not, or -errno. */
 int stamped_same_content(struct build *build, struct entry_name name, const struct stamped_entry *a,
 			 const struct stamped_entry *b);
 
@@ -111,27 +112,31 @@ void units_of_names(struct buf *names);
 int unit_file_name(struct build *build, struct entry_name stem, size_t file,
 		   struct entry_name *ret);
 
-/* Returns the name that programs see for the stored @name. If @name is valid on Linux, the result
- * is @name itself. Otherwise the result is a short form, which is written to @room. */
+/* Returns the name that programs see for the stored @name. That is normally @name itself. But a
+ * name in IPFS can be invalid on Linux, for example too long. The result is then the short form
+ * "START~HASH~1.ext", which is written to @room. */
 struct entry_name shown_name(struct entry_name name, char room[UNIXFS_SHORT_MAX]);
 
-/* Returns whether @name ends with ".git", as for a git repository, or names a conflict copy of a
- * folder ".git". Such a folder is merged as a whole, like one file. */
+/* Returns whether @name is that of a git repository, which is merged as a whole, like one file.
+ * Such a name ends with ".git", or belongs to a conflict copy of a folder ".git". A *conflict copy*
+ * keeps the losing side of two conflicting edits under a new name. */
 bool is_repository(struct entry_name name);
 
 /* ---- results ---- */
 
-/* Fills @ret with the edit that sets @name to @entry, or removes @name if @entry is absent. The
- * edit omits stamps that the entry inherits from @folder. Returns 0 or -errno. */
+/* Fills @ret with the edit that sets @name to @entry, or removes @name if @entry is absent. @folder
+ * has the default stamps of the edited folder. If the stamps of @entry equal these defaults, the
+ * edit omits them. Returns 0 or -errno. */
 int stamped_edit_of(struct build *build, const struct block_stamps *folder, struct entry_name name,
 		    const struct stamped_entry *entry, struct folder_edit *ret);
 
 /*
- * Completes a new version with the content @root. The caller has filled the version vector @lineage
- * with the pin's name, and with the versions that the new version includes. The function:
+ * Completes a new version with the content @root. @lineage describes the new version
+ * (types/lineage.h). The caller has filled it with the pin's name, and with the versions that the
+ * new version includes. The function:
  *
  *   1. adds @stamping->stamp to @lineage;
- *   2. removes the conflict copies that no longer exist from the list in @lineage, and cuts that
+ *   2. removes the conflict copies that no longer exist from @lineage->conflicts, and cuts that
  *      list to its maximum length;
  *   3. adds the stamp to the root block, and sets @ret_root to the resulting block.
  *

@@ -5,17 +5,18 @@
  * edits no other version includes. A *conflict copy* keeps the losing side of two conflicting edits
  * under a new name. docs/merging.md has the rules.
  *
- * The functions read and write blocks only through a struct build, in which the caller sets
- * build.limits, build.io, build.stamps and build.memory.left. Returned links are valid as long as
- * the build, and the caller uploads their blocks with build_send. Any thread may call the
- * functions, without the lock of the overlay.
+ * The functions read and write blocks only through a struct build (build.h). The caller sets its
+ * size limits (build.limits), its callbacks (build.io) and its memory budget (build.memory.left),
+ * and turns build.stamps on. Returned links are valid as long as the build, and the caller uploads
+ * their blocks with build_send. Any thread may call the functions, without the lock of the overlay.
  *
  * Invariants of a merge, which merge_check_invariants checks:
  *   1. The result includes all edits of each head.
  *   2. The result adds no edit. So merges of the same edits are equivalent, and peers converge.
  *   3. The result has the stamp of the merge, which is later than the stamp of each head.
- *   4. Suppose that the heads A and B differ in an entry. The merged entry keeps A's
- *      entry_stamps.changed only if it comes from A, and A's lineage includes the last change of
+ *   4. Each entry has the stamp of its last change (entry_stamps.changed).
+ *      Suppose that the heads A and B differ in an entry. The merged entry keeps A's
+ *      stamp only if the entry comes from A, and A's lineage includes the last change of
  *      B's entry. The same holds with A and B swapped. In all other cases, that field is set to the
  *      stamp of the merge, even if the content is unchanged. Without the new stamp, a later merge
  *      would bring deleted files back.
@@ -41,7 +42,9 @@ struct edit {
 	const struct lineage *base; /* the version that the user saw; empty for a new folder */
 	struct link root;           /* the new content; any stamps in it are ignored */
 	const char *name;           /* the name of the new version's pin */
-	bool is_anew;   /* every file counts as newly written, as after `rm -r` or a restore */
+	/* Every file counts as newly written, even if @base has the same file. This is for a folder
+	 * that was removed, and then created again or restored. */
+	bool is_anew;
 	bool is_forced; /* a version is made even if the content equals @base */
 };
 
@@ -62,7 +65,8 @@ struct merged {
 
 /*
  * Merges the @n stamped versions @heads; @n is at least 2. @stamping->stamp must come from
- * merge_next_stamp. Fills the empty buffer @ret with an array of struct merged:
+ * merge_next_stamp. @own provides this peer's *writer IDs*, the random IDs under which it stamps
+ * versions. Fills the empty buffer @ret with an array of struct merged:
  *
  *   - The first element is the merged version.
  *   - Each further element is a conflict copy of the root itself, as when two peers have changed a
@@ -74,9 +78,9 @@ struct merged {
 int merge_versions(const struct stamping *stamping, const struct lineage *heads, size_t n,
 		   const struct own_writers *own, struct buf *ret);
 
-/* Chooses the stamp for a merge of @heads. The new stamp is later than the stamp of each head.
- * @now_s is the Unix time. Returns 0, -ENOMEM, or -E2BIG if the folder has reached its limit of
- * writers or stamp numbers. */
+/* Chooses the stamp for a merge of @heads. A stamp consists of a writer ID, which is taken from
+ * @own, and a number. The new stamp is later than the stamp of each head. @now_s is the Unix time.
+ * Returns 0, -ENOMEM, or -E2BIG if the folder has reached its limit of writers or stamp numbers. */
 int merge_next_stamp(const struct lineage *heads, size_t n, int64_t now_s,
 		     const struct own_writers *own, struct stamp *ret);
 

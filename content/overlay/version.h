@@ -1,13 +1,13 @@
 /*
- * Stores a top-level name of the overlay in the cluster, as a new version. The version is *safe*
- * when a peer to which its pin is allocated stores all the version's blocks. A *base* is the pinned
- * content that changes apply to. overlay.h defines the other terms. A version goes through these
- * steps, each of which can fail and be retried:
+ * Stores a top-level name (an entry directly in files/) in the cluster, as a new version. The
+ * version is *safe* when a peer to which its pin is allocated stores all the version's blocks. A
+ * *base* is the pinned content that changes apply to. overlay.h defines the other terms. A version
+ * goes through these steps, each of which can fail and be retried:
  *
  *   freeze   Take a snapshot of the overlay. Its sequence number identifies the version.
  *   build    Build the blocks that differ from the bases, and upload them to Kubo.
  *   stamp    If the folder may have to be merged, stamp the changed entries (stamping.h).
- *   note     Record the new CIDs in inode.built, and sync the log.
+ *   note     Record each new CID in its inode (inode.built), and sync the log.
  *   pin      Add the version to the pinset.
  *   retire   Once the version is safe, make its CIDs the bases, and drop the items it includes.
  *
@@ -37,10 +37,14 @@ struct version_pin {
 	const char *name;
 	const struct cid *cid;  /* the root of the version; undefined to remove the name */
 	const struct cid *base; /* the pin that was edited; undefined if the name is new */
-	bool replaces;          /* @base is still the present version of the name */
-	bool moved;             /* a removal is caused by mv, not by rm */
-	bool anew;              /* the name was removed since @base, and created again */
-	bool borrows;  /* the version may have content that came from other top-level names */
+	/* @base is still the present version of the name. False if the name is new, or if @base was
+	 * replaced, renamed or removed meanwhile. */
+	bool replaces;
+	bool moved; /* a removal is caused by mv, not by rm */
+	bool anew;  /* the name was removed since @base, and created again */
+	/* The version may have content that came from other top-level names, as after `mv files/a/x
+	 * files/b/`. */
+	bool borrows;
 	bool partial;  /* the pin is an incompletely written file, named NAME.partial-ID */
 	uint64_t size; /* total size of the version's blocks, in bytes; 0: unknown */
 	int64_t age_s; /* seconds since the version's first change */
@@ -50,7 +54,9 @@ struct version_pin {
 	const struct cid *source;
 	/* The version vector for merging; NULL if the version has no stamps. */
 	const struct lineage *lineage;
-	/* The version replaces @base even if, according to @lineage, it lacks edits of @base. */
+	/* The version replaces @base even if @lineage does not include the edits of @base. This is
+	 * set if the name has lost the version vector of @base, for example because a rename has
+	 * moved that vector to another name. */
 	bool abandons;
 };
 
@@ -76,7 +82,7 @@ struct version_io {
 	/* Releases the lock of the overlay. */
 	void (*unlock)(void *arg);
 
-	/* Takes the lock of the overlay, and updates the overlay's clocks. */
+	/* Takes the lock of the overlay, and tells the overlay the current time. */
 	void (*lock)(void *arg);
 
 	/* Replaces the content of @ret by the block @cid, which may be fetched from other IPFS
@@ -118,7 +124,8 @@ struct version_io {
 	int (*is_safe)(void *arg, const struct cid *cid);
 
 	/* Returns 1 if a present version that includes all edits of @lineage is safe, and 0 if none
-	 * is. */
+	 * is. This is needed for a version that refers to files that other peers deleted long ago.
+	 * Such a version never becomes safe, but the result of merging it does. */
 	int (*has_safe_successor)(void *arg, const struct lineage *lineage);
 
 	/* Records durably that this peer has used @stamp. A stamp is a writer ID and a number.
@@ -139,16 +146,19 @@ struct version_io {
 	/* Returns whether this peer has created the pin @cid, even if it was renamed since. */
 	bool (*is_own_pin)(void *arg, const struct cid *cid);
 
-	/* Returns whether folders that have no stamps yet get them with their next version. */
+	/* Returns whether the cluster wants new versions to have stamps, which merging needs. A
+	 * folder that already has stamps gets them regardless of the result. */
 	bool (*wants_stamps)(void *arg);
 
 	/* Sets @ret to the lineage (version vector) of the last version of the removed folder
 	 * @name. A new folder with the same name continues that lineage. @ret is left empty if no
-	 * such version with stamps exists, or if the folder still exists under another name. */
+	 * such version with stamps exists, or if the folder was only renamed, and so still
+	 * exists. */
 	int (*removed_lineage)(void *arg, const char *name, struct lineage *ret);
 };
 
-/* Runs the steps that are due for a name that change_next has returned. The caller holds the lock,
- * which the function releases while it waits. Returns 0 or -errno, and also stores that result in
+/* Runs the steps that are due for one top-level name. @change is the state of that name, and comes
+ * from change_next, which picks the name that is due first. The caller holds the lock, which the
+ * function releases while it waits. Returns 0 or -errno, and also stores that result in
  * @change->status. */
 int version_attempt(struct overlay *overlay, struct change *change, const struct version_io *io);
