@@ -5,7 +5,8 @@
  * A load is a change that is too large for one log entry: an import, or a long list of changes that
  * a user wrote to the file `batch`. A load is split into several log entries, its parts. The parts
  * are staged (stored, but not applied) until a later entry commits the load. store_applied.load
- * identifies the current load. Staged parts of all other loads are deleted in the background.
+ * identifies the current load. When that load is completed, aborted or replaced by a new one, its
+ * staged parts are deleted in the background.
  *
  * Any thread may read; only the writer thread writes. See "Store" in docs/formats.md.
  */
@@ -13,10 +14,12 @@
 
 #include "store/store.h"
 
-/* Maximum number of peers in store_applied.origins. Beyond it, the oldest record is dropped. */
+/* Maximum number of peers whose last applied change is remembered (store_applied.origins). A
+ * further peer replaces the one that has been inactive for longest. */
 #define STORE_ORIGINS_MAX 64
 
-/* The position of the store in the raft log. The struct is stored with this layout. */
+/* The position of the store in the raft log. The bytes of the struct are written to disk as they
+ * are, so its layout is part of the store's format. */
 struct store_applied {
 	/* Index and term of the last applied log entry; 0 if no entry was applied. */
 	uint64_t index, term;
@@ -25,12 +28,13 @@ struct store_applied {
 	uint64_t logged;
 	/* ID of the raft log to which @index refers (consensus/raft/storage/folder.h). A log with a
 	 * new ID begins when a peer imports a pinset without the other members, and restarts the
-	 * cluster with that pinset. The field is unrelated to types/lineage.h. */
+	 * cluster with that pinset. The field is unrelated to the lineage of a version in files/
+	 * (types/lineage.h). */
 	uint8_t lineage[16];
 	/* ID of the load whose parts are being received, or 0 if there is none. */
 	uint64_t load;
-	/* How many changes of the committed load have been applied so far. Applying a load can take
-	 * several transactions. */
+	/* After a log entry has committed @load, applying the load can take several transactions.
+	 * This is the number of its changes that have been applied so far. */
 	uint64_t done;
 	uint32_t parts;     /* number of staged parts of @load */
 	uint32_t n_origins; /* used entries of @origins */
@@ -54,9 +58,10 @@ int store_applied_read(struct store *store, struct store_applied *ret);
 /* Stores the position @applied in the write transaction @txn. Returns 0 or -errno. */
 int store_applied_set(struct store_txn *txn, const struct store_applied *applied);
 
-/* Stores the position @applied in a fully synced transaction of its own. Use this function for a
- * change that the raft log could not replay after a power cut. Call it from a job on the writer
- * thread (store_submit_job), outside any transaction. Returns 0 or -errno. */
+/* Stores the position @applied in a fully synced transaction of its own. Use this function when the
+ * position changes without a log entry, as when a new cluster is created. Replaying the log could
+ * not restore such a change after a power cut. Call it from a job on the writer thread
+ * (store_submit_job), outside any transaction. Returns 0 or -errno. */
 int store_applied_write(struct store *store, const struct store_applied *applied);
 
 /* ---- staged parts of a load ---- */

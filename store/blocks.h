@@ -8,7 +8,8 @@
  * - The height orders the blocks: a new block is higher than all blocks to which it links.
  * - A head is a merged block to which no other merged block links.
  * - An element records that a block has set a value for a key, which is normally a pinned CID. A
- *   tombstone records that this element was removed. @kid is the number of the key (pinset.h).
+ *   tombstone records that this element was removed.
+ * - Each key also has a local number (pinset.h). The functions below take that number as @kid.
  * - The wanted list contains the blocks that still have to be merged. A block enters the list when
  *   a merged block links to it, or when its own merge begins. Every block with stored bytes that is
  *   not in the list is merged.
@@ -26,10 +27,12 @@
 #include "store/store.h"
 #include "types/cid.h"
 
-/* The key by which a block is found: a type byte, followed by a hash. The hash is:
- * - normally, the sha2-256 digest in the block's CID;
- * - the BLAKE2b hash of the CID's multihash, if the CID uses another hash function;
- * - the BLAKE2b hash of the text, if a tombstone names the block by arbitrary text. */
+/* The ID by which a block is found in the store. The first byte tells which hash function was used,
+ * and the hash follows:
+ * - Normally, it is the sha2-256 digest in the block's CID.
+ * - If the CID uses another hash function, it is the BLAKE2b hash of the CID's multihash.
+ * - A tombstone refers to its block by a text, which normally encodes the multihash. If the text is
+ *   not recognised as one, the hash is the BLAKE2b hash of the text. */
 struct block_id {
 	uint8_t bytes[33];
 };
@@ -51,8 +54,9 @@ struct block_row {
 /* Computes the ID of the block with the CID @block. */
 void block_id_of_cid(const struct cid *block, struct block_id *ret);
 
-/* Computes the ID of the block to which a tombstone refers. @id is normally "/" and the base32 of
- * the block's multihash, but any text is accepted. */
+/* Computes the ID of the block to which a tombstone refers. @id is the text of that reference, with
+ * @n bytes. It is normally "/" and the base32 of the block's multihash, but any text is
+ * accepted. */
 void block_id_of_text(const char *id, size_t n, struct block_id *ret);
 
 /* Reads the block with the ID @id, even if its bytes have not arrived. Returns 0, or -ENOENT if the
@@ -71,9 +75,9 @@ int blocks_get(const struct store_txn *txn, const struct cid *cid, struct block_
  * or -errno. */
 int blocks_number(struct store_txn *txn, const struct block_id *id, uint64_t *ret);
 
-/* Stores a block unless its bytes are stored already, and sets *ret_number to its number.
- * Afterwards block_row.merged is true, unless the block is in the wanted list. Returns 0 or
- * -errno. */
+/* Stores a block unless its bytes are stored already, and sets *ret_number to its number. Does not
+ * apply the block to the pinset. A stored block counts as merged unless it is in the wanted list,
+ * so use wanted_put if the merge is not completed in @txn. Returns 0 or -errno. */
 int blocks_put(struct store_txn *txn, const struct cid *cid, const uint8_t *data, size_t len,
 	       uint64_t height, uint64_t *ret_number);
 
@@ -98,9 +102,9 @@ int heads_del(struct store_txn *txn, uint64_t number);
 /* Sets *ret to the number of heads. Returns 0 or -errno. */
 int heads_count(const struct store_txn *txn, uint64_t *ret);
 
-/* Adds the block @number to the wanted list. @linked is true if a merged block links to the wanted
- * block, which therefore must not become a head. Once set, the flag is not cleared by a later call
- * with @linked false. Returns 0 or -errno. */
+/* Adds the block @number to the wanted list. @linked is true if a merged block links to it. In that
+ * case, the block @number must not become a head when it is merged. The list remembers the link,
+ * even if a later call passes false. Returns 0 or -errno. */
 int wanted_put(struct store_txn *txn, uint64_t number, bool linked);
 
 /* Removes the block @number from the wanted list. Returns 1 if a merged block links to it, 0 if
@@ -117,12 +121,12 @@ int wanted_count(const struct store_txn *txn, uint64_t *ret);
 /* Records that the block number @block has an element for the key @kid. Returns 0 or -errno. */
 int elements_add(struct store_txn *txn, uint64_t kid, uint64_t block);
 
-/* Deletes the record of elements_add, if it exists, without adding a tombstone. Returns 0 or
- * -errno. */
+/* Deletes the element that the block number @block has for the key @kid, if there is one. Adds no
+ * tombstone. Returns 0 or -errno. */
 int elements_del(struct store_txn *txn, uint64_t kid, uint64_t block);
 
-/* Adds a tombstone for the element of the block number @block for the key @kid. The element need
- * not have arrived yet. Returns 0 or -errno. */
+/* Adds a tombstone for an element. The key @kid and the block number @block identify the element.
+ * The element need not have arrived yet. Returns 0 or -errno. */
 int tombstones_add(struct store_txn *txn, uint64_t kid, uint64_t block);
 
 /* Returns 1 if @block has an element for the key @kid, 0 if not, or -errno. */

@@ -21,8 +21,7 @@
 
 struct bulk;
 
-/* Value of bulk_pin.block in raft mode, which has no CRDT blocks. bulk_pin.height is then an index
- * of the raft log. */
+/* Takes the place of a block's index for a pin that is in no CRDT block, as in raft mode. */
 #define BULK_NO_BLOCK UINT64_MAX
 
 /* One pin of the new pinset, with the fields that the store indexes. */
@@ -36,7 +35,9 @@ struct bulk_pin {
 	/* The lengths in bytes of the pin's JSON document and of the pin's line in the dump (the
 	 * pinset as text). Both include the final newline. */
 	uint32_t document_len, line_len;
-	/* Index (from 0) and height of the CRDT block that contains the pin. */
+	/* The CRDT block that contains the pin. @block is its index in the order of the
+	 * bulk_add_block calls, from 0, and @height is its height (blocks.h). In raft mode, @block
+	 * is BULK_NO_BLOCK, and @height is an index of the raft log. */
 	uint64_t block, height;
 };
 
@@ -53,8 +54,8 @@ void bulk_free(struct bulk *bulk);
 int bulk_add(struct bulk *bulk, const struct bulk_pin *pin);
 
 /* Decodes the protobuf @value, and adds it as a pin that belongs to no CRDT block. @priority is
- * stored as bulk_pin.height; in raft mode, pass an index of the log. Returns 0, -EBADMSG if @value
- * is not a valid pin, or an error of bulk_add. */
+ * stored with the pin in place of a block's height. In raft mode, pass the index of the log entry
+ * that sets the pin. Returns 0, -EBADMSG if @value is not a valid pin, or an error of bulk_add. */
 int bulk_add_value(struct bulk *bulk, const struct cid *cid, const void *value, size_t len,
 		   uint64_t priority);
 
@@ -69,7 +70,8 @@ int bulk_seal(struct bulk *bulk);
 
 /* A summary of the differences between the new pinset and the current one. */
 struct bulk_counts {
-	/* Numbers of pins: in the current pinset, in the new one, and by kind of difference. */
+	/* @pins_before counts the pins of the current pinset, and @pins those of the new one. The
+	 * other fields count the pins that the load adds, changes and removes. */
 	uint64_t pins_before, pins, added, changed, removed;
 	/* Number of CIDs that were passed to bulk_add several times, with pins that differ. */
 	uint64_t repeated;
@@ -117,10 +119,10 @@ int bulk_diff(struct store *store, struct bulk *bulk, const atomic_bool *abort,
 	      int (*fn)(void *arg, const struct bulk_change *change), void *arg,
 	      struct bulk_counts *ret);
 
-/* The progress mark of an import. Some imports do not replace the pinset at once, but apply the
- * differences in several transactions. The mark records how much such an import has applied. While
- * the mark is in the store, the import cannot be undone and has to be completed. bulk_load deletes
- * the mark. */
+/* The progress mark of an import. In crdt mode, the import methods "update" and "merge" do not
+ * replace the pinset at once, but apply the differences in several transactions. The mark records
+ * how much such an import has applied. While the mark is in the store, the import cannot be undone
+ * and has to be completed. bulk_load deletes the mark. */
 struct bulk_mark {
 	/* The import's pins and unpins are listed in a file of @end bytes. The first @offset bytes
 	 * have been applied. */

@@ -18,11 +18,11 @@
 #define BULK_DUE_BYTES (1u << 20)   /* memory for sorting expiry times */
 #define BULK_ABORT_EVERY 1024       /* keys between two checks of the abort flag */
 
-/* The header of a pin in bulk.records. It is followed by the CID, the protobuf, and the pin's name
- * as name_folder encodes it. */
+/* The header of a pin in bulk.records. It is followed by the CID, the protobuf, and the pin's
+ * encoded name. That is the name of the pin's folder in by-name/ of the mount (name_folder). */
 struct bulk_record {
-	/* The header that the pin's row will have in the store. head.kid and head.name are not
-	 * assigned yet. */
+	/* The header that the pin's row will have in the store. The numbers that identify the pin's
+	 * key (head.kid) and its name (head.name) are not assigned yet. */
 	struct pin_row_head head;
 	uint64_t block; /* index of the pin's CRDT block, or BULK_NO_BLOCK */
 	uint32_t value_len;
@@ -61,7 +61,8 @@ void bulk_view(const struct bulk *bulk, uint64_t offset, struct bulk_view *ret);
 /* What the new pinset and the current one contain for one key. */
 struct bulk_step {
 	/* @is_new is true if the new pinset has a pin for the key. @is_old is true if the current
-	 * pinset has one that is valid (without the flag PIN_ROW_UNREADABLE). */
+	 * pinset has a readable row for it. A row is unreadable if its value is not a valid pin, or
+	 * its key is not a CID. */
 	bool is_new, is_old;
 	/* Offset in bulk.records of the last pin that was added for the key. */
 	uint64_t record;
@@ -74,23 +75,28 @@ struct bulk_step {
 	bool repeated; /* the key was added several times with differing values */
 };
 
-/* Calls @fn, in key order, for each key that is in @bulk or in the pinset of @txn, and stores the
- * numbers of differences in *ret. During a call of @fn, *ret covers only the earlier keys. Returns
- * 0, -ECANCELED if *abort was set, -ENOSPC if the disk is nearly full, the error of @fn, or another
- * -errno. */
+/* Calls @fn, in key order, for each key that is in @bulk or in the pinset that @txn reads, and
+ * stores the numbers of differences in *ret. During a call of @fn, *ret covers only the earlier
+ * keys. Returns 0, -ECANCELED if *abort was set, -ENOSPC if the disk is nearly full, the error of
+ * @fn, or another -errno. */
 int bulk_walk(const struct bulk *bulk, const struct store_txn *txn, const atomic_bool *abort,
 	      int (*fn)(void *arg, const struct bulk_step *step), void *arg,
 	      struct bulk_counts *ret);
 
 /* The planned row of one pin of the new pinset. */
 struct bulk_row {
-	uint64_t record;      /* offset of the pin in bulk.records */
-	int64_t since_ns;     /* value for status_row.since_ns */
-	uint8_t status, held; /* values for status_row.status and status_row.held */
-	uint16_t flags;       /* value for pin_row_head.flags */
-	uint32_t changed_s;   /* value for pin_row_head.changed_s */
-	/* Number of earlier CRDT blocks that also contain the pin's CID. Their indexes follow this
-	 * struct as uint64_t values. */
+	uint64_t record;  /* offset of the pin in bulk.records */
+	int64_t since_ns; /* Unix time of the last change of the pin's status */
+	/* @status is STATUS_PINNED or STATUS_PIN_QUEUED. @held is true if the pin had the status
+	 * "pinned" before it was changed, so that Kubo probably still has the content. */
+	uint8_t status, held;
+	/* The row's PIN_ROW_* flags in the low 3 bits, and the fractional part of @changed_s in the
+	 * others. */
+	uint16_t flags;
+	uint32_t changed_s; /* Unix time of the pin's last change on this peer */
+	/* A CID that was added several times can be in several CRDT blocks. This is the number of
+	 * those blocks, not counting the last one. Their indexes follow this struct as uint64_t
+	 * values. */
 	uint32_t more_blocks;
 };
 
@@ -103,8 +109,9 @@ struct bulk_plan {
 	uint64_t base;
 	struct spool rows; /* one struct bulk_row per pin, in key order */
 	struct spool gone; /* length and CID of each pin that is to be unpinned */
-	/* One record for each version of a folder in files/ that leaves the pinset, but remains
-	 * pinned in Kubo. Each record is a NOTE_KEPT (notes.h), encoded by notes_keeps. */
+	/* The versions of folders in files/ that leave the pinset while the local Kubo has their
+	 * content. They remain pinned in Kubo, because each may be this peer's last copy of its
+	 * folder. Each entry is an encoded note of the kind NOTE_KEPT (notes.h). */
 	struct spool kept;
 	/* For each row, the number that identifies its name in the name index, as a uint64_t. */
 	struct spool name_of;
@@ -114,8 +121,9 @@ struct bulk_plan {
 	uint64_t by_status[STATUS_NR]; /* number of new rows with each status */
 };
 
-/* Fills the zeroed @plan by comparing @bulk with the pinset of @txn. Does not change the store. The
- * caller calls bulk_plan_clear even after a failure. Returns 0 or -errno, like bulk_walk. */
+/* Fills the zeroed @plan by comparing @bulk with the pinset that @txn reads. Does not change the
+ * store. The caller calls bulk_plan_clear even after a failure. Returns 0 or -errno, like
+ * bulk_walk. */
 int bulk_plan(struct bulk *bulk, const struct store_txn *txn, const atomic_bool *abort,
 	      struct bulk_plan *plan);
 

@@ -10,10 +10,13 @@
  * connect to one peer, which can try several addresses at once.
  *
  * Callbacks of other modules may call any function of host.h, and can thereby free objects of the
- * host. Watches and the owners of streams are called while a connection handles an event. The
- * owners are also called during conn_close. The callbacks of host_connect are called only by
- * waiters_run, from the host's timer. So after calling a watch, conn_close or waiters_run, use
- * only:
+ * host. There are three kinds of callbacks:
+ * - Watches are called while a connection handles an event.
+ * - The module that has opened or accepted a stream is its owner. The owner is called while the
+ *   connection handles an event, and during conn_close.
+ * - The callbacks of host_connect are called only by waiters_run, from the host's timer.
+ *
+ * After calling a watch, conn_close or waiters_run, only these objects are sure to exist:
  * - connections and their peers, because the loop frees these only later;
  * - a peer whose `held` flag is set.
  *
@@ -60,13 +63,16 @@ struct link {
 	struct list item; /* The entry in host.links. */
 	struct host *host;
 	struct conn *conn;
-	/* The remote peer, or NULL if the connection is not open yet or was rejected. */
+	/* The remote peer, or NULL until the connection is open. It stays NULL if the host rejects
+	 * the connection after the handshake, for example because the peer has too many
+	 * connections. */
 	struct peer *peer;
 	struct list of_peer; /* The entry in peer.links. */
-	/* The remote IP address or prefix of an incoming connection, for the limits per address
-	 * (flood.h). */
+	/* The origin of an incoming connection: its IPv4 address, or the prefix of its IPv6
+	 * address. The host limits the connections from each origin (flood.h). */
 	struct flood_key from;
-	/* The dial that has started the connection, or NULL once the connection is open. */
+	/* The dial that has started the connection. It is NULL for an incoming connection, and
+	 * becomes NULL when the host has accepted the handshake. */
 	struct dial *dial;
 };
 
@@ -76,17 +82,20 @@ struct peer {
 	struct peerid id;
 	struct list links; /* The connections to the peer, oldest first. */
 	size_t n_links;
-	/* True if the peer is connected and has reported its protocols, which is from the watches'
-	 * `up` callback until their `down` callback. */
+	/* True if the peer is connected and has reported its protocols. The watches get their `up`
+	 * callback when the flag is set, and their `down` callback when it is cleared. */
 	bool up;
 	/* The names of the peer's protocols, each ending in a zero byte. */
 	struct buf protocols;
 	char agent[HOST_AGENT_BYTES_MAX];
-	uint8_t seen_ip[16]; /* The local public IP address, as this peer has observed it. */
-	size_t seen_len;     /* The number of bytes in @seen_ip, or 0 if it is unknown. */
-	unsigned asks;       /* The number of unanswered identify requests to the peer. */
-	/* The time at which to retry a failed identify request. Unused while the peer is
-	 * disconnected, @up is true, or @asks is not 0. */
+	/* The public IP address of this host, as the remote peer has reported it through
+	 * identify. */
+	uint8_t seen_ip[16];
+	size_t seen_len; /* The number of bytes in @seen_ip, or 0 if it is unknown. */
+	unsigned asks;   /* The number of unanswered identify requests to the peer. */
+	/* The time at which to retry a failed identify request. There is no retry if the peer has
+	 * disconnected, has reported its protocols meanwhile, or has yet to answer another
+	 * request. */
 	uint64_t ask_at;
 
 	bool kept; /* True if the peer is redialled whenever it is not connected (host_keep). */
@@ -122,17 +131,19 @@ struct host {
 	/* @n_links counts the connections in @links, and @n_upgrading the incoming connections that
 	 * have not completed their handshake. */
 	size_t n_links, n_upgrading;
-	/* The registered watches, and the next watch to call during a notification. */
+	/* @watches lists the registered watches. While they are being notified, @next_watch points
+	 * to the next one to call, so that a callback can safely remove any watch. */
 	struct list watches, *next_watch;
 	struct list told; /* The finished host_connect calls whose callback has yet to run. */
 	/* The dials, DNS lookups, incoming identify messages and ping streams in progress. */
 	struct list dials, lookups, queries, pings;
-	/* @n_dials includes queued dials, but @n_lookups counts only lookups that have started. */
+	/* @n_dials counts all dials, including those that are queued because HOST_DIALS_MAX others
+	 * are running. @n_lookups counts only the DNS lookups that have started. */
 	size_t n_dials, n_lookups;
 	struct flood flood;
 	uv_timer_t timer;
-	/* @wake_at is the time at which the timer fires, or UINT64_MAX. @look_at is the time of the
-	 * next periodic check (HOST_CHECK_MS). */
+	/* @wake_at is the time at which the timer fires, or UINT64_MAX if the timer is not set.
+	 * @look_at is the time of the next periodic check (HOST_CHECK_MS). */
 	uint64_t wake_at, look_at;
 	bool reached; /* True once a peer has connected from a public IP address. */
 	struct host_counts counts;
@@ -140,9 +151,9 @@ struct host {
 	uint64_t backoff_first_ms, backoff_most_ms;
 
 	bool closing, timer_closing;
-	/* The number of connections that have not ended. Unlike @n_links, it includes those that
-	 * were rejected at once and are still closing. The host is not freed until @n_conns is
-	 * 0. */
+	/* The number of connections that have not ended. The host is not freed until it is 0. It
+	 * can exceed @n_links: an incoming connection beyond a limit gets no struct link, but is
+	 * counted here until it has closed. */
 	size_t n_conns;
 	size_t n_handles; /* The number of listening sockets that are open or still closing. */
 	void (*closed)(void *arg);
@@ -180,8 +191,10 @@ struct link *peer_link(const struct peer *peer);
 /* Returns true if the peer's last identify message listed @protocol. */
 bool peer_speaks(const struct peer *peer, const char *protocol);
 
-/* Notifies the watches and completes pending host_connect calls after an identify message from
- * @peer. @changed tells whether the peer's protocols differ from before. */
+/* Handles an identify message from @peer. If it is the first since the peer connected, calls the
+ * watches' `up` callback. Otherwise calls their `changed` callback if @changed is true, which means
+ * that the peer's protocols differ from before. Pending host_connect calls then succeed, unless a
+ * watch has disconnected the peer. */
 void peer_identified(struct host *host, struct peer *peer, bool changed);
 
 /* Handles the end of a connection to @peer. Does nothing if another connection to @peer remains.
@@ -200,8 +213,8 @@ void peer_serve_waiters(struct host *host, struct peer *peer);
 /* Adds the callback of a host_connect call to the peer's waiters. Returns 0 or -ENOMEM. */
 int peer_wait(struct host *host, struct peer *peer, host_connect_done done, void *arg);
 
-/* Completes all pending host_connect calls for @peer with @status and @why, which may be NULL. The
- * host's timer runs their callbacks later. */
+/* Completes all pending host_connect calls for @peer. @status is their result: 0 or -errno. @why
+ * describes the error, and may be NULL. The host's timer runs their callbacks later. */
 void peer_finish_waiters(struct host *host, struct peer *peer, int status, const struct err *why);
 
 /* Redials each disconnected peer that must stay connected (host_keep), if the time for its next
@@ -213,19 +226,23 @@ void waiters_run(struct host *host);
 
 /* ---- host_link.c ---- */
 
-/* Initialises the host's list of connections and their shared conn_context. */
+/* Initialises the host's list of connections. Also fills host.ctx with what all connections share:
+ * the loop, the keys, and the callbacks for their events. */
 void links_init(struct host *host);
 
 /* Adds a connection that was just dialled or accepted to the host. Returns 0 or -ENOMEM. */
 int link_make(struct host *host, struct conn *conn, struct link **ret);
 
 /* If more than host_options.high_water connections are open, closes those with the fewest streams.
- * The owners of their streams get callbacks during the call. */
+ * Stops when host_options.low_water remain. Spares recently opened connections, and those of peers
+ * that must stay connected (host_keep). The owners of the closed streams get callbacks during the
+ * call. */
 void links_trim(struct host *host);
 
 /* ---- host_dial.c ---- */
 
-/* Starts or queues a dial of @peer. If memory is short, the peer's host_connect calls fail. */
+/* Starts a dial of @peer, or queues it if there are already HOST_DIALS_MAX dials. If memory is
+ * short, the peer's host_connect calls fail. */
 void dial_start(struct host *host, struct peer *peer);
 
 /* Records that the connection attempt @link has failed. The dial continues with its other
@@ -264,7 +281,8 @@ bool announce_update(struct host *host);
 
 /* ---- host_identify.c ---- */
 
-/* Registers the handlers of identify and identify push. Returns 0 or -ENOSPC. */
+/* Registers the handlers of identify and identify push. Returns 0, or -ENOSPC if that would exceed
+ * HOST_PROTOCOLS_MAX. */
 int identify_serve(struct host *host);
 
 /* Sends an identify request on the open connection @link. */
@@ -278,7 +296,8 @@ void identify_tick(struct host *host, uint64_t now);
 
 /* ---- host_ping.c ---- */
 
-/* Registers the handler of the ping protocol, which echoes all data. Returns 0 or -ENOSPC. */
+/* Registers the handler of the ping protocol, which echoes all data. Returns 0, or -ENOSPC if that
+ * would exceed HOST_PROTOCOLS_MAX. */
 int ping_serve(struct host *host);
 
 #define PING_PROTOCOL "/ipfs/ping/1.0.0"

@@ -5,8 +5,9 @@
  * peer opens a push stream and sends the message unasked. A message consists of length-prefixed
  * frames. The end of the stream marks the end of the message.
  *
- * The module does no I/O. One thread at a time may use a reader. The caller owns readers and
- * decoded messages, and clears them.
+ * The module does no I/O. A reader (struct identify_reader) collects the frames of one incoming
+ * message. One thread at a time may use a reader. The caller owns readers and decoded messages, and
+ * clears them.
  *
  * Source: libp2p specs, identify; "Connections and streams" in docs/network.md,
  * tests/vectors/identify.json.
@@ -27,7 +28,8 @@
 #define IDENTIFY_FRAME_MAX 8192  /* Maximum bytes of a received frame. */
 #define IDENTIFY_FRAMES_MAX 10   /* Maximum number of frames in a received message. */
 #define IDENTIFY_OURS_MAX 4096   /* Maximum bytes of an outgoing message, which is one frame. */
-/* Maximum number of addresses read from a message. Further and malformed addresses are ignored. */
+/* Maximum number of addresses read from a message. Further addresses are ignored. Malformed
+ * addresses are skipped, and do not count. */
 #define IDENTIFY_ADDRS_MAX 500
 /* Maximum number of protocol names read from a message. Further names are ignored. */
 #define IDENTIFY_PROTOCOLS_MAX 1000
@@ -39,7 +41,8 @@ struct identify_bytes {
 };
 
 struct identify {
-	/* The sender's key, as the protobuf message PublicKey that is also part of its peer ID. */
+	/* The sender's public key, in libp2p's protobuf encoding for keys (PublicKey). The sender's
+	 * peer ID is derived from these bytes. */
 	struct identify_bytes public_key;
 	/* The receiver's address as the sender sees it, as a binary multiaddr. */
 	struct identify_bytes observed;
@@ -63,8 +66,9 @@ void identify_clear(struct identify *id);
 /* Collects the frames of one incoming message. */
 struct identify_reader {
 	struct frame_reader frames;
-	/* The concatenated payloads. As usual in protobuf, a later frame extends repeated fields
-	 * and replaces other fields. */
+	/* The concatenated payloads of the frames, which are decoded as one protobuf message. So
+	 * the addresses and protocols of all frames add up. For any other field, the last value
+	 * wins. */
 	struct buf message;
 	unsigned n_frames;
 };
@@ -75,8 +79,9 @@ void identify_reader_init(struct identify_reader *reader);
 /* Frees the reader's buffers. */
 void identify_reader_clear(struct identify_reader *reader);
 
-/* Consumes @n bytes from the stream. Returns 0, -EFBIG if a limit is exceeded, -EPROTO or -EBADMSG
- * for malformed data, or -ENOMEM. After an error, reset the stream. */
+/* Consumes @n bytes from the stream. Returns 0, -EFBIG if a frame is too large or there are too
+ * many frames, -EPROTO or -EBADMSG for malformed data, or -ENOMEM. After an error, reset the
+ * stream. */
 int identify_feed(struct identify_reader *reader, const uint8_t *data, size_t n, struct err *e);
 
 /* Decodes the message after the stream has ended. The caller frees @ret with identify_clear.

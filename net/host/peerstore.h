@@ -2,9 +2,9 @@
  * Reads and writes the peerstore file, which lists the addresses of known peers: one multiaddr per
  * line, including /p2p/<peer ID>. Lines that do not begin with '/' are comments.
  *
- * Users may edit the file, in any encoding that util/plain_text.h reads. Two marker comments
- * enclose the section that pinfs writes, and pinfs replaces only the addresses in that section. The
- * users' lines are preserved in order.
+ * Users may edit the file, and save it as UTF-8 or UTF-16. Two marker comments enclose the section
+ * that pinfs writes, and pinfs replaces only the addresses in that section. The users' lines are
+ * preserved in order.
  *
  * Threads: file access blocks, so do it before the event loop runs, or in libuv's thread pool.
  * Ownership: the caller frees a struct peerstore with peerstore_clear.

@@ -18,9 +18,12 @@
 #include "util/err.h"
 
 #define TARGETS_MAX 64
-#define TARGETS_DEPTH_MAX 4    /* Maximum depth of /dnsaddr records that refer to each other. */
+/* A multiaddr /dnsaddr/NAME resolves to a list of multiaddrs, which can again begin with /dnsaddr.
+ * This is the maximum number of such levels that are followed. */
+#define TARGETS_DEPTH_MAX 4
 #define TARGETS_QUERIES_MAX 16 /* Maximum number of DNS queries to resolve one multiaddr. */
-/* Maximum number of multiaddrs that are examined to resolve one /dnsaddr name. */
+/* Maximum number of multiaddrs that are collected from all levels of one /dnsaddr name, including
+ * the name itself. Further multiaddrs are ignored. */
 #define TARGETS_ADDRESSES_MAX 100
 
 /* A list of distinct socket addresses. A zeroed struct is an empty list. */
@@ -39,8 +42,9 @@ int targets_add_ip(struct targets *targets, const struct multiaddr *address);
 /* Returns true if @address contains a DNS name that targets_look_up can resolve. */
 bool targets_is_name(const struct multiaddr *address);
 
-/* Resolves the DNS name in @address, an address of @peer, and adds the results to @targets. It can
- * block for seconds. Returns 0, -ENOENT if no address was added, or -ENOMEM. */
+/* Resolves the DNS name in @address, an address of @peer, and adds the results to @targets. A
+ * /dnsaddr name can list several peers; only the addresses of @peer are used. The call can block
+ * for seconds. Returns 0, -ENOENT if no address was added, or -ENOMEM. */
 int targets_look_up(struct targets *targets, const struct multiaddr *address,
 		    const struct peerid *peer, struct err *e);
 

@@ -28,10 +28,11 @@
 /* Maximum number of concurrent calls from one peer. Further calls are rejected. */
 #define GORPC_CALLS_MAX 64
 #define GORPC_ERROR_TEXT_MAX 1024 /* Error messages are truncated to this many bytes. */
-/* Maximum bytes of buffered arguments from one peer. A call that exceeds it is rejected. */
+/* Maximum bytes of buffered arguments from one peer. An argument is buffered until it has arrived
+ * completely and is passed to the method. A call that exceeds the limit is rejected. */
 #define GORPC_CALLER_BYTES_MAX (16u << 20)
-/* Maximum bytes of buffered arguments from all peers. Above it, the largest call of the peer that
- * uses the most memory is rejected. */
+/* Maximum bytes of buffered arguments from all peers. Above it, the module finds the peer with the
+ * most buffered bytes, and rejects that peer's largest call. */
 #define GORPC_BYTES_MAX (64u << 20)
 /* Timeout for receiving the method name of an incoming call, and the argument of a unary call. */
 #define GORPC_ARGUMENT_MS 30000
@@ -62,19 +63,22 @@ struct gorpc_method {
 	const char *service, *name;
 	bool streaming;
 	/*
-	 * Receives an argument: one msgpack object, which is valid until the callback returns. A
-	 * unary method is called once. A streaming method is called for each argument, and finally
-	 * with @data set to NULL.
+	 * Receives an argument: one msgpack object, which is valid until the callback returns. In a
+	 * unary call, the callback runs once. In a streaming call, it runs for each argument, and
+	 * then once more with @data set to NULL.
 	 *
 	 * The method answers at once or later with gorpc_reply, and ends each call exactly once
 	 * with gorpc_finish or gorpc_fail. It reports an undecodable argument as GORPC_SERVER.
 	 */
 	void (*argument)(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
 	/* Called if the call is aborted, as when the remote peer cancels it or disconnects. The
-	 * callback may only use gorpc_call_peer and gorpc_call_arg, and @call is freed afterwards.
-	 * `cancelled` may be NULL if the method always ends its calls within `argument`. */
+	 * callback may pass @call only to gorpc_call_peer and gorpc_call_arg. @call is freed
+	 * afterwards. `cancelled` may be NULL if the method always ends its calls within
+	 * `argument`. */
 	void (*cancelled)(void *arg, struct gorpc_call *call);
-	int access; /* The method's access level, which only gorpc_config.allowed interprets. */
+	/* Says who may call the method. This module ignores the value. It is meant for the
+	 * permission check that the module's user provides (gorpc_config.allowed). */
+	int access;
 };
 
 struct gorpc_config {
@@ -95,8 +99,8 @@ void gorpc_call_set_arg(struct gorpc_call *call, void *arg);
 void *gorpc_call_arg(const struct gorpc_call *call);
 
 /* Sends a result value, which must be one complete msgpack object. Returns 0, -EAGAIN if the send
- * queue is full (see gorpc_on_writable), -EFBIG if the value and its header exceed
- * STREAM_QUEUE_MAX, or -ENOMEM. After an error, nothing has been sent.
+ * queue is full (see gorpc_on_writable), -EFBIG if the value and its header would not fit even into
+ * an empty queue (STREAM_QUEUE_MAX), or -ENOMEM. After an error, nothing has been sent.
  *
  * A unary method may use gorpc_reply only once per call. If that attempt fails, the later
  * gorpc_finish resets the stream. */
@@ -111,7 +115,8 @@ void gorpc_on_writable(struct gorpc_call *call, void (*fn)(void *arg, struct gor
  * delayed. */
 void gorpc_hold(struct gorpc_call *call);
 
-/* Resumes the delivery of arguments. Buffered arguments can be delivered before it returns. */
+/* Resumes the delivery of arguments after gorpc_hold. The method's `argument` callback can run
+ * before gorpc_unhold returns. */
 void gorpc_unhold(struct gorpc_call *call);
 
 /* Ends the call successfully, and frees @call. A unary method must have called gorpc_reply. */
@@ -144,7 +149,8 @@ struct gorpc_handler {
 	 * successful unary call has exactly one value, and no value follows an error. The callback
 	 * may call gorpc_cancel. */
 	void (*value)(void *arg, const uint8_t *data, size_t n);
-	/* Receives the outcome, as the last callback. The request must no longer be used. */
+	/* Receives the outcome, as the last callback. The call's struct gorpc_request must no
+	 * longer be used. */
 	void (*done)(void *arg, const struct gorpc_result *result);
 	void *arg;
 };
@@ -162,14 +168,15 @@ void gorpc_close(struct gorpc *gorpc);
 void gorpc_free(struct gorpc *gorpc);
 
 /*
- * Calls a method of a connected peer. @argument is one msgpack object of @n bytes, and may be NULL
- * for a streaming method. @timeout_ms limits the whole call. With 0 there is no limit, but a
- * streaming call fails after GORPC_IDLE_MS without data.
+ * Calls a method of a connected peer. @argument is one msgpack object of @n bytes. It is the only
+ * argument that is sent, even in a streaming call. A streaming call may pass NULL to send no
+ * argument. @timeout_ms limits the whole call. With 0 there is no limit, but a streaming call fails
+ * after GORPC_IDLE_MS without data.
  *
  * On success, returns 0 and sets *ret to the handle for gorpc_cancel. The loop later calls `done`.
- * After an error, no callback follows, and the result is one of these:
- * -ENOTCONN, -EFBIG if @n exceeds GORPC_VALUE_MAX, -EAGAIN if the send queue is full, -EMFILE if
- * there are too many streams, -ECANCELED after gorpc_close, or -ENOMEM.
+ * After an error, no callback follows, and the result is one of these: -ENOTCONN, -EFBIG if @n
+ * exceeds GORPC_VALUE_MAX, -EAGAIN if the send queue is full, -EMFILE if there are too many
+ * streams, -ECANCELED after gorpc_close, or -ENOMEM.
  */
 int gorpc_call(struct gorpc *gorpc, const struct peerid *peer, const char *service,
 	       const char *method, bool streaming, const void *argument, size_t n,

@@ -41,8 +41,8 @@ struct gorpc_frames {
 	struct mp_scan scan; /* The progress in finding the end of the current object. */
 };
 
-/* Initialises @frames for the bytes of the client if @of_caller is true, otherwise of the
- * server. */
+/* Initialises @frames. @of_caller is true if the bytes will come from the client, and false if they
+ * will come from the server. */
 void gorpc_frames_init(struct gorpc_frames *frames, bool of_caller);
 
 /* Discards the buffered bytes and frees the buffer. */
@@ -52,8 +52,8 @@ void gorpc_frames_clear(struct gorpc_frames *frames);
 int gorpc_frames_feed(struct gorpc_frames *frames, const uint8_t *data, size_t n);
 
 /* Takes the next complete object from the buffer. *ret is valid until the next gorpc_frames_feed or
- * gorpc_frames_clear. Returns 1, 0 if more bytes are needed, -EBADMSG for invalid msgpack, or
- * -EFBIG if the object is too large. */
+ * gorpc_frames_clear. Returns 1 if an object was taken, 0 if more bytes are needed, -EBADMSG for
+ * invalid msgpack, or -EFBIG if the object is too large. */
 int gorpc_frames_next(struct gorpc_frames *frames, enum gorpc_frame *ret_kind, const uint8_t **ret,
 		      size_t *ret_n);
 

@@ -16,7 +16,8 @@ struct gorpc {
 	bool closing;
 };
 
-/* GORPC_PROTOCOL as the list of protocols that host_open takes. */
+/* A list with GORPC_PROTOCOL as its only entry. It is needed because host_open, which opens the
+ * stream of an outgoing call, takes a list of protocols. */
 extern const char *const gorpc_protocol[1];
 
 /* Starts serving a call on a stream that a peer has opened. @arg is the struct gorpc. */
