@@ -5,8 +5,9 @@
  * The monitor requests Kubo's ID at the start, and every 15 s while Kubo answers. A connection
  * error (refused, reset, closed, no HTTP) or a timeout can mean that Kubo is down, or that only one
  * call has failed. So the monitor also requests the ID after such an error, and the queue of pins
- * pauses until this check has ended. A Kubo that is stopping still sends its ID, but is unavailable
- * because it does not answer requests for pins.
+ * pauses until this check has ended. A Kubo that is stopping still sends its ID. So this check also
+ * makes a request about pins, and Kubo counts as unavailable if that request has a connection
+ * error.
  *
  * If Kubo is unavailable, the pins of unanswered calls are queued again, and all pins stay queued.
  * Only the ID is requested, at growing intervals. When Kubo returns, the tracker compares the
@@ -45,13 +46,15 @@ struct kubo_monitor {
 	uint64_t n_changes;
 	/* A call got no answer, and the monitor is checking whether Kubo is still available. */
 	bool is_suspect;
-	/* The callback tracker_events.repo is due when Kubo next reports the size of its
-	 * repository. */
+	/* When Kubo next reports the size of its repository, the tracker's owner is to be told
+	 * (tracker_events.repo). */
 	bool repo_due;
 
 	uv_timer_t probe;   /* Starts the next request for Kubo's ID. */
 	int64_t backoff_ms; /* The delay between requests for the ID while Kubo is unavailable. */
-	/* The monitor's calls to Kubo. Each is NULL unless it is running. */
+	/* The monitor's calls to Kubo. In this order, they ask for its ID, the size of its
+	 * repository, its settings for large folders, the repository's path, and the pin lock. Each
+	 * is NULL unless it is running. */
 	struct kubo_call *id_call, *stat_call, *folders_call, *path_call, *lock_call;
 	int64_t lock_ms; /* The monotonic time at which @lock_call started. */
 	/* @lock_call has waited for Kubo's pin lock for so long that Kubo must be collecting
@@ -69,14 +72,15 @@ void kubo_monitor_stop(struct tracker *tracker);
  * false for -ETIMEDOUT. */
 bool kubo_monitor_is_connection_error(int status);
 
-/* Checks whether Kubo is available, after a call got no answer. Then finishes the operations
- * (attempts to pin, check or unpin) that wait for this check in the state OP_UNANSWERED. If Kubo is
- * known to be unavailable, these operations are finished, and may be freed, before the function
- * returns. */
+/* Starts a check of whether Kubo is available. Call it after a call got no answer. An operation (an
+ * attempt to pin, check or unpin) with such a call waits in the state OP_UNANSWERED, and is
+ * finished when the check ends. If Kubo is already known to be unavailable, there is no check. The
+ * waiting operations are then finished, and may be freed, before the function returns. */
 void kubo_monitor_suspect(struct tracker *tracker);
 
-/* Reports that Kubo has restarted so quickly that no call has failed. The monitor treats this as a
- * short outage, so that all pins are compared with Kubo. */
+/* Tells the monitor that Kubo has restarted so quickly that no call has failed. command_watch.c
+ * notices that in Kubo's list of recent commands. The monitor treats this as a short outage, so
+ * that all pins are compared with Kubo. */
 void kubo_monitor_note_restart(struct tracker *tracker);
 
 /* Requests the size of Kubo's repository, unless such a request is running. */

@@ -14,8 +14,8 @@
  *     a pin's content, the pin returns to the first lane.
  *   - The local lane is for calls that need no other node: unpins, checks, and pins whose root
  *     block Kubo has already. While other pins wait for content, Kubo is asked for the root block
- *     of each new pin, which takes a millisecond. Pins whose root block is missing stay queued for
- *     the first lane.
+ *     of each new pin, which takes a millisecond. If Kubo has the block, the pin runs in this lane.
+ *     Otherwise it stays queued for the first lane.
  *
  * A pin whose turn is over moves to the later lane. If the later lane and the pin's current lane
  * are both full, the pin is *preempted* instead: its call is cancelled. A preempted first attempt
@@ -99,32 +99,40 @@ struct op_room {
 	enum fetch_limit limit;
 	/* The key under which repo_space.c remembers that the content did not fit. Normally it is a
 	 * hash of the CID. For a version of a folder in files/, it is derived from the folder's
-	 * name: one key for the current version, and one for all earlier versions. */
+	 * name: one key for the current version, and one for all earlier versions. Otherwise, a
+	 * folder that is too large would be fetched again after each edit. */
 	uint64_t key;
 	uint64_t size;      /* The size of the content in bytes, or 0 if it is unknown. */
 	uint64_t offered;   /* The bytes that were free for pins when the fetch began. */
 	uint64_t repo_size; /* The size of Kubo's repository in bytes when the fetch began. */
-	/* The value of repo_space.user_requests when the fetch began. If that counter has grown
-	 * since, users' reads or writes may have used some of the space. */
+	/* How often users had asked for disk space (repo_space.user_requests) when the fetch began.
+	 * If that counter has grown since, users' reads or writes may have used some of the
+	 * space. */
 	uint64_t user_requests;
 };
 
 struct op {
 	struct tracker *tracker;
 	enum op_kind kind;
-	/* The serial of the pin or, for OP_UNPIN, the sequence number in the list of unpins. */
+	/* The pin's serial, which is its number in this peer's store. For OP_UNPIN, this is the
+	 * sequence number of the entry in the list of unpins. */
 	uint64_t serial;
 	struct cid cid;
-	/* What the pinset required for the CID when the operation was created. */
+	/* Whether and how this Kubo was to pin the CID when the operation was created. */
 	enum want want;
-	/* The CID in the pin's option pin_update; undefined if the option is not used. */
+	/* The CID of older content whose blocks this pin may reuse, from the pin's option
+	 * pin_update. It is undefined unless the pin is recursive and has that option. */
 	struct cid update;
 	uint32_t attempts; /* The number of failed attempts, for OP_PIN and OP_KEEP. */
 	bool is_retry;     /* The stored status is pin_error, and stays so during the attempt. */
-	bool is_made_here; /* This peer wrote this version of files/, so Kubo has its blocks. */
+	/* The pin is a version of a folder in files/, and this peer wrote it. So Kubo has its
+	 * blocks. */
+	bool is_made_here;
 	/* The copy that an OP_KEEP checks is a direct pin, not a recursive one. */
 	bool is_direct_copy;
-	/* The CID of an OP_UNPIN is in the pinset again, so its pin is queued after the unpin. */
+	/* For OP_UNPIN: the CID is in the pinset again, and its pin is to be queued after the
+	 * unpin. This happens if a direct pin replaces a recursive one, or if the CID is pinned
+	 * again while the unpin runs. */
 	bool requeues_pin;
 
 	/* The current state, which only op_move changes. */
@@ -152,7 +160,9 @@ struct op {
 	enum status result;
 	char error[STATUS_ERROR_MAX]; /* The error text to store with @result; may be empty. */
 	bool not_found; /* The last call did not find the content, timed out, or was preempted. */
-	bool is_stored; /* The batch has stored @result; it skips a result that is out of date. */
+	/* @result was written to the store. This stays false if the result is out of date, for
+	 * example because the pin was removed meanwhile. */
+	bool is_stored;
 };
 
 struct tracker_ops {
@@ -183,10 +193,10 @@ struct op *op_new(struct tracker *tracker, enum op_kind kind, uint64_t serial, c
 /* Moves @op to OP_DONE, unless it is in that state already, and frees it. */
 void op_free(struct op *op);
 
-/* Moves @op to the state @to and into the list of that state; for OP_COMMITTING, the caller adds it
- * to a batch. Aborts if the table of transitions forbids the move. A running operation holds a
- * reference to the tracker. Leaving the running states drops that reference, so the caller must
- * hold its own reference during such a move. */
+/* Moves @op to the state @to and into the list of that state. OP_COMMITTING has one list per batch,
+ * so the caller must add @op to that list. Aborts if the table of transitions forbids the move. A
+ * running operation holds a reference to the tracker. Leaving the running states drops that
+ * reference, so the caller must hold its own reference during such a move. */
 void op_move(struct op *op, enum op_state to);
 
 /* Returns whether @op is in one of the states that wait for a call to Kubo. */
@@ -196,15 +206,17 @@ bool op_is_running(const struct op *op);
 void op_cancel(struct op *op);
 
 /* Sets the result of @op, and schedules its commit; @error may be NULL. If @result is
- * STATUS_UNDEFINED or the tracker is closing, frees @op instead, and the stored state stays. */
+ * STATUS_UNDEFINED or the tracker is closing, frees @op instead, and writes nothing to the
+ * store. */
 void op_finish(struct op *op, enum status result, const char *error);
 
-/* Returns the result that @op has if it fails: STATUS_UNDEFINED for OP_CHECK, STATUS_UNPIN_ERROR
- * for OP_UNPIN, and otherwise STATUS_PIN_ERROR. */
+/* Returns the result that @op has if it fails: STATUS_PIN_ERROR for OP_PIN and OP_KEEP, and
+ * STATUS_UNPIN_ERROR for OP_UNPIN. For OP_CHECK it is STATUS_UNDEFINED, so a failed check leaves
+ * the pin's status unchanged. */
 enum status op_failure_status(const struct op *op);
 
-/* Returns the operation on the pin @serial or, with @unpin, on the unpin with that sequence number.
- * Returns NULL if there is none, or only an obsolete one. */
+/* Returns the operation on the pin @serial. If @unpin is true, @serial identifies an entry in the
+ * list of unpins instead. Returns NULL if there is none, or only an obsolete one. */
 struct op *ops_find(const struct tracker *tracker, bool unpin, uint64_t serial);
 
 /* Finishes all operations in OP_UNANSWERED. If Kubo is @available, their attempts fail, except that
@@ -222,14 +234,15 @@ void op_reset_stall_clock(struct op *op);
  * to arrive, the operation moves to the first lane. At that moment, its call is restarted in two
  * cases:
  *   - The operation is a retry. After the restart, users no longer see the old error.
- *   - More than two calls per slot are receiving content.
+ *   - More than two calls per slot are receiving content. That is too many, so the pin returns to
+ *     the queue and waits for a slot.
  * An operation that may not fetch for lack of space (FETCH_REFUSED) is not restarted.
  */
 void op_on_progress(void *arg, uint64_t nodes);
 
-/* Returns whether the call of @op is stalled, as defined at the top of this file. Outside
- * OP_PINNING, the threshold is at least four times the usual duration of a pin/ls call
- * (tracker_ops.usual_ms). */
+/* Returns whether the call of @op is stalled, as defined at the top of this file. In states other
+ * than OP_PINNING, the call must also have lasted four times as long as a usual pin/ls. This allows
+ * for a Kubo that answers all calls slowly. */
 bool op_is_stalled(const struct op *op);
 
 /* Returns whether @op is stalled in the state OP_PINNING, and is not being interrupted. */
@@ -250,7 +263,8 @@ bool ops_lane_is_full(const struct tracker *tracker, enum lane lane);
 /* Sets the number of slots per lane back to concurrent_pins. */
 void ops_reset_slots(struct tracker *tracker);
 
-/* Adapts the number of slots to the @status of a call: a timeout halves it, a success adds one. */
+/* Adapts the number of slots to the @status of a call: a timeout halves it, a success adds one. Do
+ * not pass the timeout of a fetch, which means missing content rather than a slow Kubo. */
 void ops_adapt_slots(struct tracker *tracker, int status);
 
 /* Records the duration of a pin/ls call, and halves the slots if the call was unusually slow. */

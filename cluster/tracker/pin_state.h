@@ -8,10 +8,10 @@
  * the pin is allocated to no peer, which can happen after the import of a dump.
  *
  * A *check* asks Kubo whether a kept copy is still pinned. Each new kept copy is checked, and the
- * check is repeated when another user of the same Kubo may have unpinned the CID. If Kubo has lost
- * the pin but still has the content, the check pins the CID again. If the content is not found, the
- * copy is released: this peer gives it up. A check that was cancelled to let other pins run is
- * repeated.
+ * check is repeated when another peer or program that shares this Kubo may have unpinned the CID.
+ * If Kubo has lost the pin but still has the content, the check pins the CID again. If the content
+ * is not found, the copy is released: this peer gives it up. A check that was cancelled to let
+ * other pins run is repeated.
  *
  * The module keeps nothing in memory. Functions that take a writable transaction run on the
  * writer's thread, and return 0 or an error of the store. Any thread may call the other functions.
@@ -22,8 +22,8 @@
 #include "store/pinset.h"
 #include "util/timer.h"
 
-/* The maximum number of pins whose state one write to the store changes, when retries are queued or
- * the pinset is compared with Kubo. */
+/* Queuing retries, or comparing the pinset with Kubo, can change the states of many pins. Such work
+ * is split into writes of at most this many pins. */
 #define TRACKER_PAGE 500
 /* The delay in seconds between the first failure of a pin and its retry. */
 #define TRACKER_RETRY_MIN_S (timer_ms("pin_retry", 10000) / 1000)
@@ -47,7 +47,8 @@ static inline bool want_is_here(enum want want)
 	return want == WANT_RECURSIVE || want == WANT_DIRECT;
 }
 
-/* The state of a pin, which the store encodes in the fields status, rank and held of a row. */
+/* The state of a pin. It is stored as a combination of the fields `status`, `rank` and `held` of
+ * struct status_row. */
 enum pin_state {
 	PIN_STATE_QUEUED,    /* The pin waits for an attempt, or the attempt is running. */
 	PIN_STATE_FAILED,    /* The last attempt has failed, and the retry is not due yet. */
@@ -70,8 +71,9 @@ enum pin_state pin_state_of(const struct status_row *row);
  * always allowed. */
 bool pin_state_may_move(enum pin_state from, enum pin_state to);
 
-/* Stores @row as the status of a pin that is in the state @from. Aborts if the table of transitions
- * forbids that, so the caller must have checked the stored row in this transaction. */
+/* Stores @row as the new status of the pin @serial. @from is the pin's present state, which the
+ * caller must have read in @txn. Aborts if the table of transitions forbids the move from @from to
+ * the state of @row. */
 int pin_state_move(struct store_txn *txn, uint64_t serial, enum pin_state from,
 		   const struct status_row *row);
 
@@ -94,8 +96,8 @@ bool pin_state_is_direct(const struct pin_row *row, struct pin *pin);
  * doubles with each further failure, up to pin_recover_interval. */
 int64_t pin_state_retry_delay_s(const struct tracker *tracker, uint32_t attempts);
 
-/* Queues a pin that is in any state. With @is_urgent, the pin gets the highest priority; otherwise
- * its age and its number of attempts determine the priority. */
+/* Queues the pin @serial, whatever its present state is. With @is_urgent, the pin gets the highest
+ * priority; otherwise its age and its number of attempts determine the priority. */
 int pin_state_requeue(struct store_txn *txn, const struct tracker *tracker, uint64_t serial,
 		      bool is_urgent);
 
@@ -108,19 +110,21 @@ int pin_state_retry(struct store_txn *txn, const struct tracker *tracker, uint64
 /* Returns whether @row is the status of a kept copy, checked or not. */
 bool pin_state_is_kept(const struct status_row *row);
 
-/* Stores the status `remote` or `sharded`, as @want says, for a pin that does not have that status
- * yet. @old is the pin's stored status. If Kubo has pinned the content, the content becomes a kept
- * copy for `remote`, and is queued for unpinning for `sharded`. */
+/* Stores the status of a pin that this Kubo need not pin: `remote` if @want is WANT_REMOTE, or
+ * `sharded` if it is WANT_SHARDED. @old is the pin's stored status, which must differ from the new
+ * one. Kubo may still have the CID pinned. The content of a remote pin then becomes a kept copy,
+ * and that of a sharded pin is queued for unpinning. */
 int pin_state_set_elsewhere(struct store_txn *txn, uint64_t serial, const struct cid *cid,
 			    enum want want, const struct status_row *old);
 
-/* Requests a new check of a kept copy that Kubo may have lost. Also converts a kept copy from the
- * format of older releases of pinfs, which is PIN_STATE_REMOTE with the flag `held`. Does nothing
- * if the pin has no such copy. */
+/* Moves a kept copy that Kubo may have lost to PIN_STATE_UNCHECKED, so that it is checked again.
+ * Older releases of pinfs stored some kept copies as PIN_STATE_REMOTE with the flag `held`; such a
+ * copy is moved too. Does nothing if the pin has no kept copy. */
 int pin_state_mark_unchecked(struct store_txn *txn, uint64_t serial);
 
-/* Stores the @result of a check of the kept copy with the status @old. STATUS_PINNED confirms the
- * copy. Any other result leaves it unchecked, and STATUS_PIN_ERROR also delays the next check. */
+/* Stores the @result of a check of a kept copy. @old is the pin's stored status. The result
+ * STATUS_PINNED confirms the copy. Any other result leaves it unchecked, and STATUS_PIN_ERROR also
+ * delays the next check. */
 int pin_state_record_check(struct store_txn *txn, uint64_t serial, const struct status_row *old,
 			   enum status result, const char *error);
 

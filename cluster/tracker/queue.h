@@ -9,7 +9,8 @@
  *     requested on this peer (rank 0) precede pins from an import or another member (rank 1). Kubo
  *     may already have most pins of rank 1, so they wait until the whole pinset has been compared
  *     with Kubo (round.h).
- *   - While running pins wait for content: other new pins whose root blocks Kubo has, oldest first.
+ *   - New pins whose root block Kubo has already, oldest first. The queue looks for them only while
+ *     a running pin waits for content.
  *   - Retries, in round-robin order, rank 2 before rank 3. A pin to retry has rank 2 if it is
  *     younger than the setting priority_pin_max_age, and has had at most priority_pin_max_retries
  *     attempts. A retry is due after pin_state_retry_delay_s, or at once on request.
@@ -19,7 +20,8 @@
  *   1. This peer lacks changes of other members, which may pin the CID again. This wait lasts up to
  *      10 minutes.
  *   2. A queued or failed pin names the CID in its option pin_update, and so may reuse most of the
- *      blocks. This does not delay content that a user has explicitly released (UNPIN_RELEASED_NS).
+ *      blocks. This does not delay the unpin of a version of files/ that a user has asked to drop
+ *      (UNPIN_RELEASED_NS).
  */
 #pragma once
 
@@ -31,21 +33,25 @@ struct update_scan {
 	struct buf found; /* The hashes (uint64_t) of the CIDs that the running scan has found. */
 	unsigned list;    /* The list being scanned: 0 for queued pins, 1 for failed pins. */
 	struct status_place place; /* The cursor in the list being scanned. */
-	uint64_t begun;  /* The store's next serial when the scan began; 0 if no scan is running. */
+	/* The store numbers pins and unpins with one counter. This was its next number when the
+	 * scan began; 0 if no scan is running. */
+	uint64_t begun;
 	int64_t next_ms; /* The earliest monotonic time of the scan's next step. */
 
 	struct buf known; /* The sorted hashes from the last complete scan. */
-	uint64_t before;  /* @known is valid for unpins with a sequence number below this one. */
+	/* The value of @begun for the last complete scan. Unpins with a lower sequence number were
+	 * queued before that scan, and @known is valid only for them. */
+	uint64_t before;
 };
 
 struct tracker_queue {
 	/* The next first attempt takes the oldest queued pin, rather than the newest. */
 	bool oldest_next;
-	/* The cursors of the search for pins whose root block Kubo has already: [0] in the queued
-	 * pins of rank 0, and [1] in those of rank 1. */
+	/* The cursors of the search for queued pins whose root block Kubo has already. The index is
+	 * the rank of the pins, 0 or 1. */
 	struct status_place local[2];
-	/* The cursors of the search for retries: [0] in the queued and [1] in the failed pins of
-	 * rank 2; [2] and [3] likewise for rank 3. */
+	/* The cursors of the search for retries, one for each of four lists: queued pins of rank 2,
+	 * failed pins of rank 2, queued pins of rank 3, and failed pins of rank 3. */
 	struct status_place retries[4];
 	uint64_t checked_after; /* The cursor in the unchecked copies: the last serial visited. */
 	uint64_t unpin_after;   /* The cursor in the unpins: the last sequence number visited. */
@@ -80,8 +86,8 @@ void queue_tick(struct tracker *tracker);
  * the number of its checks that have failed. */
 void queue_check_kept(struct tracker *tracker, const struct pin_row *row, uint32_t attempts);
 
-/* Returns whether @unpin must wait because an unfinished pin may name its CID in pin_update.
- * Advances the scan (struct update_scan). If @unpin was queued after the start of the last complete
- * scan, or no scan is complete yet, the result is always true. */
+/* Returns whether @unpin must wait because a queued or failed pin may name its CID in pin_update.
+ * Advances the scan (struct update_scan). Only a scan that began after @unpin was queued can rule
+ * out such a pin. Until that scan is complete, the result is true. */
 bool queue_awaits_update(struct tracker *tracker, const struct store_txn *txn,
 			 const struct unpin_row *unpin);

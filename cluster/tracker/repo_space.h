@@ -27,15 +27,19 @@
 
 /* The record of a pin that was stopped for lack of space. */
 struct miss {
-	uint64_t key;           /* Identifies the pin, as op_room.key does. */
-	uint64_t serial;        /* The serial of the last attempted pin with this key. */
+	/* A hash of the pin's CID or, for a version of a folder in files/, of the folder's name
+	 * (op_room.key). So several versions can share one record. */
+	uint64_t key;
+	/* The serial of the pin. If several pins share @key, it is the one that was attempted
+	 * last. */
+	uint64_t serial;
 	struct room_miss known; /* The estimate of the space that the pin needs. */
 	uint64_t offered;       /* The bytes that were free for pins when its last retry began. */
 	struct op_room stopped; /* The accounting of the last attempt that was stopped. */
-	/* The number of pins that were fetching when the attempt was stopped, plus 1 if any user
-	 * asked for space during the attempt. The repository's growth, divided by @takers,
-	 * estimates the space that this pin took. @takers is reset to 0 once @known includes that
-	 * estimate. */
+	/* How many consumers shared the repository's growth during the stopped attempt. Each pin
+	 * that was fetching at the stop counts as one. All users together count as one if any of
+	 * them asked for space. The growth divided by @takers estimates the space that this pin
+	 * took. @takers is reset to 0 once @known includes that estimate. */
 	unsigned takers;
 };
 
@@ -43,8 +47,8 @@ struct miss {
 struct repo_gc {
 	struct kubo_call *call; /* The running collection, or NULL. */
 	int64_t began_ms;       /* The monotonic time at which the last collection began. */
-	/* The observers (struct tracker_gc_watch) of the running collection, and of the
-	 * next one. */
+	/* Lists of struct tracker_gc_watch. @watches observe the running collection, and @waiting
+	 * will observe the next one. */
 	struct list watches, waiting;
 	/* The result of the last collection, protected by tracker.lock: the removed blocks as a
 	 * JSON array without its brackets, and the error if the collection failed. */
@@ -54,10 +58,14 @@ struct repo_gc {
 
 struct repo_space {
 	/* Other threads read the next four fields under tracker.lock. */
-	struct room state;  /* The input of the rules, except for the sizes of the disk. */
+	/* The input for the functions of room.h. Its disk_size and disk_free are not set here,
+	 * because they are measured for each use. */
+	struct room state;
 	struct path blocks; /* The folder of Kubo's blocks; empty if it is unknown. */
 	bool shares_disk;   /* The data folder of pinfs is on the same disk as @blocks. */
-	bool is_collecting; /* A collection is running, or the size after it is not known yet. */
+	/* A collection is running, or it has ended and the repository's new size is not known
+	 * yet. */
+	bool is_collecting;
 
 	/* tracker_room_ask sets the next three fields, on any thread. */
 	_Atomic uint64_t user_requests; /* How often users have asked for space. */
@@ -82,7 +90,9 @@ struct repo_space {
 /* The decision whether Kubo may fetch the content of a pin. */
 enum admission {
 	ADMIT_FETCH, /* Kubo may fetch the content. */
-	ADMIT_LOCAL, /* The pin fails with op.error, unless Kubo has all of its content. */
+	/* There is no space to fetch anything. The pin succeeds only if Kubo has all of its content
+	 * already. Otherwise it fails with the text that repo_space_admit has put in op->error. */
+	ADMIT_LOCAL,
 	ADMIT_LATER, /* The pin stays queued until a garbage collection or measurement has ended. */
 };
 
@@ -113,7 +123,8 @@ bool repo_space_is_unknown(const struct tracker *tracker);
 /* Returns whether Kubo is collecting garbage, whoever has started the collection. */
 bool repo_space_is_collecting(const struct tracker *tracker);
 
-/* Sets the key and the size in op->room from @pin. Call it before the operation starts. */
+/* Sets op->room.size to the size of @pin's content, and op->room.key to the key of its struct miss.
+ * Call it before the operation starts. */
 void repo_space_describe(struct op *op, const struct pin *pin);
 
 /* Returns whether @op retries a pin that did not fit, while another such retry is making progress.
@@ -127,8 +138,9 @@ enum admission repo_space_admit(struct op *op);
 void repo_space_note_pinned(const struct op *op);
 
 /* Forgets that the pin @serial has lacked space. Call it whenever the status `pinned` is stored.
- * That can happen without repo_space_note_pinned: a comparison with Kubo (round.h) can find the
- * pin, or the pin's call can be interrupted at the last moment. */
+ * This covers the pins for which repo_space_note_pinned is not called. For example, a comparison
+ * with Kubo (round.h) can find a pin complete, or Kubo can complete a pin just as its call is
+ * cancelled. */
 void repo_space_forget_miss(struct tracker *tracker, uint64_t serial);
 
 /* Records that Kubo has unpinned something, so that a garbage collection can free space. */

@@ -25,8 +25,8 @@ struct pinned_batch {
 
 /* A group of operations whose results one batch commits. */
 struct result_group {
-	/* The batch that commits the results. The group tracker_results.others needs no sync of
-	 * Kubo's disk, and so submits the embedded store_batch directly. */
+	/* The batch that commits the results. Results other than `pinned` need no sync of Kubo's
+	 * disk, so their group passes save.batch directly to the store. */
 	struct pinned_batch save;
 	struct tracker *tracker;
 	struct list ops; /* The operations of the group, all in the state OP_COMMITTING. */
@@ -37,15 +37,15 @@ struct tracker_results {
 	/* The operations with the result `pinned`, and those with any other result. */
 	struct result_group pinned, others;
 
-	/* The lists of struct pinned_batch that wait for the next sync, for the running sync, and
-	 * for their submission to the store. */
+	/* Lists of struct pinned_batch. A batch waits in @unsynced for the next sync to start, in
+	 * @syncing for that sync to end, and in @synced for its submission to the store. */
 	struct list unsynced, syncing, synced;
 	unsigned n_storing; /* The number of synced batches that the store is working on. */
 	uv_work_t sync;     /* Syncs Kubo's disk on a thread of libuv's pool. */
 	/* Identifies the repository to sync. While a sync runs, only its thread uses this field. */
 	struct kubo_sync sync_target;
-	/* Kubo has become available since @sync_target was set, so its repository may have
-	 * moved. */
+	/* @sync_target is to be set anew before the next sync. Kubo has become available since it
+	 * was set, and may have been restarted with another repository. */
 	bool target_is_stale;
 };
 
@@ -66,5 +66,6 @@ void results_start_sync(struct tracker *tracker);
 /* Makes the next sync locate Kubo's repository again, which a restart of Kubo may have changed. */
 void results_reset_sync_target(struct tracker *tracker);
 
-/* Reports the current status of each of the @n pins in @serials through the event `changed`. */
+/* Reports the current status of each of the @n pins in @serials to the tracker's owner
+ * (tracker_events.changed). */
 void results_publish(struct tracker *tracker, const uint64_t *serials, unsigned n);

@@ -9,8 +9,9 @@
  * before these limits.
  *
  * In other repositories, pinfs collects no garbage. It limits only pins that seem too large for the
- * disk: those larger than the repository's size plus the free space. Such a pin is stopped when the
- * free space falls to the reserve.
+ * disk: those larger than the repository's size plus the free space. The repository counts because
+ * it may hold some of the pin's blocks already. A pin that seems too large is stopped when the free
+ * space falls to the reserve.
  */
 #pragma once
 
@@ -54,7 +55,9 @@ int64_t room_collect_ms(const struct room *room, bool is_wanted);
 /* An estimate of the space that a pin needs, from attempts that were stopped for lack of space. */
 struct room_miss {
 	uint64_t exceeded; /* The pin needs more bytes than this; 0 if no attempt was stopped. */
-	uint64_t size;     /* The content's size at the stopped attempt, or 0 if unknown. */
+	/* The size of the content whose attempt was stopped, or 0 if unknown. Versions of a folder
+	 * in files/ share an estimate, which is reduced for a version that is smaller than this. */
+	uint64_t size;
 };
 
 /* The result of room_admit. */
@@ -66,11 +69,11 @@ enum room_verdict {
 
 /*
  * Decides whether Kubo may fetch a pin of @size bytes (0 if unknown). @miss is the estimate for
- * this pin, or for another version of its folder; pass a zeroed estimate, not NULL, if there is
- * none. Returns the first of these that applies:
+ * this pin, which may come from another version of the same folder in files/. Pass a zeroed
+ * estimate, not NULL, if there is none. Returns the first of these that applies:
  *   1. ROOM_FREE if the repository is not guarded, and the pin does not seem too large for the
  *      disk.
- *   2. ROOM_WATCHED if room_for_pins exceeds room_needed for the estimate.
+ *   2. ROOM_WATCHED if room_for_pins exceeds the estimate plus a margin (room_needed).
  *   3. ROOM_NONE.
  * A pin is never refused for @size alone, because @size includes duplicate blocks, and blocks that
  * Kubo has already.
@@ -78,11 +81,11 @@ enum room_verdict {
 enum room_verdict room_admit(const struct room *room, uint64_t size, const struct room_miss *miss);
 
 /* Updates the estimate @miss after an attempt to pin @size bytes was stopped. @offered bytes were
- * free when the attempt began, and the attempt consumed about @taken bytes. The estimate at least
- * doubles with each call, but is capped at @offered. Once the cap is reached, room_admit refuses
- * the pin until more space is free. */
+ * free when the attempt began, and the attempt consumed about @taken bytes. The new estimate is
+ * about @taken or twice the old estimate, whichever is larger. It is then capped at @offered. Once
+ * the cap is reached, room_admit refuses the pin until more space is free. */
 void room_note_miss(struct room_miss *miss, uint64_t size, uint64_t offered, uint64_t taken);
 
-/* Returns how many bytes must be free to retry content that did not fit into @exceeded bytes: that
- * amount plus a sixteenth plus 1 MiB, or 0 if @exceeded is 0. */
+/* Returns how many bytes must be free to retry content that did not fit into @exceeded bytes. The
+ * result is @exceeded + @exceeded / 16 + 1 MiB, or 0 if @exceeded is 0. */
 uint64_t room_needed(uint64_t exceeded);

@@ -6,8 +6,8 @@
  *
  * A new *epoch* begins when Kubo becomes available or unavailable, and when the whole pinset is
  * replaced, which changes its *generation* number (store/store.h). A new epoch makes earlier
- * comparisons obsolete. So a round that began in an earlier epoch makes neither round_has_surveyed
- * nor tracker_kubo.compared true.
+ * comparisons obsolete. So the pinset counts as compared with Kubo (round_has_surveyed,
+ * tracker_kubo.compared) only after a round that began in the current epoch.
  */
 #pragma once
 
@@ -26,16 +26,19 @@ struct tracker_rounds {
 	bool repeats;      /* Another round is to follow the running one. */
 	bool is_deferred;  /* round_defer has requested a round that has not started yet. */
 	bool next_retries; /* The next round also retries all failed pins and unpins. */
-	/* round_adapt_next was called, and applies to the next round. */
+	/* The next round also adapts the stored states to whether this peer holds copies of content
+	 * (round_adapt_next). */
 	bool next_adapts;
 	/* A round of this process has converted all kept copies from the format of older releases
 	 * of pinfs (pin_state_mark_unchecked). A kept copy is content that Kubo still pins after
 	 * its pin has moved to other peers. */
 	bool old_kept_found;
 
-	uint64_t generation;     /* The store's generation of the pinset, as last seen. */
-	uint64_t n_generations;  /* How many generations the tracker has seen; at least 1. */
-	uint64_t surveyed_epoch; /* The last epoch in which round_has_surveyed was true, or 0. */
+	uint64_t generation;    /* The store's generation of the pinset, as last seen. */
+	uint64_t n_generations; /* How many generations the tracker has seen; at least 1. */
+	/* The last epoch in which a round listed Kubo's pins, or failed although Kubo was
+	 * available; 0 if there is none. */
+	uint64_t surveyed_epoch;
 };
 
 /* Initializes the rounds for a store whose pinset has the given @generation. */
@@ -49,7 +52,8 @@ void round_deinit(struct tracker *tracker);
 
 /* Starts a round. If a round is running, the new round normally follows it. But if the running
  * round is from an earlier epoch and has not begun to list Kubo's pins, it is restarted instead.
- * Unlike tracker_round, this function does not retry failed pins. */
+ * This function does not request a retry of failed pins; call tracker_round (tracker.h) for a round
+ * that includes one. */
 void round_request(struct tracker *tracker);
 
 /* Requests a round that is not urgent, which round_start_deferred starts after a pause. */
@@ -59,9 +63,10 @@ void round_defer(struct tracker *tracker);
  * pause grows with the duration of a round, so that large pinsets cost little. */
 void round_start_deferred(struct tracker *tracker);
 
-/* Makes the next round queue the pins whose stored state does not fit tracker.no_copies, the
- * setting that this peer holds no copies. For example, a pin for all peers must change from
- * `pinned` to `remote` when no_copies is turned on. */
+/* Makes the next round adapt the stored states to tracker.no_copies, which is true if this peer is
+ * to hold no copies of content. The round queues each pin whose state contradicts that setting. For
+ * example, a pin for all peers must change from `pinned` to `remote` when no_copies is turned
+ * on. */
 void round_adapt_next(struct tracker *tracker);
 
 /* Records the store's @generation of the pinset. A different generation begins a new epoch. */

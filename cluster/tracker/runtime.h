@@ -20,7 +20,8 @@ struct tracker_runtime {
 	uv_timer_cb on_work;
 };
 
-/* Initializes the runtime with the callbacks of struct tracker_runtime. */
+/* Opens the timer `work`, and stores the three callbacks, which struct tracker_runtime
+ * describes. */
 void runtime_init(struct tracker *tracker, uv_timer_cb on_work,
 		  void (*on_pinned)(struct tracker *tracker, uint64_t serial),
 		  void (*release)(struct tracker *tracker));
@@ -45,10 +46,10 @@ void runtime_schedule(struct tracker *tracker);
 /* Makes the loop commit results and start operations after at most @ms. */
 void runtime_schedule_in(struct tracker *tracker, int64_t ms);
 
-/* Reports the new status of a pin through the event `changed`. For STATUS_PINNED, first calls
- * on_pinned. @error may be NULL. */
+/* Reports the new status of a pin to the tracker's owner (tracker_events.changed). For
+ * STATUS_PINNED, first calls on_pinned. @error may be NULL. */
 void runtime_publish(struct tracker *tracker, const struct cid *cid, uint64_t serial,
 		     enum status status, const char *error);
 
-/* Reports through the event `worked` that Kubo's disk usage may be changing. */
+/* Tells the tracker's owner that Kubo's disk usage may be changing (tracker_events.worked). */
 void runtime_publish_activity(struct tracker *tracker);

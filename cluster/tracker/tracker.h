@@ -24,11 +24,12 @@
  *   serial     the number that identifies a pin in this peer's store
  *   operation  one attempt to pin, check or unpin a CID (ops.h has its states)
  *   round      one comparison of the whole pinset with the pins that Kubo has
- *   held       the pin has changed, as by a move to other peers, but Kubo still pins the CID
+ *   held       Kubo still pins the CID from before a change of the pin, such as a move to other
+ *              peers
  *   kept       a held copy that stays until the peers that the pin is allocated to have the content
  *   released   a kept copy that is no longer needed, and is unpinned
- *   uploading  Kubo pins the CID for a client that adds content (POST /add), until the pinset
- *              decides whether the CID stays pinned here
+ *   uploading  Kubo pins the CID for a client that adds content (POST /add). This lasts until the
+ *              pinset decides whether the CID stays pinned here
  *   origins    the addresses, listed in a pin, of IPFS nodes that have its content
  *
  * Invariants, which hold between two callbacks of the loop:
@@ -83,9 +84,9 @@ struct tracker_events {
 	/* Returns whether Kubo pins @cid for a client's upload. An unpin of @cid then waits. */
 	bool (*is_uploading)(void *arg, const struct cid *cid);
 	/* Returns whether this peer lacks changes of other members. Unpins then wait, because these
-	 * changes may pin their CIDs again. @started is true for an unpin that was queued before
-	 * the tracker started. For such an unpin, the callback also returns true if this peer has
-	 * not heard from the other members since its start. */
+	 * changes may pin their CIDs again. The tracker asks before each unpin, and sets @started
+	 * if that unpin was already queued when the tracker started. With @started, the callback
+	 * also returns true until this peer has heard from the other members in this run. */
 	bool (*is_behind)(void *arg, bool started);
 	/* Returns whether Kubo is in a private IPFS network. */
 	bool (*is_private)(void *arg);
@@ -102,7 +103,8 @@ struct tracker_options {
 	 * retries, a value below 1 s, including 0, counts as 1 s. */
 	int64_t pin_recover_interval_ms;
 	struct peerid self; /* The ID of this peer. */
-	/* The initial value for tracker_set_no_copies: true if this peer holds no copies. */
+	/* This peer is to hold no copies of content, for example because of the setting
+	 * fuse.on_demand. tracker_set_no_copies changes the value later. */
 	bool no_copies;
 	struct tracker_events events;
 };
@@ -129,10 +131,10 @@ void tracker_pin_del(struct tracker *tracker, const struct cid *cid, uint64_t se
 /* Tells the tracker that any pin may have changed, as by an import. Call it after the commit. */
 void tracker_pinset_replaced(struct tracker *tracker);
 
-/* Sets whether this peer holds no copies. With @no_copies, pins that are replicated on all peers
- * are treated as allocated to other peers. If the value changes, a round is requested that adapts
- * the stored statuses. The first call makes the next round adapt them in any case, because the
- * configuration may have changed since the last run. */
+/* Sets whether this peer is to hold no copies of content. With @no_copies, pins that are replicated
+ * on all peers are treated as allocated to other peers. If the value changes, a round is requested
+ * that adapts the stored statuses. After the first call, the next round adapts them even if the
+ * value is unchanged, because the last run of pinfs may have stored them with the other value. */
 void tracker_set_no_copies(struct tracker *tracker, bool no_copies);
 
 /* A batch of changes to the store that can give the tracker work, such as unpins. The caller embeds
@@ -166,12 +168,14 @@ bool tracker_unpinning(struct tracker *tracker, const struct cid *cid);
  * there is none. Any thread may call it. */
 int tracker_next_pinning(struct tracker *tracker, uint64_t after, uint64_t *ret_serial);
 
-/* Returns whether a running pin has received no content for 4 s. Versions of files/ do not count,
- * because their content comes from members. */
+/* Returns whether a running pin has received no content for 4 s. In a private IPFS network, this
+ * suggests that the content is outside the network. Versions of files/ do not count, because their
+ * content comes from members. */
 bool tracker_pins_wait(struct tracker *tracker);
 
 /* The advice that ends messages about pins whose content is not found in a private network. It is a
- * printf format, whose argument is program_public_command(). */
+ * printf format, whose argument is the command that connects Kubo to the public network
+ * (program_public_command). */
 #define TRACKER_PRIVATE_HELP                                                                       \
 	"the cluster is private, so Kubo fetches nothing from other nodes, not even from "         \
 	"origins. To open the cluster to the public IPFS network, run on every machine: %s"
@@ -213,8 +217,9 @@ struct tracker_recovery {
 };
 
 /* Retries the pin or unpin of @cid if it has failed. If the status is `pinned`, checks that Kubo
- * still has the pin. The retry is queued even while Kubo is unavailable. Returns 0, or -ECANCELED
- * if the tracker is closing. */
+ * still has the pin. Unlike tracker_recover, this function leaves any other pin alone, and calls
+ * recovery->done at the end. The retry is queued even while Kubo is unavailable. Returns 0, or
+ * -ECANCELED if the tracker is closing. */
 int tracker_recover_cid(struct tracker *tracker, const struct cid *cid,
 			struct tracker_recovery *recovery);
 
@@ -228,9 +233,12 @@ int tracker_recover_all(struct tracker *tracker, struct tracker_recovery *recove
 enum kept_state {
 	/* There is no copy: Kubo has not pinned the CID since the pin last changed. */
 	KEPT_NEVER,
-	KEPT_UNCHECKED, /* The copy is kept, unless a check shows that Kubo does not have it. */
-	KEPT_COMPLETE,  /* A check has shown that Kubo has the copy. */
-	KEPT_RELEASED,  /* The copy is no longer needed, or was incomplete, and is unpinned. */
+	/* The copy is kept, but a check has yet to confirm that Kubo has it. */
+	KEPT_UNCHECKED,
+	KEPT_COMPLETE, /* A check has shown that Kubo has the copy. */
+	/* This peer has given up the copy, because it is no longer needed or was incomplete. It is
+	 * unpinned. */
+	KEPT_RELEASED,
 };
 
 /* Returns the state of this peer's copy of a pin with the status `remote`. Any thread may
@@ -246,8 +254,9 @@ int tracker_next_kept(const struct store_txn *txn, uint64_t after, uint64_t *ret
  * 0 or an error of the store. */
 int tracker_release(struct store_txn *txn, uint64_t serial, const struct cid *cid, bool unpin);
 
-/* Resets a released copy to KEPT_NEVER, so that content which Kubo has received again counts as a
- * new copy. Call it on the writer's thread. Returns 0 or an error of the store. */
+/* Resets a released copy to KEPT_NEVER. This is needed when a client has uploaded the same content
+ * again, which then counts as a new copy. Call it on the writer's thread. Returns 0 or an error of
+ * the store. */
 int tracker_reclaim(struct store_txn *txn, uint64_t serial);
 
 /* ---- Kubo ---- */
@@ -262,9 +271,11 @@ struct tracker_kubo {
 	char error[STATUS_ERROR_MAX]; /* Why Kubo is unavailable; empty while it is available. */
 	char id[PEERID_TEXT_MAX];     /* Kubo's peer ID; empty until Kubo has reported it. */
 	char agent[128];              /* Kubo's agent string: its name and version. */
-	/* Kubo's settings for splitting large folders, from kubo_folders; empty if unknown. */
+	/* Kubo's settings for splitting large folders into several blocks, as a text such as
+	 * "256KiB links" (see kubo_folders); empty if unknown. */
 	char folders[KUBO_FOLDERS_MAX];
-	/* @repo was read since Kubo last became available. Otherwise @repo is older, or zero. */
+	/* @repo was read since Kubo last became available. Otherwise @repo is from before the
+	 * outage, or zero if it was never read. */
 	bool repo_known;
 	/* The size and the limit of Kubo's repository, refreshed at least every 15 s while @up. */
 	struct kubo_repo repo;
@@ -274,8 +285,8 @@ struct tracker_kubo {
 	int64_t repo_ns; /* The Unix time at which @repo was read. */
 	/* Why the last refresh of @repo failed; empty if it succeeded. */
 	char repo_error[STATUS_ERROR_MAX];
-	/* Kubo's multiaddresses, one per line. This must be the last field, because tracker_kubo
-	 * copies only the used part. */
+	/* Kubo's multiaddresses, one per line. This must be the last field, because the function
+	 * tracker_kubo() stops copying at the end of this string. */
 	char addresses[KUBO_ADDRESSES_MAX * 144];
 };
 
@@ -317,17 +328,17 @@ int tracker_room_problems(struct tracker *tracker, struct buf *out);
  * called. */
 struct tracker_gc_watch {
 	struct list item; /* private */
-	/* Receives each removed block (@key) or @error that Kubo reports. Either argument may be
-	 * NULL, but the callback must be set. */
+	/* Receives the CID of each removed block in @key, and each error that Kubo reports in
+	 * @error. Either @key or @error may be NULL. This callback is required. */
 	void (*each)(struct tracker_gc_watch *watch, const char *key, const char *error);
 	/* Receives 0 or -errno when the collection has ended; never inside tracker_gc. */
 	void (*done)(struct tracker_gc_watch *watch, int status, const struct err *e);
 };
 
-/* Starts a garbage collection in Kubo; @watch may be NULL. If a collection is running and @watch is
- * given, a second collection follows, which removes what has become garbage meanwhile. @watch then
- * observes the second collection. Returns 0, -EBUSY if a collection is running and @watch is NULL,
- * or another -errno. */
+/* Starts a garbage collection in Kubo, which @watch observes unless it is NULL. Returns 0 or
+ * -errno. If a collection is running already, a call without @watch returns -EBUSY. A call with
+ * @watch then schedules a second collection, which removes what has become garbage meanwhile.
+ * @watch observes only that second collection. */
 int tracker_gc(struct tracker *tracker, struct tracker_gc_watch *watch);
 
 /* Cancels the running garbage collection, and the one that waits to follow it. */
