@@ -30,7 +30,11 @@ void writers_init(struct writers *writers, const char *data_folder, const char *
 /* Closes the file. */
 void writers_deinit(struct writers *writers);
 
-/* Records stamp.number as the last number of stamp.writer, and syncs the file. @last is the number
- * that the caller expects to replace, or 0 for a new writer. Returns 0, -EBUSY if the file contains
- * a different number than @last, or another -errno. */
+/*
+ * Records stamp.number as the last number of stamp.writer, and syncs the file. @last is the number
+ * that the caller expects to replace, or 0 for a new writer.
+ *
+ * Returns 0 or -errno. -EBUSY means that the file has a different number than @last, for example
+ * because this peer has made another version of the folder at the same time.
+ */
 int writers_record(struct writers *writers, struct stamp stamp, uint64_t last, struct err *e);

@@ -19,8 +19,8 @@ struct bootstrap {
 	size_t n;
 	bool is_invited; /* True if the only bootstrap peer comes from an invitation. */
 	/* The number of trusted peers in the configuration before bootstrap_read appended the peers
-	 * of --bootstrap. Invitations omit the appended peers, which are trusted only for this
-	 * run. */
+	 * of --bootstrap. The appended peers are trusted only for this run. This number lets the
+	 * local peer omit them from the invitations that it issues. */
 	size_t n_trusted_before;
 };
 

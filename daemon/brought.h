@@ -1,8 +1,8 @@
 /*
- * Carries a peer's existing pins over into a cluster that it joins. A CRDT merges two histories by
- * itself, but a raft peer begins with the pinset of its cluster. So if the old or the new mode is
- * raft, the pins are dumped to NEWCOMER_PINS_FILE (joining.pins in the configuration folder), and
- * added to the cluster after the join.
+ * Carries a peer's existing pins over into a cluster that it joins. If both the peer and the
+ * cluster use crdt mode, their histories merge without this module. If either uses raft mode, the
+ * peer must join with an empty store. Its pins are then dumped to NEWCOMER_PINS_FILE (joining.pins
+ * in the configuration folder), and added to the cluster after the join.
  *
  * --join requests the dump by creating an empty NEWCOMER_PINS_FILE. The next start writes the dump
  * under a temporary name, empties the store, and then renames the dump. So the pins are always in
@@ -37,8 +37,9 @@ struct brought {
 	struct buf items; /* An array of struct cluster_item: the pins for the next request. */
 };
 
-/* Moves the peer's pins from the store to NEWCOMER_PINS_FILE, if --join has requested that. Call it
- * before the cluster and the consensus engine are created. Returns 0 or -errno. */
+/* Moves the peer's pins from the store to NEWCOMER_PINS_FILE, if --join has requested that. @peer
+ * supplies the store and the folders, in crdt mode too. Call this function before the cluster and
+ * the consensus engine are created. Returns 0 or -errno. */
 int brought_set_aside(const struct raft_node_options *peer, struct err *e);
 
 /* Starts a timer that adds the pins in NEWCOMER_PINS_FILE to the cluster once the peer has joined.

@@ -39,16 +39,19 @@ extern const struct conf_codec conf_multiaddr;
 /* Parses a string into a struct peerid. The wildcard "*" gives an ID of length 0. */
 extern const struct conf_codec conf_peerid;
 
-/* The ranges of numbers from 1 upwards, and from 0 upwards. */
+/* Limits for numeric keys. conf_positive requires at least 1. conf_not_negative requires at least
+ * 0. */
 extern const struct conf_range conf_positive, conf_not_negative;
 
 /* Initializes the table entry for the key named @key. Its value is validated and stays in the JSON
- * document, but is not copied to a struct. */
+ * document, but is not copied to a struct. Further arguments set other members of the entry, such
+ * as the default value: .def = "true". */
 #define KEY(key, key_type, key_flags, ...)                                                         \
 	{                                                                                          \
 		.name = key, .type = key_type, .flags = (key_flags), __VA_ARGS__                   \
 	}
-/* Describes a key like KEY, whose value is also stored in @member of struct @owner. */
+/* Initializes the table entry for the key named @key. Its value is validated, stays in the JSON
+ * document, and is also copied to @member of struct @owner. */
 #define FIELD(key, key_type, key_flags, owner, member, ...)                                        \
 	{                                                                                          \
 		.name = key, .type = key_type, .flags = CONF_STORED | (key_flags),                 \

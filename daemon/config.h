@@ -58,12 +58,14 @@ struct config {
 };
 
 /* Loads the configuration from @folder, and logs warnings about unknown keys and doubtful values.
- * hash_init must have run. Returns 0, -EINVAL if the configuration is missing or invalid, or
- * another -errno. */
+ * Initialise libsodium with hash_init first. Returns 0, -EINVAL if the configuration is missing or
+ * invalid, or another -errno. */
 int config_load(const char *folder, struct config **ret, struct err *e);
 
-/* Parses the text of service.json into a configuration without identity and folder. Environment
- * variables apply only if src->getenv is set. Returns 0, -EINVAL, or another -errno. */
+/* Parses @data, the text of service.json. The identity and the folder of the result stay unset.
+ * @src supplies the file name for messages, and the callbacks for warnings and environment
+ * variables. If src->getenv is NULL, the environment is ignored. Returns 0, -EINVAL, or another
+ * -errno. */
 int config_parse(const void *data, size_t len, const struct conf_source *src, struct config **ret,
 		 struct err *e);
 
@@ -96,9 +98,9 @@ char *config_resolve_folder(const struct config *config, const char *path);
  * the reason although the call succeeds. Returns 0 or -errno. */
 int config_peek(const char *folder, struct config **ret, struct err *why);
 
-/* Returns the path of the data folder, which holds data.mdb, as configured in @folder. If
- * service.json is unusable, returns the default path. The caller frees the result, which is NULL if
- * memory is short. */
+/* Returns the path of the data folder, which holds data.mdb. The path is read from the service.json
+ * in the configuration folder @folder. If service.json is unusable, returns the default path. The
+ * caller frees the result, which is NULL if memory is short. */
 char *config_data_folder(const char *folder);
 
 /* Returns the path of ipfs-cluster-service's raft folder, without trailing slashes. The caller

@@ -15,17 +15,18 @@
  * or NULL if it is missing. Names are not case-sensitive. */
 json_t *config_doc_get(json_t *doc, const char *path);
 
-/* Parses JSON text in any encoding that util/plain_text.h reads, and wipes the temporary copy of
- * the text. The caller owns *ret. Returns 0, -ENOMEM, or -EINVAL with a message that names @file,
- * the line and the column. */
+/* Parses the JSON text @data, which may be UTF-8 or UTF-16. The text is first converted to UTF-8 in
+ * a temporary buffer, which is wiped afterwards. The caller owns *ret. Returns 0, -ENOMEM, or
+ * -EINVAL with a message that names @file, the line and the column. */
 int config_text_load(const char *file, const void *data, size_t len, json_t **ret, struct err *e);
 
 /* Sets the section @path of @doc, such as "consensus.crdt", to @section. The caller keeps its own
  * reference. Returns 0 or -ENOMEM. */
 int config_doc_put(json_t *doc, const char *path, json_t *section);
 
-/* Sets an empty "peername" to the machine's host name. @cluster is the section "cluster" after
- * conf_normalize. Returns 0 or -errno. */
+/* Sets the key "peername" of @cluster to the machine's host name, if the key is missing or empty.
+ * @cluster is the section "cluster", with defaults and environment variables already applied.
+ * Returns 0 or -errno. */
 int config_doc_peername(json_t *cluster);
 
 /* Appends @doc to @out, formatted as ipfs-cluster-service does, without a final newline. Returns 0

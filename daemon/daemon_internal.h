@@ -51,25 +51,31 @@ struct daemon {
 	 * without a mount or without /proc. */
 	int mounts;
 	/* The timer for periodic work; @ticks counts how often it has fired. During the shutdown,
-	 * the timer instead polls whether the changes in files/ are stored (fs_flush). */
+	 * the timer instead polls whether the mount has finished storing the pending changes of
+	 * files/. */
 	uv_timer_t tick;
 	unsigned ticks;
 	struct spare spare;
 	struct go_start go;
-	/* True if the peer's folders cannot be written. The peer then only starts with -o
-	 * offline,ro. */
+	/* True if the peer runs on folders that it cannot write to. This is only allowed with the
+	 * options -o offline,ro. */
 	bool no_writing;
-	/* Messages to the event loop. @ended says that the mount has ended, and @broken that the
-	 * store has failed. @costly asks to end long read transactions, which make data.mdb grow
-	 * (store_release_views). */
+	/*
+	 * Messages to the event loop:
+	 * - @ended reports that the mount has ended.
+	 * - @broken reports that the store has failed.
+	 * - @costly reports that long read transactions make data.mdb grow, and asks to end them.
+	 */
 	struct mbox_msg ended, broken, costly;
-	/* @watched is true if the watchdog thread was started. */
+	/* @loop_open is true once @loop is initialised. @stopping is true once the shutdown has
+	 * begun. @watched is true if the watchdog thread was started. */
 	bool loop_open, stopping, watched;
 	bool failed; /* True if the store has failed, so the process exits with an error. */
 };
 
-/* Returns true if the peer is offline or read-only. Such a peer cannot store changes of files/ in
- * the cluster, so any changes that an earlier run has left on the local disk are "idle". */
+/* Returns true if the peer is offline or read-only. An earlier run may have left changes of files/
+ * on the local disk. Such a peer cannot store them in the cluster, so they stay idle. The function
+ * does not check whether any changes exist. */
 static inline bool daemon_has_idle_changes(const struct daemon *daemon)
 {
 	return daemon->opt->offline || daemon->opt->read_only;

@@ -14,12 +14,14 @@
 
 /*
  * If an interactive start finds no configuration, creates one and prints which files were written.
- * Call it before options_make_absolute. Returns 0 or an error of config_init.
+ * Call it before options_make_absolute fills in the default folder. Returns 0 or an error of
+ * config_init.
  *
  * If the environment variable PINFS_TELL_KUBO is set, the function answers a query of ./run, and
  * then exits the process. With the value "key", the function creates the configuration as usual,
- * and then calls kubo_key_tell to pass on the key for Kubo's private network. With any other value,
- * the function writes no file, and prints one line with these words:
+ * and then prints the path of its folder, and writes the key for Kubo's private network there
+ * (kubo_key.h). With any other value, the function writes no file, and prints one line with these
+ * words:
  * - "up" if Kubo answers, otherwise "down";
  * - "new" if a start would create the configuration, otherwise "kept";
  * - Kubo's address;

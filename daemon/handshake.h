@@ -23,8 +23,9 @@ struct handshake {
 	uint16_t port;
 	uint16_t kubo_port; /* The TCP port of the member's Kubo, or 0 if it has none. */
 	bool reaches_kubo;  /* True if a TCP connection to the member's Kubo has succeeded. */
-	/* True if the addresses of the member's Kubo show that it runs without a swarm key, and so
-	 * is not in a private IPFS network. */
+	/* True if the member's Kubo is known to run without a swarm key, the key of a private IPFS
+	 * network. The evidence is a QUIC address, which Kubo cannot use in a private
+	 * network. */
 	bool kubo_lacks_key;
 };
 

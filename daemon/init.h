@@ -4,8 +4,8 @@
  * service.json gets the sections of pinfs, and a raft peer gets the marker file RAFT_NEW_CLUSTER,
  * which permits it to start a new cluster.
  *
- * Call these functions after hash_init and before any thread exists. They only borrow their
- * arguments.
+ * Call these functions after hash_init has initialised libsodium, and before any thread exists.
+ * They only borrow their arguments.
  */
 #pragma once
 
@@ -55,8 +55,9 @@ struct init_options {
 	 * cluster, and fetches content only when it is read. */
 	bool on_demand;
 	const struct init_join *join; /* The cluster to join, or NULL without --join. */
-	/* Reads the cluster secret for --custom-secret. With NULL, a new configuration gets
-	 * CLUSTER_SECRET or a random secret. */
+	/* The callback that asks the user for the cluster secret, for --custom-secret. If the
+	 * callback is NULL, a new configuration uses the variable CLUSTER_SECRET, or else a random
+	 * secret. */
 	int (*ask_secret)(char ret[INIT_SECRET_MAX], struct err *e);
 };
 
@@ -80,17 +81,17 @@ struct init_result {
  *
  * If service.json exists and options->force is not set, the function only creates a missing
  * identity, and edits service.json as the options random_ports, http_rights, on_demand, join and
- * ask_secret require.
+ * ask_secret require. It fails with -EEXIST if none of this is needed, or if options->peers has
+ * addresses.
  *
- * Returns 0, -EEXIST if service.json or the peerstore would be replaced without options->force,
- * -EBUSY if a peer is running in the folder, -EINVAL for invalid options or variables, or another
- * -errno.
+ * Returns 0, -EEXIST if options->force is needed to replace service.json or the peerstore, -EBUSY
+ * if a peer is running in the folder, -EINVAL for invalid options or variables, or another -errno.
  */
 int config_init(const struct init_options *options, struct init_result *ret, struct err *e);
 
 /* Loads the peer's identity from @folder or the environment, or else generates one without storing
  * it. The caller wipes @ret with identity_clear. *ret_is_new is set to true if the folder had no
- * identity; @ret_is_new may be NULL. Returns 0 or -errno. */
+ * identity, even if the environment supplies one. @ret_is_new may be NULL. Returns 0 or -errno. */
 int init_find_identity(const char *folder, struct identity *ret, bool *ret_is_new, struct err *e);
 
 /* Checks that no CLUSTER_* variable would override the invitation's secret or cluster name with a

@@ -23,8 +23,9 @@ struct init_service {
 	/* The cluster secret in hexadecimal, or "" to use CLUSTER_SECRET or a random secret. */
 	const char *secret;
 	bool random_ports;
-	/* The value for the setting fuse.http_rights. With NULL, the value comes from the
-	 * environment, or is "mount" if it is not set there. */
+	/* The value for the setting fuse.http_rights, which says what HTTP clients without a
+	 * password may do. If the pointer is NULL, the value comes from the environment, and
+	 * defaults to "mount". */
 	const char *http_rights;
 	bool on_demand;
 	const struct invitation *invitation; /* The invitation of --join, or NULL. */

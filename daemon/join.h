@@ -8,7 +8,7 @@
 #include "daemon/options.h"
 #include "util/err.h"
 
-/* Reads the invitation and writes the configuration, printing progress and errors. It changes
- * nothing unless the inviting member answers or the peer is already a member. The paths in @options
- * must be absolute. Returns an exit code. */
+/* Reads the invitation and writes the configuration, printing progress and errors. Files are only
+ * changed if the inviting member answers, or if the local peer is already a member. The paths in
+ * @options must be absolute. Returns an exit code. */
 int join_configure(const struct options *options);

@@ -17,8 +17,9 @@
 #include "util/err.h"
 
 struct mountpoint {
-	/* The path with symbolic links resolved, /dev/fd/N for an inherited FUSE connection, or
-	 * NULL without a mount. */
+	/* The path of the mount point with symbolic links resolved, or NULL without a mount. The
+	 * command line may give /dev/fd/N instead of a folder, to pass a FUSE connection that is
+	 * already open. Such a path is kept as given. */
 	char *path;
 	/* The number of folders at the end of @path that pinfs has created, and must remove. */
 	unsigned created;
@@ -27,8 +28,10 @@ struct mountpoint {
 	unsigned long long inode;
 	/* The creation time of the mount point, or 0 if the file system does not report it. */
 	long long born_ns;
-	/* Private to mountpoint.c. True if the file "mounted" was written by an older release,
-	 * which may have left the mount point with mode 0. */
+	/* Private to mountpoint.c. True if the file "mounted" contains only a path, as older
+	 * releases wrote it. Such a release may have left the folder with mode 0, without recording
+	 * who created it. mountpoint_create then makes the folder accessible again if it is
+	 * empty. */
 	bool closed;
 };
 
@@ -41,9 +44,9 @@ int mountpoint_find(const struct options *options, struct mountpoint *ret, struc
  * if @path is invalid, or if this user may not create the missing folders. */
 int mountpoint_resolve(const char *path, char ret[PATH_MAX], struct err *e);
 
-/* Creates the mount point if it is missing, and records it in @data_folder. If the previous record
- * shows that a killed process had created a different mount point, that folder is removed. If
- * @data_folder is NULL, no record is read or written. Returns 0 or -errno. */
+/* Creates the mount point if it is missing, and records it in @data_folder. A previous run that was
+ * killed may have left a mount point that it had created. If this run mounts elsewhere, that old
+ * folder is removed. If @data_folder is NULL, no record is read or written. Returns 0 or -errno. */
 int mountpoint_create(struct mountpoint *mountpoint, const char *data_folder, struct err *e);
 
 /* Removes the folders that mountpoint_create has created, if they are empty and the mount point was

@@ -23,7 +23,8 @@ struct network_options {
 	uv_loop_t *loop;
 	const struct config *config;
 	struct consensus *engine; /* The consensus engine, crdt or raft as @config says. */
-	/* The local peer, which network_new connects to the new host and gossip (cluster_join). */
+	/* The local peer. network_new attaches it to the network, so that it publishes metrics, and
+	 * makes and answers remote calls. */
 	struct cluster *cluster;
 };
 
@@ -34,8 +35,8 @@ bool network_knows_others(const struct config *config);
  * Returns 0 or -errno. *ret can be set even after an error, and then needs network_close. */
 int network_new(const struct network_options *opt, struct network **ret, struct err *e);
 
-/* Dials all known peers, keeps them connected, and starts mDNS if it is enabled. Call it when all
- * protocols are registered. */
+/* Dials all known peers, keeps them connected, and starts mDNS if it is enabled. Call it after all
+ * protocol handlers have been registered with the libp2p host. */
 void network_start(struct network *network);
 
 /* Saves the known addresses to the peerstore file in the background, if they have changed. Call it
@@ -46,8 +47,8 @@ void network_tick(struct network *network);
  * raft mode. */
 void network_quiesce(struct network *network);
 
-/* Saves the peerstore file, closes and frees the network, and then calls @closed. Call it after
- * cluster_close. */
+/* Saves the peerstore file, closes and frees the network, and then calls @closed. The cluster uses
+ * the network, so close the cluster first (cluster_close). */
 void network_close(struct network *network, void (*closed)(void *arg), void *arg);
 
 /* Returns the libp2p host, which the network owns. */

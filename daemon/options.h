@@ -38,14 +38,22 @@ struct options {
 	const char *for_init;
 	/* The text given to --join, or empty. It contains the secret, so it is wiped in argv. */
 	struct buf invitation;
-	unsigned invitation_words; /* The number of arguments that made up the invitation. */
+	/* The number of arguments that made up the invitation. There are several if white space has
+	 * split the invitation on the command line. */
+	unsigned invitation_words;
 	/* --on-demand: the peer stores no copies of pinned content for the cluster, and fetches
 	 * content only when it is read. */
 	bool on_demand;
 	bool no_trust; /* Do not add the bootstrap peers to the trusted peers. */
-	/* The options -f and -d, and -o offline, ro, fresh and salvage (see options_help). @fresh
-	 * ignores a store that ipfs-cluster-service has left, and @salvage imports it even if it is
-	 * damaged. */
+	/*
+	 * Each flag is true if its option was given:
+	 * - @foreground (-f): stay in the foreground, and log to the terminal.
+	 * - @debug (-d): stay in the foreground, and log every request.
+	 * - @offline (-o offline): do not contact Kubo or other peers.
+	 * - @read_only (-o ro): mount read-only.
+	 * - @fresh (-o fresh): ignore a store that ipfs-cluster-service has left.
+	 * - @salvage (-o salvage): import that store even if it is damaged.
+	 */
 	bool foreground, debug, offline, read_only, fresh, salvage;
 	bool no_mount; /* Serve only the HTTP interfaces, without a FUSE mount. */
 	bool by_mount; /* True if the arguments show that mount(8) has started pinfs. */
@@ -54,12 +62,14 @@ struct options {
 	 * fuse.backup. NULL keeps the configured group. */
 	char *access, *write, *backup;
 	struct buf fuse; /* The options to pass to libfuse, separated by commas. */
-	/* The owned strings that @config and @mountpoint point to. */
+	/* Copies of the two paths, with "~" and "$HOME" expanded. This struct owns the copies.
+	 * @config and @mountpoint point to them. */
 	char *expanded_config, *expanded_mountpoint;
 };
 
-/* Parses the command line, and splits lists in @argv in place. Call options_clear afterwards, also
- * after an error. Returns 0, -EINVAL for wrong usage, or another -errno. */
+/* Parses the command line. This modifies @argv: lists such as "ro,offline" are split in place. Call
+ * options_clear afterwards, also after an error. Returns 0, -EINVAL for wrong usage, or another
+ * -errno. */
 int options_parse(int argc, char **argv, struct options *ret, struct err *e);
 
 /* Fills in the default configuration folder if necessary, and makes its path and the mount point

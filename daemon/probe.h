@@ -22,5 +22,5 @@ struct kubo_answer {
 };
 
 /* Asks Kubo for its version, and blocks for at most the configured ipfs_request_timeout. It runs
- * its own event loop. kubo_global_init must have run. */
+ * its own event loop. Initialise libcurl with kubo_global_init first. */
 void probe_kubo(const struct kubo_config *config, struct kubo_answer *ret);

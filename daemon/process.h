@@ -20,11 +20,11 @@ void process_explain_bus_errors(void);
  * too low, or another -errno. */
 int process_start_pool(uv_loop_t *loop, uv_work_t *job, struct err *e);
 
-/* The heap is trimmed when at least this many bytes were freed. */
+/* The number of newly freed bytes at which process_return_memory returns pages to the kernel. */
 #define PROCESS_SPARE_BYTES (16u << 20)
-/* Returns free heap pages to the kernel if at least PROCESS_SPARE_BYTES were freed since the last
- * trim. Call it periodically: malloc keeps free blocks between used ones. After a flood of
- * connections, such free blocks can make up most of the heap. */
+/* Returns free heap pages to the kernel if at least PROCESS_SPARE_BYTES were freed since it last
+ * did so. Call it periodically, because malloc does not return free blocks that lie between used
+ * ones. After a flood of connections, such free blocks can make up most of the heap. */
 void process_return_memory(void);
 
 /* A message for process_notify that extends systemd's start timeout to one hour. Verifying the data

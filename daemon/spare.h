@@ -1,8 +1,11 @@
 /*
  * Maintains the spare store: a copy of the data file (data.mdb) that is kept in the configuration
- * folder and updated periodically. It replaces a data file that was deleted or damaged, for example
- * because a backup program copied the file while pins changed. The copy is an older state of the
- * same peer, so no other member loses data: the peer catches up as after being offline.
+ * folder and updated periodically. It replaces a data file that was deleted or damaged. For
+ * example, a file that was restored from a backup can be damaged if pins changed while the backup
+ * was made.
+ *
+ * The spare copy is an older state of the same peer. Using it removes no pins from other members:
+ * the peer catches up with them, as it does after being offline.
  *
  * Threads: the main thread, unless a function says otherwise. Copying runs in libuv's thread pool.
  * Ownership: the caller owns the struct, which starts zeroed. spare_deinit frees its contents.
@@ -30,9 +33,9 @@ struct spare {
 	uv_work_t work;
 	bool busy;       /* True while a copy is being written. */
 	int64_t next_ms; /* The earliest time (clock_mono_ms) for the next copy. */
-	/* The value of store_info.changed_ns, the time of the pinset's last change, when the copy
-	 * was made. If the store now reports another value, the copy is outdated. The field is 0 if
-	 * copying has failed or there is no copy. */
+	/* The time of the last change of the pinset that the copy includes. The copy is outdated if
+	 * the main store reports a different time for its last change. The field is 0 if copying
+	 * has failed or there is no copy. */
 	int64_t copied_ns;
 	/* The store_info.generation at the last attempt to copy. A store's generation changes when
 	 * the whole pinset is replaced or deleted. After such a change, the next copy does not wait
@@ -48,8 +51,8 @@ int spare_recover(struct spare *spare, const char *config_folder,
 		  const struct store_options *store_options, struct err *e);
 
 /* Starts updating the copy if the store has changed and an update is due. Call this function
- * periodically, but only while the local pinset is complete (cluster_complete). Otherwise a
- * half-filled store could replace a good copy. */
+ * periodically, but not while the peer lacks the cluster's pins, as a new peer does at first
+ * (cluster_complete checks this). Otherwise a half-filled store could replace a good copy. */
 void spare_tick(struct spare *spare, struct store *store, uv_loop_t *loop);
 
 /* Cancels a running update of the copy. The previous copy stays intact. */

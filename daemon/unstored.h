@@ -10,9 +10,11 @@
 struct cluster;
 struct store;
 
-/* Calls @say with a warning for each entry of files/ that has uncommitted changes in @data_folder,
- * and for each entry whose last version in @store is on no other member. The first check is skipped
- * if @data_folder is NULL, and the second if @store is NULL. */
+/*
+ * Calls @say with a warning for each entry of files/ that has data only on this machine:
+ * - Unless @data_folder is NULL, it is searched for entries with uncommitted changes.
+ * - Unless @store is NULL, it is searched for entries whose last version no other member has.
+ */
 void unstored_each(const char *data_folder, struct store *store,
 		   void (*say)(void *arg, const char *sentence), void *arg);
 

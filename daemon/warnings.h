@@ -1,7 +1,7 @@
 /*
  * Finds unsafe settings that do not prevent a start. They are logged at startup and printed by
- * pinfs --check. They do not appear in health/problems, so that an upgrade raises no alarm on a
- * peer that works as before. Call warnings_each on the main thread.
+ * pinfs --check. They do not appear in health/problems. Otherwise, a release of pinfs that adds a
+ * warning would raise an alarm on peers that work as before. Call warnings_each on the main thread.
  */
 #pragma once
 

@@ -42,10 +42,12 @@ struct welcome_options {
 struct welcome {
 	struct welcome_options opt;
 	uv_timer_t timer;
-	/* @has_explained is true once the reasons for a slow join were logged. */
+	/* @is_running is true while @timer watches the join. @has_joined is true once the peer has
+	 * joined. @has_explained is true once the reasons for a slow join were logged. */
 	bool is_running, has_joined, has_explained;
 	size_t n_failed; /* The number of bootstrap peers whose dial has failed. */
-	/* The times (uv_now) at which welcome_start was called, and at which the peer joined. */
+	/* @start_ms is the time at which welcome_start was called. @joined_ms is the time at which
+	 * the peer joined. Both use the event loop's clock (uv_now). */
 	uint64_t start_ms, joined_ms;
 	struct buf said; /* The lines that were already printed, to avoid repeating them. */
 };
@@ -54,6 +56,6 @@ struct welcome {
  * join. @welcome must outlive the event loop. */
 void welcome_start(struct welcome *welcome, const struct welcome_options *opt);
 
-/* Stops watching the join, without calling welcome_options.answered. Does nothing if the join is
- * not being watched. */
+/* Stops watching the join, without calling welcome_options.answered. It is safe to call this
+ * function twice, or for a peer that had no cluster to join. */
 void welcome_stop(struct welcome *welcome);
