@@ -15,10 +15,12 @@
 
 /* Collects the entries to be sorted. Its fields are private. */
 struct sorter {
-	struct spool file;        /* the sorted runs */
-	size_t limit;             /* maximum bytes of the run in memory */
-	struct buf entries, keys; /* the run that is being collected in memory */
-	uint64_t *runs;           /* the offset in @file at which each run ends */
+	struct spool file; /* the sorted runs */
+	size_t limit;      /* maximum bytes of the run in memory */
+	/* The run that is being collected in memory. @entries has one record per entry, and @keys
+	 * has the bytes of their keys. */
+	struct buf entries, keys;
+	uint64_t *runs; /* the offset in @file at which each run ends */
 	size_t n_runs;
 };
 

@@ -3,8 +3,8 @@
  * changes that were made while the user was still writing the dump to be imported.
  *
  * Each change gets a serial, which is a number from the store's increasing counter. New pins are
- * not logged, because the row of a new pin is numbered from the same counter. The row's serial
- * therefore already shows when the pin was added.
+ * not logged, because each new pin is stored with a serial from the same counter. That serial
+ * already shows when the pin was added.
  *
  * The log is not persistent, and its size is limited: the oldest entries are dropped first.
  *
@@ -34,12 +34,14 @@ void changed_init(struct changed *changed, const char *folder);
 /* Frees the memory and the temporary file of the log. */
 void changed_deinit(struct changed *changed);
 
-/* Logs, under a new serial, that the existing pin with the binary CID @cid is changed or removed in
- * @txn. If there is no space for the entry, the whole log is dropped. */
+/* Logs that @txn changes or removes the existing pin with the binary CID @cid. The entry gets a new
+ * serial. If memory or disk space for the entry cannot be allocated, the whole log is dropped, so
+ * that the change itself does not fail. */
 void changed_note(struct store_txn *txn, const void *cid, size_t len);
 
-/* Calls @fn, oldest first, for each logged change that is visible in @txn and has a serial of at
- * least @from. A CID can occur several times. @fn must not write to the store. Returns 0, the first
- * nonzero result of @fn, or -EOVERFLOW if the log does not reach back to @from. */
+/* Calls @fn, oldest first, for each logged change with a serial of at least @from. Changes that are
+ * newer than the state which @txn reads are skipped. A CID can occur several times. @fn must not
+ * write to the store. Returns 0, the first nonzero result of @fn, or -EOVERFLOW if the log does not
+ * reach back to @from. */
 int changed_each(const struct store_txn *txn, uint64_t from,
 		 int (*fn)(void *arg, const struct cid *cid), void *arg);

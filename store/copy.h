@@ -1,6 +1,7 @@
 /*
- * Makes and restores a consistent backup of data.mdb. The backup replaces a damaged store, for
- * example one that another program copied while it was changing.
+ * Makes and restores a consistent backup of data.mdb, the store's database file. The backup is
+ * needed when data.mdb is damaged. That can happen if another program copied the file while it was
+ * changing.
  *
  * Any thread that may block can call these functions, except the writer thread.
  */
@@ -14,14 +15,15 @@
  * the file may contain slightly later changes.
  *
  * Returns 0 or -errno. -ENOSPC means that the copy would use more than half of the free space.
- * -EINPROGRESS means that a change that needs several transactions is only partly applied: an
- * import, or a long list of changes from the file `batch` of the mount. */
+ * -EINPROGRESS means that a large change is only partly applied. Such a change is an import, or a
+ * long list of changes that a user wrote to the mounted file named "batch". */
 int store_copy(struct store *store, const char *folder, struct err *e);
 
 /* Makes a running store_copy, and every later one, fail with -ECANCELED. Any thread may call it. */
 void store_stop_copy(struct store *store);
 
-/* Renames data.mdb in opt->folder to data.mdb.damaged, with a number appended if that name exists.
- * Then copies the backup @from/data.mdb to opt->folder, unless @from is NULL. The store must not be
- * open. Returns 0 or -errno. */
+/* Replaces the damaged data.mdb in opt->folder by the backup @from/data.mdb. The damaged file is
+ * renamed to data.mdb.damaged, with a number appended if that name exists. If there is no backup,
+ * pass NULL as @from; the damaged file is then only renamed. The store must not be open. Returns 0
+ * or -errno. */
 int store_replace(const struct store_options *opt, const char *from, struct err *e);

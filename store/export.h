@@ -16,8 +16,8 @@
 
 struct export;
 
-/* Creates a reader for the dump of @txn, which must stay open until export_free. Returns 0 or
- * -ENOMEM. */
+/* Creates a reader for the dump of the pinset that @txn reads. @txn must stay open until
+ * export_free. Returns 0 or -ENOMEM. */
 int export_new(const struct store_txn *txn, struct export **ret);
 
 /* Frees the reader, but does not end its transaction. Accepts NULL. */

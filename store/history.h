@@ -34,7 +34,8 @@
 enum history_copy {
 	/* Kubo is not known to have all of the content. */
 	HISTORY_NO_COPY,
-	/* Kubo had pinned the content, but this has not been confirmed since the pin changed. */
+	/* Kubo probably has the content. It had pinned the content, but then the pin was changed,
+	 * for example renamed. The pin is now queued again, or allocated only to other peers. */
 	HISTORY_HELD,
 	/* Kubo has pinned all of the content. */
 	HISTORY_COMPLETE,
@@ -51,15 +52,15 @@ enum history_state {
 struct history_entry {
 	enum history_state state;
 	enum history_copy copy;
-	/* The timestamp of the pin in Unix seconds. If several entries are in HISTORY_PRESENT, it
-	 * decides which is the newest. */
+	/* The timestamp of the pin in Unix seconds. Pin names need not be unique, so several
+	 * entries can be in HISTORY_PRESENT. The timestamp decides which of them is the newest. */
 	int64_t timestamp;
-	/* Time in Unix seconds at which the version was stored (version_info.stored). It orders the
-	 * versions of a name. */
+	/* Time in Unix seconds at which the version was stored. It orders the versions of a name.
+	 * Unlike @timestamp, it does not change with the pin's options or allocations. */
 	int64_t stored;
-	/* If several pins have one name, files/ lists one as NAME and the others as NAME~CID. When
-	 * NAME is removed, this flag is set on the other pins. They are then still listed as
-	 * NAME~CID, so that none of them appears in place of the removed folder. */
+	/* True if files/ must list this pin as NAME~CID, and never as NAME. If several pins have
+	 * one name, only one of them is listed as NAME. Removing NAME sets this flag on the others,
+	 * so that none of them appears in place of the removed folder. */
 	bool suffixed;
 	bool made;    /* the pin was created through files/, not by another program */
 	bool removed; /* the version was the last one before its name was removed */
@@ -73,9 +74,9 @@ struct history {
 	struct history_entry *entries;
 	size_t n;
 	struct buf cids; /* the binary CIDs of all entries */
-	/* Input for history_fate, set by the caller. When mv moves content to another folder, a
-	 * kept version of the source folder may be the only copy until this peer has pinned the
-	 * destination. Until then, the move is "awaited". The value is:
+	/* Input for history_fate, set by the caller. When a user moves files from folder A to
+	 * folder B, the move is "awaited" until this peer has pinned B. Meanwhile, a kept version
+	 * of A may be the only copy of those files. The value is:
 	 * - the time of the latest awaited move, in Unix seconds;
 	 * - 0 if no move is awaited;
 	 * - INT64_MAX if the caller does not know yet. */
@@ -86,11 +87,12 @@ struct history {
 void history_deinit(struct history *history);
 
 /* Replaces the contents of *ret, which must be initialized, by the pins and kept versions of one
- * name. @folder is the name as name_folder encodes it. Returns 0, even if there are no versions, or
- * -errno. */
+ * name. @folder is that name, escaped for use as a file name by name_folder (types/name.h). Returns
+ * 0, even if there are no versions, or -errno. */
 int history_read(const struct store_txn *txn, const char *folder, struct history *ret);
 
-/* Encodes the pin name @name, of @n bytes, and calls history_read with it. Returns 0 or -errno. */
+/* Reads a history like history_read, but takes the unescaped pin name @name, of @n bytes. Returns 0
+ * or -errno. */
 int history_read_name(const struct store_txn *txn, const char *name, size_t n, struct history *ret);
 
 /* Appends an entry for @pin, whose status on this peer is @status. Ignores the internal pins of

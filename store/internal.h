@@ -30,7 +30,8 @@
 /* Maximum number of generations that exist at once: the current one, one that is being filled, and
  * old ones that still have readers. */
 #define STORE_GENERATIONS_MAX 8
-#define BROKEN_MAX 256       /* size of the message of store_broken */
+/* Size of the message that says why the store has become unusable. */
+#define BROKEN_MAX 256
 #define STORE_EXIT_DAMAGED 1 /* exit status of a process that reads a damaged page */
 
 /* Key in the table "meta" that exists while a process has the store open for writing. Finding it at
@@ -42,22 +43,33 @@
 #define STORE_TXN_BYTES (6u << 20)
 
 /* The tables of one generation, each described as key -> value. "Store" in docs/formats.md has
- * their byte layouts. */
+ * their byte layouts. A block is a set of pins and unpins in the CRDT, with links to earlier
+ * blocks. It is "merged" once it has been applied to the pinset. A "folder name" is the name of a
+ * pin, escaped for use as a file name. The store gives each block, each folder name and each key of
+ * TABLE_KEYS a local number. */
 enum table {
-	TABLE_KEYS,      /* sort key of a pin -> struct key_row */
-	TABLE_PINS,      /* serial -> struct pin_row_head, cid, protobuf */
-	TABLE_ELEMENTS,  /* key number, enum element_kind, block number -> nothing */
+	TABLE_KEYS, /* CID as a sort key (sortkey.h) -> struct key_row */
+	TABLE_PINS, /* serial -> struct pin_row_head, cid, protobuf */
+	/* Key number, enum element_kind, block number -> nothing. A row records that the block has
+	 * added the pin, or that this addition was removed. */
+	TABLE_ELEMENTS,
 	TABLE_BLOCKS,    /* block number -> struct block_head, bytes */
-	TABLE_BLOCK_IDS, /* block id -> block number */
-	TABLE_HEADS,     /* block number -> height */
-	TABLE_WANTED,    /* number of an unmerged block -> whether a merged one links to it */
-	TABLE_NAMES,     /* pin name as in by-name/ (folder name) -> name number */
+	TABLE_BLOCK_IDS, /* hash that identifies a block -> block number */
+	/* Block number -> height in the graph of blocks. Lists the merged blocks to which no other
+	 * merged block links. */
+	TABLE_HEADS,
+	/* Block number -> whether a merged block links to this block. Lists the blocks that still
+	 * have to be merged. */
+	TABLE_WANTED,
+	TABLE_NAMES,     /* folder name -> name number */
 	TABLE_NAME_IDS,  /* name number -> number of pins, folder name */
 	TABLE_NAME_PINS, /* name number, serial -> nothing */
 	TABLE_STATUS,    /* serial -> struct status_head, error text */
-	TABLE_BY_STATUS, /* status, rank, serial -> nothing */
-	TABLE_DUE,       /* enum due_kind, Unix time, serial -> nothing */
-	TABLE_PENDING,   /* sequence number -> pin or unpin that is not in a CRDT block yet */
+	/* Status, rank, serial -> nothing. The rank orders the pins that have the same status. */
+	TABLE_BY_STATUS,
+	/* Enum due_kind, Unix time, serial -> nothing. Says when pins expire or are retried. */
+	TABLE_DUE,
+	TABLE_PENDING, /* sequence number -> pin or unpin that is not in a CRDT block yet */
 	/* Sequence number -> CID that an import removed, until it moves to the unpin queue. */
 	TABLE_GONE,
 	TABLE_NR
@@ -80,9 +92,11 @@ struct store_txn {
 	/* @write is true in a write transaction. @info_dirty is true if the commit must store
 	 * @info. */
 	bool write, info_dirty;
-	/* True if the names of new pins are left to background indexing (names_later.h). */
+	/* True if the names of new pins are indexed later, in the background. This speeds up a
+	 * transaction that adds many pins (names_later.h). */
 	bool names_later;
-	/* The buffer in which changes of pins are logged (pinset_record), or NULL. */
+	/* Each change of a pin appends a line for the audit log to this buffer. It is NULL unless
+	 * pinset_record has set it. */
 	struct buf *record;
 	/* Link of a read transaction in the list store.reading. Guarded by store.lock. */
 	struct list reading;
@@ -103,8 +117,12 @@ struct store {
 	/* @meta is the table with struct store_info, markers such as MARK_RUNNING, and the records
 	 * of notes.h. @unpins is the unpin queue. All generations share both tables. */
 	MDB_dbi meta, unpins;
-	MDB_dbi unpin_keys; /* index of @unpins by CID; 0 if the table does not exist */
-	MDB_dbi staged;     /* parts of raft loads (applied.h); 0 if the table does not exist */
+	/* The index of @unpins by CID, or 0 if that table does not exist. A store from pinfs 0.1.0
+	 * lacks it until unpins_index has succeeded. */
+	MDB_dbi unpin_keys;
+	/* The table with the staged parts of raft loads (applied.h), or 0 if it does not exist.
+	 * Only a raft peer creates it. */
+	MDB_dbi staged;
 	bool external_wal;
 	bool read_only, temporary;
 	size_t map_size; /* maximum size of data.mdb */
@@ -114,13 +132,13 @@ struct store {
 	atomic_int foreign;        /* a value of enum store_foreign */
 	/* True if MARK_RUNNING existed at the start, so the last shutdown was unclean. */
 	bool killed;
-	/* True once MARK_RUNNING is on disk. It is atomic because it is set after LMDB's write lock
-	 * has been released. */
+	/* True once MARK_RUNNING is on disk. It is atomic because no lock guards it: it is set
+	 * after a commit, which releases LMDB's write lock. */
 	atomic_bool marked;
 	/* True if TABLE_GONE may contain CIDs that an import has removed, and that bulk_settle
 	 * still has to move to the unpin queue. */
 	atomic_bool unsettled;
-	atomic_bool unswept; /* @staged may contain parts that staged_sweep has to delete */
+	atomic_bool unswept; /* @staged may contain obsolete parts to delete */
 
 	/* Posted to the event loop when the store becomes unusable (store_options.broken). May be
 	 * NULL. */
@@ -160,7 +178,8 @@ struct store {
 	/* Monotonic time at which failed indexing of names is retried; 0 if it has not failed. */
 	_Atomic int64_t names_retry_ms;
 
-	/* Monotonic time of the last commit or call of store_note_progress. */
+	/* Monotonic time of the last sign that the store is not stuck: a commit, or a call of
+	 * store_note_progress. */
 	_Atomic int64_t progress_ms;
 	atomic_int write_status; /* result of the last commit or disk check: 0 or -errno */
 	atomic_int room_status;  /* -ENOSPC if data.mdb is full and cannot grow, otherwise 0 */
@@ -306,9 +325,10 @@ void sweep_note(int *last, const char *what, int status);
 int generation_create(struct store *store, struct generation **ret);
 
 /* Schedules all generations on disk except @current to be dropped. It is called at the start, to
- * remove tables that an unfinished import or a reader left behind. If store.gens is full, the
- * remaining generations are left on disk until the next start. @main_dbi is LMDB's unnamed
- * database, which lists the tables. Returns 0 or -errno. */
+ * remove what the previous process left behind: the generation of an unfinished import, or a
+ * retired one that was not dropped yet. If store.gens is full, the remaining generations are left
+ * on disk until the next start. @main_dbi is LMDB's unnamed database, which lists the tables.
+ * Returns 0 or -errno. */
 int generation_adopt(struct store *store, MDB_txn *txn, MDB_dbi main_dbi, uint64_t current);
 
 /* ---- the environment: map.c, env.c ---- */
@@ -325,21 +345,22 @@ int store_info_load(struct store_txn *txn);
 
 /* ---- commits and disk space: read.c, env.c, disk.c ---- */
 
-/* Updates the count of disk space that open snapshots retain. The writer thread calls it with the
- * result of every commit, and with -ENOSPC when it finds data.mdb full. */
+/* Updates the count of disk space that open snapshots retain. Also sets store.full to whether
+ * @status means a lack of space. The writer thread calls it with the result of every commit. It
+ * also calls it with -ENOSPC when it finds data.mdb full. */
 void reads_note_commit(struct store *store, int status);
 
 /* Measures the free disk space, and posts store_options.costly if the oldest snapshot retains too
  * much space. */
 void reads_check_cost(struct store *store);
 
-/* Makes the following commits fully synced if @yes is true. Otherwise restores the default. The
- * default differs only with store_options.external_wal (raft mode): LMDB then does not sync its
- * meta page, the last write of a commit. Runs on the writer thread. */
+/* In raft mode (store_options.external_wal), LMDB normally does not sync the last write of a
+ * commit. If @yes is true, the following commits are fully synced, until a call with false. Outside
+ * raft mode, commits are always fully synced. Runs on the writer thread. */
 void sync_at_once(struct store *store, bool yes);
 
-/* Tests whether the disk accepts writes, if the periodic check is due, and updates the result of
- * store_writable. Runs on the writer thread. */
+/* Runs the disk check if it is due, and records whether the disk accepts writes. store_writable
+ * reports that result. Runs on the writer thread. */
 void disk_try(struct store *store);
 
 /* Returns 0, or -EIO if another program has replaced, deleted or overwritten data.mdb. It is called
@@ -372,9 +393,10 @@ void writer_stop(struct store *store);
 
 /* ---- the unpin queue: unpins.c, bulk_gone.c ---- */
 
-/* Rebuilds the index of the unpin queue if it is missing or outdated. This also removes duplicate
- * CIDs, which older releases could create. A failure is only logged. Call it on the writer thread,
- * or before that thread starts. */
+/* Rebuilds the index of the unpin queue if it is missing or outdated. That happens after pinfs
+ * 0.1.0 has used the store, because that release ignores the index. Rebuilding also removes
+ * duplicate CIDs, which older releases could create. A failure is only logged. Call it on the
+ * writer thread, or before that thread starts. */
 void unpins_index(struct store *store);
 
 /* Empties the unpin queue. Returns 0 or -errno. */

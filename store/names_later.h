@@ -1,8 +1,9 @@
 /*
  * Indexes the names of pins in the background. The name index is sorted by text, so each new pin
  * would dirty another page of the index. A transaction that adds many pins therefore skips the
- * index (the function names_later in pinset.h). Pins whose serial (row number) is above
- * store_info.names_after may then be missing from the index.
+ * index, by calling names_later (pinset.h). Pins are numbered in the order of their arrival; this
+ * number is their serial. The store records the serial above which pins may be missing from the
+ * index (store_info.names_after).
  *
  * The writer thread adds the missing names in rounds. A round sorts thousands of names, and inserts
  * them in several transactions of bounded size. After a crash, the round starts again and skips the
@@ -27,7 +28,7 @@ struct store_info;
 /* Indexing starts when the writer thread has been idle for this time. */
 #define LATER_QUIET_MS 200
 
-/* Indexing starts after this time even if the writer thread is never idle. */
+/* Indexing starts when names have waited for this time, even if the writer thread is never idle. */
 #define LATER_LONGEST_MS 10000
 
 /* Delay before indexing is retried after a failure, such as a full disk. */
@@ -35,8 +36,9 @@ struct store_info;
 
 /* The state of one round of indexing. */
 struct later_names {
-	/* The value of store_info.generation when the names were read. If the store's current value
-	 * differs, the pinset has been replaced, and the names are obsolete. */
+	/* Identifies the pinset from which the names were read. It is a copy of
+	 * store_info.generation, which changes when the whole pinset is replaced. The names of the
+	 * round are then obsolete. */
 	uint64_t generation;
 	uint64_t last;       /* serial of the last row that was read */
 	bool ends;           /* the round has read up to the end of the pinset */

@@ -15,9 +15,8 @@
 #include "types/name.h"
 
 enum note_kind {
-	/* The version has left the pinset, but is not queued to be unpinned in Kubo. The reason is
-	 * that the version may be the folder's last version of which this peer has all the content
-	 * (history.h). */
+	/* The version has left the pinset, but stays pinned in Kubo, because it may be this peer's
+	 * last complete copy of the folder (history.h). */
 	NOTE_KEPT,
 	/* This peer has created the version, and no other member is known to have a copy of its
 	 * content. */
@@ -29,15 +28,15 @@ enum note_kind {
 /* A local record about one version. */
 struct note {
 	enum note_kind kind;
-	/* Time in Unix seconds at which the version was stored (version_info.stored). It orders the
-	 * versions of a name. */
+	/* Time in Unix seconds at which the version was stored. It orders the versions of a
+	 * name. */
 	int64_t stored;
-	/* True if the version had the status "pinned", so Kubo is known to have all its content.
-	 * Otherwise Kubo's copy is unconfirmed. */
+	/* True if the version had the status "pinned" when it left the pinset. Kubo is then known
+	 * to have all its content. Otherwise Kubo's copy is unconfirmed. */
 	bool verified;
 	/* True if the version was the last one before its name was removed. */
 	bool removed;
-	/* The name of the version, as name_folder encodes it for by-name/. */
+	/* The name of the version's pin, escaped for use as a file name (types/name.h). */
 	char folder[NAME_FOLDER_MAX + 1];
 	struct cid cid;
 };
@@ -52,10 +51,10 @@ struct note_place {
 int notes_next(const struct store_txn *txn, enum note_kind kind, const char *folder,
 	       struct note_place *place, struct note *ret);
 
-/* Reads the lineage from the NOTE_KEPT note of the version @cid with the name @folder. A lineage
- * (types/lineage.h) says which earlier versions a version includes. The lineage is needed to merge
- * changes that were made on top of the version @cid. Returns 0, or -ENOENT if there is no such note
- * or the version had no lineage. */
+/* Reads the lineage of the kept version @cid with the name @folder. A lineage (types/lineage.h)
+ * says which earlier versions a version includes. It is needed to merge changes that were made on
+ * top of that version. It is stored with the NOTE_KEPT note, but is not part of struct note.
+ * Returns 0, or -ENOENT if there is no such note or the version had no lineage. */
 int notes_read_lineage(const struct store_txn *txn, const char *folder, const struct cid *cid,
 		       struct lineage *ret);
 

@@ -15,8 +15,8 @@ struct store_txn;
  * 32 KiB on arm64. */
 size_t store_page_bytes(const struct store_txn *txn);
 
-/* The pages that a transaction may still dirty while it changes pins in the order of their sort
- * keys (sortkey.h). */
+/* The number of pages that a transaction may still dirty. The estimate assumes that the transaction
+ * changes pins in the order of their sort keys (sortkey.h). */
 struct page_budget {
 	size_t left; /* remaining pages; the caller should commit at 0 */
 	/* The serial (row number) of the pin that was changed last. Rows near it cost less, because

@@ -29,14 +29,16 @@
 
 /* Bits of pin_row.flags. */
 enum {
-	/* The value is not a valid pin, or the key is not a CID. Listings skip such a row. */
+	/* The value is not a valid pin, or the key is not a CID. A CRDT block from another peer can
+	 * contain such data. Listings skip such a row. */
 	PIN_ROW_UNREADABLE = 1 << 0,
-	/* The value is stored and the user was told so, but it is not in a CRDT block yet: the
-	 * setting crdt.batching collects several changes for one block. */
+	/* The value is stored on this peer and the request has succeeded, but the value is not in a
+	 * CRDT block yet. This happens with the setting crdt.batching, which collects several
+	 * changes for one block. */
 	PIN_ROW_PENDING = 1 << 1,
-	/* The last change did not move the pin's timestamp to a later second than the previous
-	 * mtime of the pin's file. The mtime (pin_row.modified_ns) must advance with each change,
-	 * so this row's mtime is derived from the time of the change instead of the timestamp. */
+	/* The mtime of the pin's file in the mount comes from the time of the last change. Normally
+	 * it comes from the pin's timestamp. But each change must move the mtime to a later second,
+	 * and this pin's timestamp was too old for that. */
 	PIN_ROW_SAME_TIME = 1 << 2,
 };
 
@@ -44,13 +46,14 @@ enum {
 struct pin_row {
 	uint64_t serial;
 	uint64_t kid; /* the key number */
-	/* Height of the CRDT block, or index of the raft entry, that set the value. */
+	/* Where in the cluster's history the value was set: the height of its CRDT block
+	 * (blocks.h), or the index of its raft entry. */
 	uint64_t priority;
 	int64_t timestamp;   /* the pin's timestamp in Unix seconds */
-	int64_t modified_ns; /* the mtime of the pin's file; see pin_row_date in rows.h */
+	int64_t modified_ns; /* the mtime of the pin's file in the mount */
 	int64_t changed_ns;  /* Unix time at which the value last changed on this peer */
-	/* The name number, or 0 if the name was left to background indexing. Read it with
-	 * pinset_name_number. */
+	/* The name number. It is 0 if the pin was added together with many others, and its name was
+	 * left to be indexed later. pinset_name_number handles that case too. */
 	uint64_t name;
 	/* The lengths in bytes of the pin's JSON document and of the pin's line in the dump. Both
 	 * include the final newline. */
@@ -78,8 +81,8 @@ int pinset_decode(const struct pin_row *row, struct pin *ret, struct err *e);
 int pinset_read(const struct store_txn *txn, const struct cid *cid, struct pin *ret, struct err *e);
 
 /* Maximum number of rows that a listing reads in one transaction, which takes a few milliseconds. A
- * longer transaction would prevent the reuse of freed pages, and delay other clients of the
- * thread. */
+ * longer transaction would prevent the reuse of freed pages, and delay other requests that the same
+ * thread serves. */
 #define PINSET_TURN_ROWS 2000
 
 /* An iterator over the readable rows of the pinset. Its fields are private. */
@@ -94,8 +97,8 @@ struct pinset_iter {
 	bool by_key, back, started;
 	/*
 	 * The meaning depends on @by_key:
-	 * - In serial order, it is the serial that was read last. Initially it is the argument
-	 *   @after or @before with which the iteration began.
+	 * - In serial order, it is the serial that was read last. Initially it is the serial that
+	 *   was passed to pinset_iter_serials or pinset_iter_back.
 	 * - In key order, it says where to start: 0 at the first key, 1 at the position of @cursor,
 	 *   and 2 nowhere, because no key is left.
 	 */
@@ -167,21 +170,21 @@ enum due_kind {
 };
 
 /* Advances *second (Unix time) and *serial to the next scheduled event of @kind, in the order of
- * time. Start with zeros. Returns 0, or -ENOENT at the end. Events of other kinds are not scanned,
- * because overdue ones can pile up: for example, a peer with the setting follower_mode does not
- * remove expired pins itself. */
+ * time. Start with zeros. Returns 0, or -ENOENT at the end. Events of other kinds do not slow the
+ * search down. This matters on a peer with the setting follower_mode: it does not remove expired
+ * pins itself, so DUE_EXPIRY events can pile up. */
 int due_next(const struct store_txn *txn, enum due_kind kind, int64_t *second, uint64_t *serial);
 
 /* ---- changes; write transactions only ---- */
 
-/* The entry of a key in the table of keys. */
+/* What the store records for each key. This entry leads from the key to the pin's row. */
 struct key_row {
 	uint64_t kid;    /* the key number */
 	uint64_t serial; /* serial of the key's row; 0 if the key is not pinned */
 };
 
-/* Reads the entry of @key; a read transaction is enough. Returns 0, or -ENOENT if the key is
- * unknown. */
+/* Reads the entry of @key. Although it is in this section, this function also accepts a read
+ * transaction. Returns 0, or -ENOENT if the key is unknown. */
 int pinset_key(const struct store_txn *txn, const struct sortkey *key, struct key_row *ret);
 
 /* Reads the entry of @key, and creates one with a new key number if the key is unknown. Returns 0
@@ -204,10 +207,11 @@ int pinset_key_drop(struct store_txn *txn, const struct sortkey *key);
 int pinset_raw(const struct store_txn *txn, uint64_t serial, struct pin_row *ret);
 
 /*
- * Adds or replaces the pin of @key, and updates the indexes, the counters and @key_row. The pin
- * gets the status pin_queued, and @rank orders it among the queued pins, lowest first (status.h).
- * @priority is the height of the CRDT block, or the index of the raft entry, that sets the value.
- * @flags is 0 or PIN_ROW_PENDING. Returns 0 or -errno.
+ * Adds or replaces the pin of @key, and updates the indexes and the counters. @key_row is the entry
+ * of @key; for a new pin, its serial is set. The pin gets the status pin_queued, and @rank orders
+ * it among the queued pins, lowest first (status.h). @priority is the height of the CRDT block, or
+ * the index of the raft entry, that sets the value. @flags is 0 or PIN_ROW_PENDING. Returns 0 or
+ * -errno.
  *
  * If the row already has @value, only its priority and flags change. If @cid is undefined or @value
  * is not a valid pin, the row is stored as unreadable.

@@ -1,7 +1,8 @@
 /*
  * Saves copies of pins before they are removed, so that a later dump of the pinset can still
- * include them. The mass-removal limit (cluster/safety/removal_limit.h) uses this. For a few pins,
- * copies are cheaper than holding a snapshot of the whole store.
+ * include them. The mass-removal limit (cluster/safety/removal_limit.h) uses this to dump the
+ * pinset with the pins that a series of removals has deleted. For a few pins, copies are cheaper
+ * than holding a snapshot of the whole store.
  *
  * The caller owns the struct removed, and uses it from one thread at a time.
  */
@@ -15,13 +16,13 @@
 #include "types/cid.h"
 
 #define REMOVED_MAX 100          /* maximum number of saved pins */
-#define REMOVED_BYTES (1u << 20) /* maximum total size of the saved values */
+#define REMOVED_BYTES (1u << 20) /* maximum total size of the encoded pins */
 
 struct removed_pin;
 
 /* A set of saved pins. A zeroed struct is an empty set. */
 struct removed {
-	struct removed_pin *v;    /* the saved pins, in key order */
+	struct removed_pin *v;    /* the saved pins, in the order of the dump */
 	size_t n, bytes;          /* number of saved pins, and total size of their values */
 	struct store_info before; /* the store's counters before the first removal */
 };
@@ -36,9 +37,9 @@ void removed_clear(struct removed *removed);
 /* The size and the time of the dump that removed_write would write. */
 struct removed_dump {
 	uint64_t bytes, pins;
-	/* Unix time of the last change of the pinset. Exception: if nothing has changed but the
-	 * removal of the saved pins, the dump equals the pinset before those removals. The time is
-	 * then that of the last change before the removals. */
+	/* Unix time of the last change of the pinset. If the only changes since the first pin was
+	 * saved are the removals of the saved pins, they do not count, because the dump still
+	 * contains those pins. */
 	int64_t changed_ns;
 };
 

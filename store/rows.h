@@ -19,8 +19,9 @@ struct pin_row_head {
 	uint64_t priority;
 	int64_t timestamp;
 	int64_t expire_at; /* expiry in Unix seconds, or PIN_TIME_UNSET */
-	/* Key of the pin's name in TABLE_NAME_IDS. It is 0 if the row is unreadable, or if its name
-	 * was left to background indexing. */
+	/* The name number of the pin's name. It is 0 if the row is unreadable. It is also 0 if the
+	 * pin was added together with many others, and its name was left to be indexed later
+	 * (names_later.h). */
 	uint64_t name;
 	uint32_t document_len, line_len;
 	/* The low 3 bits are PIN_ROW_* flags. The high 13 bits are the fractional part of
@@ -39,16 +40,16 @@ struct pin_row_head {
  * Backup programs skip a file whose mtime has not advanced, and many compare whole seconds. So each
  * change moves the mtime to a later second:
  * - Normally, the pin's timestamp is in a later second than the old mtime. The new mtime is then
- *   the time within the timestamp's second that is closest to @now_ns.
+ *   @now_ns, clamped to the start and the end of the timestamp's second.
  * - Otherwise the mtime is @now_ns, but at least the start of the second after the old mtime.
  */
 void pin_row_date(struct pin_row_head *head, const struct pin_row *old, bool equal, int64_t now_ns);
 
 struct pin;
 
-/* Decodes @value into the initialized @pin, and sets the JSON lengths, the timestamp and the expiry
- * in @head. If @value is not a valid pin, sets PIN_ROW_UNREADABLE in @head, which is not an error.
- * Returns 0 or -errno. */
+/* Decodes @value into the initialized @pin. From that pin, sets the fields document_len, line_len,
+ * timestamp and expire_at of @head. If @value is not a valid pin, sets PIN_ROW_UNREADABLE in @head,
+ * which is not an error. Returns 0 or -errno. */
 int pin_row_describe(const struct cid *cid, const uint8_t *value, size_t len, struct pin *pin,
 		     struct pin_row_head *head);
 
@@ -65,7 +66,9 @@ struct status_head {
 	uint8_t status;
 	uint8_t rank;
 	uint8_t held;
-	uint8_t passed_on; /* pinfs 0.1.0 ignores this field, and writes 0 */
+	/* True if this peer could not pin the content, and passed the pin on to another peer. pinfs
+	 * 0.1.0 ignores this field, and writes 0. */
+	uint8_t passed_on;
 };
 
 /* Value of TABLE_NAME_IDS: the number of pins with this name, followed by the folder name. */

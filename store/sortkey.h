@@ -17,8 +17,8 @@
 
 #define SORTKEY_MAX 416
 
-/* First byte of the sort key for a CRDT key that is not a CID. The sort key of a CID never begins
- * with this byte. */
+/* A CRDT block names each pin by a text, which normally encodes a CID. If the text does not, its
+ * sort key begins with this byte. The sort key of a CID never begins with this byte. */
 #define SORTKEY_OPAQUE 0xff
 
 struct sortkey {
@@ -32,7 +32,7 @@ void sortkey_of_cid(const uint8_t *cid, size_t n, struct sortkey *ret);
 
 /* Computes the sort key for @key, the text by which a CRDT block names a pin. If @key is "/" and
  * the canonical base32 of a CID, sets *ret_cid and returns 0. For any other text, sets ret_cid->len
- * to 0 and returns 1: such keys take part in the CRDT, but are not pins. */
+ * to 0 and returns 1. Such keys are stored and merged like others, but are never shown as pins. */
 int sortkey_of_delta_key(const char *key, size_t n, struct sortkey *ret, struct cid *ret_cid);
 
 /* Compares two sort keys bytewise. Returns a negative number, 0 or a positive number, like

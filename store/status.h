@@ -32,8 +32,8 @@ struct status_row {
 	/* True if the pin had the status "pinned" before it was changed, for example renamed. Each
 	 * change queues the pin again, but Kubo probably still has the content. */
 	bool held;
-	/* True if this peer could not pin the content, and therefore had the pin allocated to
-	 * another peer. The flag stays set until the content is pinned here. */
+	/* True if this peer could not pin the content, and therefore passed the pin on to another
+	 * peer. The flag stays set until the content is pinned here. */
 	bool passed_on;
 	uint32_t attempts; /* number of attempts to pin the content */
 	int64_t since_ns;  /* Unix time of the last change of the status */
@@ -69,7 +69,8 @@ int status_del(struct store_txn *txn, uint64_t serial);
 
 /* Delay between the removal of a pin and its unpin in Kubo. A program may delete the pin's file and
  * at once create it again; the delay keeps peers from unpinning the content in between. The delay
- * is short because ipfs-cluster-ctl expects the result after one second. */
+ * is short because ipfs-cluster-ctl expects the content to be unpinned one second after the
+ * removal. */
 #define UNPIN_DELAY_NS 500000000LL
 
 /* Special value of unpin_row.due_ns for a CID that Kubo pins temporarily while a client uploads
@@ -78,8 +79,8 @@ int status_del(struct store_txn *txn, uint64_t serial);
 
 /* Special value of unpin_row.due_ns for a kept version that a user has asked to drop
  * (notes_release). A kept version is a version of a folder in files/ that has left the pinset, but
- * is still pinned in Kubo. The unpin is due at once, even if a pin that is being fetched could
- * reuse the blocks. */
+ * is still pinned in Kubo. The unpin is due at once. An ordinary unpin can wait while Kubo fetches
+ * another pin that could reuse the blocks; this one does not. */
 #define UNPIN_RELEASED_NS 1
 
 /* An entry of the unpin queue. */
@@ -88,8 +89,9 @@ struct unpin_row {
 	/* Earliest Unix time of the unpin, or UNPIN_UPLOAD_NS or UNPIN_RELEASED_NS. */
 	int64_t due_ns;
 	uint32_t attempts; /* number of failed attempts to unpin the CID */
-	/* Unix time of the last failed attempt or requested retry. Initially it is @due_ns, or the
-	 * time of queueing if @due_ns is a special value. */
+	/* Unix time of the last failed attempt, or of the last request to recover (retry) the
+	 * failed unpin. Initially it is @due_ns, or the time of queueing if @due_ns is a special
+	 * value. */
 	int64_t since_ns;
 	struct cid cid;
 	char error[STATUS_ERROR_MAX]; /* why the last attempt failed, or an empty string */
@@ -99,9 +101,10 @@ struct unpin_row {
  * -ENOENT at the end. */
 int unpin_next(const struct store_txn *txn, uint64_t after, struct unpin_row *ret);
 
-/* Finds the entry of @cid in the unpin queue, even if the CID has been pinned again. If the queue
- * has no index (see unpins_index in internal.h), searches only its first 1024 entries. Returns 0,
- * or -ENOENT if no entry is found. */
+/* Finds the entry of @cid in the unpin queue. Returns 0, or -ENOENT if no entry is found. The
+ * pinset is not checked: a user may have pinned the CID again since it was queued. A store from
+ * pinfs 0.1.0 has no index of the queue until a start succeeds in writing one. Until then, only the
+ * first 1024 entries are searched. */
 int unpin_find(const struct store_txn *txn, const struct cid *cid, struct unpin_row *ret);
 
 /* Appends the binary CID @cid to the unpin queue, replacing an earlier entry for it. @due_ns is the

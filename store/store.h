@@ -18,9 +18,10 @@
  * - A large batch is not a batch in the above sense. It is a list of changes that a user wrote to
  *   the file `batch` of the mount, and that is too long for one transaction (decision 0014).
  *
- * Threads: any thread may read, with a transaction of its own that ends before the thread waits for
- * anything. Only the writer thread writes. A change that depends on stored data, such as a counter
- * or a CRDT head, must read that data in the same batch.
+ * Threads: any thread may read, with a transaction of its own. That transaction normally ends
+ * before the thread waits for anything; store_read has the rule for longer ones. Only the writer
+ * thread writes. A change that depends on stored data, such as a counter or a CRDT head, must read
+ * that data in the same batch.
  *
  * Ownership: the caller of store_open owns the store. Pointers to stored data are valid until the
  * transaction ends or makes its next change.
@@ -52,12 +53,11 @@ struct store_options {
 	unsigned max_readers; /* maximum number of simultaneous read transactions */
 	/* If true, the store writes nothing, not even a lock file, and changes fail with -EROFS.
 	 * The caller guarantees that no other process changes the data. Used for read-only disks
-	 * and for copies. */
+	 * and for reading backups of the store. */
 	bool read_only;
-	/* True in raft mode, where the raft log serves as a write-ahead log: the raft log is
-	 * synced, and contains all changes of the pinset. The store then does not sync the last
-	 * write of each commit (LMDB's meta page), so a power cut may undo the last transaction as
-	 * a whole. */
+	/* True in raft mode. The raft log is synced and contains all changes of the pinset, so it
+	 * serves as a write-ahead log. The store therefore does not sync the last write of each
+	 * commit (LMDB's meta page). A power cut may then undo the last transaction as a whole. */
 	bool external_wal;
 	/* If true, the database files are unlinked as soon as they are open, so that they disappear
 	 * even if the process is killed. */
@@ -68,7 +68,7 @@ struct store_options {
 	struct mbox_msg *broken;
 	/* Message that is posted to the event loop when a snapshot retains too much disk space. Its
 	 * handler must call store_release_views, unless the store is being closed. May be NULL.
-	 * Must stay valid as long as @broken. */
+	 * Must stay valid until the loop's mailbox has been drained for the last time. */
 	struct mbox_msg *costly;
 };
 
@@ -83,7 +83,7 @@ struct store_info {
 	uint64_t next_serial;
 	uint64_t next_block; /* the next number to assign to a CRDT block */
 	/* Number of the current generation of tables. It changes when the whole pinset is replaced
-	 * or deleted, which invalidates all serials and name numbers (pinset.h). */
+	 * or deleted. The serials of pins and names that were read before are then invalid. */
 	uint64_t generation;
 	uint64_t dirty; /* unused; always 0 */
 	/* Number of local pins and unpins that are not in a CRDT block yet, because the setting
@@ -104,15 +104,16 @@ struct store_info {
 #define STORE_DAMAGED_HELP                                                                         \
 	"start pinfs again, which renames the file and continues with an earlier copy"
 
-/* Opens or creates the store and starts the writer thread, so call it after any fork. Completion
- * callbacks are posted to @loop. An existing store can be opened on a full disk: it is readable,
- * and changes fail with -ENOSPC until there is space. Returns 0, -EBADMSG if the data is damaged,
- * -ENOTSUP if it has another schema or LMDB version, or another -errno. */
+/* Opens or creates the store and starts the writer thread, so call it after any fork. @loop is the
+ * mailbox of the event loop, to which the results of batches are posted. An existing store can be
+ * opened on a full disk: it is readable, and changes fail with -ENOSPC until there is space.
+ * Returns 0, -EBADMSG if the data is damaged, -ENOTSUP if it has another schema or LMDB version, or
+ * another -errno. */
 int store_open(const struct store_options *opt, struct mbox *loop, struct store **ret,
 	       struct err *e);
 
-/* Runs the queued batches, stops the writer thread, and frees the store. All other transactions
- * must have ended. Accepts NULL. */
+/* Runs the queued batches, stops the writer thread, and frees the store. All transactions outside
+ * the writer thread must have ended before the call. Accepts NULL. */
 void store_close(struct store *store);
 
 /* Returns true if the last process that wrote to the store did not close it cleanly. */
@@ -140,8 +141,8 @@ bool store_is_replaced(const struct store *store);
  * this time advances, the writer thread is only slow, not stuck. Any thread may call it. */
 int64_t store_progress_ms(const struct store *store);
 
-/* Sets store_progress_ms to the current time. Long work calls it between commits, on any thread, to
- * show that it is not stuck. */
+/* Records the current time, which store_progress_ms then returns. Long work calls this function
+ * between commits, on any thread, to show that it is not stuck. */
 void store_note_progress(struct store *store);
 
 /* Returns true if the error @status means that the disk, the quota or data.mdb is full. */
@@ -177,9 +178,8 @@ enum store_need {
  * the free space. Any thread may call it. */
 enum store_need store_need(const struct store_txn *txn);
 
-/* A module that keeps snapshots open for long registers this struct with store_keeper_add, to be
- * told when it should end them. The module embeds the struct, and uses it only on the loop
- * thread. */
+/* A callback that tells a module when to end its long-lived snapshots. The module embeds the
+ * struct, registers it with store_keeper_add, and uses it only on the loop thread. */
 struct store_keeper {
 	/* Called when some snapshot retains too much disk space. The callback must check each
 	 * snapshot of its module with store_need. */
@@ -193,8 +193,9 @@ void store_keeper_add(struct store *store, struct store_keeper *keeper);
 /* Unregisters @keeper. Does nothing if @keeper is zeroed and was never registered. */
 void store_keeper_del(struct store_keeper *keeper);
 
-/* Asks the holders of long-lived snapshots (views) to end those that retain too much disk space, by
- * calling the release callback of each registered store_keeper. Runs on the loop thread. */
+/* Calls the release callback of each registered store_keeper, so that snapshots which retain too
+ * much disk space are ended. "View" is another word for a long-lived snapshot. Runs on the loop
+ * thread. */
 void store_release_views(struct store *store);
 
 /* Returns the number of commits since the snapshot @txn began. */
@@ -212,7 +213,8 @@ const char *store_folder(const struct store *store);
 #define STORE_ID_BYTES 16
 
 /* Reads the random ID of the store, which stays the same when its folder is moved. Returns 0, or
- * -ENOENT if the store has not yet been able to write an ID. */
+ * -ENOENT if the store has no ID yet. store_open writes a missing ID, unless the store is read-only
+ * or the disk is full. */
 int store_id(struct store *store, uint8_t ret[STORE_ID_BYTES]);
 
 /* Reads the free bytes of the store's file system into *ret_free, and the bytes that data.mdb
@@ -248,8 +250,9 @@ void store_submit(struct store *store, struct store_batch *batch);
  * batch->fn with a NULL transaction, and batch->fn uses store_write. Any thread may call it. */
 void store_submit_job(struct store *store, struct store_batch *batch);
 
-/* Runs @fn on the writer thread outside a transaction, waits for it, and returns its result. Must
- * not be called from the writer thread or from the running event loop. */
+/* Runs @fn on the writer thread outside a transaction, waits for it, and returns its result.
+ * Because it blocks, it must not be called from the writer thread or from a callback of the event
+ * loop. */
 int store_run(struct store *store, int (*fn)(void *arg), void *arg);
 
 /* Begins a write transaction. Only jobs on the writer thread, and tests, may call it. Returns 0,
@@ -271,12 +274,12 @@ int store_write_end(struct store_txn *txn, int r);
 struct store_info *store_info_edit(struct store_txn *txn);
 
 /* Records that the pinset has changed: increments store_info.revision and updates
- * store_info.changed_ns. */
+ * store_info.changed_ns. Functions such as pinset_set call it themselves. */
 void store_touch(struct store_txn *txn);
 
 /* Empties the store by switching to empty tables. This deletes the pinset, the CRDT blocks and
- * heads, the statuses, the records of notes.h, and the queue of CIDs to be unpinned in Kubo. Also
- * deletes the position in the raft log (applied.h) and the progress mark of an unfinished import
- * (bulk.h). The old tables are dropped after their last reader has ended. Call it from a job on the
- * writer thread. Returns 0 or -errno. */
+ * heads, the statuses, the local notes about versions (notes.h), and the queue of CIDs to be
+ * unpinned in Kubo. Also deletes the records of how far the raft log (applied.h) and an unfinished
+ * import (bulk.h) have been applied. The old tables are dropped after their last reader has ended.
+ * Call it from a job on the writer thread. Returns 0 or -errno. */
 int store_clean(struct store *store);
