@@ -97,21 +97,22 @@ struct consensus_events {
 	 * import, the deletion of the pinset, or very many changes at once. */
 	void (*all_changed)(void *arg);
 	/* Reports the changes that other members made, after pin_put and pin_del have reported
-	 * them. @lines has one line of JSON per pin, in the format of pin_json_change, or is NULL
-	 * if too many pins changed to list them. The callback may be NULL. */
+	 * them. @lines has one line per pin, with the JSON fields "cid", "before" and "after" but
+	 * without enclosing braces. @lines is NULL if too many pins changed to list them. The
+	 * callback may be NULL. */
 	void (*others_changed)(void *arg, struct buf *lines);
-	/* Warns, on the writer thread, that @txn is about to apply a mass removal of about @n pins
-	 * that other members requested. Returns 0, or -errno to postpone the removal. The callback
-	 * may be NULL. */
+	/* Warns that @txn is about to apply a mass removal of about @n pins, which other members
+	 * have requested. This lets the cluster layer make a backup. Runs on the writer thread.
+	 * Returns 0, or -errno to postpone the removal. The callback may be NULL. */
 	int (*removing)(void *arg, const struct store_txn *txn, uint64_t n);
 	/* Adds a JSON object to the event log. @event is the name of the event, and @more has
 	 * further fields of the object as JSON text without braces, such as `"term":3`. */
 	void (*happened)(void *arg, const char *event, const char *more);
 	/* Reports that @peer was removed from the peerset. */
 	void (*removed)(void *arg, const struct peerid *peer);
-	/* Returns true while the crdt engine must not announce its heads to other peers, because
-	 * this peer is alone or still joining a cluster. When that period ends, the cluster layer
-	 * calls consensus_ops.announce. The callback may be NULL. */
+	/* Returns true while the crdt engine must not announce its heads to other peers. That is so
+	 * while this peer has never met another member, or is still joining a cluster. When that
+	 * period ends, the cluster layer calls consensus_ops.announce. The callback may be NULL. */
 	bool (*withholds)(void *arg);
 	void *arg;
 };
@@ -136,8 +137,9 @@ struct consensus_peer {
 	 * The meaning depends on @joining:
 	 * - Removal: the request was sent before, and may have been carried out. So the answer "not
 	 *   a member" is treated as success.
-	 * - Join: this peer was already a member of a cluster when it made the request. If this
-	 *   peer is removed from that cluster meanwhile, the join continues instead of failing.
+	 * - Join: this peer still considered itself a member when it made the request. If it then
+	 *   learns that it was removed, it joins again. Without the flag, a removal during the join
+	 *   cancels the request.
 	 */
 	bool again;
 	uint64_t number; /* matches an answer to this request */
@@ -164,9 +166,11 @@ struct consensus_heads {
 };
 
 /* One value that a peer has written for a CID in crdt mode, and that no unpin has removed. A CID
- * can have several values; the one with the highest priority is its visible pin. */
+ * can have several values, for example if two peers have pinned it. The value with the highest
+ * priority is its visible pin. */
 struct consensus_value {
-	uint64_t block;    /* local number of the block that contains the value */
+	/* The number by which this peer's store identifies the block that contains the value. */
+	uint64_t block;
 	uint64_t priority; /* height of the block that contains the value */
 	/* The pin as protobuf, of @n bytes. It is valid until the transaction ends or changes. */
 	const uint8_t *p;
@@ -178,13 +182,14 @@ struct pin_row;
 /* The progress of fetching the blocks of other peers in crdt mode. */
 struct consensus_sync {
 	uint64_t wanted; /* number of blocks that are known, but not merged yet */
-	uint64_t merged; /* blocks of other peers merged since the start */
+	/* Number of other peers' blocks that were merged since this peer started. */
+	uint64_t merged;
 	uint64_t failed; /* number of received blocks that were malformed */
 	/* Unix time of the last valid announcement by another peer; 0 if there was none. */
 	int64_t last_heard_s;
 	/* Unix time at which a block of another peer was last merged; 0 if none was. */
 	int64_t last_merge_s;
-	/* Number of missing blocks that may arrive soon, because no request for them has failed. */
+	/* Number of missing blocks for which no request has failed so far. They may arrive soon. */
 	uint64_t coming;
 	/* Number of missing blocks that no peer could provide. Their requests are retried. */
 	uint64_t lost;
@@ -201,8 +206,8 @@ enum consensus_method {
 	CONSENSUS_MERGE,   /* add and update pins like CONSENSUS_UPDATE, but remove none */
 };
 
-/* Selects the members of the raft cluster that an import starts. An import starts a cluster only if
- * this peer belongs to no cluster or was started in offline mode, without a network. */
+/* Selects the members of the raft cluster that an import starts. An import starts a cluster in only
+ * two cases: this peer belongs to no cluster, or it runs in offline mode (without a network). */
 enum consensus_peerset {
 	CONSENSUS_PEERSET_DEFAULT, /* no choice was made; acts as CONSENSUS_PEERSET_SINGLE */
 	CONSENSUS_PEERSET_KEEP,    /* the current members stay */
@@ -215,15 +220,16 @@ struct consensus_load {
 	enum consensus_peerset peerset;
 	/* Lets the caller add more pins to the loader, just before the loader is compared with the
 	 * pinset. An example is pins that were made during the import and must not be removed by
-	 * it. After adding pins, the callback must call consensus_loader_ops.seal again. During a
-	 * commit, the engine accepts no other change while the callback runs. Returns 0, or -errno
-	 * to cancel the import. */
+	 * it. After adding pins, the callback must call consensus_loader_ops.seal again. Both a dry
+	 * run and a commit call it. If a commit calls it, the engine accepts no other change while
+	 * it runs. Returns 0, or -errno to cancel the import. */
 	int (*complete)(void *arg, struct err *e);
 	/* Decides, before a commit changes anything, whether the import may add, change and remove
 	 * as many pins as @counts says. Returns 0, or -errno to cancel the import. */
 	int (*allow)(void *arg, const struct bulk_counts *counts, struct err *e);
-	/* Receives each difference that consensus_loader_ops.compare finds. This includes pins that
-	 * are missing from the import, although CONSENSUS_MERGE would keep them. */
+	/* Receives each difference between the import and the pinset during a dry run
+	 * (consensus_loader_ops.compare). A stored pin that the import lacks is reported with every
+	 * method, even with CONSENSUS_MERGE, which would not remove it. */
 	int (*differs)(void *arg, const struct bulk_change *change);
 	void *arg;
 	/* Setting this flag cancels the import, unless the pinset has already begun to change. */
@@ -232,8 +238,8 @@ struct consensus_load {
 	enum consensus_method used;
 	/* Set by the engine: the numbers of added, changed and removed pins. */
 	struct bulk_counts counts;
-	/* Set by the crdt engine: the head block after the import; undefined (length 0) if there is
-	 * no block. */
+	/* Set by the crdt engine: the CID of the head block after the import. It is undefined
+	 * (length 0) if the history is empty. */
 	struct cid head;
 	uint64_t height; /* height of @head in the DAG */
 };
@@ -291,8 +297,9 @@ struct consensus_ops {
 	/* Creates a loader for an import, which the caller must free. Any thread may call it.
 	 * Returns 0 or -errno. */
 	int (*load)(struct consensus *consensus, struct consensus_loader **ret);
-	/* Calls batch->fn on another thread with a NULL transaction, and then batch->done on the
-	 * loop thread. batch->fn may take long and wait for other peers. Only one run executes at a
+	/* Starts a run. @batch only supplies the two callbacks. The engine calls batch->fn outside
+	 * the loop thread, with NULL as the transaction. batch->fn may take long and wait for other
+	 * peers. The engine then calls batch->done on the loop thread. Only one run executes at a
 	 * time. */
 	void (*run)(struct consensus *consensus, struct store_batch *batch);
 	/* Applies the large batch @many. Call it only inside a run. Readers may see a part of the
@@ -304,9 +311,9 @@ struct consensus_ops {
 	/* Deletes the pinset and its history on this peer. Call it only inside a run. Returns 0 or
 	 * -errno. */
 	int (*clean)(struct consensus *consensus, struct err *e);
-	/* Retries an import or a large batch that returned -EINPROGRESS until it is fully applied,
-	 * and then reports all_changed. Meanwhile, operations fail with -EBUSY, because the
-	 * unapplied part could undo them. */
+	/* Finishes an import or a large batch that has returned -EINPROGRESS. The engine retries
+	 * until everything is applied, and then calls consensus_events.all_changed. Meanwhile,
+	 * operations fail with -EBUSY, because the unapplied part could undo them. */
 	void (*resume)(struct consensus *consensus);
 	/* Announces this peer's heads to the other peers. Call it after an import, @apply_many or
 	 * @clean. NULL in raft mode, where the log informs the other peers. */
@@ -318,9 +325,9 @@ struct consensus_ops {
 	 * -EHOSTUNREACH if there is no leader. Any thread may call it. NULL in crdt mode, where no
 	 * peer depends on another. */
 	int (*blocked)(struct consensus *consensus, struct err *e);
-	/* Adds fields to the JSON object @into: the state of the member @peer, or if @peer is NULL,
-	 * the state of the engine for state/info.json. Returns 0 or -errno. Any thread may call it.
-	 * NULL in crdt mode. */
+	/* Adds the state of the member @peer to the JSON object @into. If @peer is NULL, adds the
+	 * state of the engine, which the mount shows in state/info.json. Returns 0 or -errno. Any
+	 * thread may call it. NULL in crdt mode. */
 	int (*describe)(struct consensus *consensus, const struct peerid *peer, json_t *into);
 	/* Returns true if the setting trusted_peers allows changes and calls from @peer. Any thread
 	 * may call it. NULL in raft mode, which trusts every peer that has the cluster's secret, as
@@ -346,10 +353,10 @@ struct consensus_ops {
 			 struct consensus_heads *ret);
 	/* Returns 1 if this peer has merged all of @heads, 0 if not, or -errno. */
 	int (*has_heads)(struct consensus *consensus, const struct consensus_heads *heads);
-	/* Calls @each for every value (struct consensus_value) of the CID of @row, not only for the
-	 * visible pin. @from_block lets the caller skip pins without recent values: if
-	 * consensus_value.block is below @from_block in all values, @each is not called. Stops when
-	 * @each fails. Returns 0 or -errno. */
+	/* Calls @each for every value that the CID of @row has, including those that are not the
+	 * visible pin. Does nothing if all values are in blocks with numbers below @from_block. So
+	 * the caller can skip pins that have not changed recently. Stops when @each fails. Returns
+	 * 0 or -errno. */
 	int (*each_value)(const struct store_txn *txn, const struct pin_row *row,
 			  uint64_t from_block,
 			  int (*each)(void *arg, const struct consensus_value *value), void *arg);
@@ -357,18 +364,18 @@ struct consensus_ops {
 	/* The methods from @problems to @remove are NULL in crdt mode, which has no peerset. */
 
 	/* Appends a line of text to @out for each problem of the peerset, such as an unreachable
-	 * voter. The members in @away are expected to be offline. Returns 0 or -errno. Any thread
-	 * may call it. */
+	 * voter. The members in @away are expected to be offline, and get no line. Returns 0 or
+	 * -errno. Any thread may call it. */
 	int (*problems)(struct consensus *consensus, const struct peerid *away, size_t n_away,
 			struct buf *out);
 	/* Copies the IDs of at most @max known members, including this peer, to @ret. Returns their
 	 * number, which is 0 if this peer belongs to no cluster. Any thread may call it. */
 	size_t (*members)(struct consensus *consensus, struct peerid *ret, size_t max);
 	/* Starts to join the cluster of request->peer, and reports the result to request->done.
-	 * After a failure, request->error says whether the change may still be committed. */
+	 * After a failure, request->error says whether the join may still be committed. */
 	void (*join)(struct consensus *consensus, struct consensus_peer *request);
 	/* Starts to remove the member request->peer, and reports the result to request->done. After
-	 * a failure, request->error says whether the change may still be committed. */
+	 * a failure, request->error says whether the removal may still be committed. */
 	void (*remove)(struct consensus *consensus, struct consensus_peer *request);
 	/* Finishes the queued operations, frees the engine, and calls @closed. */
 	void (*close)(struct consensus *consensus, void (*closed)(void *arg), void *arg);

@@ -22,7 +22,8 @@
 struct tracker {
 	/* The options, which never change, so that any thread may read them. */
 	struct tracker_options opt;
-	/* The value from tracker_set_no_copies. Any thread may read it. */
+	/* True if this peer is set to hold no copies of content (tracker_set_no_copies). Any thread
+	 * may read it. */
 	atomic_bool no_copies;
 	/* tracker_close has been called, so no new work starts. */
 	bool closing;
@@ -43,9 +44,12 @@ struct tracker {
 	struct command_watch watch;
 
 	/* The remaining fields belong to tracker.c. */
-	uv_timer_t tick;    /* Calls tracker_tick each second. */
-	uv_timer_t recover; /* Requests a round every pin_recover_interval. */
-	bool role_known;    /* tracker_set_no_copies has been called. */
+	uv_timer_t tick; /* Calls tracker_tick each second. */
+	/* Requests a round every pin_recover_interval. A round compares the whole pinset with the
+	 * pins that Kubo has. */
+	uv_timer_t recover;
+	/* tracker_set_no_copies has set @no_copies at least once. */
+	bool role_known;
 	/* The callback that was passed to tracker_close, and its argument. */
 	void (*closed)(void *arg);
 	void *closed_arg;

@@ -24,18 +24,19 @@ struct cluster;
  * copies. */
 struct census_pin {
 	uint64_t serial;
-	/* If the pin has no stamps, its lineage has only the CID and the name. */
+	/* The pin's CID, name and version vector. The vector is empty if the pin is not stamped. */
 	struct lineage lineage;
 	int64_t timestamp;
-	/* A copy of version_info.untimed, the Unix time that files/ shows for entries without an
-	 * mtime. It is the time of the pin from which the folder descends, or 0. */
+	/* The Unix time that files/ shows for entries without an mtime. It is the time of the pin
+	 * from which the folder descends. If it is 0, files/ shows @timestamp. */
 	int64_t untimed;
 	/* The pin was made by writing to files/, or an import has given it a lineage. */
 	bool is_version;
 	/* The pin has the option pin_update. ipfs-cluster-service and earlier releases of pinfs set
 	 * it on a pin that is a new version of another one. */
 	bool is_update;
-	/* files/ keeps listing the pin as NAME~CID, because NAME was removed (version_info.h). */
+	/* A newer pin with the same name was removed. files/ keeps listing this pin as NAME~CID, so
+	 * that NAME does not reappear. */
 	bool suffixed;
 	/* Whether this peer should hold a copy of the pin, and whether it has all of the
 	 * content. */
@@ -68,7 +69,8 @@ struct split {
 	 * this peer would base a merge. */
 	struct census_pin **pins;
 	size_t n_heads, n_pins;
-	/* Identifies the folder: the smallest census_writer_of among the heads. */
+	/* The ID of the folder: the smallest writer in the lineages of the heads. Writers that only
+	 * make merges are ignored. */
 	uint64_t writer;
 	/* The logical timestamp of the latest merge that any head includes. */
 	struct stamp last_merge;
@@ -91,10 +93,15 @@ struct census {
 	struct census_pin **by_split; /* the array into which each split.pins points */
 };
 
-/* Fills @census with its pins and splits. The caller has set census->index and zeroed the rest.
+/*
+ * Fills @census with its pins and splits. The caller has built census->index with present_update,
+ * and zeroed the other fields.
+ *
  * @is_in_step says that this peer has received all changes of the pinset that other peers have
- * announced (see heads_find). Returns 0 or a negative errno. The caller calls census_deinit in
- * either case. */
+ * announced. Only then can heads form a split just because they have the same name.
+ *
+ * Returns 0 or a negative errno. The caller calls census_deinit in either case.
+ */
 int census_take(struct census *census, struct cluster *cluster,
 		const struct candidates_view *members, bool is_in_step);
 
@@ -108,6 +115,6 @@ struct census_pin *census_find_pin(const struct census *census, uint64_t serial)
 struct split *census_find_split(const struct census *census, uint64_t writer);
 
 /* Returns the ID of a folder: the smallest writer in its @lineage, or 0 if there is none. Writers
- * of the kind WRITER_MERGE are ignored. If the folder is merged with another folder, the returned
- * writer remains in the merged lineage, but may no longer be the smallest. */
+ * that only make merges (WRITER_MERGE) are ignored. If the folder is merged with another folder,
+ * the returned writer remains in the merged lineage, but may no longer be the smallest. */
 uint64_t census_writer_of(const struct lineage *lineage);

@@ -26,7 +26,13 @@ struct copies_line {
 	bool is_unstored;
 };
 
-/* Appends a struct copies_line to @ret for each non-empty line of @text. If a name is repeated, its
- * last line wins. Returns 0, -EACCES for a report line that was read from status/copies and written
- * back, -EINVAL for another invalid line, -EFBIG for too many lines, or -ENOMEM. */
+/*
+ * Appends a struct copies_line to @ret for each non-empty line of @text. If a name is repeated, its
+ * last line wins. Returns 0, or:
+ * - -EACCES if a line begins with a count such as "1/2". Users see such lines when they read
+ *   status/copies, but cannot write them back.
+ * - -EINVAL for another invalid line.
+ * - -EFBIG for too many lines.
+ * - -ENOMEM.
+ */
 int copies_lines_parse(const char *text, size_t n, struct buf *ret, struct err *e);

@@ -37,8 +37,8 @@ int32_t folder_copies_default(struct cluster *cluster);
 
 /* Sets the replication factors of @item, the first pin of a new folder, and allocates peers to it.
  * Uses the number of copies that was set for its name, or else the default for new folders, if any.
- * Call it from the callback change_plan.fill (pins/change.h). Returns 0, -ENOSPC if no peer can
- * hold a copy, or -ENOMEM. */
+ * Call it from the callback that adds the items to @rq (change_plan.fill in pins/change.h). Returns
+ * 0, -ENOSPC if no peer can hold a copy, or -ENOMEM. */
 int folder_copies_apply(struct cluster_request *rq, struct cluster_item *item, struct err *e);
 
 /* ---- private to cluster/; loop's thread ---- */
@@ -47,8 +47,9 @@ int folder_copies_apply(struct cluster_request *rq, struct cluster_item *item, s
  * -ENOMEM. */
 int folder_copies_new(struct cluster *cluster);
 
-/* Applies each remembered command again if the current version of the folder had its number of
- * copies set before the command. Also forgets obsolete commands. Called each second. */
+/* Applies a remembered command again if the folder's current version has an older setting. Forgets
+ * a command when it is too old, when the folder has a newer setting, or when the folder was
+ * removed. Called each second. */
 void folder_copies_tick(struct cluster *cluster);
 
 /* Frees cluster.folder_copies, which may be NULL. */

@@ -21,8 +21,8 @@
 /* The input and the result of heads_find for one present stamped pin. */
 struct head {
 	const struct lineage *lineage;
-	/* The pin's name was removed, and files/ lists the pin only as NAME~CID
-	 * (version_info.suffixed). So it is not grouped with other heads of that name. */
+	/* files/ lists this pin only as NAME~CID, because a newer pin called NAME was removed. Such
+	 * a pin is not grouped with other heads by its name. */
 	bool suffixed;
 
 	/* Result: the array index of a head that supersedes this pin, or the pin's own index if it
@@ -62,14 +62,15 @@ static inline bool heads_is_covered(const struct head *pins, size_t i)
 /* Whether a present pin is the base of a new version. The base is the version that the user has
  * edited to make the new one. */
 enum heads_base {
-	/* The pin is not the base, or it is the base but the new version does not replace it. */
+	/* The pin is not the base. The value also applies to a base that files/ no longer shows
+	 * under the name, for example because another member has changed the folder meanwhile. */
 	HEADS_OTHER,
-	/* The pin is the base, and the new version replaces it (version_change.replaces).
-	 * Exception: a related base with edits that the new version lacks remains present, to be
-	 * merged. */
+	/* The pin is the base, and the new version is meant to replace it. If the two are related,
+	 * their lineages decide: the base is retired only if the new version includes all of its
+	 * edits. Otherwise it remains present, to be merged. */
 	HEADS_REPLACED,
-	/* The pin is the base, and is retired even if it has edits that the new version lacks
-	 * (version_change.abandons). */
+	/* The pin is the base, but the new version does not continue its lineage, for example
+	 * because the blocks of the base are lost. The base is always retired. */
 	HEADS_ABANDONED,
 };
 

@@ -1,9 +1,9 @@
 /*
- * Unpins old versions of the folders in files/ from Kubo. When a version leaves the pinset, it
- * stays pinned in Kubo as a "kept version" (NOTE_KEPT), since it may be this peer's last complete
- * copy of the folder. history_fate (store/history.h) decides when a kept version is no longer
- * needed, and this module then queues the unpin. Usually that happens at once, because this peer
- * has a later complete version.
+ * Unpins old versions of the folders in files/ from Kubo. A version that leaves the pinset may be
+ * this peer's last complete copy of the folder. So it stays pinned in Kubo, and the store records
+ * it as a "kept version". This module queues the unpin when the version is no longer needed.
+ * Usually that happens at once, because this peer has a later complete version. The exact rules are
+ * in store/history.h (history_fate).
  *
  * Private to cluster/. All functions run on the loop's thread. The cluster owns the module's state.
  */

@@ -24,16 +24,20 @@ struct cluster;
  * negative errno. */
 int newcomer_renamed(struct cluster *cluster, struct buf *out);
 
-/* Prepares @pin for its import into the cluster that this peer has just joined (NEWCOMER_JOINED).
- * The pin comes from NEWCOMER_PINS_FILE, the dump of the pins that this peer had before. If the
- * cluster has another folder of that name, the pin gets a free name, which newcomer_renamed then
- * reports. Reads the disk. Returns 1 if the pin is to be added, 0 if the cluster has its CID
- * already, or a negative errno. */
+/*
+ * Prepares @pin for its import into the cluster that this peer has just joined. An import is needed
+ * if the old or the new cluster uses raft. The peer then dumps its pins to NEWCOMER_PINS_FILE
+ * before joining, and imports them afterwards.
+ *
+ * If the cluster has another folder with the name of @pin, the pin gets a free name, which
+ * newcomer_renamed reports. Reads the disk. Returns 1 if the pin is to be added, 0 if the cluster
+ * has its CID already, or a negative errno.
+ */
 int newcomer_fit_pin(struct cluster *cluster, struct pin *pin);
 
 /* Returns whether files/ must not store versions at the moment, because joining may be about to
- * rename their folders. After joining, the pause ends when the dump of this peer's former pins
- * (NEWCOMER_PINS_FILE) is removed, or after a timeout. */
+ * rename their folders. If this peer imports its former pins after joining, the pause lasts until
+ * the import is finished, or until a timeout. */
 bool newcomer_pauses_files(struct cluster *cluster);
 
 /* ---- loop's thread ---- */

@@ -35,8 +35,8 @@ int own_names_new(struct cluster *cluster, int (*save)(void *cluster), struct ow
 /* Frees @names, which may be NULL. */
 void own_names_free(struct own_names *names);
 
-/* Adds the renames, and what own_names_mark has recorded, to the JSON object @doc. Returns 0 or
- * -ENOMEM. */
+/* Adds the state to the JSON object @doc: the renames, and the record of which pins are this peer's
+ * own. Returns 0 or -ENOMEM. */
 int own_names_write(struct own_names *names, json_t *doc);
 
 /* Restores the state that own_names_write has added to @doc. Invalid entries are skipped. Returns 0
@@ -63,7 +63,8 @@ bool own_names_have_begun(struct own_names *names);
  * errno. */
 int own_names_report(struct own_names *names, struct buf *out);
 
-/* Prepares @pin, one of the own pins, for its import into the cluster. If the cluster has another
- * folder of that name, @pin is given a free name. Returns 1 if the pin is to be added, 0 if the
- * cluster has its CID already, or a negative errno. */
+/* Prepares @pin, one of the own pins, for its import into the cluster. The own pins are imported
+ * from a dump if the old or the new cluster uses raft. If the cluster has another folder with the
+ * name of @pin, the pin is given a free name. Returns 1 if the pin is to be added, 0 if the cluster
+ * has its CID already, or a negative errno. */
 int own_names_fit_pin(struct own_names *names, struct pin *pin);

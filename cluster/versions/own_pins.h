@@ -16,11 +16,12 @@
 
 struct cluster;
 
-/* The boundary between the newcomer's pins and those that came later: the counters of the store,
- * and the Unix time, when this peer first met another member. */
+/* The counters of the store and the Unix time at the moment when this peer first met another
+ * member. They separate the newcomer's pins from those that arrived later. */
 struct own_limits {
-	/* The next pin serial and the next CRDT block number. The newcomer's own pins and blocks
-	 * have lower numbers. Both are 0 in raft mode, where a newcomer begins without pins. */
+	/* The numbers that the store was going to give to the next pin and to the next CRDT block.
+	 * The newcomer's pins and blocks have lower numbers. Both are 0 in raft mode, where a
+	 * newcomer joins with an empty store and imports its pins afterwards. */
 	uint64_t serial, block;
 	int64_t time_s;
 };
@@ -75,8 +76,9 @@ void name_side_add(struct name_side *side, const struct pin *pin);
  * negative errno. */
 int own_pins_of_name(const struct own_view *view, const char *shown, struct name_sides *ret);
 
-/* Looks up the number of @shown, a name as files/ shows it, in the store's index of names. Returns
- * 0, -ENOENT if no pin has the name, or another negative errno. */
+/* The store's index of names identifies each name by a number. Sets *ret_number to the number for
+ * @shown, a name as files/ shows it. Returns 0, -ENOENT if no pin has the name, or another negative
+ * errno. */
 int own_pins_find_name(const struct store_txn *txn, const char *shown, uint64_t *ret_number);
 
 /* Writes the name under which files/ shows @pin. */
@@ -89,11 +91,11 @@ int own_pins_rename(struct pin *pin, const char *shown);
 /* ---- pure functions ---- */
 
 /*
- * Returns whether the two sides conflict over the name, so that the newcomer's pins must be
- * renamed. There is no conflict if @are_related is set, or if neither side has @is_of_files.
- * Otherwise there is a conflict in two cases:
- *   - Both sides have a present pin. For example, each has created its own folder files/photos.
- *   - The newcomer has only earlier pins, and the cluster has any pin.
+ * Returns whether the newcomer's pins must be renamed, because the two sides conflict over the
+ * name. There is no conflict if both have versions of the same folder, or if neither has written to
+ * the name in files/. Otherwise there is a conflict in two cases:
+ * - Both sides have a present pin. For example, each has created its own folder files/photos.
+ * - The newcomer has only earlier pins, and the cluster has any pin.
  */
 bool own_pins_clash(const struct name_sides *sides);
 

@@ -21,18 +21,20 @@
 #include "types/version_info.h"
 #include "util/buf.h"
 
-/* Ordinary pins, for which present_is_version is false, are indexed if they have the same name as a
- * version. This is the maximum number of such pins per name. */
+/* A pin that is not a version is indexed too if it has the same name as a version. At most this
+ * many such pins are indexed per name. */
 #define PRESENT_FOREIGN_MAX 16
 
 /* What the value of an index key means. */
 enum present_kind {
 	PRESENT_WRITER, /* The value is a writer in the pin's lineage. */
-	/* The value is the store's number for the pin's name. A name is indexed only if
-	 * present_is_version is true for one of its pins. Pins that files/ lists as NAME~CID
-	 * because NAME was removed (version_info.suffixed) are left out. */
+	/* The value is the number by which the store identifies the pin's name. A name is indexed
+	 * only if one of its pins is a version. A pin has no such key if files/ keeps it listed as
+	 * NAME~CID because a newer pin called NAME was removed. */
 	PRESENT_NAME,
-	PRESENT_CONFLICTS, /* The pin lists conflict copies. The value is 0. */
+	/* The pin lists conflict copies: files that a merge has kept under another name. The value
+	 * is 0. */
+	PRESENT_CONFLICTS,
 };
 
 /* An entry of the index, which maps a kind and a value to the pin with @serial. */
@@ -46,7 +48,9 @@ struct present_key {
 struct present_index {
 	struct present_key *keys; /* sorted by kind, value and serial */
 	size_t n;
-	bool lacks_names; /* the store had not indexed all names, so an update is needed later */
+	/* The store was still indexing names in the background when this index was built. Keys may
+	 * be missing, so the index must be updated again later. */
+	bool lacks_names;
 };
 
 /* Returns whether @pin was made by writing to files/, or has got a lineage from an import. @info is
@@ -55,8 +59,8 @@ bool present_is_version(const struct pin *pin, const struct version_info *info);
 
 /* Builds an updated copy of the index @old in @ret. @changed is an array of uint64_t with the
  * serials of the pins that were changed or removed since @old was built. The function sorts
- * @changed, and may append to it. With @rereads, all pins in @old are read again too. Returns 0 or
- * a negative errno. */
+ * @changed, and may append to it. Set @rereads if @changed may be incomplete: all pins in @old are
+ * then read again too. Returns 0 or a negative errno. */
 int present_update(const struct present_index *old, struct buf *changed, bool rereads,
 		   struct store *store, struct present_index *ret);
 

@@ -22,7 +22,9 @@ struct removed_names {
 	/* The number of names that still exist. Counting stops when further names could not change
 	 * whether removed_names_explain warns. */
 	size_t present;
-	char folder[256];  /* the name that was last looked up, as a cache key */
+	/* The last removed name that was looked up in the store. @has_returned caches the
+	 * result. */
+	char folder[256];
 	bool has_returned; /* @folder exists again */
 };
 

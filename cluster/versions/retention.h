@@ -8,7 +8,7 @@
  *   - The version was the current one at a full hour, such as 10:00. So a file that has been in a
  *     folder for an hour is always in a version with the long period.
  *   - The version is the last state of a removed name.
- *   - The version's age is uncertain.
+ *   - The version's age is uncertain, for example because another peer's clock has dated it.
  *   - The next version is smaller by more than a tenth. This applies only to the first such version
  *     of a folder in each hour.
  *
@@ -70,9 +70,9 @@ struct retention_clock {
 struct retention_edit {
 	uint64_t size; /* total bytes of the version's blocks; 0 if unknown */
 	int64_t age_s; /* time since the first change in the version */
-	/* The CID is pinned already, for example because a user has brought an earlier version
-	 * back. The existing pin may be entitled to versions_days. So when the new version is
-	 * retired in turn, its retention period is never just an hour. */
+	/* The CID of the new version is pinned already, for example because a user has restored an
+	 * earlier version. The age of the new version then counts as uncertain. So its retention
+	 * period will be versions_days when it is retired. */
 	bool returns;
 	/* Content came into the version from another top-level name, as by mv. */
 	bool borrows;
@@ -119,8 +119,8 @@ struct retention_entry {
 	bool is_here;                 /* the version takes space in this peer's Kubo */
 	enum retention_action action; /* set by retention_plan */
 
-	/* With @serial and @changed_ns, the caller identifies the pin after sorting. This module
-	 * ignores both. */
+	/* The pin's number in the store, and the time of its last change. The caller uses them to
+	 * find the pin again, and to notice that it has changed. This module ignores both. */
 	uint64_t serial;
 	int64_t changed_ns;
 };
@@ -150,9 +150,14 @@ void retention_plan(struct retention_entry *entries, size_t n,
 int retention_apply(struct pin *pin, enum retention_action action,
 		    const struct retention_clock *clock);
 
-/* Returns whether a member that is cut off may remove @pin, which has expired by that member's time
- * @now. The result is true, except for an earlier version with a retention period of more than an
- * hour. Such a version may be removed only 30 days after its expiry. */
+/*
+ * Returns whether a member that is cut off may remove @pin, which has expired by that member's time
+ * @now. An earlier version with a retention period of more than an hour may be removed only 30 days
+ * after its expiry (rule 5).
+ *
+ * For all other pins, the result is true. The wait of a day for versions with a period of an hour
+ * is not checked here: no pin expires on a member during the first day that it is cut off.
+ */
 bool retention_is_overdue(const struct pin *pin, int64_t now);
 
 /* ---- imports ---- */
@@ -166,8 +171,8 @@ enum retention_import {
 
 /*
  * Returns what an import does with @stored, which is a folder of files/ or an earlier version.
- * @dumped is the dump's pin with the same CID, or NULL. @merges says that the import removes no
- * pins. The first matching rule applies:
+ * @dumped is the dump's pin with the same CID, or NULL. @merges says that the import only adds
+ * and updates pins, and removes none. The first matching rule applies:
  *   1. @dumped exists but has no name: RETENTION_AS_STORED.
  *   2. files/ has made @stored, and @dumped exists without version metadata: RETENTION_AS_STORED.
  *   3. @dumped exists, and is neither expired nor an earlier version: RETENTION_AS_DUMPED.
@@ -179,10 +184,10 @@ enum retention_import retention_import(const struct pin *stored, const struct pi
 
 /* ---- invariants ---- */
 
-/* Checks one change of a version against the invariants above. @before and @after are its pin;
- * @after is NULL if the pin was removed. @demand is the argument of retention_plan that led to the
- * change, or NULL if the version was retired or has expired. Returns NULL, or the text of the first
- * violated invariant. */
+/* Checks one change of a version against the invariants above. @before is the pin before the
+ * change. @after is the pin after the change, or NULL if it was removed. @demand is the argument of
+ * retention_plan that led to the change, or NULL if the version was retired or has expired. Returns
+ * NULL, or the text of the first violated invariant. */
 const char *retention_check_invariants(const struct pin *before, const struct pin *after,
 				       const struct retention_demand *demand,
 				       const struct retention_clock *clock);

@@ -4,8 +4,9 @@
  * expires. The module also reads pins together with their version metadata. A lineage is the
  * version vector in that metadata. versions.h defines the other terms.
  *
- * Private to cluster/versions/. The functions run in the callback change_plan.fill (pins/change.h)
- * unless stated otherwise. The request owns the added items.
+ * Private to cluster/versions/. Unless stated otherwise, call the functions from the callback that
+ * adds the items to the request (change_plan.fill in pins/change.h). The request owns the added
+ * items.
  */
 #pragma once
 
@@ -17,8 +18,8 @@
  * their lineages in bytes. splits.c retires the remaining superseded pins later. */
 #define RETIRE_PINS_MAX 64
 #define RETIRE_BYTES_MAX (256 << 10)
-/* Maximum number of items that retiring adds to a request: for each retired pin its own item, and
- * one from retire_keep_suffix. */
+/* Maximum number of items that retiring adds to a request. Each retired pin needs one item. It may
+ * need a second one, which keeps an older pin from taking over its name. */
 #define RETIRE_ITEMS_MAX (2 * RETIRE_PINS_MAX)
 
 /* The result of looking up a CID: the pin and its decoded version metadata. The CID of @pin is
@@ -78,7 +79,8 @@ struct retiring {
 };
 
 /* Adds an item that makes @pin an earlier version, unless the request already has an item for the
- * pin or has reached its limits. @end and @edit are passed to retention_retire. Returns 0 or
+ * pin or has reached its limits. @end is the reason for retiring the pin. If it is
+ * VERSION_REPLACED, @edit describes the new version; otherwise @edit must be NULL. Returns 0 or
  * -ENOMEM. */
 int retire_pin(struct retiring *retiring, const struct found *pin, enum version_end end,
 	       const struct retention_edit *edit);
@@ -89,8 +91,9 @@ int retire_pin(struct retiring *retiring, const struct found *pin, enum version_
  * function adds an item that keeps the second newest pin listed as NAME~CID.
  *
  * No item is added if the second newest pin is an unmerged version of the same folder. That is so
- * if lineage_related relates it to the newest pin, or to @renamed. @renamed is the lineage of the
- * new version, and may be empty. Returns 0 or a negative errno.
+ * if its lineage shares a writer with that of the newest pin, or with @renamed. @renamed is the
+ * lineage of the new version. It is empty for a removal, and for a version without stamps. Returns
+ * 0 or a negative errno.
  */
 int retire_keep_suffix(struct retiring *retiring, const struct pin_text *name,
 		       const struct lineage *renamed);

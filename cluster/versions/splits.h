@@ -30,9 +30,9 @@ void splits_tick(struct cluster *cluster);
  * found. Returns 0, or -ENOMEM, after which the caller has to repeat the scan. */
 int splits_restart(struct cluster *cluster, const struct buf *serials);
 
-/* Records that the pin @serial was changed or removed. @may_be_version says that the pin exists,
- * and may have version metadata according to the quick test version_info_may_be_in. Returns 0, or
- * -ENOMEM, after which the caller has to scan the pinset and call splits_restart. */
+/* Records that the pin @serial was changed or removed. Pass false for @may_be_version if the pin
+ * was removed, or certainly has no version metadata. Returns 0, or -ENOMEM, after which the caller
+ * has to scan the pinset and call splits_restart. */
 int splits_note_pin(struct cluster *cluster, uint64_t serial, bool may_be_version);
 
 /* Appends a line for health/problems for each name whose versions remain unmerged. Returns 0 or a

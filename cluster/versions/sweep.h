@@ -13,8 +13,8 @@
 
 struct cluster;
 
-/* Allocates cluster.sweep, and passes retention_is_overdue to expiry_set_guard, so that earlier
- * versions expire later while this peer has no contact with the other members. Returns 0 or
+/* Allocates cluster.sweep, the state of this module. Also makes the expiry module (pins/expiry.h)
+ * keep earlier versions longer while this peer has no contact with the other members. Returns 0 or
  * -ENOMEM. */
 int sweep_new(struct cluster *cluster);
 
@@ -35,7 +35,7 @@ void sweep_note_pin(struct cluster *cluster, uint64_t serial, bool removed);
 void sweep_note_new_version(struct cluster *cluster);
 
 /* Returns the latest Unix time at which content was moved into a folder that this peer has yet to
- * fetch. This is the value for history.awaited_move (store/history.h). Until the destination folder
- * is fetched, an old version of the source folder may be the only copy of that content. Returns 0
- * if there is no such folder, or INT64_MAX while the result of the last pass is outdated. */
+ * fetch. Until the destination folder is fetched, an old version of the source folder may be the
+ * only copy of that content. Returns 0 if there is no such folder, or INT64_MAX while the result of
+ * the last pass is outdated. */
 int64_t sweep_awaited_move(const struct cluster *cluster);

@@ -22,8 +22,9 @@ int unshared_new(struct cluster *cluster);
 void unshared_free(struct cluster *cluster);
 
 /* For each unshared version, asks the other allocated peers whether they have pinned it, and
- * deletes the obsolete notes. Also allocates further peers to a version that is allocated to only
- * one peer. Called each second. */
+ * deletes the obsolete notes. A version that was made while no other member was up is allocated
+ * only to this peer. The function allocates further peers to it once they are up. Called each
+ * second. */
 void unshared_tick(struct cluster *cluster);
 
 /* Records the version @cid, which this peer has just stored, as unshared, if both this peer and

@@ -49,8 +49,8 @@ struct version_change {
 	const char *name; /* the name of the pin */
 	struct cid cid;   /* the new content; undefined if the name is gone */
 	struct cid base;  /* the edited version; undefined for a new name */
-	/* If true, @base becomes an earlier version. If false, another member has changed the name
-	 * meanwhile, and its version stays beside the new one. */
+	/* True if files/ still shows @base under the name, so that the change is meant to replace
+	 * it. False if, for example, another member has changed the name meanwhile. */
 	bool replaces;
 	bool moved; /* the name is gone because of mv, not rm */
 	/* The removed name is NAME.partial-ID, the temporary name under which a file was stored
@@ -67,22 +67,26 @@ struct version_change {
 	/* The pin from which the content was moved or brought back, or an undefined CID. A version
 	 * without @base inherits the options of this pin. */
 	struct cid source;
-	/* The version vector of the new version, or NULL if it has no stamps. A stamped version
-	 * retires all pins that it covers. With @replaces, it also retires a @base that is
-	 * unrelated or not stamped. */
+	/* The version vector of the new version, or NULL if it has no stamps. */
 	const struct lineage *lineage;
-	/* The new version has dropped the lineage of @base, for example because the blocks of @base
-	 * are lost. @base is then retired even if it is related and has edits that the new version
-	 * lacks. */
+	/* The new version does not claim to include the edits of @base, for example because the
+	 * blocks of @base are lost. @base is to be retired anyway. */
 	bool abandons;
 };
 
 /*
- * Returns a new request that applies @change, or NULL if out of memory. @change is copied. The
- * request pins the new version with the options of the base, and retires the base.
+ * Returns a new request that applies @change, or NULL if out of memory. @change is copied.
  *
- * If @change removes a name, the request also retires the stamped pins of that name that the base
- * covers. The request fails with -EBUSY if these pins are too many for one change.
+ * If the name has new content, the request pins the new version with the options of the base. It
+ * retires these pins, while other versions of the name stay present:
+ * - The stamped pins that the new version covers. They normally include the base.
+ * - The base, if @replaces is set and the base shares no writer with the new version. That is
+ *   always so if one of them has no stamps.
+ * - The base, if @abandons is set.
+ *
+ * If the name was removed, the request retires the base if @replaces or @abandons is set. With
+ * @replaces, it also retires the stamped pins of that name that the base covers. It fails with
+ * -EBUSY if these pins are too many for one change.
  */
 struct cluster_request *versions_change_new(const struct version_change *change);
 
@@ -93,10 +97,10 @@ struct merge_result {
 };
 
 /* Returns a new request that commits the merge of the heads @inputs atomically, or NULL if out of
- * memory. @results[0] is the merged version, and the others are conflict copies that need pins of
- * their own. All results are copied. Their pins inherit the options of @inputs[0]. The pins that
- * the merge covers are retired. The request fails with -ECANCELED if the folder no longer exists,
- * or if a present version covers the merge. */
+ * memory. @results[0] is the merged version. Further results are conflict copies that become
+ * top-level names in files/, and so need their own pins. All results are copied. Their pins inherit
+ * the options of @inputs[0]. The pins that the merge covers are retired. The request fails with
+ * -ECANCELED if the folder no longer exists, or if a present version covers the merge. */
 struct cluster_request *versions_merge_new(const struct merge_result *results, size_t n_results,
 					   const struct lineage *inputs, size_t n_inputs);
 
@@ -131,8 +135,8 @@ bool versions_take_merge(struct cluster *cluster, struct lineage **ret, size_t *
 
 /* Ends a merge from versions_take_merge, and schedules a retry with backoff in case the folder
  * still has several heads. @own is the first of the lineages that versions_take_merge has returned.
- * @e says why not all heads were merged, or is NULL. An error with the code -ECANCELED is treated
- * like NULL. */
+ * @e says why not all heads were merged, or is NULL. The code -ECANCELED does not count as a
+ * failure: it means that the merge was no longer needed, or that the peer is stopping. */
 void versions_end_merge(struct cluster *cluster, const struct lineage *own, const struct err *e);
 
 /* Returns whether a present pin, under any name, shares a writer with @lineage. A pin that has just
@@ -163,13 +167,14 @@ uint64_t versions_unstored(struct cluster *cluster);
 /* Appends a line for health/problems for each problem of files/. Returns 0 or a negative errno. */
 int versions_problems(struct cluster *cluster, struct buf *out);
 
-/* Returns whether the pinset @txn has a pin that files/ has made or replaced. */
+/* Returns whether any pin was made or replaced by writing to files/. Reads the pinset through
+ * @txn. */
 bool versions_are_in(struct cluster *cluster, const struct store_txn *txn);
 
-/* Calls @each for every present version of this peer that should have several copies, but that no
- * other member has yet. @folder is the version's name, as the mount lists it in by-name/. Stops at
- * the first result that is not 0, and returns it. Reads only the store, so the peer need not be
- * running. */
+/* Calls @each for every present version that is unshared: this peer has stored it, and it should
+ * have several copies, but no other member has it yet. @folder is the version's name, as the mount
+ * lists it in by-name/. Stops at the first result that is not 0, and returns it. Reads only the
+ * store, so the peer need not be running. */
 int versions_each_unshared(const struct store_txn *txn, int (*each)(void *arg, const char *folder),
 			   void *arg);
 
