@@ -11,12 +11,14 @@
 #include "content/operations.h"
 #include "fs/internal.h"
 
-/* How a request uses files/. This decides which rights it needs, and on which thread it may run. */
+/* How a request uses files/. This decides which rights it needs. Also, while the disk is slow, all
+ * requests except ACCESS_READ are left to the content thread. */
 enum content_access {
 	ACCESS_READ, /* It changes nothing. */
 	/* It writes or syncs an open file. The rights were checked when the file was opened. */
 	ACCESS_WRITE,
-	ACCESS_CHANGE, /* It makes another change, which needs the right to change pins. */
+	/* It makes any other kind of change. This needs the right to change pins. */
+	ACCESS_CHANGE,
 };
 
 struct content_request;
@@ -40,7 +42,9 @@ struct content_request {
 	/* The arguments of the operation. Only the member with the operation's name is valid. */
 	union {
 		struct {
-			/* The kernel may cache the name for a long time (content/leases.h). */
+			/* True if pinfs can make the kernel expire a cached name, as since Linux
+			 * 6.2. Only then may the kernel cache the name for a long time
+			 * (content/leases.h). */
 			bool may_lease;
 		} lookup;
 		struct {
@@ -87,7 +91,8 @@ struct content_request {
 			unsigned flags;
 		} rename;
 	} args;
-	char strings[]; /* storage for task.name, and for the string in @args */
+	/* Storage for task.name, followed by args.make.link_target or args.rename.to_name. */
+	char strings[];
 };
 
 /* Returns the number by which content/ knows the FUSE node @ino. */
@@ -100,8 +105,9 @@ struct content_request *content_request_new(fuse_req_t req, fuse_ino_t ino, cons
 					    enum content_access access,
 					    content_request_serve serve);
 
-/* Creates a request as content_request_new does, for an operation with a second string argument.
- * Copies *@string into the request, and points *@string to that copy. */
+/* Creates a request as content_request_new does, for an operation with a second string argument:
+ * the target of a symlink, or the new name of a rename. Copies *@string into the request, and
+ * points *@string to that copy. */
 struct content_request *content_request_new_with_string(fuse_req_t req, fuse_ino_t ino,
 							const char *name, const char **string,
 							enum content_access access,

@@ -33,7 +33,8 @@ int content_rights_check(struct call *call);
  * bits are copied to the group bits; for other users, @mode is unchanged. */
 mode_t content_rights_mode(const struct fs *fs, struct fuse_req *req, mode_t mode);
 
-/* Sets the owner and group in @entry as the caller is to see them. Turns off the kernel's caching
- * of the entry if its owner depends on the caller. */
+/* Sets the owner and group in @entry as the caller is to see them. Under rule 2 above, the owner
+ * depends on the caller. The kernel caches one owner for all users, so caching is turned off for
+ * such an entry. */
 void content_rights_show(const struct fs *fs, struct fuse_req *req, const struct content_node *node,
 			 struct fuse_entry_param *entry);

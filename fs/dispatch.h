@@ -48,7 +48,9 @@ void do_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set,
 
 /* ---- dispatch_folders.c ---- */
 
-/* Looks up @name in the folder @parent, and answers with the node that the caller is to use. */
+/* Looks up @name in the folder @parent, and answers with its current node. The caller may instead
+ * get a revision that it has just seen (last_seen.h), or the node that is reserved for its retry
+ * after ESTALE (retry.h). */
 void do_lookup(fuse_req_t req, fuse_ino_t parent, const char *name);
 
 /* Handles the kernel's notice that it has dropped a node. There is nothing to do, because nodes
@@ -80,8 +82,8 @@ void do_link(fuse_req_t req, fuse_ino_t ino, fuse_ino_t newparent, const char *n
 /* Answers with the target of a symbolic link. */
 void do_readlink(fuse_req_t req, fuse_ino_t ino);
 
-/* Opens a folder. A folder that lists pins is refused while the pinset is incomplete
- * (call_may_list). */
+/* Opens a folder. A folder that lists pins is refused while the pinset is incomplete, as on a new
+ * peer that has not received the cluster's pins yet. */
 void do_opendir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 
 /* Answers with at most @size bytes of the folder entries after the position @off. */
@@ -104,7 +106,7 @@ void do_releasedir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 /*
  * Begins to collect the text of a file that needs answers from other peers, when a program looks up
  * that file. Returns:
- * - 0 if do_lookup can answer now.
+ * - 0 if do_lookup can answer now, for example because this is the repeated lookup.
  * - CALL_LATER if do_lookup must not answer. Either an error was already sent, or the event loop
  *   will make the kernel repeat the lookup when the text is ready.
  * - A negative errno on other failures.
@@ -116,16 +118,17 @@ int files_prepare(struct call *call, uint64_t ino);
  * revision. This function is called before each lookup and open. */
 void files_publish_prepared(struct fs *fs);
 
-/* Opens a file. Sometimes the program must use another node ID than @ino, for example because each
- * writer needs a separate ID. The answer is then ESTALE, and the kernel retries the open with the
- * other ID (retry.h). */
+/* Opens a file. Sometimes the program must use another node ID than @ino. For example, each writer
+ * gets a separate ID, so that its writes do not affect readers. The answer is then ESTALE, and the
+ * kernel retries the open with the other ID (retry.h). */
 void do_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 
 /* Creates and opens a file, or answers EPERM if the folder does not allow that. */
 void do_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
 	       struct fuse_file_info *fi);
 
-/* Answers with at most @size bytes of an open file. A write-only file reads as empty. */
+/* Answers with at most @size bytes of an open file. A write-only file can be read too and is empty,
+ * so that a copy of the whole tree succeeds. */
 void do_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct fuse_file_info *fi);
 
 /* Passes written bytes to the write function of the file's kind. */
@@ -141,7 +144,9 @@ void do_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 
 /* ---- dispatch_close.c ---- */
 
-/* Handles the close(2) of one descriptor, which can check, commit or discard the written text. */
+/* Handles the close(2) of one descriptor. The written text is committed if the last writer has
+ * finished. It is only checked if other writers may follow, and discarded if the writer was killed.
+ * See enum call_close in call.h. */
 void do_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 
 /* Calls the fsync function of the file's kind, or succeeds if the kind has none. */

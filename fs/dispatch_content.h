@@ -28,7 +28,8 @@ void do_content_setattr(fuse_req_t req, fuse_ino_t ino, const struct stat *attr,
 /* Answers with the target of a symbolic link. */
 void do_content_readlink(fuse_req_t req, fuse_ino_t ino);
 
-/* Opens a file. The first open of a small cached file also fills the kernel's page cache. */
+/* Opens a file. The first open of a small file also puts its bytes into the kernel's page cache, if
+ * they are in the block cache of content/. This saves a read request. */
 void do_content_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 
 /* Creates a file and opens it. */
@@ -63,11 +64,13 @@ void do_content_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *f
  *    If that wait has failed, the following fsync reports the error.
  * 2. A program that pinfs cannot identify, as in another container, may be sync(1). So if such a
  *    program syncs files/ or files/NAME, the fsync also waits for the cluster. The wait skips each
- *    NAME in which a file is open for writing, because the program may instead be a database.
+ *    NAME in which a file is open for writing, because the program may instead be a database that
+ *    only needs its changes on the local disk.
  */
 void do_content_fsync(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 
-/* Opens a folder. The root of files/ is refused while the pinset is incomplete (call_may_list). */
+/* Opens a folder. The root of files/ is refused while the pinset is incomplete, as on a new peer
+ * that has not received the cluster's pins yet. */
 void do_content_opendir(fuse_req_t req, fuse_ino_t ino);
 
 /* Answers with at most @size bytes of folder entries, starting at the index @off.

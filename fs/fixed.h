@@ -75,12 +75,13 @@ enum fixed {
 
 struct fixed_file {
 	const char *name;
-	enum fixed parent;     /* the folder that contains the file; FIXED_NONE for the root */
+	/* The folder that contains the file; FIXED_NONE if the file is in the mount's root. */
+	enum fixed parent;
 	enum node_class class; /* determines the file type, mode and group */
 	const struct node_ops *ops;
 	/* Lookups find the file, but listings omit it. This applies to deprecated names, secrets,
 	 * and rsync's temporary folders. The flag is also set for the entry "files", which is
-	 * nevertheless listed if files_is_listed returns true. */
+	 * nevertheless listed unless nobody seems to use files/ (files_is_listed in internal.h). */
 	bool unlisted;
 };
 
@@ -113,12 +114,13 @@ static inline enum fixed fixed_of(uint64_t ino)
  * called @name, or another -errno. Folders that also have other files call it first. */
 int fixed_lookup(struct call *call, uint64_t dir, const char *name, struct node_entry *ret);
 
-/* Implements node_ops.next for the fixed files in the folder @dir. Returns 0, -ENOENT after the
- * last one, or another -errno. */
+/* Implements node_ops.next: fills @ret with the fixed file that follows the position @list in the
+ * folder @dir. Returns 0, -ENOENT after the last one, or another -errno. */
 int fixed_next(struct call *call, uint64_t dir, struct node_list *list, struct node_entry *ret);
 
-/* Implements node_ops.attr for a fixed folder or a write-only file, whose size is 0. Returns 0, or
- * -EMFILE if the store cannot be read. */
+/* Implements node_ops.attr for a fixed folder or a write-only file. The size is 0. A folder has the
+ * time of the last change of the pinset, which is read from the store. Returns 0, or -EMFILE if the
+ * store cannot be read. */
 int fixed_attr(struct call *call, uint64_t ino, struct stat *st);
 
 /* The folder in which rsync --delay-updates collects finished files, to rename them at the end. If
@@ -142,7 +144,7 @@ uint64_t fixed_resolve(struct fs *fs, uint64_t dir, const char **name, char room
 
 /* The functions of each kind of file, defined in ops/. */
 extern const struct node_ops ops_root;
-extern const struct node_ops ops_folder; /* folders with fixed entries only */
+extern const struct node_ops ops_folder; /* for folders that contain only fixed files */
 extern const struct node_ops ops_readme, ops_why, ops_pins, ops_pin, ops_new_pin, ops_plain;
 extern const struct node_ops ops_state, ops_export, ops_import, ops_import_result;
 extern const struct node_ops ops_check, ops_check_result, ops_setting, ops_info;

@@ -33,10 +33,13 @@ struct fs_source {
 };
 
 struct fs_options {
-	const char *mountpoint; /* NULL to run without a mount; fs_health and files/ still work */
+	/* NULL to run without a mount. fs_health still works then, and the HTTP front end can still
+	 * use the tree of files/. */
+	const char *mountpoint;
 	const struct fs_config *config;
 	const struct rights *rights; /* what users may do; the result of fs_find_rights */
-	const char *fuse_options;    /* "allow_other,..." for libfuse, or NULL */
+	/* Comma-separated options for libfuse from the command line, or NULL. */
+	const char *fuse_options;
 	bool read_only;
 	bool debug; /* libfuse logs every request */
 	struct cluster *cluster;
@@ -68,7 +71,7 @@ void fs_tick(struct fs *fs);
 void fs_freeze(struct fs *fs);
 
 /* Stores the pending changes of files/ during the shutdown. Poll it after fs_freeze. Returns true
- * once all changes are stored or have failed, or the timeout has expired. */
+ * once all changes are stored or have failed, or 4 seconds have passed since fs_freeze. */
 bool fs_flush(struct fs *fs);
 
 /* Unmounts and joins the threads. All pending requests must have been answered. */

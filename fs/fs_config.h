@@ -10,15 +10,19 @@
 
 struct fs_config {
 	char *access; /* group that may read the mount; "": no restriction by group */
-	char *write;  /* group that may change pins */
-	char *backup; /* group that may use state/ and backups/ */
+	/* The group that may change pins. With "", only root and the user who runs pinfs may. */
+	char *write;
+	/* The group that may use state/, backups/ and audit. With "", only root and the user who
+	 * runs pinfs may. */
+	char *backup;
 	/* What HTTP clients without a password may do. With "mount", local users have the same
 	 * rights as in the mount. With "all", clients may do everything. "" acts like "all", but
 	 * health/problems warns about it. */
 	char *http_rights;
 	int32_t audit_days; /* age at which lines of the audit log are deleted */
-	/* The mass-removal limit: how many pins one burst of removals may unpin. 0 means 100 pins
-	 * or 10 % of the pinset, whichever is more. -1 means no limit. */
+	/* The mass-removal limit: how many pins one burst of removals may unpin. Removals less than
+	 * a minute apart form a burst. 0 means 100 pins or 10 % of the pinset, whichever is more.
+	 * -1 means no limit. */
 	int64_t max_unpins;
 	/* Number of dumps that are kept in backups/. In raft mode, it is taken from
 	 * consensus.raft.backups_rotate. */
@@ -26,10 +30,13 @@ struct fs_config {
 	int32_t versions_days; /* how long earlier versions of files/ are kept */
 	bool merge;            /* merge concurrent changes that several members make in files/ */
 	bool on_demand;        /* this member pins no copies, and fetches content when it is read */
-	/* A system call that waits longer than this for its change of pins fails with ETIMEDOUT. */
+	/* A system call that changes pins waits for the commit. After this time, it fails with
+	 * ETIMEDOUT. */
 	int64_t commit_deadline_ms;
-	struct { /* same layout as struct conf_list */
+	/* A list of @n strings. The configuration parser fills it as a struct conf_list
+	 * (util/conf.h), so the layouts must match. */
+	struct {
 		char **v;
 		size_t n;
-	} mount_options; /* options for libfuse */
+	} mount_options; /* options for libfuse, in addition to those of the command line */
 };

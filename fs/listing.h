@@ -1,8 +1,9 @@
 /*
  * A listing is the state of an open folder. The listing reads from a view, a snapshot of the store,
  * so that each pin appears once even while pins change or an import finishes. If the reader pauses,
- * the view is closed. The listing then continues with the current pinset. But an import can
- * invalidate the cookies, which are the positions in a listing. Continuing then fails with ESTALE.
+ * the view is closed. The listing then continues with the current pinset. Positions in a listing
+ * are called cookies. They are not valid in a pinset that an import has put in place of the old
+ * one. So after such an import, a listing whose view was closed fails with ESTALE.
  *
  * While a folder is open, its readers also see a frozen modification time: the time that the folder
  * had when the first of them opened it. GNU tar fails if that time changes while tar copies the
@@ -41,9 +42,10 @@ int listing_open(struct call *call, uint64_t folder, struct listing **ret);
 /* Closes the view of the listing, and frees the listing. */
 void listing_close(struct fs *fs, struct listing *listing);
 
-/* Begins a READDIR request at the cookie @off, and sets @call->txn to the transaction to list from.
- * Cookie 0 takes a new snapshot. Returns 0, -ESTALE if an import has invalidated the cookie, or
- * another -errno. Call listing_end even after a failure. */
+/* Begins a READDIR request at the cookie @off. Takes the lock of the listing_set, and sets
+ * @call->txn to the transaction to list from. Cookie 0 takes a new snapshot. Returns 0, -ESTALE if
+ * an import has invalidated the cookie, or another -errno. Call listing_end even after a
+ * failure. */
 int listing_begin(struct call *call, struct listing *listing, uint64_t off);
 
 /* Ends a READDIR request: releases the lock and the transaction that listing_begin took. */
@@ -58,15 +60,16 @@ bool listing_is_present(struct call *call, const struct listing *listing,
  * open. */
 void listing_keep_times(struct call *call, uint64_t folder, struct stat *st);
 
-/* Returns whether the kernel may cache the attributes @st of @folder. The result is false if a
- * reader of the folder must see a frozen time that differs from the time in @st, because all
- * programs share the cache. Without caching, the kernel asks for the attributes before each access
- * to a file in the folder. */
+/* Returns whether the kernel may cache the attributes @st of @folder. All programs share that
+ * cache. So the result is false if the folder has a frozen time that differs from the time in @st.
+ * Without caching, the kernel asks for the attributes before each access to a file in the
+ * folder. */
 bool listing_may_cache(const struct fs *fs, uint64_t folder, const struct stat *st);
 
 /* Closes all listings at shutdown. */
 void listing_forget(struct fs *fs);
 
-/* Closes the views of idle listings. An open view keeps the store from reusing freed pages, so
- * views are also closed when the store needs those pages. Any thread may call this function. */
+/* Closes the views of idle listings. An open view keeps the store from reusing freed pages. So this
+ * function also closes the view of an active listing if the store needs those pages. Any thread may
+ * call this function. */
 void listing_close_idle(struct fs *fs, int64_t now_ms);
