@@ -9,18 +9,23 @@
 
 #include "store/store.h"
 
-/* Checks data.mdb in a child process, because LMDB can crash on damaged pages. Call it before any
+/*
+ * Checks data.mdb in a child process, because LMDB can crash on damaged pages. Call it before any
  * thread is started. A file that was closed cleanly is only opened; any other file is read
- * completely. Returns 0, -EBADMSG if the file is damaged, -ENOENT if there is no pinset, or another
- * -errno, for which store_open gives a message. */
+ * completely.
+ *
+ * Returns 0, -EBADMSG if the file is damaged, -ENOENT if there is no pinset because the file is
+ * missing or empty, or another -errno. Gives no error message. If the file could not be opened,
+ * call store_open to get one.
+ */
 int store_verify(const struct store_options *opt);
 
 /*
  * Checks data.mdb like store_verify, but in this process. Damaged pages can crash the caller, so
  * the file should be one that is expected to be intact.
  *
- * If @end is not NULL, even a cleanly closed file is read completely, and there are two more
- * results:
+ * @end is a flag that cancels the check, or NULL. Passing a flag also requests a full check, so
+ * even a cleanly closed file is read completely. With a flag, there are two more results:
  * - -ECANCELED if another thread sets *@end to true.
  * - -EINPROGRESS if the file contains an unfinished change that needs several transactions, such as
  *   a partly applied import. store.h calls such a change a large batch.

@@ -1,6 +1,7 @@
 /*
- * A map from byte strings to pointers, for values that have no struct hash_link of their own
- * (util/hash_table.h). Entries cannot be removed.
+ * A map from byte strings to pointers, built on util/hash_table.h. That table needs a link embedded
+ * in each value. This map allocates the links itself, so a value can be of any type. Entries cannot
+ * be removed.
  *
  * The map borrows keys and values: a key must stay valid and unchanged while the map is used. One
  * thread at a time may use a map.

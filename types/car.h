@@ -14,14 +14,17 @@ struct car_block {
 	size_t n;
 };
 
-/* Reads the next block at the cursor @car. To create the cursor, call pb_reader_of with the bytes
- * of the whole file. Skips sections without a CID, such as the header. Returns 1 for a block, 0 at
- * the end, or -EBADMSG if the file is malformed or truncated. */
+/*
+ * Reads the next block at the cursor @car. To create the cursor, call pb_reader_of with the bytes
+ * of the whole file. The file is a series of length-prefixed sections. Sections that do not begin
+ * with a CID, such as the header, are skipped. Returns 1 for a block, 0 at the end, or -EBADMSG if
+ * the file is malformed or truncated.
+ */
 int car_next(struct pb_reader *car, struct car_block *ret);
 
-/* Appends the header of a CAR file with the root @root, or without roots if @root is undefined.
- * Returns 0, -ENOMEM, -EFBIG, or -EINVAL if a defined @root has fewer than 23 or more than 105
- * bytes. */
+/* Appends the header of a CAR file whose root is @root. If @root is undefined (length 0), the
+ * header lists no root. The encoder supports only roots of 23 to 105 bytes. Returns 0, -ENOMEM,
+ * -EFBIG if @out would exceed its limit, or -EINVAL for a root of another size. */
 int car_put_head(struct buf *out, const struct cid *root);
 
 /* Appends a block and its CID to the struct buf at @out. @out is a void pointer so that this

@@ -53,8 +53,8 @@ int cid_from_bytes(const uint8_t *data, size_t n, struct cid *ret, struct err *e
  * -EBADMSG if @data does not begin with a valid CID. */
 int cid_prefix_len(const uint8_t *data, size_t n, struct err *e);
 
-/* Parses a CID in text form: base58 for v0, any multibase for v1. Does not accept an /ipfs/ prefix.
- * Returns 0 or -EINVAL. */
+/* Parses a CID in text form. A CIDv0 is in base58. A CIDv1 is in any multibase encoding: its first
+ * character names the base. Does not accept an /ipfs/ prefix. Returns 0 or -EINVAL. */
 int cid_parse(const char *text, size_t n, struct cid *ret, struct err *e);
 
 /* Writes a CID as canonical, zero-terminated text: base58 for v0, lower-case base32 for v1, and ""
@@ -78,5 +78,6 @@ uint64_t cid_codec(const struct cid *cid);
 /* Returns a pointer to the multihash within @cid, and its length in *@ret_len. */
 const uint8_t *cid_multihash(const struct cid *cid, size_t *ret_len);
 
-/* Computes the CIDv1 of the block @data, with sha2-256 and @codec. Call hash_init first. */
+/* Computes the CIDv1 of the block @data, with sha2-256 and @codec. The process must have called
+ * hash_init (types/hash.h) once. */
 void cid_of_block(uint64_t codec, const void *data, size_t n, struct cid *ret);

@@ -1,7 +1,8 @@
 /*
  * A compact set of CIDs. The caller can attach a 64-bit value, called a note, to each CID. The set
- * stores only a keyed 64-bit hash of each CID. Collisions do not occur in practice, and cannot be
- * constructed without the key. A set owns its memory, and one thread at a time may use a set.
+ * stores only a 64-bit hash of each CID, computed with a key that the process chooses at random.
+ * Collisions do not occur in practice, and cannot be constructed without the key. A set owns its
+ * memory, and one thread at a time may use a set.
  *
  * A set can hold millions of CIDs, so it does not use util/hash_table.h, which needs a struct
  * hash_link and an allocation for each CID. Instead, the hashes are in a flat array with linear

@@ -1,7 +1,8 @@
 /*
  * The Ed25519 key pair of this peer, and the text form of "id" and "private_key" in identity.json.
- * An identity owns its secret key, which is in guarded memory (sodium_malloc), until
- * identity_clear. The functions access no files, and any thread may call them after hash_init.
+ * An identity owns its secret key until identity_clear. The key is in guarded memory, which
+ * libsodium's sodium_malloc provides for secrets. The functions access no files, and any thread may
+ * call them after hash_init.
  * Source: libp2p crypto.proto; tests/vectors/identity.json.
  */
 #pragma once
@@ -15,15 +16,22 @@
 struct identity {
 	struct peerid id;
 	uint8_t public_key[32];
-	uint8_t *secret_key; /* 64 bytes in guarded memory: the seed, then the public key */
+	/* 64 bytes in guarded memory: the secret seed from which the key pair is derived, then the
+	 * public key. */
+	uint8_t *secret_key;
 };
 
 /* Generates a random key pair and its peer ID. Returns 0 or -ENOMEM. */
 int identity_generate(struct identity *ret, struct err *e);
 
-/* Parses the two values of identity.json. @private_key is libp2p's protobuf in base64, with a key
- * of 64 bytes or, in an old form, 96. Checks that the private and public halves of the key match,
- * and that @id is its peer ID. Returns 0, -ENOMEM, or -EINVAL with the reason. */
+/*
+ * Parses the values "id" and "private_key" of identity.json. @private_key is a protobuf message of
+ * libp2p in base64. It contains the 64 bytes of identity.secret_key. An old form of 96 bytes, which
+ * repeats the public key, is accepted too.
+ *
+ * Checks that the public key belongs to the seed, and that @id is the peer ID of that key. Returns
+ * 0, -ENOMEM, or -EINVAL with the reason.
+ */
 int identity_parse(const char *id, const char *private_key, struct identity *ret, struct err *e);
 
 /* Appends the private key in base64, as identity.json stores it. The caller must wipe @out after

@@ -58,8 +58,8 @@ int invitation_format(const struct invitation *invitation, struct buf *out);
  */
 int invitation_parse(const char *text, size_t n, struct invitation *ret, struct err *e);
 
-/* Returns whether @text contains an invitation of full length. Does not verify the checksum, and
- * needs no hash_init. */
+/* Returns whether @text contains an invitation that is not truncated. The invitation may still be
+ * damaged, because its checksum is not verified. Needs no hash_init. */
 bool invitation_is_in(const char *text, size_t n);
 
 /* Returns whether @text contains the start of an invitation whose end is missing. Needs no

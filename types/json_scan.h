@@ -36,8 +36,8 @@ struct scan {
 	struct err *e;         /* receives the message of each failure; may be NULL */
 };
 
-/* A number or string, as a slice of the scanned text. A string excludes its quotes, and is not
- * unescaped. */
+/* A number or string, as a slice of the scanned text. A string excludes its quotes, and still
+ * contains its escape sequences. */
 struct scan_token {
 	const char *p;
 	size_t n;
@@ -55,7 +55,7 @@ enum scan_kind scan_peek(struct scan *scan);
 /* Skips white space and returns the offset of the next value, for use with scan_fail. */
 size_t scan_value_at(struct scan *scan);
 
-/* Consumes the literal null. Returns 0, or -EINVAL if anything else follows. */
+/* Consumes the literal null. Returns 0, or -EINVAL if the next value is not null. */
 int scan_null(struct scan *scan);
 
 /* Consumes a number, and stores its text in @ret. Returns 0, or -EINVAL if no valid number

@@ -3,15 +3,16 @@
  * lineage records the history of one version, so that versions from different peers can be merged.
  * The lineage is stored in the metadata of the version's pin.
  *
- * - A *writer* is a random ID under which one peer makes a series of versions (types/stamp.h). Its
- *   kind is WRITER_EDIT for changes by users, or WRITER_MERGE for the results of merges.
+ * - A *writer* is a random ID under which one peer makes a series of versions (types/stamp.h).
+ * - An *edit* is a version with changes by users. Its writer has the kind WRITER_EDIT. The result
+ *   of a merge has a writer of the kind WRITER_MERGE.
  * - A *stamp* identifies a version. A stamp consists of a writer and an increasing number.
  * - A version *includes* itself and all versions from which it was made by edits and merges.
  * - The *version vector* lists, for each writer, the latest stamp that the version includes.
  * - If two files or subfolders conflict, a merge renames the losing one to a *conflict copy*.
  * - A pin is *stamped* if its metadata contains a lineage with the pin's own CID and name.
  * - An *origin* is a pin without stamps from which a folder descends. In the version vector, a
- *   writer of the kind WRITER_ORIGIN stands for the origin.
+ *   writer of a third kind, WRITER_ORIGIN, stands for the origin.
  * - Two versions are *related*, that is, versions of one folder, if they share a writer.
  * - Version A *covers* version B if A includes all edits of B.
  *
@@ -31,8 +32,9 @@
 #define LINEAGE_CONFLICT_BYTES_MAX 8192 /* maximum bytes of all paths of conflict copies */
 /*
  * Maximum number of WRITER_MERGE writers in a version vector. Adding one more evicts the
- * WRITER_MERGE writer with the oldest stamp. Eviction is safe: a later merge treats the changes of
- * the evicted writer as new.
+ * WRITER_MERGE writer with the oldest stamp. Eviction is safe, because the stamps of all edits stay
+ * in the vector. A later merge merely treats files and subfolders with a stamp of the evicted
+ * writer as new to this version.
  */
 #define LINEAGE_MERGERS_MAX 32
 
@@ -48,11 +50,13 @@ struct seen_writer {
 struct lineage {
 	struct seen_writer *seen; /* the version vector, sorted by writer ID */
 	size_t n_seen;
-	struct entry_stamps root; /* which versions created and changed the top-level folder */
-	struct stamp named;       /* the stamp of the version that gave the folder its name */
+	/* The stamps of the versions that created the top-level folder and last changed it. */
+	struct entry_stamps root;
+	struct stamp named; /* the stamp of the version that gave the folder its name */
 	char name[LINEAGE_NAME_MAX + 1];
-	/* The paths of the conflict copies, relative to the root, as zero-terminated strings. The
-	 * empty path means the root itself. */
+	/* The paths of the conflict copies, relative to the top-level folder, as zero-terminated
+	 * strings. The empty path means that the whole pin is a conflict copy. A merge makes such a
+	 * pin when the conflict is at the top level of files/. */
 	struct buf conflicts;
 	bool has_more_conflicts; /* true if some conflict copies did not fit into @conflicts */
 	struct cid cid;          /* the root CID of the version */
@@ -80,7 +84,7 @@ static inline bool lineage_is_empty(const struct lineage *lineage)
 }
 
 /* Returns whether the lineage includes an edit, that is, a stamp of a WRITER_EDIT writer. That is
- * false for the empty lineage, and for one that was derived from a pin without stamps. */
+ * false for the empty lineage, and for a result of lineage_of_origin. */
 bool lineage_is_stamped(const struct lineage *lineage);
 
 /* Returns whether the folder began as a pin without stamps, such as one that another program has
@@ -99,8 +103,8 @@ struct stamp lineage_stamp(const struct lineage *lineage);
 /* Returns whether @a and @b share a writer, which makes them versions of the same folder. */
 bool lineage_related(const struct lineage *a, const struct lineage *b);
 
-/* Returns whether @a includes all edits of @b. The merges that @b includes (writers of the kind
- * WRITER_MERGE) are not compared, because a merge adds no edits. Neither lineage may be empty. */
+/* Returns whether @a includes all edits of @b. Ignores the WRITER_MERGE stamps of @b, because a
+ * merge only combines edits that have their own stamps. Neither lineage may be empty. */
 bool lineage_covers(const struct lineage *a, const struct lineage *b);
 
 /* Returns whether the version @a makes @b obsolete: @a includes all edits of @b, and has either
@@ -127,26 +131,28 @@ struct own_writers {
  * - Number: the highest stamp number in @base plus 1, or the Unix time @now_s, whichever is higher.
  *
  * The caller must record the stamp durably before pinning the version. Returns 0, or -E2BIG if the
- * folder would exceed STAMP_WRITERS_MAX or STAMP_NUMBER_MAX.
+ * folder would have more than STAMP_WRITERS_MAX writers, or the number would exceed
+ * STAMP_NUMBER_MAX.
  */
 int lineage_next_stamp(const struct lineage *base, enum writer_kind kind, int64_t now_s,
 		       const struct own_writers *own, struct stamp *ret);
 
 /*
- * Returns whether @lineage includes the latest version of at least one WRITER_EDIT writer of this
- * peer. Among concurrent versions of a folder, files/ prefers to show one for which the result is
- * true.
+ * Returns whether @lineage includes this peer's latest edit. If this peer has edited under several
+ * writer IDs, the latest edit of any one of them is enough. When a folder has concurrent versions,
+ * files/ prefers to show one that includes such an edit.
  */
 bool lineage_has_own_edit(const struct lineage *lineage, const struct own_writers *own);
 
-/* Adds @stamp to the version vector. @host is the name of the writer's peer, and may be any text.
- * Returns 0, -ENOMEM, or -E2BIG if there are too many writers. */
+/* Adds @stamp to the version vector. @host is the name of the writer's peer. It may be any text,
+ * because this function shortens it and sanitises it for file names. Returns 0, -ENOMEM, or -E2BIG
+ * if there are too many writers. */
 int lineage_see(struct lineage *lineage, struct stamp stamp, const char *host);
 
 /*
- * Merges the version vector and the list of conflict copies of @other into @lineage. If
- * @other->named is later than @lineage->named, also copies the fields @name and @named from @other.
- * Returns 0, -ENOMEM, or -E2BIG if there are too many writers.
+ * Merges the version vector and the list of conflict copies of @other into @lineage. If @other got
+ * its folder name later, @lineage also takes over that name and its stamp @named. Returns 0,
+ * -ENOMEM, or -E2BIG if there are too many writers.
  */
 int lineage_join(struct lineage *lineage, const struct lineage *other);
 
@@ -157,7 +163,8 @@ int lineage_add_conflict(struct lineage *lineage, const char *path);
 /*
  * Records a restore in @lineage. A restore sets a folder back to the older pin with @cid and @name,
  * as the import of a dump can do. @stamp identifies the restore, and @host names the restoring
- * peer. @lineage must already include all versions that the restore undoes.
+ * peer. Before the call, add all versions that the restore undoes to @lineage, so that the result
+ * supersedes them.
  *
  * Marks the whole folder as created at @stamp. Later merges therefore treat every file as newly
  * written, and do not undo the restore. Returns 0, -ENOMEM or -E2BIG.
@@ -182,8 +189,9 @@ int lineage_encode(const struct lineage *lineage, struct buf *out);
  * empty. */
 int lineage_decode(const uint8_t *data, size_t n, struct lineage *ret);
 
-/* Reads the lineage from the metadata of @pin. Returns 1 if the pin has a valid lineage for its CID
- * and name, 0 with an empty @ret if it has none, or -ENOMEM. */
+/* Reads the lineage from the metadata of @pin. Returns 1 on success, or -ENOMEM. Returns 0 with an
+ * empty @ret if the lineage is missing or malformed. The same applies if the lineage has another
+ * CID or name than @pin, as when the metadata was copied from another pin. */
 int lineage_read(const struct pin *pin, struct lineage *ret);
 
 /* Reads the lineage of @pin and returns 1. If the pin has none, derives one with lineage_of_origin

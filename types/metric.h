@@ -27,20 +27,21 @@ struct metric {
 	int64_t expire_ns;   /* when the metric expires, in Unix nanoseconds */
 	int64_t weight;      /* ranks the peer for allocations; a higher weight is preferred */
 	int64_t received_ns; /* when the metric arrived; set by the receiver */
-	/* @valid is false if the value must not be used. @partitionable is true if the allocator
-	 * groups peers by the value, as it does for tags. */
+	/* @valid is false if the value must not be used. @partitionable is true if peers with the
+	 * same value form a group, such as the peers with the same region tag. The copies of a pin
+	 * are spread over the groups. */
 	bool valid, partitionable;
 	bool stranger; /* true if @peer is not a trusted peer; set by the receiver */
 	/*
-	 * If true, the metric is not evicted after its expiry. Only the local peer sets this field,
-	 * to store a lasting fact about @peer (cluster/members/marks.h). An example is that a user
-	 * has taken @peer out of service through the file peers/remove.
+	 * If true, the local peer remembers the metric even after its expiry. Only the local peer
+	 * sets this field, to store a lasting fact about @peer (cluster/members/marks.h). An
+	 * example is that a user has taken @peer out of service through the file peers/remove.
 	 */
 	bool kept;
 	/*
-	 * True if the local peer created or renewed this metric itself, because @peer has connected
-	 * (monitor_note_connected). Applies only to the metric named "ping", which @peer normally
-	 * sends as a sign of life.
+	 * Applies only to the metric named "ping", which @peer sends as a sign of life. A new
+	 * connection with @peer is such a sign too, so the local peer then creates or renews the
+	 * ping itself. This field is true for such a ping.
 	 */
 	bool noted;
 };
@@ -48,6 +49,6 @@ struct metric {
 /* Appends the metric as msgpack. Returns 0, -ENOMEM or -EFBIG. */
 int metric_encode(const struct metric *metric, struct buf *out);
 
-/* Decodes a metric, also with the codec prefix that ipfs-cluster wrote before 0.13.3. Returns 0,
- * -EBADMSG, or -EFBIG if the message, name or value is too long. */
+/* Decodes a metric. Before 0.13.3, ipfs-cluster began each message with the name of the codec; that
+ * prefix is skipped. Returns 0, -EBADMSG, or -EFBIG if the message, name or value is too long. */
 int metric_decode(const uint8_t *data, size_t n, struct metric *ret, struct err *e);

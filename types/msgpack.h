@@ -55,8 +55,8 @@ enum mp_kind {
 	MP_UINT,   /* stored as uint64_t */
 	MP_UINT32, /* stored as uint32_t, but encoded as a signed integer */
 	MP_BOOL,
-	/* A pin's enum status, encoded as the result of status_bit (types/status.h). A number that
-	 * stands for no status is read as STATUS_UNDEFINED. */
+	/* A pin's enum status (types/status.h), encoded as 1 << status. STATUS_UNDEFINED is encoded
+	 * as 0. A number that stands for no status is read as STATUS_UNDEFINED. */
 	MP_STATUS,
 	MP_PIN_TYPE, /* an enum pin_type, encoded as 1 << type */
 	MP_TIME,     /* stored as struct rpc_time */
@@ -66,16 +66,17 @@ enum mp_kind {
 	MP_ADDRESS,  /* stored as struct multiaddr */
 	MP_STRING,   /* a C string in an array of mp_field.size bytes; longer text is refused */
 	MP_BYTES,    /* a list of bytes; after reading, it points into the input */
-	/* An array whose elements the caller has already encoded as msgpack. It is stored as a
-	 * const struct buf * with their bytes, and their count. Only mp_write supports this
-	 * kind. */
+	/* An array whose elements the caller has already encoded as msgpack. It is stored like a
+	 * list: the pointer is a const struct buf * with the encoded bytes, and the count is the
+	 * number of elements. Only mp_write supports this kind. */
 	MP_ENCODED,
 	MP_TEXT,      /* a list of chars that are valid UTF-8 */
 	MP_PEERS,     /* a list of struct peerid */
 	MP_ADDRESSES, /* a list of struct multiaddr; reading skips those of unknown protocols */
 	MP_PAIRS,     /* a map of strings, stored as a list of struct pin_meta */
 	MP_STRUCT,    /* a nested struct, which mp_field.fields describes */
-	MP_STRUCTS,   /* a list of structs; reading drops the entries beyond RPC_LIST_MAX */
+	/* A list of structs. Reading drops the entries beyond RPC_LIST_MAX, instead of failing. */
+	MP_STRUCTS,
 };
 
 /* A point in time, as Go's time.Time is sent in remote calls. */
@@ -85,9 +86,12 @@ struct rpc_time {
 	uint32_t ns; /* nanoseconds within the second */
 };
 
-/* Describes one member of a C struct. A struct is described by an array of these, which ends with
- * an element without a name. Their order matters when a peer encodes the struct as an array.
- * Writing omits zero values, and supports at most 15 fields per struct. */
+/*
+ * Describes one member of a C struct. A struct is described by an array of these, which ends with
+ * an element without a name. If a peer sends the struct as a msgpack array instead of a map, the
+ * values are assigned to the fields in order. Writing omits zero values, and supports at most 15
+ * fields per struct.
+ */
 struct mp_field {
 	const char *name; /* the key in the msgpack map */
 	enum mp_kind kind;
@@ -95,17 +99,21 @@ struct mp_field {
 	 * member that holds the number of entries. */
 	size_t at, n;
 	/*
-	 * The size of the C value in bytes. If this mp_field is the argument of mp_read, that
-	 * function zeroes the first @size bytes of its result before decoding.
+	 * A size in bytes, which is needed in three cases:
+	 * - For an MP_STRING, the size of the char array.
+	 * - For the element of an MP_STRUCTS, the size of one C struct.
+	 * - For the mp_field passed to mp_read, how many bytes of the result to zero first.
 	 */
 	size_t size;
-	/* The fields of an MP_STRUCT, or the description of one element of an MP_STRUCTS. */
+	/* For an MP_STRUCT, the array that describes its members. For an MP_STRUCTS, a single
+	 * mp_field that describes an element of the list. */
 	const struct mp_field *fields;
 	bool always; /* if true, the field is written even if it is zero */
 	/*
-	 * If true, invalid UTF-8 and invalid list entries make mp_read fail. If false, mp_read
-	 * replaces invalid bytes by U+FFFD, and skips invalid entries. The flag of the mp_field
-	 * passed to mp_read also applies to all nested fields.
+	 * If true, mp_read fails on invalid UTF-8 in a text, an invalid address, or a nil peer ID.
+	 * If false, it replaces invalid UTF-8 by U+FFFD, skips invalid addresses, and accepts nil
+	 * peer IDs. Only the flag of the mp_field passed to mp_read counts. It applies to all
+	 * nested fields.
 	 */
 	bool checked;
 };
@@ -130,10 +138,10 @@ struct mp_field {
 int mp_write(const struct mp_field *field, const void *from, struct buf *out);
 
 /*
- * Decodes one object of exactly @n bytes into the value that @field describes within the struct
- * @ret. Texts and lists are allocated from the arena @bump. Error messages begin with @field->name.
- * Returns 0, -ENOMEM, -EBADMSG if the object is malformed or a value has the wrong type, or -EFBIG
- * if a list is too long or the arena is exhausted.
+ * Decodes one object of exactly @n bytes. @field gives the kind of the value, and its place in the
+ * struct @ret. Texts and lists are allocated from the arena @bump. Error messages begin with
+ * @field->name. Returns 0, -ENOMEM, -EBADMSG if the object is malformed or a value has the wrong
+ * type, or -EFBIG if a list is too long or the arena is exhausted.
  */
 int mp_read(const struct mp_field *field, const uint8_t *data, size_t n, struct bump *bump,
 	    void *ret, struct err *e);

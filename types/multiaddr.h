@@ -78,8 +78,11 @@ bool multiaddr_is_plain_tcp(const struct multiaddr *address);
  * /ip4/10.0.0.0/ipcidr/8. */
 bool multiaddr_in_network(const struct multiaddr *address, const struct multiaddr *filter);
 
-/* Extracts the host ("127.0.0.1", "::1" or a DNS name) and the port for a TCP client. Returns 0,
- * -ENOMEM, or -EINVAL if the host exceeds @cap bytes or @address does not begin with ip4, ip6, dns,
- * dns4 or dns6 followed by tcp. */
+/*
+ * Extracts the host ("127.0.0.1", "::1" or a DNS name) and the port for a TCP client. The first
+ * component of @address must be ip4, ip6, dns, dns4 or dns6, and the second must be tcp. The host
+ * and its terminating zero must fit into @cap bytes. Returns 0, -ENOMEM, or -EINVAL if a condition
+ * is not met.
+ */
 int multiaddr_tcp(const struct multiaddr *address, char *ret_host, size_t cap, uint16_t *ret_port,
 		  struct err *e);

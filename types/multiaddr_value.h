@@ -12,7 +12,8 @@
 #include "types/multiaddr.h"
 #include "util/buf.h"
 
-#define MULTIADDR_VARIABLE (-1) /* as multiaddr_proto.size: the value has a length prefix */
+/* The size given for a protocol whose values vary in length. Such values have a length prefix. */
+#define MULTIADDR_VARIABLE (-1)
 
 /* A protocol that can occur in a multiaddress. If it takes no value, its callbacks are NULL. */
 struct multiaddr_proto {

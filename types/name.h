@@ -1,7 +1,8 @@
 /*
  * Converts between the name of a pin, which can be any text, and the file names that the mount
- * shows for it. The folder by-name/ shows the name percent-encoded and limited in length. files/
- * encodes only what a file name cannot contain. Pure functions; all results are zero-terminated.
+ * shows for it. In by-name/, each name is a folder; special characters are percent-encoded, and
+ * long names are shortened. files/ shows the same names, but encodes only what a file name cannot
+ * contain. Pure functions; all results are zero-terminated.
  */
 #pragma once
 
@@ -10,14 +11,17 @@
 #define NAME_FOLDER_MAX 240     /* maximum bytes of a folder name in by-name/ */
 #define NAME_UNNAMED "_unnamed" /* the folder in by-name/ for pins without a name */
 
-/* Converts a pin's name to its folder name in by-name/, and returns the length. Percent-encodes
- * "/", "%", control characters, a leading ".", and the first character of a name equal to
- * NAME_UNNAMED. A result over NAME_FOLDER_MAX bytes is truncated, and ends in "~" and 16 hex digits
- * of the name's hash. */
+/*
+ * Converts a pin's name to its folder name in by-name/, and returns the length. Percent-encodes
+ * "/", "%", control characters, and a leading ".". An empty name becomes NAME_UNNAMED. A pin that
+ * is really named "_unnamed" gets "%5Funnamed", to keep the two apart. A result over
+ * NAME_FOLDER_MAX bytes is truncated, and ends in "~" and 16 hex digits of the name's hash.
+ */
 size_t name_folder(const char *name, size_t n, char out[NAME_FOLDER_MAX + 1]);
 
-/* Copies a file name without encoding it, and returns the length. A name over NAME_FOLDER_MAX bytes
- * is truncated, and ends in "~" and 16 hex digits of its hash. */
+/* Limits the length of a file name that needs no encoding, such as CID.json in pins/. Copies the
+ * name to @out, and returns its length there. A name over NAME_FOLDER_MAX bytes is truncated, and
+ * ends in "~" and 16 hex digits of its hash. */
 size_t name_cut(const char *name, size_t n, char out[NAME_FOLDER_MAX + 1]);
 
 /*
@@ -27,9 +31,10 @@ size_t name_cut(const char *name, size_t n, char out[NAME_FOLDER_MAX + 1]);
  * - A "%" that would look like the start of an encoded "/".
  *
  * Examples, as pin name -> @folder -> @out:
- * - "50%" -> "50%25" -> "50%"
- * - "a/b" -> "a%2Fb" -> "a%2Fb"
- * - "a%2Fb" -> "a%252Fb" -> "a%252Fb"
+ * - "50%" -> "50%25" -> "50%": an ordinary "%" is decoded.
+ * - "a/b" -> "a%2Fb" -> "a%2Fb": a "/" remains encoded.
+ * - "a%2Fb" -> "a%252Fb" -> "a%252Fb": the "%" remains encoded, so the result differs from that for
+ *   "a/b".
  */
 void name_shown(const char *folder, size_t n, char out[NAME_FOLDER_MAX + 1]);
 
@@ -38,5 +43,5 @@ void name_shown(const char *folder, size_t n, char out[NAME_FOLDER_MAX + 1]);
 size_t name_of_shown(const char *shown, char out[256]);
 
 /* Checks that a pin created as @shown in files/ would be listed under exactly that name. Returns 0,
- * -EILSEQ if the name is not UTF-8, or -ENAMETOOLONG. */
+ * -EILSEQ if the name is not UTF-8, or -ENAMETOOLONG if the listing would shorten it. */
 int name_check(const char *shown);

@@ -1,6 +1,7 @@
 /*
  * Reads and writes the protobuf wire format field by field. Accepts and rejects the same input as
- * Go's parser, and skips groups. Results point into the input. Any thread may call these functions.
+ * Go's parser. Skips the content of groups, protobuf's obsolete form of nested messages. Results
+ * point into the input. Any thread may call these functions.
  * Source: protobuf encoding specification.
  */
 #pragma once
@@ -44,10 +45,12 @@ static inline struct pb_reader pb_reader_of(const uint8_t *data, size_t n)
 /* Reads the next field. Returns 1 for a field, 0 at the end of the message, or -EBADMSG. */
 int pb_next(struct pb_reader *reader, struct pb_field *ret);
 
-/* Reads a whole message into the array @ret, indexed by field number. Stores only varint values and
- * bytes; if a field repeats, its last occurrence wins. @ret has @n_ret elements. Skips fields whose
- * number is @n_ret or higher, and leaves the elements of absent fields unchanged. Returns 0 or
- * -EBADMSG. */
+/*
+ * Reads a whole message into the array @ret of @n_ret elements, indexed by field number. A varint
+ * field sets only @value of its element, and a PB_BYTES field only @p and @n. If a field repeats,
+ * its last occurrence wins. Skips other wire types, and field numbers of @n_ret or higher. The
+ * elements of absent fields stay unchanged. Returns 0 or -EBADMSG.
+ */
 int pb_last(const uint8_t *data, size_t n, struct pb_field *ret, unsigned n_ret);
 
 /* ---- writing ---- */
@@ -74,9 +77,12 @@ void pb_put_uint(struct pb_writer *writer, unsigned field, uint64_t value);
 /* Appends a length-delimited field with the @n bytes at @data. Appends nothing if @data is NULL. */
 void pb_put_bytes(struct pb_writer *writer, unsigned field, const void *data, size_t n);
 
-/* Wraps bytes as an embedded message like pb_embed, but adds @more to the encoded length. The
- * caller sends those @more bytes separately, after the buffer. Bitswap uses this to send a block
- * without copying it into the message. */
+/*
+ * Turns the bytes from the offset @from to the end of the buffer into the start of an embedded
+ * message. Inserts the tag of @field and the message's length before them. That length includes
+ * @more further bytes, which the caller sends after the buffer. Bitswap uses this to send a block
+ * without copying it into the message.
+ */
 void pb_embed_more(struct pb_writer *writer, unsigned field, size_t from, size_t more);
 
 /* Wraps the bytes from the offset @from to the end of the buffer as an embedded message, by

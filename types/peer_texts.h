@@ -13,7 +13,7 @@
 #define PEER_TEXTS 64 /* capacity of the cache; further peer IDs evict earlier ones */
 
 struct peer_texts {
-	/* private */
+	/* The cached IDs with their texts. Private to peer_texts.c. */
 	struct peer_text {
 		struct peerid id;
 		uint8_t len;

@@ -14,7 +14,8 @@
 
 #define PEERID_BYTES_MAX 64
 #define PEERID_TEXT_MAX 96 /* buffer size for a peer ID in base58, with its terminating zero */
-#define PEERID_NAME_MAX (PEERID_BYTES_MAX - 1) /* maximum bytes of a name for peerid_from_name */
+/* Maximum bytes of a peer's name that a struct peerid can hold in place of an ID. */
+#define PEERID_NAME_MAX (PEERID_BYTES_MAX - 1)
 
 struct peerid {
 	uint8_t len; /* length of the ID in bytes; 0 means no peer */
@@ -31,11 +32,12 @@ bool peerid_is_among(const struct peerid *list, size_t n, const struct peerid *i
  * lists peers in this order. */
 int peerid_compare(const struct peerid *a, const struct peerid *b);
 
-/* Parses a binary peer ID. Returns 0, or -EBADMSG unless the @n bytes are exactly one identity or
- * sha2-256 multihash. */
+/* Parses a binary peer ID. The @n bytes must be exactly one multihash, of the type identity (the
+ * key itself) or sha2-256 (its hash). Returns 0 or -EBADMSG. */
 int peerid_from_bytes(const uint8_t *data, size_t n, struct peerid *ret, struct err *e);
 
-/* Parses a peer ID in base58, or as a libp2p-key CID in any base. Returns 0 or -EINVAL. */
+/* Parses the text of a peer ID. The text is either base58, or a CID in any base whose codec is
+ * libp2p-key. Returns 0 or -EINVAL. */
 int peerid_parse(const char *text, size_t n, struct peerid *ret, struct err *e);
 
 /* Stores a peer's name in @ret as a placeholder for its ID. Users may write a peer's name where an

@@ -74,8 +74,8 @@ struct pin {
 	size_t n_metadata;
 	struct peerid *allocations; /* the peers that are to store the content; not sorted */
 	size_t n_allocations;
-	/* The peers that the user wants to be preferred when @allocations is chosen. This list is
-	 * only part of a request, and is not stored in the pinset. */
+	/* The peers that the user has asked for. The cluster prefers them when it chooses
+	 * @allocations. This list is only part of a request, and is not stored in the pinset. */
 	struct peerid *user_allocations;
 	size_t n_user_allocations;
 	struct multiaddr *origins; /* addresses of nodes that have the content; not sorted */
@@ -84,19 +84,21 @@ struct pin {
 	/* Private: the arena for the strings and arrays of the pin. */
 	struct bump memory;
 
-	/* The CIDs come last because they are large, and pin_reset clears only their lengths. */
+	/* The root CID of the pinned content. The CID fields are large, so pin_reset clears only
+	 * their lengths. They come last to stay outside the range that it zeroes. */
 	struct cid cid;
 	/* In sharded content, the CID of a related pin: a PIN_TYPE_META pin, for example, refers to
 	 * its PIN_TYPE_CLUSTERDAG pin. Undefined (length 0) if absent. */
 	struct cid reference;
 	/*
-	 * The CID OLD, if `ipfs-cluster-ctl pin update OLD NEW` or an equivalent request has made
-	 * this pin. Undefined (length 0) if absent.
+	 * The CID of the earlier pin of which this pin is an update. For example, `ipfs-cluster-ctl
+	 * pin update OLD NEW` sets it to OLD. Undefined (length 0) if absent.
 	 */
 	struct cid pin_update;
 };
 
-/* Initialises a pin with all fields zero. Does not set defaults, such as a recursive max_depth. */
+/* Initialises a pin with all fields zero. Sets no defaults: for example, max_depth is 0, which
+ * means a direct pin. */
 void pin_init(struct pin *pin);
 
 /* Zeroes all fields of an initialised pin, but keeps memory of its arena for reuse. */
@@ -110,16 +112,17 @@ void pin_deinit(struct pin *pin);
 void *pin_alloc(struct pin *pin, size_t n);
 
 /* Makes room for one more entry in @array, which has @n entries of @size bytes. @array must be NULL
- * or an earlier result of this function. Returns the array, which may have moved, or NULL if there
- * is no memory. */
+ * or an earlier result of this function. The memory comes from the pin's arena. Returns the array,
+ * which may have moved, or NULL if there is no memory. */
 void *pin_grow(struct pin *pin, void *array, size_t n, size_t size);
 
 /* Copies the @n bytes at @text into the pin's arena, and points @to at the copy. Returns 0 or
  * -ENOMEM. */
 int pin_copy_text(struct pin *pin, struct pin_text *to, const char *text, size_t n);
 
-/* Sets the pin's metadata to the @n entries at @all, sorted by key. If a key repeats, its last
- * entry wins. @all must live as long as the pin. Returns 0 or -ENOMEM. */
+/* Sets the pin's metadata to the @n entries at @all. They may be in any order: if necessary, the
+ * pin gets a copy that is sorted by key. If a key repeats, its last entry wins. @all must live as
+ * long as the pin. Returns 0 or -ENOMEM. */
 int pin_set_metadata(struct pin *pin, struct pin_meta *all, size_t n);
 
 /* Returns the metadata entry with this @key, or NULL if there is none. */
@@ -145,14 +148,15 @@ const char *pin_mode_name(enum pin_mode mode);
  * "bad-type" for any other value. */
 const char *pin_type_name(enum pin_type type);
 
-/* Returns whether two replication factors are a valid pair: both -1, or 1 <= @min <= @max. */
+/* Returns whether two replication factors are a valid pair: both -1, or 1 <= @min <= @max. A factor
+ * of 0 is invalid here, so replace it by the configured default first. */
 bool pin_factors_agree(int32_t min, int32_t max);
 
 /* Returns whether all peers are to store the pin, that is, both replication factors are -1. */
 bool pin_is_for_all(const struct pin *pin);
 
 /*
- * Returns whether the peer @self is to store the pin: the pin is for all peers, or @self is in
- * @pin->allocations.
+ * Returns whether the peer with the ID @self is to store the pin. That is the case if the pin is
+ * for all peers, or if @self is in @pin->allocations.
  */
 bool pin_is_for(const struct pin *pin, const struct peerid *self);
