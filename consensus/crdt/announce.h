@@ -18,13 +18,13 @@
 #define ANNOUNCE_SEEN_MAX 4096
 
 /* A periodic announcement normally omits the heads that other peers have announced. One in every
- * ANNOUNCE_ROUNDS periodic announcements includes all heads, because a receiver ignores the
- * announcements of peers that it does not trust. */
+ * ANNOUNCE_ROUNDS periodic announcements includes all heads. A receiver may not trust those other
+ * peers, and would otherwise not learn the omitted heads. */
 #define ANNOUNCE_ROUNDS 5
 
 /* A burst of local changes ends after a pause of this length. The heads are then announced again,
- * with delays that double up to rebroadcast_interval. This is needed because ipfs-cluster-service
- * queues only 32 messages, and so can drop the newest heads of a burst. */
+ * with delays that double up to the setting crdt.rebroadcast_interval. This is needed because
+ * ipfs-cluster-service queues only 32 messages, and so can drop the newest heads of a burst. */
 #define ANNOUNCE_PAUSE_MS 5000
 
 /* Minimum number of consecutive local changes that count as a burst. */

@@ -12,7 +12,7 @@
 
 /* Creates the engine, and resumes the work that the previous process left unfinished. That work can
  * be an import, or pins and unpins whose delta was delayed by the setting crdt.batching. The engine
- * is not connected to the network until crdt_attach. @store, @cfg and @events must outlive the
- * engine. Returns 0 or -errno. */
+ * is not connected to the network until crdt_attach (crdt_net.h) is called. @store, @cfg and
+ * @events must outlive the engine. Returns 0 or -errno. */
 int crdt_new(struct store *store, uv_loop_t *loop, const struct crdt_config *cfg,
 	     const struct consensus_events *events, struct consensus **ret, struct err *e);

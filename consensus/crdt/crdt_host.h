@@ -25,8 +25,9 @@
 struct crdt_host;
 
 /* Attaches @engine, which crdt_new has created, to the network. Call it before @host connects to
- * other peers. The other arguments must outlive the adapter. Returns 0 or -errno. If subscribing to
- * the topic or crdt_attach fails, *ret is still set, and the caller must close the adapter. */
+ * other peers. The other arguments must outlive the adapter. Returns 0 or -errno. Some failures
+ * happen after *ret was set. So initialize *ret to NULL, and close the adapter if *ret is set, even
+ * after an error. */
 int crdt_host_new(struct consensus *engine, struct store *store, const struct crdt_config *cfg,
 		  struct host *host, struct pubsub *pubsub, uv_loop_t *loop, struct crdt_host **ret,
 		  struct err *e);

@@ -7,8 +7,8 @@
  * block.
  *
  * The loop thread owns the state. A batch is a piece of work that the engine submits to the store's
- * writer thread. While a batch runs, the writer thread uses the fields from @group to
- * @pending_after.
+ * writer thread, with or without crdt.batching. While a batch runs, the writer thread uses the
+ * fields from @group to @pending_after.
  */
 #pragma once
 
@@ -29,8 +29,8 @@ struct crdt {
 	/* Expires when the oldest pending operation reaches crdt.batching.max_batch_age. */
 	uv_timer_t cut_timer;
 	bool cut_due; /* the next batch must write the pending operations to a block */
-	/* Timer for resuming an import, or a long list of changes, that is only partly applied
-	 * (load.h). */
+	/* A crash or a failure can leave an import, or a long list of changes, partly applied
+	 * (load.h). If resuming that work fails, this timer starts the next attempt. */
 	uv_timer_t resume_timer;
 	unsigned resume_ms; /* current delay of @resume_timer; 0 after a success */
 	bool resume_due;    /* the partly applied import must be resumed before any operation */
@@ -41,8 +41,9 @@ struct crdt {
 	struct consensus_op *group; /* the list of operations in @batch */
 	bool cut;                   /* @batch must write the pending operations to a block */
 	bool new_heads;             /* @batch has created a block, which must be announced */
-	/* True if the cut in @batch has changed the pinset. That can happen if another peer changed
-	 * a pin while a local operation on the same pin was pending. */
+	/* True if the cut in @batch has changed the pinset. A cut normally changes nothing, because
+	 * pending operations are already in the pinset. It can change the pinset if another peer
+	 * changed a pin while a local operation on the same pin was pending. */
 	bool cut_changed;
 	uint64_t pending_after; /* number of operations that are still pending after @batch */
 
@@ -50,16 +51,18 @@ struct crdt {
 	const struct crdt_net *net;
 	struct dag *dag;
 	struct announce *announce;
-	uv_timer_t repair_timer; /* periodically requests unavailable blocks again */
+	/* Periodically repeats the requests for blocks that no peer has provided. */
+	uv_timer_t repair_timer;
 	struct heard heard;
-	/* True once another trusted peer is known to exist (crdt_note_others). By default, an
-	 * import then adds its blocks to the existing history instead of starting a new history. */
+	/* True once another trusted peer is known to exist (crdt_note_others). Unless an import
+	 * names its method, it then adds its blocks to the existing history instead of starting a
+	 * new history. */
 	atomic_bool others_known;
 
 	void (*closed)(void *arg);
 	void *closed_arg;
-	/* @closing is set by consensus_ops.close. @ending is set once the queue has drained; from
-	 * then on, the engine ignores the network. */
+	/* @closing is set by consensus_ops.close. @ending is set afterwards, when all operations in
+	 * @queue have completed. From then on, the engine ignores the network. */
 	bool closing, ending;
 	unsigned open_timers; /* timers that must close before the engine is freed */
 };

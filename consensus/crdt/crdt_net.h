@@ -36,9 +36,10 @@ struct crdt_net {
  * -ENOMEM. */
 int crdt_attach(struct consensus *base, const struct crdt_net *net);
 
-/* Tells the engine that other trusted peers exist. By default, an import then keeps the history
- * (CONSENSUS_UPDATE). Replacing the history (CONSENSUS_REPLACE) would be undone as soon as the
- * blocks of the other peers are merged. Any thread may call this function. */
+/* Tells the engine that other trusted peers exist. This affects imports that leave the choice of
+ * the method to the engine. They now add to the existing history instead of replacing it. A
+ * replacement would be undone as soon as the blocks of the other peers are merged. Any thread may
+ * call this function. */
 void crdt_note_others(struct consensus *base);
 
 /* Returns true if @cfg trusts @peer, or if @peer equals @self. @self may be NULL. Any thread may
@@ -60,7 +61,7 @@ void crdt_receive_block(struct consensus *base, const struct cid *cid, const str
 /* Handles @peer, a newly connected subscriber of the topic:
  * 1. If @peer is trusted, records that other trusted peers exist, like crdt_note_others.
  * 2. Appends an announcement of the local heads to @out, for the caller to send to @peer. Appends
- *    nothing if there are no heads or crdt_withholds is true.
+ *    nothing if there are no heads or this peer must not announce them yet (crdt_withholds).
  * 3. Repeats the requests for the blocks that no peer has provided so far. */
 void crdt_greet(struct consensus *base, const struct peerid *peer, struct buf *out);
 
@@ -81,5 +82,6 @@ void crdt_sync_state(struct consensus *base, struct consensus_sync *ret);
 
 /* Returns true while the cluster layer forbids announcing heads (consensus_events.withholds). That
  * is the case while this peer has not yet met another peer of its cluster, or is still joining the
- * cluster. */
+ * cluster. Other peers would otherwise merge this peer's pins before it has fitted them into the
+ * cluster's pinset. */
 bool crdt_withholds(struct consensus *base);

@@ -16,7 +16,7 @@
  * - A failed transaction is retried.
  *
  * The engine owns the struct dag. Only the loop thread calls the functions, except for dag_state.
- * See "Receiving" in docs/crdt.md (go-ds-crdt 0.6.8).
+ * See "Receiving" in docs/crdt.md. ipfs-cluster-service uses go-ds-crdt 0.6.8 for this work.
  */
 #pragma once
 
@@ -43,8 +43,9 @@
 /* Timeout of a block request, after which the block is considered unavailable. */
 #define DAG_FETCH_MS (120 * 1000)
 
-/* Maximum number of changed pins that one transaction reports individually. If more pins change,
- * consensus_events.all_changed is called. */
+/* Maximum number of changed pins that are reported to the cluster layer one by one after a
+ * transaction. If more pins change, consensus_events.all_changed reports that any pin may have
+ * changed. */
 #define DAG_PART 2048
 
 /* Approximate total size of the database pages that one merge transaction may modify. */
@@ -53,11 +54,12 @@
 /* Memory limit for the decoded blocks that are merged together. A larger block is merged alone. */
 #define DAG_SET_BYTES_MAX (24u << 20)
 
-/* The threshold for mass changes, which is used in two places:
+/* The threshold for mass changes. Unlike DAG_PART, it counts the entries of blocks before they are
+ * merged. It is used in two places:
  * - If a block contains more than DAG_FLOOD pins and unpins, its changes are reported through
  *   consensus_events.all_changed, instead of pin by pin.
  * - If the blocks of one transaction together contain more than DAG_FLOOD tombstones (unpin
- *   entries), consensus_events.removing is called before the blocks are merged. */
+ *   entries), consensus_events.removing warns the cluster layer, which can postpone the merge. */
 #define DAG_FLOOD 256
 
 /* Delay before a failed merge is retried, for example on a full disk. */
@@ -86,12 +88,13 @@ void dag_receive_heads(struct dag *dag, const struct cid *heads, size_t n,
  * caller has checked that the bytes match @cid. */
 void dag_receive_block(struct dag *dag, const struct cid *cid, const uint8_t *bytes, size_t n);
 
-/* Requests all unavailable blocks again. It is called when a peer connects, and at each
- * repair_interval. */
+/* Requests the blocks again that no peer has provided. It is called when a peer connects, and
+ * periodically according to the setting crdt.repair_interval. */
 void dag_retry(struct dag *dag);
 
-/* Resumes fetching after an import or a deletion of the pinset. If the local history of blocks was
- * replaced, cancels all requests and fetches the most recently announced heads again. */
+/* Call it after an import or a deletion of the pinset, which may have replaced the local history of
+ * blocks. If the history was replaced, cancels all requests and fetches the most recently announced
+ * heads again. Otherwise just continues to fetch the missing blocks. */
 void dag_restart(struct dag *dag);
 
 /* Copies the progress of fetching and merging to *ret. Any thread may call it. */

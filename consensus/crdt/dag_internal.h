@@ -10,7 +10,8 @@
 #include "consensus/crdt/dag.h"
 #include "consensus/crdt/fetch.h"
 
-/* A pin that a merge has changed or removed, to be reported after the commit. */
+/* A pin that a merge has changed or removed, to be reported after the commit. @serial is the number
+ * of the row that the pin has or had in the store. */
 struct dag_change {
 	struct cid cid;
 	uint64_t serial;
@@ -22,12 +23,12 @@ struct dag {
 	const struct consensus_events *events;
 	const struct crdt_net *net;
 	struct fetches fetches;
-	/* The cursor in the store's list of missing blocks: the number of the block that was
-	 * visited last. The next search for blocks to request continues after it. */
+	/* The store lists the missing blocks by their local numbers. This is the number at which
+	 * the last search for blocks to request stopped. The next search continues after it. */
 	uint64_t place;
-	/* The value of store_info.generation when the blocks were requested. store_info.generation
-	 * changes when the whole pinset is replaced or deleted, and dag_restart then cancels the
-	 * requests. */
+	/* The store's generation (store_info.generation) changes when the whole pinset is replaced
+	 * or deleted. This is the generation in which the blocks were requested. dag_restart
+	 * cancels the requests if the store's generation differs from it. */
 	uint64_t generation;
 	/* The heads of the most recent announcement by any peer, which dag_restart fetches
 	 * again. */
@@ -41,11 +42,13 @@ struct dag {
 	struct fetch *culprit; /* the block that made @batch fail, or NULL */
 	struct dag_change changes[DAG_PART];
 	size_t n_changes;
-	struct buf record; /* the changes of @batch as lines of JSON (pinset_record) */
-	/* True if too many pins changed to report each one, so consensus_events.all_changed is
-	 * due. */
+	/* The lines of JSON that describe the changes of @batch for the audit log. */
+	struct buf record;
+	/* True if too many pins changed to report each one. It stays set until
+	 * consensus_events.all_changed is called, which can be several batches later. */
 	bool flood;
-	bool flood_before;   /* value of @flood before @batch, restored if @batch fails */
+	/* The value that earlier batches left in @flood. It is restored if @batch fails. */
+	bool flood_before;
 	int64_t reported_ms; /* monotonic time of the last call of all_changed */
 	bool full;           /* the last batch failed, for example on a full disk */
 	int64_t again_ms;    /* monotonic time from which a failed batch may be retried */
@@ -66,8 +69,8 @@ void dag_refill(struct dag *dag);
  * so that it is not requested again. */
 void dag_bad(struct dag *dag, struct fetch *fetch, const struct err *why);
 
-/* Adds @merged and @failed to the counters of the same names in dag->state, and recounts the
- * missing blocks. */
+/* Updates the progress in dag->state, and recounts the missing blocks. @merged is the number of
+ * blocks that were just merged. @failed is the number that were just found to be malformed. */
 void dag_count(struct dag *dag, unsigned merged, unsigned failed);
 
 /* Starts the asynchronous freeing of @dag, if dag_close was called and dag->batch is not running.

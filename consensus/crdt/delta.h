@@ -76,14 +76,15 @@ struct delta_draft {
 	size_t size; /* encoded bytes of all entries, to be compared with DELTA_BATCH_MAX */
 };
 
-/* Adds an entry for the CID @pin. The @n bytes at @value are the value of an element or, if
- * @tombstone is set, the ID of the element to remove. Returns 0 or -errno. */
+/* Adds an entry for the CID @pin. If @tombstone is false, the entry is an element, and the @n bytes
+ * at @value are the pin as protobuf. Otherwise they are the ID of the block that contains the
+ * element to remove (delta_entry.id). Returns 0 or -errno. */
 int delta_draft_add(struct delta_draft *draft, const struct cid *pin, bool tombstone,
 		    const void *value, size_t n);
 
-/* Fills *ret with the entries of the draft, in the order in which they were added. They point into
- * the draft. The caller frees only ret->elements, whose allocation includes the tombstones. Returns
- * 0 or -ENOMEM. */
+/* Fills *ret with a delta that has @priority and the entries of the draft. Elements and tombstones
+ * each keep the order in which they were added. They point into the draft. The caller frees only
+ * ret->elements, whose allocation includes the tombstones. Returns 0 or -ENOMEM. */
 int delta_draft_read(const struct delta_draft *draft, uint64_t priority, struct delta *ret);
 
 /* Empties the draft, but keeps its memory for reuse. */
@@ -127,8 +128,9 @@ int block_links(const uint8_t *bytes, size_t n, block_link_fn fn, void *arg, str
 /* Receives one value from block_values. Returns 0 to continue, or -errno to stop. */
 typedef int (*block_value_fn)(void *arg, const uint8_t *value, size_t len);
 
-/* Calls @fn, in order, for each value that the encoded block at @bytes has for @key. The block must
- * be known to be valid. Allocates no memory. Returns 0, or the first nonzero result of @fn. */
+/* Searches the encoded block at @bytes for elements with @key, and calls @fn with their values, in
+ * order. There can be several, because a delta may repeat a key. The block must be known to be
+ * valid. Allocates no memory. Returns 0, or the first nonzero result of @fn. */
 int block_values(const uint8_t *bytes, size_t n, const char *key, size_t key_len, block_value_fn fn,
 		 void *arg);
 

@@ -2,8 +2,9 @@
  * Tracks the blocks that are being fetched from other peers and merged, in bounded memory. A fetch
  * is the record of one such block. dag.c decides when a fetch changes its state.
  *
- * The struct fetches owns its fetches. Only the loop thread calls these functions; the fetches in
- * FETCH_MERGING belong to the writer thread while its batch runs.
+ * The struct fetches owns its fetches. Only the loop thread calls these functions. The store's
+ * writer thread merges several blocks in one piece of work, a batch. While the batch runs, the
+ * fetches in FETCH_MERGING belong to that thread.
  */
 #pragma once
 
@@ -39,16 +40,17 @@ struct fetch {
 	struct list item;        /* link in the list fetches.of[state] */
 	struct hash_link by_cid; /* link in the table fetches.by_cid */
 	struct cid cid;
-	/* The connected peer that forwarded the announcement, and so may have the block. from.len
-	 * is 0 if no such peer is known. */
+	/* The connected peer that forwarded the announcement of this block, and so may have the
+	 * block. from.len is 0 if no such peer is known. */
 	struct peerid from;
 	/* The peer that announced the block. author.len is 0 if the block was found in another way,
-	 * such as through a link. */
+	 * for example because another block links to it. */
 	struct peerid author;
 	enum fetch_state state;
 	int64_t since_ms; /* monotonic time at which @state was entered */
-	/* The store lists the block as still to be merged, normally because a merged block links to
-	 * it (the wanted list in store/blocks.h). */
+	/* True if the block was found in the wanted list, the store's list of blocks that still
+	 * have to be merged (store/blocks.h). A block enters that list when a merged block links to
+	 * it, or when its own merge begins. */
 	bool linked;
 	bool again; /* a request has failed, and its retry is due or in flight */
 
@@ -62,12 +64,14 @@ struct fetch {
 	 * the following ones. */
 	struct merge merge;
 	bool open; /* @merge is initialized, and needs merge_close */
-	/* The value of store_info.generation when the merge began. If the store's value differs
-	 * later, the whole pinset was replaced or deleted, and the merge starts again. */
+	/* The store's generation (store_info.generation) changes when the whole pinset is replaced
+	 * or deleted. This is the generation in which the merge began. The merge starts again if
+	 * the store's generation differs from it. */
 	uint64_t generation;
 	/* The progress of @merge before the running batch. It is restored if the batch fails. */
 	struct merge_place before;
-	/* The result of the batch: the block is completely merged, or it is malformed. */
+	/* The batch sets @merged if the block is completely merged, and @bad if it is malformed. If
+	 * neither is set, the block needs another batch. */
 	bool merged, bad;
 	struct err why; /* the decoding error, if @bad is set */
 };
@@ -76,7 +80,8 @@ struct fetch {
 struct fetches {
 	struct list of[FETCH_STATES]; /* one queue per state, oldest first */
 	struct hash_table by_cid;     /* all fetches, for fetch_find */
-	/* The number of fetches in each state, and the number with fetch.linked set. */
+	/* @n counts the fetches in each state. @n_linked counts those that have fetch.linked
+	 * set. */
 	size_t n[FETCH_STATES], n_linked;
 	size_t held; /* total bytes of the received blocks */
 };
@@ -115,11 +120,12 @@ size_t fetch_count_of(const struct fetches *fs, enum fetch_state state,
  * or FETCH_MERGING. May evict another fetch to stay within FETCH_LOST_MAX. */
 void fetch_enter(struct fetches *fs, struct fetch *fetch, enum fetch_state state);
 
-/* Moves @fetch to the front of the queue of @state, and keeps its bytes. It is used for a block
- * that one transaction could not finish, so that its merge continues first. */
+/* Moves @fetch to the front of the queue of @state, and keeps its bytes. It is used when a batch
+ * ends before the block is completely merged. The next batch then takes this block before the ones
+ * that were waiting. */
 void fetch_return(struct fetches *fs, struct fetch *fetch, enum fetch_state state);
 
-/* Records that the store lists the block of @fetch as missing: sets fetch->linked, and updates
+/* Records that the block of @fetch is in the store's wanted list: sets fetch->linked, and updates
  * fs->n_linked. */
 void fetch_mark_linked(struct fetches *fs, struct fetch *fetch);
 

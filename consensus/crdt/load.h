@@ -3,8 +3,9 @@
  * the imported pins on disk, while a thread of its own encodes them as a chain of blocks, each of
  * which links to the previous one.
  *
- * The import method CONSENSUS_REPLACE makes that chain the whole history. The methods
- * CONSENSUS_UPDATE and CONSENSUS_MERGE, and large batches, extend the existing history:
+ * The import method CONSENSUS_REPLACE makes that chain the whole history. CONSENSUS_UPDATE instead
+ * applies the differences between the import and the pinset. CONSENSUS_MERGE does the same, but
+ * removes no pins. These two methods, and large batches, extend the existing history:
  * 1. The changes are written to a file.
  * 2. A progress mark (struct bulk_mark) is set in the store.
  * 3. The changes in the file are applied as ordinary deltas (the contents of blocks, see delta.h),
@@ -36,8 +37,9 @@ int crdt_load_new(struct store *store, const atomic_bool *others_known,
 
 /* ---- applying differences: load_update.c ---- */
 
-/* Counts in load->counts what importing the sealed @bulk with the method load->used would change.
- * Any thread that may block can call it. Returns 0 or -errno. */
+/* Compares the sealed @bulk with the pinset. Sets load->counts to the numbers of pins that the
+ * import would add, change and remove. load->used must already hold the import method. Any thread
+ * that may block can call it. Returns 0 or -errno. */
 int crdt_load_compare(struct store *store, struct bulk *bulk, struct consensus_load *load);
 
 /* Imports the sealed @bulk by applying its differences from the pinset as deltas. Call it from a
@@ -46,9 +48,10 @@ int crdt_load_compare(struct store *store, struct bulk *bulk, struct consensus_l
 int crdt_load_update(struct store *store, struct bulk *bulk, struct consensus_load *load,
 		     struct err *e);
 
-/* Applies the changes that @many produces, all or nothing. Call it from a job on the writer thread.
- * Returns 0, -EINPROGRESS if crdt_load_resume has to finish the batch, or another -errno if no
- * change was applied. */
+/* Applies a large batch, whose changes @many produces. Once one change is applied, all others will
+ * be applied too, possibly after this call. Call it from a job on the writer thread. Returns 0,
+ * -EINPROGRESS if crdt_load_resume has to finish the batch, or another -errno if no change was
+ * applied. */
 int crdt_load_many(struct store *store, const struct consensus_many *many, struct err *e);
 
 /* Finishes the import or large batch that a failure or a crash interrupted, if there is one. Call

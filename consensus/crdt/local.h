@@ -25,14 +25,16 @@
 struct local_delta {
 	struct store_txn *txn;
 	uint64_t number; /* number of the future block; assigned with the first entry */
-	uint64_t height; /* height of the future block, and so the priority of its values */
+	/* The height of the future block in the history. If several blocks set a value for one CID,
+	 * the highest block wins. */
+	uint64_t height;
 	/* If not 0, it makes the block's CID differ from that of an otherwise identical block
 	 * (delta.nonce). The caller may set it after local_begin. */
 	uint64_t nonce;
 	struct cid *links; /* the heads to which the block will link, by ascending number */
 	size_t n_links;
 	/* The block number of the last head in @links. The new block replaces the heads up to this
-	 * number; heads that did not fit into @links remain heads. */
+	 * number. @links holds at most BLOCK_LINKS_MAX heads, and any further ones remain heads. */
 	uint64_t last_link;
 	struct delta_draft draft;
 	struct cid_set seen; /* the CIDs that the delta changes */
@@ -53,9 +55,9 @@ bool local_full(const struct local_delta *local);
 /* Stores the delta as a block, and starts a new empty delta in @local. Returns 0 or -errno. */
 int local_cut(struct local_delta *local);
 
-/* Pins @cid with the protobuf @value, in the delta and in the pinset. @rank is the pin's priority
- * in the pin queue (store/status.h). Sets *ret_serial to the number of the pin's row in the store.
- * Returns 0 or -errno. */
+/* Pins @cid with the protobuf @value, in the delta and in the pinset. @rank orders the pins that
+ * wait for Kubo, lowest first (store/status.h). Sets *ret_serial to the number of the pin's row in
+ * the store. Returns 0 or -errno. */
 int local_put(struct local_delta *local, const struct cid *cid, const void *value, size_t len,
 	      uint8_t rank, uint64_t *ret_serial);
 
@@ -68,9 +70,10 @@ int local_put(struct local_delta *local, const struct cid *cid, const void *valu
 int local_seen(const struct store_txn *txn, uint64_t kid, struct buf *ret);
 
 /* Unpins @cid by adding a tombstone for each of its elements. If @only is not NULL, it is a list
- * from local_seen, and only those elements are removed. If pinset_key finds the CID in the store,
- * sets *ret_serial to the number of the pin's row before the unpin. Returns 1 if a tombstone was
- * added, 0 if there was no element to remove, or -errno. */
+ * from local_seen, and only those elements are removed. Sets *ret_serial to the number of the pin's
+ * row before the unpin, or to 0 if it had no row. If the store has no record of the CID at all,
+ * *ret_serial is not written. Returns 1 if a tombstone was added, 0 if there was no element to
+ * remove, or -errno. */
 int local_del(struct local_delta *local, const struct cid *cid, const struct buf *only,
 	      uint64_t *ret_serial);
 

@@ -61,9 +61,9 @@ int merge_open(struct merge *merge, const struct cid *cid, const uint8_t *bytes,
 	       struct err *e);
 
 /* Advances the @n merges in @set until they are complete or *budget is used up. *budget is an
- * estimate of how many more database pages @txn may modify. Returns 0 in both cases; merge_is_done
- * tells whether another transaction is needed. On failure, returns -errno and sets *ret_culprit to
- * the merge that failed. The call reorders @set. */
+ * estimate of how many more database pages @txn may modify. Returns 0, even if some merges are
+ * incomplete. Those need another transaction; merge_is_done tells which they are. On failure,
+ * returns -errno and sets *ret_culprit to the merge that failed. The call reorders @set. */
 int merge_step(struct merge **set, size_t n, struct store_txn *txn, size_t *budget,
 	       struct merge **ret_culprit);
 
@@ -80,12 +80,12 @@ bool merge_is_done(const struct merge *merge);
 void merge_close(struct merge *merge);
 
 /* Returns 1 if the block @cid is completely merged, 0 if not, or -errno. *ret receives the store's
- * record of the block. ret->stored always tells whether the block's bytes are stored. The other
- * fields are valid only if ret->stored is true. */
+ * record of the block. ret->stored always tells whether the block's bytes are stored, which they
+ * are from the beginning of its merge. The other fields are valid only if ret->stored is true. */
 int merge_was_done(const struct store_txn *txn, const struct cid *cid, struct block_row *ret);
 
 /* Merges a whole block in the one transaction @txn, and reports changed pins to @observer, which
- * may be NULL. Returns 1, 0 if the block was merged before, -EBADMSG if it is malformed or does not
- * match @cid, or another -errno. */
+ * may be NULL. Returns 1 if this call merged the block, 0 if it was merged before, -EBADMSG if it
+ * is malformed or does not match @cid, or another -errno. */
 int merge_block(struct store_txn *txn, const struct cid *cid, const uint8_t *bytes, size_t n,
 		const struct set_observer *observer, struct err *e);

@@ -10,8 +10,9 @@
 #include "consensus/consensus.h"
 #include "store/store.h"
 
-/* Applies @change to the local pinset, and stores it as a pending operation. Sets change->serial
- * and change->applied. Returns 0 or -errno. */
+/* Applies @change to the local pinset, and stores it as a pending operation. Sets change->serial to
+ * the number of the pin's row in the store. An unpin of a CID that is not pinned is skipped, and
+ * only then is change->applied set to false. Returns 0 or -errno. */
 int pending_apply(struct store_txn *txn, struct consensus_change *change);
 
 /* Writes the last pending operation of each CID to new blocks, and empties the list of pending

@@ -56,8 +56,9 @@ int set_recompute(struct store_txn *txn, const struct delta_entry *entry,
  * -errno.
  *
  * Each element is compared, by priority and then by bytes, with the key's value from before the
- * delta. The elements are not compared with each other: the last element that beats the old value
- * becomes the pin. A repeated call does nothing, so a merge can be restarted.
+ * delta. The last element that beats the old value becomes the pin, even if an earlier one in
+ * @group has a greater value. This is an exception to the rule at the top of this header. A
+ * repeated call does nothing, so a merge can be restarted.
  */
 int set_key(struct store_txn *txn, uint64_t number, uint64_t priority,
 	    const struct delta_entry *const *group, size_t n, const struct set_observer *observer);

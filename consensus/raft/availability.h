@@ -1,7 +1,8 @@
 /*
  * Detects when full or failing disks keep the cluster from accepting changes. Each member reports
  * its disk error to the others. availability.c also implements raft_node_blocked
- * (raft_node_internal.h). All functions run on the loop thread.
+ * (raft_node_internal.h), which tells whether changes can be proposed now. All functions run on the
+ * loop thread.
  */
 #pragma once
 

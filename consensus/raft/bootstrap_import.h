@@ -11,22 +11,25 @@
 
 struct raft_node;
 
-/* Atomically replaces the pinset with the pins in @bulk, and bootstraps a cluster from it, on the
- * worker thread. With CONSENSUS_PEERSET_KEEP in @load, the members stay the same; otherwise this
- * peer is the only member. Returns 0, -EINPROGRESS if the pins are stored but the bootstrap must be
- * retried, or another -errno. */
+/* Atomically replaces the pinset with the pins in @bulk, and bootstraps a cluster from it. Call it
+ * on the worker thread. If load->peerset is CONSENSUS_PEERSET_KEEP, the members stay the same;
+ * otherwise this peer is the only member. Returns 0, -EINPROGRESS if the pins are stored but the
+ * bootstrap must be retried, or another -errno. */
 int bootstrap_import(struct raft_node *node, struct bulk *bulk, struct consensus_load *load,
 		     struct err *e);
 
 /* Bootstraps a cluster with the pins of ipfs-cluster-service (node->opt.former). Call it while
  * libraft is stopped, on the worker thread or before the loop runs. Does nothing if the peer
- * already has a cluster. @none is not used. Returns 0, -EINPROGRESS if the pins are stored but the
- * bootstrap must be retried, or another -errno. */
+ * already has a cluster. @none is not used; it lets the function serve as a callback of
+ * raft_node_run_stopped. Returns 0, -EINPROGRESS if the pins are stored but the bootstrap must be
+ * retried, or another -errno. */
 int bootstrap_take_over(struct raft_node *node, void *none, struct err *e);
 
-/* Retries an unfinished bootstrap when the time node->resume_ms is reached. On a peer without a
- * cluster, also starts a first bootstrap once node_may_found is true, for example because the user
- * has created the file RAFT_NEW_CLUSTER. Call it periodically on the loop thread. */
+/* Call it periodically on the loop thread. It starts a bootstrap in two cases:
+ * - An earlier bootstrap is unfinished, and the time for its retry (node->resume_ms) has come.
+ * - This peer has no cluster, the settings select it to start one, and the user has permitted that
+ *   (node_may_found). The user can do so by creating the file "new-cluster" in the configuration
+ *   folder. */
 void bootstrap_import_retry(struct raft_node *node);
 
 /* Detects that the member @from has bootstrapped the cluster again, from an imported pinset. Call

@@ -15,7 +15,8 @@ struct apply;
 
 /* The callbacks of the apply queue. They run on the loop thread, in log order. */
 struct apply_events {
-	/* Reports that the entry at @index was applied. @report is valid during the call. */
+	/* Reports that the entry at @index was applied. @report tells what the entry has changed
+	 * (fsm.h), and is valid during the call. */
 	void (*applied)(void *arg, uint64_t index, struct fsm_report *report);
 	/* Reports that a snapshot was loaded. @changed is false if the store had already applied
 	 * all entries of the snapshot. */
@@ -25,8 +26,9 @@ struct apply_events {
 	 * retried, and blocks all later entries. */
 	void (*stuck)(void *arg, int status, const char *why);
 	void *arg;
-	/* This peer's ID in libraft, by which its own entries are recognised. Lines for the audit
-	 * log (fsm_report.record) are collected only for the entries of other peers. */
+	/* This peer's ID in libraft. The queue uses it to recognise the entries that other peers
+	 * have proposed. Only the reports of those entries contain lines for the audit log
+	 * (fsm_report.record). */
 	uint64_t self;
 };
 
@@ -35,14 +37,15 @@ int apply_new(struct store *store, uv_loop_t *loop, const struct apply_events *e
 	      struct apply **ret);
 
 /* Queues a copy of the committed @entry of @n bytes. @here tells whether this peer has already
- * written the entry to its own log; the other members can commit an entry before that. Returns 0 or
- * -ENOMEM. */
+ * written the entry to its own log; the other members can commit an entry before that. The store
+ * records the last index with @here set, so that the next start can detect a log that has lost
+ * entries. Returns 0 or -ENOMEM. */
 int apply_entry(struct apply *apply, uint64_t index, uint64_t term, bool here, const void *entry,
 		size_t n);
 
-/* Queues the data of a snapshot (image.h), which replace the pinset unless the store has already
- * applied all entries of the snapshot. @data must come from raft_malloc. Returns 0 and takes
- * ownership of @data, or returns -ENOMEM. */
+/* Queues a snapshot (image.h) that will replace the pinset. The snapshot is skipped if the store
+ * has already applied all entries that it covers. @data must come from raft_malloc. Returns 0 and
+ * takes ownership of @data, or returns -ENOMEM. */
 int apply_image(struct apply *apply, void *data, size_t n);
 
 /* Sets whether entries may be delayed briefly (BATCH_MS in apply.c) so that more of them share a

@@ -32,7 +32,8 @@
 
 #define ENTRY_ALIGN 8 /* Entries are padded to a multiple of this size, as libraft requires. */
 
-/* The kinds of entries. The value 5 was assigned once, but no version of pinfs has used it. */
+/* The kinds of entries. The value 5 belonged to a former kind, which no version of pinfs has
+ * used. */
 enum entry_kind {
 	ENTRY_CHANGES = 1, /* Holds operations, each of which is applied atomically. */
 	ENTRY_PART,        /* Stages one part of an imported pinset or of a large batch. */
@@ -44,7 +45,7 @@ enum entry_kind {
  * is greater than that of the last applied entry from the same proposer. So an entry can be sent
  * again when its result is unknown, and is applied at most once. */
 struct entry_id {
-	uint64_t origin; /* The server ID of the peer that proposed the entry. */
+	uint64_t origin; /* The proposer's ID in libraft. */
 	uint64_t number; /* A sequence number that grows with each entry of that peer. */
 };
 
@@ -66,12 +67,13 @@ struct entry_head {
 /* Sets or removes one pin. */
 struct entry_change {
 	bool unpin;
-	/* The hash (entry_base) of the value that the proposer saw for this pin. If the pin has
-	 * another value when the entry is applied, the whole operation has no effect. ENTRY_PART
-	 * ignores this field. */
+	/* The hash (entry_base) of the value that the proposer saw for this pin, or 0 if the CID
+	 * was not pinned. If the pin has another value when the entry is applied, the whole
+	 * operation has no effect. ENTRY_PART ignores this field. */
 	uint64_t base;
 	struct cid cid;
-	/* The new pin as canonical protobuf. After decoding, it points into the entry's bytes. */
+	/* The new pin as canonical protobuf; unused if @unpin is set. After decoding, it points
+	 * into the entry's bytes. */
 	const uint8_t *value;
 	size_t value_len;
 };
@@ -94,7 +96,7 @@ int entry_add_change(struct buf *out, const struct entry_change *change);
 /* Completes the entry in @out: records its length and adds the padding. */
 int entry_end(struct buf *out);
 
-/* Overwrites the ID in the header of an encoded entry. */
+/* Overwrites the proposer's ID and the sequence number in the header of an encoded entry. */
 void entry_set_id(struct buf *entry, const struct entry_id *id);
 
 /* ---- decoding ---- */

@@ -45,20 +45,22 @@ struct fsm_report {
 	bool overtaken;
 	/* Every peer skips the entry, because it is damaged or has a newer format. */
 	bool malformed;
-	/* The entry has committed an import or a large batch. Any pin may have changed, and
-	 * @changes is empty. */
+	/* The entry is an ENTRY_COMMIT that has applied an import or a large batch. Any pin may
+	 * have changed, and @changes is empty. */
 	bool unlisted;
 	/* The pinset's change counter (store_info.revision) before the entry. The peer that
 	 * proposed the entry uses this value to check whether the pinset has changed since the
 	 * entry was computed. */
 	uint64_t revision_before;
-	/* One enum fsm_outcome for each operation. Kinds other than ENTRY_CHANGES have one outcome
-	 * in total. */
+	/* For an ENTRY_CHANGES, one enum fsm_outcome for each operation. An entry of any other kind
+	 * has a single outcome. */
 	uint8_t *outcomes;
 	uint32_t n_outcomes;
 	struct fsm_change *changes; /* The changes that were applied. */
 	uint32_t n_changes;
-	/* The text that describes the changes for the audit log; see pinset_record. */
+	/* For the audit log: a line of JSON for each change, with the pin before and after. It is
+	 * filled only if the caller passes this buffer to pinset_record before applying the
+	 * entry. */
 	struct buf record;
 };
 
@@ -87,7 +89,7 @@ struct consensus_op;
  * 1. Calls op->decide to compute the changes (pins and unpins).
  * 2. Appends the changes to @entry.
  * 3. Applies the changes to @txn, so that the next operation sees them. The caller aborts @txn
- *    after the last operation.
+ *    after the last operation, because the changes count only once raft commits the entry.
  * Returns 1 if changes were appended, or -errno on failure. Returns 0 if @op changes nothing or was
  * refused; after a refusal, op->status is negative. */
 int fsm_dry_run(struct store_txn *txn, struct consensus_op *op, struct buf *entry);

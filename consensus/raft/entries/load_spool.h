@@ -15,15 +15,16 @@
 
 struct load_spool {
 	struct spool entries; /* The finished entries, each preceded by its length. */
-	/* The proposer's server ID and the load's ID, for the entry headers. */
+	/* For the entry headers: @origin is this peer's ID in libraft, and @load identifies the
+	 * load. */
 	uint64_t origin, load;
 	uint32_t parts;  /* Number of finished parts, including part 0. */
 	uint32_t n;      /* Number of changes in @part. */
 	struct buf part; /* The encoded changes that will form the next entry. */
 };
 
-/* Initialises an empty spool, whose temporary file will be in @folder. @origin is this peer's
- * server ID. @load is the ID of the load, and must be unique among this peer's loads. */
+/* Initialises an empty spool, whose temporary file will be in @folder. @origin is this peer's ID in
+ * libraft. @load is the ID of the load, and must be unique among this peer's loads. */
 void load_spool_init(struct load_spool *spool, const char *folder, uint64_t origin, uint64_t load);
 
 /* Frees the spool's memory and its temporary file. */
