@@ -5,7 +5,9 @@
  * mount. The other one is on standby. The FUSE thread also runs the tasks of files/ (operations
  * such as a read or write, content/task.h), because a handover to another thread takes longer than
  * most tasks. If a task blocks on a disk, the standby thread takes over as the FUSE thread.
- * Ownership: the module owns fs.requests from requests_start to requests_stop.
+ *
+ * Ownership: the module keeps its state in the member `requests` of struct fs, and owns it from
+ * requests_start to requests_stop.
  */
 #pragma once
 
@@ -22,9 +24,9 @@ int requests_start(struct fs *fs);
  * never started. */
 void requests_stop(struct fs *fs);
 
-/* Passes a task of files/ to content_post, which may run the task on the calling thread. If the
- * task blocks, the standby thread becomes the FUSE thread. So this call must be the last step of a
- * handler. */
+/* Submits a task of files/, which may run at once on the calling thread. If the task blocks, the
+ * standby thread becomes the FUSE thread, and the caller may no longer use the state of the mount.
+ * So this call must be the last step of a handler. */
 void requests_post_task(struct fs *fs, struct content_task *task);
 
 /* Returns whether the kernel supports requests_expire_name, as Linux does since 6.2. Only the FUSE

@@ -46,14 +46,18 @@ void retry_expect(struct retries *retries, pid_t thread, uid_t uid, uint64_t nod
 /* Returns the node of @file that is reserved for the thread, or 0 if there is none. */
 uint64_t retry_find(struct retries *retries, pid_t thread, uid_t uid, uint64_t file);
 
-/* Returns whether a node of @file is reserved for the thread. If so, the thread's lookup is a
- * retry, and need not ask other peers for the file's text again. The reservation is kept, because
- * the kernel may look up the name twice. If the reserved node is a revision, this call shortens the
- * reservation to at most 100 ms from now. */
+/*
+ * Returns whether the thread's lookup of @file is a retry, which is the case if a node of @file is
+ * reserved for the thread. The text of some files is collected from other peers during the lookup.
+ * A retry need not collect it again.
+ *
+ * The reservation is kept, because the kernel may look up the name twice. A revision can become
+ * outdated, so its reservation ends at most 100 ms after this call.
+ */
 bool retry_repeats(struct retries *retries, pid_t thread, uid_t uid, uint64_t file);
 
-/* Drops the revisions that are reserved for the thread, but not its private nodes. Call it when a
- * lookup by the thread has failed. */
+/* Cancels the thread's reservations of revisions. Reservations of private nodes remain. Call this
+ * function when a lookup by the thread has failed. */
 void retry_forget(struct retries *retries, pid_t thread);
 
 /* Drops the reservation of @node, which the thread is opening. Returns whether there was one. */

@@ -27,8 +27,8 @@ struct revision {
 	uint64_t number; /* st_ino of the file, if it is a pin */
 	int64_t used_ms; /* monotonic time of the last lookup or close */
 	unsigned files;  /* number of open files; the revision can be evicted only at 0 */
-	/* The text was produced for a request that was answered with ESTALE, so that the kernel's
-	 * retry opens this revision (retry.h). */
+	/* True if an open was redirected to this revision (retry.h). That happens if the text first
+	 * had to be collected from other peers, or if a pin has changed between lookup and open. */
 	bool prepared;
 };
 
@@ -39,17 +39,21 @@ struct revision_set *revision_set_new(void);
 void revision_set_free(struct revision_set *set);
 
 /* Returns the node ID for the revision of @file whose content is the @n bytes at @content. @file is
- * a node ID without revision bits. */
+ * the ID that all revisions of the file share: a node ID without the bits of the hash. */
 uint64_t revision_node(uint64_t file, const void *content, size_t n);
 
 /* Returns the revision with the ID @node and marks it as recently used. Returns NULL if it is not
  * in the cache. */
 struct revision *revision_find(struct revision_set *set, uint64_t node);
 
-/* Sets *ret to the revision with the content @text. If no such revision is cached, creates one, and
- * moves the memory of @text into the revision, leaving @text empty. Otherwise @text is unchanged.
- * If a different text already has the ID @node, the revision gets the next free ID. May evict
- * unopened revisions. Returns 0 or -ENOMEM. */
+/*
+ * Finds or creates the revision with the content @text, and stores it in *ret. @node is the node ID
+ * that was computed for this text. If a different text already has that ID, the revision gets the
+ * next free ID. Returns 0 or -ENOMEM.
+ *
+ * A new revision takes over the memory of @text, leaving @text empty, and may evict unopened
+ * revisions. If the revision is already cached, @text is unchanged.
+ */
 int revision_add(struct revision_set *set, uint64_t node, struct buf *text, int64_t mtime_ns,
 		 struct revision **ret);
 

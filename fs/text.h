@@ -12,13 +12,13 @@
 
 #define TEXT_MAX (64u << 20) /* size limit of a generated text in bytes; far above real sizes */
 
-/* Implements node_ops.attr. Renders the text if necessary, so that the size is exact, and stores
- * the revision's node ID in @call->node. Returns 0, -ESTALE if @ino is an outdated revision that
- * was evicted, or another -errno. */
+/* Fills @st with the file's attributes. Renders the text if necessary, so that the size is exact.
+ * Sets @call->node to the node ID of the revision that @st describes. Returns 0, -ESTALE if @ino is
+ * an outdated revision that was evicted, or another -errno. */
 int text_attr(struct call *call, uint64_t ino, struct stat *st);
 
-/* Implements node_ops.open: attaches the file's text to @handle. Returns 0, CALL_LATER if other
- * peers are queried for the text first, or -errno. */
+/* Handles an open: attaches the file's text to @handle. Returns 0 or -errno. If the text must first
+ * be collected from other peers, returns CALL_LATER, and the kernel is answered afterwards. */
 int text_open(struct call *call, uint64_t ino, struct handle *handle);
 
 /* Implements node_ops.read: copies from the text that text_open attached. Returns the number of

@@ -1,8 +1,9 @@
 /*
  * FUSE requests that wait for the result of a cluster request; call_post (call.h) adds them. Each
- * gets exactly one answer. If the result is not there by the deadline, the answer is ETIMEDOUT, or
- * the error that currently blocks all changes. If the calling program is interrupted, a cluster
- * request that has not started is cancelled.
+ * gets exactly one answer. If the result is not there by the deadline, the answer is normally
+ * ETIMEDOUT. A change that could not start because the cluster accepts no changes gets the error
+ * for that cause, such as EHOSTUNREACH without a raft leader. If the calling program is
+ * interrupted, a cluster request that has not started is cancelled.
  *
  * The FUSE thread posts the requests, and the event loop's thread answers and frees them. struct fs
  * owns the set.
@@ -38,9 +39,9 @@ void waiting_set_free(struct waiting_set *set);
  * change, because the kernel queues the FUSE request RELEASE for the closed file first, and the
  * FUSE thread handles requests in order.
  *
- * If @rq fails or is NULL, and the program had removed the pin before (@handle->old), that pin is
- * restored. A running import or a full disk can prevent the restoration, which is then retried
- * until it succeeds or the peer stops.
+ * The program may have removed the pin before it wrote the file (ops/previous.h). That pin is
+ * restored if @rq fails. Pass NULL for @rq to only restore the pin. A running import or a full disk
+ * can prevent the restoration, which is then retried until it succeeds or the peer stops.
  */
 void waiting_post_late(struct handle *handle, struct cluster_request *rq);
 

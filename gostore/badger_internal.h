@@ -41,16 +41,17 @@ struct badger {
 	struct badger_value_log *logs; /* sorted by id */
 	size_t n_logs;
 	bool damaged; /* Damage has been found in this pass. */
-	/* True while a salvage reads the part of a value log whose changes are already in the
-	 * tables. These records are reported with the flag SCAN_COPY: the scan uses them only to
-	 * replace unreadable values. */
+	/* A salvage also reads the records of value logs whose changes are already in the tables,
+	 * to find replacements for unreadable values. This field is true while it reads them. The
+	 * scan uses these records for nothing else (SCAN_COPY). */
 	bool only_values;
 	struct buf key, block; /* the current key and block of a table */
-	/* In version 1, the position in the value logs up to which the tables have all changes. */
+	/* A position in the value logs. All changes before it are already in the tables. Only
+	 * Badger 1 uses it. */
 	struct {
-		/* Badger stores this position as the value of its internal key "!badger!head".
-		 * @version is the highest version of that key that was read so far, or 0 if none
-		 * was read. */
+		/* Badger stores this position as the value of its internal key "!badger!head". The
+		 * store can have several entries for that key, and the newest counts. @version is
+		 * the version number of the newest entry read so far, or 0 if none was read. */
 		uint64_t version;
 		uint64_t log, at; /* the ID of a value log, and the offset in it */
 	} head;
@@ -71,8 +72,9 @@ struct badger_entry {
 	struct span value;
 	uint64_t expiry; /* 0 if the key never expires; other values are not supported */
 	uint8_t meta;    /* flags of enum badger_meta */
-	/* True if the entry comes from a *.mem file. In a copy of a running store, the value log
-	 * may lack the value of such an entry; the entry is then ignored. */
+	/* True if the entry comes from a *.mem file. If the store was copied while Badger was
+	 * running, such an entry may point to a value that the copied value log lacks. The entry is
+	 * then ignored. */
 	bool recent;
 };
 
@@ -80,12 +82,13 @@ struct badger_entry {
  * log. */
 int badger_report(struct badger *badger, const struct badger_entry *entry);
 
-/* Reports damage in the file that is being read. Returns -EBADMSG, or 0 when salvaging. */
+/* Handles damage in the file that is being read. Returns -EBADMSG with a message in @badger->e.
+ * When salvaging, warns and returns 0 instead. */
 int badger_damaged(struct badger *badger, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* Reports an unsupported feature of the store, which @why describes. Returns -ENOTSUP, or 0 when
- * salvaging. */
+/* Handles an unsupported feature of the store. Returns -ENOTSUP with the message @why in
+ * @badger->e. When salvaging, warns and returns 0 instead. */
 int badger_refuse(struct badger *badger, const char *why);
 
 /* One record of the manifest: the addition or the removal of the table with the number @id. */
@@ -97,7 +100,7 @@ struct badger_table {
 	uint8_t sum[HASH_SHA256_BYTES];
 };
 
-/* The tables that are in use, each as the manifest record that has added it. */
+/* The tables that are in use. For each table, @v has the manifest record that added it. */
 struct badger_tables {
 	struct badger_table *v; /* sorted by id; the caller frees it */
 	size_t n;

@@ -3,7 +3,7 @@
  * badger3/ and raft/. It never writes there. A store is read in two passes (scan.h), so that memory
  * grows only with the number of entries, not with the size of their values. See docs/go-stores.md.
  *
- * Any thread may call the functions, which wait for the disk. The caller holds the file
+ * Any thread may call the functions, which wait for the disk. The caller must have locked the file
  * cluster.lock, so that ipfs-cluster-service does not change the store meanwhile.
  */
 #pragma once
@@ -28,7 +28,7 @@ enum gostore_kind gostore_kind(const char *folder);
 
 /* Which store to read, and how. The strings are borrowed. */
 struct gostore {
-	const char *folder; /* for example ~/.ipfs-cluster/pebble */
+	const char *folder; /* the store's folder, such as ~/.ipfs-cluster/pebble */
 	/* The key prefix of a crdt store: the value of the setting datastore_namespace. If there is
 	 * no data under this prefix, and exactly one other prefix has pins or blocks, the other
 	 * prefix is read instead. */
@@ -70,8 +70,8 @@ struct gostore_raft {
 	size_t n_members;
 	/* The number of pins whose expiry time is probably wrong. A bug in ipfs-cluster-service
 	 * copies options from one pin to later pins. The bug is suspected if more than 100 pins
-	 * expire in the same second. Such pins cannot be repaired if the raft log no longer
-	 * contains the original requests. */
+	 * expire in the same second. Pins whose original requests are still in the raft log are
+	 * repaired before they are counted. The others cannot be repaired. */
 	uint64_t suspicious;
 };
 

@@ -23,19 +23,19 @@ struct lsm_file {
 enum lsm_kind {
 	LSM_DELETE = 0,
 	LSM_SET = 1,
-	LSM_COMMENT = 3, /* only in logs */
+	LSM_COMMENT = 3, /* changes no key; occurs only in write-ahead logs */
 	LSM_SINGLE_DELETE = 7,
 	LSM_SET_WITH_DELETE = 18,
 	LSM_DELETE_SIZED = 23,
 };
 
-/* One version of a key, from a table or a log. */
+/* One version of a key, read from a sorted table file or from a write-ahead log. */
 struct lsm_entry {
 	struct span key, value;
 	uint64_t version; /* the sequence number; higher is newer */
-	uint8_t kind;     /* the byte on disk, normally an enum lsm_kind */
-	/* True if the value is stored outside the entry's data block. This reader treats such a
-	 * value as unreadable. */
+	uint8_t kind;     /* an enum lsm_kind; lsm_report rejects unknown numbers */
+	/* True if @value is not the real value, because pebble has stored that outside the table
+	 * block that contains the entry. This reader treats such a value as unreadable. */
 	bool elsewhere;
 };
 
@@ -43,12 +43,13 @@ struct lsm_entry {
  * never writes. */
 int lsm_report(const struct lsm_file *file, const struct lsm_entry *entry, struct err *e);
 
-/* Reports that the file uses a feature that this reader lacks. Returns -ENOTSUP, or 0 after a
- * warning when salvaging. */
+/* Call this function if @file uses a feature that this reader lacks. Returns -ENOTSUP with a
+ * message in @e. When salvaging, warns and returns 0 instead. */
 int lsm_unsupported(const struct lsm_file *file, struct err *e, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* Returns @crc in the masked form in which leveldb and pebble store checksums. */
+/* Masks @crc: rotates it and adds a constant, as leveldb and pebble do before they store a
+ * checksum. */
 static inline uint32_t lsm_mask(uint32_t crc)
 {
 	return (crc >> 15 | crc << 17) + 0xa282ead8u;

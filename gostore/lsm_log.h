@@ -10,22 +10,26 @@
 /* Receives a whole record, valid during the call. A negative result stops the reading. */
 typedef int (*lsm_record_fn)(void *arg, struct span record, struct err *e);
 
-/* Calls @fn for each record in order. An incomplete last record, as after a crash, is no error.
- * @number is the file number of the log, or 0 for a manifest: pebble recycles log files, and chunks
- * with another number are left over from an old log. Returns 0 or -errno. */
+/*
+ * Calls @fn for each record in order. An incomplete last record, as after a crash, is no error.
+ * Returns 0 or -errno.
+ *
+ * @number is the number in the log's file name, or 0 for a manifest. It is needed because pebble
+ * reuses log files. A chunk that carries another number is left over from an old log.
+ */
 int lsm_log_records(const struct lsm_file *file, uint64_t number, lsm_record_fn fn, void *arg,
 		    struct err *e);
 
-/* A value for the argument *@first of lsm_log_read that turns off the check for missing changes. */
+/* Tells lsm_log_read that a log may begin with any sequence number. */
 #define LSM_ANY_VERSION UINT64_MAX
 
 /*
- * Passes all entries of a write-ahead log to file->scan (scan.h). @number is as for
- * lsm_log_records. Returns 0 or -errno.
+ * Passes all entries of a write-ahead log to the scan of @file (scan.h). @number is the number in
+ * the log's file name. Returns 0 or -errno.
  *
- * Each entry has a sequence number. *@first is the highest number with which the log may begin. If
- * the log begins with a higher one, changes are missing between the tables and the log, and this
- * gap is reported as damage. After that check, *@first is set to LSM_ANY_VERSION, so that the
- * following logs are not checked.
+ * Entries have sequence numbers. Before reading the oldest log, set *@first to the number that
+ * follows the newest one known to the manifest. If the log begins with a higher number, changes are
+ * missing, which is treated as damage. The function then sets *@first to LSM_ANY_VERSION in either
+ * case, so that the following logs are not checked.
  */
 int lsm_log_read(const struct lsm_file *file, uint64_t number, uint64_t *first, struct err *e);

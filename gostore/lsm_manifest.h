@@ -13,7 +13,8 @@ struct lsm_live {
 	size_t n_tables;
 	uint64_t log;      /* Logs from this number on are in use. */
 	uint64_t previous; /* an older log that is also in use, or 0 */
-	uint64_t version;  /* the newest sequence number when the manifest was written */
+	/* the sequence number of the store's newest entry when the manifest was written */
+	uint64_t version;
 };
 
 /* Parses the manifest @file. Returns 0 or -errno. After a success, the caller frees

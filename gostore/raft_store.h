@@ -20,17 +20,24 @@
 struct raft_store {
 	struct snapshot snapshot;
 	struct raft_log log;
-	/* The entries to replay; @end is exclusive. @first is the entry that follows the snapshot,
-	 * or an older entry as explained above. The range runs to the end of the log. */
+	/* The entries to replay, from @first to the end of the log; @end is exclusive. The range
+	 * normally includes the entries from before the snapshot that lead up to it without a gap.
+	 * If there are none, it begins after the snapshot. */
 	const struct raft_log_entry *first, *end;
 };
 
-/* Opens the snapshot and the log. Returns 0, or -errno with nothing left to close. */
+/* Opens the latest snapshot and the log in the folder that @scan reads (scan.h). Returns 0, or
+ * -errno with nothing left to close. */
 int raft_store_open(struct scan *scan, struct raft_store *ret, struct err *e);
 
-/* Switches to the oldest snapshot from which the log can be replayed. This avoids a bug of
- * ipfs-cluster-service: a follower merges a snapshot from the leader into its pinset instead of
- * replacing the pinset, so removed pins reappear in all later snapshots. Returns 0 or -errno. */
+/*
+ * Replaces @store->snapshot with the oldest snapshot from which the log can be replayed. Returns 0
+ * or -errno.
+ *
+ * Newer snapshots may be wrong because of a bug in ipfs-cluster-service. A follower merges a
+ * snapshot from the leader into its pinset instead of replacing the pinset. Removed pins then
+ * reappear in all later snapshots of that follower.
+ */
 int raft_store_rebase(struct scan *scan, struct raft_store *store, struct err *e);
 
 /* Closes the snapshot and the log. */

@@ -16,7 +16,7 @@ int badger_read(struct scan *scan, struct err *e);
 /* Returns whether @folder contains a Badger store. */
 bool badger_is_store(const char *folder);
 
-/* Reads a raft store: the pins of its snapshot and its log. They are reported like those of a crdt
- * store without a namespace: the key is "/s/k/<CID>/v" with the CID in base32, and the value is the
- * pin as protobuf. */
+/* Reads a raft store: the pins of its snapshot and its log. Each pin is reported in the form that a
+ * crdt store uses, but without the configurable key prefix. The key is "/s/k/<CID>/v" with the CID
+ * in base32, and the value is the pin as protobuf. */
 int raft_read(struct scan *scan, struct err *e);

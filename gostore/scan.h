@@ -22,7 +22,8 @@ struct scan;
 /* Which keys a scan looks for, and the callbacks that receive them. */
 struct scan_query {
 	const char *folder;
-	const char *prefix, *suffix; /* Only keys with this prefix and suffix are reported. */
+	/* The scan ignores keys that lack this prefix or this suffix. */
+	const char *prefix, *suffix;
 	/* True if the value of a key never changes and no key is deleted, as with CRDT blocks. A
 	 * salvage may then use any readable version of a key. */
 	bool constant;
@@ -47,8 +48,9 @@ typedef int (*scan_reader)(struct scan *scan, struct err *e);
 int scan_run(const struct scan_query *query, scan_reader read, uint64_t *ret_damages,
 	     struct err *e);
 
-/* Calls @read once, and @query->key_fn for every entry that it reports, also for old versions and
- * removed keys. A negative result of the callback ends the reading, and is returned. */
+/* Runs a single pass with @read. Calls @query->key_fn for every entry whose key matches the query,
+ * including old versions and deletions. A negative result of the callback ends the reading, and is
+ * returned. */
 int scan_once(const struct scan_query *query, scan_reader read, struct err *e);
 
 /* ---- for readers ---- */
@@ -86,13 +88,18 @@ bool scan_wants(const struct scan *scan, struct span key);
  * stay valid until that call returns. Returns 0 if the value is not needed, or -errno. */
 int scan_entry(struct scan *scan, struct span key, uint64_t version, unsigned flags);
 
-/* Passes the value that scan_entry has asked for to the callback of the query, and returns the
- * callback's result. If the value of any live entry is unreadable and the scan is therefore going
- * to fail, skips the callback and returns 0. */
+/*
+ * Passes the value that scan_entry has asked for to the callback of the query, and returns the
+ * callback's result.
+ *
+ * If the first pass has found a live entry without a readable value, the scan fails, unless it is
+ * salvaging. The second pass of a failing scan only looks for the damaged file. This function then
+ * skips the callback and returns 0.
+ */
 int scan_value(struct scan *scan, struct span value);
 
-/* Returns whether the entry just reported is live, but has no readable value anywhere. The reader
- * can then name the damaged file with scan_damaged. */
+/* Returns whether the entry just reported is live, but neither it nor a duplicate (SCAN_COPY) has a
+ * readable value. The reader can then name the damaged file with scan_damaged. */
 bool scan_is_lost(const struct scan *scan);
 
 /* Reports damage in @file. Returns -EBADMSG with a message that names the file. When salvaging,

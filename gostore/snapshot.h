@@ -14,7 +14,8 @@
 /* An open snapshot. A zeroed struct stands for the empty state before the first log entry. */
 struct snapshot {
 	char name[SNAPSHOT_NAME_MAX]; /* the name of its folder, for messages */
-	uint64_t term, index;         /* identify the last log entry that it includes */
+	/* the term and index of the last log entry that the snapshot includes */
+	uint64_t term, index;
 	struct peerid members[GOSTORE_MEMBERS_MAX];
 	size_t n_members;
 	struct span state; /* the mapped file state.bin */
@@ -32,14 +33,14 @@ struct snapshot_damage {
 int snapshot_open(struct scan *scan, struct snapshot *ret, struct snapshot_damage *ret_damage,
 		  struct err *e);
 
-/* Replaces the open @snapshot with the oldest intact one that includes the log at least up to the
- * entry @index. Older snapshots are preferred, because a bug in ipfs-cluster-service can bring
- * removed pins back into later ones. Keeps @snapshot if no older one qualifies. @ret_damage
- * describes a damaged snapshot that was skipped. Returns 0 or -errno. */
+/* Replaces the open @snapshot with the oldest one that qualifies. A snapshot qualifies if it is
+ * intact and its index is at least @index. Older snapshots are preferred, because a bug in
+ * ipfs-cluster-service can bring removed pins back into later ones. Keeps @snapshot if no older one
+ * qualifies. @ret_damage describes a damaged snapshot that was skipped. Returns 0 or -errno. */
 int snapshot_open_oldest(struct scan *scan, uint64_t index, struct snapshot *snapshot,
 			 struct snapshot_damage *ret_damage, struct err *e);
 
-/* Unmaps the state of the snapshot. */
+/* Unmaps the snapshot's file state.bin. */
 void snapshot_close(struct snapshot *snapshot);
 
 /* One pin of a snapshot. The spans point into the mapped state. */
@@ -48,6 +49,6 @@ struct snapshot_pin {
 	struct span value; /* the pin as protobuf */
 };
 
-/* Reads the next pin at @cursor, which starts as cursor_of(snapshot->state). Returns 1 with the pin
- * in @ret, 0 at the end, or -EBADMSG. */
+/* Reads the next pin and advances @cursor. Before the first call, set the cursor to
+ * cursor_of(snapshot->state). Returns 1 with the pin in @ret, 0 at the end, or -EBADMSG. */
 int snapshot_next(struct cursor *cursor, struct snapshot_pin *ret);

@@ -15,12 +15,15 @@
 enum {
 	TABLE_LEVELDB = 0,
 	TABLE_PEBBLE_1 = 1,
-	/* In row-oriented blocks, the value of an LSM_SET begins with a byte that tells whether the
-	 * actual value is stored outside the block. */
+	/* An entry that sets a key (LSM_SET) has an extra byte before its value. The byte tells
+	 * whether the actual value is stored outside the block. Blocks that are stored in columns
+	 * have a column for this purpose instead. */
 	TABLE_VALUE_PREFIX = 3,
-	TABLE_COLUMNS = 5,            /* Data and index blocks are stored in columns. */
-	TABLE_COLUMNS_META = 6,       /* The metaindex block is stored in columns. */
-	TABLE_COLUMNS_PROPERTIES = 7, /* The properties block is stored in columns. */
+	TABLE_COLUMNS = 5, /* Data and index blocks are stored in columns. */
+	/* The metaindex block, which lists the table's metadata blocks, is stored in columns. */
+	TABLE_COLUMNS_META = 6,
+	/* The properties block, which has facts such as the index type, is stored in columns. */
+	TABLE_COLUMNS_PROPERTIES = 7,
 	TABLE_LAST = 7,
 };
 
@@ -47,8 +50,8 @@ struct table {
 	uint64_t last[3];
 };
 
-/* Reports all entries of the table @file to file->scan. @format is the version to assume when a
- * table without a footer is salvaged. Returns 0 or -errno. */
+/* Reports all entries of the table @file to its scan. The table's footer names the format version.
+ * If the footer is missing, a salvage assumes the version @format. Returns 0 or -errno. */
 int table_read(const struct lsm_file *file, unsigned format, struct err *e);
 
 /* ---- shared by the files table*.c ---- */

@@ -8,7 +8,8 @@
 
 #include "gostore/bytes.h"
 
-/* The offset of the column header in a data block. */
+/* Each block has a column header with its numbers of columns and rows. This is the offset of that
+ * header in a data block, which is a block with keys and values. */
 #define COLUMNS_DATA 4u
 /* The number of columns in a data block. */
 #define COLUMNS_DATA_N 7u
@@ -33,22 +34,23 @@ struct numbers {
 
 /* A column of byte strings. */
 struct strings {
-	/* Offsets in @bytes. Row i holds the start of string i, and the next row holds its end. */
+	/* Offsets in @bytes. String i begins at the offset with the index i, and ends at the next
+	 * offset. */
 	struct numbers ends;
 	struct span bytes;
 };
 
-/* A column of sorted keys with prefix compression. A key consists of @common, the prefix of its
- * bundle (a group of consecutive rows), and its own suffix. In @parts, the prefix of each bundle
- * precedes the suffixes of its rows. */
+/* A column of sorted keys with prefix compression. Consecutive rows are grouped into bundles. A key
+ * has three pieces: first @common, which all keys share, then the prefix of its bundle, and then
+ * its own suffix. For each bundle, @parts has the prefix, followed by the suffixes of its rows. */
 struct keys {
 	struct strings parts;
 	struct span common;
 	unsigned shift; /* log2 of the rows per bundle */
 };
 
-/* Opens @block, whose column header is at the offset @header: COLUMNS_DATA in a data block,
- * otherwise 0. */
+/* Opens @block, whose column header is at the offset @header. Pass COLUMNS_DATA for a data block,
+ * and 0 for any other block. */
 struct columns columns_open(struct span block, size_t header);
 
 /* Returns the column with the index @column, which must contain integers. */

@@ -9,8 +9,8 @@
 
 #include "fs/internal.h"
 
-/* Finds the fixed file or the draft called @name. A fixed file that the calling process has removed
- * is not found. */
+/* Finds the fixed file (fs/fixed.h) or the draft called @name. Removing a fixed file only hides it
+ * from the removing process (see drafts_unlink). A lookup by that process then returns -ENOENT. */
 int drafts_lookup(struct call *call, uint64_t dir, const char *name, struct node_entry *ret);
 
 /* Fills @ret with the next entry of the folder: first the fixed files, then the drafts. */
@@ -31,7 +31,8 @@ int drafts_create(struct call *call, uint64_t dir, const char *name, struct hand
 int drafts_unlink(struct call *call, uint64_t dir, const char *name);
 
 /* Renames a draft. If @newname is batch, import or check, queues the draft for drafts_copy and
- * returns CALL_LATER. */
+ * returns CALL_LATER, which means that the kernel is answered later. Otherwise @newname must be
+ * another temporary name. */
 int drafts_rename(struct call *call, uint64_t dir, const char *name, const char *newname);
 
 /* Copies the next chunk of a renamed draft to its target, and commits after the last chunk. Call it

@@ -18,12 +18,13 @@ struct fs;
 /* Returns an empty set that creates its temporary files in @folder, or NULL if out of memory. */
 struct export_set *export_set_new(const char *folder);
 
-/* Registers fs->exports with the store. The store can then ask fs->exports to end the dumps' read
- * transactions. */
+/* Registers the export set of @fs with the store. When a read transaction retains too much disk
+ * space, the store can then ask the set to end the dumps' transactions. */
 void export_set_start(struct fs *fs);
 
-/* Closes the read transactions of idle folder listings, and starts moving a dump that blocks the
- * reuse of pages to a temporary file. Call it once per second. */
+/* Call this function once per second. If a dump blocks the reuse of pages, it starts moving that
+ * dump to a temporary file. Folder listings hold read transactions too, so it also ends those of
+ * idle listings. */
 void export_check(struct export_set *set);
 
 /* Unregisters the set from the store, and cancels a move to a temporary file. */

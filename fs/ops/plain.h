@@ -32,9 +32,10 @@ struct plain_file {
 	uint64_t base;
 	unsigned open;        /* number of open descriptors */
 	bool removed;         /* the file was deleted or replaced, and is freed at its last close */
-	struct list changing; /* entry in the list of files that have a @change */
-	/* The handle that receives the result of the file's last rename to or from a pin (see
-	 * plain_changes), or NULL. */
+	struct list changing; /* entry in the list of files whose rename waits for the cluster */
+	/* Some renames need a cluster request: renaming this file to <cid>.json, for example, pins
+	 * the CID. This handle receives the result of the file's last such request (see
+	 * plain_changes). It is NULL if there is none. */
 	struct handle *change;
 	/* A pin is being renamed to this file, which is invisible until the unpin is committed. */
 	bool was_pin;

@@ -13,7 +13,8 @@
 
 /* A pin, or a CID that is being unpinned, as status/ shows it. */
 struct view_row {
-	/* the store's sequence number of the pin, or of the entry in its list of pending unpins */
+	/* The store numbers its pins and its pending unpins. This is the number of the pin if
+	 * @pinned is true, and otherwise the number of the unpin. */
 	uint64_t serial;
 	bool pinned; /* the CID is in the pinset, and @pin is set */
 	struct pin_row pin;
@@ -23,7 +24,8 @@ struct view_row {
 	 * into @text. */
 	const char *error;
 	size_t error_len;
-	/* Unix times at which the status began, and of the next retry (0 if none is scheduled). */
+	/* @since_ns is the Unix time at which the status began. @retry_s is the Unix time of the
+	 * next retry, or 0 if none is scheduled. */
 	int64_t since_ns, retry_s;
 	uint32_t attempts;           /* number of attempts to pin or unpin the CID so far */
 	char text[STATUS_ERROR_MAX]; /* storage for an error text */
@@ -37,7 +39,8 @@ int view_row(struct call *call, uint64_t serial, struct view_row *ret);
  * none, or another -errno. */
 int view_find(struct call *call, const char *name, struct view_row *ret);
 
-/* Fills @ret with @pin and its local status. @call->txn must be open. Returns 0 or -errno. */
+/* Fills @ret with @pin and its local status. Open the call's read transaction with call_view first.
+ * Returns 0 or -errno. */
 int view_of_pin(struct call *call, const struct pin_row *pin, struct view_row *ret);
 
 /* Finds the next pin with @status after the cursor @place, in the order of the store, and advances
@@ -54,7 +57,7 @@ int view_next_unpin(struct call *call, uint64_t after, uint64_t *end, struct vie
 #define VIEW_LINKS_KEPT "links to pins cannot be deleted: to unpin, delete the file in pins/"
 
 /* Fills @ret with the name and attributes of a symbolic link to the pin @cid. @ino is the link's
- * node, of KIND_STATUS_LINK or KIND_NAME_LINK. */
+ * node ID. The link must be below status/by/ or by-name/. */
 void view_link(struct call *call, uint64_t ino, const struct cid *cid, int64_t mtime_ns,
 	       struct node_entry *ret);
 
