@@ -25,9 +25,9 @@ struct pin_field {
 	 * PinOptions if pin_field_is_option is true, otherwise in the message Pin. A @number of 0
 	 * means that the field is not stored. */
 	uint8_t key_len, number;
-	/* The field's msgpack key, type, and offset and size in struct pin. For a list, the size is
-	 * that of one entry. The field "mode" has the type MP_IGNORED, because it is derived from
-	 * max_depth. */
+	/* The field's msgpack key and type, and where the field is in struct pin (offset and size).
+	 * For a list, the size is that of one entry. The field "mode" is derived from max_depth, so
+	 * its row leaves the type at 0, which is MP_IGNORED. */
 	struct mp_field value;
 };
 

@@ -10,8 +10,9 @@
 struct pin_heading {
 	const char *option; /* the name of the option, such as "expire_at" */
 	unsigned key;       /* the PIN_KEY_* bits that the option sets */
-	/* Sets the option from the value of a cell. NULL if the heading is ambiguous, such as
-	 * "TTL"; values in that column are then refused. */
+	/* Sets the option from the value of a cell. NULL if the heading may also mean something
+	 * else: "TTL" can be the expiry of the pin, or that of a DNS record. Values in such a
+	 * column are refused. */
 	int (*set)(struct pin_options *options, const char *option, struct pin_text value,
 		   struct err *e);
 };

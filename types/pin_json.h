@@ -16,17 +16,17 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-/* Appends the pin as one line of JSON, without a newline. Returns 0, -ENOMEM, -EFBIG, or -ERANGE
- * for a time outside the years 1 to 9999. */
+/* Appends the pin as one line of JSON, without a newline. Returns 0, -ENOMEM, -EFBIG if @out
+ * reaches its size limit, or -ERANGE for a time outside the years 1 to 9999. */
 int pin_json_line(const struct pin *pin, struct buf *out);
 
 /* Appends the pin like pin_json_line, but takes the text of peer IDs from the cache @texts, which
  * is faster for many pins. */
 int pin_json_line_with(const struct pin *pin, struct peer_texts *texts, struct buf *out);
 
-/* Appends a change for the audit log, as "cid":CID,"before":PIN,"after":PIN and a newline. @before
- * is NULL for a new pin, and @after for a removed one; NULL is written as null. Writes no enclosing
- * braces. Returns 0 or -errno. */
+/* Appends a change for the audit log, as "cid":CID,"before":PIN,"after":PIN and a newline. Writes
+ * no enclosing braces. For a new pin, @before is NULL. For a removed pin, @after is NULL. A NULL
+ * pin is written as null. Returns 0 or -errno. */
 int pin_json_change(const struct pin *before, const struct pin *after, struct buf *out);
 
 /* Appends the pin as the document that pins/ shows: JSON indented by 4 spaces, with a final
@@ -47,9 +47,9 @@ int pin_json_check(const struct pin *pin, struct err *e);
 size_t pin_json_document_len(const struct pin *pin, size_t line);
 
 /*
- * Decodes one JSON object into @pin. The object is a complete pin, or one entry of a list that
- * pinfs, ipfs-cluster-service, Kubo or a pinning service has printed. pin_option.h defines the keys
- * and values.
+ * Decodes one JSON object into @pin. The object can be a complete pin. It can also be an entry with
+ * only some fields, from a list that pinfs, ipfs-cluster-service, Kubo or a pinning service has
+ * printed. pin_option.h defines the keys and values.
  * - If a key repeats, the last value wins, but metadata objects are merged.
  * - A key with the value null leaves its field at the default.
  * - The old form of a CID, {"cid":{"/":...}}, is accepted.
@@ -68,17 +68,21 @@ int pin_json_decode(const char *text, size_t n, struct pin *pin, enum pin_mode *
  * Decodes one entry of a list like pin_json_decode. @line and @column are the entry's position in
  * the file, for messages.
  *
- * Other programs give another meaning to the keys flagged PIN_OPTION_LOOSE, such as "type". So
- * invalid values of these keys are ignored in a foreign entry. An entry is foreign if it contains
- * no key for a replication factor, the mode, the depth or the expiry.
+ * An entry counts as the output of another program if it has no key for a replication factor, the
+ * mode, the depth or the expiry. Other programs give some keys another meaning, for example "type".
+ * So invalid values of these keys are ignored in such an entry. The keys have the flag
+ * PIN_OPTION_LOOSE (pin_option.h).
  */
 int pin_json_decode_entry(const char *text, size_t n, uint64_t line, uint64_t column,
 			  struct pin *pin, enum pin_mode *mode, struct pin_json_keys *keys,
 			  struct err *e);
 
-/* Decodes a document that a user wrote for the pin @cid, like pin_json_decode. The key "cid" may be
- * missing. Also returns -EINVAL for a different CID, and for what pin_option_check_request rejects,
- * such as unknown keys. */
+/*
+ * Decodes a document that a user wrote for the pin @cid, like pin_json_decode. @line and @column
+ * are the document's position in the file, for messages. The key "cid" may be missing. Also returns
+ * -EINVAL if that key differs from @cid, or if the keys are not valid for a pin request. For
+ * example, a key may be unknown (see pin_option_check_request).
+ */
 int pin_json_decode_document(const char *text, size_t n, uint64_t line, uint64_t column,
 			     const struct cid *cid, struct pin *pin, enum pin_mode *mode,
 			     struct pin_json_keys *keys, struct err *e);

@@ -3,8 +3,11 @@
  * forms. An option has the same names and values everywhere. Names ignore letter case, "_", "-" and
  * spaces. Values may be written as util/spelling.h describes.
  *
- * A "listing" is a list of pins or statuses that has only some of the options, such as the output
- * of `ipfs pin ls`. One thread at a time may use a struct pin_options.
+ * A "listing" is a list of pins that a program has printed, such as the output of `ipfs pin ls`. It
+ * shows only some options of each pin. A "status listing" shows the status of each pin, such as
+ * "pinned" or "unpinning", possibly for several peers.
+ *
+ * One thread at a time may use a struct pin_options.
  */
 #pragma once
 
@@ -50,14 +53,17 @@ struct pin_json_keys {
 	bool mistyped;        /* true if an unknown key looks like a typo of a known one */
 	int64_t expire_in_ns; /* the expiry if it was given as a duration, otherwise 0 */
 
-	bool indirect; /* true if Kubo lists the CID only as part of another pin's content */
+	/* True if the CID is only a part of another pin's content. `ipfs pin ls` calls such a CID
+	 * "indirect". `ipfs add` prints one for each file within a folder. */
+	bool indirect;
 	/* True if the input is an entry of a listing, not a complete pin. A missing key then leaves
 	 * the option of an existing pin unchanged, instead of resetting it to the default. */
 	bool is_listed;
-	bool is_status; /* true if the input is an entry of a status listing */
-	/* For an entry of a status listing: @peers_gone counts the peers that report the CID as
-	 * removed from the pinset, and @peers_pinned those that report it as still in the
-	 * pinset. */
+	/* True if the input is an entry of a status listing, and so reports the status of a pin. */
+	bool is_status;
+	/* An entry of a status listing can have one status per peer. @peers_gone counts the
+	 * statuses which mean that the CID has left the pinset, such as "unpinning". @peers_pinned
+	 * counts those which mean that it is still in the pinset. */
 	unsigned peers_gone, peers_pinned;
 };
 
@@ -80,19 +86,22 @@ enum {
 	/* The name is an alias, such as "title" for "name". Its value is ignored if the same input
 	 * has already set the field. */
 	PIN_OPTION_OTHER = 2,
-	/* Other programs use this name with another meaning, so invalid values in their listings
-	 * are ignored. */
+	/* Other programs have a key of the same name, such as "type", that means something else. So
+	 * an invalid value of this option is ignored in their listings. */
 	PIN_OPTION_LOOSE = 4,
 	PIN_OPTION_ENTRY = 8, /* the name is "meta-KEY", and sets one metadata entry */
-	/* Adding content that is pinned already may upgrade this option of the existing pin, for
-	 * example to a later expiry. See cluster/pins/added.h. */
+	/* A user may upload content whose CID is pinned already. The upload may then change this
+	 * option of the existing pin, but only for the better. For example, the expiry can become
+	 * later, but not earlier. See cluster/pins/added.h. */
 	PIN_OPTION_IMPROVES = 16,
 };
 
 /* A name by which users can set a field of a pin. */
 struct pin_option {
 	const char *name;
-	unsigned key, flags; /* the PIN_KEY_* bits that it sets, and PIN_OPTION_* bits */
+	/* @key has the PIN_KEY_* bits of the fields that the option sets. @flags has PIN_OPTION_*
+	 * bits. */
+	unsigned key, flags;
 	/* Parses and sets the value. If NULL, the default parser for the field's type is used. */
 	int (*set)(struct pin_options *options, const char *text, size_t n, struct err *e);
 };
@@ -135,7 +144,9 @@ int pin_option_set(struct pin_options *options, const struct pin_option *option,
 int pin_option_set_text(struct pin_options *options, const char *name, const char *value, size_t n,
 			struct err *e);
 
-/* Empties @option in the pin if it is a list or a CID. Does nothing for other options. */
+/* Empties @option in the pin if its value is a list or a CID. Does nothing for other options.
+ * Parsers call it for a JSON null, and before each list, so that a repeated option replaces the
+ * earlier list. */
 void pin_option_clear(struct pin_options *options, const struct pin_option *option);
 
 /* Appends a metadata entry to the pin. Does not copy the texts, which must live as long as the pin.

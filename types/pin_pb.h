@@ -19,9 +19,12 @@ int pin_pb_encode(const struct pin *pin, struct buf *out);
 
 /*
  * Decodes the protobuf @data into @pin, which is reset first. Texts point into @data, which must
- * outlive @pin; all other data is in the pin's arena. Does not recurse. An invalid cid, reference
- * or pin_update is left undefined; callers know the CID from the key of the record. Returns 0,
- * -ENOMEM, -EFBIG if the pin is too large, or -EBADMSG for a truncated field or an invalid peer ID,
- * address or UTF-8 text.
+ * outlive @pin; all other data is in the pin's arena. Does not recurse.
+ *
+ * An invalid CID in the field cid, reference or pin_update is no error: that field gets the length
+ * 0. Callers know the pin's CID from the key under which the pin is stored.
+ *
+ * Returns 0, -ENOMEM, -EFBIG if the pin is too large, or -EBADMSG for a truncated field or an
+ * invalid peer ID, address or UTF-8 text.
  */
 int pin_pb_decode(const uint8_t *data, size_t n, struct pin *pin, struct err *e);

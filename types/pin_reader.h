@@ -8,8 +8,9 @@
  * - a list of CIDs.
  *
  * An *entry* is the JSON value, row or line for one CID. The reader accepts the bytes in pieces of
- * any size, and invokes a callback for each entry. The reader buffers at most one pin, line or part
- * of a list, plus PIN_HELD_BYTES. One thread at a time may use a reader.
+ * any size, and invokes a callback for each entry. Its memory is bounded. It buffers the current
+ * line, pin or piece of a JSON list. It may also hold back some complete entries (see
+ * PIN_HELD_BYTES). One thread at a time may use a reader.
  */
 #pragma once
 
@@ -55,9 +56,9 @@ enum pin_entry {
 
 #define PIN_COLUMNS_MAX 64  /* a table has at most this many columns */
 #define PIN_COLUMN_BYTES 48 /* buffer size for one column heading */
-/* Maximum bytes of entries that the reader holds back (pin_reader.held). An entry named "dir/a" may
- * be a pin, or just a file that `ipfs add` lists before its folder "dir". Only later entries tell
- * which. */
+/* An entry named "dir/a" may be a pin, or just a file that `ipfs add` lists before its folder
+ * "dir". So the reader holds the entry back until later entries tell which. It holds back at most
+ * this many bytes. */
 #define PIN_HELD_BYTES (4u << 20)
 /*
  * Buffer size for a folder name in the output of `ipfs add`. When the reader matches files to their
@@ -73,10 +74,14 @@ struct pin_reader {
 	/* Number of pins that lack a type, max_depth or replication factor, so that a default
 	 * applies. */
 	uint64_t defaulted;
-	uint64_t indirect;   /* number of entries skipped because they are part of another pin */
-	uint64_t unpinned;   /* number of entries skipped because their status says unpinned */
-	uint64_t listed;     /* number of pins that came from listings, with only some options */
-	uint64_t announced;  /* the total number of entries that a paginated list states, or 0 */
+	/* Number of entries skipped because they are part of another pin, such as those that `ipfs
+	 * pin ls` calls "indirect". */
+	uint64_t indirect;
+	uint64_t unpinned; /* number of entries skipped because their status says unpinned */
+	uint64_t listed;   /* number of pins that came from listings, with only some options */
+	/* A JSON list may be one page of a longer list, and state the number of entries on all
+	 * pages in a key such as "count". This is that number, or 0 if none is stated. */
+	uint64_t announced;
 	bool has_next;       /* true if a paginated list says that another page follows */
 	struct text_pos pos; /* position of the next character in the file */
 
@@ -86,8 +91,9 @@ struct pin_reader {
 	struct pin_json_keys keys;
 	enum pin_mode mode;
 	struct text_pos start; /* where the entry begins in the file */
-	/* True if the line is "- CID". That is ambiguous: it may be an item of a Markdown list, or
-	 * the unpin "-CID" with a stray space. */
+	/* True if the line is "- CID". The reader takes it for an item of a Markdown list, which
+	 * pins the CID. But the user may have meant the unpin "-CID", so the callback may want to
+	 * refuse it. */
 	bool dashed;
 	bool is_listed; /* the entry comes from a listing, and is not a complete pin */
 	/* The length of the entry's line with its newline, if the line is exactly as pin_json_line
@@ -101,8 +107,10 @@ struct pin_reader {
 	/* True if @partial is a long JSON list whose first entries were already processed, and
 	 * removed to make room. */
 	bool taken;
-	bool is_line;         /* @partial is a line of text, not a JSON value */
-	bool marked;          /* the line begins with +, -, # or [, so it is no table row */
+	bool is_line; /* @partial is a line of text, not a JSON value */
+	/* True if the line is no table row, because it begins with + (pin), - (unpin), # (comment)
+	 * or [ (Markdown link). */
+	bool marked;
 	bool at_cell;         /* the next character of the line begins a cell */
 	struct json_place at; /* tracks the open brackets and quotes in @partial */
 	bool failed;          /* an error has occurred, so all further input is refused */
@@ -117,20 +125,19 @@ struct pin_reader {
 	/* The position of a skipped title, which is a line without a CID above the first entry. Its
 	 * line number is 0 if there is none. */
 	struct text_pos title;
-	/*
-	 * True if the title line is just the word "cid". A number in the first cell of a row is
-	 * then skipped as a row number.
-	 */
+	/* True if the title line is just the word "cid", and so is the heading of a single column.
+	 * The rows below it may be numbered, so a number in their first cell is skipped. */
 	bool title_is_cid;
-	/*
-	 * True if a skipped title line contains a cell separator, and so might really belong to a
-	 * table. The reader then fails at the first CID, unless a line of column headings precedes
-	 * that CID.
-	 */
+	/* True if a skipped title line contains a cell separator. The line could then also be a row
+	 * or the headings of a table. The reader does not guess: it fails at the first CID, unless
+	 * it has recognised a line of column headings by then. */
 	bool unclear;
-	/* `ipfs add` prints the files of a folder before the folder itself. This is the name of the
+	/*
+	 * `ipfs add` prints the files of a folder before the folder itself. This is the name of the
 	 * folder whose files have been read and whose own entry must still follow, or "" if there
-	 * is none. */
+	 * is none. It is set only by entries that certainly come from `ipfs add`. Doubtful entries
+	 * go to @held.
+	 */
 	char folder[PIN_FOLDER_BYTES];
 	/* JSON entries that are held back because their names are paths below @held_folder. If an
 	 * entry for that folder follows, they are its files and are skipped. Otherwise they are
@@ -150,8 +157,9 @@ static inline uint64_t pin_reader_entries(const struct pin_reader *reader)
  * -errno to stop reading with that error. */
 typedef int (*pin_reader_fn)(void *arg, const struct pin *pin, struct err *e);
 
-/* Initialises a reader. @target names the file that the user writes to, such as "batch", for the
- * commands that error messages suggest. The string must outlive the reader. */
+/* Initialises a reader. @target names the file that the user writes to, such as "batch". An error
+ * message may suggest a shell command that converts the input and writes it to @target. The string
+ * must outlive the reader. */
 void pin_reader_init(struct pin_reader *reader, const char *target);
 
 /* Frees the memory of a reader. */
@@ -167,8 +175,10 @@ int pin_reader_feed(struct pin_reader *reader, const void *data, size_t n, pin_r
  * Returns 0, -EINVAL if the file is truncated, or another error of pin_reader_feed. */
 int pin_reader_finish(struct pin_reader *reader, pin_reader_fn fn, void *arg, struct err *e);
 
-/* Returns whether the input so far ends in a non-JSON line that has no newline yet but may be
- * complete, as after `printf CID`. pin_reader_peek can then deliver its entry. */
+/*
+ * Returns whether the input so far ends in a line that may lack only its newline, as after `printf
+ * CID`. pin_reader_peek can then deliver the entry of that line. Returns false within a JSON value.
+ */
 bool pin_reader_may_end(const struct pin_reader *reader);
 
 /* Performs a dry run of pin_reader_finish: calls @fn, unless it is NULL, for the remaining entries,

@@ -17,8 +17,8 @@
 	"\"cid\" (ipfs-cluster-ctl --enc=json). This pins every CID in a file: grep -owE "         \
 	"'(Qm|baf)[0-9A-Za-z]{40,}' FILE > batch"
 
-/* Error message for output of `ipfs add` that lists files but not their folder, whose name is
- * %s. */
+/* Error message for output of `ipfs add` that lists files but not their folder. %s is the name of
+ * the folder. */
 #define PIN_FOLDER_MISSING                                                                         \
 	"\"ipfs add\" has added files of the folder \"%s\", but its own line is missing: write "   \
 	"all lines, or the output of \"ipfs add -q\" to pin each file"
@@ -28,8 +28,8 @@ int reader_fail_at(const struct text_pos *pos, int code, const char *why, struct
 
 /* ---- pin_reader_value.c ---- */
 
-/* Decodes a complete JSON value that begins at @reader->start, either one pin or a list of pins or
- * CIDs, and calls @fn for each entry. Returns 0 or -errno. */
+/* Decodes the complete JSON value @text, and calls @fn for each entry. The value is one pin, or a
+ * list of pins or CIDs. @reader->start must be its position in the file. Returns 0 or -errno. */
 int reader_take_value(struct pin_reader *reader, const char *text, size_t n, pin_reader_fn fn,
 		      void *arg, struct err *e);
 
@@ -37,8 +37,9 @@ int reader_take_value(struct pin_reader *reader, const char *text, size_t n, pin
  * them from that buffer to make room. Returns 0 or -errno. */
 int reader_take_arrived(struct pin_reader *reader, pin_reader_fn fn, void *arg, struct err *e);
 
-/* Calls @fn for the pin that pin_json_decode_canonical has decoded into @reader->pin. @line_len
- * includes the newline. Returns 0 or the error of @fn. */
+/* Calls @fn for @reader->pin. The caller has already decoded that pin with
+ * pin_json_decode_canonical, the fast parser for unedited lines of a dump. @line_len is the length
+ * of the line with its newline. Returns 0 or the error of @fn. */
 int reader_take_canonical(struct pin_reader *reader, size_t line_len, pin_reader_fn fn, void *arg,
 			  struct err *e);
 
@@ -47,8 +48,8 @@ int reader_take_canonical(struct pin_reader *reader, size_t line_len, pin_reader
  * such as "dir/a" may be just a file in the output of `ipfs add`. Call this function when no entry
  * for the folder "dir" has followed.
  *
- * Sets the length of @reader->held to 0 but leaves the bytes intact, so that pin_reader_peek can
- * restore the entries. Returns 0 or -errno.
+ * Sets the length of @reader->held to 0 but leaves the bytes intact. pin_reader_peek relies on
+ * that: it is a dry run, and restores the length afterwards. Returns 0 or -errno.
  */
 int reader_take_held(struct pin_reader *reader, pin_reader_fn fn, void *arg, struct err *e);
 
@@ -59,9 +60,9 @@ int reader_take_line(struct pin_reader *reader, const char *text, size_t n, pin_
 
 /* ---- pin_reader_line.c ---- */
 
-/* Parses a line into the reader's current entry. Leaves the CID undefined if the line has nothing
- * to pin, such as a comment. Returns 0 or -errno; on failure, @reader->wrong may point to the
- * invalid part of the line. */
+/* Parses a line into the reader's current entry. If the line has nothing to pin, such as a comment,
+ * the entry's CID has the length 0. Returns 0 or -errno; on failure, @reader->wrong may point to
+ * the invalid part of the line. */
 int reader_line(struct pin_reader *reader, const char *text, size_t n, struct err *e);
 
 /* Handles an entry from the output of `ipfs add`, which lists each file of a folder ("dir/a") and
@@ -74,9 +75,7 @@ int reader_note_added(struct pin_reader *reader, struct err *e);
  * whether the path has more components. */
 bool reader_top_folder(const struct pin_reader *reader, char ret[PIN_FOLDER_BYTES]);
 
-/*
- * If the current entry is unnamed, names it after the query parameter "filename" of the URL @link.
- * Does not set PIN_KEY_NAME in @reader->keys.given, so an existing pin of the same CID is not
- * renamed. Returns 0 or -ENOMEM.
- */
+/* Users may write a CID as a URL. If the URL @link has the query parameter "filename" and the
+ * current entry is unnamed, gives the entry that name. Does not set PIN_KEY_NAME in
+ * @reader->keys.given, so an existing pin of the same CID is not renamed. Returns 0 or -ENOMEM. */
 int reader_name_by_link(struct pin_reader *reader, struct pin_text link);

@@ -78,7 +78,10 @@ struct rpc_pin_info {
 	/* STATUS_UNDEFINED if the peer sent a status that pinfs does not know. */
 	enum status status;
 	uint32_t attempts; /* number of attempts to pin or unpin the content */
-	bool priority;     /* true if the pin is queued with priority */
+	/*
+	 * True if the pin is queued with priority, because it is recent and has had few attempts.
+	 */
+	bool priority;
 };
 
 /* A block that Kubo's garbage collection has removed, or an error that it has reported. */
@@ -91,10 +94,12 @@ struct rpc_gc_key {
 struct rpc_repo_gc {
 	struct peerid peer;
 	struct pin_text peername, error;
-	const struct rpc_gc_key *keys; /* the removed blocks; decoding keeps at most RPC_LIST_MAX */
+	/* The removed blocks. Unlike other lists, this one causes no -EFBIG if it is too long: the
+	 * decoder drops the entries beyond RPC_LIST_MAX. */
+	const struct rpc_gc_key *keys;
 	size_t n_keys;
-	/* An alternative to @keys when encoding: the concatenated output of rpc_gc_key_encode for
-	 * all @n_keys blocks. */
+	/* For encoding, the caller may set this field and leave @keys NULL. It holds the
+	 * concatenated output of rpc_gc_key_encode for all @n_keys blocks. */
 	const struct buf *encoded;
 };
 
@@ -119,7 +124,8 @@ json_t *rpc_id_json(const struct rpc_id *id);
  * decoding fails or there is no memory. */
 json_t *rpc_id_json_of(const uint8_t *data, size_t n);
 
-/* Descriptions of the RPC types, to be passed to mp_read and mp_write. */
+/* The layouts of the RPC types, for the generic decoder mp_read and encoder mp_write
+ * (types/msgpack.h). */
 extern const struct mp_field rpc_id_type, rpc_pin_info_type, rpc_pin_state_type, rpc_gc_key_type,
     rpc_repo_gc_type, rpc_repo_stat_type, rpc_node_type, rpc_cid_type, rpc_peerid_type,
     rpc_filter_type, rpc_nothing_type;
@@ -204,7 +210,7 @@ static inline int rpc_node_decode(const uint8_t *data, size_t n, struct rpc_node
 	return mp_read(&rpc_node_type, data, n, NULL, ret, e);
 }
 
-/* Appends a CID as msgpack, or nil if it is undefined. Returns 0 or -errno. */
+/* Appends a CID as msgpack. An undefined CID (length 0) is written as nil. Returns 0 or -errno. */
 static inline int rpc_cid_encode(const struct cid *cid, struct buf *out)
 {
 	return mp_write(&rpc_cid_type, cid, out);
@@ -223,13 +229,15 @@ static inline int rpc_peerid_decode(const uint8_t *data, size_t n, struct peerid
 	return mp_read(&rpc_peerid_type, data, n, NULL, ret, e);
 }
 
-/* Appends a status filter, a mask of status_bit values, as msgpack. Returns 0 or -errno. */
+/* Appends a status filter as msgpack. @bits has the bit 1 << status for each enum status that the
+ * filter selects. Returns 0 or -errno. */
 static inline int rpc_filter_encode(uint32_t bits, struct buf *out)
 {
 	return mp_write(&rpc_filter_type, &bits, out);
 }
 
-/* Decodes a status filter, a mask of status_bit values. Returns 0 or -EBADMSG. */
+/* Decodes a status filter. *@ret gets the bit 1 << status for each selected status. Returns 0 or
+ * -EBADMSG. */
 static inline int rpc_filter_decode(const uint8_t *data, size_t n, uint32_t *ret, struct err *e)
 {
 	return mp_read(&rpc_filter_type, data, n, NULL, ret, e);
@@ -251,7 +259,10 @@ int rpc_peerids_encode(const struct peerid *peers, size_t n_ids, struct buf *out
 int rpc_peerids_decode(const uint8_t *data, size_t n, struct bump *bump, const struct peerid **ret,
 		       size_t *ret_n, struct err *e);
 
-/* Decodes a pin into the initialised @ret, which is reset first and holds all data in its own
- * arena. Returns 0 or -errno. Also returns -EBADMSG for a pin that is not valid for the pinset,
- * such as one with a name that is not UTF-8 or an invalid peer ID in a list. */
+/*
+ * Decodes a pin into @ret, which must be initialised and is reset first. All data is copied to the
+ * arena of @ret. Returns 0 or -errno. The pin must be valid for the pinset, so this decoder is
+ * stricter than the others. For example, it returns -EBADMSG if the name is not UTF-8, or if a list
+ * contains an invalid peer ID.
+ */
 int rpc_pin_decode(const uint8_t *data, size_t n, struct pin *ret, struct err *e);

@@ -75,14 +75,15 @@ static inline struct stamp stamp_later(struct stamp a, struct stamp b)
 /* The stamps of one file, folder or symbolic link. */
 struct entry_stamps {
 	struct stamp born; /* the version that wrote the file's content, or created the folder */
-	/* The last version that changed the entry or anything below it, or the merge that decided
-	 * to keep the entry. */
+	/* The last version that changed the entry or anything below it. A merge also counts as a
+	 * change if it has to decide between the two sides, even if the entry stays as it is. For
+	 * example, a merge keeps a file that one side has edited and the other has deleted. */
 	struct stamp changed;
-	/* The last version that set the entry's mode, or a file's modification time, after @born.
-	 * Its number is 0 if there is none. */
+	/* The last version that changed the entry's mode. For a file, a new modification time
+	 * counts too. Only changes after @born count. Without any, the stamp's number is 0. */
 	struct stamp touched;
-	/* True for a folder whose blocks contain stamps. If false, all entries below the folder
-	 * inherit its @born stamp. */
+	/* True for a folder whose blocks contain stamps. They get stamps when a version after @born
+	 * changes the folder. Until then, all entries below the folder inherit its @born stamp. */
 	bool edited;
 };
 
@@ -97,17 +98,21 @@ bool entry_stamps_equal(const struct entry_stamps *a, const struct entry_stamps 
 
 /* ---- the stamps in one block of a folder ---- */
 
-/* The stamps that apply to a whole block of a folder, not to one of its links. */
+/* A folder is stored in one or more blocks, which have a *link* to each entry. These stamps apply
+ * to a whole block, not to one of its links. */
 struct block_stamps {
 	/*
 	 * The creation stamp (entry_stamps.born) of the folder at the time when this block was
 	 * written. If the folder's current creation stamp differs, readers ignore all stamps in the
-	 * block. A move or restore gives the folder a new creation stamp, and so invalidates the
-	 * old stamps without rewriting any of the folder's blocks.
+	 * block.
+	 *
+	 * That happens after the folder is moved or restored. Everything in it must then count as
+	 * new. Giving the folder a new creation stamp achieves that without rewriting its blocks.
 	 */
 	struct stamp born;
 	/*
-	 * The default for entry_stamps.changed. For an entry without stored stamps, readers assume
+	 * The default for entry_stamps.changed. An entry that was created with its folder and has
+	 * not changed since needs no stored stamps. For an entry without them, readers assume
 	 * entry_stamps.born = @born and entry_stamps.changed = @rest. If the folder has several
 	 * blocks, only the @rest of its root block is used.
 	 */
@@ -138,8 +143,10 @@ int stamps_reader_init(struct stamps_reader *reader, const uint8_t *data, size_t
 /*
  * Initialises a reader for the stamps in @block. @born is the creation stamp of the folder to which
  * @block belongs. The reader yields nothing if the stamps are malformed, or if the stored
- * block_stamps.born differs from @born. The cursor @block->entries must still be at the first link,
- * so call this function before unixfs_next.
+ * block_stamps.born differs from @born.
+ *
+ * Call this function before iterating over the links of @block. It finds the start of the block's
+ * bytes through @block->entries, which the iteration advances.
  */
 void stamps_reader_of(const struct unixfs *block, struct stamp born, struct stamps_reader *ret);
 

@@ -20,7 +20,8 @@ enum status {
 	STATUS_REMOTE,   /* the pin is allocated only to other peers */
 	STATUS_PIN_QUEUED,
 	STATUS_UNPIN_QUEUED,
-	STATUS_SHARDED, /* the pin stands for sharded content, whose shards are pinned separately */
+	/* The pin stands for content that is split into pieces (shards), each with its own pin. */
+	STATUS_SHARDED,
 	STATUS_UNEXPECTEDLY_UNPINNED, /* the CID should be pinned, but Kubo has no such pin */
 	STATUS_NR
 };

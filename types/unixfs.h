@@ -27,8 +27,10 @@ struct unixfs {
 	/* True if the block is neither raw data nor valid UnixFS. It is then presented as a file
 	 * that contains the block's bytes. */
 	bool opaque;
-	const char *flaw; /* why the block is invalid UnixFS, as a static string; otherwise NULL */
-	uint64_t size;    /* bytes of a file with all its parts, or of a symbolic link's target */
+	/* If the block has a known UnixFS type but breaks a rule of that type, this static string
+	 * says which rule. @opaque is then true as well. NULL for all other blocks. */
+	const char *flaw;
+	uint64_t size; /* bytes of a file with all its parts, or of a symbolic link's target */
 	/* The @n bytes of file content in this block itself, or the target of a symbolic link. */
 	const uint8_t *data;
 	size_t n;
@@ -38,19 +40,20 @@ struct unixfs {
 	int64_t mtime_ns;         /* modification time in Unix nanoseconds */
 	struct pb_reader entries; /* cursor over the block's links, for unixfs_next */
 	struct pb_reader sizes; /* cursor over the sizes of a file's parts, for unixfs_next_part */
-	/* The unread rest of a packed protobuf array of part sizes. unixfs_next_part reads it
-	 * before it continues with @sizes. */
+	/* Protobuf can store the sizes of the parts as one field each, or "packed" together in one
+	 * field. While unixfs_next_part is within a packed field, this is the unread rest of that
+	 * field. */
 	struct pb_reader packed;
 	size_t n_links;
-	/* A sorted table of the links, for binary search; NULL until unixfs_index_init builds
-	 * it. */
+	/* A sorted table of the links, for binary search. It is NULL after decoding. The caller can
+	 * build it with types/unixfs_index.h. */
 	const struct unixfs_index *index;
 };
 
 /*
- * Decodes the block @bytes, whose CID is @cid. If the codec of @cid is not dag-pb, or the block
- * lacks valid UnixFS data, the result is a file that contains the block's bytes. Returns 0, or
- * -EBADMSG if a dag-pb block is not valid protobuf.
+ * Decodes the block @bytes, whose CID is @cid. UnixFS data is wrapped in a protobuf format called
+ * dag-pb. If @cid states another format, or the block lacks valid UnixFS data, the result is a file
+ * that contains the block's bytes. Returns 0, or -EBADMSG if a dag-pb block is not valid protobuf.
  */
 int unixfs_decode(const struct cid *cid, const uint8_t *bytes, size_t n, struct unixfs *ret);
 
@@ -59,8 +62,10 @@ enum unixfs_extra {
 	/* Records which version of a folder in files/ wrote each entry, so that versions can be
 	 * merged (types/stamp.h). */
 	UNIXFS_STAMPS = 0x7066,
-	/* The ID (struct stamp) of a version of a folder in files/. It is stored in the root block
-	 * only to give each version a CID of its own. */
+	/*
+	 * The ID (struct stamp) of a version of a folder in files/. Its only purpose is to make the
+	 * root block unique, so that even two versions with the same content have different CIDs.
+	 */
 	UNIXFS_VERSION,
 };
 
@@ -77,8 +82,9 @@ struct unixfs_entry {
 	const char *name; /* the name, which may have any bytes and is not zero-terminated */
 	size_t name_len;
 	uint64_t size; /* bytes of the linked block and all blocks below it */
-	/* Which versions of the folder created and changed the entry (types/stamp.h). Only callers
-	 * use this field; the UnixFS functions neither decode nor encode it. */
+	/* Which versions of the folder created and changed the entry (types/stamp.h). Callers may
+	 * set this field to pass the stamps along with the link. Decoding leaves it NULL, and
+	 * encoding ignores it. */
 	const struct entry_stamps *stamps;
 };
 
@@ -94,11 +100,9 @@ int unixfs_next_part(struct unixfs *file, struct unixfs_entry *ret, uint64_t *re
  * with the seed 0. Each level of shards uses the next bits, from the highest down. */
 uint64_t unixfs_hash(const char *name, size_t n);
 
-/*
- * Maximum length of a *prefix*. A shard has numbered *slots*, and the hash of a name selects one
- * slot. Each link name in a shard begins with a prefix, which is the slot number in hexadecimal. A
- * link whose name is only the prefix leads to a child shard.
- */
+/* A shard has numbered *slots*, and the hash of a name selects one slot. Each link name in a shard
+ * begins with a *prefix*, which is the slot number in hexadecimal. A link whose name is only the
+ * prefix leads to a child shard. A prefix has at most this many digits. */
 #define UNIXFS_PREFIX_MAX 8
 
 /* Returns the number of hexadecimal digits that precede each name in @shard, or 0 if the block is

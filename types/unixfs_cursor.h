@@ -22,11 +22,13 @@ struct unixfs_cursor {
 
 /* The file content that unixfs_cursor_seek has found. */
 struct unixfs_span {
-	/* The @n bytes from the requested offset to the end of the block that contains it. */
+	/* @n bytes of content. They begin at the requested offset, and end where the content of the
+	 * same block ends. */
 	const uint8_t *p;
 	size_t n;
-	/* The range of file offsets that the block holds; @end is exclusive. If a block could not
-	 * be read, the range covers that block's whole subtree. */
+	/* The range of file offsets that the block holds; @end is exclusive. The range is also set
+	 * if unixfs_cursor_seek fails to read a block. It then covers that block and all blocks
+	 * below it. */
 	uint64_t from, end;
 };
 
@@ -40,8 +42,8 @@ struct unixfs_file {
 };
 
 /* Finds the content at the offset @off of @file. Returns 0, -ENOMEM, or -EIO if the file is
- * invalid. If @file->get returns anything but 0, returns that value, and the next call resumes at
- * the same block. */
+ * invalid. If the callback @file->get returns anything but 0, the search stops with that result.
+ * The next search for @off resumes at the block that was not supplied. */
 int unixfs_cursor_seek(struct unixfs_cursor *cursor, const struct unixfs_file *file, uint64_t off,
 		       struct unixfs_span *ret);
 

@@ -4,23 +4,28 @@
  * Pure functions.
  *
  * A *part* is a child block of a large file. A *shard* is one block of a large folder, which is a
- * hash trie. Each link name in a shard begins with a *prefix*, its slot number in hexadecimal.
+ * hash trie. The hash of a name selects one of the shard's numbered slots. Each link name in a
+ * shard begins with a *prefix*, which is the slot number in hexadecimal.
  */
 #pragma once
 
 #include "types/unixfs.h"
 
 struct unixfs_index_link {
-	/* The sort key. For an entry of a folder, it is the hash of the name; for a child shard,
-	 * the hash of its prefix; for a part of a file, the offset at which the part ends. */
+	/*
+	 * The sort key, which depends on what the link leads to:
+	 * - an entry of a folder: the hash of its name
+	 * - a child shard: the hash of its prefix
+	 * - a part of a file: the offset at which the part ends.
+	 */
 	uint64_t key;
 	const char *name; /* the entry's name, without the hexadecimal prefix of a shard */
 	uint32_t name_len;
-	uint32_t at; /* the offset in the block from which unixfs_next reads the link */
+	uint32_t at; /* the byte offset in the block at which decoding of the link starts */
 };
 
 struct unixfs_index {
-	struct unixfs block; /* a copy of the decoded block, with this index attached */
+	struct unixfs block; /* a copy of the decoded block; its field "index" points here */
 	bool is_damaged;     /* true if a link is malformed; only earlier links are indexed */
 	bool has_repeats;    /* true if several links have the same name */
 	size_t n;
@@ -44,9 +49,11 @@ void unixfs_index_init(struct unixfs_index *index, struct unixfs *block);
 typedef int (*unixfs_get_fn)(void *arg, const struct cid *cid, struct unixfs *ret);
 
 /*
- * Looks up @name, whose unixfs_hash is @hash, in a plain folder or in a shard at depth @level. If
- * @name is NULL, any name with this hash matches. If a name repeats, its first entry wins.
- * @ret_rest receives a cursor over the links after the match.
+ * Looks up @name in the block @folder, which is a whole folder or a shard at depth @level. @hash is
+ * the unixfs_hash of the name. A caller that knows only the hash passes NULL as @name, and any name
+ * with this hash then matches. If a name repeats, its first entry wins. @ret_rest receives a cursor
+ * over the links after the match.
+ *
  * Returns 0 if @ret is the entry, 1 if @ret is the child shard in which the search continues,
  * -ENOENT or -EBADMSG.
  */
@@ -57,8 +64,11 @@ int unixfs_index_find(const struct unixfs *folder, unsigned level, uint64_t hash
  * unixfs_next on this block. */
 bool unixfs_index_is_repeat(const struct unixfs *folder, const struct unixfs_entry *link);
 
-/* Finds the child of the block @file that contains the offset @off, which must be past the block's
- * own data. *@ret_from receives the offset at which the child begins, and @ret->size its number of
- * content bytes. Returns 0, or -EBADMSG if no child contains @off. */
+/*
+ * Finds the child of the block @file that contains the offset @off, counted from the start of this
+ * block's content. The first @file->n bytes are in the block itself and in no child, so @off must
+ * be at least @file->n. *@ret_from receives the offset at which the child begins, and @ret->size
+ * its number of content bytes. Returns 0, or -EBADMSG if no child contains @off.
+ */
 int unixfs_index_part(const struct unixfs *file, uint64_t off, struct unixfs_entry *ret,
 		      uint64_t *ret_from);

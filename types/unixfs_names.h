@@ -13,8 +13,8 @@
 
 #include "types/unixfs_index.h"
 
-/* Maximum bytes of a shortened name. It leaves room below NAME_MAX for the suffixes that editors,
- * rsync and conflict copies add. */
+/* Maximum bytes of a short form. It leaves room below NAME_MAX for suffixes. Editors and rsync add
+ * those, and so does pinfs when a merge keeps both versions of a file. */
 #define UNIXFS_SHORT_MAX 160
 
 /*
@@ -41,8 +41,10 @@ size_t unixfs_name_extension(const char *name, size_t n);
 /* A folder to search, and the source of its blocks. */
 struct unixfs_folder {
 	const struct cid *cid;
-	unixfs_get_fn get; /* supplies blocks, which must stay valid while a result is used */
-	void *arg;         /* passed to @get */
+	/* Supplies blocks. They must stay valid while the caller uses the result of unixfs_lookup,
+	 * which points into them. */
+	unixfs_get_fn get;
+	void *arg; /* passed to @get */
 };
 
 /* The result of unixfs_lookup. */

@@ -1,10 +1,10 @@
 /*
  * Encodes UnixFS blocks with the same bytes that Kubo 0.40 writes for "ipfs add --cid-version=1
- * --raw-leaves=false" in its default configuration. Kubo before 0.40 drops the mode and the time of
- * sharded folders.
+ * --raw-leaves=false" in its default configuration. Older releases of Kubo can write different
+ * bytes: they omit the mode and the time of a folder that is split into several blocks.
  *
  * The parameter @attr supplies the mode and the modification time to store; NULL stores neither.
- * Pure functions; call hash_init first.
+ * Pure functions; first initialise the hash library with hash_init (types/hash.h).
  * Source: specs.ipfs.tech/unixfs; boxo for the division of large folders into shards.
  */
 #pragma once
@@ -22,10 +22,10 @@ typedef int (*unixfs_block_fn)(void *arg, const struct cid *cid, const void *dat
 /*
  * Encodes a folder with the @n @entries, given in any order, and shards it if it is large. Calls
  * @fn for each block, with the root block last. The folder gets the mode and the time of @attr,
- * unless that is NULL. @ret receives the root CID, and @ret_size the cumulative size for the link
- * from the parent folder.
- * Returns 0, -ENOMEM, the error of @fn, -EINVAL if an entry lacks a name or CID, or -EEXIST if two
- * entries have the same name or, in a sharded folder, the same hash.
+ * unless that is NULL. @ret receives the root CID. @ret_size receives the bytes of the root block
+ * and all blocks below it. A link to the folder states that size. Returns 0, -ENOMEM, the error of
+ * @fn, -EINVAL if an entry lacks a name or CID, or -EEXIST if two entries have the same name or, in
+ * a sharded folder, the same hash.
  */
 int unixfs_write_folder(const struct unixfs_entry *entries, size_t n, const struct unixfs *attr,
 			unixfs_block_fn fn, void *arg, struct cid *ret, uint64_t *ret_size);
@@ -73,10 +73,15 @@ int unixfs_write_parent(const uint64_t *bytes, size_t n, const struct unixfs *at
  * mode, as Kubo does. Returns 0 or -errno. */
 int unixfs_write_link(const char *target, size_t n, const struct unixfs *attr, struct buf *out);
 
-/* Appends a copy of the root block @bytes of a file, folder or symbolic link, with its mode and
- * time replaced by those of @attr, which must not be NULL. The copy is always dag-pb, and lacks the
- * fields that pinfs adds for merging (enum unixfs_extra). A block of another format becomes a file
- * with the same bytes. Returns 0, -ENOMEM, -EFBIG, or -EBADMSG if @bytes is damaged. */
+/*
+ * Changes the mode and the time of a file, folder or symbolic link to those of @attr, which must
+ * not be NULL. @bytes is its root block, and @cid the CID of that block. Appends the new root block
+ * to @out.
+ *
+ * The new block lacks the fields that pinfs adds for merging (enum unixfs_extra). It always has the
+ * format dag-pb. A block of another format, such as raw data, becomes a UnixFS file that contains
+ * @bytes. Returns 0, -ENOMEM, -EFBIG, or -EBADMSG if @bytes is damaged.
+ */
 int unixfs_write_attr(const struct cid *cid, const uint8_t *bytes, size_t n,
 		      const struct unixfs *attr, struct buf *out);
 

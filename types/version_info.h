@@ -43,9 +43,11 @@ struct version_info {
 	bool marked; /* true if "pinfs.cid" equals the pin's CID, so its "pinfs." keys are valid */
 	/*
 	 * True if files/ must list this pin as NAME~CID, never as NAME. Of several pins with the
-	 * same name, files/ lists the newest as NAME and the rest as NAME~CID. Removing NAME sets
-	 * this flag on the next newest pin, unless both pins are versions of one folder. So NAME
-	 * does not reappear with unrelated content.
+	 * same name, files/ lists the newest as NAME and the rest as NAME~CID.
+	 *
+	 * After a user removes NAME, the next newest pin would appear as NAME, with unrelated
+	 * content. To prevent that, the removal sets this flag on that pin. The flag is not set if
+	 * both pins are versions of one folder.
 	 */
 	bool suffixed;
 	/* When the version was stored, which orders the versions of a name. Unlike the timestamp of
@@ -59,24 +61,27 @@ struct version_info {
 	int64_t since; /* the time of the first change in this version; 0 if unknown */
 	/*
 	 * Identifies the clock from which @since was read. A peer's clock ID changes, for example,
-	 * when the peer restarts or its clock is set. A peer with a different clock ID cannot be
-	 * sure of this version's age. If such a peer replaces the version, the retention period is
-	 * days instead of an hour.
+	 * when the peer restarts or its clock is set.
+	 *
+	 * A version is *short-lived* if it begins (@since) and is replaced within one hour of the
+	 * clock, such as 14:00 to 14:59. Its retention period is then an hour instead of days.
+	 * Times of different clocks cannot be compared. So a version counts as short-lived only if
+	 * the peer that replaces it has this clock ID.
 	 */
 	uint64_t clock;
 	/*
 	 * When content was last moved into this name from another name, as by `mv files/a/x
-	 * files/b/`; 0 if never. An old version of files/a may hold the only copy of x. So while a
-	 * peer is still fetching this version of files/b, the peer does not evict its last copies
-	 * of removed names.
+	 * files/b/`; 0 if never. Until a peer has fetched this version of files/b, its only copy of
+	 * x may be in an old version of files/a. This time tells the peer to keep that copy
+	 * meanwhile, even if the name files/a is gone.
 	 */
 	int64_t borrowed;
 	uint64_t size; /* total bytes of the version's blocks; 0 if unknown */
 	/*
-	 * True if a change has already shrunk the content by more than a tenth in the hour of
-	 * @since, such as 14:00 to 14:59. The first such change in an hour gives the replaced
-	 * version a retention period of days instead of an hour. With this flag set, further
-	 * shrinking does not lengthen the period (cluster/versions/retention.h).
+	 * A change that shrinks the content by more than a tenth keeps the replaced version for
+	 * days, even if that version was short-lived. This applies only to the first such change in
+	 * each hour of the clock. The flag is true if that change has already happened in the hour
+	 * in which this version began (cluster/versions/retention.h).
 	 */
 	bool shrunk;
 	/* The modification time that files/ shows for files and folders whose blocks store none,
@@ -90,9 +95,11 @@ struct version_info {
 	 * the value cannot be parsed. */
 	int64_t replaced;
 	/*
-	 * The length of a retention period that has not begun, in seconds; 0 once the pin's expiry
-	 * is computed. A peer normally computes the expiry only when it can determine
-	 * the *cluster time*, the median of the members' clocks (cluster/members/clocks.h).
+	 * The length in seconds of a retention period whose start is postponed; otherwise 0. The
+	 * pin's expiry is normally computed from the *cluster time*, the median of the members'
+	 * clocks (cluster/members/clocks.h). A peer may replace a version while it cannot determine
+	 * that time, as when it is cut off. It then records the period here, and the expiry is
+	 * computed later.
 	 */
 	int64_t pending_s;
 	/*
@@ -156,12 +163,12 @@ bool version_info_may_be_in(const uint8_t *value, size_t n);
  */
 int version_info_write(struct pin *pin, const struct version_info *info);
 
-/* Stores @text, the version's history (types/lineage.h) in base64, under VERSION_LINEAGE_KEY, and
- * first sets "pinfs.cid" if necessary. Returns 0 or -ENOMEM. */
+/* Stores @text under VERSION_LINEAGE_KEY. @text is the version's lineage in base64. An unmarked pin
+ * is marked first. Returns 0 or -ENOMEM. */
 int version_info_set_lineage(struct pin *pin, const char *text);
 
-/* Records @host as the name of the peer that stored the version; NULL removes the name. The pin
- * must have a valid "pinfs.cid". version_info_write keeps the name. Returns 0 or -ENOMEM. */
+/* Records @host, the peer name of the peer that stored the version. NULL removes that record. The
+ * pin must be marked. A later version_info_write keeps the record. Returns 0 or -ENOMEM. */
 int version_info_set_host(struct pin *pin, const char *host);
 
 /* Copies the name of the peer that stored the version into the @cap bytes of @out, or "" if none is
@@ -173,7 +180,8 @@ void version_info_host(const struct pin *pin, char *out, size_t cap);
 int64_t version_info_copies_time(const struct pin *pin);
 
 /* Records when a user set the folder's number of copies, in Unix seconds. Does nothing if the pin
- * lacks "pinfs.cid". version_info_write keeps the time. Returns 0 or -ENOMEM. */
+ * has no key "pinfs.cid"; the value of that key is not checked. On a marked pin, a later
+ * version_info_write keeps the time. Returns 0 or -ENOMEM. */
 int version_info_set_copies_time(struct pin *pin, int64_t time);
 
 /* Removes the metadata key "replaced" and all keys that begin with "pinfs.". Returns 0 or
@@ -182,11 +190,14 @@ int version_info_clear(struct pin *pin);
 
 /*
  * Preserves the version metadata when a user overwrites a pin, as by writing pins/CID.json. Copies
- * the "pinfs." keys that still apply from the existing pin @stored to the new pin @document. Does
- * nothing if @stored is not marked.
+ * the "pinfs." keys from the existing pin @stored to the new pin @document. Does nothing if @stored
+ * is not marked.
  * - An unnamed @document receives the name of @stored, if @stored was made through files/ or is an
  *   earlier version.
  * - An earlier version remains one only if @document is unnamed or contains the key "replaced".
+ *   Otherwise the keys about its end and its retention period are dropped.
+ * - Some other keys are dropped if @document overrides them. For example, a new expiry cancels a
+ *   postponed retention period.
  *
  * @document borrows the copied texts from @stored. Returns 0 or -ENOMEM.
  */
