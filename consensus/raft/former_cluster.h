@@ -52,8 +52,8 @@ const struct founder_candidate *founder_latest(const struct founder_candidate *s
 int former_cluster_start(struct raft_node *node, struct err *e);
 
 /* Reports the end of this peer's former log to the other members, and bootstraps the cluster if
- * this peer is the founder. Call it periodically before peerset_update, so that the report precedes
- * the request to join. */
+ * this peer is the founder. Call it periodically before peerset_update, which sends this peer's
+ * request to join. The report must precede that request. */
 void former_cluster_update(struct raft_node *node);
 
 /* Handles a FRAME_LOG_END, in which the peer @from reports where its former log ends. */

@@ -19,13 +19,17 @@ struct host;
  * belonged before it ran pinfs. The former members bootstrap (create) one cluster of pinfs, which
  * starts with the former cluster's pins; see "Replacing ipfs-cluster-service" in docs/raft.md. */
 struct raft_former {
-	uint64_t term, index; /* Term and index of the last entry in this peer's former log. */
+	/* Term and index of the last entry in the raft log that ipfs-cluster-service left on this
+	 * peer. */
+	uint64_t term, index;
 	const struct peerid *members;
 	size_t n_members; /* Number of members, including this peer. */
-	/* Adds all pins of the former cluster to @bulk. It may block. Returns 0 or -errno. */
+	/* Adds all pins of the former cluster to @bulk, which collects the new pinset
+	 * (store/bulk.h). It may block. Returns 0 or -errno. */
 	int (*fill)(void *arg, struct bulk *bulk, struct err *e);
 	void *arg;
-	const char *name; /* Names the store of ipfs-cluster-service in messages. */
+	/* What log lines and error messages call the store of ipfs-cluster-service. */
+	const char *name;
 	/* Number of pins whose expire_at is shared by many other pins. ipfs-cluster-service has
 	 * probably given such a pin the expiry of another pin by mistake. The number is used for a
 	 * warning message. */
@@ -33,9 +37,9 @@ struct raft_former {
 };
 
 /* The name of an empty file in the configuration folder that permits the peer to bootstrap a
- * cluster, once. `pinfs --init` creates the file, and health/problems tells the user when to create
- * it by hand. Without this file, a peer that has no data assumes that it has lost them, and waits
- * until its cluster readmits it. */
+ * cluster, once. `pinfs --init` creates the file. The list of problems in the mount
+ * (health/problems) tells the user when to create it by hand. Without this file, a peer that has no
+ * data assumes that it has lost them, and waits until its cluster readmits it. */
 #define RAFT_NEW_CLUSTER "new-cluster"
 
 /* The settings of a raft node. Everything that they point to must outlive the node. */
@@ -52,8 +56,8 @@ struct raft_node_options {
 	/* The user has chosen to ignore the pins of ipfs-cluster-service (-o fresh). This permits a
 	 * bootstrap, like the file RAFT_NEW_CLUSTER. */
 	bool fresh;
-	/* Runs without network and libraft. The pinset can only be read, imported or removed as a
-	 * whole. */
+	/* Runs without network and libraft. Single pins cannot be changed. The user can still read
+	 * pins, import a pinset, or remove the whole pinset. */
 	bool offline;
 	/* The peers given with --bootstrap. A peer without a cluster joins their cluster instead of
 	 * starting one. */

@@ -112,8 +112,8 @@ struct peer_report {
 /* A peer that has contacted this peer, but belongs to another raft cluster. */
 struct foreign_peer {
 	struct peerid peer;
-	/* When the first and the latest hello arrived from the foreign peer, and when a hello was
-	 * last sent to it. */
+	/* @since_ms is when the foreign peer's first hello arrived, and @received_ms is when its
+	 * latest hello arrived. @greeted_ms is when this peer last sent it a hello. */
 	int64_t since_ms, received_ms, greeted_ms;
 	unsigned hellos; /* Number of hellos received from the foreign peer since @greeted_ms. */
 };
@@ -121,7 +121,8 @@ struct foreign_peer {
 /* The consensus engine of a peer in raft mode. */
 struct raft_node;
 
-/* The node's state for joining a cluster, changing its membership, and watching other peers. */
+/* The node's state for joining a cluster, changing its membership, and watching other peers. The
+ * list of members itself is kept by libraft. */
 struct peerset {
 	/* The membership changes that this peer must carry out as the leader. The first one is in
 	 * progress. */
@@ -150,7 +151,9 @@ struct peerset {
 	struct peerid join_target;
 	struct peerid admitted_by; /* The peer that last accepted this peer's request to join. */
 	struct peerid contact;     /* The presumed leader, which is asked first for admission. */
-	size_t contact_turn;   /* The round-robin position in @connected for requests to join. */
+	/* Selects the connected peer that gets the next request to join, so that these peers are
+	 * asked in turn. */
+	size_t contact_turn;
 	int64_t join_ms;       /* When to send the next request to join. */
 	uint64_t join_request; /* The number of the last request to join. */
 	/* Limits the rate of log lines about refusals, because the request to join is repeated each
@@ -161,8 +164,8 @@ struct peerset {
 	struct peerid connected[CONSENSUS_PEERS_MAX];
 	size_t n_connected;
 
-	/* The current task of raft_node_run_task, such as writing peer.json or resetting the
-	 * peer. */
+	/* The task that the worker thread currently runs for the node, such as writing peer.json or
+	 * resetting the peer. raft_node_run_task sets these three fields. */
 	struct store_batch batch;
 	int (*task)(struct raft_node *node);
 	void (*task_done)(struct raft_node *node, int status);
@@ -170,8 +173,8 @@ struct peerset {
 	 * and @expected is the identity when the task was queued. The write is cancelled if an
 	 * earlier task has changed the identity since then. */
 	struct folder_peer expected, to_write;
-	/* The current reset prepares for joining another cluster, and is refused if the peer has
-	 * pins. */
+	/* True if the purpose of the current reset is to join another cluster. Such a reset is
+	 * refused if the peer has pins. False if the peer is reset because it was removed. */
 	bool only_if_empty;
 	/* The function that raft_node_run_stopped runs while libraft is stopped. */
 	int (*stopped_fn)(struct raft_node *node, void *none, struct err *e);
@@ -203,8 +206,10 @@ struct former_cluster {
 	/* This peer's server ID when it began to wait. A reset changes the ID, which ends the
 	 * wait. */
 	uint64_t id;
-	int64_t send_ms;        /* When to report the end of this peer's former log next. */
-	int64_t retry_ms;       /* When to retry a failed takeover of the pins. */
+	int64_t send_ms; /* When to report the end of this peer's former log next. */
+	/* When to retry a failed takeover, which is the bootstrap with the former cluster's
+	 * pins. */
+	int64_t retry_ms;
 	char error[REASON_MAX]; /* Why the last takeover failed, or an empty string. */
 };
 
@@ -240,7 +245,7 @@ struct node_view {
 	struct peerid foreign[CONSENSUS_PEERS_MAX]; /* The recently seen peers of other clusters. */
 	size_t n_foreign;
 	/* True if the user could make this peer bootstrap a cluster by creating the file
-	 * RAFT_NEW_CLUSTER. health/problems then suggests doing so. */
+	 * RAFT_NEW_CLUSTER. The mounted file health/problems then suggests doing so. */
 	bool can_found;
 	struct former_cluster former;
 };
@@ -248,7 +253,8 @@ struct node_view {
 /* The last observed progress of an unfinished load. A lack of progress shows that the proposing
  * peer has abandoned the load. */
 struct staged_load {
-	uint64_t load; /* The ID of the load, or 0 if no load is open. */
+	/* The ID of the unfinished load, or 0 if there is none. */
+	uint64_t load;
 	/* Number of the load's parts that the store has received and holds until the commit. */
 	uint32_t parts;
 	int64_t since_ms, look_ms; /* When progress was last seen, and when to check again. */
@@ -260,7 +266,9 @@ struct raft_node {
 	char address[PEERID_TEXT_MAX]; /* This peer's address for libraft: its peer ID as text. */
 	struct folder_peer peer;       /* The loop thread's copy of the identity in peer.json. */
 	enum phase phase;
-	char why[REASON_MAX]; /* The error message for PHASE_FAILED or @apply_error. */
+	/* The message that explains why the node is in PHASE_FAILED, or why it cannot apply
+	 * committed entries. */
+	char why[REASON_MAX];
 	int apply_error; /* The -errno that keeps committed entries from being applied, or 0. */
 
 	struct mbox mbox;
@@ -283,7 +291,9 @@ struct raft_node {
 	/* This peer is a voter, and its store has applied every entry that was committed when
 	 * libraft started. */
 	bool complete;
-	bool disks_full; /* Changes are refused because no quorum can write to its disks. */
+	/* Changes are refused because the members that can write to their disks are too few for a
+	 * quorum. */
+	bool disks_full;
 	uint64_t applied_at_start; /* The store's applied index when libraft started. */
 	/* When to restart libraft after a failure, or 0 if it has not failed. */
 	int64_t restart_ms;
@@ -292,8 +302,8 @@ struct raft_node {
 
 	struct proposals proposals;
 	struct operations operations;
-	/* The last time at which nothing, such as a missing leader, kept this peer from proposing
-	 * changes. Initially, the time when the node was created. */
+	/* When this peer was last able to propose changes. Initially, the time when the node was
+	 * created. */
 	int64_t unblocked_ms;
 	struct peerset peerset;
 	struct staged_load staged;
@@ -309,24 +319,25 @@ struct raft_node {
 	/* Another member has bootstrapped the cluster again from an imported pinset. This peer does
 	 * not stand for election until it has received that pinset. */
 	bool awaits_import;
-	/* The earliest time at which bootstrap_import_follow may try again to adopt the lineage of
-	 * another member's later bootstrap. */
+	/* When another member has bootstrapped the cluster again, this peer must adopt the new
+	 * lineage (bootstrap_import_follow). This is the earliest time for the next attempt. */
 	int64_t follow_ms;
 
-	/* Whether consensus_ops.stopping and consensus_ops.close have been called. */
+	/* @stopping is set when the node is told that the peer is about to stop. @closing is set
+	 * when the node is told to finish its work and free itself. */
 	bool stopping, closing;
 	void (*closed)(void *arg);
 	void *closed_arg;
 
-	/* The contents of peer.json. Once the loop runs, only the worker thread writes this
-	 * field. */
+	/* The identity in peer.json. Once the loop runs, only the worker thread writes this field.
+	 * The loop thread updates its own copy, @peer, afterwards. */
 	struct folder_peer stored;
 	/* The current bootstrap has already moved the old log to a backup. A retry of the bootstrap
 	 * then deletes the failed attempt's log without a backup. The number of backups is limited,
 	 * so a second backup could push out an older one. */
 	bool log_archived;
 
-	/* Protects @view, and @stored when threads other than the worker read it. */
+	/* Protects @view and @stored. The worker thread may read @stored without the lock. */
 	pthread_mutex_t lock;
 	struct node_view view;
 };
@@ -343,8 +354,8 @@ static inline struct raft_node *raft_node_of(struct consensus *base)
  * use it to defer work, because they must not call libraft. */
 void raft_node_wake(struct raft_node *node);
 
-/* Runs @fn on the worker thread, and then passes its result to @done on the loop thread.
- * node->peerset.busy must be false. */
+/* Runs @fn on the worker thread, and then passes its result to @done on the loop thread. The node
+ * has only one such task at a time, so node->peerset.busy must be false. */
 void raft_node_run_task(struct raft_node *node, int (*fn)(struct raft_node *node),
 			void (*done)(struct raft_node *node, int status));
 
@@ -361,8 +372,8 @@ void raft_node_announce(struct raft_node *node);
  * the loop runs. Returns 0 or -errno. */
 int node_identity_write(struct raft_node *node, const struct folder_peer *identity, struct err *e);
 
-/* Sets node->stored without writing peer.json. Call it on the worker thread, or before the loop
- * runs. */
+/* Sets node->stored without writing peer.json. A reset uses it to give up the old identity even if
+ * the new one cannot be written. Call it on the worker thread, or before the loop runs. */
 void node_identity_set(struct raft_node *node, const struct folder_peer *identity);
 
 /* Returns a copy of the stored identity. Any thread may call it. */
@@ -381,11 +392,12 @@ int node_write_applied(struct raft_node *node, const struct store_applied *appli
  * - This peer is not in offline mode.
  * - The option --bootstrap names no peers to join.
  * - There is no former cluster to take over.
- * - No peer in the setting init_peerset has a lower peer ID than this peer. */
+ * - None of the configured initial members (init_peerset) has a lower peer ID than this peer. */
 bool node_is_founder(const struct raft_node *node);
 
-/* Returns whether node_is_founder is true and the user has permitted a bootstrap, with the file
- * RAFT_NEW_CLUSTER or -o fresh. The worker thread may call it too. */
+/* Returns whether node_is_founder is true and the user has permitted a bootstrap. The user does so
+ * by creating the file RAFT_NEW_CLUSTER, or by starting pinfs with the option `-o fresh`. The
+ * worker thread may call this function too. */
 bool node_may_found(const struct raft_node *node);
 
 /* Returns whether @peer is a known member of this cluster, with the server ID and lineage that its
@@ -433,9 +445,9 @@ void raft_node_stop_core(struct raft_node *node, void (*down)(struct raft_node *
 /* Restarts a failed libraft once the retry delay has passed. Call it periodically. */
 void raft_node_restart_if_due(struct raft_node *node);
 
-/* Copies the state of libraft, which must be running, to *ret. Raises ret->applied to at least
- * node->applied_at_start, because after a start libraft's own applied index can lag behind the
- * store's until a quorum is reached. */
+/* Copies the state of libraft, which must be running, to *ret. After a start, libraft's applied
+ * index can lag behind the store's until a quorum is reached. Therefore ret->applied is raised to
+ * at least node->applied_at_start. */
 void raft_node_state(const struct raft_node *node, struct core_state *ret);
 
 /* ---- peerset_change.c: membership changes on the leader ---- */
@@ -567,7 +579,9 @@ void peerset_handle_state(struct raft_node *node, const struct peerid *from, con
 int load_new(struct consensus *consensus, struct consensus_loader **ret);
 
 /* Implements consensus_ops.apply_many: replicates a large batch of changes, on the worker thread.
- * Returns 0 or -errno, like replicate_load. After -ETIMEDOUT, the batch may still be committed. */
+ * Blocks until this peer has applied the batch. Returns 0 or -errno. After -ECANCELED (aborted) or
+ * -EHOSTUNREACH (no stable leader), nothing was changed. After -ETIMEDOUT, the batch may still be
+ * committed. */
 int load_many(struct consensus *consensus, const struct consensus_many *many, struct err *e);
 
 /* ---- open_load.c ---- */
@@ -578,8 +592,9 @@ int load_many(struct consensus *consensus, const struct consensus_many *many, st
 int load_is_open(const struct raft_node *node, struct err *e);
 
 /* Checks whether the encoded @entry of @n bytes may be proposed now. While a load is unfinished,
- * two kinds of entries are forbidden: an ENTRY_CHANGES that contains operations, and the first part
- * of another load. Returns 0 if the entry is allowed, and otherwise the error of load_is_open. */
+ * two kinds of entries are forbidden: an entry that changes pins outside of a load, and the first
+ * part of another load. Returns 0 if the entry is allowed, and otherwise the error of
+ * load_is_open. */
 int load_forbids(const struct raft_node *node, const void *entry, size_t n, struct err *e);
 
 /* Aborts an import or large batch that the proposing peer no longer continues, for example after a
@@ -593,11 +608,14 @@ void load_abort_orphans(struct raft_node *node);
  * or -errno. */
 int bootstrap_cluster(struct raft_node *node, struct err *e);
 
-/* Begins a bootstrap: records a new lineage in peer.json and in applied->lineage. *applied is the
- * store's record of how far the log was applied. @members lists the new cluster's members, encoded
- * by message_put_configuration. If @members is NULL or empty, this peer is the only member. The
- * caller then stores *applied and any new pins in one transaction, and calls bootstrap_finish.
- * Returns 0 or -errno. */
+/* Begins a bootstrap: creates a new lineage, and records it in peer.json. Returns 0 or -errno.
+ *
+ * @members lists the new cluster's members, encoded by message_put_configuration. If @members is
+ * NULL or empty, this peer is the only member.
+ *
+ * *applied is the store's record of how far the log was applied. This function puts the new lineage
+ * into it. The caller then stores *applied and any new pins in one transaction, and calls
+ * bootstrap_finish. */
 int bootstrap_prepare(struct raft_node *node, const struct buf *members,
 		      struct store_applied *applied, struct err *e);
 
@@ -609,12 +627,12 @@ int bootstrap_finish(struct raft_node *node, struct err *e);
  * 1. If the bootstrap's pins have reached the store, completes the bootstrap.
  * 2. If this peer belongs to no cluster and is permitted to bootstrap, starts a new bootstrap.
  * 3. Otherwise discards the interrupted attempt, if there is one.
- * @none is not used. Returns 0 or -errno. */
+ * @none is unused; raft_node_run_stopped requires this signature. Returns 0 or -errno. */
 int bootstrap_resume(struct raft_node *node, void *none, struct err *e);
 
-/* Implements consensus_ops.clean (rm -r state) by resetting the peer. If the peer was the only
- * member, it then bootstraps an empty cluster. Otherwise it is left without a cluster. Returns 0 or
- * -errno. */
+/* Implements consensus_ops.clean: resets the peer when the user removes the folder state/ of the
+ * mount. If the peer was the only member, it then bootstraps an empty cluster. Otherwise it is left
+ * without a cluster. Returns 0 or -errno. */
 int bootstrap_reset(struct consensus *consensus, struct err *e);
 
 /* Loads the peer's identity at the start, and sets node->phase. Also completes an interrupted
@@ -631,14 +649,15 @@ int raft_node_with_core_stopped(struct raft_node *node,
 				void *arg, struct err *e);
 
 /* Queues a task that runs @fn with libraft stopped, and then passes the result to @done. @fn gets
- * NULL as @none. A failure other than -EEXIST is logged as "could not @purpose". Call it on the
- * loop thread while node->peerset.busy is false. */
+ * NULL as @none. A failure is logged as "could not @purpose". The exception is -EEXIST, with which
+ * a peer that has pins refuses to join another cluster. Call this function on the loop thread while
+ * node->peerset.busy is false. */
 void raft_node_run_stopped(struct raft_node *node,
 			   int (*fn)(struct raft_node *node, void *none, struct err *e),
 			   const char *purpose, void (*done)(struct raft_node *node, int status));
 
-/* Dumps the pinset to the file @name in the raft folder, and replaces any file of that name.
- * Returns 0 or -errno. */
+/* Dumps the pinset to the file @name in the raft folder (node->opt.folder), and replaces any file
+ * of that name. Returns 0 or -errno. */
 int reset_write_dump(struct raft_node *node, const char *name, struct err *e);
 
 /* Moves the log, the vote and the snapshot to a backup of the raft folder. Returns 0 or -errno. */
@@ -646,11 +665,13 @@ int reset_archive_log(const struct raft_node *node, struct err *e);
 
 /* Moves the pinset, the log and the identity to a backup, and gives the peer a new identity without
  * a cluster. If @begins is true, the new identity records that the peer must then bootstrap a new
- * cluster. Returns 0 or -errno. */
+ * cluster. This is needed, for example, when the only member of a cluster is reset. Returns 0 or
+ * -errno. */
 int reset_archive(struct raft_node *node, bool begins, struct err *e);
 
 /* If the stored pins do not belong to the cluster with the lineage @cluster, dumps them to
- * pinset.json in the raft folder and empties the store. Returns 0 or -errno. */
+ * pinset.json in the raft folder and empties the store. It is called at the start, and before the
+ * peer joins a cluster. Returns 0 or -errno. */
 int reset_foreign_pinset(struct raft_node *node, const uint8_t cluster[16], struct err *e);
 
 /* Resets a peer that was removed from its cluster. The peer does not bootstrap a new cluster
@@ -665,31 +686,32 @@ int reset_if_empty(struct raft_node *node, void *none, struct err *e);
  * it. */
 int reset_refuse_join(struct err *e);
 
-/* Prepares a peer without a cluster for joining @cluster: backs up and removes any old log, and any
- * pins of another cluster. Returns 0 or -errno. */
+/* Prepares a peer without a cluster for joining the cluster with the lineage @cluster: backs up and
+ * removes any old log, and any pins of another cluster. Returns 0 or -errno. */
 int reset_for_join(struct raft_node *node, const uint8_t cluster[16], struct err *e);
 
 /* ---- node_status.c: any thread may call these, except node_status_update ---- */
 
-/* Copies the node's state to node->view, and reports changes of the leader and the members as
- * events. */
+/* Copies the node's state to node->view, and reports changes of the leader and the members to the
+ * node's owner, through struct consensus_events. */
 void node_status_update(struct raft_node *node);
 
-/* Returns 0 if the node accepted changes when node_status_update last ran. Otherwise returns -errno
- * with the reason in @e, such as a missing leader. */
+/* Returns 0 if it was possible to propose changes when node_status_update last ran. Otherwise
+ * returns -errno with the reason in @e, such as a missing leader. */
 int node_status_blocked(struct consensus *consensus, struct err *e);
 
 /* Copies the peer IDs of at most @max members to @ret, and returns their number. */
 size_t node_status_members(struct consensus *consensus, struct peerid *ret, size_t max);
 
-/* Adds the raft status of @peer to the JSON object @into. If @peer is NULL, adds the node's fields
- * of state/info.json. Returns 0 or -ENOMEM. */
+/* Adds the raft status of @peer to the JSON object @into. If @peer is NULL, adds the status of this
+ * node, which users see in the mounted file state/info.json. Returns 0 or -ENOMEM. */
 int node_status_describe(struct consensus *consensus, const struct peerid *peer, json_t *into);
 
 /* Returns whether this peer is a voter that has caught up with the leader since libraft started. */
 bool node_status_complete(struct consensus *consensus);
 
-/* Appends raft's lines of health/problems to @out. Members in @away are expected to be down, and
- * are not reported. Returns 0 or -errno. */
+/* Appends lines that describe the node's current problems to @out, for the mounted file
+ * health/problems. Members in @away are expected to be down, and are not reported. Returns 0 or
+ * -errno. */
 int node_status_problems(struct consensus *consensus, const struct peerid *away, size_t n_away,
 			 struct buf *out);

@@ -21,7 +21,8 @@ struct operations {
 	struct consensus_op *queue, **tail; /* The operations that wait for the next group. */
 	/* The group whose changes the writer thread is computing, or NULL. */
 	struct group *deciding;
-	unsigned under_way; /* Number of groups that have left the queue and are not completed. */
+	/* Number of groups that have left the queue and are not completed: 0 or 1. */
+	unsigned under_way;
 	/* An optional callback that explains a timeout. It returns -errno and fills @e if it knows
 	 * why entries are not committed, and otherwise returns 0. */
 	int (*explain)(void *arg, struct err *e);
@@ -36,8 +37,8 @@ void operations_init(struct operations *operations, struct store *store,
 void operations_add(struct operations *operations, struct consensus_op *op);
 
 /* Starts or fails queued operations, depending on @why:
- * - If @why is 0, entries can be proposed now. The next group starts, unless a group is in progress
- *   or too many proposals are pending (proposals_have_room).
+ * - If @why is 0, entries can be proposed now. The next group starts if the previous group has
+ *   completed and there is room for another proposal (proposals_have_room).
  * - If @why is -errno, entries cannot be proposed, for example without a leader. The operations
  *   that have been queued for operations->wait_ms fail with @why and the message @reason. If @final
  *   is true, all queued operations fail at once. */

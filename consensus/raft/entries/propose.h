@@ -27,10 +27,12 @@ enum proposal_fate {
 };
 
 struct proposal {
-	struct buf entry; /* The encoded entry. proposals_add fills in its ID. */
+	/* The encoded entry. proposals_add fills in the entry's ID, which identifies this peer and
+	 * contains the sequence number. */
+	struct buf entry;
 	int64_t until_ms; /* The deadline, as a value of clock_mono_ms. */
-	/* Receives the result once, never from within proposals_add. Use @report only with
-	 * PROPOSAL_APPLIED, and only during the call. */
+	/* Receives the result once, never from within proposals_add. @report describes the outcome
+	 * of applying the entry. Use it only with PROPOSAL_APPLIED, and only during the call. */
 	void (*done)(struct proposal *proposal, enum proposal_fate fate,
 		     const struct fsm_report *report);
 
@@ -39,7 +41,8 @@ struct proposal {
 	uint64_t number;  /* The sequence number in the entry's ID. */
 	int64_t since_ms; /* When the proposal was added. */
 	/* When the entry was last sent. The value is 0 if the entry is unsent or lost. It is
-	 * INT64_MAX if this peer is the leader and its libraft has accepted the entry. */
+	 * INT64_MAX if this peer is the leader and its libraft has accepted the entry. Such an
+	 * entry is sent again only if it is reported as lost. */
 	int64_t sent_ms;
 	/* The number of copies of the entry that a leader may have accepted: the number of sends
 	 * minus the number of refusals. If @copies is 0 at the deadline, the entry will never be
@@ -49,10 +52,12 @@ struct proposal {
 
 /* All pending proposals of this peer. */
 struct proposals {
-	uint64_t origin; /* This peer's server ID. */
+	/* The number that identifies this peer in libraft. */
+	uint64_t origin;
 	/* @next is the sequence number of the next proposal. It starts at the current time, because
-	 * numbers must grow across restarts. If an earlier process turns out to have used higher
-	 * numbers (the clock was set back), @next jumps ahead by @skip, and @skip doubles. */
+	 * numbers must grow across restarts. If the clock was set back, this peer may have used
+	 * higher numbers before its restart. Each time that is detected, @next jumps ahead by
+	 * @skip, and @skip doubles. */
 	uint64_t next, skip;
 	struct list list; /* The pending proposals, ordered by sequence number. */
 	size_t n, bytes;  /* Number and total size of the pending proposals. */
@@ -64,8 +69,8 @@ struct proposals {
 	 * - 1: this peer's libraft has accepted the entry. A later loss of the entry is reported
 	 *   through proposals_lost.
 	 * - -EAGAIN: there is no leader, or the previous copy is still in the send queue.
-	 * - -EBUSY: the entry is not allowed now. The proposal is then dropped, unless a leader
-	 *   may have accepted an earlier copy.
+	 * - -EBUSY: the entry is not allowed now, for example during an unfinished import. The
+	 *   proposal is then dropped, unless a leader may have accepted an earlier copy.
 	 */
 	int (*send)(void *arg, const struct buf *entry, uint64_t number, int64_t sent_ms);
 	void *arg;
@@ -85,11 +90,13 @@ bool proposals_have_room(const struct proposals *proposals);
 void proposals_add(struct proposals *proposals, struct proposal *proposal);
 
 /* Marks the proposal @number as lost, so that proposals_update sends it again. The number 0 marks
- * all proposals. */
+ * all proposals. Call it when this peer loses leadership or stops libraft. A lost entry may still
+ * be applied. */
 void proposals_lost(struct proposals *proposals, uint64_t number);
 
 /* Records that the leader has refused the proposal @number, so that proposals_update sends it
- * again. */
+ * again. Unlike a lost copy of the entry, a refused copy cannot be applied, so proposal.copies is
+ * decremented. */
 void proposals_refused(struct proposals *proposals, uint64_t number);
 
 /* Completes the proposals that have timed out, and sends those that are due for a retry. Call it

@@ -24,7 +24,7 @@ struct worker {
 void worker_init(struct worker *worker, uv_loop_t *loop);
 
 /* Queues the task @batch. The worker thread calls batch->fn(NULL, batch), and then the loop thread
- * passes the result to batch->done. */
+ * passes the result to batch->done. The NULL means that the task runs outside a transaction. */
 void worker_add(struct worker *worker, struct store_batch *batch);
 
 /* Returns whether no task is queued or running. */
@@ -36,8 +36,9 @@ struct loop_call {
 	/* Runs on the loop thread. It must cause a call of loop_call_end, at once or later. */
 	void (*fn)(struct loop_call *call);
 	void *arg;
-	int status;       /* The result that was passed to loop_call_end. */
-	struct err error; /* The reason for a negative @status. */
+	int status; /* The result that was passed to loop_call_end. */
+	/* The reason for a negative @status. Set it before loop_call_end. */
+	struct err error;
 
 	/* The semaphore on which loop_call waits. It is private to worker.c. */
 	uv_sem_t ended;

@@ -32,17 +32,18 @@ struct core_events {
 	int (*committed)(void *arg, uint64_t index, uint64_t term, bool here, const void *entry,
 			 size_t n);
 	/* Receives a snapshot that replaces all entries so far. The snapshot comes from the disk
-	 * when libraft starts, or from the leader when this peer is too far behind. @n is 0 if the
-	 * store has already applied all entries of the snapshot (core_options.applied). Returns 0
-	 * and takes ownership of @data, which come from raft_malloc, or returns -errno. */
+	 * when libraft starts, or from the leader when this peer is too far behind. Its contents
+	 * are the @n bytes at @data, allocated with raft_malloc. If the store has already applied
+	 * all entries of the snapshot on disk, the contents are not loaded, and @n is 0. Returns 0
+	 * or -errno. On success, the callback owns @data. */
 	int (*restored)(void *arg, void *data, size_t n);
 	/* Writes the data of a new snapshot to @ret, on a thread of libuv's pool. The data must
 	 * include every entry committed so far. Returns 0 or -errno. */
 	int (*image)(void *arg, struct spool *ret);
-	/* Sends an encoded message to the member whose peer ID is the text @address. @data is NULL,
-	 * or the @len bytes of a snapshot. When the transfer of @data has ended, the owner must
-	 * call core_sent with @token; @data is valid until then. Returns 0, or -errno if the
-	 * message is lost. */
+	/* Sends an encoded message to the member whose peer ID is the text @address. If the message
+	 * carries a snapshot, @data holds the snapshot's @len bytes. Otherwise @data is NULL. When
+	 * the transfer of @data has ended, the owner must call core_sent with @token; @data is
+	 * valid until then. Returns 0, or -errno if the message is lost. */
 	int (*send)(void *arg, const char *address, const struct buf *message, const void *data,
 		    size_t len, void *token);
 	/* Reports that the role, the leader or the members may have changed, or that a membership
@@ -63,7 +64,8 @@ struct core_options {
 	/* Index of the last entry that the store has applied. If the stored snapshot ends at or
 	 * before this index, its data are not loaded when libraft starts. */
 	uint64_t applied;
-	uint64_t id;         /* This peer's server ID. */
+	/* The number that identifies this peer in libraft (its server ID). */
+	uint64_t id;
 	const char *address; /* This peer's address for libraft: its peer ID as text. */
 	const struct raft_config *config;
 	struct core_events events;
@@ -87,18 +89,19 @@ void core_pause_entries(struct core *core, bool full);
  *   it applies an entry. */
 void core_maintain(struct core *core);
 
-/* Keeps this peer from standing for election while @waits is true; it still votes. This is for a
- * peer that has yet to receive an imported pinset, and would undo the import as the leader. Pass
- * true only right after core_start, and false at any time. */
+/* Keeps this peer from standing for election while @waits is true; it still votes. Use it when
+ * another member has imported a pinset that this peer has not received yet. This peer still has the
+ * old pins, so as the leader it would undo the import. Pass true only right after core_start, and
+ * false at any time. */
 void core_forbid_candidacy(struct core *core, bool waits);
 
 /* Makes the leader step down as soon as another voter has the whole log. */
 void core_yield_leadership(struct core *core);
 
-/* Passes the encoded message @body of @n bytes to libraft. @from is the sender's server ID,
- * and @address its peer ID as text. Always takes ownership of @data, which is NULL or the @len
- * bytes of a snapshot from raft_malloc. Returns 0, -EBADMSG if the message is invalid, or
- * -ENOMEM. */
+/* Passes the encoded message @body of @n bytes to libraft. @from is the sender's server ID, and
+ * @address its peer ID as text. If the message carries a snapshot, @data holds its @len bytes,
+ * allocated with raft_malloc. Otherwise @data is NULL. This function takes ownership of @data, even
+ * on failure. Returns 0, -EBADMSG if the message is invalid, or -ENOMEM. */
 int core_received(struct core *core, uint64_t from, const char *address, const void *body, size_t n,
 		  void *data, size_t len, struct err *e);
 
@@ -127,9 +130,9 @@ enum core_change {
 };
 
 /*
- * Starts a membership change for the server @id; core_members shows the result. The caller must not
- * remove the last voter. A leader that is asked to remove itself steps down instead. Returns 0 or
- * -errno, in particular:
+ * Starts a membership change for the server @id; core_members shows the result. @address is the
+ * server's peer ID as text, which only CORE_ADD uses. The caller must not remove the last voter. A
+ * leader that is asked to remove itself steps down instead. Returns 0 or -errno, in particular:
  * - -EAGAIN: the caller must repeat the request later, possibly to another leader;
  * - -EBUSY: another change is in progress;
  * - -EEXIST: the server is already a member, or already has the role;
@@ -140,23 +143,27 @@ int core_change(struct core *core, enum core_change what, uint64_t id, const cha
 /* Returns whether a membership change that core_change started is still in progress. */
 bool core_is_changing(const struct core *core);
 
-/* Calls @fn for each log entry after @index, committed or not, that is of libraft's type
- * RAFT_COMMAND (the entries of entries/entry.h). Normally returns 0. If a snapshot has replaced
- * some of the entries after @index, there are two cases:
- * - The snapshot has been restored (core_events.restored): calls @fn for the remaining entries, and
- *   returns 1.
- * - The snapshot has not been restored yet: returns -EAGAIN without calling @fn. */
+/* Calls @fn for each log entry after @index, committed or not. Skips libraft's own entries, so @fn
+ * sees only those of core_apply. Returns:
+ * - 0 if the log has all entries after @index.
+ * - 1 if a snapshot has replaced some of them. @fn was called for the remaining ones.
+ * - -EAGAIN if such a snapshot is still being installed, and has not reached core_events.restored
+ *   yet. @fn was not called. */
 int core_read_log(struct core *core, uint64_t index,
 		  void (*fn)(void *arg, const void *entry, size_t n), void *arg);
 
 /* A copy of libraft's role and its positions in the log. */
 struct core_state {
 	int role; /* RAFT_FOLLOWER, RAFT_CANDIDATE, RAFT_LEADER or RAFT_UNAVAILABLE. */
-	/* @term is the current term. The others are log indexes: of the last entry on disk (@last),
-	 * the last committed entry, the last applied entry, and the last entry in the snapshot. */
+	/* @term is the current term. The other fields are the indexes of these log entries:
+	 * - @last: the last entry on disk;
+	 * - @committed: the last committed entry;
+	 * - @applied: the last applied entry;
+	 * - @snapshot: the last entry that the snapshot covers. */
 	uint64_t term, last, committed, applied, snapshot;
-	/* The log indexes of the last committed membership change and of an uncommitted one. Each
-	 * is 0 if there is no such change. */
+	/* @configuration is the log index of the last committed membership change. @uncommitted is
+	 * the log index of a membership change that is not committed yet. Each is 0 if there is no
+	 * such change. */
 	uint64_t configuration, uncommitted;
 	struct guard_counts guard;
 };

@@ -37,7 +37,7 @@
 #include "consensus/raft/libraft/log_lookup.h"
 #include "consensus/raft/libraft/message_queue.h"
 
-/* Statistics since libraft started, which state/info.json shows. */
+/* Statistics since libraft started. Users see them in the mounted file state/info.json. */
 struct guard_counts {
 	uint64_t queued;        /* Number of received messages that had to be delayed. */
 	uint64_t queued_max;    /* The largest number of messages that were delayed at once. */
@@ -61,25 +61,29 @@ struct guard {
 	/* When the disk last finished a write, or began an append after being idle. The guard uses
 	 * this time to detect a stalled disk. */
 	raft_time disk_progress;
-	/* libraft_tick divides time into periods of one election timeout. hears[0] is the start of
-	 * the previous period, and hears[1] that of the current one. A member is considered
-	 * reachable if it has replied since hears[0]. */
+	/* Only used with libraft 0.22, which considers a member unreachable after one silent tick.
+	 * To give members longer, the guard divides time into periods of one election timeout.
+	 * hears[0] is the start of the previous period, and hears[1] that of the current one. A
+	 * member is considered reachable if it has replied since hears[0]. */
 	raft_time hears[2];
-	/* When guard_send_alive last sent a keep-alive reply to a leader. */
+	/* When the guard last told a leader that this peer is alive. It does so while it delays the
+	 * leader's messages. */
 	raft_time alive_sent;
 	/* This peer's log matches the leader's log up to this index, according to the leader's last
 	 * message. Replies to the leader acknowledge no entry beyond it. */
 	raft_index verified_index;
-	raft_index snapshot_index; /* Index of the last snapshot that was written. */
+	/* Index of the last entry that the most recently written snapshot covers. */
+	raft_index snapshot_index;
 	raft_index last_submitted; /* Index of the last entry that was passed to the disk. */
 	/* The request for the empty entry with which a leader starts its term. */
 	struct raft_barrier barrier;
 	raft_term led_term; /* The last term in which this peer appended that empty entry. */
+	/* libraft's state when the guard last notified its owner through the callback @changed. */
 	struct {
 		int state;
 		raft_id leader;
 		bool leads;
-	} reported;        /* The state at the last call of @changed. */
+	} reported;
 	bool paused;       /* New entries are held back; see guard_pause_entries. */
 	bool no_candidacy; /* This peer must not stand for election. */
 	bool yielding;     /* This leader steps down as soon as another voter has the whole log. */
@@ -113,7 +117,9 @@ void guard_process(struct guard *guard);
 /* Returns whether this peer is the leader and may append entries. All of the following must hold:
  * - The leader has committed an entry in its term.
  * - Neither guard_pause_entries nor guard_yield_leadership is in effect.
- * - The disk is not stalled, and guard_failed is false. */
+ * - The disk is not stalled. It counts as stalled when pending appends have made no progress for 10
+ *   election timeouts.
+ * - Neither libraft nor the disk has failed (guard_failed). */
 bool guard_accepts_entries(const struct guard *guard);
 
 /* Returns the index up to which the log of the member @id is known to match the leader's log, or 0
@@ -129,9 +135,10 @@ void guard_pause_entries(struct guard *guard, bool full);
 void guard_forbid_candidacy(struct guard *guard, bool waits);
 
 /* Makes the leader step down as soon as another voter has the whole log. A leader that is to be
- * removed calls this function, and then asks the next leader for the removal. A leader must not
- * remove itself: if the entry with its removal reached no other voter, no leader could be
- * elected. */
+ * removed calls this function, and then asks the next leader for the removal.
+ *
+ * A leader must not remove itself, because the entry with its removal might reach no other voter.
+ * The cluster could then be unable to elect a leader. */
 void guard_yield_leadership(struct guard *guard);
 
 /* Returns whether libraft or the disk has failed, so that the state in memory may differ from the

@@ -37,8 +37,9 @@ bool guard_is_sole_voter(const struct raft *raft);
  * leader_state valid. */
 bool guard_is_leader(const struct guard *guard);
 
-/* Increments the term and votes for this server, so that a sole voter never leads in a term that
- * was used before. Returns 0 or an error code of libraft. */
+/* Increments the term and votes for this server. Call it before this server becomes the leader as
+ * the only voter. libraft would otherwise reuse the stored term, which may already have had a
+ * leader. Returns 0 or an error code of libraft. */
 int guard_start_term_as_sole_voter(struct guard *guard);
 
 /* ---- guard_messages.c ---- */
@@ -60,8 +61,8 @@ void guard_deliver(struct guard *guard, struct raft_message *message);
 void guard_send_alive(struct guard *guard, const struct raft_message *message);
 
 /* Sends the leader's commit index to the members whose logs are up to date, so that they need not
- * wait for a heartbeat. Does nothing unless the commit index is greater than @before, its earlier
- * value. */
+ * wait for a heartbeat. @before is the commit index before the event that the caller has just
+ * handled. Does nothing unless the index has grown since then. */
 void guard_send_commit_index(struct guard *guard, raft_index before);
 
 /* Implements raft_io.send: passes each message to the backend. It first corrects libraft's replies,
@@ -75,6 +76,6 @@ int guard_send(struct raft_io *io, struct raft_io_send *req, const struct raft_m
 /* Replaces the functions of @io that load or write data with the guard's wrappers. */
 void guard_disk_install(struct raft_io *io);
 
-/* Reports RAFT_CANCELED to the callbacks of the log appends that could not be started. Call it when
- * libraft closes. */
+/* Reports RAFT_CANCELED to the callbacks of the log appends that could not be started because
+ * libraft or the disk had failed. Call it when libraft closes. */
 void guard_disk_close(struct guard *guard);

@@ -23,9 +23,10 @@ struct core_io_options {
 	/* Index of the last entry that the state machine has applied. If the stored snapshot ends
 	 * at or before this index, its data are not loaded when libraft starts. */
 	uint64_t applied;
-	/* Sends an encoded message to the member whose peer ID is the text @address. @data is NULL,
-	 * or the data of a snapshot, which stay valid until core_io_sent is called with @token.
-	 * Returns 0, or -errno if the message is lost, in which case libraft retries. */
+	/* Sends an encoded message to the member whose peer ID is the text @address. If the message
+	 * carries a snapshot, @data holds the snapshot's @len bytes. Otherwise @data is NULL. The
+	 * bytes stay valid until core_io_sent is called with @token. Returns 0, or -errno if the
+	 * message is lost, in which case libraft retries. */
 	int (*send)(void *arg, const char *address, const struct buf *message, const void *data,
 		    size_t len, void *token);
 	/* Reports, once, that the disk job described by @what has failed. libraft's state then
@@ -44,9 +45,9 @@ int core_io_new(const struct core_io_options *opt, struct raft_io *io, struct co
 void core_io_free(struct core_io *backend);
 
 /* Decodes the message @body of @n bytes, and passes it to libraft. @from is the sender's server ID,
- * and @address its peer ID as text. Always takes ownership of @data, which is NULL or the @len
- * bytes of a snapshot from raft_malloc. Returns 0, -EBADMSG if the message is invalid, or
- * -ENOMEM. */
+ * and @address its peer ID as text. If the message carries a snapshot, @data holds its @len bytes,
+ * allocated with raft_malloc. Otherwise @data is NULL. This function takes ownership of @data, even
+ * on failure. Returns 0, -EBADMSG if the message is invalid, or -ENOMEM. */
 int core_io_received(struct core_io *backend, raft_id from, const char *address,
 		     const uint8_t *body, size_t n, void *data, size_t len, struct err *e);
 

@@ -24,8 +24,8 @@ struct job {
 	int status;       /* The result of @run, or -ECANCELED if the job was cancelled. */
 	/* Does the work on a thread of the pool. Returns 0 or -errno. */
 	int (*run)(struct disk *disk, struct job *job);
-	/* Reports the result and frees the job, on the loop thread. If @run has failed, @done is
-	 * called only when libraft closes. */
+	/* Reports the result and frees the job, on the loop thread. If @run has failed, the backend
+	 * reports the failure to its owner at once, but delays @done until libraft closes. */
 	void (*done)(struct core_io *backend, struct job *job);
 };
 
@@ -33,7 +33,9 @@ struct core_io {
 	struct core_io_options opt;
 	struct raft_io *io;
 	uv_timer_t tick;
-	uv_timer_t deferred; /* Runs the callbacks that must not run within a call of libraft. */
+	/* Sends the queued messages and continues a pending close. Both run callbacks that must not
+	 * run within a call of libraft. */
+	uv_timer_t deferred;
 	raft_io_tick_cb on_tick;
 	raft_io_recv_cb on_recv;
 	raft_io_close_cb on_close;
@@ -48,21 +50,23 @@ struct core_io {
 	struct job *running;
 	uv_work_t disk_work;
 	uint64_t term; /* The current term, which may not be durable yet. */
-	/* How many writes of term and vote were queued, and how many of them are durable. A message
-	 * is not sent until the writes that were queued before it are durable. */
+	/* @votes counts the writes of the term or the vote that were queued so far. @votes_done
+	 * counts those that are durable. A message is not sent until the writes that were queued
+	 * before it are durable. */
 	uint64_t votes, votes_done;
 
 	/* ---- used by io_send.c ---- */
 	struct list messages; /* The messages that wait to be sent, in order. */
-	/* The InstallSnapshot messages whose data the network still uses, until core_io_sent. */
+	/* The InstallSnapshot messages whose snapshots are still being transferred. core_io_sent
+	 * removes a message from this list. */
 	struct list lent;
 
 	/* ---- used by io_snapshot.c and io_load.c ---- */
 	bool putting;            /* A snapshot is being written. */
 	uint64_t snapshot_bytes; /* Size of the newest snapshot's data, or 0 without a snapshot. */
 
-	/* An array of pointers to the data of the loaded entries, which are freed if libraft fails
-	 * to start. */
+	/* An array with a pointer to the data of each log entry that was loaded at the start. If
+	 * libraft fails to start, it does not free these data, so the backend must. */
 	struct buf loaded;
 };
 
@@ -75,7 +79,8 @@ int io_code(int r);
  * disk has failed. */
 int io_refusal(const struct core_io *backend);
 
-/* Schedules io_send_pending, and the next step of closing, for the next iteration of the loop. */
+/* Makes the next iteration of the loop send the queued messages. If the backend is closing and has
+ * no work left by then, it also closes its timers. */
 void io_defer(struct core_io *backend);
 
 /* Runs @fn on the thread pool and then @after on the loop, like uv_queue_work. Closing waits for
@@ -85,7 +90,8 @@ void io_queue_work(struct core_io *backend, uv_work_t *work, uv_work_cb fn, uv_a
 /* Records that work from io_queue_work has ended, and continues a pending close. */
 void io_work_done(struct core_io *backend);
 
-/* Records the first disk error, stops libraft's timer, and calls the owner's callback `failed`. */
+/* Records that the disk job described by @what has failed with @status. Stops libraft's timer, and
+ * calls core_io_options.failed. Only the first call has an effect. */
 void io_fail(struct core_io *backend, int status, const char *what);
 
 /* ---- io_disk.c ---- */
@@ -126,8 +132,8 @@ void io_send_pending(struct core_io *backend);
 /* ---- io_snapshot.c ---- */
 
 /* Implements raft_io.snapshot_put: stores a snapshot, and removes the entries that it covers from
- * the log, except for the last @trailing ones. If @trailing is 0, the snapshot comes from the
- * leader and replaces the whole log. */
+ * the log, except for the last @trailing ones. libraft passes 0 as @trailing only for a snapshot
+ * from the leader. Such a snapshot replaces the whole log. */
 int io_snapshot_put(struct raft_io *io, unsigned trailing, struct raft_io_snapshot_put *req,
 		    const struct raft_snapshot *snapshot, raft_io_snapshot_put_cb cb);
 
@@ -148,6 +154,7 @@ int io_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
 	    struct raft_snapshot **snapshot, raft_index *start_index, struct raft_entry *entries[],
 	    size_t *n_entries);
 
-/* Clears the list of the entries that io_load has read. If @all is true, also frees their data,
- * which is needed if libraft has not taken ownership. */
+/* Clears backend->loaded, the list of the entries that io_load has read. If @all is true, also
+ * frees their data. Pass false when libraft has started successfully, because it then owns the
+ * data. */
 void io_loaded_clear(struct core_io *backend, bool all);

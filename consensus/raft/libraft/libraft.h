@@ -19,7 +19,8 @@
 
 #define LIBRAFT_NEW 0 /* 0 with libraft 0.15, and 1 with 0.22. */
 
-/* Returns the index of the snapshot that is being sent to the member with @progress, or 0. */
+/* @progress is the leader's replication state for one member. Returns the last log index of the
+ * snapshot that is being sent to that member, or 0 if none is being sent. */
 #define libraft_sent_snapshot(progress) ((progress)->snapshot_index)
 
 /* Names the field of @progress that holds the time when a snapshot was last sent. */
@@ -38,8 +39,8 @@ static inline bool libraft_snapshot_busy(const struct raft *raft)
 }
 
 /* Returns whether the leader must take a new snapshot before it can replicate to new members.
- * Always false with 0.15. With 0.22, true on a leader whose snapshot ends at index 1, because that
- * version cannot send such a snapshot. */
+ * Version 0.22 cannot send a snapshot that ends at index 1, so the result is true if the leader has
+ * such a snapshot. With version 0.15, the result is always false. */
 static inline bool libraft_needs_snapshot(const struct raft *raft)
 {
 	return false;
@@ -57,14 +58,17 @@ static inline void libraft_set_members_index(struct raft *raft, raft_index index
 	raft->configuration_index = index;
 }
 
-/* Returns 1 if the result @vote answers a pre-vote, 2 if it answers a real vote, and 0 if that is
- * unknown. */
+/* Returns which kind of request the reply @vote answers:
+ * - 1: a pre-vote, in which a server asks whether it could win before it starts an election;
+ * - 2: a real vote;
+ * - 0: the reply does not say. Only version 0.15 returns this. */
 static inline unsigned libraft_vote_kind(const struct raft_request_vote_result *vote)
 {
 	return vote->pre_vote;
 }
 
-/* Marks @vote as the answer to a pre-vote or a real vote. @kind is as in libraft_vote_kind. */
+/* Records which kind of request the reply @vote answers. @kind is 1 for a pre-vote, 2 for a real
+ * vote, or 0 if that is unknown. */
 static inline void libraft_set_vote_kind(struct raft_request_vote_result *vote, unsigned kind)
 {
 	vote->pre_vote = (raft_tribool)kind;
@@ -226,8 +230,9 @@ void libraft_install(struct raft_io *io);
  * was silent for less than an election timeout. */
 void libraft_tick(struct guard *guard);
 
-/* Passes an AppendEntries message to libraft, and corrects the index that version 0.22 records for
- * a membership change. */
+/* Passes an AppendEntries message to libraft. If the message contains a membership change, version
+ * 0.22 assumes that the change is its first entry. This function then corrects the log index that
+ * libraft has recorded for the change. */
 void libraft_receive_entries(struct guard *guard, struct raft_message *message);
 
 /* Passes an AppendEntries result to libraft. Keeps version 0.15 from committing an entry of an
@@ -235,6 +240,7 @@ void libraft_receive_entries(struct guard *guard, struct raft_message *message);
 void libraft_receive_result(struct guard *guard, struct raft_message *message);
 
 /* Passes an outgoing message to the I/O backend. With version 0.15, returns 0 or an error code of
- * libraft. With version 0.22, always returns 0, and reports an error through @cb. */
+ * libraft. With version 0.22, always returns 0, and reports an error through @cb. That version
+ * would skip the rest of its work if an error were returned. */
 int libraft_send(struct guard *guard, struct raft_io_send *req, struct raft_message *message,
 		 raft_io_send_cb cb);

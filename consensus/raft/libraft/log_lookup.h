@@ -15,7 +15,7 @@ raft_index log_lookup_last(const struct raft_log *log);
 const struct raft_entry *log_lookup_entry(const struct raft_log *log, raft_index index);
 
 /* Returns the term of the entry at @index, which may also be the last entry of the snapshot.
- * Returns 0 if the term is unknown. */
+ * Returns 0 if @index is neither in the log nor the last entry of the snapshot. */
 raft_term log_lookup_term(const struct raft_log *log, raft_index index);
 
 /* The list of members that is stored in the last snapshot. The struct is zeroed if there is no
@@ -32,9 +32,10 @@ int snapshot_members_set(struct snapshot_members *members,
 /* Frees the encoded configuration in @members. */
 void snapshot_members_clear(struct snapshot_members *members);
 
-/* Finds the configuration that was in effect at @index, and the index of the entry that set it.
- * @index must not be before the last snapshot. The caller frees *ret with raft_configuration_close.
- * Returns 0, -ENOMEM or -EBADMSG. */
+/* Finds the configuration that was in effect at @index, and the index of the entry that set it. If
+ * the log has no configuration up to @index, the result is @members, the configuration of the last
+ * snapshot. @index must not be before the last snapshot. The caller frees *ret with
+ * raft_configuration_close. Returns 0, -ENOMEM or -EBADMSG. */
 int log_lookup_members(const struct snapshot_members *members, const struct raft_log *log,
 		       raft_index index, struct raft_configuration *ret, raft_index *ret_index);
 

@@ -9,7 +9,7 @@
  *                      u32 n, n * { u64 term, u8 type, u32 length }, then the data of all entries
  *   2 its result       u64 term, u64 refused index or 0, u64 last index
  *   3 RequestVote      u64 term, u64 candidate, u64 last index, u64 last term,
- *                      u8 libraft's flag disrupt_leader, u8 pre-vote
+ *                      u8 disrupt_leader (asks to discard the current leader), u8 pre-vote
  *   4 its result       u64 term, u8 granted, u8 pre-vote (0 not known, 1 yes, 2 no)
  *   5 InstallSnapshot  u64 term, u64 last index, u64 last term, u64 index of the configuration,
  *                      u64 length of the data, the configuration; the data follow the message
@@ -39,16 +39,17 @@
 
 /* Encodes @message and appends it to @out. If an AppendEntries is too large, only its first
  * *ret_entries entries are encoded, and the caller sends the others with the help of message_rest.
- * The caller also sends the data of an InstallSnapshot separately. Returns 0, -E2BIG, -ENOMEM, or
- * -EINVAL for an unknown type. */
+ * The caller also sends the data of an InstallSnapshot separately. Returns 0, -ENOMEM, -EINVAL for
+ * an unknown type, or -E2BIG if a single entry or the encoded part is still too large. */
 int message_encode(const struct raft_message *message, struct buf *out, unsigned *ret_entries);
 
 /* Removes the first @n entries of an AppendEntries, so that the rest can be sent. */
 void message_rest(struct raft_message *message, unsigned n);
 
 /* Decodes a message into *ret, whose contents libraft or message_clear must free. The caller fills
- * in server_id and server_address. For an InstallSnapshot, data.len is the number of bytes that
- * follow the message, and data.base is NULL. Returns 0, -EBADMSG or -ENOMEM. */
+ * in the sender: ret->server_id and ret->server_address. An InstallSnapshot is decoded without the
+ * snapshot's bytes, which follow the message. ret->install_snapshot.data then has their length, and
+ * a NULL pointer. Returns 0, -EBADMSG or -ENOMEM. */
 int message_decode(const uint8_t *data, size_t n, struct raft_message *ret, struct err *e);
 
 /* Frees the contents of a decoded message that was not passed to libraft. */

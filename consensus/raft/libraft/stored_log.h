@@ -1,7 +1,7 @@
 /*
  * Reads the members, the term and the last index from the raft log on disk, while libraft is
  * stopped. stored_log_read does blocking I/O. One thread at a time may read, and the process must
- * hold the lock file cluster.lock (daemon/lockfile.h).
+ * hold the lock that keeps other processes out of the configuration folder (daemon/lockfile.h).
  */
 #pragma once
 
@@ -13,16 +13,18 @@
 
 /* A summary of the raft log on disk. */
 struct stored_log {
-	struct buf members;  /* The latest list of members in libraft's encoding, or empty. */
+	/* The latest list of members in libraft's encoding. It is empty if there is no snapshot,
+	 * and no log entry has such a list. */
+	struct buf members;
 	uint64_t term, last; /* The current term, and the index of the last entry. */
 };
 
-/* Reads the summary of the log. @raft is the path of the folder that contains peer.json. Returns 0,
- * after which the caller must call stored_log_clear, or -errno. */
+/* Reads the summary of the log. @raft is the path of the peer's raft folder (storage/folder.h), not
+ * of the log inside it. Returns 0, after which the caller must call stored_log_clear, or -errno. */
 int stored_log_read(const char *raft, struct stored_log *ret, struct err *e);
 
 /* Frees the list of members in @stored. */
 void stored_log_clear(struct stored_log *stored);
 
-/* Returns whether the server at @address is the only member. */
+/* Returns whether the peer whose peer ID is the text @address is the only member. */
 bool stored_log_is_sole_member(const struct stored_log *stored, const char *address);

@@ -27,14 +27,15 @@ struct frames_head {
 };
 
 /* Receives a complete frame. The message @body is valid during the call. @data is the bulk data or
- * NULL, and the callback must free it with raft_free. Returns 0, or -errno, after which the parser
- * may only be passed to frames_clear. */
+ * NULL, and the callback must free it with raft_free. Returns 0 or -errno. After an error, the
+ * parser is unusable and must be freed with frames_clear. */
 typedef int (*frames_fn)(void *arg, const struct frames_head *head, const uint8_t *body, void *data,
 			 struct err *e);
 
 /* The frame parser of one stream. */
 struct frames {
-	/* Maximum bytes of a message. The callback may change the limit for the next frame. */
+	/* Maximum bytes of a message. The frames_fn that receives a frame may change the limit for
+	 * the next frame. */
 	uint32_t len_max;
 	uint64_t data_max; /* Maximum bytes of bulk data in a frame. */
 	struct buf part;   /* The header and message of the current frame, as far as received. */

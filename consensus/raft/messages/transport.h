@@ -8,7 +8,8 @@
  * a stream breaks. Each stream begins with a hello frame, which tells the sender's ID in libraft
  * and its cluster. The libp2p handshake has already proved the sender's peer ID.
  *
- * All functions and callbacks run on the loop thread. The host must outlive the transport.
+ * All functions and callbacks run on the loop thread. The libp2p host (net/host/host.h), which
+ * provides the streams, must outlive the transport.
  *
  * Source: "Raft between peers" in docs/formats.md.
  */
@@ -54,15 +55,16 @@ struct transport_hello {
 };
 
 struct transport_events {
-	/* Decides whether to read a stream of @from. It is called for each received hello, and
-	 * again after transport_set_hello. Returning false resets the stream, and logs the reason
-	 * in @e at a limited rate. */
+	/* Decides whether to read a stream that the peer @from has opened. It is called for each
+	 * received hello. It is called again for each accepted stream when this peer changes its
+	 * own hello. To refuse, write the reason to @e and return false. The transport then resets
+	 * the stream, and logs the reason at a limited rate. */
 	bool (*accept)(void *arg, const struct peerid *from, const struct transport_hello *hello,
 		       struct err *e);
 	/* Receives a frame. The message @body has @n bytes, and is valid during the call. @data is
 	 * NULL or @len bytes of bulk data, and the callback must free it with raft_free. The
-	 * callback may call any function except transport_close. Returning -errno resets the
-	 * stream, and logs the reason in @e. */
+	 * callback may call any function except transport_close. Returns 0, or -errno with the
+	 * reason in @e. After an error, the transport resets the stream and logs the reason. */
 	int (*frame)(void *arg, const struct peerid *from, const struct transport_hello *hello,
 		     uint8_t kind, const uint8_t *body, size_t n, void *data, size_t len,
 		     struct err *e);
