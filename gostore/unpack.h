@@ -7,8 +7,8 @@
 #include "gostore/bytes.h"
 #include "util/buf.h"
 
-/* Decompresses Snappy data, replacing the content of @out. Returns 0, -ENOMEM, or -EBADMSG if the
- * data is malformed or exceeds the limit of @out. */
+/* Decompresses Snappy data, replacing the content of @out. Returns 0, -ENOMEM, or -EBADMSG if
+ * the data is malformed or decompresses to more than the size limit of the buffer @out. */
 int unpack_snappy(struct span in, struct buf *out);
 
 /* Decompresses Zstandard data of at most @size decompressed bytes, replacing the content of @out.

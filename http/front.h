@@ -24,11 +24,12 @@ struct http_front_options {
 	struct cluster *cluster;
 	/* the tree of files/, for the web page; must live until http_front_stop */
 	struct content *content;
-	const char *folder; /* the configuration folder, for relative paths */
+	/* The configuration folder. Relative paths of TLS files and access logs start there. */
+	const char *folder;
 	/* The settings of each interface. NULL disables the interface. */
 	const struct http_config *restapi, *pinsvcapi, *ipfsproxy, *metrics;
-	/* The rights of local users, which apply to clients without a password. If NULL, such
-	 * clients may do everything. */
+	/* The rights of Unix users. If an interface has no passwords configured, a client has
+	 * the rights of the Unix user who runs it. If NULL, such clients may do everything. */
 	const struct rights *rights;
 	bool read_only; /* refuse all requests that change something */
 	/* Sets *ret_ready to whether the peer is ready, and appends a line per problem. Must be
@@ -44,9 +45,9 @@ struct http_front_options {
  * address that is in use is not an error: listening is retried in the background. */
 int http_front_new(const struct http_front_options *opt, struct http_front **ret, struct err *e);
 
-/* Replies to waiting HTTP requests with an error, and ends the HTTP thread. Call it when
- * cluster_close reports that the peer's running requests have ended, and before the peer is
- * freed. */
+/* Replies to waiting HTTP requests with an error, and ends the HTTP thread. Call it from the
+ * callback `drained` of cluster_close. At that point, the peer has finished its work, but is not
+ * freed yet. */
 void http_front_stop(struct http_front *front);
 
 /* Frees the stopped front end. Call it after the cluster has run its last callback. @front may be

@@ -15,9 +15,14 @@
 
 /* The parts of a request that access control looks at. The strings are borrowed. */
 struct http_head {
-	/* The method and target of the request line, followed by the headers Host, Origin,
-	 * Authorization, Sec-Fetch-Site, Sec-Fetch-Mode, User-Agent, Accept-Language and
-	 * X-Pinfs-Page. An absent header is NULL. */
+	/*
+	 * @method and @target come from the request line. The others are the values of headers,
+	 * or NULL if absent:
+	 *  - @host, @origin, @authorization: the headers with these names.
+	 *  - @fetch_site, @fetch_mode: Sec-Fetch-Site and Sec-Fetch-Mode.
+	 *  - @agent, @language: User-Agent and Accept-Language.
+	 *  - @own_page: X-Pinfs-Page, with which this peer's web page marks its requests.
+	 */
 	const char *method, *target, *host, *origin, *authorization, *fetch_site, *fetch_mode,
 	    *agent, *language, *own_page;
 	bool for_page; /* the path is below /web/, which only this peer's web page uses */
@@ -51,8 +56,8 @@ enum http_auth http_guard_auth(const struct http_config *cfg, const char *author
  *    addresses, names outside public DNS such as nas.local, and the hosts in cors_allowed_origins.
  *  - Host is not checked in a request with Sec-Fetch-Site, because browsers send that header only
  *    over HTTPS and to loopback.
- *  - Host is also checked for GET /. So this peer's page does not load under a name for which the
- *    requests of its scripts would be refused.
+ *  - The check includes GET /, which loads this peer's page. Otherwise the page could load under
+ *    an untrusted name, and then the requests of its scripts would be refused.
  */
 const char *http_guard_site(const struct http_config *cfg, const struct http_head *head);
 
@@ -60,7 +65,7 @@ const char *http_guard_site(const struct http_config *cfg, const struct http_hea
  * wildcard "*". */
 bool http_guard_origin(const struct http_config *cfg, const char *origin);
 
-/* Returns whether @list contains "*" or the @n bytes at @text, ignoring case. */
+/* Returns whether an entry of @list is "*", or equals the @n bytes at @text. Ignores case. */
 bool http_guard_lists(const struct http_names *list, const char *text, size_t n);
 
 /* Returns whether the CORS settings allow all header names in the comma-separated list @wanted. */

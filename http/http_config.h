@@ -13,13 +13,14 @@
 #include "types/multiaddr.h"
 #include "util/conf.h"
 
-/* An array of addresses, with the same layout as struct conf_list. */
+/* An array of addresses. Its layout must match struct conf_list, the generic list type of the
+ * configuration parser. */
 struct http_addresses {
 	struct multiaddr *v;
 	size_t n;
 };
 
-/* An array of strings, with the same layout as struct conf_list. */
+/* An array of strings. Its layout must match struct conf_list too. */
 struct http_names {
 	char **v;
 	size_t n;
@@ -52,7 +53,9 @@ struct http_config {
 
 /* Section observations.metrics. */
 struct http_metrics_config {
-	struct http_config http; /* derived from the other members when the section is validated */
+	/* The settings for the HTTP server. They are derived from @enabled and @endpoint when
+	 * the section is validated. */
+	struct http_config http;
 	bool enabled;
 	struct multiaddr endpoint;
 };

@@ -27,8 +27,8 @@ struct http_interface {
 	const char *error_type; /* Content-Type of errors; NULL: application/json */
 	/* The interface needs no password, changes nothing, and accepts any host name. */
 	bool is_public;
-	/* The interface is the IPFS proxy: it needs no password, and Kubo decides which web pages
-	 * may use it. */
+	/* The interface is the IPFS proxy. It needs no password. If a request comes from a web
+	 * page, the proxy lets Kubo decide whether that page is allowed. */
 	bool is_proxy;
 	/* The interface is the Pinning Service API, which Kubo calls on behalf of all its users.
 	 * The Unix user behind a connection therefore grants no rights: otherwise everybody would
@@ -54,7 +54,8 @@ struct http_listener {
 	struct http_server *server;
 	const struct multiaddr *address;
 	char text[256]; /* the address, for messages */
-	/* Path of a Unix socket, which is removed at the end; "": none. */
+	/* Path of the Unix socket, or "" if there is none. The socket file is removed when the
+	 * listener stops. */
 	char socket[108];
 	struct MHD_Daemon *daemon; /* NULL: not listening */
 	struct list clients;       /* open connections */
@@ -88,13 +89,16 @@ struct http_front {
 	uv_sem_t started;
 	struct mbox mbox;     /* messages to the HTTP thread */
 	struct mbox_msg stop; /* posted by http_front_stop */
-	pthread_mutex_t lock; /* protects the problems of listeners */
+	/* protects the member `problem` of each listener */
+	pthread_mutex_t lock;
 	struct http_server servers[HTTP_SERVERS_MAX];
 	size_t n_servers;
 	/* number of finished connections whose sockets stay open for a moment, so that the client
 	 * gets its reply (http_linger) */
 	unsigned lingering;
-	uv_idle_t turns; /* runs one step of a request in @in_turn per loop iteration */
+	/* Requests do long work in short steps. In each iteration of the loop, this handle runs
+	 * one step of the first request in @in_turn. */
+	uv_idle_t turns;
 	/* the requests that have yielded to other clients, and wait for their next step
 	 * (http_next_turn) */
 	struct list in_turn;
@@ -116,7 +120,8 @@ void http_listener_start(struct http_listener *listener);
 /* Lets libmicrohttpd process the pending events of the listener's connections. */
 void http_listener_run(struct http_listener *listener);
 
-/* Schedules http_listener_run on the loop. A resumed connection needs this to make progress. */
+/* Schedules http_listener_run on the loop. Call it after resuming a suspended connection, so
+ * that libmicrohttpd continues with it. */
 void http_listener_wake(struct http_listener *listener);
 
 /* Closes the listener's socket, connections and timers. */
@@ -140,9 +145,9 @@ void http_on_completed(void *cls, struct MHD_Connection *connection, void **con_
 
 /* ---- reply.c ---- */
 
-/* Makes @response the reply of @rq, and adds the configured, CORS and route headers. @type is the
- * Content-Type, or NULL. Takes ownership of @response, and discards it if @rq already has a
- * reply. */
+/* Makes @response the reply of @rq. @type is the Content-Type, or NULL. Adds the CORS headers,
+ * and those that the route has put in rq->headers. A JSON reply also gets the extra headers from
+ * the configuration. Takes ownership of @response, and discards it if @rq already has a reply. */
 void http_reply_with(struct http_request *rq, unsigned status, const char *type,
 		     struct MHD_Response *response);
 
@@ -179,7 +184,7 @@ void http_client_address(const struct http_request *rq, char *out, size_t cap);
  * input would cause a TCP reset, and the client could lose the reply. */
 void http_linger(struct http_request *rq);
 
-/* Closes the connection after a reply that was written with http_send. */
+/* Closes the connection after a reply that was written directly to it, bypassing libmicrohttpd. */
 void http_end_early(struct http_request *rq);
 
 /* Appends the status line and headers of rq->response, including "Connection: close". @length is
@@ -204,8 +209,9 @@ ssize_t http_send(const struct http_request *rq, const void *data, size_t n);
  */
 bool http_uses_rights(const struct http_server *server);
 
-/* Determines the client's Unix user and groups, for http_permit and http_may. Returns true when
- * done, or false if it has suspended the request to look up the groups. */
+/* Determines the client's Unix user and groups, which decide the client's rights. Returns true
+ * when done. Returns false if the groups must be looked up first; the request is then suspended
+ * during that lookup. */
 bool http_identify(struct http_request *rq);
 
 /* ---- lookup.c ---- */
@@ -214,7 +220,8 @@ bool http_identify(struct http_request *rq);
  * same @find run one at a time. The struct must be the first member of a heap block, which lookup.c
  * owns until it calls @found. */
 struct http_lookup {
-	/* Does the lookup on the helper thread. It is skipped if no thread can be created. */
+	/* Does the lookup on the helper thread. If no thread can be created, @find is skipped,
+	 * but @found is still called. */
 	void (*find)(struct http_lookup *lookup);
 	/* Reports completion on the HTTP thread. It is not called after http_lookups_stop. */
 	void (*found)(struct http_lookup *lookup);
@@ -240,8 +247,8 @@ void http_lookups_stop(struct http_front *front);
 
 /* ---- groups.c ---- */
 
-/* Starts looking up the groups of rq->uid, and suspends the request meanwhile. Returns false if
- * they were looked up before, or if the lookup cannot start. */
+/* Starts looking up the groups of the client's Unix user, and suspends the request meanwhile.
+ * Returns false if they were looked up before, or if the lookup cannot start. */
 bool http_groups_ask(struct http_request *rq);
 
 /* Points *ret to the groups of the client's user, and returns their number, which is 0 until the
@@ -257,7 +264,7 @@ void http_groups_detach(struct http_request *rq);
  * handle that runs those steps. */
 void http_turns_start(struct http_front *front);
 
-/* Closes the idle handle that http_next_turn uses. */
+/* Closes the idle handle that http_turns_start has initialised. */
 void http_turns_stop(struct http_front *front);
 
 /* ---- the access log (clients.c) ---- */
@@ -279,16 +286,18 @@ bool http_cors_preflight(struct http_request *rq);
 
 /* ---- stream.c ---- */
 
-/* Ends the streamed reply with the error message @why. */
+/* Makes the streamed reply fail with the message @why. A stream of JSON values that has begun
+ * sends the message in the trailer X-Stream-Error. */
 void http_stream_abort(struct http_request *rq, const char *why);
 
 /* Frees the state of a live reply, one that began while the request body was still arriving. @live
  * may be NULL. */
 void http_live_free(struct http_live *live);
 
-/* Starts a reply with the raw bytes that @next produces, even if the request body is still
- * arriving. Sends rq->headers first and rq->trailer last. @length is the size of the reply's body,
- * or MHD_SIZE_UNKNOWN. Returns 0 or -errno. */
+/* Starts a streamed reply, even if the request body is still arriving. @next produces the body
+ * of the reply, which need not be JSON. The headers in rq->headers are sent before that body,
+ * and those in rq->trailer after it. @length is its size, or MHD_SIZE_UNKNOWN. Returns 0 or
+ * -errno. */
 int http_reply_bytes(struct http_request *rq, http_next next, unsigned status, uint64_t length);
 
 /* Replies while the request body is still arriving, and closes the connection without reading the
@@ -297,10 +306,14 @@ void http_refuse_rest(struct http_request *rq, unsigned status, const char *type
 
 /* ---- cluster requests (ask.c) ---- */
 
-/* Posts @peer_rq to the cluster without tying it to one HTTP request. When the cluster has
- * answered, calls @done on the HTTP thread, and then frees @peer_rq. @arg must not be NULL. Returns
- * a handle for http_ask_forget, which is valid until @done is called. If out of memory, frees
- * @peer_rq and returns NULL. */
+/*
+ * Posts @peer_rq to the cluster. When the cluster has answered, calls @done with @arg on the
+ * HTTP thread, and then frees @peer_rq. @arg must not be NULL.
+ *
+ * The call belongs to no HTTP request, so only http_ask_forget cancels @done. Returns the handle
+ * for that function, which is valid until @done is called. If out of memory, frees @peer_rq and
+ * returns NULL.
+ */
 struct http_asked *
 http_ask_for(struct http_front *front, struct cluster_request *peer_rq,
 	     void (*done)(void *arg, struct cluster_request *peer_rq, int status), void *arg);

@@ -14,15 +14,21 @@
 #include "ipfs/kubo_add.h"
 #include "util/err.h"
 
-/* Parses the pin options in @query into item->pin, item->keys, item->mode and item->adds. Copies
- * the strings, and leaves the CID to the caller. Returns 0, -ENOMEM, or -EINVAL if an option is
- * invalid; unlike ipfs-cluster-service, pinfs then pins nothing. */
+/*
+ * Parses the pin options in @query into @item, which describes one pin in a request to the
+ * cluster. Also records in item->keys which options were given. Copies the strings. The caller
+ * sets the CID.
+ *
+ * Returns 0, -ENOMEM, or -EINVAL if an option is invalid. Unlike ipfs-cluster-service, pinfs
+ * pins nothing if an option is invalid.
+ */
 int rest_pin_options(const struct http_query *query, struct cluster_item *item, struct err *e);
 
-/* Appends warnings for a client that has added content which was already pinned. The existing pin
- * may have kept options that differ from the requested ones (cluster_item.adds). @change is the
- * finished request that pinned the content. The text describes the first few pins with differing
- * options, and ends with "and N more" if there are others. */
+/* Appends warnings for a client that has added content which was already pinned. Adding can only
+ * improve an existing pin, for example by a later expiry, so the pin's options may differ from
+ * the requested ones. @change is the finished request that pinned the content. The text
+ * describes the first few pins with differing options, and ends with "and N more" if there are
+ * others. */
 void rest_explain_added(const struct http_request *rq, const struct cluster_request *change,
 			struct buf *out);
 
@@ -32,8 +38,8 @@ void rest_explain_added(const struct http_request *rq, const struct cluster_requ
  * @filter is NULL or empty, and 0 if it names no known type. */
 unsigned rest_read_types(const char *filter);
 
-/* Parses a filter of statuses into a mask of status_bit values. A NULL or empty @filter gives 0,
- * which means all statuses. Returns false if the filter has only unknown names. */
+/* Parses a filter of statuses into a mask with the bits 1 << enum status. A NULL or empty
+ * @filter gives 0, which means all statuses. Returns false if the filter has only unknown names. */
 bool rest_read_statuses(const char *filter, uint32_t *ret);
 
 /* ---- the parameters of POST /add ---- */
@@ -43,8 +49,10 @@ struct add_options {
 	 * the Content-Type of the request. */
 	struct kubo_add_options kubo;
 	bool no_pin;
-	bool wrap;   /* wrap all uploaded files in a new folder */
-	bool local;  /* allocates the content to this peer, unless user-allocations are given */
+	bool wrap; /* wrap all uploaded files in a new folder */
+	/* Allocate the content to this peer. Ignored if the client chooses the peers with the
+	 * parameter "user-allocations". */
+	bool local;
 	bool stream; /* reply with one JSON value per line, instead of a single array */
 };
 

@@ -74,11 +74,12 @@ struct MHD_Response;
 /* The bits of http_route.flags. */
 enum {
 	HTTP_CHANGES = 1 << 0, /* the route changes something, so it needs the right to write */
-	/* the route lists pins, so it gets 503 while the pinset is incomplete */
+	/* The route lists pins. The server replies 503 while this peer does not have the
+	 * cluster's pinset, as on a new peer that has not received it yet. */
 	HTTP_LISTS = 1 << 1,
 	HTTP_BACKUP = 1 << 2, /* the route needs the right to use state/, backups/ and audit */
-	/* the route needs the right to write although it changes no pins, as for commands that the
-	 * IPFS proxy forwards to Kubo */
+	/* The route needs the right to write. Unlike with HTTP_CHANGES, the server admits it on
+	 * a read-only peer. The IPFS proxy uses this for the commands that it forwards to Kubo. */
 	HTTP_WRITERS = 1 << 3,
 	HTTP_PIN = 1 << 4, /* the route accepts the options of a pin as parameters */
 
@@ -130,11 +131,14 @@ struct http_request {
 	const char *vars[HTTP_VARS_MAX]; /* the segments that match the pattern's braces */
 	struct http_query query;
 	struct buf body;
-	struct buf headers; /* extra headers of the reply, as a header list (headers.h) */
+	/* Extra headers of the reply, as a header list (headers.h). Add them before replying. */
+	struct buf headers;
 	struct buf trailer; /* header list that is sent as the trailer of a streamed reply */
 	const char *user;   /* name of the authenticated user; "": no authentication */
-	uid_t uid;          /* the client's Unix user; CLUSTER_NO_UID if unknown or not needed */
-	void *arg;          /* state of the route; @free_arg frees it when the request has ended */
+	/* The client's Unix user. It is CLUSTER_NO_UID if the user is unknown, or if access does
+	 * not depend on it, as when passwords are configured. */
+	uid_t uid;
+	void *arg; /* state of the route; @free_arg frees it when the request has ended */
 	void (*free_arg)(void *arg);
 	/* To stream raw bytes instead of JSON values, set this to their Content-Type before the
 	 * first chunk; "" lets the browser detect the type. An error in such a stream closes the
@@ -149,15 +153,17 @@ struct http_request {
 	struct MHD_Response *response; /* the reply, until it is passed to libmicrohttpd */
 	unsigned status;
 	struct list link; /* in the server's list of requests */
-	struct list turn; /* entry in the queue of http_next_turn */
+	/* entry in the queue of requests that wait for their next step */
+	struct list turn;
 	void (*on_turn)(struct http_request *rq);
 	struct http_asked *asked; /* the pending cluster request of http_ask, or NULL */
 	void (*on_answer)(struct http_request *rq, struct cluster_request *peer_rq, int status);
-	/* the callback of http_ask_replacement */
+	/* the callback for the result of replacing a pin (http_ask_replacement) */
 	void (*on_replaced)(struct http_request *rq, struct cluster_request *peer_rq, int status);
 	struct http_groups *groups; /* the groups of @uid; NULL if they were not looked up */
 	http_next next;             /* the producer of a streamed reply */
-	struct http_live *live; /* state of a reply that began during the request body, or NULL */
+	/* state of a reply that began while the request body was still arriving, or NULL */
+	struct http_live *live;
 	struct MHD_Response *streaming; /* libmicrohttpd's response object for a streamed reply */
 	struct buf page; /* the last chunk from @next; the bytes before @page_at were sent */
 	size_t page_at;
@@ -166,11 +172,13 @@ struct http_request {
 	bool stream_always;
 	struct err stream_error;
 	uint64_t bytes; /* size of the reply's body so far, for the access log */
-	char *text;     /* the request's path and query, normalised but not decoded */
-	char *storage;  /* the buffer that @vars point into */
-	/* @begun: the request's headers were processed. @handled: the complete request was
-	 * dispatched. @suspended: http_pause is in effect. @sent: sending of the reply has
-	 * begun. */
+	/* The request's path and query, still percent-encoded. In the path, "//", "." and ".."
+	 * are resolved. */
+	char *text;
+	char *storage; /* the buffer that @vars point into */
+	/* @begun: the request's headers were processed. @handled: the whole request has arrived,
+	 * and its handling has started. @suspended: http_pause is in effect. @sent: sending of
+	 * the reply has begun. */
 	bool begun, handled, suspended, sent;
 	bool is_public;  /* the request needs no password, such as GET /health */
 	bool taking;     /* the body is being received */
@@ -189,15 +197,17 @@ bool http_parse_cid(struct http_request *rq, const char *what, struct cid *ret);
 /* Returns the value of the request header @name, or NULL if it is absent. */
 const char *http_request_header(const struct http_request *rq, const char *name);
 
-/* Checks that the client has the right @what, through a password or its Unix user. If not, replies
- * 403 and returns false. The server itself checks the right that a route's flags require. */
+/* Checks that the client has the right @what. If not, replies 403 and returns false. A client
+ * that has logged in with a password has all rights. Any other client has those of its Unix
+ * user. The server itself checks the right that a route's flags require. */
 bool http_permit(struct http_request *rq, enum right what);
 
 /* Returns whether the client has the right @what. Unlike http_permit, it never replies. */
 bool http_may(const struct http_request *rq, enum right what);
 
 /* Returns whether the permission bits of files in files/ restrict this client, as they would
- * restrict its user in the mount. */
+ * restrict its user in the mount. For example, they do not restrict root, or a client that has
+ * logged in with a password. */
 bool http_has_modes(const struct http_request *rq);
 
 /* Returns whether the client runs as the same Unix user as the peer, regardless of the configured
@@ -243,8 +253,9 @@ void http_fail(struct http_request *rq, unsigned status, const char *fmt, ...)
  * status is 404 for the error "pin is not part of the pinset", and otherwise 500. */
 void http_fail_with(struct http_request *rq, int r, const struct err *e);
 
-/* Adds a header to the reply. Call it directly after the function that replies. Returns 0, or
- * -EINVAL if there is no unsent reply or the header cannot be added. */
+/* Adds a header to a reply that is prepared but not sent yet. Functions such as http_reply_json
+ * only prepare the reply, so call this directly after one of them. Returns 0, or -EINVAL if
+ * there is no unsent reply or the header cannot be added. */
 int http_header(struct http_request *rq, const char *name, const char *value);
 
 /* The error message of ipfs-cluster-service for a change on a peer with the setting follower_mode,
@@ -268,9 +279,9 @@ void http_reply_stream(struct http_request *rq, http_next next, bool always);
 /* Resumes a streamed reply whose producer has returned -EAGAIN. */
 void http_stream_ready(struct http_request *rq);
 
-/* Replies 200, and streams the values of @next while the request body is still arriving. Errors are
- * sent in the trailer. Returns false if that is not possible, as with HTTP/1.0 or after the body;
- * use http_reply_stream then. */
+/* Replies 200, and streams the values of @next while the request body is still arriving. Errors
+ * are sent in the trailer. Returns false if that is not possible, for example if the client uses
+ * HTTP/1.0, or if the whole body has already arrived. Use http_reply_stream then. */
 bool http_reply_live(struct http_request *rq, http_next next);
 
 /* ---- the peer ---- */
@@ -283,10 +294,11 @@ void http_ask(struct http_request *rq, struct cluster_request *peer_rq,
 	      void (*done)(struct http_request *rq, struct cluster_request *peer_rq, int status));
 
 /*
- * Replaces one pin by another, with two cluster requests:
- *  1. @peer_rq pins its only item. If this step fails, @done is called with @peer_rq.
- *  2. Otherwise a new request unpins the old CID, which is in the field pin_update of the item's
- *     pin. @done is called with the new request.
+ * Replaces an old pin by a new one. @peer_rq must have one item, the new pin, whose field
+ * pin_update is the CID of the old pin.
+ *
+ * First posts @peer_rq. If it fails, calls @done with @peer_rq. If it succeeds, posts a second
+ * cluster request that removes the old pin, and calls @done with that second request.
  */
 void http_ask_replacement(struct http_request *rq, struct cluster_request *peer_rq,
 			  void (*done)(struct http_request *rq, struct cluster_request *peer_rq,

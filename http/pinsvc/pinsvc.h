@@ -18,7 +18,9 @@
 struct pinsvc_delegates {
 	struct pinsvc_delegate {
 		struct peerid peer; /* the cluster peer */
-		json_t *addresses;  /* addresses of the peer's Kubo, closest to the client first */
+		/* The addresses of the peer's Kubo. Those that the client is most likely to
+		 * reach come first. */
+		json_t *addresses;
 	} * v;
 	size_t n;
 };

@@ -37,8 +37,8 @@ enum pinsvc_match {
 	PINSVC_IPARTIAL
 };
 
-/* The maximum number of seconds that this API adds to a pin's timestamp to report a unique creation
- * time (struct pinsvc_time). */
+/* Each pin needs a unique creation time in this API. If too many pins were created in one
+ * second, some are reported with a later second. This is the maximum shift, in seconds. */
 #define PINSVC_AHEAD_MAX_S 30
 
 /*
@@ -52,8 +52,9 @@ enum pinsvc_match {
  *  2. Add one to each digit: 6, 3, 1.
  *  3. Use the results as milli-, micro- and nanoseconds: the fraction is .006003001.
  *
- * The milliseconds repeat after 999 serials, and a new pin uses two to four serials. If more than
- * 999 serials are used within one second, the later pins are therefore reported with later seconds.
+ * The milliseconds repeat after 999 serials. So if the store uses more serials within one second,
+ * the later pins are reported with later seconds. This takes fewer than 999 pins: the same counter
+ * also numbers other records, so a new pin advances it by two to four.
  */
 struct pinsvc_time {
 	bool given; /* false if the query has no such time */
@@ -90,7 +91,9 @@ struct pinsvc_query {
 
 	/* private: for comparisons that ignore case */
 	bool any_case;
-	struct buf folded, other; /* case-folded copies of @name and of the current pin's name */
+	/* @folded is a case-folded copy of @name. @other is a case-folded copy of the name that
+	 * is being compared with it. */
+	struct buf folded, other;
 };
 
 /* Parses the parameters of GET /pins. @ret borrows strings from @params. Returns 0, -EINVAL or

@@ -33,8 +33,8 @@ struct pinsvc_selection {
 	 * first. */
 	uint64_t *page;
 	unsigned n_page;
-	/* Result: the number of matching pins on this and all later pages. It is exact only for the
-	 * first page. On later pages it is @n_page, plus 1 if more pins follow. */
+	/* Result: for the first page, the total number of matching pins. Later pages do not
+	 * count all matches: for them, it is @n_page, plus 1 if more pins follow. */
 	uint64_t count;
 
 	/* private */
@@ -44,15 +44,17 @@ struct pinsvc_selection {
 	/* Serials of the pins whose creation times the query gives as "before" and "after". 0 if
 	 * the time is absent or belongs to no pin. */
 	uint64_t before, after;
-	uint64_t below;            /* exclusive upper bound of the page's serials; 0: no bound */
-	bool whole;                /* scan the whole pinset instead of @candidates */
-	uint64_t at;               /* serial of the last pin that was read; 0: none */
-	struct buf candidates;     /* uint64_t serials of the pins that may match, ascending */
-	size_t n_candidates, left; /* numbers of all candidates, and of the unread ones */
+	uint64_t below;        /* exclusive upper bound of the page's serials; 0: no bound */
+	bool whole;            /* scan the whole pinset instead of @candidates */
+	uint64_t at;           /* serial of the last pin that was read; 0: none */
+	struct buf candidates; /* uint64_t serials of the pins that may match, ascending */
+	/* @candidates has @n_candidates serials, of which @left are not read yet. */
+	size_t n_candidates, left;
 	/* @total is the number of matching pins according to the store's counters. @seen is the
 	 * number of matches that were read so far. */
 	uint64_t total, seen;
-	/* @total is known or not needed, so reading can stop when the page is full. */
+	/* Reading can stop when the page is full. This is so if @total is known, and on all
+	 * pages after the first, which need no total. */
 	bool is_counted;
 	struct pin pin;
 };
@@ -63,8 +65,9 @@ int pinsvc_select_init(struct pinsvc_selection *selection);
 /* Frees the memory of the selection, but not its query or replies. */
 void pinsvc_select_deinit(struct pinsvc_selection *selection);
 
-/* Does one step of the selection. Returns 1 to be called again with a new transaction, 0 when the
- * page is complete, -EINVAL if a time in the query is ambiguous, or another -errno. */
+/* Does one step of the selection. Returns 1 to be called again with a new transaction, 0 when
+ * the page is complete, -EINVAL if the query's time "before" or "after" matches several pins, or
+ * another -errno. */
 int pinsvc_select(struct pinsvc_selection *selection, const struct store_txn *txn, struct err *e);
 
 /* Empties the current page, which must have at least one pin. Further calls of pinsvc_select then

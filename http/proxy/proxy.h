@@ -45,15 +45,16 @@ void added_free(struct added *added);
  * the CIDs, so it does not forward that option, and drops the output itself. @added may be NULL. */
 bool added_is_silent(const struct added *added);
 
-/* Parses the next @n bytes of a successful response from Kubo. added_next reports any error. */
+/* Parses the next @n bytes of a successful response from Kubo. If parsing fails, the error is
+ * stored, and added_next returns it later. */
 void added_feed(struct added *added, const void *data, size_t n);
 
-/* Removes the next collected CID and writes it to @ret. Each CID appears once. Returns false if
- * none is left. */
+/* Removes one CID from those that the parser has collected, and writes it to @ret. No CID is
+ * returned twice. Returns false if none is left. */
 bool added_take(struct added *added, struct cid *ret);
 
-/* Sets *ret to a new cluster request that pins the next batch of collected CIDs, and returns 1.
- * Returns 0 if none is left, or -errno. */
+/* Removes a batch of the collected CIDs, sets *ret to a new cluster request that pins them, and
+ * returns 1. Returns 0 if none is left, or -errno. */
 int added_next(struct added *added, struct cluster_request **ret);
 
 /* ---- site.c ---- */
@@ -63,14 +64,20 @@ struct proxy_answer {
 	int code;           /* HTTP status */
 	struct buf headers; /* a header list (http/headers.h) */
 	struct buf body;
-	/* The continuation that the caller passed to proxy_ask_kubo. */
+	/* The next step in handling the client's request, as passed to proxy_ask_kubo. */
 	void (*next)(struct http_request *rq);
 };
 
-/* Sends Kubo a request with the client's headers and no body. Calls @done with the status 0 for any
- * HTTP response, or with -errno. @next is only passed on as answer->next, so that @done can
- * continue with it. If the request to Kubo cannot be started, replies to @rq with an error instead.
- * Each @rq can have one such call at a time. */
+/*
+ * Sends Kubo a request with the client's headers and no body, and calls @done with the result.
+ * @status is 0 if Kubo has responded, even with an HTTP error, and otherwise -errno.
+ *
+ * @next is the next step in handling @rq. This function never calls it, but stores it in
+ * answer->next for @done to call.
+ *
+ * If the request to Kubo cannot be started, replies to @rq with an error, and does not call
+ * @done. Each @rq can have one request to Kubo at a time.
+ */
 void proxy_ask_kubo(struct http_request *rq, const char *method, const char *target,
 		    void (*done)(struct http_request *rq, int status,
 				 const struct proxy_answer *answer, const struct err *e),
@@ -93,9 +100,10 @@ void site_refuse_password(struct http_request *rq);
 
 #define HEADERS_BYTES_MAX (64u << 10) /* size limit of a forwarded header list */
 
-/* Collects the client's headers that are forwarded to Kubo. Sets *ret to a NULL-terminated array of
- * strings, which are stored in @lines; the caller frees the array and @lines. Omits Content-*
- * unless @has_body is set, and Accept-Encoding if @plain is set. Returns 0 or -errno. */
+/* Collects the client's headers that are forwarded to Kubo. Sets *ret to a NULL-terminated array
+ * of strings, which are stored in @lines; the caller frees the array and @lines. Omits Content-*
+ * unless @has_body is set. Set @plain if the proxy itself reads the response: Accept-Encoding is
+ * then omitted, so that the response is not compressed. Returns 0 or -errno. */
 int site_headers(const struct http_request *rq, bool has_body, bool plain, struct buf *lines,
 		 const char ***ret);
 
@@ -117,9 +125,10 @@ struct arguments {
 	void (*done)(struct http_request *rq, const struct arguments *args);
 };
 
-/* Collects the command's arguments, if any, lets Kubo resolve IPFS paths to CIDs, and calls @done.
- * Replies with an error instead if that fails, or if resolving needs a password of Kubo that the
- * client has not given. The arguments are stored in rq->arg, and live as long as the request. */
+/* Collects the command's arguments, if any, lets Kubo resolve IPFS paths to CIDs, and calls
+ * @done. Replies with an error instead if that fails. If Kubo requires a password, paths are
+ * resolved only for a client that has sent it. The arguments are stored in rq->arg, and live as
+ * long as the request. */
 void arguments_take(struct http_request *rq,
 		    void (*done)(struct http_request *rq, const struct arguments *args));
 
@@ -134,8 +143,9 @@ int arguments_each_line(const char *type, char *form, size_t n,
 
 /* ---- pins.c ---- */
 
-/* Turns the items of @change, whose CIDs are set, into pins with @mode and @name. Existing pins
- * keep their other options, and also their name if @name is NULL or "". Returns 0 or -errno. */
+/* Completes the cluster request @change, so that it pins each of its items with @mode and @name.
+ * The caller has set the CID of each item. If a CID is already pinned, its pin keeps all other
+ * options. It also keeps its name if @name is NULL or "". Returns 0 or -errno. */
 int proxy_fill_pins(struct cluster_request *change, enum pin_mode mode, const char *name);
 
 /* Reads whether @cid is pinned directly or recursively. Returns 0, -ENOENT if it is not pinned, or
@@ -144,8 +154,9 @@ int proxy_find_mode(const struct store_txn *txn, const struct cid *cid, enum pin
 
 /* ---- cid_base.c ---- */
 
-/* Validates the option cid-base; call it before proxy_write_cid. Returns false after replying with
- * an error if the encoding is unknown. */
+/* Validates the option "cid-base", with which the client selects the encoding of CIDs in the
+ * reply. Call it before proxy_write_cid. Returns false after replying with an error if the
+ * encoding is unknown. */
 bool proxy_check_cid_base(struct http_request *rq);
 
 /* Appends @cid as a JSON string, in the encoding that the request's options select. Returns 0 or

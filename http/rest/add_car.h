@@ -15,11 +15,12 @@ struct add_car {
 	uint64_t added;         /* size of the guard's block in bytes */
 };
 
-#define ADD_CAR_V2_BYTES 51 /* size of the pragma and header that begin a CARv2 file */
+/* size of the fixed signature and the header that begin a CARv2 file */
+#define ADD_CAR_V2_BYTES 51
 
-/* Reads the root from a CARv1 header, given without its length prefix. Returns 0, or -EINVAL unless
- * there is exactly one root. For a malformed header, returns -EBADMSG without setting @e, because
- * Kubo has a better message. */
+/* Reads the root from a CARv1 header, given without its length prefix. Returns 0, or -EINVAL
+ * unless there is exactly one root. For a malformed header, returns -EBADMSG without setting @e.
+ * The caller then forwards that header to Kubo, which rejects it with a better message. */
 int add_car_read(const uint8_t *data, size_t n, struct cid *ret_root, struct err *e);
 
 /* Creates a guard folder that contains @car->root under the random name @secret, and sets the other

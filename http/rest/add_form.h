@@ -36,9 +36,12 @@ struct add_form {
 	char secret[ADD_FORM_SECRET + 1];
 	char delimiter[80]; /* the multipart delimiter: CR LF, "--" and the boundary */
 	struct buf in;      /* received bytes that are not forwarded yet */
-	unsigned entry;     /* number of the current top-level entry, which names its guard */
-	/* The number of the top-level entry that wraps all further files in one folder, as with
-	 * wrap-with-directory. It is UINT_MAX if there is none. */
+	/* The number of the current entry, counted from 1. An entry is a top-level file or
+	 * folder of the upload. Its number is the name of its guard. */
+	unsigned entry;
+	/* The number of an entry that is a folder around all remaining files of the form, or
+	 * UINT_MAX if there is none. It is 1 if the client has asked to wrap the whole upload in
+	 * a folder. */
 	unsigned wrapped;
 	struct buf path;   /* path of the current file */
 	struct buf folder; /* top-level folder of the previous file; empty if it had none */
@@ -66,9 +69,10 @@ int add_form_end(struct add_form *form, struct buf *out);
 
 enum add_form_kind {
 	ADD_FORM_GUARD,
-	ADD_FORM_IGNORED, /* a helper folder, such as SECRET between guard and content */
-	ADD_FORM_ROOT,    /* a top-level file or folder of the upload, which the cluster pins */
-	ADD_FORM_PART     /* a file or folder inside a top-level folder */
+	/* neither a guard nor content, such as the folder SECRET between the two */
+	ADD_FORM_IGNORED,
+	ADD_FORM_ROOT, /* a top-level file or folder of the upload, which the cluster pins */
+	ADD_FORM_PART  /* a file or folder inside a top-level folder */
 };
 
 /* Classifies a @path from Kubo's response. Points *ret to the path as the client sent it, without

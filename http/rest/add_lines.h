@@ -14,14 +14,16 @@
 
 struct add_lines {
 	struct spool values;
-	size_t read;         /* bytes of @values that add_lines_next has already returned */
-	bool array;          /* the reply is a single JSON array, instead of one value per line */
-	bool any;            /* there is at least one value */
-	bool live;           /* the client already reads the reply during the upload */
-	struct buf progress; /* the last progress value of an incomplete file */
-	struct buf allocations; /* the JSON member "allocations" for the value of each file */
-	/* The JSON value of the most recently completed file. It is held back because it may turn
-	 * out to be the final value, that of the root, to which @warning must be added. */
+	size_t read; /* bytes of @values that add_lines_next has already returned */
+	bool array;  /* the reply is a single JSON array, instead of one value per line */
+	bool any;    /* there is at least one value */
+	bool live;   /* the client already reads the reply during the upload */
+	/* the latest progress report, as JSON, of the file that Kubo is still adding */
+	struct buf progress;
+	/* the JSON member "allocations", which is added to the report about each file */
+	struct buf allocations;
+	/* The JSON value of the most recently completed file. It is held back because it may be
+	 * the last value of the reply, to which @warning must be added. */
 	struct buf held;
 	struct buf warning; /* message that is added to the final value; may be empty */
 };
