@@ -24,7 +24,8 @@ static inline int array_room_for(void *array, size_t n, size_t size)
 
 	if (n & (n - 1))
 		return 0;
-	memcpy(&grown, array, sizeof(grown)); /* memcpy, because the pointer can have any type */
+	/* The caller's pointer can have any type, so it is read and written with memcpy. */
+	memcpy(&grown, array, sizeof(grown));
 	grown = reallocarray(grown, n ? 2 * n : 1, size);
 	if (!grown)
 		return -ENOMEM;

@@ -2,7 +2,8 @@
  * Text encodings of bytes: base16, base32, base36, base58btc, base64. Pure functions.
  *
  * Encoders append to @out, without a multibase prefix (the character that names the encoding). They
- * return 0, -ENOMEM, or -EFBIG if the input is too long or @out reaches its size limit.
+ * return 0, -ENOMEM, or -EFBIG if @out would exceed its size limit. The encoders of base36 and
+ * base58 also return -EFBIG for more than BASE_ENC_MAX bytes of input.
  *
  * Decoders read the @n characters at @text and write at most @cap bytes to @out. Only
  * multibase_decode expects a prefix. Decoders return the number of bytes written, or:
@@ -19,8 +20,7 @@
 
 #include "util/buf.h"
 
-/* Largest input of base36 and base58 in bytes. The limit exists because they take quadratic
- * time. */
+/* The most bytes that base36_encode and base58_encode accept, because they take quadratic time. */
 #define BASE_ENC_MAX 4096
 
 /* Appends the @n bytes at @data as lower-case hexadecimal digits. */
@@ -41,8 +41,10 @@ int base58_encode(struct buf *out, const uint8_t *data, size_t n);
 /* Appends the @n bytes at @data as base64 with the standard alphabet and with padding. */
 int base64_encode(struct buf *out, const uint8_t *data, size_t n);
 
-/* Appends the @n bytes at @data percent-encoded for a URL. Each byte becomes %XX, except for ASCII
- * letters, digits, "-", "_", "." and the characters in @keep. */
+/*
+ * Appends the @n bytes at @data percent-encoded for a URL. Each byte becomes %XX, except for ASCII
+ * letters, digits, "-", "_", "." and the characters in the string @keep, which must not be NULL.
+ */
 int percent_encode(struct buf *out, const void *data, size_t n, const char *keep);
 
 /* Decodes hexadecimal digits in either letter case. Returns the number of bytes, or -errno. */
@@ -60,7 +62,9 @@ int base58_decode(const char *text, size_t n, uint8_t *out, size_t cap);
 /* Decodes standard base64, which must be padded. Returns the number of bytes, or -errno. */
 int base64_decode(const char *text, size_t n, uint8_t *out, size_t cap);
 
-/* Decodes multibase text, such as a CID or peer ID, as go-multibase does: the first character (b,
- * z, k, f, m, u, v and others) selects the encoding. Returns the number of bytes, -EFBIG, or
- * -EINVAL for invalid text or an unknown prefix. */
+/*
+ * Decodes multibase text, such as a CID or peer ID, as go-multibase does. The first character
+ * selects the encoding: for example, "b" means base32, and "z" means base58. Returns the number of
+ * bytes, -EFBIG, or -EINVAL for invalid text or an unknown prefix.
+ */
 int multibase_decode(const char *text, size_t n, uint8_t *out, size_t cap);

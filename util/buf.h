@@ -56,12 +56,16 @@ int buf_str(struct buf *buf, const char *text);
  * fails. */
 int buf_printf(struct buf *buf, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
-/* Writes a zero byte after the content, so that @buf->data is a C string. The length does not
- * change. Returns 0, -ENOMEM or -EFBIG. */
+/*
+ * Writes a zero byte after the content, so that @buf->data is a C string. The length does not
+ * change, but the zero byte must fit within the size limit. Returns 0, -ENOMEM or -EFBIG.
+ */
 int buf_terminate(struct buf *buf);
 
-/* Loops over the buffer @texts, which holds zero-terminated strings one after the other. Declares
- * @text, which points to the current string. */
+/*
+ * Loops over the buffer @texts, which holds zero-terminated strings one after the other. Its length
+ * must include the zero of the last string. Declares @text, which points to the current string.
+ */
 #define buf_each_text(text, texts)                                                                 \
 	for (const char *(text) = (const char *)(texts)->data;                                     \
 	     (texts)->len > 0 && (text) < (const char *)(texts)->data + (texts)->len;              \

@@ -22,5 +22,8 @@ void *bump_alloc(struct bump *bump, size_t n);
  * which the caller must set again. */
 void bump_reset(struct bump *bump);
 
-/* Frees all memory of an arena, given its field @chunks, which may be NULL. */
+/*
+ * Frees all memory of an arena. Pass the arena's field @chunks, which may be NULL. The field is not
+ * reset, so initialise the arena again before reusing it.
+ */
 void bump_free_all(struct bump_chunk *chunks);

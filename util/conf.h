@@ -14,7 +14,8 @@
  * pinfs shares its configuration files with ipfs-cluster-service, and follows the same rules:
  * - A key with the value null is treated as absent.
  * - Keys are not case-sensitive.
- * - The default of a key with the flag CONF_ZERO applies only if the whole section is missing.
+ * - An absent key normally gets its default. Some keys get it only if the whole section is missing,
+ *   and are otherwise zero or empty. Their rows have the flag CONF_ZERO.
  *
  * Any thread may call these functions.
  * Source: ipfs-cluster 1.1.6 config/util.go, envconfig (kelseyhightower), Go encoding/json.
@@ -43,7 +44,11 @@ enum conf_type {
 	CONF_STRING,   /* stored as char *, never NULL */
 	CONF_STRINGS,  /* a list of strings, stored as a struct conf_list of char * */
 	CONF_VALUE,    /* a string that conf_key.codec converts to a C value */
-	CONF_VALUES,   /* a list of CONF_VALUE strings, stored as a struct conf_list */
+	/*
+	 * A list of strings. conf_key.codec converts each to a C value, and these values are stored
+	 * in a struct conf_list.
+	 */
+	CONF_VALUES,
 	/* Hexadecimal text, stored as an array of conf_key.size bytes. With the value "", all bytes
 	 * are zero. */
 	CONF_HEX,
@@ -51,7 +56,11 @@ enum conf_type {
 	/* An object whose values are lists of strings, stored as a struct conf_map with one pair
 	 * for each string: {"a":["x","y"]} gives the pairs a=x and a=y. */
 	CONF_LISTS,
-	CONF_OBJECT, /* a nested object, whose keys conf_key.sub describes */
+	/*
+	 * A nested object, whose keys conf_key.sub describes. The offsets of these keys refer to
+	 * the C struct of the whole section.
+	 */
+	CONF_OBJECT,
 };
 
 enum conf_flag {
@@ -62,10 +71,14 @@ enum conf_flag {
 	CONF_ZERO_DEFAULT = 1 << 2, /* a zero or empty value is replaced by the default */
 	/* The normalized section omits the key if its value is the default. */
 	CONF_OPTIONAL = 1 << 3,
-	CONF_SECRET = 1 << 4,      /* conf_public hides the value */
-	CONF_ONE_OR_MANY = 1 << 5, /* a list that may be written as one string */
-	CONF_NOT_EMPTY = 1 << 6,   /* an empty list, object or string is invalid */
-	CONF_NONZERO = 1 << 7,     /* an integer or duration of 0 is invalid */
+	CONF_SECRET = 1 << 4, /* conf_public hides the value */
+	/*
+	 * For a list with one element, the normalized section has "a" instead of ["a"]. Both forms
+	 * are valid input.
+	 */
+	CONF_ONE_OR_MANY = 1 << 5,
+	CONF_NOT_EMPTY = 1 << 6, /* an empty list, object or string is invalid */
+	CONF_NONZERO = 1 << 7,   /* an integer or duration of 0 is invalid */
 	/* An invalid duration or list entry causes a warning, not an error. The duration then gets
 	 * its default, and the list entry is skipped. */
 	CONF_LENIENT = 1 << 8,
@@ -73,7 +86,10 @@ enum conf_flag {
 	CONF_IDLE = 1 << 10,  /* the key is checked and kept, but has no effect in pinfs */
 };
 
-/* The allowed range of a number, or of a duration in nanoseconds. */
+/*
+ * The allowed range of a number or duration. The limits of a duration are in nanoseconds, although
+ * its field in the C struct is in milliseconds.
+ */
 struct conf_range {
 	/* The limits are exclusive for a CONF_DOUBLE, and inclusive for all other types. */
 	int64_t min, max;
@@ -97,7 +113,8 @@ struct conf_key {
 	unsigned flags; /* bits of enum conf_flag */
 	size_t offset;  /* offset of the key's field in the C struct, if CONF_STORED is set */
 	size_t size;    /* number of bytes of a CONF_HEX value */
-	const struct conf_range *range; /* the allowed values; NULL allows all of the type */
+	/* The limits of a number or duration; NULL allows any value that fits the type. */
+	const struct conf_range *range;
 	const struct conf_codec *codec; /* the parser for CONF_VALUE and CONF_VALUES */
 	/* The allowed values of a CONF_STRING, written as "a|b"; NULL allows any string. */
 	const char *choices;
@@ -109,19 +126,33 @@ struct conf_key {
 /* Describes one section of the configuration file. */
 struct conf_section {
 	const char *path; /* the section's path in the file, such as "consensus.crdt" */
-	const char *env;  /* the prefix of its environment variables, such as "CLUSTER_CRDT" */
+	/*
+	 * The prefix of the section's environment variables. With "CLUSTER_CRDT", the variable
+	 * CLUSTER_CRDT_TRUSTEDPEERS overrides the key "trusted_peers".
+	 */
+	const char *env;
 	const struct conf_key *keys; /* the array ends with a row without a name */
-	/* Checks constraints across keys, and sets the fields that are computed from other fields.
+	/*
+	 * Checks constraints across keys, and sets the fields that are computed from other fields.
 	 * @conf is the struct that conf_store has just filled. The callback may be NULL. Returns 0,
-	 * or -errno with a message that begins with the key's name within the section. */
+	 * or -errno with a message in @e. The message must begin with the name of the invalid key,
+	 * because conf_store puts the section's path before it.
+	 */
 	int (*check)(void *conf, struct err *e);
-	/* If true, keys that are not in @keys are kept instead of causing a warning. An environment
-	 * variable can override such a key with a value of the same JSON type. */
+	/*
+	 * If true, keys that are not in @keys are kept instead of causing a warning. An environment
+	 * variable can override such a key if the file gives it a string, number or boolean. The
+	 * new value must have the same type as the one in the file.
+	 */
 	bool keeps_others;
 };
 
 struct conf_list {
-	void *v; /* an array of @n elements; each string is a separate allocation */
+	/*
+	 * An array of @n elements. For CONF_STRINGS, each is a char * with its own allocation. For
+	 * CONF_VALUES, each is a C value of conf_codec.size bytes.
+	 */
+	void *v;
 	size_t n;
 };
 
@@ -145,7 +176,11 @@ struct conf_source {
 	char *(*getenv)(const char *name);
 	void (*warn)(void *arg, const char *msg); /* receives each warning; may be NULL */
 	void *arg;                                /* passed to @warn */
-	bool lenient; /* if true, an invalid value is replaced by its default and is no error */
+	/*
+	 * If true, an invalid value of any key is no error, and is replaced by its default.
+	 * conf_store then also ignores a failure of conf_section.check.
+	 */
+	bool lenient;
 };
 
 /* Builds the normalized form of the section @in: with defaults, environment variables and checked
@@ -155,8 +190,11 @@ struct conf_source {
 int conf_normalize(const struct conf_section *section, json_t *in, const struct conf_source *src,
 		   json_t **ret, bool *ret_env, struct err *e);
 
-/* Fills the zeroed struct @conf from the normalized section @doc, and calls @section->check.
- * Returns 0 or -errno. The caller must call conf_clear even after a failure. */
+/*
+ * Fills the zeroed struct @conf from the normalized section @doc, and calls @section->check. Error
+ * messages begin with @src->file. Returns 0 or -errno. The caller must call conf_clear even after a
+ * failure.
+ */
 int conf_store(const struct conf_section *section, json_t *doc, const struct conf_source *src,
 	       void *conf, struct err *e);
 
@@ -176,11 +214,16 @@ json_t *conf_public(const struct conf_section *section, json_t *doc);
 
 #define CONF_HIDDEN "XXX_hidden_XXX" /* shown in place of a secret */
 
-/* Calls @each with the name of each environment variable that the section reads. A name that ends
- * in "_" is a prefix, and stands for all variables that begin with it. */
+/*
+ * Calls @each with the name of each environment variable that the section reads. If
+ * @section->keeps_others is set, not all names are known in advance. A last call then passes the
+ * section's prefix followed by "_", which stands for all variables that begin with it.
+ */
 void conf_each_env(const struct conf_section *section, void (*each)(void *arg, const char *name),
 		   void *arg);
 
-/* Returns the member @name of the object @obj as a borrowed reference, ignoring letter case.
- * Returns NULL if the member is absent or null. */
+/*
+ * Looks up @name in the object @obj, ignoring letter case. Returns a borrowed reference to the
+ * member, or NULL if it is absent or null.
+ */
 json_t *conf_get(json_t *obj, const char *name);

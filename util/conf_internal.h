@@ -13,15 +13,21 @@ struct conf_place {
 	bool from_env;    /* true if @name is an environment variable */
 };
 
-/* Checks the value @in of the key @key, and stores its canonical form in *@ret as a new reference.
- * *@ret is NULL if the default is to be used instead, as for an invalid duration with CONF_LENIENT,
- * or a zero value with CONF_ZERO_DEFAULT. Returns 0, -ENOMEM, or -EINVAL with a message. */
+/*
+ * Checks the value @in of the key @key, and stores its canonical form in *@ret as a new reference.
+ * Returns 0, -ENOMEM, or -EINVAL with a message.
+ *
+ * In these cases it returns 0 and sets *@ret to NULL, and the caller uses the key's default:
+ * - The value is zero or empty, and @key->flags has CONF_ZERO_DEFAULT.
+ * - The text of a duration cannot be parsed, and @key->flags has CONF_LENIENT.
+ * - The text of a duration is empty.
+ */
 int conf_check(const struct conf_key *key, json_t *in, const struct conf_place *at, json_t **ret,
 	       struct err *e);
 
 /*
- * Returns whether @value is the zero value for the type of the key @key: false, 0, "", [] or null.
- * For a duration, returns true for "" but false for "0s", although conf_zero returns "0s".
+ * Returns whether @value is false, 0, "", [] or null, whichever matches the type of the key @key. A
+ * duration is tested as a string, so the result is true for "" and false for "0s".
  */
 bool conf_is_zero(const struct conf_key *key, const json_t *value);
 
@@ -29,11 +35,17 @@ bool conf_is_zero(const struct conf_key *key, const json_t *value);
  * default. Returns NULL if there is no memory. */
 json_t *conf_default(const struct conf_key *key);
 
-/* Returns a new reference to the zero value for the type of the key @key, or NULL if there is no
- * memory. */
+/*
+ * Creates the JSON value false, 0, "", [] or null, whichever matches the type of the key @key. A
+ * duration gets "0s", the only such value for which conf_is_zero is false. Returns a new reference,
+ * or NULL if there is no memory.
+ */
 json_t *conf_zero(const struct conf_key *key);
 
-/* Sets @e to "NAME: must be ...", with the values that the key @key allows. Returns -EINVAL. */
+/*
+ * Reports an invalid value in @e. The message names the place @at, and says what the key @key
+ * allows, such as "must be true or false". Returns -EINVAL.
+ */
 int conf_wrong(const struct conf_key *key, const struct conf_place *at, struct err *e);
 
 /* Formats a warning and passes it to the callback @src->warn, if there is one. */
@@ -49,9 +61,10 @@ json_t *conf_env_value(const struct conf_key *key, const char *text);
 
 /*
  * Converts @value to the JSON type that the key @key expects, in two cases:
- * - A string spells a value of that type: "3" an integer, "true" a boolean, "a,b" a list, or
- *   "key:value" an object. The string may also contain JSON text.
- * - A real number such as 3.0 stands for an integer.
+ * - @value is a string, but the key expects another type. For example, "3" becomes an integer,
+ *   "true" becomes a boolean, "a,b" becomes a list, and "key:value" becomes an object. The string
+ *   may also hold a list or object in JSON syntax.
+ * - @value is a real number without a fraction, such as 3.0, and the key expects an integer.
  *
  * Consumes the caller's reference to @value. Returns the converted value, or @value itself if no
  * conversion applies.

@@ -8,9 +8,11 @@
  * -ENOENT        does not exist                -EEXIST    exists already
  * -ENOSPC        disk or LMDB map is full, or too few peers for the replication factors
  * -EHOSTUNREACH  no leader, no trusted peer    -ETIMEDOUT timeout
- * -EPERM         not permitted                 -EROFS     follower_mode, read-only, shutting down
+ * -EPERM         not permitted                 -EROFS     read-only, or shutting down
  * -EBUSY         in use, or in progress        -ECANCELED cancelled by the caller
  * -EFBIG         over a size limit             -EPROTO    protocol error
+ *
+ * A peer also refuses changes with -EROFS if its configuration sets "follower_mode".
  */
 #pragma once
 
@@ -24,10 +26,15 @@ struct err {
  * can write "return err_set(...)". Any thread may call it. */
 int err_set(struct err *e, int code, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 
-/* Prefixes the message in @e with the formatted text and ": ", and returns @e->code. If @e holds no
- * error yet, acts like err_sys with @code. If @e is NULL, only returns @code. */
+/*
+ * Prefixes the message in @e with the formatted text and ": ", and returns @e->code. If @e holds no
+ * error yet, first sets it to @code, with strerror's text as the message. If @e is NULL, only
+ * returns @code.
+ */
 int err_wrap(struct err *e, int code, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 
-/* Sets the message of @e to the formatted text, ": ", and strerror's text for @code. Returns
- * @code. */
+/*
+ * Stores the negative errno @code in @e, unless @e is NULL. The message is the formatted text, then
+ * ": ", then strerror's text for the error. Returns @code.
+ */
 int err_sys(struct err *e, int code, const char *fmt, ...) __attribute__((format(printf, 3, 4)));

@@ -3,6 +3,7 @@
  *
  * An entry is a struct of the caller that contains a struct hash_link. The table stores no keys:
  * the caller passes the hash of a key, and compares the keys of the entries that have this hash.
+ * This example adds a user to a table, and then finds the user by name:
  *
  *	hash_table_add(&users, &user->by_name, hash_short(name, strlen(name)));
  *
@@ -11,7 +12,8 @@
  *			return user;
  *
  * The table mixes the bits of a hash, so an integer key can be its own hash. Keys that peers or
- * users choose need a keyed hash (hash_short in types/hash.h), to prevent deliberate collisions.
+ * users choose need a hash that they cannot predict (hash_short in types/hash.h), to prevent
+ * deliberate collisions.
  *
  * No operation fails. The bucket array grows with the number of entries, and never shrinks. If a
  * larger array cannot be allocated, lookups are slower until a later insertion can allocate it.
@@ -45,8 +47,10 @@ struct hash_table {
  * free them before or afterwards. */
 void hash_table_deinit(struct hash_table *table);
 
-/* Adds the entry that contains @link, which must not be in a table. Does not look for duplicates:
- * several entries may have the same hash, and the same key. */
+/*
+ * Adds the entry that contains @link. That link must not be in any table yet. Does not look for
+ * duplicates: several entries may have the same hash, and the same key.
+ */
 void hash_table_add(struct hash_table *table, struct hash_link *link, uint64_t hash);
 
 /* Removes the entry that contains @link. Does nothing if @link is zeroed or was removed before. */

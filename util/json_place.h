@@ -9,8 +9,10 @@
 /* The state of the scan after the characters seen so far. Zero it before the first character. */
 struct json_place {
 	unsigned depth; /* number of open objects and arrays */
-	/* @in_string is true inside a string, and @escaped after a backslash that begins an
-	 * escape. */
+	/*
+	 * @in_string is true inside a string. @escaped is true if the last character was a
+	 * backslash that begins an escape sequence.
+	 */
 	bool in_string, escaped;
 };
 

@@ -39,8 +39,10 @@ int json_vprint(struct buf *out, const char *fmt, va_list ap);
 
 #define JSON_INDENT_WIDTH 4 /* spaces per level of indentation */
 
-/* Pretty-prints @json, which must be valid JSON without white space, and appends it with one value
- * per line. An empty array or object stays on one line. */
+/*
+ * Appends the @n bytes at @json with indentation and one value per line. An empty array or object
+ * stays on one line. @json must be valid JSON, with no white space outside its strings.
+ */
 int json_write_indented(struct buf *out, const char *json, size_t n);
 
 /* Lookup table by byte: true for the ASCII characters that need no escape in a JSON string. */

@@ -19,8 +19,10 @@ static inline void list_init(struct list *l)
 	l->prev = l->next = l;
 }
 
-/* Returns whether a list has no items. For the link of an item, returns whether it is in no
- * list. */
+/*
+ * If @l is the head of a list, returns true if the list has no items. If @l is the link of an item,
+ * returns true if that link is in no list.
+ */
 static inline bool list_empty(const struct list *l)
 {
 	return l->next == l;
@@ -63,7 +65,10 @@ static inline void list_move_all(struct list *from, struct list *to)
 /* Loops over the links of the list @head. The caller declares @it, a struct list *. */
 #define list_each(it, head) for ((it) = (head)->next; (it) != (head); (it) = (it)->next)
 
-/* Loops like list_each, but the body may remove @it. @n is a scratch variable of the same type. */
+/*
+ * Loops over the links of the list @head. The body may remove the current link @it. The caller
+ * declares @it and @n as struct list *; the loop keeps the next link in @n.
+ */
 #define list_each_safe(it, n, head)                                                                \
 	for ((it) = (head)->next, (n) = (it)->next; (it) != (head); (it) = (n), (n) = (it)->next)
 
@@ -81,6 +86,9 @@ static inline void list_move_all(struct list *from, struct list *to)
 	     ((e##_next) = container_of((e)->member.next, type, member), true);                    \
 	     (e) = (e##_next))
 
-/* Tests whether a loop over items has ended: the link of the cursor @e is the list's head. */
+/*
+ * The end condition of the two loops above. It is true once the loop variable @e has passed the
+ * last item, so that its field @member has the address of @head.
+ */
 #define LIST_ENDS(type, e, head, member)                                                           \
 	((const char *)(e) + offsetof(type, member) == (const char *)(head))

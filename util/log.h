@@ -1,7 +1,7 @@
 /*
  * The log: one line per event on stderr, with journald priorities under systemd. Any thread may
- * log. Each file defines LOG_AREA, the name that its lines begin with, before it includes this
- * header.
+ * log. Each file defines LOG_AREA before it includes this header. That string names a part of the
+ * program, and is printed before each message of the file.
  *
  * util/ and types/ log at debug level only and return their errors, so that an event is logged
  * once, by the caller that decides how to handle it. Every line is escaped (util/quote.h), so that
@@ -19,8 +19,11 @@ enum log_level {
 	LOG_LEVEL_DEBUG
 };
 
-/* Sets the most verbose @level that is logged. If @journal is true, lines begin with a journald
- * priority <N> instead of the time. Call it once, before any thread starts. */
+/*
+ * Sets the most verbose @level that is logged. If @journal is true, lines begin with their priority
+ * for journald, such as "<3>" for an error, instead of the time. Call it once, before any thread
+ * starts.
+ */
 void log_init(enum log_level level, bool journal);
 
 /* Sends all later lines to syslog instead of stderr, for a process that has left its terminal. */
@@ -29,8 +32,11 @@ void log_to_syslog(void);
 /* Returns whether lines of this @level are logged. */
 bool log_enabled(enum log_level level);
 
-/* Escapes untrusted text for use in a message, and truncates it to fit the @cap bytes of @out.
- * Returns @out. */
+/*
+ * Escapes the @len bytes of untrusted @text, and truncates the result to fit the @cap bytes of
+ * @out. Returns @out. Use it to limit the length of one part of a message. It is not needed to make
+ * a log line safe, because log_write escapes the whole line.
+ */
 const char *log_quote(const char *text, size_t len, char *out, size_t cap);
 
 /* Logs one line if @level is enabled. @area names the part of the program that logs. */

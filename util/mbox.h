@@ -1,7 +1,8 @@
 /*
  * A mailbox: the only way to run a function on the event loop from another thread. It is a locked
  * queue and a uv_async_t. Any thread may post a message; the callbacks run on the loop's thread in
- * the order of posting. libuv merges wake-ups, so each wake-up empties the queue.
+ * the order of posting. libuv may wake the loop only once for several posts, so each wake-up runs
+ * all queued callbacks.
  */
 #pragma once
 
@@ -29,7 +30,10 @@ int mbox_init(struct mbox *mbox, uv_loop_t *loop);
  * that callback runs. */
 void mbox_post(struct mbox *mbox, struct mbox_msg *msg);
 
-/* Runs the callbacks of all queued messages on the calling thread. Shutdown uses it. */
+/*
+ * Runs the callbacks of all queued messages on the calling thread. Use it at shutdown, for the
+ * messages that the loop has not handled.
+ */
 void mbox_drain(struct mbox *mbox);
 
 /* Closes the libuv handle of the mailbox; call it on the loop's thread. Messages can still be

@@ -22,9 +22,11 @@ struct path {
 	char s[PATH_MAX + 1];
 };
 
-/* Returns "@dir/@name" by value, as in unlink(path_in(dir, name).s). An overlong path is truncated
- * to PATH_MAX bytes, which is still one byte too long for system calls. So they fail with
- * ENAMETOOLONG instead of accessing another file. */
+/*
+ * Returns "@dir/@name" by value, as in unlink(path_in(dir, name).s). An overlong path is truncated
+ * to PATH_MAX bytes. System calls accept at most PATH_MAX - 1 bytes, so they fail with ENAMETOOLONG
+ * instead of accessing another file.
+ */
 struct path path_in(const char *dir, const char *name);
 
 /* Returns whether "@dir/@name" exists. Returns false for a dangling symbolic link. */
@@ -51,10 +53,13 @@ int path_read(const char *path, size_t max, struct buf *out, struct err *e);
  */
 int path_write_atomic(const char *path, const void *data, size_t len, mode_t mode, struct err *e);
 
-/* Replaces the content of a file that users also edit. Keeps its owner and mode, and follows a
+/*
+ * Replaces the content of a file that users also edit. Keeps its owner and mode, and follows a
  * symbolic link; @mode applies only to a new file. The replacement is atomic where a rename is
- * possible. Otherwise the file is overwritten in place, for example if it is a mount point (docker
- * -v FILE:FILE, subPath of Kubernetes). Returns 0 or -errno. */
+ * possible. Otherwise the file is overwritten in place. This happens, for example, if the file
+ * itself is a mount point, as in a container started with "docker run -v FILE:FILE". Returns 0 or
+ * -errno.
+ */
 int path_rewrite(const char *path, const void *data, size_t len, mode_t mode, struct err *e);
 
 /* Opens a file that only pinfs writes, with @flags as for open(2). Returns the descriptor or
@@ -65,9 +70,11 @@ int path_open_own(const char *path, int flags, mode_t mode, struct err *e);
  * does not exist. */
 int path_refuse_link(const char *path, struct err *e);
 
-/* Creates and opens a new file, such as a temporary one. First removes a file or symbolic link of
- * that name, which a crash may have left; the link's target is not touched. Returns the descriptor
- * or -errno. */
+/*
+ * Creates and opens a new file, such as a temporary one. @flags and @mode are those of open(2), and
+ * O_CREAT is implied. First removes a file or symbolic link of that name, which a crash may have
+ * left; the link's target is not touched. Returns the descriptor or -errno.
+ */
 int path_open_new(const char *path, int flags, mode_t mode);
 
 /*
@@ -106,13 +113,17 @@ int path_write_all(int fd, const void *data, size_t len);
 
 #define PATH_BACK_BYTES (8u << 20) /* path_write_back starts write-back in steps of this size */
 
-/* Starts write-back of a large, sequentially written file after every PATH_BACK_BYTES, so that the
- * final fsync has little left to do. Call it after each write, with the @size written so far.
- * *@begun is the offset up to which write-back was started, 0 at first. Ignores errors, which the
- * fsync reports. */
+/*
+ * Starts write-back of a large, sequentially written file after every PATH_BACK_BYTES, so that the
+ * final fsync has little left to do. Call it after each write, with the @size written so far. Set
+ * *@begun to 0 before the first call. The function keeps in it the offset up to which write-back
+ * was started. Ignores errors, which the fsync reports.
+ */
 void path_write_back(int fd, uint64_t size, uint64_t *begun);
 
-/* Writes the dirty pages of the file's @n bytes at the offset @from to disk, and waits until they
- * are written. Background writers use it so that their dirty pages do not delay syncs of other
- * files. Ignores errors. */
+/*
+ * Writes a range of the file from the page cache to disk, and waits for that. The range has @n
+ * bytes and begins at the offset @from. Only an fsync makes it durable. Background writers use it
+ * so that their dirty pages do not delay syncs of other files. Ignores errors.
+ */
 void path_write_out(int fd, uint64_t from, uint64_t n);

@@ -3,8 +3,10 @@
  * parsers of this program read: UTF-8 without a byte-order mark (BOM), with lines that end in LF.
  *
  * Accepts UTF-8 and both byte orders of UTF-16, with or without a BOM, and CR LF, CR or LF as line
- * ends. Nothing is replaced or guessed: other input fails with -EINVAL and the message "line L,
- * column C: reason". For a compressed file, the message ends with the command that decompresses it.
+ * ends. UTF-16 without a BOM is recognised by the zero byte in its first character.
+ *
+ * Invalid bytes are never replaced. They cause -EINVAL with the message "line L, column C: reason".
+ * For a compressed file, the message ends with the command that decompresses it.
  *
  * One thread at a time may use a struct plain_text. Any thread may call plain_text_decode.
  */
@@ -72,6 +74,9 @@ void plain_text_deinit(struct plain_text *decoder);
 int plain_text_feed(struct plain_text *decoder, const void *data, size_t n, const char **ret,
 		    size_t *ret_n, struct err *e);
 
-/* Ends the file, and sets *@ret and *@ret_n to the remaining text. Returns 0, -EINVAL if the last
- * character is incomplete, or another error of plain_text_feed. */
+/*
+ * Ends the file, and sets *@ret and *@ret_n to the text that the decoder has held back. There is
+ * such text, for example, if the encoding of a very short file was still undecided. Returns 0,
+ * -EINVAL if the last character is incomplete, or another error of plain_text_feed.
+ */
 int plain_text_finish(struct plain_text *decoder, const char **ret, size_t *ret_n, struct err *e);

@@ -1,8 +1,8 @@
 /*
- * The commands that messages tell the user to run. If pinfs was started by the script ./run,
- * neither pinfs nor pinfs-kubo is in PATH. The script therefore sets PINFS_RUN to its own absolute
- * path, and these functions return commands that begin with that path. tests/lint/names.sh refuses
- * messages that name the programs directly.
+ * The commands that messages tell the user to run. Most start pinfs or pinfs-kubo, which installs
+ * and runs Kubo. If pinfs was started by the script ./run, neither program is in PATH. The script
+ * therefore sets PINFS_RUN to its own absolute path, and these functions return commands that begin
+ * with that path. tests/lint/names.sh refuses messages that name the programs directly.
  *
  * Any thread may call these functions. The results are quoted for a shell, and stay valid until the
  * process ends.
@@ -21,7 +21,7 @@ bool program_started_by_run(void);
 /* Returns the command that starts pinfs: "pinfs", or the path of ./run. */
 const char *program_command(void);
 
-/* Returns the command that runs Kubo alone: "pinfs-kubo", or "./run --kubo". */
+/* Returns the command that runs Kubo without a pinfs peer: "pinfs-kubo", or "./run --kubo". */
 const char *program_kubo_command(void);
 
 /* Returns the command that connects Kubo to the public IPFS network: "pinfs-kubo public", or "./run

@@ -2,9 +2,10 @@
  * Escapes untrusted text (names, keys, addresses, paths, errors of other services), so that it is
  * safe in lines that users or terminals read.
  *
- * log_write, quote_print, and the mount's files "why" and "health/problems" escape each whole line
- * themselves. So code that supplies a message cannot forget the escaping. JSON has its own escapes.
- * Any thread may call these functions.
+ * Lines are escaped as a whole when they are output: by log_write, by quote_print, and by the code
+ * that renders the mount's files "why" and "health/problems". So code that supplies a message
+ * cannot forget the escaping. Text in JSON output uses the escapes of JSON instead. Any thread may
+ * call these functions.
  */
 #pragma once
 
@@ -14,7 +15,8 @@
 
 #include "util/buf.h"
 
-#define QUOTE_MAX 10 /* length of the longest escape sequence, such as \U0010ffff */
+/* An upper bound on the length of one escaped character, in bytes. */
+#define QUOTE_MAX 10
 
 /* Escapes the @n bytes at @data into one zero-terminated line in @out, and returns its length.
  * Control characters (C0 and C1), line separators, characters that change the text direction, and

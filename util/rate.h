@@ -12,11 +12,15 @@ struct rate {
 	uint64_t full_ms; /* the time at which the whole burst is available again */
 };
 
-/* Takes one token, and returns true if the action is allowed. The limiter allows @burst actions at
- * once, then one per @every_ms. @now_ms may come from any monotonic clock. */
+/*
+ * If an action is allowed now, counts it and returns true. Otherwise returns false and changes
+ * nothing. The limiter allows @burst actions at once, then one per @every_ms. @now_ms may come from
+ * any monotonic clock.
+ */
 bool rate_take(struct rate *rate, unsigned burst, uint64_t every_ms, uint64_t now_ms);
 
 /*
- * Gives back the token of the last successful rate_take. Pass the same @every_ms as to rate_take.
+ * Undoes the last successful rate_take, so that its action does not count towards the limit. Pass
+ * the same @every_ms as to rate_take.
  */
 void rate_return(struct rate *rate, uint64_t every_ms);

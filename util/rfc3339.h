@@ -22,6 +22,9 @@ int rfc3339_format(int64_t unix_s, char out[RFC3339_LEN]);
  * trailing zeros, as Go does. Returns 0, -ENOMEM or -EFBIG. */
 int rfc3339_format_ns(struct buf *out, int64_t unix_ns);
 
-/* Parses a time into Unix seconds. The syntax is strict: a capital T, and a capital Z or an offset
- * such as +01:00. Fractional seconds after "." or "," are dropped. Returns 0 or -EINVAL. */
+/*
+ * Parses a time into Unix seconds. The syntax is strict: a capital T follows the date, and the text
+ * ends with a capital Z or an offset such as +01:00. Fractional seconds after "." or "," are
+ * dropped. Returns 0 or -EINVAL.
+ */
 int rfc3339_parse(const char *text, size_t n, int64_t *ret_unix_s);

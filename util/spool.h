@@ -14,8 +14,10 @@
  * grow there to this many bytes. */
 #define SPOOL_HEAP_MAX (64u << 20)
 
-/* To create an empty spool, zero the struct and set @folder. Without @folder, only spool_deinit may
- * be called. */
+/*
+ * To create an empty spool, zero the struct and set @folder. spool_deinit also accepts a zeroed
+ * struct whose @folder was never set.
+ */
 struct spool {
 	const char *folder; /* where the temporary file is created; must outlive the spool */
 	uint8_t *data;      /* the content, whose address changes when the array grows */
@@ -29,13 +31,18 @@ struct spool {
 /* Frees the memory and the file. The spool is then empty, and can be used again. */
 void spool_deinit(struct spool *spool);
 
-/* Makes room for @n more bytes. Also allocates their disk space, so that a full disk is an error
- * here instead of a SIGBUS later. Returns 0, or an error such as -ENOMEM or -ENOSPC with the spool
- * unchanged. */
+/*
+ * Makes room for @n more bytes. If the array is in a file, also allocates their disk space. Without
+ * that, a write to the mapped file would raise SIGBUS on a full disk. Returns 0, or an error such
+ * as -ENOMEM or -ENOSPC with the spool unchanged.
+ */
 int spool_reserve(struct spool *spool, size_t n);
 
 /* Appends the @n bytes at @data. Returns 0, or an error of spool_reserve. */
 int spool_append(struct spool *spool, const void *data, size_t n);
 
-/* Closes the file descriptor of a spool that will not grow any more. The content stays mapped. */
+/*
+ * Closes the descriptor of the temporary file, if the spool has one. @spool->data stays valid, but
+ * the spool must not grow afterwards.
+ */
 void spool_seal(struct spool *spool);

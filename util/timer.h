@@ -14,8 +14,11 @@
 
 #include "util/err.h"
 
-/* Parses @settings, which is the value of PINFS_TEST_TIMERS or NULL. Call it before any thread
- * starts. Returns 0 or -EINVAL. */
+/*
+ * Parses @settings, which is the value of PINFS_TEST_TIMERS or NULL. Call it before any thread
+ * starts. Returns 0, or -EINVAL for invalid syntax, a duration that is not positive, or too many
+ * settings.
+ */
 int timer_init(const char *settings, struct err *e);
 
 /* Returns the duration of the timer @name in milliseconds: its value in PINFS_TEST_TIMERS if it is

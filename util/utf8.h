@@ -23,12 +23,17 @@ size_t utf8_span(const void *data, size_t n);
  * @n must be at least 1. */
 bool utf8_is_start(const uint8_t *data, size_t n);
 
-/* Copies the text to @out, and replaces each invalid byte by U+FFFD. Stops before a character that
+/*
+ * Copies the text to @out, and replaces each invalid byte by U+FFFD. Stops before a character that
  * does not fit into @cap bytes, and adds no terminating zero. Returns the length of the copy. If
- * @out is NULL, only computes that length. */
+ * @out is NULL, only computes that length, which @cap still limits.
+ */
 size_t utf8_clean(const void *data, size_t n, char *out, size_t cap);
 
-/* Returns the length of the longest prefix that has at most @max bytes and splits no character. */
+/*
+ * Returns the length to which the @n bytes at @data must be cut to fit into @max bytes without
+ * splitting a character. Returns @n if they fit already.
+ */
 size_t utf8_cut(const void *data, size_t n, size_t max);
 
 /* Encodes @rune, which must be a valid code point. Returns the number of bytes written. */

@@ -19,9 +19,12 @@ size_t varint_len(uint64_t value);
 /* Implements varint_get for varints of more than one byte. Do not call it directly. */
 int varint_get_long(const uint8_t *data, size_t n, int minimal, uint64_t *ret);
 
-/* Decodes a varint from at most @n bytes. Returns the number of bytes read, or -EBADMSG if the
- * varint is truncated or exceeds 64 bits. If @minimal is not 0, the rules of multiformats apply: at
- * most 63 bits, in the shortest form. It is inline because almost every varint has one byte. */
+/*
+ * Decodes a varint from at most @n bytes. Returns the number of bytes read, or -EBADMSG if the
+ * varint is truncated or exceeds 64 bits. If @minimal is not 0, the rules of multiformats apply: a
+ * varint that exceeds 63 bits or is not in its shortest form also gives -EBADMSG. The function is
+ * inline because almost every varint has one byte.
+ */
 static inline int varint_get(const uint8_t *data, size_t n, int minimal, uint64_t *ret)
 {
 	if (n == 0 || data[0] >= 0x80)
