@@ -181,9 +181,10 @@ int content_progress(struct content *content, struct buf *out);
  * the redo log has not been replayed yet. */
 bool content_has_unstored(struct content *content, const char *name);
 
-/* Appends the lines of health/problems about files/ to @out, such as names that could not be stored
- * for a minute. Does not wait. Returns the number of affected names, -EAGAIN if the overlay is
- * busy, or -EROFS if files/ is read-only. */
+/* Appends lines about problems in files/ to @out, for the file health/problems of the mount. For
+ * example, a name is listed once storing it has been failing or hanging for at least a minute. Does
+ * not wait. Returns the number of affected names, -EAGAIN if the overlay is busy, or -EROFS if
+ * files/ is read-only. */
 int content_problems(struct content *content, struct buf *out);
 
 /* ---- joining a cluster: call these while content_cluster.is_paused returns true ---- */

@@ -36,7 +36,8 @@ struct miss_budget {
 	int64_t until_ms; /* monotonic time at which this record expires */
 	unsigned waits;   /* number of waits that timed out; each halves the next wait */
 	unsigned misses[MISS_KINDS];
-	/* All lookups of the thread use the short timeout of one second. */
+	/* If true, the thread waits only one second (CONTENT_MOMENT_MS) for a block when it looks
+	 * up a name in a folder. */
 	bool has_short_timeout;
 };
 

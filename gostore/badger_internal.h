@@ -41,9 +41,9 @@ struct badger {
 	struct badger_value_log *logs; /* sorted by id */
 	size_t n_logs;
 	bool damaged; /* Damage has been found in this pass. */
-	/* A salvage also reads the records of value logs whose changes are already in the tables,
-	 * to find replacements for unreadable values. This field is true while it reads them. The
-	 * scan uses these records for nothing else (SCAN_COPY). */
+	/* True while a salvage reads value log records whose changes are already in the tables.
+	 * Such records are reported as duplicates (SCAN_COPY in scan.h). The scan uses duplicates
+	 * to replace unreadable values. */
 	bool only_values;
 	struct buf key, block; /* the current key and block of a table */
 	/* A position in the value logs. All changes before it are already in the tables. Only

@@ -8,8 +8,8 @@
 
 #include "gostore/bytes.h"
 
-/* Each block has a column header with its numbers of columns and rows. This is the offset of that
- * header in a data block, which is a block with keys and values. */
+/* The byte offset of the column header in a data block. A data block holds keys and values. The
+ * column header says how many columns and rows a block has. */
 #define COLUMNS_DATA 4u
 /* The number of columns in a data block. */
 #define COLUMNS_DATA_N 7u

@@ -138,8 +138,9 @@ static inline void *pin_list(const struct pin *pin, const struct pin_field *fiel
  * fill. Returns 0, -ENOMEM, or -EFBIG if the list already has PIN_LIST_MAX entries. */
 int pin_add(struct pin *pin, const struct pin_field *field, void **ret, struct err *e);
 
-/* Parses an address, a peer ID or a peer's name, and appends it to the list field @field. Returns
- * 0, -EINVAL if the text is invalid, or an error of pin_add. */
+/* Parses an address, a peer ID or a peer's name, and appends the result to the list field @field.
+ * For a name, the result is a placeholder ID that contains the name (peerid_from_name). Returns 0,
+ * -EINVAL if the text is invalid, or an error of pin_add. */
 int pin_add_text(struct pin *pin, const struct pin_field *field, const char *text, size_t n,
 		 struct err *e);
 

@@ -47,9 +47,10 @@ int batch_feed(struct batch *batch, const void *data, size_t n, struct err *e);
  * Returns 0 or -errno. */
 int batch_check(struct batch *batch, struct err *e);
 
-/* Returns a request that tests the entries from the last call of batch_feed, without applying them.
- * A last line without a newline is included if it is valid so far, since the newline may never
- * come. Returns NULL if there are no such entries or memory is short. */
+/* Returns a request for a dry run of the entries from the last call of batch_feed. The dry run
+ * checks whether the cluster would accept these pins and unpins. A last line without a newline is
+ * included if it already parses as an entry, since the newline may never come. Returns NULL if
+ * there are no such entries or memory is short. */
 struct cluster_request *batch_new_lines(struct batch *batch);
 
 /* Marks the end of the text. The last line needs no newline. Returns 0, or an error as batch_feed

@@ -74,10 +74,10 @@ struct cluster_network {
 	size_t connected;         /* number of all connected peers */
 	/* Unix time at which a peer last tried to connect with a different cluster secret, or 0. */
 	int64_t other_secret_ns;
-	/* In crdt mode, changes of pins are exchanged on a pubsub topic. This is the Unix time
-	 * since which no peer has subscribed to our topic, although trusted peers are connected.
-	 * That happens, for example, if they are configured with another cluster_name. Otherwise
-	 * 0. */
+	/* In crdt mode, peers exchange changes of pins on a pubsub topic. This peer is "unheard" if
+	 * trusted peers are connected, but no other peer subscribes to its topic. A different
+	 * cluster_name can cause that. The field is the Unix time at which this peer became
+	 * unheard, or 0 if it is not unheard now. */
 	int64_t unheard_ns;
 	struct host_counts host;
 	struct gossip_counts gossip;

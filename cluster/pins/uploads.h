@@ -48,10 +48,9 @@ void uploads_end_request(struct cluster_request *rq, int status);
  * longer pins them. */
 void uploads_forget(struct cluster *cluster, const struct cid *cids, size_t n);
 
-/* Helps an upload that finds @cid already pinned in Kubo to tell whose pin that is. Returns whether
- * @cid is in this peer's queue of unpins. This peer is then responsible for Kubo's pin of @cid, and
- * will remove that pin unless the content is needed. Pins that other users of Kubo have made are
- * not in that queue. */
+/* Returns whether @cid is in this peer's queue of unpins. If so, Kubo's pin of @cid belongs to this
+ * peer, which will remove the pin unless the content is needed. Call it when an upload finds @cid
+ * already pinned in Kubo, because another user of Kubo may have made that pin. */
 bool uploads_owns(struct cluster *cluster, const struct cid *cid);
 
 /* Returns whether an upload of @cid has begun and not ended. Runs on the loop's thread. */

@@ -52,9 +52,12 @@ struct kubo_monitor {
 
 	uv_timer_t probe;   /* Starts the next request for Kubo's ID. */
 	int64_t backoff_ms; /* The delay between requests for the ID while Kubo is unavailable. */
-	/* The monitor's calls to Kubo. In this order, they ask for its ID, the size of its
-	 * repository, its settings for large folders, the repository's path, and the pin lock. Each
-	 * is NULL unless it is running. */
+	/* The monitor's calls to Kubo. Each is NULL unless it is running.
+	 * - @id_call asks for Kubo's ID.
+	 * - @stat_call asks for the size of the repository.
+	 * - @folders_call asks for the settings for large folders.
+	 * - @path_call asks for the path of the repository.
+	 * - @lock_call waits for Kubo's pin lock. */
 	struct kubo_call *id_call, *stat_call, *folders_call, *path_call, *lock_call;
 	int64_t lock_ms; /* The monotonic time at which @lock_call started. */
 	/* @lock_call has waited for Kubo's pin lock for so long that Kubo must be collecting

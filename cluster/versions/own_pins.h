@@ -56,8 +56,10 @@ struct pin *own_pins_choose(struct pin_sides *sides);
 /* A summary of the pins that the newcomer, or the cluster, has under one name. */
 struct name_side {
 	bool has_present, has_earlier;
-	/* A write to files/ has made or replaced one of the pins, or has left changes under this
-	 * name that are not stored yet. */
+	/* True in any of these cases:
+	 * - One of the pins was made by writing to files/.
+	 * - pinfs has turned one of the pins into an earlier version.
+	 * - The name has changes in files/ that are not stored yet (newcomer only). */
 	bool is_of_files;
 };
 

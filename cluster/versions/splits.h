@@ -26,8 +26,9 @@ void splits_free(struct cluster *cluster);
 void splits_tick(struct cluster *cluster);
 
 /* Schedules a rebuild of the index of current versions (present.h). Call it after scanning the
- * whole pinset. @serials is an array of uint64_t with the serials of all versions that the scan
- * found. Returns 0, or -ENOMEM, after which the caller has to repeat the scan. */
+ * whole pinset. A serial is the number that the store gives to a pin. @serials holds the serial
+ * (uint64_t) of each pin that is a current or earlier version of a name in files/. Returns 0 or
+ * -ENOMEM. After -ENOMEM, the caller has to repeat the scan. */
 int splits_restart(struct cluster *cluster, const struct buf *serials);
 
 /* Records that the pin @serial was changed or removed. Pass false for @may_be_version if the pin

@@ -88,14 +88,13 @@ struct build {
 
 /* ---- build.c ---- */
 
-/*
- * Builds the top-level name @name, and fills @build->results. There are no results if the snapshot
- * lacks the name. Returns 0, 1 or -errno.
- *
- * 1 means that the content equals its base, apart from the mtimes of folders in which entries were
- * added and removed again. In each result, built.link is then set to built.untouched, and the
- * caller can discard the upload.
- */
+/* Builds the top-level name @name, and fills @build->results. Returns:
+ * - 0 if the content was built.
+ * - 0, with no results, if the snapshot lacks the name.
+ * - 1 if the content equals its base. A folder's new mtime is ignored if entries were only added
+ *   and removed again. Each built.link is set to built.untouched. The caller can stop sending the
+ *   built blocks to Kubo (version_io.cancel_upload).
+ * - -errno on failure. */
 int build_name(struct build *build, const char *name);
 
 /* Gives the root of the build another CID by advancing its mtime by a nanosecond. Call it if

@@ -113,9 +113,11 @@ struct change {
 	/* The next four fields are cached from struct name_state. All changes before @safe_s, in
 	 * Unix seconds, are safe. */
 	int64_t safe_s;
-	bool borrows;        /* the name may have content from other top-level names */
-	uint64_t moved_root; /* the inode that a rename has moved away from this name, or 0 */
-	uid_t logged_uid;    /* the last user who changed the name, according to the log */
+	bool borrows; /* the name may have content from other top-level names */
+	/* After `mv old new` directly in files/, this field of "old" holds the inode number of the
+	 * renamed file or folder. Otherwise 0. */
+	uint64_t moved_root;
+	uid_t logged_uid; /* the last user who changed the name, according to the log */
 	struct change_caller caller;
 	/* The removal of this name was counted towards the mass-removal limit. The callback that
 	 * permits removals (overlay_base.may_remove) sets the flag. */

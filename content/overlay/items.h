@@ -40,8 +40,8 @@ struct base {
 	struct cid cid;  /* undefined if there is no content */
 	uint64_t blocks; /* total size of its blocks, in bytes; 0: unknown */
 	uint64_t size;   /* length of a file or of a link's target, in bytes */
-	/* If the content was built from the inode that contains this struct, the sequence number of
-	 * that build's snapshot. Otherwise 0. */
+	/* The sequence number of the snapshot from which this content was built. It is 0 if the
+	 * inode got the content from elsewhere, such as an existing pin or another inode. */
 	uint64_t seq;
 };
 
