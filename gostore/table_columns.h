@@ -8,9 +8,9 @@
 
 #include "gostore/bytes.h"
 
-/* The byte offset of the column header in a data block. A data block holds keys and values. The
- * column header says how many columns and rows a block has. */
-#define COLUMNS_DATA 4u
+/* Each block has one header with its numbers of columns and rows, the column header. In a block of
+ * keys and values (a data block), that header begins at this byte offset. */
+#define DATA_BLOCK_HEADER_OFFSET 4u
 /* The number of columns in a data block. */
 #define COLUMNS_DATA_N 7u
 
@@ -49,8 +49,8 @@ struct keys {
 	unsigned shift; /* log2 of the rows per bundle */
 };
 
-/* Opens @block, whose column header is at the offset @header. Pass COLUMNS_DATA for a data block,
- * and 0 for any other block. */
+/* Opens @block, whose column header is at the offset @header. Pass DATA_BLOCK_HEADER_OFFSET for a
+ * data block, and 0 for any other block. */
 struct columns columns_open(struct span block, size_t header);
 
 /* Returns the column with the index @column, which must contain integers. */

@@ -70,7 +70,7 @@ struct data {
 
 static struct data open_data(struct span block)
 {
-	struct data data = { .columns = columns_open(block, COLUMNS_DATA) };
+	struct data data = { .columns = columns_open(block, DATA_BLOCK_HEADER_OFFSET) };
 
 	if (data.columns.bad || data.columns.rows == 0)
 		return data;

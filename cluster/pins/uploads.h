@@ -48,9 +48,9 @@ void uploads_end_request(struct cluster_request *rq, int status);
  * longer pins them. */
 void uploads_forget(struct cluster *cluster, const struct cid *cids, size_t n);
 
-/* Returns whether @cid is in this peer's queue of unpins. If so, Kubo's pin of @cid belongs to this
- * peer, which will remove the pin unless the content is needed. Call it when an upload finds @cid
- * already pinned in Kubo, because another user of Kubo may have made that pin. */
+/* Returns whether an upload may treat Kubo's existing pin of @cid as its own. That is the case if
+ * @cid is in this peer's queue of unpins. Otherwise the upload must leave the pin alone, because
+ * another user of Kubo may have made it. */
 bool uploads_owns(struct cluster *cluster, const struct cid *cid);
 
 /* Returns whether an upload of @cid has begun and not ended. Runs on the loop's thread. */

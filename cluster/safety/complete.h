@@ -33,9 +33,9 @@ struct cluster;
  */
 int cluster_complete(const struct cluster *cluster, struct err *why);
 
-/* Returns whether this peer has had a pinset, which means that the file store-id in @config_folder
- * names a store. A new peer has had none. Also returns false if the named store is @except. @except
- * may be NULL. */
+/* Returns whether this peer has had a pinset in a store other than @except, according to the file
+ * store-id in @config_folder. If @except is NULL, any store counts. A new peer has had no pinset.
+ */
 bool cluster_had_pins(const char *config_folder, struct store *except);
 
 /* Returns whether the pinset of this peer is in another store than the open one, for example on a

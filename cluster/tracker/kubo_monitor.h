@@ -55,7 +55,7 @@ struct kubo_monitor {
 	/* The monitor's calls to Kubo. Each is NULL unless it is running.
 	 * - @id_call asks for Kubo's ID.
 	 * - @stat_call asks for the size of the repository.
-	 * - @folders_call asks for the settings for large folders.
+	 * - @folders_call asks when and how Kubo splits large folders into shards.
 	 * - @path_call asks for the path of the repository.
 	 * - @lock_call waits for Kubo's pin lock. */
 	struct kubo_call *id_call, *stat_call, *folders_call, *path_call, *lock_call;

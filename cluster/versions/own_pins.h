@@ -56,7 +56,8 @@ struct pin *own_pins_choose(struct pin_sides *sides);
 /* A summary of the pins that the newcomer, or the cluster, has under one name. */
 struct name_side {
 	bool has_present, has_earlier;
-	/* True in any of these cases:
+	/* True if the name is managed through files/, and is not just the name of an ordinary pin.
+	 * Any of the following shows that:
 	 * - One of the pins was made by writing to files/.
 	 * - pinfs has turned one of the pins into an earlier version.
 	 * - The name has changes in files/ that are not stored yet (newcomer only). */

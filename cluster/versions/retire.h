@@ -103,8 +103,8 @@ struct covered_pin {
 	struct cid cid, successor;
 };
 
-/* Returns a new request that retires each of the @n @pins if it is still superseded when the
- * request is decided, or NULL if out of memory. @n is at most RETIRE_PINS_MAX. Runs on the loop's
- * thread. */
+/* Creates a request that retires the @n @pins. The request checks each pin again within its
+ * transaction, and skips a pin that is no longer superseded. @n is at most RETIRE_PINS_MAX. Call it
+ * on the loop's thread. Returns NULL if out of memory. */
 struct cluster_request *retire_covered_new(const struct covered_pin *pins, size_t n,
 					   const struct retention_clock *clock);
