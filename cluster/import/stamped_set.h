@@ -1,9 +1,12 @@
 /*
  * A set of stamped pins: versions of folders in files/ that have a lineage (a version vector, see
  * types/lineage.h). A lineage lists writers, the IDs under which peers have made the folder's
- * versions (types/stamp.h). Versions of one folder have writers in common, so the set looks them up
- * by writer. For each pin, the set stores only a copy of the lineage and whether the version is
- * current.
+ * versions (types/stamp.h). Versions of one folder have writers in common, so the set uses the
+ * writers as its index to find the other versions of a folder.
+ *
+ * A version is either current or earlier. An earlier version is one that is still pinned although
+ * it has been replaced or removed. For each pin, the set stores only a copy of the lineage and
+ * whether the version is current.
  *
  * One thread at a time uses a set.
  */
@@ -34,9 +37,9 @@ void stamped_set_deinit(struct stamped_set *set);
 /* Adds @pin if it has a lineage, and ignores it otherwise. Returns 0 or -ENOMEM. */
 int stamped_set_add(struct stamped_set *set, const struct pin *pin);
 
-/* Iterates over the current versions, skipping earlier ones. Set the cursor *@at to 0 first. Copies
- * the CID of the next version, which is part of its lineage, to @ret. Returns 1 if there was a next
- * version, 0 at the end, or -ENOMEM. */
+/* Iterates over the current versions in @set. The caller sets the cursor *@at to 0 before the first
+ * call. Each call copies the root CID of the next current version to @ret. Returns 1 if there was a
+ * next version, 0 at the end, or -ENOMEM. */
 int stamped_set_next_present(const struct stamped_set *set, size_t *at, struct cid *ret);
 
 /* Fills @ret with the versions that have a writer in common with @lineage. @ret must be empty

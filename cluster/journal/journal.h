@@ -1,8 +1,11 @@
 /*
- * A size-limited log of JSON lines, such as the audit. New lines go to the file NAME. When NAME is
- * full, it is rotated: it replaces NAME.old. Lines of NAME.old that must survive the rotation are
- * first copied to a third file, NAME.kept. Readers see the three files as one text that grows at
- * its end and loses complete lines at its start.
+ * A size-limited log of JSON lines, such as the audit log. New lines go to the file NAME. When NAME
+ * is full, the journal rotates its files:
+ * 1. It copies the lines of NAME.old that must not be lost to a third file, NAME.kept.
+ * 2. It renames NAME to NAME.old, which discards the previous NAME.old, and starts a new NAME.
+ *
+ * Readers see NAME.kept, NAME.old and NAME as one text that grows at its end and loses complete
+ * lines at its start.
  *
  * Lines are buffered until the next read or journal_flush, and the files are not synced, so a crash
  * can lose the latest lines.
@@ -46,7 +49,10 @@ void journal_flush(struct journal *journal);
 void journal_range(struct journal *journal, uint64_t *ret_start, uint64_t *ret_end,
 		   int64_t *ret_mtime_ns);
 
-/* Reads up to @n bytes at the position @base + @off. @base is the start that journal_range reported
- * when the reader began. Returns the number of bytes, which is less than @n at the end, -ESTALE if
- * a rotation has moved or dropped them, or another negative errno. */
+/* Reads up to @n bytes at the position @base + @off into @out. @base is the start position that
+ * journal_range reported when the caller began to read. Returns:
+ * - the number of bytes read, which is less than @n if the text ends sooner;
+ * - -ESTALE if a rotation has since discarded the requested bytes, or moved them to other
+ *   positions;
+ * - another negative errno if reading fails. */
 ssize_t journal_read(struct journal *journal, uint64_t base, uint64_t off, void *out, size_t n);

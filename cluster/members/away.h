@@ -23,8 +23,9 @@ struct cluster_request;
  * Called once at the start. */
 void away_begin(struct members *members);
 
-/* Ends the maintenance that was announced for this peer before it started, once the peer has run
- * for AWAY_PINGS ping intervals. Called each second. */
+/* Ends this peer's own maintenance once the peer has run for AWAY_PINGS ping intervals. Does not
+ * end a maintenance that this peer has announced for itself during the current run. Called each
+ * second. */
 void away_tick(struct members *members);
 
 /* Writes the known maintenances to a file, together with the other flags of members, such as

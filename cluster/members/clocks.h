@@ -26,10 +26,11 @@
 #define CLOCKS_MAX 512
 /* Clocks that differ by at most this time count as equal. */
 #define CLOCKS_TOLERANCE_NS (10LL * 1000000000)
-/* A peer that receives no pings from its known members cannot check its clock. It also does not
- * notice when another member postpones the expiry of a pin. So no pin expires on such a peer until
- * the peer has been cut off for this duration. Afterwards, the peer delays each expiry by the same
- * duration. */
+/* One day: the delay of expiry on a peer that is cut off, which means that it receives no pings
+ * from its known members. Such a peer cannot check its clock, and does not notice when another
+ * member postpones the expiry of a pin. Therefore:
+ * - During the first day without pings, no pin expires on that peer.
+ * - If the peer stays cut off for longer, each pin expires there one day after its expiry time. */
 #define CLOCKS_UNHEARD_NS (86400LL * 1000000000)
 
 /* The clocks of the other members, in the array @v of @n entries. A zeroed struct is empty. */

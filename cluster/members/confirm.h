@@ -1,6 +1,7 @@
 /*
- * Asks the holders of some pins, the peers that are to store them, whether they have pinned the
- * content. Callers use the answers to decide, for example, whether another copy may be unpinned.
+ * Asks the holders of a pin whether they have pinned its content. A holder is a peer that is
+ * supposed to store the pin, whether or not it has the content yet. Callers use the answers to
+ * decide, for example, whether another copy may be unpinned.
  *
  * The functions run on the loop's thread unless stated otherwise. The caller owns the struct
  * confirms, which must not move or be cleared while answers are awaited.
@@ -68,10 +69,13 @@ struct confirms {
 struct confirm *confirms_add(struct confirms *all, const struct cid *cid,
 			     const struct peerid *holders, size_t n, int64_t needed);
 
-/* Adds a query about @pin. The peers to which @pin is allocated are asked, and confirm.needed is
- * the pin's replication_factor_min. For a pin that is replicated on all peers, the live members
- * that hold copies are asked instead, and confirm.needed is 1. Returns the query, or NULL if there
- * is no holder or no memory. */
+/* Adds a query about @pin to the batch, and derives the query's holders from @pin:
+ * - Normally, the holders are the peers to which @pin is allocated, and confirm.needed is the pin's
+ *   replication_factor_min.
+ * - If @pin is replicated on all peers, the holders are the other live members, and confirm.needed
+ *   is 1. Members that are not supposed to store content (no_copies.h) are left out.
+ *
+ * Returns the query, or NULL if there is no holder or no memory. */
 struct confirm *confirms_add_pin(struct confirms *all, struct cluster *cluster,
 				 const struct pin *pin);
 

@@ -19,9 +19,11 @@
 
 /* Tracks a missing connection to a member. The member may have stopped, or may run behind a closed
  * port. At first the two cases look alike, because a stopped member is considered alive until its
- * last ping (heartbeat) expires. So the port is assumed to be closed only after two signs of life
- * that are some time apart. A sign of life is, for example, a ping that another member has
- * relayed. */
+ * last ping (heartbeat) expires. Only a new sign of life shows that the member runs, for example a
+ * ping that another member has relayed.
+ *
+ * One sign is not enough, because the member may have just restarted and be about to connect. So
+ * the port is assumed to be closed only after two signs of life that are some time apart. */
 struct outage {
 	/* The connection is missing. If this is false, all other fields are zero. */
 	bool is_open;

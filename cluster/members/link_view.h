@@ -38,10 +38,13 @@ bool link_view_lacks_kubo(const struct link_view *view, const struct peerid *mem
 
 /* Returns a new JSON list with the IDs of @member and of the members connected to it.
  *
- * A link report names only missing connections, so the list is made by removing the unconnected
- * members from a set of candidates. Normally, all members in the snapshot are candidates. If the
- * report of @member is absent or truncated, the candidates are @peers instead. @peers is a JSON
- * list with the IDs of the live members that @member has last reported, and may be NULL.
+ * A link report names only missing connections, so the function starts with a set of candidates and
+ * removes those that are not connected to @member. The candidates are:
+ * - all members in the snapshot, if @member has sent a complete link report;
+ * - the members in @peers, if the link report of @member is absent or truncated.
+ *
+ * @peers is a JSON list of peer IDs, and may be NULL. The caller takes it from the ID document of
+ * @member (its description of itself), which lists the members that @member considers alive.
  *
  * Must not be called from a callback of cluster_each_member or cluster_find_member. */
 json_t *link_view_connected(const struct link_view *view, const struct peerid *member,

@@ -52,9 +52,11 @@ struct member_link {
 	bool has_news;
 	bool is_doubted;    /* the member reports the Kubo connection as missing */
 	int64_t failing_ms; /* since when dials have failed; 0 if none has */
-	/* @called_ms is when the last dial or connection test began. A test checks whether an
-	 * existing Kubo connection works, after @is_early or @is_doubted was set. @again_ms is when
-	 * the next dial is due. */
+	/* Two times:
+	 * - @called_ms is when this peer last asked its Kubo to dial the member's Kubo, or to test
+	 *   the existing connection to that node. @is_early and @is_doubted each trigger such a
+	 *   test.
+	 * - @again_ms is when the next dial is due. */
 	int64_t called_ms, again_ms;
 	struct link_call *call; /* the running dial or connection test, or NULL */
 };

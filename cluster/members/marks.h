@@ -1,18 +1,21 @@
 /*
- * Marks are per-member flags that all members must learn, even those that are down when a flag
- * changes. There are four kinds of mark:
+ * Marks are flags that all members must learn, even those that are down when a flag changes. Each
+ * mark has a kind, and the ID of the peer that it describes. There are four kinds:
  * - A member was taken out of service (peers/remove, undone by peers/add).
- * - Disks are being balanced (peers/balance).
+ * - The cluster is balancing its disks (peers/balance). This mark has a dummy peer ID.
  * - A member is in maintenance, which is planned downtime (away.h).
  * - A member fetches content only on demand (fuse.on_demand, no_copies.h).
  *
  * The value of a mark is the Unix time in seconds at which it was set, or the negated time at which
- * it was cleared. Of two values, the one with the later time wins. The value of a maintenance
- * (MONITOR_AWAY) is instead the Unix time of its end in nanoseconds, negated if it has ended early.
+ * it was cleared. If a peer learns two values for one mark, it keeps the one with the later time.
+ *
+ * A maintenance mark (MONITOR_AWAY) differs. Its value is the Unix time in nanoseconds at which the
+ * maintenance is planned to end. The value is negated if the maintenance was ended before that
+ * time. marks_is_news describes which of two such values a peer keeps.
  *
  * The marks are stored as metrics in the monitor, the table of all peers' metrics (monitor.h),
- * which owns them. Each ping (heartbeat) repeats the latest marks, and away_save writes them to a
- * file. Any thread may read marks; only the loop's thread changes them.
+ * which owns them. Each ping (heartbeat) repeats the marks with the latest times, and away_save
+ * writes them to a file. Any thread may read marks; only the loop's thread changes them.
  */
 #pragma once
 
@@ -24,7 +27,8 @@
 struct cluster;
 struct members;
 
-/* The mark of a removed member, which gets no new pins and hands its present ones over. */
+/* The mark of a member that was taken out of service. No new pins are allocated to that member, and
+ * its existing pins move to other members. */
 #define MARK_RETIRED "retired"
 /* The mark of a member that has fuse.on_demand. Only that member sets it. */
 #define MARK_ON_DEMAND "on_demand"
@@ -49,12 +53,14 @@ bool marks_has(struct monitor *monitor, const char *kind, const struct peerid *p
  * without a network (-o offline). */
 void marks_set(struct cluster *cluster, const char *kind, const struct peerid *peer, bool on);
 
-/* Returns the mark value that announces a maintenance of @peer until the Unix time @end_s. If
- * @end_s is 0, returns the value that ends the running maintenance, or 0 if there is none.
+/* Computes a new value for the maintenance mark of @peer, without storing it. Returns:
+ * - if @end_s is positive, the value that announces a maintenance until the Unix time @end_s;
+ * - if @end_s is 0, the value that ends the running maintenance;
+ * - 0 if @end_s is 0 and there is no maintenance to end.
  *
  * The value is in nanoseconds, but its fraction of a second is a sequence number. Each change of a
- * running maintenance increments the number, so that the latest change wins even if it shortens the
- * maintenance. */
+ * running maintenance increments the number. Peers keep the value with the higher number, so the
+ * latest change takes effect even if it shortens the maintenance. */
 int64_t marks_end(struct monitor *monitor, const struct peerid *peer, int64_t end_s);
 
 /* Returns whether the value @mark supersedes the stored mark @kind of @peer:

@@ -51,9 +51,10 @@ struct members {
 	uint64_t next_net_state; /* when to update @net again */
 	uint64_t search_at;      /* when to search for unconnected members again */
 	uint64_t search_ms;      /* interval between searches; 0 if none is needed */
-	/* This peer may have started during its own maintenance (planned downtime, away.h). It ends
-	 * such a maintenance at this time, and then sets the field to 0. Announcing a new
-	 * maintenance for itself also sets the field to 0, so that the new one is not ended. */
+	/* The time at which away_tick will end this peer's own maintenance (planned downtime,
+	 * away.h), in case the peer has started during one. The field becomes 0 once that time has
+	 * come. It also becomes 0 when this peer announces a new maintenance for itself, so that
+	 * away_tick does not end the new one. */
 	uint64_t returned_ms;
 	bool closing;
 	void (*closed)(void *arg);

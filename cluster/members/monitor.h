@@ -6,8 +6,10 @@
  *
  * A metric is valid if its sender marked it as valid and its expiry time has not passed by our
  * clock. A new metric always replaces the last one, even if it expires sooner or is invalid.
- * Anybody can create any number of peer IDs, so untrusted peers together may use at most half of
- * each limit.
+ *
+ * The monitor limits the number of metrics, their total size and the number of their names. Anybody
+ * can create any number of peer IDs, and could fill the monitor with their metrics. To leave room
+ * for trusted peers, untrusted peers may fill the monitor only up to half of each limit.
  *
  * Source: ipfs-cluster 1.1.6 monitor/pubsubmon, monitor/metrics; "Metrics" in docs/formats.md.
  */

@@ -1,12 +1,13 @@
 /*
- * Records whether this peer is a newcomer: a peer that joins the cluster of other peers, and has to
- * fit its own pins into their pinset.
+ * Records whether this peer is a newcomer: a peer that joins the cluster of other peers. A newcomer
+ * has to resolve the conflicts between its own pins and the cluster's pins. For example, it renames
+ * its own folder in files/ if the cluster has another folder of that name.
  *
  * Each peer sends a claim in its pings (heartbeats), which says whether the peer is alone, joining
  * or a member. A peer becomes a newcomer in one of two ways:
  * 1. Its configuration folder contains NEWCOMER_FILE.
- * 2. The peer meets another member for the first time, and the rule in newcomer_rule.h chooses the
- *    peer by comparing both claims.
+ * 2. The peer has been alone so far, and meets another peer. The rule in newcomer_rule.h compares
+ *    the claims of both, and decides that this peer is the one that joins.
  *
  * The cluster owns this module's state, which cluster/versions/newcomer_steps.h changes on the
  * loop's thread.
@@ -71,6 +72,7 @@ int newcomer_add_to_ping(struct cluster *cluster, json_t *ping);
 void newcomer_note_address(struct cluster *cluster);
 
 /* Returns whether this peer is alone or still joining, and therefore must not announce its CRDT
- * heads (its newest changes). After an announcement, other peers would merge pins that this peer
- * has not yet fitted into the cluster's pinset. */
+ * heads (its newest changes). An announcement would make other peers merge this peer's pins too
+ * early: this peer must first resolve the conflicts with the cluster's pins, such as two folders
+ * with the same name. */
 bool newcomer_withholds(struct cluster *cluster);

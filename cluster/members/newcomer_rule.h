@@ -47,8 +47,10 @@ enum newcomer_verdict {
 
 /* Decides whether the peer @self joins @other. The stage of @self must be CLAIM_ALONE.
  *
- * @was_first matters only if @other sends no claim. It says that @other had the cluster secret
- * first. The caller assumes so if @self has dialled @other right after getting the secret. */
+ * @was_first matters only if @other sends no claim, and so has no since_s to compare. In that case,
+ * @self joins @other if @was_first or self->has_address is true. The caller passes true for
+ * @was_first if @self has dialled @other right after getting the cluster secret, which suggests
+ * that @other had the secret first. */
 enum newcomer_verdict newcomer_decide(const struct newcomer_claim *self,
 				      const struct newcomer_claim *other, bool was_first);
 

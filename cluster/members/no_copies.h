@@ -1,15 +1,17 @@
 /*
- * Identifies the members that hold no copies of pinned content. There are two kinds:
+ * Identifies the members that are not supposed to hold copies of pinned content. There are two
+ * kinds:
  * - members that fetch content only on demand (the setting fuse.on_demand);
  * - members that a user has taken out of service through peers/remove.
  *
  * Every peer stores which members these are (marks.h), so the answer is available even for a member
  * that is down.
  *
- * No new pins are allocated to a member without copies, and its present pins are reallocated
- * (replicas/repin.c). The member is also exempt from pins that are replicated on all peers: it
- * treats them as allocated to other peers. If the member still has a copy of a pin, it keeps the
- * copy only until the pin's holders have pinned the content (replicas/handover.c).
+ * No new pins are allocated to such a member, and its existing pins are reallocated to other
+ * members (replicas/repin.c). The member is also exempt from pins that are replicated on all peers:
+ * it treats them as allocated to other peers. The member may still have a copy of a pin from
+ * earlier. It keeps that copy only until the peers that are now supposed to store the pin have
+ * pinned the content (replicas/handover.c).
  *
  * The module has no state. Any thread may call it.
  */

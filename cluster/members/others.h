@@ -100,8 +100,9 @@ struct cluster_unreached {
 	char place[LINK_PLACE_MAX]; /* the peer's "host:port" */
 };
 
-/* Appends a struct cluster_unreached for each unconnected trusted peer in the latest snapshot,
- * except for removed peers. Returns 0 or -ENOMEM. */
+/* Appends to @out a struct cluster_unreached for each unconnected trusted peer in the latest
+ * snapshot. Skips the peers that a user has taken out of service through the mounted file
+ * peers/remove. Returns 0 or -ENOMEM. */
 int cluster_list_unreached(const struct cluster *cluster, struct buf *out);
 
 /* Calls @fn with each peer's metric named @name, until @fn returns false. Expired and invalid
@@ -137,10 +138,12 @@ bool cluster_heads_of(const struct cluster *cluster, const struct peerid *peer,
  * mode, or if this peer is offline. */
 bool cluster_sync(const struct cluster *cluster, struct consensus_sync *ret);
 
-/* Appends lines for the mounted file health/problems. In raft mode, the lines report problems of
- * the peerset, such as an unreachable voter. In crdt mode, they name the members that do not trust
- * this peer, and the removed peers that are still trusted (trust.h). Returns 0 or a negative
- * errno. */
+/* Appends lines for the mounted file health/problems to @out:
+ * - In raft mode, the lines report problems of the peerset, such as an unreachable voter.
+ * - In crdt mode, they name the members that do not trust this peer. They also name the peers that
+ *   a user has taken out of service through peers/remove, but that are still trusted (trust.h).
+ *
+ * Returns 0 or a negative errno. */
 int cluster_member_problems(struct cluster *cluster, struct buf *out);
 
 /* Records that an operation in Kubo has started or ended. Such operations make this peer's metrics

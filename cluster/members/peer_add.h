@@ -24,5 +24,5 @@ void peer_adds_free(struct cluster *cluster);
 /* Retries failed dials, and fails the requests that have timed out. Called each second. */
 void peer_adds_tick(struct cluster *cluster);
 
-/* Fails the requests that still wait for a connection with -EROFS. Called at shutdown. */
+/* Called at shutdown. If requests are still waiting for a connection, fails them with -EROFS. */
 void peer_adds_abort(struct cluster *cluster);
