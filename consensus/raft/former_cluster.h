@@ -4,15 +4,17 @@
  * most recent former log is the founder: it bootstraps the new cluster with its pins, and the
  * others join. The functions that take a node run on the loop thread.
  *
- * Normal path: every second, the waiting peers tell each other where their former logs end, and ask
- * to join like any new peer. The founder starts the cluster as soon as it has received the reports
- * of all other members (founder_is_self).
+ * Normal path: each member starts pinfs, and waits for the new cluster. Every second, the member
+ * sends the others a report, which says where its former log ends. The member also asks to join,
+ * like any new peer. The founder starts the cluster as soon as it has received the reports of all
+ * other members (founder_is_self).
  *
  * Failures:
  * - A peer restarts or loses its connection: it must report its log again, because it may have run
  *   ipfs-cluster-service meanwhile. Until then no cluster starts.
  * - The founder crashes during the bootstrap: bootstrap.c completes or discards the attempt.
- * - A peer never returns: the user imports a dump on another peer, which the rest then join.
+ * - A member never returns, so its report is missing: the user imports a dump of the pinset on one
+ *   of the remaining peers. The import starts the new cluster, and the other peers join it.
  */
 #pragma once
 
@@ -35,9 +37,10 @@ struct founder_candidate {
 	bool known; /* The peer has recently reported @term and @index, and has no cluster yet. */
 };
 
-/* Returns whether @self must bootstrap the cluster: all @n other members have reported, and @self
- * has the most recent log. The logs do not change while the peers wait, so the result is true on at
- * most one peer. */
+/* Returns whether @self must bootstrap the cluster. The result is true if all @n @others have
+ * reported where their former logs end, and @self has the most recent log (founder_latest). The
+ * former logs do not change while the peers wait. All peers therefore compare the same values, and
+ * at most one peer gets true. */
 bool founder_is_self(const struct founder_candidate *self, const struct founder_candidate *others,
 		     size_t n);
 
@@ -52,8 +55,12 @@ const struct founder_candidate *founder_latest(const struct founder_candidate *s
 int former_cluster_start(struct raft_node *node, struct err *e);
 
 /* Reports the end of this peer's former log to the other members, and bootstraps the cluster if
- * this peer is the founder. Call it periodically before peerset_update, which sends this peer's
- * request to join. The report must precede that request. */
+ * this peer is the founder.
+ *
+ * Call it periodically, each time before peerset_update, which sends this peer's request to join.
+ * The order matters if another member has started an empty cluster of its own. The report makes
+ * that member give up the empty cluster. If the request arrived first, this peer would join the
+ * empty cluster, which lacks the former cluster's pins. */
 void former_cluster_update(struct raft_node *node);
 
 /* Handles a FRAME_LOG_END, in which the peer @from reports where its former log ends. */

@@ -90,6 +90,9 @@ struct consensus_op;
  * 2. Appends the changes to @entry.
  * 3. Applies the changes to @txn, so that the next operation sees them. The caller aborts @txn
  *    after the last operation, because the changes count only once raft commits the entry.
- * Returns 1 if changes were appended, or -errno on failure. Returns 0 if @op changes nothing or was
- * refused; after a refusal, op->status is negative. */
+ * Returns:
+ * - 1 if the function has appended changes.
+ * - 0 if @op changes nothing.
+ * - 0, with -errno in op->status, if op->decide refuses @op or the changes do not fit into @entry.
+ * - -errno after any other failure. */
 int fsm_dry_run(struct store_txn *txn, struct consensus_op *op, struct buf *entry);

@@ -18,9 +18,9 @@
 #include "util/err.h"
 #include "util/spool.h"
 
-/* Appends an image of the store, as the transaction @txn sees it, to @ret. The pins are in the
- * order of a dump, and a checksum is at the end. Returns 0, or -errno, in which case @ret may hold
- * a partial image. */
+/* Appends to @ret an image of the store, as the transaction @txn sees the store. The image lists
+ * the pins sorted by CID (store/sortkey.h), and ends with a checksum. Returns 0, or -errno, in
+ * which case @ret may hold a partial image. */
 int image_render(const struct store_txn *txn, struct spool *ret);
 
 /* Reads the applied state and the number of pins from the header of an image. Returns 0 or

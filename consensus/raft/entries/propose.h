@@ -54,10 +54,12 @@ struct proposal {
 struct proposals {
 	/* The number that identifies this peer in libraft. */
 	uint64_t origin;
-	/* @next is the sequence number of the next proposal. It starts at the current time, because
-	 * numbers must grow across restarts. If the clock was set back, this peer may have used
-	 * higher numbers before its restart. Each time that is detected, @next jumps ahead by
-	 * @skip, and @skip doubles. */
+	/* @next is the sequence number of the next proposal. Peers skip an entry unless its number
+	 * is higher than that of the proposer's last applied entry. Numbers must therefore grow
+	 * across restarts, so @next starts at the current time.
+	 *
+	 * If the clock was set back, @next may start too low. Whenever a proposal is skipped for
+	 * that reason, proposals_applied adds @skip to @next, and doubles @skip. */
 	uint64_t next, skip;
 	struct list list; /* The pending proposals, ordered by sequence number. */
 	size_t n, bytes;  /* Number and total size of the pending proposals. */
@@ -90,8 +92,8 @@ bool proposals_have_room(const struct proposals *proposals);
 void proposals_add(struct proposals *proposals, struct proposal *proposal);
 
 /* Marks the proposal @number as lost, so that proposals_update sends it again. The number 0 marks
- * all proposals. Call it when this peer loses leadership or stops libraft. A lost entry may still
- * be applied. */
+ * all proposals. Call it when this peer loses leadership or stops libraft. The copy of the entry
+ * that was sent earlier may still be applied, because it may have reached the next leader. */
 void proposals_lost(struct proposals *proposals, uint64_t number);
 
 /* Records that the leader has refused the proposal @number, so that proposals_update sends it

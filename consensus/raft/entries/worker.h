@@ -1,7 +1,10 @@
 /*
- * Runs tasks that may block while they wait for other peers: imports, large batches of pins and
- * unpins, and resets, which move the peer's data to a backup. They run one at a time on a thread of
- * libuv's pool, which the raft code calls the worker thread.
+ * Runs tasks that may block while they wait for other peers. A task is one of these:
+ * - an import of a pinset;
+ * - a large batch of pins and unpins;
+ * - a reset, which moves this peer's data to a backup.
+ * The tasks run one at a time on a thread of libuv's pool, which the raft code calls the worker
+ * thread.
  *
  * Call the worker_* functions on the loop thread. The caller owns the tasks.
  */

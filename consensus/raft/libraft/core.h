@@ -40,10 +40,12 @@ struct core_events {
 	/* Writes the data of a new snapshot to @ret, on a thread of libuv's pool. The data must
 	 * include every entry committed so far. Returns 0 or -errno. */
 	int (*image)(void *arg, struct spool *ret);
-	/* Sends an encoded message to the member whose peer ID is the text @address. If the message
-	 * carries a snapshot, @data holds the snapshot's @len bytes. Otherwise @data is NULL. When
-	 * the transfer of @data has ended, the owner must call core_sent with @token; @data is
-	 * valid until then. Returns 0, or -errno if the message is lost. */
+	/* Sends an encoded message to the member whose peer ID is the text @address. Returns 0, or
+	 * -errno if the message is lost.
+	 *
+	 * If the message carries a snapshot, @data holds the snapshot's @len bytes. Otherwise @data
+	 * is NULL. If the callback gets @data and returns 0, the node must call core_sent with
+	 * @token when the transfer has ended. @data is valid until that call. */
 	int (*send)(void *arg, const char *address, const struct buf *message, const void *data,
 		    size_t len, void *token);
 	/* Reports that the role, the leader or the members may have changed, or that a membership
@@ -52,8 +54,8 @@ struct core_events {
 	/* Reports that the entry that was passed to core_apply with @number might never be
 	 * committed, because this peer has lost leadership or is closing libraft. */
 	void (*lost)(void *arg, uint64_t number);
-	/* Reports that libraft cannot continue. The owner must call core_close, and start a new
-	 * instance from disk. */
+	/* Reports that libraft cannot continue. After this callback has returned, the node must
+	 * call core_close, and then core_start, which loads the state from disk again. */
 	void (*failed)(void *arg, const char *why);
 	void *arg;
 };
@@ -90,9 +92,9 @@ void core_pause_entries(struct core *core, bool full);
 void core_maintain(struct core *core);
 
 /* Keeps this peer from standing for election while @waits is true; it still votes. Use it when
- * another member has imported a pinset that this peer has not received yet. This peer still has the
- * old pins, so as the leader it would undo the import. Pass true only right after core_start, and
- * false at any time. */
+ * another member has imported a pinset that this peer has not received yet. If this peer became the
+ * leader, it would replicate its old pins to the other members, and so undo the import. Pass true
+ * only right after core_start, and false at any time. */
 void core_forbid_candidacy(struct core *core, bool waits);
 
 /* Makes the leader step down as soon as another voter has the whole log. */
@@ -143,8 +145,8 @@ int core_change(struct core *core, enum core_change what, uint64_t id, const cha
 /* Returns whether a membership change that core_change started is still in progress. */
 bool core_is_changing(const struct core *core);
 
-/* Calls @fn for each log entry after @index, committed or not. Skips libraft's own entries, so @fn
- * sees only those of core_apply. Returns:
+/* Calls @fn for each log entry after @index, committed or not. @fn sees only the entries that a
+ * leader has appended with core_apply, not libraft's own, such as membership changes. Returns:
  * - 0 if the log has all entries after @index.
  * - 1 if a snapshot has replaced some of them. @fn was called for the remaining ones.
  * - -EAGAIN if such a snapshot is still being installed, and has not reached core_events.restored

@@ -9,8 +9,8 @@
  * a leader start each term with a barrier, which is an empty entry. libraft.c contains the
  * workarounds that only one version of libraft needs.
  *
- * All functions run on the loop thread. The owner provides the memory of the guard, of libraft and
- * of the backend.
+ * All functions run on the loop thread. The owner is the code that calls guard_install and then
+ * uses libraft. It provides the memory of the guard, of libraft and of the backend.
  *
  * Rules for the backend:
  * - Perform appends and truncations in order.
@@ -138,7 +138,10 @@ void guard_forbid_candidacy(struct guard *guard, bool waits);
  * removed calls this function, and then asks the next leader for the removal.
  *
  * A leader must not remove itself, because the entry with its removal might reach no other voter.
- * The cluster could then be unable to elect a leader. */
+ * The cluster could then be unable to elect a leader. For example, with two voters:
+ * - The old leader does not stand for election, because its own log says that it was removed.
+ * - The other voter still needs the old leader's vote. The old leader refuses that vote, because
+ *   the other voter's log lacks the last entry. */
 void guard_yield_leadership(struct guard *guard);
 
 /* Returns whether libraft or the disk has failed, so that the state in memory may differ from the

@@ -33,8 +33,9 @@ struct core_io {
 	struct core_io_options opt;
 	struct raft_io *io;
 	uv_timer_t tick;
-	/* Sends the queued messages and continues a pending close. Both run callbacks that must not
-	 * run within a call of libraft. */
+	/* The timer that io_defer starts. Its handler sends the queued messages, and finishes
+	 * closing the backend if @closing is set and no work is left. These steps need a timer
+	 * because they run callbacks that must not run within a call of libraft. */
 	uv_timer_t deferred;
 	raft_io_tick_cb on_tick;
 	raft_io_recv_cb on_recv;
@@ -80,14 +81,17 @@ int io_code(int r);
 int io_refusal(const struct core_io *backend);
 
 /* Makes the next iteration of the loop send the queued messages. If the backend is closing and has
- * no work left by then, it also closes its timers. */
+ * no work left by then, that iteration also closes the backend's timers, which is the last step of
+ * closing. */
 void io_defer(struct core_io *backend);
 
-/* Runs @fn on the thread pool and then @after on the loop, like uv_queue_work. Closing waits for
- * the work, so @after must end with io_work_done. */
+/* Runs @fn on the thread pool and then @after on the loop, like uv_queue_work. @after must call
+ * io_work_done as its last step. Until that call, the backend counts the work as unfinished, and
+ * cannot finish closing. */
 void io_queue_work(struct core_io *backend, uv_work_t *work, uv_work_cb fn, uv_after_work_cb after);
 
-/* Records that work from io_queue_work has ended, and continues a pending close. */
+/* Records that work from io_queue_work has ended. If the backend is closing and has no other work
+ * left, also closes the backend's timers, which is the last step of closing. */
 void io_work_done(struct core_io *backend);
 
 /* Records that the disk job described by @what has failed with @status. Stops libraft's timer, and

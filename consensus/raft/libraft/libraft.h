@@ -230,17 +230,19 @@ void libraft_install(struct raft_io *io);
  * was silent for less than an election timeout. */
 void libraft_tick(struct guard *guard);
 
-/* Passes an AppendEntries message to libraft. If the message contains a membership change, version
- * 0.22 assumes that the change is its first entry. This function then corrects the log index that
- * libraft has recorded for the change. */
+/* Passes an AppendEntries message to libraft. If one of the message's entries is a membership
+ * change, version 0.22 records the log index of the message's first entry as the index of the
+ * change, even if the change is a later entry. This function corrects the recorded index. */
 void libraft_receive_entries(struct guard *guard, struct raft_message *message);
 
 /* Passes an AppendEntries result to libraft. Keeps version 0.15 from committing an entry of an
  * earlier term merely because a majority has stored it, which Raft forbids. */
 void libraft_receive_result(struct guard *guard, struct raft_message *message);
 
-/* Passes an outgoing message to the I/O backend. With version 0.15, returns 0 or an error code of
- * libraft. With version 0.22, always returns 0, and reports an error through @cb. That version
- * would skip the rest of its work if an error were returned. */
+/* Passes an outgoing message to the I/O backend.
+ * - With version 0.15, returns 0 or an error code of libraft.
+ * - With version 0.22, always returns 0, and reports an error through @cb. If this function
+ *   returned the error, 0.22 would stop halfway through the event that it is handling, such as a
+ *   timer tick. */
 int libraft_send(struct guard *guard, struct raft_io_send *req, struct raft_message *message,
 		 raft_io_send_cb cb);

@@ -37,10 +37,13 @@
 #define MESSAGE_SERVERS_MAX 64  /* Maximum number of servers in a configuration. */
 #define MESSAGE_ADDRESS_MAX 128 /* Maximum length of a server's address in bytes. */
 
-/* Encodes @message and appends it to @out. If an AppendEntries is too large, only its first
- * *ret_entries entries are encoded, and the caller sends the others with the help of message_rest.
- * The caller also sends the data of an InstallSnapshot separately. Returns 0, -ENOMEM, -EINVAL for
- * an unknown type, or -E2BIG if a single entry or the encoded part is still too large. */
+/* Encodes @message and appends it to @out. If an AppendEntries is too large, the function encodes
+ * only the first *ret_entries entries, and the caller sends the others with the help of
+ * message_rest. The function does not encode the snapshot data of an InstallSnapshot; the caller
+ * sends them separately. Returns 0 or one of these errors:
+ * - -EINVAL: the type of @message is unknown;
+ * - -E2BIG: an entry exceeds DISK_ENTRY_MAX, or the encoded message exceeds MESSAGE_BYTES_MAX;
+ * - -ENOMEM. */
 int message_encode(const struct raft_message *message, struct buf *out, unsigned *ret_entries);
 
 /* Removes the first @n entries of an AppendEntries, so that the rest can be sent. */

@@ -13,8 +13,8 @@
 
 /* A summary of the raft log on disk. */
 struct stored_log {
-	/* The latest list of members in libraft's encoding. It is empty if there is no snapshot,
-	 * and no log entry has such a list. */
+	/* The latest list of members, in libraft's encoding. The buffer is empty if the disk has
+	 * neither a snapshot nor a log entry with a list of members. */
 	struct buf members;
 	uint64_t term, last; /* The current term, and the index of the last entry. */
 };
