@@ -1,12 +1,12 @@
 /*
- * Announces this peer's heads, which are the latest blocks of its history, and remembers the heads
- * that other peers announce.
+ * A struct announce announces this peer's heads, which are the latest blocks of its history. A
+ * struct heard remembers the heads that other peers announce.
  *
- * All heads are announced after a local change, and to each peer that connects. A periodic
- * announcement repeats the heads that no other peer has announced.
+ * This peer announces all of its heads after a local change, and to each peer that connects. It
+ * also sends a periodic announcement, which repeats the heads that no other peer has announced.
  *
- * The engine owns the struct announce and the struct heard. Only the loop thread calls the
- * functions, except for heard_get. See "Broadcasts" in docs/crdt.md.
+ * The crdt engine (crdt.h) owns both structs. Only the loop thread calls the functions, except for
+ * heard_get. See "Broadcasts" in docs/crdt.md.
  */
 #pragma once
 
@@ -22,9 +22,10 @@
  * peers, and would otherwise not learn the omitted heads. */
 #define ANNOUNCE_ROUNDS 5
 
-/* A burst of local changes ends after a pause of this length. The heads are then announced again,
- * with delays that double up to the setting crdt.rebroadcast_interval. This is needed because
- * ipfs-cluster-service queues only 32 messages, and so can drop the newest heads of a burst. */
+/* A burst of local changes ends after a pause of this length. This peer then announces its heads
+ * again, with delays that double up to the setting crdt.rebroadcast_interval. The repeats are for
+ * receivers that run ipfs-cluster-service. Such a receiver queues only 32 incoming announcements,
+ * so it can drop the last ones of a burst, which contain the newest heads. */
 #define ANNOUNCE_PAUSE_MS 5000
 
 /* Minimum number of consecutive local changes that count as a burst. */

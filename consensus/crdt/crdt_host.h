@@ -1,7 +1,7 @@
 /*
- * The adapter between the crdt engine and libp2p. It exchanges blocks by bitswap, and broadcasts by
- * gossip. A broadcast is a message in which a peer announces its heads, the latest blocks of its
- * history.
+ * The adapter between the crdt engine and libp2p. It uses bitswap to exchange blocks, and gossip to
+ * exchange broadcasts. A broadcast is a message in which a peer announces its heads, the latest
+ * blocks of its history.
  *
  * The crdt_host_* functions run on the loop thread, and their caller owns the adapter. The
  * broadcast_* functions do no I/O, and any thread may call them.
@@ -24,10 +24,11 @@
 
 struct crdt_host;
 
-/* Attaches @engine, which crdt_new has created, to the network. Call it before @host connects to
- * other peers. The other arguments must outlive the adapter. Returns 0 or -errno. Some failures
- * happen after *ret was set. So initialize *ret to NULL, and close the adapter if *ret is set, even
- * after an error. */
+/* Creates the adapter, and attaches @engine (from crdt_new) to the network. Call it before @host
+ * connects to other peers. @store, @cfg, @host, @pubsub and @loop must outlive the adapter.
+ *
+ * Returns 0 or -errno. The function can fail after it has set *ret. So initialize *ret to NULL, and
+ * close the adapter if *ret is set, even after an error. */
 int crdt_host_new(struct consensus *engine, struct store *store, const struct crdt_config *cfg,
 		  struct host *host, struct pubsub *pubsub, uv_loop_t *loop, struct crdt_host **ret,
 		  struct err *e);
@@ -53,8 +54,8 @@ void crdt_host_close(struct crdt_host *crdt_host, void (*closed)(void *arg), voi
  * multihash of @cluster_name. */
 void broadcast_topic(const char *cluster_name, char out[TOPIC_TEXT_MAX]);
 
-/* Appends a broadcast that announces @heads to @out. Sorts @heads in place by their bytes. Returns
- * 0 or -errno. */
+/* Encodes @heads as a broadcast, and appends the result to @out. Sorts @heads in place by their
+ * bytes. Returns 0 or -errno. */
 int broadcast_encode(struct cid *heads, size_t n, struct buf *out);
 
 /* Decodes a broadcast into an array of heads, which the caller frees. A message with unknown

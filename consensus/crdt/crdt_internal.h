@@ -33,7 +33,9 @@ struct crdt {
 	 * (load.h). If resuming that work fails, this timer starts the next attempt. */
 	uv_timer_t resume_timer;
 	unsigned resume_ms; /* current delay of @resume_timer; 0 after a success */
-	bool resume_due;    /* the partly applied import must be resumed before any operation */
+	/* True if the engine must resume a partly applied import or list of changes before it takes
+	 * the next operation from @queue. */
+	bool resume_due;
 
 	/* The engine's work for the writer thread. Only one batch is submitted at a time. */
 	struct store_batch batch;
@@ -54,9 +56,10 @@ struct crdt {
 	/* Periodically repeats the requests for blocks that no peer has provided. */
 	uv_timer_t repair_timer;
 	struct heard heard;
-	/* True once another trusted peer is known to exist (crdt_note_others). Unless an import
-	 * names its method, it then adds its blocks to the existing history instead of starting a
-	 * new history. */
+	/* True once the engine knows that another trusted peer exists (crdt_note_others). This flag
+	 * chooses the method of an import whose caller has not chosen one:
+	 * - false: the imported pins start a new history of blocks.
+	 * - true: the import adds blocks to the existing history. */
 	atomic_bool others_known;
 
 	void (*closed)(void *arg);

@@ -36,10 +36,11 @@ struct crdt_net {
  * -ENOMEM. */
 int crdt_attach(struct consensus *base, const struct crdt_net *net);
 
-/* Tells the engine that other trusted peers exist. This affects imports that leave the choice of
- * the method to the engine. They now add to the existing history instead of replacing it. A
- * replacement would be undone as soon as the blocks of the other peers are merged. Any thread may
- * call this function. */
+/* Tells the engine that other trusted peers exist. Any thread may call it.
+ *
+ * An import can either replace this peer's history or add blocks to that history. After this call,
+ * adding is the default. The reason is that the other peers still have the old history. This peer
+ * would fetch and merge their blocks again, which would undo a replacement. */
 void crdt_note_others(struct consensus *base);
 
 /* Returns true if @cfg trusts @peer, or if @peer equals @self. @self may be NULL. Any thread may
@@ -80,8 +81,9 @@ int crdt_has_heads(struct consensus *base, const struct consensus_heads *heads);
 /* Copies the progress of fetching other peers' blocks to *ret. Any thread may call it. */
 void crdt_sync_state(struct consensus *base, struct consensus_sync *ret);
 
-/* Returns true while the cluster layer forbids announcing heads (consensus_events.withholds). That
- * is the case while this peer has not yet met another peer of its cluster, or is still joining the
- * cluster. Other peers would otherwise merge this peer's pins before it has fitted them into the
- * cluster's pinset. */
+/* Returns true while this peer must not announce its heads. The code in cluster/ decides that,
+ * through the callback consensus_events.withholds. It forbids announcements while this peer has not
+ * yet met another peer of its cluster, or is still joining the cluster. A joining peer first has to
+ * resolve the conflicts between its own pins and those of the cluster. If it announced its heads
+ * before that, the other peers would merge the conflicting pins. */
 bool crdt_withholds(struct consensus *base);

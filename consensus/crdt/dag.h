@@ -88,13 +88,15 @@ void dag_receive_heads(struct dag *dag, const struct cid *heads, size_t n,
  * caller has checked that the bytes match @cid. */
 void dag_receive_block(struct dag *dag, const struct cid *cid, const uint8_t *bytes, size_t n);
 
-/* Requests the blocks again that no peer has provided. It is called when a peer connects, and
- * periodically according to the setting crdt.repair_interval. */
+/* Repeats the requests for the blocks that no peer has provided. The engine calls it when a peer
+ * connects, and periodically according to the setting crdt.repair_interval. */
 void dag_retry(struct dag *dag);
 
-/* Call it after an import or a deletion of the pinset, which may have replaced the local history of
- * blocks. If the history was replaced, cancels all requests and fetches the most recently announced
- * heads again. Otherwise just continues to fetch the missing blocks. */
+/* Resumes fetching after the pinset was imported or deleted. Both actions can replace this peer's
+ * history of blocks, so call the function after each of them.
+ * - If the history was replaced, the function cancels all requests, and fetches the most recently
+ *   announced heads again.
+ * - Otherwise it just continues to fetch the missing blocks. */
 void dag_restart(struct dag *dag);
 
 /* Copies the progress of fetching and merging to *ret. Any thread may call it. */

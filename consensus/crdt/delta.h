@@ -58,10 +58,13 @@ struct delta {
 	/* The height of the block in the DAG, starting at 1 for a block without links. If several
 	 * deltas set the same key, the value from the delta with the highest priority wins. */
 	uint64_t priority;
-	/* A number that makes the block's CID differ from that of an otherwise identical block.
-	 * Imports set the nonce. Without a nonce, importing a dump again could reproduce an earlier
-	 * block, and the tombstones for that block would remove the new pins. A nonce of 0 is not
-	 * encoded. Decoders ignore the field. */
+	/* A number that makes the block's CID differ from that of an otherwise identical block. A
+	 * nonce of 0 is not encoded, and block_decode ignores an encoded nonce.
+	 *
+	 * An import that extends the history sets a nonce. Without one, importing a dump twice on
+	 * top of the same heads (for example, none after a reset) would produce the same block
+	 * twice. If the cluster had unpinned the dump's pins between the two imports, the
+	 * tombstones of those unpins would also remove the pins of the second import. */
 	uint64_t nonce;
 };
 
@@ -134,10 +137,10 @@ typedef int (*block_value_fn)(void *arg, const uint8_t *value, size_t len);
 int block_values(const uint8_t *bytes, size_t n, const char *key, size_t key_len, block_value_fn fn,
 		 void *arg);
 
-/* Appends the ID by which tombstones refer to the elements of @block: "/" and the upper-case base32
- * of its multihash. Returns 0 or -errno. */
+/* Appends the ID of @block to @out. Tombstones use this ID to refer to the block's elements. The ID
+ * is "/" followed by the upper-case base32 of the block's multihash. Returns 0 or -errno. */
 int block_element_id(const struct cid *block, struct buf *out);
 
-/* Appends the key that the CID @pin has in deltas: "/" and the upper-case base32 of its bytes.
- * Returns 0 or -errno. */
+/* Converts the CID @pin to its key in deltas, and appends the key to @out. The key is "/" followed
+ * by the upper-case base32 of the CID's bytes. Returns 0 or -errno. */
 int delta_pin_key(const struct cid *pin, struct buf *out);

@@ -80,8 +80,8 @@ struct fetch {
 struct fetches {
 	struct list of[FETCH_STATES]; /* one queue per state, oldest first */
 	struct hash_table by_cid;     /* all fetches, for fetch_find */
-	/* @n counts the fetches in each state. @n_linked counts those that have fetch.linked
-	 * set. */
+	/* @n counts the fetches in each state. @n_linked counts the fetches, in any state, whose
+	 * fetch.linked is true. */
 	size_t n[FETCH_STATES], n_linked;
 	size_t held; /* total bytes of the received blocks */
 };

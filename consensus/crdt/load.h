@@ -1,21 +1,27 @@
 /*
- * Applies imports and large batches (long lists of pins and unpins) in crdt mode. A loader collects
- * the imported pins on disk, while a thread of its own encodes them as a chain of blocks, each of
- * which links to the previous one.
+ * Applies imports and large batches (long lists of pins and unpins) in crdt mode.
  *
- * The import method CONSENSUS_REPLACE makes that chain the whole history. CONSENSUS_UPDATE instead
- * applies the differences between the import and the pinset. CONSENSUS_MERGE does the same, but
- * removes no pins. These two methods, and large batches, extend the existing history:
- * 1. The changes are written to a file.
- * 2. A progress mark (struct bulk_mark) is set in the store.
- * 3. The changes in the file are applied as ordinary deltas (the contents of blocks, see delta.h),
- *    in transactions of bounded size. Each transaction advances the mark.
+ * A loader collects the pins of an import on disk, in a struct bulk (store/bulk.h). The bulk is
+ * sealed once all pins have been added. While the pins arrive, the loader's background thread
+ * encodes them as a chain: a series of blocks, each of which links to the previous one.
  *
- * A failure before the mark is set changes nothing. A later failure returns -EINPROGRESS, and the
- * rest is applied by a retry or by the next start.
+ * An import uses one of three methods:
+ * - CONSENSUS_REPLACE replaces the whole history of blocks with the chain.
+ * - CONSENSUS_UPDATE does not use the chain. It applies the differences between the imported pins
+ *   and the pinset.
+ * - CONSENSUS_MERGE works like CONSENSUS_UPDATE, but removes no pins.
  *
- * A struct bulk holds the collected pins (store/bulk.h), and is sealed once all pins have been
- * added. A job is a function that the writer thread runs, and that opens its own transactions
+ * The last two methods, and large batches, extend the existing history in three steps:
+ * 1. Write the changes to a file.
+ * 2. Create a progress record (struct bulk_mark) in the store.
+ * 3. Apply the changes in the file as ordinary deltas (the contents of blocks, see delta.h), in
+ *    transactions of bounded size. Each transaction updates the progress record.
+ *
+ * A failure before the progress record exists changes nothing. A later failure is reported as
+ * -EINPROGRESS. crdt_load_resume then applies the remaining changes, either in a retry or when the
+ * peer starts again.
+ *
+ * A job is a function that the writer thread runs, and that opens its own transactions
  * (store_submit_job). The caller owns a loader or a chain, and uses it from one thread at a time.
  */
 #pragma once
@@ -27,10 +33,11 @@
 #include "consensus/consensus.h"
 #include "types/cid.h"
 
-/* Creates a loader. *others_known tells whether other trusted peers exist. The loader reads this
- * flag when the import is committed, to choose the default method:
- * - false: CONSENSUS_REPLACE.
- * - true: CONSENSUS_UPDATE, because merging the history of other peers would undo a replacement.
+/* Creates a loader. *others_known tells whether other trusted peers exist. If the caller chooses no
+ * import method, the loader reads this flag when it commits the import, and uses:
+ * - CONSENSUS_REPLACE if the flag is false.
+ * - CONSENSUS_UPDATE if the flag is true. The other peers still have the old history, and this peer
+ *   would merge their blocks again, which would undo a replacement.
  * @others_known is NULL, or must outlive the loader. Returns 0 or -ENOMEM. */
 int crdt_load_new(struct store *store, const atomic_bool *others_known,
 		  struct consensus_loader **ret);
@@ -48,10 +55,10 @@ int crdt_load_compare(struct store *store, struct bulk *bulk, struct consensus_l
 int crdt_load_update(struct store *store, struct bulk *bulk, struct consensus_load *load,
 		     struct err *e);
 
-/* Applies a large batch, whose changes @many produces. Once one change is applied, all others will
- * be applied too, possibly after this call. Call it from a job on the writer thread. Returns 0,
- * -EINPROGRESS if crdt_load_resume has to finish the batch, or another -errno if no change was
- * applied. */
+/* Applies a large batch. The callback many->next supplies the changes. Once one change is applied,
+ * all others will be applied too, possibly after this call. Call it from a job on the writer
+ * thread. Returns 0, -EINPROGRESS if crdt_load_resume has to finish the batch, or another -errno if
+ * no change was applied. */
 int crdt_load_many(struct store *store, const struct consensus_many *many, struct err *e);
 
 /* Finishes the import or large batch that a failure or a crash interrupted, if there is one. Call

@@ -31,10 +31,13 @@ struct local_delta {
 	/* If not 0, it makes the block's CID differ from that of an otherwise identical block
 	 * (delta.nonce). The caller may set it after local_begin. */
 	uint64_t nonce;
-	struct cid *links; /* the heads to which the block will link, by ascending number */
+	/* The heads to which the new block will link, sorted by ascending block number. */
+	struct cid *links;
 	size_t n_links;
-	/* The block number of the last head in @links. The new block replaces the heads up to this
-	 * number. @links holds at most BLOCK_LINKS_MAX heads, and any further ones remain heads. */
+	/* The block number of the last head in @links. When the new block is stored, the blocks
+	 * with numbers up to @last_link stop being heads. There are heads with higher numbers only
+	 * if they did not fit into @links, which holds at most BLOCK_LINKS_MAX. Those remain
+	 * heads. */
 	uint64_t last_link;
 	struct delta_draft draft;
 	struct cid_set seen; /* the CIDs that the delta changes */
@@ -55,9 +58,9 @@ bool local_full(const struct local_delta *local);
 /* Stores the delta as a block, and starts a new empty delta in @local. Returns 0 or -errno. */
 int local_cut(struct local_delta *local);
 
-/* Pins @cid with the protobuf @value, in the delta and in the pinset. @rank orders the pins that
- * wait for Kubo, lowest first (store/status.h). Sets *ret_serial to the number of the pin's row in
- * the store. Returns 0 or -errno. */
+/* Pins @cid with the protobuf @value, in the delta and in the pinset. @rank determines the pin's
+ * place in the queue of CIDs that Kubo has yet to pin; a lower rank comes first (store/status.h).
+ * Sets *ret_serial to the number of the pin's row in the store. Returns 0 or -errno. */
 int local_put(struct local_delta *local, const struct cid *cid, const void *value, size_t len,
 	      uint8_t rank, uint64_t *ret_serial);
 
@@ -70,10 +73,14 @@ int local_put(struct local_delta *local, const struct cid *cid, const void *valu
 int local_seen(const struct store_txn *txn, uint64_t kid, struct buf *ret);
 
 /* Unpins @cid by adding a tombstone for each of its elements. If @only is not NULL, it is a list
- * from local_seen, and only those elements are removed. Sets *ret_serial to the number of the pin's
- * row before the unpin, or to 0 if it had no row. If the store has no record of the CID at all,
- * *ret_serial is not written. Returns 1 if a tombstone was added, 0 if there was no element to
- * remove, or -errno. */
+ * from local_seen, and the function removes only the listed elements. Returns 1 if it added a
+ * tombstone, 0 if there was no element to remove, or -errno.
+ *
+ * *ret_serial depends on the state before the call:
+ * - If @cid was pinned, *ret_serial receives the number of the pin's row in the store.
+ * - If @cid was not pinned, but the store remembers an earlier pin or unpin of it, *ret_serial
+ *   receives 0.
+ * - If the store has never seen @cid, *ret_serial is not written. */
 int local_del(struct local_delta *local, const struct cid *cid, const struct buf *only,
 	      uint64_t *ret_serial);
 

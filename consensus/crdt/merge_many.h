@@ -24,10 +24,11 @@ int merge_many_new(struct store *store, struct merge_many **ret);
  * before, or -errno. */
 int merge_many_add(struct merge_many *many, const uint8_t *bytes, size_t n, struct err *e);
 
-/* Restores a pin that ipfs-cluster-service has in its pinset, in case the block that added it is
- * lost. Pins @cid with the protobuf @value, unless a merged block has pinned or unpinned that CID.
- * Call it only after all blocks are merged. Returns 1 if the pin was added, 0 if the CID was known,
- * or -errno. */
+/* Restores a pin from the pinset of ipfs-cluster-service. The history on disk may lack the block
+ * that added the pin, and merging the blocks alone would then lose the pin. The function pins @cid
+ * with the protobuf @value, unless the store already records a pin or an unpin of @cid. Call it
+ * only after all blocks are merged. Returns 1 if it added the pin, 0 if the store already had such
+ * a record, or -errno. */
 int merge_many_pin(struct merge_many *many, const struct cid *cid, const void *value, size_t n,
 		   struct err *e);
 

@@ -45,20 +45,23 @@ int set_tombstone(struct store_txn *txn, const struct delta_entry *entry);
 
 /* Sets the pin of entry->key to the winning value among the key's elements without a tombstone.
  * Removes the pin if no such element exists. Does not overwrite a local change whose block is still
- * delayed by the setting crdt.batching (pending.h). @observer may be NULL. Sets *ret_read to the
- * total size in bytes of the blocks that were read. Returns 0 or -errno. */
+ * delayed by the setting crdt.batching (pending.h). @observer may be NULL.
+ *
+ * To compare the values, the function reads the stored blocks that contain those elements. It sets
+ * *ret_read to the total size of these blocks in bytes. Returns 0 or -errno. */
 int set_recompute(struct store_txn *txn, const struct delta_entry *entry,
 		  const struct set_observer *observer, size_t *ret_read);
 
 /*
- * Merges the @n elements in @group, which all have the same key and come from the block @number
- * with @priority. They must be in the order of the delta. @observer may be NULL. Returns 0 or
- * -errno.
+ * Merges the @n elements in @group, which all have the same key and come from one block. @number is
+ * the store's number for that block, and @priority is the block's height. @group must list the
+ * elements in the order that they have in the delta. @observer may be NULL. A repeated call does
+ * nothing, so a merge can be restarted. Returns 0 or -errno.
  *
- * Each element is compared, by priority and then by bytes, with the key's value from before the
- * delta. The last element that beats the old value becomes the pin, even if an earlier one in
- * @group has a greater value. This is an exception to the rule at the top of this header. A
- * repeated call does nothing, so a merge can be restarted.
+ * The function compares each element, by priority and then by bytes, with the value that the key
+ * had before the call. The last element that beats this old value becomes the pin. So if a delta
+ * sets a key twice, its second value can win even if its first value is bytewise greater. This is
+ * an exception to the rule that the greatest value wins among equal priorities.
  */
 int set_key(struct store_txn *txn, uint64_t number, uint64_t priority,
 	    const struct delta_entry *const *group, size_t n, const struct set_observer *observer);
@@ -74,10 +77,15 @@ int set_compare_keys(const struct delta_entry *a, const struct delta_entry *b);
 /* Returns true if two entries have the same key. */
 bool set_same_key(const struct delta_entry *a, const struct delta_entry *b);
 
-/* Implements consensus_ops.each_value: calls @each with each live value of the pin @row. A value is
- * live if no tombstone has removed its element. @from_block, a local block number, lets the caller
- * skip pins without recent values. If all live values are in blocks numbered below @from_block,
- * @each is not called at all. The function only reads, so any thread may call it. Returns 0 or
- * -errno. */
+/* Implements consensus_ops.each_value. The key of the pin in @row can have several elements without
+ * a tombstone, although only one of them is visible. The function calls @each with the value of
+ * each of these elements.
+ *
+ * @from_block lets the caller skip pins that have not changed recently. It is a block number, by
+ * which the store identifies a block. If all of these elements are in blocks with lower numbers,
+ * the function does not call @each at all. Otherwise it passes all values, including the older
+ * ones.
+ *
+ * The function only reads, so any thread may call it. Returns 0 or -errno. */
 int set_each_value(const struct store_txn *txn, const struct pin_row *row, uint64_t from_block,
 		   int (*each)(void *arg, const struct consensus_value *value), void *arg);

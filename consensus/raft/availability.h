@@ -19,7 +19,8 @@ uint8_t availability_disk_error(const struct raft_node *node);
  * Otherwise returns 0. */
 int availability_explain(const struct raft_node *node, struct err *e);
 
-/* Stops waiting for changes that disk errors block. Call it periodically.
+/* Makes pending proposals (changes that wait to be applied) time out early if disk errors block
+ * them. Call it periodically.
  *
  * If an entry that this peer proposed has waited for 10 seconds (WAIT_MS in availability.c), the
  * function calls availability_explain. If that call reports an error, all pending proposals time

@@ -36,10 +36,12 @@ struct apply_events {
 int apply_new(struct store *store, uv_loop_t *loop, const struct apply_events *events,
 	      struct apply **ret);
 
-/* Queues a copy of the committed @entry of @n bytes. @here tells whether this peer has already
- * written the entry to its own log; the other members can commit an entry before that. The store
- * records the last index with @here set, so that the next start can detect a log that has lost
- * entries. Returns 0 or -ENOMEM. */
+/* Queues a copy of the committed @entry of @n bytes. Returns 0 or -ENOMEM.
+ *
+ * @here is true if this peer has already written the entry to its own log. It can be false, because
+ * the other members can commit an entry before this peer has written it. The queue saves in the
+ * store the highest @index for which @here was true. If the log ends before that index when the
+ * peer starts again, the peer knows that its log has lost entries. */
 int apply_entry(struct apply *apply, uint64_t index, uint64_t term, bool here, const void *entry,
 		size_t n);
 

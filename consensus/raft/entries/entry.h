@@ -32,8 +32,8 @@
 
 #define ENTRY_ALIGN 8 /* Entries are padded to a multiple of this size, as libraft requires. */
 
-/* The kinds of entries. The value 5 belonged to a former kind, which no version of pinfs has
- * used. */
+/* The kinds of entries. The value 5 is unused: it was once assigned to a kind, but no version of
+ * pinfs has written an entry of that kind. */
 enum entry_kind {
 	ENTRY_CHANGES = 1, /* Holds operations, each of which is applied atomically. */
 	ENTRY_PART,        /* Stages one part of an imported pinset or of a large batch. */
