@@ -1,7 +1,8 @@
 /*
- * The operations in progress. An operation is one attempt to pin, check or unpin a CID, from its
- * choice in the queue to the commit of its result. This module owns the operations, moves them
- * between their states, and limits how many run. Call the functions on the loop's thread.
+ * The operations in progress. An operation is one attempt to pin, check or unpin a CID. It begins
+ * when the tracker picks the CID from its queue, and ends when the result is committed to the
+ * store. This module owns the operations, moves them between their states, and limits how many run.
+ * Call the functions on the loop's thread.
  *
  * Unavailable content must not delay other content, and only Kubo's progress shows what is
  * available. So operations run in three lanes, which have separate concurrency limits. A pin's
@@ -17,15 +18,17 @@
  *     of each new pin, which takes a millisecond. If Kubo has the block, the pin runs in this lane.
  *     Otherwise it stays queued for the first lane.
  *
- * A pin whose turn is over moves to the later lane. If the later lane and the pin's current lane
- * are both full, the pin is *preempted* instead: its call is cancelled. A preempted first attempt
- * is queued again without the status pin_error: content that is found slowly should not fail
- * because other pins wait.
+ * A call to Kubo is *stalled* after a second without progress, or after ten seconds if the call has
+ * received content before. A lane has a number of *slots*. The lane is *full*, so that no further
+ * operation starts in it, in each of these cases:
+ *   - None of its calls is stalled, and it runs one call per slot.
+ *   - Some of its calls are stalled, and it runs eight calls per slot.
+ *   - As many of its calls are receiving content as it has slots.
  *
- * A lane has a number of slots, and normally runs one call per slot. A call is *stalled* after a
- * second without progress, or after ten if it has received content. A lane with a stalled call can
- * run up to eight calls per slot. But a lane is always full when the number of calls that are
- * receiving content reaches the number of slots.
+ * A pin whose turn is over moves to the later lane. If the later lane and the pin's current lane
+ * are both full, the pin is *preempted* instead: its call is cancelled. If this was the pin's first
+ * attempt, the pin is queued again without the status pin_error. A pin whose content takes long to
+ * find should not fail only because other pins are waiting.
  *
  * The number of slots starts at the setting concurrent_pins. It is halved when a pin/ls or pin/rm
  * times out, or when a pin/ls takes over a second and four times as long as usual. This happens at
@@ -45,7 +48,8 @@ enum op_kind {
 	/* Checks that Kubo still has a kept copy, and pins it again if not. A kept copy is content
 	 * that has moved to other peers, and stays here until they have it. */
 	OP_KEEP,
-	/* Unpins a CID from the list of unpins, the store's queue of CIDs to unpin. */
+	/* Makes Kubo unpin a CID that is in the list of unpins, the store's queue of CIDs to
+	 * unpin. */
 	OP_UNPIN
 };
 
@@ -97,10 +101,11 @@ enum fetch_limit {
 /* The disk space accounting of one attempt to pin, which repo_space.c maintains. */
 struct op_room {
 	enum fetch_limit limit;
-	/* The key under which repo_space.c remembers that the content did not fit. Normally it is a
-	 * hash of the CID. For a version of a folder in files/, it is derived from the folder's
-	 * name: one key for the current version, and one for all earlier versions. Otherwise, a
-	 * folder that is too large would be fetched again after each edit. */
+	/* The key under which repo_space.c remembers that the content did not fit. Normally the key
+	 * is a hash of the CID. But each edit of a folder in files/ produces a new CID, so a folder
+	 * that is too large would be fetched again after each edit. For such a folder, the key is
+	 * therefore derived from its name: the current version has one key, and all earlier
+	 * versions share another. */
 	uint64_t key;
 	uint64_t size;      /* The size of the content in bytes, or 0 if it is unknown. */
 	uint64_t offered;   /* The bytes that were free for pins when the fetch began. */
@@ -121,7 +126,8 @@ struct op {
 	/* Whether and how this Kubo was to pin the CID when the operation was created. */
 	enum want want;
 	/* The CID of older content whose blocks this pin may reuse, from the pin's option
-	 * pin_update. It is undefined unless the pin is recursive and has that option. */
+	 * pin_update. The field is empty (cid_defined is false) unless the pin is recursive and has
+	 * that option. */
 	struct cid update;
 	uint32_t attempts; /* The number of failed attempts, for OP_PIN and OP_KEEP. */
 	bool is_retry;     /* The stored status is pin_error, and stays so during the attempt. */
@@ -193,10 +199,15 @@ struct op *op_new(struct tracker *tracker, enum op_kind kind, uint64_t serial, c
 /* Moves @op to OP_DONE, unless it is in that state already, and frees it. */
 void op_free(struct op *op);
 
-/* Moves @op to the state @to and into the list of that state. OP_COMMITTING has one list per batch,
- * so the caller must add @op to that list. Aborts if the table of transitions forbids the move. A
- * running operation holds a reference to the tracker. Leaving the running states drops that
- * reference, so the caller must hold its own reference during such a move. */
+/*
+ * Moves @op to the state @to, and into the list of that state. Aborts if the table of transitions
+ * forbids the move. For OP_COMMITTING, the caller itself must then add @op to the list of the batch
+ * that commits the result.
+ *
+ * A running operation holds a reference to the tracker, and a move out of the running states drops
+ * that reference. During such a move, the caller must hold a reference of its own, or a closing
+ * tracker could be freed.
+ */
 void op_move(struct op *op, enum op_state to);
 
 /* Returns whether @op is in one of the states that wait for a call to Kubo. */

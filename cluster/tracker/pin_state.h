@@ -1,7 +1,7 @@
 /*
  * The stored state of each pin on this peer. The tracker changes a state only with pin_state_move,
- * which asserts the table of transitions in pin_state.c. The store itself queues a pin whenever the
- * pin is added or changed.
+ * which asserts that the table of transitions in pin_state.c allows the change. The store itself
+ * queues a pin whenever the pin is added or changed.
  *
  * When a pin is reallocated to other peers, its content remains pinned here as a *kept copy* until
  * these peers have pinned it (cluster/replicas/handover.c asks them). The copy is also kept while
@@ -9,9 +9,9 @@
  *
  * A *check* asks Kubo whether a kept copy is still pinned. Each new kept copy is checked, and the
  * check is repeated when another peer or program that shares this Kubo may have unpinned the CID.
- * If Kubo has lost the pin but still has the content, the check pins the CID again. If the content
- * is not found, the copy is released: this peer gives it up. A check that was cancelled to let
- * other pins run is repeated.
+ * If Kubo has lost the pin, the check tries to pin the CID again. If that fails because Kubo does
+ * not find all of the content, the copy is *released*: this peer gives it up. A check that was
+ * cancelled to let other pins run is repeated.
  *
  * The module keeps nothing in memory. Functions that take a writable transaction run on the
  * writer's thread, and return 0 or an error of the store. Any thread may call the other functions.
@@ -110,10 +110,14 @@ int pin_state_retry(struct store_txn *txn, const struct tracker *tracker, uint64
 /* Returns whether @row is the status of a kept copy, checked or not. */
 bool pin_state_is_kept(const struct status_row *row);
 
-/* Stores the status of a pin that this Kubo need not pin: `remote` if @want is WANT_REMOTE, or
- * `sharded` if it is WANT_SHARDED. @old is the pin's stored status, which must differ from the new
- * one. Kubo may still have the CID pinned. The content of a remote pin then becomes a kept copy,
- * and that of a sharded pin is queued for unpinning. */
+/*
+ * Stores the status of a pin that this Kubo need not pin: `remote` if @want is WANT_REMOTE, or
+ * `sharded` if @want is WANT_SHARDED. @old is the pin's stored status, which must differ from the
+ * new one. If the store shows that Kubo still has @cid pinned from before, the function also does
+ * this:
+ *   - For WANT_REMOTE, it records the content as a kept copy.
+ *   - For WANT_SHARDED, it queues the unpin of @cid.
+ */
 int pin_state_set_elsewhere(struct store_txn *txn, uint64_t serial, const struct cid *cid,
 			    enum want want, const struct status_row *old);
 

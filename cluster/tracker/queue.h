@@ -11,17 +11,19 @@
  *     with Kubo (round.h).
  *   - New pins whose root block Kubo has already, oldest first. The queue looks for them only while
  *     a running pin waits for content.
- *   - Retries, in round-robin order, rank 2 before rank 3. A pin to retry has rank 2 if it is
+ *   - Retries, in round-robin order, rank 2 before rank 3. A failed pin gets rank 2 if it is
  *     younger than the setting priority_pin_max_age, and has had at most priority_pin_max_retries
- *     attempts. A retry is due after pin_state_retry_delay_s, or at once on request.
+ *     attempts. Otherwise it gets rank 3. A retry is due after pin_state_retry_delay_s, or at once
+ *     if a user or the tracker requests it.
  *
- * The tracker unpins only the CIDs in the store's list of unpins. A CID is unpinned 0.5 s after its
- * removal from the pinset, unless it has been pinned again. The unpin waits longer in two cases:
- *   1. This peer lacks changes of other members, which may pin the CID again. This wait lasts up to
- *      10 minutes.
+ * The tracker unpins only the CIDs in the store's list of unpins. It unpins a CID 0.5 s after the
+ * CID was removed from the pinset, unless the CID is in the pinset again by then. The unpin waits
+ * longer in two cases:
+ *   1. This peer has not received all changes of other members, and a missing change may pin the
+ *      CID again. This wait lasts up to 10 minutes.
  *   2. A queued or failed pin names the CID in its option pin_update, and so may reuse most of the
- *      blocks. This does not delay the unpin of a version of files/ that a user has asked to drop
- *      (UNPIN_RELEASED_NS).
+ *      blocks. There is no such wait if the CID is an old version of a folder in files/, and a user
+ *      has asked to delete that version (UNPIN_RELEASED_NS).
  */
 #pragma once
 

@@ -8,11 +8,14 @@
  * blocks to Kubo. While admitted pins run or users ask, a timer measures the disk. The less space
  * is free, the more often it measures. Near a limit, garbage is collected; no pin starts meanwhile.
  *
- * When the space is used up, the running pins are stopped and fail, and their blocks are collected.
- * An estimate of the space that each stopped pin needs (struct miss) is kept until the pin succeeds
- * or pinfs restarts. Automatic retries of such pins fail without a fetch until that much space is
- * free, and then run one at a time. A retry that a user requests ignores the estimate. Failed pins
- * are retried at once when the free space has grown.
+ * When the space is used up, the tracker stops the running pins, which then fail. A garbage
+ * collection removes the blocks that they have fetched. The tracker estimates how much space each
+ * stopped pin needs (struct miss), and keeps the estimate until the pin succeeds or pinfs restarts.
+ * The estimate affects the retries of the pin:
+ *   - While less space is free than estimated, an automatic retry fails without fetching anything.
+ *   - When enough space is free, the retries of stopped pins run one at a time.
+ *   - A retry that a user requests ignores the estimate.
+ * When the free space has grown, the tracker retries all failed pins before their retries are due.
  */
 #pragma once
 
@@ -123,8 +126,8 @@ bool repo_space_is_unknown(const struct tracker *tracker);
 /* Returns whether Kubo is collecting garbage, whoever has started the collection. */
 bool repo_space_is_collecting(const struct tracker *tracker);
 
-/* Sets op->room.size to the size of @pin's content, and op->room.key to the key of its struct miss.
- * Call it before the operation starts. */
+/* Sets op->room.size to the size of @pin's content. Also sets op->room.key, the key under which a
+ * struct miss is recorded if the pin does not fit. Call it before the operation starts. */
 void repo_space_describe(struct op *op, const struct pin *pin);
 
 /* Returns whether @op retries a pin that did not fit, while another such retry is making progress.

@@ -44,8 +44,8 @@ struct tracker_results {
 	uv_work_t sync;     /* Syncs Kubo's disk on a thread of libuv's pool. */
 	/* Identifies the repository to sync. While a sync runs, only its thread uses this field. */
 	struct kubo_sync sync_target;
-	/* @sync_target is to be set anew before the next sync. Kubo has become available since it
-	 * was set, and may have been restarted with another repository. */
+	/* The next sync must first set @sync_target anew. This flag is set whenever Kubo becomes
+	 * available, because Kubo may have been restarted with another repository. */
 	bool target_is_stale;
 };
 

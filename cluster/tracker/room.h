@@ -8,10 +8,10 @@
  * which is lower. So a peer that is full of pins can still be used. Garbage is collected shortly
  * before these limits.
  *
- * In other repositories, pinfs collects no garbage. It limits only pins that seem too large for the
- * disk: those larger than the repository's size plus the free space. The repository counts because
- * it may hold some of the pin's blocks already. A pin that seems too large is stopped when the free
- * space falls to the reserve.
+ * In a repository that is not guarded, pinfs collects no garbage, and limits only the pins that
+ * seem too large for the disk. A pin seems too large if its size exceeds the free space plus the
+ * repository's size. The repository's size is added because Kubo may have some of the pin's blocks
+ * already. A pin that seems too large is stopped when the free space falls to the reserve.
  */
 #pragma once
 
@@ -46,17 +46,22 @@ uint64_t room_reserve(const struct room *room);
  * tenth of the disk, and at most 256 MiB. */
 uint64_t room_floor(const struct room *room);
 
-/* Returns the monotonic time from which garbage should be collected, or INT64_MAX if there is no
- * need or no garbage. @is_wanted says that a pin or a user lacks space. Garbage is assumed only if
- * the repository has grown or something was unpinned since the last collection. So collections
- * cannot repeat without end. */
+/*
+ * Returns the monotonic time at which the next garbage collection is due, or INT64_MAX if none is
+ * needed. The caller sets @is_wanted if a pin or a user lacks space.
+ *
+ * The result is also INT64_MAX if, since the last collection, the repository has not grown and Kubo
+ * has unpinned nothing. There is then no new garbage. Without this rule, a full disk would cause
+ * one useless collection after another.
+ */
 int64_t room_collect_ms(const struct room *room, bool is_wanted);
 
 /* An estimate of the space that a pin needs, from attempts that were stopped for lack of space. */
 struct room_miss {
 	uint64_t exceeded; /* The pin needs more bytes than this; 0 if no attempt was stopped. */
-	/* The size of the content whose attempt was stopped, or 0 if unknown. Versions of a folder
-	 * in files/ share an estimate, which is reduced for a version that is smaller than this. */
+	/* The size of the content whose attempt was stopped, or 0 if unknown. The versions of a
+	 * folder in files/ share one estimate. For a version that is smaller than @size, the
+	 * functions below subtract the difference from @exceeded. */
 	uint64_t size;
 };
 
@@ -80,10 +85,14 @@ enum room_verdict {
  */
 enum room_verdict room_admit(const struct room *room, uint64_t size, const struct room_miss *miss);
 
-/* Updates the estimate @miss after an attempt to pin @size bytes was stopped. @offered bytes were
- * free when the attempt began, and the attempt consumed about @taken bytes. The new estimate is
- * about @taken or twice the old estimate, whichever is larger. It is then capped at @offered. Once
- * the cap is reached, room_admit refuses the pin until more space is free. */
+/*
+ * Updates the estimate @miss after an attempt to pin @size bytes was stopped. @offered is the
+ * result of room_for_pins when the attempt began, and the attempt consumed about @taken bytes.
+ *
+ * The new estimate is about @taken or twice the old estimate, whichever is larger, but at most
+ * @offered. So repeated failures raise the estimate to @offered. room_admit then refuses the pin
+ * until room_for_pins exceeds @offered by a margin (room_needed).
+ */
 void room_note_miss(struct room_miss *miss, uint64_t size, uint64_t offered, uint64_t taken);
 
 /* Returns how many bytes must be free to retry content that did not fit into @exceeded bytes. The

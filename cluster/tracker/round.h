@@ -6,8 +6,8 @@
  *
  * A new *epoch* begins when Kubo becomes available or unavailable, and when the whole pinset is
  * replaced, which changes its *generation* number (store/store.h). A new epoch makes earlier
- * comparisons obsolete. So the pinset counts as compared with Kubo (round_has_surveyed,
- * tracker_kubo.compared) only after a round that began in the current epoch.
+ * comparisons obsolete. So only a round that began in the current epoch can make round_has_surveyed
+ * or tracker_kubo.compared become true.
  */
 #pragma once
 
@@ -26,8 +26,8 @@ struct tracker_rounds {
 	bool repeats;      /* Another round is to follow the running one. */
 	bool is_deferred;  /* round_defer has requested a round that has not started yet. */
 	bool next_retries; /* The next round also retries all failed pins and unpins. */
-	/* The next round also adapts the stored states to whether this peer holds copies of content
-	 * (round_adapt_next). */
+	/* The next round also queues each pin whose stored state contradicts tracker.no_copies, the
+	 * setting that this peer is to hold no copies of content (round_adapt_next). */
 	bool next_adapts;
 	/* A round of this process has converted all kept copies from the format of older releases
 	 * of pinfs (pin_state_mark_unchecked). A kept copy is content that Kubo still pins after
@@ -36,8 +36,7 @@ struct tracker_rounds {
 
 	uint64_t generation;    /* The store's generation of the pinset, as last seen. */
 	uint64_t n_generations; /* How many generations the tracker has seen; at least 1. */
-	/* The last epoch in which a round listed Kubo's pins, or failed although Kubo was
-	 * available; 0 if there is none. */
+	/* The last epoch in which round_has_surveyed became true; 0 if there is none. */
 	uint64_t surveyed_epoch;
 };
 
@@ -76,7 +75,12 @@ void round_note_generation(struct tracker *tracker, uint64_t generation);
  * exists. @want distinguishes recursive from direct pins. */
 void round_note_pinned(struct tracker *tracker, enum want want, const struct cid *cid);
 
-/* Returns whether a round of the current epoch has listed Kubo's pins, or has failed although Kubo
- * is available. Until then, only pins with the highest priority (rank 0) start, because Kubo may
- * have most of the others already. */
+/*
+ * Returns whether a round of the current epoch has listed Kubo's pins. Until then, only pins with
+ * the highest priority (rank 0) start, because the list may show that Kubo has most of the others
+ * already.
+ *
+ * Also returns true if a round of the current epoch has failed although Kubo was available. The
+ * other pins then start without the list, and the tracker asks Kubo about each of them.
+ */
 bool round_has_surveyed(const struct tracker *tracker);

@@ -24,12 +24,13 @@
  *   serial     the number that identifies a pin in this peer's store
  *   operation  one attempt to pin, check or unpin a CID (ops.h has its states)
  *   round      one comparison of the whole pinset with the pins that Kubo has
- *   held       Kubo still pins the CID from before a change of the pin, such as a move to other
- *              peers
+ *   held       Kubo had pinned the CID before the pin was changed (for example, allocated to other
+ *              peers), and has not unpinned it yet
  *   kept       a held copy that stays until the peers that the pin is allocated to have the content
- *   released   a kept copy that is no longer needed, and is unpinned
- *   uploading  Kubo pins the CID for a client that adds content (POST /add). This lasts until the
- *              pinset decides whether the CID stays pinned here
+ *   released   a kept copy that this peer has given up, so that Kubo may unpin it
+ *   uploading  Kubo pins the CID for a client that adds content (POST /add). The tracker does not
+ *              unpin the CID during the upload. Afterwards, the CID stays pinned here only if its
+ *              pin is allocated to this peer, or as a kept copy
  *   origins    the addresses, listed in a pin, of IPFS nodes that have its content
  *
  * Invariants, which hold between two callbacks of the loop:
@@ -131,10 +132,14 @@ void tracker_pin_del(struct tracker *tracker, const struct cid *cid, uint64_t se
 /* Tells the tracker that any pin may have changed, as by an import. Call it after the commit. */
 void tracker_pinset_replaced(struct tracker *tracker);
 
-/* Sets whether this peer is to hold no copies of content. With @no_copies, pins that are replicated
- * on all peers are treated as allocated to other peers. If the value changes, a round is requested
- * that adapts the stored statuses. After the first call, the next round adapts them even if the
- * value is unchanged, because the last run of pinfs may have stored them with the other value. */
+/*
+ * Sets whether this peer is to hold no copies of content. With @no_copies, the tracker treats pins
+ * that are replicated on all peers as allocated to other peers. If the value changes, the function
+ * requests a round, which adapts the stored statuses to the new value.
+ *
+ * The first call of this function makes the next round adapt the statuses even if the value does
+ * not change, because the last run of pinfs may have used the other value.
+ */
 void tracker_set_no_copies(struct tracker *tracker, bool no_copies);
 
 /* A batch of changes to the store that can give the tracker work, such as unpins. The caller embeds
@@ -231,13 +236,13 @@ int tracker_recover_all(struct tracker *tracker, struct tracker_recovery *recove
 
 /* Whether this peer's Kubo still has a copy of a pin that is allocated to other peers. */
 enum kept_state {
-	/* There is no copy: Kubo has not pinned the CID since the pin last changed. */
+	/* This peer keeps no copy, and has not given one up either. */
 	KEPT_NEVER,
 	/* The copy is kept, but a check has yet to confirm that Kubo has it. */
 	KEPT_UNCHECKED,
 	KEPT_COMPLETE, /* A check has shown that Kubo has the copy. */
-	/* This peer has given up the copy, because it is no longer needed or was incomplete. It is
-	 * unpinned. */
+	/* This peer has given up the copy, because the copy is no longer needed or was incomplete.
+	 * Kubo may have unpinned it already. */
 	KEPT_RELEASED,
 };
 
@@ -254,9 +259,14 @@ int tracker_next_kept(const struct store_txn *txn, uint64_t after, uint64_t *ret
  * 0 or an error of the store. */
 int tracker_release(struct store_txn *txn, uint64_t serial, const struct cid *cid, bool unpin);
 
-/* Resets a released copy to KEPT_NEVER. This is needed when a client has uploaded the same content
- * again, which then counts as a new copy. Call it on the writer's thread. Returns 0 or an error of
- * the store. */
+/*
+ * Changes the state of the pin @serial from KEPT_RELEASED to KEPT_NEVER; does nothing in any other
+ * state. Call it when a client has uploaded the pin's content to this peer again. In the state
+ * KEPT_RELEASED, the tracker would unpin the uploaded content. In the state KEPT_NEVER, the tracker
+ * turns that content into a new kept copy instead.
+ *
+ * Call it on the writer's thread. Returns 0 or an error of the store.
+ */
 int tracker_reclaim(struct store_txn *txn, uint64_t serial);
 
 /* ---- Kubo ---- */
@@ -274,8 +284,8 @@ struct tracker_kubo {
 	/* Kubo's settings for splitting large folders into several blocks, as a text such as
 	 * "256KiB links" (see kubo_folders); empty if unknown. */
 	char folders[KUBO_FOLDERS_MAX];
-	/* @repo was read since Kubo last became available. Otherwise @repo is from before the
-	 * outage, or zero if it was never read. */
+	/* True if @repo was read after Kubo last became available. If false, @repo still has the
+	 * values from before Kubo became unavailable, or is zero if it was never read. */
 	bool repo_known;
 	/* The size and the limit of Kubo's repository, refreshed at least every 15 s while @up. */
 	struct kubo_repo repo;
@@ -335,10 +345,13 @@ struct tracker_gc_watch {
 	void (*done)(struct tracker_gc_watch *watch, int status, const struct err *e);
 };
 
-/* Starts a garbage collection in Kubo, which @watch observes unless it is NULL. Returns 0 or
- * -errno. If a collection is running already, a call without @watch returns -EBUSY. A call with
- * @watch then schedules a second collection, which removes what has become garbage meanwhile.
- * @watch observes only that second collection. */
+/*
+ * Starts a garbage collection in Kubo, which @watch observes unless it is NULL. Returns 0 or
+ * -errno. If a collection is running already, the effect depends on @watch:
+ *   - Without @watch, the function returns -EBUSY.
+ *   - With @watch, it schedules a second collection, which removes what has become garbage
+ *     meanwhile. @watch observes only that second collection.
+ */
 int tracker_gc(struct tracker *tracker, struct tracker_gc_watch *watch);
 
 /* Cancels the running garbage collection, and the one that waits to follow it. */

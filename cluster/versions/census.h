@@ -1,13 +1,16 @@
 /*
- * A census is a snapshot of the folders of files/ that need attention: those with several current
+ * A census is a snapshot of the folders of files/ that need attention: those with several present
  * versions ("splits"), and those with conflict copies. A conflict copy is a file that a merge keeps
  * under another name, because two edits conflict.
  *
- * Each version of a folder is a pin, which is "present" until it is replaced or removed. A
- * "stamped" pin has a lineage: a version vector with an entry for each writer. A writer is an ID
- * under which one peer makes versions. Pin A "supersedes" pin B if A includes all edits of B. A
- * "head" is a present stamped pin that no other pin supersedes. versions.h has the full
- * definitions.
+ * Each version of a folder is a pin. These terms describe the pins (versions.h has the full
+ * definitions):
+ *   - A pin is "present" until a peer marks it as replaced or removed. The pin is then an "earlier
+ *     version", which normally expires after some time.
+ *   - A "stamped" pin has a lineage: a version vector with an entry for each writer. A writer is an
+ *     ID under which one peer makes versions.
+ *   - Pin A "supersedes" pin B if A includes all edits of B.
+ *   - A "head" is a present stamped pin that no other pin supersedes.
  *
  * Private to cluster/versions/. Any thread may take a census, and owns it until census_deinit.
  */
@@ -27,16 +30,19 @@ struct census_pin {
 	/* The pin's CID, name and version vector. The vector is empty if the pin is not stamped. */
 	struct lineage lineage;
 	int64_t timestamp;
-	/* The Unix time that files/ shows for entries without an mtime. It is the time of the pin
-	 * from which the folder descends. If it is 0, files/ shows @timestamp. */
+	/* The Unix time that files/ shows as the mtime of entries that store none; 0 means that
+	 * files/ shows @timestamp. A new version inherits the time that was shown for the edited
+	 * version, so that an edit does not change the mtime of untouched entries. */
 	int64_t untimed;
 	/* The pin was made by writing to files/, or an import has given it a lineage. */
 	bool is_version;
 	/* The pin has the option pin_update. ipfs-cluster-service and earlier releases of pinfs set
 	 * it on a pin that is a new version of another one. */
 	bool is_update;
-	/* A newer pin with the same name was removed. files/ keeps listing this pin as NAME~CID, so
-	 * that NAME does not reappear. */
+	/* files/ must list this pin as NAME~CID, never as NAME. Normally, the newest of several
+	 * pins with one name is listed as NAME. If a user removes that pin, NAME would reappear
+	 * with the content of the next newest pin. To prevent this, the removal sets this flag on
+	 * the next newest pin, unless both pins are versions of one folder. */
 	bool suffixed;
 	/* Whether this peer should hold a copy of the pin, and whether it has all of the
 	 * content. */
@@ -62,8 +68,8 @@ struct split_progress {
 	struct err error; /* why the last attempt failed */
 };
 
-/* A split: a folder with several present stamped pins. The heads have to be merged, and the
- * superseded pins have to become earlier versions. */
+/* A split: a folder with several present stamped pins. To end the split, a peer has to merge the
+ * heads, and to mark the superseded pins as earlier versions. */
 struct split {
 	/* The @n_heads heads, followed by the superseded pins. The first head is the one on which
 	 * this peer would base a merge. */
@@ -97,8 +103,10 @@ struct census {
  * Fills @census with its pins and splits. The caller has built census->index with present_update,
  * and zeroed the other fields.
  *
- * @is_in_step says that this peer has received all changes of the pinset that other peers have
- * announced. Only then can heads form a split just because they have the same name.
+ * Heads belong to the same split if their lineages share a writer. If @is_in_step is true, heads
+ * without a common writer also form a split if they have the same name (heads_find lists the
+ * exceptions). The caller passes true if this peer has received all changes of the pinset that
+ * other peers have announced.
  *
  * Returns 0 or a negative errno. The caller calls census_deinit in either case.
  */
