@@ -104,9 +104,11 @@ int cluster_copies(const struct cluster *cluster, const struct store_txn *txn,
 		   const struct pin_row *row, const struct pin *pin,
 		   struct cluster_replies *replies, struct cluster_copies *ret);
 
-/* Counts the copies of a pin in files/. Calls cluster_copies, and then raises ret->wanted to
- * include the members that hold copies but are down. It does not raise it beyond the pin's
- * replication_factor_max. Returns 0 or -errno. */
+/* Counts the copies of a pin in files/. Works like cluster_copies, but ret->wanted can be higher:
+ * it also includes the members that normally store content but are down, up to the pin's
+ * replication_factor_max. For example, a pin with a maximum of 3 was allocated to only two members,
+ * because the third was down. While that member is down, cluster_copies wants 2 copies, and this
+ * function wants 3. Returns 0 or -errno. */
 int cluster_folder_copies(struct cluster *cluster, const struct store_txn *txn,
 			  const struct pin_row *row, const struct pin *pin,
 			  struct cluster_replies *replies, struct cluster_copies *ret);

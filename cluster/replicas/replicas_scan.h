@@ -33,33 +33,40 @@ struct replicas_scan {
 	 * - With @all, also the pins for which other members are responsible, and the pins that
 	 *   could get more copies up to replication_factor_max. */
 	bool collects, all;
-	/* Since when under-replicated pins have waited for their responsible member to act, in
-	 * monotonic seconds. Other members take over after some time (pins/responsible.h). */
+	/* The monotonic time, in seconds, since which this peer has been waiting for the
+	 * responsible members to reallocate the under-replicated pins. After a long wait, the
+	 * member that is next closest to a pin's CID becomes responsible for that pin
+	 * (pins/responsible.h). */
 	int64_t lacking_s;
 	/* The member whose pins are to be moved away, or empty. If a member is set, the scan lists
 	 * only the pins that are allocated to it. */
 	struct peerid drained;
-	/* With @gives_all, the scan also lists all pins that are allocated to this peer, because
-	 * this peer should hold no copies. With @gives_failed, the scan also lists the pins that
-	 * have failed on this peer, unless this peer has moved them away before. */
+	/* Two options that make the scan also list pins that are allocated to this peer, so that
+	 * the caller can move them to other peers:
+	 * - @gives_all lists all these pins. The caller sets it if this peer should hold no copies.
+	 * - @gives_failed lists those that this peer has repeatedly failed to pin. It skips a pin
+	 *   that this peer has already moved away once (replicas_mark_passed_on). */
 	bool gives_all, gives_failed;
 	/* This peer wants to leave the raft cluster once @gives_all has moved its pins. */
 	bool leaves;
 	/* Result: this peer cannot leave yet, because it still has allocations, or content that
 	 * other peers need. */
 	bool keeps;
-	/* Also collect in @leaving the pins that are moving away from peers that run
-	 * ipfs-cluster-service. Such a peer unpins as soon as it loses its allocation, so it stays
-	 * allocated until the new holders confirm their copies. */
+	/* Makes the scan collect in @leaving the pins that are moving away from a peer that runs
+	 * ipfs-cluster-service. Such a peer unpins as soon as it loses its allocation, which could
+	 * destroy the last copy. So pinfs leaves that peer in the pin's allocations until the new
+	 * holders report that they have the content. */
 	bool settles;
 	/*
-	 * The pins whose copies on other peers must be confirmed, each as a struct confirm. The
-	 * caller asks those peers, and empties the list before the next part. A pin is listed in
-	 * two cases:
-	 * - It is moving away from an ipfs-cluster-service peer (pins/go_peers.h). In its entry,
-	 *   `holders` lists the remaining allocations, and `time` is the pin's timestamp.
-	 * - It is replicated on all peers, and needs one other copy before this peer may leave its
-	 *   cluster. Its entry has `everywhere` set.
+	 * The pins for which the caller must ask other peers whether they have the content. Each
+	 * entry is a struct confirm. The caller asks, and then empties the list before the next
+	 * part. The scan lists a pin in two cases:
+	 * - The pin is moving away from an ipfs-cluster-service peer (@settles). In the entry,
+	 *   `holders` lists the peers to which the pin will still be allocated after the move, and
+	 *   `time` is the pin's timestamp.
+	 * - This peer wants to leave the cluster (@leaves), and has a copy of a pin that is
+	 *   replicated on all peers. This peer may leave only if another member has a copy too. The
+	 *   entry has `everywhere` set.
 	 */
 	struct confirms leaving;
 
@@ -88,7 +95,13 @@ void replicas_scan_clear(struct replicas_scan *scan);
  * and sets scan->end after the last pin. Returns 0 or -errno. */
 int replicas_scan(struct replicas_scan *scan);
 
-/* Marks the failed pins in scan->moves that the caller has reallocated, so that this peer moves
- * each of them only once. Otherwise a pin that no peer can fetch would circulate forever. Call it
- * on the writer thread, for a scan with scan->gives_failed. Returns 0 or -errno. */
+/*
+ * Records in the store which of its failed pins this peer has moved to other peers. Later scans do
+ * not move these pins again; otherwise a pin that no peer can fetch would circulate forever. The
+ * function examines the entries of scan->moves with `is_own`, and skips a pin that still has the
+ * status `pin_error`, since that pin has not moved.
+ *
+ * Call it on the writer thread, after reallocating the pins in scan->moves, if scan->gives_failed
+ * is set. Returns 0 or -errno.
+ */
 int replicas_mark_passed_on(const struct replicas_scan *scan, struct store_txn *txn);

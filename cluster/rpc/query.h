@@ -53,10 +53,13 @@ void cluster_replies_free(struct cluster_replies *replies);
 bool cluster_replies_complete(const struct cluster_replies *replies);
 
 /*
- * Iterates over the reported CIDs that have not been looked up in @replies yet. Functions that read
- * the status of one pin, such as cluster_holders and cluster_copies (cluster/shown.h), mark its CID
- * as looked up. So a caller that first looks up this peer's pins gets those that only other members
- * have reported. A CID can appear once for each member that reported it.
+ * Iterates over the CIDs in @replies that the caller has not looked up yet. To look up a CID means
+ * to pass @replies to a function that reads the statuses of that pin, such as cluster_holders or
+ * cluster_copies (cluster/shown.h).
+ *
+ * For example, to list all failed pins, the caller first looks up each pin that has failed on this
+ * peer. This function then yields the pins that have failed only on other members. It can yield a
+ * CID once for each member that reported it.
  *
  * @replies must come from a query with a non-zero filter, or from CLUSTER_RECOVER_ALL. The cursor
  * @at starts at 0. Returns 0 with the next CID in *ret, or -ENOENT at the end.

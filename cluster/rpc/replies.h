@@ -12,9 +12,9 @@
 
 #define REPLIES_MAX (UINT32_C(1) << 24) /* Maximum number of rows, which take half a GiB. */
 
-/* Creates an empty table for the @n @peers, which must include @self. Rows are keyed by a hash of
- * the CID. With @cids, they also store the CID, so that pins unknown to this peer can be listed.
- * Temporary files go to @folder. Returns 0 or -ENOMEM. */
+/* Creates an empty table for the @n @peers, which must include @self. A row identifies its pin by a
+ * hash of the CID. If @cids is true, the table also stores the CIDs themselves, so that
+ * cluster_replies_next can list them. Temporary files go to @folder. Returns 0 or -ENOMEM. */
 int replies_new(const struct peerid *peers, size_t n, const struct peerid *self, bool cids,
 		const char *folder, struct cluster_replies **ret);
 
@@ -53,9 +53,10 @@ void replies_no_copies(struct cluster_replies *replies, const struct peerid *pee
  * seconds for a large table. */
 void replies_sort(struct cluster_replies *replies);
 
-/* Reads the status of @cid on the next peer, in the alphabetical order of peer IDs. The cursor @at
- * starts at 0. If @own is not NULL, it replaces this peer's row. Returns 1 if *ret was set, or 0
- * after the last peer. */
+/* Iterates over the statuses that the peers have for @cid, one peer per call, in the alphabetical
+ * order of peer IDs. The cursor @at starts at 0. If @own is not NULL, the function yields @own as
+ * the status of this peer, and not the row in the table. Returns 1 with the next status in *ret, or
+ * 0 after the last peer. */
 int replies_next(struct cluster_replies *replies, const struct cid *cid,
 		 const struct rpc_pin_info *own, size_t *at, struct rpc_pin_info *ret);
 
@@ -63,9 +64,10 @@ int replies_next(struct cluster_replies *replies, const struct cid *cid,
 struct replies_holders {
 	unsigned n;        /* Number of holders, including this peer if it is one. */
 	uint32_t statuses; /* The statuses on the other holders, as bits (1 << status). */
-	/* Number of other holders that report `pinned` or do not mention the pin. Both are assumed
-	 * to have a complete copy, because the replies to a query for unfinished pins omit the
-	 * finished ones. */
+	/* Number of other holders that are assumed to have a complete copy: those that report
+	 * `pinned`, and those that do not mention the pin. The latter count because a query may ask
+	 * only for the pins that are not `pinned` yet. A holder with a complete copy then leaves
+	 * the pin out of its reply. */
 	unsigned finished;
 	/* The reply that best explains a problem with the pin. It is the first `pin_error` of
 	 * another holder. If there is none, it is the first reply with an error message whose

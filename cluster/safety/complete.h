@@ -1,10 +1,14 @@
 /*
- * Tracks whether the pinset of this peer is complete: whether the open store holds the pins of the
- * cluster, though perhaps not the latest changes. The store of a new peer, or one that was created
- * because the data disk is not mounted, must not be mistaken for an empty pinset.
+ * Tracks whether the pinset of this peer is complete. It is complete if the store (the local
+ * database) holds the pins of the cluster, though perhaps not the latest changes.
  *
- * The file store-id in the configuration folder records which store has the pinset. The states and
- * their transitions are in complete_rules.h.
+ * An empty store must not be mistaken for a cluster without pins. The peer may be new, and not have
+ * received the pins yet. Or the data disk may not be mounted, so that pinfs has created a second,
+ * empty store in the data folder. To tell such stores apart, each has an ID, and the file store-id
+ * in the configuration folder records the ID of the store that has the pinset. "The open store" is
+ * the one that this process uses.
+ *
+ * The states and their transitions are in complete_rules.h.
  *
  * Call the functions on the loop's thread or before the loop runs, unless their section allows any
  * thread. The cluster owns the state.
@@ -27,7 +31,7 @@ struct cluster;
  * Checks whether the pinset of this peer is complete. Returns:
  *   - 0 if it is complete.
  *   - 0, with a warning in @why, if this peer is new and pins were added to it while no other peer
- *     was connected. The warning lasts until it has compared pins with other peers.
+ *     was connected. The warning ends when this peer has compared its pins with other peers.
  *   - -ENODATA otherwise, with the reason and the remedy in @why. The caller must then refuse to
  *     list pins, since the list would look like a smaller pinset.
  */
@@ -49,17 +53,18 @@ bool cluster_caught_up(const struct cluster *cluster);
 /* ---- at startup ---- */
 
 /*
- * Marks the pinset as incomplete until the pins of other peers have arrived. This happens in two
- * cases:
- *   - This peer never had pins, and has the address of another peer.
- *   - @lacks is true: the caller has found that pins may be missing, for example because the store
- *     of ipfs-cluster-service was not taken over.
+ * Decides whether this peer must wait for the pins of other peers. If so, the pinset counts as
+ * incomplete until they have arrived. This peer must wait in two cases:
+ *   - It never had pins, and knows the address of another peer.
+ *   - @lacks is true, which means that the caller has found that pins may be missing. For example,
+ *     the store is empty, and pinfs has not imported the pins that ipfs-cluster-service left
+ *     behind.
  */
 void cluster_expect_pins(struct cluster *cluster, bool lacks);
 
 /* Makes cluster_caught_up return false until this crdt peer has compared its pins with the other
  * peers. The wait also ends if no trusted peer is connected after a minute. Call this function if
- * ipfs-cluster-service has run on this folder since pinfs last started. */
+ * ipfs-cluster-service has run as this peer, in place of pinfs, since pinfs last started. */
 void cluster_compare_pins(struct cluster *cluster);
 
 /* ---- private to cluster/ ---- */
@@ -68,8 +73,9 @@ void cluster_compare_pins(struct cluster *cluster);
 enum complete_role {
 	/* This peer belongs to a cluster. */
 	COMPLETE_AS_MEMBER,
-	/* This peer was given no address of another peer. So a remote peer that connects may be
-	 * joining this peer's cluster. */
+	/* This peer is alone, and the user has given it no address of another peer. If a remote
+	 * peer connects, this peer does not begin to wait for that peer's pins, because the remote
+	 * peer may be the one that is joining. */
 	COMPLETE_AS_LONE,
 	/* This peer is joining a cluster. */
 	COMPLETE_AS_NEWCOMER,
@@ -92,8 +98,9 @@ void complete_confirm(struct cluster *cluster);
  * (CLUSTER_CLEAN). */
 void complete_reset(struct cluster *cluster);
 
-/* Call it after the consensus engine has replaced the pinset. A raft peer that was removed from its
- * cluster then has no pins left. In that case, this function forgets that the peer had a pinset. */
+/* If this peer runs in raft mode and its store is now empty, forgets that the peer had a pinset. A
+ * raft peer's store becomes empty when the peer is removed from its cluster. Call this function
+ * each time the consensus engine has replaced the whole pinset. */
 void complete_check(struct cluster *cluster);
 
 /* Sets the role of this peer. The default is COMPLETE_AS_MEMBER. */
@@ -112,7 +119,8 @@ bool complete_has_joined(struct cluster *cluster);
  * removed CID again, so Kubo should not unpin its content yet. Changes are expected in these cases:
  * - The consensus engine has not applied all known changes.
  * - Some CRDT blocks could not be fetched recently, and may still arrive.
- * - @started is true, and this crdt peer knows the address of another peer but has received no
- *   announcement yet. Pass true if this peer started recently.
+ * - This crdt peer has just started and knows the address of another peer, but no peer has
+ *   announced its newest CRDT blocks yet. The caller says with @started whether this peer has just
+ *   started.
  */
 bool cluster_is_behind(const struct cluster *cluster, bool started);

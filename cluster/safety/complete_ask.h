@@ -26,23 +26,28 @@ struct complete {
 	char *missing_folder;
 	_Atomic enum complete_state state;
 	_Atomic enum complete_role role;
-	/* When the wait for other peers began, or 0 if that was before this process started. */
+	/* When this peer began to wait for the pins of other peers, or 0 if that was before this
+	 * process started. The timeouts in enum complete_condition count from this time. */
 	uint64_t waiting_since_ms;
 
-	/* True if ipfs-cluster-service has run on this folder, and this peer has yet to compare its
-	 * pins with the other peers. cluster_compare_pins sets it at startup. */
+	/* True if this peer has yet to compare its pins with the other peers, because
+	 * ipfs-cluster-service has run in place of pinfs. cluster_compare_pins sets it at
+	 * startup. */
 	atomic_bool must_compare;
-	/* True if the pins and the history of a member have arrived since this process started, or
-	 * the cluster turned out to be new. */
+	/* True if a comparison since the start of this process had one of these results:
+	 * - This peer has all pins of another member, and has also received an announcement of
+	 *   heads.
+	 * - The cluster is new, so there are no pins to wait for. */
 	bool has_compared;
 	/* Since when at least one trusted peer has been connected, or 0 if none is. */
 	_Atomic uint64_t connected_ms;
 
 	bool is_asking;    /* Calls to other peers are in progress. */
 	uint64_t retry_ms; /* when to ask the other peers again */
-	/* The other peers send their lists one pin at a time. Each entry says whether the local
-	 * store has all pins that one peer has sent so far. A peer gets its entry with its first
-	 * pin. */
+	/* The intermediate results of the running comparison, in which the other peers send their
+	 * lists one pin at a time. The array has one element for each peer that has sent at least
+	 * one pin. The element says whether the local store has all pins that this remote peer has
+	 * sent so far. */
 	enum complete_answer answers[COMPLETE_ASKED_MAX];
 	size_t n_answers;
 };

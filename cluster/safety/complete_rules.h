@@ -22,8 +22,9 @@ enum complete_state {
 	/* This peer is new and waits for the pins of the other peers. Listing is refused, unless
 	 * the store has pins and no further pins are arriving (COMPLETE_IF_ONLY_OWN_PINS). */
 	COMPLETE_NEW,
-	/* This new crdt peer got its first pins while the other peers were offline, and has not
-	 * compared pins with them yet. Pins can be listed, so that backups work. */
+	/* This crdt peer is new, and pins were added to it while no other peer was connected. It
+	 * has not compared pins with the other peers yet. Pins can be listed all the same, so that
+	 * the user can back up the added pins. */
 	COMPLETE_UNCOMPARED,
 	/* store-id names another store, for example on a disk that is not mounted. Listing is
 	 * refused. */
@@ -67,9 +68,10 @@ enum complete_condition {
 	/* In crdt mode, the store has pins, and none are arriving from other peers: no peer is
 	 * connected, and no block of the history is missing. */
 	COMPLETE_IF_ONLY_OWN_PINS,
-	/* This peer has waited long enough to connect to running peers with known addresses. */
+	/* This peer has waited for 3 s. By then it should be connected to each peer that is running
+	 * and whose address it knows. */
 	COMPLETE_IF_CONNECT_TIMEOUT,
-	/* This peer has waited long enough to be discovered by other peers. */
+	/* This peer has waited for a minute. By then other peers should have discovered it. */
 	COMPLETE_IF_DISCOVERY_TIMEOUT,
 	COMPLETE_CONDITION_END,
 };
@@ -156,6 +158,10 @@ enum complete_answer complete_decode_error(const char *wire_error);
  * 4. The call failed: COMPLETE_PEER_SYNCED if its heads are overdue, or else COMPLETE_PEER_SILENT.
  * 5. It sent only known pins, and announced no unmerged head: COMPLETE_PEER_SYNCED.
  * 6. Otherwise: COMPLETE_PEER_AHEAD.
+ *
+ * Rule 4 keeps this peer from waiting forever for a peer that runs ipfs-cluster-service. Such a
+ * peer cannot list its pins while its Kubo is down, and does not announce heads that other peers
+ * already announce.
  */
 enum complete_verdict complete_judge_peer(enum complete_answer answer, enum complete_heads heads);
 

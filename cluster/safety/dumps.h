@@ -36,9 +36,15 @@ void backup_remove_start(struct cluster_request *rq);
 /* Starts the request CLUSTER_ALLOW, which writes a dump and then allows further removals. */
 void allow_start(struct cluster_request *rq);
 
-/* Starts to dump the pinset as it was before the current series of removals, if such a dump is due.
- * It is due after a mass removal, or when the store needs the disk space that the old pinset
- * occupies. */
+/*
+ * Starts to dump the pinset as it was before the latest removals, if such a dump is due.
+ *
+ * When a burst of removals begins (removals less than a minute apart), removal_limit.h keeps a
+ * snapshot of the pinset. This function dumps that snapshot in two cases:
+ * - The burst has removed more than a tenth of the pins, or the limit has refused a removal.
+ * - The store needs disk space that it cannot reuse while the snapshot exists. The snapshot is
+ *   freed after the dump.
+ */
 void dump_before_burst(struct cluster *cluster);
 
 /* Dumps the pinset if another program has replaced the files of the store. pinfs still has the old

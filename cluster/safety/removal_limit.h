@@ -2,25 +2,29 @@
  * The mass-removal limit, which protects the pinset from a mistaken rm. See "MASS-REMOVAL LIMIT" in
  * pinfs-tree(7).
  *
- * Removals less than a minute apart form a burst. The number of removals in a burst is limited. A
- * further removal is refused, unless the user has confirmed it on the web page, or has granted an
- * allowance. An allowance is a number of extra removals, written to state/allow. Some editors save
- * a file by removing it and writing it again. So if a removed pin is written again soon, its
- * removal is subtracted from the burst.
+ * Removals less than a minute apart form a burst. The number of removals in a burst is limited.
+ * pinfs refuses a removal beyond the limit, unless the user has confirmed that removal on the web
+ * page, or has granted an allowance. An allowance is a number of extra removals, which the user
+ * writes to state/allow.
  *
- * A snapshot retains the pinset from before the burst. The snapshot is dumped to backups/ when more
- * than a tenth of the pins have been removed, or a removal was refused. If the limit is turned off,
- * a burst lasts an hour at most, so that later removals are preceded by another dump.
+ * Some editors save a file by removing it and writing it again. So if a removed pin is written
+ * again soon, its removal is subtracted from the burst.
+ *
+ * When a burst begins, this module keeps a snapshot of the pinset (struct burst_snapshot). pinfs
+ * dumps the snapshot to backups/ when the burst has removed more than a tenth of the pins, or a
+ * removal was refused. Each burst gets only one such dump. If the limit is turned off, steady
+ * removals could prolong one burst forever, without another dump. So in that case a burst ends
+ * after an hour, and the next burst gets a new snapshot.
  *
  * Invariants:
  * 1. A burst exceeds its limit only by removals that were confirmed or used the allowance.
- * 2. During a burst, there is a snapshot, unless it has been taken for a dump.
+ * 2. During a burst, there is a snapshot, unless removal_limit_take_snapshot has handed it out.
  * 3. The snapshot has a read transaction exactly in the state BURST_SNAPSHOT_HOLDING.
  * 4. The snapshot has copies of at most REMOVED_MAX pins.
  * 5. Without a limit, no removal is refused.
  *
- * A mutex protects the state. Any thread may query the state. Removals are counted on whichever
- * thread decides the change. The other functions are for the loop's thread.
+ * A mutex protects the state. Any thread may query the state. The thread that prepares a change of
+ * the pinset counts the removals of that change. The other functions are for the loop's thread.
  */
 #pragma once
 
@@ -32,7 +36,8 @@
 #include "store/store.h"
 #include "util/err.h"
 
-/* A pin that is written again within this time after its removal counts as edited. */
+/* If a removed pin is written again within this time, pinfs assumes that an editor has saved a
+ * file, and subtracts the removal from the burst. */
 #define REMOVAL_LIMIT_REWRITE_MS 10000
 /* The number of recent removals that are remembered in order to recognise edits. */
 #define REMOVAL_LIMIT_RECENT 4096
@@ -43,11 +48,18 @@ struct removal_limit;
 enum burst_snapshot_state {
 	/* Each pin is copied before it is removed. */
 	BURST_SNAPSHOT_COPYING,
-	/* A read transaction retains all pins that were not copied. This state begins when there
-	 * are too many pins to copy, when removals are counted without their CIDs, or when the
-	 * snapshot is handed over for a dump. */
+	/*
+	 * The snapshot keeps a read transaction open, which still sees the pins that are removed
+	 * later. So no more pins are copied. This state begins in any of these cases:
+	 * - There are too many pins to copy.
+	 * - removal_limit_count gets only a number of removals, and so cannot tell which pins to
+	 *   copy.
+	 * - removal_limit_take_snapshot hands the snapshot out for a dump.
+	 */
 	BURST_SNAPSHOT_HOLDING,
-	/* The disk was full, so the read transaction was ended. Only the copied pins remain. */
+	/* The disk became full, so the snapshot has ended its read transaction to let the store
+	 * reuse the space of removed pins. Of the removed pins, the snapshot now has only those
+	 * that it had copied. */
 	BURST_SNAPSHOT_PARTIAL,
 };
 
@@ -65,9 +77,9 @@ void burst_snapshot_free(struct burst_snapshot *snapshot);
 /* The removals that one request is about to make. */
 struct removal_limit_removals {
 	uint64_t n; /* the number of removals that count towards the limit */
-	/* The changes of the request, whose unpins name the pins to copy into the snapshot. NULL if
-	 * the caller gives only a number, as for removals by other members. The snapshot then
-	 * retains the whole pinset. */
+	/* The changes that the request makes to the pinset. The snapshot copies each pin that one
+	 * of these changes removes. NULL if the caller knows only the number @n, as for removals by
+	 * other members. The snapshot then retains the whole pinset with a read transaction. */
 	const struct consensus_change *changes;
 	size_t n_changes;
 	/* The number of removals that the user has confirmed for this request. If it is at least
@@ -123,13 +135,15 @@ void removal_limit_count_import(struct removal_limit *limit, uint64_t removed);
  * latest refusal to @e. Returns 0 otherwise. */
 int removal_limit_refusal(struct removal_limit *limit, struct err *e);
 
-/* Returns whether the snapshot should be dumped now. One reason is a mass removal. The other is
- * that the store needs disk space, which it cannot reuse while the snapshot's read transaction is
- * open. */
+/* Returns whether the snapshot should be dumped now. That is so in two cases:
+ * - The burst has removed more than a tenth of the pins, or a removal was refused.
+ * - The store needs disk space that it cannot reuse while the snapshot's read transaction is
+ *   open. */
 bool removal_limit_wants_dump(struct removal_limit *limit);
 
 /* Hands the snapshot over to the caller, who dumps and frees it. Returns NULL if there is none.
- * Call it when a dump is wanted, and before removal_limit_allow. */
+ * Call it when removal_limit_wants_dump returns true. Also call it before removal_limit_allow, so
+ * that the pinset is saved in a dump before more pins are removed. */
 struct burst_snapshot *removal_limit_take_snapshot(struct removal_limit *limit);
 
 /* Gives @snapshot back to the limit from which it was taken, so that a failed dump can be retried.

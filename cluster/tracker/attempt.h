@@ -1,6 +1,6 @@
 /*
- * Runs an operation: makes the calls to Kubo that pin, check or unpin its CID. Call the functions
- * on the loop's thread.
+ * Runs an operation, which is one attempt to pin, check or unpin a CID, by making the necessary
+ * calls to Kubo. Call the functions on the loop's thread.
  *
  * Normal path of a pin:
  *   1. The operation asks Kubo whether the CID is pinned (pin/ls). If so, step 4 follows.
@@ -10,15 +10,17 @@
  *      pin/update.
  *   4. results.c commits the result.
  *
- * An unpin calls pin/rm. The CID may be back in the pinset as a direct pin, which covers only the
- * root block. The unpin must then remove only the old recursive pin, so it first checks with pin/ls
- * that Kubo has one.
+ * An unpin calls pin/rm. There is one special case: a recursive pin was removed from the pinset,
+ * and its CID was then added again as a direct pin, which covers only the root block. The unpin
+ * must remove only the old recursive pin from Kubo, so it first checks with pin/ls that Kubo has a
+ * recursive pin.
  *
  * Failures:
  *   - A call has a connection error or times out: the operation waits in OP_UNANSWERED until the
- *     monitor (kubo_monitor.h) knows whether Kubo is available. If Kubo is unavailable, the pin
- *     stays queued. Otherwise the attempt has failed, except that a pin whose first attempt had a
- *     connection error is queued again.
+ *     monitor (kubo_monitor.h) knows whether Kubo is available. The first matching rule applies:
+ *       1. Kubo is unavailable: the pin is queued again.
+ *       2. The pin's first attempt had a connection error: the pin is queued again.
+ *       3. Otherwise the attempt has failed.
  *   - A call is preempted, that is, cancelled because it makes no progress while other pins wait
  *     (ops.h). If this was the first attempt, the pin is queued again. Otherwise the attempt has
  *     failed.

@@ -30,10 +30,10 @@ void bloom_add(struct bloom *filter, uint8_t kind, const void *data, size_t n);
  * was not. */
 bool bloom_has(const struct bloom *filter, uint8_t kind, const void *data, size_t n);
 
-/* Serializes the filter for other peers: appends the seed, and the bit array. To save space, the
- * array is halved repeatedly by ORing its halves, which raises the rate of false positives. The
- * halving stops while the array still has at least 1 KiB, and over 12 bits per entry. Returns 0 or
- * an error of @out. */
+/* Serializes the filter for other peers: appends the seed and the bit array to @out. To save space,
+ * the function repeatedly halves the appended array by ORing its halves, which raises the rate of
+ * false positives. It stops if another halving would leave less than 1 KiB, or at most 12 bits per
+ * entry. Returns 0 or an error of @out. */
 int bloom_pack(const struct bloom *filter, struct buf *out);
 
 /* Returns a new filter, for lookups only, from the output of bloom_pack. Returns NULL if the input

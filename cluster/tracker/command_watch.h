@@ -1,13 +1,14 @@
 /*
- * Notices pins that other programs remove from Kubo, which can serve several peers and users. Kubo
- * numbers the commands that it receives, and lists the latest ones. This module polls that list, at
- * a cost that does not depend on the number of pins. Call the functions on the loop's thread.
+ * Notices when another program removes a pin from Kubo. That can happen because several peers and
+ * users may share one Kubo. Kubo numbers the commands that it receives, and lists the latest ones.
+ * This module polls that list, at a cost that does not depend on the number of pins. Call the
+ * functions on the loop's thread.
  *
  *   - If a command has unpinned a CID that should be pinned here, the tracker checks whether Kubo
  *     still has that pin.
- *   - If the list omits commands since the previous poll, an unpin may have been missed. The
- *     tracker then schedules a round, which compares all pins with Kubo. No round is needed if all
- *     new commands were this peer's own calls.
+ *   - If Kubo has received more commands since the previous poll than it still lists, one of the
+ *     unlisted commands may have been an unpin. The tracker then schedules a round, which compares
+ *     all pins with Kubo. No round is needed if all new commands were this peer's own calls.
  *   - If the numbers have decreased, or a known number now belongs to a different command, Kubo was
  *     restarted between two polls.
  */

@@ -2,17 +2,20 @@
  * Tracks whether Kubo is available, and caches what Kubo reports about itself. Call the functions
  * on the loop's thread.
  *
- * The monitor requests Kubo's ID at the start, and every 15 s while Kubo answers. A connection
- * error (refused, reset, closed, no HTTP) or a timeout can mean that Kubo is down, or that only one
- * call has failed. So the monitor also requests the ID after such an error, and the queue of pins
- * pauses until this check has ended. A Kubo that is stopping still sends its ID. So this check also
- * makes a request about pins, and Kubo counts as unavailable if that request has a connection
- * error.
+ * The monitor requests Kubo's ID at the start, and every 15 s while Kubo answers.
  *
- * If Kubo is unavailable, the pins of unanswered calls are queued again, and all pins stay queued.
- * Only the ID is requested, at growing intervals. When Kubo returns, the tracker compares the
- * pinset with Kubo's pins, which is called a round. Unpins, and pins that were requested on this
- * peer, resume at once; other pins wait for that round.
+ * If a call to Kubo has a connection error (refused, reset, closed, no HTTP) or times out, Kubo may
+ * be down, or only that call may have failed. The monitor then checks Kubo, and the queue of pins
+ * pauses until the check has ended. The check first requests Kubo's ID. A Kubo that is shutting
+ * down still sends its ID, so the check then also makes a request about pins. Kubo counts as
+ * unavailable if the first request fails, or the second has a connection error.
+ *
+ * While Kubo is unavailable, the tracker starts no pins. A pin whose call got no answer goes back
+ * into the queue. The monitor repeats its check at growing intervals.
+ *
+ * When Kubo is available again, the tracker compares the pinset with Kubo's pins, which is called a
+ * round. Unpins resume at once, and so do the pins that a user has added through this peer. Pins
+ * from other members or from an import wait for the round, since Kubo may have them already.
  *
  * Kubo also collects garbage by itself when its disk is nearly full. The collection needs Kubo's
  * pin lock, so it first waits for the running pin/add requests. Further pin requests block until
@@ -46,8 +49,8 @@ struct kubo_monitor {
 	uint64_t n_changes;
 	/* A call got no answer, and the monitor is checking whether Kubo is still available. */
 	bool is_suspect;
-	/* When Kubo next reports the size of its repository, the tracker's owner is to be told
-	 * (tracker_events.repo). */
+	/* True if the monitor must call the callback tracker_events.repo the next time that Kubo
+	 * reports the size of its repository. */
 	bool repo_due;
 
 	uv_timer_t probe;   /* Starts the next request for Kubo's ID. */
@@ -75,10 +78,16 @@ void kubo_monitor_stop(struct tracker *tracker);
  * false for -ETIMEDOUT. */
 bool kubo_monitor_is_connection_error(int status);
 
-/* Starts a check of whether Kubo is available. Call it after a call got no answer. An operation (an
- * attempt to pin, check or unpin) with such a call waits in the state OP_UNANSWERED, and is
- * finished when the check ends. If Kubo is already known to be unavailable, there is no check. The
- * waiting operations are then finished, and may be freed, before the function returns. */
+/*
+ * Starts a check of whether Kubo is available. Call it after a call to Kubo got no answer.
+ *
+ * An operation (an attempt to pin, check or unpin) whose call got no answer waits in the state
+ * OP_UNANSWERED. When the check ends, the monitor ends all waiting operations: each one fails or is
+ * queued again (attempt.h).
+ *
+ * If Kubo is already known to be unavailable, this function starts no check, and ends the waiting
+ * operations itself. They may then be freed before it returns.
+ */
 void kubo_monitor_suspect(struct tracker *tracker);
 
 /* Tells the monitor that Kubo has restarted so quickly that no call has failed. command_watch.c
