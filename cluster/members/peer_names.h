@@ -1,8 +1,8 @@
 /*
  * The names of peers, which people can read and write in place of IDs. Each peer chooses its own
  * name and sends it in its pings. A stranger could take any name, so a name resolves only to this
- * peer or to a trusted one. The file `peer_names` in the data folder keeps the last names, for
- * members that are down.
+ * peer or to a trusted one. The file `peer_names` in the data folder stores the most recent name of
+ * each member, so that the name is still known while the member is down.
  *
  * Any thread may call these functions, unless stated otherwise. The cluster owns the module's
  * state.
@@ -39,9 +39,10 @@ enum peer_choice {
 int cluster_resolve_peer(const struct cluster *cluster, const char *text, size_t n,
 			 enum peer_choice choice, struct peerid *ret, struct err *e);
 
-/* Replaces the peer names in the allocations and user_allocations of @pin by IDs. Although @pin is
- * const, the entries of these two arrays are overwritten. Returns 0, or an error of
- * cluster_resolve_peer. */
+/* Resolves the peer names in pin->allocations and pin->user_allocations. Where a user has written a
+ * name in place of an ID, the struct peerid in the array holds that name (peerid_from_name). The
+ * function overwrites each such entry with the peer's ID, although @pin is const. Returns 0, or an
+ * error of cluster_resolve_peer. */
 int cluster_find_named(const struct cluster *cluster, const struct pin *pin, struct err *e);
 
 /* Appends @text to @out, and inserts each known peer name after that peer's ID: "12D3KooW..."

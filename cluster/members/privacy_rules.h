@@ -67,9 +67,11 @@ struct privacy_tally {
 	enum privacy_mode own;
 	/* @own was set by the invitation with which this peer joins (pinfs --join). */
 	bool invited;
-	/* This peer waits for the members' pings before it decides. @short_wait_over means that the
-	 * members that it can dial have had time to send one. @long_wait_over means that all
-	 * members have had that time. */
+	/* Two timeouts limit how long this peer waits for the members' pings before it decides.
+	 * Both start when this peer first hears from a member.
+	 * - @short_wait_over: 2 seconds have passed.
+	 * - @long_wait_over: 17 seconds have passed. Members send a ping every 15 seconds, so every
+	 *   live member has had time to send one. */
 	bool short_wait_over, long_wait_over;
 };
 

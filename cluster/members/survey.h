@@ -55,7 +55,8 @@ struct survey_call {
 	struct buf argument; /* the argument of the method, as msgpack */
 	struct buf peers;    /* the members to ask, as an array of struct peerid */
 	/* Receives the @n results when all members have answered or failed, possibly before
-	 * survey_start returns. @peers is freed afterwards. */
+	 * survey_start returns. The module frees the array of results when this callback
+	 * returns. */
 	void (*done)(void *arg, struct survey_peer *peers, size_t n);
 	/* A streaming method answers with a series of values. This callback receives each of them.
 	 * The @n bytes at @data are valid only during the call. NULL for a method that does not

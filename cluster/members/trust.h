@@ -1,8 +1,11 @@
 /*
- * Detects two problems of trust in crdt mode that cause no visible error: members that ignore the
- * changes of this peer, and removed peers that can still change pins. To find out whether a member
- * trusts this peer, the module probes it with a call that only trusted peers may make. One probe
- * per connection is enough, because the list of trusted peers changes only with a restart.
+ * Detects two problems of trust in crdt mode that cause no visible error:
+ * - A member does not trust this peer, and so ignores the changes that this peer makes to pins.
+ * - A peer that was removed is still trusted, and so can still change pins.
+ *
+ * To find out whether a member trusts this peer, the module probes the member with a call that only
+ * trusted peers may make. One probe per connection is enough: the member's list of trusted peers
+ * changes only when the member restarts, and a restart ends the connection.
  *
  * The functions run on the loop's thread unless stated otherwise. The cluster owns the module's
  * state.

@@ -2,14 +2,18 @@
  * Requests that change the pinset: pins, unpins and batches of them. Each pin or unpin is an item.
  *
  * A request takes these steps:
- *   1. change_start takes a snapshot of the members, and submits the operation (loop's thread).
- *   2. change_decide_item compares each item with the stored pin (writer's thread, or a job of the
- *      consensus engine).
+ *   1. change_start takes a snapshot of the members, and submits the request to the consensus
+ *      engine (loop's thread).
+ *   2. change_decide_item compares each item with the stored pin (on the thread that writes to the
+ *      store, or in a job of the consensus engine).
  *   3. The consensus engine commits the changes.
  *   4. The changes are written to the audit log, and the request ends (loop's thread).
  *
- * Any thread may create a request. The caller posts it, and frees it with cluster_request_free
- * after it has ended (cluster/context/request.h).
+ * Unpins are subject to the mass-removal limit, which protects the pinset from a mistaken rm: the
+ * peer refuses to remove too many pins in quick succession (cluster/safety/removal_limit.h).
+ *
+ * Any thread may create a request. The caller starts it with cluster_post, and frees it with
+ * cluster_request_free after it has ended (cluster/context/request.h).
  */
 #pragma once
 
@@ -64,11 +68,12 @@ struct cluster_change {
 	struct cluster_source source;
 	/* A dry run: reports errors and counts, but changes nothing. */
 	bool check;
-	/* For a dry run of one part of a batch: the number of unpins in the earlier parts, which
-	 * also count towards the mass-removal limit. */
+	/* A batch can be checked piece by piece as it arrives, with one dry run for each piece. The
+	 * caller then sets this field to the number of unpins in the earlier pieces. The dry run
+	 * adds them to its own unpins when it checks the mass-removal limit. */
 	uint64_t unpins_before;
-	/* The number of removals that the user has confirmed. They may exceed the mass-removal
-	 * limit. */
+	/* The number of removals that the user has confirmed. If the request removes no more pins
+	 * than this, the mass-removal limit does not refuse it. */
 	uint64_t allowed;
 	/* Fail with -ESTALE rather than skip an item. For example, an undo normally skips a pin
 	 * that was changed again after the change that is being undone. */
@@ -115,10 +120,10 @@ struct cluster_change {
 	/* Sharded content is split into several pins, its parts (sharded.h). If the request unpins
 	 * such content, this field tracks the parts to unpin with it. */
 	struct sharded *sharded;
-	/* The main pin and the parts of sharded content that was just removed, as lines of a dump.
-	 * An editor may save a pin by removing the pin's file and writing the file again. For
-	 * sharded content, the removal also unpins the parts. The request that writes the file
-	 * again restores the parts from this buffer. */
+	/* The pins that this request must restore, as lines of a dump. An editor may save a pin by
+	 * removing the pin's file and writing the file again, which makes two requests. For sharded
+	 * content, the first request unpins the main pin and all parts. The second request gets
+	 * those pins in this buffer, so that it can pin the parts again. */
 	struct buf returning;
 	/* @counted is the number of removals counted towards the mass-removal limit. @spent of them
 	 * were deducted from the extra removals that a user has granted in state/allow. */
@@ -151,15 +156,19 @@ uint64_t change_state(const struct pin *pin);
 void pinset_invalidate(struct cluster *cluster);
 
 /* Calls pinset_invalidate, and has the consensus engine tell the other peers about the new pinset.
- * Called after an import, a large batch or a cleanup on this peer. */
+ * Called after this peer has imported pins, applied a large batch, or emptied the pinset
+ * (CLUSTER_CLEAN). */
 void pinset_announce(struct cluster *cluster);
 
 /* Finishes an import or a large batch: writes a line to the audit log and to the events, and calls
- * pinset_announce. @what names the operation, and @more has further JSON keys and values for these
- * lines. @status is the consensus engine's result for the change. Returns the status for the
- * request:
- * - 0 if @status is 0, which means that the change is committed.
- * - -ETIMEDOUT if @status is -EINPROGRESS, which means that the change is durable but not fully
- *   applied. The function then tells the consensus engine to resume the unfinished change. */
+ * pinset_announce. @what names the operation. @more is JSON text to include in both lines, such as
+ * `"pinned":3,"unpinned":1`.
+ *
+ * @status is the consensus engine's result for the change, and must be one of these:
+ * - 0: the change is committed. The function returns 0.
+ * - -EINPROGRESS: the change is durable but not fully applied. The function tells the consensus
+ *   engine to resume the change, and returns -ETIMEDOUT.
+ *
+ * The caller ends @rq with the returned status. */
 int request_finish_bulk_change(struct cluster_request *rq, const char *what, const char *more,
 			       int status);

@@ -21,9 +21,9 @@ void clean_start(struct cluster_request *rq);
 /* Checks whether a request that changes pins may start. Returns:
  * - 0 if the request may start.
  * - -EAGAIN if the request must wait for an import or a large batch.
- * - Another error if the store with this peer's pinset is missing, for example because its disk is
- *   not mounted. The peer has then opened a different store. A change made there would be lost when
- *   the missing store is back. */
+ * - Another error if this peer runs on a different store than the one that holds its pinset. That
+ *   happens, for example, if the disk with the right store was not mounted at startup. A change
+ *   made now would be lost once the peer uses the right store again. */
 int change_ready(struct cluster_request *rq);
 
 /* Submits a change whose items come from a struct cluster_source, because they do not fit in
@@ -46,8 +46,9 @@ int change_decide_item(const struct store_txn *txn, struct cluster_change *chang
 		       const struct cluster_item *item, struct consensus_change *out,
 		       struct err *e);
 
-/* Counts @removals towards the mass-removal limit. Returns 0, or -EPERM if the limit refuses them.
- * Runs on the thread of change_decide_item. */
+/* Counts @removals towards the mass-removal limit, which caps how many pins may be removed in quick
+ * succession. Returns 0, or -EPERM if the limit refuses the removals. Runs on the thread of
+ * change_decide_item. */
 int change_count_removals(struct cluster_change *change, const struct store_txn *txn,
 			  uint64_t removals, struct err *e);
 

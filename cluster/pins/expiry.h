@@ -1,7 +1,10 @@
 /*
  * Removes expired pins, and provides the cluster time by which they expire: the median clock of the
- * members (members/clocks.h). A peer is cut off if it knows other members but receives no pings
- * from them.
+ * members (members/clocks.h).
+ *
+ * This peer is "cut off" while it knows other members but receives no pings from them. It then
+ * cannot check its clock, and does not learn if another member extends a pin. So it delays the
+ * removal of expired pins.
  *
  * The functions run on the loop's thread unless stated otherwise. The cluster owns the module's
  * state.

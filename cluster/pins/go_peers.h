@@ -10,12 +10,13 @@
  * (candidates_leaves):
  * 1. The list already has replication_factor_max permanent allocations before this one.
  * 2. The allocation names a Go peer that a user has removed through peers/remove, and the pin's
- *    timestamp is not older than that removal. So the pin was written with the peer already
- *    removed.
+ *    timestamp is not older than that removal. A removed peer is not chosen as a holder, so a pin
+ *    written after the removal lists that peer only to protect its copy.
  *
- * Temporary allocations are also used when a new version replaces a pin. If the two versions share
- * no holder, the new version is temporarily allocated to the old holders too (keep_replaced in
- * pinning.c).
+ * Temporary allocations are also used when a new pin is an update of an older one (the option
+ * pin_update). The two pins may share blocks that only the old pin's holders have. So if the pins
+ * have no holder in common, the new pin is temporarily allocated to the old holders too
+ * (keep_replaced in pinning.c).
  *
  * In crdt mode, every peer is assumed to be a Go peer until it has connected as pinfs, because this
  * peer may never have met a member that is down. A file in the data folder lists the peers that
@@ -52,6 +53,7 @@ void go_peers_note(struct cluster *cluster, const struct peerid *peer, const cha
 /* Returns whether @peer counts as a Go peer. No peer does in raft mode. Any thread may call it. */
 bool go_peers_has(struct cluster *cluster, const struct peerid *peer);
 
-/* Appends to the allocations of @next, the new value of the pin @stored, each Go peer that would
- * otherwise lose its allocation. Returns 0 or -ENOMEM. Any thread may call it. */
+/* Gives Go peers their temporary allocations. @stored is the current pin, and @next is about to
+ * replace it. If a Go peer holds @stored but is not in next->allocations, the function appends that
+ * peer to next->allocations. Returns 0 or -ENOMEM. Any thread may call it. */
 int go_peers_keep(struct cluster *cluster, const struct pin *stored, struct pin *next);

@@ -1,10 +1,11 @@
 /*
  * A cache of the latest serial of each recently changed CID. A serial is the ascending number that
- * the store gives to a pin.
+ * the store gives to a pin. A CID that is unpinned and then pinned again gets a new, higher serial.
  *
- * Some programs edit a pin by removing its file and writing it again. If the write fails, the old
- * pin is restored unchanged. This cache prevents the restore if another request has meanwhile
- * pinned the CID, or has tried to remove it.
+ * Some programs edit a pin by removing its file and writing it again. If the write fails, this peer
+ * restores the removed pin unchanged. But it must not do so if another request has meanwhile pinned
+ * the CID, or has tried to remove it. This peer consults the cache to detect these cases
+ * (latest_may_return).
  *
  * The cache is lock-free, so any thread may use it. The cluster owns it.
  */
@@ -26,7 +27,8 @@ struct latest {
 	/* Each slot has a part of the CID's hash in its high bits, and the serial in its low
 	 * bits. */
 	atomic_uint_fast64_t places[LATEST_PLACES];
-	/* All pins with a lower serial were removed when the pinset was emptied. */
+	/* The store's next serial at the time when the pinset was last emptied. No pin with a
+	 * serial below this value may be restored. */
 	atomic_uint_fast64_t emptied;
 };
 

@@ -28,29 +28,37 @@ int pinning_decide(const struct store_txn *txn, const struct cluster_config *cfg
 		   struct pin *stored, struct pin *ret, struct err *e);
 
 /* Completes the minimum and maximum replication factors of @pin. @given is the mask of PIN_KEY_*
- * that the user has specified. Two factors contradict each other unless both are -1, or 1 <=
- * minimum <= maximum. The steps are:
- * 1. If the user gave only one factor and the two factors contradict each other, the factor that
- *    was not given is reset to 0.
- * 2. Each factor of 0 is replaced by its configured default.
- * 3. If only one factor was replaced and the two now contradict each other, the replaced factor is
- *    set equal to the other factor. For example, a minimum of 3 raises a default maximum of 2 to
- *    3. */
+ * that the user has specified.
+ *
+ * The two factors are consistent if both are -1, or if 1 <= minimum <= maximum. The steps are:
+ * 1. If the user gave only one factor and the two are not consistent, the function resets the
+ *    factor that was not given to 0.
+ * 2. The function replaces each factor of 0 by its configured default.
+ * 3. If step 2 replaced only one factor and the two are not consistent, the function sets the
+ *    replaced factor equal to the other one. For example, a minimum of 3 raises a default maximum
+ *    of 2 to 3. */
 void pinning_fill_factors(const struct cluster_config *cfg, unsigned given, struct pin *pin);
 
-/* Reallocates the pin of @cid: replaces offline holders as needed, and adds copies up to the
- * maximum. If @drained is not NULL, only replaces that peer, even if it is up. Peers that have the
- * content according to @copies are preferred. Reads the existing pin into @stored, and writes the
- * reallocated pin to @ret. Returns 1 if @ret is to replace @stored, 0 if nothing changes, -ENOSPC
- * if there are too few candidates, or another negative errno. */
+/* Reallocates the pin of @cid. The goal depends on @drained:
+ * - If @drained is NULL, the function replaces offline holders as needed, and adds copies up to the
+ *   pin's maximum.
+ * - Otherwise it moves the pin away from the peer @drained, even if that peer is up. If the pin is
+ *   not allocated to @drained, nothing changes.
+ *
+ * Peers that have the content according to @copies are preferred. Reads the existing pin into
+ * @stored, and writes the reallocated pin to @ret. Returns 1 if @ret is to replace @stored, 0 if
+ * nothing changes, -ENOSPC if there are too few candidates, or another negative errno. */
 int pinning_repin(const struct store_txn *txn, const struct candidates_view *candidates,
 		  const struct copies *copies, const struct peerid *drained, const struct cid *cid,
 		  struct pin *stored, struct pin *ret, struct err *e);
 
-/* Applies allocations that the caller has chosen earlier, for example to drop a peer that has
- * handed its copy over. Makes @ret a copy of the stored pin with the allocations of @item and a new
- * timestamp. Returns 1 if @ret is to be stored, or a negative errno. Returns 0 if the stored pin is
- * gone, or if its timestamp differs from that of @item. */
+/* Applies allocations that the caller has chosen earlier, for example to drop an old holder once
+ * the new holders have the content. Reads the existing pin into @stored. Makes @ret a copy of
+ * @stored with the allocations of @item and a new timestamp. Returns:
+ * - 1 if @ret is to be stored.
+ * - 0 if the pin has been removed or changed since the caller chose the allocations. The pin counts
+ *   as changed if its timestamp differs from item->pin.timestamp.
+ * - A negative errno. */
 int pinning_leave(const struct store_txn *txn, const struct cluster_item *item, struct pin *stored,
 		  struct pin *ret);
 
@@ -67,7 +75,8 @@ int pinning_place(const struct candidates_view *candidates, const struct copies 
 		  const struct pin *stored, const struct pin *pin, struct pin *ret, struct err *e);
 
 /* Reads the stored pin of @cid into @ret. Returns 0 or a negative errno. A missing or corrupt pin
- * is no error. If the pin is missing, cid_defined stays false for ret->cid. */
+ * is no error. If the pin is missing, cid_defined stays false for ret->cid. If the pin is corrupt,
+ * @ret may be only partly filled. */
 int pinning_stored(const struct store_txn *txn, const struct cid *cid, struct pin *ret);
 
 /* Returns whether @pin needs a list of allocations: it is neither replicated on all peers nor a

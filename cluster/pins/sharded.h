@@ -25,7 +25,9 @@ struct sharded;
  * needed. Returns:
  * - 1 if the caller is to unpin @stored. If @stored is a meta-pin, sharded_next then lists its
  *   parts.
- * - 0 if @stored is a part that may only be unpinned together with its meta-pin.
+ * - 0 if the caller is to skip @stored for now, because it is a part whose meta-pin is still
+ *   pinned. If the same change goes on to unpin the meta-pin, sharded_next lists the part.
+ *   Otherwise sharded_check fails.
  * - A negative errno. */
 int sharded_unpin(const struct store_txn *txn, struct sharded **sharded, const struct pin *stored);
 

@@ -1,9 +1,11 @@
 /*
  * Tracks uploads. An upload is a CID that Kubo pins for a client of this peer, as in POST /add.
- * Normally it is the tracker that asks Kubo to pin content, but an upload bypasses the tracker.
+ * Normally only the tracker, the module that keeps Kubo's pins in line with the pinset, asks Kubo
+ * to pin content. An upload bypasses the tracker.
  *
- * This peer does not unpin such a CID between uploads_begin and uploads_end. Each upload is
- * recorded in the store, so if the process is killed, the next start ends the upload.
+ * This peer does not unpin the CID of an upload between uploads_begin and uploads_end. Each upload
+ * is recorded in the store. If the process is killed before uploads_end, the peer finds the record
+ * when it restarts, and ends the upload then.
  *
  * Any thread that may post requests may call these functions, unless stated otherwise. Arrays of
  * CIDs are copied. The cluster owns the module's state.
@@ -21,11 +23,14 @@ struct cluster;
 struct cluster_item;
 struct cluster_request;
 
-/* Lists the peers to which the CID of @item is allocated. If the CID is not pinned, lists the peers
- * that would be chosen with the options of @item. For a pin on all peers, lists the live members
- * that hold copies. A caller that does not know the CID yet may leave it undefined. The peers are
- * then chosen for a placeholder CID. The caller frees *ret. Returns 0, or a negative errno such as
- * the one that pinning @item would cause. */
+/* Lists in *ret the peers that are to store the content of @item. If the CID is pinned, these are
+ * the peers to which it is allocated. Otherwise they are the peers that would be chosen with the
+ * options of @item. In either case, a pin on all peers yields the live members, except those that
+ * store no pinned content at all (members/no_copies.h).
+ *
+ * A caller that does not know the CID yet may leave it undefined. The peers are then chosen for a
+ * placeholder CID. The caller frees *ret. Returns 0, or a negative errno such as the one that
+ * pinning @item would cause. */
 int uploads_peers(struct cluster *cluster, const struct cluster_item *item, struct peerid **ret,
 		  size_t *ret_n, struct err *e);
 
@@ -48,9 +53,12 @@ void uploads_end_request(struct cluster_request *rq, int status);
  * longer pins them. */
 void uploads_forget(struct cluster *cluster, const struct cid *cids, size_t n);
 
-/* Returns whether an upload may treat Kubo's existing pin of @cid as its own. That is the case if
- * @cid is in this peer's queue of unpins. Otherwise the upload must leave the pin alone, because
- * another user of Kubo may have made it. */
+/* Returns whether Kubo's existing pin of @cid is a temporary one that this peer manages. That is
+ * the case if @cid is in the store's queue of unpins, which also records the running uploads.
+ *
+ * Call this function when a client uploads content that Kubo has pinned already. Only if the result
+ * is true may the caller pass @cid to uploads_begin and uploads_end. Otherwise another user of Kubo
+ * may have made the pin, and uploads_end could remove that user's pin. */
 bool uploads_owns(struct cluster *cluster, const struct cid *cid);
 
 /* Returns whether an upload of @cid has begun and not ended. Runs on the loop's thread. */

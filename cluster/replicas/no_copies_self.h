@@ -15,12 +15,16 @@ struct cluster;
 struct pin;
 struct store_txn;
 
-/* Makes the local Kubo keep the content of @pin. @pin is a new version of files/ that was written
- * on this peer. Its replication factors ask for a copy on every peer. A peer without copies would
- * normally not pin the version. But as long as no peer that holds copies is reachable, the local
- * copy is the only one. @serial is the pin's number in the store. Returns 1 once Kubo has pinned
- * all content, 0 if the caller must retry later, -EIO if Kubo lacks some content, or another
- * -errno. */
+/* Makes the local Kubo pin the content of @pin, although this peer normally holds no copies.
+ * @serial is the pin's number in the store.
+ *
+ * Each saved state (version) of files/ is a pin, and may ask for a copy on every peer. Call this
+ * function for such a version if it was written on this peer, and no peer that holds copies is
+ * reachable. The local Kubo may then have the only copy of the new content. Returns:
+ * - 1 once Kubo has pinned all of the content.
+ * - 0 if the caller must call again later.
+ * - -EIO if Kubo lacks some of the content.
+ * - Another -errno. */
 int no_copies_keep(struct cluster *cluster, const struct store_txn *txn, uint64_t serial,
 		   const struct pin *pin, struct err *e);
 

@@ -46,7 +46,9 @@ struct repins {
 	 * until the new holders have pinned the content. Passes ask the new holders whether they
 	 * have. This is the earliest time at which a pass may ask again. */
 	uint64_t settle_ms;
-	/* When the next periodic pass is due, if pins have changed or still need work. */
+	/* The earliest start of the next periodic pass. That pass only runs if there may be work:
+	 * the pinset has changed, or the last pass found pins that have too few copies or are still
+	 * moving away from an ipfs-cluster-service peer. */
 	uint64_t again_ms;
 	bool has_errors; /* Some pins have the status pin_error on this peer. */
 	/* When the next pass is due that moves pins away from this peer. If this peer is to hold no

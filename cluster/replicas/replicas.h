@@ -32,10 +32,13 @@ struct cluster_replicas {
 	 * counts only if fewer than replication_factor_max of its holders are up. */
 	struct replicas_down down[REPLICAS_DOWN_MAX];
 	size_t n_down;
-	/* The down peers whose copies no longer count as live. Copies on a down peer count only
-	 * during maintenance, or for a grace period (repin_peers.h). Each entry counts the peer's
-	 * pins that have fewer live copies than replication_factor_min. This list is separate
-	 * because @down can fill up with peers whose pins all still have enough copies. */
+	/* The down peers that cause pins to have too few live copies. Each entry counts the peer's
+	 * pins that have fewer live copies than replication_factor_min. A peer in maintenance is
+	 * not listed, because its copies still count as live. In an automatic scan, the same goes
+	 * for a peer that went down only recently (the grace period in repin_peers.h).
+	 *
+	 * This list is separate because @down may have no room for these peers: @down can fill up
+	 * with peers whose pins all still have enough copies. */
 	struct replicas_down gone[REPLICAS_DOWN_MAX];
 	size_t n_gone;
 	bool more_gone; /* Some peers did not fit into @gone. */
