@@ -93,8 +93,13 @@ struct consensus_events {
 	void (*pin_put)(void *arg, const struct cid *cid, uint64_t serial);
 	/* Reports that the pin of @cid, which had the row @serial, was removed. */
 	void (*pin_del)(void *arg, const struct cid *cid, uint64_t serial);
-	/* Reports that any pin may have changed, instead of reporting each one. It follows an
-	 * import, the deletion of the pinset, or very many changes at once. */
+	/*
+	 * Reports that pins may have changed, without saying which. The engine calls it in place of
+	 * @pin_put and @pin_del, for example when very many changes arrive at once.
+	 *
+	 * The engine need not call it when the cluster layer itself has imported or deleted the
+	 * pinset, or applied a large batch, and that call has returned 0.
+	 */
 	void (*all_changed)(void *arg);
 	/* Reports the changes that other members made, after pin_put and pin_del have reported
 	 * them. @lines has one line per pin, with the JSON fields "cid", "before" and "after" but
@@ -134,15 +139,15 @@ struct consensus_peer {
 	struct list item;
 	bool joining; /* true for a join, false for a removal */
 	/*
-	 * The meaning depends on @joining:
-	 * - Removal: the request was sent before, and may have been carried out. So the answer "not
-	 *   a member" is treated as success.
-	 * - Join: this peer still considered itself a member when it made the request. If it then
-	 *   learns that it was removed, it joins again. Without the flag, a removal during the join
-	 *   cancels the request.
+	 * For a removal: true if the request was sent to the leader before. The earlier attempt may
+	 * have removed @peer, so the engine treats the answer "not a member" as success.
+	 *
+	 * For a join: true if this peer still considered itself a member when it made the request.
+	 * The flag decides what happens if this peer learns during the join that the cluster has
+	 * removed it. With true, the peer joins again. With false, the request is cancelled.
 	 */
 	bool again;
-	uint64_t number; /* matches an answer to this request */
+	uint64_t number; /* ID of the request, which the answer repeats */
 	/* Monotonic times: when the request was last sent (0 if it is unsent), and its deadline. */
 	int64_t sent_ms, until_ms;
 };
@@ -218,11 +223,15 @@ enum consensus_peerset {
 struct consensus_load {
 	enum consensus_method method;
 	enum consensus_peerset peerset;
-	/* Lets the caller add more pins to the loader, just before the loader is compared with the
-	 * pinset. An example is pins that were made during the import and must not be removed by
-	 * it. After adding pins, the callback must call consensus_loader_ops.seal again. Both a dry
-	 * run and a commit call it. If a commit calls it, the engine accepts no other change while
-	 * it runs. Returns 0, or -errno to cancel the import. */
+	/*
+	 * Lets the caller add more pins to the loader, just before the loader is compared with the
+	 * pinset. For example, the caller adds the pins that users have made since the import
+	 * began, so that the import does not remove them. After adding pins, the callback must call
+	 * consensus_loader_ops.seal again. Returns 0, or -errno to cancel the import.
+	 *
+	 * Both a dry run and a commit call the callback. In a commit, the engine accepts no other
+	 * change of the pinset while the callback runs.
+	 */
 	int (*complete)(void *arg, struct err *e);
 	/* Decides, before a commit changes anything, whether the import may add, change and remove
 	 * as many pins as @counts says. Returns 0, or -errno to cancel the import. */

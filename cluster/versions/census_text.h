@@ -13,9 +13,13 @@
  * Returns 0 or a negative errno. */
 int census_list_conflicts(const struct census *census, struct buf *out);
 
-/* Appends the path of each conflict copy, relative to files/ and ended by a zero byte. Returns 0 if
- * the list is complete, 1 if some folder has more conflict copies than its pin records, or a
- * negative errno. */
+/*
+ * Appends the path of each conflict copy to @out. Each path is relative to files/, and ends with a
+ * zero byte. The pin of a folder has room for only a limited number of these paths.
+ *
+ * Returns 0 if the list is complete, 1 if some paths are missing because of that limit, or a
+ * negative errno.
+ */
 int census_conflict_paths(const struct census *census, struct buf *out);
 
 /* Writes an event for each conflict copy that @census lists and the previous census @old does not.

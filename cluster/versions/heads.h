@@ -40,8 +40,9 @@ struct head {
  * @is_in_step says that this peer has received all changes that other peers have announced. In that
  * case, unrelated heads with the same name also belong to one folder. But the following heads are
  * never grouped by name:
- *   - A head that descends from a pin without stamps.
- *   - A head that is related to another head, since their merge can change the name.
+ *   - A head whose folder began as a pin without a lineage, such as a pin made by another program.
+ *   - A head that is related to another head. The two have to be merged first, and that merge can
+ *     give the folder another name.
  *   - A head with head.suffixed.
  *
  * Takes O(w log w) for w writers in all lineages, unless many pins have the same last edit. Returns

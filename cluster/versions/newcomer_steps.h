@@ -35,9 +35,9 @@ int newcomer_renamed(struct cluster *cluster, struct buf *out);
  */
 int newcomer_fit_pin(struct cluster *cluster, struct pin *pin);
 
-/* Returns whether files/ must not store versions at the moment, because joining may be about to
- * rename their folders. If this peer imports its former pins after joining, the pause lasts until
- * the import is finished, or until a timeout. */
+/* Returns true while this peer must not store edits in files/ as new versions, because joining may
+ * be about to rename the edited folders. If this peer imports its former pins after joining, the
+ * pause lasts until the import is finished, or until a timeout. */
 bool newcomer_pauses_files(struct cluster *cluster);
 
 /* ---- loop's thread ---- */

@@ -4,9 +4,9 @@
  * own pins are those that it had before joining.
  *
  * Invariants:
- *   - If both sides have pinned a CID, the cluster's pin wins, so the cluster loses no pin, no name
- *     and no copy. The newcomer's pin wins only if it is the current version of a folder, while the
- *     cluster's pin is an earlier (replaced or removed) version.
+ *   - If both sides have pinned a CID, the cluster's pin wins, and keeps its name and its number of
+ *     copies. There is one exception: the newcomer's pin wins if it is the current version of a
+ *     folder and the cluster's pin is an earlier (replaced or removed) version.
  *   - If the cluster already uses the name of a newcomer's folder, that folder gets a free name.
  *     Its earlier versions, and its edits that are not stored yet, move with it. The new names are
  *     on disk before any of them is used, so the steps can be repeated after a crash.

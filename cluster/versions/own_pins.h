@@ -34,7 +34,8 @@ struct own_view {
 };
 
 /* The newcomer's pin and the cluster's pin for one CID. If a side has not pinned the CID, its pin
- * has an undefined CID. The texts of the pins point into the transaction. */
+ * has an undefined CID. The strings in the pins, such as their names, point into the store's
+ * memory, and are valid only during the transaction in which the pins were read. */
 struct pin_sides {
 	struct pin own, theirs;
 };
@@ -94,11 +95,15 @@ int own_pins_rename(struct pin *pin, const char *shown);
 /* ---- pure functions ---- */
 
 /*
- * Returns whether the newcomer's pins must be renamed, because the two sides conflict over the
- * name. There is no conflict if both have versions of the same folder, or if neither has written to
- * the name in files/. Otherwise there is a conflict in two cases:
- * - Both sides have a present pin. For example, each has created its own folder files/photos.
- * - The newcomer has only earlier pins, and the cluster has any pin.
+ * Returns whether the two sides conflict over a name, so that the newcomer's pins must be renamed.
+ * The first matching rule applies:
+ * 1. Both sides have present versions of the same folder (name_sides.are_related): false.
+ * 2. Both sides use the name only for ordinary pins (neither has name_side.is_of_files): false.
+ * 3. Both sides have a present pin, as when each has created its own folder files/photos: true.
+ * 4. The newcomer has only earlier pins, and the cluster has a present or an earlier pin: true.
+ *    Without a rename, the newcomer's pins would look like earlier versions of the cluster's
+ *    folder.
+ * 5. Otherwise: false.
  */
 bool own_pins_clash(const struct name_sides *sides);
 

@@ -28,9 +28,13 @@
 /* What the value of an index key means. */
 enum present_kind {
 	PRESENT_WRITER, /* The value is a writer in the pin's lineage. */
-	/* The value is the number by which the store identifies the pin's name. A name is indexed
-	 * only if one of its pins is a version. A pin has no such key if files/ keeps it listed as
-	 * NAME~CID because a newer pin called NAME was removed. */
+	/*
+	 * The value is the number by which the store identifies the pin's name. A pin has no key of
+	 * this kind in two cases:
+	 * - None of the pins with that name is a version.
+	 * - The pin has the flag version_info.suffixed. It gets the flag when a user removes a
+	 *   newer pin with the same name. files/ then lists it as NAME~CID, never as NAME.
+	 */
 	PRESENT_NAME,
 	/* The pin lists conflict copies: files that a merge has kept under another name. The value
 	 * is 0. */
@@ -53,8 +57,9 @@ struct present_index {
 	bool lacks_names;
 };
 
-/* Returns whether @pin was made by writing to files/, or has got a lineage from an import. @info is
- * the version_info of the pin. */
+/* Returns whether this index treats @pin as a version. It does if @pin was made by writing to
+ * files/, or if @pin has a lineage. A pin made by another program can have a lineage too, for
+ * example because an import of a pinset has added one. @info is the version_info of @pin. */
 bool present_is_version(const struct pin *pin, const struct version_info *info);
 
 /* Builds an updated copy of the index @old in @ret. @changed is an array of uint64_t with the

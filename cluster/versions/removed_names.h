@@ -1,8 +1,10 @@
 /*
- * Detects that many names were removed in files/ within the last day, as by `rm -rf *`. The
- * mass-removal limit does not apply to names that were created by writing to files/. Instead,
- * health/problems shows a warning while the removed names can still be restored. The result depends
- * only on the pinset, so all members warn, also after a restart.
+ * Detects that many top-level names were removed in files/ within the last day, as by `rm -rf *`.
+ *
+ * pinfs normally refuses to remove many pins in a short time (the mass-removal limit). That limit
+ * does not apply to names that were created by writing to files/. Instead, health/problems shows a
+ * warning while the removed names can still be restored. The warning depends only on the pinset, so
+ * all members show it, also after a restart.
  *
  * Private to cluster/versions/. The caller owns the struct, which one thread at a time may use.
  */
@@ -28,9 +30,14 @@ struct removed_names {
 	bool has_returned; /* @folder exists again */
 };
 
-/* Records the earlier version @pin if its name was removed within a day before @now, and does not
- * exist again. Temporary files of editors are ignored. @info is the version_info of the pin.
- * Returns 0 or a negative errno. */
+/*
+ * Adds the removal of the earlier version @pin to @names, if all of the following are true:
+ * - @pin became an earlier version because its name was removed, less than a day before @now.
+ * - The name has not been restored or created again since.
+ * - The name does not look like a temporary file of an editor.
+ *
+ * @info is the version_info of @pin. Returns 0 or a negative errno.
+ */
 int removed_names_add(struct removed_names *names, const struct store_txn *txn,
 		      const struct pin *pin, const struct version_info *info, int64_t now);
 

@@ -8,22 +8,28 @@
  *   - The version was the current one at a full hour, such as 10:00. So a file that has been in a
  *     folder for an hour is always in a version with the long period.
  *   - The version is the last state of a removed name.
- *   - The version's age is uncertain, for example because another peer's clock has dated it.
+ *   - This peer cannot tell when the version became the current one. For example, another peer has
+ *     recorded that time, and the clocks of two peers cannot be compared.
  *   - The next version is smaller by more than a tenth. This applies only to the first such version
  *     of a folder in each hour.
  *
- * A member is "cut off" if the cluster has other members, but none of their pings arrive. "Unstored
- * changes" are local edits that are not yet safe in the cluster; they can refer to blocks of
- * retired versions. To "evict" a version is to end it early, in order to free space.
+ * Terms:
+ *   - A member is "cut off" if the cluster has other members, but none of their pings arrive.
+ *   - A member's clock is "confirmed" if it roughly agrees with the times in the other members'
+ *     pings, or if there are no other members. A member that is cut off has no confirmed clock.
+ *   - "Unstored changes" are local edits that the cluster has not completely stored yet. They can
+ *     refer to blocks of retired versions, and then "need" these versions.
+ *   - To "evict" a version is to end its retention period early, in order to free space.
  *
  * Invariants, which retention_check_invariants checks for one change of a pin:
- *   1. A pin that was not made by writing to files/ gets no expiry when an edit or a move retires
- *      it.
- *   2. Any other retired version gets a retention period of at least an hour. The period is
- *      versions_days if the version was current at a full hour, or was retired by something other
- *      than an edit. An earlier expiry that a user has set remains.
- *   3. Only a clock that the cluster confirms sets an expiry. A member that is cut off, or whose
- *      clock is wrong, only records the period (version_info.pending_s): the expiry is pending.
+ *   1. A pin that was not made by writing to files/ gets no expiry when a user replaces it by
+ *      editing its content, or moves it with mv.
+ *   2. In all other cases, a retired version gets a retention period of at least an hour. The
+ *      period is versions_days if the version was current at a full hour, or was retired by
+ *      something other than an edit. If a user has set the pin to expire sooner, that expiry
+ *      remains.
+ *   3. A member sets an expiry only if its clock is confirmed. Otherwise it just records the length
+ *      of the period (version_info.pending_s), and the expiry is "pending".
  *   4. When a pending expiry is set, the whole period is counted from that moment.
  *   5. A member that is cut off lets no version expire by its own clock, because that would end
  *      the version for all members.
@@ -32,8 +38,11 @@
  *   7. No expiry is made later, unless unstored changes need the version.
  *   8. A version is evicted only if Kubo is short of space, the version has a retention period,
  *      and no unstored changes need it.
- * The other members may have left for good. So a member follows the rules 3 and 5 for only 30 days,
- * or for a day if the version's period is an hour, and then trusts its own clock.
+ *
+ * Rules 3 and 5 make a member wait for the other members, but these may have left for good. So the
+ * wait is limited to 30 days, or to a day if the version's period is an hour. The wait begins when
+ * the version is retired (rule 3), or when its expiry time passes (rule 5). After the wait, the
+ * member acts by its own clock.
  *
  * Source: "Earlier versions" in pinfs-tree(7); docs/decisions/0025.
  */
@@ -48,8 +57,8 @@
 
 #define RETENTION_HOUR_S ((int64_t)3600)
 #define RETENTION_DAY_S (24 * RETENTION_HOUR_S)
-/* An evicted version expires after this delay, because members may still be fetching blocks that it
- * shares with a later version. */
+/* An evicted version stays pinned for this many more seconds. Members may still be fetching a later
+ * version, which shares blocks with the evicted one. The delay keeps these blocks available. */
 #define RETENTION_EVICTED_S ((int64_t)600)
 
 /* The current time on this peer, how reliable it is, and the settings that retention needs. */
@@ -57,8 +66,9 @@ struct retention_clock {
 	int64_t now;    /* Unix seconds */
 	bool confirmed; /* @now agrees with the other members, if any */
 	bool cut_off;   /* the peer knows other members, but gets no pings */
-	/* Identifies an uninterrupted run of this peer's clock. It differs between peers, changes
-	 * when the peer starts or its clock is set, and is never 0. */
+	/* An ID for this peer's clock. Two times can be compared only if they were read under the
+	 * same ID. The ID differs between peers, and changes when the peer starts or its clock is
+	 * set. It is never 0. */
 	uint64_t run;
 	int32_t days; /* the setting fuse.versions_days */
 	struct peerid self;
@@ -69,17 +79,18 @@ struct retention_clock {
 /* Describes a new version. The retention period of the version that it replaces depends on this. */
 struct retention_edit {
 	uint64_t size; /* total bytes of the version's blocks; 0 if unknown */
-	int64_t age_s; /* time since the first change in the version */
+	/* Seconds since the user made the oldest of the edits that this version stores. */
+	int64_t age_s;
 	/* The CID of the new version is pinned already, for example because a user has restored an
-	 * earlier version. The age of the new version then counts as uncertain. So its retention
-	 * period will be versions_days when it is retired. */
+	 * earlier version. The version is then older than @age_s says, by an unknown time. So it
+	 * will get the long retention period (versions_days) when it is retired. */
 	bool returns;
 	/* Content came into the version from another top-level name, as by mv. */
 	bool borrows;
 	/* The name was removed and created again since the previous version. */
 	bool anew;
-	/* The Unix time that files/ shows for content without a modification time; 0 for the time
-	 * of the pin. */
+	/* The modification time, in Unix seconds, that files/ shows for those files and folders of
+	 * the version that store none. If it is 0, files/ shows the timestamp of the pin. */
 	int64_t untimed;
 };
 
@@ -134,8 +145,9 @@ static inline bool retention_will_free_space(const struct retention_entry *entry
 
 /* This peer's reasons to keep versions longer, or to end them early. */
 struct retention_demand {
-	/* Versions retired at or after this Unix time must stay: unstored changes can refer to
-	 * their blocks, which members have yet to fetch. INT64_MAX if no version is needed. */
+	/* Versions that were retired at or after this Unix time must neither expire nor be evicted.
+	 * Unstored changes can refer to the blocks of these versions, so the members may have to
+	 * fetch those blocks in order to store the changes. INT64_MAX if no version is needed. */
 	int64_t needed_since;
 	/* Number of versions to evict because Kubo is short of space. */
 	size_t evict;
@@ -151,12 +163,14 @@ int retention_apply(struct pin *pin, enum retention_action action,
 		    const struct retention_clock *clock);
 
 /*
- * Returns whether a member that is cut off may remove @pin, which has expired by that member's time
- * @now. An earlier version with a retention period of more than an hour may be removed only 30 days
- * after its expiry (rule 5).
+ * Returns whether a member that is cut off may remove the expired @pin (rule 5). @now is the time
+ * by that member's clock.
+ *   - For an earlier version with a retention period of more than an hour, the result is true once
+ *     @now is 30 days past the expiry.
+ *   - For any other pin, the result is always true.
  *
- * For all other pins, the result is true. The wait of a day for versions with a period of an hour
- * is not checked here: no pin expires on a member during the first day that it is cut off.
+ * A version with a period of an hour has to wait a day, but this function need not check that.
+ * While a member is cut off, the caller (pins/expiry.h) already delays every expiry by a day.
  */
 bool retention_is_overdue(const struct pin *pin, int64_t now);
 

@@ -86,14 +86,17 @@ int retire_pin(struct retiring *retiring, const struct found *pin, enum version_
 	       const struct retention_edit *edit);
 
 /*
- * Keeps a removed or renamed @name from reappearing with older content. If the request removes or
- * renames the newest pin called @name, files/ would show the second newest pin as @name. So this
- * function adds an item that keeps the second newest pin listed as NAME~CID.
+ * Keeps a removed or renamed @name from reappearing with older content. If several present pins are
+ * called @name, files/ lists the newest as NAME and the others as NAME~CID. So if the request
+ * removes or renames the newest pin, the second newest would appear as NAME. This function adds an
+ * item that keeps the second newest pin listed as NAME~CID.
+ *
+ * For a rename, @renamed is the lineage of the version that has the new name, and is empty if that
+ * version has none. For a removal, @renamed is empty.
  *
  * No item is added if the second newest pin is an unmerged version of the same folder. That is so
- * if its lineage shares a writer with that of the newest pin, or with @renamed. @renamed is the
- * lineage of the new version. It is empty for a removal, and for a version without stamps. Returns
- * 0 or a negative errno.
+ * if its lineage shares a writer with the lineage of the newest pin, or with @renamed. Returns 0 or
+ * a negative errno.
  */
 int retire_keep_suffix(struct retiring *retiring, const struct pin_text *name,
 		       const struct lineage *renamed);

@@ -34,8 +34,12 @@ void sweep_note_pin(struct cluster *cluster, uint64_t serial, bool removed);
  * earlier version for each new one. */
 void sweep_note_new_version(struct cluster *cluster);
 
-/* Returns the latest Unix time at which content was moved into a folder that this peer has yet to
- * fetch. Until the destination folder is fetched, an old version of the source folder may be the
- * only copy of that content. Returns 0 if there is no such folder, or INT64_MAX while the result of
- * the last pass is outdated. */
+/*
+ * Tells the caller whether old versions may still be needed because of a move between folders.
+ * After `mv files/a/x files/b/`, this peer has to fetch the new version of files/b. Until then, an
+ * old version of files/a may be its only copy of x. Returns:
+ * - the Unix time of the latest move whose destination folder this peer has yet to fetch;
+ * - 0 if there is no such move;
+ * - INT64_MAX if the answer is not known, because a pass has yet to read the changed pins.
+ */
 int64_t sweep_awaited_move(const struct cluster *cluster);

@@ -3,9 +3,12 @@
  * unshared if it should have several copies, but no other member has fetched it yet. For example,
  * the files that a laptop stores while it is offline exist only on the laptop.
  *
- * Each such version has a note in the store (NOTE_UNSHARED), so a restart forgets none. The note is
- * deleted when another member reports the version as pinned, when the version is replaced or
- * removed, or when no other member holds copies of any content (members/seen.h).
+ * Each such version has a note in the store (NOTE_UNSHARED), so a restart forgets none. The module
+ * deletes the note in any of these cases:
+ *   - Another member reports that it has pinned the version.
+ *   - The version is replaced or removed.
+ *   - No member is left that could store a copy. For example, all other members have left the
+ *     cluster, or fetch content only on demand (seen_holders in members/seen.h).
  *
  * Private to cluster/. All functions run on the loop's thread. The cluster owns the module's state.
  */

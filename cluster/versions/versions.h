@@ -3,13 +3,13 @@
  * functions, unless stated otherwise. The caller owns the requests that they return, and posts
  * them.
  *
- * Terms of this folder (see also docs/merging.md):
+ * Terms used in cluster/versions/ (see also docs/merging.md):
  *   version: a pin with the state of one name in files/. It is present until it is retired, which
  *     makes it an earlier version that normally expires
  *   base: the version that a user has edited to make a new one
  *   unstored changes: local edits that this peer still keeps in its overlay (content/content.h). An
- *     edit is unstored until it is in a version, and a peer that is to store that version has all
- *     of the content. From then on, the edit is safe
+ *     edit is unstored until it is in a version, and one of the peers to which that version is
+ *     allocated has all of the content. From then on, the edit is safe
  *   lineage: the version vector in the metadata of a pin. A pin that has one is stamped
  *   writer: a random ID under which one peer makes a series of versions. The vector has an entry
  *     for each writer. Versions that share a writer are related: they are one folder
@@ -19,7 +19,7 @@
  *   head: a present stamped pin that no other one supersedes. The heads of a folder are merged
  *   conflict copy: a file that a merge keeps under another name, because two edits conflict
  *
- * The other files of this folder:
+ * The other files in cluster/versions/:
  *   heads.c: which versions are to be merged or retired, as pure functions
  *   new_version.c: the requests that store an edit, a removal or a merge
  *   retire.c: the part of such requests that makes present pins earlier versions
@@ -28,7 +28,8 @@
  *   present.c: an index of the present versions, by writer and by name
  *   census.c, census_text.c: the folders with several pins or conflict copies, and their reports
  *   splits.c: keeps the census up to date, and decides when this peer merges
- *   last_copy.c: unpins the versions that Kubo has kept beyond the pinset (store/history.h)
+ *   last_copy.c: unpins from Kubo the old versions that have left the pinset, once this peer no
+ *     longer needs them as its last complete copy of a folder (store/history.h)
  *   removed_names.c: the warning that many names were removed
  *   are_stamped.c: whether new versions get stamps
  *   unshared.c: versions that no other member has yet
@@ -59,13 +60,15 @@ struct version_change {
 	bool partial;
 	bool base_is_safe; /* some member has all of the content of @base */
 	uint64_t size;     /* total bytes of the version's blocks; 0 if unknown */
-	int64_t age_s;     /* time since the first change in the version */
+	/* Seconds since the user made the oldest of the edits that this version stores. */
+	int64_t age_s;
 	/* @borrows is true if content came into the version from another top-level name, as by mv.
 	 * @anew is true if the name was removed and created again since @base. */
 	bool borrows, anew;
 
-	/* The pin from which the content was moved or brought back, or an undefined CID. A version
-	 * without @base inherits the options of this pin. */
+	/* The pin from which the content was moved, or the earlier version from which it was
+	 * restored; otherwise an undefined CID. A version without @base inherits the options of
+	 * this pin. */
 	struct cid source;
 	/* The version vector of the new version, or NULL if it has no stamps. */
 	const struct lineage *lineage;
@@ -78,7 +81,7 @@ struct version_change {
  * Returns a new request that applies @change, or NULL if out of memory. @change is copied.
  *
  * If the name has new content, the request pins the new version with the options of the base. It
- * retires these pins, while other versions of the name stay present:
+ * also retires the following pins, and leaves any other version of the name present:
  * - The stamped pins that the new version covers. They normally include the base.
  * - The base, if @replaces is set and the base shares no writer with the new version. That is
  *   always so if one of them has no stamps.
@@ -108,10 +111,16 @@ struct cluster_request *versions_merge_new(const struct merge_result *results, s
  * fails with -EBUSY if @cid is a present version. */
 struct cluster_request *versions_removal_new(const struct cid *cid);
 
-/* Counts one removal towards the mass-removal limit (safety/removal_limit.h). Call it when a user
- * removes the top-level name in files/ that shows the pin @cid. The removal is exempt if the pin is
- * not present, or was made by writing to files/. Returns 1 if the removal was counted, 0 if it is
- * exempt, -EPERM if the limit refuses it, or another negative errno. */
+/*
+ * Counts one removal towards the mass-removal limit, which refuses to remove many pins in a short
+ * time (safety/removal_limit.h). Call it when a user removes the top-level name in files/ that
+ * shows the pin @cid. Returns:
+ * - 1 if the removal was counted.
+ * - 0 if the limit does not apply to the pin. That is so if @cid is not pinned, if the pin is an
+ *   earlier version, or if the pin was made by writing to files/.
+ * - -EPERM if the limit refuses the removal.
+ * - Another negative errno on failure.
+ */
 int versions_count_removal(struct cluster *cluster, const struct cid *cid, struct err *e);
 
 /* Undoes one versions_count_removal that returned 1, because the removal has failed or the name has
@@ -129,14 +138,19 @@ int versions_check_removal(struct cluster *cluster, const struct cid *cid, struc
 bool versions_are_stamped(struct cluster *cluster);
 
 /* Claims a folder that this peer is to merge now. Returns false if no merge is due. Otherwise *ret
- * gets the lineages of at least two heads, starting with one that this peer holds. The caller frees
- * each lineage and the array. The folder is not returned again before versions_end_merge. */
+ * gets an array with the lineages of at least two heads. The first of these heads is allocated to
+ * this peer. The caller frees each lineage and the array. The folder is not returned again before
+ * versions_end_merge. */
 bool versions_take_merge(struct cluster *cluster, struct lineage **ret, size_t *ret_n);
 
-/* Ends a merge from versions_take_merge, and schedules a retry with backoff in case the folder
- * still has several heads. @own is the first of the lineages that versions_take_merge has returned.
- * @e says why not all heads were merged, or is NULL. The code -ECANCELED does not count as a
- * failure: it means that the merge was no longer needed, or that the peer is stopping. */
+/*
+ * Ends a merge from versions_take_merge. If the folder still has several heads afterwards,
+ * versions_take_merge returns it again after a delay, which grows with each attempt.
+ *
+ * @own is the first of the lineages that versions_take_merge has returned. @e says why not all
+ * heads were merged, or is NULL. The code -ECANCELED does not count as a failure: it means that the
+ * merge was no longer needed, or that the peer is stopping.
+ */
 void versions_end_merge(struct cluster *cluster, const struct lineage *own, const struct err *e);
 
 /* Returns whether a present pin, under any name, shares a writer with @lineage. A pin that has just
@@ -148,9 +162,13 @@ bool versions_have_relative(struct cluster *cluster, const struct lineage *linea
  * errno. */
 int versions_conflicts(struct cluster *cluster, struct buf *out);
 
-/* Appends the path of each conflict copy, relative to files/ and ended by a zero byte. Returns 0 if
- * the list is complete, 1 if some folder has more conflict copies than its pin records, or a
- * negative errno. */
+/*
+ * Appends the path of each conflict copy to @out. Each path is relative to files/, and ends with a
+ * zero byte. The pin of a folder has room for only a limited number of these paths.
+ *
+ * Returns 0 if the list is complete, 1 if some paths are missing because of that limit, or a
+ * negative errno.
+ */
 int versions_conflict_paths(struct cluster *cluster, struct buf *out);
 
 /* Protects the versions retired at or after the Unix time @since from expiry and eviction, because
@@ -181,8 +199,9 @@ int versions_each_unshared(const struct store_txn *txn, int (*each)(void *arg, c
 /* Returns the number of versions that versions_each_unshared lists. */
 uint64_t versions_unshared(const struct store_txn *txn);
 
-/* Returns whether a version exists only on this peer while a member that can copy it is up. Runs on
- * the loop's thread. */
+/* Returns whether it is worth waiting, for example before a shutdown, for other members to fetch
+ * versions from this peer. That is so if this peer has the only copy of an unshared version, and a
+ * member that can store copies is up. Runs on the loop's thread. */
 bool versions_are_being_shared(struct cluster *cluster);
 
 /* ---- private to cluster/ ---- */
