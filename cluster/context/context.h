@@ -51,8 +51,11 @@ struct cluster {
 
 	struct journal *audit, *events_log;
 	struct backups *backups;
-	/* @removal_limit enforces the mass-removal limit on this peer's users. @removals_by_others
-	 * only counts the unpins of other members, so that a mass removal causes a backup. */
+	/* These two count unpins, to detect a mass removal, such as a mistaken `rm *`.
+	 * - @removal_limit counts the unpins by this peer's users, and refuses those over the
+	 *   limit.
+	 * - @removals_by_others counts the unpins by other members, and never refuses any. Its
+	 *   purpose is that their mass removals also cause a backup of the earlier pinset. */
 	struct removal_limit *removal_limit, *removals_by_others;
 	struct surveys *surveys; /* The pending remote calls to other members. */
 	/* The pending calls to Kubo, as struct pending_kubo_call. */
@@ -62,10 +65,12 @@ struct cluster {
 	/* A mass removal causes an automatic backup of the earlier pinset. This flag is set if that
 	 * backup fails, and delays the retry. The next tick of the peer's timer clears it. */
 	bool dump_failed;
-	/* If another program replaces or deletes the store's file, the pins can only be read until
-	 * the peer stops. So the peer rescues them with a dump to backups/. This is the time
-	 * (uv_now) for which that dump is planned. It is 0 if the file is in place, and UINT64_MAX
-	 * once the dump has started. */
+	/* If another program replaces or deletes the store's file, this peer can still read its
+	 * pins from the file that it has open, but would lose them when it stops. So the peer
+	 * rescues the pins with a dump to backups/. This field is:
+	 * - 0 while the store's file is in place;
+	 * - the time (uv_now) at which the dump is due, while the peer waits to write it;
+	 * - UINT64_MAX once the dump has started. */
 	uint64_t rescue_ms;
 
 	struct request_queue requests;
@@ -96,8 +101,10 @@ struct cluster {
 	struct peer_adds *peer_adds;
 	struct peer_names *peer_names;
 	struct privacy *privacy;
-	/* The shards of recently unpinned content. pins/change.c remembers them, to restore them if
-	 * the unpin was only a step of an edit. */
+	/* Content can be split into several pins, called parts, with a meta-pin that stands for the
+	 * whole. Unpinning the meta-pin also unpins the parts. An editor may save the meta-pin's
+	 * file by removing it and creating it again. So pins/change.c remembers recently unpinned
+	 * parts here, and restores them when the editor creates the file. */
 	struct removed_parts *removed_parts;
 	struct repins *repins;
 	struct seen *seen;

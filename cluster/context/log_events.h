@@ -22,9 +22,12 @@ void audit_line(struct cluster *cluster, const struct cluster_who *who, const ch
 /* The location of consecutive lines in the audit log. */
 struct audit_place {
 	/* The lines occupy the byte positions from @from up to @to. If @to is 0, the location is
-	 * unset. A full log loses its oldest lines, so the position at which it begins grows.
-	 * @start is where it began when these lines were written. To read them back, pass @start as
-	 * the @base of journal_read (journal/journal.h). */
+	 * unset.
+	 *
+	 * A full log discards its oldest lines, so the log does not always begin at position 0.
+	 * @start is the position at which the log began when these lines were written. To read the
+	 * lines back, call journal_read (journal/journal.h) with @start as the base, and with @from
+	 * minus @start as the offset. */
 	uint64_t start, from, to;
 };
 

@@ -65,23 +65,25 @@ struct cluster_options {
 	const struct informer_config *informer;
 	const struct allocator_config *allocator;
 	const struct kubo_config *kubo_config;
-	/* The mass-removal limit: how many pins may be removed in a series of removals that are
-	 * less than a minute apart. 0 selects the default rule of pinfs-tree(7), and -1 disables
-	 * the limit. */
+	/* The mass-removal limit: the most pins that users may remove in a row. The count starts
+	 * again after a minute without removals. 0 selects the default, which is 100 pins or 10 %
+	 * of the pinset, whichever is more. -1 disables the limit. */
 	int64_t max_unpins;
 	/* How many dumps backups/ keeps, and for how many days the audit log keeps its lines. */
 	unsigned backups_rotate, audit_days;
 	int32_t versions_days; /* For how many days earlier versions in files/ are kept. */
-	/* Merge the changes that peers make concurrently to one folder of files/. Merging begins
-	 * once this peer has seen another member for the first time. This is the setting fuse.merge
-	 * of service.json. */
+	/* Whether this peer merges the changes that several peers make concurrently to one folder
+	 * of files/. The flag has no effect as long as this peer has never seen another member.
+	 * This is the setting fuse.merge of service.json. */
 	bool merge;
 	/* This peer holds no copies of pinned content, and fetches content when it is read. This is
 	 * the setting fuse.on_demand of service.json; see members/no_copies.h. */
 	bool on_demand;
-	/* Lists the versions in files/ on top of which there are local changes that are in no pin
-	 * yet. It reads their CIDs from @data_folder, and appends each to @ret as a struct cid. It
-	 * runs on any thread, and returns 0 or -errno. The callback may be NULL. */
+	/* Each version of a folder in files/ is a pin. A user's changes to the folder are unstored
+	 * until the peer makes a new version of them. Until then, @data_folder records them
+	 * relative to an existing version, their base. This callback appends to @ret the CID of
+	 * each such base, as a struct cid. It runs on any thread, and returns 0 or -errno. The
+	 * callback may be NULL. */
 	int (*unstored_bases)(const char *data_folder, struct buf *ret);
 	/* The configuration folder. The peer records the ID of its store there, in the file
 	 * store-id, to notice when it is started with another store. */

@@ -56,22 +56,25 @@ struct cluster_item {
 	/* An unpin, or an edit of an existing pin (@replaces), normally fails if the CID is not
 	 * pinned. With this flag, the item is skipped instead. */
 	bool if_pinned;
-	/* With @reverts, the item is skipped unless the pin is still as an earlier change left it.
-	 * So undoing that change does not overwrite a later one. @left is the hash of the expected
-	 * pin, or 0 if the earlier change removed the pin. change_state (pins/change.h) computes
-	 * the hash. */
+	/* @reverts says that the item undoes an earlier change of the pin. The peer skips the item
+	 * if the pin has changed again since then, so that the undo does not overwrite the later
+	 * change. To detect this, the peer compares the stored pin with @left. The caller sets
+	 * @left to the hash of the pin right after the earlier change, or to 0 if that change
+	 * removed the pin. change_state (pins/change.h) computes the hash. */
 	bool reverts;
 	uint64_t left;
-	/* The number that the store gave to the pin that the caller saw, or 0.
+	/* The store gives each new pin an ascending serial number. The caller sets this field to
+	 * the number of the pin that the item removes or restores, or leaves it 0.
 	 *
-	 * Some editors save a pin's file by removing it and writing it again. If the write fails,
-	 * the old pin is restored. This number keeps the restore from overriding another request
-	 * (pins/latest.h):
-	 * - In a restore (@as_it_was), it identifies the old pin. The restore is skipped if the CID
-	 *   has had a newer pin since.
-	 * - In an unpin, it only matters whether the number is 0. With 0, the caller wants no pin
-	 *   of this CID at all. If such an unpin fails with -ENOENT, it still prevents the restore,
-	 *   provided that it is the only item of its request. */
+	 * The mount shows each pin as a file. Some editors save a file by removing it and writing
+	 * it again. If the write fails, the mount restores the removed pin. Meanwhile, another
+	 * request may have pinned or unpinned the CID, and the restore must not undo that
+	 * (pins/latest.h). So the peer uses @serial as follows:
+	 * - In a restore (@as_it_was): the peer skips the item if the CID has had a pin with a
+	 *   higher number than @serial.
+	 * - In an unpin: 0 means that the unpin is aimed at any pin of the CID. Suppose that such
+	 *   an unpin fails with -ENOENT, because the editor has just removed the pin. The peer then
+	 *   skips the later restore, provided that the unpin was the only item of its request. */
 	uint64_t serial;
 
 	/* ---- options of an unpin ---- */
@@ -80,7 +83,9 @@ struct cluster_item {
 	 * whole (pins/sharded.h). A part cannot be unpinned alone. This flag marks an item that
 	 * removes or restores a part along with its meta-pin. */
 	bool is_part;
-	bool unlimited; /* The removal does not count for the mass-removal limit. */
+	/* The unpin does not count towards the mass-removal limit, which restricts how many pins
+	 * users may remove in a row. */
+	bool unlimited;
 	/* If this is not 0, the unpin fails with -EBUSY unless the pin still has this modification
 	 * time. The mount sets it for a rename such as `mv CID.json old.txt`, which copies the
 	 * pin's JSON document and then unpins the CID. Without the check, a change between these
@@ -94,31 +99,37 @@ struct cluster_item {
 	/* Act like touch(1): create the pin with default options. An existing pin stays unchanged,
 	 * and is only retried on the peers on which it has failed. */
 	bool touch;
-	/* An editor can save a pin's file by removing it and creating it again. @returns says that
-	 * this item is the second step. @removed is the pin that the first step removed, and the
-	 * item owns it. @removed is optional: if it is set, the item is treated as an edit of that
-	 * pin. */
+	/* Some editors save a pin's file in two steps: they remove it, which unpins the CID, and
+	 * create it again. The flag @returns marks the item that pins the CID in the second step.
+	 *
+	 * The caller may also set @removed to the pin that the first step removed. The peer then
+	 * treats the item as an edit of @removed, and not as a new pin. The item owns @removed. */
 	bool returns;
 	struct pin *removed;
 	/* Store @pin unchanged, without choosing defaults, allocations or a timestamp again. */
 	bool as_it_was;
-	/* The item restores @pin for an undo. This flag decides the allocations, whereas @reverts
-	 * decides whether the item is skipped. The pin is stored unchanged if each of its allocated
-	 * peers is a live member or in maintenance. Otherwise peers are allocated anew, and the
-	 * item succeeds even if too few peers are available. */
+	/* The item restores @pin for an undo, with its old allocations if possible:
+	 * - If each peer in the allocations is a live member, or has announced a downtime for
+	 *   maintenance, @pin is stored unchanged.
+	 * - Otherwise the pin gets new allocations. The item succeeds even if too few peers are
+	 *   available.
+	 *
+	 * Unlike @reverts, this flag never causes the item to be skipped. */
 	bool undoes;
-	/* The pin is for content that a client has added. If the CID is pinned already, the item
-	 * can only improve the stored pin, for example by a later expiry or more copies
-	 * (pins/added.h). */
+	/* The item pins content that a client has added, as with `ipfs add`. If the CID is pinned
+	 * already, the peer applies only those options of the item that improve the stored pin,
+	 * such as a later expiry or more copies (pins/added.h). */
 	bool adds;
-	/* A client has uploaded the content, and Kubo already pins it. The peer protects that pin
-	 * of Kubo until the request ends (uploads.h). */
+	/* Kubo already pins the content, because a client has uploaded it. The caller has called
+	 * uploads_begin (pins/uploads.h), which keeps this peer from unpinning the CID in Kubo.
+	 * With this flag, the peer makes the matching call of uploads_end when the request ends. */
 	bool uploaded;
 	/* Change only the options that the user's document contained (@keys). The exception is
 	 * expire_at, which is replaced even if the document lacks that key.
 	 *
-	 * A pin can name another pin to copy options from, in its field pin_update. With this flag,
-	 * the options in the document override the copied ones. */
+	 * The flag has a second effect if the field pin_update of @pin names another pin to copy
+	 * options from. Normally the document can override only the copied name and expiry. With
+	 * this flag, it can also override the copied metadata and origins. */
 	bool partial;
 	/* With @partial, keep the stored expire_at if the document lacks that key. */
 	bool keeps_expiry;
@@ -221,11 +232,12 @@ void cluster_post(struct cluster *cluster, struct cluster_request *rq);
 
 /* Cancels a posted request whose @done has not been called yet. The code that carries out a request
  * can mark a point of no return, by calling request_begin. There are three cases:
- * 1. The request has passed that point. Returns false, and the request continues. However, an
- *    import aborts if it has not switched to the new pinset yet.
- * 2. The request is running, and its verb has no such point. Returns true, but the request finishes
- *    normally.
- * 3. Otherwise returns true, and the request ends with -EINTR. */
+ * 1. The request is still waiting to start, or has yet to reach its point of no return. The
+ *    function returns true, and the request ends with -EINTR.
+ * 2. The request has passed its point of no return. The function returns false, and the request
+ *    continues. However, an import aborts if it has not switched to the new pinset yet.
+ * 3. The request is running, and the code for its verb never calls request_begin. The function
+ *    returns true, but the request finishes normally. */
 bool cluster_request_cancel(struct cluster_request *rq);
 
 /* ---- private to cluster/ ---- */

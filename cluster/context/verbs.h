@@ -28,7 +28,8 @@ enum cluster_verb {
 	CLUSTER_BACKUP,
 	/* Removes a file from backups/. */
 	CLUSTER_BACKUP_REMOVE,
-	/* Writes a backup, and then allows removals beyond the mass-removal limit. */
+	/* Writes a backup, and then lets users exceed the mass-removal limit, which restricts how
+	 * many pins they may remove in a row. */
 	CLUSTER_ALLOW,
 	/* Starts a garbage collection in the Kubo of this peer, and does not wait for its end. */
 	CLUSTER_GC,
@@ -54,8 +55,9 @@ enum cluster_verb {
 	/* ---- these verbs call other members or Kubo, and leave the pinset as it is ---- */
 
 	/* Lists the pins that have failed on other members. The answer has one JSON line for each
-	 * such pin, and one for each member that could not be reached. An unreachable member is
-	 * left out if it is in maintenance or holds no copies. */
+	 * such pin, and one for each member that could not be reached. An unreachable member gets
+	 * no line if it is in maintenance (CLUSTER_MAINTENANCE), or if it is not meant to hold any
+	 * content (members/no_copies.h). */
 	CLUSTER_ERRORS,
 	/* Lists the pins that other members have not pinned yet. The answer has the same format as
 	 * that of CLUSTER_ERRORS. */
@@ -143,10 +145,12 @@ struct release_args {
 
 /* The results of CLUSTER_ERRORS and CLUSTER_MISSING, beside the lines in the answer. */
 struct errors_result {
-	/* The number of pins that members have reported but that the answer does not list, because
-	 * it was full or their status could not be decoded. The caller may initialise it with the
-	 * number of unlisted pins of this peer; the request adds to that. For CLUSTER_MISSING it is
-	 * a lower bound, because that request stops reading when the answer is full. */
+	/* The number of pins that other members have reported but that the answer omits, because
+	 * the answer had reached its size limit or their status could not be decoded.
+	 *
+	 * The request adds to the initial value. So a caller that lists this peer's pins itself may
+	 * start with the number of pins that its own list omits. For CLUSTER_MISSING the count can
+	 * be too low, because that request stops reading replies at the size limit. */
 	uint64_t n_unlisted;
 	/* Which members have replied: {"answered":[ID],"silent":[ID],"reasons":{ID:TEXT}}.
 	 * "reasons" has an error message for each silent member. The string is NULL if memory was

@@ -30,9 +30,9 @@ struct batch *batch_new(const char *folder);
 /* Frees @batch, which points to a struct batch or is NULL. */
 void batch_free(void *batch);
 
-/* Selects the rules for text from the web page:
+/* Makes @batch use the rules for text that a user has entered on the peer's web page (http/web/):
  * - The line "- CID" pins the CID, because the dash is read as the bullet of a list. Other batches
- *   refuse such a line as ambiguous.
+ *   refuse such a line, because it could also be a mistyped "-CID", which unpins.
  * - Unpinning a CID that is not pinned is no error.
  * - @defaults supplies the options that an entry omits. The batch takes ownership of defaults->pin.
  * - With defaults->replaces, entries change only existing pins. */

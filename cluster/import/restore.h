@@ -1,10 +1,13 @@
 /*
- * Decides whether an imported pin must be marked as restored. See docs/merging.md.
+ * Decides whether an imported pin needs a new lineage. See docs/merging.md.
  *
- * An import that rolls a folder of files/ back brings an old version. A merge could not tell this
- * old version from the outdated version of a member that was offline, and would undo the import. So
- * the restored pin gets a new lineage (its version vector, see types/lineage.h) that includes the
- * undone versions.
+ * Each version of a folder in files/ is a pin. The pin's lineage is a version vector that says
+ * which other versions it includes (types/lineage.h). Peers compare lineages when they merge
+ * versions of a folder, and a version wins over those that it includes.
+ *
+ * An import can roll a folder back, by restoring an old version. With its old lineage, the restored
+ * version would lose against the newer ones in the next merge, which would undo the rollback. So
+ * the restored pin gets a new lineage, which also includes those newer versions.
  *
  * The function is pure, and borrows its input. Any thread may call it.
  */
@@ -30,16 +33,16 @@ struct restore {
 	const struct lineage *pin;
 	struct restore_versions dumped, stored; /* the versions in the dump, and in the pinset */
 	int64_t now_s;                          /* the current Unix time */
-	/* Random bits for a new writer ID, the key under which the new lineage records the restored
-	 * version (types/stamp.h). */
+	/* Random bits for the ID of a new writer. Each entry of a version vector belongs to one
+	 * writer (types/stamp.h), and the new lineage gets an additional entry for the rollback. */
 	uint64_t random_bits;
 	const char *host; /* the name of this peer */
 };
 
 /* Decides which lineage the imported pin needs. The caller initialises and frees @ret. Returns:
  * - 0 if the pin can be imported unchanged.
- * - 1 if the pin's lineage must be replaced by @ret. If an earlier import has already restored the
- *   pin, @ret is a copy of the stored pin's lineage.
- * - -E2BIG if the new lineage would have too many writers.
+ * - 1 if the caller must replace the pin's lineage by @ret. If an earlier import has already made
+ *   the same rollback, @ret is a copy of the lineage that the pin has in the pinset.
+ * - -E2BIG if the new version vector would have too many entries.
  * - -ENOMEM. */
 int restore_decide(const struct restore *restore, struct lineage *ret);
