@@ -3,10 +3,11 @@
  * the callbacks of this layer to:
  * - read unchanged content from the pinset and from Kubo;
  * - check that a change is allowed;
- * - report each change. The report wakes the threads that store changes in the cluster (publish.h).
+ * - notify this layer of each change, so that it can wake the threads that store changes in the
+ *   cluster (publish.h).
  *
- * Threads: the callbacks run with content.lock held. They act for the task that is running. A task
- * is one operation on the content, such as a read (task.h).
+ * Threads: the callbacks run with content.lock held. They normally run as part of a task, which is
+ * one operation on the content, such as a read (task.h). They find that task in content.running.
  */
 #pragma once
 

@@ -19,7 +19,8 @@
 
 struct unixfs_index;
 
-/* The size in bytes to which the cache is reduced after waiting tasks have run. */
+/* The cache's target size in bytes. The cache can grow beyond it while tasks run. Each time the
+ * scheduler has run the tasks that were waiting, it evicts entries down to this size. */
 #define CONTENT_CACHE_BYTES ((size_t)64 << 20)
 
 /* How far the search for a block goes, from the widest search to the narrowest. */
@@ -85,8 +86,11 @@ struct blocks {
 	 * of a block. Index 1 is for requests that make Kubo fetch from other nodes. */
 	struct list queue[2];
 	unsigned running[2];
-	/* The monotonic time from which Kubo's silence is measured, to detect that it hangs. It is
-	 * set when a request ends without a timeout, and when one is sent while running[0] is 0. */
+	/* A monotonic time that is used to detect that Kubo hangs. Kubo seems to hang if running[0]
+	 * is above 0 and this time is too long ago. The field is set to the current time:
+	 * - when a request ends, unless it has timed out;
+	 * - when a request is sent while running[0] is 0, so that the idle time before the request
+	 *   is not mistaken for a hang. */
 	int64_t heard_ms;
 	unsigned n_bulk; /* number of running requests for whole folders (bulk.h) */
 	int64_t down_ms; /* monotonic time at which Kubo was last unreachable; 0 if never */
@@ -119,8 +123,9 @@ void block_set_data(struct block *block, int status, const void *bytes, size_t n
 /* Copies a block into the cache, unless the block is empty, already cached, or being fetched. */
 void block_put(struct content *content, const struct cid *cid, const uint8_t *data, size_t n);
 
-/* Copies a block that this peer has built for a new version of a pin into the cache. Then evicts
- * entries until the cache uses at most CONTENT_CACHE_BYTES. Do not call it from a task. */
+/* Copies a block into the cache, and then evicts entries until the cache uses at most
+ * CONTENT_CACHE_BYTES. Use it for the blocks that this peer builds for a new version of a pin. Do
+ * not call it from a task. */
 void block_put_built(struct content *content, const struct cid *cid, const uint8_t *data, size_t n);
 
 /* Returns whether the bytes of the block are in the cache, so that a task can read them without

@@ -28,7 +28,7 @@ struct raft_former {
 	 * (store/bulk.h). It may block. Returns 0 or -errno. */
 	int (*fill)(void *arg, struct bulk *bulk, struct err *e);
 	void *arg;
-	/* What log lines and error messages call the store of ipfs-cluster-service. */
+	/* The path of ipfs-cluster-service's raft folder, for log lines and error messages. */
 	const char *name;
 	/* Number of pins whose expire_at is shared by many other pins. ipfs-cluster-service has
 	 * probably given such a pin the expiry of another pin by mistake. The number is used for a

@@ -78,8 +78,10 @@ enum frame {
 	/* Tells a peer that it was removed. The payload is its server ID (u64). */
 	FRAME_REMOVED = 9,
 	FRAME_STATE, /* Carries the sender's struct peer_state. */
-	/* Reports where the sender's log of ipfs-cluster-service ends. The payload is a term and an
-	 * index (u64 each), which are 0 if it has no such log. */
+	/* Reports the end of the raft log that ipfs-cluster-service left on the sender's disk. The
+	 * members of the former cluster compare these reports: the member with the most recent log
+	 * bootstraps the new cluster. The payload is the term and the index of the last entry (u64
+	 * each). Both are 0 if the sender has no such log. */
 	FRAME_LOG_END,
 };
 
@@ -127,7 +129,8 @@ struct peerset {
 	/* The membership changes that this peer must carry out as the leader. The first one is in
 	 * progress. */
 	struct list changes;
-	/* This peer's pending requests to join or to remove a member (struct consensus_peer). */
+	/* This peer's pending requests (struct consensus_peer). Each asks either to join a cluster,
+	 * or to remove a member. */
 	struct list requests;
 	uint64_t last_request; /* The last number that was given to such a request. */
 	/* Receives the leader's answers to this peer's own requests. */
@@ -206,7 +209,7 @@ struct former_cluster {
 	/* This peer's server ID when it began to wait. A reset changes the ID, which ends the
 	 * wait. */
 	uint64_t id;
-	int64_t send_ms; /* When to report the end of this peer's former log next. */
+	int64_t send_ms; /* When to send the next FRAME_LOG_END to the peers in @others. */
 	/* When to retry a failed takeover, which is the bootstrap with the former cluster's
 	 * pins. */
 	int64_t retry_ms;
@@ -319,8 +322,9 @@ struct raft_node {
 	/* Another member has bootstrapped the cluster again from an imported pinset. This peer does
 	 * not stand for election until it has received that pinset. */
 	bool awaits_import;
-	/* When another member has bootstrapped the cluster again, this peer must adopt the new
-	 * lineage (bootstrap_import_follow). This is the earliest time for the next attempt. */
+	/* If another member bootstraps the cluster again, this peer must adopt the new lineage
+	 * (bootstrap_import_follow). @follow_ms is the earliest time for the next attempt to adopt
+	 * it. */
 	int64_t follow_ms;
 
 	/* @stopping is set when the node is told that the peer is about to stop. @closing is set
@@ -412,8 +416,13 @@ const struct raft_server *peerset_find(const struct raft_node *node, uint64_t id
  * stopped. */
 const struct raft_server *peerset_find_address(const struct raft_node *node, const char *address);
 
-/* Returns whether this peer may send its request to join to @peer. A peer without a cluster asks
- * only the peers that it was told to join, because others may belong to another cluster. */
+/* Returns whether this peer may send its request to join to @peer. If this peer already has a
+ * cluster, the result is true. Otherwise this peer asks only certain peers, because others may
+ * belong to another cluster. It uses the first of these that is set:
+ * - the peer peerset.join_target;
+ * - the members of the former cluster;
+ * - the peers of --bootstrap;
+ * - the configured initial members (init_peerset). */
 bool peerset_is_join_target(const struct raft_node *node, const struct peerid *peer);
 
 /* Returns whether this peer trusts the answers of @peer while joining a cluster. A joining peer
@@ -515,10 +524,13 @@ void peerset_remove(struct consensus *consensus, struct consensus_peer *request)
  * - A hello has recently shown that a peer of --bootstrap belongs to another cluster. */
 void peerset_migrate(struct raft_node *node);
 
-/* Makes this peer join @peer instead of running a cluster of its own. @peer is waiting to bootstrap
- * a cluster with the pins that ipfs-cluster-service left there. Without this call, @peer would keep
- * waiting, or would join this peer's cluster, which lacks those pins. Does nothing if this peer
- * stores pins, or belongs to a cluster with other members. */
+/* Makes this peer join the cluster of @peer instead of running a cluster of its own. Call it when
+ * @peer sends FRAME_LOG_END. Does nothing if this peer stores pins, or belongs to a cluster with
+ * other members.
+ *
+ * The frame shows that @peer wants to bootstrap a cluster with the pins of the former cluster, and
+ * first waits to hear from the other former members. Without this call, @peer would wait for this
+ * peer forever, or would join this peer's cluster, which lacks those pins. */
 void peerset_yield(struct raft_node *node, const struct peerid *peer);
 
 /* Sends, retries and times out this peer's membership requests, and detects when this peer has
@@ -541,8 +553,8 @@ void peerset_resolve_mutual_join(struct raft_node *node, const struct peerid *pe
  * libraft shows that @member still treats this peer as a member. */
 void peerset_ask_readmission(struct raft_node *node, const struct peerid *member);
 
-/* Resets this peer after its removal from the cluster, which moves its pins and its log to a
- * backup. */
+/* Resets this peer because it was removed from the cluster. The reset moves the peer's pins and log
+ * to a backup. */
 void peerset_handle_removal(struct raft_node *node);
 
 /* Records that @peer has connected (@up) or disconnected, and retries a pending request to join at
@@ -560,8 +572,9 @@ void peerset_note_peer(struct raft_node *node, const struct peerid *peer, bool e
 const struct foreign_peer *peerset_find_foreign(const struct raft_node *node,
 						const struct peerid *peer);
 
-/* Tells @peer this peer's identity. It sends an empty FRAME_STATE, which opens a stream if needed,
- * and each stream begins with the hello. */
+/* Sends this peer's hello to @peer, unless an open stream has already carried it. To do so, the
+ * function sends an empty FRAME_STATE. If no stream to @peer is open, the transport opens one for
+ * that frame, and every stream begins with the hello. */
 void peerset_send_hello(struct raft_node *node, const struct peerid *peer);
 
 /* Sends this peer's status to the members, dials disconnected members, and answers the hellos of
@@ -648,10 +661,12 @@ int raft_node_with_core_stopped(struct raft_node *node,
 				int (*fn)(struct raft_node *node, void *arg, struct err *e),
 				void *arg, struct err *e);
 
-/* Queues a task that runs @fn with libraft stopped, and then passes the result to @done. @fn gets
- * NULL as @none. A failure is logged as "could not @purpose". The exception is -EEXIST, with which
- * a peer that has pins refuses to join another cluster. Call this function on the loop thread while
- * node->peerset.busy is false. */
+/* Queues a task that runs @fn with libraft stopped, and then passes the result to @done. The
+ * argument @none of @fn is always NULL. Call this function on the loop thread while
+ * node->peerset.busy is false.
+ *
+ * The task logs a failure as "could not @purpose". It does not log -EEXIST, which only means that
+ * this peer has pins and therefore refuses to join another cluster. */
 void raft_node_run_stopped(struct raft_node *node,
 			   int (*fn)(struct raft_node *node, void *none, struct err *e),
 			   const char *purpose, void (*done)(struct raft_node *node, int status));
@@ -678,8 +693,9 @@ int reset_foreign_pinset(struct raft_node *node, const uint8_t cluster[16], stru
  * afterwards. libraft must be stopped. @none is not used. Returns 0 or -errno. */
 int reset_removed(struct raft_node *node, void *none, struct err *e);
 
-/* Resets a peer without pins so that it can join another cluster. libraft must be stopped. @none is
- * not used. Returns 0, -EEXIST without any change if the peer has pins, or another -errno. */
+/* Resets this peer if it has no pins, so that it can join another cluster. If the peer has pins,
+ * changes nothing and returns -EEXIST. Otherwise returns 0 or -errno. libraft must be stopped.
+ * @none is not used. */
 int reset_if_empty(struct raft_node *node, void *none, struct err *e);
 
 /* Writes to @e that the peer already belongs to a cluster, and returns -EEXIST. Any thread may call

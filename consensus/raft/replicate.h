@@ -24,11 +24,14 @@ struct replication {
 	/* True if @spool replaces the whole pinset, and false if it has changes to apply. */
 	bool replace;
 	const atomic_bool *abort; /* An optional flag that another thread sets to cancel. */
-	/* Checks the load against the current pinset, and fills @spool if its contents depend on
-	 * the pinset. It is called after the load's first entry has blocked other changes. It is
-	 * called again if pins have changed since that call. They can change when a new leader
-	 * forces the load to start over. Returns 1 to replicate the load, 0 if there is nothing to
-	 * do, or -errno to refuse it. */
+	/* Checks the load against the current pinset, and fills @spool if the load's changes depend
+	 * on the pinset. Returns 1 to replicate the load, 0 if there is nothing to do, or -errno to
+	 * refuse the load.
+	 *
+	 * replicate_load calls @decide after step 1, when other changes are blocked, and calls it
+	 * again if the pinset changes nevertheless. For example, a change of leader can lose one of
+	 * the load's entries. replicate_load then aborts the load and starts again at step 1, and
+	 * other changes can be committed in between. */
 	int (*decide)(void *arg, struct err *e);
 	void *arg;
 };

@@ -114,10 +114,13 @@ void segment_close(struct segment *segment);
 int segment_batch(struct segment *segment, uint64_t at, struct batch_head *ret,
 		  segment_entry_fn *fn, void *arg);
 
-/* Tells damage from an interrupted write, after segment_batch has found no complete batch at offset
- * @at. Scans the file from @at to its end. Returns 1 if it finds the valid header of a later batch.
- * That proves that the batch at @at was synced, and so is damaged. Otherwise returns 0 or -errno.
- * *ret_dirty tells whether any scanned byte was not zero. */
+/* Finds out why segment_batch has found no complete batch at offset @at: either the batch was
+ * damaged after it was synced, or its write was interrupted. Scans the file from @at to its end for
+ * the valid header of a later batch. A batch is written only after the previous one was synced, so
+ * such a header rules out an interrupted write at @at.
+ *
+ * Returns 1 if there is such a header (the batch at @at is damaged), 0 if there is none, or -errno.
+ * Sets *ret_dirty to whether any scanned byte was not zero. */
 int segment_rest(struct segment *segment, uint64_t at, bool *ret_dirty);
 
 /* Encodes the @n entries in @entries as a batch for the file offset @at, and replaces the contents

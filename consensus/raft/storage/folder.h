@@ -104,10 +104,10 @@ int folder_read_archived(const char *folder, const uint8_t lineage[16], struct f
 /* Returns whether @folder has backups, which means that the peer had another identity before. */
 bool folder_has_archives(const char *folder);
 
-/* Moves @folder to the backup FOLDER.old.0, and renumbers the older backups. If @keep backups exist
- * already, the oldest is deleted. If @part is not NULL, only the file or subfolder of that name is
- * moved. Returns 0 when the move is durable, or -errno, in which case the move may still have
- * happened. */
+/* Moves @folder to a backup whose path is @folder plus ".old.0", and renumbers the older backups.
+ * If @keep backups exist already, deletes the oldest. If @part is not NULL, moves only the file or
+ * subfolder of that name. Returns 0 when the move is durable, or -errno. After an error, the move
+ * may still have happened. */
 int folder_archive(const char *folder, const char *part, unsigned keep, struct err *e);
 
 /* Deletes @folder without a backup, but keeps any files of ipfs-cluster-service. Call it only for a
