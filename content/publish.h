@@ -39,9 +39,10 @@ struct publisher {
 	uint64_t sent; /* bytes passed to the upload so far */
 	/* Kubo had no disk space for the block that the attempt most recently tried to upload. */
 	bool lacks_room;
-	/* Blocks of a large file are uploaded while the file is still being written (early.h). If
-	 * this flag is set, the attempt waits for such an upload instead of building its blocks
-	 * again. The first timeout clears the flag. */
+	/* Blocks of a large file are uploaded in batches while the file is still being written
+	 * (early.h). The attempt may need a block whose batch is still being uploaded. If this flag
+	 * is set, the attempt waits for the batch; otherwise it builds the block again. Each
+	 * attempt starts with the flag set, and clears it when such a wait times out. */
 	bool awaits_batches;
 };
 

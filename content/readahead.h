@@ -1,7 +1,8 @@
 /*
  * Read-ahead in folders. A program that has listed a folder and looks up some of its entries, as
  * `cp -r` and `ls -l` do, probably continues in that order. So the root blocks of the next entries,
- * which have their attributes, are read from Kubo's files in advance.
+ * which have their attributes, are read in advance. The peer reads them directly from Kubo's
+ * repository on the local disk, without a request to Kubo.
  *
  * Threads: any thread that holds content.lock.
  */

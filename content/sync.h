@@ -2,10 +2,14 @@
  * Lets tasks wait until changes are "safe": they are part of a pin, and a peer to which the pin is
  * allocated stores all blocks of the pin. That peer can be the local one.
  *
- * fsync(2) normally waits only for the local disk. The program sync(1) and readers of the virtual
- * file NAME~stored also wait until the changes are safe. They wait in open(2). A wait in fsync
- * would block other programs, because the kernel locks the file or folder during fsync. Writers
- * wait for the cluster if the disk or the memory is full.
+ * fsync(2) normally waits only for the local disk. These programs also wait for the cluster:
+ *
+ *   - `sync PATH` opens PATH and then calls fsync. pinfs delays the open(2) until the changes are
+ *     safe. A wait in fsync would block other programs, because the kernel locks the file or folder
+ *     during fsync.
+ *   - A program that opens the virtual file NAME~stored waits in open(2) until NAME is safe.
+ *   - A program that writes waits if the disk or the memory is full, because changes take up both
+ *     until they are safe.
  *
  * Threads: call the functions from a task, except for sync_disk_floor.
  */

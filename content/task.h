@@ -59,8 +59,9 @@ struct task_run {
 	/* The first and the last block that the run has found missing; NULL if there was none. */
 	struct block *first_awaited, *last_awaited;
 	/* A hash of the CID of the pin that this run reads, if Kubo may lack some blocks of that
-	 * pin; otherwise 0. If a block cannot be fetched, the hash is recorded (name_mark_stalled).
-	 * For a while, lookups then prefer a version that Kubo has completely. */
+	 * pin; otherwise 0. If the fetch of a block stalls, the run passes the hash to
+	 * name_mark_stalled. For the next minutes, the pin's name in files/ then shows its last
+	 * complete version instead of this pin, if there is such a version. */
 	uint64_t incomplete_version;
 };
 
@@ -79,8 +80,8 @@ struct task_progress {
 	/* The task has begun to list a folder, so a later run must not restart the listing. */
 	bool has_listed;
 	bool lists_later_page; /* The task lists a folder from an offset other than 0. */
-	/* The task removes a folder together with everything that it contains in IPFS. So those
-	 * entries are ignored in the check that the folder is empty. */
+	/* The task removes a folder recursively, together with the entries that the folder has in
+	 * IPFS. So the check that the folder is empty considers only entries with local changes. */
 	bool removes_stored;
 	/* The task waits until the cluster has all changes before this sequence number of the redo
 	 * log. It is 0 until such a wait begins. */
@@ -118,10 +119,10 @@ struct content_task {
 	 * program's next system call must find the file closed. So if @changes is set too, tasks
 	 * that are posted later never overtake this task. */
 	bool closes;
-	/* The caller has given up, for example after a signal. The run callback checks for that,
-	 * and sets this flag before it calls the operation. The operation then returns -EINTR
-	 * instead of waiting. To repeat the check, a task that waits for blocks or stored versions
-	 * is run at least every 100 ms. */
+	/* The program or client that made the request has given up, for example after a signal. The
+	 * run callback checks for that, and sets this flag before it calls the operation. The
+	 * operation then returns -EINTR instead of waiting. A task that waits for blocks or stored
+	 * versions runs at least every 100 ms, so that the run callback can repeat its check. */
 	bool interrupted;
 
 	/* ---- set by content/ ---- */

@@ -38,17 +38,19 @@
  *      the inode's name and number. Each entry other than a whiteout leads to an inode whose parent
  *      is the entry's folder.
  *   2. The folder of each entry is the root or an inode of the overlay.
- *   3. Each entry of the root and each lineage belongs to a top-level name with an ITEM_NAME. Each
- *      ITEM_NAME has a struct change.
- *   4. A struct change and its ITEM_NAME agree on whether a version is pending, and pinned.
+ *   3. Each entry of the root and each lineage belongs to a top-level name that has an ITEM_NAME,
+ *      the item that stores the name's state in the log. Each such name also has a struct change,
+ *      which is its state in memory.
+ *   4. The struct change and the ITEM_NAME of a name agree on whether a version is pending, and on
+ *      whether that version is pinned.
  *   5. An inode is a draft if and only if it has an ITEM_DRAFT.
  *   6. A top-level name is not safe while one of its inodes, except a draft, has a change.
  *   7. The extents of a file do not overlap, their bytes are in the log, and redo.live_data
  *      includes these bytes.
  * Invariants 8 to 10 concern sequences of operations, and tests/sim/test_overlay_sim.c checks them:
  *   8. Programs see the overlay. Where the overlay has no change, they see the inode's base.
- *   9. An operation reads first, and then commits one batch. Earlier batches, such as those of a
- *      copy-up, change nothing that programs see.
+ *   9. An operation reads first, and then commits its visible change as one batch. It may commit
+ *      other batches before that one, as for a copy-up, but they change nothing that programs see.
  *  10. A change leaves the overlay only when a version that includes it is safe, or when the
  *      pin of that version was removed (version_io.is_safe).
  */
@@ -93,8 +95,8 @@ struct place {
  * OVERLAY_WAIT. */
 struct overlay_base {
 	/* Looks up @name in the folder @place, and updates @place to that entry. In PLACE_ROOT, it
-	 * finds the pin of a top-level name. @folder is the folder's node. It is optional, and may
-	 * be NULL. Returns -ENOENT if there is no such entry. */
+	 * finds the pin of a top-level name. @folder is the folder's node, or NULL. Returns -ENOENT
+	 * if there is no such entry. */
 	int (*find)(void *arg, struct place *place, struct node *folder, const char *name);
 
 	/* Reads the attributes of @place, except for the ctime. @parent is the inode number of the
@@ -108,19 +110,20 @@ struct overlay_base {
 	int (*check_empty)(void *arg, const struct place *place);
 
 	/* Reads the lineage of the pin @cid, which has the top-level name @name. For a pin without
-	 * stamps, the lineage is derived from the CID and the name (lineage_of_origin). If several
-	 * pins have the same name, all but one appear as NAME~abcd1234, with the end of their CID.
-	 * For such a @name, @ret is left empty. */
+	 * stamps, the callback derives the lineage from the CID and the name (lineage_of_origin).
+	 * If several pins have the same name, all but one appear as NAME~abcd1234, with the end of
+	 * their CID as a suffix. If @name has this suffix, the callback leaves @ret empty. */
 	int (*lineage)(void *arg, const char *name, const struct cid *cid, struct lineage *ret);
 
 	/* Decides whether a top-level name may enter the overlay, and returns -errno to refuse.
 	 * @exists says that the name has a pin. */
 	int (*may_change)(void *arg, const char *name, bool exists);
 
-	/* Decides whether pinned content below a top-level name may be removed, and returns -errno
-	 * to refuse. @base is the pin of the name. @whole says that the name itself is removed. In
-	 * that case, the callback may set @base to another pin to remove. It does so if the name
-	 * shows an earlier version because the present one cannot be fetched. */
+	/* Decides whether pinned content at or below a top-level name may be removed, and returns
+	 * -errno to refuse. @base is the pin that the name shows. @whole says that the name itself
+	 * is being removed. In that case, the callback may change @base to the pin that should be
+	 * removed instead. This is needed because a name can show an earlier version while its
+	 * current version cannot be fetched. The removal must then apply to the current version. */
 	int (*may_remove)(void *arg, struct change *change, bool whole, struct cid *base);
 
 	/* Is called before each change of a top-level name, and must record in @change->caller who
@@ -157,8 +160,9 @@ struct overlay {
 	const struct overlay_base *base;
 	void *arg; /* first argument of the callbacks in @base */
 	struct overlay_limits limits;
-	/* A version is being pinned. Other versions wait, because each must first check in the
-	 * pinset that no other name has its CID. */
+	/* A version is being pinned, and the versions of other names wait for their turn. The
+	 * pinset has only one pin per CID, so an attempt first checks that no other name has the
+	 * CID of its version. That check would miss a pin that is still being added. */
 	bool pinning;
 	int64_t drafts_due_ns; /* wall-clock time to call overlay_expose_drafts; INT64_MAX: never */
 	bool was_damaged;      /* the recovery has found damage in the log */
@@ -361,10 +365,10 @@ int overlay_end_check(struct overlay *overlay, const struct redo_range *damaged,
 
 /* ---- import.c: before any program or attempt uses the overlay ---- */
 
-/* Begins to import a top-level name from the plain files in which an old release kept its changes
- * (content/convert.h). The overlay must not have the name yet. The name counts as removed until
- * overlay_import_inode adds its file or folder. It is marked as being imported
- * (name_state.converted). */
+/* Begins to import the top-level name @name from the plain files in which an old release kept its
+ * changes (content/convert.h). The overlay must not have the name yet. The function logs @state as
+ * the name's state, with name_state.converted set to mark the import. It also adds a whiteout,
+ * which hides the name until overlay_import_inode adds the name's file or folder. */
 int overlay_import_begin(struct overlay *overlay, const char *name, const struct name_state *state);
 
 /* Adds an imported inode, whose parent must have been added, and sets @inode->number and

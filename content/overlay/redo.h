@@ -104,8 +104,9 @@ struct redo {
 	 * log also writes empty batches, for example after a sync. */
 	uint64_t changed;
 	/* The value of @seq at the last snapshot or replay. Items from batches up to this one may
-	 * be part of a snapshot or version. So a write may extend an adjacent extent only if that
-	 * extent comes from a later batch. */
+	 * be part of a snapshot or version. A write may extend an adjacent extent only if that
+	 * extent comes from a batch after @frozen. An older extent must stay separate from new
+	 * bytes, so that the overlay can drop the extent once the cluster stores its bytes. */
 	uint64_t frozen;
 	uint64_t synced; /* all batches up to this sequence number are on disk */
 	/* Each batch header records the value that @synced had when the batch was written. This is

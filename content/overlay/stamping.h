@@ -15,12 +15,14 @@
  *   2. The result adds no edit. So merges of the same edits are equivalent, and peers converge.
  *   3. The result has the stamp of the merge, which is later than the stamp of each head.
  *   4. Each entry has the stamp of its last change (entry_stamps.changed).
- *      Suppose that the heads A and B differ in an entry. The merged entry keeps A's
- *      stamp only if the entry comes from A, and A's lineage includes the last change of
- *      B's entry. The same holds with A and B swapped. In all other cases, that field is set to the
- *      stamp of the merge, even if the content is unchanged. Without the new stamp, a later merge
- *      would bring deleted files back.
- *   5. A conflict copy of the root has another name than the result, and an unrelated lineage.
+ *      If the heads A and B differ in an entry, the merged entry gets one of these stamps:
+ *        - the stamp of A's entry, only if the merged entry comes from A and A's lineage includes
+ *          the last change of B's entry (and the same with A and B swapped);
+ *        - otherwise the stamp of the merge, even if the content is unchanged.
+ *      With an old stamp in the second case, a later merge could regard the entry as outdated. It
+ *      would then take the entry from another head, and so bring deleted files back.
+ *   5. If the pinned file or folder itself is in conflict, its conflict copy is a separate version.
+ *      That copy has another name than the result, and an unrelated lineage.
  * tests/sim/test_merge_sim.c also checks that no write is lost and no deleted file comes back.
  */
 #pragma once

@@ -21,15 +21,16 @@
 #include "content/overlay/leaves.h"
 #include "types/unixfs_write.h"
 
-/* How a CID is pinned, from the viewpoint of one top-level name. */
+/* How a CID is pinned, from the viewpoint of one top-level name. The pinset has only one pin per
+ * CID, so two names cannot pin the same CID. */
 enum name_use {
-	NAME_SHOWS, /* the CID is a present pin with this name */
+	NAME_SHOWS, /* the CID is a current version of this name */
 	NAME_HAD,   /* the CID is an earlier version of this name */
 	NAME_LACKS, /* the CID is not pinned */
 	/* The CID is pinned under another name, but this name can take the pin over. Either the pin
 	 * is only an earlier version, or the other name was removed or renamed in the overlay. */
 	NAME_CAN_GET,
-	NAME_TAKEN, /* the CID is the present pin of another name, which keeps it */
+	NAME_TAKEN, /* the CID is a current version of another name, which keeps it */
 };
 
 /* A request to the cluster to pin a new version of a top-level name, or to remove the name. */
@@ -37,7 +38,7 @@ struct version_pin {
 	const char *name;
 	const struct cid *cid;  /* the root of the version; undefined to remove the name */
 	const struct cid *base; /* the pin that was edited; undefined if the name is new */
-	/* @base is still the present version of the name. False if the name is new, or if @base was
+	/* @base is still the current version of the name. False if the name is new, or if @base was
 	 * replaced, renamed or removed meanwhile. */
 	bool replaces;
 	bool moved; /* a removal is caused by mv, not by rm */
@@ -54,9 +55,11 @@ struct version_pin {
 	const struct cid *source;
 	/* The version vector for merging; NULL if the version has no stamps. */
 	const struct lineage *lineage;
-	/* The version replaces @base even if @lineage does not include the edits of @base. This is
-	 * set if the name has lost the version vector of @base, for example because a rename has
-	 * moved that vector to another name. */
+	/* Makes the version replace @base regardless of their version vectors. Normally, a version
+	 * whose @lineage lacks some edits of @base has to be merged with @base instead. The flag is
+	 * set if the overlay no longer has the version vector of @base under this name, so that
+	 * @lineage could not be derived from it. For example, a rename moves that vector to the new
+	 * name. */
 	bool abandons;
 };
 
@@ -92,9 +95,10 @@ struct version_io {
 	unixfs_block_fn put_block;
 
 	/* Returns whether the data block @leaf was already uploaded while its file was being
-	 * written. If so, sets @ret to the block's CID and *@ret_bytes to its size. The struct hold
-	 * that protects the block is then added to the array @holds, without creating a duplicate.
-	 * The caller has to release these holds. The callback may be NULL. */
+	 * written. If so, the callback sets @ret to the block's CID and *@ret_bytes to its size. It
+	 * also adds the struct hold that protects the block to the array @holds, unless the array
+	 * has that hold already. The attempt must release these holds later (@release_hold). The
+	 * callback may be NULL. */
 	bool (*take_leaf)(void *arg, const struct leaf *leaf, struct buf *holds, struct cid *ret,
 			  size_t *ret_bytes);
 
@@ -123,9 +127,11 @@ struct version_io {
 	 */
 	int (*is_safe)(void *arg, const struct cid *cid);
 
-	/* Returns 1 if a present version that includes all edits of @lineage is safe, and 0 if none
-	 * is. This is needed for a version that refers to files that other peers deleted long ago.
-	 * Such a version never becomes safe, but the result of merging it does. */
+	/* Returns 1 if a current version in the pinset includes all edits of @lineage and is safe,
+	 * and otherwise 0. This is needed because the version that @lineage describes may never
+	 * become safe itself. It can still contain files that other peers deleted long ago, and
+	 * whose blocks no peer has any more. A merge with the versions of those peers drops these
+	 * files, so the merged version can become safe. */
 	int (*has_safe_successor)(void *arg, const struct lineage *lineage);
 
 	/* Records durably that this peer has used @stamp. A stamp is a writer ID and a number.
