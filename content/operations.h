@@ -95,8 +95,9 @@ int content_attr(struct content_task *task, struct content_node *ret);
  * NUL-terminated path to which the link points. */
 int content_readlink(struct content_task *task, struct buf *target);
 
-/* Appends the NUL-terminated path of the task's target below files/, such as "/site/index.html",
- * for use in messages. Returns 0, or -ENOMEM. */
+/* Appends to @out the NUL-terminated path of the task's node or entry, for use in messages. The
+ * path omits "files": for files/site/index.html, it is "/site/index.html". Returns 0, or
+ * -ENOMEM. */
 int content_path(const struct content_task *task, struct buf *out);
 
 /* ---- reading files and folders ---- */
@@ -160,8 +161,8 @@ int content_create(struct content_task *task, mode_t mode, int flags, struct con
 		   struct content_open **ret_open);
 
 /* Writes all @size bytes at @offset. They are appended to the overlay's log on the local disk,
- * without a sync. If the disk or the memory is full, the task waits as long as room can be freed by
- * storing changes in the cluster. */
+ * without a sync. If the disk or the memory is full, the task waits while the peer frees room by
+ * storing changes in the cluster. If the peer cannot free any room, the write fails. */
 int content_write(struct content_task *task, struct content_open *open, uint64_t offset,
 		  const void *data, size_t size);
 
@@ -204,18 +205,23 @@ struct content_new_attr {
 int content_set_attr(struct content_task *task, const struct content_new_attr *attr,
 		     struct content_node *ret);
 
-/* Tells the overlay that a program has closed one descriptor of the open file. If the file is new
- * or was emptied, the recovery after a crash then treats it as complete. */
+/* Tells the overlay that a program has closed one descriptor of the open file. This matters for a
+ * file that the program has created or emptied. If the peer crashes before content_close, the
+ * recovery takes this call as a sign that the file is complete and can be stored in the cluster. */
 int content_flush_file(struct content_task *task, struct content_open *open);
 
 /*
- * Waits until all changes are on the local disk. Two kinds of calling programs are special:
+ * Implements fsync(2): waits until all changes are on the local disk. Two kinds of calling programs
+ * are special:
  *
  *   - sync(1) has already waited for the cluster when it opened the file. If that wait failed, this
  *     function returns the saved error instead of waiting for the disk.
- *   - A program whose name is unknown, as in another container, may be sync(1). So an fsync of the
- *     root or of a top-level name also waits for the cluster, unless @open is open for writing. The
- *     program may also be a database, which should not have to wait for the cluster. So this wait
- *     skips each top-level name that contains a file open for writing.
+ *   - A program whose name pinfs cannot find out, as in another container, might be sync(1). The
+ *     function therefore also waits for the cluster if @open is read-only, and is files/ itself or
+ *     an entry directly in files/.
+ *
+ * The unidentified program might instead be a database, which should not have to wait for the
+ * cluster. So the wait for the cluster skips each top-level name in which a file is open for
+ * writing.
  */
 int content_fsync(struct content_task *task, struct content_open *open);

@@ -98,6 +98,6 @@ struct record {
 /* Appends the encoding of @record to @out. Returns 0, or the error of growing @out. */
 int record_append(const struct record *record, struct buf *out);
 
-/* Decodes the next record, without validating its value. Returns 1, 0 at the end of the records, or
- * -EBADMSG. */
+/* Decodes the next record into @ret, without validating its value. Returns 1 on success, 0 if no
+ * records are left, or -EBADMSG. */
 int record_next(struct pb_reader *records, struct record *ret);

@@ -23,8 +23,8 @@
 /* The maximum number of bytes that one build allocates from its arena. */
 #define BUILD_MEMORY_MAX ((size_t)4 << 30)
 
-/* The number of levels of a file's block tree that a build follows. A changed subtree below that
- * depth is rebuilt from its bytes. */
+/* The maximum depth to which a build descends into the block tree of a file. A changed subtree
+ * below that depth is rebuilt from its bytes. */
 #define BUILD_DEPTH_MAX 16
 
 /* A reference to a tree of blocks. */
@@ -65,13 +65,15 @@ struct build {
 	uint64_t trusted;
 
 	bool stamps; /* the result will be stamped or merged (stamping.h) */
-	/* Also upload the cached blocks that the build has only read. It is set if the changes of
-	 * the previous version are still in the overlay, and @trusted is 0. Kubo may then have lost
-	 * blocks that only that version has. */
+	/* Makes build_send also upload the unchanged blocks that the build has read into its cache.
+	 * The caller sets it if the previous version is not completely stored in the cluster yet,
+	 * and @trusted is 0. Kubo may then have lost blocks of the previous version, and the new
+	 * version still needs them. */
 	bool resends;
-	/* The snapshot has no entries below the top-level name, as for a file directly in files/.
-	 * The first block of that file is the root of the version. The block cache then keeps its
-	 * bytes, which it otherwise does only for folder blocks. */
+	/* build_name sets this if the snapshot has no entries below the top-level name that is
+	 * being built, as for a file directly in files/. The first block of that file is the root
+	 * of the version. The block cache then keeps the bytes of that block. Normally it keeps the
+	 * bytes of folder blocks only. */
 	bool is_one_file;
 
 	/* An array of struct hold. Blocks of a large file are uploaded while the file is still
@@ -88,13 +90,19 @@ struct build {
 
 /* ---- build.c ---- */
 
-/* Builds the top-level name @name, and fills @build->results. Returns:
- * - 0 if the content was built.
- * - 0, with no results, if the snapshot lacks the name.
- * - 1 if the content equals its base. A folder's new mtime is ignored if entries were only added
- *   and removed again. Each built.link is set to built.untouched. The caller can stop sending the
- *   built blocks to Kubo (version_io.cancel_upload).
- * - -errno on failure. */
+/*
+ * Builds the top-level name @name, and fills @build->results. Returns:
+ *
+ *   - 0 if the content was built.
+ *   - 0, with no results, if the snapshot lacks the name.
+ *   - 1 if the content equals its base. The blocks that were built are then not needed, so the
+ *     caller may cancel their upload (version_io.cancel_upload).
+ *   - -errno on failure.
+ *
+ * The comparison with the base ignores the new mtime of a folder in which entries were only added
+ * and removed again. When the function returns 1, it also drops these mtimes from the results, by
+ * setting each built.link to built.untouched.
+ */
 int build_name(struct build *build, const char *name);
 
 /* Gives the root of the build another CID by advancing its mtime by a nanosecond. Call it if
@@ -106,7 +114,9 @@ int build_other_root(struct build *build, int64_t untimed_ns);
  * Updates @root to link to the new block. */
 int build_stamp_root(struct build *build, struct stamp stamp, struct link *root);
 
-/* Frees the memory of the build. The caller has to release @build->early_holds before. */
+/* Frees the memory of the build, including the array @build->early_holds. It does not remove the
+ * temporary pins in that array from Kubo. The caller must first release them
+ * (version_io.release_hold), or take them over. */
 void build_deinit(struct build *build);
 
 /* ---- build_blocks.c ---- */
@@ -136,14 +146,14 @@ struct known_block {
 	struct link replacement;
 };
 
-/* Copies the CID of @link to @ret, which is undefined if the link has no CID. */
+/* Copies the CID of @link to @ret. If the link has no CID, sets @ret->len to 0. */
 void link_cid(const struct link *link, struct cid *ret);
 
 /* Returns whether @link has the given binary CID. Two absent CIDs are equal. */
 bool link_equal(const struct link *link, const uint8_t *cid, size_t cid_len);
 
-/* Creates a link with a copy of @cid, which may be undefined. @blocks is the total size of the tree
- * in bytes. */
+/* Creates a link with a copy of @cid. If @cid->len is 0, the link has no CID. @blocks is the total
+ * size of the tree in bytes. */
 int build_link(struct build *build, const struct cid *cid, uint64_t blocks, struct link *ret);
 
 /* Returns whether the error @result of reading a block means that no reachable IPFS node has the
@@ -223,9 +233,13 @@ int build_folder(struct build *build, const struct base *base, struct folder_edi
  * Builds a folder like build_folder, and writes @stamps and the stamps of the entries into its
  * blocks. The names in @edits are the stored names, as build_true_name returns them.
  *
- * @stamps->born says which version created the folder. Entries without an edit keep their stamps if
- * their block in @base records the same value. Otherwise they lose their stamps, as after the
- * folder was moved or restored.
+ * @stamps->born is the folder's creation stamp, which says which version created the folder. Each
+ * stamped block of @base also records a creation stamp. These two stamps decide what happens to
+ * the entries that have no edit:
+ *
+ *   - If the creation stamps are equal, the entries in that block keep their stamps.
+ *   - If they differ, the entries lose their stamps. This happens to a folder that was moved or
+ *     restored, because it gets a new creation stamp.
  */
 int build_stamped_folder(struct build *build, const struct link *base, struct folder_edit *edits,
 			 size_t n, const struct unixfs *attr, const struct block_stamps *stamps,

@@ -41,8 +41,8 @@ struct change_caller {
  *
  *   1. A program changes the name or a file below it. The name is now *dirty*.
  *   2. A version is built and pinned.
- *   3. The version becomes safe, and is retired. The name is now *idle*: only drafts and folder
- *      mtimes can be left in the overlay.
+ *   3. The version becomes safe, and is retired. The name is now *idle*. The overlay can still
+ *      contain its drafts, and new folder mtimes that alone are no reason for another version.
  *
  * The struct exists while the overlay's map contains the name's ITEM_NAME, the item that holds its
  * struct name_state. It also exists while a file below the name is open for writing.
@@ -61,7 +61,7 @@ struct change {
 
 	/* Whether a version is pending (built, but not retired), and whether it is pinned. */
 	bool has_version, pinned;
-	/* The local Kubo holds the new blocks of the pending version, so the next version can reuse
+	/* The local Kubo has the new blocks of the pending version, so the next version can reuse
 	 * them. */
 	bool trusted;
 	/* The pending version has to be built again, for example because Kubo has lost its blocks,
@@ -88,24 +88,31 @@ struct change {
 	int64_t tried_ms;   /* when the last attempt ended */
 	int64_t asked_ms;   /* when a program last began to wait for a version */
 	int64_t failing_ms; /* when attempts began to fail; 0: they are not failing */
-	/* The earliest time at which a failed overlay_rebase is retried. That function makes the
-	 * name follow another peer's version. */
+	/* The earliest time at which a failed overlay_rebase is retried. That function updates an
+	 * idle name in the overlay to a version that another peer has stored. */
 	int64_t follow_ms;
 
 	bool busy;         /* an attempt to store the name is running */
 	int status;        /* result of the last attempt: 0 or -errno */
 	struct err *error; /* reason of the last failed attempt, or NULL */
 
-	/* The publisher sets these when an upload fails because Kubo's disk is full. @lacked_bytes
-	 * is the space that the upload needs, or 0 if the last upload did not fail for that reason.
+	/*
+	 * The thread that stores the name sets these two fields when an upload fails because Kubo's
+	 * disk is full.
+	 *
+	 * @lacked_bytes is the space that the upload needs, or 0 if the last upload did not fail
+	 * for that reason. The next attempt gives up early unless Kubo has that much space.
+	 *
 	 * @lacked_live is the number of file bytes that the overlay held at the failure
-	 * (redo.live_data). If it holds fewer now, the user may have removed the files that did not
-	 * fit. */
+	 * (redo.live_data). If the overlay holds fewer now, the next attempt ignores @lacked_bytes,
+	 * because the user may have removed the files that did not fit.
+	 */
 	uint64_t lacked_bytes, lacked_live;
 
-	/* The other top-level name in this name's last move between two names, or NULL. For
-	 * example, `mv src/x dst/` makes "src" and "dst" each other's partner, so that "dst" can be
-	 * stored first. */
+	/* After content was moved between this name and another top-level name, this is the other
+	 * name; otherwise NULL. Only the last move counts. For example, `mv src/x dst/` makes "src"
+	 * and "dst" each other's partner. The schedule then stores "dst" first, so that x is not
+	 * missing from both pins in between. */
 	struct change *partner;
 	/* The sequence number of the move to @partner; 0 if the content was moved to this name. */
 	uint64_t moved_away;
@@ -113,14 +120,16 @@ struct change {
 	/* The next four fields are cached from struct name_state. All changes before @safe_s, in
 	 * Unix seconds, are safe. */
 	int64_t safe_s;
-	bool borrows; /* the name may have content from other top-level names */
+	/* Content was possibly moved or linked into this name from other top-level names. */
+	bool borrows;
 	/* After `mv old new` directly in files/, this field of "old" holds the inode number of the
 	 * renamed file or folder. Otherwise 0. */
 	uint64_t moved_root;
 	uid_t logged_uid; /* the last user who changed the name, according to the log */
 	struct change_caller caller;
-	/* The removal of this name was counted towards the mass-removal limit. The callback that
-	 * permits removals (overlay_base.may_remove) sets the flag. */
+	/* The cluster limits how many pins can be removed, to guard against accidental mass
+	 * removal. This flag says that the removal of this name was counted towards that limit. The
+	 * callback that permits removals (overlay_base.may_remove) sets the flag. */
 	bool counted;
 	char name[];
 };
@@ -159,8 +168,8 @@ static inline bool change_is_dirty(const struct change *change)
 /* Returns whether a program has a file at or below the name open for writing. */
 bool change_is_written(const struct overlay *overlay, const struct change *change);
 
-/* Returns true if both are true: the top-level name @name is removed in the overlay, and the
- * removal applies to the pin @cid. */
+/* Returns whether the overlay records a removal of the top-level name @name, and @cid is the pin
+ * that this removal will unpin (name_state.base). */
 bool change_has_removed(const struct overlay *overlay, const char *name, const struct cid *cid);
 
 /* Returns whether the name has changes or drafts that are not safely stored in the cluster. */

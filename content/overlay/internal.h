@@ -54,11 +54,12 @@
 
 /* ---- commit.c ---- */
 
-/* Returns 0, or -ENOSPC with a reason if the overlay has reached its memory limit. */
+/* Checks that the overlay has not reached its memory limit. Returns 0, or -ENOSPC with a reason in
+ * @overlay->error. */
 int overlay_check_memory(struct overlay *overlay);
 
 /* Checks that there is room for more items and for @bytes of file content. Returns 0, or -ENOSPC
- * with a reason if the disk is full or the memory limit is reached. */
+ * with a reason in @overlay->error if the disk is full or the memory limit is reached. */
 int overlay_check_room(struct overlay *overlay, uint64_t bytes);
 
 /* Commits the open batch with @n bytes of file content. Returns 0, or -errno with a reason in
@@ -133,12 +134,14 @@ void changes_deinit(struct overlay *overlay);
 int change_begin(struct overlay *overlay, const char *name, const struct cid *base,
 		 struct change **ret);
 
-/* Marks the name dirty, which can commit a batch. Call it before beginning each batch that changes
- * the name. Does nothing if @change is NULL. Returns 0 or -errno. */
+/* Marks the name dirty. Call it for each batch that changes the name. The call must come before
+ * redo_begin, because the function may commit a batch of its own. Does nothing if @change is NULL.
+ * Returns 0 or -errno. */
 int change_touch(struct overlay *overlay, struct change *change);
 
 /* Records that content of the top-level name @from is about to be moved or linked into @to. No
- * blocks are copied, so the pins that contain the blocks must not expire until the cluster has
+ * blocks are copied, so @to depends on the blocks in the pins of @from. Pins of replaced versions
+ * normally expire after some time. This function keeps them from expiring until the cluster has
  * stored @to. @from is NULL for content that is not in the overlay. Returns 0 or -errno. */
 int change_borrow(struct overlay *overlay, struct change *to, struct change *from);
 
@@ -178,8 +181,8 @@ int overlay_rebase(struct overlay *overlay, const char *name);
 /* ---- drafts.c ---- */
 
 /* Returns whether a file becomes a draft when it is created or emptied through a descriptor with
- * these open(2) flags. The flags must include O_TRUNC or O_WRONLY, and must not include
- * O_APPEND. */
+ * these open(2) @flags. The result is true if @flags include O_TRUNC or O_WRONLY, and do not
+ * include O_APPEND. */
 bool draft_begins_with(int flags);
 
 /* Makes @inode a draft, and adds an ITEM_DRAFT, which saves @previous, to the open batch. @previous
@@ -208,8 +211,10 @@ void draft_end(struct overlay *overlay, struct inode *inode);
 /* Turns a draft into an ordinary file, in a batch of its own. Returns 0 or -errno. */
 int draft_finish(struct overlay *overlay, struct inode *inode);
 
-/* Adds an old or large draft to future versions as NAME.partial-ID. Does nothing for other inodes.
- * Returns 0 or -errno. */
+/* If the draft @inode has been in progress for a long time or has grown large (overlay_limits),
+ * makes future versions include the bytes written so far. They appear as a separate file
+ * NAME.partial-ID, such as "dump.sql.partial-1a2b3c4d". Does nothing for other inodes. Returns 0 or
+ * -errno. */
 int draft_expose_if_due(struct overlay *overlay, struct inode *inode);
 
 /* Writes the name NAME.partial-ID of a draft to @ret, which may be @inode->name itself. */
@@ -231,7 +236,7 @@ int overlay_new_node(struct overlay *overlay, const struct inode *inode, struct 
  * is not UnixFS is refused. Returns 0, OVERLAY_WAIT or -errno. */
 int overlay_copy_up(struct overlay *overlay, struct node *node, bool edits, struct inode *ret);
 
-/* Returns -EPERM, with the reason that content which is not UnixFS cannot be changed. */
+/* Returns -EPERM, and explains in @overlay->error that only UnixFS content can be changed. */
 int overlay_refuse_opaque(struct overlay *overlay);
 
 /* Fills @ret with the inode that overlay_copy_up would give @node, whose pinned content is at
@@ -249,14 +254,14 @@ void file_attach(struct overlay *overlay, struct node *node, int flags, struct o
 struct build;
 struct version_io;
 
-/* Records the CIDs that @build has made in inode.built, and lists these inodes in @change->built.
- * @seq is the sequence number of the snapshot. @has_times is false if the build has left out the
- * new mtimes of folders, which it does when nothing else differs from the base. May release the
- * lock. Returns 0 or -errno. */
+/* For each inode that @build has built, stores the new CID in inode.built, and lists the inode in
+ * @change->built. @seq is the sequence number of the snapshot. @has_times is false if the build has
+ * left out the new mtimes of folders, which it does when nothing else differs from the base. May
+ * release the lock. Returns 0 or -errno. */
 int retire_note(struct overlay *overlay, struct change *change, const struct build *build,
 		uint64_t seq, bool has_times);
 
-/* Drops the changes that the name's last version includes from the overlay. Each inode's content in
- * that version becomes the inode's base. Call it once a peer stores all blocks of the version. May
- * release the lock. Returns 0 or -errno. */
+/* Removes from the overlay all changes that are part of the name's last version. Each inode's
+ * content in that version becomes the inode's base. Call it once a peer stores all blocks of the
+ * version. May release the lock. Returns 0 or -errno. */
 int retire_version(struct overlay *overlay, struct change *change, const struct version_io *io);

@@ -68,8 +68,9 @@ struct draft {
 	int64_t since_ns; /* wall-clock time at which the draft began; 0: the file is no draft */
 	bool closed;      /* a descriptor of the file was closed after the last write */
 	enum draft_flaw flaw;
-	/* Versions contain an old or large draft under the separate name NAME.partial-ID. This
-	 * field is the ID in that name, or 0 while versions omit the draft. */
+	/* Once a draft has been in progress for a long time or has grown large, versions also
+	 * contain the bytes written so far, as a separate file NAME.partial-ID. This field is the
+	 * ID in that name, or 0 until then. */
 	uint32_t partial;
 };
 
@@ -131,12 +132,18 @@ struct name_state {
 	 * version means that the version lacks a change. */
 	uint64_t changed;
 	uint64_t stored; /* sequence number of the last retired version */
-	/* The sequence number at which the name was last removed, or its folder was moved away. It
-	 * is reset to 0 when a version from after that change is pinned. */
+	/* The sequence number at which the name was last removed. If the name is a folder, renaming
+	 * or moving it counts too. The field is reset to 0 when a version from after that change is
+	 * pinned. */
 	uint64_t ended;
-	/* The sequence number at which the name lost the lineage (version vector) of @base, or 0.
-	 * For example, a rename moves the lineage to the new name. If the field is not 0, the next
-	 * version replaces @base even if, according to its lineage, it lacks edits of @base. */
+	/*
+	 * The sequence number at which the name lost the lineage (version vector) of @base, or 0.
+	 * For example, a rename moves the lineage to the new name.
+	 *
+	 * Normally the cluster compares the lineages of a new version and of @base, and may keep
+	 * both pins in order to merge them. If this field is not 0, the next version replaces @base
+	 * whatever the lineages say.
+	 */
 	uint64_t abandoned;
 
 	/* The sequence number of the pending version, which is built but not retired; 0 if there is
@@ -147,10 +154,15 @@ struct name_state {
 	uint64_t version_blocks; /* total size of the pending version's blocks, in bytes */
 	struct cid source; /* the pin that the content was moved or restored from, or undefined */
 	bool pinned;       /* the pending version has reached the pinset */
-	/* The pending version has the same CID as an earlier version that was still pinned at the
-	 * time of the build. This matters if the result of the pin request is unknown, as after a
-	 * crash. Finding the CID among the earlier versions then proves success only if this flag
-	 * is false. */
+	/*
+	 * When the pending version was built, its CID was already pinned as an earlier version of
+	 * this name (in NAME~versions).
+	 *
+	 * The flag matters if the result of the pin request is unknown, as after a crash. The peer
+	 * then looks for the CID in the pinset. If the CID is among the earlier versions, the
+	 * request normally has succeeded, and a newer version has replaced the pin since. If this
+	 * flag is set, the CID was there before, and proves nothing.
+	 */
 	bool was_earlier;
 
 	/* Three times in Unix seconds. All changes before @safe_s are safely stored. All changes
@@ -164,8 +176,9 @@ struct name_state {
 	 * inode. The number lets the lineages of "old" be transferred to "new". Otherwise the field
 	 * is 0. */
 	uint64_t moved_root;
-	bool moved;      /* the name last disappeared through a rename, not a removal */
-	bool borrows;    /* the name may have content that came from other top-level names */
+	bool moved; /* the name last disappeared through a rename, not a removal */
+	/* Content was possibly moved or linked into this name from other top-level names. */
+	bool borrows;
 	bool partial;    /* the name is the NAME.partial-ID of an incompletely written file */
 	bool has_drafts; /* the name contained drafts when its last version was retired */
 	/* The name was imported from the plain files in which an old release (commit 8444df97) kept

@@ -25,8 +25,9 @@ struct job {
 	struct cid source; /* the pin that the content was moved or restored from, or undefined */
 	uint64_t blocks;   /* total size of the version's blocks, in bytes; 0: unknown */
 	bool has_times; /* the version includes folder mtimes caused by added or removed entries */
-	/* The snapshot has no entry for the name, or the name is a file that was damaged in the
-	 * log. There is nothing to store, so the name keeps its pin. */
+	/* There is nothing to store, so the name keeps its pin. Either the name is a file that was
+	 * damaged in the log, or the snapshot has no entry for the name, not even one that records
+	 * a removal. An incompletely written file (name_state.partial) is unpinned instead. */
 	bool keeps_base;
 	bool has_hold; /* blocks were uploaded, and the temporary Kubo pin @hold protects them */
 	struct hold hold;
@@ -34,9 +35,11 @@ struct job {
 	/* The lineage of the *previous version*, which is the one that the user has edited. */
 	struct lineage before;
 	struct lineage lineage; /* the lineage of the new version */
-	bool follows_removed;   /* the previous version is the last one of a removed folder */
-	bool follows_unsafe;    /* the previous version's changes are still in the overlay */
-	bool has_lost_before;   /* the previous version's blocks can no longer be read */
+	/* The user has created the name again after a folder with this name was removed. The last
+	 * version of the removed folder serves as the previous version. */
+	bool follows_removed;
+	bool follows_unsafe;  /* the previous version's changes are still in the overlay */
+	bool has_lost_before; /* the previous version's blocks can no longer be read */
 	/* The new stamp for job_record_stamp; its number is 0 if there is none. */
 	struct stamp stamp;
 };

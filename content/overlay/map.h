@@ -35,9 +35,12 @@ struct key {
 
 /* A key with its encoded value. Neither changes once the item is in a map. */
 struct item {
-	uint64_t id, end;    /* as in struct key */
-	uint64_t seq;        /* sequence number of the change that created the item */
-	uint32_t segment;    /* the oldest log segment that has the item's record or data */
+	uint64_t id, end; /* as in struct key */
+	uint64_t seq;     /* sequence number of the change that created the item */
+	/* The number of the oldest segment (part) of the redo log that the item needs. An item
+	 * needs the segment in which it is recorded. An extent also needs the segment with its file
+	 * bytes. */
+	uint32_t segment;
 	uint32_t references; /* number of tree nodes that share the item */
 	uint16_t size;       /* size of the value, in bytes */
 	uint8_t kind, name_len;

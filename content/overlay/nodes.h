@@ -74,10 +74,10 @@ struct node {
 	 * unavailable, or 0. The folder's pinned entries are hidden from that thread, so that it
 	 * does not wait for them (content/guess.h). */
 	pid_t remover;
-	/* The monotonic time at which the kernel was last allowed to cache the node's name
-	 * (content/leases.h); 0 if it has no such lease. */
+	/* The monotonic time at which the node last got a lease; 0 if it has none now. A lease lets
+	 * the kernel cache the node's name for a day (content/leases.h). */
 	int64_t leased_ms;
-	bool had_lease;  /* the kernel was allowed to cache the name at some time */
+	bool had_lease;  /* the node has had a lease at some time */
 	bool was_opened; /* the file was opened, so the kernel may cache its pages */
 	/* A folder NAME~versions exists until this monotonic time even if it is empty, so that the
 	 * rm which has removed its last version can finish. */
@@ -87,8 +87,10 @@ struct node {
 	 * no such request is planned. */
 	uint32_t bulk_after;
 	bool bulk; /* the read-ahead request for all blocks of this folder is running */
-	/* Where the entry that was last looked up ends, in bytes before the end of the folder's
-	 * entries. If the next lookup finds the entry that begins there, read-ahead starts. */
+	/* For a folder: detects lookups that visit the entries in their stored order. The folder's
+	 * block contains the encoded entries one after another. This is the size in bytes of those
+	 * that come after the entry that was last looked up. If the next lookup is for the first of
+	 * them, read-ahead starts. */
 	ptrdiff_t after_last;
 };
 
@@ -140,7 +142,7 @@ void node_remove(struct nodes *nodes, struct node *node);
  * @name, which comes from malloc. */
 void node_move(struct nodes *nodes, struct node *node, uint64_t parent, char *name);
 
-/* Copies the CID of @node to @ret, which is undefined if the node has none. */
+/* Copies the CID of @node to @ret. If the node has no CID, sets @ret->len to 0. */
 void node_cid(const struct node *node, struct cid *ret);
 
 /* Returns whether the CID of @node equals @cid. */
