@@ -12,17 +12,26 @@
 struct content;
 struct err;
 
-/* Prepares the overlay for use after content.lock was taken. Tells it the current time, and whether
- * storing versions is suspended, as while this peer joins a cluster. Directs its error messages to
- * @e, which may be NULL. */
+/*
+ * Updates content.overlay, which holds the local changes of files/. Call it each time that
+ * content.lock has been taken. The function gives the overlay:
+ * - the current time;
+ * - whether storing the changes in the cluster is suspended, as while this peer joins a cluster;
+ * - @e as the destination of error messages. @e may be NULL.
+ */
 void content_enter(struct content *content, struct err *e);
 
 /* Takes content.lock, which the caller must not hold, and calls content_enter. */
 void content_lock(struct content *content, struct err *e);
 
-/* Wakes the content thread. That thread then sends the queued block requests. It also starts the
- * timer that reruns waiting tasks and empties an idle block cache. If a fetch has ended
- * (content.arrived), it resumes the tasks that wait for blocks. */
+/*
+ * Wakes the content thread, which runs the event loop of content/. That thread then does the
+ * following:
+ * - It sends the queued requests for IPFS blocks.
+ * - If the fetch of a block has ended (content.arrived), it resumes the tasks that wait for blocks.
+ *   A task is one request for files/, such as a read.
+ * - It starts a timer, which later reruns all waiting tasks and empties an idle block cache.
+ */
 void content_wake(struct content *content);
 
 /* Starts a detached worker thread, which must end with thread_end. Returns 0 or -errno. */
@@ -32,9 +41,15 @@ int thread_start(struct content *content, uv_thread_cb run, void *arg);
  * @content afterwards. */
 void thread_end(struct content *content);
 
-/* Wakes all worker threads after content.stopping was set, and waits until they have ended. The
- * caller must not hold the lock. Returns false if a thread still waits for the disk after 3
- * seconds; @content must then never be freed. Abandoning that thread is safe. No program was told
- * that the unsynced changes are on disk, and the next start of the peer finds them in the redo
- * log. */
+/*
+ * Wakes all worker threads, and waits until they have ended. The caller must have set
+ * content.stopping, and must not hold the lock.
+ *
+ * Returns false if a thread still waits for the disk after 3 seconds. That thread is abandoned, and
+ * the caller must never free @content.
+ *
+ * Abandoning the thread is safe. The changes that the thread is syncing are already written to the
+ * redo log, the journal of files/, where the next start of the peer finds them. And no program
+ * relies on the unfinished sync, because pinfs has not reported its success.
+ */
 bool threads_stop(struct content *content);

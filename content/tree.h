@@ -36,8 +36,9 @@ struct content_open {
 
 	struct folder_listing listing;
 	bool is_listed; /* @listing has all entries. */
-	/* The folder is an earlier version that rm has opened. It is listed as empty, so that rm
-	 * removes it with one rmdir (earlier.h). */
+	/* True if rm has opened this folder, and the folder is an earlier version: a replaced or
+	 * removed pin, shown in NAME~versions. Such a version can only be removed as a whole. So
+	 * pinfs lists the folder as empty, and rm removes it with one rmdir (earlier.h). */
 	bool looks_empty;
 	/* When files/ itself is listed, the first blocks of its entries are prefetched
 	 * (content_prefetch_page). This is the index of the first entry whose prefetch has not

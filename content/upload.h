@@ -13,9 +13,10 @@
 #include "content/content.h"
 #include "util/bump.h"
 
-/* The request starts only when this many bytes are buffered, or at upload_commit. The delay keeps
- * needless blocks from Kubo. The code that builds a version may notice only at the end that nothing
- * has changed. Its blocks are then usually still in the buffer, and can be discarded. */
+/* The request starts only when this many bytes are buffered, or at upload_commit. The delay avoids
+ * sending needless blocks to Kubo: the code that builds a version may notice only at the end that
+ * nothing has changed. The blocks of that version are then usually still in the buffer, and can be
+ * discarded. */
 #define UPLOAD_FIRST_BYTES ((size_t)1 << 20)
 
 struct upload {

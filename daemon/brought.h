@@ -38,8 +38,9 @@ struct brought {
 };
 
 /* Moves the peer's pins from the store to NEWCOMER_PINS_FILE, if --join has requested that. @peer
- * supplies the store and the folders, in crdt mode too. Call this function before the cluster and
- * the consensus engine are created. Returns 0 or -errno. */
+ * supplies the store and the paths of the folders. Although @peer has a type of the raft engine,
+ * the caller must fill it in for crdt mode too. Call this function before the cluster and the
+ * consensus engine are created. Returns 0 or -errno. */
 int brought_set_aside(const struct raft_node_options *peer, struct err *e);
 
 /* Starts a timer that adds the pins in NEWCOMER_PINS_FILE to the cluster once the peer has joined.

@@ -73,9 +73,9 @@ struct daemon {
 	bool failed; /* True if the store has failed, so the process exits with an error. */
 };
 
-/* Returns true if the peer is offline or read-only. An earlier run may have left changes of files/
- * on the local disk. Such a peer cannot store them in the cluster, so they stay idle. The function
- * does not check whether any changes exist. */
+/* Returns true if the peer is offline or read-only. Such a peer cannot store changes of files/ in
+ * the cluster. So if an earlier run has left changes on the local disk, they remain there ("idle")
+ * for the whole of this run. The function does not check whether any such changes exist. */
 static inline bool daemon_has_idle_changes(const struct daemon *daemon)
 {
 	return daemon->opt->offline || daemon->opt->read_only;

@@ -17,15 +17,19 @@
  * Call it before options_make_absolute fills in the default folder. Returns 0 or an error of
  * config_init.
  *
- * If the environment variable PINFS_TELL_KUBO is set, the function answers a query of ./run, and
- * then exits the process. With the value "key", the function creates the configuration as usual,
- * and then prints the path of its folder, and writes the key for Kubo's private network there
- * (kubo_key.h). With any other value, the function writes no file, and prints one line with these
- * words:
+ * The script ./run also queries pinfs through this function, by setting the environment variable
+ * PINFS_TELL_KUBO. The function then answers on standard output, and exits the process.
+ *
+ * If the variable is "key", the function creates a missing configuration as usual. It then prints
+ * the path of the configuration folder, and writes the key for Kubo's private network to a file in
+ * that folder (kubo_key.h).
+ *
+ * If the variable has any other value, the function writes no file. It prints one line with the
+ * following fields, separated by spaces:
  * - "up" if Kubo answers, otherwise "down";
  * - "new" if a start would create the configuration, otherwise "kept";
  * - Kubo's address;
- * - with --join, the number of arguments that make up the invitation.
+ * - with --join, the number of command-line arguments that make up the invitation.
  */
 int first_start_init(const struct options *options, struct err *e);
 

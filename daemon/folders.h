@@ -27,12 +27,16 @@ int folders_check_apart(const char *mountpoint, const char *config, const char *
 			const char *raft, struct err *e);
 
 /*
- * Prepares for root to run another user's peer, as with sudo. Does nothing unless the process runs
- * as root and the folder @config belongs to another user. The steps are:
- * 1. If @data is missing and lies outside @config, create it for the owner of @config.
- * 2. Remember the three folders for folders_return.
- * 3. Block SIGINT, SIGTERM and SIGHUP, which would end the process before folders_return. The
- *    daemon unblocks the signals when it can handle them.
+ * Prepares for root to run another user's peer, as with sudo. The files that the process creates
+ * will belong to root. Call folders_return before the process exits, to give those files to the
+ * other user.
+ *
+ * Does nothing unless the process runs as root and the folder @config belongs to another user. In
+ * that case, the function takes these steps:
+ * 1. If @data is missing and lies outside @config, it creates @data for the owner of @config.
+ * 2. It remembers the three folders for folders_return.
+ * 3. It blocks SIGINT, SIGTERM and SIGHUP, so that they cannot end the process before
+ *    folders_return has run. The daemon unblocks the signals when it can handle them.
  */
 void folders_borrow(const char *config, const char *data, const char *raft);
 

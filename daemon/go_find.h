@@ -1,7 +1,7 @@
 /*
  * Finds the datastores that ipfs-cluster-service, the Go implementation, has left in a
- * configuration folder. It also finds stores that service.json does not name, because that file may
- * have been lost and created again.
+ * configuration folder. The search includes stores that service.json does not name: if that file
+ * was lost and created again, it may name a different kind of store than the one with the pins.
  *
  * The functions block, so call them before the event loop runs. The caller owns the result.
  */

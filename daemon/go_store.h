@@ -4,10 +4,11 @@
  *
  * The import is automatic in two cases:
  * - pinfs has never stored pins for this peer.
- * - The CRDT history of pinfs includes an earlier import of the same Go store. Only the newer
- *   changes are then added.
- * In other cases an import could bring back removed pins, so the user chooses: -o fresh ignores the
- * Go store, and -o salvage imports it.
+ * - In crdt mode, pinfs has imported the same Go store before, and the pinset of pinfs has not been
+ *   deleted or replaced as a whole since then. pinfs adds only the newer changes of the Go store.
+ * In other cases, pinfs has a pinset of its own, and the Go store may still contain pins that the
+ * user has removed in pinfs. An import would bring them back, so the user chooses: -o fresh ignores
+ * the Go store, and -o salvage imports it.
  *
  * A folder can contain several Go stores, such as badger/ beside pebble/. Normally service.json
  * selects one. If the selected store is empty and pinfs has never stored pins, the other Go stores
@@ -27,16 +28,20 @@
  * The name of a file in the configuration folder, which records:
  * - The modification time of the Go store when pinfs last imported or ignored that store. A newer
  *   time shows that the Go store has changed.
- * - After an import, a hash that identifies the pinset of pinfs. Changes of single pins do not
- *   affect the hash. A different hash shows that the whole pinset was deleted or replaced since the
- *   import.
+ * - After an import, a hash of the ID and the generation number of pinfs's own store. Adding or
+ *   removing single pins changes neither. So a different hash shows that the whole pinset of pinfs
+ *   was deleted or replaced since the import.
  */
 #define GO_STORE_STAMP "go-store"
 
 enum go_store_plan {
-	/* Nothing to do. The Go store is missing, or is unchanged since pinfs imported or ignored
-	 * it. A peer that has already had pins also skips a Go store that is empty, or that
-	 * service.json does not select. */
+	/*
+	 * There is nothing to import, for one of these reasons:
+	 * - No Go store exists.
+	 * - The Go store is unchanged since pinfs imported or ignored it.
+	 * - pinfs has already stored pins for this peer, and the Go store is empty or is not the
+	 *   one that service.json selects.
+	 */
 	GO_STORE_KNOWN,
 	GO_STORE_IGNORE, /* Start without the pins of the Go store, as with -o fresh. */
 	GO_STORE_TAKE,   /* Import the pins of the Go store. */
@@ -45,17 +50,24 @@ enum go_store_plan {
 /* The Go store to which the decision of go_store_plan applies. */
 struct go_plan {
 	char *folder; /* The path of the chosen Go store, or NULL if there is none. */
-	/* The modification time of the Go store in ns. For a first import, and with -o salvage in
-	 * crdt mode, it is the latest time among all Go stores that were found. */
+	/* The time to record in the file GO_STORE_STAMP, in ns. Normally it is the modification
+	 * time of the Go store. But if @first is true, or with -o salvage in crdt mode,
+	 * go_store_plan may choose any of the Go stores in the configuration folder. The field is
+	 * then the latest of their modification times. */
 	int64_t time;
 	bool first; /* True if no import has been completed yet. */
 };
 
-/* Decides whether to import a store of ipfs-cluster-service. @store is the store of pinfs, or NULL
- * if it does not exist yet. A start only imports a Go store of the configured consensus mode, but
- * --export accepts both crdt and raft stores. The caller frees ret->folder, also after an error.
+/*
+ * Decides whether to import a store of ipfs-cluster-service. @store is the store of pinfs, or NULL
+ * if it does not exist yet. The caller frees ret->folder, also after an error.
+ *
+ * The function only returns GO_STORE_TAKE for a Go store of the configured consensus mode (crdt or
+ * raft). The exception is --export: if options->command is COMMAND_EXPORT, either mode will do.
+ *
  * Returns an enum go_store_plan, -EEXIST if the user must decide (@e explains how), or another
- * -errno. */
+ * -errno.
+ */
 int go_store_plan(const struct config *config, const struct options *options, struct store *store,
 		  struct go_plan *ret, struct err *e);
 

@@ -21,7 +21,7 @@ struct handshake {
 	char name[HANDSHAKE_TEXT_MAX]; /* The member's peername, or its ID if it has none. */
 	char host[HANDSHAKE_TEXT_MAX]; /* The IP address at which the member has answered. */
 	uint16_t port;
-	uint16_t kubo_port; /* The TCP port of the member's Kubo, or 0 if it has none. */
+	uint16_t kubo_port; /* The TCP port of the member's Kubo, or 0 if no port is known. */
 	bool reaches_kubo;  /* True if a TCP connection to the member's Kubo has succeeded. */
 	/* True if the member's Kubo is known to run without a swarm key, the key of a private IPFS
 	 * network. The evidence is a QUIC address, which Kubo cannot use in a private

@@ -75,14 +75,18 @@ struct init_result {
 };
 
 /*
- * Writes the configuration files, including the values of CLUSTER_* variables. All checks come
- * first, service.json is written after the files that it needs, and a failure rolls back all
- * writes. An existing identity and the peer's data are never replaced.
+ * Writes the configuration files. A new service.json includes the values that the CLUSTER_*
+ * variables set. The function makes all checks first, writes service.json after the other files
+ * that a peer needs, and rolls back all writes after a failure. It never replaces an existing
+ * identity or the peer's data.
  *
- * If service.json exists and options->force is not set, the function only creates a missing
- * identity, and edits service.json as the options random_ports, http_rights, on_demand, join and
- * ask_secret require. It fails with -EEXIST if none of this is needed, or if options->peers has
- * addresses.
+ * If service.json exists and options->force is not set, the function does not replace that file.
+ * Instead, it does these two things:
+ * - It creates the identity if that is missing.
+ * - It edits service.json as the options random_ports, http_rights, on_demand, join and ask_secret
+ *   require.
+ * If the identity exists and none of these options is set, the function fails with -EEXIST. It also
+ * fails with -EEXIST if options->peers has addresses, because those need a new service.json.
  *
  * Returns 0, -EEXIST if options->force is needed to replace service.json or the peerstore, -EBUSY
  * if a peer is running in the folder, -EINVAL for invalid options or variables, or another -errno.

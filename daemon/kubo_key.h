@@ -5,12 +5,14 @@
 #pragma once
 
 /*
- * Derives the swarm key from the cluster secret, and writes it to the file swarm.key in the
- * configuration folder @folder. Prints @folder to standard output, so that the script can find the
- * file. It writes no file if the configuration is invalid. An existing key file is kept in two
- * cases:
- * - A peer is running.
- * - This process finds no secret. The peer may read its secret from an environment variable that is
- *   not set for this process.
+ * Derives the swarm key from the cluster secret, and writes the key to the file swarm.key in the
+ * configuration folder @folder. If there is no secret, writes an empty file. Prints @folder to
+ * standard output, so that the script can find the file.
+ *
+ * The function does not write the file in these cases:
+ * - The configuration is invalid.
+ * - swarm.key exists, and a peer is running in @folder.
+ * - swarm.key exists, and this process finds no secret. The existing key may still be right,
+ *   because the peer may read its secret from an environment variable that this process lacks.
  */
 void kubo_key_tell(const char *folder);

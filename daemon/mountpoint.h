@@ -28,10 +28,10 @@ struct mountpoint {
 	unsigned long long inode;
 	/* The creation time of the mount point, or 0 if the file system does not report it. */
 	long long born_ns;
-	/* Private to mountpoint.c. True if the file "mounted" contains only a path, as older
-	 * releases wrote it. Such a release may have left the folder with mode 0, without recording
-	 * who created it. mountpoint_create then makes the folder accessible again if it is
-	 * empty. */
+	/* Private to mountpoint.c, which also reads the file "mounted" into this struct. True if
+	 * that file has the format of older releases: only a path, without the three fields above.
+	 * Those releases could leave the mount point behind with mode 0. So if this flag is set and
+	 * the recorded folder is empty, mountpoint_create makes the folder accessible again. */
 	bool closed;
 };
 
@@ -44,9 +44,16 @@ int mountpoint_find(const struct options *options, struct mountpoint *ret, struc
  * if @path is invalid, or if this user may not create the missing folders. */
 int mountpoint_resolve(const char *path, char ret[PATH_MAX], struct err *e);
 
-/* Creates the mount point if it is missing, and records it in @data_folder. A previous run that was
- * killed may have left a mount point that it had created. If this run mounts elsewhere, that old
- * folder is removed. If @data_folder is NULL, no record is read or written. Returns 0 or -errno. */
+/*
+ * Creates the mount point if it is missing, and records its path in the file "mounted" in
+ * @data_folder. Returns 0 or -errno.
+ *
+ * First, the function reads the previous run's record from that file. If the previous run created a
+ * mount point and was killed, that folder still exists. The function removes the folder, unless
+ * this run mounts at the same path.
+ *
+ * If @data_folder is NULL, the function neither reads nor writes a record.
+ */
 int mountpoint_create(struct mountpoint *mountpoint, const char *data_folder, struct err *e);
 
 /* Removes the folders that mountpoint_create has created, if they are empty and the mount point was

@@ -72,8 +72,13 @@ struct options {
  * -errno. */
 int options_parse(int argc, char **argv, struct options *ret, struct err *e);
 
-/* Fills in the default configuration folder if necessary, and makes its path and the mount point
- * absolute. Returns 0, -EINVAL if there is no configuration folder, or another -errno. */
+/*
+ * Sets options->config to the default configuration folder if the command line names no folder.
+ * Then makes options->config and options->mountpoint absolute paths.
+ *
+ * Returns 0 or -errno. -EINVAL means that the default folder is needed, but neither
+ * IPFS_CLUSTER_PATH nor HOME is set.
+ */
 int options_make_absolute(struct options *options, struct err *e);
 
 /* Frees the memory that @options owns, and wipes the invitation. */

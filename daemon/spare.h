@@ -1,11 +1,12 @@
 /*
  * Maintains the spare store: a copy of the data file (data.mdb) that is kept in the configuration
- * folder and updated periodically. It replaces a data file that was deleted or damaged. For
- * example, a file that was restored from a backup can be damaged if pins changed while the backup
- * was made.
+ * folder and updated periodically. If a start finds the data file deleted or damaged, pinfs
+ * replaces the data file with the copy. Damage can occur, for example, if the data file was
+ * restored from a backup that was made while pins were changing.
  *
- * The spare copy is an older state of the same peer. Using it removes no pins from other members:
- * the peer catches up with them, as it does after being offline.
+ * The copy is an older state of the same peer, so it may lack recent pins. The other members do not
+ * lose those pins when the peer starts from the copy. The peer just catches up with the other
+ * members, as it does after being offline.
  *
  * Threads: the main thread, unless a function says otherwise. Copying runs in libuv's thread pool.
  * Ownership: the caller owns the struct, which starts zeroed. spare_deinit frees its contents.
@@ -33,9 +34,9 @@ struct spare {
 	uv_work_t work;
 	bool busy;       /* True while a copy is being written. */
 	int64_t next_ms; /* The earliest time (clock_mono_ms) for the next copy. */
-	/* The time of the last change of the pinset that the copy includes. The copy is outdated if
-	 * the main store reports a different time for its last change. The field is 0 if copying
-	 * has failed or there is no copy. */
+	/* The time of the pinset's last change, as the main store reported it when the copy was
+	 * made. If the main store now reports a different time, the copy is outdated. The field is
+	 * 0 if copying has failed or there is no copy. */
 	int64_t copied_ns;
 	/* The store_info.generation at the last attempt to copy. A store's generation changes when
 	 * the whole pinset is replaced or deleted. After such a change, the next copy does not wait
