@@ -17,8 +17,9 @@ struct blocking_kubo {
 
 	int64_t block_timeout_ms; /* timeout of blocking_kubo_get_block */
 	/* An optional callback that returns 0 if Kubo has disk space for @bytes more, and otherwise
-	 * -errno. While blocking_kubo_pin runs, it asks every 100 ms whether another 8 MiB would
-	 * fit. It fails with -ENOSPC if the callback returns an error. */
+	 * -errno. While blocking_kubo_pin waits for Kubo, that function calls @check_room every 100
+	 * ms, with 8 MiB as @bytes. If @check_room returns an error, blocking_kubo_pin fails with
+	 * -ENOSPC. */
 	int (*check_room)(void *arg, uint64_t bytes, struct err *e);
 	void *room_arg; /* the first argument of @check_room */
 

@@ -16,11 +16,12 @@ struct node;
 
 /*
  * Decides when the bulk request is due for a folder that a program has just listed. The caller
- * stores the result in the field bulk_after of the folder's struct node. The request is due:
+ * stores the result in the field bulk_after of the folder's struct node. Returns:
  *
- *   - N > 0: at the Nth lookup in the folder. N grows with the number of files, because a program
- *     may want only a few files of a large folder.
- *   - 0: never. The folder has too few files, or their total or average size is too large.
+ *   - N > 0 if the request is due at the Nth lookup in the folder. N grows with the number of
+ *     files, because a program may want only a few files of a large folder.
+ *   - 0 if the folder gets no bulk request, because it has too few files, or because their total or
+ *     average size is too large.
  */
 uint32_t bulk_after(const struct folder_listing *listing);
 

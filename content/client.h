@@ -26,9 +26,10 @@
 struct client {
 	struct content *content;
 	struct change_caller caller; /* the user, for the audit log */
-	/* The user is a guest: neither root nor the user who runs pinfs. Owners are not stored, so
-	 * a guest needs the group bits to keep access to its files. When a guest creates a file,
-	 * the owner's permission bits are therefore copied to the group bits. */
+	/* True if the user is a guest: neither root nor the user who runs pinfs. pinfs does not
+	 * store who owns a file, so the owner's permission bits do not apply to a guest, even for a
+	 * file that the guest has created. A guest gets access through the group bits instead. When
+	 * a guest creates a file, pinfs therefore copies the owner bits to the group bits. */
 	bool is_guest;
 	/* Returns whether @mode gives the user all permissions in @wanted (R_OK, W_OK, X_OK). The
 	 * pointer is NULL if modes do not restrict this user. */
@@ -115,7 +116,7 @@ void client_close(struct client *client, struct content_open *open);
 /* The state of a top-level name, which is a name directly in files/. */
 struct client_top {
 	bool exists;    /* The name is visible on this peer, whether it is pinned yet or not. */
-	struct cid pin; /* the present version in the pinset; undefined if there is none */
+	struct cid pin; /* the name's current version in the pinset; undefined if it has none */
 	/* A text for the user that says how far storing the name's local changes has got, or "" if
 	 * there is nothing to report. The file status/files of the mount shows the same text. */
 	char unstored[600];

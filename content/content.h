@@ -47,10 +47,16 @@ struct content_cluster {
 	/* Pins a new version, with the options of the pin that it is based on. Returns 0 when the
 	 * pinset has the version, or -errno. */
 	int (*pin)(void *arg, const struct version_pin *version, struct err *e);
-	/* Pins the @results of a merge of the concurrent versions @heads. The first result is the
-	 * merged version. More results follow if the top-level name itself has a conflict, as when
-	 * two peers have changed a file directly in files/. Each losing side then gets its own pin.
-	 * Returns 0, -ECANCELED if the merge is no longer needed, or another -errno. */
+	/*
+	 * Pins the @results of merging the concurrent versions @heads. The first result is the
+	 * merged version.
+	 *
+	 * Further results are conflict copies that need pins of their own. For example, two peers
+	 * have changed the same file directly in files/. That file is a whole pin, so the merged
+	 * version can be only one of the two variants. The other variant becomes a further result.
+	 *
+	 * Returns 0, -ECANCELED if the merge is no longer needed, or another -errno.
+	 */
 	int (*pin_merge)(void *arg, const struct merged *results, size_t n_results,
 			 const struct lineage *heads, size_t n_heads, struct err *e);
 	/* Unpins an earlier version on behalf of @caller. Returns 0 or -errno. */
@@ -58,42 +64,52 @@ struct content_cluster {
 		     struct err *e);
 	/*
 	 * Checks once whether the version @cid is safe; the publishers poll this callback. Returns
-	 * 1 in the following cases, and otherwise 0 or -errno:
+	 * 1 if any of the following is true, and otherwise 0 or -errno:
 	 *
 	 *   - A peer to which the pin is allocated stores all blocks of the pin.
 	 *   - The pin was removed, so nothing is left to store.
-	 *   - This peer keeps the content as a last resort, although it is set to store no copies
-	 *     (as with the option fuse.on_demand). It does so if the pin is meant for all peers,
-	 *     and no peer that stores copies answers.
+	 *   - This peer stores all blocks of the pin as a last resort.
+	 *
+	 * The last case concerns a peer that normally stores no pinned content, as with the option
+	 * fuse.on_demand. Such a peer makes an exception if the pin is meant for all peers, but
+	 * none of the peers that do store content answers.
 	 */
 	int (*is_safe)(void *arg, const struct cid *cid, struct err *e);
 
 	/* ---- callbacks that return at once ---- */
 
-	/* Prevents the expiry of versions that were replaced since @since (Unix seconds), because
-	 * unstored changes may refer to their blocks. The value INT64_MAX ends this protection,
-	 * once all changes are safe. */
+	/* Prevents the expiry of the earlier versions that were replaced at or after the Unix time
+	 * @since (in seconds). Unstored changes may still refer to blocks of these versions. Each
+	 * call overrides the previous one. When all changes are safe, content/ passes INT64_MAX,
+	 * which protects no version. */
 	void (*keep)(void *arg, int64_t since);
-	/* Tells the cluster that content/ uses a "hold", which is a temporary pin of @cid in the
-	 * local Kubo. The hold lasts until @release or the next start of the peer. */
+	/* Takes a "hold" on @cid, which stops this peer from unpinning @cid in the local Kubo. The
+	 * caller is the one who pins @cid there, to protect new blocks from garbage collection. The
+	 * hold lasts until the caller calls @release, or until the peer restarts. */
 	void (*hold)(void *arg, const struct cid *cid);
 	/* Releases one hold of @cid. */
 	void (*release)(void *arg, const struct cid *cid);
-	/* Charges the removal of the pin @cid to the mass-removal limit, which guards against
-	 * removing too many pins. A pin that was made by writing to files/, or is no longer
-	 * present, is exempt. Returns 1 if the removal was charged, 0 if the pin is exempt, or
-	 * -EPERM if the limit forbids the removal. */
+	/*
+	 * Counts the removal of the pin @cid towards the mass-removal limit, which guards against
+	 * removing too many pins in a short time. Returns:
+	 *
+	 *   - 1 if the removal was counted.
+	 *   - 0 if the limit does not apply: @cid is not pinned, or is an earlier version, or its
+	 *     pin was created by writing to files/.
+	 *   - -EPERM if the limit forbids the removal.
+	 *   - Another -errno after a failure.
+	 */
 	int (*count_removal)(void *arg, const struct cid *cid, struct err *e);
-	/* Returns -EPERM if the mass-removal limit forbids removing @cid. Charges nothing. */
+	/* Returns -EPERM if the mass-removal limit forbids removing @cid. Counts no removal. */
 	int (*check_removal)(void *arg, const struct cid *cid, struct err *e);
 	/* Undoes one call of @count_removal that returned 1. */
 	void (*uncount_removal)(void *arg);
 	/* Returns 0 if Kubo has disk space for @bytes more, -EAGAIN if it must collect garbage
 	 * first, or -ENOSPC. */
 	int (*request_room)(void *arg, uint64_t bytes, struct err *e);
-	/* Returns how many bytes the redo log must leave free on its disk. They are in addition to
-	 * the space that the log reserves for its own work. Returns 0 unless the log shares the
-	 * disk with a Kubo repository that pinfs created. */
+	/* Returns how many bytes the redo log must leave free on the disk that it shares with Kubo.
+	 * Returns 0 if Kubo's repository is on another disk. Also returns 0 if pinfs did not create
+	 * the repository, because pinfs then does not manage Kubo's space. */
 	uint64_t (*disk_floor)(void *arg);
 	/* Returns -ENOSPC if pinning @cid has failed on this peer for lack of space, or else 0. */
 	int (*check_room_of)(void *arg, const struct cid *cid, struct err *e);
@@ -143,8 +159,10 @@ int content_new(const struct content_options *opt, struct content **ret, struct 
  * either the changes are safe, or an attempt to store them has failed since @began_ms. */
 bool content_flush(struct content *content, int64_t began_ms);
 
-/* Begins the shutdown: from now on, tasks fail with -ESHUTDOWN instead of waiting. The kernel's
- * requests must still be served until this function returns. NULL is allowed. */
+/* Begins the shutdown: from now on, tasks fail with -ESHUTDOWN instead of waiting. The function
+ * waits for a running call of content_options.expire_name, which may in turn wait for a kernel
+ * request. So other threads must keep serving the kernel's requests until this function returns.
+ * @content may be NULL. */
 void content_stop(struct content *content);
 
 /* Ends the threads, closes the files that are still open, and frees @content. Call it after the
@@ -199,9 +217,10 @@ typedef int (*content_unstored_each)(void *arg, const char *name, const struct c
  * @each, or -EAGAIN if the overlay is busy and the call must be repeated. */
 int content_each_unstored(struct content *content, content_unstored_each each, void *arg);
 
-/* Moves the unstored changes of the top-level name @from to @to. Call it after the joining peer has
- * renamed its pins of @from, to resolve a name conflict with the cluster. Does not wait. Returns 0
- * when the move is on disk, -EAGAIN if the call must be repeated, or another -errno. */
+/* Moves the unstored changes of the top-level name @from to the name @to. If a joining peer and the
+ * cluster both use the name @from, the peer renames its own pins from @from to @to. Call this
+ * function after that rename. Does not wait. Returns 0 when the move is on disk, -EAGAIN if the
+ * call must be repeated, or another -errno. */
 int content_rename_unstored(struct content *content, const char *from, const char *to);
 
 /* ---- reading a data folder, whether its peer runs or not ---- */

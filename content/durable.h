@@ -30,8 +30,9 @@ struct durable {
 	bool ends;              /* The log thread has been told to end. */
 	struct err failure;     /* why the log cannot be used; its code is 0 if it can */
 	struct err unconverted; /* why changes in the old format (convert.h) were not converted */
-	/* The log was found damaged. The flag stays set until the user removes files/damaged from
-	 * the data folder. That folder has copies of the damaged segments. */
+	/* The log was found damaged. pinfs saves copies of the damaged segments in
+	 * DATA/files/damaged, where DATA is the peer's data folder. The flag stays set until the
+	 * user removes DATA/files/damaged. */
 	bool is_damaged;
 	struct buf damaged; /* one line with the path of each file that the damage affects */
 

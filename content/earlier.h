@@ -32,9 +32,10 @@ bool earlier_is_removed(struct content_task *task, uint64_t folder);
 /* Sets task->error to a message that earlier versions are read-only, and returns -EROFS. */
 int earlier_refuse(struct content_task *task);
 
-/* Delays the lookup of @folder ("NAME~versions") if NAME was just removed. The task waits until the
- * cluster has stored the removal, so that @folder shows the removed content. Returns 0,
- * CONTENT_WAIT or -errno. */
+/* Delays the lookup of @folder ("NAME~versions") if NAME was just removed on this peer. The removed
+ * content becomes an earlier version only when the cluster has stored the removal. The task waits
+ * for that, because @folder would otherwise lack this version. Returns 0, CONTENT_WAIT or
+ * -errno. */
 int earlier_await_removal(struct content_task *task, const char *folder);
 
 /*

@@ -26,7 +26,7 @@ struct early {
 	struct hash_table leaves; /* all queued and uploaded leaves, by their place in the log */
 	struct list queue;        /* the leaves that are in no batch yet */
 	size_t n_queued;
-	struct list batches; /* the batches that are being uploaded, or that Kubo holds */
+	struct list batches; /* the batches that are being uploaded, or are uploaded and pinned */
 	unsigned senders;    /* number of running sender threads */
 	/* After a failure, no leaf is queued before this monotonic time. */
 	int64_t paused_until_ms;

@@ -19,9 +19,15 @@ struct place;
 int folder_find(struct content_task *task, const struct cid *cid, struct node *folder,
 		const char *name, struct cid *ret_cid, uint64_t *ret_size);
 
-/* Loads the entries of the folder at @place into @listing, with the changes of the overlay applied.
- * @name is the name of the folder, and is needed only to list the earlier versions of files/NAME,
- * in the folder NAME~versions. Returns 0, -errno, or CONTENT_WAIT. After CONTENT_WAIT, the next
- * call continues to fill @listing, or starts over if the folder's CID has changed. */
+/*
+ * Loads the entries of a folder into @listing, with the changes of the overlay applied. @place
+ * (overlay/overlay.h) says where the folder's content is, such as in IPFS or in the overlay.
+ *
+ * If the folder is NAME~versions, which shows the earlier versions of files/NAME, pass
+ * "NAME~versions" as @name. For other folders, @name is ignored.
+ *
+ * Returns 0, -errno, or CONTENT_WAIT. After CONTENT_WAIT, the next call continues to fill @listing,
+ * or starts over if the folder's CID has changed.
+ */
 int folder_list(struct content_task *task, struct folder_listing *listing,
 		const struct place *place, const char *name);

@@ -18,7 +18,7 @@
 /* Misses are counted by kind, so that many misses of one kind do not shorten the search for content
  * of another kind. */
 enum miss_kind {
-	MISS_PINNED,   /* a pin that the local Kubo should have */
+	MISS_PINNED,   /* a pin that the local Kubo has pinned, according to its status */
 	MISS_UNPINNED, /* a pin that Kubo has yet to fetch, or that only other peers store */
 	/* A file of one raw block that the local Kubo lacks. Its folder states a size for it, which
 	 * serves as the guess. */
@@ -26,11 +26,12 @@ enum miss_kind {
 	MISS_KINDS
 };
 
-/* The number of calling threads whose misses are tracked at the same time. */
+/* The number of program threads whose misses pinfs tracks at the same time. */
 #define MISS_BUDGETS 16
 
-/* The recent misses of one calling thread. As the misses add up, pinfs spends less time and fewer
- * requests on the thread's next missing block. Other threads are not affected. */
+/* The recent misses of one "calling thread": a thread of a program, such as ls, that accesses
+ * files/. As the misses add up, pinfs spends less time and fewer requests on the thread's next
+ * missing block. Other threads are not affected. */
 struct miss_budget {
 	pid_t thread;
 	int64_t until_ms; /* monotonic time at which this record expires */
@@ -41,9 +42,15 @@ struct miss_budget {
 	bool has_short_timeout;
 };
 
-/* Gets the attributes of the pin at @place, or guesses them after a miss. @reach says where and for
- * how long to search for the pin's first block. If the calling thread has recent misses, @reach is
- * ignored, and the search narrows as the misses add up. Returns 0, CONTENT_WAIT or -errno. */
+/*
+ * Gets the attributes of the pin place->cid, or guesses them after a miss. Returns 0, CONTENT_WAIT
+ * or -errno.
+ *
+ * @reach says where and for how long to search for the pin's first block. The function ignores
+ * @reach if the calling thread has recent misses. As these misses add up, the function first
+ * shortens its wait for other IPFS nodes, then asks only the local Kubo, and finally only reads the
+ * files of Kubo's repository.
+ */
 int guess_pin_attr(struct content_task *task, const struct place *place, enum block_reach reach,
 		   struct attr *ret);
 
@@ -74,9 +81,9 @@ bool guess_skips_folder(struct content_task *task, struct node *folder, int resu
  * calling thread. Otherwise returns NULL. */
 const struct node *guess_skipped_folder(struct content_task *task);
 
-/* Adjusts @shown, the attributes that the kernel is about to get for the node @number. If they are
- * a guess, marks them as provisional and shortens their cache timeouts. Records the guessed size of
- * a file for guess_check_open. */
+/* Adjusts @shown, the attributes that the kernel is about to get for the node @number. If the
+ * node's attributes are a guess, sets shown->provisional and shortens the cache timeouts in @shown.
+ * Records the guessed size of a file for guess_check_open. */
 void guess_show(struct content_task *task, uint64_t number, struct content_node *shown);
 
 /*

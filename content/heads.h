@@ -17,14 +17,19 @@ struct content;
  * -errno.
  *
  * If several pins have the same name, files/ shows all but one with the end of their CID as a
- * suffix, as in "NAME~k3q7xyza". If @shown has the suffix for @cid, no lineage is read, and @ret
- * stays empty.
+ * suffix, as in "NAME~k3q7xyza". Edits under a suffixed name do not continue the pin's lineage. So
+ * if @shown ends in the suffix for @cid, the function leaves @ret empty and returns 0.
  */
 int heads_read_lineage(struct content *content, const char *shown, const struct cid *cid,
 		       struct lineage *ret);
 
-/* Reads the lineage of the last version of the removed folder @shown. Leaves @ret empty if the
- * pinset has no such version, or if the folder still exists under any name. Returns 0 or -errno. */
+/*
+ * Reads the lineage of the last version that the folder @shown had before it was removed. Returns 0
+ * or -errno. Leaves @ret empty in these cases:
+ *
+ *   - The pinset has no such version.
+ *   - The folder still exists, under this name or another one, as after a rename.
+ */
 int heads_find_removed(struct content *content, const char *shown, struct lineage *ret);
 
 /* Searches for a successor of @version: a version with the same name that includes all edits of

@@ -35,8 +35,9 @@ struct leases {
 	/* The numbers of the nodes whose expiry is postponed while a task waits in their parent
 	 * folder. The kernel locks the folder during that task, so a notice would block. */
 	struct buf deferred;
-	/* The numbers of the nodes to expire a second time at @again_ms. The first notice may have
-	 * reached the kernel before the lookup reply that granted the lease. */
+	/* The numbers of the nodes that get a second expiry notice at @again_ms. Their first notice
+	 * may have reached the kernel before the lookup reply that granted the lease. In that case
+	 * the notice had no effect, and the kernel still caches the name. */
 	struct buf again;
 	int64_t again_ms;
 	struct buf bypassed; /* pending expiry notices for the names that clients have changed */
@@ -62,9 +63,14 @@ void leases_stop(struct content *content);
 /* Frees all leases after the lease thread has ended. It needs no lock. */
 void leases_deinit(struct leases *leases);
 
-/* Returns the group for leases in @folder, or NULL if no lease can be granted there at the moment.
- * That happens, for example, during the shutdown, or inside an earlier (replaced) version. A lookup
- * calls this function before reading the pinset, and passes the result to leases_grant. */
+/*
+ * Returns the group for leases in @folder, or NULL if no lease can be granted there at the moment.
+ * That happens, for example, during the shutdown, or inside an earlier (replaced) version.
+ *
+ * Call this function before looking up a name in @folder, and pass the result to leases_grant
+ * afterwards. The group records the current pin of the top-level name. So if that pin is replaced
+ * during the lookup, the new lease expires with the group.
+ */
 struct lease_group *leases_prepare(struct content_task *task, const struct node *folder);
 
 /*
@@ -87,9 +93,14 @@ int leases_await_expiry(struct content_task *task);
 void leases_note_version(struct content *content, const char *name, const struct cid *base,
 			 const struct cid *version);
 
-/* Ends the leases that a rename has made invalid. Call it after @name in @folder was renamed to
- * @to_name in @to_folder. A moved file loses its lease. If the rename changes the top-level name in
- * a folder's path, all leases below the old top-level name end. */
+/*
+ * Ends the leases that a rename has made invalid. Call it after @name in @folder was renamed to
+ * @to_name in @to_folder.
+ *
+ *   - If a file was moved, it loses its lease.
+ *   - If a folder was moved to another top-level name, all leases below its old top-level name end.
+ *     For example, `mv a/x b/x` and `mv a b` in files/ both end all leases below "a".
+ */
 void leases_note_move(struct content *content, uint64_t folder, const char *name,
 		      uint64_t to_folder, const char *to_name);
 

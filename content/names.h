@@ -6,16 +6,16 @@
  *
  * If several present pins have the name "site", the newest one appears as "site". The others appear
  * with a "mark", which is the end of their CID: "site~k3q7xyza". Earlier versions appear in the
- * unlisted folder "site~versions", where each is named by the time at which it was stored.
+ * unlisted folder "site~versions", where each is named by the time at which it was stored. A
+ * present version is hidden if another present version of that name includes all its edits.
  *
- * All peers show the same names, with two exceptions:
+ * A name shows the same version on all peers, with two exceptions:
  *
- *   - A folder has concurrent versions that are not merged yet. On each peer, the unmarked name
- *     then shows the version that contains this peer's last edit. A version is hidden if another
- *     version includes all its edits.
- *   - The present version cannot be fetched, because its writer (a peer) is down or the fetch of a
- *     block has stalled. A peer then "falls back": it shows the last version of which it stores all
- *     blocks.
+ *   - If a folder has concurrent versions that are not merged yet, each peer gives the unmarked
+ *     name to the version that contains the last edit made on that peer.
+ *   - If a peer cannot fetch the present version, it "falls back": it shows the last version of
+ *     which it stores all blocks. This can happen if the peer that wrote the present version is
+ *     down, or if the fetch of a block has stalled.
  *
  * Threads: functions that take a struct content need content.lock.
  */
@@ -62,9 +62,14 @@ struct names {
 
 /* ---- lookups ---- */
 
-/* Finds the pin that appears as @name. For a top-level name, pass NULL as @versions; the lookup can
- * then fall back as described above. For an earlier version, pass the name of its folder,
- * "NAME~versions". Returns 0, -ENOENT, or an error of the store. */
+/*
+ * Finds the pin that appears as @name. Returns 0, -ENOENT, or an error of the store.
+ *
+ *   - To find a top-level name, pass NULL as @versions. If the present version cannot be fetched,
+ *     the result may be the last version of which this peer stores all blocks.
+ *   - To find an earlier version, pass "NAME~versions" as @versions, and the version's name in that
+ *     folder as @name.
+ */
 int name_find(struct content *content, const char *versions, const char *name,
 	      struct named_pin *ret);
 
