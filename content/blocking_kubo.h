@@ -17,8 +17,8 @@ struct blocking_kubo {
 
 	int64_t block_timeout_ms; /* timeout of blocking_kubo_get_block */
 	/* An optional callback that returns 0 if Kubo has disk space for @bytes more, and otherwise
-	 * -errno. While blocking_kubo_pin waits for Kubo, that function calls @check_room every 100
-	 * ms, with 8 MiB as @bytes. If @check_room returns an error, blocking_kubo_pin fails with
+	 * -errno. Every 100 ms while Kubo is pinning, blocking_kubo_pin calls @check_room to ask
+	 * for another 8 MiB. If @check_room returns an error, blocking_kubo_pin fails with
 	 * -ENOSPC. */
 	int (*check_room)(void *arg, uint64_t bytes, struct err *e);
 	void *room_arg; /* the first argument of @check_room */
