@@ -48,9 +48,11 @@ struct kubo {
 	struct kubo_config cfg;
 	char *base; /* the base URL: "http://host:port/api/v0/" */
 	atomic_uint_fast64_t counts[KUBO_COUNTS];
-	/* The load that all kubo_fetch_diff calls together put on Kubo: the number of running block
-	 * requests, and the expected bytes of their responses. While either is at its limit, each
-	 * call starts a request only if it has none running. */
+	/* The load that all kubo_fetch_diff calls together put on Kubo. One such call sends many
+	 * block requests. @diff_requests counts the running requests, and @diff_bytes is the
+	 * expected size of their responses. kubo_diff.c has a limit for each number. While either
+	 * limit is reached, a call waits for all of its own requests to end before it starts
+	 * another one. */
 	unsigned diff_requests;
 	uint64_t diff_bytes;
 	void (*closed)(void *arg);
@@ -64,14 +66,15 @@ struct kubo_call_ops {
 	 * response must have at least one value, and @value_max limits the size of the whole
 	 * response. */
 	bool stream;
-	/* Handles one JSON value of the response. Runs inside curl. Returns 0, or -errno to fail
-	 * the call. */
+	/* Handles one JSON value of the response. It is called from a callback of libcurl, while
+	 * the HTTP request is still running. Returns 0, or -errno to fail the call. */
 	int (*value)(struct kubo_call *call, json_t *value, struct err *e);
 	/* Receives the next raw bytes of the response. Calls whose response is not JSON set this
 	 * callback instead of @value. */
 	int (*bytes)(struct kubo_call *call, const void *data, size_t n, struct err *e);
-	/* Runs at the end of the call, and passes the result to the caller's callback. May be NULL
-	 * if that callback is a plain kubo_done, which is stored in kubo_call.done. */
+	/* Runs at the end of the call, and passes the result on to the callback that the user of
+	 * kubo.h has supplied. If this field is NULL, the result goes directly to the callback in
+	 * kubo_call.done. */
 	void (*done)(struct kubo_call *call, int status, const struct err *e);
 	/* Copies up to @n bytes of a streamed request body to @to. Returns their number, 0 at the
 	 * end, -EAGAIN to pause, or another -errno. NULL if the call streams no request body. */

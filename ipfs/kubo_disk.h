@@ -43,6 +43,7 @@ uint8_t *kubo_disk_read(const struct path *repository, const struct cid *cid, si
  * for pinfs. The script marks such a repository with the file created-by-pinfs. */
 bool kubo_disk_is_own(const struct path *repository);
 
-/* Finds the folder with the block files. Returns false if the repository does not keep its blocks
- * in the folder blocks/, as Kubo does by default. */
+/* Stores the path of the folder with the block files in @ret. Only Kubo's default layout is
+ * supported, in which that folder is blocks/ in the repository. Returns false if the repository has
+ * another layout. */
 bool kubo_disk_blocks(const struct path *repository, struct path *ret);

@@ -1,12 +1,14 @@
 /*
- * Writes Kubo's content to disk. Kubo does not sync its blocks, so a power failure could otherwise
- * destroy pinned content. A sync of all file systems waits for every disk of the machine, even for
- * a network file system that hangs, so it is the last resort:
+ * Flushes Kubo's content to disk. Kubo does not sync its blocks, so a power failure could otherwise
+ * destroy pinned content. What kubo_sync does depends on where Kubo is:
  *
- *  - If the repository is found, the file systems that hold its data are synced (syncfs). If that
- *    fails, all file systems are synced (sync).
- *  - Otherwise, if Kubo's address may lead to this machine, all file systems are synced.
- *  - Otherwise nothing is done, since this machine does not have the content.
+ *  - If kubo_sync finds Kubo's repository, it syncs the file systems that hold the repository's
+ *    data (syncfs). If that fails, it syncs all file systems (sync).
+ *  - If it finds no repository, but Kubo may be running on this machine, it syncs all file systems.
+ *  - If it finds no repository, and Kubo's address belongs to another machine, it does nothing.
+ *
+ * Syncing all file systems is the last resort, because it waits for every disk of the machine, and
+ * even for a network file system that hangs.
  *
  * One thread at a time may call kubo_sync. It must not be the loop thread, because the function
  * waits for the disk and for DNS.
@@ -39,7 +41,7 @@ struct kubo_sync {
 /* Flushes the content of this Kubo to disk as described above, and waits for that. */
 void kubo_sync(struct kubo_sync *kubo);
 
-/* Finds the repository of this Kubo among @kubo->ipfs_path, $IPFS_PATH and ~/.ipfs. The repository
- * must have Kubo's peer ID, and be in use. Returns false if none matches. Any thread may call it;
- * it reads a few small files. */
+/* Finds the repository of this Kubo among @kubo->ipfs_path, $IPFS_PATH and ~/.ipfs. A repository
+ * matches if its configuration has the peer ID @kubo->id, and a running Kubo holds its lock file.
+ * Returns false if none matches. Any thread may call this function; it reads a few small files. */
 bool kubo_sync_find(const struct kubo_sync *kubo, struct path *ret);

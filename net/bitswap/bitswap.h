@@ -1,13 +1,16 @@
 /*
  * Implements Bitswap 1.2: requests blocks by CID from connected peers, and serves their requests.
  * It does not interpret the content of blocks. A "want" is a request that stays open until the
- * block arrives or is cancelled. A want-block asks for the data, a want-have only whether the peer
- * has it. The "wantlist" of a peer is the set of its open wants.
+ * block arrives or the requester cancels the want. A want-block asks for the data, a want-have only
+ * whether the peer has it. The "wantlist" of a peer is the set of its open wants.
  *
- * The module does no I/O: received messages go into bitswap_feed, the `send` callback gets outgoing
- * messages, and the caller passes the time. Only bitswap_tick, bitswap_feed and bitswap_writable
- * send, in as few messages as possible. The other functions only queue their changes.
- * bitswap_deadline then returns 0, which tells the caller to run bitswap_tick at once.
+ * The module does no I/O and reads no clock. The caller passes received messages to bitswap_feed,
+ * gets outgoing messages through the `send` callback, and supplies the current time as @now_ms.
+ *
+ * Only bitswap_tick, bitswap_feed and bitswap_writable call `send`. They combine the queued
+ * requests and answers into as few messages as possible. Other functions, such as bitswap_want,
+ * only queue what has to be sent. bitswap_deadline then returns 0, which tells the caller to run
+ * bitswap_tick at once.
  *
  * Threads: one thread at a time.
  * Ownership: the caller stores the blocks. Pointers passed to callbacks are valid during the call.
@@ -88,13 +91,13 @@ int bitswap_new(const struct bitswap_config *cfg, struct bitswap **ret);
 /* Frees the instance without sending any message. @bitswap may be NULL. */
 void bitswap_free(struct bitswap *bitswap);
 
-/* Adds a connected peer that supports bitswap. If a wanted block is not expected from any other
- * peer, the new peer is asked to send it. Does nothing if the peer was already added. Returns 0,
- * -ENOSPC if there are too many peers, or -ENOMEM. */
+/* Adds a connected peer that supports bitswap. The local peer asks @peer to send each wanted block,
+ * except those that it is already waiting to receive from another peer. Does nothing if @peer was
+ * already added. Returns 0, -ENOSPC if there are too many peers, or -ENOMEM. */
 int bitswap_peer_up(struct bitswap *bitswap, const struct peerid *peer, uint64_t now_ms);
 
-/* Removes a peer, and forgets the requests that it has sent. Blocks that were expected from it are
- * requested from other peers. */
+/* Removes @peer, and forgets the requests that @peer has sent. If the local peer was waiting for
+ * @peer to send a block, it asks other peers for that block. */
 void bitswap_peer_down(struct bitswap *bitswap, const struct peerid *peer, uint64_t now_ms);
 
 /* Processes one message from a peer, and sends the answers. It ignores peers that bitswap_peer_up
@@ -103,8 +106,8 @@ void bitswap_peer_down(struct bitswap *bitswap, const struct peerid *peer, uint6
 int bitswap_feed(struct bitswap *bitswap, const struct peerid *from, const uint8_t *message,
 		 size_t n, uint64_t now_ms, struct err *e);
 
-/* Reports that part of a message has arrived from a peer. This restarts the timeout BITSWAP_ASK_MS
- * for the blocks that are expected from that peer. */
+/* Reports that part of a message has arrived from the peer @from. This restarts the timeout
+ * BITSWAP_ASK_MS for the blocks that the local peer is waiting to receive from that peer. */
 void bitswap_progress(struct bitswap *bitswap, const struct peerid *from, uint64_t now_ms);
 
 /* Sends the pending messages for @peer. Call it when the peer's send queue has room again. */

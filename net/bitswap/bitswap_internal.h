@@ -58,8 +58,9 @@ struct want {
 	struct peerid hint;  /* The peer to ask first. Its length is 0 if there is none. */
 	struct bpeer *asked; /* The peer from which the block is currently expected, or NULL. */
 	uint64_t asked_ms;   /* The time of the request to @asked. */
-	/* True once the current search has asked around who has the block. Peers that were already
-	 * asked to send the block do not get this question. */
+	/* True once the local peer has asked the other peers whether they have the block
+	 * (want-have) in the current search. This question skips the peers that were already asked
+	 * to send the block. */
 	bool spread;
 	uint64_t due_ms; /* The time at which to ask another peer, or to restart the search. */
 };
@@ -112,9 +113,14 @@ void wants_peer_lost(struct bitswap *bitswap, struct bpeer *peer);
 /* Ends the want for a block that @peer has delivered. Returns false if the block was not wanted. */
 bool wants_block(struct bitswap *bitswap, struct bpeer *peer, const struct cid *cid);
 
-/* Records a HAVE or DONT_HAVE answer from @peer. After DONT_HAVE, the search moves on if the block
- * was expected from @peer. After HAVE, the block is requested if it is not expected from any peer,
- * and @peer has not been tried yet. */
+/*
+ * Records a HAVE or DONT_HAVE answer from @peer about the block @cid. In two cases, the function
+ * also continues the search for the block:
+ *  - The answer is DONT_HAVE, and the block was expected from @peer (want.asked). The function then
+ *    asks other peers.
+ *  - The answer is HAVE, and the block is not expected from any peer. The function then requests
+ *    the block, unless @peer was already asked to send it in the current search.
+ */
 void wants_presence(struct bitswap *bitswap, struct bpeer *peer, const struct cid *cid, bool have);
 
 /* Asks the next peer, or restarts the search, for each want that has timed out. */

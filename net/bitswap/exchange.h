@@ -28,8 +28,8 @@ struct exchange;
 int exchange_new(struct host *host, uv_loop_t *loop, const struct bitswap_config *cfg, void *arg,
 		 struct exchange **ret, struct err *e);
 
-/* Resets all streams of the exchange. The loop then frees it and calls @closed. Call it before
- * host_close, and do not use @exchange afterwards. */
+/* Resets all streams of the exchange. Later, the loop frees @exchange and calls @closed. Call this
+ * function before host_close, and do not use @exchange afterwards. */
 void exchange_close(struct exchange *exchange, void (*closed)(void *arg), void *arg);
 
 /* Requests a block, which the `block` callback receives. @hint is the peer to ask first, or NULL.

@@ -155,8 +155,8 @@ struct stream {
 	struct fifo tokens;
 	struct fifo queue; /* Unsent bytes that the owner has passed to stream_write. */
 	/* True once any byte of @queue was sent. With @lazy, this can happen before the peer has
-	 * answered the first proposal of a protocol. A peer that rejects the proposal misreads
-	 * those bytes as the next one, so the stream then fails. */
+	 * answered the first proposal of a protocol. If the peer rejects that proposal, it misreads
+	 * the bytes from @queue as a second proposal, so the stream fails. */
 	bool spoke;
 	/* @shut is set when the owner has finished writing, @sent_fin when the FIN was passed to
 	 * yamux, and @got_eof when the peer's FIN has arrived. */
@@ -232,9 +232,10 @@ void stream_pump(struct stream *stream);
  * send queues, and schedules the `drained` callback of blocked streams that have room again. */
 void stream_count_dequeued(size_t n);
 
-/* Returns true if stream.deadline must be ignored because its reason is gone. This happens only to
- * the timeout STREAM_STUCK_MS, when the send queues of the process have room again. During the
- * protocol negotiation and after stream_close, the result is always false. */
+/* Call it when stream.deadline has passed. Returns true if the caller must ignore that deadline: it
+ * is the timeout STREAM_STUCK_MS, but the send queues of the process are no longer near their
+ * shared limit, STREAM_QUEUE_TOTAL_MAX. During the protocol negotiation and after stream_close,
+ * stream.deadline is another timeout, so the result is always false. */
 bool stream_deadline_is_obsolete(const struct stream *stream);
 
 /* Calls the `drained` callback of each stream in conn->relieved, and empties that list. */

@@ -24,9 +24,10 @@ struct inbox {
 		     struct err *e);
 	/* Called whenever data has arrived, even if it completes no frame. May be NULL. */
 	void (*progress)(void *arg, const struct peerid *from);
-	/* Called when a stream has ended. If it ends during its own `frame` callback, this call is
-	 * delayed until that callback has returned. If the stream's data could not be processed, @r
-	 * is -errno and @e has the reason; otherwise @r is 0. */
+	/* Called when a stream has ended. If a stream ends while the `frame` callback is handling
+	 * one of its frames, the inbox calls `ended` only after `frame` has returned. If the
+	 * stream's data could not be processed, @r is -errno and @e has the reason; otherwise
+	 * @r is 0. */
 	void (*ended)(void *arg, const struct peerid *from, int r, const struct err *e);
 	void *arg;
 

@@ -20,8 +20,9 @@
 #include "util/err.h"
 
 #define STREAM_NEGOTIATE_MS 10000 /* Timeout for negotiating a stream's protocol. */
-/* After stream_close, a stream is reset if the peer takes longer than this to accept more of the
- * queued data, or to close its side. */
+/* Timeout for a stream after stream_close. The stream is reset if none of its queued data can be
+ * sent for this time, because the peer does not read. Once all data is sent, the peer has this time
+ * again to close its side, or the stream is reset. */
 #define STREAM_LINGER_MS 10000
 /* Maximum number of locally opened streams in a connection. Peers would not accept more. */
 #define STREAM_OPENED_MAX 256
@@ -33,10 +34,14 @@
  * that do not read could use up the total, and block all other streams. */
 #define STREAM_QUEUE_RESERVE (32u << 20)
 #define STREAM_QUEUE_SMALL (64u << 10) /* A send queue counts as small up to this many bytes. */
-/* Timeout for streams whose peer does not read. It starts when any write is refused because of
- * STREAM_QUEUE_TOTAL_MAX, and applies to each stream with more than STREAM_QUEUE_SMALL bytes
- * queued. Such a stream is reset if it sends nothing for this time, unless the queues have room
- * again. */
+/*
+ * Timeout that frees the memory of streams whose peer does not read:
+ *  - When stream_write refuses any write because of STREAM_QUEUE_TOTAL_MAX, the timeout starts for
+ *    every stream that has more than STREAM_QUEUE_SMALL bytes queued.
+ *  - If such a stream then sends nothing for this time, it is reset.
+ *  - The stream is not reset if, by then, the total of all send queues is no longer near
+ *    STREAM_QUEUE_TOTAL_MAX.
+ */
 #define STREAM_STUCK_MS 30000
 
 struct conn;
@@ -53,8 +58,9 @@ struct stream_ops {
 	void (*data)(void *arg, struct stream *stream, const uint8_t *bytes, size_t n);
 	/* Called when the peer has finished sending. May be NULL. */
 	void (*eof)(void *arg, struct stream *stream);
-	/* Called after stream_write has returned -EAGAIN, when at least half of the send queue is
-	 * free again. It is never called from within stream_write. May be NULL. */
+	/* Called after stream_write has returned -EAGAIN, when there is room again: at least half
+	 * of this stream's send queue is free, and the total of all send queues is not near
+	 * STREAM_QUEUE_TOTAL_MAX. It is never called from within stream_write. May be NULL. */
 	void (*drained)(void *arg, struct stream *stream);
 	/*
 	 * Called when the stream has ended, unless its owner has closed or reset it. @stream is
@@ -112,8 +118,8 @@ size_t stream_queued(const struct stream *stream);
 void stream_shut(struct stream *stream);
 
 /* Closes the stream and ends the caller's ownership. Queued data is still sent, and received data
- * is dropped. The stream is reset if the peer takes longer than STREAM_LINGER_MS to accept more
- * data or to close its side. */
+ * is dropped. The stream is reset if sending stalls for STREAM_LINGER_MS, or if the peer does not
+ * close its side within STREAM_LINGER_MS after all data was sent. */
 void stream_close(struct stream *stream);
 
 /* Aborts the stream at once and ends the caller's ownership. @code tells the peer the reason; it is
