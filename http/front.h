@@ -28,8 +28,10 @@ struct http_front_options {
 	const char *folder;
 	/* The settings of each interface. NULL disables the interface. */
 	const struct http_config *restapi, *pinsvcapi, *ipfsproxy, *metrics;
-	/* The rights of Unix users. If an interface has no passwords configured, a client has
-	 * the rights of the Unix user who runs it. If NULL, such clients may do everything. */
+	/* The rights of Unix users. If an interface has no passwords configured, a client has the
+	 * rights of the Unix user who runs that client. The Pinning Service API is an exception:
+	 * without passwords, its clients have no rights. If @rights is NULL, the clients of all
+	 * interfaces without passwords may do everything. */
 	const struct rights *rights;
 	bool read_only; /* refuse all requests that change something */
 	/* Sets *ret_ready to whether the peer is ready, and appends a line per problem. Must be

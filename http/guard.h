@@ -54,10 +54,12 @@ enum http_auth http_guard_auth(const struct http_config *cfg, const char *author
  * Against DNS rebinding, in which another site points its own host name at this peer:
  *  - If no password is configured, a browser must send a trusted Host header. Trusted are IP
  *    addresses, names outside public DNS such as nas.local, and the hosts in cors_allowed_origins.
- *  - Host is not checked in a request with Sec-Fetch-Site, because browsers send that header only
- *    over HTTPS and to loopback.
- *  - The check includes GET /, which loads this peer's page. Otherwise the page could load under
- *    an untrusted name, and then the requests of its scripts would be refused.
+ *  - A request that has the header Sec-Fetch-Site needs no trusted Host. Browsers send that header
+ *    only to HTTPS URLs and to loopback hosts such as localhost. Neither allows rebinding: this
+ *    peer has no TLS certificate for the other site's name, and localhost is not that site's name.
+ *  - Even GET /, which only loads this peer's web page, needs a trusted Host. A user who opens the
+ *    page under an untrusted name thus gets an error at once, instead of a page on which the
+ *    requests of the scripts fail.
  */
 const char *http_guard_site(const struct http_config *cfg, const struct http_head *head);
 

@@ -30,16 +30,20 @@ struct http_interface {
 	/* The interface is the IPFS proxy. It needs no password. If a request comes from a web
 	 * page, the proxy lets Kubo decide whether that page is allowed. */
 	bool is_proxy;
-	/* The interface is the Pinning Service API, which Kubo calls on behalf of all its users.
-	 * The Unix user behind a connection therefore grants no rights: otherwise everybody would
-	 * have the rights of the user who runs Kubo. */
+	/* The interface is the Pinning Service API, whose client is usually Kubo. The rights of
+	 * Unix users are unsuitable here: anybody who can use Kubo would get the rights of the user
+	 * who runs Kubo. So if http_uses_rights is true, the server refuses all requests with 403,
+	 * except those that never need a password, such as GET /health. To use the interface, the
+	 * administrator must configure passwords. */
 	bool is_for_kubo;
 	/* An optional, asynchronous access check that runs before a route's handler. It is skipped
 	 * for routes that stream their request body (http_route.begin). It calls @next to admit the
 	 * request, or replies with an error. */
 	void (*admit)(struct http_request *rq, void (*next)(struct http_request *rq));
-	/* The fallback route for requests that match no other route; if NULL, they are answered
-	 * with 404. Only an interface without a fallback removes trailing slashes from paths. */
+	/* The fallback route for requests that match none of @routes. If it is NULL, the server:
+	 *  - answers such requests with 404, or with 405 if only the method does not match;
+	 *  - removes a trailing slash from every path before routing, so "/pins/" matches "/pins".
+	 * If there is a fallback route, paths keep their trailing slash. */
 	const struct http_route *otherwise;
 	/* Optional hook that runs on the HTTP thread before the server listens. */
 	void (*start)(struct http_server *server);
@@ -175,7 +179,8 @@ void http_client_enter_phase(struct http_request *rq, enum http_phase phase);
  * was complete at @head_ms. Returns 0 if there is no timeout. */
 int64_t http_client_deadline(const struct http_config *cfg, enum http_phase phase, int64_t head_ms);
 
-/* Writes the client's IP address to @out, which has @cap bytes, or "unix" for a Unix socket. */
+/* Writes the client's IP address as text to the buffer @out of @cap bytes. For a client on a Unix
+ * socket, writes "unix" instead. */
 void http_client_address(const struct http_request *rq, char *out, size_t cap);
 
 /* ---- early.c: replies to clients that are still sending their body ---- */
@@ -294,10 +299,10 @@ void http_stream_abort(struct http_request *rq, const char *why);
  * may be NULL. */
 void http_live_free(struct http_live *live);
 
-/* Starts a streamed reply, even if the request body is still arriving. @next produces the body
- * of the reply, which need not be JSON. The headers in rq->headers are sent before that body,
- * and those in rq->trailer after it. @length is its size, or MHD_SIZE_UNKNOWN. Returns 0 or
- * -errno. */
+/* Starts a streamed reply, even if the request body is still arriving. The reply consists of the
+ * headers in rq->headers, then the bytes that @next produces, and then the trailer in rq->trailer.
+ * The bytes need not be JSON. @length is the total number of bytes that @next will produce, or
+ * MHD_SIZE_UNKNOWN. Returns 0 or -errno. */
 int http_reply_bytes(struct http_request *rq, http_next next, unsigned status, uint64_t length);
 
 /* Replies while the request body is still arriving, and closes the connection without reading the

@@ -24,11 +24,17 @@
  */
 int rest_pin_options(const struct http_query *query, struct cluster_item *item, struct err *e);
 
-/* Appends warnings for a client that has added content which was already pinned. Adding can only
- * improve an existing pin, for example by a later expiry, so the pin's options may differ from
- * the requested ones. @change is the finished request that pinned the content. The text
- * describes the first few pins with differing options, and ends with "and N more" if there are
- * others. */
+/*
+ * Appends a warning that tells the client which of its requested pin options were not applied.
+ * The client has added content, as with POST /add, and @change is the finished cluster request that
+ * has pinned this content.
+ *
+ * If added content is already pinned, the peer applies only the options that extend the existing
+ * pin. For example, it applies a later expiry or more copies, but not an earlier expiry.
+ *
+ * The warning describes the first few affected pins, and ends with "and N more" if there are
+ * others. Appends nothing if no pin is affected.
+ */
 void rest_explain_added(const struct http_request *rq, const struct cluster_request *change,
 			struct buf *out);
 

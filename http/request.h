@@ -25,12 +25,14 @@
  * Routes use the peer only through the public headers of cluster/:
  *  - To read, call their thread-safe functions, or begin a store_read and end it before returning.
  *  - To change something or to ask other members, call http_ask. It posts a cluster_request without
- *    blocking, and calls back on the HTTP thread with the result. `rq` lives until then.
+ *    blocking, and calls back on the HTTP thread with the result. If `rq` ends first, as during a
+ *    shutdown, the callback does not run.
  *  - To use the content of files/, start a job (http/web/job.h), which has a thread of its own.
  * Nothing here may block: no long locks, no files on slow disks, no sleep. Work on many pins is
  * done in steps, between which other clients are served: see http_reply_stream and http_next_turn.
  *
- * In the row, the names after the question mark are the route's parameters, separated by "|".
+ * In a route's pattern, such as "/pins/{cid}?local" above, the names after the question mark are
+ * the query parameters that the route accepts. Several names are separated by "|".
  *  - With the flag HTTP_PIN, the route also accepts the options of a pin as parameters.
  *  - An unknown parameter is removed from rq->query if it is safe to ignore, which depends on the
  *    route's method and flags (harmless.h). Otherwise the request is refused.
@@ -199,7 +201,8 @@ const char *http_request_header(const struct http_request *rq, const char *name)
 
 /* Checks that the client has the right @what. If not, replies 403 and returns false. A client
  * that has logged in with a password has all rights. Any other client has those of its Unix
- * user. The server itself checks the right that a route's flags require. */
+ * user, except on the Pinning Service API, where it has none. The server itself checks the right
+ * that a route's flags require. */
 bool http_permit(struct http_request *rq, enum right what);
 
 /* Returns whether the client has the right @what. Unlike http_permit, it never replies. */

@@ -52,9 +52,12 @@ enum pinsvc_match {
  *  2. Add one to each digit: 6, 3, 1.
  *  3. Use the results as milli-, micro- and nanoseconds: the fraction is .006003001.
  *
- * The milliseconds repeat after 999 serials. So if the store uses more serials within one second,
- * the later pins are reported with later seconds. This takes fewer than 999 pins: the same counter
- * also numbers other records, so a new pin advances it by two to four.
+ * The milliseconds repeat after 999 serials, so two pins of the same second could get the same
+ * millisecond. To prevent that, whenever the milliseconds start again at 1 within a second, the API
+ * reports the following pins one second later.
+ *
+ * The milliseconds start again after only about 250 to 500 new pins, because the serials of
+ * successive pins are two to four apart: the store numbers other records from the same sequence.
  */
 struct pinsvc_time {
 	bool given; /* false if the query has no such time */

@@ -11,9 +11,11 @@
  *  3. If the query filters only by status and includes "pinned", the total is computed from the
  *     store's number of pins. Reading stops at the end of the page.
  *
- * To filter by status, shortcuts 2 and 3 rely on each member's list of unfinished pins. A filter by
- * status cannot use these two shortcuts if a member does not reply, or if some pins have too few
- * copies.
+ * To filter by status, shortcuts 2 and 3 use each member's list of its unfinished pins, and assume
+ * that a pin on none of the lists is pinned. That assumption may be wrong if:
+ *  - a member has not replied with its list, or
+ *  - some pins have too few copies, for example because the members that store them are down.
+ * In these cases, a query that filters by status does without shortcuts 2 and 3.
  */
 #pragma once
 

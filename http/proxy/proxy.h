@@ -30,8 +30,10 @@ void forward_handle(struct http_request *rq);
 
 /* ---- added.c ---- */
 
-/* A parser that collects the CIDs which Kubo has pinned for a forwarded command such as add. The
- * cluster pins them before the response ends, while Kubo's own pin protects the content. */
+/* A parser that reads Kubo's response to a forwarded command such as add, and collects the CIDs
+ * that the command has pinned in Kubo. The proxy pins these CIDs in the cluster too, before it ends
+ * its reply to the client. Until then, the pins in Kubo protect the content from Kubo's garbage
+ * collection. */
 struct added;
 
 /* Returns a parser for the response to @rq. Returns NULL if the command pins nothing (*ret_failed
