@@ -2,7 +2,8 @@
  * Discovers peers on the local network by multicast DNS, and announces the local peer.
  *
  * A link is a network interface with one address family. Each link has a socket that is bound to
- * the multicast group, so that no packet from outside the network arrives. The port is shared with
+ * the mDNS multicast address, and so receives only packets sent to that address. Routers do not
+ * forward such packets, so none can come from outside the local network. The port is shared with
  * other mDNS programs on this machine. If a socket cannot be opened, the error is logged and the
  * other links continue.
  *

@@ -70,7 +70,7 @@ bool mdns_is_suitable(const struct multiaddr *address);
 
 /* Reads a peer and its usable addresses from the TXT record @txt into @ret. An address is usable if
  * it contains a peer ID and passes mdns_is_suitable, with two exceptions:
- * - Addresses that cannot be dialled from anywhere, such as 0.0.0.0, are never usable.
+ * - Unspecified addresses (such as 0.0.0.0) and multicast addresses are never usable.
  * - Loopback addresses are usable only if @near is true, which means that this machine has sent the
  *   record.
  * The first usable address determines the peer, and addresses of other peers are skipped. Returns

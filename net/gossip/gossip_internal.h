@@ -36,10 +36,13 @@ struct gossip_peer {
 	bool heard;    /* True while the incoming stream from the peer is open. */
 	bool told;     /* True once the peer has sent its subscriptions. */
 	bool outbound; /* True if the local peer has dialled the connection. */
-	/* True if this peer is known to send its gossip_publish_latest messages directly to
-	 * everyone that it is connected to. A copy of such a message can still arrive first by way
-	 * of another peer. That copy is not forwarded, because the author has already distributed
-	 * the message. */
+	/* True once the remote peer has sent a message of its own in a frame that also has
+	 * subscriptions, as pinfs does. The local peer then assumes that the remote peer sends its
+	 * gossip_publish_latest messages directly to all of its neighbours.
+	 *
+	 * A copy that another neighbour has forwarded may arrive before the direct one. The local
+	 * peer does not forward that copy, because the author has already distributed the
+	 * message. */
 	bool direct;
 	/* @subscribed is the bit mask of the topics that the peer subscribes to. @mesh has the
 	 * topics whose local mesh contains the peer. */
@@ -71,7 +74,7 @@ struct gossip {
 	/* The parameters D, Dlo, Dhi, Dout and Dlazy of the gossipsub specification:
 	 * - @d: the target size of a mesh;
 	 * - @d_low and @d_high: the lower and upper bound of that size;
-	 * - @d_out: the minimum number of peers in a mesh that the local peer has dialled;
+	 * - @d_out: the minimum number of mesh members to which the connection is outbound;
 	 * - @d_lazy: the minimum number of peers that are sent IHAVE, if so many exist. */
 	unsigned d, d_low, d_high, d_out, d_lazy;
 	struct gossip_topic topics[GOSSIP_TOPICS_MAX];
@@ -160,10 +163,10 @@ void gossip_control_ihave(void *turn, struct gossip_bytes topic, const struct go
 /* Handles one ID of a received IWANT: adds the message to the reply if it is cached. */
 void gossip_control_iwant(void *turn, const struct gossip_id *id);
 
-/* Handles a received GRAFT by adding the peer to the mesh. The GRAFT is refused with a PRUNE in two
- * cases:
- * 1. The peer's backoff has not ended.
- * 2. The mesh is full (gossip.d_high peers), and the remote peer has dialled the connection. */
+/* Handles a received GRAFT by adding its sender to the mesh of @topic. The function refuses the
+ * GRAFT with a PRUNE in either of these cases:
+ * 1. The sender's backoff has not ended.
+ * 2. The mesh is full (gossip.d_high peers), and the connection to the sender is inbound. */
 void gossip_control_graft(void *turn, struct gossip_bytes topic);
 
 /* Handles a received PRUNE: removes the peer from the mesh, and starts a backoff of @backoff_s

@@ -33,12 +33,13 @@ void gossip_latest_deinit(struct gossip_latest *latest);
 void gossip_latest_put(struct gossip_latest *latest, unsigned topic, const char *key,
 		       uint64_t until_ms, const struct buf *frame, bool reached);
 
-/* Appends retained messages that have not expired to @out. @topics is a mask in which bit i selects
- * the topic with the index i.
- * - If @reached is true, only messages that were already sent to some peer are appended.
- * - If @reached is false, only messages that no peer has been sent yet are appended.
- * The caller sends the two kinds separately, because the receiver should forward only the second
- * kind. Returns 0, or -errno if @out cannot grow. */
+/* Appends to @out the retained messages of @topics that have not expired. @topics is a mask in
+ * which bit i selects the topic with the index i. @reached selects one of two kinds of messages:
+ * - If true, those that were already sent to some peer. They have begun to spread through the
+ *   cluster, so the next receiver need not forward them.
+ * - If false, those that were not sent to any peer yet. The receiver should forward them.
+ * The caller sends the two kinds in separate frames, because "do not forward" can only be
+ * signalled for a whole frame. Returns 0, or -errno if @out cannot grow. */
 int gossip_latest_get(struct gossip_latest *latest, uint32_t topics, bool reached, uint64_t now_ms,
 		      struct buf *out);
 

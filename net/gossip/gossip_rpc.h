@@ -84,9 +84,9 @@ int gossip_rpc_control(const struct gossip_rpc_control *control, struct buf *out
 
 /* ---- one message: its author, id and signature ---- */
 
-/* Parses the author's peer ID into @ret. It also validates a received message, so call it before
- * gossip_message_id and gossip_message_verify. Returns 0, or -EBADMSG if the author or the length
- * of the sequence number is invalid. */
+/* Parses the author's peer ID into @ret, and checks the length of the sequence number. Returns 0,
+ * or -EBADMSG if either field is invalid. gossip_message_id and gossip_message_verify rely on these
+ * checks, so call this function first for each received message. */
 int gossip_message_author(const struct gossip_message *message, struct peerid *ret);
 
 /* Computes the message ID: the first 16 bytes of the author's peer ID, then the sequence number.

@@ -18,9 +18,9 @@
  * evicted. */
 #define GOSSIP_TWINS_AUTHORS_MAX 512
 /* Two sequence numbers that differ by at least this amount are attributed to different processes.
- * Lost messages cannot explain such a gap, because no peer loses so many in a row. A series begins
- * with the start time in ns, so the gap corresponds to a difference of only one millisecond between
- * two starts. */
+ * Lost messages cannot explain such a gap, because no peer loses so many in a row. Two processes
+ * almost always differ by more: each counts from its start time in ns, so starting one millisecond
+ * apart is enough. */
 #define GOSSIP_TWINS_GAP 1000000ull
 /* Messages of two processes must overlap for this time to prove that both are running. A shorter
  * overlap can follow a restart, because old messages are cached and forwarded for a minute or
@@ -49,7 +49,8 @@ struct gossip_twins {
 	size_t n;
 };
 
-/* Records the sequence number of a message from @author. Its signature must have been verified. */
+/* Records the sequence number of a message from @author. The caller must have verified the
+ * message's signature. */
 void gossip_twins_note(struct gossip_twins *twins, const struct peerid *author, uint64_t number,
 		       uint64_t now_ms);
 

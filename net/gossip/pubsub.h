@@ -25,17 +25,19 @@
  * the last PUBSUB_STRIKES_MS. */
 #define PUBSUB_STRIKES_MAX 4
 #define PUBSUB_STRIKES_MS (10 * 60 * 1000)
-/* A broken outgoing stream is reopened after a random delay of up to this time. The randomness
- * matters if two processes use the same peer ID. A receiver keeps one stream per peer ID, so each
- * new stream breaks the stream of the other process. With a fixed delay, the periodic messages of
- * one process could be lost every time. */
+/* A broken outgoing stream is reopened after a random delay of up to this time.
+ *
+ * The randomness matters if two processes use the same peer ID. A receiver keeps one stream per
+ * peer ID, so whenever one process reopens its stream, the stream of the other process breaks. With
+ * a fixed delay, the two would take turns in a fixed rhythm. The periodic messages of one process
+ * could then always fall into the time when its stream is broken, and all be lost. */
 #define PUBSUB_REOPEN_MS 1000
 
 struct pubsub;
 
 /* Creates the object and registers its protocol with @host, which must not have connections yet.
  * cfg->send and cfg->arg are ignored, because this module sends the frames itself. Returns 0 or
- * -errno. After an error, close @host before the loop runs. */
+ * -errno. After an error, @host is unchanged and there is nothing to free. */
 int pubsub_new(struct host *host, uv_loop_t *loop, const struct gossip_config *cfg,
 	       struct pubsub **ret, struct err *e);
 

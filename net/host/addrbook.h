@@ -46,8 +46,9 @@ int addrbook_new(struct addrbook **ret);
 /* Frees the book and its addresses. @book may be NULL. */
 void addrbook_free(struct addrbook *book);
 
-/* Appends @address to the addresses of @peer. A trailing /p2p/<peer ID> is removed first. An
- * address that was added from several sources expires at the latest of their expiry times.
+/* Appends @address to the addresses of @peer. A trailing /p2p/<peer ID> is removed first. If
+ * several sources add the same address, each sets its own expiry time. The address is valid until
+ * all of these times have passed.
  *
  * If @peer is new and the book is full, the result depends on @source:
  * - With ADDRBOOK_REPORTED, the call fails.
@@ -82,8 +83,8 @@ size_t addrbook_get(struct addrbook *book, const struct peerid *peer, uint64_t n
 		    struct multiaddr *ret, size_t cap);
 
 /* Calls @fn with each peer and its addresses, until @fn returns false. Leaves out addresses whose
- * only source is ADDRBOOK_DISCOVERED, and peers without other addresses. @fn must not change the
- * book. */
+ * only source is ADDRBOOK_DISCOVERED. A peer for which no address remains is skipped. @fn must not
+ * change the book. */
 void addrbook_each(struct addrbook *book, uint64_t now_ms,
 		   bool (*fn)(void *arg, const struct peerid *peer,
 			      const struct multiaddr *addresses, size_t n),
