@@ -53,7 +53,8 @@ struct welcome {
 };
 
 /* Prints the first messages, dials the bootstrap peers, and starts watching the progress of the
- * join. @welcome must outlive the event loop. */
+ * join. Keep @welcome allocated until the event loop has ended, because the loop's callbacks can
+ * still use the struct after welcome_stop. */
 void welcome_start(struct welcome *welcome, const struct welcome_options *opt);
 
 /* Stops watching the join, without calling welcome_options.answered. It is safe to call this

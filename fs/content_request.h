@@ -11,8 +11,13 @@
 #include "content/operations.h"
 #include "fs/internal.h"
 
-/* How a request uses files/. This decides which rights it needs. Also, while the disk is slow, all
- * requests except ACCESS_READ are left to the content thread. */
+/*
+ * How a request uses files/. The value decides two things:
+ * - Which rights the request needs.
+ * - Which thread runs the request's task while the disk is slow. The FUSE thread normally runs a
+ *   task itself. While the disk is slow, it passes ACCESS_WRITE and ACCESS_CHANGE tasks to the
+ *   background thread of content/, so that they do not block the FUSE thread.
+ */
 enum content_access {
 	ACCESS_READ, /* It changes nothing. */
 	/* It writes or syncs an open file. The rights were checked when the file was opened. */
@@ -42,9 +47,9 @@ struct content_request {
 	/* The arguments of the operation. Only the member with the operation's name is valid. */
 	union {
 		struct {
-			/* True if pinfs can make the kernel expire a cached name, as since Linux
-			 * 6.2. Only then may the kernel cache the name for a long time
-			 * (content/leases.h). */
+			/* True if pinfs may let the kernel cache the name for a long time
+			 * (content/leases.h). pinfs must then be able to expire the cached name
+			 * when the file changes, which needs Linux 6.2 or later. */
 			bool may_lease;
 		} lookup;
 		struct {

@@ -2,10 +2,14 @@
  * Access control for files/. A change needs the right to change pins, which this module checks. In
  * addition, the kernel checks file modes against the owner and group that this module reports.
  *
- * pinfs does not store the owners of files, and normally reports the user who runs pinfs as the
- * owner. Every other user except root is a "guest". Two rules let guests work with files:
- * 1. A file that a guest creates belongs to the Unix group that may change pins. The owner's
- *    permission bits are copied to the group bits.
+ * pinfs does not store the owners of files. It normally reports the user who runs pinfs as the
+ * owner. As the group of every file, it reports the Unix group that may change pins, if one is
+ * configured.
+ *
+ * A "guest" is a user who is neither root nor the user who runs pinfs. Two rules let guests work
+ * with files that they do not own:
+ * 1. When a guest creates a file, pinfs copies the mode's owner bits to its group bits, so that
+ *    0644 becomes 0664. The guest thus keeps access to the file as a member of the group.
  * 2. The kernel lets only a file's owner set modes and times. So a guest who may change pins is
  *    shown as the owner of group-writable files, and of the files that this guest has just created.
  *

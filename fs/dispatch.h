@@ -48,9 +48,14 @@ void do_setattr(fuse_req_t req, fuse_ino_t ino, struct stat *attr, int to_set,
 
 /* ---- dispatch_folders.c ---- */
 
-/* Looks up @name in the folder @parent, and answers with its current node. The caller may instead
- * get a revision that it has just seen (last_seen.h), or the node that is reserved for its retry
- * after ESTALE (retry.h). */
+/*
+ * Looks up @name in the folder @parent, and normally answers with the node of the file's current
+ * revision. There are two exceptions:
+ * - The kernel is repeating the lookup because pinfs has answered ESTALE. The answer is the node
+ *   that pinfs has chosen for this retry (retry.h).
+ * - The same process has looked up the file a moment ago. The answer is the revision that the
+ *   process got then (last_seen.h).
+ */
 void do_lookup(fuse_req_t req, fuse_ino_t parent, const char *name);
 
 /* Handles the kernel's notice that it has dropped a node. There is nothing to do, because nodes
@@ -104,11 +109,12 @@ void do_releasedir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 /* ---- dispatch_files.c ---- */
 
 /*
- * Begins to collect the text of a file that needs answers from other peers, when a program looks up
- * that file. Returns:
- * - 0 if do_lookup can answer now, for example because this is the repeated lookup.
- * - CALL_LATER if do_lookup must not answer. Either an error was already sent, or the event loop
- *   will make the kernel repeat the lookup when the text is ready.
+ * Begins to fetch the text of the file @ino from other peers. do_lookup calls this function for
+ * files that need such data, for example status/errors. When the text is ready, the event loop
+ * answers ESTALE, which makes the kernel repeat the lookup. Returns:
+ * - 0 if do_lookup can answer now, for example because the kernel is already repeating the lookup.
+ * - CALL_LATER if do_lookup must not answer. Either the event loop will answer, or this function
+ *   has already sent an error to the kernel.
  * - A negative errno on other failures.
  */
 int files_prepare(struct call *call, uint64_t ino);
@@ -144,9 +150,14 @@ void do_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 
 /* ---- dispatch_close.c ---- */
 
-/* Handles the close(2) of one descriptor. The written text is committed if the last writer has
- * finished. It is only checked if other writers may follow, and discarded if the writer was killed.
- * See enum call_close in call.h. */
+/*
+ * Handles the close(2) of one descriptor. What happens to the written text depends on the situation
+ * (enum call_close in call.h):
+ * - If the last writer has finished, pinfs commits the text: it sends the change to the cluster.
+ * - If a writer has finished but another process may write more, pinfs validates the text and does
+ *   not commit it yet.
+ * - If a signal has killed the writer, pinfs discards the text.
+ */
 void do_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 
 /* Calls the fsync function of the file's kind, or succeeds if the kind has none. */

@@ -57,15 +57,18 @@ void do_content_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 void do_content_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 
 /*
- * Handles fsync(2) of a file or folder: answers when all changes are on the local disk. There are
- * two special cases (see content_fsync):
+ * Handles fsync(2) of a file or folder. For most programs, it answers as soon as all changes are on
+ * the local disk. But a user who runs the command `sync PATH` also waits until the cluster has
+ * stored the changes. This leads to two special cases (see content_fsync):
  *
- * 1. When sync(1) opens a file or folder, the open waits until the cluster has stored the changes.
- *    If that wait has failed, the following fsync reports the error.
- * 2. A program that pinfs cannot identify, as in another container, may be sync(1). So if such a
- *    program syncs files/ or files/NAME, the fsync also waits for the cluster. The wait skips each
- *    NAME in which a file is open for writing, because the program may instead be a database that
- *    only needs its changes on the local disk.
+ * 1. pinfs recognises the calling program as sync(1). The program has then already waited for the
+ *    cluster, in its open(2) of PATH. If that wait has failed, the fsync returns the error.
+ * 2. pinfs cannot find out the program's name, for example because the program runs in another
+ *    container. The program might be sync(1), so the fsync waits for the cluster too. This applies
+ *    only to a read-only descriptor of files/ itself, or of an entry directly in files/.
+ *
+ * In case 2, the program might also be a database, which should not have to wait for the cluster.
+ * So that wait skips each top-level entry of files/ in which a file is open for writing.
  */
 void do_content_fsync(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 

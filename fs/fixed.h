@@ -98,8 +98,9 @@ static inline uint64_t fixed_id(enum fixed fixed)
 	return node_id(KIND_FIXED, fixed);
 }
 
-/* Returns the current node ID of the fixed file. state/ gets a new ID after each `rm -r state`,
- * because the kernel refuses access to a removed folder while a process is still inside it. */
+/* Returns the current node ID of the fixed file. Only the ID of state/ ever changes. That folder
+ * reappears with a new ID after each `rm -r state`. The old ID would not work: the kernel treats it
+ * as a deleted folder for as long as any process is still inside the folder. */
 uint64_t fixed_id_now(struct fs *fs, enum fixed fixed);
 
 /* Returns the fixed file with the node ID @ino, or FIXED_NONE for the root and all other nodes. */

@@ -30,8 +30,8 @@ struct fs_config {
 	int32_t versions_days; /* how long earlier versions of files/ are kept */
 	bool merge;            /* merge concurrent changes that several members make in files/ */
 	bool on_demand;        /* this member pins no copies, and fetches content when it is read */
-	/* A system call that changes pins waits for the commit. After this time, it fails with
-	 * ETIMEDOUT. */
+	/* How long a system call that changes pins waits for the cluster to commit the change. If
+	 * this timeout expires, the system call fails with ETIMEDOUT. */
 	int64_t commit_deadline_ms;
 	/* A list of @n strings. The configuration parser fills it as a struct conf_list
 	 * (util/conf.h), so the layouts must match. */

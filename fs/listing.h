@@ -1,9 +1,12 @@
 /*
  * A listing is the state of an open folder. The listing reads from a view, a snapshot of the store,
- * so that each pin appears once even while pins change or an import finishes. If the reader pauses,
- * the view is closed. The listing then continues with the current pinset. Positions in a listing
- * are called cookies. They are not valid in a pinset that an import has put in place of the old
- * one. So after such an import, a listing whose view was closed fails with ESTALE.
+ * so that each pin appears once even while the pinset changes. If the reading program pauses,
+ * listing_close_idle closes the view. The listing then continues at the same position in the
+ * current pinset. Positions in a listing are called cookies.
+ *
+ * An import (a dump that is written to state/import) can replace the whole pinset. Cookies from the
+ * old pinset are not valid in the new one. So a listing fails with ESTALE if its view is closed and
+ * the pinset was replaced since the listing began.
  *
  * While a folder is open, its readers also see a frozen modification time: the time that the folder
  * had when the first of them opened it. GNU tar fails if that time changes while tar copies the
@@ -60,10 +63,14 @@ bool listing_is_present(struct call *call, const struct listing *listing,
  * open. */
 void listing_keep_times(struct call *call, uint64_t folder, struct stat *st);
 
-/* Returns whether the kernel may cache the attributes @st of @folder. All programs share that
- * cache. So the result is false if the folder has a frozen time that differs from the time in @st.
- * Without caching, the kernel asks for the attributes before each access to a file in the
- * folder. */
+/*
+ * Returns whether the kernel may cache the attributes @st of @folder. The result is false if the
+ * folder has a frozen time that differs from the time in @st. All programs share the kernel's
+ * cache, so the folder's readers would otherwise see the time in @st instead of the frozen time.
+ *
+ * Caching matters for speed: without it, the kernel requests the folder's attributes before each
+ * access to a file in the folder.
+ */
 bool listing_may_cache(const struct fs *fs, uint64_t folder, const struct stat *st);
 
 /* Closes all listings at shutdown. */
