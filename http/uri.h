@@ -37,9 +37,13 @@ int http_uri_path(const char *target, char **ret);
  * none. */
 const char *http_uri_query(const char *target);
 
-/* Parses and decodes a query such as "a=1&b=2". JavaScript programs write the keys of an object in
- * brackets, so a name such as "meta[app]" is converted to "meta-app". Returns 0, -ENOMEM, or -EFBIG
- * if there are too many parameters. */
+/*
+ * Parses and decodes a query such as "a=1&b=2". Returns 0, -ENOMEM, or -EFBIG if there are too many
+ * parameters.
+ *
+ * Converts a name of the form "NAME[KEY]" to "NAME-KEY". For example, the routes expect a pin's
+ * metadata entry "app" as the parameter "meta-app", but JavaScript programs send "meta[app]".
+ */
 int http_query_parse(const char *text, struct http_query *ret);
 
 /* Frees the parameters, and leaves @query empty. */

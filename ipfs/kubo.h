@@ -43,8 +43,10 @@ struct kubo_config {
 	int64_t pin_timeout_ms;          /* how long pinning may make no progress */
 	int64_t unpin_timeout_ms;
 	int64_t repogc_timeout_ms;
-	/* Operations in Kubo change the peer's metrics, such as free space. So the peer publishes
-	 * its metrics early after this many starts or ends of operations. 0 disables that. */
+	/* The peer publishes its metrics, such as free space, at regular times. Work in Kubo makes
+	 * them stale, so the peer also publishes them after every N events in Kubo, where N is this
+	 * field. An event is, for example, the start or the end of pinning a CID. 0 disables the
+	 * extra publishing. */
 	int32_t informer_trigger_interval;
 	bool unpin_disable; /* makes kubo_pin_rm fail */
 };
@@ -152,7 +154,8 @@ int kubo_pin_update(struct kubo *kubo, const struct cid *from, const struct cid 
  * Makes Kubo fetch the blocks of @to that differ from those of @from, without pinning them. The
  * blocks are requested in parallel, whereas pin/update fetches them one by one, at 40 ms each.
  *  - The call follows only the links of files and folders (UnixFS).
- *  - It ends with -EFBIG if it would have to remember too many blocks.
+ *  - The call keeps track of the blocks that it has visited or has yet to fetch. It ends with
+ *    -EFBIG if there are too many of them for its memory limits.
  *  - kubo_config.pin_timeout_ms limits the time for each block.
  *  - @progress can be NULL.
  */
@@ -254,8 +257,8 @@ struct kubo_command {
 /* Receives a command once for each of its arguments, or once if it has none. */
 typedef void (*kubo_command_each)(void *arg, const struct kubo_command *command);
 
-/* Reports the end of kubo_commands. @last is the highest kubo_command.id in the list. It belongs to
- * the request for the list, which Kubo also counts as a command. */
+/* Reports the end of kubo_commands. @last is the highest kubo_command.id in the list. That is the
+ * ID of the kubo_commands call itself, because Kubo lists that call as a command, too. */
 typedef void (*kubo_commands_done)(void *arg, int status, uint64_t last, const struct err *e);
 
 /* Lists the commands that Kubo is running for any client, and about ten finished ones
@@ -290,8 +293,8 @@ typedef void (*kubo_resolve_done)(void *arg, int status, const struct cid *cid,
 int kubo_resolve(struct kubo *kubo, const char *path, kubo_resolve_done done, void *arg,
 		 struct kubo_call **ret_call);
 
-/* Receives the CID of a removed block in @key, or an error of the collection in @error. The
- * argument that Kubo has not reported is NULL. */
+/* Receives one message of a garbage collection. @key is the CID of a removed block, or NULL if the
+ * message has none. @error is the text of an error, or NULL if the message has none. */
 typedef void (*kubo_gc_each)(void *arg, const char *key, const char *error);
 
 /* Runs Kubo's garbage collection (repo/gc), and calls @each for each removed block or error. */

@@ -18,14 +18,18 @@ struct add_car {
 /* size of the fixed signature and the header that begin a CARv2 file */
 #define ADD_CAR_V2_BYTES 51
 
-/* Reads the root from a CARv1 header, given without its length prefix. Returns 0, or -EINVAL
- * unless there is exactly one root. For a malformed header, returns -EBADMSG without setting @e.
- * The caller then forwards that header to Kubo, which rejects it with a better message. */
+/*
+ * Reads the root CID from the CARv1 header at @data, which excludes the length prefix. Returns:
+ *  - 0 on success.
+ *  - -EINVAL if the header has no root, or more than one.
+ *  - -EBADMSG if the header is malformed; @e is not set. The caller then forwards that header to
+ *    Kubo, which rejects it with a better message than pinfs could give.
+ */
 int add_car_read(const uint8_t *data, size_t n, struct cid *ret_root, struct err *e);
 
-/* Creates a guard folder that contains @car->root under the random name @secret, and sets the other
- * members of @car. Appends a CARv1 header with the guard as its root, and the guard's block.
- * Returns 0 or -errno. */
+/* Creates a guard folder that contains @car->root under the random name @secret, and sets
+ * @car->guard and @car->added. Appends two things to @out: first a CARv1 header that names the
+ * guard as its root, then the block of the guard. Returns 0 or -errno. */
 int add_car_write(struct add_car *car, const char *secret, struct buf *out);
 
 /* Returns whether the @n bytes at @data can be the beginning of a CARv2 file, which wraps a CARv1

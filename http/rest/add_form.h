@@ -39,9 +39,15 @@ struct add_form {
 	/* The number of the current entry, counted from 1. An entry is a top-level file or
 	 * folder of the upload. Its number is the name of its guard. */
 	unsigned entry;
-	/* The number of an entry that is a folder around all remaining files of the form, or
-	 * UINT_MAX if there is none. It is 1 if the client has asked to wrap the whole upload in
-	 * a folder. */
+	/*
+	 * Normally, each top-level file or folder of the form starts a new entry. But once @entry
+	 * has reached this number, all remaining files go into that one entry, which is a folder.
+	 * The value is:
+	 *  - 1 if the client has asked to wrap the whole upload in a folder.
+	 *  - Otherwise, the number of the first entry that is a folder without a name, such as one
+	 *    sent as "." or "..".
+	 *  - UINT_MAX as long as neither applies.
+	 */
 	unsigned wrapped;
 	struct buf path;   /* path of the current file */
 	struct buf folder; /* top-level folder of the previous file; empty if it had none */

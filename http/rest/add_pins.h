@@ -3,12 +3,16 @@
  *  1. During the upload, Kubo pins guards (add_form.h). A guard is a folder around the content. It
  *     contains a random name, so its pin cannot replace an existing pin of a user.
  *  2. After the upload, Kubo also pins the roots: the top-level CIDs of the content.
- * If a root was already pinned, the existing pin belongs to a user or to another request, and this
- * upload does not remove that pin.
  *
- * Uploads of the same content share a temporary pin, so these pins are reference-counted. Temporary
- * pins are removed by the tracker (cluster/tracker/), which keeps Kubo's pins in line with the
- * pinset.
+ * Temporary pins are reference-counted. When the last reference is dropped, the tracker removes the
+ * pin from Kubo, unless the cluster needs the content there. The tracker (cluster/tracker/) is the
+ * module that keeps Kubo's pins in line with the pinset.
+ *
+ * Kubo may have pinned a root before this upload:
+ *  - If that pin is a temporary one, as from another upload of the same content, this upload takes
+ *    a reference to it.
+ *  - Any other pin may belong to a user of Kubo. This upload takes no reference to it, and never
+ *    causes its removal.
  *
  * The caller owns the struct, and uses it on the HTTP thread.
  */
@@ -52,9 +56,10 @@ size_t add_pins_roots(const struct add_pins *pins, const struct add_root **ret);
  * error. */
 void add_pins_secure(struct add_pins *pins, kubo_done done, void *arg);
 
-/* Takes an extra reference to the roots' temporary pins, for the cluster request that is about to
- * add the roots to the pinset. That request drops the reference itself, so the content stays
- * protected if the client disconnects. */
+/* Takes an extra reference to the temporary pin of each root that has add_root.ours set. Call it
+ * just before posting the cluster request (struct cluster_request) that adds the roots to the
+ * pinset. That request drops the extra references when it ends. They are needed because the HTTP
+ * client may disconnect while the request runs, and the upload then drops its own references. */
 void add_pins_lend(const struct add_pins *pins);
 
 /* Drops the upload's references to the roots. The tracker then unpins from Kubo those that the
@@ -62,12 +67,14 @@ void add_pins_lend(const struct add_pins *pins);
 void add_pins_end(struct add_pins *pins);
 
 /*
- * Releases the guards at the end of the upload. Close @pins->kubo first.
- *  - Normally, asks the tracker to unpin the guards from Kubo.
- *  - If the setting unpin_disable forbids the tracker to unpin, asks Kubo directly. For that, it
- *    opens a new client in @pins->kubo, on the event loop of the HTTP front end @front.
- *  - During a shutdown, leaves the guards pinned.
- * In each case, calls @ended, possibly before this function returns.
+ * Releases the guards at the end of the upload. The function does one of three things:
+ *  - Normally, it asks the tracker to unpin the guards from Kubo.
+ *  - If the setting unpin_disable forbids the tracker to unpin, the function unpins the guards
+ *    itself. For that, it opens a new Kubo client on the event loop of the HTTP front end @front.
+ *  - During a shutdown, it leaves the guards pinned.
+ * In each case, it calls @ended, possibly before it returns.
+ *
+ * The new Kubo client overwrites @pins->kubo, so the caller must have closed the old one.
  */
 void add_pins_end_guards(struct add_pins *pins, struct http_front *front, void (*ended)(void *arg),
 			 void *arg);

@@ -70,9 +70,10 @@ void rest_post_gc(struct http_request *rq);
  * Handles three routes:
  *  - POST /peers/maintenance/{text} announces that a peer may be down for a while, so that its pins
  *    are not reallocated. {text} is "PEER DURATION", or "DURATION" for this peer.
- *  - POST /peers/remove/{text} takes the member with that name or ID out of service.
+ *  - POST /peers/remove/{text} takes a member out of service: its pins are reallocated to other
+ *    peers, and it gets no new ones. {text} is the member's name or ID.
  *  - POST /peers/balance/{text} starts ("1") or stops ("0") moving content to emptier disks.
- * Each acts like writing {text} to the file of the same name in peers/ of the mount.
+ * Each acts like writing {text} to peers/maintenance, peers/remove or peers/balance in the mount.
  */
 void rest_post_order(struct http_request *rq);
 
@@ -84,8 +85,9 @@ void rest_post_repin(struct http_request *rq);
  * bytes they still have to move, or would move if balancing were started. */
 void rest_get_balance(struct http_request *rq);
 
-/* Handles POST /state/allow/{number}: writes a backup, and then allows that many unpins beyond the
- * mass-removal limit, which caps how many pins one burst of removals may unpin. */
+/* Handles POST /state/allow/{number}. To guard against accidents, the peer limits how many pins
+ * users may remove in quick succession (the mass-removal limit). This route writes a backup of the
+ * pinset, and then allows {number} removals beyond that limit. */
 void rest_post_allowance(struct http_request *rq);
 
 /* Handles POST /peers: adds the peer "peer_id" in raft mode, and replies with its description. In
@@ -101,8 +103,8 @@ void rest_get_version(struct http_request *rq);
  * on this peer. */
 void rest_get_pin(struct http_request *rq);
 
-/* Handles GET /pins: streams the statuses of pins, as rest_get_pin reports them. The lists "filter"
- * (of statuses) and "cids" select the pins. */
+/* Handles GET /pins: streams the statuses of pins, as rest_get_pin reports them. Two parameters
+ * select the pins: "filter" is a list of statuses, and "cids" is a list of CIDs. */
 void rest_get_pins(struct http_request *rq);
 
 /* Handles POST /pins/{cid}/recover: retries a failed pin on all peers to which it is allocated, and

@@ -84,7 +84,11 @@ void files_set_copies(struct job *job, const struct buf *pins, json_t *objects);
 int files_download(struct job *job, const struct client_entry *entry, const char *name,
 		   const char *folder_name);
 
-/* Starts a job that runs @work to send content. Pinned content must not run as a part of the page.
- * So the reply is 403 instead if the header Sec-Fetch-Dest says that the browser is loading a
- * script or a worker. Call it on the HTTP thread. */
+/*
+ * Starts a job that runs @work to send pinned content. Call it on the HTTP thread.
+ *
+ * A browser must never execute pinned content as code of pinfs's web page. So if the request header
+ * Sec-Fetch-Dest says that the browser is loading a script or a worker, the function replies 403
+ * and starts no job.
+ */
 void files_start_download(struct http_request *rq, job_work work);

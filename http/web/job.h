@@ -42,8 +42,9 @@ struct job {
 	/* Properties of a streamed reply. Set them before the first job_send. */
 	const char *type; /* Content-Type; "" lets the browser detect it; NULL for a JSON reply */
 	uint64_t length;  /* total size in bytes; 0 if unknown */
-	/* Extra headers of the reply (http/headers.h). If the job fails before it has sent
-	 * anything, they are dropped, unless the job has set @status to 400 or more. */
+	/* Extra headers of the reply (http/headers.h). If the job fails before its first job_send,
+	 * the client gets an error reply. That reply includes these headers only if the job has set
+	 * @status to 400 or more. */
 	struct buf headers;
 
 	/* Private members that only the HTTP thread uses. */
@@ -98,7 +99,8 @@ int job_receive(struct job *job, struct buf *ret);
  * 0, -ENOMEM, or -ECANCELED if the request has ended. */
 int job_send(struct job *job, struct buf *bytes);
 
-/* Writes @value to job.reply, and releases it. Returns 0 or -errno; a NULL @value gives -ENOMEM. */
+/* Writes @value to job.reply as JSON text, and drops the caller's reference to @value. Returns 0 or
+ * -errno; a NULL @value gives -ENOMEM. */
 int job_reply_value(struct job *job, json_t *value);
 
 /* Makes sure that a failure has a message. If @result is an error that job.client.error does not

@@ -1,6 +1,7 @@
 /*
- * The web page that the REST API's address serves at /: its static files, and the routes below
- * /web/ for data that the REST API lacks. The page uses the REST API for everything else.
+ * The server side of pinfs's web page, which a browser gets at the path / on the same address as
+ * the REST API. This module serves the page's static files, and the routes below /web/ for data
+ * that the REST API lacks. The page uses the REST API for everything else.
  *
  * The functions run on the HTTP thread. Each handler replies to its request at once or later
  * (http/request.h). http/rest/rest.c lists the routes with their parameters.
@@ -30,7 +31,7 @@ extern const struct web_file web_files[]; /* ends with a row whose name is NULL 
  */
 struct web_search {
 	struct buf text; /* the case-folded words, each terminated by a zero */
-	struct cid cid;  /* the search text as a CID; undefined if it is not a CID */
+	struct cid cid;  /* the search text as a CID; cid.len is 0 if the text is no CID */
 	struct buf name; /* case-folded name of the pin that was tested last */
 };
 
@@ -83,7 +84,8 @@ void web_get_content_info(struct http_request *rq);
 /* Handles GET /web/files/list: describes a path, and lists the names in it if it is a folder. */
 void web_get_list(struct http_request *rq);
 
-/* Handles POST /web/files/entries: describes the folder entries that the body names. */
+/* Handles POST /web/files/entries: describes some of the entries of a folder. The parameter "path"
+ * selects the folder, and the request body lists the names of the entries. */
 void web_post_entries(struct http_request *rq);
 
 /* Handles GET /web/files/content: sends a file, or a folder as a tar archive. */
@@ -159,25 +161,28 @@ void web_get_peers(struct http_request *rq);
 
 /* ---- backups ---- */
 
-/* Handles GET /web/backups: lists the dumps in backups/. */
+/* Handles GET /web/backups: lists the dumps in the folder backups/ of the mount. A dump is a JSON
+ * file with all pins of the pinset. */
 void web_get_backups(struct http_request *rq);
 
 /* Handles POST /web/backups: writes a dump of the pinset to backups/kept-TIME.json, which is not
  * deleted automatically. */
 void web_post_backup(struct http_request *rq);
 
-/* Handles GET /web/backup: sends the dump that the parameter "name" selects in backups/, or else a
- * dump of the current pinset. */
+/* Handles GET /web/backup: sends a dump. With the parameter "name", it sends the file of that name
+ * in backups/. Without the parameter, it sends a new dump of the current pinset. */
 void web_get_backup(struct http_request *rq);
 
 /*
  * Begins POST /web/restore, which imports a dump, or POST /web/check, which is a dry run of the
- * import. The parameters are:
+ * import. An import adds the pins of the dump, and removes the pins that the dump lacks. The
+ * parameters are:
  *  - "backup": the name of the dump in backups/. By default, the dump is the request body.
- *  - "allow": the number of unpins that the user has confirmed despite the mass-removal limit,
- *    which caps how many pins are removed at once. A dry run ignores this parameter.
- *  - "since": the value of the key "since" in the reply to an earlier dry run. The import then
- *    keeps the pins that were made after that dry run.
+ *  - "allow": the number of removals that the user has confirmed. Normally, the peer refuses an
+ *    import that removes too many pins (the mass-removal limit). That limit does not apply to an
+ *    import that removes at most "allow" pins. A dry run ignores this parameter.
+ *  - "since": the value of the key "since" in the reply to an earlier dry run. The import then does
+ *    not remove pins that were made after that dry run, even though the dump lacks them.
  */
 void web_begin_dump(struct http_request *rq);
 
@@ -199,10 +204,10 @@ bool web_may_allow(struct http_request *rq);
 
 /*
  * Replies to @rq with the result of @peer_rq, a cluster request that changes pins. Pass this
- * function as the callback when posting @peer_rq with http_ask.
- *  - Normally, the key "change" of the reply identifies the change for POST /web/undo.
- *  - If the change was too large for one transaction, the reply has the key "backup" instead. Its
- *    value names the dump that was written before the change.
+ * function to http_ask as the callback for @peer_rq. The reply depends on the result:
+ *  - After a normal success, the key "change" identifies the change for POST /web/undo.
+ *  - If the change has succeeded, but was too large for a single transaction, the reply has the key
+ *    "backup" in place of "change". Its value names the dump that the peer wrote before the change.
  *  - If the mass-removal limit refused the change, the status is 403. The reply tells which value
  *    of the parameter "allow" a retry needs.
  */
@@ -219,7 +224,8 @@ void web_post_undo(struct http_request *rq);
 
 /* Begins POST /web/batch, which changes many pins atomically. Each line of the body is one change,
  * such as "+CID" to pin or "-CID" to unpin (see `batch` in pinfs-tree(7)). Pin options in the query
- * are the defaults for those lines. With the parameter "edit", only existing pins change. */
+ * are the defaults for those lines. With the parameter "edit", the batch creates no new pins: it
+ * skips each line whose CID is not pinned. */
 void web_begin_batch(struct http_request *rq);
 
 /* Parses a piece of the body of POST /web/batch, and replies 400 if that fails. Returns @n. */
