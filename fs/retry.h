@@ -47,12 +47,14 @@ void retry_expect(struct retries *retries, pid_t thread, uid_t uid, uint64_t nod
 uint64_t retry_find(struct retries *retries, pid_t thread, uid_t uid, uint64_t file);
 
 /*
- * Returns whether the thread's lookup of @file is a retry, which is the case if a node of @file is
- * reserved for the thread. The text of some files is collected from other peers during the lookup.
- * A retry need not collect it again.
+ * Returns whether the thread's lookup of @file is the kernel's retry after ESTALE, which is the
+ * case if a node of @file is reserved for the thread. For some files, a lookup collects the text
+ * from other peers. The caller skips that step for a retry, because the first attempt has already
+ * collected the text.
  *
- * The reservation is kept, because the kernel may look up the name twice. A revision can become
- * outdated, so its reservation ends at most 100 ms after this call.
+ * This function does not drop the reservation, because the kernel may look up the name once more.
+ * But if the reserved node is a revision, the function shortens the remaining timeout to at most
+ * 100 ms, so that later lookups do not get an outdated text.
  */
 bool retry_repeats(struct retries *retries, pid_t thread, uid_t uid, uint64_t file);
 

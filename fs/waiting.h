@@ -1,9 +1,11 @@
 /*
  * FUSE requests that wait for the result of a cluster request; call_post (call.h) adds them. Each
- * gets exactly one answer. If the result is not there by the deadline, the answer is normally
- * ETIMEDOUT. A change that could not start because the cluster accepts no changes gets the error
- * for that cause, such as EHOSTUNREACH without a raft leader. If the calling program is
- * interrupted, a cluster request that has not started is cancelled.
+ * gets exactly one answer. If the result is not there by the deadline, the answer is an error:
+ * - Normally, the error is ETIMEDOUT.
+ * - If the request is a change that has not started, and the cluster currently accepts no changes,
+ *   the error names the cause. An example is EHOSTUNREACH if there is no raft leader.
+ *
+ * If the calling program is interrupted, a cluster request that has not started is cancelled.
  *
  * The FUSE thread posts the requests, and the event loop's thread answers and frees them. struct fs
  * owns the set.
@@ -35,8 +37,9 @@ void waiting_set_free(struct waiting_set *set);
  * request can report an error, so errors appear only in `why` and `audit`. Call it on the FUSE
  * thread.
  *
- * Blocks until the change is made, for at most 1.5 s. The program's next command then sees the
- * change, because the kernel queues the FUSE request RELEASE for the closed file first, and the
+ * Blocks until the change is made, for at most 1.5 s, so that the program's next command sees the
+ * change. This works because the caller posts @rq while it handles RELEASE, the FUSE request
+ * for the closed file. The kernel queues RELEASE before the requests of the next command, and the
  * FUSE thread handles requests in order.
  *
  * The program may have removed the pin before it wrote the file (ops/previous.h). That pin is
@@ -46,11 +49,12 @@ void waiting_set_free(struct waiting_set *set);
 void waiting_post_late(struct handle *handle, struct cluster_request *rq);
 
 /*
- * Returns the timeout of a request in milliseconds. The first case that applies decides:
- * 1. @bytes is not 0, because the request reads or writes a dump of that size. The timeout is
- *    @configured_ms, plus extra time in proportion to @bytes.
- * 2. @folder is true, because the kernel keeps a folder locked until the answer. The lock blocks
- *    other programs, so @configured_ms is capped at a value below 2 s.
+ * Returns the timeout of a request in milliseconds. @bytes is the size of the dump of the pinset
+ * that the request reads or writes, or 0 if there is none. @folder says whether the kernel keeps a
+ * folder locked until the answer. The first case that applies decides:
+ * 1. If @bytes is not 0, the timeout is @configured_ms, plus extra time in proportion to @bytes.
+ * 2. If @folder is true, the timeout is @configured_ms, capped at a value below 2 s, because the
+ *    lock blocks other programs.
  * 3. Otherwise the timeout is @configured_ms.
  */
 int64_t waiting_deadline(int64_t configured_ms, bool folder, uint64_t bytes);

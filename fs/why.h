@@ -11,8 +11,8 @@
 #include "util/buf.h"
 
 #define WHY_KEPT 64 /* maximum number of entries per user */
-/* Maximum number of entries in total. At this limit, a new entry evicts the oldest entry that
- * belongs to a different user. Entries of root and of the mount's owner are exempt from this
+/* Maximum number of entries in total. At this limit, a new entry of one user evicts the oldest of
+ * all other users' entries. Entries of root and of the mount's owner are exempt from this
  * eviction. */
 #define WHY_KEPT_ALL 1024
 
@@ -25,7 +25,8 @@ struct why *why_new(void);
 void why_free(struct why *why);
 
 /* Records that an access to @path by @program of the user @uid failed with the -errno @code.
- * Repetitions become one entry with a count. Does nothing if out of memory. */
+ * Failures with the same @uid, @program, @code and @reason become one entry, which shows a count
+ * and the latest @path. Does nothing if out of memory. */
 void why_add(struct why *why, uid_t uid, const char *program, const char *path, int code,
 	     const char *reason);
 

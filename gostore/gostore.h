@@ -69,9 +69,10 @@ struct gostore_raft {
 	struct peerid members[GOSTORE_MEMBERS_MAX];
 	size_t n_members;
 	/* The number of pins whose expiry time is probably wrong. A bug in ipfs-cluster-service
-	 * copies options from one pin to later pins. The bug is suspected if more than 100 pins
-	 * expire in the same second. Pins whose original requests are still in the raft log are
-	 * repaired before they are counted. The others cannot be repaired. */
+	 * copies options, such as the expiry time, from one pin to later pins. This reader repairs
+	 * a pin if the pin's original request is still in the raft log; other pins cannot be
+	 * repaired. After these repairs, if more than 100 pins still expire in the same second, all
+	 * of them count as suspicious. */
 	uint64_t suspicious;
 };
 

@@ -27,9 +27,10 @@ int lsm_log_records(const struct lsm_file *file, uint64_t number, lsm_record_fn 
  * Passes all entries of a write-ahead log to the scan of @file (scan.h). @number is the number in
  * the log's file name. Returns 0 or -errno.
  *
- * Entries have sequence numbers. Before reading the oldest log, set *@first to the number that
- * follows the newest one known to the manifest. If the log begins with a higher number, changes are
- * missing, which is treated as damage. The function then sets *@first to LSM_ANY_VERSION in either
- * case, so that the following logs are not checked.
+ * @first serves to detect changes that are missing before the oldest log. Each entry has a sequence
+ * number, and the manifest records the highest one as of the manifest's last update. Set *@first to
+ * that number plus 1, and then read the logs from oldest to newest. If the first entry has a higher
+ * number than *@first, the function treats the gap as damage. Once it has checked that entry, the
+ * function sets *@first to LSM_ANY_VERSION, which turns the check off for the following logs.
  */
 int lsm_log_read(const struct lsm_file *file, uint64_t number, uint64_t *first, struct err *e);

@@ -8,8 +8,9 @@
  * earlier pin. The snapshot contains these wrong options, while the log contains the options that
  * were requested.
  *
- * These old entries are only replayed if no entry is missing between them and the snapshot. A gap
- * arises when a peer that was offline for long gets a snapshot from the leader.
+ * A log entry from before the snapshot is skipped if there is a gap in the log between that entry
+ * and the snapshot. A gap arises when a peer that was offline for long gets a snapshot from the
+ * leader.
  */
 #pragma once
 
@@ -20,9 +21,10 @@
 struct raft_store {
 	struct snapshot snapshot;
 	struct raft_log log;
-	/* The entries to replay, from @first to the end of the log; @end is exclusive. The range
-	 * normally includes the entries from before the snapshot that lead up to it without a gap.
-	 * If there are none, it begins after the snapshot. */
+	/* The entries to replay, from @first to the end of the log; @end is exclusive. Normally the
+	 * log contains the last entry that the snapshot covers. @first is then the oldest entry
+	 * from which the log runs without a gap up to that last entry. If the log lacks the
+	 * snapshot's last entry, @first is the first entry after the snapshot. */
 	const struct raft_log_entry *first, *end;
 };
 

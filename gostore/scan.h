@@ -92,9 +92,9 @@ int scan_entry(struct scan *scan, struct span key, uint64_t version, unsigned fl
  * Passes the value that scan_entry has asked for to the callback of the query, and returns the
  * callback's result.
  *
- * If the first pass has found a live entry without a readable value, the scan fails, unless it is
- * salvaging. The second pass of a failing scan only looks for the damaged file. This function then
- * skips the callback and returns 0.
+ * There is one exception: if the first pass has found a live entry without a readable value, and
+ * the scan is not salvaging, this function skips the callback and returns 0. Such a scan is bound
+ * to fail. It runs the second pass just to find the name of the damaged file for the error message.
  */
 int scan_value(struct scan *scan, struct span value);
 

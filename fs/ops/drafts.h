@@ -35,7 +35,8 @@ int drafts_unlink(struct call *call, uint64_t dir, const char *name);
  * another temporary name. */
 int drafts_rename(struct call *call, uint64_t dir, const char *name, const char *newname);
 
-/* Copies the next chunk of a renamed draft to its target, and commits after the last chunk. Call it
- * between FUSE requests. If @ending is true, the mount is stopping, and the rename fails with EROFS
- * instead. */
+/* Continues a rename that drafts_rename has queued: copies the next chunk of the draft to the
+ * target file. After the last chunk, the target file processes the content as if a program had
+ * written and closed it. Call this function between FUSE requests. Pass true for @ending if the
+ * mount is stopping; the function then copies nothing, and the rename fails with EROFS. */
 void drafts_copy(struct fs *fs, bool ending);

@@ -1,7 +1,8 @@
 /*
- * The dumps of the pinset that programs are reading from state/export. Each holds a read
- * transaction, which keeps LMDB from reusing freed pages. So a dump that is read slowly is moved to
- * a temporary file.
+ * The dumps of the pinset that programs are reading from state/export. A dump is generated from the
+ * store while a program reads it, so each dump holds a read transaction. That transaction keeps
+ * LMDB from reusing freed pages. If a program reads slowly, this module therefore writes the whole
+ * dump to a temporary file, ends the transaction, and serves further reads from the file.
  *
  * struct fs owns the struct export_set with these dumps. Start, check and stop the set on the event
  * loop's thread.
@@ -22,12 +23,12 @@ struct export_set *export_set_new(const char *folder);
  * space, the store can then ask the set to end the dumps' transactions. */
 void export_set_start(struct fs *fs);
 
-/* Call this function once per second. If a dump blocks the reuse of pages, it starts moving that
- * dump to a temporary file. Folder listings hold read transactions too, so it also ends those of
- * idle listings. */
+/* Looks for a dump whose read transaction blocks the reuse of pages, and starts writing that dump
+ * to a temporary file. Also ends the read transactions of idle folder listings, which can block
+ * pages in the same way. Call this function once per second. */
 void export_check(struct export_set *set);
 
-/* Unregisters the set from the store, and cancels a move to a temporary file. */
+/* Unregisters the set from the store, and cancels the writing of a temporary file. */
 void export_set_stop(struct export_set *set);
 
 /* Frees the set. Call it after export_set_stop, when the loop has ended. */
@@ -36,9 +37,10 @@ void export_set_free(struct export_set *set);
 /* ---- programs that copy the tree; FUSE thread ---- */
 
 /* Marks the calling process, which is listing state/, as one that copies the whole mount. Such a
- * copy includes state/import, which reads as a dump of the pinset. Restoring the copy would import
- * that old dump, and remove newer pins. To prevent this, the dump that a marked process reads
- * contains the import option "merge". */
+ * copy includes state/import, which reads as a dump of the pinset. If a user later copies the files
+ * back into the mount, the peer imports that old dump, and would remove all pins that the dump
+ * lacks. To prevent this, a marked process reads state/import with the import option "merge" added.
+ * An import with that option removes no pins. */
 void export_note_copier(struct call *call);
 
 /* Removes the mark of export_note_copier from the calling process. Call this function when the

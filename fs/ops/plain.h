@@ -37,7 +37,8 @@ struct plain_file {
 	 * the CID. This handle receives the result of the file's last such request (see
 	 * plain_changes). It is NULL if there is none. */
 	struct handle *change;
-	/* A pin is being renamed to this file, which is invisible until the unpin is committed. */
+	/* True while a rename of <cid>.json to this file is in progress. Such a rename unpins the
+	 * CID, and this file is invisible until the cluster has committed the unpin. */
 	bool was_pin;
 };
 
@@ -78,9 +79,10 @@ int plain_create(struct call *call, enum fixed dir, const char *name, struct han
 int plain_link(struct call *call, enum fixed dir, const char *name, const char *target,
 	       struct node_entry *ret);
 
-/* Saves @text, the document of a pin that is being renamed to the ordinary file @name. The file
- * stays invisible until the unpin is committed. Returns 0 once the file is synced to disk, or
- * -errno. */
+/* Creates the ordinary file @name in pins/ with the content @text, and stores the file in *ret.
+ * Call this function when a program renames <cid>.json to @name, which unpins the CID; @text is the
+ * pin's JSON document. The new file is invisible until the cluster has committed the unpin (see
+ * plain_changes). Returns 0 once the file is synced to disk, or -errno. */
 int plain_store_pin(struct call *call, const char *name, const struct buf *text,
 		    struct plain_file **ret);
 

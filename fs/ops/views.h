@@ -68,7 +68,8 @@ const char *view_peername(struct fs *fs);
  * unchanged, if the peer runs offline. */
 bool view_kubo(struct fs *fs, struct tracker_kubo *ret);
 
-/* Returns whether any other cluster member is present, and can be queried. */
+/* Returns whether the cluster has a member other than this peer. In raft mode, a member counts even
+ * if it is down. In crdt mode, only peers that are alive count. */
 bool view_others(struct fs *fs);
 
 /* A formatted time, in a struct so that it can be returned by value. */
