@@ -3,10 +3,10 @@
  * transaction as the effect of each log entry, so that every entry takes effect exactly once.
  *
  * A load is a change that is too large for one log entry: an import, or a long list of changes that
- * a user wrote to the file `batch`. A load is split into several log entries, its parts. The parts
- * are staged (stored, but not applied) until a later entry commits the load. store_applied.load
- * identifies the current load. When that load is completed, aborted or replaced by a new one, its
- * staged parts are deleted in the background.
+ * a user wrote to the file `batch` in the mounted folder. A load is split into several log entries,
+ * its parts. The parts are staged (stored, but not applied) until a later entry commits the load.
+ * store_applied.load identifies the current load. When that load has been fully applied, aborted or
+ * replaced by a new one, the store deletes its staged parts in the background.
  *
  * Any thread may read; only the writer thread writes. See "Store" in docs/formats.md.
  */
@@ -27,9 +27,9 @@ struct store_applied {
 	 * is shorter at the next start, it has lost entries. */
 	uint64_t logged;
 	/* ID of the raft log to which @index refers (consensus/raft/storage/folder.h). A log with a
-	 * new ID begins when a peer imports a pinset without the other members, and restarts the
-	 * cluster with that pinset. The field is unrelated to the lineage of a version in files/
-	 * (types/lineage.h). */
+	 * new ID begins whenever a peer creates a cluster, or recreates one from a pinset that it
+	 * imports while it runs offline. The field is unrelated to the lineage of a version in
+	 * files/ (types/lineage.h). */
 	uint8_t lineage[16];
 	/* ID of the load whose parts are being received, or 0 if there is none. */
 	uint64_t load;
@@ -58,10 +58,12 @@ int store_applied_read(struct store *store, struct store_applied *ret);
 /* Stores the position @applied in the write transaction @txn. Returns 0 or -errno. */
 int store_applied_set(struct store_txn *txn, const struct store_applied *applied);
 
-/* Stores the position @applied in a fully synced transaction of its own. Use this function when the
- * position changes without a log entry, as when a new cluster is created. Replaying the log could
- * not restore such a change after a power cut. Call it from a job on the writer thread
- * (store_submit_job), outside any transaction. Returns 0 or -errno. */
+/* Stores the position @applied in a transaction of its own, and syncs that fully to disk. Call it
+ * from a job on the writer thread (store_submit_job), outside any transaction. Returns 0 or -errno.
+ *
+ * Use this function when the position changes without a log entry, as when a new cluster is
+ * created. An ordinary transaction is not enough then: in raft mode, a power cut may undo the last
+ * one, and the peer can only restore changes that are in the raft log. */
 int store_applied_write(struct store *store, const struct store_applied *applied);
 
 /* ---- staged parts of a load ---- */

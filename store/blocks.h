@@ -11,8 +11,9 @@
  *   tombstone records that this element was removed.
  * - Each key also has a local number (pinset.h). The functions below take that number as @kid.
  * - The wanted list contains the blocks that still have to be merged. A block enters the list when
- *   a merged block links to it, or when its own merge begins. Every block with stored bytes that is
- *   not in the list is merged.
+ *   a merged block links to it. A block is also in the list during its own merge, which can take
+ *   several transactions. So if a block's bytes are stored and the block is not in the list, its
+ *   merge is complete.
  * - A pending operation is a local pin or unpin that is not in a block yet, because the setting
  *   crdt.batching collects several of them for one block.
  *
@@ -27,12 +28,14 @@
 #include "store/store.h"
 #include "types/cid.h"
 
-/* The ID by which a block is found in the store. The first byte tells which hash function was used,
- * and the hash follows:
- * - Normally, it is the sha2-256 digest in the block's CID.
- * - If the CID uses another hash function, it is the BLAKE2b hash of the CID's multihash.
- * - A tombstone refers to its block by a text, which normally encodes the multihash. If the text is
- *   not recognised as one, the hash is the BLAKE2b hash of the text. */
+/* The ID by which a block is found in the store. The first byte tells which hash function was used.
+ * The other 32 bytes are:
+ * - the digest in the block's CID, if the CID uses sha2-256, as it normally does;
+ * - the BLAKE2b hash of the CID's multihash, if the CID uses another hash function.
+ *
+ * A tombstone names its block by a string, not by a CID. Normally the string encodes the block's
+ * multihash, and yields the same ID as the CID. For a string in an unknown format, the 32 bytes are
+ * the BLAKE2b hash of the string. */
 struct block_id {
 	uint8_t bytes[33];
 };
@@ -76,8 +79,10 @@ int blocks_get(const struct store_txn *txn, const struct cid *cid, struct block_
 int blocks_number(struct store_txn *txn, const struct block_id *id, uint64_t *ret);
 
 /* Stores a block unless its bytes are stored already, and sets *ret_number to its number. Does not
- * apply the block to the pinset. A stored block counts as merged unless it is in the wanted list,
- * so use wanted_put if the merge is not completed in @txn. Returns 0 or -errno. */
+ * merge the block (apply it to the pinset). Returns 0 or -errno.
+ *
+ * The store reports a stored block as merged unless the block is in the wanted list. So in @txn,
+ * the caller must either merge the block completely, or add it to that list with wanted_put. */
 int blocks_put(struct store_txn *txn, const struct cid *cid, const uint8_t *data, size_t len,
 	       uint64_t height, uint64_t *ret_number);
 
@@ -118,11 +123,12 @@ int wanted_next(const struct store_txn *txn, uint64_t *after);
 /* Sets *ret to the number of blocks in the wanted list. Returns 0 or -errno. */
 int wanted_count(const struct store_txn *txn, uint64_t *ret);
 
-/* Records that the block number @block has an element for the key @kid. Returns 0 or -errno. */
+/* Records that a block has an element for the key @kid. @block is the block's local number. Returns
+ * 0 or -errno. */
 int elements_add(struct store_txn *txn, uint64_t kid, uint64_t block);
 
-/* Deletes the element that the block number @block has for the key @kid, if there is one. Adds no
- * tombstone. Returns 0 or -errno. */
+/* Deletes a block's element for the key @kid, if there is one. @block is the block's local number.
+ * Adds no tombstone. Returns 0 or -errno. */
 int elements_del(struct store_txn *txn, uint64_t kid, uint64_t block);
 
 /* Adds a tombstone for an element. The key @kid and the block number @block identify the element.

@@ -21,7 +21,7 @@
 
 struct bulk;
 
-/* Takes the place of a block's index for a pin that is in no CRDT block, as in raft mode. */
+/* The value of bulk_pin.block for a pin that is in no CRDT block, as in raft mode. */
 #define BULK_NO_BLOCK UINT64_MAX
 
 /* One pin of the new pinset, with the fields that the store indexes. */
@@ -35,9 +35,12 @@ struct bulk_pin {
 	/* The lengths in bytes of the pin's JSON document and of the pin's line in the dump (the
 	 * pinset as text). Both include the final newline. */
 	uint32_t document_len, line_len;
-	/* The CRDT block that contains the pin. @block is its index in the order of the
-	 * bulk_add_block calls, from 0, and @height is its height (blocks.h). In raft mode, @block
-	 * is BULK_NO_BLOCK, and @height is an index of the raft log. */
+	/* Where in the cluster's history the pin was set:
+	 * - In crdt mode, @block identifies the CRDT block that contains the pin: 0 for the block
+	 *   of the first bulk_add_block call, 1 for the next, and so on. @height is that block's
+	 *   height (blocks.h).
+	 * - In raft mode, @block is BULK_NO_BLOCK. @height is the index of the log entry that sets
+	 *   the pin, or 0 if there is no such entry. */
 	uint64_t block, height;
 };
 
@@ -53,9 +56,10 @@ void bulk_free(struct bulk *bulk);
  * such as -ENOSPC or -ENOMEM. */
 int bulk_add(struct bulk *bulk, const struct bulk_pin *pin);
 
-/* Decodes the protobuf @value, and adds it as a pin that belongs to no CRDT block. @priority is
- * stored with the pin in place of a block's height. In raft mode, pass the index of the log entry
- * that sets the pin. Returns 0, -EBADMSG if @value is not a valid pin, or an error of bulk_add. */
+/* Decodes the protobuf @value, and adds it as a pin that belongs to no CRDT block. @priority
+ * becomes the pin's bulk_pin.height: pass the index of the raft log entry that sets the pin, or 0
+ * if there is no such entry. Returns 0, -EBADMSG if @value is not a valid pin, or an error of
+ * bulk_add. */
 int bulk_add_value(struct bulk *bulk, const struct cid *cid, const void *value, size_t len,
 		   uint64_t priority);
 

@@ -18,15 +18,16 @@
 #define BULK_DUE_BYTES (1u << 20)   /* memory for sorting expiry times */
 #define BULK_ABORT_EVERY 1024       /* keys between two checks of the abort flag */
 
-/* The header of a pin in bulk.records. It is followed by the CID, the protobuf, and the pin's
- * encoded name. That is the name of the pin's folder in by-name/ of the mount (name_folder). */
+/* The header of a pin in bulk.records. The header is followed by the CID, the protobuf, and the
+ * encoded name. The encoded name is the pin's name, escaped for use as the name of a folder in the
+ * mount's by-name/ (name_folder). */
 struct bulk_record {
 	/* The header that the pin's row will have in the store. The numbers that identify the pin's
 	 * key (head.kid) and its name (head.name) are not assigned yet. */
 	struct pin_row_head head;
 	uint64_t block; /* index of the pin's CRDT block, or BULK_NO_BLOCK */
 	uint32_t value_len;
-	/* Bytes of the encoded name. */
+	/* The length of the encoded name in bytes. */
 	uint16_t folder_len;
 	uint16_t zero;
 };
@@ -87,11 +88,12 @@ int bulk_walk(const struct bulk *bulk, const struct store_txn *txn, const atomic
 struct bulk_row {
 	uint64_t record;  /* offset of the pin in bulk.records */
 	int64_t since_ns; /* Unix time of the last change of the pin's status */
-	/* @status is STATUS_PINNED or STATUS_PIN_QUEUED. @held is true if the pin had the status
-	 * "pinned" before it was changed, so that Kubo probably still has the content. */
+	/* @status is STATUS_PINNED or STATUS_PIN_QUEUED. @held is true if an earlier value of the
+	 * pin had the status "pinned". A change of the pin, such as new allocations, has queued it
+	 * again, but Kubo probably still has the content. */
 	uint8_t status, held;
-	/* The row's PIN_ROW_* flags in the low 3 bits, and the fractional part of @changed_s in the
-	 * others. */
+	/* The low 3 bits are the row's PIN_ROW_* flags. The high 13 bits are a fraction of a
+	 * second, in units of 1/8192 s, that is added to the time @changed_s. */
 	uint16_t flags;
 	uint32_t changed_s; /* Unix time of the pin's last change on this peer */
 	/* A CID that was added several times can be in several CRDT blocks. This is the number of
@@ -104,14 +106,16 @@ struct bulk_row {
 struct bulk_plan {
 	struct bulk *bulk;
 	const struct store_txn *txn; /* snapshot of the current pinset; NULL after planning */
-	/* The first new serial. Row i gets base + i as its serial, and also as the number by which
-	 * the CRDT refers to its key (pin_row.kid). */
+	/* The serial of the first row in @rows. The following rows get consecutive serials. The
+	 * load also uses each row's serial as its pin_row.kid, the number that stands for the pin's
+	 * CID in the tables of the CRDT. */
 	uint64_t base;
 	struct spool rows; /* one struct bulk_row per pin, in key order */
 	struct spool gone; /* length and CID of each pin that is to be unpinned */
-	/* The versions of folders in files/ that leave the pinset while the local Kubo has their
-	 * content. They remain pinned in Kubo, because each may be this peer's last copy of its
-	 * folder. Each entry is an encoded note of the kind NOTE_KEPT (notes.h). */
+	/* The pins that the load removes from the pinset, but does not unpin in Kubo. This applies
+	 * to a pin that stores a version of a folder in the mount's files/, if the local Kubo has
+	 * the pin's content. That content may be this peer's last copy of the folder. Each entry is
+	 * an encoded NOTE_KEPT: the record by which the store remembers such a pin (notes.h). */
 	struct spool kept;
 	/* For each row, the number that identifies its name in the name index, as a uint64_t. */
 	struct spool name_of;

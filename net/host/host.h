@@ -9,7 +9,8 @@
  * (host_keep).
  *
  * Threads: only the event loop's thread.
- * Ownership: the host owns its listeners, connections and address book. host_close frees it.
+ * Ownership: the host owns its listeners, connections and address book. host_close frees the host
+ * with all of these.
  *
  * Source: go-libp2p 0.48 as ipfs-cluster 1.1.6 configures it; "Dialling" in docs/network.md.
  */
@@ -153,15 +154,17 @@ int host_connect(struct host *host, const struct peerid *peer, host_connect_done
 
 /* Keeps @peer connected: dials it at once, and redials after each failure or disconnect, with a
  * jittered backoff that doubles from 5 s to 5 minutes. The peer's connections are not closed when
- * the host has too many (host_options.high_water), and its addresses do not expire. If
- * HOST_KEPT_MAX peers are already kept, the host stops keeping the newest of the disconnected ones.
- * A flood of new peers therefore cannot displace the old ones. */
+ * the host has too many (host_options.high_water), and its addresses do not expire.
+ *
+ * If HOST_KEPT_MAX peers are already kept, the host makes room for @peer: among the kept peers that
+ * are not connected, it stops keeping the one that it has known for the shortest time. In a flood
+ * of new peers, the new ones therefore displace each other, and the old ones remain kept. */
 void host_keep(struct host *host, const struct peerid *peer);
 
-/* Works like host_keep, for a peer that is likely to dial the local peer at the same time, as two
- * members do that have just learned of each other. To avoid two connections, the peer with the
- * greater ID waits HOST_YIELD_MS before it dials. If @peer is already kept and waits for a redial,
- * that wait is cut short, and its backoff is reset. */
+/* Works like host_keep, for a peer that is likely to dial the local peer at the same time. That
+ * happens when two cluster members have just learned of each other. To avoid two connections, the
+ * peer with the greater ID waits HOST_YIELD_MS before it dials. If @peer is already kept and the
+ * host is waiting to redial it, the host cuts that wait short and resets the backoff. */
 void host_keep_mutual(struct host *host, const struct peerid *peer);
 
 /* Returns true if a connection to @peer is open, even if the peer has not reported its protocols

@@ -10,15 +10,16 @@
  * connect to one peer, which can try several addresses at once.
  *
  * Callbacks of other modules may call any function of host.h, and can thereby free objects of the
- * host. There are three kinds of callbacks:
- * - Watches are called while a connection handles an event.
- * - The module that has opened or accepted a stream is its owner. The owner is called while the
- *   connection handles an event, and during conn_close.
- * - The callbacks of host_connect are called only by waiters_run, from the host's timer.
+ * host. Such callbacks run at these points:
+ * - The callbacks of a watch run while a connection handles an event.
+ * - The callbacks of a stream run while its connection handles an event, and during conn_close.
+ *   They belong to the stream's owner: the module that has opened or accepted the stream.
+ * - The callbacks of host_connect run only in waiters_run, which the host's timer calls.
  *
- * After calling a watch, conn_close or waiters_run, only these objects are sure to exist:
- * - connections and their peers, because the loop frees these only later;
- * - a peer whose `held` flag is set.
+ * So when the host's code calls conn_close, waiters_run or a watch's callback, objects that it
+ * is using can be freed. Only these objects are sure to survive such a call:
+ * - every connection, because even a closed one is not freed until the code returns to the loop;
+ * - every struct peer that has a connection, or whose `held` flag is set.
  *
  * host.h describes threads and ownership. Times are in ms of the loop's clock (host_now).
  */

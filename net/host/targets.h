@@ -22,8 +22,8 @@
  * This is the maximum number of such levels that are followed. */
 #define TARGETS_DEPTH_MAX 4
 #define TARGETS_QUERIES_MAX 16 /* Maximum number of DNS queries to resolve one multiaddr. */
-/* Maximum number of multiaddrs that are collected from all levels of one /dnsaddr name, including
- * the name itself. Further multiaddrs are ignored. */
+/* Maximum number of multiaddrs that are collected while one /dnsaddr multiaddr is resolved. The
+ * count includes that first multiaddr and the results of all levels. Further ones are ignored. */
 #define TARGETS_ADDRESSES_MAX 100
 
 /* A list of distinct socket addresses. A zeroed struct is an empty list. */
@@ -35,8 +35,8 @@ struct targets {
 /* Adds an IPv4 or IPv6 socket address, unless the list already has it or is full. */
 void targets_add(struct targets *targets, const struct sockaddr *address);
 
-/* Adds a multiaddr that consists of an IP address, a TCP port and optionally a peer ID. Returns 0,
- * or -EINVAL for any other multiaddr. */
+/* Converts @address to a socket address, and adds that to @targets. @address must consist of an IP
+ * address, a TCP port and optionally a peer ID. Returns 0, or -EINVAL for any other multiaddr. */
 int targets_add_ip(struct targets *targets, const struct multiaddr *address);
 
 /* Returns true if @address contains a DNS name that targets_look_up can resolve. */

@@ -72,9 +72,9 @@ struct gorpc_method {
 	 */
 	void (*argument)(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
 	/* Called if the call is aborted, as when the remote peer cancels it or disconnects. The
-	 * callback may pass @call only to gorpc_call_peer and gorpc_call_arg. @call is freed
-	 * afterwards. `cancelled` may be NULL if the method always ends its calls within
-	 * `argument`. */
+	 * only functions that the callback may use on @call are gorpc_call_peer and gorpc_call_arg.
+	 * The module frees @call afterwards. This field may be NULL if the method always ends a
+	 * call before its `argument` callback returns. */
 	void (*cancelled)(void *arg, struct gorpc_call *call);
 	/* Says who may call the method. This module ignores the value. It is meant for the
 	 * permission check that the module's user provides (gorpc_config.allowed). */
@@ -102,8 +102,9 @@ void *gorpc_call_arg(const struct gorpc_call *call);
  * queue is full (see gorpc_on_writable), -EFBIG if the value and its header would not fit even into
  * an empty queue (STREAM_QUEUE_MAX), or -ENOMEM. After an error, nothing has been sent.
  *
- * A unary method may use gorpc_reply only once per call. If that attempt fails, the later
- * gorpc_finish resets the stream. */
+ * A unary method may use gorpc_reply only once per call, so it cannot retry after an error. The
+ * method must still call gorpc_finish, which then resets the stream, so that the remote peer sees
+ * the call fail. */
 int gorpc_reply(struct gorpc_call *call, const void *value, size_t n);
 
 /* Sets the callback that runs when the send queue has room again, after gorpc_reply has returned
