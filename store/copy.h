@@ -1,7 +1,7 @@
 /*
  * Makes and restores a consistent backup of data.mdb, the store's database file. The backup is
- * needed when data.mdb is damaged. That can happen if another program copied the file while it was
- * changing.
+ * needed when data.mdb is damaged. For example, another program may copy data.mdb while pinfs is
+ * writing to it, and a user may later restore that inconsistent copy.
  *
  * Any thread that may block can call these functions, except the writer thread.
  */

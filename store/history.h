@@ -1,16 +1,17 @@
 /*
- * The history of a name in files/ lists the versions with that name, and says which of them the
- * local Kubo has. A version is the state of a folder at one moment, stored as a pin. A version is
- * called:
+ * A version is the state of a top-level folder of files/ at one moment, stored as a pin that has
+ * the folder's name. The history of a name lists the versions with that name, and says which of
+ * them the local Kubo has. A version is called:
  * - "present" until it is replaced or removed;
  * - "complete" if the local Kubo has all its content;
  * - "kept" if it has left the pinset, but is still pinned in Kubo (NOTE_KEPT in notes.h).
  *
- * Invariant: once a peer has all the content of a version, it keeps at least one complete version
- * of that name as long as the name exists. Otherwise all content could be lost, in these steps:
- * 1. A member pins a new version.
- * 2. That member leaves the cluster before any peer has copied the new version.
- * 3. The earlier versions expire.
+ * Invariant: once a peer has all the content of a version, that peer goes on storing at least one
+ * complete version of the folder for as long as the folder exists. Otherwise all content could be
+ * lost, in these steps:
+ * 1. Peer A pins a new version.
+ * 2. A leaves the cluster before any other peer has copied the new version.
+ * 3. The earlier versions expire, and the other peers unpin them.
  * So each complete version that leaves the pinset becomes a kept version, until history_fate allows
  * unpinning it.
  *
@@ -34,8 +35,9 @@
 enum history_copy {
 	/* Kubo is not known to have all of the content. */
 	HISTORY_NO_COPY,
-	/* Kubo probably has the content. It had pinned the content, but then the pin was changed,
-	 * for example renamed. The pin is now queued again, or allocated only to other peers. */
+	/* Kubo probably has the content. Kubo had pinned all of it, but then the pin was changed,
+	 * for example renamed. Since that change, the pin either waits for this peer to pin it in
+	 * Kubo again, or is allocated only to other peers. */
 	HISTORY_HELD,
 	/* Kubo has pinned all of the content. */
 	HISTORY_COMPLETE,
@@ -55,15 +57,16 @@ struct history_entry {
 	/* The timestamp of the pin in Unix seconds. Pin names need not be unique, so several
 	 * entries can be in HISTORY_PRESENT. The timestamp decides which of them is the newest. */
 	int64_t timestamp;
-	/* Time in Unix seconds at which the version was stored. It orders the versions of a name.
-	 * Unlike @timestamp, it does not change with the pin's options or allocations. */
+	/* Time in Unix seconds at which the version was first stored in the cluster, as recorded in
+	 * its pin. This time orders the versions of a name. Unlike @timestamp, it does not change
+	 * with the pin's options or allocations. */
 	int64_t stored;
 	/* True if files/ must list this pin as NAME~CID, and never as NAME. If several pins have
 	 * one name, only one of them is listed as NAME. Removing NAME sets this flag on the others,
 	 * so that none of them appears in place of the removed folder. */
 	bool suffixed;
 	bool made;    /* the pin was created through files/, not by another program */
-	bool removed; /* the version was the last one before its name was removed */
+	bool removed; /* this was the folder's last version when a user removed the folder */
 	bool remote;  /* the pin is allocated only to other peers */
 	uint16_t cid_len;
 	size_t cid_at; /* offset of the version's CID in history.cids */
@@ -74,12 +77,15 @@ struct history {
 	struct history_entry *entries;
 	size_t n;
 	struct buf cids; /* the binary CIDs of all entries */
-	/* Input for history_fate, set by the caller. When a user moves files from folder A to
+	/*
+	 * Input for history_fate, set by the caller. When a user moves files from folder A to
 	 * folder B, the move is "awaited" until this peer has pinned B. Meanwhile, a kept version
-	 * of A may be the only copy of those files. The value is:
-	 * - the time of the latest awaited move, in Unix seconds;
+	 * of A may be the only copy of those files. The value covers the moves between all folders,
+	 * so it is the same for every history:
+	 * - the time at which the latest awaited move was made, in Unix seconds;
 	 * - 0 if no move is awaited;
-	 * - INT64_MAX if the caller does not know yet. */
+	 * - INT64_MAX if the caller does not know yet.
+	 */
 	int64_t awaited_move;
 };
 
@@ -116,12 +122,16 @@ const struct history_entry *history_newest(const struct history *history,
 					   const struct history_entry *except);
 
 /*
- * Returns the version to show while the present one cannot be fetched: the latest version that the
- * local Kubo has (HISTORY_HELD or HISTORY_COMPLETE). Returns NULL in these cases:
+ * Returns the version that files/ can show instead of the present version (history_newest), while
+ * the present version cannot be fetched. This substitute is the latest version that the local Kubo
+ * has (HISTORY_HELD or HISTORY_COMPLETE). If the folder was removed and then created again,
+ * versions from before the removal are not considered.
+ *
+ * Returns NULL in these cases:
  * - There is no present version.
  * - The present version is only listed as NAME~CID (history_entry.suffixed).
  * - Kubo has the present version, so no substitute is needed.
- * - Kubo has none of the versions that were stored since the name was last removed.
+ * - Kubo has no version that could be the substitute.
  */
 const struct history_entry *history_fallback(const struct history *history);
 
@@ -136,12 +146,16 @@ enum history_fate {
 	HISTORY_UNPIN,
 };
 
-/* Returns whether to keep or unpin @kept, an entry of @history in the state HISTORY_KEPT. The
- * present version is the result of history_newest. The first matching rule decides:
- * 1. The name is gone (the present version is missing or listed only as NAME~CID): HISTORY_UNPIN,
- *    but HISTORY_KEEP while @kept may be the only copy of moved content (history.awaited_move).
- * 2. The present version is complete: HISTORY_UNPIN.
- * 3. Another complete version was stored after @kept, or has the same CID: HISTORY_UNPIN.
- * 4. The present version is allocated only to other peers: HISTORY_HAND_OVER.
- * 5. Otherwise: HISTORY_KEEP. */
+/*
+ * Returns whether to keep or unpin @kept, an entry of @history in the state HISTORY_KEPT. The
+ * present version is the result of history_newest. The folder is "gone" if there is no present
+ * version, or if that version is listed only as NAME~CID. The first matching rule decides:
+ * 1. The folder is gone, but @kept may be the only copy of files that were moved to another folder
+ *    (history.awaited_move): HISTORY_KEEP.
+ * 2. The folder is gone: HISTORY_UNPIN.
+ * 3. The present version is complete: HISTORY_UNPIN.
+ * 4. Another complete version was stored after @kept, or has the same CID: HISTORY_UNPIN.
+ * 5. The present version is allocated only to other peers: HISTORY_HAND_OVER.
+ * 6. Otherwise: HISTORY_KEEP.
+ */
 enum history_fate history_fate(const struct history *history, const struct history_entry *kept);

@@ -10,8 +10,8 @@
  *   that later commits free.
  * - A batch is a callback that the writer thread runs in a write transaction.
  * - The unpin queue lists the CIDs that are to be unpinned in Kubo.
- * - A raft load is a large change, such as an import, that arrives in several log entries. These
- *   parts are staged (stored, but not applied) until the load is committed.
+ * - A raft load is a large change, such as an import, that arrives in several entries of the raft
+ *   log. These parts are staged (stored, but not applied) until a final entry commits the load.
  * - The disk check is a periodic test of whether the disk accepts writes (disk_try).
  */
 #pragma once
@@ -50,8 +50,9 @@
 enum table {
 	TABLE_KEYS, /* CID as a sort key (sortkey.h) -> struct key_row */
 	TABLE_PINS, /* serial -> struct pin_row_head, cid, protobuf */
-	/* Key number, enum element_kind, block number -> nothing. A row records that the block has
-	 * added the pin, or that this addition was removed. */
+	/* Key number, enum element_kind, block number -> nothing. The block number is always that
+	 * of a block which added the pin. An ELEMENT_ADDED row records the addition. An
+	 * ELEMENT_TOMBSTONE row records that an unpin has cancelled that addition. */
 	TABLE_ELEMENTS,
 	TABLE_BLOCKS,    /* block number -> struct block_head, bytes */
 	TABLE_BLOCK_IDS, /* hash that identifies a block -> block number */
@@ -132,8 +133,9 @@ struct store {
 	atomic_int foreign;        /* a value of enum store_foreign */
 	/* True if MARK_RUNNING existed at the start, so the last shutdown was unclean. */
 	bool killed;
-	/* True once MARK_RUNNING is on disk. It is atomic because no lock guards it: it is set
-	 * after a commit, which releases LMDB's write lock. */
+	/* True once MARK_RUNNING is on disk. While this field is false, each write transaction
+	 * stores MARK_RUNNING. The field is atomic because no lock guards it: store_commit sets it
+	 * when LMDB has already released its write lock. */
 	atomic_bool marked;
 	/* True if TABLE_GONE may contain CIDs that an import has removed, and that bulk_settle
 	 * still has to move to the unpin queue. */
@@ -316,8 +318,9 @@ void generation_forget(struct store *store, struct generation *gen);
  * writer thread, outside a transaction. Returns true if there is more to delete. */
 bool generation_sweep(struct store *store);
 
-/* Logs a warning that @what could not be dropped, if @status is an error that differs from the
- * previous result in *last. Updates *last. */
+/* Reports the result @status of an attempt to delete obsolete data. @what names that data, as in
+ * "old tables". *last is the result of the previous attempt, and the function updates it. An error
+ * is logged as a warning, unless it equals the previous result. */
 void sweep_note(int *last, const char *what, int status);
 
 /* Creates an empty generation with a higher number than all existing ones. Runs on the writer
@@ -354,9 +357,10 @@ void reads_note_commit(struct store *store, int status);
  * much space. */
 void reads_check_cost(struct store *store);
 
-/* In raft mode (store_options.external_wal), LMDB normally does not sync the last write of a
- * commit. If @yes is true, the following commits are fully synced, until a call with false. Outside
- * raft mode, commits are always fully synced. Runs on the writer thread. */
+/* Controls whether commits sync their last write, which is LMDB's meta page. In raft mode
+ * (store_options.external_wal) they normally do not, because the raft log can restore a commit that
+ * a power cut has undone. If @yes is true, the following commits are fully synced, until a call
+ * with false. Outside raft mode, commits are always fully synced. Runs on the writer thread. */
 void sync_at_once(struct store *store, bool yes);
 
 /* Runs the disk check if it is due, and records whether the disk accepts writes. store_writable
@@ -393,10 +397,10 @@ void writer_stop(struct store *store);
 
 /* ---- the unpin queue: unpins.c, bulk_gone.c ---- */
 
-/* Rebuilds the index of the unpin queue if it is missing or outdated. That happens after pinfs
- * 0.1.0 has used the store, because that release ignores the index. Rebuilding also removes
- * duplicate CIDs, which older releases could create. A failure is only logged. Call it on the
- * writer thread, or before that thread starts. */
+/* Rebuilds the index of the unpin queue if it is missing or outdated. Either is possible after
+ * pinfs 0.1.0 has used the store, because that release changes the queue without maintaining an
+ * index. Rebuilding also removes duplicate CIDs, which older releases could create. A failure is
+ * only logged. Call it on the writer thread, or before that thread starts. */
 void unpins_index(struct store *store);
 
 /* Empties the unpin queue. Returns 0 or -errno. */

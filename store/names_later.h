@@ -1,9 +1,10 @@
 /*
- * Indexes the names of pins in the background. The name index is sorted by text, so each new pin
- * would dirty another page of the index. A transaction that adds many pins therefore skips the
- * index, by calling names_later (pinset.h). Pins are numbered in the order of their arrival; this
- * number is their serial. The store records the serial above which pins may be missing from the
- * index (store_info.names_after).
+ * Indexes the names of pins in the background. The name index is sorted by name, but pins arrive
+ * with names in any order. So indexing each new pin at once would dirty a different page of the
+ * index for almost every pin. A transaction that adds many pins therefore skips the index, by
+ * calling names_later (pinset.h). Pins are numbered in the order of their arrival; this number is
+ * their serial. The store records the serial above which pins may be missing from the index
+ * (store_info.names_after).
  *
  * The writer thread adds the missing names in rounds. A round sorts thousands of names, and inserts
  * them in several transactions of bounded size. After a crash, the round starts again and skips the

@@ -1,7 +1,8 @@
 /*
  * Notes are local records about versions of folders in files/. A version is the state of a folder
  * at one moment, stored as a pin. A note is identified by its kind, the name of the folder, and the
- * CID of the version. Notes are not replicated. An import keeps them, and store_clean deletes them.
+ * CID of the version. Notes are not replicated. They survive an import, which replaces the pinset.
+ * store_clean deletes them.
  *
  * Any thread may read notes, and gets a copy. Only the writer thread changes them.
  */
@@ -28,13 +29,13 @@ enum note_kind {
 /* A local record about one version. */
 struct note {
 	enum note_kind kind;
-	/* Time in Unix seconds at which the version was stored. It orders the versions of a
-	 * name. */
+	/* Time in Unix seconds at which the version was first stored in the cluster, as recorded in
+	 * its pin. This time orders the versions of a name. */
 	int64_t stored;
 	/* True if the version had the status "pinned" when it left the pinset. Kubo is then known
 	 * to have all its content. Otherwise Kubo's copy is unconfirmed. */
 	bool verified;
-	/* True if the version was the last one before its name was removed. */
+	/* True if this was the folder's last version when a user removed the folder. */
 	bool removed;
 	/* The name of the version's pin, escaped for use as a file name (types/name.h). */
 	char folder[NAME_FOLDER_MAX + 1];
@@ -51,10 +52,10 @@ struct note_place {
 int notes_next(const struct store_txn *txn, enum note_kind kind, const char *folder,
 	       struct note_place *place, struct note *ret);
 
-/* Reads the lineage of the kept version @cid with the name @folder. A lineage (types/lineage.h)
- * says which earlier versions a version includes. It is needed to merge changes that were made on
- * top of that version. It is stored with the NOTE_KEPT note, but is not part of struct note.
- * Returns 0, or -ENOENT if there is no such note or the version had no lineage. */
+/* Reads the lineage that is stored with the NOTE_KEPT note for @folder and @cid. A lineage
+ * (types/lineage.h) lists the earlier versions from which a version was made. A peer needs the
+ * lineage to merge changes that were made on top of the version @cid. struct note has no field for
+ * the lineage. Returns 0, or -ENOENT if there is no such note or the version had no lineage. */
 int notes_read_lineage(const struct store_txn *txn, const char *folder, const struct cid *cid,
 		       struct lineage *ret);
 

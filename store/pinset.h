@@ -8,9 +8,9 @@
  * - The value of a pin is its protobuf encoding.
  * - The serial of a row numbers the pins in the order of their arrival, and serves as inode number
  *   and directory offset. A CID gets a new serial when it is pinned again after an unpin.
- * - The key number (kid) stands for a key in the CRDT's records of additions (elements) and
- *   removals (tombstones). These records outlast the pin, so in crdt mode a key keeps its number
- *   after an unpin.
+ * - The key number (kid) is an integer that the store assigns to a key. The CRDT's records of
+ *   additions (elements) and removals (tombstones) contain this number instead of the key. These
+ *   records outlast the pin, so in crdt mode a key keeps its number after an unpin.
  * - A folder name is the name of a pin as name_folder (types/name.h) encodes it for the folder
  *   by-name/ of the mount. A name number identifies each folder name in the name index.
  *
@@ -32,13 +32,19 @@ enum {
 	/* The value is not a valid pin, or the key is not a CID. A CRDT block from another peer can
 	 * contain such data. Listings skip such a row. */
 	PIN_ROW_UNREADABLE = 1 << 0,
-	/* The value is stored on this peer and the request has succeeded, but the value is not in a
-	 * CRDT block yet. This happens with the setting crdt.batching, which collects several
-	 * changes for one block. */
+	/* This peer has stored the value and reported success to the client, but has not put the
+	 * value into a CRDT block yet. This happens with the setting crdt.batching, which collects
+	 * several changes for one block. */
 	PIN_ROW_PENDING = 1 << 1,
-	/* The mtime of the pin's file in the mount comes from the time of the last change. Normally
-	 * it comes from the pin's timestamp. But each change must move the mtime to a later second,
-	 * and this pin's timestamp was too old for that. */
+	/*
+	 * With this flag, the mtime of the pin's file in the mount is the time of the last change
+	 * (pin_row.changed_ns). Without this flag, the mtime lies within the second of the pin's
+	 * timestamp.
+	 *
+	 * Each change must move the mtime to a later second, so that backup programs notice the
+	 * change. The store sets this flag if the pin's timestamp cannot achieve that, because the
+	 * timestamp is not in a later second than the previous mtime.
+	 */
 	PIN_ROW_SAME_TIME = 1 << 2,
 };
 
@@ -169,10 +175,14 @@ enum due_kind {
 	DUE_RETRY   /* a failed attempt to pin the content is retried */
 };
 
-/* Advances *second (Unix time) and *serial to the next scheduled event of @kind, in the order of
- * time. Start with zeros. Returns 0, or -ENOENT at the end. Events of other kinds do not slow the
- * search down. This matters on a peer with the setting follower_mode: it does not remove expired
- * pins itself, so DUE_EXPIRY events can pile up. */
+/*
+ * Advances *second (Unix time) and *serial to the next scheduled event of @kind, in the order of
+ * time. Start with zeros. Returns 0, or -ENOENT at the end.
+ *
+ * Events of other kinds do not slow the search down. For example, DUE_EXPIRY events can pile up on
+ * a peer with the setting follower_mode, which does not remove expired pins itself. The search for
+ * DUE_RETRY events is still fast on that peer.
+ */
 int due_next(const struct store_txn *txn, enum due_kind kind, int64_t *second, uint64_t *serial);
 
 /* ---- changes; write transactions only ---- */
@@ -198,8 +208,8 @@ void pinset_key_new(struct store_txn *txn, struct key_row *ret);
 /* Stores @row as the entry of @key. Returns 0 or -errno. */
 int pinset_key_save(struct store_txn *txn, const struct sortkey *key, const struct key_row *row);
 
-/* Deletes the key of an unpinned CID. No CRDT element may refer to its key number. Returns 0 or
- * -errno. */
+/* Deletes the entry of @key, whose CID is no longer pinned. The caller must ensure that no CRDT
+ * element refers to the entry's key number. Returns 0 or -errno. */
 int pinset_key_drop(struct store_txn *txn, const struct sortkey *key);
 
 /* Reads the row with @serial, even if it has the flag PIN_ROW_UNREADABLE. Returns 0, or -ENOENT if
@@ -207,23 +217,28 @@ int pinset_key_drop(struct store_txn *txn, const struct sortkey *key);
 int pinset_raw(const struct store_txn *txn, uint64_t serial, struct pin_row *ret);
 
 /*
- * Adds or replaces the pin of @key, and updates the indexes and the counters. @key_row is the entry
- * of @key; for a new pin, its serial is set. The pin gets the status pin_queued, and @rank orders
- * it among the queued pins, lowest first (status.h). @priority is the height of the CRDT block, or
- * the index of the raft entry, that sets the value. @flags is 0 or PIN_ROW_PENDING. Returns 0 or
- * -errno.
+ * Adds or replaces the pin of @key, and updates the indexes and the counters. The pin gets the
+ * status pin_queued. Returns 0 or -errno.
+ * - @key_row is the entry of @key. If key_row->serial is 0, the pin is new: the function then
+ *   assigns a serial, writes it to key_row->serial, and stores the entry.
+ * - @priority is the height of the CRDT block, or the index of the raft entry, that sets the value.
+ * - @flags is 0 or PIN_ROW_PENDING.
+ * - @rank orders the pin among the queued pins, lowest first (status.h).
  *
- * If the row already has @value, only its priority and flags change. If @cid is undefined or @value
- * is not a valid pin, the row is stored as unreadable.
+ * If the row already has @value, only its priority and flags change. If @cid is empty (length 0) or
+ * @value is not a valid pin, the row is stored as unreadable.
  */
 int pinset_set(struct store_txn *txn, const struct sortkey *key, struct key_row *key_row,
 	       const struct cid *cid, const uint8_t *value, size_t len, uint64_t priority,
 	       uint32_t flags, uint8_t rank);
 
-/* Deletes the pin of @key, if there is one, and sets key_row->serial to 0. Queues the CID to be
- * unpinned in Kubo. The exception is a version of a folder in files/, if the version's content is
- * in the local Kubo. Such a version may be this peer's last copy of the folder, so it is recorded
- * as NOTE_KEPT (notes.h) instead. Returns 0 or -errno. */
+/*
+ * Deletes the pin of @key, if there is one, and sets key_row->serial to 0. Returns 0 or -errno.
+ *
+ * Normally the function also queues the CID to be unpinned in Kubo. It queues no unpin if the pin
+ * stores a version of a folder in files/, and the local Kubo has the content. That content may be
+ * this peer's last copy of the folder, so the function records it in a NOTE_KEPT (notes.h) instead.
+ */
 int pinset_unset(struct store_txn *txn, const struct sortkey *key, struct key_row *key_row);
 
 /* After this call, pins that @txn adds are not entered in the name index at once, but later in the

@@ -1,8 +1,8 @@
 /*
  * Saves copies of pins before they are removed, so that a later dump of the pinset can still
- * include them. The mass-removal limit (cluster/safety/removal_limit.h) uses this to dump the
- * pinset with the pins that a series of removals has deleted. For a few pins, copies are cheaper
- * than holding a snapshot of the whole store.
+ * include them. The mass-removal limit (cluster/safety/removal_limit.h) uses this module when a
+ * user removes pins in quick succession. pinfs can then write a backup that still contains the
+ * removed pins. For a few pins, copies are cheaper than holding a snapshot of the whole store.
  *
  * The caller owns the struct removed, and uses it from one thread at a time.
  */
@@ -27,8 +27,8 @@ struct removed {
 	struct store_info before; /* the store's counters before the first removal */
 };
 
-/* Saves the pin that @cid has in @txn. Returns 1 if the pin was saved or @cid is not pinned, 0 if
- * the set is full, or -ENOMEM. */
+/* Looks up the pin of @cid in @txn, and adds a copy of that pin to @removed. Returns 1 if the pin
+ * was saved or @cid is not pinned, 0 if the set is full, or -ENOMEM. */
 int removed_add(struct removed *removed, const struct store_txn *txn, const struct cid *cid);
 
 /* Frees the saved pins and leaves an empty set. */
@@ -37,9 +37,14 @@ void removed_clear(struct removed *removed);
 /* The size and the time of the dump that removed_write would write. */
 struct removed_dump {
 	uint64_t bytes, pins;
-	/* Unix time of the last change of the pinset. If the only changes since the first pin was
-	 * saved are the removals of the saved pins, they do not count, because the dump still
-	 * contains those pins. */
+	/*
+	 * Unix time of the last change that the dump reflects. Normally this is the last change of
+	 * the pinset.
+	 *
+	 * But the dump still contains the saved pins, so it does not reflect their removal. If
+	 * those removals are the only changes since the first pin was saved, this is the time of
+	 * the last change before them.
+	 */
 	int64_t changed_ns;
 };
 

@@ -33,14 +33,14 @@ struct pin_row_head {
 };
 
 /*
- * Records in @head the time of a change, from which the mtime of the pin's file is derived. @old is
- * the replaced row, or NULL for a new pin. If @equal is set, the value is unchanged, and the time
- * of @old is copied.
+ * Records in @head the time at which a pin changed. The mtime of the pin's file in the mount is
+ * derived from that time. @old is the replaced row, or NULL for a new pin. The caller sets @equal
+ * if the pin's value is unchanged; the function then copies the time of @old.
  *
  * Backup programs skip a file whose mtime has not advanced, and many compare whole seconds. So each
  * change moves the mtime to a later second:
- * - Normally, the pin's timestamp is in a later second than the old mtime. The new mtime is then
- *   @now_ns, clamped to the start and the end of the timestamp's second.
+ * - Normally, the pin's timestamp is in a later second than the old mtime, which is 0 for a new
+ *   pin. The new mtime then lies within the timestamp's second, as close to @now_ns as possible.
  * - Otherwise the mtime is @now_ns, but at least the start of the second after the old mtime.
  */
 void pin_row_date(struct pin_row_head *head, const struct pin_row *old, bool equal, int64_t now_ns);
@@ -66,8 +66,8 @@ struct status_head {
 	uint8_t status;
 	uint8_t rank;
 	uint8_t held;
-	/* True if this peer could not pin the content, and passed the pin on to another peer. pinfs
-	 * 0.1.0 ignores this field, and writes 0. */
+	/* True if this peer could not pin the content, and therefore reallocated the pin to another
+	 * peer. pinfs 0.1.0 ignores this field, and writes 0. */
 	uint8_t passed_on;
 };
 

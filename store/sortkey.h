@@ -17,8 +17,9 @@
 
 #define SORTKEY_MAX 416
 
-/* A CRDT block names each pin by a text, which normally encodes a CID. If the text does not, its
- * sort key begins with this byte. The sort key of a CID never begins with this byte. */
+/* A CRDT block identifies each pin by a text key, which normally encodes a CID. A text key that
+ * does not encode a CID gets a sort key that begins with this byte. The sort key of a CID never
+ * begins with this byte. */
 #define SORTKEY_OPAQUE 0xff
 
 struct sortkey {
@@ -30,9 +31,13 @@ struct sortkey {
  * its first 368 bytes, followed by the BLAKE2b-256 hash of the CID. */
 void sortkey_of_cid(const uint8_t *cid, size_t n, struct sortkey *ret);
 
-/* Computes the sort key for @key, the text by which a CRDT block names a pin. If @key is "/" and
- * the canonical base32 of a CID, sets *ret_cid and returns 0. For any other text, sets ret_cid->len
- * to 0 and returns 1. Such keys are stored and merged like others, but are never shown as pins. */
+/*
+ * Computes the sort key for @key, the text by which a CRDT block identifies a pin.
+ * - Normally @key consists of a slash followed by the canonical base32 of a CID. The function then
+ *   sets *ret_cid to that CID, and returns 0.
+ * - For any other text, the function sets ret_cid->len to 0, and returns 1. An entry with such a
+ *   text is stored and merged like any other, but is never shown as a pin.
+ */
 int sortkey_of_delta_key(const char *key, size_t n, struct sortkey *ret, struct cid *ret_cid);
 
 /* Compares two sort keys bytewise. Returns a negative number, 0 or a positive number, like

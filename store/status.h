@@ -19,7 +19,8 @@
 
 #define STATUS_ERROR_MAX 512 /* bytes of an error text; longer texts are truncated */
 
-/* Rank bit of a pin without priority, such as an old, imported or often retried pin. */
+/* Rank bit of a pin with low priority. Examples are a pin that was requested long ago, an imported
+ * pin, and a pin that has been retried often. */
 #define RANK_LATE 1
 
 /* Rank bit of a pin whose content Kubo has failed to pin before. */
@@ -30,9 +31,9 @@ struct status_row {
 	enum status status;
 	uint8_t rank; /* RANK_* bits; pins with a lower rank are listed first */
 	/* True if the pin had the status "pinned" before it was changed, for example renamed. Each
-	 * change queues the pin again, but Kubo probably still has the content. */
+	 * change resets the status to "pin_queued", but Kubo probably still has the content. */
 	bool held;
-	/* True if this peer could not pin the content, and therefore passed the pin on to another
+	/* True if this peer could not pin the content, and therefore reallocated the pin to another
 	 * peer. The flag stays set until the content is pinned here. */
 	bool passed_on;
 	uint32_t attempts; /* number of attempts to pin the content */
@@ -77,10 +78,15 @@ int status_del(struct store_txn *txn, uint64_t serial);
  * content, as in POST /add. The unpin is due when the upload has ended, or after a restart. */
 #define UNPIN_UPLOAD_NS INT64_MAX
 
-/* Special value of unpin_row.due_ns for a kept version that a user has asked to drop
+/*
+ * Special value of unpin_row.due_ns for a kept version that a user has asked to drop
  * (notes_release). A kept version is a version of a folder in files/ that has left the pinset, but
- * is still pinned in Kubo. The unpin is due at once. An ordinary unpin can wait while Kubo fetches
- * another pin that could reuse the blocks; this one does not. */
+ * is still pinned in Kubo. The unpin is due at once.
+ *
+ * An ordinary unpin is postponed while an unfinished pin may be an update of the same CID (the
+ * option pin_update), because Kubo reuses the old blocks for an update. An unpin with this value is
+ * not postponed for that reason.
+ */
 #define UNPIN_RELEASED_NS 1
 
 /* An entry of the unpin queue. */
@@ -89,9 +95,13 @@ struct unpin_row {
 	/* Earliest Unix time of the unpin, or UNPIN_UPLOAD_NS or UNPIN_RELEASED_NS. */
 	int64_t due_ns;
 	uint32_t attempts; /* number of failed attempts to unpin the CID */
-	/* Unix time of the last failed attempt, or of the last request to recover (retry) the
-	 * failed unpin. Initially it is @due_ns, or the time of queueing if @due_ns is a special
-	 * value. */
+	/*
+	 * Unix time of the latest of these events:
+	 * - The entry was queued. The value is then @due_ns, or the time of queueing if @due_ns is
+	 *   UNPIN_UPLOAD_NS or UNPIN_RELEASED_NS.
+	 * - An attempt to unpin the CID failed.
+	 * - A client asked to retry the failed unpin (a "recover" request).
+	 */
 	int64_t since_ns;
 	struct cid cid;
 	char error[STATUS_ERROR_MAX]; /* why the last attempt failed, or an empty string */
@@ -101,10 +111,15 @@ struct unpin_row {
  * -ENOENT at the end. */
 int unpin_next(const struct store_txn *txn, uint64_t after, struct unpin_row *ret);
 
-/* Finds the entry of @cid in the unpin queue. Returns 0, or -ENOENT if no entry is found. The
- * pinset is not checked: a user may have pinned the CID again since it was queued. A store from
- * pinfs 0.1.0 has no index of the queue until a start succeeds in writing one. Until then, only the
- * first 1024 entries are searched. */
+/*
+ * Finds the entry of @cid in the unpin queue. Returns 0, or -ENOENT if no entry is found. An entry
+ * does not prove that @cid is absent from the pinset: a user may have pinned the CID again since it
+ * was queued.
+ *
+ * The search uses an index of the queue. A store from pinfs 0.1.0 lacks that index, so pinfs tries
+ * to create it at each start. Until that succeeds, the function searches only the first 1024
+ * entries.
+ */
 int unpin_find(const struct store_txn *txn, const struct cid *cid, struct unpin_row *ret);
 
 /* Appends the binary CID @cid to the unpin queue, replacing an earlier entry for it. @due_ns is the
