@@ -21,9 +21,13 @@
 struct pin_field {
 	struct pin_option option;    /* the field's name, PIN_KEY_* bit and flags */
 	char key[PIN_FIELD_KEY_MAX]; /* the JSON text that precedes the value, such as ,"name": */
-	/* @key_len is the length of @key. @number is the protobuf field number: in the message
-	 * PinOptions if pin_field_is_option is true, otherwise in the message Pin. A @number of 0
-	 * means that the field is not stored. */
+	/*
+	 * @key_len is the length of @key.
+	 *
+	 * @number is the protobuf field number: in the message PinOptions if pin_field_is_option is
+	 * true, otherwise in the message Pin. @number is 0 for a field that the protobuf of a pin
+	 * does not contain.
+	 */
 	uint8_t key_len, number;
 	/* The field's msgpack key and type, and where the field is in struct pin (offset and size).
 	 * For a list, the size is that of one entry. The field "mode" is derived from max_depth, so

@@ -68,10 +68,12 @@ int pin_json_decode(const char *text, size_t n, struct pin *pin, enum pin_mode *
  * Decodes one entry of a list like pin_json_decode. @line and @column are the entry's position in
  * the file, for messages.
  *
- * An entry counts as the output of another program if it has no key for a replication factor, the
- * mode, the depth or the expiry. Other programs give some keys another meaning, for example "type".
- * So invalid values of these keys are ignored in such an entry. The keys have the flag
- * PIN_OPTION_LOOSE (pin_option.h).
+ * The list may come from another program, in which a key such as "type" means something else. Keys
+ * that can differ in this way have the flag PIN_OPTION_LOOSE (pin_option.h). The result of an
+ * invalid value for a PIN_OPTION_LOOSE key depends on the rest of the entry:
+ * - If the entry has a key for a replication factor, the mode, the depth or the expiry, the
+ *   function takes it for a pin of IPFS Cluster, and returns the error.
+ * - Otherwise the function takes it for another program's output, and ignores the value.
  */
 int pin_json_decode_entry(const char *text, size_t n, uint64_t line, uint64_t column,
 			  struct pin *pin, enum pin_mode *mode, struct pin_json_keys *keys,

@@ -91,9 +91,11 @@ struct pin_reader {
 	struct pin_json_keys keys;
 	enum pin_mode mode;
 	struct text_pos start; /* where the entry begins in the file */
-	/* True if the line is "- CID". The reader takes it for an item of a Markdown list, which
-	 * pins the CID. But the user may have meant the unpin "-CID", so the callback may want to
-	 * refuse it. */
+	/*
+	 * True if the line is "- CID", with a space after the dash. The reader takes the dash for a
+	 * Markdown bullet, and reports a request to pin the CID. But the user may have meant
+	 * "-CID", which unpins the CID. So the callback may want to refuse the entry.
+	 */
 	bool dashed;
 	bool is_listed; /* the entry comes from a listing, and is not a complete pin */
 	/* The length of the entry's line with its newline, if the line is exactly as pin_json_line
@@ -125,8 +127,11 @@ struct pin_reader {
 	/* The position of a skipped title, which is a line without a CID above the first entry. Its
 	 * line number is 0 if there is none. */
 	struct text_pos title;
-	/* True if the title line is just the word "cid", and so is the heading of a single column.
-	 * The rows below it may be numbered, so a number in their first cell is skipped. */
+	/*
+	 * True if the title line is just the word "cid". That word is the heading of a table whose
+	 * only named column has the CIDs. A row may have a row number before its CID, as in
+	 * "1,CID", and the reader skips that number.
+	 */
 	bool title_is_cid;
 	/* True if a skipped title line contains a cell separator. The line could then also be a row
 	 * or the headings of a table. The reader does not guess: it fails at the first CID, unless
@@ -139,9 +144,12 @@ struct pin_reader {
 	 * go to @held.
 	 */
 	char folder[PIN_FOLDER_BYTES];
-	/* JSON entries that are held back because their names are paths below @held_folder. If an
-	 * entry for that folder follows, they are its files and are skipped. Otherwise they are
-	 * pins. */
+	/*
+	 * @held has the @n_held JSON entries that the reader holds back because their names are
+	 * paths, such as "dir/a". All these paths begin with the same folder name, here "dir",
+	 * which is in @held_folder. If an entry for that folder follows, the held entries are its
+	 * files, and the reader skips them. Otherwise it passes them to the callback as pins.
+	 */
 	struct buf held;
 	uint64_t n_held;
 	char held_folder[PIN_FOLDER_BYTES];
@@ -176,8 +184,9 @@ int pin_reader_feed(struct pin_reader *reader, const void *data, size_t n, pin_r
 int pin_reader_finish(struct pin_reader *reader, pin_reader_fn fn, void *arg, struct err *e);
 
 /*
- * Returns whether the input so far ends in a line that may lack only its newline, as after `printf
- * CID`. pin_reader_peek can then deliver the entry of that line. Returns false within a JSON value.
+ * Returns whether the input so far ends in a line that has no newline yet but could be complete, as
+ * after `printf CID`. pin_reader_peek can then deliver the entry of that line. Returns false if the
+ * input ends in the middle of a JSON value.
  */
 bool pin_reader_may_end(const struct pin_reader *reader);
 

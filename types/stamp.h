@@ -75,15 +75,25 @@ static inline struct stamp stamp_later(struct stamp a, struct stamp b)
 /* The stamps of one file, folder or symbolic link. */
 struct entry_stamps {
 	struct stamp born; /* the version that wrote the file's content, or created the folder */
-	/* The last version that changed the entry or anything below it. A merge also counts as a
-	 * change if it has to decide between the two sides, even if the entry stays as it is. For
-	 * example, a merge keeps a file that one side has edited and the other has deleted. */
+	/*
+	 * The last version that changed the entry or anything below it.
+	 *
+	 * A merge of two versions sets @changed to its own stamp if it has to decide between them
+	 * for this entry, even if it does not modify the entry. For example, one version has edited
+	 * a file and the other has deleted it. The merge keeps the edited file, and sets the file's
+	 * @changed to the stamp of the merge.
+	 */
 	struct stamp changed;
-	/* The last version that changed the entry's mode. For a file, a new modification time
-	 * counts too. Only changes after @born count. Without any, the stamp's number is 0. */
+	/*
+	 * The last version after @born that changed the mode of a folder, or the mode or the
+	 * modification time of a file. If no version has done so, @touched.number is 0.
+	 */
 	struct stamp touched;
-	/* True for a folder whose blocks contain stamps. They get stamps when a version after @born
-	 * changes the folder. Until then, all entries below the folder inherit its @born stamp. */
+	/*
+	 * True for a folder whose blocks contain stamps. pinfs first writes stamps into those
+	 * blocks when a version after @born changes the folder. Until then, every entry below the
+	 * folder has the same @born as the folder.
+	 */
 	bool edited;
 };
 
@@ -102,19 +112,23 @@ bool entry_stamps_equal(const struct entry_stamps *a, const struct entry_stamps 
  * to a whole block, not to one of its links. */
 struct block_stamps {
 	/*
-	 * The creation stamp (entry_stamps.born) of the folder at the time when this block was
-	 * written. If the folder's current creation stamp differs, readers ignore all stamps in the
-	 * block.
+	 * The creation stamp (entry_stamps.born) that the folder had when this block was written.
+	 * The stamps in the block are valid only while the folder still has that creation stamp.
+	 * Otherwise pinfs ignores them, and all entries inherit the folder's new creation stamp.
 	 *
-	 * That happens after the folder is moved or restored. Everything in it must then count as
-	 * new. Giving the folder a new creation stamp achieves that without rewriting its blocks.
+	 * pinfs uses this rule when a user moves or restores a folder. Merges must then treat
+	 * everything in the folder as newly written. So pinfs gives the folder a new creation
+	 * stamp, and does not have to rewrite the folder's blocks.
 	 */
 	struct stamp born;
 	/*
-	 * The default for entry_stamps.changed. An entry that was created with its folder and has
-	 * not changed since needs no stored stamps. For an entry without them, readers assume
-	 * entry_stamps.born = @born and entry_stamps.changed = @rest. If the folder has several
-	 * blocks, only the @rest of its root block is used.
+	 * The default for entry_stamps.changed. A block stores no stamps for an entry that has the
+	 * default values, which are entry_stamps.born = @born and entry_stamps.changed = @rest.
+	 *
+	 * Such an entry was created with its folder, and no user has changed it since. So @rest is
+	 * often equal to @born. It can be later because merges also set entry_stamps.changed.
+	 *
+	 * If the folder has several blocks, the @rest of its root block applies to all of them.
 	 */
 	struct stamp rest;
 };

@@ -26,9 +26,12 @@ struct unixfs_span {
 	 * same block ends. */
 	const uint8_t *p;
 	size_t n;
-	/* The range of file offsets that the block holds; @end is exclusive. The range is also set
-	 * if unixfs_cursor_seek fails to read a block. It then covers that block and all blocks
-	 * below it. */
+	/*
+	 * A range of file offsets; @end is exclusive. unixfs_cursor_seek sets it as follows:
+	 * - On success, it is the range of all content in the block that @p points into.
+	 * - If a block cannot be read, it is the range of the unreadable block together with all
+	 *   blocks below it.
+	 */
 	uint64_t from, end;
 };
 

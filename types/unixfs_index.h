@@ -42,9 +42,12 @@ void unixfs_index_init(struct unixfs_index *index, struct unixfs *block);
 /* ---- lookups; if the block has links, call unixfs_index_init first ---- */
 
 /*
- * A callback that stores the decoded block @cid in @ret, with an index if the block has links. The
- * block must remain valid at least until the next call. Returns 0 on success. With any other value,
- * the function that invoked the callback stops and returns the same value.
+ * A callback that supplies the block whose CID is @cid. It fills @ret with the decoded block, and
+ * must set @ret->index if the block has links. The block's bytes and its index must stay valid at
+ * least until the callback is called again.
+ *
+ * Returns 0 on success. With any other value, the function that invoked the callback stops and
+ * returns the same value.
  */
 typedef int (*unixfs_get_fn)(void *arg, const struct cid *cid, struct unixfs *ret);
 

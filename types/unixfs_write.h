@@ -22,10 +22,15 @@ typedef int (*unixfs_block_fn)(void *arg, const struct cid *cid, const void *dat
 /*
  * Encodes a folder with the @n @entries, given in any order, and shards it if it is large. Calls
  * @fn for each block, with the root block last. The folder gets the mode and the time of @attr,
- * unless that is NULL. @ret receives the root CID. @ret_size receives the bytes of the root block
- * and all blocks below it. A link to the folder states that size. Returns 0, -ENOMEM, the error of
- * @fn, -EINVAL if an entry lacks a name or CID, or -EEXIST if two entries have the same name or, in
- * a sharded folder, the same hash.
+ * unless @attr is NULL.
+ *
+ * @ret receives the CID of the root block. @ret_size receives the total size of the root block and
+ * all blocks below it. Use that as unixfs_entry.size when linking to this folder from its parent.
+ *
+ * Returns 0, -ENOMEM, the error of @fn, or:
+ * - -EINVAL if an entry lacks a name or a CID.
+ * - -EEXIST if two entries have the same name.
+ * - -EEXIST if the folder is sharded and two names have the same hash.
  */
 int unixfs_write_folder(const struct unixfs_entry *entries, size_t n, const struct unixfs *attr,
 			unixfs_block_fn fn, void *arg, struct cid *ret, uint64_t *ret_size);
@@ -59,8 +64,11 @@ int unixfs_write_shard(const struct unixfs_entry slots[UNIXFS_SHARD_WIDTH],
  * file, and otherwise NULL. Returns 0 or -errno. */
 int unixfs_write_leaf(const void *data, size_t n, const struct unixfs *attr, struct buf *out);
 
-/* Appends one child link to an inner block of a file. @size is the total size of the blocks in the
- * child's subtree. Call it for each child, then call unixfs_write_parent. Returns 0 or -errno. */
+/*
+ * Encodes the link from an inner block of a file to its child @cid, and appends the link to @out.
+ * @size is the total size of the blocks in the child's subtree. To build an inner block, call this
+ * function for each child, then call unixfs_write_parent with the same @out. Returns 0 or -errno.
+ */
 int unixfs_write_child(const struct cid *cid, uint64_t size, struct buf *out);
 
 /* Finishes an inner block of a file after its @n child links. @bytes[i] is the number of content
@@ -69,22 +77,28 @@ int unixfs_write_child(const struct cid *cid, uint64_t size, struct buf *out);
 int unixfs_write_parent(const uint64_t *bytes, size_t n, const struct unixfs *attr,
 			struct buf *out);
 
-/* Appends the dag-pb block of a symbolic link to @target. Stores the time of @attr, if any, but no
- * mode, as Kubo does. Returns 0 or -errno. */
+/*
+ * Encodes a symbolic link as a dag-pb block, and appends the block to @out. The @n bytes at @target
+ * are the path that the link points to. Like Kubo, the function stores the time of @attr, if any,
+ * but never a mode. Returns 0 or -errno.
+ */
 int unixfs_write_link(const char *target, size_t n, const struct unixfs *attr, struct buf *out);
 
 /*
- * Changes the mode and the time of a file, folder or symbolic link to those of @attr, which must
- * not be NULL. @bytes is its root block, and @cid the CID of that block. Appends the new root block
- * to @out.
+ * Changes the mode and the time of a file, folder or symbolic link. The caller passes the current
+ * root block as @bytes, and the CID of that block as @cid. The function appends a new root block to
+ * @out, with the mode and the time of @attr. @attr must not be NULL.
  *
- * The new block lacks the fields that pinfs adds for merging (enum unixfs_extra). It always has the
- * format dag-pb. A block of another format, such as raw data, becomes a UnixFS file that contains
- * @bytes. Returns 0, -ENOMEM, -EFBIG, or -EBADMSG if @bytes is damaged.
+ * The new block always has the format dag-pb, and lacks the fields that pinfs adds for merging
+ * (enum unixfs_extra). If the current block has another format, such as raw data, the new block is
+ * a UnixFS file that contains @bytes. Returns 0, -ENOMEM, -EFBIG, or -EBADMSG if @bytes is damaged.
  */
 int unixfs_write_attr(const struct cid *cid, const uint8_t *bytes, size_t n,
 		      const struct unixfs *attr, struct buf *out);
 
-/* Adds a pinfs-specific @field with the @n bytes at @value to @block, which holds exactly one block
- * from a unixfs_write function. Returns 0, or -ENOMEM with @block emptied. */
+/*
+ * Adds the pinfs-specific @field to the encoded block in the buffer @block. The field's value is
+ * the @n bytes at @value. The buffer must contain exactly one block, written by a unixfs_write
+ * function. Returns 0 or -ENOMEM; after -ENOMEM, the buffer is empty.
+ */
 int unixfs_add_extra(struct buf *block, enum unixfs_extra field, const void *value, size_t n);
