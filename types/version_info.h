@@ -35,7 +35,7 @@ enum version_end {
 	VERSION_REPLACED,  /* a newer version has replaced the pin */
 	VERSION_REMOVED,   /* the name was removed from files/ */
 	VERSION_MOVED,     /* mv has moved the content to another place */
-	VERSION_DISPLACED, /* an import has replaced the pin */
+	VERSION_DISPLACED, /* a user has imported a pinset that lacks this current version */
 };
 
 /* The version metadata of a pin, decoded. All times are Unix seconds. */
@@ -45,14 +45,17 @@ struct version_info {
 	 * True if files/ must list this pin as NAME~CID, never as NAME. Of several pins with the
 	 * same name, files/ lists the newest as NAME and the rest as NAME~CID.
 	 *
-	 * After a user removes NAME, the next newest pin would appear as NAME, with unrelated
-	 * content. To prevent that, the removal sets this flag on that pin. The flag is not set if
-	 * both pins are versions of one folder.
+	 * Suppose that files/ lists pin A as NAME and pin B as NAME~CID, and a user removes NAME. B
+	 * is now the newest, so NAME would reappear with unrelated content. To prevent that, the
+	 * peer sets this flag on B when it removes NAME. It does not set the flag if A and B are
+	 * versions of the same folder, because their content is then related.
 	 */
 	bool suffixed;
-	/* When the version was stored, which orders the versions of a name. Unlike the timestamp of
-	 * the pin, it does not change with options or allocations. If the metadata lacks this time,
-	 * the pin's timestamp is used. */
+	/*
+	 * When the version was stored. This time orders the versions of a name. The pin's own
+	 * timestamp cannot do that, because it is renewed when the pin's options or allocations
+	 * change. If the metadata lacks this time, version_info_read uses the pin's timestamp.
+	 */
 	int64_t stored;
 
 	/* The peer that stored the version through files/. If another program made the pin, the ID
@@ -60,46 +63,58 @@ struct version_info {
 	struct peerid writer;
 	int64_t since; /* the time of the first change in this version; 0 if unknown */
 	/*
-	 * Identifies the clock from which @since was read. A peer's clock ID changes, for example,
-	 * when the peer restarts or its clock is set.
+	 * The ID of the clock from which @writer read the time @since. Each peer has its own clock
+	 * ID, and gets a new one when, for example, it restarts or its clock is set.
 	 *
-	 * A version is *short-lived* if it begins (@since) and is replaced within one hour of the
-	 * clock, such as 14:00 to 14:59. Its retention period is then an hour instead of days.
-	 * Times of different clocks cannot be compared. So a version counts as short-lived only if
-	 * the peer that replaces it has this clock ID.
+	 * The ID helps to decide the retention period, which is an hour for a *short-lived* version
+	 * and days for others. A version is short-lived if both of these hold:
+	 * - It began (@since) and was replaced in the same calendar hour, such as 14:00 to 14:59.
+	 * - The peer that replaces it has a clock ID equal to @clock. Otherwise the two times come
+	 *   from different clocks, and cannot be compared.
 	 */
 	uint64_t clock;
 	/*
-	 * When content was last moved into this name from another name, as by `mv files/a/x
-	 * files/b/`; 0 if never. Until a peer has fetched this version of files/b, its only copy of
-	 * x may be in an old version of files/a. This time tells the peer to keep that copy
-	 * meanwhile, even if the name files/a is gone.
+	 * When a user last moved content into this name from another name; 0 if never.
+	 *
+	 * After `mv files/a/x files/b/`, a peer needs some time to fetch the new version of
+	 * files/b. Meanwhile, the peer's only copy of x may be in an old version of files/a. So the
+	 * peer keeps that old version pinned in Kubo, even if the name files/a is gone. It uses
+	 * @borrowed to tell which old versions may contain x: those stored up to that time.
 	 */
 	int64_t borrowed;
 	uint64_t size; /* total bytes of the version's blocks; 0 if unknown */
 	/*
-	 * A change that shrinks the content by more than a tenth keeps the replaced version for
-	 * days, even if that version was short-lived. This applies only to the first such change in
-	 * each hour of the clock. The flag is true if that change has already happened in the hour
-	 * in which this version began (cluster/versions/retention.h).
+	 * True if the name has already shrunk by more than a tenth in the calendar hour in which
+	 * this version began. The change that created this version counts too.
+	 *
+	 * When a change shrinks a name that much, the version before the change gets a retention
+	 * period of days, even if it was short-lived (see @clock). pinfs makes this exception only
+	 * once per name and hour, and the flag records that the exception is used up
+	 * (cluster/versions/retention.h).
 	 */
 	bool shrunk;
-	/* The modification time that files/ shows for files and folders whose blocks store none,
-	 * such as those from `ipfs add`. 0 means the timestamp of the pin. */
+	/*
+	 * Some files and folders, such as those from `ipfs add`, have no modification time in their
+	 * blocks. For these, files/ shows @untimed, or the pin's timestamp if @untimed is 0.
+	 */
 	int64_t untimed;
 
 	/* Why the pin is an earlier version. With VERSION_PRESENT, the following fields are
 	 * zero. */
 	enum version_end end;
-	/* When the pin became an earlier version, by the clock of the peer that replaced it; 0 if
-	 * the value cannot be parsed. */
+	/*
+	 * When the pin became an earlier version, by the clock of the peer that replaced it. 0 if
+	 * the value of the metadata key "replaced" is not a valid time.
+	 */
 	int64_t replaced;
 	/*
-	 * The length in seconds of a retention period whose start is postponed; otherwise 0. The
-	 * pin's expiry is normally computed from the *cluster time*, the median of the members'
-	 * clocks (cluster/members/clocks.h). A peer may replace a version while it cannot determine
-	 * that time, as when it is cut off. It then records the period here, and the expiry is
-	 * computed later.
+	 * The length in seconds of a retention period whose start is postponed; otherwise 0.
+	 *
+	 * A peer that replaces a version normally sets the pin's expiry at once. For that it needs
+	 * the *cluster time*, the median of the members' clocks (cluster/members/clocks.h). If the
+	 * peer does not know that time, as when it cannot reach the other members, it only records
+	 * the length of the period here. Later, a peer that knows the cluster time starts the
+	 * period: it sets the expiry and @dated, and resets this field to 0.
 	 */
 	int64_t pending_s;
 	/*
@@ -124,8 +139,8 @@ static inline bool version_is_earlier(const struct version_info *info)
 
 /*
  * Returns whether the pin was made by writing to files/, or was turned into an earlier version by
- * pinfs. Ignores a metadata key "replaced" whose value is not a time, because a user has set such a
- * key.
+ * pinfs. Users can set a metadata key "replaced" for their own purposes. The function therefore
+ * ignores that key unless its value is a time.
  */
 static inline bool version_is_of_files(const struct version_info *info)
 {
@@ -148,8 +163,11 @@ void version_info_read(const struct pin *pin, struct version_info *ret);
 /* Returns whether @pin is an earlier version, without the cost of version_info_read. */
 bool version_pin_is_earlier(const struct pin *pin);
 
-/* Tests quickly whether the pin with the protobuf @value may have version metadata. If it returns
- * false, the pin has none, and the caller need not decode it. */
+/*
+ * Tests quickly, without decoding, whether a pin may have version metadata. The @n bytes at @value
+ * are the pin in its protobuf encoding. A result of false means that the pin certainly has no such
+ * metadata.
+ */
 bool version_info_may_be_in(const uint8_t *value, size_t n);
 
 /*
@@ -175,13 +193,23 @@ int version_info_set_host(struct pin *pin, const char *host);
  * recorded. */
 void version_info_host(const struct pin *pin, char *out, size_t cap);
 
-/* Returns when a user last set the folder's number of copies (its replication factors) through
- * status/copies, in Unix seconds, or 0 if never. The time tells which of two settings is newer. */
+/*
+ * Returns when a user last set the number of copies (the replication factors) of the name to which
+ * @pin belongs, by writing to the mount's file status/copies. The result is in Unix seconds, or 0
+ * if never. If users set the number more than once, peers compare these times to find the newest
+ * setting. The function reads the time even from an unmarked pin.
+ */
 int64_t version_info_copies_time(const struct pin *pin);
 
-/* Records when a user set the folder's number of copies, in Unix seconds. Does nothing if the pin
- * has no key "pinfs.cid"; the value of that key is not checked. On a marked pin, a later
- * version_info_write keeps the time. Returns 0 or -ENOMEM. */
+/*
+ * Stores @time, in Unix seconds, as the time that version_info_copies_time returns for @pin.
+ * Returns 0 or -ENOMEM. The effect depends on the pin's key "pinfs.cid":
+ * - If the key is missing, the function does nothing.
+ * - If the key has the pin's own CID (the pin is marked), the function stores the time, and a later
+ *   version_info_write keeps it.
+ * - If the key has another value, the function stores the time, but a later version_info_write
+ *   removes it.
+ */
 int version_info_set_copies_time(struct pin *pin, int64_t time);
 
 /* Removes the metadata key "replaced" and all keys that begin with "pinfs.". Returns 0 or
@@ -192,12 +220,15 @@ int version_info_clear(struct pin *pin);
  * Preserves the version metadata when a user overwrites a pin, as by writing pins/CID.json. Copies
  * the "pinfs." keys from the existing pin @stored to the new pin @document. Does nothing if @stored
  * is not marked.
- * - An unnamed @document receives the name of @stored, if @stored was made through files/ or is an
- *   earlier version.
- * - An earlier version remains one only if @document is unnamed or contains the key "replaced".
- *   Otherwise the keys about its end and its retention period are dropped.
- * - Some other keys are dropped if @document overrides them. For example, a new expiry cancels a
- *   postponed retention period.
+ * - If @document has no name, it receives the name of @stored, provided that @stored was made
+ *   through files/ or is an earlier version.
+ * - If @stored is an earlier version, @document becomes one too, provided that @document came
+ *   without a name or with the key "replaced". Otherwise @document is a current version, and does
+ *   not get the keys for version_info.end, .pending_s and .dated.
+ * - The function copies the key for a postponed retention period (version_info.pending_s) only if
+ *   @document also has that key, and has the same expiry as @stored.
+ * - It copies the key for version_info.suffixed only if @document also has that key, or receives
+ *   the name of @stored.
  *
  * @document borrows the copied texts from @stored. Returns 0 or -ENOMEM.
  */

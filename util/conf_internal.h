@@ -36,9 +36,10 @@ bool conf_is_zero(const struct conf_key *key, const json_t *value);
 json_t *conf_default(const struct conf_key *key);
 
 /*
- * Creates the JSON value false, 0, "", [] or null, whichever matches the type of the key @key. A
- * duration gets "0s", the only such value for which conf_is_zero is false. Returns a new reference,
- * or NULL if there is no memory.
+ * Creates the zero value for the type of the key @key: the JSON value false, 0, "", [] or null, or
+ * "0s" for a duration. Returns a new reference, or NULL if there is no memory.
+ *
+ * conf_is_zero returns true for all these values except "0s".
  */
 json_t *conf_zero(const struct conf_key *key);
 

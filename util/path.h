@@ -122,8 +122,10 @@ int path_write_all(int fd, const void *data, size_t len);
 void path_write_back(int fd, uint64_t size, uint64_t *begun);
 
 /*
- * Writes a range of the file from the page cache to disk, and waits for that. The range has @n
- * bytes and begins at the offset @from. Only an fsync makes it durable. Background writers use it
- * so that their dirty pages do not delay syncs of other files. Ignores errors.
+ * Writes back the dirty pages of the @n bytes at the offset @from, and waits until that is done
+ * (sync_file_range). Ignores errors. The data is not durable until the caller also calls fsync.
+ *
+ * Code that writes a large file in the background calls path_write_out after each piece. Otherwise
+ * dirty pages would pile up, and writing them all at once would delay syncs of other files.
  */
 void path_write_out(int fd, uint64_t from, uint64_t n);

@@ -68,8 +68,10 @@ void plain_text_deinit(struct plain_text *decoder);
 /*
  * Decodes the next @n bytes of the file. Sets *@ret and *@ret_n to the decoded text, which is valid
  * until the next call, and points into @data if no conversion was needed.
- * Returns 0, -EINVAL or -ENOMEM. On failure, *@ret is the text before the error, so that results do
- * not depend on how the file is split. All later calls return the same error.
+ *
+ * Returns 0, -EINVAL or -ENOMEM. A call that fails still sets *@ret and *@ret_n, to the text that
+ * it decoded before the error. The caller thus receives all text up to an invalid byte, however the
+ * file was split into pieces. After a failure, all later calls return the same error.
  */
 int plain_text_feed(struct plain_text *decoder, const void *data, size_t n, const char **ret,
 		    size_t *ret_n, struct err *e);

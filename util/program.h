@@ -1,8 +1,12 @@
 /*
- * The commands that messages tell the user to run. Most start pinfs or pinfs-kubo, which installs
- * and runs Kubo. If pinfs was started by the script ./run, neither program is in PATH. The script
- * therefore sets PINFS_RUN to its own absolute path, and these functions return commands that begin
- * with that path. tests/lint/names.sh refuses messages that name the programs directly.
+ * Some messages advise the user to run a command. This module supplies the text of these commands.
+ * Most of them start one of two programs: pinfs itself, or pinfs-kubo, the helper that installs and
+ * runs Kubo.
+ *
+ * If the script ./run has started pinfs, neither program is in PATH, and the user must run them
+ * through that script. The script therefore sets the environment variable PINFS_RUN to its own
+ * absolute path, and these functions then return commands that begin with that path.
+ * tests/lint/names.sh refuses messages that name the programs directly.
  *
  * Any thread may call these functions. The results are quoted for a shell, and stay valid until the
  * process ends.
