@@ -12,22 +12,22 @@
  *   generation's number, and the table "meta" says which number is current. An import fills a new
  *   generation and switches to it in one transaction; store_clean switches to an empty one. The old
  *   generation is dropped after its last reader has ended.
- * - A serial is a number from a counter that only increases. Serials identify pins, names and other
- *   rows.
+ * - A serial is a number from a counter that only increases. The store uses serials to identify
+ *   pins, the names of pins, and other rows of its tables.
  * - The dump is the pinset as text, with one line of JSON per pin.
  * - A large batch is not a batch in the above sense. It is a list of changes that a user wrote to
  *   the file `batch` of the mount, and that is too long for one transaction (decision 0014).
  *
- * Threads: any thread may read, with a transaction of its own. That transaction normally ends
- * before the thread waits for anything; store_read has the rule for longer ones. Only the writer
- * thread writes. A change that depends on stored data, such as a counter or a CRDT head, must read
- * that data in the same batch.
+ * Threads: any thread may read, with a transaction of its own. The thread normally ends that
+ * transaction before it waits for anything. A thread that keeps a snapshot open for longer must
+ * call store_need regularly, to learn when to end it. Only the writer thread writes. A change that
+ * depends on stored data, such as a counter or a CRDT head, must read that data in the same batch.
  *
  * Ownership: the caller of store_open owns the store. Pointers to stored data are valid until the
  * transaction ends or makes its next change.
  *
- * Errors: besides the errors that its comment names, a function of store/ that takes a transaction
- * can return other negative errno values, such as -EBADMSG for damaged data or -ENOSPC.
+ * Errors: any function of store/ that takes a transaction can return negative errno values that its
+ * comment does not list, such as -EBADMSG for damaged data or -ENOSPC.
  */
 #pragma once
 
@@ -104,11 +104,17 @@ struct store_info {
 #define STORE_DAMAGED_HELP                                                                         \
 	"start pinfs again, which renames the file and continues with an earlier copy"
 
-/* Opens or creates the store and starts the writer thread, so call it after any fork. @loop is the
- * mailbox of the event loop, to which the results of batches are posted. An existing store can be
- * opened on a full disk: it is readable, and changes fail with -ENOSPC until there is space.
+/*
+ * Opens or creates the store, and starts the writer thread. A thread does not survive fork(), so a
+ * process that daemonises must do so before this call. @loop is the mailbox of the event loop, to
+ * which the writer thread posts the results of batches.
+ *
+ * An existing store can be opened on a full disk: it is readable, and changes fail with -ENOSPC
+ * until there is space.
+ *
  * Returns 0, -EBADMSG if the data is damaged, -ENOTSUP if it has another schema or LMDB version, or
- * another -errno. */
+ * another -errno.
+ */
 int store_open(const struct store_options *opt, struct mbox *loop, struct store **ret,
 	       struct err *e);
 
@@ -182,7 +188,7 @@ enum store_need store_need(const struct store_txn *txn);
  * struct, registers it with store_keeper_add, and uses it only on the loop thread. */
 struct store_keeper {
 	/* Called when some snapshot retains too much disk space. The callback must check each
-	 * snapshot of its module with store_need. */
+	 * snapshot of its module with store_need, and act on the result (enum store_need). */
 	void (*release)(struct store_keeper *keeper);
 	struct list link; /* private to the store */
 };
@@ -277,9 +283,16 @@ struct store_info *store_info_edit(struct store_txn *txn);
  * store_info.changed_ns. Functions such as pinset_set call it themselves. */
 void store_touch(struct store_txn *txn);
 
-/* Empties the store by switching to empty tables. This deletes the pinset, the CRDT blocks and
- * heads, the statuses, the local notes about versions (notes.h), and the queue of CIDs to be
- * unpinned in Kubo. Also deletes the records of how far the raft log (applied.h) and an unfinished
- * import (bulk.h) have been applied. The old tables are dropped after their last reader has ended.
- * Call it from a job on the writer thread. Returns 0 or -errno. */
+/*
+ * Empties the store by switching to empty tables. This deletes:
+ * - the pinset and the statuses of the pins,
+ * - the CRDT blocks and heads,
+ * - this peer's local records about versions of the folders in files/ (notes.h),
+ * - the queue of CIDs to be unpinned in Kubo,
+ * - the records of how far the raft log (applied.h) and an unfinished import (bulk.h) have been
+ *   applied.
+ *
+ * The old tables are dropped after their last reader has ended. Call this function from a job on
+ * the writer thread. Returns 0 or -errno.
+ */
 int store_clean(struct store *store);

@@ -10,24 +10,27 @@
 #include "store/store.h"
 
 /*
- * Checks data.mdb in a child process, because LMDB can crash on damaged pages. Call it before any
- * thread is started. A file that was closed cleanly is only opened; any other file is read
- * completely.
+ * Checks data.mdb in a child process, because LMDB can crash on damaged pages. This function forks,
+ * so call it while the process still has only one thread.
  *
- * Returns 0, -EBADMSG if the file is damaged, -ENOENT if there is no pinset because the file is
- * missing or empty, or another -errno. Gives no error message. If the file could not be opened,
- * call store_open to get one.
+ * If the last process that wrote to the file closed it cleanly, the child merely tests that the
+ * file can be opened. Otherwise the child reads the whole file.
+ *
+ * Returns 0, -EBADMSG if the file is damaged, -ENOENT if the file is missing or empty, or another
+ * -errno. This function produces no error message. If the child has failed to open the file, the
+ * caller can get a message by calling store_open, which fails in the same way.
  */
 int store_verify(const struct store_options *opt);
 
 /*
- * Checks data.mdb like store_verify, but in this process. Damaged pages can crash the caller, so
- * the file should be one that is expected to be intact.
+ * Checks data.mdb like store_verify, but in the calling process. Damaged pages can crash that
+ * process, so use this function only on a file that is probably intact, such as a fresh copy.
  *
- * @end is a flag that cancels the check, or NULL. Passing a flag also requests a full check, so
- * even a cleanly closed file is read completely. With a flag, there are two more results:
+ * @end may be NULL. Otherwise it points to a flag with which another thread can cancel the check.
+ * If @end is not NULL, the function reads the whole file even if it was closed cleanly, and has two
+ * more results:
  * - -ECANCELED if another thread sets *@end to true.
- * - -EINPROGRESS if the file contains an unfinished change that needs several transactions, such as
- *   a partly applied import. store.h calls such a change a large batch.
+ * - -EINPROGRESS if the file contains a partly applied import or large batch (a long list of pins
+ *   and unpins). Such changes take several transactions.
  */
 int store_verify_here(const struct store_options *opt, const atomic_bool *end);

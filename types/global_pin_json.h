@@ -2,9 +2,13 @@
  * Writes the status of a pin on all peers (GlobalPinInfo) as compact JSON. The bytes are those that
  * ipfs-cluster-service writes, except that times are in UTC.
  *
- * Call global_pin_json_begin; then global_pin_json_peer and global_pin_json_status for each peer,
- * with a comma between peers; then global_pin_json_end. All functions return 0 or -errno, and any
- * thread may call them.
+ * The caller writes one status object in three steps:
+ * - First, call global_pin_json_begin.
+ * - For each peer, call global_pin_json_peer and then global_pin_json_status. The caller itself
+ *   must append a comma between two peers.
+ * - Last, call global_pin_json_end.
+ *
+ * All functions return 0 or -errno, and any thread may call them.
  * Source: GlobalPinInfo and PinInfoShort of ipfs-cluster 1.1.6 (api/types.go).
  */
 #pragma once

@@ -1,6 +1,7 @@
 /*
- * An invitation is a text token with everything that a machine needs to join a cluster. It contains
- * the cluster secret, so no message may show any part of it. Pure functions; call hash_init first.
+ * An invitation is a text token with everything that a machine needs to join a cluster. The token
+ * contains the cluster secret, so log lines and error messages must not show any part of the token.
+ * Pure functions; call hash_init first.
  * Source: "Invitations" in docs/formats.md.
  */
 #pragma once

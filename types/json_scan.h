@@ -28,7 +28,7 @@ enum scan_kind {
 	SCAN_OBJECT,
 };
 
-/* A cursor in a JSON text, which it borrows. The caller initialises the fields. */
+/* A cursor in a JSON text. The caller owns the text, and initialises all fields. */
 struct scan {
 	const char *text;
 	size_t n, at;          /* length of @text, and offset of the next byte to read */

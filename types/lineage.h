@@ -4,16 +4,20 @@
  * The lineage is stored in the metadata of the version's pin.
  *
  * - A *writer* is a random ID under which one peer makes a series of versions (types/stamp.h).
- * - An *edit* is a version with changes by users. Its writer has the kind WRITER_EDIT. The result
- *   of a merge has a writer of the kind WRITER_MERGE.
- * - A *stamp* identifies a version. A stamp consists of a writer and an increasing number.
+ * - A *stamp* identifies a version. A stamp consists of a writer and an increasing number. Each
+ *   file and subfolder carries the stamps of the versions that created it and last changed it.
+ * - An *edit* is a version with changes by users. A *merge* combines concurrent versions into one.
+ * - A folder can begin as a pin without stamps, such as a pin that another program has made. That
+ *   pin is the folder's *origin*.
+ * - Each writer has one of three kinds. A WRITER_EDIT writer makes edits, a WRITER_MERGE writer
+ *   makes merges, and a WRITER_ORIGIN writer stands for an origin.
  * - A version *includes* itself and all versions from which it was made by edits and merges.
  * - The *version vector* lists, for each writer, the latest stamp that the version includes.
- * - If two files or subfolders conflict, a merge renames the losing one to a *conflict copy*.
+ * - If two versions have conflicting files or subfolders at one path, a merge keeps both. One of
+ *   them gets a new name, and is called a *conflict copy*.
  * - A pin is *stamped* if its metadata contains a lineage with the pin's own CID and name.
- * - An *origin* is a pin without stamps from which a folder descends. In the version vector, a
- *   writer of a third kind, WRITER_ORIGIN, stands for the origin.
- * - Two versions are *related*, that is, versions of one folder, if they share a writer.
+ * - Two versions are *related*, that is, versions of one folder, if some writer occurs in both
+ *   version vectors.
  * - Version A *covers* version B if A includes all edits of B.
  *
  * A lineage owns heap memory until lineage_deinit. A lineage passed as @ret must be zeroed or
@@ -32,9 +36,12 @@
 #define LINEAGE_CONFLICT_BYTES_MAX 8192 /* maximum bytes of all paths of conflict copies */
 /*
  * Maximum number of WRITER_MERGE writers in a version vector. Adding one more evicts the
- * WRITER_MERGE writer with the oldest stamp. Eviction is safe, because the stamps of all edits stay
- * in the vector. A later merge merely treats files and subfolders with a stamp of the evicted
- * writer as new to this version.
+ * WRITER_MERGE writer with the oldest stamp.
+ *
+ * Eviction loses no changes by users, because the stamps of all edits stay in the vector. But a
+ * file or subfolder can still carry a stamp of the evicted writer. A later merge does not find that
+ * stamp in the vector, and so treats the file or subfolder as a change that the version does not
+ * include yet.
  */
 #define LINEAGE_MERGERS_MAX 32
 
@@ -54,9 +61,14 @@ struct lineage {
 	struct entry_stamps root;
 	struct stamp named; /* the stamp of the version that gave the folder its name */
 	char name[LINEAGE_NAME_MAX + 1];
-	/* The paths of the conflict copies, relative to the top-level folder, as zero-terminated
-	 * strings. The empty path means that the whole pin is a conflict copy. A merge makes such a
-	 * pin when the conflict is at the top level of files/. */
+	/*
+	 * The paths of the conflict copies, relative to the top-level folder, as zero-terminated
+	 * strings.
+	 *
+	 * The empty path means that the whole pin is a conflict copy. For example, two peers write
+	 * different content to the file files/a.txt. That file is in no top-level folder, so its
+	 * conflict copy becomes a separate pin.
+	 */
 	struct buf conflicts;
 	bool has_more_conflicts; /* true if some conflict copies did not fit into @conflicts */
 	struct cid cid;          /* the root CID of the version */
@@ -125,22 +137,24 @@ struct own_writers {
 
 /*
  * Chooses the stamp for a new version that is made from @base.
- * - Writer: reuses one of this peer's writers of this @kind, if @base includes that writer's latest
- *   version. Otherwise creates a writer ID, because each version of a writer must include all
- *   earlier versions of the same writer.
+ * - Writer: each version of a writer must include all earlier versions of that writer. So the
+ *   function reuses one of this peer's writers of this @kind only if @base includes that writer's
+ *   latest version. If there is no such writer, the function creates a new writer ID.
  * - Number: the highest stamp number in @base plus 1, or the Unix time @now_s, whichever is higher.
  *
- * The caller must record the stamp durably before pinning the version. Returns 0, or -E2BIG if the
- * folder would have more than STAMP_WRITERS_MAX writers, or the number would exceed
- * STAMP_NUMBER_MAX.
+ * Before pinning the version, the caller must save the stamp on disk, so that @own->last returns
+ * its number even after a crash.
+ *
+ * Returns 0, or -E2BIG if the folder would have more than STAMP_WRITERS_MAX writers, or the number
+ * would exceed STAMP_NUMBER_MAX.
  */
 int lineage_next_stamp(const struct lineage *base, enum writer_kind kind, int64_t now_s,
 		       const struct own_writers *own, struct stamp *ret);
 
 /*
- * Returns whether @lineage includes this peer's latest edit. If this peer has edited under several
- * writer IDs, the latest edit of any one of them is enough. When a folder has concurrent versions,
- * files/ prefers to show one that includes such an edit.
+ * Returns whether @lineage includes the latest edit of at least one WRITER_EDIT writer that belongs
+ * to this peer. When a folder has concurrent versions, files/ prefers to show a version for which
+ * this function returns true, so that users see their own changes.
  */
 bool lineage_has_own_edit(const struct lineage *lineage, const struct own_writers *own);
 
@@ -150,9 +164,10 @@ bool lineage_has_own_edit(const struct lineage *lineage, const struct own_writer
 int lineage_see(struct lineage *lineage, struct stamp stamp, const char *host);
 
 /*
- * Merges the version vector and the list of conflict copies of @other into @lineage. If @other got
- * its folder name later, @lineage also takes over that name and its stamp @named. Returns 0,
- * -ENOMEM, or -E2BIG if there are too many writers.
+ * Merges the version vector and the list of conflict copies of @other into @lineage. The more
+ * recent folder name wins: if @other->named is a later stamp than @lineage->named, the function
+ * also copies the fields "name" and "named" from @other. Returns 0, -ENOMEM, or -E2BIG if there are
+ * too many writers.
  */
 int lineage_join(struct lineage *lineage, const struct lineage *other);
 
@@ -161,13 +176,18 @@ int lineage_join(struct lineage *lineage, const struct lineage *other);
 int lineage_add_conflict(struct lineage *lineage, const char *path);
 
 /*
- * Records a restore in @lineage. A restore sets a folder back to the older pin with @cid and @name,
- * as the import of a dump can do. @stamp identifies the restore, and @host names the restoring
- * peer. Before the call, add all versions that the restore undoes to @lineage, so that the result
- * supersedes them.
+ * Turns @lineage into the lineage of a restore. A restore sets a folder back to the older pin with
+ * @cid and @name, as the import of a dump can do. @stamp is a new stamp for the restore, and @host
+ * is the name of the restoring peer.
  *
- * Marks the whole folder as created at @stamp. Later merges therefore treat every file as newly
- * written, and do not undo the restore. Returns 0, -ENOMEM or -E2BIG.
+ * The restore must supersede the newer versions that it undoes. So before the call, the caller must
+ * add their lineages to @lineage with lineage_join.
+ *
+ * The function records that the whole folder was created at @stamp. To later merges, the restored
+ * files then look newly written. Without that record, a merge would consider the restored files
+ * outdated, and replace them with the files of an undone version.
+ *
+ * Returns 0, -ENOMEM or -E2BIG.
  */
 int lineage_restore(struct lineage *lineage, const struct cid *cid, const char *name,
 		    struct stamp stamp, const char *host);
@@ -189,9 +209,13 @@ int lineage_encode(const struct lineage *lineage, struct buf *out);
  * empty. */
 int lineage_decode(const uint8_t *data, size_t n, struct lineage *ret);
 
-/* Reads the lineage from the metadata of @pin. Returns 1 on success, or -ENOMEM. Returns 0 with an
- * empty @ret if the lineage is missing or malformed. The same applies if the lineage has another
- * CID or name than @pin, as when the metadata was copied from another pin. */
+/*
+ * Reads the lineage from the metadata of @pin into @ret. Returns:
+ * - 1 if @pin has a valid lineage.
+ * - 0, with @ret empty, if the lineage is missing, is malformed, or has another CID or name than
+ *   @pin. The last case occurs when the metadata was copied from another pin.
+ * - -ENOMEM.
+ */
 int lineage_read(const struct pin *pin, struct lineage *ret);
 
 /* Reads the lineage of @pin and returns 1. If the pin has none, derives one with lineage_of_origin

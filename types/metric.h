@@ -39,9 +39,9 @@ struct metric {
 	 */
 	bool kept;
 	/*
-	 * Applies only to the metric named "ping", which @peer sends as a sign of life. A new
-	 * connection with @peer is such a sign too, so the local peer then creates or renews the
-	 * ping itself. This field is true for such a ping.
+	 * True if this is a "ping" metric that the local peer has created on behalf of @peer.
+	 * Normally @peer sends its own pings, to show that it is alive. A new connection with @peer
+	 * shows that too, so the local peer then creates or renews the ping itself.
 	 */
 	bool noted;
 };

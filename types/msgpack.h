@@ -1,11 +1,13 @@
 /*
- * Msgpack: finds the end of an object in a stream, and reads and writes C structs whose fields a
- * table describes.
+ * Msgpack: finds the end of an object in a stream, and reads and writes C structs. The caller
+ * describes the members of a struct in a table of struct mp_field.
  *
- * Writes the same formats as ipfs-cluster-service: those of the old specification, without bin and
- * ext. Reads all that ipfs-cluster-service reads: numbers of any width, bin, timestamps, nil for
- * any value, and structs encoded as arrays. Memory is allocated only for values that the table
- * names, and only from the caller's arena. Any thread may call these functions.
+ * Like ipfs-cluster-service, the encoder follows the old msgpack specification, which lacks the
+ * types "bin" and "ext". The decoder accepts everything that ipfs-cluster-service accepts: numbers
+ * of any width, "bin", timestamps, nil for any value, and structs encoded as arrays.
+ *
+ * The decoder allocates memory only from the caller's arena, and only for the fields that are in
+ * the table. Any thread may call these functions.
  * Source: the msgpack specification; "msgpack" in docs/formats.md;
  * tests/vectors/cluster-rpc-streams.json and cluster-metrics.json.
  */
@@ -101,8 +103,10 @@ struct mp_field {
 	/*
 	 * A size in bytes, which is needed in three cases:
 	 * - For an MP_STRING, the size of the char array.
-	 * - For the element of an MP_STRUCTS, the size of one C struct.
-	 * - For the mp_field passed to mp_read, how many bytes of the result to zero first.
+	 * - For the mp_field that describes an element of an MP_STRUCTS list (see @fields), the
+	 *   size of one element.
+	 * - For the mp_field passed to mp_read, the number of bytes that mp_read zeroes at the
+	 *   start of its output struct before decoding.
 	 */
 	size_t size;
 	/* For an MP_STRUCT, the array that describes its members. For an MP_STRUCTS, a single

@@ -42,6 +42,9 @@ void name_shown(const char *folder, size_t n, char out[NAME_FOLDER_MAX + 1]);
  * length. */
 size_t name_of_shown(const char *shown, char out[256]);
 
-/* Checks that a pin created as @shown in files/ would be listed under exactly that name. Returns 0,
- * -EILSEQ if the name is not UTF-8, or -ENAMETOOLONG if the listing would shorten it. */
+/*
+ * Checks the name @shown, which a user wants to create in files/. The name is valid if files/ would
+ * list the resulting pin under exactly the same name. Returns 0, -EILSEQ if @shown is not UTF-8, or
+ * -ENAMETOOLONG if the listing would shorten the name.
+ */
 int name_check(const char *shown);

@@ -75,7 +75,7 @@ struct pin {
 	struct peerid *allocations; /* the peers that are to store the content; not sorted */
 	size_t n_allocations;
 	/* The peers that the user has asked for. The cluster prefers them when it chooses
-	 * @allocations. This list is only part of a request, and is not stored in the pinset. */
+	 * @allocations. Only a request to pin has this list; the pinset does not store it. */
 	struct peerid *user_allocations;
 	size_t n_user_allocations;
 	struct multiaddr *origins; /* addresses of nodes that have the content; not sorted */
@@ -84,8 +84,12 @@ struct pin {
 	/* Private: the arena for the strings and arrays of the pin. */
 	struct bump memory;
 
-	/* The root CID of the pinned content. The CID fields are large, so pin_reset clears only
-	 * their lengths. They come last to stay outside the range that it zeroes. */
+	/*
+	 * The root CID of the pinned content.
+	 *
+	 * The three CID fields come last because they are large. pin_reset zeroes the fields before
+	 * @memory completely, but in each CID it zeroes only the length.
+	 */
 	struct cid cid;
 	/* In sharded content, the CID of a related pin: a PIN_TYPE_META pin, for example, refers to
 	 * its PIN_TYPE_CLUSTERDAG pin. Undefined (length 0) if absent. */
