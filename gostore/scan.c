@@ -37,6 +37,7 @@ struct scan {
 	size_t n_marks;
 	uint8_t *live;    /* a bit for each entry */
 	uint32_t entries; /* the number of entries so far in this pass */
+	uint32_t n_live;  /* the number of bits in @live: the entries of the first pass */
 	struct span key;  /* the key of the entry whose value is expected */
 	uint64_t lost;    /* live keys without a readable value */
 	bool is_lost;     /* the last entry was counted in @lost */
@@ -174,7 +175,8 @@ int scan_entry(struct scan *scan, struct span key, uint64_t version, unsigned fl
 	}
 	scan->entries++;
 	scan->key = key;
-	live = scan->live[i / 8] >> i % 8 & 1;
+	/* If the store has grown, run_both_passes reports that after this pass. */
+	live = i < scan->n_live && scan->live[i / 8] >> i % 8 & 1;
 	scan->is_lost = live && flags & SCAN_UNREADABLE;
 	return live && !scan->is_lost;
 }
@@ -259,6 +261,7 @@ static int choose_live(struct scan *scan)
 	scan->live = calloc(1, scan->entries / 8 + 1);
 	if (!scan->live)
 		return -ENOMEM;
+	scan->n_live = scan->entries;
 	if (scan->n_marks > 0)
 		qsort(scan->marks, scan->n_marks, sizeof(*scan->marks), compare_marks);
 	for (size_t from = 0, to = 1; from < scan->n_marks; from = to++) {
@@ -287,12 +290,10 @@ static int report_lost(struct scan *scan, struct err *e)
 
 static int run_both_passes(struct scan *scan, scan_reader read, struct err *e)
 {
-	uint32_t first_entries;
 	int r = read(scan, e);
 
 	if (r != 0)
 		return r;
-	first_entries = scan->entries;
 	r = choose_live(scan);
 	if (r < 0)
 		return r;
@@ -304,7 +305,7 @@ static int run_both_passes(struct scan *scan, scan_reader read, struct err *e)
 	r = read(scan, e);
 	if (r != 0)
 		return r;
-	if (scan->entries != first_entries)
+	if (scan->entries != scan->n_live)
 		return err_set(e, -EBUSY, "%s has changed while it was read", scan->query->folder);
 	return scan->lost > 0 ? report_lost(scan, e) : 0;
 }

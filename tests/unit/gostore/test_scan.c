@@ -112,3 +112,26 @@ TEST(a_lost_value_is_an_error_or_an_older_one_is_salvaged)
 	check(ENTRIES({ 'a', 3, SCAN_UNREADABLE }, { 'b', 2, SCAN_DELETED }, { 'c', 1 }), '!', '-',
 	      'c');
 }
+
+/* Reports one entry in the first pass, and many in the second. */
+static int read_growing(struct scan *s, struct err *e)
+{
+	static const struct span key = { (const uint8_t *)"key", 3 };
+	unsigned *passes = scan_arg(s);
+	const unsigned n = ++*passes == 1 ? 1 : 1000;
+
+	for (unsigned i = 0; i < n; i++)
+		assert_int_equal(*passes == 2 && i == 0, scan_entry(s, key, i, 0));
+	return 0;
+}
+
+TEST(a_store_that_grows_while_it_is_read_is_refused)
+{
+	unsigned passes = 0;
+	struct scan_query q = { .folder = "store", .prefix = "key", .suffix = "", .arg = &passes };
+	uint64_t damages = 0;
+	struct err e = { 0 };
+
+	assert_int_equal(-EBUSY, scan_run(&q, read_growing, &damages, &e));
+	assert_string_equal("store has changed while it was read", e.msg);
+}
