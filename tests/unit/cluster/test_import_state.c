@@ -1,7 +1,8 @@
-/* The check of the invariants of an import. */
+/* Imports whose private state is broken: the check of the invariants, and a damaged spool. */
 #include "tests/lib/unit.h"
 
 #include <errno.h>
+#include <fcntl.h>
 
 #include "cluster/import/import_internal.h"
 #include "tests/unit/cluster/change_fixture.h"
@@ -56,4 +57,35 @@ TEST_WITH(the_invariants_detect_a_broken_import, setup, teardown)
 	ASSERT_DETECTED(import, 6, result.backup[0], '\0');
 	ASSERT_DETECTED(import, 7, result.displaced, 1);
 	import_free(import);
+}
+
+/* The second pin needs an allocation, so the import reads its spool a second time. */
+TEST_WITH(an_import_fails_if_it_cannot_read_its_dump_again, setup, teardown)
+{
+	static const char dump[] = "{\"cid\":\"QmbWqxBEKC3P8tqsKc98xmWNzrzDtRLMiMPL8wBuTGsMnR\","
+				   "\"replication_factor_min\":-1,\"replication_factor_max\":-1}\n"
+				   "{\"cid\":\"QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn\","
+				   "\"replication_factor_min\":1,\"replication_factor_max\":1}\n";
+	struct fix *f = *state;
+	struct store_info info;
+	struct import *import;
+	char spool[32];
+	int unreadable;
+
+	open_cluster(f);
+	see_peers(f, 4);
+	assert_int_equal(0, cluster_import_begin(f->cluster, false, &import));
+	assert_int_equal(0, checked_feed(import, dump, strlen(dump), NULL));
+	assert_int_equal(0, checked_finish(import, NULL));
+	assert_int_equal(1, import->unplaced.n);
+
+	snprintf(spool, sizeof(spool), "/proc/self/fd/%d", import->fd);
+	unreadable = open(spool, O_WRONLY);
+	assert_true(unreadable >= 0);
+	close(import->fd);
+	import->fd = unreadable;
+	assert_int_equal(-EIO, run(f, cluster_import_new(import, false)));
+	assert_non_null(strstr(f->reason, "could not read the temporary copy of the dump"));
+	assert_int_equal(0, store_info_read(f->store.store, &info));
+	assert_int_equal(0, info.pins);
 }
