@@ -465,13 +465,14 @@ int call_post(struct call *call, struct cluster_request *rq, const struct call_a
 
 /* This wait cannot deadlock: the loop waits for the FUSE thread only during the shutdown, after it
  * has set fs->frozen. */
-static void wait_for_end(const struct handle *handle)
+bool waiting_await_idle(const struct handle *handle)
 {
 	int64_t until = clock_mono_ms() + LATE_MS;
 
 	while (atomic_load(&handle->busy) && !atomic_load(&handle->fs->frozen) &&
 	       clock_mono_ms() < until)
 		usleep(LATE_CHECK_US);
+	return !atomic_load(&handle->busy);
 }
 
 void waiting_post_late(struct handle *handle, struct cluster_request *rq)
@@ -496,6 +497,6 @@ void waiting_post_late(struct handle *handle, struct cluster_request *rq)
 		return;
 	}
 	if (cluster_blocked(handle->fs->cluster, NULL) == 0)
-		wait_for_end(handle);
+		waiting_await_idle(handle);
 	call_forget_seen(handle->fs, handle->opener);
 }

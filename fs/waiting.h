@@ -32,6 +32,10 @@ void waiting_set_stop(struct waiting_set *set);
 /* Frees @set, which may be NULL. The loop must have finished closing the timer. */
 void waiting_set_free(struct waiting_set *set);
 
+/* Blocks the FUSE thread until the running cluster request of @handle has ended, for at most 1.5 s.
+ * Returns true if @handle has no running request, or false if the time is over. */
+bool waiting_await_idle(const struct handle *handle);
+
 /*
  * Posts the change @rq of a file that is already closed, and takes ownership of @rq. No FUSE
  * request can report an error, so errors appear only in `why` and `audit`. Call it on the FUSE

@@ -404,6 +404,45 @@ os._exit(0)
 	restored
 }
 
+@test "a dump can be synced or closed while another close is still checking it" {
+	dump_lines 5000 many >"$new.many"
+	cat >"$BATS_TEST_TMPDIR/write.py" <<-'END'
+		import errno, json, os, sys, threading
+
+		path, dump, call = sys.argv[1:]
+		fd = os.open(path, os.O_WRONLY | os.O_TRUNC)
+		other = os.open(path, os.O_WRONLY)  # With a second open file, a close only checks the dump.
+		with open(dump, "rb") as f:
+		    os.write(fd, f.read())
+		checker = threading.Thread(target=os.close, args=[os.dup(fd)])
+		checker.start()
+		while checker.is_alive():
+		    with open(path + ".result") as f:
+		        if json.load(f)["state"] == "running":
+		            break
+		try:
+		    os.close(other)
+		    if call == "fsync":
+		        os.fsync(fd)
+		    os.close(fd)
+		    print("imported")
+		except OSError as e:  # The check took longer than such a call may wait.
+		    assert e.errno == errno.EBUSY, e
+		    print("refused")
+		checker.join()
+	END
+	for call in fsync close; do
+		outcome=$(python3 "$BATS_TEST_TMPDIR/write.py" "$M/state/import" "$new.many" "$call")
+		if [ "$outcome" = imported ]; then
+			pins_are 5000
+			allow_all
+			import_dump "$BATS_FILE_TMPDIR/before"
+		else
+			unchanged
+		fi
+	done
+}
+
 @test "rsync restores a dump, and does nothing the second time" {
 	rsync -a "$new" "$M/state/import"
 	restored
