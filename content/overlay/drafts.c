@@ -27,6 +27,16 @@ void draft_partial_name(const struct inode *inode, char ret[NAME_MAX + 1])
 	sprintf(ret + n, ".partial-%08x", inode->draft.partial);
 }
 
+bool draft_has_partial_entry(const struct map *map, const struct inode *inode)
+{
+	char name[NAME_MAX + 1];
+	const struct item *item;
+
+	draft_partial_name(inode, name);
+	item = entry_find(map, inode->parent, name);
+	return item && entry_of(item).child == inode->number && entry_of(item).partial;
+}
+
 /* Returns when a draft is old enough to be exposed. A clock that was set back does not delay
  * that. */
 static int64_t expose_due_ns(const struct overlay *overlay, const struct inode *inode)
@@ -91,9 +101,18 @@ int draft_prepare_end(struct overlay *overlay, const struct inode *inode)
 	return r < 0 ? r : change_note_move(overlay, change, partial);
 }
 
-void draft_end(struct overlay *overlay, struct inode *inode)
+/* Adds the removal of the draft's NAME.partial-ID to the open batch. */
+static void remove_partial(struct overlay *overlay, struct inode *inode)
 {
 	char name[NAME_MAX + 1];
+
+	draft_partial_name(inode, name);
+	entry_set(overlay, inode->parent, name, 0, false);
+	inode->draft.partial = 0;
+}
+
+void draft_end(struct overlay *overlay, struct inode *inode)
+{
 	struct inode previous;
 
 	if (!inode->draft.since_ns)
@@ -101,10 +120,8 @@ void draft_end(struct overlay *overlay, struct inode *inode)
 	if (inode_find(overlay->log.map, ITEM_DRAFT, inode->number, &previous))
 		redo_drop(&overlay->log, ITEM_EXTENT, previous.content, UINT64_MAX);
 	redo_delete(&overlay->log, inode_key(ITEM_DRAFT, inode->number));
-	if (inode->draft.partial) {
-		draft_partial_name(inode, name);
-		entry_set(overlay, inode->parent, name, 0, false);
-	}
+	if (inode->draft.partial)
+		remove_partial(overlay, inode);
 	inode->draft = (struct draft){ .since_ns = 0 };
 	inode->changed = redo_next(&overlay->log);
 }
@@ -182,6 +199,31 @@ int draft_expose_if_due(struct overlay *overlay, struct inode *inode)
 			    expose_due_ns(overlay, inode) <= overlay->now_ns;
 
 	return can_be_exposed(inode) && is_due ? expose(overlay, inode) : 0;
+}
+
+int draft_withdraw(struct overlay *overlay, struct inode *inode, struct change **ret_former)
+{
+	struct change *partial = change_of_partial(overlay, inode);
+	int r = change_touch(overlay, partial);
+
+	if (r < 0)
+		return r;
+	redo_begin(&overlay->log);
+	remove_partial(overlay, inode);
+	redo_put_inode(&overlay->log, ITEM_INODE, inode);
+	r = overlay_commit(overlay, NULL, 0);
+	if (r < 0)
+		return r;
+	overlay->drafts_due_ns = overlay->now_ns; /* in case draft_expose_again does not follow */
+	*ret_former = partial;
+	return 0;
+}
+
+int draft_expose_again(struct overlay *overlay, struct inode *inode, struct change *former)
+{
+	const int r = expose(overlay, inode);
+
+	return r < 0 ? r : change_note_move(overlay, change_of_partial(overlay, inode), former);
 }
 
 /* Finds the first draft after the inode *@number, and sets *@number to the draft's number. */

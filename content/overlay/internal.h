@@ -217,6 +217,17 @@ int draft_finish(struct overlay *overlay, struct inode *inode);
  * -errno. */
 int draft_expose_if_due(struct overlay *overlay, struct inode *inode);
 
+/* Returns whether the folder of the draft @inode has the entry NAME.partial-ID for that draft. */
+bool draft_has_partial_entry(const struct map *map, const struct inode *inode);
+
+/* Removes the NAME.partial-ID of the draft @inode, so that the caller can rename the draft. Sets
+ * *@ret_former to the top-level name that had this entry. Returns 0 or -errno. */
+int draft_withdraw(struct overlay *overlay, struct inode *inode, struct change **ret_former);
+
+/* Gives the draft @inode a NAME.partial-ID again, after draft_withdraw has returned @former. The
+ * peer pins the new entry before it unpins the old one. Returns 0 or -errno. */
+int draft_expose_again(struct overlay *overlay, struct inode *inode, struct change *former);
+
 /* Writes the name NAME.partial-ID of a draft to @ret, which may be @inode->name itself. */
 void draft_partial_name(const struct inode *inode, char ret[NAME_MAX + 1]);
 

@@ -56,6 +56,8 @@ static const char *check_inode(const struct overlay *overlay, const struct item 
 	entry = entry_find(overlay->log.map, inode.parent, inode.name);
 	if (!entry || entry_of(entry).child != inode.number)
 		return "1: an inode has no entry in its parent";
+	if (inode.draft.partial && !draft_has_partial_entry(overlay->log.map, &inode))
+		return "5: the NAME.partial-ID of a draft is missing";
 	if (!inode.changed || inode.draft.since_ns)
 		return NULL;
 	change = change_of(overlay, &inode);

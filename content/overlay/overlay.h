@@ -43,7 +43,8 @@
  *      which is its state in memory.
  *   4. The struct change and the ITEM_NAME of a name agree on whether a version is pending, and on
  *      whether that version is pinned.
- *   5. An inode is a draft if and only if it has an ITEM_DRAFT.
+ *   5. An inode is a draft if and only if it has an ITEM_DRAFT. If versions contain the draft
+ *      as NAME.partial-ID, its folder has an entry with that name.
  *   6. A top-level name is not safe while one of its inodes, except a draft, has a change.
  *   7. The extents of a file do not overlap, their bytes are in the log, and redo.live_data
  *      includes these bytes.

@@ -141,16 +141,6 @@ static bool is_own_ancestor(const struct map *map, const struct inode *folder)
 	return fast == folder->number;
 }
 
-static bool has_partial_entry(const struct map *map, const struct inode *inode)
-{
-	char name[NAME_MAX + 1];
-	const struct item *item;
-
-	draft_partial_name(inode, name);
-	item = entry_find(map, inode->parent, name);
-	return item && entry_of(item).child == inode->number && entry_of(item).partial;
-}
-
 static void choose_recovered_name(const struct overlay *overlay, struct inode *inode)
 {
 	unsigned long long id = inode->number ^ redo_next(&overlay->log);
@@ -172,7 +162,8 @@ static int repair_inode(struct recovery *recovery, struct inode *inode)
 	    (occupant == 0 || occupant == inode->number) &&
 	    !(S_ISDIR(inode->attr.mode) && is_own_ancestor(overlay->log.map, inode));
 	const bool lacks_draft = inode->draft.since_ns && !map_get(overlay->log.map, &draft);
-	const bool has_partial = inode->draft.partial && has_partial_entry(overlay->log.map, inode);
+	const bool has_partial =
+	    inode->draft.partial && draft_has_partial_entry(overlay->log.map, inode);
 
 	if (has_place && occupant && !lacks_draft && has_partial == !!inode->draft.partial)
 		return 0;

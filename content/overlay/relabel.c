@@ -82,6 +82,28 @@ static int move_name(struct overlay *overlay, struct change *change, const char 
 	return entry_find(overlay->log.map, OVERLAY_ROOT, to) ? change_touch(overlay, renamed) : 0;
 }
 
+/* A draft directly in files/ can have a second top-level name, NAME.partial-ID, which is derived
+ * from its own. So that entry is removed before the move, and made again afterwards. */
+static int move_name_and_partial(struct overlay *overlay, struct change *change, const char *to)
+{
+	const struct item *top = entry_find(overlay->log.map, OVERLAY_ROOT, change->name);
+	struct change *former;
+	struct inode root;
+	int r;
+
+	if (!top || !inode_find(overlay->log.map, ITEM_INODE, entry_of(top).child, &root) ||
+	    !root.draft.partial)
+		return move_name(overlay, change, to);
+	r = draft_withdraw(overlay, &root, &former);
+	if (r < 0)
+		return r;
+	r = move_name(overlay, change, to);
+	if (r < 0)
+		return r;
+	inode_find(overlay->log.map, ITEM_INODE, root.number, &root); /* It has a new name. */
+	return draft_expose_again(overlay, &root, former);
+}
+
 int overlay_relabel(struct overlay *overlay, const char *from, const char *to)
 {
 	struct node *node = node_named(&overlay->nodes, OVERLAY_ROOT, from);
@@ -91,7 +113,7 @@ int overlay_relabel(struct overlay *overlay, const char *from, const char *to)
 
 	assert(!change_find(overlay, to) && !(change && change->busy));
 	if (r == 0 && change)
-		r = move_name(overlay, change, to);
+		r = move_name_and_partial(overlay, change, to);
 	if (node && name && (r == 0 || entry_find(overlay->log.map, OVERLAY_ROOT, to))) {
 		struct node *other = node_named(&overlay->nodes, OVERLAY_ROOT, to);
 
