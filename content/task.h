@@ -80,8 +80,9 @@ struct task_progress {
 	/* The task has begun to list a folder, so a later run must not restart the listing. */
 	bool has_listed;
 	bool lists_later_page; /* The task lists a folder from an offset other than 0. */
-	/* The task removes a folder recursively, together with the entries that the folder has in
-	 * IPFS. So the check that the folder is empty considers only entries with local changes. */
+	/* The task is an rmdir that does not need an empty folder: it also removes the folder's
+	 * entries that are stored in IPFS. It still fails with -ENOTEMPTY if the folder has entries
+	 * that were created or changed locally. */
 	bool removes_stored;
 	/* The task waits until the cluster has all changes before this sequence number of the redo
 	 * log. It is 0 until such a wait begins. */

@@ -18,8 +18,10 @@
 #include "util/err.h"
 
 struct writers {
-	struct own_writers own;  /* the interface through which the overlay reads the table */
-	const char *data_folder; /* NULL if files/ is read-only, so that there are no writers */
+	struct own_writers own; /* the interface through which the overlay reads the table */
+	/* The folder that contains files/writers. It is NULL if files/ is read-only, because the
+	 * peer then makes no versions and needs no writer IDs. */
+	const char *data_folder;
 	pthread_mutex_t lock;
 	int fd; /* descriptor of files/writers; -1 until it is opened */
 };

@@ -228,8 +228,8 @@ void http_next_turn(struct http_request *rq, void (*fn)(struct http_request *rq)
  * empty. */
 void http_reply_json(struct http_request *rq, unsigned status, struct buf *body);
 
-/* Replies 200 with the JSON in @body or, if @r is negative, with the error @r and @e (see
- * http_fail_with). Frees the memory of @body in both cases. */
+/* If @r is negative, sends an error reply for @r and @e, as http_fail_with does. Otherwise replies
+ * with the status 200 and the JSON in @body. Frees the memory of @body in both cases. */
 void http_reply_result(struct http_request *rq, int r, struct buf *body, const struct err *e);
 
 /* Appends @j as compact JSON with a newline, and releases @j. Returns 0 or -errno; a NULL @j gives

@@ -5,7 +5,7 @@
  *   1. change_start takes a snapshot of the members, and submits the request to the consensus
  *      engine (loop's thread).
  *   2. change_decide_item compares each item with the stored pin (on the thread that writes to the
- *      store, or in a job of the consensus engine).
+ *      store, or on the thread on which the consensus engine does long work, such as an import).
  *   3. The consensus engine commits the changes.
  *   4. The changes are written to the audit log, and the request ends (loop's thread).
  *

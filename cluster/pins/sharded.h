@@ -10,7 +10,8 @@
  * sharded content therefore scans the whole pinset once, and records the findings in a struct
  * sharded that the caller owns.
  *
- * The functions run on the writer's thread, or in a job of the consensus engine.
+ * The functions run on the thread that writes to the store, or on the thread on which the consensus
+ * engine does long work, such as an import (consensus_ops.run).
  * Source: ipfs-cluster 1.1.6 cluster.go, Unpin, unpinClusterDag; adder/sharding.
  */
 #pragma once

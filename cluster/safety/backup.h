@@ -2,8 +2,9 @@
  * Manages the folder backups/, which holds dumps of the pinset named <serial>-<UTC time>.json. A
  * dump is made before each destructive change.
  *
- * Any thread may list and read dumps. Writing waits for the disk, so it runs on the thread pool or
- * in a job of the consensus engine. The caller owns the handle; results are copies.
+ * Any thread may list and read dumps. Writing waits for the disk, so it never runs on the loop's
+ * thread. It runs on the thread pool, or on the thread on which the consensus engine does long
+ * work, such as an import. The caller owns the handle; results are copies.
  */
 #pragma once
 

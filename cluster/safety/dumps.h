@@ -52,7 +52,9 @@ void dump_before_burst(struct cluster *cluster);
 void dump_of_replaced_store(struct cluster *cluster);
 
 /* Dumps the current pinset before a destructive change. @what names the change in the error
- * message, such as "import". Waits for the disk, so call it in a job of the consensus engine.
- * Returns 0 or -errno. */
+ * message, such as "import". Returns 0 or -errno.
+ *
+ * The function waits for the disk, so do not call it on the loop's thread. Call it on the thread on
+ * which the consensus engine makes the change (consensus_ops.run). */
 int dump_before_change(struct cluster *cluster, const char *what, struct backup *ret,
 		       struct err *e);

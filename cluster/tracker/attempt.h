@@ -19,7 +19,8 @@
  *   - A call has a connection error or times out: the operation waits in OP_UNANSWERED until the
  *     monitor (kubo_monitor.h) knows whether Kubo is available. The first matching rule applies:
  *       1. Kubo is unavailable: the pin is queued again.
- *       2. The pin's first attempt had a connection error: the pin is queued again.
+ *       2. The call had a connection error, and belonged to the first attempt to pin this CID: the
+ *          pin is queued again.
  *       3. Otherwise the attempt has failed.
  *   - A call is preempted, that is, cancelled because it makes no progress while other pins wait
  *     (ops.h). If this was the first attempt, the pin is queued again. Otherwise the attempt has

@@ -230,9 +230,12 @@ enum status op_failure_status(const struct op *op);
  * list of unpins instead. Returns NULL if there is none, or only an obsolete one. */
 struct op *ops_find(const struct tracker *tracker, bool unpin, uint64_t serial);
 
-/* Finishes all operations in OP_UNANSWERED. If Kubo is @available, their attempts fail, except that
- * a pin whose first attempt had a connection error is queued again. If Kubo is unavailable, their
- * pins and unpins stay queued. */
+/* Finishes all operations in OP_UNANSWERED, whose calls had a connection error or timed out. Call
+ * it when it is known whether Kubo is @available. The first rule that applies gives the result:
+ * 1. Kubo is unavailable: the pin or unpin is queued again.
+ * 2. The operation was the first attempt to pin its CID, and had a connection error: the pin is
+ *    queued again, because a single broken connection is no failure.
+ * 3. Otherwise the attempt has failed. */
 void ops_end_unanswered(struct tracker *tracker, bool available);
 
 /* ---- progress ---- */

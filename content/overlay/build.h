@@ -219,9 +219,10 @@ struct folder_edit {
 };
 
 /*
- * Builds a folder by applying @n edits to @base, and reorders @edits. The names in @edits are the
- * names that programs see (build_true_name). @attr has the new mode and mtime, or is NULL to keep
- * those of the base.
+ * Builds a folder by applying @n edits to @base, and reorders @edits. The caller names each entry
+ * in
+ * @edits as programs see it, even if the folder's block stores that name in another form. @attr has
+ * the new mode and mtime, or is NULL to keep those of the base.
  *
  * Sets *@ret_differs to whether any edit really changes its entry. For this, the entry in @base is
  * compared with folder_edit.untouched.

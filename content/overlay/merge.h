@@ -4,7 +4,8 @@
  * to merge.c and merge_copies.c.
  *
  * A *unit* is a group of files that is merged as one, such as the database "db" with its log
- * "db-wal". The name without a suffix, "db", is the *stem* of the unit.
+ * "db-wal". The name of the main file, "db", is the *stem* of the unit. An ordinary file such as
+ * "a.txt" is a unit by itself, and its whole name is the stem.
  *
  * stamping.h has the public functions, and the rules for threads and memory.
  */
@@ -29,8 +30,11 @@ int units_are_equal(struct build *build, const struct entry_name names[UNIT_FILE
 		    const struct unit *a, const struct unit *b);
 
 /*
- * Sets @ret to the stem for a conflict copy of @unit. @true_stem is the unit's stem as the folder's
- * block stores it. For "a.txt", the result is "a.conflict-HOST-TIME.txt". Returns 0 or -errno.
+ * Sets @ret to the stem for a conflict copy of @unit. For "a.txt", the result is
+ * "a.conflict-HOST-TIME.txt". Returns 0 or -errno.
+ *
+ * A name that is not valid on Linux is shown to programs in another form than the folder's block
+ * stores. @true_stem is the unit's stem in the stored form.
  *
  *   - HOST is the name of the peer that wrote the unit, taken from the version vector @seen.
  *   - TIME is the latest mtime of the unit's files. If none has an mtime, TIME comes from the
