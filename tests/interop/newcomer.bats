@@ -196,3 +196,36 @@ store_copy() {
 	share site index:1
 	run ! grep "this peer has its pinset" "$(mnt 1).log"
 }
+
+has_names() {
+	[ "$(names "$1")" = "$2" ]
+}
+
+# has_partial N NAME: succeeds if NAME.partial-ID is the only partial copy that host N shows.
+has_partial() {
+	[[ $(cd "$(files "$1")/" && echo *.partial-*) == "$2".partial-???????? ]]
+}
+
+@test "a file that is still being written while its machine joins gets a new name, and so does its partial copy" {
+	ours_start 1
+	timers files_busy=500ms
+	IPFS_PATH=$BATS_FILE_TMPDIR/kubo2 ours_start 2
+	echo alice >"$(files 1)/dump"
+	echo bob >"$(files 2)/dump"
+	sync "$(files 1)/" "$(files 2)/"
+	exec 7>"$(files 2)/dump"
+	echo 1 >&7
+	wait_for 20 grep -q 'dump\.partial-' "$(mnt 2)/state/export"
+
+	peer_address 1 >"$(mnt 2)/peers/add"
+	wait_for 30 has_joined 2
+	wait_for 30 has_partial 1 dump.host2
+
+	stage "the finished file replaces its partial copy"
+	echo 2 >&7
+	exec 7>&-
+	sync "$(files 2)/"
+	wait_for 30 grep -qx 2 "$(files 1)/dump.host2"
+	wait_for 30 has_names 1 "dump dump.host2"
+	[ "$(cat "$(files 1)"/dump{,.host2} | xargs)" = "alice 1 2" ]
+}
