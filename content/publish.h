@@ -1,14 +1,14 @@
 /*
  * The publisher threads, which store the changes of files/ in the cluster.
  *
- * Each entry directly in files/ is a "top-level name", and is stored as one pin. A publisher takes
- * the name that is due next (change_next), and calls version_attempt (overlay/version.h). Each such
- * call is an "attempt". Attempts do these steps, with the callbacks of this module:
+ * Each entry directly in files/ is a "top-level name", and is stored as one pin. A publisher asks
+ * change_next which name is due, and calls version_attempt (overlay/version.h) for that name. Each
+ * such call is an "attempt". Attempts do these steps, with the callbacks of this module:
  *
  *   1. Take a snapshot of the overlay (the local changes), and build its blocks.
  *   2. Upload the blocks to Kubo (upload.h).
  *   3. Sync the redo log (durable.h).
- *   4. Pin the root block as the new "version" of the name (content_cluster.pin).
+ *   4. Pin the root block as the new "version" of the name, by calling content_cluster.pin.
  *   5. Poll, in later attempts, whether a peer stores all blocks of the version.
  *
  * Threads: the publish_* functions need content.lock. A struct publisher is used by one thread.

@@ -1,6 +1,7 @@
 /*
- * Runs tasks (task.h). A new task enters through content_post (content.h), and a waiting one
- * through tasks_resume.
+ * Runs tasks. A task is one request for files/, such as a lookup or a write (task.h). content_post
+ * (content.h) submits a task for its first run. A task that cannot finish yet, for example because
+ * a block is missing, puts itself on a wait list, and tasks_resume runs it again later.
  *
  * Threads: the tasks run on the calling thread, which holds content.lock.
  */

@@ -1,11 +1,12 @@
 /*
  * Stores the redo log of the overlay in files, by implementing struct redo_disk. The log is a
- * sequence of numbered segments. The folder "files" of the data folder contains:
+ * sequence of numbered segments. The peer's data folder has a subfolder "files", which is not the
+ * files/ of the mount. It contains:
  *
  *   log/NUMBER.records   the metadata records of a segment;
  *   log/NUMBER.data      the file bytes of a segment;
- *   log/ballast          a file that reserves disk space, and is deleted when the disk is full,
- *                        so that changes can still be stored;
+ *   log/ballast          a file that reserves disk space. When the disk is full, the log deletes
+ *                        this file, and uses the freed space to go on writing;
  *   damaged/             copies of damaged segments, and a list of the affected files.
  *
  * Threads: the caller holds content.lock, except to read a segment.

@@ -2,7 +2,10 @@
  * Lets tasks wait until changes are "safe": they are part of a pin, and a peer to which the pin is
  * allocated stores all blocks of the pin. That peer can be the local one.
  *
- * fsync(2) normally waits only for the local disk. These programs also wait for the cluster:
+ * A task is one request for files/, such as an open or a write (task.h). A function returns
+ * CONTENT_WAIT if the task has to wait. The task then runs again later, and repeats the call.
+ *
+ * fsync(2) normally waits only for the local disk. A program waits for the cluster in these cases:
  *
  *   - `sync PATH` opens PATH and then calls fsync. pinfs delays the open(2) until the changes are
  *     safe. A wait in fsync would block other programs, because the kernel locks the file or folder
@@ -20,9 +23,9 @@
 struct change;
 struct node;
 
-/* Requests that the top-level name of @change is stored now, and waits until its changes are safe.
- * Changes made after the task's first call of this function are not awaited. Returns 0,
- * CONTENT_WAIT, or -errno if storing has failed. */
+/* Requests that the top-level name of @change is stored without the usual delay, and waits until
+ * its changes are safe. Changes made after the task's first call of this function are not awaited.
+ * Returns 0, CONTENT_WAIT, or -errno if storing has failed. */
 int sync_await_name(struct content_task *task, struct change *change);
 
 /* If the calling program is sync(1), waits until the top-level name that contains task->node is
@@ -43,7 +46,8 @@ int sync_await_room(struct content_task *task, int result);
  * space for the changes that are being stored, and otherwise 0. */
 int sync_pace_writer(struct content_task *task);
 
-/* Returns how many bytes the redo log must leave free on its disk, beyond the log's own reserve.
- * The result is 0 unless the log shares the disk with a Kubo repository that pinfs created. @arg is
- * the struct content. */
+/* Returns how many bytes the redo log must leave free on its disk, in addition to the space that
+ * the log reserves for itself. This keeps the log from filling a disk that Kubo needs too. The
+ * result is 0 unless the log shares the disk with a Kubo repository that pinfs created. @arg is the
+ * struct content. */
 uint64_t sync_disk_floor(void *arg);

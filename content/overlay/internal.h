@@ -120,8 +120,8 @@ int name_put_origin(struct overlay *overlay, const char *name, const struct cid 
 
 /* ---- change.c ---- */
 
-/* Adds a top-level name that the table does not have. Returns its state, or NULL if out of
- * memory. */
+/* Adds a struct change for the top-level name @name to @overlay->changes, which must not have the
+ * name yet. Returns the new struct, or NULL if out of memory. */
 struct change *change_add(struct overlay *overlay, const char *name);
 
 /* Frees every struct change, and leaves an empty table. */
@@ -134,27 +134,34 @@ void changes_deinit(struct overlay *overlay);
 int change_begin(struct overlay *overlay, const char *name, const struct cid *base,
 		 struct change **ret);
 
-/* Marks the name dirty. Call it for each batch that changes the name. The call must come before
- * redo_begin, because the function may commit a batch of its own. Does nothing if @change is NULL.
- * Returns 0 or -errno. */
+/* Marks the top-level name @change dirty. Call it for each batch that changes the name. The call
+ * must come before redo_begin, because the function may commit a batch of its own. Does nothing if
+ * @change is NULL. Returns 0 or -errno. */
 int change_touch(struct overlay *overlay, struct change *change);
 
-/* Records that content of the top-level name @from is about to be moved or linked into @to. No
- * blocks are copied, so @to depends on the blocks in the pins of @from. Pins of replaced versions
- * normally expire after some time. This function keeps them from expiring until the cluster has
- * stored @to. @from is NULL for content that is not in the overlay. Returns 0 or -errno. */
+/*
+ * Records that content of the top-level name @from is about to be moved or linked into @to. Returns
+ * 0 or -errno.
+ *
+ * No blocks are copied, so @to depends on blocks in the pins of @from. The pin of a replaced
+ * version normally expires after some time. This function keeps the pins that may contain those
+ * blocks from expiring until the cluster has stored @to.
+ *
+ * Pass NULL as @from if the content has no inode in the overlay.
+ */
 int change_borrow(struct overlay *overlay, struct change *to, struct change *from);
 
-/* Records that content is about to move between two names: calls change_borrow, and schedules @from
- * to be stored after @to. Returns 0 or -errno. */
+/* Records that content is about to move from the top-level name @from to @to. Calls change_borrow,
+ * and schedules @from to be stored after @to. In the opposite order, the content would be missing
+ * from both names for a while. Returns 0 or -errno. */
 int change_note_move(struct overlay *overlay, struct change *to, struct change *from);
 
 /* Reads the ITEM_NAME of the name into @ret, or zeroes @ret if there is none. */
 void change_read_state(const struct overlay *overlay, const struct change *change,
 		       struct name_state *ret);
 
-/* Writes @state as the ITEM_NAME of the name, in a batch of its own (see change_end_batch).
- * Returns 0 or -errno. */
+/* Like change_end_batch, but first begins a new batch. So it commits only @state, as the ITEM_NAME
+ * of the name. Returns 0 or -errno. */
 int change_commit(struct overlay *overlay, struct change *change, struct name_state *state);
 
 /* Adds @state as the ITEM_NAME of the name to the open batch, and commits the batch. First sets
@@ -173,8 +180,8 @@ bool change_is_idle(const struct change *change);
  *
  * Returns 0, or OVERLAY_WAIT if the caller has to repeat the call later. The only errors that it
  * returns are -EINTR, -ESHUTDOWN, and those of looking up the pin. After any other failure, such as
- * a conflict between the new version and a draft, the function returns 0, and skips the name for a
- * minute.
+ * a conflict between the new version and a draft, the function returns 0. Further calls for @name
+ * then do nothing for a minute.
  */
 int overlay_rebase(struct overlay *overlay, const char *name);
 
@@ -195,13 +202,17 @@ void draft_begin(struct overlay *overlay, struct inode *inode, const struct inod
  * changes the inode. Returns 0 or -errno. */
 int inode_touch(struct overlay *overlay, const struct inode *inode);
 
-/* Counts @n bytes that were written to @inode towards the size at which the next version is due. */
+/* Adds @n to the count of bytes that were written to the top-level name of @inode. When that count
+ * reaches overlay_limits.version_bytes, the next version of the name is due. */
 void inode_count_bytes(struct overlay *overlay, const struct inode *inode, uint64_t n);
 
-/* Prepares for draft_end by marking the top-level name of @inode dirty. Call it before beginning
- * the batch. A draft directly in files/ may have been stored under a second top-level name,
- * NAME.partial-ID (draft_expose_if_due). That name is then marked dirty too. Returns 0 or
- * -errno. */
+/*
+ * Marks the top-level name of the draft @inode dirty. Call it before beginning the batch in which
+ * you call draft_end. Returns 0 or -errno.
+ *
+ * For a draft directly in files/, draft_expose_if_due may have created a second top-level name,
+ * NAME.partial-ID. draft_end removes that name, so this function marks it dirty too.
+ */
 int draft_prepare_end(struct overlay *overlay, const struct inode *inode);
 
 /* Turns a draft into an ordinary file, and adds the records for that to the open batch. The caller
@@ -220,12 +231,14 @@ int draft_expose_if_due(struct overlay *overlay, struct inode *inode);
 /* Returns whether the folder of the draft @inode has the entry NAME.partial-ID for that draft. */
 bool draft_has_partial_entry(const struct map *map, const struct inode *inode);
 
-/* Removes the NAME.partial-ID of the draft @inode, so that the caller can rename the draft. Sets
- * *@ret_former to the top-level name that had this entry. Returns 0 or -errno. */
+/* Removes the entry NAME.partial-ID of the draft @inode, so that the caller can rename the draft.
+ * Sets *@ret_former to the top-level name whose versions contained the entry. For a draft directly
+ * in files/, that name is NAME.partial-ID itself. Returns 0 or -errno. */
 int draft_withdraw(struct overlay *overlay, struct inode *inode, struct change **ret_former);
 
-/* Gives the draft @inode a NAME.partial-ID again, after draft_withdraw has returned @former. The
- * peer pins the new entry before it unpins the old one. Returns 0 or -errno. */
+/* Adds an entry NAME.partial-ID for the draft @inode again, after draft_withdraw has removed the
+ * old entry. @former is the name that draft_withdraw has returned. The function schedules the new
+ * entry to be pinned before the old one is unpinned. Returns 0 or -errno. */
 int draft_expose_again(struct overlay *overlay, struct inode *inode, struct change *former);
 
 /* Writes the name NAME.partial-ID of a draft to @ret, which may be @inode->name itself. */
@@ -241,10 +254,16 @@ int overlay_locate(struct overlay *overlay, struct node *node, struct place *ret
  * Returns 0 or -ENOMEM. */
 int overlay_new_node(struct overlay *overlay, const struct inode *inode, struct node **ret);
 
-/* Creates inodes for @node and its ancestors where they are missing, without copying content, and
- * sets @ret to the node's inode. @edits says that content or attributes are about to change, not
- * only the name. In that case, guessed attributes are replaced by the real ones, and content that
- * is not UnixFS is refused. Returns 0, OVERLAY_WAIT or -errno. */
+/*
+ * Creates inodes for @node and its ancestors where they are missing, without copying content, and
+ * sets @ret to the node's inode. Returns 0, OVERLAY_WAIT or -errno.
+ *
+ * The caller sets @edits if it is about to change the content or the attributes of @node, not only
+ * the name. The function then also does the following:
+ *
+ *   - It reads the real attributes, if they were only guessed because a block was unavailable.
+ *   - It returns -EPERM if the content is not UnixFS.
+ */
 int overlay_copy_up(struct overlay *overlay, struct node *node, bool edits, struct inode *ret);
 
 /* Returns -EPERM, and explains in @overlay->error that only UnixFS content can be changed. */
@@ -265,14 +284,19 @@ void file_attach(struct overlay *overlay, struct node *node, int flags, struct o
 struct build;
 struct version_io;
 
-/* For each inode that @build has built, stores the new CID in inode.built, and lists the inode in
- * @change->built. @seq is the sequence number of the snapshot. @has_times is false if the build has
- * left out the new mtimes of folders, which it does when nothing else differs from the base. May
- * release the lock. Returns 0 or -errno. */
+/*
+ * For each inode that @build has built, stores the new CID in inode.built, and lists the inode in
+ * @change->built. @seq is the sequence number of the snapshot that @build has read. May release the
+ * lock. Returns 0 or -errno.
+ *
+ * Adding or removing an entry changes the mtime of its folder. If only such mtimes differ from the
+ * base, the build leaves them out, and the caller passes false as @has_times.
+ */
 int retire_note(struct overlay *overlay, struct change *change, const struct build *build,
 		uint64_t seq, bool has_times);
 
-/* Removes from the overlay all changes that are part of the name's last version. Each inode's
- * content in that version becomes the inode's base. Call it once a peer stores all blocks of the
- * version. May release the lock. Returns 0 or -errno. */
+/* Removes from the overlay all changes that are part of the last built version of the name @change.
+ * Each inode's content in that version becomes the inode's base. Call it once the version is safe,
+ * which means that a peer to which its pin is allocated stores all its blocks. May release the
+ * lock. Returns 0 or -errno. */
 int retire_version(struct overlay *overlay, struct change *change, const struct version_io *io);

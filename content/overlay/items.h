@@ -50,9 +50,11 @@ struct attr {
 	mode_t mode;
 	uint64_t size;
 	int64_t mtime_ns, ctime_ns;
-	bool untimed;     /* the content stores no mtime, so @mtime_ns is the time of the pin */
-	bool provisional; /* the first block was unavailable, so the size or type is a guess */
-	bool opaque;      /* the content is not UnixFS, and is only shown as a file */
+	/* The content stores no mtime, so @mtime_ns is taken from the timestamp of its pin. */
+	bool untimed;
+	/* The size or the type is a guess, because the content's root block was unavailable. */
+	bool provisional;
+	bool opaque; /* the content is not UnixFS, and is only shown as a file */
 };
 
 /* The known reason why a draft is incomplete. */
@@ -127,14 +129,15 @@ struct name_state {
 	 * but @origin only when that version is retired. */
 	struct cid origin;
 
-	/* The sequence number of a change, but not always of the last one. The field is updated at
-	 * least for the first change after each snapshot. So a value above the sequence number of a
-	 * version means that the version lacks a change. */
+	/* The sequence number of a recent change of the name. The overlay updates the field for the
+	 * first change after each snapshot, but may skip the changes that follow. That is enough to
+	 * tell whether a version lacks a change: the field is then above the version's sequence
+	 * number. */
 	uint64_t changed;
 	uint64_t stored; /* sequence number of the last retired version */
-	/* The sequence number at which the name was last removed. If the name is a folder, renaming
-	 * or moving it counts too. The field is reset to 0 when a version from after that change is
-	 * pinned. */
+	/* The sequence number at which the name was last removed, or 0. For a folder, a rename or a
+	 * move also counts as a removal of the old name. The field is reset to 0 when the peer pins
+	 * a version that includes the removal. */
 	uint64_t ended;
 	/*
 	 * The sequence number at which the name lost the lineage (version vector) of @base, or 0.
@@ -173,8 +176,9 @@ struct name_state {
 	int64_t first_s;
 
 	/* After `mv old new` directly in files/, this field of "old" is the number of the moved
-	 * inode. The number lets the lineages of "old" be transferred to "new". Otherwise the field
-	 * is 0. */
+	 * inode. The overlay uses that inode to find the name "new", and then transfers the
+	 * lineages of "old" to "new". The field is 0 if the name was never moved, or was removed
+	 * since. */
 	uint64_t moved_root;
 	bool moved; /* the name last disappeared through a rename, not a removal */
 	/* Content was possibly moved or linked into this name from other top-level names. */

@@ -25,9 +25,15 @@ struct job {
 	struct cid source; /* the pin that the content was moved or restored from, or undefined */
 	uint64_t blocks;   /* total size of the version's blocks, in bytes; 0: unknown */
 	bool has_times; /* the version includes folder mtimes caused by added or removed entries */
-	/* There is nothing to store, so the name keeps its pin. Either the name is a file that was
-	 * damaged in the log, or the snapshot has no entry for the name, not even one that records
-	 * a removal. An incompletely written file (name_state.partial) is unpinned instead. */
+	/*
+	 * There is nothing to store, for one of these reasons:
+	 *
+	 *   - The name is a file whose changes were damaged in the log.
+	 *   - The snapshot has no entry for the name, not even one that records a removal.
+	 *
+	 * The name then keeps its pin. The exception is the name of an incompletely written file
+	 * (name_state.partial): the flag is set for it too, but the name is unpinned.
+	 */
 	bool keeps_base;
 	bool has_hold; /* blocks were uploaded, and the temporary Kubo pin @hold protects them */
 	struct hold hold;
@@ -40,7 +46,8 @@ struct job {
 	bool follows_removed;
 	bool follows_unsafe;  /* the previous version's changes are still in the overlay */
 	bool has_lost_before; /* the previous version's blocks can no longer be read */
-	/* The new stamp for job_record_stamp; its number is 0 if there is none. */
+	/* The stamp that job_stamp has given to the new version. If the version has got no new
+	 * stamp, @stamp.number is 0. */
 	struct stamp stamp;
 };
 
@@ -56,7 +63,7 @@ static inline struct built *job_root(const struct job *job)
 int change_follow_rename(struct overlay *overlay, struct change *change);
 
 /* Sets @job->before, and decides whether the new version may get stamps (@job->build.stamps). Call
- * it when the snapshot is taken. Returns 0 or -errno. */
+ * it just before taking the snapshot. Returns 0 or -errno. */
 int job_read_lineage(struct job *job);
 
 /* Stamps the results of the build, and sets @job->lineage. Call it without the lock. Returns 1 on

@@ -20,8 +20,9 @@ struct unit {
 	struct stamped_entry files[UNIT_FILES];
 };
 
-/* Returns the stamp of the last version that wrote a file of @unit (entry_stamps.born). The stamp's
- * number is 0 if the unit has no file. */
+/* Returns the stamp (logical timestamp) of the last version that wrote a file of @unit. That is the
+ * latest entry_stamps.born among the unit's files. The stamp's number is 0 if the unit has no
+ * file. */
 struct stamp unit_born(const struct unit *unit);
 
 /* Returns 1 if both units have the same files with the same bytes, 0 if not, or -errno. @names are
@@ -33,8 +34,10 @@ int units_are_equal(struct build *build, const struct entry_name names[UNIT_FILE
  * Sets @ret to the stem for a conflict copy of @unit. For "a.txt", the result is
  * "a.conflict-HOST-TIME.txt". Returns 0 or -errno.
  *
- * A name that is not valid on Linux is shown to programs in another form than the folder's block
- * stores. @true_stem is the unit's stem in the stored form.
+ * @true_stem is the stem of @unit exactly as it is stored in IPFS. Programs may see another name,
+ * because pinfs shows a substitute for a name that is invalid on Linux, for example too long.
+ *
+ * The function forms the result as follows:
  *
  *   - HOST is the name of the peer that wrote the unit, taken from the version vector @seen.
  *   - TIME is the latest mtime of the unit's files. If none has an mtime, TIME comes from the

@@ -26,8 +26,10 @@
 enum node_role {
 	NODE_PLAIN,    /* an ordinary file, folder or symbolic link */
 	NODE_VERSIONS, /* the folder NAME~versions, which lists earlier versions */
-	NODE_STORED,   /* NAME~stored, whose readers wait until the cluster has NAME */
-	NODE_BY_CID,   /* the hidden folder in which looking up a CID gives its content */
+	/* The file NAME~stored. Opening it waits until the cluster has stored the changes of
+	 * NAME. */
+	NODE_STORED,
+	NODE_BY_CID, /* the hidden folder in which looking up a CID gives its content */
 };
 
 /* A file, folder or symbolic link that was looked up. */
@@ -41,8 +43,8 @@ struct node {
 	enum node_role role;
 	bool gone; /* the node was removed or replaced, so no name leads to it */
 	/* The node was changed on this peer since pinfs started, so its number and ctime cannot be
-	 * derived from its content. The node therefore remains cached after the kernel has
-	 * forgotten it. */
+	 * derived from its content. A new node for the same file could get other values. To avoid
+	 * that, this node remains cached after the kernel has forgotten it. */
 	bool is_local;
 
 	/* The cached attributes. If the overlay has an inode for the node, that inode overrides
@@ -79,18 +81,19 @@ struct node {
 	int64_t leased_ms;
 	bool had_lease;  /* the node has had a lease at some time */
 	bool was_opened; /* the file was opened, so the kernel may cache its pages */
-	/* A folder NAME~versions exists until this monotonic time even if it is empty, so that the
-	 * rm which has removed its last version can finish. */
+	/* A folder NAME~versions normally disappears with its last version. But `rm -r` removes the
+	 * versions first, and then expects to find the empty folder. So the folder continues to
+	 * exist until this monotonic time. */
 	int64_t stays_until_ms;
 	/* After a folder of small files was listed, this field counts down with each lookup in the
 	 * folder. At 1, one request fetches all blocks of the folder (content/bulk.h). 0 means that
 	 * no such request is planned. */
 	uint32_t bulk_after;
 	bool bulk; /* the read-ahead request for all blocks of this folder is running */
-	/* For a folder: detects lookups that visit the entries in their stored order. The folder's
-	 * block contains the encoded entries one after another. This is the size in bytes of those
-	 * that come after the entry that was last looked up. If the next lookup is for the first of
-	 * them, read-ahead starts. */
+	/* For a folder: the position of the entry that was last looked up. The folder's block
+	 * contains the encoded entries one after another, and the position is the number of bytes
+	 * from the end of that entry to the end of all entries. If the next lookup is for the entry
+	 * at this position, a program is visiting the entries in order, and read-ahead starts. */
 	ptrdiff_t after_last;
 };
 

@@ -13,8 +13,8 @@
  *   version          the content of a top-level name at one snapshot
  *   attempt          one run of version_attempt, which builds, pins or checks a version
  *   safe             A version is safe when a peer to which its pin is allocated stores the whole
- *                    version. That peer can be the local one. A version whose pin was removed is
- *                    safe too.
+ *                    version. That peer can be the local one. A version whose pin was removed
+ *                    also counts as safe, because nothing is left to store.
  *   retire           to drop changes from the overlay because a safe version includes them. (In
  *                    cluster/versions/, the word means to make a pin an earlier version.)
  *   pending          A version is pending from its build until it is retired.
@@ -45,7 +45,8 @@
  *      whether that version is pinned.
  *   5. An inode is a draft if and only if it has an ITEM_DRAFT. If versions contain the draft
  *      as NAME.partial-ID, its folder has an entry with that name.
- *   6. A top-level name is not safe while one of its inodes, except a draft, has a change.
+ *   6. If an inode other than a draft has a change, its top-level name is still waiting to be
+ *      stored: change_is_safe returns false for that name.
  *   7. The extents of a file do not overlap, their bytes are in the log, and redo.live_data
  *      includes these bytes.
  * Invariants 8 to 10 concern sequences of operations, and tests/sim/test_overlay_sim.c checks them:
@@ -110,10 +111,16 @@ struct overlay_base {
 	 * overlay_hides), and -ENOTEMPTY otherwise. */
 	int (*check_empty)(void *arg, const struct place *place);
 
-	/* Reads the lineage of the pin @cid, which has the top-level name @name. For a pin without
-	 * stamps, the callback derives the lineage from the CID and the name (lineage_of_origin).
-	 * If several pins have the same name, all but one appear as NAME~abcd1234, with the end of
-	 * their CID as a suffix. If @name has this suffix, the callback leaves @ret empty. */
+	/*
+	 * Reads the lineage of the pin @cid into @ret. @name is the top-level name under which
+	 * files/ shows the pin. There are two special cases:
+	 *
+	 *   - If the pin has no stamps, the callback derives the lineage from the CID and the name,
+	 *     with lineage_of_origin.
+	 *   - If several pins have the same name, files/ shows all but one as NAME~abcd1234, where
+	 *     the suffix is the end of the CID. If @name has such a suffix, the callback leaves
+	 *     @ret empty.
+	 */
 	int (*lineage)(void *arg, const char *name, const struct cid *cid, struct lineage *ret);
 
 	/* Decides whether a top-level name may enter the overlay, and returns -errno to refuse.
@@ -208,8 +215,9 @@ void overlay_deinit(struct overlay *overlay);
  * afterwards. */
 void overlay_forget(struct overlay *overlay);
 
-/* Returns the mode that programs see for a stored or requested @mode, without the setuid, setgid
- * and sticky bits. The owner can always read a file and enter a folder, so that copying works. */
+/* Returns the mode that programs see for a stored or requested @mode. The function clears the
+ * setuid, setgid and sticky bits. It adds read permission for the owner, and for a folder also
+ * search permission, so that the owner can always copy the content. */
 mode_t overlay_mode(mode_t mode);
 
 /* Derives the attributes of a file, folder or symbolic link from its first block. @untimed_ns is
@@ -357,19 +365,26 @@ int overlay_each_unfinished(struct overlay *overlay,
  * Returns -EPROTONOSUPPORT if a later release has written the log. */
 int overlay_recover(struct overlay *overlay, struct err *e);
 
-/* Completes the recovery. overlay_recover does not verify the checksums of file content, and sets
- * @overlay->log.unchecked unless the overlay is empty. The caller then verifies each log segment
- * with redo_verify, and passes the @n ranges with wrong checksums as @damaged. These ranges are
- * replaced by zeros. Each affected file becomes a draft with DRAFT_DAMAGED, so that it does not
- * replace a good file in the next version. No version is built before this call. */
+/*
+ * Completes the recovery, which has three steps. No version is built before the last one.
+ *
+ *   1. overlay_recover replays the log, but does not verify the checksums of file content. It sets
+ *      @overlay->log.unchecked unless the overlay is empty.
+ *   2. If that flag is set, the caller verifies each log segment with redo_verify.
+ *   3. The caller passes the @n ranges with wrong checksums to this function, as @damaged.
+ *
+ * The function replaces these ranges by zeros. It turns each affected file into a draft with
+ * DRAFT_DAMAGED, so that the damaged file does not replace a good one in the next version.
+ */
 int overlay_end_check(struct overlay *overlay, const struct redo_range *damaged, size_t n);
 
 /* ---- import.c: before any program or attempt uses the overlay ---- */
 
 /* Begins to import the top-level name @name from the plain files in which an old release kept its
- * changes (content/convert.h). The overlay must not have the name yet. The function logs @state as
- * the name's state, with name_state.converted set to mark the import. It also adds a whiteout,
- * which hides the name until overlay_import_inode adds the name's file or folder. */
+ * changes (content/convert.h). The overlay must not have the name yet. The function writes @state
+ * to the redo log as the name's state, with name_state.converted set to mark the import. It also
+ * adds a whiteout, which hides the name until overlay_import_inode adds the name's file or
+ * folder. */
 int overlay_import_begin(struct overlay *overlay, const char *name, const struct name_state *state);
 
 /* Adds an imported inode, whose parent must have been added, and sets @inode->number and

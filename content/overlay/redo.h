@@ -2,14 +2,15 @@
  * The redo log (write-ahead log), which makes the changes of the overlay's map durable. The map
  * (map.h) holds *items*, such as inodes and folder entries. A *record* stores or deletes items.
  * Each change is one *batch* of records with a sequence number, and is applied completely or not at
- * all. The log is a series of numbered *segments*. There is no checkpoint: a start replays all
- * segments. To free space, the *cleaner* appends the *live* items of the oldest segment (those
- * still in the map) to the log again, and then deletes that segment. An *extent* is an item that
- * maps a byte range of a file to bytes in the log.
+ * all. The log is a series of numbered *segments*. There is no checkpoint: at startup, the peer
+ * replays all segments. To free space, the *cleaner* appends the *live* items of the oldest segment
+ * (those still in the map) to the log again, and then deletes that segment. An *extent* is an item
+ * that maps a byte range of a file to bytes in the log.
  *
  * Invariants:
  *   1. Replaying the segments gives the map.
- *   2. After a power failure, the map is as it was after the batch redo.synced or a later one.
+ *   2. A power failure loses only batches at the end of the log, and none with a sequence number
+ *      up to redo.synced.
  *   3. A file of a segment is deleted only when no snapshot needs the file, and the batches that
  *      made the file obsolete are on disk.
  *
@@ -122,8 +123,9 @@ struct redo {
 	struct segment *segments; /* sorted by number */
 	size_t n_segments;
 	uint32_t unsynced; /* number of the first segment that can have unsynced bytes */
-	/* The cleaner empties all segments up to this number. A replay sets it when it finds a
-	 * damaged part of the log. */
+	/* The cleaner appends the live items of all segments up to this number to the log again,
+	 * even if that frees little space. A replay sets the field when it finds a damaged part of
+	 * the log, so that the damaged segments can be deleted. */
 	uint32_t evacuate;
 	bool unchecked; /* the checksums of the replayed file content are not verified yet */
 	/* The bytes of records (an estimate) and of file content that the map still needs. */

@@ -124,10 +124,13 @@ bool is_repository(struct entry_name name);
 
 /* ---- results ---- */
 
-/* Fills @ret with a struct folder_edit, which describes the change of one entry of a folder: it
- * sets @name to @entry, or removes @name if @entry is absent. In @folder, the caller passes the
- * stamps that entries of that folder inherit by default. If the stamps of @entry equal these
- * defaults, @ret omits them. Returns 0 or -errno. */
+/*
+ * Fills @ret with a description of the change of one folder entry. The change sets @name to @entry,
+ * or removes @name if @entry is absent. Returns 0 or -errno.
+ *
+ * @folder has the default stamps of the folder, which an entry without its own stamps inherits. If
+ * the stamps of @entry equal these defaults, the function leaves them out of @ret.
+ */
 int stamped_edit_of(struct build *build, const struct block_stamps *folder, struct entry_name name,
 		    const struct stamped_entry *entry, struct folder_edit *ret);
 

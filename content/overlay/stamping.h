@@ -19,10 +19,12 @@
  *        - the stamp of A's entry, only if the merged entry comes from A and A's lineage includes
  *          the last change of B's entry (and the same with A and B swapped);
  *        - otherwise the stamp of the merge, even if the content is unchanged.
- *      With an old stamp in the second case, a later merge could regard the entry as outdated. It
- *      would then take the entry from another head, and so bring deleted files back.
- *   5. If the pinned file or folder itself is in conflict, its conflict copy is a separate version.
- *      That copy has another name than the result, and an unrelated lineage.
+ *      If the merged entry kept A's stamp in the second case, it would look like A's entry. A later
+ *      merge could then replace it by the entry of a head that has continued from A without seeing
+ *      B. Files that B has deleted would come back.
+ *   5. A conflict can concern the root of a version, as when two peers have changed a file directly
+ *      in files/. The conflict copy is then a separate version. It has another name than the
+ *      result, and an unrelated lineage.
  * tests/sim/test_merge_sim.c also checks that no write is lost and no deleted file comes back.
  */
 #pragma once
@@ -50,10 +52,16 @@ struct edit {
 	bool is_forced; /* a version is made even if the content equals @base */
 };
 
-/* Compares @edit->root with @edit->base, reading only blocks that differ, and stamps the changed
+/*
+ * Compares @edit->root with @edit->base, reading only blocks that differ, and stamps the changed
  * entries. Sets @ret_root to a stamped tree with the same files as @edit->root, and @ret to the
- * lineage of the new version. Returns 0, -errno, or 1 if nothing differs; both outputs then
- * describe the base. */
+ * lineage of the new version. Returns:
+ *
+ *   0       if the function has made a new version;
+ *   1       if the content and the name equal those of the base, and @edit->is_forced is false.
+ *           Both outputs then describe the base;
+ *   -errno  after an error.
+ */
 int stamp_edit(const struct stamping *stamping, const struct edit *edit, struct link *ret_root,
 	       struct lineage *ret);
 
