@@ -30,9 +30,11 @@ struct raft_config {
 	int64_t election_timeout_ms;
 	/* Maximum number of log entries that are kept after a snapshot, for members that lag. */
 	uint64_t trailing_logs;
-	/* Number of new log entries after which a snapshot is normally taken. It is taken earlier
-	 * if the new entries reach 64 MiB. It is postponed while their total size is small compared
-	 * with the last snapshot. */
+	/* The peer normally takes a snapshot after this number of new log entries. There are two
+	 * exceptions:
+	 * - It takes the snapshot earlier if the new entries reach 64 MiB.
+	 * - It waits longer while the total size of the new entries is small compared with the size
+	 *   of the last snapshot. */
 	uint64_t snapshot_threshold;
 	/* This setting has no effect, but a value above @heartbeat_timeout_ms is refused. */
 	int64_t leader_lease_timeout_ms;

@@ -16,8 +16,9 @@ struct bulk;
 struct host;
 
 /* Describes the former cluster: the raft cluster of ipfs-cluster-service to which this peer
- * belonged before it ran pinfs. The former members bootstrap (create) one cluster of pinfs, which
- * starts with the former cluster's pins; see "Replacing ipfs-cluster-service" in docs/raft.md. */
+ * belonged before it ran pinfs. One of the former members bootstraps (creates) a cluster of pinfs
+ * with the former cluster's pins, and the others join it. See "Replacing ipfs-cluster-service" in
+ * docs/raft.md. */
 struct raft_former {
 	/* Term and index of the last entry in the raft log that ipfs-cluster-service left on this
 	 * peer. */
@@ -30,9 +31,9 @@ struct raft_former {
 	void *arg;
 	/* The path of ipfs-cluster-service's raft folder, for log lines and error messages. */
 	const char *name;
-	/* Number of pins whose expire_at is shared by many other pins. ipfs-cluster-service has
-	 * probably given such a pin the expiry of another pin by mistake. The number is used for a
-	 * warning message. */
+	/* Number of pins whose expiry time is probably wrong, for a warning message. A bug in
+	 * ipfs-cluster-service copies the expiry time of one pin to later pins. A pin is therefore
+	 * counted here if many other pins expire in the same second. */
 	uint64_t suspicious;
 };
 
@@ -53,11 +54,11 @@ struct raft_node_options {
 	struct store *store;
 	uv_loop_t *loop;
 	const struct consensus_events *events;
-	/* The user has chosen to ignore the pins of ipfs-cluster-service (-o fresh). This permits a
-	 * bootstrap, like the file RAFT_NEW_CLUSTER. */
+	/* The user has chosen to ignore the pins of ipfs-cluster-service (-o fresh). The peer may
+	 * then bootstrap a cluster even without the file RAFT_NEW_CLUSTER. */
 	bool fresh;
-	/* Runs without network and libraft. Single pins cannot be changed. The user can still read
-	 * pins, import a pinset, or remove the whole pinset. */
+	/* The node runs without network and libraft. The user then cannot add, change or remove
+	 * individual pins, but can still read pins, import a pinset, or remove the whole pinset. */
 	bool offline;
 	/* The peers given with --bootstrap. A peer without a cluster joins their cluster instead of
 	 * starting one. */
@@ -76,9 +77,9 @@ bool raft_node_is_new(const char *folder);
  * libraft, or another -errno. */
 int raft_node_new(const struct raft_node_options *opt, struct consensus **ret, struct err *e);
 
-/* Handles a switch from raft to crdt mode. If pins or a log remain from raft mode, moves them to a
- * backup of the raft folder, because they are not part of a crdt history. A peer in crdt mode calls
- * it in place of raft_node_new, before the loop runs. Returns 0 or -errno. */
+/* Handles a switch from raft to crdt mode. A peer in crdt mode cannot use the pins and the log that
+ * remain from raft mode, so the function moves them to a backup of the raft folder. A peer in crdt
+ * mode calls this function in place of raft_node_new, before the loop runs. Returns 0 or -errno. */
 int raft_node_archive(const struct raft_node_options *opt, struct err *e);
 
 /* Prepares a peer of either mode for joining another cluster: moves its pins and raft data to a

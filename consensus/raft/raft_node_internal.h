@@ -12,7 +12,8 @@
  * - A frame is a message on a stream between two peers. A hello is the first frame of a stream,
  *   with the sender's server ID and lineage.
  * - The identity of a peer is its server ID and lineage, which it stores in the file peer.json.
- * - A load is an import or a large batch that is replicated in parts (entries/entry.h).
+ * - A load is an imported pinset, or a large batch of pins and unpins. It is replicated as a series
+ *   of log entries, called parts (entries/entry.h).
  * - A reset moves the peer's pins, log and identity to a backup, and leaves the peer without a
  *   cluster.
  * - The former cluster is the cluster of ipfs-cluster-service that pinfs replaces.
@@ -22,7 +23,7 @@
  *   node_base.c         wake-ups, tasks, members, the peer's identity and store
  *   availability.c      determines why changes are refused
  *   node_core.c         runs libraft
- *   peerset_gossip.c    keeps members connected, and exchanges states with them
+ *   peerset_gossip.c    keeps members connected, and exchanges statuses with them
  *   node_status.c       publishes the node's status to other threads
  *   reset.c             resets the peer
  *   bootstrap.c, bootstrap_import.c, former_cluster.c
@@ -62,7 +63,8 @@
 enum frame {
 	FRAME_LIBRAFT = 1, /* Carries a message of libraft (libraft/message.h). */
 	FRAME_PROPOSE,     /* Carries an entry that the leader is asked to append. */
-	/* Refuses a proposed entry. The payload is the entry's sequence number (u64). */
+	/* Refuses the entry of a FRAME_PROPOSE. Each peer numbers the entries that it proposes, and
+	 * the payload is the number of the refused entry (u64). */
 	FRAME_LOST,
 	/* Asks to make the sender a member. The payload is a request number and a flag (u64 each).
 	 * A sender that has lost its log sets the flag. With the flag, the sender is admitted only
@@ -149,8 +151,8 @@ struct peerset {
 	 * cluster must start with the pins that ipfs-cluster-service left on @join_target. */
 	bool yields;
 	int64_t hello_ms; /* When to send the next hello to the peers of --bootstrap. */
-	/* The peer whose cluster to join. If this field is empty, the configured peers are asked,
-	 * such as those of --bootstrap. */
+	/* The peer whose cluster to join. If this field is empty, this peer sends its requests to
+	 * join to the configured peers, such as those of --bootstrap. */
 	struct peerid join_target;
 	struct peerid admitted_by; /* The peer that last accepted this peer's request to join. */
 	struct peerid contact;     /* The presumed leader, which is asked first for admission. */
@@ -231,8 +233,8 @@ struct node_view {
 	uint64_t id;                  /* This peer's server ID. */
 	uint8_t cluster[16];          /* The lineage of this peer's cluster. */
 	char leader[PEERID_TEXT_MAX]; /* The leader's peer ID, or empty if no leader is known. */
-	/* This peer is a voter, and has applied all entries that were committed when libraft
-	 * started. */
+	/* This peer is a voter, and has caught up with the leader at some time since libraft
+	 * started. The field is a copy of raft_node.complete. */
 	bool complete;
 	int blocked; /* 0 if changes can be proposed, or -errno with the reason in @why. */
 	char why[REASON_MAX];
@@ -288,11 +290,12 @@ struct raft_node {
 	bool core_stopping;  /* raft_node_stop_core has not finished yet. */
 	/* The callback that runs when libraft has stopped. */
 	void (*on_stopped)(struct raft_node *node);
-	/* The worker thread's call that waits for libraft to stop, or NULL. */
+	/* The worker thread's pending request to stop libraft, or NULL. The worker thread blocks
+	 * until the loop thread has stopped libraft and completed this request. */
 	struct loop_call *stop_call;
 	int64_t started_ms; /* When libraft last started. */
-	/* This peer is a voter, and its store has applied every entry that was committed when
-	 * libraft started. */
+	/* This peer is a voter, and has caught up with the leader at some time since libraft
+	 * started: its store had then applied all entries up to the leader's commit index. */
 	bool complete;
 	/* Changes are refused because the members that can write to their disks are too few for a
 	 * quorum. */
@@ -322,9 +325,9 @@ struct raft_node {
 	/* Another member has bootstrapped the cluster again from an imported pinset. This peer does
 	 * not stand for election until it has received that pinset. */
 	bool awaits_import;
-	/* If another member bootstraps the cluster again, this peer must adopt the new lineage
-	 * (bootstrap_import_follow). @follow_ms is the earliest time for the next attempt to adopt
-	 * it. */
+	/* If another member bootstraps the cluster again, bootstrap_import_follow makes this peer
+	 * adopt the new lineage. If that fails, @follow_ms is the earliest time for the next
+	 * attempt. */
 	int64_t follow_ms;
 
 	/* @stopping is set when the node is told that the peer is about to stop. @closing is set
@@ -369,7 +372,7 @@ bool raft_node_leader(const struct raft_node *node, struct peerid *ret);
 /* Returns this peer's hello: its server ID and the lineage of its cluster. */
 struct transport_hello raft_node_hello(const struct raft_node *node);
 
-/* Sends this peer's new hello to the other peers after its identity has changed. */
+/* Sends this peer's hello to the other peers. Call it whenever this peer's identity has changed. */
 void raft_node_announce(struct raft_node *node);
 
 /* Writes @identity to peer.json, and then to node->stored. Call it on the worker thread, or before
@@ -387,8 +390,9 @@ struct folder_peer node_identity(struct raft_node *node);
  * Returns 0 or -errno. */
 int node_read_applied(const struct raft_node *node, struct store_applied *ret, uint64_t *ret_pins);
 
-/* Writes @applied, which records how far the log was applied, to the store, and waits for the
- * commit. Call it on the worker thread, or before the loop runs. Returns 0 or -errno. */
+/* Writes @applied, which records how far the log was applied, to the store, and waits until the
+ * store has committed the transaction. Call it on the worker thread, or before the loop runs.
+ * Returns 0 or -errno. */
 int node_write_applied(struct raft_node *node, const struct store_applied *applied);
 
 /* Returns whether the settings select this peer to bootstrap the cluster. Any thread may call it.
@@ -416,9 +420,13 @@ const struct raft_server *peerset_find(const struct raft_node *node, uint64_t id
  * stopped. */
 const struct raft_server *peerset_find_address(const struct raft_node *node, const char *address);
 
-/* Returns whether this peer may send its request to join to @peer. If this peer already has a
- * cluster, the result is true. Otherwise this peer asks only certain peers, because others may
- * belong to another cluster. It uses the first of these that is set:
+/* Returns whether this peer may send its request to join to @peer.
+ *
+ * A peer that a cluster has accepted keeps sending the request until it is a voter. Such a peer
+ * already has a cluster, and may ask any peer.
+ *
+ * A peer without a cluster asks only certain peers, because others may belong to the wrong
+ * cluster. It picks the first non-empty group below, and the result tells whether @peer is in it:
  * - the peer peerset.join_target;
  * - the members of the former cluster;
  * - the peers of --bootstrap;
@@ -444,8 +452,8 @@ int raft_node_blocked(const struct raft_node *node, struct err *e);
  * error. */
 int raft_node_open_log(struct raft_node *node, struct err *e);
 
-/* Starts libraft, which must be stopped. A failed start is retried later, except that a damaged log
- * leads to PHASE_FAILED. */
+/* Starts libraft, which must be stopped. If the start fails because the log is damaged, the node
+ * enters PHASE_FAILED. After any other failure, raft_node_restart_if_due tries again later. */
 void raft_node_restart_core(struct raft_node *node);
 
 /* Stops libraft, closes the log, and then calls @down. Do not call it from libraft's callbacks. */
@@ -454,9 +462,10 @@ void raft_node_stop_core(struct raft_node *node, void (*down)(struct raft_node *
 /* Restarts a failed libraft once the retry delay has passed. Call it periodically. */
 void raft_node_restart_if_due(struct raft_node *node);
 
-/* Copies the state of libraft, which must be running, to *ret. After a start, libraft's applied
- * index can lag behind the store's until a quorum is reached. Therefore ret->applied is raised to
- * at least node->applied_at_start. */
+/* Copies the state of libraft, which must be running, to *ret, but raises ret->applied to at least
+ * node->applied_at_start. The reason: after a start, libraft does not know which entries are
+ * committed until a quorum is reached. Until then, it can report a lower applied index than the
+ * store has already reached. */
 void raft_node_state(const struct raft_node *node, struct core_state *ret);
 
 /* ---- peerset_change.c: membership changes on the leader ---- */
@@ -524,9 +533,9 @@ void peerset_remove(struct consensus *consensus, struct consensus_peer *request)
  * - A hello has recently shown that a peer of --bootstrap belongs to another cluster. */
 void peerset_migrate(struct raft_node *node);
 
-/* Makes this peer join the cluster of @peer instead of running a cluster of its own. Call it when
- * @peer sends FRAME_LOG_END. Does nothing if this peer stores pins, or belongs to a cluster with
- * other members.
+/* Makes this peer join the cluster of @peer instead of running a cluster of its own. Call it
+ * when @peer sends FRAME_LOG_END. Does nothing if this peer stores pins, belongs to a cluster with
+ * other members, or is itself taking over the former cluster (raft_node_options.former).
  *
  * The frame shows that @peer wants to bootstrap a cluster with the pins of the former cluster, and
  * first waits to hear from the other former members. Without this call, @peer would wait for this
@@ -549,8 +558,9 @@ void peerset_handle_accepted(struct raft_node *node, const uint8_t cluster[16]);
  * peer with the lower peer ID bootstraps a cluster. Call it when @peer asks to join. */
 void peerset_resolve_mutual_join(struct raft_node *node, const struct peerid *peer);
 
-/* Starts to rejoin through @member if this peer has lost its cluster. Call it when a message of
- * libraft shows that @member still treats this peer as a member. */
+/* Makes this peer ask @member for readmission if this peer has lost its log or was removed
+ * (peerset.lost is set). Call it when @member sends a message of libraft, which shows that @member
+ * still treats this peer as a member. */
 void peerset_ask_readmission(struct raft_node *node, const struct peerid *member);
 
 /* Resets this peer because it was removed from the cluster. The reset moves the peer's pins and log
@@ -567,8 +577,8 @@ void peerset_set_connected(struct raft_node *node, const struct peerid *peer, bo
  * from @peer. @elsewhere tells whether @peer belongs to another cluster. */
 void peerset_note_peer(struct raft_node *node, const struct peerid *peer, bool elsewhere);
 
-/* Returns the record of @peer if it has sent a hello of another cluster within the last minute
- * (FOREIGN_MS in peerset_gossip.c), and otherwise NULL. */
+/* Returns the record of @peer if its latest hello named another cluster and arrived within the last
+ * minute (FOREIGN_MS in peerset_gossip.c). Otherwise returns NULL. */
 const struct foreign_peer *peerset_find_foreign(const struct raft_node *node,
 						const struct peerid *peer);
 
@@ -577,8 +587,11 @@ const struct foreign_peer *peerset_find_foreign(const struct raft_node *node,
  * that frame, and every stream begins with the hello. */
 void peerset_send_hello(struct raft_node *node, const struct peerid *peer);
 
-/* Sends this peer's status to the members, dials disconnected members, and answers the hellos of
- * other clusters, each when it is due. */
+/* Does each of the following when it is due:
+ * - sends this peer's status to the members;
+ * - dials disconnected members;
+ * - sends this peer's hello to the peers of other clusters that have contacted it. The hello tells
+ *   them that this peer does not belong to their cluster. */
 void peerset_gossip_update(struct raft_node *node);
 
 /* Stores the status that the member @from has sent in a FRAME_STATE. */
@@ -599,9 +612,9 @@ int load_many(struct consensus *consensus, const struct consensus_many *many, st
 
 /* ---- open_load.c ---- */
 
-/* Checks this peer's log for an unfinished import or large batch. Returns 0 if there is none,
- * -EBUSY if there is one, or -EHOSTUNREACH if that is unknown because a snapshot is still being
- * loaded. */
+/* Checks this peer's log for an unfinished import or large batch. Returns 0 if there is none, or
+ * -EBUSY if there is one. Returns -EHOSTUNREACH if this peer cannot tell yet, because it is still
+ * writing the pins of a snapshot to its store. */
 int load_is_open(const struct raft_node *node, struct err *e);
 
 /* Checks whether the encoded @entry of @n bytes may be proposed now. While a load is unfinished,
@@ -617,8 +630,8 @@ void load_abort_orphans(struct raft_node *node);
 
 /* ---- bootstrap.c: call these on the worker thread, or before the loop runs ---- */
 
-/* Bootstraps a cluster that has the pins in the store, and this peer as its only member. Returns 0
- * or -errno. */
+/* Bootstraps a cluster with this peer as its only member. The pins that are currently in the store
+ * become the cluster's pinset. Returns 0 or -errno. */
 int bootstrap_cluster(struct raft_node *node, struct err *e);
 
 /* Begins a bootstrap: creates a new lineage, and records it in peer.json. Returns 0 or -errno.
@@ -648,9 +661,9 @@ int bootstrap_resume(struct raft_node *node, void *none, struct err *e);
  * without a cluster. Returns 0 or -errno. */
 int bootstrap_reset(struct consensus *consensus, struct err *e);
 
-/* Loads the peer's identity at the start, and sets node->phase. Also completes an interrupted
- * bootstrap or reset. Data that do not belong to the loaded identity, such as pins from crdt mode,
- * are moved to a backup. Returns 0 or -errno. */
+/* Reads the peer's identity from peer.json when the peer starts, and sets node->phase. Also
+ * completes an interrupted bootstrap or reset. If the store has pins that are not from the cluster
+ * in peer.json, such as pins from crdt mode, moves them to a backup. Returns 0 or -errno. */
 int bootstrap_start(struct raft_node *node, struct err *e);
 
 /* ---- reset.c: by default, call these on the worker thread, or before the loop runs ---- */
@@ -684,9 +697,10 @@ int reset_archive_log(const struct raft_node *node, struct err *e);
  * -errno. */
 int reset_archive(struct raft_node *node, bool begins, struct err *e);
 
-/* If the stored pins do not belong to the cluster with the lineage @cluster, dumps them to
- * pinset.json in the raft folder and empties the store. It is called at the start, and before the
- * peer joins a cluster. Returns 0 or -errno. */
+/* Removes the pins of another cluster from the store. The store records which cluster its pins are
+ * from. If that is not the cluster with the lineage @cluster, the function dumps the pins to
+ * pinset.json in the raft folder and empties the store. The node calls it when the peer starts, and
+ * before the peer joins a cluster. Returns 0 or -errno. */
 int reset_foreign_pinset(struct raft_node *node, const uint8_t cluster[16], struct err *e);
 
 /* Resets a peer that was removed from its cluster. The peer does not bootstrap a new cluster

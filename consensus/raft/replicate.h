@@ -1,7 +1,8 @@
 /*
  * Replicates a load, which is an import or a large batch of pins and unpins, through the raft log:
  * 1. A first entry opens the load. An open load blocks other changes (open_load.c).
- * 2. The load is checked against the current pinset.
+ * 2. The caller's callback replication.decide compares the load with the current pinset, and may
+ *    refuse the load.
  * 3. The load's changes are proposed as a series of entries, called parts.
  * 4. A commit entry applies all parts to the pinset.
  *
@@ -21,17 +22,19 @@ struct raft_node;
 struct replication {
 	/* The temporary file with the load's changes, split into log entries (the parts). */
 	struct load_spool *spool;
-	/* True if @spool replaces the whole pinset, and false if it has changes to apply. */
+	/* True if @spool holds a new pinset that replaces the current one. False if @spool holds
+	 * changes to the current pinset. */
 	bool replace;
 	const atomic_bool *abort; /* An optional flag that another thread sets to cancel. */
 	/* Checks the load against the current pinset, and fills @spool if the load's changes depend
 	 * on the pinset. Returns 1 to replicate the load, 0 if there is nothing to do, or -errno to
 	 * refuse the load.
 	 *
-	 * replicate_load calls @decide after step 1, when other changes are blocked, and calls it
-	 * again if the pinset changes nevertheless. For example, a change of leader can lose one of
-	 * the load's entries. replicate_load then aborts the load and starts again at step 1, and
-	 * other changes can be committed in between. */
+	 * replicate_load calls @decide after step 1, so other changes are already blocked. It
+	 * calls @decide again if the pinset has changed since the previous call. That can happen
+	 * when a change of leader loses one of the load's entries: replicate_load then aborts the
+	 * load and starts again at step 1, and other changes can be committed between the abort and
+	 * the new start. */
 	int (*decide)(void *arg, struct err *e);
 	void *arg;
 };

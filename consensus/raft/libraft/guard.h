@@ -5,12 +5,12 @@
  * - followers acknowledge entries that they have not compared with the leader's log;
  * - libraft continues after disk errors.
  *
- * The guard delays messages and timer ticks until libraft can handle them correctly. It also makes
- * a leader start each term with a barrier, which is an empty entry. libraft.c contains the
- * workarounds that only one version of libraft needs.
+ * The guard delays messages and timer ticks until libraft can handle them correctly. When this peer
+ * becomes the leader, the guard also appends a barrier (an empty entry) as the first entry of the
+ * term. libraft.c contains the workarounds that only one version of libraft needs.
  *
  * All functions run on the loop thread. The owner is the code that calls guard_install and then
- * uses libraft. It provides the memory of the guard, of libraft and of the backend.
+ * uses libraft. The owner allocates the structs of the guard, of libraft and of the backend.
  *
  * Rules for the backend:
  * - Perform appends and truncations in order.
@@ -61,10 +61,11 @@ struct guard {
 	/* When the disk last finished a write, or began an append after being idle. The guard uses
 	 * this time to detect a stalled disk. */
 	raft_time disk_progress;
-	/* Only used with libraft 0.22, which considers a member unreachable after one silent tick.
-	 * To give members longer, the guard divides time into periods of one election timeout.
-	 * hears[0] is the start of the previous period, and hears[1] that of the current one. A
-	 * member is considered reachable if it has replied since hears[0]. */
+	/* Only used with libraft 0.22, which considers a member unreachable if the member has sent
+	 * nothing since the previous timer tick. The guard allows a longer silence. It divides time
+	 * into periods of one election timeout: hears[0] is the start of the previous period, and
+	 * hears[1] that of the current one. A member is considered reachable if it has replied
+	 * since hears[0]. */
 	raft_time hears[2];
 	/* When the guard last told a leader that this peer is alive. It does so while it delays the
 	 * leader's messages. */
@@ -84,7 +85,7 @@ struct guard {
 		raft_id leader;
 		bool leads;
 	} reported;
-	bool paused;       /* New entries are held back; see guard_pause_entries. */
+	bool paused;       /* guard_pause_entries has stopped the intake of new entries. */
 	bool no_candidacy; /* This peer must not stand for election. */
 	bool yielding;     /* This leader steps down as soon as another voter has the whole log. */
 	bool failed, closed, processing;
@@ -126,8 +127,11 @@ bool guard_accepts_entries(const struct guard *guard);
  * if this peer is not the leader. */
 raft_index guard_match(const struct guard *guard, raft_id id);
 
-/* Sets backpressure: while @full is true, entries from the leader are queued, and
- * guard_accepts_entries is false. libraft's callbacks may call this function. */
+/* Stops or resumes the intake of new entries, for an owner that cannot apply entries fast enough.
+ * While @full is true:
+ * - on a follower, the guard delays the leader's AppendEntries messages;
+ * - on a leader, guard_accepts_entries returns false.
+ * libraft's callbacks may call this function. */
 void guard_pause_entries(struct guard *guard, bool full);
 
 /* Keeps this peer from standing for election while @waits is true; it still votes. Pass true only
@@ -144,6 +148,7 @@ void guard_forbid_candidacy(struct guard *guard, bool waits);
  *   the other voter's log lacks the last entry. */
 void guard_yield_leadership(struct guard *guard);
 
-/* Returns whether libraft or the disk has failed, so that the state in memory may differ from the
- * disk. libraft then gets no more messages or ticks, and the owner must start a new instance. */
+/* Returns whether libraft or the disk has failed. After a failure, libraft's state in memory may
+ * differ from the disk, and the guard passes no more messages or ticks to libraft. The owner must
+ * then close libraft and start it again from the data on disk. */
 bool guard_failed(const struct guard *guard);

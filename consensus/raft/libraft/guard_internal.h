@@ -56,8 +56,9 @@ raft_term guard_leader_term(const struct raft_message *message);
  * its contents. The caller has checked that the message need not be delayed. */
 void guard_deliver(struct guard *guard, struct raft_message *message);
 
-/* Tells the leader that this peer is alive while the guard holds back the leader's @message. The
- * reply acknowledges no entries, and is sent at most once per heartbeat interval. */
+/* Tells the leader that this peer is alive while the guard delays the leader's @message. To do so,
+ * sends an AppendEntries result that acknowledges no entries. Sends at most one such result per
+ * heartbeat interval. */
 void guard_send_alive(struct guard *guard, const struct raft_message *message);
 
 /* Sends the leader's commit index to the members whose logs are up to date, so that they need not

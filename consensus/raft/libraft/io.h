@@ -1,10 +1,11 @@
 /*
- * The I/O backend of libraft: implements struct raft_io with storage/disk.h and a callback that
- * sends messages.
+ * The I/O backend of libraft, which implements struct raft_io. The backend stores libraft's data
+ * through storage/disk.h, and sends libraft's messages through a callback. The owner is the code
+ * that creates the backend and provides the callbacks.
  *
  * All functions run on the loop thread. Disk jobs run on libuv's thread pool, in order and one at a
- * time, and queued appends share one sync. Writing a vote does not block the loop: later messages
- * and appends wait until the vote is durable.
+ * time, and queued appends share one sync. When libraft stores a vote, the backend queues the write
+ * and returns at once. It then delays later messages and appends until the vote is durable.
  */
 #pragma once
 
@@ -23,10 +24,12 @@ struct core_io_options {
 	/* Index of the last entry that the state machine has applied. If the stored snapshot ends
 	 * at or before this index, its data are not loaded when libraft starts. */
 	uint64_t applied;
-	/* Sends an encoded message to the member whose peer ID is the text @address. If the message
-	 * carries a snapshot, @data holds the snapshot's @len bytes. Otherwise @data is NULL. The
-	 * bytes stay valid until core_io_sent is called with @token. Returns 0, or -errno if the
-	 * message is lost, in which case libraft retries. */
+	/* Sends an encoded message to the member whose peer ID is the text @address. Returns 0, or
+	 * -errno if the message is lost, in which case libraft retries.
+	 *
+	 * If the message carries a snapshot, @data holds the snapshot's @len bytes. Otherwise @data
+	 * is NULL. If the callback gets @data and returns 0, the owner must call core_io_sent
+	 * with @token when the transfer has ended. The bytes stay valid until that call. */
 	int (*send)(void *arg, const char *address, const struct buf *message, const void *data,
 		    size_t len, void *token);
 	/* Reports, once, that the disk job described by @what has failed. libraft's state then
@@ -51,10 +54,10 @@ void core_io_free(struct core_io *backend);
 int core_io_received(struct core_io *backend, raft_id from, const char *address,
 		     const uint8_t *body, size_t n, void *data, size_t len, struct err *e);
 
-/* Reports that the transfer of a snapshot has ended, so that its data may be freed. @token is the
- * value that was passed to core_io_options.send with the data. A negative @status means that the
- * snapshot was not delivered. Do not call this function from within core_io_options.send or from
- * within libraft. */
+/* Tells the backend that the transfer of a snapshot has ended. libraft may then free the snapshot's
+ * data. @token is the value that core_io_options.send received with the data. A negative @status
+ * means that the snapshot was not delivered. Do not call this function from within
+ * core_io_options.send or from within libraft. */
 void core_io_sent(struct core_io *backend, void *token, int status);
 
 /* Returns the size of the newest snapshot's data, or 0 if there is no snapshot. */

@@ -4,9 +4,9 @@
  * 0.15. Both versions exchange the same messages and read the same files. Only the loop thread may
  * access a struct raft.
  *
- * Version 0.22 hides two structs that the guard (guard.h, the workarounds for libraft's defects)
- * needs, so this header repeats their declarations. No later version of libraft offers the
- * interface that pinfs uses, so the two structs will not change.
+ * The guard (guard.h, the workarounds for libraft's defects) needs two structs that are private in
+ * version 0.22, so this header has copies of their declarations. The copies will not need updates,
+ * because 0.22 is the last version of libraft with the interface that pinfs uses.
  */
 #pragma once
 
@@ -86,8 +86,8 @@ static inline void libraft_run_callbacks(struct raft *raft)
 {
 }
 
-/* Removes the references to @req that libraft keeps after a membership change has failed to
- * start. */
+/* Removes libraft's pointers to the request @req. Call it when libraft has failed to start the
+ * membership change @req, because libraft may still point to the request after that error. */
 static inline void libraft_forget(struct raft *raft, const struct raft_change *req)
 {
 	if (raft->leader_state.change == req)
@@ -161,8 +161,8 @@ static inline bool libraft_snapshot_busy(const struct raft *raft)
 	return raft->legacy.snapshot_taking || raft->legacy.snapshot_install;
 }
 
-/* Version 0.22 never sends a snapshot at index 1, because it assumes that the log still has the
- * first entry. */
+/* Version 0.22 never sends a snapshot whose last entry has index 1, because it assumes that the log
+ * still has that entry. */
 static inline bool libraft_needs_snapshot(const struct raft *raft)
 {
 	return raft->state == RAFT_LEADER && libraft_log(raft)->snapshot.last_index == 1;
@@ -194,8 +194,9 @@ static inline void libraft_set_capacity(struct raft_io *io)
 	io->capacity = UINT16_MAX; /* libraft accepts no entries if the capacity is low. */
 }
 
-/* Version 0.22 runs the callbacks of completed requests only with its own I/O backend, so this
- * function drains their queue. */
+/* Version 0.22 puts completed requests into a queue, but does not run their callbacks unless
+ * libraft's own I/O backend is used. pinfs has a different backend, so this function empties the
+ * queue and runs the callbacks. */
 static inline void libraft_run_callbacks(struct raft *raft)
 {
 	void **head = raft->legacy.requests;
@@ -226,8 +227,9 @@ struct guard;
  * read error. Does nothing in 0.15. */
 void libraft_install(struct raft_io *io);
 
-/* Passes a timer tick to libraft. Keeps version 0.22 from restarting replication to a member that
- * was silent for less than an election timeout. */
+/* Passes a timer tick to libraft. If a member has sent nothing since the previous tick, a leader
+ * with version 0.22 would start over with sending entries or a snapshot to that member. This
+ * function prevents that until the member has been silent for at least an election timeout. */
 void libraft_tick(struct guard *guard);
 
 /* Passes an AppendEntries message to libraft. If one of the message's entries is a membership

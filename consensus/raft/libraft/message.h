@@ -3,19 +3,23 @@
  * of its input. Any thread may call these functions. A configuration is libraft's name for the list
  * of members.
  *
- * A message begins with a byte for the format (1) and one for its type; numbers are little-endian:
+ * A message begins with a byte for the format version, which is 1, and a byte for the message type.
+ * The table lists the fields that follow for each type. Numbers are little-endian.
  *
  *   1 AppendEntries    u64 term, u64 index and u64 term of the previous entry, u64 commit index,
  *                      u32 n, n * { u64 term, u8 type, u32 length }, then the data of all entries
- *   2 its result       u64 term, u64 refused index or 0, u64 last index
+ *   2 its result       u64 term, u64 refused index (the index of the previous entry in a refused
+ *                      AppendEntries, otherwise 0), u64 last index
  *   3 RequestVote      u64 term, u64 candidate, u64 last index, u64 last term,
  *                      u8 disrupt_leader (asks to discard the current leader), u8 pre-vote
  *   4 its result       u64 term, u8 granted, u8 pre-vote (0 not known, 1 yes, 2 no)
  *   5 InstallSnapshot  u64 term, u64 last index, u64 last term, u64 index of the configuration,
  *                      u64 length of the data, the configuration; the data follow the message
  *
- * Entries have type 1 (a command of pinfs, see entries/entry.h), 2 (barrier, without meaningful
- * content) or 3 (a configuration, in a form that libraft 0.15 also uses in its log).
+ * A log entry has one of these types:
+ * - 1: a command of pinfs (entries/entry.h);
+ * - 2: a barrier, whose data have no meaning;
+ * - 3: a configuration, encoded in the same way as libraft 0.15 encodes it in its log.
  */
 #pragma once
 
@@ -31,7 +35,8 @@
 
 #define MESSAGE_ENTRIES_MAX 4096 /* Maximum number of log entries in a message. */
 
-/* Maximum total size of the log entries in a message. A larger entry is sent alone. */
+/* Maximum total size of the log entries in a message. An entry that exceeds this size by itself is
+ * sent as the only entry of a message. */
 #define MESSAGE_ENTRIES_BYTES (1u << 20)
 
 #define MESSAGE_SERVERS_MAX 64  /* Maximum number of servers in a configuration. */

@@ -12,8 +12,9 @@
 
 #define MESSAGE_QUEUE_MAX 1024 /* Maximum number of queued messages. */
 
-/* Maximum total size of the queued log entries. Snapshots do not count, because only the newest one
- * is kept. */
+/* Maximum total size of the log entries in the queued messages. Snapshots do not count towards this
+ * limit. The queue holds at most one snapshot, because a new InstallSnapshot message replaces a
+ * queued one. */
 #define MESSAGE_QUEUE_BYTES (64u << 20)
 
 struct queued_message {

@@ -5,8 +5,9 @@
  *
  * Frames to a peer arrive in order, except that frames with bulk data (a large attachment, such as
  * a snapshot) use a separate stream. Delivery is not acknowledged, and queued frames are lost when
- * a stream breaks. Each stream begins with a hello frame, which tells the sender's ID in libraft
- * and its cluster. The libp2p handshake has already proved the sender's peer ID.
+ * a stream breaks. Each stream begins with a hello frame, which tells which cluster the sender
+ * belongs to, and which server ID it has in libraft. The libp2p handshake has already proved the
+ * sender's peer ID.
  *
  * All functions and callbacks run on the loop thread. The libp2p host (net/host/host.h), which
  * provides the streams, must outlive the transport.
@@ -35,8 +36,9 @@
 /* Maximum size in bytes of a message from a peer that belongs to no cluster. */
 #define TRANSPORT_UNAFFILIATED_MAX 1024
 
-/* Maximum number of peers whose frames are read. At the limit, a peer without a cluster is evicted
- * in favour of a peer that has one. */
+/* Maximum number of peers from which the transport reads frames. If the limit is reached and a
+ * further peer that belongs to a cluster opens a stream, the transport tries to make room: it
+ * resets the streams of a peer that belongs to no cluster. */
 #define TRANSPORT_PEERS_MAX 64
 
 #define TRANSPORT_KIND_HELLO 255 /* The frame kind that is reserved for the hello frame. */
@@ -96,9 +98,9 @@ void transport_set_hello(struct transport *transport, const struct transport_hel
  * the callback `sent` reports @token. Returns 0, -ENOMEM, or:
  *
  *   -ENOTCONN   if the peer is not connected;
- *   -EAGAIN     if the queue is full, other bulk data are being sent to the peer, or its stream
- *               was reset a moment ago;
- *   -EFBIG      if the frame exceeds the limits above or the capacity of a stream's queue;
+ *   -EAGAIN     if the stream to the peer has a full send queue or was reset a moment ago, or if
+ *               the frame has bulk data and other bulk data are still being sent to the peer;
+ *   -EFBIG      if the frame exceeds the limits above or the capacity of a stream's send queue;
  *   -ECANCELED  if the transport is closing.
  */
 int transport_send(struct transport *transport, const struct peerid *to, uint8_t kind,

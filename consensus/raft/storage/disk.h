@@ -40,8 +40,10 @@ struct disk_entry {
 
 /*
  * Opens @folder, and creates it if it is missing. The process must hold the lock file cluster.lock
- * in its configuration folder, so that no other process uses @folder. An incomplete write at the
- * end of the log is removed, because it was never acknowledged.
+ * in the peer's configuration folder, so that no other process uses @folder.
+ *
+ * A crash can leave an incomplete write at the end of the log. disk_open removes that write. This
+ * is safe, because the peer acknowledges entries only after they were written completely.
  *
  * Returns 0 or -errno. Damage other than such an incomplete write gives -EBADMSG, with the file and
  * position in @e. The files are then unchanged, and libraft must not start from them.

@@ -56,8 +56,9 @@ struct segment_head {
 	/* The index of the first entry that is appended to this file. */
 	uint64_t next;
 	/* A random value that goes into the checksum of each batch header. After an interrupted
-	 * write, segment_rest searches the rest of the file for batch headers. The salt keeps it
-	 * from mistaking the data of an entry for one. */
+	 * write, segment_rest searches the rest of the file for batch headers. The data of an entry
+	 * could contain bytes that look like a batch header. Such bytes fail the checksum test,
+	 * because whoever made the entry does not know the salt. */
 	uint64_t salt;
 };
 
@@ -114,10 +115,11 @@ void segment_close(struct segment *segment);
 int segment_batch(struct segment *segment, uint64_t at, struct batch_head *ret,
 		  segment_entry_fn *fn, void *arg);
 
-/* Finds out why segment_batch has found no complete batch at offset @at: either the batch was
- * damaged after it was synced, or its write was interrupted. Scans the file from @at to its end for
- * the valid header of a later batch. A batch is written only after the previous one was synced, so
- * such a header rules out an interrupted write at @at.
+/* Checks the rest of the file after segment_batch has found no complete batch at offset @at.
+ * Normally the batches end at @at, or a write was interrupted there. But the batch at @at may also
+ * have been damaged after it was synced. To detect that, the function scans the file from @at to
+ * its end for the valid header of a later batch. A batch is written only after the previous one was
+ * synced, so such a header rules out an interrupted write at @at.
  *
  * Returns 1 if there is such a header (the batch at @at is damaged), 0 if there is none, or -errno.
  * Sets *ret_dirty to whether any scanned byte was not zero. */
@@ -204,8 +206,9 @@ int log_load(struct disk *disk, struct err *e);
 int log_truncate_tail(struct disk *disk);
 
 /* Appends the marker of a clean shutdown, and closes the log. The marker is an empty batch that
- * truncates after the last entry, so it removes nothing. It proves to the next start that all
- * earlier batches were synced. */
+ * truncates after the last entry, so it removes nothing. A batch is written only after the previous
+ * one was synced. So if the next start finds an invalid batch before the marker, it knows that the
+ * cause is damage and not an interrupted write. */
 void log_close(struct disk *disk);
 
 /* Drops the entries before disk->state.first, after a snapshot has replaced them. Also deletes the

@@ -5,10 +5,10 @@
  * To bootstrap means to create a cluster, or to recreate it from an imported pinset. Each bootstrap
  * begins a new history of the cluster. A lineage identifies one such history, and consists of:
  * - 12 random bytes that identify the cluster;
- * - 4 bytes (big-endian) with the first term, which is the raft term of the bootstrap.
+ * - 4 bytes (big-endian) with the raft term of the bootstrap, called the lineage's first term.
  *
- * When a cluster is recreated with the same members, the new lineage keeps the 12 random bytes. Its
- * first term is higher than any term that a member can have seen.
+ * When a cluster is recreated with the same members, the new lineage keeps the 12 random bytes. The
+ * new lineage's first term is higher than any term that a member can have seen before.
  *
  * Functions that use files block, and one thread at a time may call them. The process must hold the
  * lock file cluster.lock (daemon/lockfile.h).
@@ -33,9 +33,9 @@
  * was removed from its cluster. */
 #define FOLDER_PINSET "pinset.json"
 
-/* The dump of this peer's former pinset. It is written when another member has recreated the
- * cluster from an imported pinset, before this peer adopts that pinset. The %u is the first term of
- * the former lineage. */
+/* The dump of the pinset that this peer had before another member recreated the cluster from an
+ * imported pinset. This peer writes the dump before it adopts the imported pinset. The %u is the
+ * first term of this peer's old lineage. */
 #define FOLDER_FORMER "pinset.%u.json"
 
 /* The names under which ipfs-cluster-service stores its raft log and its snapshots. */
@@ -53,8 +53,9 @@ struct folder_peer {
 	 * this flag tells whether it was removed (true) or is still joining (false). */
 	bool voted;
 	/* The lineage of a cluster that this peer is bootstrapping, or zeroes. A bootstrap writes
-	 * its lineage here first, and then to the database of the pinset. If it is interrupted
-	 * after both writes, the next start completes it. */
+	 * the lineage here first, and then to the database of the pinset. If the next start finds
+	 * the same lineage in both places, the bootstrap was interrupted after both writes, and the
+	 * peer completes the bootstrap. */
 	uint8_t founding[16];
 	/* The peer must bootstrap an empty cluster, because it has no cluster that it could rejoin.
 	 * For example, the user has reset the only member with `rm -r state`, so no other peer
