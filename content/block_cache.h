@@ -19,8 +19,9 @@
 
 struct unixfs_index;
 
-/* The cache's target size in bytes. The cache can grow beyond it while tasks run. Each time the
- * scheduler has run the tasks that were waiting, it evicts entries down to this size. */
+/* The cache's target size in bytes. The cache can grow beyond this size while tasks run. After
+ * tasks_resume (scheduler.h) has run the tasks that were waiting, it shrinks the cache to this
+ * size. */
 #define CONTENT_CACHE_BYTES ((size_t)64 << 20)
 
 /* How far the search for a block goes, from the widest search to the narrowest. */

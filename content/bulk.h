@@ -25,8 +25,11 @@ struct node;
  */
 uint32_t bulk_after(const struct folder_listing *listing);
 
-/* Starts the bulk request for @folder if it is due. Each successful lookup in the folder counts
- * folder->bulk_after down, and the request is due at 1. While the bulk request runs, the task waits
- * instead of requesting single blocks. Call this function before the task reads an entry of
- * @folder. Does nothing if @folder is NULL. */
+/*
+ * Starts the bulk request for @folder if it is due, which is when folder->bulk_after is 1.
+ * (tree_lookup counts that field down with each successful lookup in the folder.) While the bulk
+ * request runs, @task waits for it instead of requesting single blocks.
+ *
+ * Call this function before the task reads an entry of @folder. Does nothing if @folder is NULL.
+ */
 void bulk_request(struct content_task *task, struct node *folder);

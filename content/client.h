@@ -28,8 +28,9 @@ struct client {
 	struct change_caller caller; /* the user, for the audit log */
 	/* True if the user is a guest: neither root nor the user who runs pinfs. pinfs does not
 	 * store who owns a file, so the owner's permission bits do not apply to a guest, even for a
-	 * file that the guest has created. A guest gets access through the group bits instead. When
-	 * a guest creates a file, pinfs therefore copies the owner bits to the group bits. */
+	 * file that the guest has created. The group bits apply instead, or the bits for others if
+	 * the guest is not in the group. When a guest creates a file, pinfs copies the owner bits
+	 * to the group bits, so that a guest in the group keeps access to the file. */
 	bool is_guest;
 	/* Returns whether @mode gives the user all permissions in @wanted (R_OK, W_OK, X_OK). The
 	 * pointer is NULL if modes do not restrict this user. */
@@ -50,15 +51,17 @@ struct client_entry {
 	/* The first block (the root of the entry's tree of blocks) has not arrived, so the type or
 	 * size may be wrong. */
 	bool is_guess;
-	/* The entry is in an earlier version, or its path starts at a CID instead of files/. */
+	/* The entry cannot be changed. It is in an earlier version, or it was found below a CID
+	 * (the @root of client_find) instead of below files/. */
 	bool is_read_only;
-	struct cid cid; /* undefined while the entry has changes in the overlay */
+	struct cid cid; /* empty (len is 0) while the entry has changes in the overlay */
 };
 
 /* How long a lookup waits for the first block of an entry, which has its type and size. */
 enum client_wait {
-	/* Accept a guessed type and size, as stat(2) does in the mount. For a name directly in
-	 * files/, the guess is normally made within about a second. */
+	/* Accept a guessed type and size, as stat(2) does in the mount. If the block is unavailable
+	 * and the entry is directly in files/, the lookup normally returns a guess within about a
+	 * second. For other entries, it may instead wait up to 15 seconds and fail. */
 	CLIENT_GUESS,
 	CLIENT_SOON, /* Wait for about a second, and then fail. */
 	/* Wait for up to 15 seconds, as open(2) does in the mount, and then fail. */
@@ -116,7 +119,7 @@ void client_close(struct client *client, struct content_open *open);
 /* The state of a top-level name, which is a name directly in files/. */
 struct client_top {
 	bool exists;    /* The name is visible on this peer, whether it is pinned yet or not. */
-	struct cid pin; /* the name's current version in the pinset; undefined if it has none */
+	struct cid pin; /* the name's current version in the pinset; empty if it has none */
 	/* A text for the user that says how far storing the name's local changes has got, or "" if
 	 * there is nothing to report. The file status/files of the mount shows the same text. */
 	char unstored[600];
@@ -240,13 +243,14 @@ void client_upload_end(struct client *client, struct client_upload *upload);
 /*
  * A function with the parameter @ret_undo removes or replaces files, in these steps:
  *
- *   1. It stores the pending changes of the top-level name that contains the files. The old files
- *      are then part of a version.
+ *   1. It pins the current state of the top-level name that contains the files, as client_store
+ *      does. The old files are then part of a version.
  *   2. It removes or replaces the files, and syncs this change to disk.
- *   3. It appends NUL-terminated paths to @ret_undo. Passing these paths to client_restore brings
- *      the old files back.
+ *   3. It pins the new state, so the version of step 1 becomes an earlier version.
+ *   4. It appends to @ret_undo the NUL-terminated paths of the old files in that earlier version.
+ *      To bring the old files back, call client_restore with each path.
  *
- * If step 1 fails, as while Kubo is down, step 2 is still done, but no path is appended.
+ * If pinning fails, as while Kubo is down, the function still does step 2, but appends no path.
  */
 
 /* Removes entries from the folder @path. @names is a sequence of NUL-terminated names. A name that

@@ -51,9 +51,10 @@ struct content_cluster {
 	 * Pins the @results of merging the concurrent versions @heads. The first result is the
 	 * merged version.
 	 *
-	 * Further results are conflict copies that need pins of their own. For example, two peers
-	 * have changed the same file directly in files/. That file is a whole pin, so the merged
-	 * version can be only one of the two variants. The other variant becomes a further result.
+	 * There are further results if a top-level name itself has a conflict. For example, two
+	 * peers have changed the file files/notes.txt. That file is a whole pin, so the merged
+	 * version can be only one of the two variants. The other variant becomes a further result,
+	 * with a pin of its own.
 	 *
 	 * Returns 0, -ECANCELED if the merge is no longer needed, or another -errno.
 	 */
@@ -83,9 +84,10 @@ struct content_cluster {
 	 * call overrides the previous one. When all changes are safe, content/ passes INT64_MAX,
 	 * which protects no version. */
 	void (*keep)(void *arg, int64_t since);
-	/* Takes a "hold" on @cid, which stops this peer from unpinning @cid in the local Kubo. The
-	 * caller is the one who pins @cid there, to protect new blocks from garbage collection. The
-	 * hold lasts until the caller calls @release, or until the peer restarts. */
+	/* Takes a "hold" on @cid, which stops this peer from unpinning @cid in the local Kubo.
+	 * content/ needs holds because it makes temporary pins in Kubo, outside the pinset, to
+	 * protect new blocks from garbage collection. This callback does not pin anything itself.
+	 * The hold lasts until content/ calls @release, or until the peer restarts. */
 	void (*hold)(void *arg, const struct cid *cid);
 	/* Releases one hold of @cid. */
 	void (*release)(void *arg, const struct cid *cid);
@@ -104,8 +106,9 @@ struct content_cluster {
 	int (*check_removal)(void *arg, const struct cid *cid, struct err *e);
 	/* Undoes one call of @count_removal that returned 1. */
 	void (*uncount_removal)(void *arg);
-	/* Returns 0 if Kubo has disk space for @bytes more, -EAGAIN if it must collect garbage
-	 * first, or -ENOSPC. */
+	/* Checks whether Kubo has disk space for @bytes more. Returns 0 if so. Returns -EAGAIN if a
+	 * garbage collection may free the space; the callback has then requested one, and the
+	 * caller should retry later. Otherwise returns -ENOSPC. */
 	int (*request_room)(void *arg, uint64_t bytes, struct err *e);
 	/* Returns how many bytes the redo log must leave free on the disk that it shares with Kubo.
 	 * Returns 0 if Kubo's repository is on another disk. Also returns 0 if pinfs did not create
@@ -143,15 +146,16 @@ struct content_options {
 	const char *data_folder;        /* holds the redo log; NULL makes files/ read-only */
 	struct content_cluster cluster;
 	/* Makes the kernel look up @name in the node @folder again before its next use. @arg is
-	 * cluster.arg. The callback may block while a task serves a kernel request in @folder,
-	 * because the kernel locks the folder for that request. */
+	 * cluster.arg. The kernel locks a folder during a request in that folder. So if a task is
+	 * serving such a request in @folder, the callback can block until the task has answered. */
 	void (*expire_name)(void *arg, uint64_t folder, const char *name);
 };
 
 /* ---- start and stop ---- */
 
-/* Creates the tree and starts the content thread, which replays the redo log in the background. The
- * objects that @opt points to must outlive the tree. Returns 0 or -errno. */
+/* Creates the struct content and starts the content thread, which replays the redo log in the
+ * background. The objects that @opt points to must outlive the struct content. Returns 0 or
+ * -errno. */
 int content_new(const struct content_options *opt, struct content **ret, struct err *e);
 
 /* Requests that all changes are stored now, for a shutdown that began at @began_ms (clock_mono_ms).
@@ -160,9 +164,9 @@ int content_new(const struct content_options *opt, struct content **ret, struct 
 bool content_flush(struct content *content, int64_t began_ms);
 
 /* Begins the shutdown: from now on, tasks fail with -ESHUTDOWN instead of waiting. The function
- * waits for a running call of content_options.expire_name, which may in turn wait for a kernel
- * request. So other threads must keep serving the kernel's requests until this function returns.
- * @content may be NULL. */
+ * waits up to 3 seconds for a running call of content_options.expire_name, which may in turn wait
+ * for a kernel request. So other threads must keep serving the kernel's requests until this
+ * function returns. @content may be NULL. */
 void content_stop(struct content *content);
 
 /* Ends the threads, closes the files that are still open, and frees @content. Call it after the
@@ -199,10 +203,15 @@ int content_progress(struct content *content, struct buf *out);
  * the redo log has not been replayed yet. */
 bool content_has_unstored(struct content *content, const char *name);
 
-/* Appends lines about problems in files/ to @out, for the file health/problems of the mount. For
+/*
+ * Appends lines about problems in files/ to @out, for the file health/problems of the mount. For
  * example, a name is listed once storing it has been failing or hanging for at least a minute. Does
- * not wait. Returns the number of affected names, -EAGAIN if the overlay is busy, or -EROFS if
- * files/ is read-only. */
+ * not wait. Returns:
+ *
+ *   - the number of affected names;
+ *   - -EAGAIN if another thread holds content.lock, or the redo log has not been replayed yet;
+ *   - -EROFS if files/ is read-only.
+ */
 int content_problems(struct content *content, struct buf *out);
 
 /* ---- joining a cluster: call these while content_cluster.is_paused returns true ---- */
@@ -214,7 +223,8 @@ typedef int (*content_unstored_each)(void *arg, const char *name, const struct c
 				     mode_t mode);
 
 /* Calls @each for the top-level names with unstored changes. Does not wait. Returns 0, the error of
- * @each, or -EAGAIN if the overlay is busy and the call must be repeated. */
+ * @each, or -EAGAIN if the caller must try again later. -EAGAIN means that another thread holds
+ * content.lock, the redo log has not been replayed yet, or a version is being stored. */
 int content_each_unstored(struct content *content, content_unstored_each each, void *arg);
 
 /* Moves the unstored changes of the top-level name @from to the name @to. If a joining peer and the

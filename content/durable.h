@@ -25,7 +25,9 @@ struct durable {
 	/* Tasks may run, because the replay of the log at startup has ended. If files/ was never
 	 * changed, there is no log, and the flag is set from the start. */
 	bool is_loaded;
-	bool is_open;           /* The log accepts changes, and the threads that store them run. */
+	/* The log accepts changes. The log thread runs, and so do the publisher threads, which
+	 * store the changes in the cluster. */
+	bool is_open;
 	bool runs;              /* The log thread was started. */
 	bool ends;              /* The log thread has been told to end. */
 	struct err failure;     /* why the log cannot be used; its code is 0 if it can */
@@ -48,7 +50,9 @@ struct durable {
 	uint64_t relabelled;
 	uint32_t last_segment; /* the newest log segment that durable_note_batches has seen */
 	bool rests;            /* The log thread is idle, and must be woken after the next batch. */
-	unsigned waits;        /* number of threads that are blocked on the disk */
+	/* The number of threads that have released content.lock for a slow operation on the log's
+	 * files, such as a sync, and are still in that operation. */
+	unsigned waits;
 	/* A file that a program is still writing is at first left out of new versions. If the
 	 * writing takes long, this task makes versions include the incomplete file. */
 	struct content_task exposure;
@@ -77,6 +81,7 @@ void durable_note_batches(struct content *content);
 /* Wakes the log thread, so that it frees the disk space of obsolete records. */
 void durable_clean_soon(struct content *content);
 
-/* Logs the damage that the overlay has found in the redo log. Saves the list of affected files in
- * the data folder, and keeps it for health/problems. */
+/* Reports any damage that the overlay has found in the redo log. Prints a warning, and saves the
+ * list of affected files in the data folder. Also puts that list into durable.damaged, from where
+ * the file health/problems of the mount shows it. */
 void durable_report_damage(struct content *content);

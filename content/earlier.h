@@ -4,9 +4,11 @@
  *
  * A version cannot be changed, so it is removed as a whole or not at all. `rm -r` would first
  * remove each file of the version, and listing these files needs all blocks. So pinfs shows the
- * version to rm as an empty folder, and unpins the version when rm calls rmdir. Hiding the files is
- * safe, because rm lists a folder only to remove the whole folder. Other programs might mean to
- * remove a single file, and are refused.
+ * version to rm as an empty folder, and unpins the version when rm calls rmdir.
+ *
+ * Hiding the files from rm does no harm, because rm lists a folder only to remove the whole folder.
+ * Another program might want to remove only some of the files. So other programs see the files, and
+ * their attempts to remove a file or folder of the version fail with -EROFS.
  *
  * Threads: call the functions from a task.
  */

@@ -3,11 +3,11 @@
  * Little is then left to send when the files are stored as a new pin (a version).
  *
  * Sender threads upload the leaves in batches. Each batch is protected by a "hold", which is a
- * temporary pin in Kubo. A version that contains an uploaded leaf reuses the CID of the leaf, and
- * shares the hold of the batch.
+ * temporary pin in Kubo. Holds are reference-counted. A version that contains an uploaded leaf
+ * reuses the CID of the leaf, and takes its own reference to the hold of the batch.
  *
- * This is only an optimization: the redo log does not record the uploads. A leaf that was not
- * uploaded early is built with the rest of the version.
+ * This is only an optimization: a leaf that was not uploaded early is built with the rest of the
+ * version. The uploads are recorded only in memory, so a restart forgets them.
  *
  * Threads: any thread that holds content.lock.
  */
@@ -23,8 +23,10 @@ struct content;
 struct node;
 
 struct early {
-	struct hash_table leaves; /* all queued and uploaded leaves, by their place in the log */
-	struct list queue;        /* the leaves that are in no batch yet */
+	/* All queued and uploaded leaves. The key is a struct leaf, which says where the leaf's
+	 * bytes are in the redo log (the local journal of all writes to files/). */
+	struct hash_table leaves;
+	struct list queue; /* the leaves that are in no batch yet */
 	size_t n_queued;
 	struct list batches; /* the batches that are being uploaded, or are uploaded and pinned */
 	unsigned senders;    /* number of running sender threads */

@@ -3,9 +3,11 @@
  * folder are in its first block. A "miss" means that this block does not arrive soon. After a miss,
  * the program is shown a "guess": provisional attributes, marked by attr.provisional.
  *
- * Invariant: a guess never makes a program such as cp report success for an incomplete copy. A
- * guessed folder cannot be listed without its block. A guessed file cannot be opened without its
- * block, and the open fails if a program may have seen a size that was too small.
+ * Invariant: a guess never makes a program such as cp report success for an incomplete copy.
+ *
+ *   - Listing a guessed folder, or opening a guessed file, fails unless its first block arrives.
+ *   - Opening a file also fails if a program may have seen a guessed size that was too small. The
+ *     program might otherwise copy only that many bytes.
  *
  * Threads: call the functions from a task.
  */
@@ -15,13 +17,14 @@
 #include "content/operations.h"
 #include "content/overlay/overlay.h"
 
-/* Misses are counted by kind, so that many misses of one kind do not shorten the search for content
+/* After many misses of a program, pinfs searches less thoroughly for that program's next blocks. It
+ * counts the misses by kind, so that many misses of one kind do not shorten the search for content
  * of another kind. */
 enum miss_kind {
-	MISS_PINNED,   /* a pin that the local Kubo has pinned, according to its status */
+	MISS_PINNED,   /* a pin whose status on this peer says that Kubo has pinned it */
 	MISS_UNPINNED, /* a pin that Kubo has yet to fetch, or that only other peers store */
-	/* A file of one raw block that the local Kubo lacks. Its folder states a size for it, which
-	 * serves as the guess. */
+	/* A file that consists of one raw block, which the local Kubo lacks. The file's entry in
+	 * its parent folder states a size, which serves as the guess. */
 	MISS_HINTED,
 	MISS_KINDS
 };

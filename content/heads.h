@@ -13,12 +13,13 @@
 struct content;
 
 /*
- * Reads the lineage of the version @cid, even if that version has left the pinset. Returns 0 or
- * -errno.
+ * Reads the lineage of the version @cid, which files/ shows under the name @shown. If that version
+ * has left the pinset, uses this peer's own record of the lineage. Returns 0 or -errno.
  *
  * If several pins have the same name, files/ shows all but one with the end of their CID as a
- * suffix, as in "NAME~k3q7xyza". Edits under a suffixed name do not continue the pin's lineage. So
- * if @shown ends in the suffix for @cid, the function leaves @ret empty and returns 0.
+ * suffix, as in "NAME~k3q7xyza". A version that is written under such a name starts a new lineage,
+ * instead of extending that of @cid. So if @shown ends in the suffix for @cid, the function leaves
+ * @ret empty and returns 0.
  */
 int heads_read_lineage(struct content *content, const char *shown, const struct cid *cid,
 		       struct lineage *ret);

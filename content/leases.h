@@ -6,7 +6,8 @@
  * The kernel sees the changes that are made through the mount. For any other change, the lease
  * thread sends "expiry notices", each of which makes the kernel look up one name again:
  *
- *   - If a client (client.h) has changed a name, the lease of that name expires.
+ *   - If a "client" has changed a name, the lease of that name expires. A client is a front end
+ *     that bypasses the kernel, such as the web page (client.h).
  *   - If the pinset gives new content to a top-level name, all leases below that name expire. These
  *     leases form a "group".
  *

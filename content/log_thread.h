@@ -1,5 +1,5 @@
 /*
- * The thread that maintains the overlay's redo log. The thread:
+ * The thread that maintains the redo log, the local journal of all changes to files/. The thread:
  *
  *   - performs the syncs that durable.h requests;
  *   - frees the space of obsolete records;
@@ -7,7 +7,7 @@
  *   - posts a task when a program has been writing a file for a long time. That task lets the
  *     cluster store the file although it is incomplete.
  *
- * Threads: any thread that holds content.lock.
+ * Threads: any thread that holds content.lock may call log_thread_start.
  */
 #pragma once
 

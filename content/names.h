@@ -5,9 +5,11 @@
  * replaced or removed, and "earlier" from then on.
  *
  * If several present pins have the name "site", the newest one appears as "site". The others appear
- * with a "mark", which is the end of their CID: "site~k3q7xyza". Earlier versions appear in the
- * unlisted folder "site~versions", where each is named by the time at which it was stored. A
- * present version is hidden if another present version of that name includes all its edits.
+ * with a "mark", which is the end of their CID: "site~k3q7xyza". A present version does not appear
+ * at all if another present version of that name includes all its edits.
+ *
+ * Earlier versions appear in the folder "site~versions", where each is named by the time at which
+ * it was stored. A program can open that folder by name, but a listing of files/ omits it.
  *
  * A name shows the same version on all peers, with two exceptions:
  *

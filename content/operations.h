@@ -4,15 +4,16 @@
  *
  * Terms:
  *
- *   node           A file, folder or symbolic link, identified by a number. A node remains in
- *                  memory while a front end holds references to it.
- *   target         What an operation acts on: either "the task's node" task->node, or "the task's
- *                  entry" task->name in the folder task->node.
- *   first block    The root of a node's tree of blocks, which contains the node's attributes.
- *   overlay        The local changes that the cluster has not stored yet.
- *   NAME~versions  The folder that shows the earlier versions of files/NAME (names.h).
- *   NAME~stored    A virtual file whose readers wait until the cluster has stored the changes of
- *                  files/NAME (sync.h).
+ *   node            A file, folder or symbolic link, identified by a number. A node remains in
+ *                   memory while a front end holds references to it.
+ *   target          What an operation acts on: either "the task's node" task->node, or "the task's
+ *                   entry" task->name in the folder task->node.
+ *   top-level name  An entry directly in files/. The cluster stores each one as a pin.
+ *   first block     The root of a node's tree of blocks, which contains the node's attributes.
+ *   overlay         The local changes that the cluster has not stored yet.
+ *   NAME~versions   The folder that shows the earlier versions of files/NAME (names.h).
+ *   NAME~stored     A virtual file whose readers wait until the cluster has stored the changes of
+ *                   files/NAME (sync.h).
  *
  * Unless its comment says otherwise, each operation returns one of these results:
  *
@@ -171,16 +172,16 @@ int content_allocate(struct content_task *task, struct content_open *open, int f
 		     uint64_t offset, uint64_t size);
 
 /* Implements link(2): creates the task's entry as an independent copy of @source_node, without
- * copying bytes, and adds one reference to the copy. The source is a file, or a folder of an
- * earlier version. */
+ * copying bytes, and adds one reference to the copy. The source is normally a file. It may be a
+ * folder only if that folder is inside NAME~versions. */
 int content_link(struct content_task *task, uint64_t source_node, struct content_node *ret);
 
 /* The kind of entry that content_remove is to remove. */
 enum content_removal {
 	CONTENT_REMOVE_FILE,   /* a file or symbolic link, as with unlink(2) */
 	CONTENT_REMOVE_FOLDER, /* an empty folder, as with rmdir(2) */
-	/* A folder with everything that it contains in IPFS. Entries with local changes, which are
-	 * in the overlay, must be removed first. */
+	/* A folder with everything that it contains in IPFS. The caller must first remove the
+	 * folder's entries that are in the overlay; otherwise the result is -ENOTEMPTY. */
 	CONTENT_REMOVE_STORED_TREE,
 };
 
@@ -214,8 +215,9 @@ int content_flush_file(struct content_task *task, struct content_open *open);
  * Implements fsync(2): waits until all changes are on the local disk. Two kinds of calling programs
  * are special:
  *
- *   - sync(1) has already waited for the cluster when it opened the file. If that wait failed, this
- *     function returns the saved error instead of waiting for the disk.
+ *   - sync(1) has already waited, in its open, until the cluster has stored the changes. A failure
+ *     of that wait does not fail the open. After such a failure, this function returns the error
+ *     of the wait, and does not wait for the disk.
  *   - A program whose name pinfs cannot find out, as in another container, might be sync(1). The
  *     function therefore also waits for the cluster if @open is read-only, and is files/ itself or
  *     an entry directly in files/.

@@ -4,6 +4,10 @@
  * batches. A *batch* is one atomic change: a header, and *records* that put or delete items of the
  * overlay's map (map.h).
  *
+ * That map is the in-memory table of the local changes to files/. An *item* is one key with its
+ * value, such as an inode or a folder entry. Each item also has a sequence number, normally that of
+ * the batch that put it.
+ *
  * Pure functions, for any thread. Decoded batches and records point into the caller's bytes.
  * Source: "The log of files/" in docs/formats.md.
  */
@@ -54,7 +58,8 @@ struct segment_head segment_head_new(void);
  * its header is incomplete or damaged. */
 uint32_t segment_format(const uint8_t *file, size_t n);
 
-/* Returns the checksum of @n bytes, as the header of a batch stores it. */
+/* Returns the checksum of the @n bytes at @data. The fields batch_head.sum and batch_head.data_sum
+ * use this checksum. */
 uint64_t batch_checksum(const void *data, size_t n);
 
 /* Completes the encoded batch in the buffer @batch, which contains space for a header and then the
@@ -78,8 +83,8 @@ enum record_op {
 	 * older extents that it overlaps. */
 	RECORD_PUT = 1,
 	RECORD_DELETE, /* deletes the item with the key */
-	/* Deletes the items that have the same kind and id as the key. Items with a sequence number
-	 * above record.seq are kept. */
+	/* Deletes all items whose keys match record.key in the fields `kind` and `id`, such as all
+	 * extents of one file. Items with a sequence number above record.seq are kept. */
 	RECORD_DROP,
 };
 

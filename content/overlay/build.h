@@ -1,10 +1,16 @@
 /*
- * Builds the IPFS blocks of a new version from a snapshot of the overlay (overlay.h). The *base* of
- * a file or folder is the pinned content that its changes apply to. Only the blocks that differ
- * from the bases are built. The work grows with the changes, not with the size of the changed files
- * and folders. Content that was written on this peer gets the same CIDs as with "ipfs add". The
- * *first block* of a file or folder is the root of its tree of blocks. *Stamps* are metadata for
- * merging, which say which version wrote an entry (stamping.h).
+ * Builds the IPFS blocks of a new version from a snapshot of the overlay (overlay.h). Only the
+ * blocks that differ from the bases are built. The work grows with the changes, not with the size
+ * of the changed files and folders. Content that was written on this peer gets the same CIDs as
+ * with "ipfs add".
+ *
+ * Terms:
+ *   overlay         the local changes to files/ that the cluster does not have yet
+ *   top-level name  an entry directly in files/. Each one is stored as a pin.
+ *   version         the content of a top-level name at one snapshot
+ *   base            the pinned content that the changes of a file or folder apply to
+ *   first block     the root of the tree of blocks of a file or folder
+ *   stamps          metadata for merging, which say which version wrote an entry (stamping.h)
  *
  * A build is used by one thread, without the lock of the overlay. The build owns the memory of all
  * links and blocks that it returns, until build_deinit. Functions that return int return 0 or
@@ -37,8 +43,8 @@ struct link {
 /* The result of building one folder entry of the snapshot. */
 struct built {
 	/* @number is the entry's inode number. @content is the id under which the overlay keeps the
-	 * inode's content. Both are 0 if the entry was removed, or is left out of the version, like
-	 * a new file that is still being written. */
+	 * inode's content. Both are 0 if the version does not contain the entry. For example, the
+	 * entry was removed, or it is a new file that a program is still writing. */
 	uint64_t number, content;
 	uint64_t size;    /* file size in bytes */
 	struct link link; /* the content of the entry in the new version */
@@ -59,21 +65,26 @@ struct build {
 	const struct map *map;  /* the snapshot to build */
 	const struct overlay_limits *limits;
 	const struct version_io *io;
-	/* The sequence number of the previous version if Kubo still has its blocks, and otherwise
-	 * 0. If the number is not 0, each file is built on top of its content in the previous
-	 * version. This avoids uploading the same bytes again. */
+	/* Identifies the previous version of this name by the sequence number (position in the redo
+	 * log) of its snapshot. The build then uses each file's content in that version as the
+	 * starting point, which avoids uploading the same bytes again. The caller passes 0 unless
+	 * Kubo still has the blocks of that version. */
 	uint64_t trusted;
 
 	bool stamps; /* the result will be stamped or merged (stamping.h) */
-	/* Makes build_send also upload the unchanged blocks that the build has read into its cache.
-	 * The caller sets it if the previous version is not completely stored in the cluster yet,
-	 * and @trusted is 0. Kubo may then have lost blocks of the previous version, and the new
-	 * version still needs them. */
+	/*
+	 * Makes build_send also upload the unchanged blocks that the build has read into @blocks.
+	 *
+	 * The caller sets the flag if @trusted is 0 although the cluster has not completely stored
+	 * the previous version yet. In that case no peer is sure to keep the blocks of the previous
+	 * version, and the new version may link to some of them.
+	 */
 	bool resends;
 	/* build_name sets this if the snapshot has no entries below the top-level name that is
 	 * being built, as for a file directly in files/. The first block of that file is the root
-	 * of the version. The block cache then keeps the bytes of that block. Normally it keeps the
-	 * bytes of folder blocks only. */
+	 * of the version, which a later step may rewrite, for example to add a stamp. So the cache
+	 * @blocks keeps the bytes of that block. Normally it keeps the bytes of folder blocks
+	 * only. */
 	bool is_one_file;
 
 	/* An array of struct hold. Blocks of a large file are uploaded while the file is still
@@ -195,11 +206,17 @@ int build_send(struct build *build, const struct link *root);
 
 /* ---- build_file.c ---- */
 
-/* Builds a file of @size bytes with the mode and mtime of @attr. The file's bytes are those of
- * @base, overlaid with the extents (written ranges) whose sequence number is above @after. @after
- * is 0 unless @base comes from the previous version, and so already contains the older extents.
- * @content is the id under which the snapshot keeps the file's extents. Returns 0, -errno, or 1 if
- * nothing was built because the bytes equal those of @base. */
+/*
+ * Builds a file of @size bytes with the mode and mtime of @attr. The file's bytes are those of
+ * @base, overlaid with the file's extents (written ranges). @content is the id under which the
+ * snapshot keeps these extents.
+ *
+ * The function applies only the extents whose sequence number is above @after. Pass 0 to apply all.
+ * If @base is the file's content in the previous version, pass the sequence number of that version,
+ * because @base already contains the older extents.
+ *
+ * Returns 0, -errno, or 1 if nothing was built because the bytes equal those of @base.
+ */
 int build_file(struct build *build, uint64_t content, uint64_t after, const struct base *base,
 	       uint64_t size, const struct unixfs *attr, struct link *ret);
 
@@ -219,13 +236,14 @@ struct folder_edit {
 };
 
 /*
- * Builds a folder by applying @n edits to @base, and reorders @edits. The caller names each entry
- * in
- * @edits as programs see it, even if the folder's block stores that name in another form. @attr has
- * the new mode and mtime, or is NULL to keep those of the base.
+ * Builds a folder by applying the @n @edits to @base. The function may change the order of the
+ * array @edits. @attr has the new mode and mtime, or is NULL to keep those of the base.
  *
- * Sets *@ret_differs to whether any edit really changes its entry. For this, the entry in @base is
- * compared with folder_edit.untouched.
+ * The names in @edits are the names that programs see. The function translates them into the stored
+ * names by calling build_true_name.
+ *
+ * Sets *@ret_differs to true if, for at least one edit, folder_edit.untouched differs from the
+ * entry's link in @base, and otherwise to false.
  */
 int build_folder(struct build *build, const struct base *base, struct folder_edit *edits, size_t n,
 		 const struct unixfs *attr, struct link *ret, bool *ret_differs);
@@ -235,12 +253,12 @@ int build_folder(struct build *build, const struct base *base, struct folder_edi
  * blocks. The names in @edits are the stored names, as build_true_name returns them.
  *
  * @stamps->born is the folder's creation stamp, which says which version created the folder. Each
- * stamped block of @base also records a creation stamp. These two stamps decide what happens to
- * the entries that have no edit:
+ * stamped block of @base also records a creation stamp. The function compares the two, to decide
+ * about the entries of that block that have no edit:
  *
- *   - If the creation stamps are equal, the entries in that block keep their stamps.
- *   - If they differ, the entries lose their stamps. This happens to a folder that was moved or
- *     restored, because it gets a new creation stamp.
+ *   - If the creation stamps are equal, these entries keep their stamps.
+ *   - If they differ, these entries lose their own stamps, and inherit those of the folder. This
+ *     happens to a folder that was moved or restored, because it gets a new creation stamp.
  */
 int build_stamped_folder(struct build *build, const struct link *base, struct folder_edit *edits,
 			 size_t n, const struct unixfs *attr, const struct block_stamps *stamps,

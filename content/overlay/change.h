@@ -1,12 +1,20 @@
 /*
- * The table of the top-level names of files/ that have changes in the overlay, and the schedule by
- * which they are stored. A *version* is the content of a name at one snapshot. An *attempt* is one
- * run of version_attempt, which builds, pins or checks a version. A version is *safe* when a peer
- * to which its pin is allocated stores the whole version. The version is then *retired*: its
- * changes leave the overlay. A *draft* is a file that is still being written from scratch.
- * *Sequence numbers* count the batches of the redo log. overlay.h defines the other terms.
+ * The table of the top-level names (entries directly in files/) that have local changes in the
+ * overlay, and the schedule by which these changes are stored in the cluster.
  *
- * The table is in memory only; what has to survive a restart is in struct name_state.
+ * Terms (overlay.h defines more):
+ *   map              the overlay's in-memory table of changes. The redo log restores it at startup.
+ *   snapshot         a read-only copy of the map at one moment
+ *   sequence number  a position in the redo log. It orders changes and snapshots.
+ *   version          the content of a name at one snapshot
+ *   safe             A version is safe when a peer to which its pin is allocated stores all of it.
+ *   retire           to drop the changes of a safe version from the overlay
+ *   attempt          one run of version_attempt, which builds a version, pins it, or checks whether
+ *                    it is safe
+ *   draft            a file that a program is still writing from scratch
+ *
+ * The table of names is in memory only. Whatever has to survive a restart is in each name's struct
+ * name_state (items.h), which is part of the map.
  *
  * The caller holds the lock of the overlay. The overlay owns each struct change, and changes_sweep
  * frees it.
@@ -42,10 +50,11 @@ struct change_caller {
  *   1. A program changes the name or a file below it. The name is now *dirty*.
  *   2. A version is built and pinned.
  *   3. The version becomes safe, and is retired. The name is now *idle*. The overlay can still
- *      contain its drafts, and new folder mtimes that alone are no reason for another version.
+ *      contain drafts below the name, and new folder mtimes that alone are no reason for another
+ *      version.
  *
- * The struct exists while the overlay's map contains the name's ITEM_NAME, the item that holds its
- * struct name_state. It also exists while a file below the name is open for writing.
+ * A name has a struct change as long as the map contains the name's struct name_state (an item of
+ * the kind ITEM_NAME), or a file below the name is open for writing.
  */
 struct change {
 	struct hash_link by_name; /* in changes.by_name */
@@ -64,8 +73,8 @@ struct change {
 	/* The local Kubo has the new blocks of the pending version, so the next version can reuse
 	 * them. */
 	bool trusted;
-	/* The pending version has to be built again, for example because Kubo has lost its blocks,
-	 * or because another name has taken its CID. */
+	/* The pending version has to be built again. For example, Kubo has lost its blocks. Or the
+	 * same CID was pinned under another name meanwhile, and a CID can have only one pin. */
 	bool rebuild;
 	/* An array of struct hold: the temporary pins in Kubo that protect the uploaded blocks. */
 	struct buf holds;
@@ -114,18 +123,22 @@ struct change {
 	 * and "dst" each other's partner. The schedule then stores "dst" first, so that x is not
 	 * missing from both pins in between. */
 	struct change *partner;
-	/* The sequence number of the move to @partner; 0 if the content was moved to this name. */
+	/* If the content was moved from this name to @partner, the sequence number of that move. If
+	 * it was moved in the other direction, 0. */
 	uint64_t moved_away;
 
-	/* The next four fields are cached from struct name_state. All changes before @safe_s, in
-	 * Unix seconds, are safe. */
+	/* The next four fields are cached from struct name_state. */
+
+	/* A Unix time in seconds. All changes of the name before this time are safe. */
 	int64_t safe_s;
-	/* Content was possibly moved or linked into this name from other top-level names. */
+	/* This name may contain content that was moved or linked here from other top-level names.
+	 * Its changes may then need blocks of the pins of those names. */
 	bool borrows;
 	/* After `mv old new` directly in files/, this field of "old" holds the inode number of the
 	 * renamed file or folder. Otherwise 0. */
 	uint64_t moved_root;
 	uid_t logged_uid; /* the last user who changed the name, according to the log */
+
 	struct change_caller caller;
 	/* The cluster limits how many pins can be removed, to guard against accidental mass
 	 * removal. This flag says that the removal of this name was counted towards that limit. The
