@@ -1,7 +1,8 @@
 /*
  * Provides the callbacks through which the consensus engine, the tracker and the members module
- * report to the peer. cluster.c installs them, and @cluster must outlive them. The header of each
- * struct says on which threads its callbacks run.
+ * report to the peer. cluster.c installs them, and @cluster must outlive them. Each function
+ * returns a struct of callbacks. The header file that defines that struct says on which threads the
+ * callbacks run.
  */
 #pragma once
 

@@ -81,9 +81,9 @@ struct cluster_config {
 /* The section "pin_tracker.stateless" of service.json. */
 struct tracker_config {
 	int32_t concurrent_pins;
-	/* A pin loses its priority in the tracker's queue if it is older than the first limit, or
-	 * has had more attempts than the second. Failed pins that have priority are retried before
-	 * those that have lost it. */
+	/* A pin loses its priority in the tracker's queue if it is older than
+	 * @priority_pin_max_age_ms, or has had more attempts than @priority_pin_max_retries. The
+	 * tracker retries the failed pins that have priority before those that have lost it. */
 	int64_t priority_pin_max_age_ms;
 	int32_t priority_pin_max_retries;
 };

@@ -2,8 +2,8 @@
  * Defines struct cluster, the state of the peer that all modules of cluster/ share. Only cluster/
  * may include this header.
  *
- * cluster.c creates and frees the struct and its parts. Only the loop thread changes them, and
- * calls the functions below, unless a comment allows other threads.
+ * cluster.c creates and frees the struct and its parts. Unless a comment allows other threads, only
+ * the loop thread may change the struct and its parts, or call the functions below.
  */
 #pragma once
 
@@ -102,9 +102,10 @@ struct cluster {
 	struct peer_names *peer_names;
 	struct privacy *privacy;
 	/* Content can be split into several pins, called parts, with a meta-pin that stands for the
-	 * whole. Unpinning the meta-pin also unpins the parts. An editor may save the meta-pin's
-	 * file by removing it and creating it again. So pins/change.c remembers recently unpinned
-	 * parts here, and restores them when the editor creates the file. */
+	 * whole. Unpinning the meta-pin also unpins the parts. The mount shows the meta-pin as a
+	 * file, and an editor may save that file by removing it and creating it again. So
+	 * pins/change.c remembers recently unpinned parts here, and restores them when the editor
+	 * creates the file again. */
 	struct removed_parts *removed_parts;
 	struct repins *repins;
 	struct seen *seen;
@@ -143,9 +144,10 @@ bool cluster_is_participant(const struct cluster *cluster, const struct peerid *
 /* Returns the number of other trusted peers whose address is known, connected or not. */
 size_t cluster_known_others(const struct cluster *cluster);
 
-/* Reads the pin of @cid into @ret, which pin_init has initialised. Do not use its strings, such as
- * the name: they point into a transaction that has ended. Any thread may call it. Returns 0,
- * -ENOENT if the CID is not pinned, or another -errno. */
+/* Reads the pin of @cid into @ret. The caller must first initialise @ret with pin_init. Do not use
+ * the strings in @ret, such as the pin's name: they point into a transaction that has ended when
+ * the function returns. Any thread may call it. Returns 0, -ENOENT if the CID is not pinned, or
+ * another -errno. */
 int cluster_read_pin(const struct cluster *cluster, const struct cid *cid, struct pin *ret);
 
 /* The store gives each new pin an ascending serial number. Returns the next such number, or 0 if

@@ -45,8 +45,9 @@ void peer_list_load(const struct cluster *cluster, const char *file, struct buf 
 /* Loads a saved list like peer_list_load, for callers that have no running peer. */
 void peer_list_read(const char *data_folder, const char *file, struct buf *ret);
 
-/* Replaces @file in the data folder with @list, and logs a failure. It does not sync, to avoid
- * blocking the loop, so a power failure can leave the file outdated or empty. */
+/* Replaces @file in the data folder with @list. If that fails, the function logs the error. To
+ * avoid blocking the loop, it does not sync the file, so a power failure can leave the file
+ * outdated or empty. */
 void peer_list_save(const struct cluster *cluster, const char *file, const struct buf *list);
 
 /* Replaces @file in the data folder with @text, without a sync, for lists that have their own

@@ -47,9 +47,11 @@ struct cluster_who {
 /* One pin or unpin within a CLUSTER_CHANGE request. */
 struct cluster_item {
 	struct pin pin; /* The pin to store, which the item owns. An unpin needs only its CID. */
-	struct pin_json_keys keys; /* The keys that the user's JSON document contained. */
-	enum pin_mode mode;        /* The requested mode: recursive or direct. */
-	bool unpin;                /* True removes the pin; false creates or changes it. */
+	/* A user can describe a pin in a JSON document, for example by writing the pin's file in
+	 * the mount. @keys records which keys the document for @pin contained. */
+	struct pin_json_keys keys;
+	enum pin_mode mode; /* The requested mode: recursive or direct. */
+	bool unpin;         /* True removes the pin; false creates or changes it. */
 
 	/* ---- conditions ---- */
 
@@ -67,14 +69,14 @@ struct cluster_item {
 	 * the number of the pin that the item removes or restores, or leaves it 0.
 	 *
 	 * The mount shows each pin as a file. Some editors save a file by removing it and writing
-	 * it again. If the write fails, the mount restores the removed pin. Meanwhile, another
-	 * request may have pinned or unpinned the CID, and the restore must not undo that
-	 * (pins/latest.h). So the peer uses @serial as follows:
-	 * - In a restore (@as_it_was): the peer skips the item if the CID has had a pin with a
-	 *   higher number than @serial.
-	 * - In an unpin: 0 means that the unpin is aimed at any pin of the CID. Suppose that such
-	 *   an unpin fails with -ENOENT, because the editor has just removed the pin. The peer then
-	 *   skips the later restore, provided that the unpin was the only item of its request. */
+	 * it again. If the write fails, the mount restores the removed pin (@as_it_was). But the
+	 * restore must not undo what another request has done meanwhile (pins/latest.h). So the
+	 * peer skips a restore with a @serial other than 0 in these cases:
+	 * - Another request has pinned the CID, which gave the CID a higher number than @serial.
+	 * - Another request has tried to unpin the CID, and has failed with -ENOENT because the
+	 *   editor had already removed the pin. The sender of that request wants the pin gone. This
+	 *   case applies only if the unpin was the only item of its request, and its own @serial
+	 *   was 0, which means "whichever pin the CID has". */
 	uint64_t serial;
 
 	/* ---- options of an unpin ---- */
@@ -101,6 +103,7 @@ struct cluster_item {
 	bool touch;
 	/* Some editors save a pin's file in two steps: they remove it, which unpins the CID, and
 	 * create it again. The flag @returns marks the item that pins the CID in the second step.
+	 * The unpin of the first step then no longer counts towards the mass-removal limit.
 	 *
 	 * The caller may also set @removed to the pin that the first step removed. The peer then
 	 * treats the item as an edit of @removed, and not as a new pin. The item owns @removed. */
@@ -124,8 +127,8 @@ struct cluster_item {
 	 * uploads_begin (pins/uploads.h), which keeps this peer from unpinning the CID in Kubo.
 	 * With this flag, the peer makes the matching call of uploads_end when the request ends. */
 	bool uploaded;
-	/* Change only the options that the user's document contained (@keys). The exception is
-	 * expire_at, which is replaced even if the document lacks that key.
+	/* Change only those options of the stored pin that the user's JSON document sets (@keys).
+	 * The exception is expire_at, which is replaced even if the document lacks that key.
 	 *
 	 * The flag has a second effect if the field pin_update of @pin names another pin to copy
 	 * options from. Normally the document can override only the copied name and expiry. With
@@ -136,7 +139,8 @@ struct cluster_item {
 	/* If the item is a direct pin and the stored pin is recursive, keep the stored pin instead
 	 * of failing with -EBUSY. */
 	bool keeps_recursive;
-	/* For a reallocation, the peer that loses the pin and is replaced by another; or NULL. */
+	/* If the item moves the pin away from a peer, this is that peer: another peer takes its
+	 * place in the allocations. Otherwise NULL. */
 	const struct peerid *drained;
 };
 

@@ -96,8 +96,9 @@ struct clean_result {
 /* The arguments of CLUSTER_BACKUP and CLUSTER_BACKUP_REMOVE. */
 struct backup_args {
 	char *name; /* The file in backups/. With NULL, a new backup gets an automatic name. */
-	/* Private: the pinset to dump, or NULL for the present one. The automatic backup during a
-	 * mass removal sets it to the pinset as it was before the first removal. */
+	/* Private: the pinset to dump, or NULL to dump the current pinset. When users remove many
+	 * pins in a row, the peer makes an automatic backup. It then sets this field to the pinset
+	 * as it was before the first removal. */
 	struct burst_snapshot *snapshot;
 };
 
@@ -146,11 +147,13 @@ struct release_args {
 /* The results of CLUSTER_ERRORS and CLUSTER_MISSING, beside the lines in the answer. */
 struct errors_result {
 	/* The number of pins that other members have reported but that the answer omits, because
-	 * the answer had reached its size limit or their status could not be decoded.
+	 * the answer had reached its size limit or their status could not be decoded. For
+	 * CLUSTER_MISSING the number can be too low, because that request stops reading replies at
+	 * the size limit.
 	 *
-	 * The request adds to the initial value. So a caller that lists this peer's pins itself may
-	 * start with the number of pins that its own list omits. For CLUSTER_MISSING the count can
-	 * be too low, because that request stops reading replies at the size limit. */
+	 * The request only increments this field, and does not reset it first. So a caller that
+	 * makes its own list of this peer's pins may preset the field to the number of pins that
+	 * this list omits, and then gets the total. */
 	uint64_t n_unlisted;
 	/* Which members have replied: {"answered":[ID],"silent":[ID],"reasons":{ID:TEXT}}.
 	 * "reasons" has an error message for each silent member. The string is NULL if memory was
@@ -165,8 +168,9 @@ struct statuses_args {
 	/* A bit mask of the wanted statuses, or 0 for all pins. status_bit (types/status.h) gives
 	 * the bit of a status. The mask applies only if @n_cids is 0. */
 	uint32_t filter;
-	/* A pin can be allocated to peers that are down or no longer members. With this flag, they
-	 * are reported too, with an error as their status. It applies only if @n_cids is 1. */
+	/* A pin can be allocated to peers that are down or no longer members. With this flag, the
+	 * result includes those peers too, each with an error as its status. The flag applies only
+	 * if @n_cids is 1. */
 	bool includes_absent_holders;
 };
 

@@ -35,7 +35,8 @@ void batch_free(void *batch);
  *   refuse such a line, because it could also be a mistyped "-CID", which unpins.
  * - Unpinning a CID that is not pinned is no error.
  * - @defaults supplies the options that an entry omits. The batch takes ownership of defaults->pin.
- * - With defaults->replaces, entries change only existing pins. */
+ * - With defaults->replaces, the batch creates no new pins: an entry for a CID that is not pinned
+ *   is skipped. */
 void batch_set_page(struct batch *batch, struct cluster_item *defaults);
 
 /* Appends @n bytes to the text and parses them. Returns 0, or -errno: -EINVAL with a message that
@@ -49,8 +50,9 @@ int batch_check(struct batch *batch, struct err *e);
 
 /* Returns a request for a dry run of the entries from the last call of batch_feed. The dry run
  * checks whether the cluster would accept these pins and unpins. A last line without a newline is
- * included if it already parses as an entry, since the newline may never come. Returns NULL if
- * there are no such entries or memory is short. */
+ * included if it already parses as an entry, since the newline may never come. The exception is a
+ * CID to pin with none or only some of its options, because more options may follow. Returns NULL
+ * if there is no entry to check or memory is short. */
 struct cluster_request *batch_new_lines(struct batch *batch);
 
 /* Marks the end of the text. The last line needs no newline. Returns 0, or an error as batch_feed

@@ -33,8 +33,9 @@ struct restore {
 	const struct lineage *pin;
 	struct restore_versions dumped, stored; /* the versions in the dump, and in the pinset */
 	int64_t now_s;                          /* the current Unix time */
-	/* Random bits for the ID of a new writer. Each entry of a version vector belongs to one
-	 * writer (types/stamp.h), and the new lineage gets an additional entry for the rollback. */
+	/* Random bits for the ID of a new writer. A writer is an ID under which a peer makes
+	 * versions (types/stamp.h), and a version vector has one entry for each writer. The new
+	 * lineage records the rollback under a new writer. */
 	uint64_t random_bits;
 	const char *host; /* the name of this peer */
 };

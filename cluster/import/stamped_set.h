@@ -20,8 +20,8 @@ struct stamped_set {
 	struct buf keys;    /* the index: one entry for each writer of each record */
 	bool is_sorted;     /* @keys is sorted by writer. */
 	/* True if a folder in the set began as an ordinary pin, which a user then edited in files/.
-	 * An ordinary pin has no lineage. So even an imported pin without a lineage can be an old
-	 * state of that folder. */
+	 * That pin is the folder's oldest state, but has no lineage. So if this flag is set,
+	 * importing a pin without a lineage can also roll a folder back. */
 	bool has_origins;
 };
 

@@ -1,7 +1,8 @@
 /*
  * A size-limited log of JSON lines, such as the audit log. New lines go to the file NAME. When NAME
  * is full, the journal rotates its files:
- * 1. It copies the lines of NAME.old that must not be lost to a third file, NAME.kept.
+ * 1. It selects the lines of NAME.old that must be preserved, and copies them to a third file,
+ *    NAME.kept.
  * 2. It renames NAME to NAME.old, which discards the previous NAME.old, and starts a new NAME.
  *
  * Readers see NAME.kept, NAME.old and NAME as one text that grows at its end and loses complete

@@ -1,9 +1,9 @@
 /*
  * A maintenance is a planned downtime of a member. The member announces it by publishing a metric,
  * a named value with an expiry time. The maintenance lasts until the metric expires. Until then,
- * the other members do not reallocate its pins (candidates.h) and raise no alerts for it
- * (monitor.h). Peers that start meanwhile learn of the maintenance from the pings of the others
- * (marks.h).
+ * the other members do not reallocate that member's pins (candidates.h), and raise no alerts when
+ * that member is down (monitor.h). Peers that start meanwhile learn of the maintenance from the
+ * pings of the others (marks.h).
  *
  * All functions run on the loop's thread. Their state is part of struct members.
  */
@@ -18,14 +18,14 @@ struct cluster_request;
  * starts, because some upgrades restart the host several times. */
 #define AWAY_PINGS 20
 
-/* Loads the maintenances and the other flags of members (marks.h) that the previous run has saved.
- * Also starts the countdown of AWAY_PINGS intervals, in case this peer is itself in maintenance.
- * Called once at the start. */
+/* Loads what away_save has written in the previous run: the maintenances, and the other flags of
+ * members, such as "retired" (marks.h). Also starts a countdown of AWAY_PINGS heartbeat intervals
+ * for away_tick. Called once when the peer starts. */
 void away_begin(struct members *members);
 
-/* Ends this peer's own maintenance once the peer has run for AWAY_PINGS ping intervals. Does not
- * end a maintenance that this peer has announced for itself during the current run. Called each
- * second. */
+/* Ends this peer's own maintenance, if it has one, when AWAY_PINGS heartbeat intervals have passed
+ * since away_begin. If this peer announces its own maintenance after away_begin, the countdown is
+ * cancelled, because the restart for that maintenance is still to come. Called each second. */
 void away_tick(struct members *members);
 
 /* Writes the known maintenances to a file, together with the other flags of members, such as

@@ -1,7 +1,7 @@
 /*
- * Cluster time: the median clock of the members, calculated from their pings. Pins expire by this
- * time because a removal affects all peers, and a single clock that is ahead must not remove pins
- * early.
+ * Cluster time: the median clock of the members, calculated from their pings. A peer uses cluster
+ * time to decide whether a pin has expired. The removal of an expired pin affects all peers, so a
+ * single peer whose clock is ahead must not remove pins early.
  *
  * A ping is a member's periodic heartbeat. Each ping yields an upper bound of its sender's wall
  * clock:
@@ -9,7 +9,8 @@
  * 2. Other members relay the ping only until it expires. So when the ping arrives, however delayed,
  *    the sender's clock shows at most the expiry time.
  * 3. From then on, the bound advances with our time since boot. The bound is thus independent of
- *    our wall clock, and reveals a jump of that clock at once.
+ *    our wall clock. If our wall clock jumps ahead, a comparison with the bounds shows that at
+ *    once.
  *
  * One thread at a time may use a struct clocks, which the caller owns. In all functions, @boot_ms
  * is this machine's current time since boot, and @wall_ns its current Unix time.

@@ -3,11 +3,16 @@
  * uses the pubsub topic "monitor.metrics". All functions run on the loop's thread. The caller owns
  * the informer until informer_close.
  *
- * A ping, the metric that shows that the peer is alive, is published every monitor_ping_interval
- * and is valid for twice that time. Free space (or the repository size), queue length and tags are
- * published twice per metric_ttl. Both intervals are settings in service.json. The number of pins
- * is also published twice per metric_ttl, but only if service.json has a section for that metric. A
- * failed publication is retried after half of the usual interval. Unknown values are not published.
+ * Settings in service.json determine how often each metric is published:
+ * - The ping, which shows that the peer is alive: every monitor_ping_interval. A ping is valid for
+ *   twice that time.
+ * - Free space (or the repository size), queue length and tags: twice per metric_ttl, which is the
+ *   time for which the metric is valid.
+ * - The number of pins: also twice per metric_ttl, but only if service.json has a section for that
+ *   metric.
+ *
+ * A failed publication is retried after half of the usual interval. Unknown values are not
+ * published.
  *
  * Source: ipfs-cluster 1.1.6 informer/{disk,pinqueue,tags,numpin}, cluster.go; "Metrics" in
  * docs/formats.md.

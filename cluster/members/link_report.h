@@ -56,7 +56,8 @@ const struct link_gap *link_report_find(const struct link_report *report,
 bool link_report_is_complete(const struct link_report *report);
 
 /* Returns whether the members @a and @b are assumed to be connected, given their reports @of_a and
- * @of_b. They are, except in two cases:
+ * @of_b. Only the connection between the two peers counts (LINK_CLUSTER), not the one between their
+ * Kubo nodes. Returns true, except in two cases:
  * 1. One of the reports lists the connection as missing.
  * 2. One report is truncated, and the other one is truncated too or was not given. The missing
  *    connection may then have been left out. */

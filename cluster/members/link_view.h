@@ -1,6 +1,7 @@
 /*
  * A snapshot of the missing connections that all members, including this peer, report in their
- * valid pings (link_report.h). Any thread may take a snapshot, and owns it until link_view_deinit.
+ * unexpired pings (link_report.h). Any thread may take a snapshot, and owns it until
+ * link_view_deinit.
  */
 #pragma once
 

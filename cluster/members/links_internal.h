@@ -10,8 +10,9 @@
 #include "cluster/members/link_report.h"
 #include "util/list.h"
 
-/* Maximum number of watched members. A further one evicts the member that has been silent longest,
- * an untrusted one if possible. */
+/* Maximum number of watched members. To make room for a further member, the module forgets the
+ * untrusted member that has been silent longest. If all are trusted, it forgets the trusted one
+ * that has been silent longest. */
 #define LINKS_MAX 1024
 
 struct link_call;
@@ -32,10 +33,11 @@ struct member_link {
 	/* The remote address of the last connection to the member's peer; empty if there was
 	 * none. */
 	struct multiaddr from;
-	/* A countdown in seconds. While it runs, this peer dials the member each second, unless
-	 * they are connected. It starts when the Kubo of a trusted member becomes reachable after
-	 * failed dials. That Kubo may have just started, and a peer starts a moment after its
-	 * Kubo. */
+	/* A countdown in seconds. While it runs, this peer dials the member's peer each second,
+	 * unless the two peers are connected. The countdown starts when the Kubo of a trusted
+	 * member becomes reachable after failed dials. That Kubo may have just started, in which
+	 * case the member's peer will probably start a moment later. The extra dials reach that
+	 * peer without waiting for the backoff after earlier failures. */
 	unsigned peer_dials;
 
 	struct peerid node; /* the ID of the member's Kubo; empty while unknown */
@@ -76,9 +78,10 @@ struct links {
 	 * available, to learn at once which connections Kubo has already. */
 	bool is_poll_wanted;
 	bool has_answered; /* a poll has succeeded since Kubo became available */
-	/* The nodes that were connected already at the first poll, perhaps before Kubo started
-	 * Bitswap. When such a node turns out to be a member's Kubo, the node is removed from this
-	 * array, and member_link.is_early is set. */
+	/* The nodes to which our Kubo was connected already at the first poll. These connections
+	 * may be useless for fetching blocks, as member_link.is_early explains. When such a node
+	 * turns out to be a member's Kubo, the node is removed from this array, and
+	 * member_link.is_early is set. */
 	struct peerid *early;
 	size_t n_early;
 	unsigned calls;     /* number of running dials and connection tests */
@@ -94,9 +97,10 @@ struct links {
 	bool is_ping_due;
 };
 
-/* Returns whether this peer should keep its Kubo connected to the Kubo of the member @link. That is
- * so if the member's Kubo is known and differs from ours, unless the setting connect_swarms_delay
- * is 0. */
+/* Returns whether this peer should keep its Kubo connected to the Kubo of the member @link. Returns
+ * true if both of these hold:
+ * - The member's Kubo is known, and is another node than our Kubo.
+ * - The setting connect_swarms_delay is not 0. With 0, this peer makes its Kubo dial no member. */
 bool links_is_dialled(const struct cluster *cluster, const struct member_link *link);
 
 /* Appends to @out the addresses at which to dial the Kubo of the member @link, each as a struct
