@@ -3,8 +3,12 @@
  * pinset. The cluster layer uses the engines only through this header.
  *
  * Terms:
+ * - The store is this peer's database, which contains the pinset. One thread, the writer thread,
+ *   makes all changes to it.
  * - An operation is a small set of pins and unpins that are applied atomically.
- * - A loader collects a whole pinset on disk for an import.
+ * - An import reads a dump, which is a list of pins, into the pinset.
+ * - A loader collects the pins of an import on disk. It can then report what the import would
+ *   change (a dry run), or carry out the import.
  * - A run is long work, such as an import, that consensus_ops.run executes outside the loop thread.
  * - The peerset is the list of members of a raft cluster.
  * - The heads are the latest blocks of a peer's history in crdt mode (docs/crdt.md).
@@ -16,7 +20,8 @@
  * 1. consensus_ops.submit queues the operation.
  * 2. The store's writer thread calls the operation's decide callback, which chooses the changes.
  * 3. The engine applies the changes and makes them durable.
- * 4. The loop thread calls consensus_events, and then the operation's done callback.
+ * 4. On the loop thread, the engine reports the changed pins through the callbacks in struct
+ *    consensus_events. It then calls the operation's done callback.
  *
  * Because decide runs inside a transaction, no decision is based on stale state. An operation fails
  * if decide refuses it, or if the disk is full or broken. In raft mode, it also fails if there is
@@ -97,14 +102,15 @@ struct consensus_events {
 	 * Reports that pins may have changed, without saying which. The engine calls it in place of
 	 * @pin_put and @pin_del, for example when very many changes arrive at once.
 	 *
-	 * The engine need not call it when the cluster layer itself has imported or deleted the
-	 * pinset, or applied a large batch, and that call has returned 0.
+	 * The engine need not call it after a successful consensus_loader_ops.commit,
+	 * consensus_ops.apply_many or consensus_ops.clean. The cluster layer calls these methods
+	 * itself, so it already knows that the pinset has changed.
 	 */
 	void (*all_changed)(void *arg);
-	/* Reports the changes that other members made, after pin_put and pin_del have reported
-	 * them. @lines has one line per pin, with the JSON fields "cid", "before" and "after" but
-	 * without enclosing braces. @lines is NULL if too many pins changed to list them. The
-	 * callback may be NULL. */
+	/* Describes, for the audit log, the changes that other members have made. The engine calls
+	 * it in addition to @pin_put and @pin_del, and after them. @lines has one line per pin,
+	 * with the JSON fields "cid", "before" and "after" but without enclosing braces. @lines is
+	 * NULL if too many pins changed to list them. The callback may be NULL. */
 	void (*others_changed)(void *arg, struct buf *lines);
 	/* Warns that @txn is about to apply a mass removal of about @n pins, which other members
 	 * have requested. This lets the cluster layer make a backup. Runs on the writer thread.
@@ -139,12 +145,16 @@ struct consensus_peer {
 	struct list item;
 	bool joining; /* true for a join, false for a removal */
 	/*
-	 * For a removal: true if the request was sent to the leader before. The earlier attempt may
-	 * have removed @peer, so the engine treats the answer "not a member" as success.
+	 * For a removal: true if the engine has had to repeat the request to the leader. The first
+	 * attempt may already have removed @peer, so the engine treats the answer "not a member" as
+	 * success.
 	 *
-	 * For a join: true if this peer still considered itself a member when it made the request.
-	 * The flag decides what happens if this peer learns during the join that the cluster has
-	 * removed it. With true, the peer joins again. With false, the request is cancelled.
+	 * For a join: true if this peer believed itself to be a voting member when the join began.
+	 * That belief can be outdated, for example if the cluster removed this peer while it was
+	 * offline. If this peer learns during the join that it was removed, the flag decides what
+	 * happens:
+	 * - true: the join continues, so that this peer becomes a member again.
+	 * - false: the removal is taken to be newer than the request, and the join is cancelled.
 	 */
 	bool again;
 	uint64_t number; /* ID of the request, which the answer repeats */
@@ -177,7 +187,8 @@ struct consensus_value {
 	/* The number by which this peer's store identifies the block that contains the value. */
 	uint64_t block;
 	uint64_t priority; /* height of the block that contains the value */
-	/* The pin as protobuf, of @n bytes. It is valid until the transaction ends or changes. */
+	/* The pin as protobuf, of @n bytes. It points into the transaction that was passed to
+	 * consensus_ops.each_value, and is valid until that transaction writes or ends. */
 	const uint8_t *p;
 	size_t n;
 };
@@ -229,12 +240,14 @@ struct consensus_load {
 	 * began, so that the import does not remove them. After adding pins, the callback must call
 	 * consensus_loader_ops.seal again. Returns 0, or -errno to cancel the import.
 	 *
-	 * Both a dry run and a commit call the callback. In a commit, the engine accepts no other
-	 * change of the pinset while the callback runs.
+	 * Both consensus_loader_ops.compare and consensus_loader_ops.commit call the callback. The
+	 * latter may call it several times. The engine lets no other change of the pinset come
+	 * between the last of these calls and the import.
 	 */
 	int (*complete)(void *arg, struct err *e);
-	/* Decides, before a commit changes anything, whether the import may add, change and remove
-	 * as many pins as @counts says. Returns 0, or -errno to cancel the import. */
+	/* Decides whether the import may add, change and remove as many pins as @counts says.
+	 * consensus_loader_ops.commit calls it before changing anything. Returns 0, or -errno to
+	 * cancel the import. */
 	int (*allow)(void *arg, const struct bulk_counts *counts, struct err *e);
 	/* Receives each difference between the import and the pinset during a dry run
 	 * (consensus_loader_ops.compare). A stored pin that the import lacks is reported with every
@@ -257,9 +270,9 @@ struct consensus_loader;
 
 /* The methods of a loader. Only one thread at a time may use a loader. */
 struct consensus_loader_ops {
-	/* Adds the next pin of the dump. Any thread that may block can call it. Returns 0 or
-	 * -errno. Pins can be processed asynchronously, so an error may belong to an earlier
-	 * pin. */
+	/* Adds one pin to the loader. Any thread that may block can call it. Returns 0 or -errno.
+	 * The loader may process pins in the background, so a call can return the error of a pin
+	 * that an earlier call has added. */
 	int (*add)(struct consensus_loader *loader, const struct bulk_pin *pin);
 	/* Finishes processing the added pins. Call it before @compare or @commit. Any thread that
 	 * may block can call it. Returns 0 or -errno. */
@@ -268,10 +281,12 @@ struct consensus_loader_ops {
 	 * snapshot of the store. Does not call load->allow. Any thread that may block can call it.
 	 * Returns 0 or -errno. */
 	int (*compare)(struct consensus_loader *loader, struct consensus_load *load, struct err *e);
-	/* Imports the collected pinset, all or nothing. Call it only inside consensus_ops.run.
-	 * Returns 0 or -errno. After -EINPROGRESS, the import is durable but not fully applied, and
-	 * the caller must call consensus_ops.resume. After -ETIMEDOUT, the import may still be
-	 * committed. */
+	/* Imports the collected pins, all or nothing. Call it only from the function that
+	 * consensus_ops.run executes. Returns 0 or -errno. After these two errors, the import can
+	 * still take effect:
+	 * - -EINPROGRESS: the import is saved on disk, but is not fully applied. The caller must
+	 *   call consensus_ops.resume, which finishes it.
+	 * - -ETIMEDOUT: the result is unknown, and the cluster may still commit the import. */
 	int (*commit)(struct consensus_loader *loader, struct consensus_load *load, struct err *e);
 	/* Frees the loader, and discards a pinset that was not committed. Any thread may call it,
 	 * at any stage of the import. */
@@ -306,23 +321,32 @@ struct consensus_ops {
 	/* Creates a loader for an import, which the caller must free. Any thread may call it.
 	 * Returns 0 or -errno. */
 	int (*load)(struct consensus *consensus, struct consensus_loader **ret);
-	/* Starts a run. @batch only supplies the two callbacks. The engine calls batch->fn outside
-	 * the loop thread, with NULL as the transaction. batch->fn may take long and wait for other
-	 * peers. The engine then calls batch->done on the loop thread. Only one run executes at a
-	 * time. */
+	/* Starts a run: executes a function that may take long and wait for other peers. Only one
+	 * run executes at a time. The caller sets two callbacks in @batch, which is unrelated to a
+	 * large batch:
+	 * - batch->fn does the work. The engine calls it outside the loop thread, and passes NULL
+	 *   for its transaction parameter.
+	 * - batch->done receives the result of batch->fn, on the loop thread. */
 	void (*run)(struct consensus *consensus, struct store_batch *batch);
-	/* Applies the large batch @many. Call it only inside a run. Readers may see a part of the
-	 * changes before the rest; after a crash, the next start applies the rest. Returns 0 or
-	 * -errno. After -EINPROGRESS, the batch is durable but not fully applied, and the caller
-	 * must call @resume. After -ETIMEDOUT, the batch may still be committed. */
+	/*
+	 * Applies the large batch @many. Call it only inside a run. The engine may need several
+	 * transactions, so readers of the store can see the batch partly applied. If the peer
+	 * crashes in between, it applies the remaining changes at its next start.
+	 *
+	 * Returns 0 or -errno. After these two errors, the batch can still take effect:
+	 * - -EINPROGRESS: the batch is saved on disk, but is not fully applied. The caller must
+	 *   call @resume, which finishes it.
+	 * - -ETIMEDOUT: the result is unknown, and the cluster may still commit the batch.
+	 */
 	int (*apply_many)(struct consensus *consensus, const struct consensus_many *many,
 			  struct err *e);
 	/* Deletes the pinset and its history on this peer. Call it only inside a run. Returns 0 or
 	 * -errno. */
 	int (*clean)(struct consensus *consensus, struct err *e);
 	/* Finishes an import or a large batch that has returned -EINPROGRESS. The engine retries
-	 * until everything is applied, and then calls consensus_events.all_changed. Meanwhile,
-	 * operations fail with -EBUSY, because the unapplied part could undo them. */
+	 * until everything is applied, and then calls consensus_events.all_changed. Until then, the
+	 * engine refuses operations (in crdt mode with -EBUSY), because the rest of the import or
+	 * batch could overwrite their changes. */
 	void (*resume)(struct consensus *consensus);
 	/* Announces this peer's heads to the other peers. Call it after an import, @apply_many or
 	 * @clean. NULL in raft mode, where the log informs the other peers. */
@@ -338,9 +362,9 @@ struct consensus_ops {
 	 * state of the engine, which the mount shows in state/info.json. Returns 0 or -errno. Any
 	 * thread may call it. NULL in crdt mode. */
 	int (*describe)(struct consensus *consensus, const struct peerid *peer, json_t *into);
-	/* Returns true if the setting trusted_peers allows changes and calls from @peer. Any thread
-	 * may call it. NULL in raft mode, which trusts every peer that has the cluster's secret, as
-	 * ipfs-cluster-service does. */
+	/* Returns true if the setting trusted_peers allows @peer to change the pinset and to make
+	 * RPC calls to this peer. Any thread may call it. NULL in raft mode, which trusts every
+	 * peer that has the cluster's secret, as ipfs-cluster-service does. */
 	bool (*trusts)(struct consensus *consensus, const struct peerid *peer);
 
 	/* Returns true if this peer has caught up with the cluster. In crdt mode, it must have
@@ -362,10 +386,15 @@ struct consensus_ops {
 			 struct consensus_heads *ret);
 	/* Returns 1 if this peer has merged all of @heads, 0 if not, or -errno. */
 	int (*has_heads)(struct consensus *consensus, const struct consensus_heads *heads);
-	/* Calls @each for every value that the CID of @row has, including those that are not the
-	 * visible pin. Does nothing if all values are in blocks with numbers below @from_block. So
-	 * the caller can skip pins that have not changed recently. Stops when @each fails. Returns
-	 * 0 or -errno. */
+	/*
+	 * Calls @each for every value (struct consensus_value) of one CID, including the values
+	 * that are not the visible pin. @row is that CID's row in the store. Stops when @each
+	 * fails. Returns 0 or -errno.
+	 *
+	 * @from_block lets the caller skip pins that have not changed recently. The store numbers
+	 * the blocks in the order in which it learns of them. If all values of the CID are in
+	 * blocks with numbers below @from_block, the method does not call @each at all.
+	 */
 	int (*each_value)(const struct store_txn *txn, const struct pin_row *row,
 			  uint64_t from_block,
 			  int (*each)(void *arg, const struct consensus_value *value), void *arg);
@@ -395,7 +424,8 @@ struct consensus {
 	const struct consensus_ops *ops;
 };
 
-/* Returns true if this peer accepts changes and calls from @peer. Any thread may call it. */
+/* Returns true if this peer accepts pinset changes and RPC calls from @peer. Any thread may call
+ * it. */
 static inline bool consensus_trusts(struct consensus *consensus, const struct peerid *peer)
 {
 	return !consensus->ops->trusts || consensus->ops->trusts(consensus, peer);

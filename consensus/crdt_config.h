@@ -15,7 +15,8 @@
 struct crdt_config {
 	char *cluster_name; /* the name from which the gossip topic is derived */
 	/* The peers whose changes are accepted; empty if @trust_all is set. The configuration code
-	 * accesses this field as a struct conf_list, so the layouts must match. */
+	 * accesses this field as a struct conf_list (util/conf.h), so the field must have the same
+	 * layout as that struct. */
 	struct {
 		struct peerid *v;
 		size_t n;

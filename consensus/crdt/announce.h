@@ -3,7 +3,8 @@
  * struct heard remembers the heads that other peers announce.
  *
  * This peer announces all of its heads after a local change, and to each peer that connects. It
- * also sends a periodic announcement, which repeats the heads that no other peer has announced.
+ * also announces its heads periodically. A periodic announcement normally omits the heads that
+ * other peers have announced since the previous one.
  *
  * The crdt engine (crdt.h) owns both structs. Only the loop thread calls the functions, except for
  * heard_get. See "Broadcasts" in docs/crdt.md.
@@ -17,9 +18,9 @@
 /* Maximum number of other peers' heads that are remembered between two periodic announcements. */
 #define ANNOUNCE_SEEN_MAX 4096
 
-/* A periodic announcement normally omits the heads that other peers have announced. One in every
- * ANNOUNCE_ROUNDS periodic announcements includes all heads. A receiver may not trust those other
- * peers, and would otherwise not learn the omitted heads. */
+/* One in every ANNOUNCE_ROUNDS periodic announcements includes all heads. The rest omit the heads
+ * that other peers have announced. A receiver that does not trust those peers ignores their
+ * announcements, so it needs the complete announcement to learn these heads. */
 #define ANNOUNCE_ROUNDS 5
 
 /* A burst of local changes ends after a pause of this length. This peer then announces its heads

@@ -58,8 +58,12 @@ void broadcast_topic(const char *cluster_name, char out[TOPIC_TEXT_MAX]);
  * bytes. Returns 0 or -errno. */
 int broadcast_encode(struct cid *heads, size_t n, struct buf *out);
 
-/* Decodes a broadcast into an array of heads, which the caller frees. A message with unknown
- * top-level fields is read as one raw CID, the format before 2021. As in ipfs-cluster-service, one
- * invalid CID invalidates the whole message. Returns 0, -EBADMSG if the message is malformed,
- * -EFBIG if it has too many heads, or another -errno. */
+/*
+ * Decodes a broadcast into an array of heads, which the caller frees. Returns 0, -EBADMSG if the
+ * message is malformed, -EFBIG if it has too many heads, or another -errno.
+ *
+ * A broadcast is a protobuf message with a list of heads. Before 2021, it was just one binary CID.
+ * If the message has protobuf fields other than heads, the function reads it in that old format. As
+ * in ipfs-cluster-service, one invalid CID invalidates the whole message.
+ */
 int broadcast_decode(const uint8_t *data, size_t n, struct cid **ret, size_t *ret_n, struct err *e);

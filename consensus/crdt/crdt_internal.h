@@ -7,8 +7,8 @@
  * block.
  *
  * The loop thread owns the state. A batch is a piece of work that the engine submits to the store's
- * writer thread, with or without crdt.batching. While a batch runs, the writer thread uses the
- * fields from @group to @pending_after.
+ * writer thread. Despite the name, batches do not depend on the setting crdt.batching. While a
+ * batch runs, the writer thread uses the fields from @group to @pending_after.
  */
 #pragma once
 

@@ -19,9 +19,10 @@ struct crdt_net {
 	const char *topic; /* the gossip topic that publish sends to */
 	/* Sends a message to all subscribers of the topic. Returns 0 or -errno. */
 	int (*publish)(void *arg, const void *data, size_t n);
-	/* Requests the block @cid until it is delivered to crdt_receive_block or cancelled. @hint
-	 * is a peer that may have the block, or NULL. Returns 0, -EAGAIN if too many requests are
-	 * open, or another -errno. */
+	/* Requests the block @cid from other peers. The request stays open until the network passes
+	 * the block to crdt_receive_block, or the engine calls @cancel. @hint is a peer that may
+	 * have the block, or NULL. Returns 0, -EAGAIN if too many requests are open, or another
+	 * -errno. */
 	int (*want)(void *arg, const struct cid *cid, const struct peerid *hint);
 	/* Cancels the request for the block @cid. */
 	void (*cancel)(void *arg, const struct cid *cid);
@@ -67,7 +68,7 @@ void crdt_receive_block(struct consensus *base, const struct cid *cid, const str
 void crdt_greet(struct consensus *base, const struct peerid *peer, struct buf *out);
 
 /* Reads the block @cid for another peer: sets *ret_size, and appends the bytes to @out unless @out
- * is NULL. Works even after the engine has closed. Returns 1, 0 if the block is not stored, or
+ * is NULL. Works even after the engine has closed. Returns 1 if the block is stored, 0 if not, or
  * -errno. */
 int crdt_block_get(struct store *store, const struct cid *cid, struct buf *out, size_t *ret_size);
 

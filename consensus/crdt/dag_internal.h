@@ -23,8 +23,9 @@ struct dag {
 	const struct consensus_events *events;
 	const struct crdt_net *net;
 	struct fetches fetches;
-	/* The store lists the missing blocks by their local numbers. This is the number at which
-	 * the last search for blocks to request stopped. The next search continues after it. */
+	/* The store gives each block a number, and lists the missing blocks in the order of these
+	 * numbers. dag.c walks through that list to request the blocks. @place is the number at
+	 * which the last walk stopped, and the next walk continues after it. */
 	uint64_t place;
 	/* The store's generation (store_info.generation) changes when the whole pinset is replaced
 	 * or deleted. This is the generation in which the blocks were requested. dag_restart
@@ -35,8 +36,8 @@ struct dag {
 	struct cid *last;
 	size_t n_last;
 
-	/* The store batch that merges received blocks. While it runs, the writer thread owns the
-	 * fields from @culprit to @flood. */
+	/* The work that merges received blocks in one transaction on the store's writer thread.
+	 * While @batch runs, that thread owns the fields from @culprit to @flood. */
 	struct store_batch batch;
 	bool busy;             /* @batch is submitted and has not completed */
 	struct fetch *culprit; /* the block that made @batch fail, or NULL */
@@ -47,7 +48,7 @@ struct dag {
 	/* True if too many pins changed to report each one. It stays set until
 	 * consensus_events.all_changed is called, which can be several batches later. */
 	bool flood;
-	/* The value that earlier batches left in @flood. It is restored if @batch fails. */
+	/* The value of @flood before @batch began. If @batch fails, @flood is reset to it. */
 	bool flood_before;
 	int64_t reported_ms; /* monotonic time of the last call of all_changed */
 	bool full;           /* the last batch failed, for example on a full disk */

@@ -21,8 +21,8 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-/* When the entries of a delta exceed this many bytes, a new delta begins, as in
- * ipfs-cluster-service. */
+/* Once the entries of a delta exceed this many bytes, the engine puts further entries into a new
+ * delta. ipfs-cluster-service uses the same limit. */
 #define DELTA_BATCH_MAX (1u << 20)
 
 /* Maximum size of a block. Bitswap cannot transfer larger blocks. */
@@ -58,13 +58,17 @@ struct delta {
 	/* The height of the block in the DAG, starting at 1 for a block without links. If several
 	 * deltas set the same key, the value from the delta with the highest priority wins. */
 	uint64_t priority;
-	/* A number that makes the block's CID differ from that of an otherwise identical block. A
+	/*
+	 * A number that makes the block's CID differ from that of an otherwise identical block. A
 	 * nonce of 0 is not encoded, and block_decode ignores an encoded nonce.
 	 *
-	 * An import that extends the history sets a nonce. Without one, importing a dump twice on
-	 * top of the same heads (for example, none after a reset) would produce the same block
-	 * twice. If the cluster had unpinned the dump's pins between the two imports, the
-	 * tombstones of those unpins would also remove the pins of the second import. */
+	 * An import or a large batch sets a nonce when it adds blocks to the history. Without a
+	 * nonce, this could happen:
+	 * 1. A peer without heads imports a dump, which creates a block.
+	 * 2. The cluster unpins these pins. The tombstones refer to the block by its hash.
+	 * 3. The peer deletes its history and imports the dump again, which creates the same block.
+	 * 4. The old tombstones match that block, and remove the newly imported pins.
+	 */
 	uint64_t nonce;
 };
 
@@ -79,15 +83,18 @@ struct delta_draft {
 	size_t size; /* encoded bytes of all entries, to be compared with DELTA_BATCH_MAX */
 };
 
-/* Adds an entry for the CID @pin. If @tombstone is false, the entry is an element, and the @n bytes
- * at @value are the pin as protobuf. Otherwise they are the ID of the block that contains the
- * element to remove (delta_entry.id). Returns 0 or -errno. */
+/* Adds an entry for the CID @pin to @draft. Returns 0 or -errno.
+ * - If @tombstone is false, the entry is an element. The @n bytes at @value are the pin as
+ *   protobuf.
+ * - If @tombstone is true, the entry is a tombstone. The @n bytes at @value are the ID of the block
+ *   that contains the element to remove (delta_entry.id). */
 int delta_draft_add(struct delta_draft *draft, const struct cid *pin, bool tombstone,
 		    const void *value, size_t n);
 
-/* Fills *ret with a delta that has @priority and the entries of the draft. Elements and tombstones
- * each keep the order in which they were added. They point into the draft. The caller frees only
- * ret->elements, whose allocation includes the tombstones. Returns 0 or -ENOMEM. */
+/* Fills *ret with a delta that has @priority and the entries of @draft. Elements and tombstones
+ * each keep the order in which they were added. The keys, values and IDs of the entries point into
+ * @draft. The arrays ret->elements and ret->tombstones share one allocation, so the caller frees
+ * only ret->elements. Returns 0 or -ENOMEM. */
 int delta_draft_read(const struct delta_draft *draft, uint64_t priority, struct delta *ret);
 
 /* Empties the draft, but keeps its memory for reuse. */

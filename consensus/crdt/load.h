@@ -1,9 +1,10 @@
 /*
  * Applies imports and large batches (long lists of pins and unpins) in crdt mode.
  *
- * A loader collects the pins of an import on disk, in a struct bulk (store/bulk.h). The bulk is
- * sealed once all pins have been added. While the pins arrive, the loader's background thread
- * encodes them as a chain: a series of blocks, each of which links to the previous one.
+ * A loader collects the pins of an import on disk, in a struct bulk (store/bulk.h). After the last
+ * pin, the loader seals the bulk, which makes it ready to be compared and imported. While the pins
+ * arrive, the loader's background thread encodes them as a chain: a series of blocks, each of which
+ * links to the previous one.
  *
  * An import uses one of three methods:
  * - CONSENSUS_REPLACE replaces the whole history of blocks with the chain.
@@ -17,12 +18,13 @@
  * 3. Apply the changes in the file as ordinary deltas (the contents of blocks, see delta.h), in
  *    transactions of bounded size. Each transaction updates the progress record.
  *
- * A failure before the progress record exists changes nothing. A later failure is reported as
- * -EINPROGRESS. crdt_load_resume then applies the remaining changes, either in a retry or when the
- * peer starts again.
+ * A failure before the progress record exists changes nothing. After a later failure, the import or
+ * batch returns -EINPROGRESS. crdt_load_resume then applies the remaining changes, either in a
+ * retry or when the peer starts again.
  *
- * A job is a function that the writer thread runs, and that opens its own transactions
- * (store_submit_job). The caller owns a loader or a chain, and uses it from one thread at a time.
+ * Some functions below must be called from a job. A job is a callback that the store's writer
+ * thread runs outside a transaction, so that it can open its own (store_submit_job). The caller
+ * owns a loader or a chain, and uses it from one thread at a time.
  */
 #pragma once
 
@@ -34,11 +36,11 @@
 #include "types/cid.h"
 
 /* Creates a loader. *others_known tells whether other trusted peers exist. If the caller chooses no
- * import method, the loader reads this flag when it commits the import, and uses:
- * - CONSENSUS_REPLACE if the flag is false.
+ * import method, the loader reads this flag when it carries out the import, and uses:
+ * - CONSENSUS_REPLACE if the flag is false, or if @others_known is NULL.
  * - CONSENSUS_UPDATE if the flag is true. The other peers still have the old history, and this peer
  *   would merge their blocks again, which would undo a replacement.
- * @others_known is NULL, or must outlive the loader. Returns 0 or -ENOMEM. */
+ * The flag must outlive the loader. Returns 0 or -ENOMEM. */
 int crdt_load_new(struct store *store, const atomic_bool *others_known,
 		  struct consensus_loader **ret);
 

@@ -85,7 +85,8 @@ int local_del(struct local_delta *local, const struct cid *cid, const struct buf
 	      uint64_t *ret_serial);
 
 /* Stores the delta as a block that becomes the new head, and sets *ret_head to its CID. Does
- * nothing if the delta is empty. Returns 0 or -errno. */
+ * nothing if the delta is empty. Unlike local_cut, it starts no new delta, so call only local_clear
+ * afterwards. Returns 0 or -errno. */
 int local_finish(struct local_delta *local, struct cid *ret_head);
 
 /* Frees the memory of @local. Does not end its transaction. */

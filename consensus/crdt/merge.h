@@ -9,9 +9,11 @@
  * - To merge a block means to apply its delta to the pinset, and to update the heads.
  * - The wanted list is the store's list of blocks that still have to be merged (store/blocks.h).
  *
- * Several blocks are merged together, with their elements in key order, because neighbouring keys
- * share pages of the store. A merge can span several transactions. The first one stores the block
- * and adds it to the wanted list. The block leaves that list only when the merge is complete, so a
+ * merge_step merges several blocks together, and applies the elements of all of them in key order.
+ * That modifies fewer database pages, because neighbouring keys share a page.
+ *
+ * The merge of a block can span several transactions. The first transaction stores the block and
+ * adds it to the wanted list. The block leaves that list only when the merge is complete, so a
  * partly merged block neither becomes a head nor is forgotten. After a crash, the merge starts
  * again and gives the same result.
  *
@@ -61,9 +63,10 @@ int merge_open(struct merge *merge, const struct cid *cid, const uint8_t *bytes,
 	       struct err *e);
 
 /* Advances the @n merges in @set until they are complete or *budget is used up. *budget is an
- * estimate of how many more database pages @txn may modify. Returns 0, even if some merges are
- * incomplete. Those need another transaction; merge_is_done tells which they are. On failure,
- * returns -errno and sets *ret_culprit to the merge that failed. The call reorders @set. */
+ * estimate of how many more database pages @txn may modify; the function decreases it as it works.
+ * Returns 0, even if some merges are incomplete. Those need another transaction; merge_is_done
+ * tells which they are. On failure, returns -errno and sets *ret_culprit to the merge that failed.
+ * The call reorders @set. */
 int merge_step(struct merge **set, size_t n, struct store_txn *txn, size_t *budget,
 	       struct merge **ret_culprit);
 

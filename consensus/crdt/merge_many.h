@@ -3,8 +3,9 @@
  * of blocks, in any order, in groups of bounded size. Blocks that are merged already are skipped,
  * so the work can be repeated after a crash.
  *
- * Call the functions from a job on the writer thread (store_submit_job), before the engine runs.
- * The caller owns the struct merge_many.
+ * Call the functions before the crdt engine runs. They open their own transactions, so call them
+ * from a job: a callback that the store's writer thread runs outside a transaction
+ * (store_submit_job). The caller owns the struct merge_many.
  */
 #pragma once
 

@@ -11,8 +11,9 @@
 #include "store/store.h"
 
 /* Applies @change to the local pinset, and stores it as a pending operation. Sets change->serial to
- * the number of the pin's row in the store. An unpin of a CID that is not pinned is skipped, and
- * only then is change->applied set to false. Returns 0 or -errno. */
+ * the number of the pin's row in the store. If @change unpins a CID that is not pinned, the
+ * function skips it and sets change->applied to false. Otherwise it sets change->applied to true.
+ * Returns 0 or -errno. */
 int pending_apply(struct store_txn *txn, struct consensus_change *change);
 
 /* Writes the last pending operation of each CID to new blocks, and empties the list of pending

@@ -1,7 +1,7 @@
 /*
- * Bootstraps (starts) a raft cluster from an imported pinset. An import does so only if this peer
- * belongs to no cluster, or runs offline (without network and libraft). A peer that used to run
- * ipfs-cluster-service can also bootstrap a cluster from the pins that it had then.
+ * Bootstraps (starts) a raft cluster from an imported pinset. An import starts a new cluster only
+ * if this peer belongs to no cluster, or runs offline (without network and libraft). A peer that
+ * used to run ipfs-cluster-service can also bootstrap a cluster from the pins that it had then.
  *
  * The comment of each function names the thread that may call it. The worker thread is the thread
  * on which the raft code runs tasks that may block (entries/worker.h).
@@ -13,19 +13,28 @@
 
 struct raft_node;
 
-/* Atomically replaces the pinset with the pins in @bulk, and bootstraps a cluster that has these
+/*
+ * Atomically replaces the pinset with the pins in @bulk, and bootstraps a cluster that has these
  * pins. If load->peerset is CONSENSUS_PEERSET_KEEP, the new cluster has the members of this peer's
- * previous cluster. Otherwise this peer is the only member. Call it on the worker thread. Returns
- * 0, -EINPROGRESS if the pins are stored but the bootstrap must be retried, or another -errno. */
+ * previous cluster. Otherwise this peer is the only member. Call it on the worker thread.
+ *
+ * Returns 0 or -errno. -EINPROGRESS means that the pins are stored, but the cluster has not
+ * started. The caller must then schedule a retry with consensus_ops.resume.
+ */
 int bootstrap_import(struct raft_node *node, struct bulk *bulk, struct consensus_load *load,
 		     struct err *e);
 
-/* Bootstraps a cluster with the pins that this peer had when it ran ipfs-cluster-service.
+/*
+ * Bootstraps a cluster with the pins that this peer had when it ran ipfs-cluster-service.
  * node->opt.former supplies these pins. Does nothing if the peer already has a cluster.
  *
  * Call it while libraft is stopped, either on the worker thread or before the loop runs. @none is
- * not used; it lets the function serve as a callback of raft_node_run_stopped. Returns 0,
- * -EINPROGRESS if the pins are stored but the bootstrap must be retried, or another -errno. */
+ * not used; it lets the function serve as a callback of raft_node_run_stopped.
+ *
+ * Returns 0 or -errno. -EINPROGRESS means that the pins are stored, but the cluster has not
+ * started. The caller must then set node->resume_ms to the time at which bootstrap_import_retry is
+ * to try again.
+ */
 int bootstrap_take_over(struct raft_node *node, void *none, struct err *e);
 
 /* Starts a bootstrap if one is due. Call it periodically on the loop thread. A bootstrap is due in

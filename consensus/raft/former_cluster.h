@@ -5,13 +5,15 @@
  * others join. The functions that take a node run on the loop thread.
  *
  * Normal path: each member starts pinfs, and waits for the new cluster. Every second, the member
- * sends the others a report, which says where its former log ends. The member also asks to join,
- * like any new peer. The founder starts the cluster as soon as it has received the reports of all
- * other members (founder_is_self).
+ * sends the others a report, which says where its former log ends. Like any new peer, the member
+ * also keeps asking the others to let it join, which succeeds once the new cluster exists. The
+ * founder starts the cluster as soon as it has received the reports of all other members
+ * (founder_is_self).
  *
  * Failures:
- * - A peer restarts or loses its connection: it must report its log again, because it may have run
- *   ipfs-cluster-service meanwhile. Until then no cluster starts.
+ * - A peer restarts or loses its connection: the others discard its report, because the peer might
+ *   run ipfs-cluster-service meanwhile, which would change its former log. No cluster starts until
+ *   the peer has sent a new report.
  * - The founder crashes during the bootstrap: bootstrap.c completes or discards the attempt.
  * - A member never returns, so its report is missing: the user imports a dump of the pinset on one
  *   of the remaining peers. The import starts the new cluster, and the other peers join it.
@@ -54,13 +56,16 @@ const struct founder_candidate *founder_latest(const struct founder_candidate *s
  * a former cluster. Call it after bootstrap_start, before the loop runs. Returns 0 or -errno. */
 int former_cluster_start(struct raft_node *node, struct err *e);
 
-/* Reports the end of this peer's former log to the other members, and bootstraps the cluster if
+/*
+ * Reports the end of this peer's former log to the other members, and bootstraps the cluster if
  * this peer is the founder.
  *
  * Call it periodically, each time before peerset_update, which sends this peer's request to join.
- * The order matters if another member has started an empty cluster of its own. The report makes
- * that member give up the empty cluster. If the request arrived first, this peer would join the
- * empty cluster, which lacks the former cluster's pins. */
+ * The order matters if another member has started an empty cluster of its own, for example because
+ * its user started pinfs with `-o fresh`. The report makes that member give up the empty cluster.
+ * If the request arrived first, this peer would join the empty cluster, which lacks the former
+ * cluster's pins.
+ */
 void former_cluster_update(struct raft_node *node);
 
 /* Handles a FRAME_LOG_END, in which the peer @from reports where its former log ends. */

@@ -50,8 +50,9 @@ int apply_entry(struct apply *apply, uint64_t index, uint64_t term, bool here, c
  * takes ownership of @data, or returns -ENOMEM. */
 int apply_image(struct apply *apply, void *data, size_t n);
 
-/* Sets whether entries may be delayed briefly (BATCH_MS in apply.c) so that more of them share a
- * transaction. Allow this only while no local operation waits for an entry. */
+/* If @may is true, the queue may delay entries briefly (BATCH_MS in apply.c), so that more of them
+ * share a transaction. Pass false while a pin or unpin of this peer is in progress. Such an
+ * operation completes only when its entry is applied, so the delay would slow it down. */
 void apply_allow_batching(struct apply *apply, bool may);
 
 /* Returns whether the caller should hold back further entries, because too many bytes are queued or

@@ -48,9 +48,9 @@ struct fsm_report {
 	/* The entry is an ENTRY_COMMIT that has applied an import or a large batch. Any pin may
 	 * have changed, and @changes is empty. */
 	bool unlisted;
-	/* The pinset's change counter (store_info.revision) before the entry. The peer that
-	 * proposed the entry uses this value to check whether the pinset has changed since the
-	 * entry was computed. */
+	/* The pinset's change counter (store_info.revision) just before the entry was applied. The
+	 * peer that proposed the entry compares it with the counter's value at the time when that
+	 * peer built the entry. If both are equal, the pinset has not changed in between. */
 	uint64_t revision_before;
 	/* For an ENTRY_CHANGES, one enum fsm_outcome for each operation. An entry of any other kind
 	 * has a single outcome. */
@@ -78,8 +78,8 @@ int fsm_apply(struct store_txn *txn, uint64_t index, uint64_t term, const void *
 bool fsm_is_job(const void *entry, size_t n);
 
 /* Applies an ENTRY_COMMIT in several transactions, of which the last one sets the applied index.
- * Call it in a job of the writer thread (store_submit_job). After a crash, call it again with the
- * same @index. Returns 0 or -errno. */
+ * Call it on the store's writer thread, outside a transaction; store_submit_job runs a callback in
+ * that way. After a crash, call it again with the same @index. Returns 0 or -errno. */
 int fsm_run(struct store *store, uint64_t index, uint64_t term, const void *entry, size_t n,
 	    struct fsm_report *ret, struct err *e);
 

@@ -13,9 +13,10 @@
 int fsm_admit(struct store_applied *applied, const void *entry, size_t n,
 	      struct entry_reader *ret_reader, struct fsm_report *ret);
 
-/* Sets or removes one pin for the log entry at @index, and stores the number of the pin's row in
- * *ret_serial. @rank is the pin's priority among the pins that wait for Kubo to pin their content:
- * a lower rank comes first (store/status.h).
- * Returns 1 on success, 0 if the pin to remove does not exist, or -errno. */
+/* Applies @change, which sets or removes one pin, and stores the number of the pin's row in
+ * *ret_serial. Returns 1 on success, 0 if the pin to remove does not exist, or -errno.
+ * - @index is the log index of the entry that contains @change. The store saves it with the pin.
+ * - @rank determines the pin's place in the queue of CIDs that Kubo has yet to pin; a lower rank
+ *   comes first (store/status.h). */
 int fsm_change(struct store_txn *txn, const struct entry_change *change, uint64_t index,
 	       uint8_t rank, uint64_t *ret_serial);

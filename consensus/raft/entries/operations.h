@@ -1,8 +1,9 @@
 /*
- * Turns this peer's operations on the pinset (struct consensus_op) into log entries. The writer
- * thread computes the changes of a group of queued operations, and the group is proposed as one
- * entry. An operation completes when this peer has applied that entry, and is retried if it
- * conflicts with another change.
+ * Turns this peer's operations on the pinset (struct consensus_op) into log entries. The store's
+ * writer thread computes the changes of a group of queued operations, and encodes them as one
+ * entry. This peer then proposes the entry: it asks the leader to append the entry to the log. An
+ * operation completes when this peer has applied that entry. If the operation conflicts with
+ * another change, it returns to the queue and is computed again.
  *
  * All functions run on the loop thread. The caller owns the operations.
  */
@@ -15,8 +16,10 @@
 struct operations {
 	struct store *store;
 	struct proposals *proposals;
-	/* How long an operation may wait for a leader. The same timeout applies separately to the
-	 * wait until its entry is applied. */
+	/* The timeout for each of two waits:
+	 * - the wait of an operation in @queue while no entry can be proposed, for example because
+	 *   there is no leader;
+	 * - the wait from proposing an entry until this peer has applied it. */
 	int64_t wait_ms;
 	struct consensus_op *queue, **tail; /* The operations that wait for the next group. */
 	/* The group whose changes the writer thread is computing, or NULL. */
@@ -36,12 +39,13 @@ void operations_init(struct operations *operations, struct store *store,
 /* Queues @op for a later operations_update. @op must stay valid until its done callback. */
 void operations_add(struct operations *operations, struct consensus_op *op);
 
-/* Starts or fails queued operations, depending on @why:
- * - If @why is 0, entries can be proposed now. The next group starts if the previous group has
- *   completed and there is room for another proposal (proposals_have_room).
- * - If @why is -errno, entries cannot be proposed, for example without a leader. The operations
- *   that have been queued for operations->wait_ms fail with @why and the message @reason. If @final
- *   is true, all queued operations fail at once. */
+/* Starts or fails queued operations. With @why, the caller tells whether entries can be proposed
+ * now:
+ * - 0: they can. The function starts the next group, provided that the previous group has completed
+ *   and there is room for another proposal (proposals_have_room).
+ * - -errno: they cannot, for example because there is no leader. The operations that have already
+ *   waited operations->wait_ms or longer fail with @why and the message @reason. If @final is true,
+ *   all queued operations fail, however briefly they have waited. */
 void operations_update(struct operations *operations, int why, const char *reason, bool final);
 
 /* Returns whether no operation is queued or in progress. */

@@ -32,7 +32,8 @@ struct proposal {
 	struct buf entry;
 	int64_t until_ms; /* The deadline, as a value of clock_mono_ms. */
 	/* Receives the result once, never from within proposals_add. @report describes the outcome
-	 * of applying the entry. Use it only with PROPOSAL_APPLIED, and only during the call. */
+	 * of applying the entry. @report is valid only if @fate is PROPOSAL_APPLIED, and only
+	 * during the call. */
 	void (*done)(struct proposal *proposal, enum proposal_fate fate,
 		     const struct fsm_report *report);
 
@@ -40,9 +41,10 @@ struct proposal {
 	struct list item;
 	uint64_t number;  /* The sequence number in the entry's ID. */
 	int64_t since_ms; /* When the proposal was added. */
-	/* When the entry was last sent. The value is 0 if the entry is unsent or lost. It is
-	 * INT64_MAX if this peer is the leader and its libraft has accepted the entry. Such an
-	 * entry is sent again only if it is reported as lost. */
+	/* When the entry was last sent, or one of these special values:
+	 * - 0: the entry must be sent, either for the first time or again.
+	 * - INT64_MAX: this peer is the leader, and its libraft has accepted the entry. The entry
+	 *   is sent again only if proposals_lost is called for it. */
 	int64_t sent_ms;
 	/* The number of copies of the entry that a leader may have accepted: the number of sends
 	 * minus the number of refusals. If @copies is 0 at the deadline, the entry will never be
@@ -54,23 +56,25 @@ struct proposal {
 struct proposals {
 	/* The number that identifies this peer in libraft. */
 	uint64_t origin;
-	/* @next is the sequence number of the next proposal. Peers skip an entry unless its number
-	 * is higher than that of the proposer's last applied entry. Numbers must therefore grow
-	 * across restarts, so @next starts at the current time.
+	/*
+	 * @next is the sequence number of the next proposal. Peers ignore an entry unless its
+	 * number is higher than that of the proposer's last applied entry. Numbers must therefore
+	 * grow across restarts, so @next starts at the current time.
 	 *
-	 * If the clock was set back, @next may start too low. Whenever a proposal is skipped for
-	 * that reason, proposals_applied adds @skip to @next, and doubles @skip. */
+	 * If the clock was set back, @next may start too low. Whenever an entry of this peer is
+	 * ignored for that reason, proposals_applied adds @skip to @next, and doubles @skip.
+	 */
 	uint64_t next, skip;
 	struct list list; /* The pending proposals, ordered by sequence number. */
 	size_t n, bytes;  /* Number and total size of the pending proposals. */
 	int64_t again_ms; /* The interval after which a pending proposal is sent again. */
 	/*
-	 * Sends an entry to the leader. @sent_ms is the time of the previous attempt, or 0.
-	 * Returns:
+	 * Sends @entry, which has the sequence number @number, to the leader. @sent_ms is the time
+	 * at which the same entry was last sent, or 0. Returns:
 	 * - 0: the entry was sent over the network.
 	 * - 1: this peer's libraft has accepted the entry. A later loss of the entry is reported
 	 *   through proposals_lost.
-	 * - -EAGAIN: there is no leader, or the previous copy is still in the send queue.
+	 * - -EAGAIN: there is no leader, or an earlier copy of @entry is still in the send queue.
 	 * - -EBUSY: the entry is not allowed now, for example during an unfinished import. The
 	 *   proposal is then dropped, unless a leader may have accepted an earlier copy.
 	 */

@@ -1,7 +1,8 @@
 /*
- * Runs tasks that may block while they wait for other peers. A task is one of these:
+ * Runs tasks that may block while they wait for the disk or for other peers, such as:
  * - an import of a pinset;
  * - a large batch of pins and unpins;
+ * - the bootstrap (first start) of a cluster;
  * - a reset, which moves this peer's data to a backup.
  * The tasks run one at a time on a thread of libuv's pool, which the raft code calls the worker
  * thread.

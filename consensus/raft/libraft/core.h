@@ -1,7 +1,7 @@
 /*
  * Runs one instance of libraft, together with its I/O backend (io.h) and the guard that works
- * around libraft's defects (guard.h). The rest of the node drives libraft through this header, and
- * decides what a committed entry means.
+ * around libraft's defects (guard.h). The rest of the raft engine, called the node, drives libraft
+ * through this header. The node supplies the callbacks, and decides what a committed entry means.
  *
  * All functions run on the loop thread. The callbacks in struct core_events are called from within
  * libraft, so they must not call these functions, except core_pause_entries.
@@ -31,11 +31,12 @@ struct core_events {
 	 * snapshot is then smaller than the log. */
 	int (*committed)(void *arg, uint64_t index, uint64_t term, bool here, const void *entry,
 			 size_t n);
-	/* Receives a snapshot that replaces all entries so far. The snapshot comes from the disk
-	 * when libraft starts, or from the leader when this peer is too far behind. Its contents
-	 * are the @n bytes at @data, allocated with raft_malloc. If the store has already applied
-	 * all entries of the snapshot on disk, the contents are not loaded, and @n is 0. Returns 0
-	 * or -errno. On success, the callback owns @data. */
+	/* Receives a snapshot that replaces all entries so far. Its contents are the @n bytes at
+	 * @data, allocated with raft_malloc. Returns 0 or -errno. On success, the callback owns
+	 * @data. The snapshot has one of two sources:
+	 * - The leader sends it when this peer is too far behind.
+	 * - libraft reads it from the disk when it starts. If the store has already applied all
+	 *   entries that this snapshot covers, the contents are not read, and @n is 0. */
 	int (*restored)(void *arg, void *data, size_t n);
 	/* Writes the data of a new snapshot to @ret, on a thread of libuv's pool. The data must
 	 * include every entry committed so far. Returns 0 or -errno. */
@@ -87,8 +88,9 @@ void core_pause_entries(struct core *core, bool full);
 /* Helps libraft to send and take snapshots. Call it periodically on the leader.
  * - Restarts the timeout of each snapshot that is still being sent, so that libraft does not send a
  *   second copy over a slow link.
- * - If a new snapshot is needed, appends an empty entry, because libraft takes a snapshot only when
- *   it applies an entry. */
+ * - Appends an empty entry if a new snapshot is due, for example because the log has grown large.
+ *   libraft takes a snapshot only when it applies an entry, so an idle cluster would otherwise not
+ *   take it. */
 void core_maintain(struct core *core);
 
 /* Keeps this peer from standing for election while @waits is true; it still votes. Use it when
@@ -132,9 +134,12 @@ enum core_change {
 };
 
 /*
- * Starts a membership change for the server @id; core_members shows the result. @address is the
- * server's peer ID as text, which only CORE_ADD uses. The caller must not remove the last voter. A
- * leader that is asked to remove itself steps down instead. Returns 0 or -errno, in particular:
+ * Starts a membership change for the server @id (libraft calls a peer a server). core_members shows
+ * the result. @address is the server's peer ID as text, which only CORE_ADD uses. The caller must
+ * not remove the last voter. A leader that is asked to remove itself steps down instead, and
+ * returns -EAGAIN, so that the next leader can remove it.
+ *
+ * Returns 0 or -errno, in particular:
  * - -EAGAIN: the caller must repeat the request later, possibly to another leader;
  * - -EBUSY: another change is in progress;
  * - -EEXIST: the server is already a member, or already has the role;
@@ -149,8 +154,8 @@ bool core_is_changing(const struct core *core);
  * leader has appended with core_apply, not libraft's own, such as membership changes. Returns:
  * - 0 if the log has all entries after @index.
  * - 1 if a snapshot has replaced some of them. @fn was called for the remaining ones.
- * - -EAGAIN if such a snapshot is still being installed, and has not reached core_events.restored
- *   yet. @fn was not called. */
+ * - -EAGAIN if a snapshot has replaced some of them, but libraft is still installing it and has not
+ *   passed it to core_events.restored yet. @fn was not called. */
 int core_read_log(struct core *core, uint64_t index,
 		  void (*fn)(void *arg, const void *entry, size_t n), void *arg);
 
@@ -160,7 +165,8 @@ struct core_state {
 	/* @term is the current term. The other fields are the indexes of these log entries:
 	 * - @last: the last entry on disk;
 	 * - @committed: the last committed entry;
-	 * - @applied: the last applied entry;
+	 * - @applied: the last entry that libraft has applied; the store may not have its changes
+	 *   yet;
 	 * - @snapshot: the last entry that the snapshot covers. */
 	uint64_t term, last, committed, applied, snapshot;
 	/* @configuration is the log index of the last committed membership change. @uncommitted is
