@@ -3,7 +3,8 @@
  * the HTTP interfaces show them. The statuses on other members come from the replies to a query
  * (rpc/query.h).
  *
- * Any thread may call these functions, one at a time for each iterator and set of replies.
+ * Any thread may call these functions, but two threads must not use the same iterator or the same
+ * replies at once.
  */
 #pragma once
 
@@ -63,8 +64,9 @@ int cluster_statuses_next(struct cluster_statuses *statuses, size_t max, struct 
 /* Frees a struct cluster_statuses and its replies. @statuses may be NULL. */
 void cluster_statuses_free(void *statuses);
 
-/* Appends the status of one CID, which need not be pinned, as a GlobalPinInfo line. Always takes
- * ownership of @replies, which may be NULL. Returns 0 or -errno. */
+/* Appends the status of @cid to @out, as a GlobalPinInfo line. @cid does not have to be in the
+ * pinset. @replies supplies the statuses on other members, and may be NULL. The function frees
+ * @replies, even if it fails. Returns 0 or -errno. */
 int cluster_status_line(struct cluster *cluster, const struct cid *cid,
 			struct cluster_replies *replies, struct buf *out, struct err *e);
 

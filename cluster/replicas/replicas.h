@@ -1,6 +1,11 @@
 /*
  * Reports under-replicated pins, which have fewer live copies than their replication_factor_min.
  * replicas.c scans the pinset for them. repin.c schedules the scans, and reallocates the pins.
+ *
+ * The holders of a pin are the peers to which the pin is allocated. Each holder that is up counts
+ * as one live copy. So does a holder that is down but is expected back: one that is in maintenance,
+ * or that went down only recently. But if a user has requested the scan, a holder that is down
+ * counts only if it is in maintenance.
  */
 #pragma once
 
@@ -25,20 +30,21 @@ struct cluster_replicas {
 	uint64_t lacking; /* Number of pins with too few live copies. */
 	/* How many of the @lacking pins cannot be repaired, because too few peers are up. */
 	uint64_t too_few;
-	/* Number of pins that are moving away from peers that run ipfs-cluster-service
-	 * (pins/go_peers.h). */
+	/* Number of pins that were reallocated, but still list an old holder that runs
+	 * ipfs-cluster-service. Such a holder unpins as soon as it loses its allocation, so the pin
+	 * lists it until the new holders have the content. pins/go_peers.h has the details. */
 	uint64_t leaving;
-	/* The peers that are down. Each entry counts pins that are allocated to its peer. A pin
-	 * counts only if fewer than replication_factor_max of its holders are up. */
+	/* The peers that are down. Each entry has the number of pins that are allocated to its
+	 * peer. That number leaves out the pins that still have replication_factor_max holders
+	 * up. */
 	struct replicas_down down[REPLICAS_DOWN_MAX];
 	size_t n_down;
 	/* The down peers that cause pins to have too few live copies. Each entry counts the peer's
-	 * pins that have fewer live copies than replication_factor_min. A peer in maintenance is
-	 * not listed, because its copies still count as live. In an automatic scan, the same goes
-	 * for a peer that went down only recently (the grace period in repin_peers.h).
+	 * pins that have fewer live copies than replication_factor_min. A peer that is expected
+	 * back (see the top of this file) is not listed, because its copies still count as live.
 	 *
-	 * This list is separate because @down may have no room for these peers: @down can fill up
-	 * with peers whose pins all still have enough copies. */
+	 * These peers need a list of their own, because @down can fill up with other peers, whose
+	 * pins all still have enough copies. */
 	struct replicas_down gone[REPLICAS_DOWN_MAX];
 	size_t n_gone;
 	bool more_gone; /* Some peers did not fit into @gone. */

@@ -15,8 +15,8 @@
 
 #define REPLICAS_PART_PINS 16384 /* Maximum number of pins that one part of a scan reads. */
 #define REPLICAS_FOUND_MAX 256   /* A part ends when it has found this many pins to reallocate. */
-/* A part also ends when it has found this many pins whose copies on other peers must be
- * confirmed. */
+/* A part also ends when replicas_scan.leaving has this many pins. For each of them, the caller must
+ * ask other peers whether they have the content. */
 #define REPLICAS_LEAVING_MAX 16
 
 /* The options, the position and the results of one scan. */
@@ -28,10 +28,11 @@ struct replicas_scan {
 	struct candidates_view *view;
 	/* With @collects, under-replicated pins are listed in @moves, and not only counted. @all
 	 * selects which pins are listed:
-	 * - Without @all, only the pins for which this peer is the responsible member, the one
-	 *   whose ID is closest to the CID.
-	 * - With @all, also the pins for which other members are responsible, and the pins that
-	 *   could get more copies up to replication_factor_max. */
+	 * - Without @all, only the pins that this peer is responsible for reallocating. The
+	 *   responsible member of a pin is the one whose ID is closest to the pin's CID.
+	 * - With @all, also the pins for which other members are responsible. In addition, the scan
+	 *   lists a pin that has fewer allocations than replication_factor_max, if another peer
+	 *   could take a copy. */
 	bool collects, all;
 	/* The monotonic time, in seconds, since which this peer has been waiting for the
 	 * responsible members to reallocate the under-replicated pins. After a long wait, the
@@ -54,8 +55,9 @@ struct replicas_scan {
 	bool keeps;
 	/* Makes the scan collect in @leaving the pins that are moving away from a peer that runs
 	 * ipfs-cluster-service. Such a peer unpins as soon as it loses its allocation, which could
-	 * destroy the last copy. So pinfs leaves that peer in the pin's allocations until the new
-	 * holders report that they have the content. */
+	 * destroy the last copy. So a move has two steps. First, pinfs adds the new holders to the
+	 * pin's allocations. When they report that they have the content, pinfs removes the old
+	 * holder. The scan collects the pins that wait for the second step. */
 	bool settles;
 	/*
 	 * The pins for which the caller must ask other peers whether they have the content. Each

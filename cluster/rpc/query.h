@@ -1,7 +1,8 @@
 /*
  * Queries are the requests (context/request.h) that fetch the statuses of pins from the other
  * members. Their result is a struct cluster_replies, which cluster/shown.h combines with the
- * statuses of this peer. Any thread may call these functions, one at a time for each object.
+ * statuses of this peer. Any thread may call these functions, but two threads must not use the same
+ * query or the same replies at once.
  */
 #pragma once
 

@@ -44,9 +44,9 @@ void replies_fail(struct cluster_replies *replies, const struct peerid *peer, co
 /* Omits @peer from all results, because it does not trust this peer and has refused the call. */
 void replies_drop(struct cluster_replies *replies, const struct peerid *peer);
 
-/* Records that @peer stores no content, because it has the setting fuse.on_demand or was taken out
- * of service. @peer is then not expected to have a copy of pins that are replicated to all
- * peers. */
+/* Records that @peer stores no content, because it has the setting fuse.on_demand, or because a
+ * user has written its name or ID to peers/remove. @peer is then not expected to have a copy of
+ * pins that are replicated to all peers. */
 void replies_no_copies(struct cluster_replies *replies, const struct peerid *peer);
 
 /* Sorts the rows, which the lookups below require. Call it after adding the last row. It can take
@@ -69,9 +69,10 @@ struct replies_holders {
 	 * only for the pins that are not `pinned` yet. A holder with a complete copy then leaves
 	 * the pin out of its reply. */
 	unsigned finished;
-	/* The reply that best explains a problem with the pin. It is the first `pin_error` of
-	 * another holder. If there is none, it is the first reply with an error message whose
-	 * status is not `pinned`. Its error is empty if no holder has a problem. */
+	/* The reply that best explains a problem with the pin. It is chosen among the replies of
+	 * other holders that have an error message: the first one with the status `pin_error`, or
+	 * else the first one with any status but `pinned`. If no reply qualifies, failed.error is
+	 * empty. */
 	struct rpc_pin_info failed;
 };
 

@@ -1,7 +1,7 @@
 /*
  * The RPC methods that this peer serves, and their helpers. They run on the loop thread. The
- * exception is rpc_status.c: any thread may call its functions, but needs a struct rpc_status of
- * its own. Only cluster/ may include this header.
+ * exception is rpc_status.c: any thread may call its functions, provided that each thread uses its
+ * own struct rpc_status. Only cluster/ may include this header.
  *
  * A method receives an argument, and answers or fails the call, at once or later. If the method has
  * to wait for a commit, Kubo or another peer, it allocates a struct that embeds a struct rpc_wait.
@@ -40,8 +40,8 @@ struct rpc_server {
 enum rpc_access {
 	RPC_OPEN,    /* Any connected peer may call the method. */
 	RPC_TRUSTED, /* Only trusted peers may call the method. */
-	/* Trusted peers may call the method, but only in raft mode. This differs from
-	 * ipfs-cluster-service, which lets no other peer call such a method. */
+	/* In raft mode, trusted peers may call the method. In crdt mode, no peer may. This differs
+	 * from ipfs-cluster-service, which refuses such a method to all remote peers. */
 	RPC_MEMBERS,
 };
 
@@ -173,8 +173,9 @@ void rpc_cluster_id_stream(void *arg, struct gorpc_call *call, const uint8_t *da
  * peer's description. */
 void rpc_cluster_join(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
 
-/* Serves Cluster.PeerAdd, with which a joining peer announces itself. The connection has already
- * made that peer known. So the method only replies with the peer ID from its argument. */
+/* Serves Cluster.PeerAdd, with which a joining peer announces itself. This peer has already learned
+ * of the joining peer from the incoming connection. So the method does nothing but reply with the
+ * peer ID from its argument. */
 void rpc_cluster_peer_add(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
 
 /* Serves Cluster.Peers: streams this peer's description and the IDs of the other members. */

@@ -3,8 +3,8 @@
  * dump is made before each destructive change.
  *
  * Any thread may list and read dumps. Writing waits for the disk, so it never runs on the loop's
- * thread. It runs on the thread pool, or on the thread on which the consensus engine does long
- * work, such as an import. The caller owns the handle; results are copies.
+ * thread. It runs on the thread pool, or on the background thread that makes a large change to the
+ * pinset, such as an import. The caller owns the handle; results are copies.
  */
 #pragma once
 
@@ -74,8 +74,9 @@ bool backups_have(struct backups *backups, int fd, uint64_t from);
 /* Opens a dump for reading. Returns a descriptor that the caller closes, or -errno. */
 int backups_open_file(struct backups *backups, uint64_t serial);
 
-/* Returns the number of pins in a dump, or -ENODATA if that was not recorded, because the file was
- * copied or an old version of pinfs made it. */
+/* Returns the number of pins in a dump, which pinfs stores in an extended attribute of the file.
+ * Returns -ENODATA if the attribute is missing, for example because the file was copied or an old
+ * version of pinfs made it. */
 int64_t backups_pins(struct backups *backups, uint64_t serial);
 
 /* Returns the Unix time when a dump was last added or removed, or 0 if it is unknown. */

@@ -8,6 +8,9 @@
  * in the configuration folder records the ID of the store that has the pinset. "The open store" is
  * the one that this process uses.
  *
+ * The consensus engine is the module that replicates the pinset between the peers, in raft mode or
+ * crdt mode. In crdt mode, the peers exchange their changes as CRDT blocks.
+ *
  * The states and their transitions are in complete_rules.h.
  *
  * Call the functions on the loop's thread or before the loop runs, unless their section allows any
@@ -63,8 +66,10 @@ bool cluster_caught_up(const struct cluster *cluster);
 void cluster_expect_pins(struct cluster *cluster, bool lacks);
 
 /* Makes cluster_caught_up return false until this crdt peer has compared its pins with the other
- * peers. The wait also ends if no trusted peer is connected after a minute. Call this function if
- * ipfs-cluster-service has run as this peer, in place of pinfs, since pinfs last started. */
+ * peers. Once a minute has passed, this peer also stops waiting if no trusted peer is connected.
+ *
+ * Call this function if ipfs-cluster-service has run as this peer, in place of pinfs, since pinfs
+ * last started. The store may then lack pins that the other peers have. */
 void cluster_compare_pins(struct cluster *cluster);
 
 /* ---- private to cluster/ ---- */
@@ -115,8 +120,9 @@ void complete_found(struct cluster *cluster);
 bool complete_has_joined(struct cluster *cluster);
 
 /*
- * Returns whether this peer still expects changes from other peers. Such a change could pin a
- * removed CID again, so Kubo should not unpin its content yet. Changes are expected in these cases:
+ * Returns whether this peer still expects changes from other peers. If so, Kubo should not yet
+ * unpin the CIDs that were removed from the pinset, because an expected change could add one of
+ * them again. Changes are expected in these cases:
  * - The consensus engine has not applied all known changes.
  * - Some CRDT blocks could not be fetched recently, and may still arrive.
  * - This crdt peer has just started and knows the address of another peer, but no peer has

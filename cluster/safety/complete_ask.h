@@ -1,7 +1,7 @@
 /*
- * Compares the pins of this crdt peer with those of its trusted peers. Each trusted peer is asked
- * for its list of pins, with a call that ipfs-cluster-service answers too. In addition, the heads
- * (newest CRDT blocks) that the trusted peer has announced are looked up in the local history.
+ * Compares the pins of this crdt peer with those of its trusted peers. This peer asks each trusted
+ * peer for its list of pins, with a call that ipfs-cluster-service answers too. This peer also
+ * checks whether it has merged the heads (newest CRDT blocks) that the trusted peer has announced.
  * complete_rules.h evaluates the results.
  *
  * This header also has the state that the comparison shares with complete.c. The cluster owns the
@@ -35,8 +35,9 @@ struct complete {
 	 * startup. */
 	atomic_bool must_compare;
 	/* True if a comparison since the start of this process had one of these results:
-	 * - This peer has all pins of another member, and has also received an announcement of
-	 *   heads.
+	 * - This peer has all pins of another member, and some peer has announced its heads to this
+	 *   peer. Equal CIDs alone are not enough, since a joining peer may have pinned the same
+	 *   CIDs by itself.
 	 * - The cluster is new, so there are no pins to wait for. */
 	bool has_compared;
 	/* Since when at least one trusted peer has been connected, or 0 if none is. */
@@ -56,6 +57,6 @@ struct complete {
  * that no peer provides. Any thread may call it. */
 bool complete_lacks_blocks(const struct cluster *cluster);
 
-/* Starts a comparison if one is due. If it finds that no pins are missing, it records that the
- * pinset is complete. Does nothing in raft mode. */
+/* Starts a comparison if one is due. If no pins turn out to be missing, the comparison ends by
+ * recording that the pinset is complete. Does nothing in raft mode. */
 void complete_ask(struct cluster *cluster);

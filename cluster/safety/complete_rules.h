@@ -12,7 +12,9 @@
 
 /* ---- the state machine ---- */
 
-/* Whether the open store holds the pinset. The file store-id keeps the state across restarts. */
+/* Whether the store (the local database) that this process has opened holds the pinset. The file
+ * store-id in the configuration folder names the store that has the pinset, and preserves this
+ * state across restarts. */
 enum complete_state {
 	/* Nothing suggests that pins are missing, but store-id does not name this store and its
 	 * folder yet. Pins can be listed. */
@@ -38,7 +40,7 @@ enum complete_event {
 	COMPLETE_ON_CONFIRMED,
 	/* The user has emptied the pinset (CLUSTER_CLEAN). */
 	COMPLETE_ON_CLEANED,
-	/* The consensus engine has replaced the whole pinset. */
+	/* The consensus engine (raft or crdt) has replaced the whole pinset. */
 	COMPLETE_ON_REPLACED,
 	/* At startup, this peer is known to lack pins. */
 	COMPLETE_ON_PINS_LACKING,
@@ -66,12 +68,13 @@ enum complete_condition {
 	COMPLETE_IF_CAUGHT_UP,    /* The consensus engine has applied all known changes. */
 	COMPLETE_IF_FILE_REMOVED, /* The user has removed store-id. */
 	/* In crdt mode, the store has pins, and none are arriving from other peers: no peer is
-	 * connected, and no block of the history is missing. */
+	 * connected, and this peer has merged all CRDT blocks that it knows of. */
 	COMPLETE_IF_ONLY_OWN_PINS,
-	/* This peer has waited for 3 s. By then it should be connected to each peer that is running
-	 * and whose address it knows. */
+	/* This peer has been waiting for the pins of other peers for 3 s. By then it should be
+	 * connected to each peer that is running and whose address it knows. */
 	COMPLETE_IF_CONNECT_TIMEOUT,
-	/* This peer has waited for a minute. By then other peers should have discovered it. */
+	/* This peer has been waiting for the pins of other peers for a minute. By then other peers
+	 * should have discovered this peer. */
 	COMPLETE_IF_DISCOVERY_TIMEOUT,
 	COMPLETE_CONDITION_END,
 };
@@ -106,17 +109,20 @@ enum complete_answer {
 	COMPLETE_ANSWER_NR,
 };
 
-/* What is known about the heads (the newest CRDT blocks) of a remote peer. */
+/* What this peer knows about the heads of a remote peer. The changes to the pinset form a history
+ * of CRDT blocks, and a peer's heads are its newest blocks. Peers announce their heads, and the
+ * other peers then fetch the blocks and merge them into their own history. */
 enum complete_heads {
-	/* It has announced no heads. This value is also used if its heads are merged but the local
-	 * history has gaps, because some of its pins may then still be missing. */
+	/* The remote peer has announced no heads. This value is also used if this peer has merged
+	 * the announced heads, but still lacks other blocks. Those blocks may contain pins of the
+	 * remote peer. */
 	COMPLETE_HEADS_UNKNOWN,
-	/* Its heads are still unknown, although it has had time to announce them several times. No
-	 * block is being fetched either. */
+	/* Like COMPLETE_HEADS_UNKNOWN, but waiting longer is unlikely to help: the remote peer has
+	 * had time for several announcements, and this peer expects no block to arrive soon. */
 	COMPLETE_HEADS_OVERDUE,
-	/* Its heads are part of the local history. */
+	/* This peer has merged all heads that the remote peer has announced. */
 	COMPLETE_HEADS_MERGED,
-	/* It has announced a head that the local history lacks. */
+	/* The remote peer has announced a head that this peer has not merged. */
 	COMPLETE_HEADS_UNMERGED,
 	COMPLETE_HEADS_NR,
 };
@@ -156,12 +162,13 @@ enum complete_answer complete_decode_error(const char *wire_error);
  * 2. It is new: COMPLETE_PEER_NEW.
  * 3. Its heads are merged: COMPLETE_PEER_SYNCED.
  * 4. The call failed: COMPLETE_PEER_SYNCED if its heads are overdue, or else COMPLETE_PEER_SILENT.
- * 5. It sent only known pins, and announced no unmerged head: COMPLETE_PEER_SYNCED.
+ * 5. It sent only pins that the local store has, and announced no unmerged head:
+ *    COMPLETE_PEER_SYNCED.
  * 6. Otherwise: COMPLETE_PEER_AHEAD.
  *
- * Rule 4 keeps this peer from waiting forever for a peer that runs ipfs-cluster-service. Such a
- * peer cannot list its pins while its Kubo is down, and does not announce heads that other peers
- * already announce.
+ * Rule 4 keeps this peer from waiting forever for a peer that runs ipfs-cluster-service. The call
+ * to such a peer fails while its Kubo is down. And its heads may stay unknown, because it does not
+ * announce heads that other peers already announce.
  */
 enum complete_verdict complete_judge_peer(enum complete_answer answer, enum complete_heads heads);
 
@@ -169,10 +176,10 @@ enum complete_verdict complete_judge_peer(enum complete_answer answer, enum comp
  * Returns the result of a comparison, given the verdicts about all peers that were asked. The first
  * matching rule applies:
  *   1. A remote peer is SYNCED: COMPLETE_PINS_ARRIVED.
- *   2. A remote peer is AHEAD, or this peer is neither new nor joining: COMPLETE_KEEP_WAITING. This
- *      peer is new in the states COMPLETE_NEW and COMPLETE_UNCOMPARED.
- *   3. A remote peer is EMPTY, or all known peers (up to COMPLETE_ASKED_MAX) are NEW:
- *      COMPLETE_NEW_CLUSTER.
+ *   2. A remote peer is AHEAD, or this peer is neither new (tally->state is COMPLETE_NEW or
+ *      COMPLETE_UNCOMPARED) nor joining (tally->is_newcomer): COMPLETE_KEEP_WAITING.
+ *   3. A remote peer is EMPTY, or all trusted peers with a known address are NEW (if there are more
+ *      than COMPLETE_ASKED_MAX, that many suffice): COMPLETE_NEW_CLUSTER.
  *   4. Otherwise: COMPLETE_KEEP_WAITING.
  */
 enum complete_outcome complete_judge_cluster(const struct complete_tally *tally);

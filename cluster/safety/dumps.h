@@ -41,9 +41,11 @@ void allow_start(struct cluster_request *rq);
  *
  * When a burst of removals begins (removals less than a minute apart), removal_limit.h keeps a
  * snapshot of the pinset. This function dumps that snapshot in two cases:
- * - The burst has removed more than a tenth of the pins, or the limit has refused a removal.
- * - The store needs disk space that it cannot reuse while the snapshot exists. The snapshot is
- *   freed after the dump.
+ * - The burst has removed more than a tenth of the pins, or the mass-removal limit has refused a
+ *   removal.
+ * - The store needs disk space. The snapshot can hold a read transaction, which keeps the store
+ *   from reusing the space of removed pins. After the dump, the snapshot is freed, and the store
+ *   can reuse that space.
  */
 void dump_before_burst(struct cluster *cluster);
 
@@ -54,7 +56,7 @@ void dump_of_replaced_store(struct cluster *cluster);
 /* Dumps the current pinset before a destructive change. @what names the change in the error
  * message, such as "import". Returns 0 or -errno.
  *
- * The function waits for the disk, so do not call it on the loop's thread. Call it on the thread on
- * which the consensus engine makes the change (consensus_ops.run). */
+ * The function waits for the disk, so do not call it on the loop's thread. Call it from the
+ * callback that makes the change, which consensus_ops.run executes on a background thread. */
 int dump_before_change(struct cluster *cluster, const char *what, struct backup *ret,
 		       struct err *e);

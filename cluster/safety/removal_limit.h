@@ -7,14 +7,15 @@
  * page, or has granted an allowance. An allowance is a number of extra removals, which the user
  * writes to state/allow.
  *
- * Some editors save a file by removing it and writing it again. So if a removed pin is written
- * again soon, its removal is subtracted from the burst.
+ * Some editors save a file by removing it and writing it again. If that file represents a pin, such
+ * an edit removes the pin and adds it again. So if a removed CID is pinned again soon, its removal
+ * is subtracted from the burst.
  *
  * When a burst begins, this module keeps a snapshot of the pinset (struct burst_snapshot). pinfs
- * dumps the snapshot to backups/ when the burst has removed more than a tenth of the pins, or a
- * removal was refused. Each burst gets only one such dump. If the limit is turned off, steady
- * removals could prolong one burst forever, without another dump. So in that case a burst ends
- * after an hour, and the next burst gets a new snapshot.
+ * dumps the snapshot to backups/ as soon as the burst has removed more than a tenth of the pins, or
+ * as soon as the limit has refused a removal. Each burst gets only one such dump. If the limit is
+ * turned off, steady removals could prolong one burst forever, without another dump. So in that
+ * case a burst ends after an hour, and the next burst gets a new snapshot.
  *
  * Invariants:
  * 1. A burst exceeds its limit only by removals that were confirmed or used the allowance.
@@ -36,8 +37,8 @@
 #include "store/store.h"
 #include "util/err.h"
 
-/* If a removed pin is written again within this time, pinfs assumes that an editor has saved a
- * file, and subtracts the removal from the burst. */
+/* If a removed CID is pinned again within this time, pinfs assumes that an editor has saved a file,
+ * and subtracts the removal from the burst. */
 #define REMOVAL_LIMIT_REWRITE_MS 10000
 /* The number of recent removals that are remembered in order to recognise edits. */
 #define REMOVAL_LIMIT_RECENT 4096
@@ -109,8 +110,9 @@ bool removal_limit_is_reached(struct removal_limit *limit);
  * removal_limit_count returned in *ret_spent. */
 void removal_limit_uncount(struct removal_limit *limit, uint64_t n, uint64_t spent);
 
-/* Records that a counted removal of @cid was committed, so that an edit can be recognised. @spent
- * says whether the removal used the allowance. */
+/* Records that a counted removal of @cid was committed. removal_limit_note_pin needs this record to
+ * subtract the removal from the burst if @cid is pinned again. @spent says whether the removal used
+ * the allowance. */
 void removal_limit_note_unpin(struct removal_limit *limit, const struct cid *cid, bool spent);
 
 /* Records that a pin of @cid was committed. If @cid was removed within REMOVAL_LIMIT_REWRITE_MS,

@@ -1,7 +1,7 @@
 /*
  * Access control: which local users may do what, both in the mount and over HTTP. The mount shows
- * the rights as the modes and groups of files, which the kernel checks; HTTP calls rights_explain.
- * Root and the owner, who runs pinfs, have all rights.
+ * the rights as the modes and groups of files, which the kernel checks. The HTTP server checks the
+ * rights itself, by calling rights_explain. Root and the owner, who runs pinfs, have all rights.
  *
  * The caller owns struct rights. It is immutable after rights_init, so any thread may use it.
  */

@@ -1,9 +1,10 @@
 /*
  * Runs an operation, which is one attempt to pin, check or unpin a CID, by making the necessary
- * calls to Kubo. Call the functions on the loop's thread.
+ * calls to Kubo. To check a CID means to verify that Kubo still has it pinned. Call the functions
+ * on the loop's thread.
  *
  * Normal path of a pin:
- *   1. The operation asks Kubo whether the CID is pinned (pin/ls). If so, step 4 follows.
+ *   1. The operation asks Kubo whether the CID is pinned (pin/ls). If so, it skips to step 4.
  *   2. It connects Kubo to the pin's origins, the IPFS nodes that the pin lists as sources.
  *   3. It calls pin/add. But if the pin's option pin_update names a CID that Kubo has pinned
  *      recursively, the operation instead fetches only the blocks that differ, and calls
@@ -27,8 +28,9 @@
  *     failed.
  *   - Kubo returns an error, or has no space (repo_space.h): the attempt has failed.
  *   - The operation becomes obsolete, since the pinset changed: its result is dropped. But Kubo may
- *     have pinned the CID by then. If the CID is still in the pinset, its status then records that
- *     Kubo has it (the flag `held`), so that the content can be unpinned later.
+ *     have pinned the CID by then. So if the CID is still in the pinset, results.c sets the flag
+ *     `held` in the pin's stored status. The flag tells the tracker that Kubo may have a pin to
+ *     remove once this peer no longer needs the content.
  */
 #pragma once
 
@@ -55,6 +57,6 @@ void attempt_stop_all(struct tracker *tracker);
 void attempt_start(struct op *op);
 
 /* Stores the block of zero length in Kubo, at most every 15 s, while some running pin makes no
- * progress. Kubo does not send empty blocks to other nodes, so the pin of a folder with an empty
- * file would search for ever. Call it each second. */
+ * progress. Kubo nodes do not send empty blocks to each other. Without this function, a Kubo that
+ * pins a folder with an empty file would search for that block for ever. Call it each second. */
 void attempt_supply_empty_block(struct tracker *tracker);

@@ -4,11 +4,11 @@
  *
  * The monitor requests Kubo's ID at the start, and every 15 s while Kubo answers.
  *
- * If a call to Kubo has a connection error (refused, reset, closed, no HTTP) or times out, Kubo may
- * be down, or only that call may have failed. The monitor then checks Kubo, and the queue of pins
- * pauses until the check has ended. The check first requests Kubo's ID. A Kubo that is shutting
- * down still sends its ID, so the check then also makes a request about pins. Kubo counts as
- * unavailable if the first request fails, or the second has a connection error.
+ * If a call to Kubo has a connection error (refused, reset, closed, or a malformed answer) or times
+ * out, Kubo may be down, or only that call may have failed. The monitor then checks Kubo, and the
+ * queue of pins pauses until the check has ended. The check first requests Kubo's ID. A Kubo that
+ * is shutting down still sends its ID, so the check then also makes a pin/ls request. Kubo counts
+ * as unavailable if the first request fails, or the second has a connection error.
  *
  * While Kubo is unavailable, the tracker starts no pins. A pin whose call got no answer goes back
  * into the queue. The monitor repeats its check at growing intervals.
@@ -21,8 +21,9 @@
  * pin lock, so it first waits for the running pin/add requests. Further pin requests block until
  * the collection ends. To detect this, the monitor makes a call that needs the pin lock, each
  * second while a pin is stalled (makes no progress). If that call takes two seconds, the tracker
- * assumes a collection. The tracker then cancels the stalled pins, which would block the
- * collection, and pauses the queue until the call ends. The cancelled pins then start again.
+ * assumes a collection. The tracker then cancels the stalled pins, because the collection would
+ * have to wait for them. It also pauses the queue until the monitor's call ends. After that, the
+ * cancelled pins start again.
  */
 #pragma once
 
@@ -50,7 +51,8 @@ struct kubo_monitor {
 	/* A call got no answer, and the monitor is checking whether Kubo is still available. */
 	bool is_suspect;
 	/* True if the monitor must call the callback tracker_events.repo the next time that Kubo
-	 * reports the size of its repository. */
+	 * reports the size of its repository. That callback makes this peer announce its disk usage
+	 * to the other members. */
 	bool repo_due;
 
 	uv_timer_t probe;   /* Starts the next request for Kubo's ID. */

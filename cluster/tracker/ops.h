@@ -1,34 +1,39 @@
 /*
- * The operations in progress. An operation is one attempt to pin, check or unpin a CID. It begins
- * when the tracker picks the CID from its queue, and ends when the result is committed to the
- * store. This module owns the operations, moves them between their states, and limits how many run.
- * Call the functions on the loop's thread.
+ * The operations in progress. An operation is one attempt to pin a CID, to unpin it, or to check
+ * that Kubo still has it pinned. An operation begins when the tracker picks the CID from its queue,
+ * and ends when the result is committed to the store. This module owns the operations, moves them
+ * between their states, and limits how many run. Call the functions on the loop's thread.
  *
- * Unavailable content must not delay other content, and only Kubo's progress shows what is
- * available. So operations run in three lanes, which have separate concurrency limits. A pin's
- * *turn* is the time for which it may run without progress before it has to yield to other pins.
+ * A pin whose content no node provides must not delay other pins. The tracker cannot recognize such
+ * a pin in advance; it only sees that Kubo reports no progress. So operations run in three *lanes*,
+ * which are groups with separate concurrency limits: the first lane, the later lane and the local
+ * lane. A pin's *turn* is the time for which it may run without progress before it has to yield to
+ * other pins.
  *
  *   - The first lane is for first attempts. Their turn is two seconds, or ten once content has
  *     arrived.
  *   - The later lane is for pins whose first turn is over, and for retries. A turn is about eight
- *     seconds, and grows fourfold with each failed attempt after the first. Once Kubo finds some of
- *     a pin's content, the pin returns to the first lane.
+ *     seconds. It is four times as long after the pin's second failed attempt, and grows fourfold
+ *     again with each further one. Once Kubo finds some of a pin's content, the pin returns to the
+ *     first lane.
  *   - The local lane is for calls that need no other node: unpins, checks, and pins whose root
  *     block Kubo has already. While other pins wait for content, Kubo is asked for the root block
  *     of each new pin, which takes a millisecond. If Kubo has the block, the pin runs in this lane.
  *     Otherwise it stays queued for the first lane.
  *
  * A call to Kubo is *stalled* after a second without progress, or after ten seconds if the call has
- * received content before. A lane has a number of *slots*. The lane is *full*, so that no further
- * operation starts in it, in each of these cases:
+ * received content before. A lane has a number of *slots*. Stalled calls must not occupy all of
+ * them, so a lane with a stalled call may run several calls per slot. The lane is *full*, so that
+ * no further operation starts in it, in each of these cases:
  *   - None of its calls is stalled, and it runs one call per slot.
  *   - Some of its calls are stalled, and it runs eight calls per slot.
  *   - As many of its calls are receiving content as it has slots.
  *
- * A pin whose turn is over moves to the later lane. If the later lane and the pin's current lane
- * are both full, the pin is *preempted* instead: its call is cancelled. If this was the pin's first
- * attempt, the pin is queued again without the status pin_error. A pin whose content takes long to
- * find should not fail only because other pins are waiting.
+ * A pin whose turn is over moves to the later lane, unless that lane is full. If the later lane and
+ * the pin's current lane are both full, the pin is *preempted*: its call is cancelled. If this was
+ * the pin's first attempt, the pin is queued again without the status pin_error, since it should
+ * not fail merely because other pins are waiting. Any further attempt that is preempted counts as
+ * failed.
  *
  * The number of slots starts at the setting concurrent_pins. It is halved when a pin/ls or pin/rm
  * times out, or when a pin/ls takes over a second and four times as long as usual. This happens at
@@ -41,8 +46,9 @@
 #include "util/list.h"
 
 enum op_kind {
-	/* Pins a queued or failed pin, or finds that this Kubo need not pin it, for example because
-	 * it is allocated to other peers. */
+	/* Makes Kubo pin the CID of a queued or failed pin. If this Kubo need not pin the CID, for
+	 * example because the pin is allocated to other peers, the operation only updates the pin's
+	 * status. */
 	OP_PIN,
 	OP_CHECK, /* Checks that Kubo still has a pin with the status `pinned`. */
 	/* Checks that Kubo still has a kept copy, and pins it again if not. A kept copy is content
@@ -101,18 +107,18 @@ enum fetch_limit {
 /* The disk space accounting of one attempt to pin, which repo_space.c maintains. */
 struct op_room {
 	enum fetch_limit limit;
-	/* The key under which repo_space.c remembers that the content did not fit. Normally the key
-	 * is a hash of the CID. But each edit of a folder in files/ produces a new CID, so a folder
-	 * that is too large would be fetched again after each edit. For such a folder, the key is
-	 * therefore derived from its name: the current version has one key, and all earlier
-	 * versions share another. */
+	/* The key under which repo_space.c remembers that Kubo had no space for the content.
+	 * Normally the key is a hash of the CID. But each edit of a folder in files/ produces a new
+	 * CID. With a new key each time, Kubo would try again after each edit to fetch a folder
+	 * that is too large. So for content in files/, the key is derived from the pin's name: the
+	 * current version has one key, and all earlier versions share another. */
 	uint64_t key;
 	uint64_t size;      /* The size of the content in bytes, or 0 if it is unknown. */
 	uint64_t offered;   /* The bytes that were free for pins when the fetch began. */
 	uint64_t repo_size; /* The size of Kubo's repository in bytes when the fetch began. */
-	/* How often users had asked for disk space (repo_space.user_requests) when the fetch began.
-	 * If that counter has grown since, users' reads or writes may have used some of the
-	 * space. */
+	/* The value of the counter repo_space.user_requests when the fetch began. The counter grows
+	 * whenever a user's read or write is about to add blocks to Kubo. If it has changed since,
+	 * some of the repository's growth may come from users, and not from this pin. */
 	uint64_t user_requests;
 };
 
@@ -123,7 +129,7 @@ struct op {
 	 * sequence number of the entry in the list of unpins. */
 	uint64_t serial;
 	struct cid cid;
-	/* Whether and how this Kubo was to pin the CID when the operation was created. */
+	/* What the pinset required of this peer's Kubo for @cid when the operation was created. */
 	enum want want;
 	/* The CID of older content whose blocks this pin may reuse, from the pin's option
 	 * pin_update. The field is empty (cid_defined is false) unless the pin is recursive and has
@@ -131,8 +137,8 @@ struct op {
 	struct cid update;
 	uint32_t attempts; /* The number of failed attempts, for OP_PIN and OP_KEEP. */
 	bool is_retry;     /* The stored status is pin_error, and stays so during the attempt. */
-	/* The pin is a version of a folder in files/, and this peer wrote it. So Kubo has its
-	 * blocks. */
+	/* The pin's content was written to files/ through this peer. So this peer's Kubo already
+	 * has the blocks. */
 	bool is_made_here;
 	/* The copy that an OP_KEEP checks is a direct pin, not a recursive one. */
 	bool is_direct_copy;
@@ -245,12 +251,14 @@ void op_reset_stall_clock(struct op *op);
 
 /*
  * Records a progress report of Kubo for the operation @arg; @nodes is ignored. When content begins
- * to arrive, the operation moves to the first lane. At that moment, its call is restarted in two
- * cases:
- *   - The operation is a retry. After the restart, users no longer see the old error.
- *   - More than two calls per slot are receiving content. That is too many, so the pin returns to
- *     the queue and waits for a slot.
- * An operation that may not fetch for lack of space (FETCH_REFUSED) is not restarted.
+ * to arrive, the operation moves to the first lane. At that moment, the function cancels the call
+ * in two cases. The pin then goes back into the queue, and starts again without counting as failed:
+ *   - The operation is a retry. Queuing the pin again clears its status pin_error, so users no
+ *     longer see the old error while the content arrives.
+ *   - More than two calls per slot are receiving content. That is too many, so the pin has to wait
+ *     for a slot.
+ * Neither case applies to an operation that is not allowed to fetch for lack of space
+ * (FETCH_REFUSED).
  */
 void op_on_progress(void *arg, uint64_t nodes);
 

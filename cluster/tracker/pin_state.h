@@ -9,7 +9,7 @@
  *
  * A *check* asks Kubo whether a kept copy is still pinned. Each new kept copy is checked, and the
  * check is repeated when another peer or program that shares this Kubo may have unpinned the CID.
- * If Kubo has lost the pin, the check tries to pin the CID again. If that fails because Kubo does
+ * If Kubo has lost the pin, the tracker tries to pin the CID again. If that fails because Kubo does
  * not find all of the content, the copy is *released*: this peer gives it up. A check that was
  * cancelled to let other pins run is repeated.
  *
@@ -50,10 +50,11 @@ static inline bool want_is_here(enum want want)
 /* The state of a pin. It is stored as a combination of the fields `status`, `rank` and `held` of
  * struct status_row. */
 enum pin_state {
-	PIN_STATE_QUEUED,    /* The pin waits for an attempt, or the attempt is running. */
-	PIN_STATE_FAILED,    /* The last attempt has failed, and the retry is not due yet. */
-	PIN_STATE_RETRYING,  /* The retry is due or running. Users still see pin_error. */
-	PIN_STATE_PINNED,    /* Kubo has pinned the content, and its disk was synced. */
+	PIN_STATE_QUEUED,   /* The pin waits for an attempt, or the attempt is running. */
+	PIN_STATE_FAILED,   /* The last attempt has failed, and the retry is not due yet. */
+	PIN_STATE_RETRYING, /* The retry is due or running. Users still see pin_error. */
+	/* Kubo has pinned the content, and pinfs has synced the disk of Kubo's repository. */
+	PIN_STATE_PINNED,
 	PIN_STATE_MISSING,   /* The content was pinned, but Kubo has lost the pin. */
 	PIN_STATE_SHARDED,   /* The pin only describes shards, so Kubo pins nothing for it. */
 	PIN_STATE_REMOTE,    /* The pin is for other peers, and no copy is kept here. */
@@ -112,9 +113,9 @@ bool pin_state_is_kept(const struct status_row *row);
 
 /*
  * Stores the status of a pin that this Kubo need not pin: `remote` if @want is WANT_REMOTE, or
- * `sharded` if @want is WANT_SHARDED. @old is the pin's stored status, which must differ from the
- * new one. If the store shows that Kubo still has @cid pinned from before, the function also does
- * this:
+ * `sharded` if @want is WANT_SHARDED. @old is the pin's stored status. Do not call the function if
+ * @old has the new status already. If the store shows that Kubo still has @cid pinned from before,
+ * the function also does this:
  *   - For WANT_REMOTE, it records the content as a kept copy.
  *   - For WANT_SHARDED, it queues the unpin of @cid.
  */

@@ -11,26 +11,28 @@
  *     with Kubo (round.h).
  *   - New pins whose root block Kubo has already, oldest first. The queue looks for them only while
  *     a running pin waits for content.
- *   - Retries, in round-robin order, rank 2 before rank 3. A failed pin gets rank 2 if it is
- *     younger than the setting priority_pin_max_age, and has had at most priority_pin_max_retries
- *     attempts. Otherwise it gets rank 3. A retry is due after pin_state_retry_delay_s, or at once
- *     if a user or the tracker requests it.
+ *   - Retries: first those of rank 2, then those of rank 3. Within a rank, the queue visits the
+ *     pins in round-robin order. A failed pin gets rank 2 if it is younger than the setting
+ *     priority_pin_max_age, and has had at most priority_pin_max_retries attempts. Otherwise it
+ *     gets rank 3. A retry is due after pin_state_retry_delay_s, or at once if a user or the
+ *     tracker requests it.
  *
  * The tracker unpins only the CIDs in the store's list of unpins. It unpins a CID 0.5 s after the
  * CID was removed from the pinset, unless the CID is in the pinset again by then. The unpin waits
  * longer in two cases:
  *   1. This peer has not received all changes of other members, and a missing change may pin the
  *      CID again. This wait lasts up to 10 minutes.
- *   2. A queued or failed pin names the CID in its option pin_update, and so may reuse most of the
- *      blocks. There is no such wait if the CID is an old version of a folder in files/, and a user
- *      has asked to delete that version (UNPIN_RELEASED_NS).
+ *   2. A queued or failed pin is an update of the CID: it names the CID in its option pin_update.
+ *      Kubo can probably reuse most of the CID's blocks for that pin. There is no such wait if the
+ *      CID is an old version of a folder in files/, and a user has asked to delete that version.
+ *      The due time of such an unpin is UNPIN_RELEASED_NS.
  */
 #pragma once
 
 #include "cluster/tracker/pin_state.h"
 
-/* An incremental scan of the queued and failed pins for the CIDs in their option pin_update. The
- * unpins of these CIDs have to wait. */
+/* An incremental scan that reads the queued and failed pins, and collects the CIDs that they name
+ * in their option pin_update. The unpins of these CIDs have to wait (case 2 above). */
 struct update_scan {
 	struct buf found; /* The hashes (uint64_t) of the CIDs that the running scan has found. */
 	unsigned list;    /* The list being scanned: 0 for queued pins, 1 for failed pins. */
@@ -53,7 +55,9 @@ struct tracker_queue {
 	 * the rank of the pins, 0 or 1. */
 	struct status_place local[2];
 	/* The cursors of the search for retries, one for each of four lists: queued pins of rank 2,
-	 * failed pins of rank 2, queued pins of rank 3, and failed pins of rank 3. */
+	 * failed pins of rank 2, queued pins of rank 3, and failed pins of rank 3. A queued pin has
+	 * one of these ranks if it went back into the queue after an attempt, for example because
+	 * Kubo became unavailable. */
 	struct status_place retries[4];
 	uint64_t checked_after; /* The cursor in the unchecked copies: the last serial visited. */
 	uint64_t unpin_after;   /* The cursor in the unpins: the last sequence number visited. */
@@ -88,8 +92,9 @@ void queue_tick(struct tracker *tracker);
  * the number of its checks that have failed. */
 void queue_check_kept(struct tracker *tracker, const struct pin_row *row, uint32_t attempts);
 
-/* Returns whether @unpin must wait because a queued or failed pin may name its CID in pin_update.
- * Advances the scan (struct update_scan). Only a scan that began after @unpin was queued can rule
- * out such a pin. Until that scan is complete, the result is true. */
+/* Returns whether @unpin must wait because a queued or failed pin names, or might name, the CID of
+ * @unpin in its option pin_update. Advances the scan (struct update_scan). Only a scan that began
+ * after @unpin was queued can rule out such a pin. Until that scan is complete, the result is
+ * true. */
 bool queue_awaits_update(struct tracker *tracker, const struct store_txn *txn,
 			 const struct unpin_row *unpin);
