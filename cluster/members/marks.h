@@ -13,9 +13,12 @@
  * maintenance is planned to end. The value is negated if the maintenance was ended before that
  * time. marks_is_news describes which of two such values a peer keeps.
  *
- * The marks are stored as metrics in the monitor, the table of all peers' metrics (monitor.h),
- * which owns them. Each ping (heartbeat) repeats the marks with the latest times, and away_save
- * writes them to a file. Any thread may read marks; only the loop's thread changes them.
+ * The monitor, which is the table of all peers' metrics (monitor.h), stores each mark as a metric
+ * and owns it. Every peer repeats the most recent marks in each of its pings (heartbeats). That is
+ * how a member that was down learns them. Every peer also saves the most recent marks in a file
+ * (away_save), and loads that file when it restarts.
+ *
+ * Any thread may read marks; only the loop's thread changes them.
  */
 #pragma once
 
@@ -35,7 +38,8 @@ struct members;
 /* The mark that tells the members to balance their disks. It belongs to no single member, so it is
  * stored under the dummy peer ID marks_cluster. */
 #define MARK_BALANCE "balance"
-/* Maximum number of marks of each kind in a ping, and in the file. The latest ones are chosen. */
+/* Maximum number of marks of each kind in a ping, and in the file that keeps the marks across
+ * restarts. If there are more marks, those with the latest times are included. */
 #define MARKS_IN_PING 12
 #define MARKS_IN_FILE 32
 
@@ -63,10 +67,14 @@ void marks_set(struct cluster *cluster, const char *kind, const struct peerid *p
  * latest change takes effect even if it shortens the maintenance. */
 int64_t marks_end(struct monitor *monitor, const struct peerid *peer, int64_t end_s);
 
-/* Returns whether the value @mark supersedes the stored mark @kind of @peer:
- * - In general, the value with the later time wins. With equal times, clearing wins.
- * - A maintenance whose end time has passed never wins. Between two maintenances that end in the
- *   future, the sequence numbers (marks_end) are compared before the times. */
+/* Returns whether the value @mark supersedes the stored value of the mark @kind of @peer. In
+ * general, the value with the later time wins. If the times are equal, the value that clears the
+ * mark wins.
+ *
+ * For a maintenance mark, two rules take precedence:
+ * 1. A value whose end time has passed never wins.
+ * 2. If both end times are in the future, the value with the higher sequence number wins. The
+ *    sequence number is the value's fraction of a second (see marks_end). */
 bool marks_is_news(struct monitor *monitor, const char *kind, const struct peerid *peer,
 		   int64_t mark);
 

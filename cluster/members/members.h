@@ -45,8 +45,9 @@
 #define MEMBERS_SEARCH_ASKS 3
 /* First interval between two searches for unconnected members. It doubles up to MEMBERS_ASK_MS. */
 #define MEMBERS_SEARCH_MS 2000
-/* The first search interval is this time multiplied by the number of tracked peers, if the product
- * exceeds MEMBERS_SEARCH_MS. This gives a new member time to connect to all others by itself. */
+/* In a large cluster, the first interval between searches is longer than MEMBERS_SEARCH_MS: it is
+ * MEMBERS_SEARCH_PACE_MS times the number of tracked peers. A new member dials all other members by
+ * itself, which takes longer the more there are. Waiting for that avoids needless searches. */
 #define MEMBERS_SEARCH_PACE_MS 100
 /* Delay of the first ID request to a peer that does not run pinfs. ipfs-cluster-service 1.1.6
  * crashes if it receives one while it is starting. */
@@ -74,7 +75,8 @@ struct members_events {
 	void (*gone)(void *arg, const struct peerid *peer);
 	/* Reports a valid ping from a peer that is trusted or connected. */
 	void (*ping)(void *arg, const struct metric *ping);
-	/* Adds the keys of other modules to this peer's @ping. Returns 0 or a negative errno. */
+	/* Lets other modules add their fields to @ping, the JSON object that this peer is about to
+	 * publish. Returns 0 or a negative errno. */
 	int (*add_to_ping)(void *arg, json_t *ping);
 	void *arg;
 };
@@ -97,8 +99,11 @@ struct members_options {
 	struct members_events events;
 };
 
-/* Subscribes to MEMBERS_TOPIC, and starts to publish this peer's metrics. Returns 0 or a negative
- * errno. If *ret has been set, the caller must call members_close, even after an error. */
+/* Creates the module's state in *ret, subscribes to MEMBERS_TOPIC, and starts to publish this
+ * peer's metrics. Returns 0 or a negative errno.
+ *
+ * The function may set *ret even if it fails. So initialise *ret to NULL, and after an error call
+ * members_close if *ret is no longer NULL. */
 int members_new(const struct members_options *opt, struct members **ret, struct err *e);
 
 /* Stops all activity, and later frees @members and calls @closed. Must be called before the host,
@@ -113,14 +118,16 @@ struct monitor *members_monitor(struct members *members);
  * serve as a callback. Returns 0 or a negative errno. */
 int members_publish(void *members, const struct metric *metric);
 
-/* Publishes Kubo's free space and the ping at once. */
+/* Publishes two metrics now: the free space of this peer's Kubo, and the ping. */
 void members_publish_disk(struct members *members);
 
 /* Publishes the ping now. */
 void members_publish_ping(struct members *members);
 
-/* Counts the start or end of an operation in Kubo. Such operations change the free space and the
- * queue length, so every @interval-th call publishes the metrics early (see informer_trigger). */
+/* Records that an operation in Kubo, such as a pin, has started or ended. Such operations change
+ * this peer's free space and its number of queued pins. So every @interval-th call has
+ * informer_trigger publish this peer's metrics ahead of their schedule. An @interval of 0 means
+ * never. */
 void members_kubo_worked(struct members *members, int32_t interval);
 
 /* ---- for the mount; any thread ---- */

@@ -20,8 +20,9 @@ struct entry {
 	struct members *members;
 	struct peerid peer;
 	bool alive, connected, trusted;
-	bool enrolled;       /* the peer is in the raft peerset */
-	uint64_t bytes;      /* bytes received from the peer up to the last tick */
+	bool enrolled; /* the peer is in the raft peerset */
+	/* Total bytes received from the peer. The value is updated once a second. */
+	uint64_t bytes;
 	int64_t ping_end_ns; /* expiry of the peer's last ping; 0 if none arrived */
 	/* The directly connected peer through which the last metric of @peer arrived. Only the
 	 * loop's thread reads it. */
@@ -51,10 +52,13 @@ struct members {
 	uint64_t next_net_state; /* when to update @net again */
 	uint64_t search_at;      /* when to search for unconnected members again */
 	uint64_t search_ms;      /* interval between searches; 0 if none is needed */
-	/* The time at which away_tick will end this peer's own maintenance (planned downtime,
-	 * away.h), in case the peer has started during one. The field becomes 0 once that time has
-	 * come. It also becomes 0 when this peer announces a new maintenance for itself, so that
-	 * away_tick does not end the new one. */
+	/* If this peer starts while it is in maintenance (planned downtime, away.h), the downtime
+	 * is probably over. So away_tick ends the maintenance a while after the start, at the time
+	 * in this field.
+	 *
+	 * The field is 0 if away_tick has nothing to end:
+	 * - The time has passed already.
+	 * - This peer has announced a new maintenance for itself since it started. */
 	uint64_t returned_ms;
 	bool closing;
 	void (*closed)(void *arg);

@@ -23,8 +23,9 @@ struct newcomer_claim;
 
 /* A file in the configuration folder whose presence tells the peer to join a cluster. */
 #define NEWCOMER_FILE "joining"
-/* A dump in the configuration folder with the pins that this peer had before joining. They are
- * added to the cluster's pinset once the peer has joined. */
+/* A file in the configuration folder. It lists the pins that this peer had before joining, in the
+ * JSON format of a pinset dump. Once the peer has joined, it adds these pins to the cluster's
+ * pinset. */
 #define NEWCOMER_PINS_FILE "joining.pins"
 
 /* How far this peer has come in joining a cluster. */

@@ -47,10 +47,12 @@ enum newcomer_verdict {
 
 /* Decides whether the peer @self joins @other. The stage of @self must be CLAIM_ALONE.
  *
+ * @was_first says that @other probably had the cluster secret before @self. The caller passes true
+ * if @self got the secret only moments ago and has already dialled @other. To be found so
+ * quickly, @other was probably running with the secret already.
+ *
  * @was_first matters only if @other sends no claim, and so has no since_s to compare. In that case,
- * @self joins @other if @was_first or self->has_address is true. The caller passes true for
- * @was_first if @self has dialled @other right after getting the cluster secret, which suggests
- * that @other had the secret first. */
+ * @self joins @other if @was_first or self->has_address is true. */
 enum newcomer_verdict newcomer_decide(const struct newcomer_claim *self,
 				      const struct newcomer_claim *other, bool was_first);
 

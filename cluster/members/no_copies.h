@@ -8,10 +8,12 @@
  * that is down.
  *
  * No new pins are allocated to such a member, and its existing pins are reallocated to other
- * members (replicas/repin.c). The member is also exempt from pins that are replicated on all peers:
- * it treats them as allocated to other peers. The member may still have a copy of a pin from
- * earlier. It keeps that copy only until the peers that are now supposed to store the pin have
- * pinned the content (replicas/handover.c).
+ * members (replicas/repin.c). The member does not even store the pins that are replicated on all
+ * peers: it treats those pins as if they were allocated to other peers.
+ *
+ * The member's Kubo may still have content that it pinned earlier. The member keeps such a copy
+ * only until the peers that are now supposed to store the pin have pinned the content
+ * (replicas/handover.c).
  *
  * The module has no state. Any thread may call it.
  */

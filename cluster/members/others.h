@@ -1,7 +1,7 @@
 /*
- * Gives the front ends read access to the state of other peers: members, metrics, alerts, the
- * network, and how far this peer lags behind. If this peer runs without a network (-o offline), the
- * results are empty.
+ * Gives the mount and the HTTP interfaces read access to the state of other peers: members,
+ * metrics, alerts, the network, and how far this peer lags behind. If this peer runs without a
+ * network (-o offline), the results are empty.
  *
  * Any thread may call these functions, unless stated otherwise. The arguments of a callback are
  * valid only during that call.
@@ -60,7 +60,7 @@ void cluster_each_member(const struct cluster *cluster,
 bool cluster_find_member(const struct cluster *cluster, const struct peerid *peer,
 			 void (*fn)(void *arg, const struct member *member), void *arg);
 
-/* Maximum number of peers that one message in health/problems lists. */
+/* Maximum number of peers that one message lists in the mounted file health/problems. */
 #define CLUSTER_NAMED_MAX 4
 /* Size of cluster_network.behind_nat in bytes. */
 #define CLUSTER_ANNOUNCE_MAX 512
@@ -90,8 +90,8 @@ struct cluster_network {
 	char behind_nat[CLUSTER_ANNOUNCE_MAX];
 };
 
-/* Copies the latest snapshot of the network state to @ret. Returns false if this peer is
- * offline. */
+/* Copies the latest snapshot of the network state to @ret. Returns false if this peer runs without
+ * a network (-o offline). */
 bool cluster_network(const struct cluster *cluster, struct cluster_network *ret);
 
 /* A trusted peer whose address is known, and to which there is no connection. */
@@ -135,7 +135,7 @@ bool cluster_heads_of(const struct cluster *cluster, const struct peerid *peer,
 		      struct consensus_heads *ret, bool *ret_in_step);
 
 /* Reports how far this peer has synchronised its CRDT with the other peers. Returns false in raft
- * mode, or if this peer is offline. */
+ * mode, or if this peer runs without a network (-o offline). */
 bool cluster_sync(const struct cluster *cluster, struct consensus_sync *ret);
 
 /* Appends lines for the mounted file health/problems to @out:

@@ -17,9 +17,10 @@ struct cluster;
 /* Size of a buffer for a peer name, including the final zero. */
 #define PEER_NAME_MAX 256
 
-/* Writes the last known name of @peer to @ret. The name is escaped so that it prints as one line
- * (quote_line). The result is "" if the name is unknown, or if an untrusted peer has taken the name
- * of a trusted one. */
+/* Writes the last known name of @peer to @ret, escaped by quote_line so that it prints as one line.
+ * Writes "" in two cases:
+ * - The name is unknown.
+ * - @peer is not trusted, and uses the same name as a trusted peer. */
 void cluster_peer_name(const struct cluster *cluster, const struct peerid *peer,
 		       char ret[PEER_NAME_MAX]);
 
@@ -29,8 +30,9 @@ void cluster_peer_name(const struct cluster *cluster, const struct peerid *peer,
 enum peer_choice {
 	/* A member that is up is preferred to those that are down. */
 	PEER_PREFER_UP,
-	/* The name is ambiguous even if only one of the members is up. This keeps a removal from
-	 * hitting the running host by accident. */
+	/* A name that several members share is ambiguous, even if only one of them is up. Use this
+	 * choice when a user removes a peer. The user probably means the host's old ID, which is
+	 * down, but PEER_PREFER_UP would select the new ID. */
 	PEER_UNIQUE,
 };
 

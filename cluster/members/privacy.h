@@ -29,8 +29,8 @@ bool privacy_is_private(struct cluster *cluster);
  * Kubo. */
 bool privacy_separates(struct cluster *cluster, const struct peerid *member);
 
-/* Returns whether the running Kubo is known to have a swarm key, so that it cannot reach public
- * IPFS nodes. */
+/* Returns whether the running Kubo is known to have a swarm key. A Kubo with such a key cannot
+ * reach public IPFS nodes. */
 bool privacy_has_key(struct cluster *cluster);
 
 /* Appends lines for health/problems about missing or different swarm keys, and about pins whose

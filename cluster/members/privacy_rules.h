@@ -40,8 +40,8 @@ enum privacy_mode privacy_mode_parse(const char *text, size_t n);
 struct privacy_claim {
 	enum privacy_mode mode;
 	bool kubo_runs;
-	/* The swarm key of the sender's Kubo. If @kubo_runs is false, key.state is
-	 * SWARM_KEY_UNKNOWN. */
+	/* Whether the sender's Kubo has a swarm key, and the fingerprint of that key. The key
+	 * itself is never sent. If @kubo_runs is false, key.state is SWARM_KEY_UNKNOWN. */
 	struct swarm_key key;
 };
 

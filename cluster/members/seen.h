@@ -1,8 +1,10 @@
 /*
  * Remembers the other members, including those that are down. Here a member is a trusted peer that
- * has sent a ping within SEEN_DAYS, and has not been removed. In crdt mode, the consensus engine
- * keeps no list of members, so only this list tells whether a peer without connections, such as a
- * travelling laptop, belongs to a cluster.
+ * has sent a ping within SEEN_DAYS, and that no user has taken out of service through peers/remove.
+ *
+ * In crdt mode, the consensus engine keeps no list of members. So while this peer has no
+ * connections, for example on a travelling laptop, only this module knows whether this peer belongs
+ * to a cluster.
  *
  * Any thread may call these functions, unless stated otherwise. The cluster owns the module's
  * state.
@@ -23,8 +25,8 @@ struct cluster;
 /* The file in the data folder that lists the present and former members. */
 #define SEEN_FILE "seen"
 
-/* Reads SEEN_FILE in @data_folder, which needs no running peer. Appends each present or former
- * member to @out as a struct peerid, and returns their number. */
+/* Reads SEEN_FILE in @data_folder. Appends each current or former member to @out as a struct
+ * peerid, and returns their number. The function also works while the peer is not running. */
 size_t seen_read(const char *data_folder, struct buf *out);
 
 /* Returns the number of other members, and appends each as a struct peerid to @up or to @down.

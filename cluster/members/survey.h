@@ -82,11 +82,12 @@ struct surveys {
 /* Initialises @all without surveys, and with @rpc set to NULL. */
 void surveys_init(struct surveys *all);
 
-/* Starts a survey, and frees the buffers of @call even if that fails. Returns 0, -EAGAIN if
- * SURVEYS_MAX surveys are running, or -ENOMEM. After an error, no callback is called.
+/* Starts a survey. Always frees call->argument and call->peers, even if the survey cannot start.
+ * Returns 0, -EAGAIN if SURVEYS_MAX surveys are running, or -ENOMEM. After an error, no callback is
+ * called.
  *
- * Normally @r is 0. A caller that has failed to fill the buffers passes its negative errno as @r.
- * The function then only frees the buffers, and returns @r. */
+ * Normally @r is 0. A caller that has failed to fill those two buffers passes its negative errno as
+ * @r. The function then only frees the buffers, and returns @r. */
 int survey_start(struct surveys *all, struct survey_call *call, int r);
 
 /* Cancels the rest of the stream from @peer, and treats the member as having answered. Call this

@@ -1,7 +1,8 @@
 /*
  * Detects two problems of trust in crdt mode that cause no visible error:
  * - A member does not trust this peer, and so ignores the changes that this peer makes to pins.
- * - A peer that was removed is still trusted, and so can still change pins.
+ * - A user has removed a peer from the cluster (peers/remove), but that peer is still trusted, and
+ *   so can still change pins.
  *
  * To find out whether a member trusts this peer, the module probes the member with a call that only
  * trusted peers may make. One probe per connection is enough: the member's list of trusted peers
@@ -41,8 +42,8 @@ void trust_forget(struct cluster *cluster, const struct peerid *peer);
  * Called when @peer is connected and ready for calls. */
 void trust_ask(struct cluster *cluster, const struct peerid *peer);
 
-/* Records that a user has removed @peer and that its pins have been reallocated, so that
- * trust_problems can warn if it is still trusted. */
+/* Records that a user has removed @peer from the cluster. trust_problems then warns if @peer is
+ * still trusted. Called after the pins of @peer have been reallocated. */
 void trust_note_removed(struct cluster *cluster, const struct peerid *peer);
 
 /* Appends a line for health/problems for each problem of trust. Returns 0 or a negative errno. Any

@@ -1,16 +1,20 @@
 /*
  * Requests that change the pinset: pins, unpins and batches of them. Each pin or unpin is an item.
+ * The consensus engine (crdt or raft) commits the changes, and replicates them to the other peers.
  *
  * A request takes these steps:
  *   1. change_start takes a snapshot of the members, and submits the request to the consensus
  *      engine (loop's thread).
- *   2. change_decide_item compares each item with the stored pin (on the thread that writes to the
- *      store, or on the thread on which the consensus engine does long work, such as an import).
- *   3. The consensus engine commits the changes.
+ *   2. The request is decided, which means: change_decide_item compares each item with the stored
+ *      pin, and computes the change to make. This normally runs on the thread that writes to the
+ *      store. For a batch that is too large for memory, it runs on the thread on which the engine
+ *      does long work.
+ *   3. The engine commits the changes.
  *   4. The changes are written to the audit log, and the request ends (loop's thread).
  *
  * Unpins are subject to the mass-removal limit, which protects the pinset from a mistaken rm: the
- * peer refuses to remove too many pins in quick succession (cluster/safety/removal_limit.h).
+ * peer refuses to remove too many pins in quick succession (cluster/safety/removal_limit.h). The
+ * removal of expired pins is exempt.
  *
  * Any thread may create a request. The caller starts it with cluster_post, and frees it with
  * cluster_request_free after it has ended (cluster/context/request.h).
@@ -24,24 +28,28 @@
 
 /* An iterator over the items of a batch that is too large for memory. */
 struct cluster_source {
-	/* Fills the initialised @ret with the next item. Returns 1, 0 at the end, or a negative
-	 * errno. No CID may appear twice. */
+	/* Writes the next item to @ret, which the caller has initialised. Returns 1 if there was an
+	 * item, 0 at the end, or a negative errno. No CID may appear in two items. */
 	int (*next)(void *arg, struct cluster_item *ret, struct err *e);
 	/* Frees @arg when the request is freed. May be NULL. */
 	void (*free)(void *arg);
 	void *arg;
 };
 
-/* The callbacks of a request that computes its items from the pinset, inside the transaction. The
- * plan must be the first member of a block from malloc, which the request frees. All callbacks
- * except @fill may be NULL. */
+/* A plan is a set of callbacks for a request whose items depend on the current pinset. The plan
+ * computes the items in the same transaction of the store in which the request is decided.
+ *
+ * The request calls free() on the plan's address. So allocate the plan with malloc, either alone or
+ * as the first member of a larger struct. All callbacks except @fill may be NULL. */
 struct change_plan {
 	size_t items_max; /* maximum number of items that @fill adds */
 	/* Called on the loop's thread when the request starts. */
 	void (*start)(struct change_plan *plan, struct cluster_request *rq);
-	/* Reads the pinset through @txn, and adds the items to the empty @rq. The consensus engine
-	 * may decide a request more than once (consensus_op.decide), and calls @fill each time.
-	 * Returns 0 or a negative errno. */
+	/* Reads the pinset through @txn, and adds the items to @rq, which has none yet. Returns 0
+	 * or a negative errno.
+	 *
+	 * @fill can be called more than once. If other changes are committed before this request
+	 * takes effect, the consensus engine discards the items and has them computed again. */
 	int (*fill)(struct change_plan *plan, struct cluster_request *rq,
 		    const struct store_txn *txn, struct err *e);
 	/* Called on the loop's thread before the request ends, if it has changed any pin. */
@@ -53,18 +61,21 @@ struct change_plan {
 
 /* Why the pinset is being changed. */
 enum change_kind {
-	CHANGE_ASKED,  /* An ordinary request, as from a user or files/. */
+	/* An ordinary request, such as a user's pin or a write to files/. */
+	CHANGE_ASKED,
 	CHANGE_EXPIRY, /* This peer removes expired pins. */
-	/* This peer reallocates pins. For an item without allocations, new peers are chosen.
-	 * Otherwise the item's allocations replace those of the stored pin, provided that the pin's
-	 * timestamp still equals the item's. */
+	/* This peer reallocates pins. What happens depends on the item:
+	 * - If the item has no allocations, the request chooses new peers for the pin.
+	 * - Otherwise the item's allocations replace those of the stored pin. But if the stored
+	 *   pin's timestamp differs from the item's, the pin has changed meanwhile, and the request
+	 *   leaves it alone. */
 	CHANGE_REPIN,
 };
 
 /* A CLUSTER_CHANGE request with its options and results. */
 struct cluster_change {
 	struct cluster_request rq;
-	/* Supplies the items, in place of the request's array, if source.next is set. */
+	/* If source.next is set, the items come from this iterator instead of rq.items. */
 	struct cluster_source source;
 	/* A dry run: reports errors and counts, but changes nothing. */
 	bool check;
@@ -92,9 +103,11 @@ struct cluster_change {
 	/* Result: the number of pins that have kept an option although the item asked for another
 	 * value. This can happen when a client adds content that is pinned already (added.h). */
 	uint64_t kept;
-	/* Result: the removed pins, as lines of a dump. Empty if @source is used. */
+	/* Result: the removed pins, as one line of JSON each, as in a dump of the pinset. Empty
+	 * if @source is used. */
 	struct buf removed;
-	/* Result: where the request's lines are in the audit. Not set if @source is used. */
+	/* Result: the position of the lines that the request has written to the audit log. Not set
+	 * if @source is used. */
 	struct audit_place audited;
 	/* Result if @source is used: the backup of the pinset before the change. Its name is "" if
 	 * the pinset was empty. */
@@ -125,8 +138,10 @@ struct cluster_change {
 	 * content, the first request unpins the main pin and all parts. The second request gets
 	 * those pins in this buffer, so that it can pin the parts again. */
 	struct buf returning;
-	/* @counted is the number of removals counted towards the mass-removal limit. @spent of them
-	 * were deducted from the extra removals that a user has granted in state/allow. */
+	/* @counted is the number of this request's removals that were counted towards the
+	 * mass-removal limit. A user can allow extra removals beyond the limit, by writing their
+	 * number to the mounted file state/allow. @spent is how many of those extra removals this
+	 * request has used up. */
 	uint64_t counted, spent;
 };
 
@@ -151,8 +166,9 @@ uint64_t change_state(const struct pin *pin);
 
 /* ---- private to cluster/; loop's thread ---- */
 
-/* Handles a replacement of the whole pinset: tells the tracker to compare all pins with Kubo, and
- * the mount to drop the kernel's caches. */
+/* Call this function after the whole pinset has been replaced. It tells the mount to drop the
+ * kernel's caches. It also tells the tracker, which keeps Kubo's pins in line with the pinset, to
+ * compare all pins with Kubo. */
 void pinset_invalidate(struct cluster *cluster);
 
 /* Calls pinset_invalidate, and has the consensus engine tell the other peers about the new pinset.
@@ -160,14 +176,14 @@ void pinset_invalidate(struct cluster *cluster);
  * (CLUSTER_CLEAN). */
 void pinset_announce(struct cluster *cluster);
 
-/* Finishes an import or a large batch: writes a line to the audit log and to the events, and calls
- * pinset_announce. @what names the operation. @more is JSON text to include in both lines, such as
- * `"pinned":3,"unpinned":1`.
+/* Finishes an import or a large batch: writes one line to the audit log and one to the event log,
+ * and calls pinset_announce. @what names the operation. @more is JSON text to include in both
+ * lines, such as `"pinned":3,"unpinned":1`.
  *
  * @status is the consensus engine's result for the change, and must be one of these:
  * - 0: the change is committed. The function returns 0.
- * - -EINPROGRESS: the change is durable but not fully applied. The function tells the consensus
- *   engine to resume the change, and returns -ETIMEDOUT.
+ * - -EINPROGRESS: the change is safely on disk, but only a part of it has reached the pinset. The
+ *   function tells the consensus engine to apply the rest, and returns -ETIMEDOUT.
  *
  * The caller ends @rq with the returned status. */
 int request_finish_bulk_change(struct cluster_request *rq, const char *what, const char *more,

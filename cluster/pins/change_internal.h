@@ -15,7 +15,8 @@
  * engine. @rq ends when the change is committed or has failed. */
 void change_start(struct cluster_request *rq);
 
-/* Handles CLUSTER_CLEAN: dumps the pinset, empties it, and ends @rq. Defined in clean.c. */
+/* Handles CLUSTER_CLEAN: saves a backup of the pinset in backups/, empties the pinset, and ends
+ * @rq. Defined in clean.c. */
 void clean_start(struct cluster_request *rq);
 
 /* Checks whether a request that changes pins may start. Returns:
@@ -40,8 +41,10 @@ int removed_parts_new(struct cluster *cluster);
 void removed_parts_free(struct cluster *cluster);
 
 /* Compares @item with the pin stored in @txn, and updates the counters of @change. Returns 1 if it
- * has filled @out with a change, 0 if there is nothing to do, or a negative errno. Runs on the
- * thread on which the consensus engine decides changes. */
+ * has filled @out with a change, 0 if there is nothing to do, or a negative errno.
+ *
+ * Runs on the thread that writes to the store. If the items come from a struct cluster_source, runs
+ * on the thread on which the consensus engine does long work. */
 int change_decide_item(const struct store_txn *txn, struct cluster_change *change,
 		       const struct cluster_item *item, struct consensus_change *out,
 		       struct err *e);
@@ -52,7 +55,10 @@ int change_decide_item(const struct store_txn *txn, struct cluster_change *chang
 int change_count_removals(struct cluster_change *change, const struct store_txn *txn,
 			  uint64_t removals, struct err *e);
 
-/* Undoes change_count_removals, for a request that has failed or is a dry run. Also called when the
- * consensus engine decides a request again, so that no removal counts twice. May also run on the
- * thread of change_decide_item. */
+/* Undoes change_count_removals, for a request that has failed or is a dry run. Runs on the loop's
+ * thread, or on the thread of change_decide_item.
+ *
+ * If other changes are committed before a request takes effect, the consensus engine has the
+ * request's changes computed again. This function is called then too, so that no removal counts
+ * twice. */
 void change_uncount_removals(struct cluster_change *change);

@@ -1,8 +1,12 @@
 /*
- * A snapshot of what the Kubo nodes of the members have pinned, so that pins are allocated where
- * their content is. Each import and each repinning pass collects one snapshot, and owns it. Members
- * that run pinfs answer with a Bloom filter of their CIDs. Members that run ipfs-cluster-service,
- * and members that answer too late, are left out.
+ * A snapshot of which CIDs the Kubo nodes of the members have pinned. Allocation uses the snapshot
+ * to prefer the peers that already have a pin's content.
+ *
+ * To collect the snapshot, this peer asks each member that runs pinfs for a Bloom filter of its
+ * CIDs. Members that run ipfs-cluster-service, and members that answer too late, are left out.
+ *
+ * Each import that needs a snapshot collects its own, and owns it. So does each repinning pass, a
+ * scan of the pinset that reallocates pins with too few copies.
  */
 #pragma once
 

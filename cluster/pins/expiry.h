@@ -46,8 +46,8 @@ struct expiry {
 	bool unheard_ended;
 	/* The cluster time at which this peer last regained contact with the members. */
 	int64_t heard_s;
-	/* A random number that changes whenever this peer's clock is set. It is 0 until
-	 * expiry_clock_run first chooses it. */
+	/* A random number that changes whenever this peer's wall clock jumps, for example because
+	 * someone has set it. It is 0 until expiry_clock_run first chooses it. */
 	uint64_t run;
 	int64_t run_offset_ms; /* wall clock minus boot clock when @run was chosen */
 	/* Decides whether an expired pin may be removed while this peer is cut off. NULL allows all
@@ -73,22 +73,24 @@ void expiry_tick(struct cluster *cluster);
 void expiry_set_guard(struct cluster *cluster,
 		      bool (*is_overdue)(const struct pin *pin, int64_t now));
 
-/* Returns whether this peer knows the cluster time well enough to set an expiry. The result is true
- * if there are no other members, or if the members' pings roughly agree with this peer's clock.
- * With true, *ret_now_s is the cluster time. With false, *ret_now_s is the time of this peer's
- * clock. */
+/* Returns whether this peer knows the cluster time well enough to compute a new expiry time for a
+ * pin. The result is true if there are no other members, or if the members' pings roughly agree
+ * with this peer's clock. With true, *ret_now_s is the cluster time. With false, *ret_now_s is the
+ * time of this peer's clock. */
 bool expiry_confirms_clock(struct cluster *cluster, int64_t *ret_now_s);
 
 /* Returns whether this peer knows other members, but has no valid ping from any of them. */
 bool expiry_is_cut_off(struct cluster *cluster);
 
-/* Returns a random number from 1 to 2^32 that identifies an uninterrupted run of this peer's clock.
- * It changes when the peer starts, and when its clock is set. So two times that were read under the
- * same number can be compared. */
+/* Returns a random number from 1 to 2^32 that identifies a period in which this peer's wall clock
+ * has run without a jump. The number changes when the peer starts, and when the clock jumps, for
+ * example because someone has set it. So if two readings of the clock have the same number, their
+ * difference is the time that has really passed. */
 uint64_t expiry_clock_run(struct cluster *cluster);
 
 /* Returns the cluster time in Unix seconds, as of the last tick. The expiry times of pins are
- * compared with it. Any thread may call it. */
+ * compared with it. While this peer delays the removal of expired pins because it is cut off, the
+ * result is earlier than the real time. Any thread may call it. */
 int64_t expiry_now_s(const struct cluster *cluster);
 
 /* Returns how far this peer's clock is ahead of cluster time, or 0 if it is not. Any thread may

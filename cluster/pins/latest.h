@@ -4,8 +4,8 @@
  *
  * Some programs edit a pin by removing its file and writing it again. If the write fails, this peer
  * restores the removed pin unchanged. But it must not do so if another request has meanwhile pinned
- * the CID, or has tried to remove it. This peer consults the cache to detect these cases
- * (latest_may_return).
+ * the CID, or has tried to remove it. In both cases the cache has a higher serial for the CID than
+ * the removed pin had, and latest_may_return detects that.
  *
  * The cache is lock-free, so any thread may use it. The cluster owns it.
  */

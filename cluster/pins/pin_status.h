@@ -1,6 +1,9 @@
 /*
- * Reports the status of pins and unpins on this peer, by combining the stored status with the
- * tracker's running calls to Kubo. The module has no state. Any thread may call it.
+ * Reports the status of pins and unpins on this peer. The store records a status such as "queued",
+ * but not whether Kubo is working on the pin right now. The functions get that from the tracker,
+ * the module that asks Kubo to pin and unpin.
+ *
+ * The module has no state. Any thread may call it.
  */
 #pragma once
 
@@ -31,7 +34,8 @@ bool cluster_pin_waits(const struct cluster *cluster, enum status status,
  * with the pinset. */
 bool cluster_confirms_pinned(const struct cluster *cluster);
 
-/* Returns the status of the queued unpin @row. *ret_error gets its error text, or "", which is
- * valid as long as @row. */
+/* Returns the status of @row, an entry in the store's queue of CIDs that Kubo is to unpin. Sets
+ * *ret_error to the error text of the unpin, or to "" if there is no error. The text is valid as
+ * long as @row. */
 enum status cluster_unpin_status(const struct cluster *cluster, const struct unpin_row *row,
 				 const char **ret_error);

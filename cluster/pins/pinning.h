@@ -1,10 +1,11 @@
 /*
  * Decides what is stored for a requested pin: its defaults, limits, allocations and timestamp,
- * given the pin that is stored already.
+ * given the pin that is stored already. The requested pin comes as an item (struct cluster_item),
+ * which is one entry of a request to change the pinset.
  *
- * The functions write nothing to the store, and normally run on the writer's thread. The caller
- * initialises and frees the output pins, which can borrow memory from the transaction and from the
- * item.
+ * The functions only read the store, although they normally run on the thread that writes to
+ * it. The caller initialises and frees the pins that a function fills. Those pins can borrow
+ * memory from the transaction and from the item.
  * Source: "Pin documents" in pinfs-tree(7); "Pin requests" and "Allocation" in docs/pinning.md.
  */
 #pragma once
@@ -19,10 +20,14 @@ struct candidates_view;
 struct copies;
 struct cluster_item;
 
-/* Computes the pin that @item asks for, with allocations from @candidates. Writes the result to
- * @ret, and reads the existing pin into @stored. If the CID is not pinned, cid_defined is false for
- * stored->cid. Returns 1 if @ret is to be stored, 0 if nothing changes, or a negative errno with
- * the reason in @e. */
+/* Computes the pin that @item asks for, and writes it to @ret. Chooses the pin's allocations among
+ * @candidates, a snapshot of the members.
+ *
+ * Also reads the existing pin of that CID into @stored. If the CID is not pinned, cid_defined is
+ * false for stored->cid.
+ *
+ * Returns 1 if the caller is to store @ret, 0 if nothing changes, or a negative errno with the
+ * reason in @e. */
 int pinning_decide(const struct store_txn *txn, const struct cluster_config *cfg,
 		   const struct candidates_view *candidates, const struct cluster_item *item,
 		   struct pin *stored, struct pin *ret, struct err *e);
@@ -68,9 +73,13 @@ int pinning_leave(const struct store_txn *txn, const struct cluster_item *item, 
 int pinning_leave_to(struct pin *ret, const struct cid *cid, int64_t timestamp,
 		     const struct peerid *peers, size_t n);
 
-/* Copies @pin to @ret, and adds or drops allocations to match its replication factors, as an import
- * needs. Too few candidates are no error. If @pin has no allocations, those of @stored are the
- * starting point. Returns 0 or -ENOMEM. */
+/* Copies @pin to @ret, and adds or drops allocations of @ret until their number matches the
+ * replication factors. For example, an import does this for a pin that has too few or too many
+ * allocations. If there are too few candidates, the function uses those that exist, and does not
+ * fail.
+ *
+ * @stored is the existing pin of the same CID. If @pin has no allocations, the function starts from
+ * those of @stored. Returns 0 or -ENOMEM. */
 int pinning_place(const struct candidates_view *candidates, const struct copies *copies,
 		  const struct pin *stored, const struct pin *pin, struct pin *ret, struct err *e);
 

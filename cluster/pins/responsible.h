@@ -4,9 +4,10 @@
  * whose peer ID is closest to the CID, measured by the XOR of their BLAKE2b-256 hashes. So all
  * members agree without exchanging a message.
  *
- * Some members, such as those in follower mode, never do these tasks, and the other members cannot
- * detect this. So a task that is still open after two state_sync_intervals passes to the next
- * closest member, and so on.
+ * Some members never do these tasks, such as those in follower mode, which cannot change the
+ * pinset. The other members cannot detect this. So if a task is still not done after twice the time
+ * in the setting state_sync_interval, the next closest member takes over. After the same time again
+ * the third closest does, and so on.
  *
  * The module has no state. Any thread may call it.
  * Source: "Responsible peer" in docs/pinning.md.
@@ -22,9 +23,9 @@
 struct candidates_view;
 struct cluster;
 
-/* Returns whether it is this peer's turn at @now_s to do a task on the pin @cid that has been due
- * since @due_s. @view lists the members; with @only_pinfs, those that run ipfs-cluster-service are
- * ignored. */
+/* Returns whether it is this peer's turn to do a task on the pin of @cid. The task has been due
+ * since @due_s, and @now_s is the current time. @view lists the members. With @only_pinfs, members
+ * that run ipfs-cluster-service are ignored. */
 bool responsible_is_self(struct cluster *cluster, const struct candidates_view *view,
 			 bool only_pinfs, const struct cid *cid, int64_t due_s, int64_t now_s);
 

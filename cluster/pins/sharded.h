@@ -5,8 +5,11 @@
  * their meta-pin, never alone.
  *
  * ipfs-cluster-service finds the parts by reading the links of the cluster DAG from Kubo. This
- * module uses only the references and names in the pinset, so that all unpins are one change. Only
- * older clusters have sharded content, so the store has no index for it. A change that unpins
+ * module finds them in the pinset alone: the meta-pin's field `reference` has the CID of the
+ * cluster DAG, and the pins of the cluster DAG and its shards have names with the same prefix. No
+ * call to Kubo is needed, so one change of the pinset can remove the meta-pin and all parts.
+ *
+ * Only older clusters have sharded content, so the store has no index for it. A change that unpins
  * sharded content therefore scans the whole pinset once, and records the findings in a struct
  * sharded that the caller owns.
  *
@@ -26,9 +29,9 @@ struct sharded;
  * needed. Returns:
  * - 1 if the caller is to unpin @stored. If @stored is a meta-pin, sharded_next then lists its
  *   parts.
- * - 0 if the caller is to skip @stored for now, because it is a part whose meta-pin is still
- *   pinned. If the same change goes on to unpin the meta-pin, sharded_next lists the part.
- *   Otherwise sharded_check fails.
+ * - 0 if the caller is to skip @stored for now, because it is a part of a meta-pin. If the same
+ *   change also unpins that meta-pin, earlier or later, sharded_next lists the part. Otherwise
+ *   sharded_check fails.
  * - A negative errno. */
 int sharded_unpin(const struct store_txn *txn, struct sharded **sharded, const struct pin *stored);
 

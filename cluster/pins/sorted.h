@@ -26,5 +26,5 @@ int sorted_add(struct sorted *sorted, const struct consensus_change *change);
 int sorted_seal(struct sorted *sorted);
 
 /* Reads the next change into @ret. The buffer ret->value must be empty, because the encoded pin is
- * appended to it. Returns 1, 0 after the last change, or -ENOMEM. */
+ * appended to it. Returns 1 if it has read a change, 0 if none is left, or -ENOMEM. */
 int sorted_next(struct sorted *sorted, struct consensus_change *ret);

@@ -7,8 +7,8 @@
  * is recorded in the store. If the process is killed before uploads_end, the peer finds the record
  * when it restarts, and ends the upload then.
  *
- * Any thread that may post requests may call these functions, unless stated otherwise. Arrays of
- * CIDs are copied. The cluster owns the module's state.
+ * Unless stated otherwise, any thread may call these functions. The functions copy the arrays of
+ * CIDs that they get. The cluster owns the module's state.
  */
 #pragma once
 
@@ -49,8 +49,8 @@ void uploads_end(struct cluster *cluster, const struct cid *cids, size_t n);
  * failure. Every CLUSTER_CHANGE calls this at its end, on the loop's thread. */
 void uploads_end_request(struct cluster_request *rq, int status);
 
-/* Ends the uploads of @cids without queuing an unpin. Use it in place of uploads_end if Kubo no
- * longer pins them. */
+/* Ends the uploads of @cids, but never has Kubo unpin them. Use this function in place of
+ * uploads_end if Kubo no longer pins these CIDs. */
 void uploads_forget(struct cluster *cluster, const struct cid *cids, size_t n);
 
 /* Returns whether Kubo's existing pin of @cid is a temporary one that this peer manages. That is

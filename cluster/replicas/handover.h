@@ -13,8 +13,9 @@ struct cluster;
 
 /* Counts the local copies whose handover has stalled, as of the last check. */
 struct cluster_kept {
-	/* Number of copies that are kept because too many of the new holders do not trust this
-	 * peer, and refuse to report their status. */
+	/* Number of copies that are kept because new holders do not trust this peer, and so refuse
+	 * to tell it whether they have pinned the content. A copy is counted if the other holders
+	 * are too few to confirm the pin's minimum number of copies. */
 	uint64_t refused;
 	struct peerid refusing; /* One of the peers that refuse, if @refused is not 0. */
 	/* Number of other copies that have been kept for too long, by default a day. */

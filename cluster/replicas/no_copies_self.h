@@ -15,12 +15,16 @@ struct cluster;
 struct pin;
 struct store_txn;
 
-/* Makes the local Kubo pin the content of @pin, although this peer normally holds no copies.
+/* Has the local Kubo keep the content of @pin pinned, although this peer normally holds no copies.
  * @serial is the pin's number in the store.
  *
- * Each saved state (version) of files/ is a pin, and may ask for a copy on every peer. Call this
- * function for such a version if it was written on this peer, and no peer that holds copies is
- * reachable. The local Kubo may then have the only copy of the new content. Returns:
+ * Each saved state (version) of files/ is a pin. Call this function for a version if all of the
+ * following are true, because the local Kubo may then have the only copy of the new content:
+ * - The version was written on this peer.
+ * - The version's pin is replicated on all peers (replication factor -1).
+ * - No peer that holds copies is reachable.
+ *
+ * Returns:
  * - 1 once Kubo has pinned all of the content.
  * - 0 if the caller must call again later.
  * - -EIO if Kubo lacks some of the content.
@@ -33,10 +37,15 @@ int no_copies_keep(struct cluster *cluster, const struct store_txn *txn, uint64_
  * to no cluster, because it has left its cluster or has not joined one yet. */
 bool no_copies_is_out_of_service(const struct cluster *cluster);
 
-/* Appends a line for health/problems if this peer leaves pins to other peers because the setting
- * fuse.on_demand is true, but knows no member that holds copies. Returns 0 or -errno. */
+/* Appends to @out a line for the mounted file health/problems if all of the following are true:
+ * - The setting fuse.on_demand is true, so this peer holds no copies.
+ * - The pinset has pins that this peer expects other peers to store.
+ * - This peer knows no member that holds copies.
+ *
+ * Returns 0 or -errno. */
 int no_copies_problems(struct cluster *cluster, struct buf *out);
 
-/* Tells the other members and the tracker whether this peer holds copies. Call it on the loop
- * thread, in cluster_join and then every second. */
+/* Tells the other members whether this peer holds copies. Also tells the tracker, the module that
+ * asks the local Kubo to pin content. Call it on the loop thread, in cluster_join and then every
+ * second. */
 void no_copies_tick(struct cluster *cluster);

@@ -22,8 +22,8 @@ struct repins {
 	/* The CLUSTER_PEER_REMOVE requests that wait for their member to leave the raft cluster. */
 	struct list removals;
 	struct repin *running; /* The current pass, or NULL. */
-	/* The first tick has run. It gives each known member a grace period, because that member
-	 * may be starting too. */
+	/* repin_tick, which is called each second, has run at least once. Its first call gives each
+	 * known member a grace period, because that member may be starting too. */
 	bool is_begun;
 	/* A new pass should start as soon as the pause between passes is over (@rest_ms). */
 	bool is_due;
@@ -51,9 +51,10 @@ struct repins {
 	 * moving away from an ipfs-cluster-service peer. */
 	uint64_t again_ms;
 	bool has_errors; /* Some pins have the status pin_error on this peer. */
-	/* When the next pass is due that moves pins away from this peer. If this peer is to hold no
-	 * copies, the pass moves all of the peer's pins. Otherwise the pass moves the pins that
-	 * have failed on this peer. */
+	/* The time of the next pass that moves pins away from this peer. Which pins that pass moves
+	 * depends on this peer:
+	 * - All of its pins, if it is not supposed to hold copies (fuse.on_demand, peers/remove).
+	 * - Otherwise the pins that its Kubo has failed to pin. */
 	uint64_t drain_ms;
 	/* Since when pins with too few copies have waited for the responsible member to reallocate
 	 * them, in seconds of the monotonic clock. It is 0 if no pins wait. The responsible member
@@ -100,9 +101,11 @@ bool repin_expects(const struct cluster *cluster, const struct peerid *peer);
  * partition is suspected. */
 bool repin_sees_all(const struct cluster *cluster);
 
-/* Prepares a pass: records which grace periods have ended, so that repin_has_news no longer reports
- * them. @any is true for an automatic pass, and false for one that a user has requested. @view is
- * the pass's snapshot of the members. Its list `away` names the peers whose copies count as live
- * even while they are down. For an automatic pass, the function adds the peers that are still in
- * their grace period to that list. Returns 0 or -ENOMEM. */
+/* Prepares a pass. @view is the pass's snapshot of the members. @any is true for an automatic pass,
+ * and false for one that a user has requested. The function does two things:
+ * - It records which grace periods have ended. repin_has_news then no longer reports them.
+ * - If @any is true, it appends the peers that are still in their grace period to view->away. The
+ *   pass counts the copies on the peers in that list as live, although those peers are down.
+ *
+ * Returns 0 or -ENOMEM. */
 int repin_await(struct cluster *cluster, bool any, struct candidates_view *view);
