@@ -1,7 +1,8 @@
 /*
- * Manages the space of Kubo's repository: runs garbage collections, and keeps Kubo from filling the
- * disk, by the rules of room.h. The limits need access to the repository, so they do not apply to a
- * Kubo of another user or machine. Call the functions on the loop's thread.
+ * Manages the space of Kubo's repository: runs garbage collections, and enforces the limits of
+ * room.h, which keep Kubo from filling the disk. To enforce them, pinfs must be able to access the
+ * repository's folder. So no limit applies if Kubo runs as another user or on another machine. Call
+ * the functions on the loop's thread.
  *
  * Normal path: before Kubo fetches a pin, repo_space_admit decides whether there is space for it.
  * Likewise, users of this peer *ask for space* (tracker_room_ask) before their reads or writes add
@@ -25,20 +26,24 @@
 #include "cluster/tracker/room.h"
 #include "util/path.h"
 
-/* How many pins that did not fit are remembered. Further ones replace the entries in turn. */
+/* The maximum number of struct miss records. When all are in use, a new record overwrites an
+ * existing one, in round-robin order. */
 #define MISSES_MAX 1024
 
 /* The record of a pin that was stopped for lack of space. */
 struct miss {
-	/* A hash of the pin's CID or, for a version of a folder in files/, of the folder's name
-	 * (op_room.key). So several versions can share one record. */
+	/* Identifies the record; a copy of op_room.key. It is normally a hash of the pin's CID. For
+	 * a version of a folder in files/, it is a hash of the folder's name, so several versions
+	 * can share one record. */
 	uint64_t key;
-	/* The serial of the pin. If several pins share @key, it is the one that was attempted
-	 * last. */
+	/* The pin's serial (its number in the store). If several pins share the record, this is the
+	 * serial of the pin that the tracker attempted last. */
 	uint64_t serial;
 	struct room_miss known; /* The estimate of the space that the pin needs. */
 	uint64_t offered;       /* The bytes that were free for pins when its last retry began. */
-	struct op_room stopped; /* The accounting of the last attempt that was stopped. */
+	/* A copy of op.room from the last attempt that was stopped. It has, for example, the
+	 * repository's size when that attempt began. */
+	struct op_room stopped;
 	/* How many consumers shared the repository's growth during the stopped attempt. Each pin
 	 * that was fetching at the stop counts as one. All users together count as one if any of
 	 * them asked for space. The growth divided by @takers estimates the space that this pin
@@ -112,8 +117,9 @@ void repo_space_deinit(struct tracker *tracker);
  * has reported its path. */
 void repo_space_locate(struct tracker *tracker);
 
-/* Copies the repository's size and limit from the monitor (kubo_monitor.h), and updates the
- * estimates of stopped pins. Call it whenever a request for the size has ended. */
+/* Copies the repository's size and limit, as Kubo has last reported them, from tracker.monitor.
+ * Also updates the estimates of stopped pins. Call it whenever a request to Kubo for the size has
+ * ended. */
 void repo_space_note_size(struct tracker *tracker);
 
 /* Measures the disk, and then stops pins, collects garbage or retries pins as needed. Call it each
@@ -130,8 +136,9 @@ bool repo_space_is_collecting(const struct tracker *tracker);
  * struct miss is recorded if the pin does not fit. Call it before the operation starts. */
 void repo_space_describe(struct op *op, const struct pin *pin);
 
-/* Returns whether @op retries a pin that did not fit, while another such retry is making progress.
- * Such retries run one at a time. */
+/* Returns whether @op must wait, because pins that were stopped for lack of space are retried one
+ * at a time. That is so if @op retries such a pin, and the retry of another such pin is making
+ * progress. */
 bool repo_space_must_wait(const struct op *op);
 
 /* Decides whether Kubo may fetch the content for @op. It may start a garbage collection. */

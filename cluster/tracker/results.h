@@ -1,9 +1,12 @@
 /*
  * Commits the results of finished operations (attempts to pin, check or unpin) to the store, and
  * reports the new statuses. Results that say `pinned` share one batch of writes, which waits until
- * Kubo's content is synced to disk; all other results share a second batch. The effect of a result
- * is decided inside the transaction, since the pin may have been removed or replaced by then. Call
- * the functions on the loop's thread.
+ * Kubo's content is synced to disk; all other results share a second batch.
+ *
+ * A pin can be removed or replaced while its result waits for the commit. So the batch reads the
+ * pin again inside its transaction, and only then decides what to store.
+ *
+ * Call the functions on the loop's thread.
  */
 #pragma once
 
@@ -52,8 +55,9 @@ struct tracker_results {
 /* Initializes the empty groups and lists. */
 void results_init(struct tracker *tracker);
 
-/* Starts to commit the results of finished operations. A result whose group is busy waits for a
- * later call of this function. */
+/* Starts to commit the results of finished operations. If the store is still working on the
+ * previous batch of a group (result_group.busy), the new results for that group wait for a later
+ * call of this function. */
 void results_commit(struct tracker *tracker);
 
 /* Submits @pinned to the store once all that Kubo has written so far is on disk. */

@@ -2,11 +2,12 @@
  * The rules for the space of Kubo's repository, as pure functions that any thread may call.
  * repo_space.c applies them.
  *
- * A repository that pinfs created is *guarded*. Pinning stops when the repository's size reaches
- * Kubo's setting Datastore.StorageMax, or when the free space of the disk falls to the *reserve*.
- * Reads and writes by users of this peer may continue until the free space falls to the *floor*,
- * which is lower. So a peer that is full of pins can still be used. Garbage is collected shortly
- * before these limits.
+ * A repository that pinfs created is *guarded*. These limits apply to it:
+ *   - Pinning stops when the repository's size reaches Kubo's setting Datastore.StorageMax.
+ *   - Pins must leave a part of the disk free, the *reserve*.
+ *   - Reads and writes by users of this peer must leave a smaller part of the disk free, the
+ *     *floor*. So users can still work on a peer that is full of pins.
+ * pinfs collects garbage shortly before a limit is reached.
  *
  * In a repository that is not guarded, pinfs collects no garbage, and limits only the pins that
  * seem too large for the disk. A pin seems too large if its size exceeds the free space plus the
@@ -59,9 +60,9 @@ int64_t room_collect_ms(const struct room *room, bool is_wanted);
 /* An estimate of the space that a pin needs, from attempts that were stopped for lack of space. */
 struct room_miss {
 	uint64_t exceeded; /* The pin needs more bytes than this; 0 if no attempt was stopped. */
-	/* The size of the content whose attempt was stopped, or 0 if unknown. The versions of a
-	 * folder in files/ share one estimate. For a version that is smaller than @size, the
-	 * functions below subtract the difference from @exceeded. */
+	/* The size of the content whose attempt was stopped, or 0 if unknown. It matters because
+	 * the versions of a folder in files/ share one estimate. If a version is N bytes smaller
+	 * than @size, the functions below assume that it needs N bytes less than @exceeded. */
 	uint64_t size;
 };
 
@@ -78,7 +79,7 @@ enum room_verdict {
  * estimate, not NULL, if there is none. Returns the first of these that applies:
  *   1. ROOM_FREE if the repository is not guarded, and the pin does not seem too large for the
  *      disk.
- *   2. ROOM_WATCHED if room_for_pins exceeds the estimate plus a margin (room_needed).
+ *   2. ROOM_WATCHED if room_for_pins exceeds the estimate plus the margin that room_needed adds.
  *   3. ROOM_NONE.
  * A pin is never refused for @size alone, because @size includes duplicate blocks, and blocks that
  * Kubo has already.
@@ -91,7 +92,7 @@ enum room_verdict room_admit(const struct room *room, uint64_t size, const struc
  *
  * The new estimate is about @taken or twice the old estimate, whichever is larger, but at most
  * @offered. So repeated failures raise the estimate to @offered. room_admit then refuses the pin
- * until room_for_pins exceeds @offered by a margin (room_needed).
+ * until room_for_pins exceeds room_needed(@offered), which is a little more than @offered.
  */
 void room_note_miss(struct room_miss *miss, uint64_t size, uint64_t offered, uint64_t taken);
 

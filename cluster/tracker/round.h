@@ -1,13 +1,14 @@
 /*
- * A round compares the whole pinset with the pins that Kubo has, and corrects the stored states. A
- * round runs at the start, when Kubo becomes available, when the pinset was replaced, on request,
- * and every pin_recover_interval; never two at a time. round.c lists the steps. Call the functions
- * on the loop's thread.
+ * A round compares the whole pinset with the pins that Kubo has, and corrects the state that the
+ * store records for each pin. A round runs when the tracker starts, when Kubo becomes available,
+ * when the pinset was replaced, on request, and every pin_recover_interval; never two at a time.
+ * round.c lists the steps. Call the functions on the loop's thread.
  *
- * A new *epoch* begins when Kubo becomes available or unavailable, and when the whole pinset is
- * replaced, which changes its *generation* number (store/store.h). A new epoch makes earlier
- * comparisons obsolete. So only a round that began in the current epoch can make round_has_surveyed
- * or tracker_kubo.compared become true.
+ * Time is divided into numbered *epochs*. A new epoch begins in two cases:
+ *   - Kubo becomes available or unavailable.
+ *   - The whole pinset is replaced. The store then gives the pinset a new *generation* number.
+ * A new epoch makes earlier comparisons obsolete. So only a round that began in the current epoch
+ * can record that Kubo's pins were listed (round_has_surveyed) or compared (tracker_kubo.compared).
  */
 #pragma once
 
@@ -26,17 +27,18 @@ struct tracker_rounds {
 	bool repeats;      /* Another round is to follow the running one. */
 	bool is_deferred;  /* round_defer has requested a round that has not started yet. */
 	bool next_retries; /* The next round also retries all failed pins and unpins. */
-	/* The next round also queues each pin whose stored state contradicts tracker.no_copies, the
-	 * setting that this peer is to hold no copies of content (round_adapt_next). */
+	/* The next round also adapts the stored states to the setting tracker.no_copies.
+	 * round_adapt_next sets this flag, and explains the adaptation. */
 	bool next_adapts;
-	/* A round of this process has converted all kept copies from the format of older releases
-	 * of pinfs (pin_state_mark_unchecked). A kept copy is content that Kubo still pins after
-	 * its pin has moved to other peers. */
+	/* A kept copy is content that Kubo still pins after its pin has moved to other peers. Older
+	 * releases of pinfs stored some kept copies in another format. This flag is true once a
+	 * round has converted all of them. Later rounds then skip the conversion, until pinfs
+	 * restarts. */
 	bool old_kept_found;
 
 	uint64_t generation;    /* The store's generation of the pinset, as last seen. */
 	uint64_t n_generations; /* How many generations the tracker has seen; at least 1. */
-	/* The last epoch in which round_has_surveyed became true; 0 if there is none. */
+	/* The number of the last epoch in which round_has_surveyed became true; 0 if none. */
 	uint64_t surveyed_epoch;
 };
 
@@ -59,7 +61,8 @@ void round_request(struct tracker *tracker);
 void round_defer(struct tracker *tracker);
 
 /* Starts the round that round_defer has requested, once the pause since the last round is over. The
- * pause grows with the duration of a round, so that large pinsets cost little. */
+ * longer the last round took, the longer the pause is. This keeps a peer with a large pinset from
+ * spending much of its time on rounds. */
 void round_start_deferred(struct tracker *tracker);
 
 /* Makes the next round adapt the stored states to tracker.no_copies, which is true if this peer is
@@ -76,9 +79,9 @@ void round_note_generation(struct tracker *tracker, uint64_t generation);
 void round_note_pinned(struct tracker *tracker, enum want want, const struct cid *cid);
 
 /*
- * Returns whether a round of the current epoch has listed Kubo's pins. Until then, only pins with
- * the highest priority (rank 0) start, because the list may show that Kubo has most of the others
- * already.
+ * Returns whether a round of the current epoch has listed Kubo's pins. Until then, the tracker
+ * starts only the queued pins with the highest priority (status_row.rank is 0). The other pins wait
+ * for the list, because a pin that is on the list needs no call to Kubo of its own.
  *
  * Also returns true if a round of the current epoch has failed although Kubo was available. The
  * other pins then start without the list, and the tracker asks Kubo about each of them.

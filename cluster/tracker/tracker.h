@@ -24,9 +24,10 @@
  *   serial     the number that identifies a pin in this peer's store
  *   operation  one attempt to pin, check or unpin a CID (ops.h has its states)
  *   round      one comparison of the whole pinset with the pins that Kubo has
- *   held       Kubo had pinned the CID before the pin was changed (for example, allocated to other
- *              peers), and has not unpinned it yet
- *   kept       a held copy that stays until the peers that the pin is allocated to have the content
+ *   held       describes a copy that Kubo still pins from before a change of the pin. For example,
+ *              this peer has pinned a CID, and the pin is then allocated to other peers
+ *   kept       a held copy of a pin that is allocated to other peers. Kubo continues to pin the
+ *              copy until those peers have the content
  *   released   a kept copy that this peer has given up, so that Kubo may unpin it
  *   uploading  Kubo pins the CID for a client that adds content (POST /add). The tracker does not
  *              unpin the CID during the upload. Afterwards, the CID stays pinned here only if its
@@ -40,8 +41,10 @@
  *   3. A pin, or an entry of the list of unpins, has at most one operation that is not obsolete
  *      (op.is_obsolete).
  *   4. An operation that pins a CID never runs together with one that unpins the same CID.
- *   5. While an operation is in OP_UNANSWERED, the tracker is checking whether Kubo is available.
- *   6. A lane (ops.h) has between 1 and concurrent_pins slots.
+ *   5. While an operation is in OP_UNANSWERED (its call to Kubo got no answer), the tracker is
+ *      checking whether Kubo is available.
+ *   6. Each lane has between 1 and concurrent_pins slots. A lane is a group of operations, and its
+ *      number of slots limits how many of them run at once (ops.h).
  *   7. The result `pinned` is committed only by a batch that waits for a sync of Kubo's disk.
  *   8. Each pin that has failed, or that Kubo has lost, has a retry that is planned or due.
  */
@@ -57,8 +60,8 @@
 #include "store/store.h"
 #include "types/peerid.h"
 
-/* The longest time that an unpin waits while this peer lacks changes of other members. These
- * changes may pin the CID again. */
+/* The longest time that an unpin waits for changes of the pinset that other members have made, but
+ * this peer has not received yet. The unpin waits because these changes may pin the CID again. */
 #define TRACKER_BEHIND_MS (10 * 60 * 1000)
 
 /* The maximum number of concurrent calls that connect Kubo to the origins of pins. Each call can
@@ -84,10 +87,15 @@ struct tracker_events {
 	void (*worked)(void *arg);
 	/* Returns whether Kubo pins @cid for a client's upload. An unpin of @cid then waits. */
 	bool (*is_uploading)(void *arg, const struct cid *cid);
-	/* Returns whether this peer lacks changes of other members. Unpins then wait, because these
-	 * changes may pin their CIDs again. The tracker asks before each unpin, and sets @started
-	 * if that unpin was already queued when the tracker started. With @started, the callback
-	 * also returns true until this peer has heard from the other members in this run. */
+	/*
+	 * Returns whether other members may have made changes of the pinset that this peer has not
+	 * received yet. The tracker calls it before each unpin. If the result is true, the unpin
+	 * waits, because these changes may pin the CID again.
+	 *
+	 * @started is true if the unpin was already queued when the tracker started. In that case,
+	 * the callback also returns true if this peer has not heard from any other member since the
+	 * start.
+	 */
 	bool (*is_behind)(void *arg, bool started);
 	/* Returns whether Kubo is in a private IPFS network. */
 	bool (*is_private)(void *arg);
@@ -133,8 +141,9 @@ void tracker_pin_del(struct tracker *tracker, const struct cid *cid, uint64_t se
 void tracker_pinset_replaced(struct tracker *tracker);
 
 /*
- * Sets whether this peer is to hold no copies of content. With @no_copies, the tracker treats pins
- * that are replicated on all peers as allocated to other peers. If the value changes, the function
+ * Sets whether this peer is to hold no copies of content. Normally, this peer's Kubo pins each pin
+ * that is replicated on all peers. If @no_copies is true, the tracker gives such a pin the status
+ * `remote` instead, as if it were allocated only to other peers. If the value changes, the function
  * requests a round, which adapts the stored statuses to the new value.
  *
  * The first call of this function makes the next round adapt the statuses even if the value does
@@ -173,14 +182,14 @@ bool tracker_unpinning(struct tracker *tracker, const struct cid *cid);
  * there is none. Any thread may call it. */
 int tracker_next_pinning(struct tracker *tracker, uint64_t after, uint64_t *ret_serial);
 
-/* Returns whether a running pin has received no content for 4 s. In a private IPFS network, this
- * suggests that the content is outside the network. Versions of files/ do not count, because their
- * content comes from members. */
+/* Returns whether any pin that Kubo is fetching has received no content for 4 s. In a private IPFS
+ * network, this suggests that the content is outside the network. The function ignores pins that
+ * were made by writing to files/, because their content comes from members of the cluster. */
 bool tracker_pins_wait(struct tracker *tracker);
 
-/* The advice that ends messages about pins whose content is not found in a private network. It is a
- * printf format, whose argument is the command that connects Kubo to the public network
- * (program_public_command). */
+/* The advice at the end of messages about pins whose content is not found in a private network. It
+ * is a printf format. For its %s, pass the result of program_public_command: the command that
+ * connects Kubo to the public network. */
 #define TRACKER_PRIVATE_HELP                                                                       \
 	"the cluster is private, so Kubo fetches nothing from other nodes, not even from "         \
 	"origins. To open the cluster to the public IPFS network, run on every machine: %s"
@@ -321,8 +330,9 @@ bool tracker_is_present(const struct bloom *present, const struct cid *cid);
  * or -ENOSPC. Only a repository that pinfs created is limited. */
 int tracker_room_ask(struct tracker *tracker, uint64_t bytes, struct err *e);
 
-/* Returns how many bytes users must leave free on the disk of the data folder. Returns 0 unless
- * that disk also holds a Kubo repository that pinfs created. */
+/* Returns how many bytes must remain free on the disk of pinfs's data folder, when pinfs saves
+ * users' writes there. This is room_floor if that disk also holds a Kubo repository that pinfs
+ * created. Otherwise it is 0. */
 uint64_t tracker_room_floor(struct tracker *tracker);
 
 /* Returns whether @row is the status of a pin that pinfs refused or stopped for lack of space. */

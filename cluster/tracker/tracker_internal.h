@@ -1,7 +1,11 @@
 /*
- * The layout of a tracker, private to cluster/tracker/ and its tests. Each part belongs to the file
- * that declares its type: only that file changes it, and files that come later in the list of
- * tracker.h may read it. Only the loop's thread uses the fields, except where noted.
+ * The layout of a tracker, private to cluster/tracker/ and its tests.
+ *
+ * Each embedded struct, or part, belongs to the module whose header declares its type. For example,
+ * only round.c changes @rounds. tracker.h lists the modules from the lowest to the highest, and a
+ * higher module may read the part of a lower one.
+ *
+ * Only the loop's thread uses the fields, except where noted.
  */
 #pragma once
 

@@ -1,12 +1,12 @@
 /*
- * A census is a snapshot of the folders of files/ that need attention: those with several present
+ * A census is a snapshot of the folders of files/ that need attention: those with several current
  * versions ("splits"), and those with conflict copies. A conflict copy is a file that a merge keeps
  * under another name, because two edits conflict.
  *
  * Each version of a folder is a pin. These terms describe the pins (versions.h has the full
  * definitions):
- *   - A pin is "present" until a peer marks it as replaced or removed. The pin is then an "earlier
- *     version", which normally expires after some time.
+ *   - A pin is "present" (current) until a peer marks it as replaced or removed. The pin is then an
+ *     "earlier version", which normally expires after some time.
  *   - A "stamped" pin has a lineage: a version vector with an entry for each writer. A writer is an
  *     ID under which one peer makes versions.
  *   - Pin A "supersedes" pin B if A includes all edits of B.
@@ -30,9 +30,10 @@ struct census_pin {
 	/* The pin's CID, name and version vector. The vector is empty if the pin is not stamped. */
 	struct lineage lineage;
 	int64_t timestamp;
-	/* The Unix time that files/ shows as the mtime of entries that store none; 0 means that
-	 * files/ shows @timestamp. A new version inherits the time that was shown for the edited
-	 * version, so that an edit does not change the mtime of untouched entries. */
+	/* Some files and folders have no mtime in their blocks. files/ shows this Unix time as
+	 * their mtime, or @timestamp if this field is 0. A new version inherits the time that
+	 * files/ showed for the previous version, so an edit does not change the mtime of untouched
+	 * files. */
 	int64_t untimed;
 	/* The pin was made by writing to files/, or an import has given it a lineage. */
 	bool is_version;
@@ -59,7 +60,9 @@ struct census_pin {
 /* The timers and the last result of the attempts to merge a split. splits.c carries them over from
  * one census to the next. Times are values of clock_mono_ms. */
 struct split_progress {
-	int64_t since_ms; /* when the split began, or when the last merge arrived */
+	/* When the split began. The time is reset whenever one of the heads turns out to include a
+	 * newer merge than before. The members' turns (split.rank) are counted from this time. */
+	int64_t since_ms;
 	int64_t retry_ms; /* earliest time for the next attempt */
 	int64_t pause_ms; /* current backoff between attempts */
 	/* splits.c numbers its censuses. This is the number of the first census that is sure to
@@ -75,16 +78,16 @@ struct split {
 	 * this peer would base a merge. */
 	struct census_pin **pins;
 	size_t n_heads, n_pins;
-	/* The ID of the folder: the smallest writer in the lineages of the heads. Writers that only
-	 * make merges are ignored. */
+	/* The ID of the folder: the smallest result of census_writer_of for any of the heads. */
 	uint64_t writer;
 	/* The logical timestamp of the latest merge that any head includes. */
 	struct stamp last_merge;
 	/* A hash that changes when the heads change, or when this peer has finished fetching
 	 * one. */
 	uint64_t state;
-	/* The live members that should hold a copy of a head take turns in trying to merge. @rank
-	 * is the number of members whose turn comes before this peer's. */
+	/* The members take turns in trying to merge the heads. A member takes part if it is up and
+	 * should hold a copy of at least one head. @rank is the number of members whose turn comes
+	 * before this peer's. */
 	unsigned rank;
 	struct split_progress progress;
 };
@@ -100,8 +103,9 @@ struct census {
 };
 
 /*
- * Fills @census with its pins and splits. The caller has built census->index with present_update,
- * and zeroed the other fields.
+ * Fills @census with its pins and splits. Before the call, the caller must build census->index with
+ * present_update, and zero the other fields. @members is a snapshot of the cluster's members, from
+ * which the function computes split.rank.
  *
  * Heads belong to the same split if their lineages share a writer. If @is_in_step is true, heads
  * without a common writer also form a split if they have the same name (heads_find lists the
@@ -122,7 +126,11 @@ struct census_pin *census_find_pin(const struct census *census, uint64_t serial)
 /* Returns the split in which a pin has @writer in its lineage, or NULL if there is none. */
 struct split *census_find_split(const struct census *census, uint64_t writer);
 
-/* Returns the ID of a folder: the smallest writer in its @lineage, or 0 if there is none. Writers
- * that only make merges (WRITER_MERGE) are ignored. If the folder is merged with another folder,
- * the returned writer remains in the merged lineage, but may no longer be the smallest. */
+/*
+ * Returns the ID of a folder: the smallest writer in its @lineage, or 0 if there is none. Peers
+ * make merges under separate writers, of the kind WRITER_MERGE; the function ignores those.
+ *
+ * The ID can change when the folder is merged with another folder, which may have a smaller writer.
+ * The old ID is then still one of the writers in the merged lineage.
+ */
 uint64_t census_writer_of(const struct lineage *lineage);

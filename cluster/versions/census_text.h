@@ -22,9 +22,10 @@ int census_list_conflicts(const struct census *census, struct buf *out);
  */
 int census_conflict_paths(const struct census *census, struct buf *out);
 
-/* Writes an event for each conflict copy that @census lists and the previous census @old does not.
- * Skips pins whose serial (their number in the store) is below @first_serial. The first census uses
- * this to skip the pins that were stored before the peer started. */
+/* Reports a "conflict" event to users for each conflict copy that @census lists and the previous
+ * census @old does not. Skips pins whose serial (their number in the store) is below @first_serial.
+ * For the first census, the caller uses @first_serial to skip the pins that were stored before the
+ * peer started. */
 void census_announce_conflicts(struct cluster *cluster, const struct census *old,
 			       const struct census *census, uint64_t first_serial);
 

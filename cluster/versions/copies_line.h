@@ -21,16 +21,17 @@ struct copies_line {
 	int32_t copies; /* at least 1, or COPIES_ALL */
 	/* A name in files/, or "" if the line sets the default for new folders. */
 	char name[NAME_FOLDER_MAX + 1];
-	/* The folder has local changes that are not safely stored in the cluster yet. Such a folder
-	 * may be new, so a missing pin is no error. The caller sets this field after parsing. */
+	/* The folder has local changes that the cluster has not completely stored yet. Such a
+	 * folder may be new, so it is no error if the folder has no pin. The caller sets this field
+	 * after parsing. */
 	bool is_unstored;
 };
 
 /*
  * Appends a struct copies_line to @ret for each non-empty line of @text. If a name is repeated, its
  * last line wins. Returns 0, or:
- * - -EACCES if a line begins with a count such as "1/2". Users see such lines when they read
- *   status/copies, but cannot write them back.
+ * - -EACCES if a line begins with a fraction such as "1/2". Reading status/copies gives such lines
+ *   (1 of 2 wanted copies exists), but users cannot write them back.
  * - -EINVAL for another invalid line.
  * - -EFBIG for too many lines.
  * - -ENOMEM.

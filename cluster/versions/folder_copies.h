@@ -7,12 +7,15 @@
  *   - Another member stores a version with the former factors at the same time. That version, or a
  *     merge that includes it, can undo the change.
  * So this peer remembers each written line, called a command, for a while. Each version records
- * when its number of copies was set (version_info_copies_time). If that time in the current version
- * is before the command, the command is applied again.
+ * when a user last set its number of copies; version_info_copies_time returns that time. If the
+ * folder's current version has a time that is earlier than the command, this peer applies the
+ * command again.
  *
  * The default for new folders is the latest one that was set on any member. Members send the
- * default to each other in their periodic pings. The cluster owns the commands and the default,
- * which are saved in the file `copies` in the data folder.
+ * default to each other in their periodic pings.
+ *
+ * struct cluster owns the commands and the default. The module saves both in the file `copies` in
+ * the data folder.
  */
 #pragma once
 
@@ -35,10 +38,14 @@ int32_t folder_copies_default(struct cluster *cluster);
 
 /* ---- private to cluster/ ---- */
 
-/* Sets the replication factors of @item, the first pin of a new folder, and allocates peers to it.
- * Uses the number of copies that was set for its name, or else the default for new folders, if any.
+/*
+ * Sets the replication factors of @item, the first pin of a new folder, and allocates peers to the
+ * pin. Uses the number of copies that a user has set for the folder's name, or else the default for
+ * new folders. If neither is set, the function does nothing.
+ *
  * Call it from the callback that adds the items to @rq (change_plan.fill in pins/change.h). Returns
- * 0, -ENOSPC if no peer can hold a copy, or -ENOMEM. */
+ * 0, -ENOSPC if no peer can hold a copy, or -ENOMEM.
+ */
 int folder_copies_apply(struct cluster_request *rq, struct cluster_item *item, struct err *e);
 
 /* ---- private to cluster/; loop's thread ---- */
@@ -47,9 +54,12 @@ int folder_copies_apply(struct cluster_request *rq, struct cluster_item *item, s
  * -ENOMEM. */
 int folder_copies_new(struct cluster *cluster);
 
-/* Applies a remembered command again if the folder's current version has an older setting. Forgets
- * a command when it is too old, when the folder has a newer setting, or when the folder was
- * removed. Called each second. */
+/*
+ * Compares each remembered command with the current version of its folder. Called each second.
+ *   - If the version's number of copies was set before the command, applies the command again.
+ *   - If the number was set after the command, forgets the command.
+ * Also forgets a command that is too old, or whose folder was removed.
+ */
 void folder_copies_tick(struct cluster *cluster);
 
 /* Frees cluster.folder_copies, which may be NULL. */
@@ -59,6 +69,6 @@ void folder_copies_free(struct cluster *cluster);
  * -ENOMEM. */
 int folder_copies_add_to_ping(struct cluster *cluster, json_t *ping);
 
-/* Adopts the default number of copies in a trusted member's @ping, if it is newer than the known
- * one. */
+/* Adopts the default number of copies from a trusted member's @ping, if that default was set later
+ * than the default that this peer has. */
 void folder_copies_note_ping(struct cluster *cluster, const struct metric *ping);

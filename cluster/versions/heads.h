@@ -45,8 +45,8 @@ struct head {
  *     give the folder another name.
  *   - A head with head.suffixed.
  *
- * Takes O(w log w) for w writers in all lineages, unless many pins have the same last edit. Returns
- * 0 or -ENOMEM.
+ * The running time is O(w log w), where w is the total number of entries in all lineages. It is
+ * longer if many pins have the same last edit. Returns 0 or -ENOMEM.
  */
 int heads_find(struct head *pins, size_t n, bool is_in_step);
 
@@ -58,17 +58,18 @@ static inline bool heads_is_covered(const struct head *pins, size_t i)
 
 /* ---- changes ---- */
 
-/* In these functions, the lineage of a pin or version without stamps is empty. */
+/* For a pin or version that is not stamped, pass an empty lineage to the following functions. */
 
 /* Whether a present pin is the base of a new version. The base is the version that the user has
  * edited to make the new one. */
 enum heads_base {
-	/* The pin is not the base. The value also applies to a base that files/ no longer shows
-	 * under the name, for example because another member has changed the folder meanwhile. */
+	/* Either the pin is not the base, or it is the base but files/ no longer shows it under the
+	 * folder's name. The latter happens, for example, if another member has changed the folder
+	 * meanwhile. */
 	HEADS_OTHER,
-	/* The pin is the base, and the new version is meant to replace it. If the two are related,
-	 * their lineages decide: the base is retired only if the new version includes all of its
-	 * edits. Otherwise it remains present, to be merged. */
+	/* The pin is the base, and the new version is meant to replace it. So the base is retired,
+	 * with one exception: the two are related, but the new version lacks some edits of the
+	 * base. The base then remains present, to be merged. */
 	HEADS_REPLACED,
 	/* The pin is the base, but the new version does not continue its lineage, for example
 	 * because the blocks of the base are lost. The base is always retired. */
@@ -91,7 +92,8 @@ bool heads_version_retires(const struct lineage *version, const struct lineage *
  * older content. */
 bool heads_removal_retires(const struct lineage *base, const struct lineage *pin);
 
-/* Collects the facts that decide whether a finished merge may still be published. Start with a
+/* The pinset can change while a peer computes a merge. This struct collects the facts that decide
+ * whether the finished merge may still be published, that is, added to the pinset. Start with a
  * zeroed struct. */
 struct merge_check {
 	/* @has_relative: some present pin is related to the merge. @is_covered: some present pin

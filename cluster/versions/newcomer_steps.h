@@ -4,9 +4,11 @@
  *   1. Fetch the pins of the cluster.
  *   2. Resolve the conflicts of these pins with the newcomer's pins, and with the newcomer's edits
  *      in files/ that are not stored yet (own_names.h).
- *   3. Only then announce the history of the newcomer's pinset to the members.
+ *   3. Only then announce the newcomer's changes of the pinset. The members thus learn of the
+ *      newcomer's pins only after the conflicts are resolved.
  *
- * The cluster owns the state, which is saved in the file `membership` in the data folder.
+ * struct cluster owns the module's state, which is saved in the file `membership` in the data
+ * folder.
  * Source: "Who joins whom" in docs/crdt.md.
  */
 #pragma once
@@ -42,9 +44,9 @@ bool newcomer_pauses_files(struct cluster *cluster);
 
 /* ---- loop's thread ---- */
 
-/* Loads the saved state, and decides whether this peer is alone, joining or a member. Call it after
- * the configured peer addresses were passed to the network layer, and before that layer runs.
- * Returns 0 or -ENOMEM. */
+/* Loads the saved state, and decides whether this peer is alone (it has never met a member), is
+ * joining a cluster, or is a member. Call it after the configured peer addresses were passed to the
+ * network layer, and before that layer runs. Returns 0 or -ENOMEM. */
 int newcomer_start(struct cluster *cluster);
 
 /* ---- private to cluster/; loop's thread ---- */

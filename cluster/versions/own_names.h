@@ -1,15 +1,17 @@
 /*
- * Resolves the conflicts between a newcomer's own pins and those of the cluster that it joins,
- * before the members learn of the own pins (newcomer_steps.h). The newcomer is this peer, and its
- * own pins are those that it had before joining.
+ * A newcomer is a peer that joins the cluster of other peers (newcomer_steps.h); here it is this
+ * peer. Its "own pins" are those that it had before joining. This module resolves the conflicts
+ * between the own pins and the cluster's pins, before the members learn of the own pins.
  *
  * Invariants:
  *   - If both sides have pinned a CID, the cluster's pin wins, and keeps its name and its number of
  *     copies. There is one exception: the newcomer's pin wins if it is the current version of a
  *     folder and the cluster's pin is an earlier (replaced or removed) version.
- *   - If the cluster already uses the name of a newcomer's folder, that folder gets a free name.
- *     Its earlier versions, and its edits that are not stored yet, move with it. The new names are
- *     on disk before any of them is used, so the steps can be repeated after a crash.
+ *   - If the cluster already uses the name of a newcomer's folder, the newcomer renames its folder
+ *     to an unused name. The folder's earlier versions, and its edits that are not stored yet, move
+ *     with it.
+ *   - The module saves all new names on disk before it uses any of them. So after a crash, it can
+ *     repeat the renaming with the same names.
  *
  * Private to cluster/. The functions run on the loop's thread unless stated otherwise. The caller
  * owns the struct own_names.
@@ -27,9 +29,12 @@
 struct cluster;
 struct own_names;
 
-/* Creates the state, without any renames. The module calls @save with @cluster to persist the
- * state. That callback must put the output of own_names_write on disk before it returns 0. Returns
- * 0 or -ENOMEM. */
+/*
+ * Creates the module's state in *ret, without any renames. Returns 0 or -ENOMEM.
+ *
+ * The module later calls @save with @cluster to persist the state. @save may return 0 only after it
+ * has put the output of own_names_write on disk.
+ */
 int own_names_new(struct cluster *cluster, int (*save)(void *cluster), struct own_names **ret);
 
 /* Frees @names, which may be NULL. */
@@ -48,10 +53,14 @@ int own_names_read(struct own_names *names, const json_t *doc);
  * cannot be read. */
 bool own_names_mark(struct own_names *names);
 
-/* Takes the next step of resolving the conflicts. The pins of the cluster must have arrived, and
- * files/ must not be storing versions (newcomer_pauses_files). Returns 0 when all steps are done,
- * -EINPROGRESS if it has to be called again, or another negative errno, after which it may be
- * retried. */
+/*
+ * Takes the next step of resolving the conflicts. Call it only after the pins of the cluster have
+ * arrived, and while newcomer_pauses_files keeps this peer from storing edits in files/ as new
+ * versions. Returns:
+ * - 0 when all steps are done.
+ * - -EINPROGRESS if the caller has to call it again.
+ * - Another negative errno on failure, after which the caller may try again.
+ */
 int own_names_fit(struct own_names *names, struct err *e);
 
 /* ---- any thread ---- */

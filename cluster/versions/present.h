@@ -4,8 +4,9 @@
  * writers in its lineage (version vector), and versions that share a writer belong to the same
  * folder.
  *
- * The index has only a few numbers for each pin. After a change, only the changed pins and those
- * that share a writer or a name with them have to be read.
+ * The index stores only a few numbers for each pin, not the pin itself. With the index, a change
+ * needs no scan of the whole pinset. Only the changed pins, and the pins that share a writer or a
+ * name with them, have to be read from the store.
  *
  * Private to cluster/versions/. An index is immutable, so any thread may read it. The caller owns
  * it until present_deinit.

@@ -2,9 +2,9 @@
  * Detects that many top-level names were removed in files/ within the last day, as by `rm -rf *`.
  *
  * pinfs normally refuses to remove many pins in a short time (the mass-removal limit). That limit
- * does not apply to names that were created by writing to files/. Instead, health/problems shows a
- * warning while the removed names can still be restored. The warning depends only on the pinset, so
- * all members show it, also after a restart.
+ * does not apply to names that were created by writing to files/, so removing many of them
+ * succeeds. To let users notice a mistake in time to restore the names, health/problems shows a
+ * warning. The warning depends only on the pinset, so all members show it, also after a restart.
  *
  * Private to cluster/versions/. The caller owns the struct, which one thread at a time may use.
  */
@@ -24,8 +24,8 @@ struct removed_names {
 	/* The number of names that still exist. Counting stops when further names could not change
 	 * whether removed_names_explain warns. */
 	size_t present;
-	/* The last removed name that was looked up in the store. @has_returned caches the
-	 * result. */
+	/* removed_names_add looks up in the store whether a removed name exists again. @folder and
+	 * @has_returned cache the last such lookup: the name, and the result. */
 	char folder[256];
 	bool has_returned; /* @folder exists again */
 };
@@ -45,10 +45,14 @@ int removed_names_add(struct removed_names *names, const struct store_txn *txn,
  * the last removed_names_add. Returns 0 or a negative errno. */
 int removed_names_count(struct removed_names *names, struct store *store);
 
-/* Appends a warning for health/problems if many names were removed in a burst, which is a series of
- * removals less than a minute apart. Many means more than 100 names, or more than two if that is
- * also more than a tenth of all names. Call it after removed_names_count. Returns 0 or a negative
- * errno. */
+/*
+ * Appends a warning for health/problems if many names were removed in a burst, which is a series of
+ * removals less than a minute apart. A burst has many names in either of these cases:
+ * - It has more than 100 names.
+ * - It has at least three names, and these are more than a tenth of all names.
+ *
+ * Call it after removed_names_count. Returns 0 or a negative errno.
+ */
 int removed_names_explain(const struct removed_names *names, struct buf *out);
 
 /* Frees the recorded removals, and zeroes @names. */

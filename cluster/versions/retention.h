@@ -10,8 +10,8 @@
  *   - The version is the last state of a removed name.
  *   - This peer cannot tell when the version became the current one. For example, another peer has
  *     recorded that time, and the clocks of two peers cannot be compared.
- *   - The next version is smaller by more than a tenth. This applies only to the first such version
- *     of a folder in each hour.
+ *   - The version that replaces it is smaller by more than a tenth. If a folder shrinks that much
+ *     several times within an hour, only the first time results in the long period.
  *
  * Terms:
  *   - A member is "cut off" if the cluster has other members, but none of their pings arrive.
@@ -21,18 +21,19 @@
  *     refer to blocks of retired versions, and then "need" these versions.
  *   - To "evict" a version is to end its retention period early, in order to free space.
  *
- * Invariants, which retention_check_invariants checks for one change of a pin:
- *   1. A pin that was not made by writing to files/ gets no expiry when a user replaces it by
- *      editing its content, or moves it with mv.
+ * The following rules are invariants. retention_check_invariants checks them for one change of a
+ * pin:
+ *   1. If a pin was not made by writing to files/, pinfs sets no expiry on it when a user edits its
+ *      content or moves it with mv. The retired pin thus stays pinned.
  *   2. In all other cases, a retired version gets a retention period of at least an hour. The
- *      period is versions_days if the version was current at a full hour, or was retired by
- *      something other than an edit. If a user has set the pin to expire sooner, that expiry
+ *      period is versions_days if the version was current at a full hour, or if it was removed,
+ *      moved, or displaced by an import. If a user has set the pin to expire sooner, that expiry
  *      remains.
  *   3. A member sets an expiry only if its clock is confirmed. Otherwise it just records the length
  *      of the period (version_info.pending_s), and the expiry is "pending".
  *   4. When a pending expiry is set, the whole period is counted from that moment.
- *   5. A member that is cut off lets no version expire by its own clock, because that would end
- *      the version for all members.
+ *   5. A member that is cut off does not remove a version, even if the member's clock says that the
+ *      version has expired. The removal would take effect on all members.
  *   6. A member that is cut off extends no expiry. The extension could overwrite the change of a
  *      user who has restored the version on another member.
  *   7. No expiry is made later, unless unstored changes need the version.
@@ -76,14 +77,16 @@ struct retention_clock {
 
 /* ---- a new version ---- */
 
-/* Describes a new version. The retention period of the version that it replaces depends on this. */
+/* Describes a new version. Its fields help to decide the retention period of the replaced version
+ * and, later, that of the new version itself. */
 struct retention_edit {
 	uint64_t size; /* total bytes of the version's blocks; 0 if unknown */
 	/* Seconds since the user made the oldest of the edits that this version stores. */
 	int64_t age_s;
 	/* The CID of the new version is pinned already, for example because a user has restored an
-	 * earlier version. The version is then older than @age_s says, by an unknown time. So it
-	 * will get the long retention period (versions_days) when it is retired. */
+	 * earlier version. The version is then older than @age_s says, by an unknown time, and may
+	 * have been current at a full hour. So it will get the long retention period
+	 * (versions_days) when it is retired. */
 	bool returns;
 	/* Content came into the version from another top-level name, as by mv. */
 	bool borrows;
@@ -153,7 +156,8 @@ struct retention_demand {
 	size_t evict;
 };
 
-/* Sorts the entries, the oldest first, and sets their actions. */
+/* Sets the action of each of the @n @entries. Also sorts the entries by the time at which their
+ * retention period began, the earliest first. Entries with a pending expiry come last. */
 void retention_plan(struct retention_entry *entries, size_t n,
 		    const struct retention_demand *demand, const struct retention_clock *clock);
 
@@ -184,11 +188,13 @@ enum retention_import {
 };
 
 /*
- * Returns what an import does with @stored, which is a folder of files/ or an earlier version.
- * @dumped is the dump's pin with the same CID, or NULL. @merges says that the import only adds
- * and updates pins, and removes none. The first matching rule applies:
+ * An import loads a dump, which is a file with pins, into the pinset. Returns what the import does
+ * with @stored, a pin of the pinset that is a folder of files/ or an earlier version. @dumped is
+ * the dump's pin with the same CID, or NULL. @merges says that the import only adds and updates
+ * pins, and removes none. The first matching rule applies:
  *   1. @dumped exists but has no name: RETENTION_AS_STORED.
- *   2. files/ has made @stored, and @dumped exists without version metadata: RETENTION_AS_STORED.
+ *   2. @stored was made by writing to files/, and @dumped exists but has no version metadata:
+ *      RETENTION_AS_STORED.
  *   3. @dumped exists, and is neither expired nor an earlier version: RETENTION_AS_DUMPED.
  *   4. @merges is true, or @stored is an earlier version: RETENTION_AS_STORED.
  *   5. Otherwise: RETENTION_DISPLACED.
@@ -198,10 +204,15 @@ enum retention_import retention_import(const struct pin *stored, const struct pi
 
 /* ---- invariants ---- */
 
-/* Checks one change of a version against the invariants above. @before is the pin before the
- * change. @after is the pin after the change, or NULL if it was removed. @demand is the argument of
- * retention_plan that led to the change, or NULL if the version was retired or has expired. Returns
- * NULL, or the text of the first violated invariant. */
+/*
+ * Checks one change of a version against the numbered rules at the top of this file. Returns NULL,
+ * or the text of the first violated rule.
+ *
+ * @before is the pin before the change. @after is the pin after the change, or NULL if the pin was
+ * removed. If the change is an action from retention_plan, @demand is the demand that was passed to
+ * that function. If the change retires the version, or removes it because it has expired, @demand
+ * is NULL.
+ */
 const char *retention_check_invariants(const struct pin *before, const struct pin *after,
 				       const struct retention_demand *demand,
 				       const struct retention_clock *clock);

@@ -1,8 +1,11 @@
 /*
- * Retires versions of the folders in files/, by adding items to a change request. Each item changes
- * one pin. Retiring turns a present (current) version into an earlier version, which normally
- * expires. The module also reads pins together with their version metadata. A lineage is the
- * version vector in that metadata. versions.h defines the other terms.
+ * Retires versions of the folders in files/. Retiring turns a present (current) version into an
+ * earlier version, which normally expires. The functions do not write to the store themselves. They
+ * add items to a request that changes the pinset (struct cluster_request), and each item changes
+ * one pin.
+ *
+ * The module also reads pins together with their version metadata. A lineage is the version vector
+ * in that metadata. versions.h defines the other terms.
  *
  * Private to cluster/versions/. Unless stated otherwise, call the functions from the callback that
  * adds the items to the request (change_plan.fill in pins/change.h). The request owns the added
@@ -15,11 +18,13 @@
 #include "types/lineage.h"
 
 /* A request stops retiring pins when it has reached this number of pins, or this total size of
- * their lineages in bytes. splits.c retires the remaining superseded pins later. */
+ * their lineages in bytes. If a pin is left out although a newer version includes all of its edits,
+ * splits.c retires it later. */
 #define RETIRE_PINS_MAX 64
 #define RETIRE_BYTES_MAX (256 << 10)
-/* Maximum number of items that retiring adds to a request. Each retired pin needs one item. It may
- * need a second one, which keeps an older pin from taking over its name. */
+/* Maximum number of items that retiring adds to a request. Each retired pin needs one item.
+ * retire_keep_suffix may add a second one, so that files/ does not show an older pin under the name
+ * of the retired pin. */
 #define RETIRE_ITEMS_MAX (2 * RETIRE_PINS_MAX)
 
 /* The result of looking up a CID: the pin and its decoded version metadata. The CID of @pin is

@@ -1,8 +1,9 @@
 /*
- * Finds splits, the folders of files/ that have several current versions, for example after two
- * peers have edited them at once. Decides when this peer merges them. If one version has all edits
- * of another, the module turns the other one into an earlier version. Front ends use the results
- * through versions.h, for example versions_take_merge.
+ * Finds splits: the folders of files/ that have several current versions, for example after two
+ * peers have edited a folder at once. If one version has all edits of another, the module turns the
+ * other one into an earlier version. Otherwise the versions have to be merged, and the module
+ * decides when this peer does that. Code outside cluster/ gets the results through versions.h; for
+ * example, versions_take_merge returns the versions that are to be merged now.
  *
  * Private to cluster/. The functions run on the loop's thread unless stated otherwise. The cluster
  * owns the module's state.

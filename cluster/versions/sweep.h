@@ -1,8 +1,11 @@
 /*
  * Applies the rules of retention.h to the earlier (replaced or removed) versions of files/ as time
- * passes. A pass reads these versions, and sets the expiries that had to wait for a reliable clock.
- * It postpones the expiry of versions that are still needed. If Kubo is short of space, it evicts
- * versions: it ends them early.
+ * passes. The module reads these versions periodically, in a "pass", which does the following:
+ *   - It sets missing expiries. A peer leaves the expiry unset if it retires a version while it
+ *     cannot confirm that its clock agrees with the other members' clocks.
+ *   - It postpones the expiry of a version if local edits that are not stored yet may need the
+ *     version's blocks.
+ *   - If Kubo is short of space, it "evicts" versions: it makes them expire early.
  *
  * Private to cluster/. All functions run on the loop's thread. The cluster owns the module's state.
  */
@@ -27,7 +30,8 @@ void sweep_tick(struct cluster *cluster);
 /* Makes a running scan of the pinset end early. Called at shutdown. */
 void sweep_abort(struct cluster *cluster);
 
-/* Records that the pin @serial was changed or @removed, for the next pass and for splits.h. */
+/* Records that the pin @serial was changed or @removed, so that the next pass takes the change into
+ * account. Also passes the change on to splits_note_pin. */
 void sweep_note_pin(struct cluster *cluster, uint64_t serial, bool removed);
 
 /* Counts a version that this peer has stored. If Kubo is short of space, the next pass evicts one

@@ -1,7 +1,7 @@
 /*
- * The life cycle of the versions of files/, as front ends use it. Any thread may call these
- * functions, unless stated otherwise. The caller owns the requests that they return, and posts
- * them.
+ * The life cycle of the versions of files/, for use by code outside cluster/, such as the mount.
+ * Any thread may call these functions, unless stated otherwise. If a function returns a request,
+ * the caller owns the request, and starts it with cluster_post.
  *
  * Terms used in cluster/versions/ (see also docs/merging.md):
  *   version: a pin with the state of one name in files/. It is present until it is retired, which
@@ -16,7 +16,8 @@
  *   stamp: the logical timestamp of a version, which is a number and a writer (types/stamp.h)
  *   to cover, to supersede: version A covers version B if A includes all edits of B. A then also
  *     supersedes B. If both cover each other, only the one with the later stamp supersedes
- *   head: a present stamped pin that no other one supersedes. The heads of a folder are merged
+ *   head: a present stamped pin that no other one supersedes. If a folder has several heads, a peer
+ *     has to merge them
  *   conflict copy: a file that a merge keeps under another name, because two edits conflict
  *
  * The other files in cluster/versions/:
@@ -50,13 +51,15 @@ struct version_change {
 	const char *name; /* the name of the pin */
 	struct cid cid;   /* the new content; undefined if the name is gone */
 	struct cid base;  /* the edited version; undefined for a new name */
-	/* True if files/ still shows @base under the name, so that the change is meant to replace
-	 * it. False if, for example, another member has changed the name meanwhile. */
+	/* True if files/ still shows @base as the content of @name, so the change is meant to
+	 * replace @base. False if, for example, another member has changed that content
+	 * meanwhile. */
 	bool replaces;
 	bool moved; /* the name is gone because of mv, not rm */
 	/* The removed name is NAME.partial-ID, the temporary name under which a file was stored
-	 * while it was still being written. The finished file has the content, so the pin is
-	 * retired as replaced, not as removed. */
+	 * while it was still being written. No content is lost, because the finished file has it.
+	 * So the request retires the pin of the temporary name with the reason VERSION_REPLACED
+	 * instead of VERSION_REMOVED. */
 	bool partial;
 	bool base_is_safe; /* some member has all of the content of @base */
 	uint64_t size;     /* total bytes of the version's blocks; 0 if unknown */
@@ -145,7 +148,8 @@ bool versions_take_merge(struct cluster *cluster, struct lineage **ret, size_t *
 
 /*
  * Ends a merge from versions_take_merge. If the folder still has several heads afterwards,
- * versions_take_merge returns it again after a delay, which grows with each attempt.
+ * versions_take_merge returns it again. While the heads stay the same, each attempt comes after a
+ * longer delay.
  *
  * @own is the first of the lineages that versions_take_merge has returned. @e says why not all
  * heads were merged, or is NULL. The code -ECANCELED does not count as a failure: it means that the
@@ -153,9 +157,9 @@ bool versions_take_merge(struct cluster *cluster, struct lineage **ret, size_t *
  */
 void versions_end_merge(struct cluster *cluster, const struct lineage *own, const struct err *e);
 
-/* Returns whether a present pin, under any name, shares a writer with @lineage. A pin that has just
- * arrived can be missed. Until the first scan of the pinset has ended, the result is always
- * true. */
+/* Returns whether a present pin, under any name, shares a writer with @lineage. The function uses
+ * an index that is updated in the background, so it can overlook a pin that has just been added to
+ * the pinset. Until the index is first built after the start, the result is always true. */
 bool versions_have_relative(struct cluster *cluster, const struct lineage *lineage);
 
 /* Appends the text of status/conflicts: a line for each conflict copy. Returns 0 or a negative
