@@ -32,8 +32,8 @@
  *   3. A member sets an expiry only if its clock is confirmed. Otherwise it just records the length
  *      of the period (version_info.pending_s), and the expiry is "pending".
  *   4. When a pending expiry is set, the whole period is counted from that moment.
- *   5. A member that is cut off does not remove a version, even if the member's clock says that the
- *      version has expired. The removal would take effect on all members.
+ *   5. A member that is cut off does not treat a version as expired, even if the member's clock is
+ *      past the expiry. Removing the expired version would take effect on all members.
  *   6. A member that is cut off extends no expiry. The extension could overwrite the change of a
  *      user who has restored the version on another member.
  *   7. No expiry is made later, unless unstored changes need the version.
