@@ -1,11 +1,13 @@
 /*
- * A task is one request of a front end for files/, such as a lookup or a write. The front end
- * embeds a struct content_task in its own request, beside the arguments, and passes the task to
- * content_post. The task's run callback then calls an operation of content/operations.h.
+ * A task is one request for files/, such as a lookup or a write. Tasks come from a "front end": the
+ * FUSE mount, or an HTTP interface such as the web page. The front end embeds a struct content_task
+ * in its own request, beside the arguments, and passes the task to content_post. The task's run
+ * callback then calls an operation of content/operations.h.
  *
- * A task never blocks on the network. An operation that needs a block, a disk sync or a stored
- * version puts the task on a wait list and returns CONTENT_WAIT. The run callback returns that
- * value, and is called again from its beginning later. Each of these calls is a "run".
+ * A task never blocks on the network. An operation may have to wait for an IPFS block, for a disk
+ * sync, or until the cluster has stored local changes. The operation then puts the task on a wait
+ * list and returns CONTENT_WAIT. The run callback returns that value, and is called again from its
+ * beginning later. Each of these calls is a "run".
  *
  * Threads: any thread can run a task, and holds content.lock meanwhile, so runs never overlap.
  * Ownership: the front end owns the task, and keeps it valid until the end callback is called.
@@ -67,9 +69,10 @@ struct task_run {
 
 /* The state that content/ keeps from one run of a task to the next. */
 struct task_progress {
-	/* The node number of the target folder of rename(2), or of the existing file of link(2);
-	 * otherwise 0. While the task waits, the kernel keeps both this node and content_task.node
-	 * locked. */
+	/* The second node of an operation on two nodes, otherwise 0. For rename(2) it is the target
+	 * folder, and for link(2) the existing file. While the task waits, the kernel keeps both
+	 * @second_node and content_task.node locked. leases.c must know which folders are locked,
+	 * because asking the kernel to expire a cached name in such a folder would block. */
 	uint64_t second_node;
 	/* The task waits only 1 second for a block (CONTENT_MOMENT_MS) instead of the full timeout.
 	 * This is set if the calling thread has recently waited for a block in vain. */
@@ -80,12 +83,13 @@ struct task_progress {
 	/* The task has begun to list a folder, so a later run must not restart the listing. */
 	bool has_listed;
 	bool lists_later_page; /* The task lists a folder from an offset other than 0. */
-	/* The task is an rmdir that does not need an empty folder: it also removes the folder's
-	 * entries that are stored in IPFS. It still fails with -ENOTEMPTY if the folder has entries
-	 * that were created or changed locally. */
+	/* The task removes a folder that need not be empty (CONTENT_REMOVE_STORED_TREE). The
+	 * folder's entries that are stored in IPFS are removed with it. The task still fails with
+	 * -ENOTEMPTY if the folder has entries that were created or changed locally. */
 	bool removes_stored;
-	/* The task waits until the cluster has all changes before this sequence number of the redo
-	 * log. It is 0 until such a wait begins. */
+	/* The redo log, the on-disk journal of files/, gives each change a sequence number. The
+	 * task waits until the cluster has stored the changes with numbers below @cluster_seq. The
+	 * field is 0 until such a wait begins. */
 	uint64_t cluster_seq;
 	/* The task waits until the redo log is on disk up to this sequence number. It is 0 until
 	 * such a wait begins. */
@@ -113,8 +117,9 @@ struct content_task {
 	const char *name;
 	/* The task writes to the disk, or must run after the writing tasks posted before it. */
 	bool changes;
-	/* A task with @changes is normally passed to the content thread. With this flag, it may run
-	 * directly on the posting thread, which can afford to wait for the disk. */
+	/* content_post normally queues a task with @changes for the content thread, the background
+	 * thread of content/. Set this flag if the posting thread can afford to wait for the disk.
+	 * content_post may then run the task directly on the posting thread. */
 	bool changes_at_once;
 	/* The task closes an open file or folder. close(2) returns before the task has run, but the
 	 * program's next system call must find the file closed. So if @changes is set too, tasks
@@ -122,8 +127,8 @@ struct content_task {
 	bool closes;
 	/* The program or client that made the request has given up, for example after a signal. The
 	 * run callback checks for that, and sets this flag before it calls the operation. The
-	 * operation then returns -EINTR instead of waiting. A task that waits for blocks or stored
-	 * versions runs at least every 100 ms, so that the run callback can repeat its check. */
+	 * operation then returns -EINTR instead of waiting. A task that waits for blocks or for the
+	 * cluster runs at least every 100 ms, so that the run callback can repeat its check. */
 	bool interrupted;
 
 	/* ---- set by content/ ---- */
@@ -178,8 +183,8 @@ int task_may_wait(struct content_task *task);
  * the monotonic time of the failure; for 0, the result is false. */
 bool task_accepts_failure(const struct content_task *task, int64_t failed_ms);
 
-/* Fills @ret with the user and program of the task, for the audit log. The list of users who made
- * earlier changes (ret->other_uids) stays as it is. */
+/* Fills @ret with the user and program of the task, for the audit log. Does not change
+ * ret->other_uids, the list of other users whose changes go into the same audit entry. */
 void task_identify_caller(struct content_task *task, struct change_caller *ret);
 
 /* Frees the objects that task->progress owns, after the last run of the task. */

@@ -30,7 +30,8 @@ void content_lock(struct content *content, struct err *e);
  * - It sends the queued requests for IPFS blocks.
  * - If the fetch of a block has ended (content.arrived), it resumes the tasks that wait for blocks.
  *   A task is one request for files/, such as a read.
- * - It starts a timer, which later reruns all waiting tasks and empties an idle block cache.
+ * - It starts a timer, which later reruns the tasks that wait for blocks or for the cluster. The
+ *   timer also empties the block cache once the cache has been unused for a minute.
  */
 void content_wake(struct content *content);
 

@@ -18,9 +18,10 @@ struct content_open {
 	uint64_t node;
 	uid_t uid;    /* the user who opened the file or folder */
 	pid_t thread; /* the thread that opened the file or folder */
-	/* When sync(1) opens a file or folder, the open waits until the cluster has stored the
-	 * changes. If that wait fails, the error is saved here, and the following fsync returns
-	 * it. */
+	/* `sync PATH` opens PATH and then calls fsync. pinfs makes the open wait until the cluster
+	 * has stored the changes, because a wait in fsync would block other programs. If that wait
+	 * fails, the open still succeeds and saves the error here. The fsync then returns the
+	 * error. */
 	struct err unstored;
 
 	/* ---- for files ---- */

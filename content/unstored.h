@@ -1,8 +1,10 @@
 /*
- * Reports the unstored changes of files/. A local change is "unstored" until a peer has completely
- * pinned a version that contains the change. unstored.c also implements the functions of content.h
- * that report to the files status/files and health/problems, and content_flush, which requests that
- * all changes are stored at shutdown.
+ * Reports the unstored changes of files/. A local change is "unstored" until it is part of a pin,
+ * and one of the peers to which the pin is allocated has all of the pin's blocks.
+ *
+ * unstored.c also implements some functions that content.h declares:
+ * - The functions that report to the files status/files and health/problems.
+ * - content_flush, which the shutdown calls to have all changes stored.
  *
  * Threads: any thread that holds content.lock.
  */
@@ -23,6 +25,7 @@ int unstored_explain_draft(struct content *content, const struct inode *draft, s
  * Writes "" if it shows none. */
 void unstored_describe(struct content *content, const char *name, char *out, size_t cap);
 
-/* Logs a warning for each name and file that is still unstored at shutdown. Call it after the
- * threads have ended; it needs no lock. */
+/* At shutdown, logs a warning for each entry directly in files/ that still has unstored changes,
+ * and for each incompletely written file. Call this function after the threads of content/ have
+ * ended; it needs no lock. */
 void unstored_end(struct content *content);

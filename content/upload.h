@@ -33,10 +33,16 @@ struct upload {
  * upload_commit. Returns 0 or -errno. */
 int upload_block(struct upload *upload, const struct cid *cid, const void *data, size_t n);
 
-/* Completes the upload, and waits until Kubo has pinned its blocks. With @syncs, also waits until
+/*
+ * Completes the upload, and waits until Kubo has pinned its blocks. With @syncs, also waits until
  * they are on Kubo's disk, unless Kubo runs on another machine, whose disk cannot be synced.
- * Returns 1 with the hold in @ret, which the caller must release through @cluster; 0 if the upload
- * has no blocks; or -errno. */
+ *
+ * Returns:
+ * - 1 on success. @ret is then the hold, the temporary pin of the blocks. When the caller no longer
+ *   needs that pin, it must pass the hold's CID to cluster->release.
+ * - 0 if the upload has no blocks.
+ * - A negative errno on failure.
+ */
 int upload_commit(struct upload *upload, const struct content_cluster *cluster, bool syncs,
 		  struct hold *ret);
 

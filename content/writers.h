@@ -1,12 +1,14 @@
 /*
  * Remembers which stamps this peer has used. A stamp (types/stamp.h) identifies a version of a
- * folder for merging. A stamp consists of a writer, which is a random ID, and an increasing number.
- * This peer makes a series of versions under the same writer, each with a higher number.
+ * folder in files/. pinfs needs stamps to merge the versions that different peers have made. A
+ * stamp consists of a writer, which is a random ID, and an increasing number. This peer makes a
+ * series of versions under the same writer, each with a higher number.
  *
- * The file files/writers in the data folder records the last number that this peer has used with
- * each writer. The file is a table of fixed size, so the entry of a new writer can overwrite that
- * of an older one. That is safe, because the peer only reuses a writer that is still in the table.
- * Otherwise it chooses a new random ID, so it never uses a stamp twice.
+ * The file files/writers, which is in the peer's data folder and not in the mount, records the last
+ * number that this peer has used with each writer. The file is a table of fixed size, so the entry
+ * of a new writer can overwrite that of an older one. That is safe, because the peer only reuses a
+ * writer that is still in the table. Otherwise it chooses a new random ID, so it never uses a stamp
+ * twice.
  *
  * Threads: any; the module has its own lock.
  */

@@ -27,10 +27,10 @@ int daemon_code_of(int r);
  * Runs the peer until a signal, an unmount or a failure stops it. Returns an exit code, with the
  * reason for a failed start in @e.
  *
- * @ready, which may be NULL, is called once, when the mount exists. A peer that is joining a
- * cluster delays the call until the first of these events (welcome.h):
+ * The function calls @ready once, when the peer has started and its mount, if any, exists. @ready
+ * may be NULL. A peer that is joining a cluster delays the call until the first of these events:
  * - The peer has joined.
- * - Dialling has failed for every bootstrap peer.
+ * - Dialling has failed for every bootstrap peer (those of --bootstrap or of the invitation).
  * - 5 s have passed.
  */
 int daemon_run(const struct options *options, void (*ready)(void *arg), void *arg, struct err *e);

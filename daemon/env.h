@@ -7,9 +7,12 @@
  */
 #pragma once
 
-/* Strips white space, byte-order marks and enclosing quotes from all CLUSTER_* variables and
- * IPFS_CLUSTER_PATH, and unsets empty variables. A value of only spaces is left unchanged, because
- * it means an empty list. */
+/*
+ * Cleans the values of all CLUSTER_* variables and of IPFS_CLUSTER_PATH:
+ * - Removes white space at both ends, a leading byte-order mark, and enclosing quotes.
+ * - Unsets the variable if its value is then empty.
+ * A value of only spaces is left unchanged, because it means an empty list.
+ */
 void env_clean(void);
 
 /* Calls @warn for each unknown CLUSTER_* variable, and suggests the most similar known name. */

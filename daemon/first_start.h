@@ -1,7 +1,10 @@
 /*
- * Helps with an interactive start, at a terminal or by the script ./run of the source tree: creates
- * a missing configuration, and explains what to do without Kubo. For services, mount(8) and
- * scripts, a missing configuration stays an error, because its disk may just not be mounted.
+ * Helps with an interactive start, which is a start at a terminal or by the script ./run of the
+ * source tree. The module creates a missing configuration, and tells the user what to do if Kubo is
+ * not running.
+ *
+ * If a service, mount(8) or another script starts pinfs, a missing configuration is an error. The
+ * configuration may exist on a disk that is not mounted, so creating a new one would be wrong.
  *
  * Call these functions on the main thread during startup. They keep no state.
  */
@@ -17,8 +20,9 @@
  * Call it before options_make_absolute fills in the default folder. Returns 0 or an error of
  * config_init.
  *
- * The script ./run also queries pinfs through this function, by setting the environment variable
- * PINFS_TELL_KUBO. The function then answers on standard output, and exits the process.
+ * The script packages/pinfs-kubo, which ./run uses to start Kubo, queries pinfs through this
+ * function. To do so, the script sets the environment variable PINFS_TELL_KUBO. The function then
+ * answers on standard output, and exits the process.
  *
  * If the variable is "key", the function creates a missing configuration as usual. It then prints
  * the path of the configuration folder, and writes the key for Kubo's private network to a file in

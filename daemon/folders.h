@@ -1,7 +1,9 @@
 /*
- * Checks and preserves the ownership of a peer's configuration, data and raft folders. Another user
- * who can write to a folder could redirect this process to any file with a symbolic link. Files
- * that root leaves in a user's folder would make that user's next start fail.
+ * Checks and preserves the ownership of a peer's configuration, data and raft folders:
+ * - It checks that no untrusted user can write to the folders. Such a user could place a symbolic
+ *   link there, and so redirect this process to any file.
+ * - If root runs another user's peer, it gives the new files to that user afterwards. Otherwise
+ *   files owned by root would make that user's next start fail.
  *
  * Call these functions only while the process has a single thread.
  */

@@ -22,8 +22,9 @@ struct go_found {
 		int64_t time; /* The store's modification time, in ns since the epoch. */
 	} v[GO_FIND_MAX];     /* The stores for the configured consensus mode come first. */
 	size_t n;
-	/* True if ipfs-cluster-service would open v[0] with the current service.json. Otherwise all
-	 * stores may be unused leftovers. */
+	/* True if v[0] is the store that service.json selects, so ipfs-cluster-service would open
+	 * it. False if the selected store does not exist. Any stores in @v may then be leftovers of
+	 * an earlier configuration. */
 	bool named;
 };
 

@@ -7,8 +7,10 @@
  * - In crdt mode, pinfs has imported the same Go store before, and the pinset of pinfs has not been
  *   deleted or replaced as a whole since then. pinfs adds only the newer changes of the Go store.
  * In other cases, pinfs has a pinset of its own, and the Go store may still contain pins that the
- * user has removed in pinfs. An import would bring them back, so the user chooses: -o fresh ignores
- * the Go store, and -o salvage imports it.
+ * user has removed in pinfs. An import would bring them back, so the user chooses:
+ * - The option -o fresh ignores the Go store.
+ * - In crdt mode, the option -o salvage imports the Go store.
+ * - In raft mode, the user can print the Go store's pins with --export, and import that output.
  *
  * A folder can contain several Go stores, such as badger/ beside pebble/. Normally service.json
  * selects one. If the selected store is empty and pinfs has never stored pins, the other Go stores

@@ -2,8 +2,8 @@
  * Makes a test connection for --join to the member that has issued the invitation. This proves that
  * the invitation works before any file is changed.
  *
- * handshake_run blocks while it runs its own event loop, and can start libuv's thread pool. Its
- * result owns no memory.
+ * handshake_run blocks while it runs its own event loop. A DNS lookup starts libuv's thread pool,
+ * so the process may have additional threads afterwards. The result owns no memory.
  */
 #pragma once
 

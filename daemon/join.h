@@ -1,7 +1,10 @@
 /*
  * Implements --join: configures the peer as a member of the cluster that an invitation describes.
- * The peer then joins when it starts (welcome.h). The work runs in a child process, so call
- * join_configure before any thread exists.
+ * The actual join happens afterwards, when the peer starts and welcome_start dials the inviting
+ * member.
+ *
+ * join_configure forks, and does its work in the child process. That is only safe in a process with
+ * a single thread, so call the function before any other thread exists.
  */
 #pragma once
 

@@ -27,8 +27,9 @@ struct lockfile {
  * -errno. */
 int lockfile_take(const char *folder, struct lockfile *ret, struct err *e);
 
-/* Returns -EBUSY if another process has locked @folder, otherwise 0. Do not call it while this
- * process holds the lock, because that would release the lock. */
+/* Returns -EBUSY if another process has locked @folder, otherwise 0. Do not call this function
+ * while this process holds the lock. The function opens and closes the lock file, which would
+ * release the lock. */
 int lockfile_check(const char *folder, struct err *e);
 
 /* Returns the PID of the process that has locked @folder, 0 if @folder is not locked, or -1 if the

@@ -36,7 +36,8 @@ struct options {
 	/* Some options are only valid with --init. This is the name of the last such option on the
 	 * command line, or NULL. It is used in the error message if --init is missing. */
 	const char *for_init;
-	/* The text given to --join, or empty. It contains the secret, so it is wiped in argv. */
+	/* The text given to --join, or empty. The text contains the cluster secret, so
+	 * options_parse overwrites the original in argv. */
 	struct buf invitation;
 	/* The number of arguments that made up the invitation. There are several if white space has
 	 * split the invitation on the command line. */

@@ -1,8 +1,8 @@
 /*
- * Maintains the spare store: a copy of the data file (data.mdb) that is kept in the configuration
- * folder and updated periodically. If a start finds the data file deleted or damaged, pinfs
- * replaces the data file with the copy. Damage can occur, for example, if the data file was
- * restored from a backup that was made while pins were changing.
+ * Maintains a spare copy of the main store, which is the file data.mdb in the data folder. The copy
+ * is kept in the configuration folder and updated periodically. If a start finds the main store
+ * deleted or damaged, pinfs replaces the main store with the copy. Damage can occur, for example,
+ * if data.mdb was restored from a backup that was made while pins were changing.
  *
  * The copy is an older state of the same peer, so it may lack recent pins. The other members do not
  * lose those pins when the peer starts from the copy. The peer just catches up with the other

@@ -11,9 +11,11 @@ struct cluster;
 struct store;
 
 /*
- * Calls @say with a warning for each entry of files/ that has data only on this machine:
- * - Unless @data_folder is NULL, it is searched for entries with uncommitted changes.
- * - Unless @store is NULL, it is searched for entries whose last version no other member has.
+ * Calls @say with a warning for each entry of files/ that has data only on this machine. The
+ * function makes two searches:
+ * - It searches @data_folder for entries with uncommitted changes.
+ * - It searches @store for entries whose last version no other member has.
+ * Pass NULL for @data_folder or @store to skip that search.
  */
 void unstored_each(const char *data_folder, struct store *store,
 		   void (*say)(void *arg, const char *sentence), void *arg);

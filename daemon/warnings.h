@@ -1,7 +1,11 @@
 /*
- * Finds unsafe settings that do not prevent a start. They are logged at startup and printed by
- * pinfs --check. They do not appear in health/problems. Otherwise, a release of pinfs that adds a
- * warning would raise an alarm on peers that work as before. Call warnings_each on the main thread.
+ * Finds unsafe settings that do not prevent a start. pinfs logs a warning for each one at startup,
+ * and prints the same warnings with --check.
+ *
+ * The warnings are left out of the mount's file health/problems on purpose. If they were listed
+ * there, a release of pinfs that adds a warning would raise an alarm on peers that work as before.
+ *
+ * Call warnings_each on the main thread.
  */
 #pragma once
 

@@ -1,7 +1,10 @@
 /*
- * A kernel request for a node below files/, wrapped in a task of content/ (content/task.h). This
- * module does what all such requests share: it checks the right to change files, identifies the
- * caller, answers errors, and records their reasons in the file `why`.
+ * A kernel request for a node below files/. content/ performs such a request as a "task"
+ * (content/task.h): a callback that returns if it has to wait, and is called again later.
+ *
+ * This module wraps the request in a task, and does what all such requests share. It checks the
+ * right to change files, and identifies the caller. If the request fails, it sends the error to the
+ * kernel, and records the reason in the mount's file `why`.
  *
  * Threads: the FUSE thread creates a request. Whichever thread runs the task answers the kernel.
  * Ownership: a posted request frees itself when its task ends.

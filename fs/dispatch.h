@@ -3,8 +3,9 @@
  * of FUSE handlers in dispatch.c. The parameters of the do_* functions are those of libfuse's
  * struct fuse_lowlevel_ops.
  *
- * A handler finds the functions for the node's kind (struct node_ops), calls one of them, and sends
- * exactly one answer. There are three special cases:
+ * Each node (file or folder) has a kind, such as "file of a pin" or "backup", and each kind has a
+ * table of functions (struct node_ops). A handler finds the table for the node's kind, calls one of
+ * its functions, and sends exactly one answer. There are three special cases:
  *
  * - The kind does not support the request. The request is refused, with the reason in the file
  *   `why`.
@@ -120,8 +121,8 @@ void do_releasedir(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 int files_prepare(struct call *call, uint64_t ino);
 
 /* Creates a revision from each text that the event loop has finished collecting from other peers.
- * When the kernel retries the lookup or open that waited for the text, the retry finds the
- * revision. This function is called before each lookup and open. */
+ * do_lookup and do_open call this function before they choose a node. So when the kernel retries
+ * the lookup or open that waited for the text, the retry finds the revision. */
 void files_publish_prepared(struct fs *fs);
 
 /* Opens a file. Sometimes the program must use another node ID than @ino. For example, each writer
@@ -133,8 +134,9 @@ void do_open(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 void do_create(fuse_req_t req, fuse_ino_t parent, const char *name, mode_t mode,
 	       struct fuse_file_info *fi);
 
-/* Answers with at most @size bytes of an open file. A write-only file can be read too and is empty,
- * so that a copy of the whole tree succeeds. */
+/* Answers with at most @size bytes of an open file. Control files such as ipfs/gc are only meant to
+ * be written. Reading one gives an empty file instead of an error, because an error would make a
+ * recursive copy of the mount fail. */
 void do_read(fuse_req_t req, fuse_ino_t ino, size_t size, off_t off, struct fuse_file_info *fi);
 
 /* Passes written bytes to the write function of the file's kind. */
