@@ -14,10 +14,9 @@
 struct kubo_address {
 	char base[ADDRESS_HOST_MAX + 32]; /* the base URL: "http://host:port/api/v0/" */
 	char socket[ADDRESS_SOCKET_MAX];  /* the path of a Unix socket, or "" for TCP */
-	/* A multiaddress can give the server name for TLS, as /tls/sni/NAME. @base then contains
-	 * NAME in place of the host, and this field has the host to connect to, as "::host:port"
-	 * (CURLOPT_CONNECT_TO). Otherwise it is "", and the client connects to the host in
-	 * @base. */
+	/* The host and port to connect to, as "::host:port" (CURLOPT_CONNECT_TO), or "" to connect
+	 * to the host in @base. The field is used only for a multiaddress with /tls/sni/NAME, which
+	 * gives the server name for TLS. @base then contains NAME in place of the real host. */
 	char connect_to[ADDRESS_HOST_MAX + 32];
 };
 

@@ -50,8 +50,10 @@ struct http_ops {
 /* The limits of a request. 0 means no limit. */
 struct http_limits {
 	int64_t total_ms; /* the timeout of the whole request */
-	/* The timeout for a request without progress. It starts with the request, and the caller
-	 * restarts it by reporting progress with http_touch. */
+	/* The idle timeout: how long the request may make no progress. The timeout begins when the
+	 * request starts. Received data does not restart it: the caller decides what is progress,
+	 * and reports that with http_touch. In a streamed request (struct http_forward), sending a
+	 * part of the request body also restarts the timeout. */
 	int64_t idle_ms;
 	size_t body_max; /* the largest response body, in bytes */
 };
@@ -78,23 +80,24 @@ struct http_file {
 	size_t n;
 };
 
-/* Starts a POST request that uploads @file, or has an empty body if @file is NULL. Returns 0, or
- * -errno: -ECANCELED after http_close. */
+/* Starts a POST request that uploads @file, or has an empty body if @file is NULL. Returns 0 or
+ * -errno. After http_close, it returns -ECANCELED. */
 int http_post(struct http *http, const char *url, const struct http_file *file,
 	      const struct http_limits *limits, const struct http_ops *ops, void *arg,
 	      struct http_req **ret);
 
 /*
- * Describes a request that streams both its own body and the response body, as a proxy does. Its
- * callbacks are called from those of curl.
+ * Describes a request that streams both its own body and the response body, as a proxy does. @read
+ * and @header run inside callbacks of curl.
  *
- * For such a request, http_ops.body may return -EAGAIN to pause the response. It gets the same
- * bytes again after http_continue. The idle timeout is suspended during the pause.
+ * For such a request, the callback http_ops.body may return -EAGAIN to pause the response. After
+ * http_continue, that callback gets the same bytes again. The idle timeout is suspended during the
+ * pause.
  */
 struct http_forward {
 	const char *method;
 	/* The request headers as a NULL-terminated list, or NULL. Each is "Name: value", or "Name;"
-	 * for an empty value. The client adds only Host, the length of the body, and the
+	 * for an empty value. This module adds only Host, the length of the body, and the
 	 * authorization header that was passed to http_new. */
 	const char *const *headers;
 	int64_t length; /* the size of the request body in bytes, or -1 if it is unknown */
@@ -106,8 +109,8 @@ struct http_forward {
 	void (*header)(void *arg, int code, const char *line, size_t n);
 };
 
-/* Starts the streamed request @forward, and copies its strings. Returns 0, or -errno: -ECANCELED
- * after http_close. */
+/* Starts the streamed request @forward, and copies its strings. Returns 0 or -errno. After
+ * http_close, it returns -ECANCELED. */
 int http_forward(struct http *http, const char *url, const struct http_forward *forward,
 		 const struct http_limits *limits, const struct http_ops *ops, void *arg,
 		 struct http_req **ret);

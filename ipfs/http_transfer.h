@@ -78,7 +78,8 @@ void http_decide(struct http_req *req, int status);
  * is curl's error text for the transfer (CURLOPT_ERRORBUFFER). */
 int http_error_curl(CURL *easy, CURLcode rc, const char *url, const char *detail, struct err *e);
 
-/* Sets the message for a timeout before a connection was established, and returns -EHOSTUNREACH. */
+/* Handles a request that has timed out while it had no connection yet: sets the error message in
+ * @e, and returns -EHOSTUNREACH. */
 int http_error_unsent(const char *url, struct err *e);
 
 /* Sets the message for an error that does not come from curl, such as -ETIMEDOUT, -ECANCELED,

@@ -111,8 +111,9 @@ int kubo_id(struct kubo *kubo, kubo_id_done done, void *arg, struct kubo_call **
  * doubles, and a thousand of them can be added without overflow. */
 #define KUBO_NO_LIMIT (UINT64_C(1) << 53)
 
-/* The size of Kubo's repository and its limit, in bytes. @num_objects is Kubo's field for the
- * number of blocks. Do not rely on it, because kubo_repo_stat tells Kubo to skip counting them. */
+/* The size of Kubo's repository and Kubo's storage limit, in bytes. @num_objects is Kubo's field
+ * for the number of blocks. Do not use @num_objects, because kubo_repo_stat tells Kubo to skip
+ * counting the blocks. */
 struct kubo_repo {
 	uint64_t repo_size, storage_max, num_objects;
 };
@@ -144,18 +145,19 @@ int kubo_pin_add(struct kubo *kubo, const struct cid *cid, int32_t depth, bool l
 		 const char *name, kubo_progress progress, kubo_done done, void *arg,
 		 struct kubo_call **ret_call);
 
-/* Pins @to by fetching only what differs from @from (pin/update with unpin=false). @from must have
- * a recursive pin, and keeps it. Kubo reports no progress, so pin_timeout_ms limits the whole
- * call. */
+/* Pins @to by fetching only what differs from @from (pin/update with unpin=false). @from must be
+ * pinned recursively, and remains pinned afterwards. Kubo reports no progress, so pin_timeout_ms
+ * limits the whole call. */
 int kubo_pin_update(struct kubo *kubo, const struct cid *from, const struct cid *to, kubo_done done,
 		    void *arg, struct kubo_call **ret_call);
 
 /*
- * Makes Kubo fetch the blocks of @to that differ from those of @from, without pinning them. The
- * blocks are requested in parallel, whereas pin/update fetches them one by one, at 40 ms each.
+ * Makes Kubo fetch the blocks of @to that differ from those of @from, without pinning them. Use it
+ * before kubo_pin_update to save time: this call requests the blocks in parallel, whereas
+ * pin/update would fetch them one by one, at 40 ms each.
  *  - The call follows only the links of files and folders (UnixFS).
- *  - The call keeps track of the blocks that it has visited or has yet to fetch. It ends with
- *    -EFBIG if there are too many of them for its memory limits.
+ *  - The call keeps track of the blocks that it has visited or has yet to fetch. The memory for
+ *    that is limited, and the call ends with -EFBIG if it needs more.
  *  - kubo_config.pin_timeout_ms limits the time for each block.
  *  - @progress can be NULL.
  */
@@ -304,8 +306,8 @@ int kubo_repo_gc(struct kubo *kubo, kubo_gc_each each, kubo_done done, void *arg
 /* ---- proxying ---- */
 
 /* Passes the request of another client on to Kubo unchanged, with any method and body. @target is
- * its path and query, such as "/api/v0/id". Cancel it with http_cancel. Returns 0, or -errno:
- * -EINVAL if @target does not begin with a slash. */
+ * the request's path and query, such as "/api/v0/id". To cancel the request, pass *@ret to
+ * http_cancel. Returns 0, -EINVAL if @target does not begin with a slash, or another -errno. */
 int kubo_forward(struct kubo *kubo, const char *target, const struct http_forward *forward,
 		 const struct http_limits *limits, const struct http_ops *ops, void *arg,
 		 struct http_req **ret);
@@ -328,8 +330,9 @@ typedef void (*kubo_data_done)(void *arg, int status, struct buf *data, const st
 int kubo_block_get(struct kubo *kubo, const struct cid *cid, bool local, int64_t timeout_ms,
 		   kubo_data_done done, void *arg, struct kubo_call **ret_call);
 
-/* Makes Kubo fetch the block @cid from other nodes and store it. The block's data is not
- * transferred to pinfs. @done gets the response of block/stat. */
+/* Makes Kubo fetch the block @cid from other nodes and store it. The function uses the RPC call
+ * block/stat for that, so @done gets only Kubo's short description of the block, not the block's
+ * data. */
 int kubo_block_fetch(struct kubo *kubo, const struct cid *cid, int64_t timeout_ms,
 		     kubo_data_done done, void *arg, struct kubo_call **ret_call);
 

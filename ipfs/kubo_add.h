@@ -25,8 +25,10 @@ struct kubo_add_options {
 struct kubo_added {
 	const char *name; /* the path within the upload, or "" for CAR files */
 	struct cid cid;   /* undefined (length 0) in a progress report */
-	uint64_t bytes;   /* the bytes added so far; for CAR files, the size of all blocks */
-	uint64_t size;    /* the size of a finished entry in bytes, as Kubo reports it */
+	/* In a progress report, how many bytes of the file @name Kubo has added so far. For CAR
+	 * files, the total size of all imported blocks. */
+	uint64_t bytes;
+	uint64_t size; /* the size of a finished entry in bytes, as Kubo reports it */
 };
 
 /* The callbacks of an upload. */
@@ -41,9 +43,9 @@ struct kubo_add_ops {
 };
 
 /* Starts an upload with the RPC call "add", or "dag/import" for CAR files. The roots of an upload
- * are its top-level files and folders, or the roots of its CAR files. With @opt->pin, Kubo's
- * garbage collection cannot run until Kubo has pinned the roots. A root that was reported to
- * kubo_add_ops.each may remain pinned even if the upload fails later. */
+ * are its top-level files and folders, or the roots of its CAR files. With @opt->pin, Kubo blocks
+ * its garbage collection from the start of the upload until it has pinned the roots. A root that
+ * was reported to kubo_add_ops.each may remain pinned even if the upload fails later. */
 int kubo_add(struct kubo *kubo, const struct kubo_add_options *opt, const struct kubo_add_ops *ops,
 	     void *arg, struct kubo_call **ret_call);
 

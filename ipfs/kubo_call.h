@@ -2,9 +2,11 @@
  * The machinery that the calls of kubo.h share. It is private to ipfs/, and runs on the loop's
  * thread.
  *
- * Each call is a struct whose first member is a struct kubo_call. Create it with kubo_call_new,
- * complete its path and fields, and pass it to kubo_call_start. It is freed after its `done`
- * callback has returned.
+ * Each call is a struct whose first member is a struct kubo_call. To make a call:
+ *  1. Create the struct with kubo_call_new, and set its fields.
+ *  2. Append the arguments to the path of the call's URL, with the kubo_call_path_* functions.
+ *  3. Pass the call to kubo_call_start.
+ * This module frees the struct after the call's `done` callback has returned.
  */
 #pragma once
 
@@ -51,8 +53,8 @@ struct kubo {
 	/* The load that all kubo_fetch_diff calls together put on Kubo. One such call sends many
 	 * block requests. @diff_requests counts the running requests, and @diff_bytes is the
 	 * expected size of their responses. kubo_diff.c has a limit for each number. While either
-	 * limit is reached, a call waits for all of its own requests to end before it starts
-	 * another one. */
+	 * limit is reached, each call starts a new request only if it has none running. So every
+	 * call still makes progress, with one request at a time. */
 	unsigned diff_requests;
 	uint64_t diff_bytes;
 	void (*closed)(void *arg);

@@ -30,8 +30,8 @@ enum kubo_disk {
  * that Kubo is running. */
 enum kubo_disk kubo_disk_find(const struct kubo_config *cfg, struct path *ret_repository);
 
-/* Returns the parsed JSON file @name of a repository, which the caller releases, or NULL if it
- * cannot be read. */
+/* Reads and parses the JSON file @name in the folder @repository. Returns the JSON value, which the
+ * caller releases with json_decref, or NULL if the file cannot be read. */
 json_t *kubo_disk_document(const char *repository, const char *name);
 
 /* Returns the bytes of the block @cid, which the caller frees, and their number in *@ret_n. Returns

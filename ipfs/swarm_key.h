@@ -28,7 +28,8 @@ struct swarm_key {
 	char fingerprint[SWARM_KEY_DIGITS + 1]; /* a hash of the key, or "" if none is set */
 };
 
-/* Returns the description of the key that is derived from the cluster secret. */
+/* Returns the description of the key that pinfs derives from the cluster secret @secret. All peers
+ * of a cluster have the same secret, so they derive the same key for Kubo's private network. */
 struct swarm_key swarm_key_of_secret(const uint8_t secret[SWARM_KEY_BYTES]);
 
 /* Returns the description of the key in the text of a swarm.key file. Its state is
@@ -40,9 +41,9 @@ struct swarm_key swarm_key_parse(const char *text, size_t n);
  * SWARM_KEY_UNKNOWN if the file has changed since. A missing file always gives SWARM_KEY_NONE. */
 struct swarm_key swarm_key_read(const char *repository, int64_t started_ns);
 
-/* Writes the key that is derived from @secret to SWARM_KEY_FILE in @folder, unless the file has it
- * already. @secret is NULL for a cluster without a secret; the file is then made empty. Returns 0
- * or -errno. */
+/* Derives the key from the cluster secret @secret, and writes it to the file SWARM_KEY_FILE in
+ * @folder. Does nothing if the file already contains that key. For a cluster without a secret, pass
+ * NULL as @secret; the function then writes an empty file. Returns 0 or -errno. */
 int swarm_key_write(const char *folder, const uint8_t *secret, struct err *e);
 
 /* Returns true if @address, a multiaddress that a Kubo announces, proves that this Kubo has no

@@ -5,6 +5,9 @@
  *
  * The functions run on the HTTP thread. Each handler replies to its request at once or later
  * (http/request.h). http/rest/rest.c lists the routes with their parameters.
+ *
+ * Some routes read their request body in pieces. The server calls the web_begin_* function of such
+ * a route as soon as the request's headers have arrived, before the first piece.
  */
 #pragma once
 
@@ -48,8 +51,9 @@ void web_search_deinit(struct web_search *search);
  * to @max. */
 size_t web_limit(const struct http_request *rq, size_t by_default, size_t max);
 
-/* Waits for the threads that serve requests for files/ (job.h), and frees the cache of other
- * members' pin statuses. Call it after all requests have ended. */
+/* Waits for the threads that handle requests for content, such as uploads and downloads (the jobs
+ * of job.h). Also frees the cache in which web_get_pins stores the pin statuses of other members.
+ * Call this function after all requests have ended. */
 void web_stop(struct http_server *server);
 
 /* Handles GET / and GET /web/{file}: serves a static file of the page. */
@@ -62,10 +66,15 @@ void web_get_state(struct http_request *rq);
  * that follow, a client passes the key "next" of the reply as the parameter "after". */
 void web_get_events(struct http_request *rq);
 
-/* Handles GET /web/pins: lists the pins that match the parameters "search" and "status". The
- * parameter "sort" orders them by time, name or status. Each pin is listed with its status in the
- * whole cluster. The statuses of other members come from a cache. With cids=true, it lists only the
- * CIDs. */
+/*
+ * Handles GET /web/pins: lists the pins that match the parameters "search" and "status". The
+ * parameter "sort" orders them by time, name or status. With cids=true, the reply lists only the
+ * CIDs.
+ *
+ * The reply gives each pin one status for the whole cluster: the most urgent status that any of the
+ * pin's peers reports. For example, an error on one peer outweighs "pinned" on the others. The
+ * statuses of other members come from a cache.
+ */
 void web_get_pins(struct http_request *rq);
 
 /* Handles GET /web/content/{cid}: sends a file, or a folder as a tar archive. With the parameter
@@ -81,30 +90,36 @@ void web_get_content_info(struct http_request *rq);
 
 /* ---- the view "Files"; docs/http.md describes its routes in detail ---- */
 
-/* Handles GET /web/files/list: describes a path, and lists the names in it if it is a folder. */
+/* Handles GET /web/files/list: replies with the attributes, such as type, size and CID, of the file
+ * or folder in files/ that the parameter "path" selects. For a folder, the reply also lists the
+ * names of its entries. */
 void web_get_list(struct http_request *rq);
 
-/* Handles POST /web/files/entries: describes some of the entries of a folder. The parameter "path"
- * selects the folder, and the request body lists the names of the entries. */
+/* Handles POST /web/files/entries: replies with the attributes of some of the entries of a folder.
+ * The parameter "path" selects the folder, and the request body lists the names of the entries. */
 void web_post_entries(struct http_request *rq);
 
 /* Handles GET /web/files/content: sends a file, or a folder as a tar archive. */
 void web_get_download(struct http_request *rq);
 
-/* Handles GET /web/files/history: lists the versions of a path, newest first. Consecutive versions
- * in which the path has the same CID are listed once. */
+/* Handles GET /web/files/history: lists how a path has changed, newest state first. The cluster
+ * stores earlier versions of each top-level name in files/. For the path NAME/SUBPATH, the handler
+ * looks up SUBPATH in the current and the earlier versions of files/NAME. Consecutive versions in
+ * which the path has the same CID give a single entry in the list. */
 void web_get_history(struct http_request *rq);
 
 /* Handles GET /web/files/removed: lists the top-level names of files/ that were removed or moved. A
- * name is listed only while it can be restored from an earlier version. */
+ * name is listed only while the cluster still stores an earlier version of it, from which the user
+ * can restore it. */
 void web_get_removed(struct http_request *rq);
 
 /* Handles GET /web/files/conflicts: lists the conflict copies, each with its original. Such a copy
  * keeps one peer's content when two peers have changed the same file or folder concurrently. */
 void web_get_conflicts(struct http_request *rq);
 
-/* Begins PUT /web/files/content: starts a job (job.h) that stores the request body as a file, and
- * creates its missing parent folders. An existing file is replaced only with replace=true. */
+/* Begins PUT /web/files/content: starts a thread (a job of job.h) that stores the request body as a
+ * file in files/. The thread also creates missing parent folders. It replaces an existing file only
+ * if the request has the parameter replace=true. */
 void web_begin_upload(struct http_request *rq);
 
 /* Handles POST /web/files/folder: creates a folder and its missing parents. */
@@ -129,7 +144,7 @@ void web_post_resolve(struct http_request *rq);
 
 /* Handles POST /web/invitation: replies with the command that lets another machine join. The
  * command contains the cluster secret, so a client gets 403 unless it runs as the same Unix user as
- * the peer (http_is_owner). */
+ * the peer. */
 void web_post_invitation(struct http_request *rq);
 
 /*
@@ -147,13 +162,14 @@ void web_get_sharing(struct http_request *rq);
  * temporary obstacles to a change, such as a missing raft leader. */
 bool web_is_read_only(const struct http_request *rq);
 
-/* Refuses a GET / with status 403 and a static error page. It is used when the name in the Host
- * header may belong to another site, as in a DNS rebinding attack. The request must have a Host
- * header. */
+/* Refuses a GET / with status 403 and a static error page. The server calls this function when it
+ * does not trust the name in the Host header: a foreign web site may have made its own name resolve
+ * to this peer (a DNS rebinding attack). The request must have a Host header. */
 void web_refuse_page(struct http_request *rq);
 
-/* Reads the size of this peer's Kubo repository and its limit, in bytes. Returns false if they are
- * unknown. */
+/* Stores the size of this peer's Kubo repository in *@ret_used, and Kubo's storage limit in
+ * *@ret_total, both in bytes. They are the values that Kubo has reported last. Returns false if
+ * they are unknown. */
 bool web_own_space(struct http_request *rq, json_int_t *ret_used, json_int_t *ret_total);
 
 /* Handles GET /web/peers: lists the members, including those that are down. */
@@ -165,8 +181,9 @@ void web_get_peers(struct http_request *rq);
  * file with all pins of the pinset. */
 void web_get_backups(struct http_request *rq);
 
-/* Handles POST /web/backups: writes a dump of the pinset to backups/kept-TIME.json, which is not
- * deleted automatically. */
+/* Handles POST /web/backups: writes a dump of the pinset to backups/kept-TIME.json. The peer also
+ * writes dumps on its own, and deletes the oldest of those. It does not delete this dump
+ * automatically. */
 void web_post_backup(struct http_request *rq);
 
 /* Handles GET /web/backup: sends a dump. With the parameter "name", it sends the file of that name
@@ -189,7 +206,8 @@ void web_begin_dump(struct http_request *rq);
 /* Passes a piece of an uploaded dump to the import, and replies 400 if that fails. Returns @n. */
 size_t web_take_dump(struct http_request *rq, const void *data, size_t n);
 
-/* Runs the check or restore once the request body is complete, and replies with the result. */
+/* Handles POST /web/restore and POST /web/check once the request body is complete: runs the import
+ * or its dry run, and replies with the result. */
 void web_post_dump(struct http_request *rq);
 
 /* ---- changes of pins ---- */
@@ -197,17 +215,22 @@ void web_post_dump(struct http_request *rq);
 /* Returns the query parameter @option as a number, or 0 if it is absent, negative or no number. */
 uint64_t web_number(const struct http_request *rq, const char *option);
 
-/* Checks that the client may use the parameter "allow", which permits more unpins at once than the
- * mass-removal limit does. If the client sends "allow" but lacks the right to use state/ and
- * backups/ (RIGHT_BACKUP), replies 403 and returns false. */
+/* Checks that the client may use the parameter "allow". Normally, the peer refuses a change that
+ * removes too many pins (the mass-removal limit); "allow" overrides that limit. The parameter needs
+ * RIGHT_BACKUP, the right to use the folders state/ and backups/ of the mount. If the client sends
+ * "allow" without having that right, the function replies 403 and returns false. Otherwise it
+ * returns true. */
 bool web_may_allow(struct http_request *rq);
 
 /*
- * Replies to @rq with the result of @peer_rq, a cluster request that changes pins. Pass this
- * function to http_ask as the callback for @peer_rq. The reply depends on the result:
- *  - After a normal success, the key "change" identifies the change for POST /web/undo.
+ * Replies to @rq with the result of @peer_rq, a request to the cluster that changes pins. This
+ * function is a callback for http_ask, which submits @peer_rq and later reports its result. The
+ * reply depends on that result:
+ *  - If the change has succeeded in a single transaction, and the audit log has recorded it, the
+ *    reply has the key "change". A client can pass the value of that key to POST /web/undo.
  *  - If the change has succeeded, but was too large for a single transaction, the reply has the key
- *    "backup" in place of "change". Its value names the dump that the peer wrote before the change.
+ *    "backup" in place of "change". Before such a change, the peer writes a dump of the pinset to
+ *    backups/, and the value of "backup" is the name of that dump.
  *  - If the mass-removal limit refused the change, the status is 403. The reply tells which value
  *    of the parameter "allow" a retry needs.
  */
@@ -217,9 +240,9 @@ void web_on_changed(struct http_request *rq, struct cluster_request *peer_rq, in
  * changes, a client passes the key "next" of the reply as the parameter "before". */
 void web_get_changes(struct http_request *rq);
 
-/* Handles POST /web/undo: reverts the change that the parameter "change" identifies. The previous
- * state of the pins is read from the audit log. Replies 409 if it cannot be found there any
- * more. */
+/* Handles POST /web/undo: reverts the change that the parameter "change" identifies. The handler
+ * reads the previous state of the pins from the audit log. It replies 409 if the log no longer has
+ * that state. */
 void web_post_undo(struct http_request *rq);
 
 /* Begins POST /web/batch, which changes many pins atomically. Each line of the body is one change,

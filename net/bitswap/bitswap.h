@@ -68,9 +68,10 @@ struct bitswap_config {
 	 * and bitswap_free. */
 	void (*block)(void *arg, const struct cid *cid, const struct peerid *from,
 		      const uint8_t *data, size_t n);
-	/* Queues a message, which has no length prefix yet, for the peer @to. Returns false if that
-	 * is not possible; the message is then rebuilt and retried later. The callback must not
-	 * call functions of this header. */
+	/* Queues a message for the peer @to. The callback must add the length prefix that precedes
+	 * each message on a stream. It returns false if it cannot queue the message; this module
+	 * then builds the message anew later, and tries again. The callback must not call functions
+	 * of this header. */
 	bool (*send)(void *arg, const struct peerid *to, const uint8_t *message, size_t n);
 	void *arg;      /* The first argument of `get` and `block`. */
 	void *send_arg; /* The first argument of `send`. */

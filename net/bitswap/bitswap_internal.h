@@ -91,8 +91,8 @@ struct bitswap {
 /* Records that wants or answers are waiting to be sent to @peer. */
 void bpeer_mark_pending(struct bitswap *bitswap, struct bpeer *peer);
 
-/* Schedules a timeout at the time @ms: sets bitswap->due_ms to @ms, unless it is already
- * earlier. */
+/* Schedules a timeout at the time @ms: sets bitswap->due_ms to the earlier of its current value and
+ * @ms. */
 void bitswap_due(struct bitswap *bitswap, uint64_t ms);
 
 /* ---- bitswap_wants.c ---- */
@@ -126,9 +126,9 @@ void wants_presence(struct bitswap *bitswap, struct bpeer *peer, const struct ci
 /* Asks the next peer, or restarts the search, for each want that has timed out. */
 void wants_tick(struct bitswap *bitswap);
 
-/* Appends to @wantlist the encoded entries of the next message to @peer. Pending cancellations go
- * first, in a message that has no wants. Call wants_sent after sending the message. Returns 0 or
- * -errno. */
+/* Appends to @wantlist the encoded entries of the next message to @peer. Cancellations and wants
+ * never share a message: if cancellations are pending, the function appends only those, and leaves
+ * the wants for the next call. Call wants_sent after sending the message. Returns 0 or -errno. */
 int wants_write(const struct bitswap *bitswap, const struct bpeer *peer, struct buf *wantlist);
 
 /* Records that the entries from wants_write were sent to @peer. */

@@ -1,8 +1,8 @@
 /*
- * The exchange runs bitswap (bitswap.h) over the streams of the host, the local libp2p endpoint. To
- * send requests or answers to a peer, the exchange opens one stream. It never writes to the streams
- * that peers open. A peer takes part once it reports that it supports bitswap, or opens a bitswap
- * stream.
+ * The exchange runs bitswap (bitswap.h) over the streams of the host, the local libp2p endpoint.
+ * The exchange opens one stream to each peer, and sends all requests and answers for that peer on
+ * this stream. It never writes to the streams that peers open. A peer takes part as soon as it has
+ * announced bitswap among its protocols, or has opened a bitswap stream.
  *
  * Threads: only the event loop's thread.
  * Ownership: the exchange owns its streams and its bitswap instance. exchange_close frees the

@@ -142,8 +142,8 @@ struct stream {
 	/* The underlying yamux stream. It is NULL if the stream has ended while one of its
 	 * callbacks is still running. */
 	struct yamux_stream *muxed;
-	/* The owner's callbacks. NULL until an incoming stream gets its owner, and after
-	 * stream_close. */
+	/* The owner's callbacks, or NULL while the stream has no owner. An incoming stream has no
+	 * owner at first, and no stream has one after stream_close. */
 	const struct stream_ops *ops;
 	void *arg;
 	const char *protocol;      /* The name of the protocol, or NULL until it is negotiated. */
@@ -179,9 +179,9 @@ struct stream {
 	 */
 	uint64_t deadline, owner_deadline;
 	struct list all; /* Links the stream into conn.streams. */
-	/* Used after stream_write has returned -EAGAIN. While the stream waits for room, this links
-	 * it into the global list of blocked streams. When there is room, the stream moves to
-	 * conn.relieved. */
+	/* A stream is "blocked" after stream_write has returned -EAGAIN for lack of room in the
+	 * send queues. This field then links the stream into the global list of blocked streams.
+	 * When there is room again, the stream moves from that list to conn.relieved. */
 	struct list refused;
 	/* Links the stream into the global list of streams that have more than STREAM_QUEUE_SMALL
 	 * bytes queued. These streams get the timeout STREAM_STUCK_MS when a write to any stream is
@@ -232,10 +232,13 @@ void stream_pump(struct stream *stream);
  * send queues, and schedules the `drained` callback of blocked streams that have room again. */
 void stream_count_dequeued(size_t n);
 
-/* Call it when stream.deadline has passed. Returns true if the caller must ignore that deadline: it
- * is the timeout STREAM_STUCK_MS, but the send queues of the process are no longer near their
- * shared limit, STREAM_QUEUE_TOTAL_MAX. During the protocol negotiation and after stream_close,
- * stream.deadline is another timeout, so the result is always false. */
+/*
+ * Call it when stream.deadline has passed. Returns true if the caller must ignore that deadline,
+ * which is the case if both of these conditions hold:
+ *  - The deadline is the timeout STREAM_STUCK_MS. (It is another timeout during the protocol
+ *    negotiation and after stream_close.)
+ *  - The send queues of the process are no longer near their shared limit, STREAM_QUEUE_TOTAL_MAX.
+ */
 bool stream_deadline_is_obsolete(const struct stream *stream);
 
 /* Calls the `drained` callback of each stream in conn->relieved, and empties that list. */
