@@ -24,7 +24,8 @@
  * sent for this time, because the peer does not read. Once all data is sent, the peer has this time
  * again to close its side, or the stream is reset. */
 #define STREAM_LINGER_MS 10000
-/* Maximum number of locally opened streams in a connection. Peers would not accept more. */
+/* Maximum number of concurrent streams that the local peer opens on one connection. A pinfs peer at
+ * the other end would reject further streams. */
 #define STREAM_OPENED_MAX 256
 #define STREAM_QUEUE_MAX (4u << 20) /* Maximum bytes in the send queue of one stream. */
 /* Maximum bytes in the send queues of all streams of the process together. */
@@ -35,12 +36,12 @@
 #define STREAM_QUEUE_RESERVE (32u << 20)
 #define STREAM_QUEUE_SMALL (64u << 10) /* A send queue counts as small up to this many bytes. */
 /*
- * Timeout that frees the memory of streams whose peer does not read:
- *  - When stream_write refuses any write because of STREAM_QUEUE_TOTAL_MAX, the timeout starts for
- *    every stream that has more than STREAM_QUEUE_SMALL bytes queued.
- *  - If such a stream then sends nothing for this time, it is reset.
- *  - The stream is not reset if, by then, the total of all send queues is no longer near
- *    STREAM_QUEUE_TOTAL_MAX.
+ * Timeout that frees the memory of streams whose peer does not read. When stream_write refuses a
+ * write on any stream because of STREAM_QUEUE_TOTAL_MAX, the timeout starts for every stream that
+ * has more than STREAM_QUEUE_SMALL bytes queued.
+ *
+ * If such a stream then sends nothing for this time, the module resets it, unless memory is no
+ * longer short. Memory is short while less than 2 MiB of STREAM_QUEUE_TOTAL_MAX are free.
  */
 #define STREAM_STUCK_MS 30000
 
@@ -58,9 +59,11 @@ struct stream_ops {
 	void (*data)(void *arg, struct stream *stream, const uint8_t *bytes, size_t n);
 	/* Called when the peer has finished sending. May be NULL. */
 	void (*eof)(void *arg, struct stream *stream);
-	/* Called after stream_write has returned -EAGAIN, when there is room again: at least half
-	 * of this stream's send queue is free, and the total of all send queues is not near
-	 * STREAM_QUEUE_TOTAL_MAX. It is never called from within stream_write. May be NULL. */
+	/* Called after stream_write has returned -EAGAIN, as soon as both of these are true:
+	 * - At least half of this stream's send queue is free.
+	 * - The send queues of all streams together are at least 2 MiB below
+	 *   STREAM_QUEUE_TOTAL_MAX.
+	 * `drained` is never called from within stream_write. It may be NULL. */
 	void (*drained)(void *arg, struct stream *stream);
 	/*
 	 * Called when the stream has ended, unless its owner has closed or reset it. @stream is
@@ -96,10 +99,11 @@ struct stream_protocol {
 int stream_open(struct conn *conn, const char *const *protocols, size_t n, bool lazy,
 		const struct stream_ops *ops, void *arg, struct stream **ret);
 
-/* Starts negotiating one of the protocols @offers on a stream that the peer has opened. @offers
- * must outlive the connection. Call it from the callback by which the connection announces the
- * stream (`inbound` in conn.h). If that callback returns without doing so, the stream is reset.
- * Returns 0 or -ENOMEM. */
+/* Accepts a stream that the peer has opened, and lets the peer negotiate one of the @n protocols
+ * @offers. @offers must outlive the connection. Returns 0 or -ENOMEM.
+ *
+ * A connection passes each such stream to its `inbound` callback (conn.h). That callback must call
+ * stream_accept before it returns, or the connection resets the stream. */
 int stream_accept(struct stream *stream, const struct stream_protocol *offers, size_t n);
 
 /* Takes ownership of @stream and sets its callbacks. Call it from the protocol's `accepted`
@@ -130,10 +134,12 @@ void stream_reset(struct stream *stream, uint32_t code);
  * the previous timeout, and 0 cancels it. */
 void stream_end_within(struct stream *stream, uint64_t ms);
 
-/* Applies backpressure. The peer may only send as many bytes as it has "credit" for, and normally
- * gets new credit for the bytes that were delivered. Until stream_unhold it gets none, so it stops
- * when its present credit is used up. If the `data` callback calls this function, the credit for
- * the bytes passed to that callback is withheld too. */
+/* Applies backpressure: makes the peer pause sending on @stream until stream_unhold.
+ *
+ * The peer may only send as many bytes as it has "credit" for. Normally it gets new credit for the
+ * bytes that the `data` callback has received. After stream_hold it gets no new credit, so data
+ * continues to arrive only until the remaining credit is used up. If the `data` callback calls
+ * stream_hold, the credit for the bytes passed to that callback is withheld too. */
 void stream_hold(struct stream *stream);
 
 /* Ends the backpressure of stream_hold, so that the peer can continue to send. */

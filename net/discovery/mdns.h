@@ -1,11 +1,11 @@
 /*
  * Discovers peers on the local network by multicast DNS, and announces the local peer.
  *
- * A link is a network interface with one address family. Each link has a socket that is bound to
- * the mDNS multicast address, and so receives only packets sent to that address. Routers do not
- * forward such packets, so none can come from outside the local network. The port is shared with
- * other mDNS programs on this machine. If a socket cannot be opened, the error is logged and the
- * other links continue.
+ * A link is a pair of a network interface and an IP version, such as eth0 with IPv6. Each link has
+ * a socket that is bound to the mDNS multicast address, and so receives only packets sent to that
+ * address. Routers do not forward such packets, so none can come from outside the local network.
+ * The port is shared with other mDNS programs on this machine. If a socket cannot be opened, the
+ * error is logged and the other links continue.
  *
  * Threads: only the event loop's thread.
  * Ownership: the object owns its sockets. mdns_close frees it.
@@ -34,11 +34,12 @@ struct mdns_options {
 	uv_loop_t *loop;
 	/* The host whose addresses are announced. The host must outlive the mdns object. */
 	const struct host *host;
-	/* Receives a discovered peer, and must not call mdns_close. The callback returns:
-	 * - true if it has handled the peer. The same peer is then reported again only after a
-	 *   pause, which grows with each report.
-	 * - false if it cannot handle the peer now. The peer is then reported again as soon as its
-	 *   next announcement arrives. */
+	/* The module calls this to report a discovered peer. The callback must not call mdns_close,
+	 * and returns:
+	 * - true if it has handled the peer. The module then reports the same peer again only after
+	 *   a pause, which grows with each report.
+	 * - false if it cannot handle the peer now. The module then reports the peer again as soon
+	 *   as the next mDNS response from that peer arrives. */
 	bool (*found)(void *arg, const struct mdns_found *peer);
 	void *arg;
 };

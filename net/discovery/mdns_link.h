@@ -1,8 +1,8 @@
 /*
- * The logic of multicast DNS on one link, which is a network interface with one address family. It
- * decides when to send queries and responses, extracts peers from received messages, and limits how
- * often a discovered peer is reported to the caller (mdns_listener.found). Any machine on the
- * network can send anything, so all state is bounded.
+ * The logic of multicast DNS on one link. A link is a pair of a network interface and an IP
+ * version, such as eth0 with IPv6. The module decides when to send queries and responses, extracts
+ * peers from received messages, and limits how often a discovered peer is reported to the caller
+ * (mdns_listener.found). Any machine on the network can send anything, so all state is bounded.
  *
  * A query asks for peers. A response lists the addresses of its sender, and is also called an
  * announcement.
@@ -64,15 +64,15 @@ struct mdns_found {
 	size_t n;
 };
 
-/* Returns true if @address can be used with mDNS. Its host must be an IP address, or a name that
- * ends in .local. A TCP port must follow the host. A peer ID at the end is optional. */
+/* Returns true if @address can be used with mDNS. Such a multiaddr consists of an IP address or a
+ * DNS name that ends in .local, then a TCP port, and optionally a peer ID. */
 bool mdns_is_suitable(const struct multiaddr *address);
 
-/* Reads a peer and its usable addresses from the TXT record @txt into @ret. An address is usable if
- * it contains a peer ID and passes mdns_is_suitable, with two exceptions:
- * - Unspecified addresses (such as 0.0.0.0) and multicast addresses are never usable.
- * - Loopback addresses are usable only if @near is true, which means that this machine has sent the
- *   record.
+/* Reads a peer and its usable addresses from the TXT record @txt into @ret. Pass true for @near if
+ * the record was sent from this machine. An address is usable if all of these are true:
+ * - It contains a peer ID, and passes mdns_is_suitable.
+ * - It is not an unspecified address (such as 0.0.0.0), a multicast address or a reserved one.
+ * - It is not a loopback address, or @near is true.
  * The first usable address determines the peer, and addresses of other peers are skipped. Returns
  * false if there is no usable address. */
 bool mdns_found_read(const struct mdns_entry *txt, bool near, struct mdns_found *ret);
@@ -82,17 +82,19 @@ struct mdns_peers {
 	size_t n;
 	struct {
 		struct peerid id;
-		/* @heard_at is the time of the peer's last announcement. The peer is not reported
-		 * before the time @again_at. The next report sets @again_at to @wait ms after that
-		 * report. */
+		/* Three values in ms:
+		 * - @heard_at: the time of the peer's last announcement;
+		 * - @again_at: the earliest time at which the peer may be reported again;
+		 * - @wait: the length of the pause that will follow the next report. */
 		uint64_t heard_at, again_at, wait;
 	} v[MDNS_PEERS_MAX];
 };
 
 /* Records that the peer @id has announced itself. Returns true if the peer should be reported,
- * because it is new or the interval since its last report has passed. Further calls return true
- * too, until mdns_peers_reported is called. A new peer that does not fit into @peers is ignored,
- * and the result is false. */
+ * because it is new or the interval since its last report has passed. This function does not start
+ * the next interval: call mdns_peers_reported once the peer has been reported.
+ *
+ * If the peer is new and @peers is full, the function records nothing and returns false. */
 bool mdns_peers_is_due(struct mdns_peers *peers, const struct peerid *id, uint64_t now_ms);
 
 /* Records that the peer @id was reported, and starts the interval until its next report. */

@@ -1,6 +1,7 @@
 /*
  * Parses multicast DNS messages, and writes the queries and responses for the discovery service,
- * _ipfs-cluster-discovery._udp.local. Each peer is an instance of this service.
+ * _ipfs-cluster-discovery._udp.local. Each peer announces itself under a name of the form
+ * <label>._ipfs-cluster-discovery._udp.local, which DNS-SD calls an "instance" of the service.
  *
  * The functions keep no state, and any thread may call them. Parsed records point into the caller's
  * message.
@@ -26,9 +27,10 @@
 #define MDNS_LABEL_MAX 63
 #define MDNS_JUMPS_MAX 16 /* Maximum number of compression pointers in one name. */
 
-/* The lifetime (TTL) of the records that pinfs sends. It is short because ipfs-cluster-service
- * dials a discovered peer only once per TTL. With a TTL of 3200 s, which that program gives its own
- * records, it would not retry a failed dial to pinfs for almost an hour.
+/* The lifetime (TTL) of the records that pinfs sends. It is short because of ipfs-cluster-service,
+ * the Go implementation of IPFS Cluster. That program dials a discovered peer once, and does not
+ * retry until the peer's records have expired. If pinfs used the same TTL as that program (3200 s),
+ * a failed dial to pinfs would not be retried for almost an hour.
  *
  * Since the records expire so soon, pinfs need not withdraw them at shutdown. */
 #define MDNS_TTL_S 20
@@ -84,8 +86,9 @@ struct mdns_reader {
  * message is too short, exceeds a limit, or has a nonzero opcode or response code. */
 int mdns_read(const uint8_t *data, size_t n, struct mdns_reader *ret);
 
-/* Reads the next question or record of the DNS class IN into @ret. Returns 1, 0 at the end of the
- * message, or -EBADMSG if it is malformed. */
+/* Reads the next question or record into @ret. Skips those that do not apply to the DNS class IN
+ * (Internet). Returns 1 if it has filled @ret, 0 at the end of the message, or -EBADMSG if the
+ * message is malformed. */
 int mdns_next(struct mdns_reader *reader, struct mdns_entry *ret);
 
 /* Reads the next string of the TXT record @entry. *at is the offset in the record: start with 0,

@@ -1,8 +1,8 @@
 /*
  * Caches recent messages for peers that request them by ID (IWANT). The age of a message is
- * measured in heartbeats, the periodic maintenance runs of gossip. Above GOSSIP_CACHE_BYTES_MAX,
- * the oldest messages are evicted. The cache hashes IDs with libsodium, which hash_init must have
- * initialised.
+ * measured in heartbeats, the periodic maintenance runs of gossip. The cache evicts its oldest
+ * messages to stay within GOSSIP_CACHE_BYTES_MAX. It hashes IDs with libsodium, so initialise that
+ * library first by calling hash_init (types/hash.h).
  *
  * Threads: one thread at a time.
  * Ownership: the cache owns copies of the messages.

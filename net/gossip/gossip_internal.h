@@ -36,13 +36,14 @@ struct gossip_peer {
 	bool heard;    /* True while the incoming stream from the peer is open. */
 	bool told;     /* True once the peer has sent its subscriptions. */
 	bool outbound; /* True if the local peer has dialled the connection. */
-	/* True once the remote peer has sent a message of its own in a frame that also has
-	 * subscriptions, as pinfs does. The local peer then assumes that the remote peer sends its
-	 * gossip_publish_latest messages directly to all of its neighbours.
+	/* True if this peer is assumed to send its messages directly to all of its neighbours, as
+	 * gossip_publish_latest does. pinfs marks direct messages by putting a subscription into
+	 * their frame. The flag becomes true when this peer sends such a frame with a message of
+	 * which it is the author.
 	 *
-	 * A copy that another neighbour has forwarded may arrive before the direct one. The local
-	 * peer does not forward that copy, because the author has already distributed the
-	 * message. */
+	 * A message of this peer may then still arrive first through another neighbour. The local
+	 * peer does not forward that message, because the author has already distributed it. The
+	 * flag has no effect on topics with a `wants_past` callback. */
 	bool direct;
 	/* @subscribed is the bit mask of the topics that the peer subscribes to. @mesh has the
 	 * topics whose local mesh contains the peer. */
@@ -60,9 +61,9 @@ struct gossip_peer {
 	size_t given; /* Bytes sent in reply to the peer's IWANT since the last heartbeat. */
 };
 
-/* The local peer's last message on a topic. If a greeting has the same data, gossip_greet sends
- * this message again instead of signing a new one. Peers that already have the message then
- * recognise it as a duplicate. */
+/* The last message that the local peer has sent on a topic with gossip_publish or as a greeting. If
+ * a greeting has the same data, gossip_greet sends this message again instead of signing a new one.
+ * Peers that already have the message then recognise it as a duplicate. */
 struct gossip_said {
 	uint64_t hash; /* The hash of the message's data. */
 	/* The encoded message. It is empty if the topic has no `greet` callback. */
@@ -146,8 +147,8 @@ bool gossip_peer_backs_off(const struct gossip_peer *peer, unsigned topic, uint6
 void gossip_peer_subscription(struct gossip *gossip, struct gossip_peer *peer,
 			      struct gossip_bytes topic, bool subscribe);
 
-/* Sends @peer the retained messages (gossip_latest.h) and the greeting of each topic to which @peer
- * has newly subscribed. */
+/* Brings @peer up to date on each topic to which it has newly subscribed: sends it the topic's
+ * retained messages and the topic's greeting. */
 void gossip_peer_send_latest(struct gossip *gossip, struct gossip_peer *peer, uint64_t now_ms);
 
 /* Resets the peers' per-heartbeat counters, and frees the slots of disconnected peers whose backoff
@@ -156,8 +157,9 @@ void gossip_peers_shift(struct gossip *gossip, uint64_t now_ms);
 
 /* ---- gossip_control.c ---- */
 
-/* Handles one ID of a received IHAVE: adds an IWANT to the reply if the message is unknown. Here
- * and in the next three functions, @turn is the struct gossip_turn. */
+/* Handles one ID of a received IHAVE. If the local peer has not seen that message, adds an IWANT
+ * for it to the reply, which @turn collects. Here and in the next three functions, @turn points to
+ * the struct gossip_turn of the received frame. */
 void gossip_control_ihave(void *turn, struct gossip_bytes topic, const struct gossip_id *id);
 
 /* Handles one ID of a received IWANT: adds the message to the reply if it is cached. */

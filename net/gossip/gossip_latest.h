@@ -34,12 +34,14 @@ void gossip_latest_put(struct gossip_latest *latest, unsigned topic, const char 
 		       uint64_t until_ms, const struct buf *frame, bool reached);
 
 /* Appends to @out the retained messages of @topics that have not expired. @topics is a mask in
- * which bit i selects the topic with the index i. @reached selects one of two kinds of messages:
- * - If true, those that were already sent to some peer. They have begun to spread through the
- *   cluster, so the next receiver need not forward them.
- * - If false, those that were not sent to any peer yet. The receiver should forward them.
- * The caller sends the two kinds in separate frames, because "do not forward" can only be
- * signalled for a whole frame. Returns 0, or -errno if @out cannot grow. */
+ * which bit i selects the topic with the index i. Returns 0, or -errno if @out cannot grow.
+ *
+ * The caller sends these messages to a new subscriber. @reached selects one of two kinds:
+ * - If true, the messages that were already sent to some peer. They have begun to spread through
+ *   the cluster, so the new subscriber need not forward them.
+ * - If false, the messages that were not sent to any peer yet. The subscriber should forward them.
+ * The caller sends each kind in a frame of its own, because pinfs can mark only a whole frame as
+ * "do not forward", not a single message. */
 int gossip_latest_get(struct gossip_latest *latest, uint32_t topics, bool reached, uint64_t now_ms,
 		      struct buf *out);
 

@@ -2,15 +2,17 @@
  * Computes the IDs of the recent messages of a newly seen author (a peer that publishes gossip
  * messages), so that the messages can be requested.
  *
- * This speeds up the first sync with ipfs-cluster-service, which cannot be asked for its CRDT heads
- * (the newest blocks of the pinset's history). That program publishes its heads only every one or
- * two minutes. But it caches each message for one minute, so the last message with heads can often
- * still be requested by ID.
+ * This speeds up the first sync with a peer that runs ipfs-cluster-service, the Go implementation
+ * of IPFS Cluster. To sync, pinfs needs that peer's CRDT heads (the newest blocks of the pinset's
+ * history). The Go peer cannot be asked for them, and publishes them only every one or two minutes.
+ * But it caches each message for one minute, so the last message with heads can often still be
+ * requested by ID.
  *
- * An author numbers its messages consecutively across all topics. So the first message that
- * arrives, usually a metric within 15 s, reveals the earlier IDs. An ID consists of the author and
- * the number: if message 100 arrives first, the IDs with 99, 98 and so on are requested. Peers
- * answer a request for an ID (IWANT) even if they have not offered it (IHAVE).
+ * A message ID consists of the author and a sequence number, and an author numbers its messages
+ * consecutively across all topics. So any message reveals the earlier IDs: if message 100 arrives
+ * first, the IDs with 99, 98 and so on are requested. That first message is usually one of the
+ * author's periodic metrics, and arrives within 15 s. Peers answer a request for an ID (IWANT) even
+ * if they have not offered the ID (IHAVE).
  *
  * One thread at a time may use the struct, which starts zeroed and owns no memory.
  *
@@ -20,8 +22,9 @@
 
 #include "net/gossip/gossip_rpc.h"
 
-/* The number of earlier messages to request. A cluster member publishes about 16 messages a minute,
- * plus one message for each pin that it adds. */
+/* The number of earlier messages to request. They should cover the one minute for which messages
+ * are cached. In that time, a cluster member publishes about 16 messages, plus one for each pin
+ * that it adds. */
 #define GOSSIP_PAST_IDS 64
 /* Maximum number of authors whose earlier messages are requested. */
 #define GOSSIP_PAST_AUTHORS_MAX 64

@@ -2,8 +2,9 @@
  * Parses and writes the frames (RPCs) of gossipsub, and signs and verifies their messages.
  *
  * A frame carries subscriptions, published messages and control messages. The control message IHAVE
- * offers messages by ID, and IWANT requests them. GRAFT asks a peer to forward the messages of a
- * topic. PRUNE ends that, and its backoff is the time to wait before the next GRAFT.
+ * offers messages by ID, and IWANT requests them. After a GRAFT, its sender and receiver forward
+ * the messages of a topic to each other. A PRUNE ends this forwarding, and can specify a "backoff":
+ * the time to wait before the next GRAFT.
  *
  * The functions keep no state, and any thread may call them. The structs only point to memory of
  * the caller.

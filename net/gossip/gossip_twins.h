@@ -1,9 +1,10 @@
 /*
  * Detects twins: two processes with the same peer ID, for example after a machine was cloned.
  *
- * A process numbers its messages consecutively, beginning with its start time in ns. So its
- * sequence numbers form a series, and a restart begins a new series. If an earlier series continues
- * long after a later one began, two processes use the ID.
+ * A process numbers its messages consecutively, and uses its start time in ns as the first number.
+ * So the sequence numbers of one process form a series, and another process has a different series.
+ * After a restart, the old series ends and a new one begins. If the old series instead continues
+ * long after the new one began, two processes are using the ID.
  *
  * One thread at a time may use the struct, which starts zeroed and owns no memory.
  */
@@ -22,9 +23,9 @@
  * almost always differ by more: each counts from its start time in ns, so starting one millisecond
  * apart is enough. */
 #define GOSSIP_TWINS_GAP 1000000ull
-/* Messages of two processes must overlap for this time to prove that both are running. A shorter
- * overlap can follow a restart, because old messages are cached and forwarded for a minute or
- * two. */
+/* Two series prove that two processes are running only if messages of both keep arriving for at
+ * least this time. A shorter overlap can result from a mere restart, because peers cache and
+ * forward the messages of the old process for a minute or two. */
 #define GOSSIP_TWINS_MS (3 * 60 * 1000)
 /* A process is assumed to have stopped if no message from it has arrived for this time. */
 #define GOSSIP_TWINS_SILENT_MS 60000

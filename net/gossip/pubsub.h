@@ -21,8 +21,8 @@
 /* Maximum bytes for buffering frames that have only partly arrived, summed over all peers. Above
  * this limit, the stream of the peer that uses the most memory is reset. */
 #define PUBSUB_PARTIAL_MAX (48u << 20)
-/* A peer's streams are rejected as long as it has sent at least this many malformed frames within
- * the last PUBSUB_STRIKES_MS. */
+/* The module rejects new streams from a peer that has sent at least PUBSUB_STRIKES_MAX malformed
+ * frames within the last PUBSUB_STRIKES_MS. */
 #define PUBSUB_STRIKES_MAX 4
 #define PUBSUB_STRIKES_MS (10 * 60 * 1000)
 /* A broken outgoing stream is reopened after a random delay of up to this time.
@@ -45,8 +45,8 @@ int pubsub_new(struct host *host, uv_loop_t *loop, const struct gossip_config *c
  * because the host uses @pubsub while it ends the streams. */
 void pubsub_close(struct pubsub *pubsub, void (*closed)(void *arg), void *arg);
 
-/* Subscribes to a topic, before the first peer connects. Returns 0 or an error of
- * gossip_subscribe. */
+/* Subscribes to a topic. Call this function before the first peer connects. Returns 0 or an error
+ * of gossip_subscribe. */
 int pubsub_subscribe(struct pubsub *pubsub, const struct gossip_topic *topic);
 
 /* Stops delivering and forwarding the messages of @topic. It is meant for shutdown, so peers are

@@ -1,6 +1,7 @@
 /*
- * The address book stores the known addresses of peers, each with an expiry that depends on its
- * source. It does no I/O. Times are in ms of any monotonic clock.
+ * The address book stores the known addresses of peers. Each address expires after a time that
+ * depends on where it came from (enum addrbook_source). The book does no I/O. Times are in ms of
+ * any monotonic clock.
  *
  * Threads: one thread at a time.
  * Ownership: the book stores copies of addresses, and returns copies.
@@ -31,9 +32,9 @@ enum addrbook_source {
 	ADDRBOOK_ANNOUNCED,
 	/* The address comes from a file or from another peer. It expires after an hour. */
 	ADDRBOOK_REPORTED,
-	/* The address is unverified: it comes from mDNS, or from a user's request to add a peer
-	 * that has not been reached yet. It is dialled, but addrbook_each leaves it out, so that it
-	 * is not passed on. It expires after 5 minutes. */
+	/* The address is unverified: it comes from mDNS, or a user has given it in a request to add
+	 * a peer. It expires after 5 minutes. addrbook_get returns it for dialling, but
+	 * addrbook_each leaves it out, so that it is not saved or shown to others. */
 	ADDRBOOK_DISCOVERED,
 	ADDRBOOK_CONFIGURED, /* The address comes from the configuration, and never expires. */
 };
@@ -52,25 +53,28 @@ void addrbook_free(struct addrbook *book);
  *
  * If @peer is new and the book is full, the result depends on @source:
  * - With ADDRBOOK_REPORTED, the call fails.
- * - With any other source, the book tries to evict a peer whose addresses are all ADDRBOOK_REPORTED
- *   or ADDRBOOK_DISCOVERED.
+ * - With any other source, the book evicts a peer whose addresses are all ADDRBOOK_REPORTED or
+ *   ADDRBOOK_DISCOVERED. The call fails if no peer can be evicted.
  *
  * Returns 0, -EINVAL if @address is empty or names another peer, -ENOSPC if a limit is reached, or
  * -ENOMEM. */
 int addrbook_add(struct addrbook *book, const struct peerid *peer, const struct multiaddr *address,
 		 enum addrbook_source source, uint64_t now_ms);
 
-/* Lets the addresses that @peer has announced so far expire at the time @until at the latest. Call
- * this function before adding the addresses of a new announcement. addrbook_add then renews the
- * addresses that @peer has announced again, and the rest expire. */
+/* Shortens the lifetime of the addresses that @peer has announced so far (ADDRBOOK_ANNOUNCED): they
+ * expire no later than the time @until.
+ *
+ * When @peer announces a new list of addresses, call this function first, and then addrbook_add for
+ * each address in the list. That renews the addresses that are still listed, and the rest
+ * expire. */
 void addrbook_expire_announced(struct addrbook *book, const struct peerid *peer, uint64_t until);
 
 /* Records that @peer has disconnected: its announced addresses expire within 15 minutes. */
 void addrbook_disconnected(struct addrbook *book, const struct peerid *peer, uint64_t now_ms);
 
 /* Sets whether the book keeps the expired addresses of @peer, so that @peer can still be dialled
- * after a long absence. If @kept is true, they are only removed to make room for new addresses.
- * Returns 0, -ENOSPC or -ENOMEM. */
+ * after a long absence. While @kept is true, the book removes an expired address only when it needs
+ * the room for a new address of @peer. Returns 0, -ENOSPC or -ENOMEM. */
 int addrbook_keep(struct addrbook *book, const struct peerid *peer, bool kept, uint64_t now_ms);
 
 /* Returns true if @address is a known address of @peer and has not expired. */

@@ -51,7 +51,8 @@ bool flood_key_equal(const struct flood_key *a, const struct flood_key *b);
  * true. */
 bool flood_admit(struct flood *flood, const struct flood_key *key, size_t n, uint64_t now_ms);
 
-/* Undoes the effect of one successful flood_admit on the rate limit of the address @key. The host
- * calls this function when the handshake reveals a peer that must stay connected (host_keep). The
- * reconnects of such peers therefore do not use up the limit. */
+/* Undoes the effect of one successful flood_admit on the rate limit of the address @key. The libp2p
+ * host (host.h) calls this function when the handshake shows that the connection comes from a peer
+ * to which the host wants to stay connected (see host_keep). Such a peer can therefore reconnect
+ * often without using up the limit. */
 void flood_excuse(struct flood *flood, const struct flood_key *key);

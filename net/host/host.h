@@ -62,8 +62,9 @@ struct host_options {
 	const char *agent; /* The agent version sent to peers, for example "pinfs/1.0". */
 	/* Timeout for connecting to one address, including the handshake. */
 	uint64_t dial_timeout_ms;
-	/* With more than @high_water open connections, the host closes those with the fewest
-	 * streams until @low_water remain. A @high_water of 0 disables this. */
+	/* When more than @high_water connections are open, the host closes connections until
+	 * @low_water remain. It starts with the connections that have the fewest streams. A
+	 * @high_water of 0 disables this. */
 	uint32_t low_water, high_water;
 	/* Connections younger than this are spared when the host closes connections to get from
 	 * @high_water down to @low_water. */
@@ -82,10 +83,13 @@ struct host_watch {
 	struct list item; /* Private: links the watch into the host's list. */
 };
 
-/* Creates a host and starts listening. Addresses of unsupported transports (udp, quic) are skipped,
- * and each address that fails is logged. @opt is copied, but the data that it points to must
- * outlive the host. Returns 0, -ENOMEM, or the socket's error if every attempt to listen has
- * failed. After an error, the loop must still run to close the host's handles. */
+/* Creates a host and starts listening on the addresses opt->listen. Skips addresses of unsupported
+ * transports (udp, quic), and logs each address on which it cannot listen. @opt is copied, but the
+ * data that it points to must outlive the host.
+ *
+ * Returns 0, -ENOMEM, or the socket's error if every attempt to listen has failed. After an error,
+ * the caller must still run the loop, so that libuv can finish closing the handles that host_new
+ * has created. */
 int host_new(const struct host_options *opt, struct host **ret, struct err *e);
 
 /* Closes all connections and listeners. Watches and streams learn of this through their callbacks,
@@ -183,9 +187,10 @@ void host_each(struct host *host, bool (*fn)(void *arg, const struct peerid *pee
  * loop. */
 const char *host_agent(const struct host *host, const struct peerid *peer);
 
-/* Copies to @ret the public IP address under which @peer sees the local peer, such as that of a NAT
- * router. @peer reports that address through identify. A report is ignored unless the local peer
- * has dialled the connection. Returns the length of the address in bytes, or 0 if it is unknown. */
+/* Copies to @ret the local peer's public IP address as @peer sees it, such as the address of a NAT
+ * router. @peer reports that address through identify. The host uses the report only if it arrives
+ * on a connection that the local peer has dialled. Returns the length of the address in bytes, or 0
+ * if it is unknown. */
 size_t host_seen_from(const struct host *host, const struct peerid *peer, uint8_t ret[16]);
 
 /* Stores the remote address of the oldest open connection to @peer in @ret. Returns false if @peer

@@ -14,7 +14,8 @@
  * - The callbacks of a watch run while a connection handles an event.
  * - The callbacks of a stream run while its connection handles an event, and during conn_close.
  *   They belong to the stream's owner: the module that has opened or accepted the stream.
- * - The callbacks of host_connect run only in waiters_run, which the host's timer calls.
+ * - The callbacks that were passed to host_connect run only in the function waiters_run (below),
+ *   which the host's timer calls.
  *
  * So when the host's code calls conn_close, waiters_run or a watch's callback, objects that it
  * is using can be freed. Only these objects are sure to survive such a call:
@@ -84,7 +85,7 @@ struct peer {
 	struct list links; /* The connections to the peer, oldest first. */
 	size_t n_links;
 	/* True if the peer is connected and has reported its protocols. The watches get their `up`
-	 * callback when the flag is set, and their `down` callback when it is cleared. */
+	 * callback when this flag becomes true, and their `down` callback when it becomes false. */
 	bool up;
 	/* The names of the peer's protocols, each ending in a zero byte. */
 	struct buf protocols;
@@ -206,9 +207,11 @@ void peer_lost(struct host *host, struct peer *peer);
  * the dial after that. Does nothing for other peers, or if @peer is connected or being dialled. */
 void peer_schedule_dial(struct host *host, struct peer *peer);
 
-/* Takes the next step for the pending host_connect calls for @peer. If the peer is not connected,
- * it is dialled. If it is connected but has not reported its protocols, it is sent an identify
- * request. Otherwise the calls succeed. */
+/* Takes the next step for the pending host_connect calls for @peer:
+ * - If @peer is not connected, starts a dial, unless one is in progress.
+ * - If @peer is connected but has not reported its protocols, sends an identify request, unless one
+ *   is in progress.
+ * - Otherwise, completes the calls with success. */
 void peer_serve_waiters(struct host *host, struct peer *peer);
 
 /* Adds the callback of a host_connect call to the peer's waiters. Returns 0 or -ENOMEM. */

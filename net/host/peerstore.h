@@ -28,7 +28,8 @@ struct peerstore {
 	size_t n;
 };
 
-/* Receives the number (from 1) of an invalid line, which is skipped, and the reason. */
+/* Called for each invalid line, which the parser skips. @line is the line number, counted from 1,
+ * and @why says what is wrong. */
 typedef void (*peerstore_bad)(void *arg, size_t line, const struct err *why);
 
 /* Reads the addresses of the file @path into @ret. A missing file yields an empty list. @bad is
