@@ -2,11 +2,12 @@
  * Records how far the raft log has been applied to the store. The record is written in the same
  * transaction as the effect of each log entry, so that every entry takes effect exactly once.
  *
- * A load is a change that is too large for one log entry: an import, or a long list of changes that
- * a user wrote to the file `batch` in the mounted folder. A load is split into several log entries,
- * its parts. The parts are staged (stored, but not applied) until a later entry commits the load.
- * store_applied.load identifies the current load. When that load has been fully applied, aborted or
- * replaced by a new one, the store deletes its staged parts in the background.
+ * A load is a change that is too large for one log entry: the import of a pinset, or a long list of
+ * changes that a user wrote to the file `batch` in the mounted folder. A load is split into several
+ * log entries, its parts. The parts are staged (stored, but not applied) until a later log entry,
+ * which commits the load, tells the peers to apply them. store_applied.load identifies the current
+ * load. When that load has been fully applied, aborted or replaced by a new one, the store deletes
+ * its staged parts in the background.
  *
  * Any thread may read; only the writer thread writes. See "Store" in docs/formats.md.
  */
@@ -26,12 +27,13 @@ struct store_applied {
 	/* Index of the last entry in this peer's raft log when this record was written. If the log
 	 * is shorter at the next start, it has lost entries. */
 	uint64_t logged;
-	/* ID of the raft log to which @index refers (consensus/raft/storage/folder.h). A log with a
-	 * new ID begins whenever a peer creates a cluster, or recreates one from a pinset that it
-	 * imports while it runs offline. The field is unrelated to the lineage of a version in
-	 * files/ (types/lineage.h). */
+	/* ID of the raft log to which @index refers (consensus/raft/storage/folder.h). A peer
+	 * starts a log with a new ID in two cases:
+	 * - It creates a cluster.
+	 * - It imports a pinset in offline mode, which recreates the cluster.
+	 * The field has nothing to do with struct lineage in types/lineage.h. */
 	uint8_t lineage[16];
-	/* ID of the load whose parts are being received, or 0 if there is none. */
+	/* ID of the current load, whose parts are being staged or applied; 0 if there is none. */
 	uint64_t load;
 	/* After a log entry has committed @load, applying the load can take several transactions.
 	 * This is the number of its changes that have been applied so far. */
@@ -58,12 +60,15 @@ int store_applied_read(struct store *store, struct store_applied *ret);
 /* Stores the position @applied in the write transaction @txn. Returns 0 or -errno. */
 int store_applied_set(struct store_txn *txn, const struct store_applied *applied);
 
-/* Stores the position @applied in a transaction of its own, and syncs that fully to disk. Call it
+/*
+ * Stores the position @applied in a transaction of its own, and syncs that fully to disk. Call it
  * from a job on the writer thread (store_submit_job), outside any transaction. Returns 0 or -errno.
  *
  * Use this function when the position changes without a log entry, as when a new cluster is
- * created. An ordinary transaction is not enough then: in raft mode, a power cut may undo the last
- * one, and the peer can only restore changes that are in the raft log. */
+ * created. In raft mode, an ordinary transaction is not fully synced, so a power cut may undo it.
+ * That is harmless for a change that the peer can apply again from the raft log, but a change
+ * without a log entry would be lost.
+ */
 int store_applied_write(struct store *store, const struct store_applied *applied);
 
 /* ---- staged parts of a load ---- */

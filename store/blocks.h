@@ -10,10 +10,10 @@
  * - An element records that a block has set a value for a key, which is normally a pinned CID. A
  *   tombstone records that this element was removed.
  * - Each key also has a local number (pinset.h). The functions below take that number as @kid.
- * - The wanted list contains the blocks that still have to be merged. A block enters the list when
- *   a merged block links to it. A block is also in the list during its own merge, which can take
- *   several transactions. So if a block's bytes are stored and the block is not in the list, its
- *   merge is complete.
+ * - The wanted list contains the blocks that still have to be merged. When the peer merges a block,
+ *   it adds to the list each linked block that is not merged yet. A block is also in the list
+ *   during its own merge, which can take several transactions. So if a block's bytes are stored and
+ *   the block is not in the list, its merge is complete.
  * - A pending operation is a local pin or unpin that is not in a block yet, because the setting
  *   crdt.batching collects several of them for one block.
  *
@@ -28,14 +28,16 @@
 #include "store/store.h"
 #include "types/cid.h"
 
-/* The ID by which a block is found in the store. The first byte tells which hash function was used.
+/*
+ * The ID by which a block is found in the store. The first byte tells which hash function was used.
  * The other 32 bytes are:
  * - the digest in the block's CID, if the CID uses sha2-256, as it normally does;
  * - the BLAKE2b hash of the CID's multihash, if the CID uses another hash function.
  *
- * A tombstone names its block by a string, not by a CID. Normally the string encodes the block's
- * multihash, and yields the same ID as the CID. For a string in an unknown format, the 32 bytes are
- * the BLAKE2b hash of the string. */
+ * In a delta, a tombstone contains a string, not a CID, to say which block has set the removed
+ * element. Normally the string encodes that block's multihash, and yields the same ID as the
+ * block's CID. For a string in an unknown format, the 32 bytes are the BLAKE2b hash of the string.
+ */
 struct block_id {
 	uint8_t bytes[33];
 };
@@ -107,9 +109,13 @@ int heads_del(struct store_txn *txn, uint64_t number);
 /* Sets *ret to the number of heads. Returns 0 or -errno. */
 int heads_count(const struct store_txn *txn, uint64_t *ret);
 
-/* Adds the block @number to the wanted list. @linked is true if a merged block links to it. In that
- * case, the block @number must not become a head when it is merged. The list remembers the link,
- * even if a later call passes false. Returns 0 or -errno. */
+/*
+ * Adds the block @number to the wanted list. Returns 0 or -errno.
+ *
+ * Pass true as @linked if a merged block links to the block @number. The list stores this flag, and
+ * a later call with false does not clear it. At the end of the block's merge, wanted_del returns
+ * the flag. If the flag is set, the caller must not make the block a head.
+ */
 int wanted_put(struct store_txn *txn, uint64_t number, bool linked);
 
 /* Removes the block @number from the wanted list. Returns 1 if a merged block links to it, 0 if

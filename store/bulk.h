@@ -32,8 +32,9 @@ struct bulk_pin {
 	const char *name; /* the name of the pin; need not be terminated */
 	size_t name_len;
 	int64_t timestamp, expire_at; /* Unix seconds, or PIN_TIME_UNSET */
-	/* The lengths in bytes of the pin's JSON document and of the pin's line in the dump (the
-	 * pinset as text). Both include the final newline. */
+	/* The lengths in bytes of two texts, each including its final newline:
+	 * - @document_len: the pin as indented JSON, as in the mount's file pins/CID.json;
+	 * - @line_len: the pin's line in the dump, which is the pinset as text. */
 	uint32_t document_len, line_len;
 	/* Where in the cluster's history the pin was set:
 	 * - In crdt mode, @block identifies the CRDT block that contains the pin: 0 for the block
@@ -85,22 +86,32 @@ struct bulk_counts {
 
 /* Callbacks and the cancellation flag of bulk_load. Each pointer may be NULL. */
 struct bulk_check {
-	/* Called before anything is written; a negative result cancels the load and is returned. */
+	/* bulk_load calls this function before it writes anything. If the result is negative,
+	 * bulk_load stops and returns that result. */
 	int (*allow)(void *arg, const struct bulk_counts *counts, struct err *e);
-	/* Makes further changes in the transaction that switches to the new pinset, so that both
-	 * are committed atomically. @txn already shows the new pinset. Returns 0, or -errno to
-	 * cancel the load. */
+	/* Makes the caller's own changes in @txn, the transaction that switches to the new pinset.
+	 * Those changes and the switch are thus committed atomically. @txn already shows the new
+	 * pinset. Returns 0, or -errno to cancel the load. */
 	int (*with)(struct store_txn *txn, void *arg);
 	void *arg;
 	/* When another thread sets this flag, the load ends with -ECANCELED as soon as possible. */
 	const atomic_bool *abort;
 };
 
-/* Atomically replaces the pinset, blocks and heads by those of @bulk, and stores the numbers of
- * differences in *ret. bulk_seal must have been called. A pin keeps the status "pinned" if its
- * type, depth, minimum replication and allocations are unchanged. Removed CIDs are queued to be
- * unpinned in Kubo. Call this function from a job on the writer thread (store_submit_job), outside
- * any transaction. Returns 0, or -errno with the pinset unchanged. */
+/*
+ * Atomically replaces the pinset and the CRDT's blocks and heads by those of @bulk, and stores the
+ * numbers of differences in *ret. Returns 0, or -errno with the pinset unchanged.
+ *
+ * The function also queues the work for Kubo:
+ * - A pin that has the status "pinned" on this peer keeps that status if its type, depth, minimum
+ *   replication and allocations are unchanged.
+ * - Every other pin of @bulk gets the status "pin_queued".
+ * - Removed CIDs are queued to be unpinned, except for versions of folders in files/ whose content
+ *   the local Kubo has (NOTE_KEPT in notes.h).
+ *
+ * Call bulk_seal first. Call bulk_load from a job on the writer thread (store_submit_job), outside
+ * any transaction.
+ */
 int bulk_load(struct store *store, struct bulk *bulk, const struct bulk_check *check,
 	      struct bulk_counts *ret, struct err *e);
 
@@ -123,10 +134,15 @@ int bulk_diff(struct store *store, struct bulk *bulk, const atomic_bool *abort,
 	      int (*fn)(void *arg, const struct bulk_change *change), void *arg,
 	      struct bulk_counts *ret);
 
-/* The progress mark of an import. In crdt mode, the import methods "update" and "merge" do not
- * replace the pinset at once, but apply the differences in several transactions. The mark records
- * how much such an import has applied. While the mark is in the store, the import cannot be undone
- * and has to be completed. bulk_load deletes the mark. */
+/*
+ * The progress mark of an import that does not use bulk_load. In crdt mode, a user can choose the
+ * import method "update" or "merge". Such an import applies its differences to the current pinset
+ * as pins and unpins, in several transactions. The mark records how far it has got.
+ *
+ * While the mark is in the store, the import cannot be undone and has to be completed. The
+ * exception is a later bulk_load: it replaces the whole pinset, which makes the remaining changes
+ * obsolete, and therefore deletes the mark.
+ */
 struct bulk_mark {
 	/* The import's pins and unpins are listed in a file of @end bytes. The first @offset bytes
 	 * have been applied. */

@@ -1,10 +1,12 @@
 /*
- * A log of the pins that were recently changed or removed. An import uses it to avoid undoing
- * changes that were made while the user was still writing the dump to be imported.
+ * A log of the pins that were recently changed or removed. An import needs this log. To import, a
+ * user writes a dump (a pinset as text) to a file of the mount, which can take a while. Pins may
+ * change meanwhile, and replacing the pinset by the dump would undo those changes. So the import
+ * finds those changes in the log, and preserves them.
  *
  * Each change gets a serial, which is a number from the store's increasing counter. New pins are
- * not logged, because each new pin is stored with a serial from the same counter. That serial
- * already shows when the pin was added.
+ * not logged, because each new pin is stored with a serial from the same counter. Comparing serials
+ * therefore shows which pins were added after a given moment.
  *
  * The log is not persistent, and its size is limited: the oldest entries are dropped first.
  *
@@ -34,9 +36,13 @@ void changed_init(struct changed *changed, const char *folder);
 /* Frees the memory and the temporary file of the log. */
 void changed_deinit(struct changed *changed);
 
-/* Logs that @txn changes or removes the existing pin with the binary CID @cid. The entry gets a new
- * serial. If memory or disk space for the entry cannot be allocated, the whole log is dropped, so
- * that the change itself does not fail. */
+/*
+ * Logs that @txn changes or removes the existing pin with the binary CID @cid. The entry gets a new
+ * serial.
+ *
+ * The function cannot fail. If it lacks memory or disk space for the entry, it empties the log
+ * instead. changed_each then returns -EOVERFLOW when asked for the lost changes.
+ */
 void changed_note(struct store_txn *txn, const void *cid, size_t len);
 
 /* Calls @fn, oldest first, for each logged change with a serial of at least @from. Changes that are

@@ -2,7 +2,8 @@
  * A version is the state of a top-level folder of files/ at one moment, stored as a pin that has
  * the folder's name. The history of a name lists the versions with that name, and says which of
  * them the local Kubo has. A version is called:
- * - "present" until it is replaced or removed;
+ * - "present" until a newer version replaces it, or the folder is removed;
+ * - "earlier" after that, while its pin remains in the pinset, normally until the pin expires;
  * - "complete" if the local Kubo has all its content;
  * - "kept" if it has left the pinset, but is still pinned in Kubo (NOTE_KEPT in notes.h).
  *
@@ -54,16 +55,21 @@ enum history_state {
 struct history_entry {
 	enum history_state state;
 	enum history_copy copy;
-	/* The timestamp of the pin in Unix seconds. Pin names need not be unique, so several
-	 * entries can be in HISTORY_PRESENT. The timestamp decides which of them is the newest. */
+	/* The timestamp of the pin in Unix seconds. Several pins can have the same name, so a
+	 * history can have several entries in HISTORY_PRESENT. Among those, history_newest chooses
+	 * the one with the latest timestamp. */
 	int64_t timestamp;
 	/* Time in Unix seconds at which the version was first stored in the cluster, as recorded in
 	 * its pin. This time orders the versions of a name. Unlike @timestamp, it does not change
 	 * with the pin's options or allocations. */
 	int64_t stored;
-	/* True if files/ must list this pin as NAME~CID, and never as NAME. If several pins have
-	 * one name, only one of them is listed as NAME. Removing NAME sets this flag on the others,
-	 * so that none of them appears in place of the removed folder. */
+	/*
+	 * True if files/ must list this pin as NAME~CID, and never as NAME.
+	 *
+	 * If several pins have the same name, files/ lists one as NAME and the others as NAME~CID.
+	 * When a user removes NAME, the next pin would take its place, and NAME would reappear with
+	 * unrelated content. The peer prevents that by setting this flag on the next pin.
+	 */
 	bool suffixed;
 	bool made;    /* the pin was created through files/, not by another program */
 	bool removed; /* this was the folder's last version when a user removed the folder */
@@ -78,10 +84,13 @@ struct history {
 	size_t n;
 	struct buf cids; /* the binary CIDs of all entries */
 	/*
-	 * Input for history_fate, set by the caller. When a user moves files from folder A to
-	 * folder B, the move is "awaited" until this peer has pinned B. Meanwhile, a kept version
-	 * of A may be the only copy of those files. The value covers the moves between all folders,
-	 * so it is the same for every history:
+	 * Input for history_fate, set by the caller.
+	 *
+	 * Suppose that a user moves files from folder A to folder B. The move is "awaited" until
+	 * the local Kubo has fetched the new version of B. Meanwhile, this peer's only copy of
+	 * those files may be in a kept version of A that was stored before the move.
+	 *
+	 * The value covers the moves between all folders, so it is the same for every history:
 	 * - the time at which the latest awaited move was made, in Unix seconds;
 	 * - 0 if no move is awaited;
 	 * - INT64_MAX if the caller does not know yet.
@@ -101,8 +110,9 @@ int history_read(const struct store_txn *txn, const char *folder, struct history
  * or -errno. */
 int history_read_name(const struct store_txn *txn, const char *name, size_t n, struct history *ret);
 
-/* Appends an entry for @pin, whose status on this peer is @status. Ignores the internal pins of
- * sharded content. Returns 0 or -ENOMEM. */
+/* Appends an entry for @pin, whose status on this peer is @status. Appends nothing if @pin has the
+ * type PIN_TYPE_SHARD or PIN_TYPE_CLUSTERDAG, because such a pin is only one part of content that
+ * was split into several pins. Returns 0 or -ENOMEM. */
 int history_add_pin(struct history *history, const struct pin *pin,
 		    const struct status_row *status);
 
@@ -150,8 +160,8 @@ enum history_fate {
  * Returns whether to keep or unpin @kept, an entry of @history in the state HISTORY_KEPT. The
  * present version is the result of history_newest. The folder is "gone" if there is no present
  * version, or if that version is listed only as NAME~CID. The first matching rule decides:
- * 1. The folder is gone, but @kept may be the only copy of files that were moved to another folder
- *    (history.awaited_move): HISTORY_KEEP.
+ * 1. The folder is gone, but @kept may be the only copy of files that were moved to another folder,
+ *    as described at history.awaited_move: HISTORY_KEEP.
  * 2. The folder is gone: HISTORY_UNPIN.
  * 3. The present version is complete: HISTORY_UNPIN.
  * 4. Another complete version was stored after @kept, or has the same CID: HISTORY_UNPIN.

@@ -71,7 +71,8 @@ enum table {
 	/* Enum due_kind, Unix time, serial -> nothing. Says when pins expire or are retried. */
 	TABLE_DUE,
 	TABLE_PENDING, /* sequence number -> pin or unpin that is not in a CRDT block yet */
-	/* Sequence number -> CID that an import removed, until it moves to the unpin queue. */
+	/* Sequence number -> CID. Lists the CIDs whose pins an import has removed. bulk_settle
+	 * later moves them from this table to the unpin queue. */
 	TABLE_GONE,
 	TABLE_NR
 };
@@ -96,8 +97,8 @@ struct store_txn {
 	/* True if the names of new pins are indexed later, in the background. This speeds up a
 	 * transaction that adds many pins (names_later.h). */
 	bool names_later;
-	/* Each change of a pin appends a line for the audit log to this buffer. It is NULL unless
-	 * pinset_record has set it. */
+	/* If this pointer is not NULL, each change of a pin appends a line for the audit log to the
+	 * buffer. pinset_record sets the pointer. */
 	struct buf *record;
 	/* Link of a read transaction in the list store.reading. Guarded by store.lock. */
 	struct list reading;
@@ -134,16 +135,16 @@ struct store {
 	/* True if MARK_RUNNING existed at the start, so the last shutdown was unclean. */
 	bool killed;
 	/* True once MARK_RUNNING is on disk. While this field is false, each write transaction
-	 * stores MARK_RUNNING. The field is atomic because no lock guards it: store_commit sets it
-	 * when LMDB has already released its write lock. */
+	 * stores MARK_RUNNING. store_commit sets the field after the commit, when LMDB's write lock
+	 * is no longer held. So no lock guards the field, and it has to be atomic. */
 	atomic_bool marked;
 	/* True if TABLE_GONE may contain CIDs that an import has removed, and that bulk_settle
 	 * still has to move to the unpin queue. */
 	atomic_bool unsettled;
 	atomic_bool unswept; /* @staged may contain obsolete parts to delete */
 
-	/* Posted to the event loop when the store becomes unusable (store_options.broken). May be
-	 * NULL. */
+	/* The message that the store posts to the event loop when it becomes unusable. The caller
+	 * of store_open supplies it as store_options.broken. May be NULL. */
 	struct mbox_msg *broken_msg;
 	/* The message that store_broken returns. It is written before @broken is set. */
 	char broken_why[BROKEN_MAX];
@@ -161,11 +162,12 @@ struct store {
 	int copy_fd;
 	atomic_bool no_copies; /* store_stop_copy was called */
 
-	/* The modules that hold long-lived snapshots, as struct store_keeper. Used only on the loop
-	 * thread. */
+	/* A list of struct store_keeper. Each is the callback of a module that holds long-lived
+	 * snapshots, and is called when a snapshot retains too much disk space. Only the loop
+	 * thread uses the list. */
 	struct list keepers;
-	/* Posted to the event loop when a snapshot retains too much disk space
-	 * (store_options.costly). May be NULL. */
+	/* The message that the store posts to the event loop when a snapshot retains too much disk
+	 * space. The caller of store_open supplies it as store_options.costly. May be NULL. */
 	struct mbox_msg *costly_msg;
 	atomic_bool told_costly; /* @costly_msg was posted and has not been handled yet */
 
@@ -278,9 +280,9 @@ int txn_commit(struct store *store, MDB_txn *txn);
 /* Deletes the row with @key, if it exists. Returns 0 or -errno. */
 int table_del(struct store_txn *txn, enum table table, MDB_val key);
 
-/* Finds the first row whose key is at least *key and has the same first @prefix bytes. Sets *key
- * and *ret to the row's key and value. Returns 0, -ENOENT if there is no such row, or -EBADMSG if
- * the key found has another length than *key. */
+/* Finds the first row of @dbi whose key is greater than or equal to *key, and begins with the same
+ * @prefix bytes as *key. Sets *key and *ret to the row's key and value. Returns 0, -ENOENT if there
+ * is no such row, or -EBADMSG if the key found has another length than *key. */
 int table_next(const struct store_txn *txn, MDB_dbi dbi, size_t prefix, MDB_val *key, MDB_val *ret);
 
 /* Advances *number to the next higher key in a table with integer keys, and sets *ret to its value.
@@ -353,8 +355,8 @@ int store_info_load(struct store_txn *txn);
  * also calls it with -ENOSPC when it finds data.mdb full. */
 void reads_note_commit(struct store *store, int status);
 
-/* Measures the free disk space, and posts store_options.costly if the oldest snapshot retains too
- * much space. */
+/* Measures the free disk space. If the oldest snapshot retains too much space, posts the message
+ * store.costly_msg to the event loop. */
 void reads_check_cost(struct store *store);
 
 /* Controls whether commits sync their last write, which is LMDB's meta page. In raft mode
@@ -371,8 +373,8 @@ void disk_try(struct store *store);
  * before each write transaction. */
 int disk_check_file(struct store *store);
 
-/* Records the result @r of a commit, from which store_writable tells whether the store accepts
- * changes. A failure makes the next disk check due at once. */
+/* Records the result @r of a commit. store_writable uses that result to tell whether the store
+ * accepts changes. A failure makes the next disk check due at once. */
 void disk_note_commit(struct store *store, int r);
 
 /* Returns the milliseconds until the next check by disk_try is due. */
@@ -407,6 +409,6 @@ void unpins_index(struct store *store);
 int unpins_clear(struct store_txn *txn);
 
 /* Moves the CIDs in TABLE_GONE, whose pins an import has removed, to the unpin queue. Runs on the
- * writer thread, outside a transaction. Returns 0 or -errno; a failure is retried after the next
- * change, import or start. */
+ * writer thread, outside a transaction. Returns 0 or -errno. After a failure, the store calls the
+ * function again when the writer thread is idle, before the next import, and at the next start. */
 int bulk_settle(struct store *store);

@@ -1,14 +1,14 @@
 /*
- * Indexes the names of pins in the background. The name index is sorted by name, but pins arrive
- * with names in any order. So indexing each new pin at once would dirty a different page of the
- * index for almost every pin. A transaction that adds many pins therefore skips the index, by
- * calling names_later (pinset.h). Pins are numbered in the order of their arrival; this number is
- * their serial. The store records the serial above which pins may be missing from the index
- * (store_info.names_after).
+ * Indexes the names of pins in the background. The name index maps each name to the pins that have
+ * it. The index is sorted by name, but pins arrive with names in any order. So indexing each new
+ * pin as it arrives would dirty a different page of the index for almost every pin. A transaction
+ * that adds many pins therefore skips the index, by calling names_later (pinset.h). Pins are
+ * numbered in the order of their arrival; this number is their serial. The store records the serial
+ * above which pins may be missing from the index (store_info.names_after).
  *
  * The writer thread adds the missing names in rounds. A round sorts thousands of names, and inserts
  * them in several transactions of bounded size. After a crash, the round starts again and skips the
- * names that are indexed.
+ * names that are already in the index.
  *
  * Only the writer thread calls these functions. The store owns their state.
  */
@@ -29,7 +29,7 @@ struct store_info;
 /* Indexing starts when the writer thread has been idle for this time. */
 #define LATER_QUIET_MS 200
 
-/* Indexing starts when names have waited for this time, even if the writer thread is never idle. */
+/* Indexing also starts when names have waited for this time, even if the writer is never idle. */
 #define LATER_LONGEST_MS 10000
 
 /* Delay before indexing is retried after a failure, such as a full disk. */
@@ -37,9 +37,9 @@ struct store_info;
 
 /* The state of one round of indexing. */
 struct later_names {
-	/* Identifies the pinset from which the names were read. It is a copy of
-	 * store_info.generation, which changes when the whole pinset is replaced. The names of the
-	 * round are then obsolete. */
+	/* The value of store_info.generation when the round read its names. That number changes
+	 * when the whole pinset is replaced. So if it differs from this field, the names of the
+	 * round are obsolete. */
 	uint64_t generation;
 	uint64_t last;       /* serial of the last row that was read */
 	bool ends;           /* the round has read up to the end of the pinset */

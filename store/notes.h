@@ -2,7 +2,7 @@
  * Notes are local records about versions of folders in files/. A version is the state of a folder
  * at one moment, stored as a pin. A note is identified by its kind, the name of the folder, and the
  * CID of the version. Notes are not replicated. They survive an import, which replaces the pinset.
- * store_clean deletes them.
+ * They are deleted when store_clean empties the whole store.
  *
  * Any thread may read notes, and gets a copy. Only the writer thread changes them.
  */
@@ -32,8 +32,9 @@ struct note {
 	/* Time in Unix seconds at which the version was first stored in the cluster, as recorded in
 	 * its pin. This time orders the versions of a name. */
 	int64_t stored;
-	/* True if the version had the status "pinned" when it left the pinset. Kubo is then known
-	 * to have all its content. Otherwise Kubo's copy is unconfirmed. */
+	/* Used only in a NOTE_KEPT. True if the version had the status "pinned" when it left the
+	 * pinset, which means that Kubo has all its content. If false, Kubo probably has the
+	 * content, but has not confirmed that since the pin last changed. */
 	bool verified;
 	/* True if this was the folder's last version when a user removed the folder. */
 	bool removed;
@@ -47,15 +48,20 @@ struct note_place {
 	uint8_t key[NOTE_KEY_BYTES];
 };
 
-/* Reads the next note of @kind, and advances @place. Unless @folder is NULL, reads only notes with
- * that name. Notes with the same name are adjacent. Returns 0, or -ENOENT at the end. */
+/* Reads the next note of @kind, and advances @place. If @folder is not NULL, reads only notes whose
+ * note.folder equals @folder. Otherwise reads the notes of all folders, one folder after another.
+ * Returns 0, or -ENOENT at the end. */
 int notes_next(const struct store_txn *txn, enum note_kind kind, const char *folder,
 	       struct note_place *place, struct note *ret);
 
-/* Reads the lineage that is stored with the NOTE_KEPT note for @folder and @cid. A lineage
- * (types/lineage.h) lists the earlier versions from which a version was made. A peer needs the
- * lineage to merge changes that were made on top of the version @cid. struct note has no field for
- * the lineage. Returns 0, or -ENOENT if there is no such note or the version had no lineage. */
+/*
+ * Reads the lineage of the version @cid of @folder into *ret. A lineage (types/lineage.h) records
+ * the earlier versions from which a version was made. A peer needs the lineage to merge changes
+ * that were made on top of the version @cid.
+ *
+ * The lineage is stored with the version's NOTE_KEPT, although struct note has no field for it.
+ * Returns 0, or -ENOENT if there is no such note or the version had no lineage.
+ */
 int notes_read_lineage(const struct store_txn *txn, const char *folder, const struct cid *cid,
 		       struct lineage *ret);
 
@@ -69,16 +75,20 @@ int notes_del(struct store_txn *txn, const struct note *note);
  * -ENOENT if there is no such note. */
 int notes_unpin(struct store_txn *txn, const struct note *note, int64_t due_ns);
 
-/* Deletes the NOTE_KEPT of @cid at a user's request, and queues the CID to be unpinned at once.
- * Returns 0, or -ENOENT if there is no such note. */
+/* Deletes the NOTE_KEPT of @cid, and queues the CID to be unpinned in Kubo at once. Call it when a
+ * user asks to drop that version. Returns 0, or -ENOENT if there is no such note. */
 int notes_release(struct store_txn *txn, const struct cid *cid);
 
 /* ---- private to store/ ---- */
 
-/* Decides whether the pin @row must remain pinned in Kubo after leaving the pinset. The pin must
- * remain if it is a version of a folder, and its status shows a copy in the local Kubo
- * (history_copy_of). In that case, appends an encoded NOTE_KEPT to @ret and returns 1. Otherwise
- * returns 0 or -errno. */
+/*
+ * Decides whether the pin @row must remain pinned in Kubo after leaving the pinset. The pin must
+ * remain if it is a version of a folder, and history_copy_of says that the local Kubo has, or
+ * probably has, its content.
+ *
+ * If the pin must remain, appends an encoded NOTE_KEPT to @ret and returns 1. Returns 0 if the pin
+ * may be unpinned, or -errno.
+ */
 int notes_keeps(const struct store_txn *txn, const struct pin_row *row, struct buf *ret);
 
 /* Stores the encoded notes at @data, which are the output of notes_keeps. Returns 0 or -errno. */

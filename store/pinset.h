@@ -6,8 +6,9 @@
  * - The key of a pin is the sort key of its CID (sortkey.h). Key order is the order of the dump,
  *   which is the pinset as text.
  * - The value of a pin is its protobuf encoding.
- * - The serial of a row numbers the pins in the order of their arrival, and serves as inode number
- *   and directory offset. A CID gets a new serial when it is pinned again after an unpin.
+ * - The serial of a row numbers the pins in the order of their arrival. The mount shows each pin as
+ *   a file, pins/CID.json, and derives the file's inode number and directory offset from the
+ *   serial. A CID gets a new serial when it is pinned again after an unpin.
  * - The key number (kid) is an integer that the store assigns to a key. The CRDT's records of
  *   additions (elements) and removals (tombstones) contain this number instead of the key. These
  *   records outlast the pin, so in crdt mode a key keeps its number after an unpin.
@@ -37,13 +38,14 @@ enum {
 	 * several changes for one block. */
 	PIN_ROW_PENDING = 1 << 1,
 	/*
-	 * With this flag, the mtime of the pin's file in the mount is the time of the last change
-	 * (pin_row.changed_ns). Without this flag, the mtime lies within the second of the pin's
-	 * timestamp.
+	 * Selects the mtime of the pin's file in the mount:
+	 * - Without this flag, the mtime lies within the second of the pin's timestamp
+	 *   (pin_row.timestamp).
+	 * - With this flag, the mtime is the time of the last change (pin_row.changed_ns).
 	 *
-	 * Each change must move the mtime to a later second, so that backup programs notice the
-	 * change. The store sets this flag if the pin's timestamp cannot achieve that, because the
-	 * timestamp is not in a later second than the previous mtime.
+	 * Backup programs may overlook a change unless it moves the mtime to a later second. So the
+	 * store sets this flag if a pin changes, but its timestamp is not in a later second than
+	 * its previous mtime.
 	 */
 	PIN_ROW_SAME_TIME = 1 << 2,
 };
@@ -58,11 +60,13 @@ struct pin_row {
 	int64_t timestamp;   /* the pin's timestamp in Unix seconds */
 	int64_t modified_ns; /* the mtime of the pin's file in the mount */
 	int64_t changed_ns;  /* Unix time at which the value last changed on this peer */
-	/* The name number. It is 0 if the pin was added together with many others, and its name was
-	 * left to be indexed later. pinset_name_number handles that case too. */
+	/* The name number, or 0 if the name was left to be indexed in the background because the
+	 * pin was added together with many others. The field stays 0 after that indexing, so use
+	 * pinset_name_number to get the number of any row. */
 	uint64_t name;
-	/* The lengths in bytes of the pin's JSON document and of the pin's line in the dump. Both
-	 * include the final newline. */
+	/* The lengths in bytes of two texts, each including its final newline:
+	 * - @document_len: the pin as indented JSON, as in the mount's file pins/CID.json;
+	 * - @line_len: the pin's line in the dump. */
 	uint32_t document_len, line_len;
 	uint32_t flags;     /* PIN_ROW_* bits; the higher bits are private */
 	const uint8_t *cid; /* the CID in binary form */
@@ -86,9 +90,9 @@ int pinset_decode(const struct pin_row *row, struct pin *ret, struct err *e);
  * pinned. */
 int pinset_read(const struct store_txn *txn, const struct cid *cid, struct pin *ret, struct err *e);
 
-/* Maximum number of rows that a listing reads in one transaction, which takes a few milliseconds. A
- * longer transaction would prevent the reuse of freed pages, and delay other requests that the same
- * thread serves. */
+/* Maximum number of rows that a listing reads in one transaction. Reading that many takes a few
+ * milliseconds. A longer transaction would prevent the reuse of freed pages, and delay other
+ * requests that the same thread serves. */
 #define PINSET_TURN_ROWS 2000
 
 /* An iterator over the readable rows of the pinset. Its fields are private. */
@@ -218,15 +222,15 @@ int pinset_raw(const struct store_txn *txn, uint64_t serial, struct pin_row *ret
 
 /*
  * Adds or replaces the pin of @key, and updates the indexes and the counters. The pin gets the
- * status pin_queued. Returns 0 or -errno.
+ * status "pin_queued": it waits to be pinned in Kubo. Returns 0 or -errno.
  * - @key_row is the entry of @key. If key_row->serial is 0, the pin is new: the function then
  *   assigns a serial, writes it to key_row->serial, and stores the entry.
  * - @priority is the height of the CRDT block, or the index of the raft entry, that sets the value.
  * - @flags is 0 or PIN_ROW_PENDING.
- * - @rank orders the pin among the queued pins, lowest first (status.h).
+ * - @rank orders the pin among the pins with that status, lowest first (status.h).
  *
- * If the row already has @value, only its priority and flags change. If @cid is empty (length 0) or
- * @value is not a valid pin, the row is stored as unreadable.
+ * If the row already has @value, only its priority and flags change, and the pin keeps its status.
+ * If @cid is empty (length 0) or @value is not a valid pin, the row is stored as unreadable.
  */
 int pinset_set(struct store_txn *txn, const struct sortkey *key, struct key_row *key_row,
 	       const struct cid *cid, const uint8_t *value, size_t len, uint64_t priority,
@@ -242,13 +246,13 @@ int pinset_set(struct store_txn *txn, const struct sortkey *key, struct key_row 
 int pinset_unset(struct store_txn *txn, const struct sortkey *key, struct key_row *key_row);
 
 /* After this call, pins that @txn adds are not entered in the name index at once, but later in the
- * background (names_later.h). This speeds up transactions with many new pins, each of which would
- * dirty another page of the name index. */
+ * background (names_later.h). This speeds up a transaction with many new pins, because otherwise
+ * almost every pin would dirty a different page of the name index. */
 void names_later(struct store_txn *txn);
 
 /* Starts recording changes for the audit log: each later change of a pin in @txn appends a line to
- * @record, with the pin before and after (pin_json_change). Lines that would take the buffer beyond
- * 4 MiB are omitted. A NULL @record stops the recording. */
+ * @record. The line shows the pin before and after the change, as formatted by pin_json_change.
+ * Lines that would take the buffer beyond 4 MiB are omitted. A NULL @record stops the recording. */
 void pinset_record(struct store_txn *txn, struct buf *record);
 
 /* Schedules an event of @kind for the pin @serial at the Unix time @second. Returns 0 or -errno. */

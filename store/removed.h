@@ -1,8 +1,11 @@
 /*
  * Saves copies of pins before they are removed, so that a later dump of the pinset can still
- * include them. The mass-removal limit (cluster/safety/removal_limit.h) uses this module when a
- * user removes pins in quick succession. pinfs can then write a backup that still contains the
- * removed pins. For a few pins, copies are cheaper than holding a snapshot of the whole store.
+ * include them. A dump is the pinset as text.
+ *
+ * The mass-removal limit (cluster/safety/removal_limit.h) protects the pinset from a mistaken rm.
+ * It uses this module to save the pins that a user removes in quick succession. If the user removes
+ * too many, pinfs writes a dump that still contains the removed pins, as a backup. For a few pins,
+ * copies are cheaper than holding a snapshot of the whole store.
  *
  * The caller owns the struct removed, and uses it from one thread at a time.
  */

@@ -39,9 +39,10 @@ struct pin_row_head {
  *
  * Backup programs skip a file whose mtime has not advanced, and many compare whole seconds. So each
  * change moves the mtime to a later second:
- * - Normally, the pin's timestamp is in a later second than the old mtime, which is 0 for a new
- *   pin. The new mtime then lies within the timestamp's second, as close to @now_ns as possible.
- * - Otherwise the mtime is @now_ns, but at least the start of the second after the old mtime.
+ * - If head->timestamp is in a later second than the old mtime, the new mtime lies within the
+ *   timestamp's second, as close to @now_ns as possible. This is the normal case. For a new pin,
+ *   the function takes 0 as the old mtime.
+ * - Otherwise the new mtime is @now_ns, but at least the start of the second after the old mtime.
  */
 void pin_row_date(struct pin_row_head *head, const struct pin_row *old, bool equal, int64_t now_ns);
 

@@ -3,8 +3,10 @@
  * be unpinned in Kubo. Both survive a crash, so that no pin or unpin is lost.
  *
  * A pin is identified by its serial, the number of its row (pinset.h). Pins with the same status
- * are ordered by their rank, lowest first, and then by serial. The rank is 0 for a recently
- * requested pin, or a combination of the RANK_* bits.
+ * are ordered by their rank, lowest first, and then by serial. For pins that wait to be pinned in
+ * Kubo, the rank is the priority: 0 for a recently requested pin, or else a combination of the
+ * RANK_* bits below. For pins with the status "remote", cluster/tracker/pin_state.c defines ranks
+ * of its own.
  *
  * Any thread may read; only the writer thread writes.
  */
@@ -68,14 +70,17 @@ int status_put(struct store_txn *txn, uint64_t serial, const struct status_row *
  * -errno. */
 int status_del(struct store_txn *txn, uint64_t serial);
 
-/* Delay between the removal of a pin and its unpin in Kubo. A program may delete the pin's file and
- * at once create it again; the delay keeps peers from unpinning the content in between. The delay
- * is short because ipfs-cluster-ctl expects the content to be unpinned one second after the
- * removal. */
+/* Delay between the removal of a pin and its unpin in Kubo. The mount shows each pin as a file. A
+ * program may delete that file and at once create it again, which removes the pin and adds it back.
+ * The delay keeps peers from unpinning the content in between. The delay is short because
+ * ipfs-cluster-ctl expects the content to be unpinned one second after the removal. */
 #define UNPIN_DELAY_NS 500000000LL
 
 /* Special value of unpin_row.due_ns for a CID that Kubo pins temporarily while a client uploads
- * content, as in POST /add. The unpin is due when the upload has ended, or after a restart. */
+ * content, as in POST /add. The peer queues the unpin in advance, so that the temporary pin is not
+ * forgotten if the process is killed. An entry with this value becomes due only after a restart.
+ * When the upload ends normally, the peer deletes the entry, or replaces it by one that is due at
+ * once. */
 #define UNPIN_UPLOAD_NS INT64_MAX
 
 /*
@@ -83,9 +88,9 @@ int status_del(struct store_txn *txn, uint64_t serial);
  * (notes_release). A kept version is a version of a folder in files/ that has left the pinset, but
  * is still pinned in Kubo. The unpin is due at once.
  *
- * An ordinary unpin is postponed while an unfinished pin may be an update of the same CID (the
- * option pin_update), because Kubo reuses the old blocks for an update. An unpin with this value is
- * not postponed for that reason.
+ * This value also skips a wait that applies to ordinary unpins. After `ipfs-cluster-ctl pin update
+ * OLD NEW`, Kubo reuses the blocks of OLD to pin NEW. So the peer normally does not unpin OLD while
+ * NEW still waits to be pinned.
  */
 #define UNPIN_RELEASED_NS 1
 
@@ -96,11 +101,11 @@ struct unpin_row {
 	int64_t due_ns;
 	uint32_t attempts; /* number of failed attempts to unpin the CID */
 	/*
-	 * Unix time of the latest of these events:
-	 * - The entry was queued. The value is then @due_ns, or the time of queueing if @due_ns is
-	 *   UNPIN_UPLOAD_NS or UNPIN_RELEASED_NS.
-	 * - An attempt to unpin the CID failed.
-	 * - A client asked to retry the failed unpin (a "recover" request).
+	 * Unix time of the last event of this entry. Initially it is @due_ns, or the time of
+	 * queueing if @due_ns is UNPIN_UPLOAD_NS or UNPIN_RELEASED_NS. The peer sets it to the
+	 * current time when:
+	 * - an attempt to unpin the CID fails;
+	 * - a client asks to retry the failed unpin (a "recover" request).
 	 */
 	int64_t since_ns;
 	struct cid cid;

@@ -28,8 +28,9 @@
 /* Maximum number of concurrent calls from one peer. Further calls are rejected. */
 #define GORPC_CALLS_MAX 64
 #define GORPC_ERROR_TEXT_MAX 1024 /* Error messages are truncated to this many bytes. */
-/* Maximum bytes of buffered arguments from one peer. An argument is buffered until it has arrived
- * completely and is passed to the method. A call that exceeds the limit is rejected. */
+/* Maximum bytes of buffered arguments from one peer. The module buffers each argument until it can
+ * pass the complete argument to the method. If a call takes the peer above this limit, the module
+ * rejects that call. */
 #define GORPC_CALLER_BYTES_MAX (16u << 20)
 /* Maximum bytes of buffered arguments from all peers. Above it, the module finds the peer with the
  * most buffered bytes, and rejects that peer's largest call. */
@@ -98,13 +99,15 @@ void gorpc_call_set_arg(struct gorpc_call *call, void *arg);
 /* Returns the pointer that gorpc_call_set_arg has stored, or NULL. */
 void *gorpc_call_arg(const struct gorpc_call *call);
 
-/* Sends a result value, which must be one complete msgpack object. Returns 0, -EAGAIN if the send
+/*
+ * Sends a result value, which must be one complete msgpack object. Returns 0, -EAGAIN if the send
  * queue is full (see gorpc_on_writable), -EFBIG if the value and its header would not fit even into
  * an empty queue (STREAM_QUEUE_MAX), or -ENOMEM. After an error, nothing has been sent.
  *
- * A unary method may use gorpc_reply only once per call, so it cannot retry after an error. The
- * method must still call gorpc_finish, which then resets the stream, so that the remote peer sees
- * the call fail. */
+ * A unary method may use gorpc_reply only once per call, so it cannot retry after an error. After
+ * such an error, the method must still call gorpc_finish. In that case gorpc_finish resets the
+ * stream, and the remote peer sees the call fail.
+ */
 int gorpc_reply(struct gorpc_call *call, const void *value, size_t n);
 
 /* Sets the callback that runs when the send queue has room again, after gorpc_reply has returned
