@@ -2,13 +2,13 @@
  * Opens a raft store of ipfs-cluster-service: its latest snapshot, and the log entries to replay on
  * that snapshot. One thread uses a store, which owns its mapped files.
  *
- * The log usually still has thousands of entries from before the snapshot. Replaying them does not
- * change which pins exist, but it repairs the options of pins. ipfs-cluster-service decodes all
- * entries into the same variable, so an option that one pin does not set keeps the value from an
- * earlier pin. The snapshot contains these wrong options, while the log contains the options that
- * were requested.
+ * The log usually still has thousands of entries from before the snapshot. pinfs replays these too.
+ * That does not change which pins exist, but it repairs pin options that a bug of
+ * ipfs-cluster-service has corrupted. That program decodes all log entries into the same variable,
+ * so an option that one pin does not set keeps the value from an earlier pin. The snapshot contains
+ * these wrong options, while the log contains the options that were requested.
  *
- * A log entry from before the snapshot is skipped if there is a gap in the log between that entry
+ * pinfs does not replay an entry from before the snapshot if the log has a gap between that entry
  * and the snapshot. A gap arises when a peer that was offline for long gets a snapshot from the
  * leader.
  */
@@ -33,8 +33,8 @@ struct raft_store {
 int raft_store_open(struct scan *scan, struct raft_store *ret, struct err *e);
 
 /*
- * Replaces @store->snapshot with the oldest snapshot from which the log can be replayed. Returns 0
- * or -errno.
+ * Replaces @store->snapshot with the oldest usable snapshot. A snapshot is usable if it is intact,
+ * and the log still has all entries that follow it. Returns 0 or -errno.
  *
  * Newer snapshots may be wrong because of a bug in ipfs-cluster-service. A follower merges a
  * snapshot from the leader into its pinset instead of replacing the pinset. Removed pins then

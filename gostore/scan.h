@@ -1,8 +1,9 @@
 /*
- * Finds the live entry of each key in a store: its newest version, unless that is a deletion. The
- * files contain many versions in any order, so a reader (readers.h) reports all entries twice:
- * 1. In the first pass, the scan remembers no values. For each entry, it records a hash of the key,
- *    the version, and the position in the order of reports.
+ * Finds the live entry of each key in a store: its newest version, unless that is a deletion. A
+ * reader (readers.h) is a function that parses the store's files, and reports each entry to the
+ * scan. The files contain many versions of a key in any order, so the scan runs the reader twice:
+ * 1. In the first pass, the scan finds out which entries are live. It numbers the entries as they
+ *    arrive, and records for each its number, its version and a hash of its key, but not its value.
  * 2. In the second pass, the scan asks the reader for the values of the live entries.
  *
  * To salvage means to skip damaged data with a warning in place of failing. One thread uses a scan,
@@ -24,8 +25,9 @@ struct scan_query {
 	const char *folder;
 	/* The scan ignores keys that lack this prefix or this suffix. */
 	const char *prefix, *suffix;
-	/* True if the value of a key never changes and no key is deleted, as with CRDT blocks. A
-	 * salvage may then use any readable version of a key. */
+	/* True if the value of a key never changes and no key is deleted, as with CRDT blocks. All
+	 * versions of a key are then equal, so with @salvage the scan may use any version that is
+	 * readable. */
 	bool constant;
 	bool salvage; /* true to skip damaged data instead of failing */
 	/* Receives the progress in percent. May be NULL. */
@@ -42,9 +44,9 @@ struct scan_query {
  * -errno. */
 typedef int (*scan_reader)(struct scan *scan, struct err *e);
 
-/* Runs both passes with @read, and calls @query->fn for each live key. Adds the number of damaged
- * places to *@ret_damages. Returns 0, or -errno: -EBADMSG for damage, or -EBUSY if the store has
- * changed between the passes. */
+/* Runs both passes with @read, and calls @query->fn for each live key. With @query->salvage, counts
+ * the damaged places that were skipped, and adds that count to *@ret_damages. Returns 0, or -errno:
+ * -EBADMSG for damage, or -EBUSY if the store has changed between the passes. */
 int scan_run(const struct scan_query *query, scan_reader read, uint64_t *ret_damages,
 	     struct err *e);
 

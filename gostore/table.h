@@ -44,14 +44,16 @@ struct table {
 	struct buf key; /* the key of the current entry */
 	/* Buffers for decompression: one for a data block, and one for each level of the index. */
 	struct buf unpacked[3];
-	/* The offset of the last visited block plus 1, or 0 if there was none. last[0] is for data
-	 * blocks, and the other elements are for the levels of the index. Offsets must increase, so
-	 * that a malformed index cannot list one block many times. */
+	/* Each element is 1 + the file offset of the block that was visited last, or 0 if none was
+	 * visited yet. last[0] is for data blocks, and the other elements are for the levels of the
+	 * index. A block whose offset does not increase is treated as damage, so a malformed index
+	 * cannot make the reader visit one block many times. */
 	uint64_t last[3];
 };
 
-/* Reports all entries of the table @file to its scan. The table's footer names the format version.
- * If the footer is missing, a salvage assumes the version @format. Returns 0 or -errno. */
+/* Reports all entries of the table @file to @file->scan. The table's footer names the format
+ * version. @format is only a fallback: the function assumes that version if the footer is missing
+ * and the scan is salvaging. Returns 0 or -errno. */
 int table_read(const struct lsm_file *file, unsigned format, struct err *e);
 
 /* ---- shared by the files table*.c ---- */
@@ -59,8 +61,9 @@ int table_read(const struct lsm_file *file, unsigned format, struct err *e);
 /* Returns whether @file has a block with a correct checksum at @at. */
 bool table_has_block(struct span file, struct table_place at);
 
-/* Verifies the block at @at, and decompresses it into @unpacked if necessary. Returns 1 with its
- * content in @ret, 0 if a salvage skips it, or -errno. */
+/* Verifies the checksum of the block at @at, and decompresses the block into @unpacked if
+ * necessary. Returns 1 with its content in @ret, 0 if the block is damaged and the scan is
+ * salvaging, or -errno. */
 int table_block(struct table *table, struct table_place at, struct buf *unpacked, struct span *ret,
 		struct err *e);
 

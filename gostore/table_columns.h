@@ -8,8 +8,8 @@
 
 #include "gostore/bytes.h"
 
-/* Each block has one header with its numbers of columns and rows, the column header. In a block of
- * keys and values (a data block), that header begins at this byte offset. */
+/* Each block has a column header, which says how many columns and rows the block has. In a data
+ * block (a block of keys and values), the column header begins at this byte offset. */
 #define DATA_BLOCK_HEADER_OFFSET 4u
 /* The number of columns in a data block. */
 #define COLUMNS_DATA_N 7u
@@ -20,8 +20,8 @@ struct columns {
 	size_t header; /* the offset of the column header */
 	/* The numbers of columns and rows. If there are no rows, the columns must not be read. */
 	size_t n, rows;
-	/* Set when malformed data is found, and never cleared. All further values are then
-	 * empty. */
+	/* Set when a function finds malformed data, and never cleared. From then on, the functions
+	 * that take this struct return empty columns, empty strings or false. */
 	bool bad;
 };
 
@@ -34,8 +34,8 @@ struct numbers {
 
 /* A column of byte strings. */
 struct strings {
-	/* Offsets in @bytes. String i begins at the offset with the index i, and ends at the next
-	 * offset. */
+	/* Offsets in @bytes, one more than there are strings. String i begins at offset ends[i],
+	 * and ends just before ends[i + 1]. */
 	struct numbers ends;
 	struct span bytes;
 };

@@ -22,7 +22,8 @@ struct rights;
 
 struct http_front_options {
 	struct cluster *cluster;
-	/* the tree of files/, for the web page; must live until http_front_stop */
+	/* Gives the web page access to the mount's folder files/. It must live until
+	 * http_front_stop. */
 	struct content *content;
 	/* The configuration folder. Relative paths of TLS files and access logs start there. */
 	const char *folder;
@@ -34,11 +35,12 @@ struct http_front_options {
 	 * interfaces without passwords may do everything. */
 	const struct rights *rights;
 	bool read_only; /* refuse all requests that change something */
-	/* Sets *ret_ready to whether the peer is ready, and appends a line per problem. Must be
+	/* Sets *ret_ready to whether the peer accepts changes and has the whole pinset. Appends a
+	 * line to @problems for each problem of the peer. Returns 0 or -errno. Must be
 	 * thread-safe. */
 	int (*health)(void *arg, bool *ret_ready, struct buf *problems);
-	/* Appends the text of peers/invite, with which another machine can join. Must be
-	 * thread-safe. */
+	/* Appends to @out the invitation with which another machine can join the cluster: the text
+	 * of the mount's file peers/invite. Returns 0 or -errno. Must be thread-safe. */
 	int (*invitation)(void *arg, struct buf *out, struct err *e);
 	void *arg;
 };
@@ -48,8 +50,8 @@ struct http_front_options {
 int http_front_new(const struct http_front_options *opt, struct http_front **ret, struct err *e);
 
 /* Replies to waiting HTTP requests with an error, and ends the HTTP thread. Call it from the
- * callback `drained` of cluster_close. At that point, the peer has finished its work, but is not
- * freed yet. */
+ * callback `drained` of cluster_close, the function that shuts the peer down. When that callback
+ * runs, the peer has finished its work, but is not freed yet. */
 void http_front_stop(struct http_front *front);
 
 /* Frees the stopped front end. Call it after the cluster has run its last callback. @front may be

@@ -46,17 +46,19 @@ enum http_auth http_guard_auth(const struct http_config *cfg, const char *author
  * the request is allowed, or a static message with the reason for refusing it.
  *
  * Against cross-site request forgery:
- *  - Another site may request a change only if the CORS settings allow its Origin and the method.
- *    Below /web/, another site may never request a change.
+ *  - Another site may use a method other than GET, HEAD and OPTIONS only if the CORS settings allow
+ *    its Origin and that method. If the request's path begins with /web/, another site may never
+ *    use such a method.
  *  - A request without Origin is assumed to come from a program or from this peer's page, unless
  *    the header Sec-Fetch-Site reports another site.
  *
  * Against DNS rebinding, in which another site points its own host name at this peer:
  *  - If no password is configured, a browser must send a trusted Host header. Trusted are IP
  *    addresses, names outside public DNS such as nas.local, and the hosts in cors_allowed_origins.
- *  - A request that has the header Sec-Fetch-Site needs no trusted Host. Browsers send that header
- *    only to HTTPS URLs and to loopback hosts such as localhost. Neither allows rebinding: this
- *    peer has no TLS certificate for the other site's name, and localhost is not that site's name.
+ *  - As an exception, a request that has the header Sec-Fetch-Site needs no trusted Host. Browsers
+ *    send that header only to HTTPS URLs and to loopback hosts such as localhost. Neither allows
+ *    rebinding: this peer has no TLS certificate for the other site's name, and localhost is not
+ *    that site's name.
  *  - Even GET /, which only loads this peer's web page, needs a trusted Host. A user who opens the
  *    page under an untrusted name thus gets an error at once, instead of a page on which the
  *    requests of the scripts fail.

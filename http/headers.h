@@ -1,6 +1,7 @@
 /*
- * Helpers for HTTP headers. A header list is a struct buf of the caller with alternating names and
- * values, each terminated by a zero. Private to http/; any thread may call the functions.
+ * Helpers for HTTP headers. A header list is a struct buf that contains alternating names and
+ * values, each terminated by a zero. The caller owns the list. Private to http/; any thread may
+ * call the functions.
  */
 #pragma once
 

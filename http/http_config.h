@@ -36,7 +36,8 @@ struct http_config {
 	int64_t max_header_bytes;
 	struct conf_map credentials; /* maps user names to passwords; empty: no authentication */
 	char *log_file;              /* path of the access log; "": use the program's log */
-	/* Extra headers for JSON replies. A header with several values has one pair per value. */
+	/* Extra headers for JSON replies, as a map from names to values. A header with several
+	 * values occurs in the map once for each value. */
 	struct conf_map headers;
 	struct http_names cors_origins, cors_methods, cors_headers, cors_exposed;
 	bool cors_credentials;

@@ -30,11 +30,12 @@ struct http_interface {
 	/* The interface is the IPFS proxy. It needs no password. If a request comes from a web
 	 * page, the proxy lets Kubo decide whether that page is allowed. */
 	bool is_proxy;
-	/* The interface is the Pinning Service API, whose client is usually Kubo. The rights of
-	 * Unix users are unsuitable here: anybody who can use Kubo would get the rights of the user
-	 * who runs Kubo. So if http_uses_rights is true, the server refuses all requests with 403,
-	 * except those that never need a password, such as GET /health. To use the interface, the
-	 * administrator must configure passwords. */
+	/* The interface is the Pinning Service API, which needs passwords. On other interfaces
+	 * without passwords, a client gets the rights of its Unix user. But here the client is
+	 * usually Kubo, so anybody who can use Kubo would get the rights of the user who runs Kubo.
+	 * Therefore, if no passwords are configured, the server refuses all requests with 403. It
+	 * still serves those that never need a password, such as GET /health. If
+	 * http_front_options.rights is NULL, this flag has no effect. */
 	bool is_for_kubo;
 	/* An optional, asynchronous access check that runs before a route's handler. It is skipped
 	 * for routes that stream their request body (http_route.begin). It calls @next to admit the
@@ -97,8 +98,8 @@ struct http_front {
 	pthread_mutex_t lock;
 	struct http_server servers[HTTP_SERVERS_MAX];
 	size_t n_servers;
-	/* number of finished connections whose sockets stay open for a moment, so that the client
-	 * gets its reply (http_linger) */
+	/* The number of sockets that http_linger currently keeps open. Their connections are
+	 * finished, but the clients may still have to read the reply. */
 	unsigned lingering;
 	/* Requests do long work in short steps. In each iteration of the loop, this handle runs
 	 * one step of the first request in @in_turn. */
@@ -214,9 +215,10 @@ ssize_t http_send(const struct http_request *rq, const void *data, size_t n);
  */
 bool http_uses_rights(const struct http_server *server);
 
-/* Determines the client's Unix user and groups, which decide the client's rights. Returns true
- * when done. Returns false if the groups must be looked up first; the request is then suspended
- * during that lookup. */
+/* Determines the client's Unix user and groups, which decide the client's rights. Returns true if
+ * the caller can go on with the request. Returns false if this function has started a lookup of the
+ * groups, and has suspended the request. When the lookup ends, the request is resumed, and
+ * libmicrohttpd calls http_on_request again. */
 bool http_identify(struct http_request *rq);
 
 /* ---- lookup.c ---- */
@@ -252,8 +254,9 @@ void http_lookups_stop(struct http_front *front);
 
 /* ---- groups.c ---- */
 
-/* Starts looking up the groups of the client's Unix user, and suspends the request meanwhile.
- * Returns false if they were looked up before, or if the lookup cannot start. */
+/* Starts looking up the groups of the client's Unix user, suspends the request until the lookup
+ * ends, and returns true. Returns false if @rq has had such a lookup already, or if the lookup
+ * cannot start. */
 bool http_groups_ask(struct http_request *rq);
 
 /* Points *ret to the groups of the client's user, and returns their number, which is 0 until the
@@ -291,8 +294,8 @@ bool http_cors_preflight(struct http_request *rq);
 
 /* ---- stream.c ---- */
 
-/* Makes the streamed reply fail with the message @why. A stream of JSON values that has begun
- * sends the message in the trailer X-Stream-Error. */
+/* Ends a streamed reply with an error. If the reply consists of JSON values and has already begun,
+ * the client gets the message @why in the trailer X-Stream-Error. */
 void http_stream_abort(struct http_request *rq, const char *why);
 
 /* Frees the state of a live reply, one that began while the request body was still arriving. @live
@@ -315,9 +318,9 @@ void http_refuse_rest(struct http_request *rq, unsigned status, const char *type
  * Posts @peer_rq to the cluster. When the cluster has answered, calls @done with @arg on the
  * HTTP thread, and then frees @peer_rq. @arg must not be NULL.
  *
- * The call belongs to no HTTP request, so only http_ask_forget cancels @done. Returns the handle
- * for that function, which is valid until @done is called. If out of memory, frees @peer_rq and
- * returns NULL.
+ * Unlike http_ask, this function is not tied to an HTTP request, so @done runs even if the client
+ * has disconnected. To cancel @done, pass the returned handle to http_ask_forget. The handle is
+ * valid until @done is called. If out of memory, frees @peer_rq and returns NULL.
  */
 struct http_asked *
 http_ask_for(struct http_front *front, struct cluster_request *peer_rq,
@@ -329,12 +332,14 @@ void http_ask_forget(struct http_asked *asked);
 
 /* ---- parameters.c ---- */
 
-/* Removes the parameters that the route does not know from rq->query, and returns true. If one
- * cannot be ignored safely (harmless.h), replies 400 and returns false. */
+/* Checks each parameter in rq->query that the route does not know. If all of them are safe to
+ * ignore, as harmless.h decides, removes them and returns true. Otherwise replies 400 and returns
+ * false. */
 bool http_check_parameters(struct http_request *rq);
 
-/* Adds the parameters in rq->body to rq->query, and checks them with http_check_parameters. Returns
- * false after replying with an error if they are invalid or contradict those in the URL. */
+/* Adds the parameters in rq->body to rq->query, and checks them with http_check_parameters. If the
+ * body's parameters are invalid or contradict those in the URL, replies with an error and returns
+ * false. */
 bool http_read_body(struct http_request *rq);
 
 /* Converts the request body of @n bytes at @body to query syntax, and appends "&NAME=VALUE...".

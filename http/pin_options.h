@@ -56,8 +56,8 @@ struct add_options {
 	struct kubo_add_options kubo;
 	bool no_pin;
 	bool wrap; /* wrap all uploaded files in a new folder */
-	/* Allocate the content to this peer. Ignored if the client chooses the peers with the
-	 * parameter "user-allocations". */
+	/* Prefer this peer when choosing the peers that store the content. Ignored if the client
+	 * names its preferred peers with the parameter "user-allocations". */
 	bool local;
 	bool stream; /* reply with one JSON value per line, instead of a single array */
 };

@@ -22,8 +22,9 @@
  *     http_reply_stream   any number of values, produced while the client reads
  *     http_reply_raw      any other type of content
  *
- * Routes use the peer only through the public headers of cluster/:
- *  - To read, call their thread-safe functions, or begin a store_read and end it before returning.
+ * Routes access the peer's state only through the public headers of cluster/:
+ *  - To read, call the thread-safe functions of those headers. Or begin a read transaction with
+ *    store_read, and end it before the route returns.
  *  - To change something or to ask other members, call http_ask. It posts a cluster_request without
  *    blocking, and calls back on the HTTP thread with the result. If `rq` ends first, as during a
  *    shutdown, the callback does not run.
@@ -43,8 +44,11 @@
  *
  * A route that changes the pinset or the cluster needs the flag HTTP_CHANGES. The server then
  * refuses the request if the peer is read-only or the user may only read. Such a route must not use
- * the method GET, which web pages of other sites may call. A route that exposes the data of state/,
- * backups/ or the audit log needs the flag HTTP_BACKUP.
+ * the method GET, because the server does not stop web pages of other sites from sending GET
+ * requests.
+ *
+ * A route needs the flag HTTP_BACKUP if it exposes the audit log, or the data of the mount's
+ * folders state/ (export and import of the pinset) and backups/.
  *
  * To add an interface (another port), write a table like that of http/rest/rest.c, fill its struct
  * http_config in daemon/conf_api.c, and add a line to http_front_new.
@@ -79,7 +83,9 @@ enum {
 	/* The route lists pins. The server replies 503 while this peer does not have the
 	 * cluster's pinset, as on a new peer that has not received it yet. */
 	HTTP_LISTS = 1 << 1,
-	HTTP_BACKUP = 1 << 2, /* the route needs the right to use state/, backups/ and audit */
+	/* The route needs the right to use the audit log and the mount's folders state/ and
+	 * backups/. */
+	HTTP_BACKUP = 1 << 2,
 	/* The route needs the right to write. Unlike with HTTP_CHANGES, the server admits it on
 	 * a read-only peer. The IPFS proxy uses this for the commands that it forwards to Kubo. */
 	HTTP_WRITERS = 1 << 3,
@@ -115,8 +121,8 @@ struct http_route {
 
 /*
  * Produces the next chunk of a streamed reply: appends up to about HTTP_PAGE_BYTES of JSON values,
- * one per line. It must examine at most PINSET_TURN_ROWS pins, and end its read transaction before
- * it returns.
+ * one per line. In order not to delay other clients, each call may examine at most PINSET_TURN_ROWS
+ * pins. If it begins a read transaction, it must end that transaction before it returns.
  *
  * Returns 1 to be called again, 0 at the end, -EAGAIN if the route will call http_stream_ready when
  * it has data, or another -errno with the reason in @e.
@@ -261,8 +267,8 @@ void http_fail_with(struct http_request *rq, int r, const struct err *e);
  * there is no unsent reply or the header cannot be added. */
 int http_header(struct http_request *rq, const char *name, const char *value);
 
-/* The error message of ipfs-cluster-service for a change on a peer with the setting follower_mode,
- * which may not change the pinset. */
+/* A peer with the setting follower_mode may not change the pinset. This is the error message with
+ * which ipfs-cluster-service refuses a change on such a peer. */
 #define HTTP_FOLLOWER                                                                              \
 	"this peer is configured to be in follower mode. Write operations are disabled"
 
@@ -307,8 +313,8 @@ void http_ask_replacement(struct http_request *rq, struct cluster_request *peer_
 			  void (*done)(struct http_request *rq, struct cluster_request *peer_rq,
 				       int status));
 
-/* Replies with the JSON in @peer_rq->answer, or with the request's error. Pass it to http_ask as
- * @done. */
+/* A ready-made callback @done for http_ask. Replies with the JSON in @peer_rq->answer. If @status
+ * is negative, sends an error reply for @peer_rq->error instead. */
 void http_reply_answer(struct http_request *rq, struct cluster_request *peer_rq, int status);
 
 /* ---- bodies of any length ---- */

@@ -1,7 +1,7 @@
 /*
- * The IPFS Pinning Service API. The ID of a pin request is its CID, so there is only one request
- * per CID. Private to http/pinsvc/. Source: ipfs-cluster 1.1.6 api/pinsvcapi;
- * ipfs-pinning-service.yaml 1.0.0.
+ * The IPFS Pinning Service API. Its specification identifies each pin by a "requestid". pinfs uses
+ * the CID as that ID, so a CID cannot have several pins. Private to http/pinsvc/.
+ * Source: ipfs-cluster 1.1.6 api/pinsvcapi; ipfs-pinning-service.yaml 1.0.0.
  *
  * The functions run on the HTTP thread.
  */

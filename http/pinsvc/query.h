@@ -37,8 +37,9 @@ enum pinsvc_match {
 	PINSVC_IPARTIAL
 };
 
-/* Each pin needs a unique creation time in this API. If too many pins were created in one
- * second, some are reported with a later second. This is the maximum shift, in seconds. */
+/* To keep creation times unique, the API reports some pins with a later second than the one in
+ * which they were created, as explained at struct pinsvc_time. This is the maximum shift, in
+ * seconds. */
 #define PINSVC_AHEAD_MAX_S 30
 
 /*
@@ -52,12 +53,12 @@ enum pinsvc_match {
  *  2. Add one to each digit: 6, 3, 1.
  *  3. Use the results as milli-, micro- and nanoseconds: the fraction is .006003001.
  *
- * The milliseconds repeat after 999 serials, so two pins of the same second could get the same
- * millisecond. To prevent that, whenever the milliseconds start again at 1 within a second, the API
- * reports the following pins one second later.
+ * As the serial grows, the milliseconds count up to 999, and then wrap around to 1. So two pins
+ * that were created in the same second could get the same millisecond. To prevent that, the API
+ * reports the pins after a wraparound at least one second later than the pins before it.
  *
- * The milliseconds start again after only about 250 to 500 new pins, because the serials of
- * successive pins are two to four apart: the store numbers other records from the same sequence.
+ * The store also uses serials for other records, so the serials of successive pins are two to four
+ * apart. A wraparound therefore occurs about every 250 to 500 new pins.
  */
 struct pinsvc_time {
 	bool given; /* false if the query has no such time */

@@ -2,14 +2,16 @@
  * Selects the pins for one page of GET /pins, and counts all matches. It works in steps on the HTTP
  * thread, so that other clients are served in between. The caller owns the struct.
  *
- * In general, the first page scans the whole pinset to count the matches, and later pages stop when
- * they are full. Three shortcuts avoid the full scan:
+ * For the first page, the selection normally scans the whole pinset, because the reply must state
+ * the total number of matches. For later pages, it stops reading when the page is full. Three
+ * shortcuts avoid the full scan:
  *  1. If the query gives CIDs or an exact name, only the pins with those CIDs or that name are
  *     read.
  *  2. If the query excludes the status "pinned", only the unfinished pins are read: those that a
  *     member has not pinned in its Kubo yet.
- *  3. If the query filters only by status and includes "pinned", the total is computed from the
- *     store's number of pins. Reading stops at the end of the page.
+ *  3. If the query filters only by status and includes "pinned", the total is the number of all
+ *     pins in the store, minus the unfinished pins that do not match. Reading can then stop when
+ *     the page is full.
  *
  * To filter by status, shortcuts 2 and 3 use each member's list of its unfinished pins, and assume
  * that a pin on none of the lists is pinned. That assumption may be wrong if:
@@ -55,8 +57,8 @@ struct pinsvc_selection {
 	/* @total is the number of matching pins according to the store's counters. @seen is the
 	 * number of matches that were read so far. */
 	uint64_t total, seen;
-	/* Reading can stop when the page is full. This is so if @total is known, and on all
-	 * pages after the first, which need no total. */
+	/* True if the selection need not count all matches, and so stops reading when the page is
+	 * full. It is true if @total is known, and for all pages after the first. */
 	bool is_counted;
 	struct pin pin;
 };

@@ -72,7 +72,8 @@ struct proxy_answer {
 
 /*
  * Sends Kubo a request with the client's headers and no body, and calls @done with the result.
- * @status is 0 if Kubo has responded, even with an HTTP error, and otherwise -errno.
+ * The argument @status of @done is 0 if Kubo has responded, even with an HTTP error, and otherwise
+ * -errno.
  *
  * @next is the next step in handling @rq. This function never calls it, but stores it in
  * answer->next for @done to call.
@@ -89,7 +90,7 @@ void proxy_ask_kubo(struct http_request *rq, const char *method, const char *tar
  * Otherwise calls @next. */
 void site_admit(struct http_request *rq, void (*next)(struct http_request *rq));
 
-/* Calls @next if Kubo needs no password, or accepts the client's password for this command.
+/* Calls @next if Kubo needs no password, or if Kubo accepts the client's password for this command.
  * Otherwise replies with an error. */
 void site_check_password(struct http_request *rq, void (*next)(struct http_request *rq));
 
@@ -127,10 +128,14 @@ struct arguments {
 	void (*done)(struct http_request *rq, const struct arguments *args);
 };
 
-/* Collects the command's arguments, if any, lets Kubo resolve IPFS paths to CIDs, and calls
- * @done. Replies with an error instead if that fails. If Kubo requires a password, paths are
- * resolved only for a client that has sent it. The arguments are stored in rq->arg, and live as
- * long as the request. */
+/*
+ * Collects the command's arguments, if any, converts them to CIDs, and calls @done. If that fails,
+ * replies with an error instead. The arguments are stored in rq->arg, and live as long as the
+ * request.
+ *
+ * Kubo resolves the arguments that are IPFS paths. If Kubo requires a password, a client that
+ * passes a path must send that password, or it gets an error.
+ */
 void arguments_take(struct http_request *rq,
 		    void (*done)(struct http_request *rq, const struct arguments *args));
 
@@ -150,8 +155,8 @@ int arguments_each_line(const char *type, char *form, size_t n,
  * options. It also keeps its name if @name is NULL or "". Returns 0 or -errno. */
 int proxy_fill_pins(struct cluster_request *change, enum pin_mode mode, const char *name);
 
-/* Reads whether @cid is pinned directly or recursively. Returns 0, -ENOENT if it is not pinned, or
- * another -errno. */
+/* Sets *ret to the mode, direct or recursive, with which the cluster pins @cid. Returns 0, -ENOENT
+ * if @cid is not pinned, or another -errno. */
 int proxy_find_mode(const struct store_txn *txn, const struct cid *cid, enum pin_mode *ret);
 
 /* ---- cid_base.c ---- */
@@ -183,8 +188,8 @@ void proxy_pin_update(struct http_request *rq);
 /* Handles repo/gc: collects garbage in the Kubo of every member. */
 void proxy_repo_gc(struct http_request *rq);
 
-/* Handles repo/stat: replies with the statistics of this peer's Kubo, but with the sizes of all
- * members added up. */
+/* Handles repo/stat: replies with the statistics of this peer's Kubo, except that RepoSize and
+ * StorageMax are the sums over the Kubo repositories of all members. */
 void proxy_repo_stat(struct http_request *rq);
 
 /* ---- arguments.c: options ---- */

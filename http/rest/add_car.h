@@ -1,8 +1,11 @@
 /*
- * Reads and replaces the header of an uploaded CAR file (an archive of IPFS blocks). The new header
- * names a guard as the root: a unique folder that contains the real root. Kubo then pins the guard,
- * and leaves alone any pin that a user has on the real root (see add_form.h). The functions keep no
- * state.
+ * Reads and replaces the header of an uploaded CAR file (an archive of IPFS blocks). The functions
+ * keep no state.
+ *
+ * When Kubo imports a CAR file, it pins the root CID that the header names. That pin would replace
+ * any pin that a user of Kubo has on the same CID. So pinfs wraps the real root in a guard, which
+ * is a folder with a unique CID, and writes the guard's CID into the header. Kubo then pins only
+ * the guard. add_form.h does the same for ordinary uploads.
  *
  * Source: ipld.io/specs/transport/car.
  */
@@ -19,7 +22,8 @@ struct add_car {
 #define ADD_CAR_V2_BYTES 51
 
 /*
- * Reads the root CID from the CARv1 header at @data, which excludes the length prefix. Returns:
+ * Reads the root CID from the CARv1 header of @n bytes at @data. In a CAR file, a length prefix
+ * precedes the header; @data must point past that prefix. Returns:
  *  - 0 on success.
  *  - -EINVAL if the header has no root, or more than one.
  *  - -EBADMSG if the header is malformed; @e is not set. The caller then forwards that header to

@@ -1,7 +1,10 @@
 /*
- * Rewrites the multipart form of POST /add on its way to Kubo, so that Kubo never pins the content
- * by its own CID. Such a pin would replace an existing pin of a user, and the two could not be told
- * apart afterwards. Instead, Kubo pins a guard: a unique folder that contains the content.
+ * Rewrites the multipart form of POST /add on its way to Kubo, to make Kubo pin a guard instead of
+ * the content itself. A guard is a folder with a unique CID that contains the content.
+ *
+ * The reason is that Kubo has only one pin per CID, and a user of Kubo may have pinned the same
+ * content before. If the upload pinned the content's own CID, pinfs could not tell afterwards
+ * whether that user's pin had existed. By removing the upload's pin, it could remove the user's.
  *
  * Each top-level file or folder of the upload has its own guard, because Kubo builds and pins each
  * one separately. The guards are named by numbers. For example, if the folder "a" has the guard
@@ -40,9 +43,9 @@ struct add_form {
 	 * folder of the upload. Its number is the name of its guard. */
 	unsigned entry;
 	/*
-	 * Normally, each top-level file or folder of the form starts a new entry. But once @entry
-	 * has reached this number, all remaining files go into that one entry, which is a folder.
-	 * The value is:
+	 * The number of the entry that is a folder around all remaining files of the form.
+	 * Normally, each top-level file or folder starts a new entry. But once @entry has reached
+	 * @wrapped, no new entry is started. The value is:
 	 *  - 1 if the client has asked to wrap the whole upload in a folder.
 	 *  - Otherwise, the number of the first entry that is a folder without a name, such as one
 	 *    sent as "." or "..".
@@ -51,8 +54,9 @@ struct add_form {
 	unsigned wrapped;
 	struct buf path;   /* path of the current file */
 	struct buf folder; /* top-level folder of the previous file; empty if it had none */
-	/* Of a CARv2 file, only the CARv1 file inside is forwarded. @skip bytes are still to be
-	 * dropped before it, and @left bytes of it are still to be forwarded. */
+	/* A CARv2 file wraps a CARv1 file, and Kubo gets only the CARv1 file. @skip is the number
+	 * of bytes still to drop before the CARv1 file begins. @left is the number of bytes of the
+	 * CARv1 file still to forward. */
 	uint64_t skip, left;
 	bool is_v2;
 };

@@ -35,8 +35,9 @@ void add_lines_init(struct add_lines *lines, const char *folder, bool array);
 /* Frees the buffers and the temporary file. */
 void add_lines_deinit(struct add_lines *lines);
 
-/* Adds Kubo's report about a complete file, or about progress. Only the latest progress of each
- * file is kept, unless the client is reading live. Returns 0 or -errno. */
+/* Adds one of Kubo's reports to the reply. A report describes either a complete file, or the
+ * progress of a file. Unless @lines->live is set, each progress report replaces the previous one
+ * for the same file. Returns 0 or -errno. */
 int add_lines_report(struct add_lines *lines, const struct kubo_added *added);
 
 /* Sets the @n peers that the reply lists as the allocations of each file. Call it before the first

@@ -2,13 +2,14 @@
  * The temporary pins in Kubo that protect an upload of POST /add from garbage collection:
  *  1. During the upload, Kubo pins guards (add_form.h). A guard is a folder around the content. It
  *     contains a random name, so its pin cannot replace an existing pin of a user.
- *  2. After the upload, Kubo also pins the roots: the top-level CIDs of the content.
+ *  2. After the upload, Kubo also pins the roots: the top-level CIDs of the content. These pins
+ *     protect the content once the guards are unpinned.
  *
  * Temporary pins are reference-counted. When the last reference is dropped, the tracker removes the
  * pin from Kubo, unless the cluster needs the content there. The tracker (cluster/tracker/) is the
  * module that keeps Kubo's pins in line with the pinset.
  *
- * Kubo may have pinned a root before this upload:
+ * If a root was already pinned in Kubo before this upload, there are two cases:
  *  - If that pin is a temporary one, as from another upload of the same content, this upload takes
  *    a reference to it.
  *  - Any other pin may belong to a user of Kubo. This upload takes no reference to it, and never

@@ -34,8 +34,8 @@ void rest_get_allocations(struct http_request *rq);
  * Handles DELETE /peers/{peer}.
  *  - In raft mode, removes the member.
  *  - In crdt mode, there is no list of members to change, so the reply is the error 500, as with
- *    ipfs-cluster-service. The peer's pins are still reallocated, unless the setting
- *    disable_repinning forbids that.
+ *    ipfs-cluster-service. Despite that error, the pins of {peer} are reallocated to other peers,
+ *    unless the setting disable_repinning forbids that.
  */
 void rest_delete_peer(struct http_request *rq);
 
@@ -68,8 +68,9 @@ void rest_post_gc(struct http_request *rq);
 
 /*
  * Handles three routes:
- *  - POST /peers/maintenance/{text} announces that a peer may be down for a while, so that its pins
- *    are not reallocated. {text} is "PEER DURATION", or "DURATION" for this peer.
+ *  - POST /peers/maintenance/{text} announces that a peer may be down for a while. During that
+ *    time, the cluster does not reallocate that peer's pins. {text} is "PEER DURATION", or just
+ *    "DURATION" for this peer.
  *  - POST /peers/remove/{text} takes a member out of service: its pins are reallocated to other
  *    peers, and it gets no new ones. {text} is the member's name or ID.
  *  - POST /peers/balance/{text} starts ("1") or stops ("0") moving content to emptier disks.
@@ -90,8 +91,12 @@ void rest_get_balance(struct http_request *rq);
  * pinset, and then allows {number} removals beyond that limit. */
 void rest_post_allowance(struct http_request *rq);
 
-/* Handles POST /peers: adds the peer "peer_id" in raft mode, and replies with its description. In
- * crdt mode, it changes nothing, and fails unless that peer is a live member. */
+/*
+ * Handles POST /peers. The parameter "peer_id" names a peer.
+ *  - In raft mode, adds that peer to the cluster, and replies with its description.
+ *  - In crdt mode, changes nothing. Replies with the description if that peer is a live member, and
+ *    otherwise with an error.
+ */
 void rest_post_peer(struct http_request *rq);
 
 /* Handles GET /version: replies with the version of pinfs. */

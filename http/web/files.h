@@ -1,7 +1,10 @@
 /*
- * What the routes below /web/files/ and /web/content/ share: how paths, entries and versions are
- * written in requests and replies. Call the functions on the thread of a job, unless noted
- * otherwise. A job (job.h) serves one request. The caller owns the returned JSON values.
+ * Helpers for the routes below /web/files/ and /web/content/, with which the web page accesses
+ * files. They parse paths in requests, describe files and their versions as JSON, and send
+ * downloads.
+ *
+ * Each request is served by a job (job.h), which has a thread of its own. Call the functions on
+ * that thread, unless noted otherwise. The caller owns the returned JSON values.
  *
  * A name can have any bytes, but JSON has only UTF-8. So names and paths are escaped in both
  * requests and replies: "%" and each byte that is not valid UTF-8 are written as %XX.
@@ -46,11 +49,14 @@ json_t *files_describe(struct job *job, const struct client_entry *entry);
  * range. */
 void files_set_time(json_t *object, const char *key, int64_t unix_s);
 
-/* The metadata of one version (a pinned snapshot) of a top-level name in files/. */
+/* The metadata of a version. Each top-level file or folder of files/ is stored as a pin, and
+ * changing its content creates a new pin. Each of these pins is a version of that file or
+ * folder. */
 struct files_version {
 	struct version_info info;
-	/* Unix time at which the version was stored. For a pin that was not made through files/, it
-	 * is the pin's timestamp. */
+	/* Unix time at which the version was stored. A pin that was not made by writing to files/,
+	 * but for example with the REST API, does not record that time. @stored is then the pin's
+	 * timestamp. */
 	int64_t stored;
 	int64_t expires;   /* Unix time at which the version's pin expires; INT64_MAX if never */
 	char machine[128]; /* name of the peer that stored the version; "" if unknown */
@@ -66,10 +72,14 @@ void files_set_version(json_t *object, const struct files_version *version);
 
 /* ---- copies.c ---- */
 
-/* Asks the peers how many copies of each pin exist. @pins is an array of struct cid, and @objects
- * is a JSON array with one object per CID. In each object, sets the key "copies" to the pair
- * [present, wanted], and "too_few" to whether the pin has too few copies. Sets no keys if the query
- * times out. */
+/*
+ * Asks the peers how many copies of each pin exist. @pins is an array of struct cid, and @objects
+ * is a JSON array with one object per CID. Sets two keys in each object:
+ *  - "copies" is an array of two numbers: how many complete copies exist on members that are up,
+ *    and how many copies should exist.
+ *  - "too_few" says whether the pin has too few copies.
+ * Sets no keys if the peers do not answer in time.
+ */
 void files_set_copies(struct job *job, const struct buf *pins, json_t *objects);
 
 /* ---- download.c ---- */

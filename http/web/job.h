@@ -35,8 +35,12 @@ struct job {
 	char *range;      /* copy of the request's Range header, or NULL */
 	struct buf body;  /* the request body; empty if the route streams it with job_take */
 	struct buf reply; /* the JSON body of the reply */
-	/* The HTTP status of a streamed reply or an error. If it is 0, a streamed reply gets 200,
-	 * and the status of an error is derived from its errno. */
+	/*
+	 * The HTTP status, which the job may set:
+	 *  - A streamed reply gets this status, or 200 if it is 0.
+	 *  - An error reply gets this status if it is 400 or more. Otherwise the reply's status is
+	 *    derived from the errno that the job has returned.
+	 */
 	unsigned status;
 
 	/* Properties of a streamed reply. Set them before the first job_send. */
@@ -86,7 +90,8 @@ size_t job_take(struct http_request *rq, const void *data, size_t n);
 /* Tells the job that the request body is complete. Implements http_route.handle. */
 void job_end_body(struct http_request *rq);
 
-/* Waits for the threads of all jobs, after all requests have ended. */
+/* Waits until the threads of all jobs have ended. Call it at shutdown, once all requests have
+ * ended. */
 void jobs_stop(struct http_front *front);
 
 /* ---- the job's thread ---- */
