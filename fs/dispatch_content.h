@@ -2,9 +2,11 @@
  * The handlers of kernel requests for nodes below files/. They are called through the table of FUSE
  * handlers in dispatch.c.
  *
- * Each handler copies its arguments into a struct content_request, and posts the request's task.
- * The task calls an operation of content/operations.h and answers the kernel, possibly later and on
- * another thread. The parameters are those of libfuse's struct fuse_lowlevel_ops.
+ * Each handler copies its arguments into a struct content_request. That struct embeds a task, the
+ * unit of work of content/, which implements files/. The handler submits the task to content/. When
+ * the task runs, possibly later and on another thread, it calls an operation of
+ * content/operations.h and answers the kernel. The parameters are those of libfuse's struct
+ * fuse_lowlevel_ops.
  *
  * Threads: the FUSE thread calls the handlers.
  */
@@ -58,17 +60,17 @@ void do_content_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *f
 
 /*
  * Handles fsync(2) of a file or folder. For most programs, it answers as soon as all changes are on
- * the local disk. But a user who runs the command `sync PATH` also waits until the cluster has
- * stored the changes. This leads to two special cases (see content_fsync):
+ * the local disk. But pinfs makes the command `sync PATH` wait longer, until the cluster has stored
+ * the changes. This leads to two special cases, which content_fsync implements:
  *
  * 1. pinfs recognises the calling program as sync(1). The program has then already waited for the
  *    cluster, in its open(2) of PATH. If that wait has failed, the fsync returns the error.
  * 2. pinfs cannot find out the program's name, for example because the program runs in another
- *    container. The program might be sync(1), so the fsync waits for the cluster too. This applies
- *    only to a read-only descriptor of files/ itself, or of an entry directly in files/.
+ *    container. The program might be sync(1). So the fsync waits for the cluster too, provided that
+ *    the descriptor is read-only, and refers to files/ itself or to an entry directly in files/.
  *
  * In case 2, the program might also be a database, which should not have to wait for the cluster.
- * So that wait skips each top-level entry of files/ in which a file is open for writing.
+ * So the fsync does not wait for a top-level entry of files/ in which a file is open for writing.
  */
 void do_content_fsync(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 

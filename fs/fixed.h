@@ -79,9 +79,10 @@ struct fixed_file {
 	enum fixed parent;
 	enum node_class class; /* determines the file type, mode and group */
 	const struct node_ops *ops;
-	/* Lookups find the file, but listings omit it. This applies to deprecated names, secrets,
-	 * and rsync's temporary folders. The flag is also set for the entry "files", which is
-	 * nevertheless listed unless nobody seems to use files/ (files_is_listed in internal.h). */
+	/* True if lookups find the file, but listings omit it. The flag is set for deprecated
+	 * names, secrets, and rsync's temporary folders. The root's entry "files" is a special
+	 * case: it has the flag, but is listed whenever files_is_listed (internal.h) returns
+	 * true. */
 	bool unlisted;
 };
 
@@ -112,22 +113,24 @@ static inline enum fixed fixed_of(uint64_t ino)
 }
 
 /* Implements node_ops.lookup for the fixed files in the folder @dir. Returns 0, -ENOENT if none is
- * called @name, or another -errno. Folders that also have other files call it first. */
+ * called @name, or another -errno. If a folder has both fixed and other files, as pins/ does, the
+ * folder's own lookup handler calls this function to find the fixed ones. */
 int fixed_lookup(struct call *call, uint64_t dir, const char *name, struct node_entry *ret);
 
 /* Implements node_ops.next: fills @ret with the fixed file that follows the position @list in the
  * folder @dir. Returns 0, -ENOENT after the last one, or another -errno. */
 int fixed_next(struct call *call, uint64_t dir, struct node_list *list, struct node_entry *ret);
 
-/* Implements node_ops.attr for a fixed folder or a write-only file. The size is 0. A folder has the
- * time of the last change of the pinset, which is read from the store. Returns 0, or -EMFILE if the
- * store cannot be read. */
+/* Implements node_ops.attr for a fixed folder, or for a write-only file such as `batch`. The size
+ * is 0. The modification time of a folder is that of the last change of the pinset. A write-only
+ * file has the time at which the mount started. Returns 0, or -EMFILE if the store (the peer's
+ * database of pins) cannot be read. */
 int fixed_attr(struct call *call, uint64_t ino, struct stat *st);
 
 /* The folder in which rsync --delay-updates collects finished files, to rename them at the end. If
- * rsync cannot create it, rsync drops the files and still exits with 0. So lookups in pins/ and
- * state/ always find this folder. The path .~tmp~/NAME is an alias for the file .~tmp~NAME in the
- * parent folder. */
+ * rsync cannot create it, rsync drops the files and still exits with 0. pins/ and state/ do not
+ * allow mkdir, so pinfs pretends that this folder already exists in both. The path .~tmp~/NAME is
+ * an alias for the file .~tmp~NAME in the parent folder. */
 #define DELAYED_FOLDER ".~tmp~"
 #define DELAYED_NAME_MAX (sizeof(DELAYED_FOLDER) + NAME_MAX)
 

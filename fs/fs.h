@@ -3,8 +3,8 @@
  * for daemon/; node.h introduces the internals.
  *
  * Call the functions that take a struct fs on the event loop's thread, unless noted otherwise.
- * fs_start creates the FUSE thread, which handles the kernel's requests; the loop answers those
- * that had to wait for the cluster.
+ * fs_start creates the FUSE thread, which handles the kernel's requests. If a request has to wait
+ * for the cluster, the event loop's thread sends the answer later.
  *
  * The caller owns the struct fs, and everything that struct fs_options points to.
  */
@@ -49,12 +49,15 @@ struct fs_options {
 	struct mbox_msg *ended; /* posted to @mbox when a user unmounts the file system */
 };
 
-/* Checks the mount point and mounts the file system. The mount point can be /dev/fd/N: an open FUSE
- * connection whose creator mounts and unmounts it. Returns 0, or -errno with advice in @e. */
+/* Checks the mount point and mounts the file system. The mount point can also be /dev/fd/N, where N
+ * is the descriptor of a FUSE connection that another program has opened. That program then does
+ * the mounting and unmounting, and pinfs only serves the connection. Returns 0, or -errno with
+ * advice for the user in @e. */
 int fs_new(const struct fs_options *opt, struct fs **ret, struct err *e);
 
-/* Starts the content tree behind files/, even without a mount. The HTTP front end may use *ret
- * until fs_stop. Returns 0 or -errno. */
+/* Starts content/, the module that implements the tree of files/, and stores its state in *ret.
+ * Call this function even if there is no mount. The HTTP front end may use *ret until fs_stop.
+ * Returns 0 or -errno. */
 int fs_start_files(struct fs *fs, struct content **ret, struct err *e);
 
 /* Starts the FUSE thread. Call it after fs_start_files. Returns 0 or -errno. */
@@ -70,11 +73,13 @@ void fs_tick(struct fs *fs);
 /* Begins the shutdown: all further changes fail with EROFS. */
 void fs_freeze(struct fs *fs);
 
-/* Stores the pending changes of files/ during the shutdown. Poll it after fs_freeze. Returns true
- * once all changes are stored or have failed, or 4 seconds have passed since fs_freeze. */
+/* Stores the pending changes of files/ in the cluster during the shutdown. After fs_freeze, call
+ * this function repeatedly until it returns true. It returns true once each change is stored or has
+ * failed, and at the latest 4 seconds after fs_freeze. */
 bool fs_flush(struct fs *fs);
 
-/* Unmounts and joins the threads. All pending requests must have been answered. */
+/* Unmounts the file system and joins its threads. Before the call, let the cluster finish its
+ * pending requests: no FUSE request may still be waiting for the result of one. */
 void fs_stop(struct fs *fs);
 
 /* Frees @fs, which may be NULL. Call it after fs_stop, when the loop has ended. */

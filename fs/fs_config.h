@@ -29,7 +29,9 @@ struct fs_config {
 	int32_t backups_rotate;
 	int32_t versions_days; /* how long earlier versions of files/ are kept */
 	bool merge;            /* merge concurrent changes that several members make in files/ */
-	bool on_demand;        /* this member pins no copies, and fetches content when it is read */
+	/* True if this peer keeps no copies of the pinned content, and fetches content only when a
+	 * program reads it. */
+	bool on_demand;
 	/* How long a system call that changes pins waits for the cluster to commit the change. If
 	 * this timeout expires, the system call fails with ETIMEDOUT. */
 	int64_t commit_deadline_ms;

@@ -1,8 +1,9 @@
 /*
- * A listing is the state of an open folder. The listing reads from a view, a snapshot of the store,
- * so that each pin appears once even while the pinset changes. If the reading program pauses,
- * listing_close_idle closes the view. The listing then continues at the same position in the
- * current pinset. Positions in a listing are called cookies.
+ * A listing is the state of an open folder. The listing reads from a view, which is a read
+ * transaction of the store (the peer's LMDB database of pins). A view is a snapshot, so each pin
+ * appears once even while the pinset changes. If the reading program pauses, listing_close_idle
+ * closes the view. The listing then continues at the same position in the current pinset. Positions
+ * in a listing are called cookies.
  *
  * An import (a dump that is written to state/import) can replace the whole pinset. Cookies from the
  * old pinset are not valid in the new one. So a listing fails with ESTALE if its view is closed and
@@ -76,7 +77,7 @@ bool listing_may_cache(const struct fs *fs, uint64_t folder, const struct stat *
 /* Closes all listings at shutdown. */
 void listing_forget(struct fs *fs);
 
-/* Closes the views of idle listings. An open view keeps the store from reusing freed pages. So this
- * function also closes the view of an active listing if the store needs those pages. Any thread may
- * call this function. */
+/* Closes the views of idle listings, because an open view keeps LMDB from reusing the database
+ * pages that were freed after the view began. If the store needs those pages, the function closes a
+ * view even though its listing is not idle. Any thread may call this function. */
 void listing_close_idle(struct fs *fs, int64_t now_ms);

@@ -2,9 +2,12 @@
  * Reads the kernel's requests from /dev/fuse, and calls their handlers (dispatch.c).
  *
  * Threads: there are two, of which one at a time is "the FUSE thread" and uses the state of the
- * mount. The other one is on standby. The FUSE thread also runs the tasks of files/ (operations
- * such as a read or write, content/task.h), because a handover to another thread takes longer than
- * most tasks. If a task blocks on a disk, the standby thread takes over as the FUSE thread.
+ * mount. The other one is on standby.
+ *
+ * The FUSE thread also runs the tasks of files/ (operations such as a read or write,
+ * content/task.h). Most tasks are so short that passing them to another thread would take longer
+ * than running them. If a task blocks on a disk, the two threads swap roles: the standby thread
+ * becomes the FUSE thread, and the blocked thread goes on standby when its task returns.
  *
  * Ownership: the module keeps its state in the member `requests` of struct fs, and owns it from
  * requests_start to requests_stop.

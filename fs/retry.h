@@ -1,7 +1,7 @@
 /*
- * Redirects an open to another node. When an open is answered with ESTALE, the kernel looks up the
- * name again and retries, without the program noticing. This table reserves the node that the
- * second lookup returns to the thread.
+ * Redirects an open to another node. pinfs first reserves that node for the opening thread, by
+ * noting both in this table. pinfs then answers the open with ESTALE. The kernel looks up the name
+ * again, gets the reserved node, and retries the open on that node. The program notices nothing.
  *
  * A writer is redirected to a private node: a node ID of the file that no other program uses. The
  * kernel caches size and content per node, so the writer's changes, such as a truncation to 0

@@ -33,7 +33,7 @@ void waiting_set_stop(struct waiting_set *set);
 void waiting_set_free(struct waiting_set *set);
 
 /* Blocks the FUSE thread until the running cluster request of @handle has ended, for at most 1.5 s.
- * Returns true if @handle has no running request, or false if the time is over. */
+ * Returns true if @handle has no running request, or false if the request is still running. */
 bool waiting_await_idle(const struct handle *handle);
 
 /*
@@ -41,10 +41,10 @@ bool waiting_await_idle(const struct handle *handle);
  * request can report an error, so errors appear only in `why` and `audit`. Call it on the FUSE
  * thread.
  *
- * Blocks until the change is made, for at most 1.5 s, so that the program's next command sees the
- * change. This works because the caller posts @rq while it handles RELEASE, the FUSE request
- * for the closed file. The kernel queues RELEASE before the requests of the next command, and the
- * FUSE thread handles requests in order.
+ * Blocks the FUSE thread until the change is made, for at most 1.5 s. The purpose is to let the
+ * program's next command see the change. The program itself does not wait for RELEASE, the FUSE
+ * request that reports the closed file and leads to this call. But the kernel queues RELEASE before
+ * the requests of the next command, so those requests wait while the FUSE thread is blocked.
  *
  * The program may have removed the pin before it wrote the file (ops/previous.h). That pin is
  * restored if @rq fails. Pass NULL for @rq to only restore the pin. A running import or a full disk

@@ -11,9 +11,8 @@
 #include "util/buf.h"
 
 #define WHY_KEPT 64 /* maximum number of entries per user */
-/* Maximum number of entries in total. At this limit, a new entry of one user evicts the oldest of
- * all other users' entries. Entries of root and of the mount's owner are exempt from this
- * eviction. */
+/* Maximum number of entries in total. At this limit, a new entry evicts the oldest entry that
+ * belongs neither to the same user, nor to root, nor to the mount's owner. */
 #define WHY_KEPT_ALL 1024
 
 struct why;

@@ -1,15 +1,18 @@
 /*
- * The internals of the reader for Badger stores, versions 1 and 3. Keys and small values are in
- * tables (*.sst). Larger values are in value logs (*.vlog), to which the tables point. Changes that
- * are not in tables yet are read from the value logs (version 1) or from write-ahead logs (*.mem,
- * version 3). The manifest is a log of the tables that were added and removed.
+ * The internals of the reader for Badger, versions 1 and 3. Badger is one of the key-value stores
+ * in which ipfs-cluster-service keeps its pins. Keys and small values are in tables (*.sst). Larger
+ * values are in value logs (*.vlog), to which the tables point. Badger writes each change to a log
+ * first, and to a table later. So the reader takes the latest changes from the value logs in
+ * version 1, and from write-ahead logs (*.mem) in version 3. The manifest is a log of the tables
+ * that were added and removed.
  *
  * To report an entry means to pass it to the scan (scan.h), which reads the store in two passes to
  * find the newest version of each key. To salvage means to skip damaged data with a warning instead
  * of failing.
  *
- * Unless stated otherwise, functions return 0, or an error that ends the reading. One thread uses a
- * reader. Each struct span points into the reader's mapped files or buffers.
+ * Unless stated otherwise, functions return 0, or an error that ends the reading. Only one thread
+ * may use a struct badger. Each struct span points into a mapped file of the store, or into a
+ * buffer of the struct badger.
  */
 #pragma once
 
@@ -41,9 +44,10 @@ struct badger {
 	struct badger_value_log *logs; /* sorted by id */
 	size_t n_logs;
 	bool damaged; /* Damage has been found in this pass. */
-	/* True while a salvage reads value log records whose changes are already in the tables.
-	 * Such records are reported as duplicates (SCAN_COPY in scan.h). The scan uses duplicates
-	 * to replace unreadable values. */
+	/* When salvaging, the reader also reads the old records of the value logs, whose changes
+	 * are already in the tables. This flag is true meanwhile. The reader reports such a record
+	 * as a duplicate of the table's entry (SCAN_COPY in scan.h). The scan uses the duplicate
+	 * only if the value of the table's entry is unreadable. */
 	bool only_values;
 	struct buf key, block; /* the current key and block of a table */
 	/* A position in the value logs. All changes before it are already in the tables. Only
@@ -78,8 +82,8 @@ struct badger_entry {
 	bool recent;
 };
 
-/* Reports an entry to the scan (scan.h). If its value is a pointer, reads the value from the value
- * log. */
+/* Reports @entry to the scan (scan.h). If @entry has the flag BADGER_POINTER, reads the real value
+ * from the value log. */
 int badger_report(struct badger *badger, const struct badger_entry *entry);
 
 /* Handles damage in the file that is being read. Returns -EBADMSG with a message in @badger->e.
@@ -116,9 +120,12 @@ int badger_read_table1(struct badger *badger, struct span file, const uint8_t *s
 /* Reports all entries of a table of version 3. */
 int badger_read_table3(struct badger *badger, struct span file);
 
-/* Parses the record at the offset @at of a value log or *.mem file. Returns 1 with the entry in
- * @ret and the offset after the record in *@end; 0 if the log ends there, possibly in a partial
- * record; or -EBADMSG. */
+/*
+ * Parses the record at the offset @at of a value log or *.mem file. Returns:
+ * - 1 on success, with the entry in @ret and the offset after the record in *@end.
+ * - 0 if the log ends at @at, or has only a partly written record there.
+ * - -EBADMSG if the record is damaged.
+ */
 int badger_record(const struct badger *badger, struct span file, size_t at,
 		  struct badger_entry *ret, size_t *end);
 

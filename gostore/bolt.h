@@ -1,14 +1,17 @@
 /*
- * Reads a BoltDB file: a tree of pages with named buckets, in which ipfs-cluster-service keeps its
- * raft log. The caller maps the file, and keys and values point into it. Any thread may call the
- * functions. Source: boltdb/bolt 1.3.1 page.go, db.go, bucket.go.
+ * Reads a BoltDB file, the key-value store in which ipfs-cluster-service keeps its raft log. The
+ * file is a tree of pages, and its keys are grouped into named buckets. The caller maps the file
+ * into memory. The keys and values that the callbacks receive point into that mapping. Any thread
+ * may call the functions.
+ * Source: boltdb/bolt 1.3.1 page.go, db.go, bucket.go.
  */
 #pragma once
 
 #include "gostore/bytes.h"
 #include "util/err.h"
 
-/* Receives a key with its value. A result other than 0 stops the reader, which returns it. */
+/* Receives a key with its value. If the callback returns a value other than 0, bolt_read or
+ * bolt_salvage stops and returns that value. */
 typedef int (*bolt_fn)(void *arg, struct span key, struct span value);
 
 /* Calls @fn for each key of @bucket in order. A missing bucket counts as empty. Returns 0, the

@@ -1,7 +1,11 @@
 /*
- * Reads the stores that ipfs-cluster-service leaves in its folder: pebble/, leveldb/, badger/,
- * badger3/ and raft/. It never writes there. A store is read in two passes (scan.h), so that memory
- * grows only with the number of entries, not with the size of their values. See docs/go-stores.md.
+ * Reads the stores that ipfs-cluster-service, the Go implementation of IPFS Cluster, leaves in its
+ * folder: pebble/, leveldb/, badger/, badger3/ and raft/. This module never writes there.
+ * docs/go-stores.md has the details.
+ *
+ * A store can have many versions of a key, so it is read in two passes (scan.h). The first pass
+ * finds the newest version of each key, and the second passes its value to the caller. No values
+ * are kept in between, so memory use depends only on the number of entries.
  *
  * Any thread may call the functions, which wait for the disk. The caller must have locked the file
  * cluster.lock, so that ipfs-cluster-service does not change the store meanwhile.
@@ -29,9 +33,9 @@ enum gostore_kind gostore_kind(const char *folder);
 /* Which store to read, and how. The strings are borrowed. */
 struct gostore {
 	const char *folder; /* the store's folder, such as ~/.ipfs-cluster/pebble */
-	/* The key prefix of a crdt store: the value of the setting datastore_namespace. If there is
-	 * no data under this prefix, and exactly one other prefix has pins or blocks, the other
-	 * prefix is read instead. */
+	/* The key prefix of a crdt store: the value of the setting datastore_namespace. If the
+	 * store has no pins or CRDT blocks under this prefix, but has some under exactly one other
+	 * prefix, the functions read that other prefix instead. */
 	const char *prefix;
 	/* True to read what is left of a damaged store. Otherwise damage fails with -EBADMSG and a
 	 * message that names the file. Do not salvage an intact store: obsolete data would be read
@@ -50,7 +54,8 @@ struct gostore_found {
 /* Receives a pin as protobuf, valid during the call. A negative result stops the reading. */
 typedef int (*gostore_pin_fn)(void *arg, const struct cid *cid, const uint8_t *value, size_t n);
 
-/* Receives a CRDT block, valid during the call. A negative result stops the reading. */
+/* Receives a CRDT block: one node of the DAG in which crdt mode records the changes of the pinset.
+ * @block is valid during the call. A negative result stops the reading. */
 typedef int (*gostore_block_fn)(void *arg, const uint8_t *block, size_t n);
 
 /* Calls @fn for every pin of the pinset, in no order. Returns 0 or -errno. */
@@ -68,11 +73,15 @@ struct gostore_raft {
 	uint64_t term, index;
 	struct peerid members[GOSTORE_MEMBERS_MAX];
 	size_t n_members;
-	/* The number of pins whose expiry time is probably wrong. A bug in ipfs-cluster-service
-	 * copies options, such as the expiry time, from one pin to later pins. This reader repairs
-	 * a pin if the pin's original request is still in the raft log; other pins cannot be
-	 * repaired. After these repairs, if more than 100 pins still expire in the same second, all
-	 * of them count as suspicious. */
+	/*
+	 * The number of pins whose expiry time is probably wrong. A bug in ipfs-cluster-service
+	 * copies options, such as the expiry time, from one pin to later pins. Many pins then
+	 * expire at the same time.
+	 *
+	 * This reader repairs a pin if the pin's original request is still in the raft log; other
+	 * pins cannot be repaired. After these repairs, the reader groups the pins by the second in
+	 * which they expire, and counts the pins of each group that has more than 100.
+	 */
 	uint64_t suspicious;
 };
 

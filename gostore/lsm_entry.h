@@ -39,8 +39,8 @@ struct lsm_entry {
 	bool elsewhere;
 };
 
-/* Reports an entry to the scan. Returns 0, or -errno: -ENOTSUP for a kind that ipfs-cluster-service
- * never writes. */
+/* Reports @entry to the scan of @file. Returns 0 or -errno. If @entry has a kind that
+ * ipfs-cluster-service never writes, returns -ENOTSUP or, when salvaging, warns and returns 0. */
 int lsm_report(const struct lsm_file *file, const struct lsm_entry *entry, struct err *e);
 
 /* Call this function if @file uses a feature that this reader lacks. Returns -ENOTSUP with a

@@ -1,7 +1,8 @@
 /*
- * Reads the write-ahead logs of pebble and leveldb: records, which may be split into chunks, in
- * blocks of 32 KiB. The manifest, which lists the files in use, has the same format. Any thread may
- * call the functions.
+ * Reads the write-ahead logs of pebble and leveldb. A log is a sequence of records, stored in
+ * blocks of 32 KiB. Each record is stored as one chunk, or as several if it crosses the end of a
+ * block. The manifest, which lists the files in use, has the same format. Any thread may call the
+ * functions.
  */
 #pragma once
 

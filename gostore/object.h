@@ -11,8 +11,9 @@
 /* Consumes one msgpack object, including nested ones, and returns its encoded bytes. */
 struct span object_take(struct cursor *cursor);
 
-/* Consumes the header of a map or an array. Returns the number of entries that it declares, which
- * is not validated, or 0 for another type. */
+/* Consumes the header of a map or an array, and returns the number of entries that the header
+ * declares. Does not check that so many entries follow. Returns 0 if the object has another
+ * type. */
 uint64_t object_count(struct cursor *cursor);
 
 /* Returns the encoded value of the key @name in @map. The span is empty if the key is missing or

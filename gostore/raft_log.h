@@ -27,8 +27,9 @@ struct raft_log {
 
 #define RAFT_LOG_FILE "raft.db"
 
-/* Maps raft.db in the folder that @scan reads, and reads its entries. Returns 0, or -errno with
- * nothing left to close. */
+/* Maps raft.db into memory, and reads the log's entries into @ret. @scan (scan.h) supplies the
+ * store's folder, and says whether to skip damaged data or to fail on it. Returns 0 or -errno.
+ * After a failure, there is nothing to close. */
 int raft_log_open(struct scan *scan, struct raft_log *ret, struct err *e);
 
 /* Frees the entries and unmaps the file. */

@@ -36,14 +36,18 @@ void export_set_free(struct export_set *set);
 
 /* ---- programs that copy the tree; FUSE thread ---- */
 
-/* Marks the calling process, which is listing state/, as one that copies the whole mount. Such a
- * copy includes state/import, which reads as a dump of the pinset. If a user later copies the files
- * back into the mount, the peer imports that old dump, and would remove all pins that the dump
- * lacks. To prevent this, a marked process reads state/import with the import option "merge" added.
- * An import with that option removes no pins. */
+/*
+ * Marks the calling process as one that may be copying the whole mount, as `cp -r` does. Call this
+ * function when a process lists state/.
+ *
+ * Such a copy includes state/import, which reads as a dump of the pinset. If a user later copies
+ * the files back into the mount, the peer imports that old dump, and would remove all pins that the
+ * dump lacks. To prevent this, pinfs adds a first line with the import option "merge" to the dump
+ * that a marked process reads from state/import. An import with that option removes no pins.
+ */
 void export_note_copier(struct call *call);
 
 /* Removes the mark of export_note_copier from the calling process. Call this function when the
- * process writes a dump. The process may read the file back to verify it, and must not find the
- * option "merge" added. */
+ * process opens state/import for writing. The process may read the file back to verify what it has
+ * written, and must not find the option "merge" added. */
 void export_forget_copier(struct call *call);

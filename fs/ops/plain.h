@@ -74,8 +74,8 @@ void plain_settle(struct fs *fs);
 int plain_create(struct call *call, enum fixed dir, const char *name, struct handle *handle,
 		 struct node_entry *ret);
 
-/* Creates the symbolic link @name to @target in @dir, and describes it in @ret. Returns 0 or
- * -errno. */
+/* Creates a symbolic link called @name in the folder @dir, and describes the link in @ret. The link
+ * points to @target. Returns 0 or -errno. */
 int plain_link(struct call *call, enum fixed dir, const char *name, const char *target,
 	       struct node_entry *ret);
 

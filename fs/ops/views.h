@@ -1,9 +1,10 @@
 /*
- * Reads the data that the files in status/, peers/ and health/ show: the local status of pins and
- * of pending unpins, and facts about this peer.
+ * Reads the data that the files in status/, peers/ and health/ show: facts about this peer, and the
+ * status that each pin or pending unpin has on this peer. A pending unpin is a CID that has left
+ * the pinset, and that this peer still has to unpin from Kubo.
  *
- * Private to fs/. Functions that take a call run on the FUSE thread, and their results point into
- * the call's read transaction.
+ * Private to fs/. Functions that take a struct call (one FUSE request, fs/call.h) run on the FUSE
+ * thread. Their results point into the read transaction of the store that the call holds.
  */
 #pragma once
 
@@ -65,7 +66,7 @@ void view_link(struct call *call, uint64_t ino, const struct cid *cid, int64_t m
 const char *view_peername(struct fs *fs);
 
 /* Fills @ret with the last known state of this peer's Kubo. Returns false, and leaves @ret
- * unchanged, if the peer runs offline. */
+ * unchanged, if the peer runs in offline mode, which is without network and without Kubo. */
 bool view_kubo(struct fs *fs, struct tracker_kubo *ret);
 
 /* Returns whether the cluster has a member other than this peer. In raft mode, a member counts even
