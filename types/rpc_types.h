@@ -2,12 +2,14 @@
  * The values that peers exchange in remote calls (IDs, pin statuses and so on), and their msgpack
  * encoding. Any thread may call these functions.
  *
- * Encoders append to @out. They omit a list or text whose pointer is NULL; any other is written,
- * even if it is empty. They return 0, or -ENOMEM or -EFBIG with @out unchanged.
+ * Encoders append to @out. They omit a field that is an array or a string (struct pin_text) if its
+ * pointer is NULL. If the pointer is set, they write the field even if its length is 0. They return
+ * 0, or -ENOMEM or -EFBIG with @out unchanged.
  *
- * Decoders allocate strings and arrays from the arena @bump, leave missing ones NULL, and replace
- * invalid UTF-8 by U+FFFD. They return 0, -ENOMEM, -EBADMSG for malformed input or a field of the
- * wrong type, or -EFBIG if a list exceeds RPC_LIST_MAX or the arena is exhausted.
+ * Decoders allocate strings and arrays from the arena @bump. If the input lacks such a field, they
+ * leave its pointer NULL. They replace invalid UTF-8 by U+FFFD. They return 0, -ENOMEM, -EBADMSG
+ * for malformed input or a field of the wrong type, or -EFBIG if a list exceeds RPC_LIST_MAX or the
+ * arena is exhausted.
  * Source: "RPC types" in docs/formats.md; tests/vectors/cluster-rpc-streams.json.
  */
 #pragma once
@@ -98,8 +100,11 @@ struct rpc_repo_gc {
 	 * decoder drops the entries beyond RPC_LIST_MAX. */
 	const struct rpc_gc_key *keys;
 	size_t n_keys;
-	/* For encoding, the caller may set this field and leave @keys NULL. It holds the
-	 * concatenated output of rpc_gc_key_encode for all @n_keys blocks. */
+	/*
+	 * An alternative to @keys, for encoding only. The caller may encode each of the @n_keys
+	 * entries with rpc_gc_key_encode into one buffer, pass that buffer here, and leave @keys
+	 * NULL.
+	 */
 	const struct buf *encoded;
 };
 
@@ -229,8 +234,11 @@ static inline int rpc_peerid_decode(const uint8_t *data, size_t n, struct peerid
 	return mp_read(&rpc_peerid_type, data, n, NULL, ret, e);
 }
 
-/* Appends a status filter as msgpack. @bits has the bit 1 << status for each enum status that the
- * filter selects. Returns 0 or -errno. */
+/*
+ * Appends a status filter as msgpack. A filter asks another peer to list only the pins that have
+ * certain statuses. @bits is a bit mask, in which (1 << status) is set for each wanted enum status.
+ * Returns 0 or -errno.
+ */
 static inline int rpc_filter_encode(uint32_t bits, struct buf *out)
 {
 	return mp_write(&rpc_filter_type, &bits, out);
@@ -260,9 +268,12 @@ int rpc_peerids_decode(const uint8_t *data, size_t n, struct bump *bump, const s
 		       size_t *ret_n, struct err *e);
 
 /*
- * Decodes a pin into @ret, which must be initialised and is reset first. All data is copied to the
- * arena of @ret. Returns 0 or -errno. The pin must be valid for the pinset, so this decoder is
- * stricter than the others. For example, it returns -EBADMSG if the name is not UTF-8, or if a list
- * contains an invalid peer ID.
+ * Decodes a pin into @ret, which the caller must have initialised with pin_init. The function
+ * discards the old content of @ret, and copies all strings and arrays into memory that @ret owns.
+ * Returns 0 or -errno.
+ *
+ * This decoder is stricter than the others: it accepts only pins that can be stored in the pinset.
+ * For example, it returns -EBADMSG if the name is not UTF-8, or if a list contains an invalid peer
+ * ID.
  */
 int rpc_pin_decode(const uint8_t *data, size_t n, struct pin *ret, struct err *e);

@@ -1,10 +1,13 @@
 /*
- * Changes to a top-level folder in files/ are stored as a new pin, the folder's next *version*. To
- * merge versions, pinfs records which version wrote each *entry* (file, subfolder or symbolic
- * link).
+ * When users change a top-level folder in the mount's files/, pinfs stores the result as a new pin,
+ * the folder's next *version*. Several peers can change the same folder concurrently, and pinfs
+ * then merges their versions. For that purpose, it records which version wrote each *entry* (file,
+ * subfolder or symbolic link).
  *
- * A *writer* is a random 64-bit ID under which one peer makes a series of versions. A *stamp*
- * identifies a version by its writer and a number, which is a logical time.
+ * A *stamp* identifies a version. It has two parts:
+ * - The *writer* is a random 64-bit ID of the version's author. A peer normally uses the same
+ *   writer for successive versions that it makes of one folder.
+ * - The *number* is a logical time, as in a Lamport clock.
  *
  * The stamps of an entry are stored in the block of its parent folder. Pure functions.
  * Source: "Stamps" in docs/formats.md; docs/merging.md.
@@ -78,10 +81,10 @@ struct entry_stamps {
 	/*
 	 * The last version that changed the entry or anything below it.
 	 *
-	 * A merge of two versions sets @changed to its own stamp if it has to decide between them
-	 * for this entry, even if it does not modify the entry. For example, one version has edited
-	 * a file and the other has deleted it. The merge keeps the edited file, and sets the file's
-	 * @changed to the stamp of the merge.
+	 * The result of a merge is a version too. If the merge has to choose between its two input
+	 * versions for this entry, that counts as a change, even if the entry is not modified. For
+	 * example, one input has edited a file and the other has deleted it. The merge keeps the
+	 * edited file, and sets the file's @changed to the stamp of the merged version.
 	 */
 	struct stamp changed;
 	/*
@@ -90,9 +93,11 @@ struct entry_stamps {
 	 */
 	struct stamp touched;
 	/*
-	 * True for a folder whose blocks contain stamps. pinfs first writes stamps into those
-	 * blocks when a version after @born changes the folder. Until then, every entry below the
-	 * folder has the same @born as the folder.
+	 * True if the entry is a folder whose own blocks contain stamps.
+	 *
+	 * The blocks of a new folder contain none, because everything below the folder has the same
+	 * @born as the folder itself. When a later version changes the folder, pinfs writes stamps
+	 * into the folder's blocks, and sets this flag.
 	 */
 	bool edited;
 };
@@ -108,35 +113,44 @@ bool entry_stamps_equal(const struct entry_stamps *a, const struct entry_stamps 
 
 /* ---- the stamps in one block of a folder ---- */
 
-/* A folder is stored in one or more blocks, which have a *link* to each entry. These stamps apply
- * to a whole block, not to one of its links. */
+/*
+ * A folder is stored in one or more blocks, which have a *link* to each entry. Besides the struct
+ * entry_stamps of its links, a block stores the following two stamps, which apply to the whole
+ * block.
+ */
 struct block_stamps {
 	/*
 	 * The creation stamp (entry_stamps.born) that the folder had when this block was written.
 	 * The stamps in the block are valid only while the folder still has that creation stamp.
 	 * Otherwise pinfs ignores them, and all entries inherit the folder's new creation stamp.
 	 *
-	 * pinfs uses this rule when a user moves or restores a folder. Merges must then treat
-	 * everything in the folder as newly written. So pinfs gives the folder a new creation
-	 * stamp, and does not have to rewrite the folder's blocks.
+	 * This rule saves work when a user moves a subfolder, or brings back an old version of a
+	 * folder. For merging, such an action counts as writing every entry in the folder anew.
+	 * Instead of rewriting the stamps in all blocks below the folder, pinfs only gives the
+	 * folder a new creation stamp.
 	 */
 	struct stamp born;
 	/*
-	 * The default for entry_stamps.changed. A block stores no stamps for an entry that has the
-	 * default values, which are entry_stamps.born = @born and entry_stamps.changed = @rest.
+	 * The value of entry_stamps.changed for the rest of the entries: those for which the block
+	 * stores no stamps. Such an entry was created together with its folder, and no user has
+	 * changed it since. Its entry_stamps.born is @born.
 	 *
-	 * Such an entry was created with its folder, and no user has changed it since. So @rest is
-	 * often equal to @born. It can be later because merges also set entry_stamps.changed.
+	 * @rest is often equal to @born. It can be later than @born after a merge, because a merge
+	 * can set entry_stamps.changed without modifying an entry.
 	 *
 	 * If the folder has several blocks, the @rest of its root block applies to all of them.
 	 */
 	struct stamp rest;
 };
 
-/* Encodes the stamps of a folder block with @n links, and appends them to @out. The result is the
- * value of UNIXFS_STAMPS, a protobuf field that pinfs adds to the block. @links[i] has the stamps
- * of link i, or is NULL if it has none. Returns 0, -ENOMEM, or -E2BIG if the stamps have more than
- * STAMP_WRITERS_MAX writers. */
+/*
+ * Encodes the stamps of a folder block with @n links, and appends them to @out. The result is the
+ * value of UNIXFS_STAMPS, a protobuf field that pinfs adds to the block.
+ *
+ * @block has the stamps of the whole block. @links[i] has the stamps of link i, or is NULL to store
+ * none for that link. Returns 0, -ENOMEM, or -E2BIG if the stamps have more than STAMP_WRITERS_MAX
+ * writers.
+ */
 int block_stamps_encode(const struct block_stamps *block, const struct entry_stamps *const *links,
 			size_t n, struct buf *out);
 
@@ -155,15 +169,18 @@ struct stamps_reader {
 int stamps_reader_init(struct stamps_reader *reader, const uint8_t *data, size_t n);
 
 /*
- * Initialises a reader for the stamps in @block. @born is the creation stamp of the folder to which
- * @block belongs. The reader yields nothing if the stamps are malformed, or if the stored
- * block_stamps.born differs from @born.
+ * Initialises the reader @ret for the stamps in @block. @born is the creation stamp of the folder
+ * to which @block belongs. The reader treats @block as a block without stamps if the stamps are
+ * malformed, or if the stored block_stamps.born differs from @born.
  *
- * Call this function before iterating over the links of @block. It finds the start of the block's
- * bytes through @block->entries, which the iteration advances.
+ * Call this function before reading links of @block with unixfs_next. The function needs the cursor
+ * @block->entries to be at the start of the block's bytes, and unixfs_next advances that cursor.
  */
 void stamps_reader_of(const struct unixfs *block, struct stamp born, struct stamps_reader *ret);
 
-/* Advances to the next link of the block. Returns true with its stamps in @ret, or false if that
- * link has no stamps. */
+/*
+ * Advances to the next link of the block. Returns true with the link's stamps in @ret. Returns
+ * false if the block stores no stamps for that link; an entry then has the defaults that
+ * block_stamps.rest describes.
+ */
 bool stamps_reader_next(struct stamps_reader *reader, struct entry_stamps *ret);

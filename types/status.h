@@ -1,6 +1,7 @@
 /*
- * The statuses of a pin on one peer, with the names and filter bits of ipfs-cluster-service. Pure
- * functions.
+ * The statuses of a pin on one peer. A *filter* is a bit mask of statuses, with which a request
+ * selects the pins to list. The names of the statuses and their bits in a filter are the same as in
+ * ipfs-cluster-service. Pure functions.
  * Source: "Status values" in docs/formats.md.
  */
 #pragma once
@@ -29,8 +30,7 @@ enum status {
 /* Returns the name of a status as users see it, such as "pin_queued". */
 const char *status_name(enum status status);
 
-/* Returns the bit of a status in the filters of ipfs-cluster-service: 1 << @status, or 0 for
- * STATUS_UNDEFINED. */
+/* Returns the bit that selects @status in a filter: 1 << @status, or 0 for STATUS_UNDEFINED. */
 uint32_t status_bit(enum status status);
 
 /* Returns the statuses that @name stands for, as a mask of bits 1 << status, or 0 for an unknown

@@ -24,8 +24,10 @@ enum unixfs_type {
 /* A decoded block. */
 struct unixfs {
 	enum unixfs_type type;
-	/* True if the block is neither raw data nor valid UnixFS. It is then presented as a file
-	 * that contains the block's bytes. */
+	/*
+	 * True if the block is neither raw data nor valid UnixFS. The other fields then describe a
+	 * file whose content is the block's bytes.
+	 */
 	bool opaque;
 	/* If the block has a known UnixFS type but breaks a rule of that type, this static string
 	 * says which rule. @opaque is then true as well. NULL for all other blocks. */

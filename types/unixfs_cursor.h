@@ -1,8 +1,8 @@
 /*
  * Finds the block that holds a given offset of a UnixFS file. A cursor remembers the path from the
- * root to the last block, and starts the next search there. So sequential reading takes time linear
- * in the number of blocks, however deep the tree is. A cursor owns its buffers, and one thread at a
- * time may use it.
+ * file's root to the block that it found last. The next search starts at that block, and goes up
+ * the path only as far as needed. So sequential reading takes time linear in the number of blocks,
+ * however deep the tree is. A cursor owns its buffers, and one thread at a time may use it.
  */
 #pragma once
 
@@ -44,9 +44,14 @@ struct unixfs_file {
 	struct err *error;     /* receives the reason if the file is invalid */
 };
 
-/* Finds the content at the offset @off of @file. Returns 0, -ENOMEM, or -EIO if the file is
- * invalid. If the callback @file->get returns anything but 0, the search stops with that result.
- * The next search for @off resumes at the block that was not supplied. */
+/*
+ * Finds the content at the offset @off of @file. Returns 0, -ENOMEM, or -EIO if the file is
+ * invalid.
+ *
+ * If the callback @file->get returns anything but 0 for a block, the function stops and returns the
+ * same value. The caller can repeat the call later with the same @off. The search then resumes by
+ * requesting that block again.
+ */
 int unixfs_cursor_seek(struct unixfs_cursor *cursor, const struct unixfs_file *file, uint64_t off,
 		       struct unixfs_span *ret);
 

@@ -25,9 +25,10 @@ struct unixfs_index_link {
 };
 
 struct unixfs_index {
-	struct unixfs block; /* a copy of the decoded block; its field "index" points here */
-	bool is_damaged;     /* true if a link is malformed; only earlier links are indexed */
-	bool has_repeats;    /* true if several links have the same name */
+	/* A copy of the decoded block. @block.index points back to this struct unixfs_index. */
+	struct unixfs block;
+	bool is_damaged;  /* true if a link is malformed; only earlier links are indexed */
+	bool has_repeats; /* true if several links have the same name */
 	size_t n;
 	struct unixfs_index_link links[]; /* the @n links, sorted by key, name and offset */
 };
@@ -68,10 +69,13 @@ int unixfs_index_find(const struct unixfs *folder, unsigned level, uint64_t hash
 bool unixfs_index_is_repeat(const struct unixfs *folder, const struct unixfs_entry *link);
 
 /*
- * Finds the child of the block @file that contains the offset @off, counted from the start of this
- * block's content. The first @file->n bytes are in the block itself and in no child, so @off must
- * be at least @file->n. *@ret_from receives the offset at which the child begins, and @ret->size
- * its number of content bytes. Returns 0, or -EBADMSG if no child contains @off.
+ * Finds which child of the block @file contains the byte at the offset @off. Offsets count from the
+ * first content byte that @file covers. The first @file->n bytes are in @file itself and in no
+ * child, so @off must be at least @file->n.
+ *
+ * @ret receives the link to the child, with the child's number of content bytes in @ret->size.
+ * *@ret_from receives the offset at which the child begins. Returns 0, or -EBADMSG if no child
+ * contains @off.
  */
 int unixfs_index_part(const struct unixfs *file, uint64_t off, struct unixfs_entry *ret,
 		      uint64_t *ret_from);

@@ -1,10 +1,13 @@
 /*
  * Looks up the entries of UnixFS folders by the names that the mount shows. UnixFS allows any bytes
- * as a name. A name that is not a valid Linux file name is shown in a *short form*, such as
- * "START~HASH~1.pdf". START is the beginning of the stored name, with "_" in place of leading dots
- * and forbidden bytes. HASH is the unixfs_hash of the stored name, so it also tells which block
- * (shard) of a large folder has the entry. The digit after HASH is the lowest one that avoids a
- * clash with another entry.
+ * as a name. If a stored name is not a valid Linux file name, the mount shows a *short form*
+ * instead, such as "START~HASH~1.pdf":
+ * - START is the beginning of the stored name, with "_" in place of leading dots and forbidden
+ *   bytes.
+ * - HASH is the unixfs_hash of the stored name. A large folder distributes its entries over several
+ *   blocks (shards) by this hash, so a lookup can find the right block from the short form alone.
+ * - The digit after HASH is the lowest one that avoids a clash with another entry.
+ * - ".pdf" is the extension of the stored name, if it has one.
  *
  * Users keep short forms in scripts and backups, so their format must not change. Any thread may
  * call these functions.
@@ -13,8 +16,11 @@
 
 #include "types/unixfs_index.h"
 
-/* Maximum bytes of a short form. It leaves room below NAME_MAX for suffixes. Editors and rsync add
- * those, and so does pinfs when a merge keeps both versions of a file. */
+/*
+ * Maximum bytes of a short form. The limit is well below NAME_MAX, because programs derive longer
+ * names from a file's name. Editors and rsync do that for backups and temporary files, and pinfs
+ * does it when a merge keeps both versions of a file.
+ */
 #define UNIXFS_SHORT_MAX 160
 
 /*

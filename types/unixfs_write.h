@@ -3,7 +3,10 @@
  * --raw-leaves=false" in its default configuration. Older releases of Kubo can write different
  * bytes: they omit the mode and the time of a folder that is split into several blocks.
  *
- * The parameter @attr supplies the mode and the modification time to store; NULL stores neither.
+ * Most functions have a parameter @attr with the mode and the modification time to store in the
+ * block. They read only its fields mode, has_time and mtime_ns. If @attr is NULL, they store
+ * neither mode nor time.
+ *
  * Pure functions; first initialise the hash library with hash_init (types/hash.h).
  * Source: specs.ipfs.tech/unixfs; boxo for the division of large folders into shards.
  */

@@ -3,13 +3,14 @@
  * content creates a new pin, the next *version* of the name. This module reads and writes the
  * metadata keys of such pins.
  *
- * The keys begin with "pinfs.". A pin is *marked* if the value of its key "pinfs.cid" is the pin's
- * own CID. The "pinfs." keys of an unmarked pin are ignored, because `pin update` and older pinfs
- * releases copy metadata to pins of other CIDs.
+ * The keys begin with "pinfs.". The command `pin update` and older pinfs releases copy a pin's
+ * metadata to a pin with another CID, for which the keys are then wrong. To detect such copies, the
+ * key "pinfs.cid" holds the CID that the keys were written for. A pin is *marked* if this key holds
+ * the pin's own CID. pinfs ignores the "pinfs." keys of an unmarked pin.
  *
- * An *earlier version* is one that was replaced or removed. Its pin is kept for a *retention
- * period*, and also has the key "replaced". That key has no prefix: it dates from the first release
- * with files/, which wrote no other key.
+ * An *earlier version* is one that was replaced or removed. Its pin remains in the pinset for a
+ * *retention period*, and has the additional key "replaced". That key lacks the prefix "pinfs." for
+ * compatibility: the first pinfs release with files/ already wrote it, as its only key.
  *
  * Functions that change a pin allocate from its arena. Any thread may call these functions.
  * Source: "Versions of files/" in docs/formats.md.
@@ -31,11 +32,12 @@
 
 /* Why a pin is no longer the current version of its name. */
 enum version_end {
-	VERSION_PRESENT,   /* the pin is still a current version */
-	VERSION_REPLACED,  /* a newer version has replaced the pin */
-	VERSION_REMOVED,   /* the name was removed from files/ */
-	VERSION_MOVED,     /* mv has moved the content to another place */
-	VERSION_DISPLACED, /* a user has imported a pinset that lacks this current version */
+	VERSION_PRESENT,  /* the pin is still a current version */
+	VERSION_REPLACED, /* a newer version has replaced the pin */
+	VERSION_REMOVED,  /* the name was removed from files/ */
+	VERSION_MOVED,    /* mv has moved the content to another place */
+	/* The pin was a current version until a user imported a pinset that lacks it. */
+	VERSION_DISPLACED,
 };
 
 /* The version metadata of a pin, decoded. All times are Unix seconds. */
@@ -47,8 +49,8 @@ struct version_info {
 	 *
 	 * Suppose that files/ lists pin A as NAME and pin B as NAME~CID, and a user removes NAME. B
 	 * is now the newest, so NAME would reappear with unrelated content. To prevent that, the
-	 * peer sets this flag on B when it removes NAME. It does not set the flag if A and B are
-	 * versions of the same folder, because their content is then related.
+	 * peer sets this flag on B when it removes NAME. The peer does not set the flag if A and B
+	 * have a common history, as when two peers have edited the same folder concurrently.
 	 */
 	bool suffixed;
 	/*
@@ -61,41 +63,51 @@ struct version_info {
 	/* The peer that stored the version through files/. If another program made the pin, the ID
 	 * is empty, and the fields from @since to @untimed are zero. */
 	struct peerid writer;
-	int64_t since; /* the time of the first change in this version; 0 if unknown */
+	/*
+	 * A version collects the edits made since the previous version. This is the time of the
+	 * first of these edits; 0 if unknown.
+	 */
+	int64_t since;
 	/*
 	 * The ID of the clock from which @writer read the time @since. Each peer has its own clock
 	 * ID, and gets a new one when, for example, it restarts or its clock is set.
 	 *
-	 * The ID helps to decide the retention period, which is an hour for a *short-lived* version
-	 * and days for others. A version is short-lived if both of these hold:
-	 * - It began (@since) and was replaced in the same calendar hour, such as 14:00 to 14:59.
-	 * - The peer that replaces it has a clock ID equal to @clock. Otherwise the two times come
-	 *   from different clocks, and cannot be compared.
+	 * The ID helps to decide the retention period, which is normally an hour for a
+	 * *short-lived* version and days for others. A version is short-lived if both of these
+	 * hold:
+	 * - @since and the time at which the version is replaced are in the same calendar hour,
+	 *   such as 14:00 to 14:59.
+	 * - The peer that replaces the version has a clock ID equal to @clock. Otherwise the two
+	 *   times come from different clocks, and cannot be compared.
 	 */
 	uint64_t clock;
 	/*
-	 * When a user last moved content into this name from another name; 0 if never.
+	 * When content was last moved into this name from another name; 0 if never. For example,
+	 * `mv files/a/x files/b/` sets @borrowed in the new version of files/b, and later versions
+	 * of files/b inherit the value.
 	 *
-	 * After `mv files/a/x files/b/`, a peer needs some time to fetch the new version of
-	 * files/b. Meanwhile, the peer's only copy of x may be in an old version of files/a. So the
-	 * peer keeps that old version pinned in Kubo, even if the name files/a is gone. It uses
-	 * @borrowed to tell which old versions may contain x: those stored up to that time.
+	 * The time protects x while a peer is still fetching the new version of files/b. Until the
+	 * fetch ends, the peer's only copy of x may be in an old version of files/a. Normally the
+	 * peer unpins such a version from Kubo once both the version and the name files/a have left
+	 * the pinset. If the old version was stored at or before the time @borrowed, it may contain
+	 * x, so the peer delays the unpin until the fetch ends.
 	 */
 	int64_t borrowed;
 	uint64_t size; /* total bytes of the version's blocks; 0 if unknown */
 	/*
-	 * True if the name has already shrunk by more than a tenth in the calendar hour in which
-	 * this version began. The change that created this version counts too.
+	 * If a change shrinks a name by more than a tenth, the version before the change gets a
+	 * retention period of days, even if that version was short-lived (see @clock). pinfs makes
+	 * this exception only once per name and calendar hour.
 	 *
-	 * When a change shrinks a name that much, the version before the change gets a retention
-	 * period of days, even if it was short-lived (see @clock). pinfs makes this exception only
-	 * once per name and hour, and the flag records that the exception is used up
-	 * (cluster/versions/retention.h).
+	 * @shrunk is true if the exception is used up for the hour in which this version was
+	 * stored. The change that used it up created either this version or a previous one in the
+	 * same hour.
 	 */
 	bool shrunk;
 	/*
-	 * Some files and folders, such as those from `ipfs add`, have no modification time in their
-	 * blocks. For these, files/ shows @untimed, or the pin's timestamp if @untimed is 0.
+	 * The modification time that files/ shows for those files and folders of the version whose
+	 * blocks store no time, such as content from `ipfs add`. If @untimed is 0, files/ shows the
+	 * pin's timestamp for them.
 	 */
 	int64_t untimed;
 
@@ -138,9 +150,10 @@ static inline bool version_is_earlier(const struct version_info *info)
 }
 
 /*
- * Returns whether the pin was made by writing to files/, or was turned into an earlier version by
- * pinfs. Users can set a metadata key "replaced" for their own purposes. The function therefore
- * ignores that key unless its value is a time.
+ * Returns true in either of these cases:
+ * - The pin was made by writing to files/.
+ * - The pin is an earlier version, and the value of its key "replaced" is a time. pinfs always
+ *   writes a time there, so any other value means that a user has set the key for another purpose.
  */
 static inline bool version_is_of_files(const struct version_info *info)
 {
@@ -181,12 +194,17 @@ bool version_info_may_be_in(const uint8_t *value, size_t n);
  */
 int version_info_write(struct pin *pin, const struct version_info *info);
 
-/* Stores @text under VERSION_LINEAGE_KEY. @text is the version's lineage in base64. An unmarked pin
- * is marked first. Returns 0 or -ENOMEM. */
+/*
+ * Stores @text, the version's lineage in base64, under VERSION_LINEAGE_KEY. If @pin is not marked
+ * yet, the function also marks it, as version_info_write does. Returns 0 or -ENOMEM.
+ */
 int version_info_set_lineage(struct pin *pin, const char *text);
 
-/* Records @host, the peer name of the peer that stored the version. NULL removes that record. The
- * pin must be marked. A later version_info_write keeps the record. Returns 0 or -ENOMEM. */
+/*
+ * Records in @pin which peer stored the version. @host is that peer's name (the setting
+ * "peername"), or NULL to remove the record. Call the function only for a marked pin. A later
+ * version_info_write keeps the record. Returns 0 or -ENOMEM.
+ */
 int version_info_set_host(struct pin *pin, const char *host);
 
 /* Copies the name of the peer that stored the version into the @cap bytes of @out, or "" if none is
@@ -196,8 +214,10 @@ void version_info_host(const struct pin *pin, char *out, size_t cap);
 /*
  * Returns when a user last set the number of copies (the replication factors) of the name to which
  * @pin belongs, by writing to the mount's file status/copies. The result is in Unix seconds, or 0
- * if never. If users set the number more than once, peers compare these times to find the newest
- * setting. The function reads the time even from an unmarked pin.
+ * if never. The function reads the time even from an unmarked pin.
+ *
+ * A version that another peer stores concurrently can undo a user's setting. For such a version,
+ * the function returns a time before that setting. The user's peer then applies the setting again.
  */
 int64_t version_info_copies_time(const struct pin *pin);
 
@@ -217,18 +237,22 @@ int version_info_set_copies_time(struct pin *pin, int64_t time);
 int version_info_clear(struct pin *pin);
 
 /*
- * Preserves the version metadata when a user overwrites a pin, as by writing pins/CID.json. Copies
- * the "pinfs." keys from the existing pin @stored to the new pin @document. Does nothing if @stored
- * is not marked.
- * - If @document has no name, it receives the name of @stored, provided that @stored was made
- *   through files/ or is an earlier version.
- * - If @stored is an earlier version, @document becomes one too, provided that @document came
- *   without a name or with the key "replaced". Otherwise @document is a current version, and does
- *   not get the keys for version_info.end, .pending_s and .dated.
- * - The function copies the key for a postponed retention period (version_info.pending_s) only if
- *   @document also has that key, and has the same expiry as @stored.
- * - It copies the key for version_info.suffixed only if @document also has that key, or receives
- *   the name of @stored.
+ * Preserves the version metadata when a user overwrites a pin, as by writing pins/CID.json. @stored
+ * is the existing pin, and @document is the new pin as the user wrote it. If @stored is not marked,
+ * the function does nothing. Otherwise it replaces the "pinfs." keys of @document by those of
+ * @stored.
+ *
+ * If the user gave no name, and @stored was made through files/ or is an earlier version, @document
+ * also inherits the name of @stored.
+ *
+ * @stored can have the following properties. The function copies the keys for each property only if
+ * @document meets the stated condition:
+ * - Being an earlier version (version_info.end and .dated): @document must have the key "replaced",
+ *   or inherit the name. Otherwise @document becomes a current version.
+ * - A postponed retention period (version_info.pending_s): @document must remain an earlier
+ *   version, have the key "pinfs.pending", and have the same expiry as @stored.
+ * - Being listed as NAME~CID (version_info.suffixed): @document must have the key "pinfs.suffix",
+ *   or inherit the name.
  *
  * @document borrows the copied texts from @stored. Returns 0 or -ENOMEM.
  */

@@ -20,7 +20,7 @@
 
 #include "util/buf.h"
 
-/* The most bytes that base36_encode and base58_encode accept, because they take quadratic time. */
+/* Maximum bytes of input for base36_encode and base58_encode, whose running time is quadratic. */
 #define BASE_ENC_MAX 4096
 
 /* Appends the @n bytes at @data as lower-case hexadecimal digits. */

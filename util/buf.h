@@ -63,8 +63,9 @@ int buf_printf(struct buf *buf, const char *fmt, ...) __attribute__((format(prin
 int buf_terminate(struct buf *buf);
 
 /*
- * Loops over the buffer @texts, which holds zero-terminated strings one after the other. Its length
- * must include the zero of the last string. Declares @text, which points to the current string.
+ * Loops over the buffer @texts, which holds zero-terminated strings one after the other.
+ * @texts->len must include the zero of the last string. Declares @text, which points to the current
+ * string.
  */
 #define buf_each_text(text, texts)                                                                 \
 	for (const char *(text) = (const char *)(texts)->data;                                     \

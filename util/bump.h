@@ -10,7 +10,7 @@ struct bump_chunk;
 
 /* To create an empty arena, zero the struct and set @left to the size limit. */
 struct bump {
-	struct bump_chunk *chunks; /* the heap blocks of the arena, newest first */
+	struct bump_chunk *chunks; /* the chunks of heap memory, newest first */
 	size_t left;               /* bytes that may still be allocated */
 	int err; /* why the last failed allocation failed: -ENOMEM, or -EFBIG at the size limit */
 };

@@ -8,14 +8,15 @@
  *    form, and the keys in the order of the table.
  * 2. conf_store copies the values of the normalized section into the C struct.
  *
- * A configuration is always printed from the normalized JSON, so keys without a field in the struct
- * are not lost.
+ * Some keys have no field in the C struct. pinfs therefore prints a configuration from the
+ * normalized JSON, which has these keys too, and never from the struct.
  *
  * pinfs shares its configuration files with ipfs-cluster-service, and follows the same rules:
  * - A key with the value null is treated as absent.
  * - Keys are not case-sensitive.
- * - An absent key normally gets its default. Some keys get it only if the whole section is missing,
- *   and are otherwise zero or empty. Their rows have the flag CONF_ZERO.
+ * - An absent key normally gets its default. A key with the flag CONF_ZERO gets its default only if
+ *   the whole section is missing. If the section exists but lacks such a key, the value is zero or
+ *   empty.
  *
  * Any thread may call these functions.
  * Source: ipfs-cluster 1.1.6 config/util.go, envconfig (kelseyhightower), Go encoding/json.
@@ -57,8 +58,8 @@ enum conf_type {
 	 * for each string: {"a":["x","y"]} gives the pairs a=x and a=y. */
 	CONF_LISTS,
 	/*
-	 * A nested object, whose keys conf_key.sub describes. The offsets of these keys refer to
-	 * the C struct of the whole section.
+	 * A nested object, whose keys conf_key.sub describes. The object has no C struct of its
+	 * own: conf_key.offset of each nested key counts from the start of the section's struct.
 	 */
 	CONF_OBJECT,
 };
@@ -83,7 +84,11 @@ enum conf_flag {
 	 * its default, and the list entry is skipped. */
 	CONF_LENIENT = 1 << 8,
 	CONF_NO_ENV = 1 << 9, /* no environment variable overrides the key */
-	CONF_IDLE = 1 << 10,  /* the key is checked and kept, but has no effect in pinfs */
+	/*
+	 * The key has no effect in pinfs. conf_normalize still checks its value, and includes the
+	 * key in the normalized section.
+	 */
+	CONF_IDLE = 1 << 10,
 };
 
 /*
@@ -140,9 +145,11 @@ struct conf_section {
 	 */
 	int (*check)(void *conf, struct err *e);
 	/*
-	 * If true, keys that are not in @keys are kept instead of causing a warning. An environment
-	 * variable can override such a key if the file gives it a string, number or boolean. The
-	 * new value must have the same type as the one in the file.
+	 * Decides what conf_normalize does with keys of the file that are not in @keys. If the flag
+	 * is false, conf_normalize drops them with a warning. If the flag is true, conf_normalize
+	 * copies them to the normalized section. An environment variable can then override such a
+	 * key if the file gives it a string, number or boolean. The new value must have the same
+	 * type as the one in the file.
 	 */
 	bool keeps_others;
 };
@@ -215,9 +222,11 @@ json_t *conf_public(const struct conf_section *section, json_t *doc);
 #define CONF_HIDDEN "XXX_hidden_XXX" /* shown in place of a secret */
 
 /*
- * Calls @each with the name of each environment variable that the section reads. If
- * @section->keeps_others is set, not all names are known in advance. A last call then passes the
- * section's prefix followed by "_", which stands for all variables that begin with it.
+ * Calls @each with the name of each environment variable that can override a key of @section.
+ *
+ * If @section->keeps_others is set, variables can also override keys that are not in the table, so
+ * their names are unknown. The function then calls @each once more, with the section's prefix
+ * followed by "_". That name stands for all variables that begin with it.
  */
 void conf_each_env(const struct conf_section *section, void (*each)(void *arg, const char *name),
 		   void *arg);

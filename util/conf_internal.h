@@ -26,8 +26,9 @@ int conf_check(const struct conf_key *key, json_t *in, const struct conf_place *
 	       struct err *e);
 
 /*
- * Returns whether @value is false, 0, "", [] or null, whichever matches the type of the key @key. A
- * duration is tested as a string, so the result is true for "" and false for "0s".
+ * Returns whether @value is zero or empty for the type of the key @key: false for a boolean, 0 for
+ * a number, "" for a string, [] for a list, or null for an object. A duration is tested as a
+ * string, so the result is true for "" and false for "0s".
  */
 bool conf_is_zero(const struct conf_key *key, const json_t *value);
 

@@ -1,7 +1,9 @@
 /*
- * Errors. Functions return 0 (or a count) on success and -errno on failure, because most results
- * are returned to FUSE. If users will read the error, the last parameter is a struct err for the
- * message. The pointer may be NULL, and the struct is unchanged on success.
+ * Errors. Functions of pinfs return 0 (or a count) on success and -errno on failure. Most errors
+ * end up as the reply to a FUSE request, which needs an errno.
+ *
+ * A function whose errors users will read has a struct err * as its last parameter, and stores a
+ * message there on failure. On success, it leaves the struct unchanged. The caller may pass NULL.
  *
  * Meaning of the codes throughout this program:
  * -EINVAL        invalid input of a user       -EBADMSG   malformed bytes from disk or a peer

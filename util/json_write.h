@@ -1,6 +1,7 @@
 /*
- * Writes JSON with exactly the bytes that Go's encoder writes, for documents whose bytes matter
- * (dumps, pin documents, event logs). All other JSON uses jansson. Pure functions.
+ * Writes JSON with exactly the bytes that Go's encoder writes, for output whose exact bytes matter,
+ * such as an exported pinset, the JSON form of a pin, and event logs. For other JSON, pinfs uses
+ * the library jansson. Pure functions.
  *
  * Functions that append to a struct buf return 0, -ENOMEM or -EFBIG. The json_put functions write
  * to memory that the caller has reserved, and add no terminating zero.

@@ -3,9 +3,11 @@
  * log. Each file defines LOG_AREA before it includes this header. That string names a part of the
  * program, and is printed before each message of the file.
  *
- * util/ and types/ log at debug level only and return their errors, so that an event is logged
- * once, by the caller that decides how to handle it. Every line is escaped (util/quote.h), so that
- * untrusted text can neither forge lines nor control a terminal. Never log secrets.
+ * Code in util/ and types/ logs nothing but debug messages. It returns an error instead of logging
+ * it. The caller that decides how to handle the error logs it, so the error appears only once.
+ *
+ * log_write escapes control characters in every line (util/quote.h), so untrusted text can neither
+ * forge lines nor control a terminal. Never log secrets.
  */
 #pragma once
 

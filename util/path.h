@@ -1,6 +1,7 @@
 /*
  * Helpers for files and folders on disk. Any thread may call them, but never for a path below the
- * mount point of this process, which would deadlock.
+ * mount point of this process. The kernel would send the operation back to this process as a FUSE
+ * request, and the process could deadlock waiting for itself.
  */
 #pragma once
 
@@ -23,9 +24,10 @@ struct path {
 };
 
 /*
- * Returns "@dir/@name" by value, as in unlink(path_in(dir, name).s). An overlong path is truncated
- * to PATH_MAX bytes. System calls accept at most PATH_MAX - 1 bytes, so they fail with ENAMETOOLONG
- * instead of accessing another file.
+ * Returns "@dir/@name" by value, as in unlink(path_in(dir, name).s).
+ *
+ * The function truncates an overlong path to PATH_MAX bytes. The truncated path cannot access a
+ * wrong file: it is still one byte longer than system calls accept, so they fail with ENAMETOOLONG.
  */
 struct path path_in(const char *dir, const char *name);
 
@@ -54,11 +56,13 @@ int path_read(const char *path, size_t max, struct buf *out, struct err *e);
 int path_write_atomic(const char *path, const void *data, size_t len, mode_t mode, struct err *e);
 
 /*
- * Replaces the content of a file that users also edit. Keeps its owner and mode, and follows a
- * symbolic link; @mode applies only to a new file. The replacement is atomic where a rename is
- * possible. Otherwise the file is overwritten in place. This happens, for example, if the file
- * itself is a mount point, as in a container started with "docker run -v FILE:FILE". Returns 0 or
- * -errno.
+ * Replaces the content of the file @path, which users also edit. If @path is a symbolic link, the
+ * function replaces the content of the link's target. An existing file keeps its owner and mode;
+ * @mode applies only to a new file. Returns 0 or -errno.
+ *
+ * Normally the function replaces the file atomically, by renaming a temporary file. If a rename is
+ * impossible, it overwrites the file in place. For example, a rename fails if the file itself is a
+ * mount point, as in a container started with "docker run -v FILE:FILE".
  */
 int path_rewrite(const char *path, const void *data, size_t len, mode_t mode, struct err *e);
 
@@ -71,9 +75,10 @@ int path_open_own(const char *path, int flags, mode_t mode, struct err *e);
 int path_refuse_link(const char *path, struct err *e);
 
 /*
- * Creates and opens a new file, such as a temporary one. @flags and @mode are those of open(2), and
- * O_CREAT is implied. First removes a file or symbolic link of that name, which a crash may have
- * left; the link's target is not touched. Returns the descriptor or -errno.
+ * Creates and opens the new file @path, such as a temporary file. @flags and @mode are those of
+ * open(2), and O_CREAT is implied. If @path exists already, for example after a crash, the function
+ * unlinks it first. If @path is a symbolic link, that removes only the link, not its target.
+ * Returns the descriptor or -errno.
  */
 int path_open_new(const char *path, int flags, mode_t mode);
 
@@ -116,8 +121,8 @@ int path_write_all(int fd, const void *data, size_t len);
 /*
  * Starts write-back of a large, sequentially written file after every PATH_BACK_BYTES, so that the
  * final fsync has little left to do. Call it after each write, with the @size written so far. Set
- * *@begun to 0 before the first call. The function keeps in it the offset up to which write-back
- * was started. Ignores errors, which the fsync reports.
+ * *@begun to 0 before the first call. The function updates *@begun to the offset up to which it has
+ * started write-back. Ignores errors, which the fsync reports.
  */
 void path_write_back(int fd, uint64_t size, uint64_t *begun);
 

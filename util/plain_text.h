@@ -70,8 +70,8 @@ void plain_text_deinit(struct plain_text *decoder);
  * until the next call, and points into @data if no conversion was needed.
  *
  * Returns 0, -EINVAL or -ENOMEM. A call that fails still sets *@ret and *@ret_n, to the text that
- * it decoded before the error. The caller thus receives all text up to an invalid byte, however the
- * file was split into pieces. After a failure, all later calls return the same error.
+ * it decoded before the error. The caller thus receives all text up to an invalid byte, no matter
+ * how the file was split into pieces. After a failure, all later calls return the same error.
  */
 int plain_text_feed(struct plain_text *decoder, const void *data, size_t n, const char **ret,
 		    size_t *ret_n, struct err *e);

@@ -5,8 +5,9 @@
  *
  * If the script ./run has started pinfs, neither program is in PATH, and the user must run them
  * through that script. The script therefore sets the environment variable PINFS_RUN to its own
- * absolute path, and these functions then return commands that begin with that path.
- * tests/lint/names.sh refuses messages that name the programs directly.
+ * absolute path, and these functions then return commands that begin with that path. In the
+ * examples below, "./run" stands for the absolute path. tests/lint/names.sh refuses messages that
+ * name the programs directly.
  *
  * Any thread may call these functions. The results are quoted for a shell, and stay valid until the
  * process ends.

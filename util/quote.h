@@ -1,11 +1,11 @@
 /*
- * Escapes untrusted text (names, keys, addresses, paths, errors of other services), so that it is
- * safe in lines that users or terminals read.
+ * Escapes untrusted text (names, keys, addresses, paths, errors of other services), which could
+ * otherwise forge lines of output or send control sequences to a terminal.
  *
- * Lines are escaped as a whole when they are output: by log_write, by quote_print, and by the code
- * that renders the mount's files "why" and "health/problems". So code that supplies a message
- * cannot forget the escaping. Text in JSON output uses the escapes of JSON instead. Any thread may
- * call these functions.
+ * Code that composes a message need not escape its parts, because the code that outputs the message
+ * escapes the whole line. That is done by log_write, by quote_print, and by the code that renders
+ * the mount's files "why" and "health/problems". Text in JSON output uses the escapes of JSON
+ * instead. Any thread may call these functions.
  */
 #pragma once
 

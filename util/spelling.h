@@ -11,8 +11,8 @@
 /*
  * Parses an integer into its sign and its absolute value. Accepts forms such as "3", " -1 ", "3.0",
  * "1e3", and the typographic minus U+2212. Returns 0, -ERANGE if the value exceeds 64 bits, or
- * -EINVAL for other text, such as "1.5". "1,000" and "1.000" are invalid too, because they mean one
- * in some countries and a thousand in others.
+ * -EINVAL for other text, such as "1.5". "1,000" and "1.000" are invalid too, because each of them
+ * means 1 in some countries and 1000 in others.
  */
 int spelled_integer(const char *text, size_t n, bool *ret_negative, uint64_t *ret);
 
