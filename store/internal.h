@@ -4,7 +4,7 @@
  *
  * Terms (store.h, pinset.h and blocks.h have more):
  * - A generation is one complete set of the tables of a pinset. An import fills a new generation,
- *   and the old one is then retired: it is dropped when its last reader has ended.
+ *   and the old one is then retired: the store drops it when no read transaction uses it any more.
  * - A serial is the number of a pin's row, from a counter that only increases.
  * - A snapshot is a read transaction. It retains disk space, because LMDB cannot reuse the pages
  *   that later commits free.
@@ -50,9 +50,10 @@
 enum table {
 	TABLE_KEYS, /* CID as a sort key (sortkey.h) -> struct key_row */
 	TABLE_PINS, /* serial -> struct pin_row_head, cid, protobuf */
-	/* Key number, enum element_kind, block number -> nothing. The block number is always that
-	 * of a block which added the pin. An ELEMENT_ADDED row records the addition. An
-	 * ELEMENT_TOMBSTONE row records that an unpin has cancelled that addition. */
+	/* Key number, enum element_kind, block number -> nothing. The key number stands for the
+	 * pin's CID. The block number is always that of a block which added the pin. An
+	 * ELEMENT_ADDED row records the addition. An ELEMENT_TOMBSTONE row records that an unpin
+	 * has cancelled that addition. */
 	TABLE_ELEMENTS,
 	TABLE_BLOCKS,    /* block number -> struct block_head, bytes */
 	TABLE_BLOCK_IDS, /* hash that identifies a block -> block number */

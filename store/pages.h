@@ -19,8 +19,9 @@ size_t store_page_bytes(const struct store_txn *txn);
  * changes pins in the order of their sort keys (sortkey.h). */
 struct page_budget {
 	size_t left; /* remaining pages; the caller should commit at 0 */
-	/* The serial (row number) of the pin that was changed last. Rows near it cost less, because
-	 * they probably share its pages. */
+	/* The serial (row number) of the pin that was changed last. Changing a row with a nearby
+	 * serial uses less of the budget, because that row is probably on pages that are already
+	 * dirty. */
 	uint64_t last;
 };
 
