@@ -10,18 +10,19 @@
  *   several transactions of its own.
  * - A generation is one complete set of the tables of a pinset. The name of each table ends in the
  *   generation's number, and the table "meta" says which number is current. An import fills a new
- *   generation and switches to it in one transaction; store_clean switches to an empty one. The old
- *   generation is dropped after its last reader has ended.
- * - A serial is a number from a counter that only increases. The store uses serials to identify
- *   pins, the names of pins, and other rows of its tables.
+ *   generation and switches to it in one transaction. The function store_clean switches to an empty
+ *   generation. The store drops the old generation when no snapshot uses it any more.
+ * - A serial is a row ID from a counter that only increases. For example, each pin has a serial,
+ *   and so does each distinct pin name.
  * - The dump is the pinset as text, with one line of JSON per pin.
  * - A large batch is not a batch in the above sense. It is a list of changes that a user wrote to
  *   the file `batch` of the mount, and that is too long for one transaction (decision 0014).
  *
  * Threads: any thread may read, with a transaction of its own. The thread normally ends that
  * transaction before it waits for anything. A thread that keeps a snapshot open for longer must
- * call store_need regularly, to learn when to end it. Only the writer thread writes. A change that
- * depends on stored data, such as a counter or a CRDT head, must read that data in the same batch.
+ * regularly call store_need, which says whether the snapshot must end to free disk space. Only the
+ * writer thread writes. A change that depends on stored data, such as a counter or a CRDT head,
+ * must read that data in the same batch.
  *
  * Ownership: the caller of store_open owns the store. Pointers to stored data are valid until the
  * transaction ends or makes its next change.
@@ -62,13 +63,18 @@ struct store_options {
 	/* If true, the database files are unlinked as soon as they are open, so that they disappear
 	 * even if the process is killed. */
 	bool temporary;
-	/* Message that is posted to the event loop once, when the store becomes unusable (see
-	 * store_broken). May be NULL. Must stay valid until the loop's mailbox has been drained for
-	 * the last time. */
+	/*
+	 * When the store becomes unusable (see store_broken), it posts this message once to the
+	 * mailbox of the event loop (util/mbox.h). May be NULL. The message must stay valid until
+	 * the loop has drained its mailbox for the last time.
+	 */
 	struct mbox_msg *broken;
-	/* Message that is posted to the event loop when a snapshot retains too much disk space. Its
-	 * handler must call store_release_views, unless the store is being closed. May be NULL.
-	 * Must stay valid until the loop's mailbox has been drained for the last time. */
+	/*
+	 * When a snapshot retains too much disk space, the store posts this message to the mailbox
+	 * of the event loop. The message's handler must call store_release_views, unless the store
+	 * is being closed. May be NULL. The message must stay valid until the loop has drained its
+	 * mailbox for the last time.
+	 */
 	struct mbox_msg *costly;
 };
 
@@ -82,8 +88,11 @@ struct store_info {
 	/* The next serial to assign. Serials are never reused, not even by another generation. */
 	uint64_t next_serial;
 	uint64_t next_block; /* the next number to assign to a CRDT block */
-	/* Number of the current generation of tables. It changes when the whole pinset is replaced
-	 * or deleted. The serials of pins and names that were read before are then invalid. */
+	/*
+	 * Number of the current generation of tables. It changes when the whole pinset is replaced
+	 * or deleted. A serial of a pin or name from an earlier generation is not valid in the new
+	 * generation.
+	 */
 	uint64_t generation;
 	uint64_t dirty; /* unused; always 0 */
 	/* Number of local pins and unpins that are not in a CRDT block yet, because the setting
@@ -196,7 +205,8 @@ struct store_keeper {
 /* Registers @keeper, so that store_release_views calls its callback. */
 void store_keeper_add(struct store *store, struct store_keeper *keeper);
 
-/* Unregisters @keeper. Does nothing if @keeper is zeroed and was never registered. */
+/* Unregisters @keeper. It is safe to pass a keeper that was never registered, provided that the
+ * struct is zeroed. */
 void store_keeper_del(struct store_keeper *keeper);
 
 /* Calls the release callback of each registered store_keeper, so that snapshots which retain too
@@ -218,9 +228,11 @@ int store_info_read(struct store *store, struct store_info *ret);
 const char *store_folder(const struct store *store);
 #define STORE_ID_BYTES 16
 
-/* Reads the random ID of the store, which stays the same when its folder is moved. Returns 0, or
- * -ENOENT if the store has no ID yet. store_open writes a missing ID, unless the store is read-only
- * or the disk is full. */
+/*
+ * Reads the random ID of the store, which stays the same when the store's folder is moved. Returns
+ * 0, or -ENOENT if the store has no ID yet. store_open creates the ID if there is none, but cannot
+ * do so if the store is read-only or the disk is full.
+ */
 int store_id(struct store *store, uint8_t ret[STORE_ID_BYTES]);
 
 /* Reads the free bytes of the store's file system into *ret_free, and the bytes that data.mdb
@@ -287,7 +299,8 @@ void store_touch(struct store_txn *txn);
  * Empties the store by switching to empty tables. This deletes:
  * - the pinset and the statuses of the pins,
  * - the CRDT blocks and heads,
- * - this peer's local records about versions of the folders in files/ (notes.h),
+ * - this peer's local records about folder versions (notes.h); a version is a pin that stores one
+ *   state of a folder in files/,
  * - the queue of CIDs to be unpinned in Kubo,
  * - the records of how far the raft log (applied.h) and an unfinished import (bulk.h) have been
  *   applied.

@@ -27,10 +27,11 @@ int store_verify(const struct store_options *opt);
  * process, so use this function only on a file that is probably intact, such as a fresh copy.
  *
  * @end may be NULL. Otherwise it points to a flag with which another thread can cancel the check.
- * If @end is not NULL, the function reads the whole file even if it was closed cleanly, and has two
- * more results:
+ * If @end is not NULL, the function always reads the whole file, even after a clean shutdown, and
+ * can also return:
  * - -ECANCELED if another thread sets *@end to true.
- * - -EINPROGRESS if the file contains a partly applied import or large batch (a long list of pins
- *   and unpins). Such changes take several transactions.
+ * - -EINPROGRESS if the file is intact, but an import or a large batch (a long list of pins and
+ *   unpins) is only partly applied. That can happen because such a change takes several
+ *   transactions.
  */
 int store_verify_here(const struct store_options *opt, const atomic_bool *end);

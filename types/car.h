@@ -22,11 +22,17 @@ struct car_block {
  */
 int car_next(struct pb_reader *car, struct car_block *ret);
 
-/* Appends the header of a CAR file whose root is @root. If @root is undefined (length 0), the
- * header lists no root. The encoder supports only roots of 23 to 105 bytes. Returns 0, -ENOMEM,
- * -EFBIG if @out would exceed its limit, or -EINVAL for a root of another size. */
+/*
+ * Appends the header of a CAR file whose root is @root. If @root is undefined (length 0), the
+ * header lists no root. Otherwise @root->len must be 23 to 105, because the encoder supports no
+ * other CID lengths. Returns 0, -ENOMEM, -EFBIG if @out would exceed its limit, or -EINVAL for an
+ * unsupported length.
+ */
 int car_put_head(struct buf *out, const struct cid *root);
 
-/* Appends a block and its CID to the struct buf at @out. @out is a void pointer so that this
- * function can be the callback of unixfs_write_folder. Returns 0, -ENOMEM or -EFBIG. */
+/*
+ * Appends one section of a CAR file, consisting of @cid and the block @data. @out must point to a
+ * struct buf. It is declared as a void pointer only to match the callback type unixfs_block_fn
+ * (types/unixfs_write.h). Returns 0, -ENOMEM or -EFBIG.
+ */
 int car_put_block(void *out, const struct cid *cid, const void *data, size_t n);

@@ -8,8 +8,8 @@
 
 #include "types/cid.h"
 
-/* Returns the content of the block if @cid is an identity CID or names the empty block, and its
- * length in *@ret_n. The result points into @cid. Returns NULL for any other CID. */
+/* If @cid is an identity CID or names the empty block, returns the content of the block and stores
+ * its length in *@ret_n. The result points into @cid. Returns NULL for any other CID. */
 const uint8_t *cid_block(const struct cid *cid, size_t *ret_n);
 
 /* Builds the CID of the empty raw block, with the hash function and digest length of the CID @like.

@@ -31,9 +31,14 @@ void cid_set_deinit(struct cid_set *set);
 /* Adds a CID. Returns 0 if it is new, 1 if it was in the set already, or -ENOMEM. */
 int cid_set_add(struct cid_set *set, const struct cid *cid);
 
-/* Adds a CID with the value *@note, and returns 0. If the CID is in the set already, writes its
- * stored value to *@note and returns 1. Can fail with -ENOMEM. Do not mix this function with
- * cid_set_add on one set. */
+/*
+ * Adds a CID with a note, or looks up the note of a CID that is in the set already. Returns:
+ * - 0 if @cid is new. The function has added @cid with the note *@note.
+ * - 1 if @cid was in the set already. The function has copied the stored note to *@note.
+ * - -ENOMEM.
+ *
+ * Do not mix this function with cid_set_add on one set.
+ */
 int cid_set_note(struct cid_set *set, const struct cid *cid, uint64_t *note);
 
 /* Returns whether @cid is in the set. */

@@ -27,7 +27,8 @@ struct invitation {
 	bool is_raft; /* true in raft mode, false in crdt mode */
 	/* True if the cluster's Kubo nodes form a private IPFS network, by sharing a swarm.key. */
 	bool is_private;
-	/* The setting fuse.merge: whether concurrent versions of a folder are merged. */
+	/* The setting fuse.merge. If true, the cluster merges the changes that several peers make
+	 * concurrently to one folder in files/. */
 	bool merges;
 
 	/* The inviting peer and its addresses. There is at least one address, and none has a /p2p
@@ -48,14 +49,18 @@ struct invitation {
 int invitation_format(const struct invitation *invitation, struct buf *out);
 
 /*
- * Finds and decodes the invitation in @text, which can be a whole mail. Ignores letter case and all
- * characters but letters and digits, so the token may be wrapped and quoted. The caller wipes
- * *@ret, also after an error. Returns 0, -ENOMEM, or:
- * -ENOENT if the text has no invitation,
- * -ENODATA if the invitation is truncated,
- * -EBADMSG if it is damaged,
- * -ENOTSUP if it has the format of a later release,
- * -EFBIG if the text is longer than INVITATION_INPUT_MAX.
+ * Finds and decodes the invitation in @text, which can be a whole e-mail. Ignores letter case and
+ * all characters but letters and digits. So the token may be split over several lines, and the
+ * lines may begin with ">".
+ *
+ * The caller must wipe *@ret even after an error, because it may contain the cluster secret.
+ *
+ * Returns 0, -ENOMEM, or:
+ * - -ENOENT if the text has no invitation,
+ * - -ENODATA if the invitation is truncated,
+ * - -EBADMSG if the invitation is damaged,
+ * - -ENOTSUP if the invitation has the format of a later release,
+ * - -EFBIG if the text is longer than INVITATION_INPUT_MAX.
  */
 int invitation_parse(const char *text, size_t n, struct invitation *ret, struct err *e);
 

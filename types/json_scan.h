@@ -1,7 +1,8 @@
 /*
  * A JSON tokenizer with the rules of Go's decoder. The syntax is strict RFC 8259, and:
  * - In strings, invalid UTF-8 and lone surrogates become U+FFFD, and \u0000 is allowed.
- * - Duplicate keys and numbers of any size are reported as written, with their position.
+ * - Duplicate keys and numbers of any size are allowed. The caller gets each key and number as it
+ *   is written, and can find its position in the text.
  *
  * The library jansson rejects or hides these cases, so this tokenizer reads the documents from
  * users and other peers. All other JSON uses jansson.
@@ -44,8 +45,8 @@ struct scan_token {
 	bool plain; /* true if the token has neither escapes nor invalid UTF-8 */
 };
 
-/* Sets @scan->e to "line L, column C: " and the formatted text, for the byte at the offset @at.
- * Returns @code. */
+/* Reports an error at the byte offset @at of the text, and returns @code. Sets @scan->e to the
+ * message "line L, column C: REASON", where REASON is formatted from @fmt. */
 int scan_fail(const struct scan *scan, int code, size_t at, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 

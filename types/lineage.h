@@ -1,7 +1,7 @@
 /*
  * Changes to a top-level folder in files/ are stored as a new pin, the folder's next *version*. A
  * lineage records the history of one version, so that versions from different peers can be merged.
- * The lineage is stored in the metadata of the version's pin.
+ * The lineage is stored in the metadata of the version's pin, and repeats that pin's CID and name.
  *
  * - A *writer* is a random ID under which one peer makes a series of versions (types/stamp.h).
  * - A *stamp* identifies a version. A stamp consists of a writer and an increasing number. Each
@@ -9,13 +9,15 @@
  * - An *edit* is a version with changes by users. A *merge* combines concurrent versions into one.
  * - A folder can begin as a pin without stamps, such as a pin that another program has made. That
  *   pin is the folder's *origin*.
- * - Each writer has one of three kinds. A WRITER_EDIT writer makes edits, a WRITER_MERGE writer
- *   makes merges, and a WRITER_ORIGIN writer stands for an origin.
+ * - Each writer has one of three kinds. A WRITER_EDIT writer makes edits, and a WRITER_MERGE writer
+ *   makes merges. A WRITER_ORIGIN writer belongs to no peer: its ID is computed from an origin's
+ *   CID and name, in order to give the origin a stamp.
  * - A version *includes* itself and all versions from which it was made by edits and merges.
  * - The *version vector* lists, for each writer, the latest stamp that the version includes.
  * - If two versions have conflicting files or subfolders at one path, a merge keeps both. One of
  *   them gets a new name, and is called a *conflict copy*.
- * - A pin is *stamped* if its metadata contains a lineage with the pin's own CID and name.
+ * - A pin is *stamped* if its metadata contains a lineage that includes an edit, and that has the
+ *   same CID and name as the pin.
  * - Two versions are *related*, that is, versions of one folder, if some writer occurs in both
  *   version vectors.
  * - Version A *covers* version B if A includes all edits of B.
@@ -38,10 +40,10 @@
  * Maximum number of WRITER_MERGE writers in a version vector. Adding one more evicts the
  * WRITER_MERGE writer with the oldest stamp.
  *
- * Eviction loses no changes by users, because the stamps of all edits stay in the vector. But a
- * file or subfolder can still carry a stamp of the evicted writer. A later merge does not find that
- * stamp in the vector, and so treats the file or subfolder as a change that the version does not
- * include yet.
+ * Eviction loses no changes by users, because the stamps of all edits stay in the vector. It has
+ * one side effect. Suppose that version A has evicted a writer, and a file in version B still
+ * carries a stamp of that writer. A merge of A and B does not find the stamp in A's vector. So the
+ * merge treats the file as a change that is new to A, even if A was made from that change.
  */
 #define LINEAGE_MERGERS_MAX 32
 
@@ -66,8 +68,8 @@ struct lineage {
 	 * strings.
 	 *
 	 * The empty path means that the whole pin is a conflict copy. For example, two peers write
-	 * different content to the file files/a.txt. That file is in no top-level folder, so its
-	 * conflict copy becomes a separate pin.
+	 * different content to files/a.txt. A file directly in files/ is a pin of its own, and so
+	 * is its conflict copy. The lineage of the copy's pin lists the empty path.
 	 */
 	struct buf conflicts;
 	bool has_more_conflicts; /* true if some conflict copies did not fit into @conflicts */
@@ -95,8 +97,11 @@ static inline bool lineage_is_empty(const struct lineage *lineage)
 	return lineage->n_seen == 0;
 }
 
-/* Returns whether the lineage includes an edit, that is, a stamp of a WRITER_EDIT writer. That is
- * false for the empty lineage, and for a result of lineage_of_origin. */
+/*
+ * Returns whether the lineage includes an edit, that is, a stamp of a WRITER_EDIT writer. The
+ * result is true for the lineage of a stamped pin. It is false for the empty lineage, and for a
+ * lineage that lineage_of_origin has derived.
+ */
 bool lineage_is_stamped(const struct lineage *lineage);
 
 /* Returns whether the folder began as a pin without stamps, such as one that another program has
@@ -152,9 +157,12 @@ int lineage_next_stamp(const struct lineage *base, enum writer_kind kind, int64_
 		       const struct own_writers *own, struct stamp *ret);
 
 /*
- * Returns whether @lineage includes the latest edit of at least one WRITER_EDIT writer that belongs
- * to this peer. When a folder has concurrent versions, files/ prefers to show a version for which
- * this function returns true, so that users see their own changes.
+ * Returns whether @lineage includes this peer's latest edit, according to @own->last. If this peer
+ * has edited under several writer IDs, it is enough that @lineage includes the last edit made under
+ * one of them.
+ *
+ * When a folder has concurrent versions, files/ prefers to show a version for which this function
+ * returns true, so that users see their own changes.
  */
 bool lineage_has_own_edit(const struct lineage *lineage, const struct own_writers *own);
 
@@ -176,16 +184,17 @@ int lineage_join(struct lineage *lineage, const struct lineage *other);
 int lineage_add_conflict(struct lineage *lineage, const char *path);
 
 /*
- * Turns @lineage into the lineage of a restore. A restore sets a folder back to the older pin with
- * @cid and @name, as the import of a dump can do. @stamp is a new stamp for the restore, and @host
- * is the name of the restoring peer.
+ * Turns @lineage into the lineage of a restore. A restore is a new version that sets a folder back
+ * to an older version, for example when a user imports a backup of the pinset. @cid and @name are
+ * those of the older version. @stamp is a new stamp for the restore, and @host is the name of the
+ * restoring peer.
  *
  * The restore must supersede the newer versions that it undoes. So before the call, the caller must
  * add their lineages to @lineage with lineage_join.
  *
- * The function records that the whole folder was created at @stamp. To later merges, the restored
- * files then look newly written. Without that record, a merge would consider the restored files
- * outdated, and replace them with the files of an undone version.
+ * The function records @stamp as the version that created the folder and everything in it. To later
+ * merges, the restored files then look newly written. Without that record, a merge would consider
+ * the restored files outdated, and replace them with the files of an undone version.
  *
  * Returns 0, -ENOMEM or -E2BIG.
  */

@@ -24,8 +24,10 @@ struct metric {
 	const char *value;
 	size_t value_len;
 	struct peerid peer;
-	int64_t expire_ns;   /* when the metric expires, in Unix nanoseconds */
-	int64_t weight;      /* ranks the peer for allocations; a higher weight is preferred */
+	int64_t expire_ns; /* when the metric expires, in Unix nanoseconds */
+	/* When the cluster chooses the peers that are to store a pin, it prefers those whose metric
+	 * has a higher weight. */
+	int64_t weight;
 	int64_t received_ns; /* when the metric arrived; set by the receiver */
 	/* @valid is false if the value must not be used. @partitionable is true if peers with the
 	 * same value form a group, such as the peers with the same region tag. The copies of a pin
@@ -33,9 +35,10 @@ struct metric {
 	bool valid, partitionable;
 	bool stranger; /* true if @peer is not a trusted peer; set by the receiver */
 	/*
-	 * If true, the local peer remembers the metric even after its expiry. Only the local peer
-	 * sets this field, to store a lasting fact about @peer (cluster/members/marks.h). An
-	 * example is that a user has taken @peer out of service through the file peers/remove.
+	 * If true, the local peer does not delete the metric when it expires. The local peer sets
+	 * this field on metrics that it creates itself to record a lasting fact about @peer. For
+	 * example, a user has taken @peer out of service through the file peers/remove.
+	 * cluster/members/marks.h lists these facts.
 	 */
 	bool kept;
 	/*

@@ -48,8 +48,13 @@ int mp_scan(struct mp_scan *scan, const uint8_t *data, size_t n, size_t max);
 
 /* ---- reading and writing structs ---- */
 
-/* The kinds of values, each with the C type that stores it. A "list" is stored as a pointer and a
- * size_t count. The pointer is NULL for a missing list, but not for an empty one. */
+/*
+ * The kinds of values. "Stored as" gives the type of the member in the C struct, and "encoded as"
+ * gives the form in msgpack.
+ *
+ * A "list" is stored as two members, a pointer and a size_t count. A NULL pointer stands for a list
+ * that is nil or absent in msgpack. An empty list has a pointer that is not NULL.
+ */
 enum mp_kind {
 	MP_IGNORED, /* not stored: skipped when reading, and written as nil */
 	MP_INT,     /* stored as int64_t */
@@ -57,8 +62,8 @@ enum mp_kind {
 	MP_UINT,   /* stored as uint64_t */
 	MP_UINT32, /* stored as uint32_t, but encoded as a signed integer */
 	MP_BOOL,
-	/* A pin's enum status (types/status.h), encoded as 1 << status. STATUS_UNDEFINED is encoded
-	 * as 0. A number that stands for no status is read as STATUS_UNDEFINED. */
+	/* Stored as enum status (types/status.h), and encoded as 1 << status. STATUS_UNDEFINED is
+	 * encoded as 0. A number that stands for no status is read as STATUS_UNDEFINED. */
 	MP_STATUS,
 	MP_PIN_TYPE, /* an enum pin_type, encoded as 1 << type */
 	MP_TIME,     /* stored as struct rpc_time */
@@ -89,10 +94,12 @@ struct rpc_time {
 };
 
 /*
- * Describes one member of a C struct. A struct is described by an array of these, which ends with
- * an element without a name. If a peer sends the struct as a msgpack array instead of a map, the
- * values are assigned to the fields in order. Writing omits zero values, and supports at most 15
- * fields per struct.
+ * Describes one member of a C struct. An array of mp_field describes a whole struct; the array ends
+ * with an element whose @name is NULL.
+ *
+ * mp_write encodes a struct as a msgpack map, omits zero values, and supports at most 15 fields per
+ * struct. mp_read accepts a msgpack array as well as a map, and then assigns the values in the
+ * order of the mp_field array.
  */
 struct mp_field {
 	const char *name; /* the key in the msgpack map */
@@ -137,15 +144,16 @@ struct mp_field {
 		.n = offsetof(type, count)                                                         \
 	}
 
-/* Encodes the value that @field describes within the struct @from, and appends it to @out. Returns
- * 0, or -ENOMEM or -EFBIG with @out unchanged. */
+/* Encodes one value, and appends it to @out. @field gives the kind of the value, and its place in
+ * the struct @from. Returns 0, -ENOMEM or -EFBIG. On failure, @out is unchanged. */
 int mp_write(const struct mp_field *field, const void *from, struct buf *out);
 
 /*
  * Decodes one object of exactly @n bytes. @field gives the kind of the value, and its place in the
- * struct @ret. Texts and lists are allocated from the arena @bump. Error messages begin with
- * @field->name. Returns 0, -ENOMEM, -EBADMSG if the object is malformed or a value has the wrong
- * type, or -EFBIG if a list is too long or the arena is exhausted.
+ * struct @ret. Values of the kind MP_BYTES point into @data. Texts and all other lists are
+ * allocated from the arena @bump. Error messages begin with @field->name. Returns 0, -ENOMEM,
+ * -EBADMSG if the object is malformed or a value has the wrong type, or -EFBIG if a list is too
+ * long or the arena is exhausted.
  */
 int mp_read(const struct mp_field *field, const uint8_t *data, size_t n, struct bump *bump,
 	    void *ret, struct err *e);

@@ -49,8 +49,8 @@ uint32_t multiaddr_first(const struct multiaddr *address);
 /* Appends the canonical text of the address. Returns 0, or -errno with @out unchanged. */
 int multiaddr_format(const struct multiaddr *address, struct buf *out);
 
-/* Copies the IP address with which @address begins to @ret, and returns its length, 4 or 16.
- * Returns 0 if @address begins with another protocol. */
+/* If @address begins with an IP address, copies that IP address to @ret and returns its length, 4
+ * or 16. Otherwise returns 0. */
 size_t multiaddr_ip(const struct multiaddr *address, uint8_t ret[16]);
 
 /* Extracts the peer ID of the last /p2p component. Returns 0, or -ENOENT if there is none. */
@@ -66,8 +66,8 @@ void multiaddr_cut_peerid(struct multiaddr *address);
 /* Builds a TCP address from an IP address of @n bytes (4 or 16) and a port in host byte order. */
 void multiaddr_from_tcp(const uint8_t *ip, size_t n, uint16_t port, struct multiaddr *ret);
 
-/* Extracts NAME from the address /dnsaddr/NAME, which a /p2p component may follow. Returns 0, or
- * -EINVAL if @address has another form or the name and its terminating zero exceed @cap bytes. */
+/* Extracts NAME from the address /dnsaddr/NAME or /dnsaddr/NAME/p2p/ID. Returns 0, or -EINVAL if
+ * @address has another form, or if NAME with its terminating zero does not fit into @cap bytes. */
 int multiaddr_dnsaddr(const struct multiaddr *address, char *ret_name, size_t cap);
 
 /* Returns whether @address consists of a host, a TCP port, and optionally /p2p. pinfs can dial only

@@ -1,8 +1,12 @@
 /*
  * Converts between the name of a pin, which can be any text, and the file names that the mount
- * shows for it. In by-name/, each name is a folder; special characters are percent-encoded, and
- * long names are shortened. files/ shows the same names, but encodes only what a file name cannot
- * contain. Pure functions; all results are zero-terminated.
+ * shows for it. Two folders of the mount list pins by name:
+ * - by-name/ has one subfolder for each name. It percent-encodes special characters, and shortens
+ *   long names.
+ * - files/ shows the content of pins under their names. It also shortens long names, but encodes
+ *   only what a file name cannot contain.
+ *
+ * Pure functions; all results are zero-terminated.
  */
 #pragma once
 

@@ -78,10 +78,13 @@ void pb_put_uint(struct pb_writer *writer, unsigned field, uint64_t value);
 void pb_put_bytes(struct pb_writer *writer, unsigned field, const void *data, size_t n);
 
 /*
- * Turns the bytes from the offset @from to the end of the buffer into the start of an embedded
- * message. Inserts the tag of @field and the message's length before them. That length includes
- * @more further bytes, which the caller sends after the buffer. Bitswap uses this to send a block
- * without copying it into the message.
+ * Writes the header of an embedded message whose last bytes are not in the buffer. The message
+ * consists of:
+ * - the bytes from the offset @from to the end of the buffer, and
+ * - @more further bytes, which the caller sends separately, right after the buffer's content.
+ *
+ * At @from, the function inserts the tag of @field and the total length of the message. Bitswap
+ * uses this to send a block without copying the block into the buffer.
  */
 void pb_embed_more(struct pb_writer *writer, unsigned field, size_t from, size_t more);
 
@@ -92,6 +95,6 @@ static inline void pb_embed(struct pb_writer *writer, unsigned field, size_t fro
 	pb_embed_more(writer, field, from, 0);
 }
 
-/* Finishes writing. Returns 0, or the first error (-ENOMEM or -EFBIG) after removing all that the
- * writer has appended. */
+/* Finishes writing, and returns 0 if all writes have succeeded. Otherwise removes all that the
+ * writer has appended to the buffer, and returns the first error (-ENOMEM or -EFBIG). */
 int pb_end(struct pb_writer *writer);

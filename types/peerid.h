@@ -14,7 +14,8 @@
 
 #define PEERID_BYTES_MAX 64
 #define PEERID_TEXT_MAX 96 /* buffer size for a peer ID in base58, with its terminating zero */
-/* Maximum bytes of a peer's name that a struct peerid can hold in place of an ID. */
+/* A struct peerid can temporarily hold a peer's name instead of its ID (see peerid_from_name). This
+ * is the maximum length of that name in bytes. */
 #define PEERID_NAME_MAX (PEERID_BYTES_MAX - 1)
 
 struct peerid {
@@ -36,8 +37,8 @@ int peerid_compare(const struct peerid *a, const struct peerid *b);
  * key itself) or sha2-256 (its hash). Returns 0 or -EBADMSG. */
 int peerid_from_bytes(const uint8_t *data, size_t n, struct peerid *ret, struct err *e);
 
-/* Parses the text of a peer ID. The text is either base58, or a CID in any base whose codec is
- * libp2p-key. Returns 0 or -EINVAL. */
+/* Parses the text of a peer ID. The text is either base58, or a CID with the codec libp2p-key. The
+ * CID may be written in any base. Returns 0 or -EINVAL. */
 int peerid_parse(const char *text, size_t n, struct peerid *ret, struct err *e);
 
 /* Stores a peer's name in @ret as a placeholder for its ID. Users may write a peer's name where an

@@ -69,7 +69,8 @@ struct pin {
 	struct pin_text name;
 	uint64_t shard_size; /* size of each shard in bytes, for sharded content */
 	int64_t expire_at;   /* when the pin expires, in Unix seconds, or PIN_TIME_UNSET */
-	int64_t timestamp;   /* when the pin was written, in Unix seconds, or PIN_TIME_UNSET */
+	/* When the pin was created or last changed, in Unix seconds, or PIN_TIME_UNSET. */
+	int64_t timestamp;
 	struct pin_meta *metadata; /* sorted by key, without duplicates */
 	size_t n_metadata;
 	struct peerid *allocations; /* the peers that are to store the content; not sorted */

@@ -1,6 +1,8 @@
 /*
- * The table of the fields of a pin. All codecs, copies, comparisons and options follow it, so that
- * a new field is one more row: see "A new field of a pin" in docs/architecture.md. Pure functions.
+ * The table pin_fields, which has one row for each field of a pin. The code that encodes, decodes,
+ * copies and compares pins, or parses their options, loops over this table. So a new field needs a
+ * new row, instead of new code in each of those places: see "A new field of a pin" in
+ * docs/architecture.md. Pure functions.
  */
 #pragma once
 
@@ -19,8 +21,9 @@
 
 /* Describes one field of struct pin for all encodings. */
 struct pin_field {
-	struct pin_option option;    /* the field's name, PIN_KEY_* bit and flags */
-	char key[PIN_FIELD_KEY_MAX]; /* the JSON text that precedes the value, such as ,"name": */
+	struct pin_option option; /* the field's name, PIN_KEY_* bit and flags */
+	/* The JSON text that precedes the value, including the comma: `,"name":` for the name. */
+	char key[PIN_FIELD_KEY_MAX];
 	/*
 	 * @key_len is the length of @key.
 	 *
@@ -29,9 +32,13 @@ struct pin_field {
 	 * does not contain.
 	 */
 	uint8_t key_len, number;
-	/* The field's msgpack key and type, and where the field is in struct pin (offset and size).
-	 * For a list, the size is that of one entry. The field "mode" is derived from max_depth, so
-	 * its row leaves the type at 0, which is MP_IGNORED. */
+	/*
+	 * The field's msgpack key and kind, and its offset and size in struct pin. For a list, the
+	 * size is that of one entry.
+	 *
+	 * The field "mode" has no member in struct pin, because the mode is computed from
+	 * max_depth. So its row sets only the msgpack key, and the kind is 0, which is MP_IGNORED.
+	 */
 	struct mp_field value;
 };
 
@@ -119,9 +126,10 @@ static inline uint64_t pin_number(const struct pin *pin, const struct pin_field 
 }
 
 /*
- * Returns whether the pin's JSON contains the field. The fields in PIN_KEY_ALL are always written,
- * as ipfs-cluster-service does. Any other field is written only if set, so adding a row to
- * pin_fields does not change the JSON of existing pins.
+ * Returns whether the pin's JSON contains the field. PIN_KEY_ALL covers the fields that
+ * ipfs-cluster-service writes for every pin, and the JSON always contains those. A field that is
+ * added to pin_fields beyond those appears only if it is set. So adding a row does not change the
+ * JSON of existing pins.
  */
 static inline bool pin_has_key(const struct pin *pin, const struct pin_field *field)
 {
@@ -142,9 +150,11 @@ static inline void *pin_list(const struct pin *pin, const struct pin_field *fiel
  * fill. Returns 0, -ENOMEM, or -EFBIG if the list already has PIN_LIST_MAX entries. */
 int pin_add(struct pin *pin, const struct pin_field *field, void **ret, struct err *e);
 
-/* Parses an address, a peer ID or a peer's name, and appends the result to the list field @field.
- * For a name, the result is a placeholder ID that contains the name (peerid_from_name). Returns 0,
- * -EINVAL if the text is invalid, or an error of pin_add. */
+/*
+ * Parses an address, a peer ID or a peer's name, and appends the result to the list field @field.
+ * For a name, the function calls peerid_from_name, and so appends a placeholder ID that contains
+ * the name. Returns 0, -EINVAL if the text is invalid, or an error of pin_add.
+ */
 int pin_add_text(struct pin *pin, const struct pin_field *field, const char *text, size_t n,
 		 struct err *e);
 

@@ -1,6 +1,7 @@
 /*
- * Recognises column headings in a table of pins, such as a CSV file, that are synonyms of a pin
- * option: "Expires", "Expiry date (UTC)", "Replicas", "Min. copies". Pure functions.
+ * Users can supply pins as a table, such as a CSV file. This module recognises column headings that
+ * are synonyms of a pin option.
+ * Examples: "Expires", "Expiry date (UTC)", "Replicas", "Min. copies". Pure functions.
  */
 #pragma once
 
@@ -10,9 +11,11 @@
 struct pin_heading {
 	const char *option; /* the name of the option, such as "expire_at" */
 	unsigned key;       /* the PIN_KEY_* bits that the option sets */
-	/* Sets the option from the value of a cell. NULL if the heading may also mean something
-	 * else: "TTL" can be the expiry of the pin, or that of a DNS record. Values in such a
-	 * column are refused. */
+	/*
+	 * Sets the option from the value of a cell. @set is NULL if the heading is ambiguous. For
+	 * example, "TTL" can be the expiry of the pin, or that of a DNS record. pin_heading_set
+	 * refuses the values in a column with an ambiguous heading.
+	 */
 	int (*set)(struct pin_options *options, const char *option, struct pin_text value,
 		   struct err *e);
 };

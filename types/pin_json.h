@@ -1,7 +1,10 @@
 /*
- * Encodes and decodes a pin as JSON: as a compact line of a dump, or as the indented document shown
- * in pins/. The output has the same bytes as that of ipfs-cluster-service (order of keys, Go's
- * escapes), with times in UTC. Any thread may call these functions.
+ * Encodes and decodes a pin as JSON, in two forms:
+ * - A compact *line*. A dump, which is the whole pinset as text, has one such line per pin.
+ * - An indented *document*, which the mount shows as the file pins/CID.json.
+ *
+ * The output has the same bytes as that of ipfs-cluster-service (order of keys, Go's escapes), with
+ * times in UTC. Any thread may call these functions.
  * Source: "The dump" in docs/formats.md; tests/vectors/cluster-pins.json.
  */
 #pragma once
@@ -56,40 +59,48 @@ size_t pin_json_document_len(const struct pin *pin, size_t line);
  *
  * Resets @pin first. The decoded strings and lists point into the pin's arena or into @text. *@mode
  * receives the value of the key "mode", by default PIN_MODE_RECURSIVE. @keys records which keys
- * were found. Nested input causes no recursion.
+ * were found. Deeply nested input cannot overflow the stack.
  *
- * Returns 0, -ENOMEM, -EFBIG beyond PIN_BYTES_MAX or PIN_LIST_MAX, or -EINVAL for invalid input. An
- * invalid value never falls back to a default. The message names the key, the line and the column.
+ * Returns 0, -ENOMEM, or:
+ * - -EFBIG if @text exceeds PIN_BYTES_MAX, or a list has more than PIN_LIST_MAX entries.
+ * - -EINVAL for invalid input. An invalid value never falls back to a default. The message in @e
+ *   names the key, the line and the column.
  */
 int pin_json_decode(const char *text, size_t n, struct pin *pin, enum pin_mode *mode,
 		    struct pin_json_keys *keys, struct err *e);
 
 /*
- * Decodes one entry of a list like pin_json_decode. @line and @column are the entry's position in
- * the file, for messages.
+ * Works like pin_json_decode, for an object that is one entry of a list. @line and @column are the
+ * entry's position in the file, for messages.
  *
  * The list may come from another program, in which a key such as "type" means something else. Keys
- * that can differ in this way have the flag PIN_OPTION_LOOSE (pin_option.h). The result of an
- * invalid value for a PIN_OPTION_LOOSE key depends on the rest of the entry:
- * - If the entry has a key for a replication factor, the mode, the depth or the expiry, the
- *   function takes it for a pin of IPFS Cluster, and returns the error.
- * - Otherwise the function takes it for another program's output, and ignores the value.
+ * that can differ in this way have the flag PIN_OPTION_LOOSE (pin_option.h). If such a key has an
+ * invalid value, the function looks at the entry's other keys:
+ * - A key for a replication factor, the mode, the depth or the expiry shows that the entry is a pin
+ *   of IPFS Cluster. The function then returns the error.
+ * - Without any of these keys, the function assumes that another program wrote the entry, and
+ *   ignores the invalid value.
  */
 int pin_json_decode_entry(const char *text, size_t n, uint64_t line, uint64_t column,
 			  struct pin *pin, enum pin_mode *mode, struct pin_json_keys *keys,
 			  struct err *e);
 
 /*
- * Decodes a document that a user wrote for the pin @cid, like pin_json_decode. @line and @column
- * are the document's position in the file, for messages. The key "cid" may be missing. Also returns
- * -EINVAL if that key differs from @cid, or if the keys are not valid for a pin request. For
- * example, a key may be unknown (see pin_option_check_request).
+ * Works like pin_json_decode, for a document that a user wrote for the pin @cid. @line and @column
+ * are the document's position in the file, for messages. The document may omit the key "cid".
+ *
+ * In addition to the errors of pin_json_decode, returns -EINVAL in two cases:
+ * - The key "cid" has another value than @cid.
+ * - pin_option_check_request rejects the document's keys, for example because one is unknown.
  */
 int pin_json_decode_document(const char *text, size_t n, uint64_t line, uint64_t column,
 			     const struct cid *cid, struct pin *pin, enum pin_mode *mode,
 			     struct pin_json_keys *keys, struct err *e);
 
-/* Decodes a line that is exactly as pin_json_line writes it, much faster than pin_json_decode.
- * Returns false for any other text; the caller then falls back to pin_json_decode. Strings without
- * escapes point into @text, and all other data is in the pin's arena. */
+/*
+ * A fast alternative to pin_json_decode, for a line that is exactly as pin_json_line writes it.
+ * Returns true if it has decoded the line. Returns false for any other text; the caller then falls
+ * back to pin_json_decode. Strings without escapes point into @text, and all other data is in the
+ * pin's arena.
+ */
 bool pin_json_decode_canonical(const char *text, size_t n, struct pin *pin);

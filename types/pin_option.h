@@ -122,13 +122,20 @@ void pin_option_note_unknown(struct pin_json_keys *keys, const char *name, size_
  */
 int pin_option_check_unknown(const struct pin_json_keys *keys, bool strict, struct err *e);
 
-/* Checks the keys of a pin request like pin_option_check_unknown. Also rejects an entry of a status
- * listing (@keys->is_status), and a CID that Kubo lists only as part of another pin
- * (@keys->indirect). Returns 0 or -EINVAL. */
+/*
+ * Checks whether the parsed input, as recorded in @keys, is a valid request to pin. Returns 0, or
+ * -EINVAL if:
+ * - the input is an entry of a status listing (@keys->is_status),
+ * - Kubo lists the CID only as part of another pin (@keys->indirect), or
+ * - pin_option_check_unknown, called with @strict, rejects an unknown key.
+ */
 int pin_option_check_request(const struct pin_json_keys *keys, bool strict, struct err *e);
 
-/* Parses the @n bytes at @text and sets @option; for a list, appends one entry. Returns 0, -ENOMEM,
- * -EFBIG if the list is full, or -EINVAL with a message that names the value but not the option. */
+/*
+ * Parses the @n bytes at @text as a value of @option, and stores the value in @options. If @option
+ * is a list, appends the value as one entry. Returns 0, -ENOMEM, -EFBIG if the list is full, or
+ * -EINVAL with a message that names the value but not the option.
+ */
 int pin_option_set(struct pin_options *options, const struct pin_option *option, const char *text,
 		   size_t n, struct err *e);
 
@@ -144,9 +151,11 @@ int pin_option_set(struct pin_options *options, const struct pin_option *option,
 int pin_option_set_text(struct pin_options *options, const char *name, const char *value, size_t n,
 			struct err *e);
 
-/* Empties @option in the pin if its value is a list or a CID. Does nothing for other options.
- * Parsers call it for a JSON null, and before each list, so that a repeated option replaces the
- * earlier list. */
+/*
+ * If the value of @option is a list or a CID, empties that field of @options->pin. Does nothing for
+ * other options. Parsers call this function for a JSON null. They also call it before they read a
+ * list, because a repeated option must replace the earlier list instead of extending it.
+ */
 void pin_option_clear(struct pin_options *options, const struct pin_option *option);
 
 /* Appends a metadata entry to the pin. Does not copy the texts, which must live as long as the pin.

@@ -1,16 +1,15 @@
 /*
  * A streaming parser for files of pins that users supply. All features that accept such files use
- * this parser. A file can have any encoding of util/plain_text.h, and is one of these
- * (docs/input.md):
+ * this parser. A file can be in UTF-8 or UTF-16, and has one of these formats (docs/input.md):
  * - a dump, which contains complete pins as JSON
  * - a *listing*: output such as that of `ipfs pin ls`, with only some options of each pin
  * - a table, such as CSV
  * - a list of CIDs.
  *
  * An *entry* is the JSON value, row or line for one CID. The reader accepts the bytes in pieces of
- * any size, and invokes a callback for each entry. Its memory is bounded. It buffers the current
- * line, pin or piece of a JSON list. It may also hold back some complete entries (see
- * PIN_HELD_BYTES). One thread at a time may use a reader.
+ * any size, and invokes a callback for each entry. The reader's memory is bounded: it buffers only
+ * the current line or JSON value, and processes a long JSON list in parts. It may also delay the
+ * callback for some complete entries (see PIN_HELD_BYTES). One thread at a time may use a reader.
  */
 #pragma once
 
@@ -26,8 +25,11 @@
 #include "util/json_place.h"
 #include "util/plain_text.h"
 
-/* Options for all pins of an import, from an optional first object {"import":{...}}. pinfs-tree(7)
- * explains their values. */
+/*
+ * An import loads a file of pins into the pinset. The file may begin with the JSON object
+ * {"import":{...}}, which has these options for the whole import. The manual page pinfs-tree(7)
+ * explains their values.
+ */
 struct import_options {
 	bool given;       /* true if the file begins with an "import" object */
 	unsigned method;  /* the key "method": 0 if absent, 1 "replace", 2 "update", 3 "merge" */
@@ -56,9 +58,12 @@ enum pin_entry {
 
 #define PIN_COLUMNS_MAX 64  /* a table has at most this many columns */
 #define PIN_COLUMN_BYTES 48 /* buffer size for one column heading */
-/* An entry named "dir/a" may be a pin, or just a file that `ipfs add` lists before its folder
- * "dir". So the reader holds the entry back until later entries tell which. It holds back at most
- * this many bytes. */
+/*
+ * A JSON entry with a name such as "dir/a" is ambiguous. It can be a pin with that name. It can
+ * also be a file that `ipfs add` lists before its folder "dir", and then only the folder is to be
+ * pinned. So the reader holds such entries back until it sees whether an entry for "dir" follows.
+ * This is the maximum size of all held entries, in bytes.
+ */
 #define PIN_HELD_BYTES (4u << 20)
 /*
  * Buffer size for a folder name in the output of `ipfs add`. When the reader matches files to their
@@ -79,8 +84,11 @@ struct pin_reader {
 	uint64_t indirect;
 	uint64_t unpinned; /* number of entries skipped because their status says unpinned */
 	uint64_t listed;   /* number of pins that came from listings, with only some options */
-	/* A JSON list may be one page of a longer list, and state the number of entries on all
-	 * pages in a key such as "count". This is that number, or 0 if none is stated. */
+	/*
+	 * The input can be one page of a paginated JSON list. Such a page may have a key such as
+	 * "count" with the total number of entries on all pages. This is that total, or 0 if the
+	 * input has none.
+	 */
 	uint64_t announced;
 	bool has_next;       /* true if a paginated list says that another page follows */
 	struct text_pos pos; /* position of the next character in the file */
@@ -110,8 +118,8 @@ struct pin_reader {
 	 * removed to make room. */
 	bool taken;
 	bool is_line; /* @partial is a line of text, not a JSON value */
-	/* True if the line is no table row, because it begins with + (pin), - (unpin), # (comment)
-	 * or [ (Markdown link). */
+	/* True if the first character of the line in @partial shows that the line does not begin a
+	 * table: + (pin), - (unpin), # (comment) or [ (Markdown link). */
 	bool marked;
 	bool at_cell;         /* the next character of the line begins a cell */
 	struct json_place at; /* tracks the open brackets and quotes in @partial */
@@ -128,9 +136,9 @@ struct pin_reader {
 	 * line number is 0 if there is none. */
 	struct text_pos title;
 	/*
-	 * True if the title line is just the word "cid". That word is the heading of a table whose
-	 * only named column has the CIDs. A row may have a row number before its CID, as in
-	 * "1,CID", and the reader skips that number.
+	 * True if the title line is just the word "cid", and so is really the heading of a column
+	 * of CIDs. The rows below may have a row number before the CID, as in "1,CID". The reader
+	 * skips that number.
 	 */
 	bool title_is_cid;
 	/* True if a skipped title line contains a cell separator. The line could then also be a row

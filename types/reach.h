@@ -20,15 +20,19 @@ enum reach {
 /* Returns the scope from which the address @address can be reached. */
 enum reach reach_of(const struct multiaddr *address);
 
-/* Returns a score for how well a peer at @from can reach @address; higher is better. An address in
- * the same scope as @from scores highest, and among those the one with the longest common prefix
- * (RFC 6724, rules 2 and 9). */
+/*
+ * Returns a score for how well a peer at @from can reach @address; higher is better. Addresses with
+ * the same scope as @from score higher than all others. Among them, the more leading bits an IP
+ * address shares with @from, the higher its score (RFC 6724, rules 2 and 9).
+ */
 unsigned reach_closeness(const struct multiaddr *address, const struct multiaddr *from);
 
 /*
- * Returns whether the address @said, announced by a peer that connects from @remote, may be
- * reachable from here. The scope of @said must be at least as wide as the scope of @remote, and
- * must not be REACH_NOWHERE. For example, a loopback address is useless if the peer connects from
- * another machine.
+ * Returns whether the address @said may be reachable from here. @said was announced by a peer whose
+ * connection comes from @remote.
+ *
+ * The result is true if the scope of @said is at least as wide as the scope of @remote, and is not
+ * REACH_NOWHERE. For example, a loopback address is useless if the peer connects from another
+ * machine.
  */
 bool reach_is_useful(const struct multiaddr *said, const struct multiaddr *remote);
