@@ -134,8 +134,8 @@ struct change {
 	/* This name may contain content that was moved or linked here from other top-level names.
 	 * Its changes may then need blocks of the pins of those names. */
 	bool borrows;
-	/* After `mv old new` directly in files/, this field of "old" holds the inode number of the
-	 * renamed file or folder. Otherwise 0. */
+	/* If the user has renamed or moved the whole name, as with `mv old new`, this field of
+	 * "old" holds the inode number of the moved file or folder. Otherwise 0. */
 	uint64_t moved_root;
 	uid_t logged_uid; /* the last user who changed the name, according to the log */
 
