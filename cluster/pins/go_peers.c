@@ -18,11 +18,13 @@
 bool go_peers_has(struct cluster *cluster, const struct peerid *peer)
 {
 	const struct peer_entry *entry;
+	bool is_pinfs;
 
 	pthread_mutex_lock(&cluster->lock);
 	entry = peer_list_find(&cluster->go_peers->list, peer);
+	is_pinfs = entry && entry->number == PINFS;
 	pthread_mutex_unlock(&cluster->lock);
-	return !(entry && entry->number == PINFS) && !cluster_has_peerset(cluster) &&
+	return !is_pinfs && !cluster_has_peerset(cluster) &&
 	       !peerid_equal(peer, &cluster->opt.self);
 }
 
