@@ -79,7 +79,7 @@ void fs_freeze(struct fs *fs);
 bool fs_flush(struct fs *fs);
 
 /* Unmounts the file system and joins its threads. Before the call, let the cluster finish its
- * pending requests: no FUSE request may still be waiting for the result of one. */
+ * pending requests, so that no FUSE request still waits for an answer from the cluster. */
 void fs_stop(struct fs *fs);
 
 /* Frees @fs, which may be NULL. Call it after fs_stop, when the loop has ended. */

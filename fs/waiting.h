@@ -1,14 +1,15 @@
 /*
- * FUSE requests that wait for the result of a cluster request; call_post (call.h) adds them. Each
- * gets exactly one answer. If the result is not there by the deadline, the answer is an error:
+ * The set of FUSE requests that wait for the result of a cluster request. call_post (call.h) adds a
+ * FUSE request to the set. Each FUSE request gets exactly one answer. If the result is not there by
+ * the deadline, the answer is an error:
  * - Normally, the error is ETIMEDOUT.
- * - If the request is a change that has not started, and the cluster currently accepts no changes,
- *   the error names the cause. An example is EHOSTUNREACH if there is no raft leader.
+ * - If the cluster request is a change that has not started, and the cluster currently accepts no
+ *   changes, the error names the cause. An example is EHOSTUNREACH if there is no raft leader.
  *
  * If the calling program is interrupted, a cluster request that has not started is cancelled.
  *
- * The FUSE thread posts the requests, and the event loop's thread answers and frees them. struct fs
- * owns the set.
+ * The FUSE thread posts each cluster request. The event loop's thread answers the FUSE request, and
+ * frees the cluster request. struct fs owns the set.
  */
 #pragma once
 

@@ -23,7 +23,7 @@ struct http {
 	 * callbacks. */
 	struct list queued;
 	struct list running;
-	struct list over; /* ended requests whose callback done is pending */
+	struct list over; /* ended requests whose `done` callback has not run yet */
 	/* The time in ms (uv_now) of curl's next timeout, or HTTP_NEVER. */
 	uint64_t curl_due;
 	/* The number of open libuv handles: the timer, and one poll handle for each socket. */

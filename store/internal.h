@@ -352,8 +352,8 @@ int store_info_load(struct store_txn *txn);
 /* ---- commits and disk space: read.c, env.c, disk.c ---- */
 
 /* Updates the count of disk space that open snapshots retain. Also sets store.full to whether
- * @status means a lack of space. The writer thread calls it with the result of every commit. It
- * also calls it with -ENOSPC when it finds data.mdb full. */
+ * @status means a lack of space. Only the writer thread calls this function. That thread passes
+ * the result of every commit, and passes -ENOSPC when data.mdb is full. */
 void reads_note_commit(struct store *store, int status);
 
 /* Measures the free disk space. If the oldest snapshot retains too much space, posts the message

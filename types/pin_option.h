@@ -86,8 +86,8 @@ enum {
 	/* The name is an alias, such as "title" for "name". Its value is ignored if the same input
 	 * has already set the field. */
 	PIN_OPTION_OTHER = 2,
-	/* Other programs have a key of the same name, such as "type", that means something else. So
-	 * an invalid value of this option is ignored in their listings. */
+	/* Other programs use the name of this option, such as "type", for something else. So when
+	 * pinfs reads a listing that such a program has written, it ignores an invalid value. */
 	PIN_OPTION_LOOSE = 4,
 	PIN_OPTION_ENTRY = 8, /* the name is "meta-KEY", and sets one metadata entry */
 	/* A user may upload content whose CID is pinned already. The upload may then change this

@@ -216,8 +216,9 @@ void version_info_host(const struct pin *pin, char *out, size_t cap);
  * @pin belongs, by writing to the mount's file status/copies. The result is in Unix seconds, or 0
  * if never. The function reads the time even from an unmarked pin.
  *
- * A version that another peer stores concurrently can undo a user's setting. For such a version,
- * the function returns a time before that setting. The user's peer then applies the setting again.
+ * Each version carries its own such time, which it inherits from the version before it. So if
+ * another peer stores a version without having seen a new number of copies, that version has an
+ * older time. The peer on which the user set the number notices this, and sets the number again.
  */
 int64_t version_info_copies_time(const struct pin *pin);
 

@@ -13,11 +13,11 @@
 /* ---- the state machine ---- */
 
 /* Whether the store (the local database) that this process has opened holds the pinset. The file
- * store-id in the configuration folder names the store that has the pinset, and preserves this
- * state across restarts. */
+ * store-id in the configuration folder records the ID of the store that has the pinset, and the
+ * path of that store's data folder. At startup, the peer derives its state from that file. */
 enum complete_state {
-	/* Nothing suggests that pins are missing, but store-id does not name this store and its
-	 * folder yet. Pins can be listed. */
+	/* Nothing suggests that pins are missing, but store-id has yet to be written: the file is
+	 * absent, or has the former path of a store that was moved. Pins can be listed. */
 	COMPLETE_UNRECORDED,
 	/* This store has the pinset, and store-id says so. Pins can be listed. */
 	COMPLETE_RECORDED,

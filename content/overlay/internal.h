@@ -231,9 +231,9 @@ int draft_expose_if_due(struct overlay *overlay, struct inode *inode);
 /* Returns whether the folder of the draft @inode has the entry NAME.partial-ID for that draft. */
 bool draft_has_partial_entry(const struct map *map, const struct inode *inode);
 
-/* Removes the entry NAME.partial-ID of the draft @inode, so that the caller can rename the draft.
- * Sets *@ret_former to the top-level name whose versions contained the entry. For a draft directly
- * in files/, that name is NAME.partial-ID itself. Returns 0 or -errno. */
+/* Removes the entry NAME.partial-ID of the draft @inode, before overlay_relabel gives the draft
+ * another name. Sets *@ret_former to the top-level name whose versions contained the entry. For a
+ * draft directly in files/, that name is NAME.partial-ID itself. Returns 0 or -errno. */
 int draft_withdraw(struct overlay *overlay, struct inode *inode, struct change **ret_former);
 
 /* Adds an entry NAME.partial-ID for the draft @inode again, after draft_withdraw has removed the

@@ -90,10 +90,10 @@ struct node {
 	 * no such request is planned. */
 	uint32_t bulk_after;
 	bool bulk; /* the read-ahead request for all blocks of this folder is running */
-	/* For a folder: the position of the entry that was last looked up. The folder's block
-	 * contains the encoded entries one after another, and the position is the number of bytes
-	 * from the end of that entry to the end of all entries. If the next lookup is for the entry
-	 * at this position, a program is visiting the entries in order, and read-ahead starts. */
+	/* For a folder: the position of the entry that follows the one that was last looked up. If
+	 * the next lookup is for this following entry, a program is visiting the entries in order,
+	 * and read-ahead starts. The folder's block contains the encoded entries one after another,
+	 * and a position is counted in bytes backwards from the end of all entries. */
 	ptrdiff_t after_last;
 };
 

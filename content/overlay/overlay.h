@@ -146,8 +146,9 @@ struct overlay_limits {
 	 * waiting for a pause in the changes. A draft that reaches @version_bytes is stored
 	 * although it is incomplete, under the separate name NAME.partial-ID. */
 	uint64_t version_bytes, version_changes;
-	/* A name is stored @quiet_ms after its last change, and at the latest @busy_ms after its
-	 * first. A draft that is older than @busy_ms is stored as NAME.partial-ID. */
+	/* A version of a name is due @quiet_ms after the name's last change, or @busy_ms after its
+	 * first change if that is earlier. A previous version that is not safe yet can delay the
+	 * new one. A draft that is older than @busy_ms is stored as NAME.partial-ID. */
 	int64_t quiet_ms, busy_ms;
 	/* The shape of block trees, which only tests change. A data block holds @leaf_bytes, and an
 	 * inner block of a file has up to @file_width children. A folder larger than @split_bytes

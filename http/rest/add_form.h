@@ -43,12 +43,12 @@ struct add_form {
 	 * folder of the upload. Its number is the name of its guard. */
 	unsigned entry;
 	/*
-	 * The number of the entry that is a folder around all remaining files of the form.
-	 * Normally, each top-level file or folder starts a new entry. But once @entry has reached
-	 * @wrapped, no new entry is started. The value is:
+	 * The number of the last entry. Normally, each top-level file or folder starts a new entry.
+	 * But the entry with this number is a folder that contains all later files of the form. The
+	 * value is:
 	 *  - 1 if the client has asked to wrap the whole upload in a folder.
-	 *  - Otherwise, the number of the first entry that is a folder without a name, such as one
-	 *    sent as "." or "..".
+	 *  - Otherwise, the number of the first entry that is a folder without a name. The names
+	 *    "." and ".." count as no name.
 	 *  - UINT_MAX as long as neither applies.
 	 */
 	unsigned wrapped;
