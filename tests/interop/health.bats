@@ -201,13 +201,13 @@ kubos_run() {
 	peers_know 6 1
 	ours_start 6
 	wait_for 20 problem 6 "this peer is behind NAT"
-	fails problem 1 "behind NAT"
+	fails problem 1 "this peer is behind NAT"
 	on 6 nft add rule ip nat in ip daddr $outside tcp dport 9096 dnat to "$(host_ip 6)" # the router forwards
-	config_set "$(cfg 6)" ".cluster.announce_multiaddress = $(problem 6 "behind NAT" | grep -o '\[.*\]')"
+	config_set "$(cfg 6)" ".cluster.announce_multiaddress = $(problem 6 "this peer is behind NAT" | grep -o '\[.*\]')"
 	pinfs_stop "$(mnt 6)"
 	ours_start 6
 	wait_for 20 grep -F "\"/ip4/$outside/tcp/9096/p2p/$(peer_id 6)\"" "$(mnt 1)/peers/$(peer_id 6).json"
-	fails problem 6 "behind NAT"
+	fails problem 6 "this peer is behind NAT"
 }
 
 # pings_as N NAME: whether the latest ping that host N has for the identity of host 7 contains this peer
