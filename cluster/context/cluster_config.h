@@ -83,7 +83,7 @@ struct tracker_config {
 	int32_t concurrent_pins;
 	/* A pin loses its priority in the tracker's queue if it is older than
 	 * @priority_pin_max_age_ms, or has had more attempts than @priority_pin_max_retries. The
-	 * tracker retries the failed pins that have priority before those that have lost it. */
+	 * tracker retries failed pins with priority before failed pins without priority. */
 	int64_t priority_pin_max_age_ms;
 	int32_t priority_pin_max_retries;
 };

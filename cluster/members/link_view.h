@@ -40,7 +40,7 @@ bool link_view_lacks_kubo(const struct link_view *view, const struct peerid *mem
 /* Returns a new JSON list with the IDs of @member and of the members connected to it.
  *
  * A link report names only missing connections, so the function starts with a set of candidates and
- * removes those that are not connected to @member. The candidates are:
+ * removes each candidate that is not connected to @member. The candidates are:
  * - all members in the snapshot, if @member has sent a complete link report;
  * - the members in @peers, if the link report of @member is absent or truncated.
  *

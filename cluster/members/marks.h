@@ -1,5 +1,5 @@
 /*
- * Marks are flags that all members must learn, even those that are down when a flag changes. Each
+ * Marks are flags that all members must learn, even a member that is down when a flag changes. Each
  * mark has a kind, and the ID of the peer that it describes. There are four kinds:
  * - A member was taken out of service (peers/remove, undone by peers/add).
  * - The cluster is balancing its disks (peers/balance). This mark has a dummy peer ID.

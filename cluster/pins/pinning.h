@@ -75,7 +75,7 @@ int pinning_leave_to(struct pin *ret, const struct cid *cid, int64_t timestamp,
 
 /* Copies @pin to @ret, and adds or drops allocations of @ret until their number matches the
  * replication factors. For example, an import does this for a pin that has too few or too many
- * allocations. If there are too few candidates, the function uses those that exist, and does not
+ * allocations. If there are too few candidates, the function uses all of them, and does not
  * fail.
  *
  * @stored is the existing pin of the same CID. If @pin has no allocations, the function starts from

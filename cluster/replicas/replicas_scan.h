@@ -45,8 +45,8 @@ struct replicas_scan {
 	/* Two options that make the scan also list pins that are allocated to this peer, so that
 	 * the caller can move them to other peers:
 	 * - @gives_all lists all these pins. The caller sets it if this peer should hold no copies.
-	 * - @gives_failed lists those that this peer has repeatedly failed to pin. It skips a pin
-	 *   that this peer has already moved away once (replicas_mark_passed_on). */
+	 * - @gives_failed lists only the pins that this peer has repeatedly failed to pin. It skips
+	 *   a pin that this peer has already moved away once (replicas_mark_passed_on). */
 	bool gives_all, gives_failed;
 	/* This peer wants to leave the raft cluster once @gives_all has moved its pins. */
 	bool leaves;

@@ -64,10 +64,10 @@ int replies_next(struct cluster_replies *replies, const struct cid *cid,
 struct replies_holders {
 	unsigned n;        /* Number of holders, including this peer if it is one. */
 	uint32_t statuses; /* The statuses on the other holders, as bits (1 << status). */
-	/* Number of other holders that are assumed to have a complete copy: those that report
-	 * `pinned`, and those that do not mention the pin. The latter count because a query may ask
-	 * only for the pins that are not `pinned` yet. A holder with a complete copy then leaves
-	 * the pin out of its reply. */
+	/* Number of other holders that are assumed to have a complete copy. A holder counts if it
+	 * reports `pinned`, or if its reply omits the pin. An omission counts because a query may
+	 * ask only for the pins that are not `pinned` yet. A holder with a complete copy then
+	 * leaves the pin out of its reply. */
 	unsigned finished;
 	/* The reply that best explains a problem with the pin. It is chosen among the replies of
 	 * other holders that have an error message: the first one with the status `pin_error`, or

@@ -28,7 +28,7 @@
  *              this peer has pinned a CID, and the pin is then allocated to other peers
  *   kept       a held copy of a pin that is allocated to other peers. Kubo continues to pin the
  *              copy until those peers have the content
- *   released   a kept copy that this peer has given up, so that Kubo may unpin it
+ *   released   a former kept copy that this peer no longer keeps. Kubo may unpin it
  *   uploading  Kubo pins the CID for a client that adds content (POST /add). The tracker does not
  *              unpin the CID during the upload. Afterwards, the CID stays pinned here only if its
  *              pin is allocated to this peer, or as a kept copy
@@ -250,7 +250,7 @@ enum kept_state {
 	/* The copy is kept, but a check has yet to confirm that Kubo has it. */
 	KEPT_UNCHECKED,
 	KEPT_COMPLETE, /* A check has shown that Kubo has the copy. */
-	/* This peer has given up the copy, because the copy is no longer needed or was incomplete.
+	/* This peer no longer keeps the copy, because the copy is not needed or was incomplete.
 	 * Kubo may have unpinned it already. */
 	KEPT_RELEASED,
 };

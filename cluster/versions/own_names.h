@@ -1,6 +1,6 @@
 /*
  * A newcomer is a peer that joins the cluster of other peers (newcomer_steps.h); here it is this
- * peer. Its "own pins" are those that it had before joining. This module resolves the conflicts
+ * peer. Its "own pins" are the pins that it had before joining. This module resolves the conflicts
  * between the own pins and the cluster's pins, before the members learn of the own pins.
  *
  * Invariants:
