@@ -31,6 +31,8 @@ int content_write(struct content_task *task, struct content_open *open, uint64_t
 
 	if (r == 0)
 		r = overlay_write(overlay_of(task), &open->file, offset, data, size);
+	if (r == 0)
+		sync_note_writer(task, open);
 	if (r == 0 && appends)
 		early_note_append(task->content, node, size);
 	return sync_await_room(task, r);
@@ -46,11 +48,6 @@ int content_allocate(struct content_task *task, struct content_open *open, int f
 	return sync_await_room(task,
 			       overlay_allocate(overlay_of(task), &open->file, offset, size,
 						flags & zeroing, !(flags & FALLOC_FL_KEEP_SIZE)));
-}
-
-int content_flush_file(struct content_task *task, struct content_open *open)
-{
-	return open->file.node ? overlay_flush(overlay_of(task), &open->file) : 0;
 }
 
 int content_set_attr(struct content_task *task, const struct content_new_attr *attr,
@@ -135,6 +132,7 @@ int content_create(struct content_task *task, mode_t mode, int flags, struct con
 	}
 	open->node = open->file.node->number;
 	open->file.node->was_opened = true;
+	sync_note_writer(task, open);
 	*ret_open = open;
 	return show_new(task, 0, open->file.node, ret);
 }

@@ -125,9 +125,6 @@ int content_open_folder(struct content_task *task, struct content_open **ret);
 /* Closes and frees an open file or folder. Always returns 0. */
 int content_close(struct content_task *task, struct content_open *open);
 
-/* Returns whether the file was opened for writing. It may be called outside of a task. */
-bool content_open_writes(const struct content_open *open);
-
 /* Replaces the contents of @out by @size bytes of the file at @offset, or fewer at its end. */
 int content_read(struct content_task *task, struct content_open *open, uint64_t offset, size_t size,
 		 struct buf *out);
@@ -206,14 +203,10 @@ struct content_new_attr {
 int content_set_attr(struct content_task *task, const struct content_new_attr *attr,
 		     struct content_node *ret);
 
-/* Tells the overlay that a program has closed one descriptor of the open file. This matters for a
- * file that the program has created or emptied. If the peer crashes before content_close, the
- * recovery takes this call as a sign that the file is complete and can be stored in the cluster. */
-int content_flush_file(struct content_task *task, struct content_open *open);
-
 /*
- * Implements fsync(2): waits until all changes are on the local disk. Two kinds of calling programs
- * are special:
+ * Implements fsync(2): waits until all changes are on the local disk. If @open is open for writing,
+ * its draft ends first, and so do the drafts of the new files that the calling process writes in
+ * the same folder. Two kinds of calling programs are special:
  *
  *   - sync(1) has already waited, in its open, until the cluster has stored the changes. A failure
  *     of that wait does not fail the open. After such a failure, this function returns the error

@@ -9,6 +9,7 @@
 #include "content/operations.h"
 #include "content/publish.h"
 #include "content/task.h"
+#include "content/tree.h"
 #include "content/unstored.h"
 #include "util/clock.h"
 
@@ -71,7 +72,8 @@ static int await_stored(struct content_task *task, const char *name, bool spares
 			return r;
 		waits |= r == CONTENT_WAIT;
 	}
-	return waits ? CONTENT_WAIT : overlay_each_unfinished(overlay, refuse_unfinished, &search);
+	return waits ? CONTENT_WAIT
+		     : overlay_each_draft(overlay, DRAFTS_UNFINISHED, refuse_unfinished, &search);
 }
 
 /* Sets *@ret to the top-level name that contains the task's node, or to NULL for the root, which
@@ -137,6 +139,48 @@ static int await_for_unknown_caller(struct content_task *task)
 	return await_stored(task, name, true);
 }
 
+static pid_t process_of(struct content_task *task)
+{
+	return task->caller.get_process ? task->caller.get_process(task) : 0;
+}
+
+void sync_note_writer(struct content_task *task, struct content_open *open)
+{
+	/* The kernel names no thread when it writes the pages of a mapped file. */
+	if (!open->file.owns_draft || !task->caller.thread ||
+	    task->caller.thread == open->writing_thread)
+		return;
+	open->writing_thread = task->caller.thread;
+	open->writing_process = process_of(task);
+}
+
+/*
+ * Ends the draft of the file that the caller syncs, and those of the new files that the caller's
+ * process writes beside it. A database such as LevelDB syncs its index, but not the log that the
+ * index refers to, and keeps that log open for as long as it runs.
+ *
+ * Processes that pinfs cannot see count as one for each user.
+ */
+static int end_drafts(struct content_task *task, struct content_open *synced)
+{
+	struct overlay *overlay = &task->content->overlay;
+	pid_t process = -1;
+	int r = overlay_fsync(overlay, &synced->file);
+
+	list_each_entry (struct content_open, open, &task->content->open, link) {
+		if (r != 0)
+			break;
+		if (open == synced || !open->file.owns_draft ||
+		    open->file.node->parent != synced->file.node->parent)
+			continue;
+		if (process < 0)
+			process = process_of(task);
+		if (open->writing_process == process && (process || open->uid == task->caller.uid))
+			r = overlay_end_new_draft(overlay, &open->file);
+	}
+	return r;
+}
+
 int content_fsync(struct content_task *task, struct content_open *open)
 {
 	int r = 0;
@@ -148,7 +192,7 @@ int content_fsync(struct content_task *task, struct content_open *open)
 		return task->error.code;
 	}
 	if (open->file.node && overlay_file_writes(&open->file))
-		r = overlay_fsync(&task->content->overlay, &open->file);
+		r = end_drafts(task, open);
 	else
 		r = await_for_unknown_caller(task);
 	return r != 0 ? r : durable_sync_task(task);

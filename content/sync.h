@@ -21,6 +21,7 @@
 #include "content/task.h"
 
 struct change;
+struct content_open;
 struct node;
 
 /* Requests that the top-level name of @change is stored without the usual delay, and waits until
@@ -36,6 +37,10 @@ int sync_await_in_open(struct content_task *task, struct err *ret);
 /* Produces the text of the file NAME~stored that @node stands for: waits until NAME is safe, and
  * appends a line with its CID to @ret. Returns 0, CONTENT_WAIT or -errno. */
 int sync_read_stored(struct content_task *task, const struct node *node, struct buf *ret);
+
+/* Records that the caller of the task writes to @open. If the file is a new draft, it ends when the
+ * same process syncs another file in its folder. */
+void sync_note_writer(struct content_task *task, struct content_open *open);
 
 /* Makes the task wait for space if @result, the result of an operation such as a write, is -ENOSPC
  * or -EDQUOT. Returns CONTENT_WAIT as long as storing changes or collecting garbage can free space.

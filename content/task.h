@@ -47,6 +47,8 @@ struct task_caller {
 
 	/* Writes the name of the calling program to @out, which has room for @cap bytes. */
 	void (*get_program)(struct content_task *task, char *out, size_t cap);
+	/* Returns the ID of the process to which @thread belongs, or 0 if that is unknown. */
+	pid_t (*get_process)(struct content_task *task);
 	/* Returns whether the calling program is `rm`. */
 	bool (*is_rm)(struct content_task *task);
 	/* Returns whether the calling program is `rm -r`. */

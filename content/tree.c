@@ -259,6 +259,7 @@ static int open_file(struct content_task *task, struct content_open *open, int f
 	if (reads)
 		preload_bytes(task, node, &opened->preload);
 	node->was_opened = true;
+	sync_note_writer(task, open);
 	return 0;
 }
 
@@ -313,11 +314,6 @@ int content_close(struct content_task *task, struct content_open *open)
 	task->caller.thread = open->thread;
 	tree_free_open(task->content, open, true);
 	return 0;
-}
-
-bool content_open_writes(const struct content_open *open)
-{
-	return overlay_file_writes(&open->file);
 }
 
 void tree_close_all(struct content *content)

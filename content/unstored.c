@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -21,7 +22,7 @@
 #define SHOW_MS 100 /* how long a status query waits for the lock */
 /* A name appears in health/problems when storing it has failed or hung for this long. */
 #define STUCK_MS timer_ms("files_stuck", 60000)
-#define NAMED_MAX 10 /* the largest number of names that health/problems lists */
+#define NAMED_MAX 10 /* the largest number of names or files that one report lists */
 
 static int add_line(struct buf *out, const char *line)
 {
@@ -96,24 +97,104 @@ static int add_unfinished(void *arg, const struct change *change, const struct i
 	return add_line(report->out, line);
 }
 
+/* A file that a program is writing from scratch. */
+struct open_draft {
+	const struct change *change;
+	uint64_t number;
+};
+
+static int add_open_draft(void *drafts, const struct change *change, const struct inode *inode)
+{
+	const struct open_draft draft = { .change = change, .number = inode->number };
+
+	return buf_append(drafts, &draft, sizeof(draft));
+}
+
+static int compare_changes(const void *a, const void *b)
+{
+	const struct open_draft *first = a, *second = b;
+
+	return ((uintptr_t)first->change > (uintptr_t)second->change) -
+	       ((uintptr_t)first->change < (uintptr_t)second->change);
+}
+
+/* Appends to @line which of the sorted @drafts the versions of @change leave out. */
+static int add_left_out(const struct overlay *overlay, const struct change *change,
+			const struct buf *drafts, struct buf *line)
+{
+	const struct open_draft *all = (const void *)drafts->data, key = { .change = change };
+	const size_t n = drafts->len / sizeof(*all);
+	const struct open_draft *first =
+	    n > 0 ? bsearch(&key, all, n, sizeof(*all), compare_changes) : NULL;
+	size_t count = 0;
+	struct inode inode;
+	int r = 0;
+
+	if (!first)
+		return 0;
+	while (first > all && first[-1].change == change)
+		first--;
+	while (first + count < all + n && first[count].change == change)
+		count++;
+	for (size_t i = 0; r == 0 && i < count && i < NAMED_MAX; i++) {
+		r = buf_str(line,
+			    i > 0 ? ", " : "; its versions leave out what is being written to ");
+		if (r == 0 && inode_find(overlay->log.map, ITEM_INODE, first[i].number, &inode))
+			r = overlay_path(overlay, &inode, line);
+	}
+	return r == 0 && count > NAMED_MAX ? buf_printf(line, ", and %zu more", count - NAMED_MAX)
+					   : r;
+}
+
+/* Appends the line of @change to @out, if there is something to report. */
+static int add_name_line(struct content *content, const struct change *change,
+			 const struct buf *drafts, struct buf *out)
+{
+	char state[sizeof(struct err) + 64];
+	struct buf line = BUF_INIT(0);
+	int r;
+
+	unstored_describe(content, change->name, state, sizeof(state));
+	if (!*state)
+		return 0;
+	r = buf_printf(&line, "%s: %s", change->name, state);
+	if (r == 0)
+		r = add_left_out(&content->overlay, change, drafts, &line);
+	if (r == 0)
+		r = buf_terminate(&line);
+	if (r == 0)
+		r = add_line(out, (const char *)line.data);
+	buf_deinit(&line);
+	return r;
+}
+
+static int add_name_lines(struct content *content, struct buf *out)
+{
+	struct buf drafts = BUF_INIT(0);
+	int r = overlay_each_draft(&content->overlay, DRAFTS_IN_PROGRESS, add_open_draft, &drafts);
+
+	if (drafts.len > 0)
+		qsort(drafts.data, drafts.len / sizeof(struct open_draft),
+		      sizeof(struct open_draft), compare_changes);
+	list_each_entry (const struct change, change, &content->overlay.changes.all, link)
+		if (r == 0)
+			r = add_name_line(content, change, &drafts, out);
+	buf_deinit(&drafts);
+	return r;
+}
+
 static int add_progress(struct content *content, struct buf *out)
 {
-	char line[NAME_MAX + sizeof(struct err) + 64];
 	int r = content->log.failure.code < 0 ? add_line(out, content->log.failure.msg) : 0;
 
 	if (r == 0 && content->log.unconverted.code < 0)
 		r = add_line(out, content->log.unconverted.msg);
 	changes_sweep(&content->overlay);
-	list_each_entry (const struct change, change, &content->overlay.changes.all, link) {
-		const int n = snprintf(line, sizeof(line), "%.*s: ", NAME_MAX, change->name);
-
-		unstored_describe(content, change->name, line + n, sizeof(line) - (size_t)n);
-		if (r == 0 && line[n])
-			r = add_line(out, line);
-	}
+	if (r == 0)
+		r = add_name_lines(content, out);
 	return r < 0 ? r
-		     : overlay_each_unfinished(&content->overlay, add_unfinished,
-					       &(struct report){ content, out, 0 });
+		     : overlay_each_draft(&content->overlay, DRAFTS_UNFINISHED, add_unfinished,
+					  &(struct report){ content, out, 0 });
 }
 
 int content_progress(struct content *content, struct buf *out)
@@ -222,7 +303,8 @@ static int add_problems(struct content *content, struct buf *out)
 		r = add_line(out, line);
 	}
 	if (r == 0)
-		r = overlay_each_unfinished(&content->overlay, add_unfinished_problem, &report);
+		r = overlay_each_draft(&content->overlay, DRAFTS_UNFINISHED, add_unfinished_problem,
+				       &report);
 	if (r == 0 && report.names > NAMED_MAX)
 		r = buf_printf(out,
 			       "%d more names in files/ cannot be stored in the cluster; see "
@@ -269,10 +351,7 @@ static int log_unfinished(void *arg, const struct change *change, const struct i
 {
 	struct err e;
 
-	if (draft->draft.closed && draft->attr.size > 0 && change_is_safe(change))
-		log_warn("files/%s has a file that was open for writing. The next start stores it",
-			 change->name);
-	else if (unstored_explain_draft(arg, draft, &e) < 0)
+	if (unstored_explain_draft(arg, draft, &e) < 0)
 		log_warn("files/%s", e.msg);
 	return 0;
 }
@@ -286,7 +365,7 @@ void unstored_end(struct content *content)
 			    "%s/files, and the next start stores them",
 			    change->name, change->status < 0 ? ": " : "",
 			    change->status < 0 ? error_of(change) : "", content->data_folder);
-	overlay_each_unfinished(&content->overlay, log_unfinished, content);
+	overlay_each_draft(&content->overlay, DRAFTS_UNFINISHED, log_unfinished, content);
 }
 
 /* ---- a data folder, whether its peer runs or not ---- */

@@ -77,6 +77,11 @@ static void program_of(struct content_task *task, char *out, size_t cap)
 	caller_program(task->caller.thread, out, cap);
 }
 
+static pid_t process_of(struct content_task *task)
+{
+	return caller_thread_group(task->caller.thread);
+}
+
 static bool is_rm(struct content_task *task)
 {
 	char program[32];
@@ -132,6 +137,7 @@ struct content_request *content_request_new_with_string(fuse_req_t req, fuse_ino
 		.uid = fuse_req_ctx(req)->uid,
 		.is_guest = content_rights_is_guest(request->fs, req),
 		.get_program = program_of,
+		.get_process = process_of,
 		.is_rm = is_rm,
 		.removes_trees = removes_trees,
 	};

@@ -327,25 +327,6 @@ void do_content_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t off, o
 	requests_post_task(request->fs, &request->task);
 }
 
-static int serve_flush(struct content_request *request)
-{
-	const int r = content_flush_file(&request->task, request->open);
-
-	return reply_if_done(request, r);
-}
-
-void do_content_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
-{
-	const enum content_access access =
-	    content_open_writes(open_of(fi)) ? ACCESS_WRITE : ACCESS_READ;
-	struct content_request *request = content_request_new(req, ino, "", access, serve_flush);
-
-	if (!request)
-		return;
-	request->open = open_of(fi);
-	requests_post_task(request->fs, &request->task);
-}
-
 static int serve_release(struct content_request *request)
 {
 	const int r = content_close(&request->task, request->open);

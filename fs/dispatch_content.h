@@ -52,9 +52,6 @@ void do_content_write(fuse_req_t req, fuse_ino_t ino, const char *buf, size_t si
 void do_content_fallocate(fuse_req_t req, fuse_ino_t ino, int mode, off_t off, off_t size,
 			  struct fuse_file_info *fi);
 
-/* Handles the close(2) of one descriptor of an open file. */
-void do_content_flush(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
-
 /* Frees an open file after its last descriptor was closed. */
 void do_content_release(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi);
 

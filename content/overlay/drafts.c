@@ -260,18 +260,19 @@ int overlay_expose_drafts(struct overlay *overlay, bool all)
 	return r;
 }
 
-int overlay_each_unfinished(struct overlay *overlay,
-			    int (*each)(void *arg, const struct change *change,
-					const struct inode *draft),
-			    void *arg)
+int overlay_each_draft(struct overlay *overlay, enum draft_phase phase,
+		       int (*each)(void *arg, const struct change *change,
+				   const struct inode *draft),
+		       void *arg)
 {
 	struct inode inode;
 	int r = 0;
 
 	for (uint64_t number = 0; r == 0 && next_draft(overlay, &number, &inode);) {
 		const struct node *node = node_find(&overlay->nodes, number);
+		const bool has_owner = node && node->draft_owners > 0;
 
-		if (!node || node->writers == 0)
+		if (has_owner == (phase == DRAFTS_IN_PROGRESS))
 			r = each(arg, change_of(overlay, &inode), &inode);
 	}
 	return r;

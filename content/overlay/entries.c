@@ -177,9 +177,11 @@ int overlay_create(struct overlay *overlay, uint64_t folder, const char *name, m
 	const int r = create_inode(overlay, folder, name, S_IFREG | (mode & 0777), NULL,
 				   writes && draft_begins_with(flags), &node);
 
-	if (r == 0)
-		file_attach(overlay, node, flags, ret);
-	return r;
+	if (r != 0)
+		return r;
+	*ret = (struct overlay_file){ .node = node, .flags = flags };
+	file_attach(overlay, ret);
+	return 0;
 }
 
 /* ---- copies ---- */

@@ -39,18 +39,32 @@ static int end_edit(struct overlay *overlay, struct node *node, const struct ino
 	return r;
 }
 
-static void note_new_bytes(const struct overlay *overlay, struct inode *inode)
-{
-	inode->attr.mtime_ns = overlay->now_ns;
-	inode->draft.closed = false;
-}
-
 static int check_size(struct overlay *overlay, uint64_t off, uint64_t n)
 {
 	if (off <= OVERLAY_FILE_MAX && n <= OVERLAY_FILE_MAX - off)
 		return 0;
 	return err_set(overlay->error, -EFBIG, "a file in files/ can have at most %llu TiB",
 		       (unsigned long long)(OVERLAY_FILE_MAX >> 40));
+}
+
+/* ---- the owners of drafts ---- */
+
+static void set_owner(struct overlay_file *file, bool owns_draft)
+{
+	file->node->draft_owners -= file->owns_draft;
+	file->node->draft_owners += owns_draft;
+	file->owns_draft = owns_draft;
+}
+
+/* A file can stay open after an fsync or a rename has ended its draft. It does not own the next
+ * draft of @node. */
+static void drop_owners(struct overlay *overlay, const struct node *node)
+{
+	if (node->draft_owners == 0)
+		return;
+	list_each_entry (struct overlay_file, file, &overlay->files, link)
+		if (file->node == node)
+			set_owner(file, false);
 }
 
 /* ---- sizes and attributes ---- */
@@ -80,11 +94,13 @@ static void resize(struct overlay *overlay, struct inode *inode, uint64_t size, 
 		redo_put_extent(&overlay->log, inode->content,
 				(struct extent){ .start = size, .end = INT64_MAX }, 0);
 	inode->attr.size = size;
-	note_new_bytes(overlay, inode);
+	inode->attr.mtime_ns = overlay->now_ns;
 }
 
 int overlay_set_attr(struct overlay *overlay, struct node *node, const struct attr_change *change)
 {
+	const bool as_draft = change->size && *change->size == 0 && change->file &&
+			      draft_begins_with(change->file->flags);
 	struct inode inode;
 	int r = change->size ? check_size(overlay, *change->size, 0) : 0;
 
@@ -94,30 +110,44 @@ int overlay_set_attr(struct overlay *overlay, struct node *node, const struct at
 		r = begin_edit(overlay, node, change->size && *change->size == 0, &inode);
 	if (r != 0)
 		return r;
+	if (!inode.draft.since_ns)
+		drop_owners(overlay, node);
 	if (change->size)
-		resize(overlay, &inode, *change->size,
-		       change->file && draft_begins_with(change->file->flags));
+		resize(overlay, &inode, *change->size, as_draft);
 	if (change->mode && !S_ISLNK(inode.attr.mode))
 		inode.attr.mode = overlay_mode((inode.attr.mode & S_IFMT) | (*change->mode & 0777));
 	if (change->mtime_ns)
 		inode.attr.mtime_ns = *change->mtime_ns;
-	return end_edit(overlay, node, &inode, NULL, 0);
+	r = end_edit(overlay, node, &inode, NULL, 0);
+	if (r == 0 && as_draft && inode.draft.since_ns)
+		set_owner(change->file, true);
+	return r;
 }
 
 /* ---- opening and closing ---- */
 
-void file_attach(struct overlay *overlay, struct node *node, int flags, struct overlay_file *ret)
+static bool is_draft(const struct overlay *overlay, const struct node *node)
 {
-	*ret = (struct overlay_file){ .node = node, .flags = flags };
-	list_add_tail(&overlay->files, &ret->link);
+	const struct key draft = inode_key(ITEM_DRAFT, node->number);
+
+	return map_get(overlay->log.map, &draft) != NULL;
+}
+
+void file_attach(struct overlay *overlay, struct overlay_file *file)
+{
+	struct node *node = file->node;
+
+	list_add_tail(&overlay->files, &file->link);
 	node->opens++;
-	node->writers += overlay_file_writes(ret);
+	node->writers += overlay_file_writes(file);
+	if (overlay_file_writes(file) && node->draft_owners == 0 && is_draft(overlay, node))
+		set_owner(file, true);
 }
 
 int overlay_open(struct overlay *overlay, struct node *node, int flags, struct overlay_file *ret)
 {
 	static const uint64_t zero = 0;
-	const struct overlay_file file = { .flags = flags };
+	struct overlay_file file = { .node = node, .flags = flags };
 	const bool writes = overlay_file_writes(&file);
 	int r = 0;
 
@@ -131,9 +161,11 @@ int overlay_open(struct overlay *overlay, struct node *node, int flags, struct o
 		r = overlay_set_attr(
 		    overlay, node,
 		    &(struct attr_change){ .size = &zero, .file = writes ? &file : NULL });
-	if (r == 0)
-		file_attach(overlay, node, flags, ret);
-	return r;
+	if (r != 0)
+		return r;
+	*ret = file;
+	file_attach(overlay, ret);
+	return 0;
 }
 
 /* Finds the draft that @file writes, and rebases its name before the draft ends. Returns -ENOENT if
@@ -147,22 +179,6 @@ static int find_draft(struct overlay *overlay, const struct overlay_file *file, 
 	return overlay_rebase(overlay, change_of(overlay, ret)->name);
 }
 
-/* Shells close a copy of the descriptor before the first write, so a close ends no draft. But if
- * the peer is killed before it learns of the last close, the next start ends a draft that was
- * closed. */
-int overlay_flush(struct overlay *overlay, struct overlay_file *file)
-{
-	struct inode inode;
-	const int r = find_draft(overlay, file, &inode);
-
-	if (r != 0 || inode.draft.closed)
-		return r == -ENOENT ? 0 : r;
-	inode.draft.closed = true;
-	redo_begin(&overlay->log);
-	redo_put_inode(&overlay->log, ITEM_INODE, &inode);
-	return overlay_commit(overlay, NULL, 0);
-}
-
 int overlay_fsync(struct overlay *overlay, struct overlay_file *file)
 {
 	struct inode inode;
@@ -173,6 +189,26 @@ int overlay_fsync(struct overlay *overlay, struct overlay_file *file)
 	return draft_finish(overlay, &inode);
 }
 
+/* Returns whether versions would lose nothing if they had the draft @inode as it is. */
+static bool replaces_nothing(const struct overlay *overlay, const struct inode *inode)
+{
+	struct inode previous;
+
+	return inode->draft.flaw == DRAFT_SOUND &&
+	       (!inode_find(overlay->log.map, ITEM_DRAFT, inode->number, &previous) ||
+		(previous.attr.size == 0 && !previous.attr.provisional));
+}
+
+int overlay_end_new_draft(struct overlay *overlay, struct overlay_file *file)
+{
+	struct inode inode;
+	const int r = find_draft(overlay, file, &inode);
+
+	if (r != 0)
+		return r == -ENOENT ? 0 : r;
+	return replaces_nothing(overlay, &inode) ? draft_finish(overlay, &inode) : 0;
+}
+
 /* If one of these batches fails, the draft stays unfinished, and the next start deletes the
  * inode. */
 void overlay_close(struct overlay *overlay, struct overlay_file *file, bool by_program)
@@ -180,8 +216,10 @@ void overlay_close(struct overlay *overlay, struct overlay_file *file, bool by_p
 	struct node *node = file->node;
 	struct inode inode;
 	const bool exists = inode_find(overlay->log.map, ITEM_INODE, node->number, &inode);
+	const bool is_last_owner = file->owns_draft && node->draft_owners == 1;
 
-	assert(node->opens > 0);
+	assert(node->opens > 0 && node->draft_owners <= node->writers);
+	set_owner(file, false);
 	list_del(&file->link);
 	node->opens--;
 	node->writers -= overlay_file_writes(file);
@@ -190,8 +228,7 @@ void overlay_close(struct overlay *overlay, struct overlay_file *file, bool by_p
 		inode_delete(overlay, &inode);
 		if (overlay_commit(overlay, NULL, 0) == 0)
 			inode_save_to_node(overlay, &inode, NULL);
-	} else if (exists && inode.draft.since_ns && by_program && overlay_file_writes(file) &&
-		   node->writers == 0 && !file->failed) {
+	} else if (exists && inode.draft.since_ns && by_program && is_last_owner && !file->failed) {
 		draft_finish(overlay, &inode);
 	}
 	node_release(&overlay->nodes, node, 0);
@@ -207,11 +244,9 @@ static void note_failure(struct overlay *overlay, struct overlay_file *file, uin
 		file->failed_at = off;
 	file->failed = true;
 	if (!inode_find(overlay->log.map, ITEM_INODE, file->node->number, &inode) ||
-	    !inode.draft.since_ns || (!inode.draft.closed && inode.draft.flaw != DRAFT_SOUND))
+	    !inode.draft.since_ns || inode.draft.flaw != DRAFT_SOUND)
 		return;
-	inode.draft.closed = false;
-	if (inode.draft.flaw == DRAFT_SOUND)
-		inode.draft.flaw = DRAFT_CUT;
+	inode.draft.flaw = DRAFT_CUT;
 	redo_begin(&overlay->log);
 	redo_put_inode(&overlay->log, ITEM_INODE, &inode);
 	redo_commit(&overlay->log, NULL, 0);
@@ -239,7 +274,7 @@ int overlay_write(struct overlay *overlay, struct overlay_file *file, uint64_t o
 	redo_put_data(&overlay->log, inode.content, off, n);
 	if (off + n > inode.attr.size)
 		inode.attr.size = off + n;
-	note_new_bytes(overlay, &inode);
+	inode.attr.mtime_ns = overlay->now_ns;
 	if (repairs && inode.draft.flaw == DRAFT_CUT)
 		inode.draft.flaw = DRAFT_SOUND;
 	r = end_edit(overlay, file->node, &inode, data, n);
@@ -276,7 +311,7 @@ int overlay_allocate(struct overlay *overlay, struct overlay_file *file, uint64_
 				(struct extent){ .start = off, .end = off + n }, 0);
 	if (extends && off + n > inode.attr.size)
 		inode.attr.size = off + n;
-	note_new_bytes(overlay, &inode);
+	inode.attr.mtime_ns = overlay->now_ns;
 	return end_edit(overlay, file->node, &inode, NULL, 0);
 }
 

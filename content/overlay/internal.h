@@ -275,9 +275,9 @@ void inode_of_base(const struct node *node, const struct place *place, struct in
 
 /* ---- files.c ---- */
 
-/* Initialises @ret as an open file of @node, with the flags of open(2). Increments node.opens, and
- * also node.writers if @flags allow writing. */
-void file_attach(struct overlay *overlay, struct node *node, int flags, struct overlay_file *ret);
+/* Registers @file, whose node and flags are set, as an open file. If the node is a draft without an
+ * owner, a file that writes becomes its owner. */
+void file_attach(struct overlay *overlay, struct overlay_file *file);
 
 /* ---- retire.c ---- */
 

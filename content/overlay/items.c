@@ -95,8 +95,7 @@ static void put_base(struct pb_writer *writer, unsigned field, const struct base
 int inode_encode(const struct inode *inode, struct buf *out)
 {
 	const struct attr *attr = &inode->attr;
-	const bool flags[] = { attr->untimed, attr->provisional, attr->opaque,
-			       inode->draft.closed };
+	const bool flags[] = { attr->untimed, attr->provisional, attr->opaque };
 	struct pb_writer writer = pb_writer_of(out);
 
 	put_number(&writer, INODE_PARENT, inode->parent);
@@ -287,8 +286,7 @@ static void get_base(const struct pb_field *fields, struct base *ret)
 void inode_decode(uint64_t number, const uint8_t *value, size_t size, struct inode *ret)
 {
 	struct attr *attr = &ret->attr;
-	bool *const flags[] = { &attr->untimed, &attr->provisional, &attr->opaque,
-				&ret->draft.closed };
+	bool *const flags[] = { &attr->untimed, &attr->provisional, &attr->opaque };
 	struct pb_field fields[INODE_FIELDS] = { 0 };
 
 	pb_last(value, size, fields, INODE_FIELDS);

@@ -68,7 +68,6 @@ enum draft_flaw {
  * versions contain the file's previous content, or omit the file if it is new. */
 struct draft {
 	int64_t since_ns; /* wall-clock time at which the draft began; 0: the file is no draft */
-	bool closed;      /* a descriptor of the file was closed after the last write */
 	enum draft_flaw flaw;
 	/* Once a draft has been in progress for a long time or has grown large, versions also
 	 * contain the bytes written so far, as a separate file NAME.partial-ID. This field is the

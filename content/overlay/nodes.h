@@ -40,6 +40,7 @@ struct node {
 	char *name;
 	uint64_t references;     /* the kernel's lookup count, plus temporary references */
 	unsigned opens, writers; /* the number of open files, and how many of them can write */
+	unsigned draft_owners;   /* the number of open files with overlay_file.owns_draft */
 	enum node_role role;
 	bool gone; /* the node was removed or replaced, so no name leads to it */
 	/* The node was changed on this peer since pinfs started, so its number and ctime cannot be

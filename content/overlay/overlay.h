@@ -20,7 +20,8 @@
  *   pending          A version is pending from its build until it is retired.
  *   draft            a file that a program has created or emptied, and writes from scratch. Until
  *                    the draft is complete, versions contain the file's previous content, or omit a
- *                    new file.
+ *                    new file. The open file that began a draft is its *owner*, and the draft is
+ *                    complete at the owner's last close. A draft without an owner is *unfinished*.
  *   first block      the root of the tree of blocks of a file or folder; it has the attributes
  *   stamp            the logical timestamp of a version, which merging needs (types/stamp.h)
  *   lineage          the version vector of a version: the edits it includes (types/lineage.h)
@@ -189,6 +190,9 @@ struct overlay_file {
 	struct list link; /* in overlay.files */
 	struct node *node;
 	int flags; /* the flags of open(2) */
+	/* This open file has begun the node's latest draft, has emptied it again, or has found it
+	 * unfinished. The flag stays set if that draft ends before the close. */
+	bool owns_draft;
 	/* A write at the offset @failed_at has failed, and was not repeated successfully. */
 	bool failed;
 	uint64_t failed_at;
@@ -296,18 +300,17 @@ int overlay_relabel(struct overlay *overlay, const char *from, const char *to);
  * was replaced since its lookup, or -EPERM for writing to content that is not UnixFS. */
 int overlay_open(struct overlay *overlay, struct node *node, int flags, struct overlay_file *ret);
 
-/* Handles each close(2) of a descriptor: marks a draft as closed, so that the recovery after a
- * crash treats the draft as complete. Does nothing if @file is read-only, or @file->failed is
- * set. */
-int overlay_flush(struct overlay *overlay, struct overlay_file *file);
-
 /* Handles fsync(2): ends the file's draft, so that the next version includes the file. Does nothing
  * if @file is read-only, or @file->failed is set. The caller syncs the log afterwards. */
 int overlay_fsync(struct overlay *overlay, struct overlay_file *file);
 
+/* Like overlay_fsync, but does nothing if the draft replaces content: versions keep that content.
+ */
+int overlay_end_new_draft(struct overlay *overlay, struct overlay_file *file);
+
 /*
  * Releases @file after its last descriptor was closed. If the file is a draft and @file is its last
- * writer, the draft ends, except in two cases:
+ * owner, the draft ends, except in two cases:
  *
  *   - A write has failed (@file->failed).
  *   - @by_program is false, which means that the peer is stopping while the file is open.
@@ -329,7 +332,7 @@ struct attr_change {
 	const uint64_t *size;
 	const mode_t *mode;
 	const int64_t *mtime_ns;
-	const struct overlay_file *file; /* the open file through which the size is set, or NULL */
+	struct overlay_file *file; /* the open file through which the size is set, or NULL */
 };
 
 /* Changes the size, the permissions or the mtime of @node atomically. */
@@ -353,12 +356,17 @@ int overlay_read(struct overlay *overlay, const struct node *node, uint64_t off,
  * NAME.partial-ID. With @all, drafts of any age are included. Empty drafts are skipped. */
 int overlay_expose_drafts(struct overlay *overlay, bool all);
 
-/* Calls @each for the drafts that no program has open for writing, such as those that a failed
- * write or a crash has left. Stops at the first nonzero result and returns it. */
-int overlay_each_unfinished(struct overlay *overlay,
-			    int (*each)(void *arg, const struct change *change,
-					const struct inode *draft),
-			    void *arg);
+/* Selects the drafts that overlay_each_draft visits. */
+enum draft_phase {
+	DRAFTS_IN_PROGRESS, /* those that have an owner */
+	DRAFTS_UNFINISHED,  /* the others, which a failed write or a crash has left */
+};
+
+/* Calls @each for the drafts in @phase. Stops at the first nonzero result and returns it. */
+int overlay_each_draft(struct overlay *overlay, enum draft_phase phase,
+		       int (*each)(void *arg, const struct change *change,
+				   const struct inode *draft),
+		       void *arg);
 
 /* ---- recover.c ---- */
 

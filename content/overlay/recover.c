@@ -82,7 +82,6 @@ static int mark_damaged(struct overlay *overlay, uint64_t number)
 	redo_begin(&overlay->log);
 	if (!inode.draft.since_ns)
 		draft_begin(overlay, &inode, NULL);
-	inode.draft.closed = false;
 	inode.draft.flaw = DRAFT_DAMAGED;
 	redo_put_inode(&overlay->log, ITEM_INODE, &inode);
 	return overlay_commit(overlay, NULL, 0);
@@ -297,22 +296,6 @@ static void delete_unused(struct overlay *overlay)
 	map_release(map);
 }
 
-/* A draft that was closed lacks only the notice of its last close. An empty one may be that of a
- * shell that has closed a copy of the descriptor. */
-static void finish_closed_drafts(struct overlay *overlay)
-{
-	struct map *map = map_snapshot(overlay->log.map);
-	struct inode inode;
-
-	map_each_of_kind (item, map, ITEM_DRAFT) {
-		overlay->drafts_due_ns = overlay->now_ns;
-		if (inode_find(overlay->log.map, ITEM_INODE, item->id, &inode) &&
-		    inode.draft.closed && inode.attr.size > 0)
-			draft_finish(overlay, &inode);
-	}
-	map_release(map);
-}
-
 /* ---- names ---- */
 
 static int list_built(struct overlay *overlay, struct change *change)
@@ -417,7 +400,7 @@ int overlay_recover(struct overlay *overlay, struct err *e)
 	if (r < 0)
 		return e && e->code == r ? r : err_sys(e, r, "cannot read the log");
 	delete_unused(overlay);
-	finish_closed_drafts(overlay);
+	overlay->drafts_due_ns = overlay->now_ns; /* The log may have old drafts. */
 	return 0;
 }
 

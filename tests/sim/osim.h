@@ -76,7 +76,7 @@ struct osim_file {
 	int parent; /* an index; 0 is files/ itself */
 	char name[OSIM_NAME_MAX];
 	struct osim_content now, previous;
-	bool is_draft, closed;
+	bool is_draft;
 };
 
 struct osim_model {

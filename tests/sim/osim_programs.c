@@ -242,12 +242,6 @@ static int rename_file(int index)
 
 /* ---- files ---- */
 
-static void note_new_bytes(struct osim_file *file)
-{
-	file->now.mtime_ns = here->now_ns;
-	file->closed = false;
-}
-
 static void note_size(struct osim_file *file, uint32_t size, int flags)
 {
 	if (size == 0 && begins_draft(flags) && !file->is_draft && file->parent != OSIM_UNLINKED) {
@@ -256,7 +250,7 @@ static void note_size(struct osim_file *file, uint32_t size, int flags)
 	}
 	memset(file->now.bytes + size, 0, OSIM_BYTES - size);
 	file->now.size = size;
-	note_new_bytes(file);
+	file->now.mtime_ns = here->now_ns;
 }
 
 static int open_file(int index)
@@ -312,7 +306,6 @@ static int write_file(int index)
 	const uint32_t max = punches || OSIM_BYTES - off < WRITE_MAX ? OSIM_BYTES - off : WRITE_MAX;
 	const uint32_t n = 1 + sim_roll(max);
 	uint8_t bytes[OSIM_BYTES] = { 0 };
-	struct inode inode;
 	int r;
 
 	for (uint32_t i = 0; !punches && i < n; i++)
@@ -320,16 +313,22 @@ static int write_file(int index)
 	sim_say("# write %d, %u at %u, punches %d\n", index, n, off, punches);
 	AWAIT(r, punches ? overlay_allocate(here, osim.open[index], off, n, true, false)
 			 : overlay_write(here, osim.open[index], off, bytes, n));
-	if (r < 0 && inode_find(here->log.map, ITEM_INODE, osim.nodes[index]->number, &inode))
-		file->closed &= inode.draft.closed;
 	if (r < 0)
 		return r;
 	osim_build_early(osim.open[index]->node->number);
 	memcpy(file->now.bytes + off, bytes, n);
 	if (!punches && off + n > file->now.size)
 		file->now.size = off + n;
-	note_new_bytes(file);
+	file->now.mtime_ns = here->now_ns;
 	return 0;
+}
+
+static bool is_sound_draft(int index)
+{
+	struct inode inode;
+
+	return inode_find(here->log.map, ITEM_INODE, osim.nodes[index]->number, &inode) &&
+	       inode.draft.flaw == DRAFT_SOUND;
 }
 
 static int use_open_file(int index)
@@ -351,8 +350,11 @@ static int use_open_file(int index)
 		AWAIT(r, overlay_fsync(here, open));
 		files[index].is_draft &= r < 0 || open->failed;
 	} else if (what < 15) {
-		AWAIT(r, overlay_flush(here, open));
-		files[index].closed |= r == 0 && !open->failed;
+		const bool is_sound = is_sound_draft(index);
+
+		AWAIT(r, overlay_end_new_draft(here, open));
+		files[index].is_draft &=
+		    r < 0 || open->failed || !is_sound || files[index].previous.size > 0;
 	} else {
 		close_file(index, true);
 	}

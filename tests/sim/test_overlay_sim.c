@@ -95,7 +95,6 @@ static void choose_model(uint64_t seq)
 		     file < osim.model.files + OSIM_FILES; file++) {
 			if (file->parent == OSIM_UNLINKED)
 				file->now.mode = 0;
-			file->is_draft &= !(file->closed && file->now.size > 0);
 		}
 		if (osim_shows_model())
 			return;
