@@ -209,28 +209,27 @@ int client_sync(struct client *client);
  * that takes longer than @wait_ms. */
 int client_store(struct client *client, const char *name, int64_t wait_ms);
 
-/* An upload of one file. The file is written under a temporary name and then renamed, so that it
- * appears complete or not at all. The caller sets the first three fields, zeroes the others, and
+/* An upload of one file. The file has no name until it is complete, so no folder and no version
+ * has a part of it. The caller sets the first three fields, zeroes the others, and
  * keeps @folder and @name valid until client_upload_end. */
 struct client_upload {
 	const struct client_entry *folder;
 	const char *name;
 	bool replaces; /* Replace an existing file, instead of failing with -EEXIST. */
 
-	char temporary[32]; /* the temporary name; "" after the commit */
 	struct content_open *open;
 	uint64_t size; /* bytes written so far */
 };
 
-/* Checks that the user may create or replace the file upload->name, and creates the temporary
+/* Checks that the user may create or replace the file upload->name, and creates the unnamed
  * file. */
 int client_upload_begin(struct client *client, struct client_upload *upload);
 
-/* Appends the @n bytes at @data to the temporary file. */
+/* Appends the @n bytes at @data to the file. */
 int client_upload_append(struct client *client, struct client_upload *upload, const void *data,
 			 size_t n);
 
-/* Sets the file's modification time unless @mtime_ns is NULL, and gives the file its final name. */
+/* Sets the file's modification time unless @mtime_ns is NULL, and gives the file its name. */
 int client_upload_commit(struct client *client, struct client_upload *upload,
 			 const int64_t *mtime_ns);
 

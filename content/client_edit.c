@@ -6,7 +6,6 @@
  * valid, and only the name must expire from the kernel's cache.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -189,29 +188,23 @@ out:
 struct rename_args {
 	uint64_t to_folder;
 	const char *to_name;
-	unsigned flags;
 };
 
 static int rename_entry(struct content_task *task, void *arg)
 {
 	const struct rename_args *args = arg;
 	const bool was_leased = has_lease(task, task->node, task->name);
-	const bool replaces_leased = has_lease(task, args->to_folder, args->to_name);
-	const int r = content_rename(task, args->to_folder, args->to_name, args->flags);
+	const int r = content_rename(task, args->to_folder, args->to_name, RENAME_NOREPLACE);
 
 	if (r == 0 && was_leased)
 		leases_note_bypass(task->content, task->node, task->name);
-	if (r == 0 && replaces_leased)
-		leases_note_bypass(task->content, args->to_folder, args->to_name);
 	return r;
 }
 
 static int rename_one(struct client *client, uint64_t folder, const char *name, uint64_t to_folder,
-		      const char *to_name, bool replaces)
+		      const char *to_name)
 {
-	struct rename_args args = { .to_folder = to_folder,
-				    .to_name = to_name,
-				    .flags = replaces ? 0 : RENAME_NOREPLACE };
+	struct rename_args args = { .to_folder = to_folder, .to_name = to_name };
 	struct client_call call = { .task = { .node = folder, .name = name },
 				    .work = rename_entry,
 				    .arg = &args };
@@ -234,7 +227,7 @@ int client_rename(struct client *client, const struct client_entry *folder, cons
 		/* As in the kernel, a folder must be writable to get a new parent, because its
 		 * entry ".." changes. */
 		r = check_writable(client, &entry, name);
-	return r < 0 ? r : rename_one(client, folder->node, name, to_folder->node, to_name, false);
+	return r < 0 ? r : rename_one(client, folder->node, name, to_folder->node, to_name);
 }
 
 static int copy_entry(struct content_task *task, void *arg)
@@ -299,15 +292,11 @@ struct create_args {
 	struct content_open *opened; /* receives the open file */
 };
 
-/* Creates and opens the temporary file of an upload. The open file keeps the node in memory. */
 static int create_file(struct content_task *task, void *arg)
 {
 	struct create_args *args = arg;
-	struct content_node created;
-	const int r =
-	    content_create(task, args->mode, O_WRONLY | O_CREAT | O_EXCL, &created, &args->opened);
 
-	return forget_created(task, r, &created);
+	return content_create_unnamed(task, args->mode, &args->opened);
 }
 
 /* Checks that the upload may take its name, and chooses the mode of the new file. A file that
@@ -332,19 +321,13 @@ static int check_target(struct client *client, const struct client_upload *uploa
 int client_upload_begin(struct client *client, struct client_upload *upload)
 {
 	struct create_args args = { .opened = NULL };
-	struct client_call call = { .task = { .node = upload->folder->node,
-					      .name = upload->temporary },
+	struct client_call call = { .task = { .node = upload->folder->node, .name = upload->name },
 				    .work = create_file,
 				    .arg = &args };
-	uint32_t random;
 	int r = check_target(client, upload, &args.mode);
 
 	if (r < 0)
 		return r;
-	r = uv_random(NULL, NULL, &random, sizeof(random), 0, NULL);
-	if (r < 0)
-		return client_refuse(client, r, upload->name);
-	snprintf(upload->temporary, sizeof(upload->temporary), ".upload-%08x", random);
 	r = run_change(client, &call);
 	upload->open = args.opened;
 	return r;
@@ -393,13 +376,24 @@ static int set_attr(struct content_task *task, void *attr)
 	return content_set_attr(task, attr, &changed);
 }
 
-/* The file stays open, and so remains a draft: no version includes it before it has its final
- * name. */
+static int name_file(struct content_task *task, void *arg)
+{
+	const struct client_upload *upload = arg;
+	const bool replaces_leased = has_lease(task, task->node, task->name);
+	const int r = content_name_file(task, upload->open, upload->replaces);
+
+	if (r == 0 && replaces_leased)
+		leases_note_bypass(task->content, task->node, task->name);
+	return r;
+}
+
 int client_upload_commit(struct client *client, struct client_upload *upload,
 			 const int64_t *mtime_ns)
 {
-	const uint64_t folder = upload->folder->node;
-	int r;
+	struct client_call naming = { .task = { .node = upload->folder->node,
+						.name = upload->name },
+				      .work = name_file,
+				      .arg = upload };
 
 	if (mtime_ns) {
 		struct content_new_attr attr = { .has_mtime = true,
@@ -407,43 +401,26 @@ int client_upload_commit(struct client *client, struct client_upload *upload,
 		struct client_call call = { .task.node = upload->open->node,
 					    .work = set_attr,
 					    .arg = &attr };
+		const int r = run_change(client, &call);
 
-		r = run_change(client, &call);
 		if (r < 0)
 			return r;
 	}
-	r = rename_one(client, folder, upload->temporary, folder, upload->name, upload->replaces);
-	if (r == 0)
-		upload->temporary[0] = '\0';
-	return r;
+	return run_change(client, &naming);
 }
 
-/* Closes the file of an upload. An uncommitted upload is abandoned instead, because a regular close
- * would end the draft and let versions include the incomplete file. */
-static int close_upload(struct content_task *task, void *arg)
+static int close_file(struct content_task *task, void *open)
 {
-	const struct client_upload *upload = arg;
-
-	if (!*upload->temporary)
-		return content_close(task, upload->open);
-	tree_free_open(task->content, upload->open, false);
-	return 0;
+	return content_close(task, open);
 }
 
 void client_upload_end(struct client *client, struct client_upload *upload)
 {
-	struct client_call call = { .work = close_upload, .arg = upload };
+	struct client_call call = { .work = close_file, .arg = upload->open };
 	const struct err reason = client->error;
 
 	if (!upload->open)
 		return;
-	if (*upload->temporary) {
-		const bool was_interrupted = atomic_exchange(&client->is_interrupted, false);
-
-		remove_one(client, upload->folder->node, upload->temporary, S_IFREG);
-		if (was_interrupted)
-			atomic_store(&client->is_interrupted, true);
-	}
 	run_change(client, &call);
 	upload->open = NULL;
 	client->error = reason;

@@ -137,6 +137,31 @@ int content_create(struct content_task *task, mode_t mode, int flags, struct con
 	return show_new(task, 0, open->file.node, ret);
 }
 
+int content_create_unnamed(struct content_task *task, mode_t mode, struct content_open **ret)
+{
+	struct content_open *open = tree_new_open(task);
+	int r;
+
+	if (!open)
+		return -ENOMEM;
+	r = overlay_create_unnamed(overlay_of(task), task->node, task->name, mode, &open->file);
+	if (r == 0)
+		open->node = open->file.node->number;
+	if (r == 0 && task->caller.is_guest)
+		open->file.node->guest = task->caller.uid;
+	return tree_end_open(task, open, sync_await_room(task, r), ret);
+}
+
+int content_name_file(struct content_task *task, struct content_open *open, bool replaces)
+{
+	const int r =
+	    overlay_name_file(overlay_of(task), &open->file, task->node, task->name, replaces);
+
+	if (r == 0)
+		correct_removal_count(task, task->node, task->name);
+	return sync_await_room(task, r);
+}
+
 int content_link(struct content_task *task, uint64_t source_node, struct content_node *ret)
 {
 	struct content *content = task->content;

@@ -158,6 +158,14 @@ int content_make(struct content_task *task, mode_t mode, const char *link_target
 int content_create(struct content_task *task, mode_t mode, int flags, struct content_node *ret,
 		   struct content_open **ret_open);
 
+/* Creates and opens a file that is to become the task's entry. Until content_name_file, the file is
+ * in no folder and in no version, and its close or a crash leaves nothing of it. */
+int content_create_unnamed(struct content_task *task, mode_t mode, struct content_open **ret);
+
+/* Makes a file from content_create_unnamed the task's entry. An existing file is replaced if
+ * @replaces is set, and otherwise gives -EEXIST. */
+int content_name_file(struct content_task *task, struct content_open *open, bool replaces);
+
 /* Writes all @size bytes at @offset. They are appended to the overlay's log on the local disk,
  * without a sync. If the disk or the memory is full, the task waits while the peer frees room by
  * storing changes in the cluster. If the peer cannot free any room, the write fails. */

@@ -1,4 +1,5 @@
 /* Makes, removes and renames the entries of folders. */
+#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -182,6 +183,43 @@ int overlay_create(struct overlay *overlay, uint64_t folder, const char *name, m
 	*ret = (struct overlay_file){ .node = node, .flags = flags };
 	file_attach(overlay, ret);
 	return 0;
+}
+
+int overlay_create_unnamed(struct overlay *overlay, uint64_t folder, const char *name, mode_t mode,
+			   struct overlay_file *ret)
+{
+	const struct slot slot = { .folder = folder, .name = name };
+	struct inode inode = {
+		.attr = { .mode = overlay_mode(S_IFREG | (mode & 0777)),
+			  .mtime_ns = overlay->now_ns,
+			  .ctime_ns = overlay->now_ns },
+	};
+	struct node *node;
+	int r;
+
+	if (strlen(name) > NAME_MAX)
+		return -ENAMETOOLONG;
+	r = overlay->base->may_change(overlay->arg, name, true);
+	if (r == 0)
+		r = overlay_check_room(overlay, 0);
+	if (r < 0)
+		return r;
+	strcpy(inode.name, name);
+	inode.number = new_number(overlay, &slot, inode.attr.mode);
+	inode.content = inode.changed = redo_next(&overlay->log);
+	r = overlay_new_node(overlay, &inode, &node);
+	if (r < 0)
+		return r;
+	node_remove(&overlay->nodes, node);
+	redo_begin(&overlay->log);
+	redo_put_inode(&overlay->log, ITEM_INODE, &inode);
+	r = overlay_commit(overlay, NULL, 0);
+	if (r == 0) {
+		*ret = (struct overlay_file){ .node = node, .flags = O_WRONLY };
+		file_attach(overlay, ret);
+	}
+	node_release(&overlay->nodes, node, 1);
+	return r;
 }
 
 /* ---- copies ---- */
@@ -458,7 +496,7 @@ static int commit_rename(struct overlay *overlay, struct slot *from, struct slot
 		redo_begin(&overlay->log);
 		if (swaps)
 			move_inode(overlay, to, from);
-		else
+		else if (from->inode.parent)
 			slot_set(overlay, from, 0);
 		if (to->node && !swaps)
 			unlink_inode(overlay, to);
@@ -523,6 +561,44 @@ int overlay_rename(struct overlay *overlay, uint64_t folder, const char *name, u
 	if (r != 0)
 		goto out;
 	r = commit_rename(overlay, &from, &to, flags & RENAME_EXCHANGE);
+out:
+	slot_close(overlay, &from);
+	slot_close(overlay, &to);
+	return r;
+}
+
+/* Checks that a file may take the slot @to, and marks its top-level name dirty. */
+static int prepare_target(struct overlay *overlay, struct slot *to, bool replaces)
+{
+	int r = 0;
+
+	if (to->node && !replaces)
+		return -EEXIST;
+	if (to->node)
+		r = check_removable(overlay, to, false);
+	else if (to->folder == OVERLAY_ROOT)
+		r = overlay->base->may_change(overlay->arg, to->name, false);
+	return r != 0 ? r : slot_prepare(overlay, to);
+}
+
+int overlay_name_file(struct overlay *overlay, const struct overlay_file *file, uint64_t folder,
+		      const char *name, bool replaces)
+{
+	struct slot from = { .node = file->node }, to = { .node = NULL };
+	int r = slot_open(overlay, folder, name, &to);
+
+	node_hold(&overlay->nodes, from.node);
+	if (r == 0)
+		r = prepare_target(overlay, &to, replaces);
+	if (r == 0 && !inode_find(overlay->log.map, ITEM_INODE, from.node->number, &from.inode))
+		r = -ESTALE;
+	if (r != 0)
+		goto out;
+	assert(from.inode.parent == 0 && !cid_defined(&from.inode.base.cid));
+	from.inode.changed = redo_next(&overlay->log);
+	r = commit_rename(overlay, &from, &to, false);
+	if (r == 0)
+		inode_count_bytes(overlay, &from.inode, from.inode.attr.size);
 out:
 	slot_close(overlay, &from);
 	slot_close(overlay, &to);

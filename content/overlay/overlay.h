@@ -272,6 +272,17 @@ int overlay_make(struct overlay *overlay, uint64_t folder, const char *name, mod
 int overlay_create(struct overlay *overlay, uint64_t folder, const char *name, mode_t mode,
 		   int flags, struct overlay_file *ret);
 
+/* Creates a file without a name, as O_TMPFILE does, and opens it for writing. The file is in no
+ * version, and its close or a crash deletes it, unless overlay_name_file has given it a name.
+ * @folder and @name say where it is meant to go, and only choose its inode number. */
+int overlay_create_unnamed(struct overlay *overlay, uint64_t folder, const char *name, mode_t mode,
+			   struct overlay_file *ret);
+
+/* Gives a name to a @file from overlay_create_unnamed. If the name is taken, the function replaces
+ * that file if @replaces is set, and otherwise returns -EEXIST. A folder gives -EISDIR. */
+int overlay_name_file(struct overlay *overlay, const struct overlay_file *file, uint64_t folder,
+		      const char *name, bool replaces);
+
 /* Implements link(2) as a copy-on-write copy of @source, and sets @ret to the new node with one
  * reference. Fails like overlay_make. Also returns -EPERM if @source is open for writing. A folder
  * can only be copied from NAME~versions (the earlier versions of NAME). Other folders give -EPERM,

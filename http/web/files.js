@@ -11,7 +11,7 @@ import { ignore, keep } from './peer.js';
 import { openPreview } from './pictures.js';
 import { emptyState, folderHead } from './place.js';
 import { windowOfRows } from './rows.js';
-import { isUploading, upload } from './upload.js';
+import { upload } from './upload.js';
 
 const REMEMBER_MS = 200; // browsers limit how often the history may be changed
 const sortable = ['name', 'size', 'time'];
@@ -47,7 +47,7 @@ function showFolder(main, path, firstView, from, signal) {
 	const place = {
 		path,
 		view: firstView, // the parameters of the address
-		listing: followFolder(path, signal, refresh, isUploading),
+		listing: followFolder(path, signal, refresh),
 		names: [], // those that match the filter, in the shown order
 		selected: new Set(),
 		top: null, // the attributes of the name directly in files/ that contains the folder

@@ -11,7 +11,6 @@ export const NAMES_MAX = 1000;
 
 const PATIENCE_MS = 1000; // then names are shown without their attributes
 const ANNOUNCE_MS = 500;
-const UNFINISHED = /^\.upload-\w{8}$/;
 
 const values = {
 	size: (entry) => entry?.size ?? -1,
@@ -69,9 +68,8 @@ function itemOf(name) {
 /**
  * Follows the folder @path until @signal ends, and calls @changed whenever more is known. The result has `folder`, the
  * attributes of the folder itself; `error`, if it could not be read; and `items`, a map with its names as keys.
- * @isUploading: returns whether the temporary files of uploads are to be hidden.
  */
-export function followFolder(path, signal, changed, isUploading) {
+export function followFolder(path, signal, changed) {
 	const listing = { folder: null, error: null, items: new Map(), isLarge: false, entry: (name) => entries.get(name), arranged, want };
 	let entries = new Map(); // by name
 	let sorted = []; // the items by their keys
@@ -93,9 +91,7 @@ export function followFolder(path, signal, changed, isUploading) {
 	}
 
 	async function read() {
-		const wasUploading = isUploading();
-		const { names: all = [], ...folder } = await json('GET', route('list', path), { signal });
-		const names = wasUploading || isUploading() ? all.filter((name) => !UNFINISHED.test(name)) : all;
+		const { names = [], ...folder } = await json('GET', route('list', path), { signal });
 		const attributes = names.length <= NAMES_MAX && entriesOf(path, names, signal).then((found) => {
 			entries = new Map(found.map((entry) => [entry.name, entry]));
 		});

@@ -9,11 +9,6 @@ const AT_ONCE = 3; // browsers have six connections to the peer
 const NAMED_MAX = 100;
 
 let queue = Promise.resolve(); // one upload follows the other
-let running = 0;
-
-export function isUploading() {
-	return running > 0;
-}
 
 function nameList(lines) {
 	return element('ul', { class: 'names' }, lines.slice(0, NAMED_MAX).map((line) => element('li', {}, line)),
@@ -124,10 +119,8 @@ function enqueue(folder, items) {
 	say('');
 	document.getElementById('uploads').append(node);
 	queue = queue.then(async () => {
-		running++;
 		advance(0);
 		await forEach(items, sendOne, AT_ONCE);
-		running--;
 		node.remove();
 		filesChanged();
 		if (failures.length > 0)

@@ -50,14 +50,17 @@ restore_all() {
 	done < <(jq -r '.undo[]' <<<"$1")
 }
 
-has_upload() {
-	compgen -G "$1/.upload-*"
+# log_has_upload: whether the log of files/ has bytes that start_upload has sent.
+log_has_upload() {
+	grep -rqF "$(<"$D/mark")" "$C/lmdb/files/log"
 }
 
-# start_upload PATH: begins an upload that does not end until its process is killed.
+# start_upload PATH: begins an upload that does not end until its process is killed, and waits until some of it has arrived.
 start_upload() {
-	head -c 50000000 /dev/zero >"$D/slow"
+	echo "upload $SRANDOM" | tee "$D/mark" >"$D/slow"
+	truncate -s 50000000 "$D/slow"
 	curl -s -T "$D/slow" --limit-rate 200k "$(api_url)/web/files/content?replace=true&path=$1" 3>&- &
+	wait_for 10 log_has_upload
 }
 
 @test "each name in files/ has its size, its copies, and the machine and time of its last change" {
@@ -117,18 +120,26 @@ start_upload() {
 	[ "$(stat -c %a "$F/kept/replaced")" = 600 ]
 }
 
-@test "an upload that breaks off changes nothing, also if the peer stops" {
+@test "an upload is in no version until it is complete, and nothing of it stays after a cancel, a stop or a crash" {
+	local end version
 	put broken/file old
-	start_upload broken/file
-	wait_for 10 has_upload "$F/broken"
-	kill "$!"
-	wait_for 10 fails has_upload "$F/broken"
-	has_text "$F/broken/file" old
-	start_upload broken/file
-	wait_for 10 has_upload "$F/broken"
+	version=$(<"$F/broken~stored")
 	pinfs_stop "$M"
+	timers files_busy=1ms # a draft would be stored at once as NAME.partial-ID
 	pinfs_start "$M" "$C"
-	sync "$F/broken"
+	start_upload broken/file
+	[ "$(<"$F/broken~stored")" = "$version" ]
+	kill "$!"
+	wait_for 20 fails log_has_upload
+	for end in pinfs_stop pinfs_kill9; do
+		start_upload broken/file
+		"$end" "$M"
+		unset PINFS_TEST_TIMERS
+		pinfs_start "$M" "$C"
+		wait_for 20 fails log_has_upload
+		[ "$(<"$F/broken~stored")" = "$version" ]
+		fails grep broken "$M/status/files" "$M/health/problems"
+	done
 	[ "$(ls -A "$F/broken")" = file ]
 	has_text "$F/broken/file" old
 }

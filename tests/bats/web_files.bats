@@ -230,7 +230,6 @@ pictures() {
 		click button Replace
 		wait Uploading film.bin
 		check document.querySelector('progress').value > 500000
-		gone .upload-
 		shots upload
 		click button Cancel the upload
 		wait The upload was cancelled.
