@@ -150,7 +150,7 @@ static bool on_unpin(void *arg, const struct cid *cid)
 
 static bool is_behind(void *arg, bool started)
 {
-	return cluster_is_behind(arg, started);
+	return cluster_is_behind(arg, started) || uploads_are_awaited(arg);
 }
 
 static bool is_private(void *arg)

@@ -12,6 +12,7 @@
 #include "content/early.h"
 #include "content/internal.h"
 #include "content/leases.h"
+#include "content/open_holds.h"
 #include "content/publish.h"
 #include "content/readahead.h"
 #include "content/scheduler.h"
@@ -190,6 +191,7 @@ int content_new(const struct content_options *opt, struct content **ret, struct 
 	blocks_init(&content->blocks);
 	list_init(&content->version_waiters);
 	early_init(&content->early);
+	open_holds_init(content);
 	leases_init(&content->leases, opt->expire_name);
 	uv_cond_init(&content->changed);
 	uv_timer_init(&content->loop, &content->timer);

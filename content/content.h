@@ -91,6 +91,9 @@ struct content_cluster {
 	void (*hold)(void *arg, const struct cid *cid);
 	/* Releases one hold of @cid. */
 	void (*release)(void *arg, const struct cid *cid);
+	/* Makes the peer postpone all unpins in the local Kubo, or with false ends one such
+	 * request. No unpin waits for more than 10 minutes. */
+	void (*delay_unpins)(void *arg, bool delays);
 	/*
 	 * Counts the removal of the pin @cid towards the mass-removal limit, which guards against
 	 * removing too many pins in a short time. Returns:
@@ -184,6 +187,14 @@ void content_post(struct content *content, struct content_task *task);
 /* Reports that the pinset has changed, so that outdated names expire from the kernel's cache. Does
  * not wait. */
 void content_note_pinset(struct content *content);
+
+/* Makes Kubo keep the content of the open files that no version may have any more (open_holds.h).
+ * Call it after each change of the pinset, before the peer unpins anything. Does not wait. */
+void content_hold_open_files(struct content *content);
+
+/* Repeats the attempts of content_hold_open_files that have failed because Kubo did not run. Does
+ * not wait. Call it once a second. */
+void content_retry_holds(struct content *content);
 
 /* Starts threads for the merges that are due. Does not wait. Call it once a second. */
 void content_start_merges(struct content *content);

@@ -13,6 +13,7 @@
 #include "content/guess.h"
 #include "content/leases.h"
 #include "content/names.h"
+#include "content/open_holds.h"
 #include "content/overlay/overlay.h"
 #include "content/publish.h"
 #include "content/readahead.h"
@@ -79,6 +80,7 @@ struct content {
 	struct names names;
 	struct leases leases;
 	struct list open; /* all open files and folders (struct content_open) */
+	struct open_holds open_holds;
 	/* Three ring buffers, in which a new element replaces the oldest. Each next_* counter,
 	 * modulo the size of its array, is the next slot to overwrite. */
 	struct readahead readaheads[READAHEADS];

@@ -14,6 +14,7 @@
 #include "content/internal.h"
 #include "content/leases.h"
 #include "content/listing.h"
+#include "content/open_holds.h"
 #include "content/operations.h"
 #include "content/readahead.h"
 #include "content/reader.h"
@@ -55,12 +56,15 @@ void tree_show(struct content_task *task, const struct node *node, struct conten
 {
 	const struct recent_link *link = recent_link_of(task, node);
 	const struct attr *attr = &node->attr;
+	/* An open file also loses its name with one of its folders. */
+	const bool has_name =
+	    node->opens > 0 ? node_top(&task->content->overlay.nodes, node) != NULL : !node->gone;
 	const bool is_fixed = !node->is_local && !S_ISDIR(attr->mode);
 
 	*ret = (struct content_node){
 		.st = { .st_ino = node->number,
 			.st_mode = attr->mode,
-			.st_nlink = 1,
+			.st_nlink = has_name,
 			.st_size = (off_t)attr->size,
 			.st_blksize = 1 << 17,
 			.st_blocks = (blkcnt_t)((attr->size + 511) / 512),
@@ -193,13 +197,17 @@ struct content_open *tree_new_open(struct content_task *task)
 	open->uid = task->caller.uid;
 	open->thread = task->caller.thread;
 	list_add(&task->content->open, &open->link);
+	atomic_fetch_add(&task->content->open_holds.n_open, 1);
 	return open;
 }
 
 void tree_free_open(struct content *content, struct content_open *open, bool by_program)
 {
+	if (open->file.node && open->file.node->opens == 1)
+		open_holds_release(content, open->file.node);
 	if (open->file.node)
 		overlay_close(&content->overlay, &open->file, by_program);
+	atomic_fetch_sub(&content->open_holds.n_open, 1);
 	list_del(&open->link);
 	listing_deinit(&open->listing);
 	reader_deinit(&open->reader);

@@ -34,7 +34,7 @@ int fs_start_files(struct fs *fs, struct content **ret, struct err *e)
 }
 
 /* Passes the current problems of files/ to cluster/, which caches them so that health/problems and
- * the metrics never wait for content/. Also starts the merges that are due. */
+ * the metrics never wait for content/. Also starts the retries and merges that are due. */
 void files_tick(struct fs *fs)
 {
 	struct buf problems = BUF_INIT(0);
@@ -43,6 +43,7 @@ void files_tick(struct fs *fs)
 	if (names >= 0)
 		versions_set_unstored(fs->cluster, (uint64_t)names, &problems);
 	buf_deinit(&problems);
+	content_retry_holds(fs->content);
 	if (!atomic_load(&fs->frozen))
 		content_start_merges(fs->content);
 }
@@ -59,6 +60,7 @@ bool fs_flush(struct fs *fs)
 void files_note_pinset(struct fs *fs)
 {
 	content_note_pinset(fs->content);
+	content_hold_open_files(fs->content);
 }
 
 void files_end_waits(struct fs *fs)

@@ -234,6 +234,14 @@ static void release(void *arg, const struct cid *cid)
 		uploads_end(fs->cluster, cid, 1);
 }
 
+static void delay_unpins(void *arg, bool delays)
+{
+	struct fs *fs = arg;
+
+	if (!atomic_load(&fs->flushed))
+		uploads_delay_unpins(fs->cluster, delays);
+}
+
 static int count_removal(void *arg, const struct cid *cid, struct err *e)
 {
 	return versions_count_removal(cluster_of(arg), cid, e);
@@ -328,6 +336,7 @@ void files_cluster(struct fs *fs, struct content_cluster *ret)
 					 .keep = keep,
 					 .hold = hold,
 					 .release = release,
+					 .delay_unpins = delay_unpins,
 					 .count_removal = count_removal,
 					 .check_removal = check_removal,
 					 .uncount_removal = uncount_removal,

@@ -28,6 +28,7 @@
 struct uploads {
 	/* A struct running_upload for each CID. One client can upload thousands of CIDs. */
 	struct hash_table running;
+	atomic_int delays; /* the number of requests to postpone the unpins */
 };
 
 /* The CIDs of one call, on their way to the loop and then to the writer. */
@@ -351,6 +352,16 @@ void uploads_end_request(struct cluster_request *rq, int status)
 		if (rq->items[i].uploaded)
 			cid_copy(&batch->cids[batch->n++], &rq->items[i].pin.cid);
 	uploads_start(&batch->msg);
+}
+
+void uploads_delay_unpins(struct cluster *cluster, bool delays)
+{
+	atomic_fetch_add(&cluster->uploads->delays, delays ? 1 : -1);
+}
+
+bool uploads_are_awaited(const struct cluster *cluster)
+{
+	return atomic_load(&cluster->uploads->delays) > 0;
 }
 
 bool uploads_owns(struct cluster *cluster, const struct cid *cid)

@@ -64,6 +64,14 @@ bool uploads_owns(struct cluster *cluster, const struct cid *cid);
 /* Returns whether an upload of @cid has begun and not ended. Runs on the loop's thread. */
 bool uploads_is_running(const struct cluster *cluster, const struct cid *cid);
 
+/* Postpones all unpins in Kubo, because content is about to be pinned that may be part of any
+ * removed pin. Each call with @delays needs one without. No unpin waits for longer than
+ * TRACKER_BEHIND_MS. */
+void uploads_delay_unpins(struct cluster *cluster, bool delays);
+
+/* Returns whether uploads_delay_unpins postpones the unpins. */
+bool uploads_are_awaited(const struct cluster *cluster);
+
 /* Allocates cluster.uploads, the table of running uploads. Returns 0 or -ENOMEM. */
 int uploads_new(struct cluster *cluster);
 

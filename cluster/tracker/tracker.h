@@ -90,7 +90,8 @@ struct tracker_events {
 	/*
 	 * Returns whether other members may have made changes of the pinset that this peer has not
 	 * received yet. The tracker calls it before each unpin. If the result is true, the unpin
-	 * waits, because these changes may pin the CID again.
+	 * waits, because these changes may pin the CID again. The result is also true while this
+	 * peer is about to pin a part of a removed pin, such as a file that is still open.
 	 *
 	 * @started is true if the unpin was already queued when the tracker started. In that case,
 	 * the callback also returns true if this peer has not heard from any other member since the

@@ -234,6 +234,25 @@ void overlay_close(struct overlay *overlay, struct overlay_file *file, bool by_p
 	node_release(&overlay->nodes, node, 0);
 }
 
+int overlay_find_orphan(struct overlay *overlay, const struct overlay_file *file, struct cid *ret)
+{
+	struct inode inode;
+	struct place place;
+	int r;
+
+	if (inode_find(overlay->log.map, ITEM_INODE, file->node->number, &inode) &&
+	    !cid_defined(&inode.base.cid))
+		return -ENOENT;
+	r = overlay_locate(overlay, file->node, &place);
+	if (r >= 0)
+		return r == 0 ? -ENOENT : r;
+	if (inode_find(overlay->log.map, ITEM_INODE, file->node->number, &inode))
+		cid_copy(ret, &inode.base.cid);
+	else
+		node_cid(file->node, ret);
+	return cid_defined(ret) ? 0 : -ENOENT;
+}
+
 /* ---- bytes ---- */
 
 static void note_failure(struct overlay *overlay, struct overlay_file *file, uint64_t off)

@@ -18,6 +18,8 @@
 #include "util/hash_table.h"
 #include "util/list.h"
 
+struct open_hold;
+
 /* The maximum number of locally changed nodes that stay cached after the kernel has forgotten
  * them. */
 #define NODES_KEPT_MAX 250000
@@ -68,6 +70,9 @@ struct node {
 	 * other than root and the user who runs pinfs. The mount can show the guest as the owner.
 	 */
 	uid_t guest;
+	/* Keeps the content in Kubo while the file is open without a name, or NULL
+	 * (content/open_holds.h). */
+	struct open_hold *hold;
 	/* The guessed size that programs were shown since the last open, or 0. A size is guessed
 	 * while the file's root block is missing. If the guess was too small, the next open fails,
 	 * so that a program such as cp does not make an incomplete copy. */

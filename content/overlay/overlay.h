@@ -328,6 +328,11 @@ int overlay_end_new_draft(struct overlay *overlay, struct overlay_file *file);
  */
 void overlay_close(struct overlay *overlay, struct overlay_file *file, bool by_program);
 
+/* Checks whether @file is an orphan: it needs content in IPFS, and its path no longer leads to it,
+ * so that no present version may have that content. A path that cannot be followed counts too.
+ * Returns 0 with the content in @ret for an orphan, OVERLAY_WAIT, or -ENOENT for any other file. */
+int overlay_find_orphan(struct overlay *overlay, const struct overlay_file *file, struct cid *ret);
+
 /* Writes @n bytes, at most BATCH_DATA_MAX, at the offset @off, as one batch of the log. Does not
  * sync. Returns 0 if all bytes were written; otherwise none were. */
 int overlay_write(struct overlay *overlay, struct overlay_file *file, uint64_t off,

@@ -330,6 +330,13 @@ int kubo_dag_export(struct kubo *k, const struct cid *cid, int64_t idle_ms, kubo
 	return begin(cid, (struct kubo_call){ .part = part, .ended = done, .arg = arg }, NULL);
 }
 
+/* Only the holds of open files make this call, which a journey tests with a real Kubo. */
+int kubo_dag_find(struct kubo *k, const struct cid *cid, kubo_progress progress, kubo_done done,
+		  void *arg, struct kubo_call **ret_call)
+{
+	return -ENOSYS;
+}
+
 int kubo_fetch_diff(struct kubo *k, const struct cid *from, const struct cid *to,
 		    kubo_progress progress, kubo_done done, void *arg, struct kubo_call **ret_call)
 {
