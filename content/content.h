@@ -79,6 +79,8 @@ struct content_cluster {
 
 	/* ---- callbacks that return at once ---- */
 
+	/* Returns 0 if this peer can ever store a change of files/, and otherwise -EROFS. */
+	int (*may_change)(void *arg, struct err *e);
 	/* Prevents the expiry of the earlier versions that were replaced at or after the Unix time
 	 * @since (in seconds). Unstored changes may still refer to blocks of these versions. Each
 	 * call overrides the previous one. When all changes are safe, content/ passes INT64_MAX,
@@ -140,6 +142,7 @@ struct content_cluster {
 
 	struct peerid self; /* the ID of this peer */
 	const char *host;   /* the name of this peer */
+	bool is_follower;   /* This peer only follows others, so @may_change always refuses. */
 	void *arg;          /* the first argument of all callbacks */
 };
 

@@ -66,7 +66,9 @@ int content_set_attr(struct content_task *task, const struct content_new_attr *a
 
 	if (!node || !(attr->has_size || attr->has_mode || attr->has_mtime))
 		return content_attr(task, ret);
-	r = sync_await_room(task, overlay_set_attr(overlay, node, &change));
+	r = task_may_change(task);
+	if (r == 0)
+		r = sync_await_room(task, overlay_set_attr(overlay, node, &change));
 	if (r != 0)
 		return r;
 	if (task->caller.is_guest && attr->has_mode)
@@ -111,9 +113,11 @@ int content_make(struct content_task *task, mode_t mode, const char *link_target
 		 struct content_node *ret)
 {
 	struct node *node = NULL;
-	const int r =
-	    overlay_make(overlay_of(task), task->node, task->name, mode, link_target, &node);
+	int r = task_may_change(task);
 
+	if (r == 0)
+		r = overlay_make(overlay_of(task), task->node, task->name, mode, link_target,
+				 &node);
 	return show_new(task, r, node, ret);
 }
 
@@ -125,7 +129,10 @@ int content_create(struct content_task *task, mode_t mode, int flags, struct con
 
 	if (!open)
 		return -ENOMEM;
-	r = overlay_create(overlay_of(task), task->node, task->name, mode, flags, &open->file);
+	r = task_may_change(task);
+	if (r == 0)
+		r = overlay_create(overlay_of(task), task->node, task->name, mode, flags,
+				   &open->file);
 	if (r != 0) {
 		tree_free_open(task->content, open, false);
 		return sync_await_room(task, r);
@@ -144,7 +151,10 @@ int content_create_unnamed(struct content_task *task, mode_t mode, struct conten
 
 	if (!open)
 		return -ENOMEM;
-	r = overlay_create_unnamed(overlay_of(task), task->node, task->name, mode, &open->file);
+	r = task_may_change(task);
+	if (r == 0)
+		r = overlay_create_unnamed(overlay_of(task), task->node, task->name, mode,
+					   &open->file);
 	if (r == 0)
 		open->node = open->file.node->number;
 	if (r == 0 && task->caller.is_guest)
@@ -166,10 +176,10 @@ int content_link(struct content_task *task, uint64_t source_node, struct content
 {
 	struct content *content = task->content;
 	struct node *source = node_find(&content->overlay.nodes, source_node), *copy = NULL;
-	const int r = source
-			  ? overlay_link(&content->overlay, source, task->node, task->name, &copy)
-			  : -ESTALE;
+	int r = source ? task_may_change(task) : -ESTALE;
 
+	if (r == 0)
+		r = overlay_link(&content->overlay, source, task->node, task->name, &copy);
 	task->progress.second_node = source_node;
 	if (r == 0)
 		content->links[content->next_link++ % RECENT_LINKS] =
@@ -188,8 +198,10 @@ int content_remove(struct content_task *task, enum content_removal kind)
 	struct node *folder = node_find(&overlay->nodes, task->node);
 	struct node *node = node_named(&overlay->nodes, task->node, task->name);
 	const bool is_rmdir = kind != CONTENT_REMOVE_FILE;
-	int r;
+	int r = task_may_change(task);
 
+	if (r < 0)
+		return r;
 	if (folder && folder->role == NODE_VERSIONS)
 		return earlier_remove(task, folder, is_rmdir);
 	if (node && node->role == NODE_VERSIONS)
@@ -204,9 +216,11 @@ int content_remove(struct content_task *task, enum content_removal kind)
 int content_rename(struct content_task *task, uint64_t to_folder, const char *to_name,
 		   unsigned flags)
 {
-	const int r =
-	    overlay_rename(overlay_of(task), task->node, task->name, to_folder, to_name, flags);
+	int r = task_may_change(task);
 
+	if (r == 0)
+		r = overlay_rename(overlay_of(task), task->node, task->name, to_folder, to_name,
+				   flags);
 	task->progress.second_node = to_folder;
 	if (r != 0)
 		return sync_await_room(task, r);

@@ -34,6 +34,13 @@ int task_may_wait(struct content_task *task)
 	return 0;
 }
 
+int task_may_change(struct content_task *task)
+{
+	const struct content_cluster *cluster = &task->content->cluster;
+
+	return cluster->may_change(cluster->arg, &task->error);
+}
+
 bool task_accepts_failure(const struct content_task *task, int64_t failed_ms)
 {
 	return failed_ms && task->began_ms <= failed_ms + CONTENT_FAILED_MS;

@@ -180,6 +180,11 @@ int task_yield(struct content_task *task);
  * stopping, or -EINTR if the task was interrupted. */
 int task_may_wait(struct content_task *task);
 
+/* Returns 0 if this peer can ever store a change of files/. Otherwise sets task->error, and returns
+ * -EROFS. Each operation that begins a change calls it first, so the overlay accepts nothing that
+ * would stay there for good. */
+int task_may_change(struct content_task *task);
+
 /* Returns whether the task reuses the error of a failed fetch instead of fetching again. The result
  * is true if the task was posted no later than CONTENT_FAILED_MS after the failure. @failed_ms is
  * the monotonic time of the failure; for 0, the result is false. */

@@ -255,7 +255,7 @@ static int open_file(struct content_task *task, struct content_open *open, int f
 		opened->uncached = true;
 		return reads ? sync_read_stored(task, node, &open->text) : -EACCES;
 	}
-	r = reads ? sync_await_in_open(task, &open->unstored) : 0;
+	r = reads ? sync_await_in_open(task, &open->unstored) : task_may_change(task);
 	if (r != 0)
 		return r;
 	r = guess_check_open(task, node, flags & O_TRUNC);

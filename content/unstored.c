@@ -49,6 +49,43 @@ int unstored_explain_draft(struct content *content, const struct inode *draft, s
 	return e->code;
 }
 
+/* ---- a follower ---- */
+
+static int stop_at_draft(void *arg, const struct change *change, const struct inode *draft)
+{
+	return 1;
+}
+
+/* Returns whether this peer is a follower whose log has changes that it would have to pin. It has
+ * got them before it became one, or under a release that accepted them. */
+static bool is_stuck_follower(struct content *content)
+{
+	if (!content->cluster.is_follower)
+		return false;
+	list_each_entry (const struct change, change, &content->overlay.changes.all, link)
+		if (!change_is_safe(change) && (!change->pinned || change_is_dirty(change)))
+			return true;
+	return overlay_each_draft(&content->overlay, DRAFTS_UNFINISHED, stop_at_draft, NULL) != 0;
+}
+
+static int add_follower_advice(struct content *content, struct buf *out)
+{
+	char log[PATH_MAX], discarded[PATH_MAX];
+
+	if (!is_stuck_follower(content))
+		return 0;
+	return buf_printf(
+	    out,
+	    "this peer is a follower, so it cannot store its own changes in files/, and the names "
+	    "that status/files lists do not follow the other peers. To keep the changes, copy "
+	    "these "
+	    "names out of files/ with cp -a. To discard the changes and follow again, stop pinfs, "
+	    "run this command, and start pinfs: mv %s %s\n",
+	    quote_shell(path_in(content->data_folder, "files/log").s, log, sizeof(log)),
+	    quote_shell(path_in(content->data_folder, "discarded-log").s, discarded,
+			sizeof(discarded)));
+}
+
 /* ---- status/files ---- */
 
 static const char *error_of(const struct change *change)
@@ -191,6 +228,8 @@ static int add_progress(struct content *content, struct buf *out)
 		r = add_line(out, content->log.unconverted.msg);
 	changes_sweep(&content->overlay);
 	if (r == 0)
+		r = add_follower_advice(content, out);
+	if (r == 0)
 		r = add_name_lines(content, out);
 	return r < 0 ? r
 		     : overlay_each_draft(&content->overlay, DRAFTS_UNFINISHED, add_unfinished,
@@ -286,6 +325,8 @@ static int add_problems(struct content *content, struct buf *out)
 	struct report report = { content, out, 0 };
 	int r = add_damage(content, out);
 
+	if (r == 0)
+		r = add_follower_advice(content, out);
 	for (size_t i = 0; r == 0 && i < ARRAY_LEN(failures); i++) {
 		report.names += failures[i]->code < 0;
 		r = failures[i]->code < 0 ? add_line(out, failures[i]->msg) : 0;

@@ -12,6 +12,7 @@
 #include "cluster/context/options.h"
 #include "cluster/context/request.h"
 #include "cluster/members/seen.h"
+#include "cluster/pins/change.h"
 #include "cluster/pins/uploads.h"
 #include "cluster/replicas/no_copies_self.h"
 #include "cluster/rpc/query.h"
@@ -216,6 +217,15 @@ static struct cluster *cluster_of(void *arg)
 	return ((struct fs *)arg)->cluster;
 }
 
+static int may_change(void *arg, struct err *e)
+{
+	struct err reason;
+
+	if (change_check_peer(cluster_of(arg), CHANGE_INPUT_FILES, &reason) == 0)
+		return 0;
+	return err_set(e, -EROFS, "%s", reason.msg);
+}
+
 static void keep(void *arg, int64_t since)
 {
 	versions_set_needed(cluster_of(arg), since);
@@ -329,10 +339,13 @@ static void end_merge(void *arg, const struct lineage *own, const struct err *e)
 
 void files_cluster(struct fs *fs, struct content_cluster *ret)
 {
+	const struct cluster_options *options = cluster_options(fs->cluster);
+
 	*ret = (struct content_cluster){ .pin = pin,
 					 .pin_merge = pin_merge,
 					 .unpin = unpin,
 					 .is_safe = is_safe,
+					 .may_change = may_change,
 					 .keep = keep,
 					 .hold = hold,
 					 .release = release,
@@ -349,8 +362,9 @@ void files_cluster(struct fs *fs, struct content_cluster *ret)
 					 .has_relative = has_relative,
 					 .take_merge = take_merge,
 					 .end_merge = end_merge,
-					 .self = cluster_options(fs->cluster)->self,
-					 .host = cluster_options(fs->cluster)->config->peername,
+					 .self = options->self,
+					 .host = options->config->peername,
+					 .is_follower = options->config->follower_mode,
 					 .arg = fs };
 }
 

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "cluster/context/request.h"
+#include "cluster/pins/change.h"
 #include "cluster/safety/rights.h"
 #include "http/internal.h"
 #include "http/socket_user.h"
@@ -94,4 +95,16 @@ bool http_permit(struct http_request *rq, enum right what)
 			  interface->is_proxy ? http_rest.section : interface->section);
 	buf_deinit(&why);
 	return !rq->response;
+}
+
+bool http_may_add(struct http_request *rq)
+{
+	struct err e = { 0 };
+	const int r = change_check_peer(rq->cluster, CHANGE_INPUT_PINS, &e);
+
+	if (r == -EROFS)
+		http_fail(rq, 500, HTTP_FOLLOWER);
+	else if (r < 0)
+		http_fail_with(rq, r, &e);
+	return r == 0;
 }

@@ -214,6 +214,10 @@ bool http_permit(struct http_request *rq, enum right what);
 /* Returns whether the client has the right @what. Unlike http_permit, it never replies. */
 bool http_may(const struct http_request *rq, enum right what);
 
+/* Returns whether this peer can ever pin the content that @rq is about to add. If not, replies with
+ * the reason. */
+bool http_may_add(struct http_request *rq);
+
 /* Returns whether the permission bits of files in files/ restrict this client, as they would
  * restrict its user in the mount. For example, they do not restrict root, or a client that has
  * logged in with a password. */

@@ -164,6 +164,17 @@ static inline struct cluster_change *cluster_change_of(struct cluster_request *r
  * may call it. */
 uint64_t change_state(const struct pin *pin);
 
+/* What a user is about to give to this peer. */
+enum change_input {
+	CHANGE_INPUT_PINS,  /* pins, or content that goes to Kubo and is then pinned */
+	CHANGE_INPUT_FILES, /* a change of files/, which first goes to a log in the data folder */
+};
+
+/* Checks whether this peer can ever store @input. An interface that accepts bytes before they are
+ * pinned calls it first. Returns 0, -EROFS on a follower, or -ENODATA while the store with the
+ * pinset is missing (cluster_store_missing). Any thread may call it. */
+int change_check_peer(const struct cluster *cluster, enum change_input input, struct err *e);
+
 /* ---- private to cluster/; loop's thread ---- */
 
 /* Call this function after the whole pinset has been replaced. It tells the mount to drop the

@@ -76,9 +76,9 @@ The environment variables of this section have the prefix *CLUSTER*.
 	once for each pin.
 
 *follower_mode* = false
-	With true, the peer rejects pins, unpins and imports with EROFS. You can still *touch* a pin to retry it, and use
-	_backups/_ and _state/check_. You can also run *rm -r state*, after which the peer fetches everything again from the
-	peers that it trusts.
+	With true, the peer rejects pins, unpins, imports and changes in _files/_ with EROFS. You can still *touch* a pin to
+	retry it, and use _backups/_ and _state/check_. You can also run *rm -r state*, after which the peer fetches everything
+	again from the peers that it trusts.
 
 *leave_on_shutdown* = false [z]
 	With true, a peer in raft mode leaves the peerset (the list of the cluster's peers) at each stop, and starts without a

@@ -364,10 +364,8 @@ void forward_begin(struct http_request *rq)
 	buf_init(&forward->headers, HEADERS_BYTES_MAX);
 	buf_init(&rq->trailer, HEADERS_BYTES_MAX);
 	forward->added = added_new(rq, &r);
-	if (forward->added && cluster_options(rq->cluster)->config->follower_mode) {
-		http_fail(rq, 500, HTTP_FOLLOWER);
+	if (forward->added && !http_may_add(rq))
 		return;
-	}
 	if (r == 0)
 		r = forward_start(rq, forward);
 	if (r < 0)

@@ -489,9 +489,7 @@ void rest_begin_add(struct http_request *rq)
 		http_fail(rq, r == -EINVAL || r == -EFBIG ? 400 : 500, "%s", e.msg);
 	else if (cluster->offline)
 		http_fail(rq, 500, "this peer is offline and does not use Kubo");
-	else if (cluster->config->follower_mode)
-		http_fail(rq, 500, HTTP_FOLLOWER);
-	else
+	else if (http_may_add(rq))
 		add_begin(rq, &opt, &form, &item);
 	add_form_deinit(&form);
 	pin_deinit(&item.pin);

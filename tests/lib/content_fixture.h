@@ -335,6 +335,11 @@ static inline bool cluster_wants_stamps(void *arg)
 	return false;
 }
 
+static inline int cluster_may_change(void *arg, struct err *e)
+{
+	return 0;
+}
+
 static inline int cluster_has_room(void *arg, uint64_t bytes, struct err *e)
 {
 	return 0;
@@ -351,6 +356,7 @@ static inline int setup(void **state)
 	struct content_options opt = { .kubo = &f.config,
 				       .cluster = { .pin = cluster_pin,
 						    .is_safe = cluster_is_safe,
+						    .may_change = cluster_may_change,
 						    .keep = cluster_keep,
 						    .hold = cluster_note,
 						    .release = cluster_note,
