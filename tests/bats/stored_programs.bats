@@ -328,3 +328,14 @@ make_tree() {
 	sync .
 	[[ $(stat -c %.9Z file) > $before ]]
 }
+
+@test "a file has an empty list of extended attributes, and setting one fails" {
+	echo text >file
+	[ "$(python3 -c 'import os, sys; print(*map(os.listxattr, sys.argv[1:]))' file . "$M/README")" = "[] [] []" ]
+	refused "Operation not supported" setfattr -n user.colour -v red file
+}
+
+@test "a file manager that looks for a trash is told about the earlier versions" {
+	refused "Operation not permitted" mkdir "$M/.Trash-$UID"
+	why_says "files/NAME~versions/"
+}
