@@ -43,7 +43,10 @@ kubo_is_ready() {
 	grep -q '^Daemon is ready' "$work/disk$1/.local/share/pinfs/kubo.log"
 }
 
+# Kubo alone also gets its gateway, by which kubo_stream reads.
 kubo_start() {
+	HOME=$work/disk1 on 1 "$root/packages/pinfs-kubo" prepare /ip4/127.0.0.1/tcp/5001 >/dev/null 2>>"$work/daemons.log"
+	kubo_on 1 config Addresses.Gateway /ip4/127.0.0.1/tcp/8080
 	kubos_start
 	[ ${#hosts[@]} = 1 ] || kubo_on 2 swarm connect "/ip4/$(host_ip 1)/tcp/4001/p2p/$(kubo_call 1 id | jq -r .ID)"
 }

@@ -35,10 +35,29 @@ stop_both() {
 old_repository() {
 	"$script" prepare /ip4/127.0.0.1/tcp/5001
 	rm "$repository"/{swarm.key,keys-by-pinfs}
+	old_access
 	pinfs --init
 }
 
-@test "an upgrade changes no repository, and the start says how to make an open one private" {
+default_gateway=/ip4/127.0.0.1/tcp/8080
+
+# old_access [ADDRESS]: gives the repository the mode and the gateway that earlier releases left it.
+old_access() {
+	IPFS_PATH=$repository kubo_config ".Addresses.Gateway = \"${1:-$default_gateway}\""
+	rm -f "$repository/gateway-by-pinfs"
+	chmod 755 "$repository"
+}
+
+# has_gateway ADDRESS|none: whether the configuration of Kubo has this address.
+has_gateway() {
+	[ "$(jq -r '[.Addresses.Gateway] | flatten | .[0] // "none"' "$repository/config")" = "$1" ]
+}
+
+prepare() {
+	"$script" prepare /ip4/127.0.0.1/tcp/5001
+}
+
+@test "an upgrade changes no open repository, and the start says how to make it private" {
 	old_repository
 	cp "$repository/config" "$BATS_TEST_TMPDIR/config"
 	run_both
@@ -52,9 +71,83 @@ old_repository() {
 	"$script" public
 	fails cmp "$repository/config" "$BATS_TEST_TMPDIR/config"
 	"$script" private
-	# Kubo's profiles write these two defaults.
-	diff <(jq -S 'del(.AutoConf.URL, .Plugins.Plugins.telemetry.Disabled)' "$repository/config") <(jq -S . "$BATS_TEST_TMPDIR/config")
+	diff <(jq -S . "$repository/config") <(jq -S '.Addresses.Gateway = []' "$BATS_TEST_TMPDIR/config")
 	cmp "$repository/swarm.key" "$folder/swarm.key"
+	[ "$(stat -c %a "$repository")" = 700 ]
+}
+
+# applied PROFILE...: prints the configuration as these profiles of Kubo would leave it, without two defaults that they write.
+applied() {
+	local profile
+	rm -rf "$HOME/copy"
+	cp -r "$repository" "$HOME/copy"
+	for profile; do
+		IPFS_PATH=$HOME/copy ipfs config profile apply "$profile" >/dev/null
+	done
+	jq -S 'del(.AutoConf.URL, .Plugins.Plugins.telemetry.Disabled)' "$HOME/copy/config"
+}
+
+@test "a private repository has the mode 0700 and no gateway, unless the user has chosen an address" {
+	prepare
+	pinfs --init
+	has_gateway none
+	[ "$(stat -c %a "$repository")" = 700 ]
+
+	stage "the repository is of an earlier release, which has moved the port of the gateway"
+	old_access /ip4/127.0.0.1/tcp/8081
+	echo 's,/tcp/8081,/tcp/8080,' >"$repository/moved-ports"
+	prepare 2>&1 | grep "config Addresses.Gateway $default_gateway"
+	has_gateway none
+	[ "$(stat -c %a "$repository")" = 700 ]
+
+	stage "a public Kubo gets the gateway back, and the settings of Kubo's profiles"
+	"$script" public
+	has_gateway "$default_gateway"
+	diff <(jq -S . "$repository/config") <(applied autoconf-on announce-on)
+	"$script" private
+	has_gateway none
+
+	stage "the user turns it on at the default address"
+	ipfs config Addresses.Gateway "$default_gateway"
+	prepare
+	"$script" public
+	"$script" private
+	has_gateway "$default_gateway"
+
+	stage "the user had chosen an address before the upgrade"
+	old_access /ip4/127.0.0.1/tcp/8081
+	prepare
+	has_gateway /ip4/127.0.0.1/tcp/8081
+}
+
+# kubo_by_hand: starts Kubo without the script.
+kubo_by_hand() {
+	rm -f "$log.daemon"
+	ipfs daemon >"$log.daemon" 2>&1 3>&- &
+	echo $! >"$log.kubo"
+	wait_for 60 grep "^Daemon is ready" "$log.daemon"
+}
+
+@test "if Kubo was started by hand, the start names its open gateway, and health/problems its revoked key" {
+	prepare
+	pinfs --init
+	"$script" private
+	old_access
+	kubo_by_hand
+	printf %064d 1 | pinfs --init --custom-secret
+	run_both
+	grep "^The running Kubo still shows the private files at http://127.0.0.1:8080" "$log"
+	[ "$(stat -c %a "$repository")" = 700 ]
+	wait_for 30 grep "^the Kubo of this peer runs with the revoked key.* run here: pinfs-kubo private, and restart Kubo" \
+		"$HOME/pinfs/health/problems"
+
+	stage "the advice is followed"
+	"$script" private
+	stop_pid "$(cat "$log.kubo")"
+	kubo_by_hand
+	cmp "$repository/swarm.key" "$folder/swarm.key"
+	fails grep Gateway "$log.daemon"
+	wait_for 30 fails grep Kubo "$HOME/pinfs/health/problems"
 }
 
 @test "a key of the user stays in every mode, and a command that replaces it keeps a copy" {
