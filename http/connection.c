@@ -113,6 +113,23 @@ bool http_is_for_page(const struct http_request *rq)
 	return rq->path && strncmp(rq->path, "/web/", strlen("/web/")) == 0;
 }
 
+struct http_head http_request_head(const struct http_request *rq)
+{
+	return (struct http_head){
+		.method = rq->method,
+		.target = rq->text,
+		.host = http_request_header(rq, "Host"),
+		.origin = http_request_header(rq, "Origin"),
+		.authorization = http_request_header(rq, "Authorization"),
+		.fetch_site = http_request_header(rq, "Sec-Fetch-Site"),
+		.fetch_mode = http_request_header(rq, "Sec-Fetch-Mode"),
+		.agent = http_request_header(rq, "User-Agent"),
+		.language = http_request_header(rq, "Accept-Language"),
+		.own_page = http_request_header(rq, "X-Pinfs-Page"),
+		.for_page = http_is_for_page(rq),
+	};
+}
+
 static void refuse_user(struct http_request *rq, enum http_auth why)
 {
 #define REALM " realm=\"Restricted IPFS Cluster API\""
@@ -143,19 +160,7 @@ static bool is_public(const struct http_request *rq)
 static bool connection_admit(struct http_request *rq)
 {
 	const struct http_config *cfg = rq->server->config;
-	const struct http_head head = {
-		.method = rq->method,
-		.target = rq->text,
-		.host = http_request_header(rq, "Host"),
-		.origin = http_request_header(rq, "Origin"),
-		.authorization = http_request_header(rq, "Authorization"),
-		.fetch_site = http_request_header(rq, "Sec-Fetch-Site"),
-		.fetch_mode = http_request_header(rq, "Sec-Fetch-Mode"),
-		.agent = http_request_header(rq, "User-Agent"),
-		.language = http_request_header(rq, "Accept-Language"),
-		.own_page = http_request_header(rq, "X-Pinfs-Page"),
-		.for_page = http_is_for_page(rq),
-	};
+	const struct http_head head = http_request_head(rq);
 	enum http_auth auth = http_guard_auth(cfg, head.authorization, &rq->user);
 	const char *why;
 

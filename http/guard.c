@@ -102,34 +102,47 @@ bool http_guard_origin(const struct http_config *cfg, const char *origin)
 	return false;
 }
 
-/* Returns whether @host is an IP address or a name that is not in public DNS. Nobody else can point
- * such a host at this peer. */
-static bool is_local(const char *host)
+/* Who can point a host name at this peer. */
+enum host_kind {
+	HOST_FIXED,  /* nobody: it is an IP address, or a name that always means loopback */
+	HOST_LOCAL,  /* anybody on the local network, by mDNS, LLMNR or a name in DHCP */
+	HOST_PUBLIC, /* the owner of that domain, from anywhere */
+};
+
+static bool has_suffix(const char *name, const char *suffix)
 {
-	static const char *const local[] = { ".localhost", ".local", ".lan", ".internal",
-					     ".home.arpa" };
+	const size_t n = strlen(name), len = strlen(suffix);
+
+	return n > len && strcasecmp(name + n - len, suffix) == 0;
+}
+
+/* @host may end with a port. */
+static enum host_kind kind_of(const char *host)
+{
+	static const char *const local[] = { ".local", ".lan", ".internal", ".home.arpa" };
 	char name[256];
 	uint8_t ip[16];
 	size_t n = host[0] == '[' ? strcspn(host, "]") + 1 : strcspn(host, ":");
 
 	if (n >= sizeof(name))
-		return false;
+		return HOST_PUBLIC;
 	memcpy(name, host, n);
 	name[n] = '\0';
 	if (name[0] == '[' && n > 2) {
 		name[n - 1] = '\0';
-		return inet_pton(AF_INET6, name + 1, ip) == 1;
+		return inet_pton(AF_INET6, name + 1, ip) == 1 ? HOST_FIXED : HOST_PUBLIC;
 	}
-	for (size_t i = 0; i < ARRAY_LEN(local); i++) {
-		size_t len = strlen(local[i]);
-
-		if (n > len && strcasecmp(name + n - len, local[i]) == 0)
-			return true;
-	}
-	return !strchr(name, '.') || inet_pton(AF_INET, name, ip) == 1;
+	if (inet_pton(AF_INET, name, ip) == 1 || strcasecmp(name, "localhost") == 0 ||
+	    has_suffix(name, ".localhost"))
+		return HOST_FIXED;
+	for (size_t i = 0; i < ARRAY_LEN(local); i++)
+		if (has_suffix(name, local[i]))
+			return HOST_LOCAL;
+	return strchr(name, '.') ? HOST_PUBLIC : HOST_LOCAL;
 }
 
-/* Returns whether @host is local or is listed in cors_allowed_origins. "*" does not count. */
+/* Returns whether @host is outside of public DNS, or is listed in cors_allowed_origins. "*" does
+ * not count. */
 static bool is_trusted(const struct http_config *cfg, const char *host)
 {
 	for (size_t i = 0; i < cfg->cors_origins.n; i++) {
@@ -138,7 +151,7 @@ static bool is_trusted(const struct http_config *cfg, const char *host)
 		if (at && strcasecmp(at + 3, host) == 0)
 			return true;
 	}
-	return is_local(host);
+	return kind_of(host) != HOST_PUBLIC;
 }
 
 /* Whether a browser sent the request. Scripts can change Accept-Language and, in some browsers,
@@ -199,6 +212,19 @@ const char *http_guard_site(const struct http_config *cfg, const struct http_hea
 		return NULL;
 	return "pages of other sites may not change anything here: see cors_allowed_origins and "
 	       "cors_allowed_methods";
+}
+
+bool http_guard_is_claimable(const struct http_config *cfg, const struct http_head *head)
+{
+	/* A page can hide its name as the origin "null", which counts as a name without a dot. Some
+	 * browsers do that by themselves, but Sec-Fetch-Site then proves the name. */
+	const bool is_unnamed =
+	    head->fetch_site && head->origin && strcmp(head->origin, "null") == 0;
+
+	if (cfg->credentials.n > 0 || !(is_page(head) || head->own_page))
+		return false;
+	return (head->host && kind_of(head->host) == HOST_LOCAL) ||
+	       (head->origin && !is_unnamed && kind_of(page_host(head)) == HOST_LOCAL);
 }
 
 bool http_guard_headers(const struct http_config *cfg, const char *wanted)

@@ -13,6 +13,7 @@
 
 #include "cluster/context/request.h"
 #include "http/front.h"
+#include "http/guard.h"
 #include "http/request.h"
 #include "util/mbox.h"
 
@@ -288,6 +289,9 @@ void http_access_log(const struct http_request *rq);
 
 /* Returns whether the request's path is below /web/, which only this peer's web page uses. */
 bool http_is_for_page(const struct http_request *rq);
+
+/* Returns the parts of the request that http/guard.h looks at. They are valid as long as @rq. */
+struct http_head http_request_head(const struct http_request *rq);
 
 /* Replies to @rq and returns true if it is a CORS preflight request. Otherwise returns false. */
 bool http_cors_preflight(struct http_request *rq);

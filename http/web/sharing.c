@@ -17,6 +17,7 @@
 void web_post_invitation(struct http_request *rq)
 {
 	const struct http_front_options *opt = &rq->front->opt;
+	const struct http_head head = http_request_head(rq);
 	struct buf text = BUF_INIT(0);
 	struct err e = { 0 };
 	const char *command;
@@ -27,6 +28,14 @@ void web_post_invitation(struct http_request *rq)
 		    rq, 403,
 		    "The invitation gives access to all files, so only the user who runs this "
 		    "peer can see it, in a browser on the same machine.");
+		return;
+	}
+	if (http_guard_is_claimable(rq->server->config, &head)) {
+		http_fail(
+		    rq, 403,
+		    "The invitation gives access to all files, and anybody on the local network "
+		    "can claim the host name of this page. Open the page by its IP address, or "
+		    "set basic_auth_credentials in api.restapi.");
 		return;
 	}
 	r = opt->invitation(opt->arg, &text, &e);

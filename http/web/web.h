@@ -144,7 +144,7 @@ void web_post_resolve(struct http_request *rq);
 
 /* Handles POST /web/invitation: replies with the command that lets another machine join. The
  * command contains the cluster secret, so a client gets 403 unless it runs as the same Unix user as
- * the peer. */
+ * the peer. So does a page whose host name others can claim (http_guard_is_claimable). */
 void web_post_invitation(struct http_request *rq);
 
 /*

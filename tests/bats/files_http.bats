@@ -295,6 +295,16 @@ start_upload() {
 	api POST /web/invitation -H 'Origin: http://example.com' | jq -e '.code == 403'
 }
 
+@test "without a password, a page at a name that others can claim works, but does not get the invitation" {
+	local name
+	for name in nas.local nas.lan nas; do
+		api POST /web/invitation -H "Host: $name:9094" -H "Origin: http://$name:9094" |
+			jq -e '.code == 403 and (.message | test("IP address"))'
+		api GET '/web/files/list?path=' -A Mozilla/5.0 -H "Host: $name:9094" | jq -e .names
+	done
+	api POST /web/invitation -H 'Host: localhost:9094' -H 'Origin: http://localhost:9094' | jq -e .command
+}
+
 @test "a link can work only if Kubo announces its content" {
 	api GET /web/sharing | jq -e '.mode == "open"'
 	kubo_rpc 'config?arg=Routing.Type&arg=auto'

@@ -378,6 +378,46 @@ static void the_page_is_refused_if_its_scripts_would_be(void **state)
 	}
 }
 
+static void pages_at_names_of_the_local_network_are_claimable_without_a_password(void **state)
+{
+	static const struct {
+		const char *host;
+		bool is_claimable;
+	} cases[] = {
+		{ "nas.local:9094", true },    { "NAS.Lan", true },
+		{ "nas.internal", true },      { "nas.home.arpa:9094", true },
+		{ "nas:9094", true },          { "localhost.lan", true },
+		{ "localhost:9094", false },   { "pins.localhost", false },
+		{ "192.168.1.5:9094", false }, { "[::1]:9094", false },
+		{ "pins.example.com", false },
+	};
+	struct conf_pair user[] = { { (char[]){ "ann" }, (char[]){ "password" } } };
+	const struct http_config open = { 0 }, closed = { .credentials = { user, 1 } };
+
+	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+		struct http_head head = { .method = "POST", .host = cases[i].host };
+		char origin[64];
+
+		assert_false(http_guard_is_claimable(&open, &head)); /* a program */
+		snprintf(origin, sizeof(origin), "http://%s", cases[i].host);
+		head.origin = origin;
+		assert_int_equal(cases[i].is_claimable, http_guard_is_claimable(&open, &head));
+		assert_false(http_guard_is_claimable(&closed, &head));
+		head.host = "127.0.0.1:9094"; /* as a reverse proxy has replaced it */
+		assert_int_equal(cases[i].is_claimable, http_guard_is_claimable(&open, &head));
+	}
+}
+
+static void a_page_that_hides_its_name_is_claimable_unless_the_browser_vouches_for_it(void **state)
+{
+	const struct http_config cfg = { 0 };
+	struct http_head head = { .method = "POST", .host = "127.0.0.1:9094", .origin = "null" };
+
+	assert_true(http_guard_is_claimable(&cfg, &head));
+	head.fetch_site = "same-origin";
+	assert_false(http_guard_is_claimable(&cfg, &head));
+}
+
 /* ---- pin options ---- */
 
 static int options(const char *text, struct cluster_item *item, struct err *e)
@@ -509,6 +549,10 @@ int main(void)
 		cmocka_unit_test(own_pages_may_change_pins_through_a_reverse_proxy),
 		cmocka_unit_test(any_host_name_is_safe_over_https),
 		cmocka_unit_test(the_page_is_refused_if_its_scripts_would_be),
+		cmocka_unit_test(
+		    pages_at_names_of_the_local_network_are_claimable_without_a_password),
+		cmocka_unit_test(
+		    a_page_that_hides_its_name_is_claimable_unless_the_browser_vouches_for_it),
 		cmocka_unit_test(options_are_read_as_ctl_writes_them),
 		cmocka_unit_test(what_cannot_be_read_is_refused),
 		cmocka_unit_test(statuses_are_named_as_in_the_reference),
