@@ -16,6 +16,7 @@
 #define KEY_LABEL "pinfs kubo swarm key 1"
 #define FINGERPRINT_LABEL "pinfs kubo swarm key fingerprint 1"
 #define FILE_MAX 4096
+#define REVOKED_MAX (1 << 20) /* bytes of SWARM_KEY_REVOKED_FILE */
 
 static void derive(const uint8_t from[SWARM_KEY_BYTES], const char *label,
 		   uint8_t out[HASH_HMAC_MAX])
@@ -103,20 +104,59 @@ static int format(const uint8_t secret[SWARM_KEY_BYTES], struct buf *out)
 	return r < 0 ? r : buf_byte(out, '\n');
 }
 
+bool swarm_key_was_revoked(const char *folder, const struct swarm_key *key)
+{
+	struct buf list = BUF_INIT(2 * REVOKED_MAX);
+	const bool found =
+	    key->state == SWARM_KEY_SET &&
+	    path_read(path_in(folder, SWARM_KEY_REVOKED_FILE).s, REVOKED_MAX, &list, NULL) == 0 &&
+	    list.len > 0 && memmem(list.data, list.len, key->fingerprint, SWARM_KEY_DIGITS);
+
+	buf_deinit(&list);
+	return found;
+}
+
+/* Notes the key in @text, the former content of SWARM_KEY_FILE, as revoked. */
+static int revoke_key(const char *folder, const struct buf *text, struct err *e)
+{
+	const struct path file = path_in(folder, SWARM_KEY_REVOKED_FILE);
+	struct buf list = BUF_INIT(2 * REVOKED_MAX);
+	struct swarm_key key;
+	int r;
+
+	if (text->len == 0)
+		return 0;
+	key = swarm_key_parse((const char *)text->data, text->len);
+	if (key.state != SWARM_KEY_SET || swarm_key_was_revoked(folder, &key))
+		return 0;
+	r = path_read(file.s, REVOKED_MAX, &list, NULL);
+	if (r == 0 || r == -ENOENT)
+		r = buf_printf(&list, "%s\n", key.fingerprint);
+	if (r == 0)
+		r = path_write_atomic(file.s, list.data, list.len, 0600, e);
+	else
+		err_sys(e, r, "cannot add the former key to %s", file.s);
+	buf_deinit(&list);
+	return r;
+}
+
 int swarm_key_write(const char *folder, const uint8_t *secret, struct err *e)
 {
 	const struct path file = path_in(folder, SWARM_KEY_FILE);
 	struct buf wanted = BUF_INIT(FILE_MAX), found = BUF_INIT(2 * FILE_MAX);
-	int r = secret ? format(secret, &wanted) : 0;
+	int r = secret ? format(secret, &wanted) : 0, noted = 0;
 
-	if (r < 0)
+	if (r < 0) {
 		err_sys(e, r, "cannot write %s", file.s);
-	else if (path_read(file.s, FILE_MAX, &found, NULL) < 0 || found.len != wanted.len ||
-		 (found.len > 0 && memcmp(found.data, wanted.data, found.len) != 0))
+	} else if (path_read(file.s, FILE_MAX, &found, NULL) < 0 || found.len != wanted.len ||
+		   (found.len > 0 && memcmp(found.data, wanted.data, found.len) != 0)) {
+		/* The new key is written in any case, because only that shuts machines out. */
+		noted = revoke_key(folder, &found, e);
 		r = path_write_atomic(file.s, wanted.data, wanted.len, 0600, e);
+	}
 	buf_wipe(&wanted);
 	buf_wipe(&found);
-	return r;
+	return r < 0 ? r : noted;
 }
 
 /* Kubo cannot use QUIC in a private network. */

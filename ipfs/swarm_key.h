@@ -1,6 +1,6 @@
 /*
  * The key of Kubo's private network, which is the file swarm.key of its repository. Any thread may
- * call the functions; swarm_key_read and swarm_key_write wait for the disk. Source: "The key of
+ * call the functions; those that take a folder wait for the disk. Source: "The key of
  * Kubo's network" in docs/formats.md.
  */
 #pragma once
@@ -12,6 +12,8 @@
 #include "util/err.h"
 
 #define SWARM_KEY_FILE "swarm.key"
+/* This file of the configuration folder has a line with the fingerprint of each former key. */
+#define SWARM_KEY_REVOKED_FILE "revoked-keys"
 #define SWARM_KEY_BYTES 32
 #define SWARM_KEY_DIGITS 16 /* A fingerprint has this many hexadecimal digits. */
 
@@ -43,8 +45,12 @@ struct swarm_key swarm_key_read(const char *repository, int64_t started_ns);
 
 /* Derives the key from the cluster secret @secret, and writes it to the file SWARM_KEY_FILE in
  * @folder. Does nothing if the file already contains that key. For a cluster without a secret, pass
- * NULL as @secret; the function then writes an empty file. Returns 0 or -errno. */
+ * NULL as @secret; the function then writes an empty file. A key that it replaces counts as revoked
+ * from then on. Returns 0 or -errno. */
 int swarm_key_write(const char *folder, const uint8_t *secret, struct err *e);
+
+/* Returns whether swarm_key_write has ever replaced @key in @folder, because the secret changed. */
+bool swarm_key_was_revoked(const char *folder, const struct swarm_key *key);
 
 /* Returns true if @address, a multiaddress that a Kubo announces, proves that this Kubo has no
  * swarm key. That is the case for a QUIC address, because Kubo cannot use QUIC in a private

@@ -41,11 +41,11 @@ struct suspect {
 struct shown {
 	struct privacy_claim claim; /* The pings of this peer say this. */
 	bool is_private;
-	bool is_own;            /* pinfs-kubo has created the repository. */
-	struct path repository; /* It is empty if the repository is not known. */
-	int64_t
-	    keyless_since_ms; /* Since then, Kubo has lacked the key that it should have; or 0. */
-	bool pins_wait;       /* Pins wait for content that no member sends. */
+	bool is_own;              /* pinfs-kubo has created the repository. */
+	struct path repository;   /* It is empty if the repository is not known. */
+	enum privacy_fault fault; /* This is wrong with the key of this peer's Kubo. */
+	int64_t fault_since_ms;   /* It has been wrong since this time. */
+	bool pins_wait;           /* Pins wait for content that no member sends. */
 };
 
 struct privacy {
@@ -130,7 +130,11 @@ static void store_key(struct cluster *cluster, bool is_own)
 	struct privacy *privacy = cluster->privacy;
 	struct err e = { 0 };
 
-	if (privacy->key_written || (privacy->stored != PRIVACY_PRIVATE && !is_own))
+	if (privacy->key_written)
+		return;
+	/* Advice names the file, so it must never keep the key of an earlier secret. */
+	if (privacy->stored != PRIVACY_PRIVATE && !is_own && privacy->key.state != SWARM_KEY_SET &&
+	    !path_has(cluster->opt.config_folder, SWARM_KEY_FILE))
 		return;
 	privacy->key_written =
 	    is_written(privacy,
@@ -171,6 +175,7 @@ struct hearing {
 	const struct privacy_claim *own;
 	struct privacy_tally tally;
 	size_t counted;
+	bool has_derived; /* The Kubo of a member has the key of the secret. */
 	struct buf suspects;
 };
 
@@ -190,6 +195,7 @@ static bool hear_ping(void *arg, const struct metric *ping)
 		return true;
 	value = json_loadb(ping->value, ping->value_len, 0, NULL);
 	suspect.claim = privacy_claim_read(value);
+	hearing->has_derived |= privacy_keys_match(&suspect.claim.key, &privacy->derived);
 	if (hearing->own->kubo_runs && suspect.claim.kubo_runs &&
 	    privacy_keys_may_differ(&hearing->own->key, &suspect.claim.key)) {
 		suspect.connected = links_is_kubo_connected(hearing->cluster, &ping->peer);
@@ -293,10 +299,24 @@ static void describe_mode(struct cluster *cluster, struct shown *next)
 	next->claim.mode = next->is_private ? PRIVACY_PRIVATE : PRIVACY_OPEN;
 	if (may_join || is_following(cluster, next))
 		next->claim.mode = PRIVACY_UNDECIDED;
-	if (next->is_private && next->claim.key.state == SWARM_KEY_NONE)
-		next->keyless_since_ms = privacy->shown.keyless_since_ms > 0
-					     ? privacy->shown.keyless_since_ms
-					     : clock_mono_ms();
+}
+
+static void describe_fault(struct cluster *cluster, const struct hearing *hearing,
+			   struct shown *next)
+{
+	const struct privacy *privacy = cluster->privacy;
+	const struct privacy_own_key own = {
+		.running = next->claim.key,
+		.derived = privacy->derived,
+		.is_private = next->is_private,
+		.was_revoked = has_foreign_key(privacy) &&
+			       swarm_key_was_revoked(cluster->opt.config_folder, &privacy->key),
+		.member_has_derived = hearing->has_derived,
+	};
+
+	next->fault = privacy_find_fault(&own);
+	next->fault_since_ms =
+	    next->fault == privacy->shown.fault ? privacy->shown.fault_since_ms : clock_mono_ms();
 }
 
 static bool claims_equal(const struct privacy_claim *a, const struct privacy_claim *b)
@@ -331,6 +351,7 @@ void privacy_tick(struct cluster *cluster)
 	decide_mode(cluster, &next, &hearing);
 	store_key(cluster, next.is_own);
 	describe_mode(cluster, &next);
+	describe_fault(cluster, &hearing, &next);
 
 	changed = !claims_equal(&next.claim, &privacy->shown.claim);
 	pthread_mutex_lock(&cluster->lock);
@@ -421,6 +442,7 @@ bool privacy_separates(struct cluster *cluster, const struct peerid *member)
 
 /* Kubo's default settings use public services, so Kubo refuses to start with them and a key. */
 #define OTHER_KUBO_STEPS "run \"ipfs config profile apply autoconf-off\", and restart that Kubo"
+#define OWN_KUBO_STEPS "and restart Kubo if you have started it yourself"
 
 struct quoted_path {
 	char s[QUOTE_WORD_MAX];
@@ -435,9 +457,10 @@ static struct quoted_path key_file_in(const char *folder)
 	return quoted;
 }
 
-static int report_lacking_member(const struct shown *own, const struct suspect *suspect,
+static int report_lacking_member(const struct privacy *privacy, const struct suspect *suspect,
 				 struct buf *out)
 {
+	const struct shown *own = &privacy->shown;
 	static const char *const faults[] = {
 		[SWARM_KEY_UNKNOWN] = "does not connect, and probably lacks the key",
 		[SWARM_KEY_NONE] = "lacks the key",
@@ -450,23 +473,29 @@ static int report_lacking_member(const struct shown *own, const struct suspect *
 			   peerid_text(&suspect->peer).s, faults[suspect->claim.key.state],
 			   key_file_in(own->repository.s).s);
 
-	if (r == 0 && suspect->claim.mode != PRIVACY_UNSAID)
+	if (r == 0 && suspect->claim.mode != PRIVACY_UNSAID &&
+	    privacy_keys_match(&own->claim.key, &privacy->derived))
 		r = buf_printf(out, "; if pinfs has created that repository, run there instead: %s",
 			       program_private_command());
 	return r < 0 ? r : buf_byte(out, '\n');
 }
 
-static int report_private_member(const struct shown *own, const struct suspect *suspect,
+static int report_private_member(const struct privacy *privacy, const struct suspect *suspect,
 				 struct buf *out)
 {
+	const struct shown *own = &privacy->shown;
 	int r = buf_printf(out,
 			   "the Kubo of peer %s is in a private network, and that of this peer %s "
 			   "the key, so the two exchange no content: ",
 			   peerid_text(&suspect->peer).s,
 			   own->claim.key.state == SWARM_KEY_NONE ? "lacks" : "probably lacks");
 
+	/* Only that peer can know whether such a key is the user's, or a revoked one. */
+	if (r == 0 && !privacy_keys_match(&suspect->claim.key, &privacy->derived))
+		return buf_str(out, "its key is not that of the present cluster.secret; "
+				    "health/problems on that peer says what to do\n");
 	if (r == 0 && own->is_own)
-		r = buf_printf(out, "run here: %s", program_private_command());
+		r = buf_printf(out, "run here: %s, " OWN_KUBO_STEPS, program_private_command());
 	else if (r == 0)
 		r = buf_str(out, "copy its ~/.ipfs/" SWARM_KEY_FILE
 				 " to the repository of this peer's Kubo, " OTHER_KUBO_STEPS);
@@ -475,8 +504,10 @@ static int report_private_member(const struct shown *own, const struct suspect *
 				  program_public_command());
 }
 
-static int report_suspect(const struct shown *own, const struct suspect *suspect, struct buf *out)
+static int report_suspect(const struct privacy *privacy, const struct suspect *suspect,
+			  struct buf *out)
 {
+	const struct shown *own = &privacy->shown;
 	const int64_t patience_ms = privacy_keys_differ(&own->claim.key, &suspect->claim.key)
 					? DIFFERENT_MS
 					: UNCONNECTED_MS;
@@ -484,18 +515,33 @@ static int report_suspect(const struct shown *own, const struct suspect *suspect
 	if (suspect->connected || clock_mono_ms() - suspect->since_ms < patience_ms)
 		return 0;
 	if (own->claim.key.state == SWARM_KEY_SET)
-		return report_lacking_member(own, suspect, out);
-	return report_private_member(own, suspect, out);
+		return report_lacking_member(privacy, suspect, out);
+	return report_private_member(privacy, suspect, out);
 }
 
 static int report_own_kubo(const struct cluster *cluster, const struct shown *own, struct buf *out)
 {
-	int r = buf_str(out, "the cluster is private, but the Kubo of this peer runs without the "
-			     "key, so any IPFS node can read its content: ");
+	static const char *const faults[] = {
+		[PRIVACY_KEYLESS] =
+		    "the cluster is private, but the Kubo of this peer runs without "
+		    "the key, so any IPFS node can read its content: ",
+		[PRIVACY_REVOKED] =
+		    "the Kubo of this peer runs with the revoked key of an earlier "
+		    "cluster.secret, so machines that were shut out can still read its "
+		    "content: ",
+		[PRIVACY_OTHER_KEY] =
+		    "the Kubo of this peer runs with another key than the one of "
+		    "cluster.secret, so it exchanges no content with the peers that "
+		    "have that one: ",
+	};
+	int r = buf_str(out, faults[own->fault]);
 
-	if (r == 0 && own->is_own)
+	if (r == 0 && own->is_own && own->fault == PRIVACY_KEYLESS)
 		return buf_printf(out, "stop that Kubo, and start it with: %s\n",
 				  program_kubo_command());
+	if (r == 0 && own->is_own)
+		return buf_printf(out, "run here: %s, " OWN_KUBO_STEPS "\n",
+				  program_private_command());
 	return r < 0 ? r
 		     : buf_printf(out, "copy %s to %s, " OTHER_KUBO_STEPS "\n",
 				  key_file_in(cluster->opt.config_folder).s,
@@ -511,11 +557,11 @@ int privacy_problems(struct cluster *cluster, struct buf *out)
 
 	pthread_mutex_lock(&cluster->lock);
 	all = suspects_in(&cluster->privacy->suspects, &n);
-	if (own->keyless_since_ms > 0 && clock_mono_ms() - own->keyless_since_ms >= DIFFERENT_MS)
+	if (own->fault != PRIVACY_NO_FAULT && clock_mono_ms() - own->fault_since_ms >= DIFFERENT_MS)
 		r = report_own_kubo(cluster, own, out);
-	else if (own->claim.mode != PRIVACY_UNDECIDED)
+	else if (own->fault == PRIVACY_NO_FAULT && own->claim.mode != PRIVACY_UNDECIDED)
 		for (size_t i = 0; r == 0 && i < n; i++)
-			r = report_suspect(own, &all[i], out);
+			r = report_suspect(cluster->privacy, &all[i], out);
 	if (r == 0 && own->pins_wait)
 		r = buf_printf(out,
 			       "pins wait for content that no peer sends (see "

@@ -95,6 +95,23 @@ bool privacy_keys_may_differ(const struct swarm_key *a, const struct swarm_key *
 	return strcmp(a->fingerprint, b->fingerprint) != 0;
 }
 
+bool privacy_keys_match(const struct swarm_key *a, const struct swarm_key *b)
+{
+	return a->state == SWARM_KEY_SET && !privacy_keys_may_differ(a, b);
+}
+
+enum privacy_fault privacy_find_fault(const struct privacy_own_key *own)
+{
+	if (own->running.state == SWARM_KEY_NONE && own->is_private)
+		return PRIVACY_KEYLESS;
+	if (own->running.state != SWARM_KEY_SET ||
+	    !privacy_keys_differ(&own->running, &own->derived))
+		return PRIVACY_NO_FAULT;
+	if (own->was_revoked)
+		return PRIVACY_REVOKED;
+	return own->member_has_derived ? PRIVACY_OTHER_KEY : PRIVACY_NO_FAULT;
+}
+
 /* ---- following the cluster ---- */
 
 /* A peer changes its mode only if no member has that mode. Opening Kubo discloses the content, so

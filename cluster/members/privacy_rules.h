@@ -3,7 +3,7 @@
  * key, and otherwise open. The rules define:
  * - how pings (the heartbeats of peers) encode the mode;
  * - when a peer adopts the mode of the members;
- * - when the swarm keys of two Kubo nodes differ.
+ * - when the swarm keys of two Kubo nodes differ, and what is wrong with that of this peer.
  *
  * The functions are pure, so any thread may call them.
  * Source: "The key of Kubo's network" in docs/formats.md.
@@ -58,6 +58,31 @@ bool privacy_keys_differ(const struct swarm_key *a, const struct swarm_key *b);
 /* Returns whether the swarm keys may be the reason why two nodes do not connect: one node is known
  * to have a key, and the other node's key is different, absent or unknown. */
 bool privacy_keys_may_differ(const struct swarm_key *a, const struct swarm_key *b);
+
+/* Returns whether both swarm keys are known, and are the same key. */
+bool privacy_keys_match(const struct swarm_key *a, const struct swarm_key *b);
+
+/* What a peer knows about the swarm key of its own Kubo. */
+struct privacy_own_key {
+	struct swarm_key running; /* the key with which Kubo has started */
+	struct swarm_key derived; /* the key of the present secret; unknown if there is no secret */
+	bool is_private;          /* Kubo is meant to have a key. */
+	bool was_revoked;         /* @running was derived from an earlier secret. */
+	bool member_has_derived;  /* The Kubo of a member has @derived. */
+};
+
+/* What is wrong with the swarm key of this peer's Kubo. */
+enum privacy_fault {
+	PRIVACY_NO_FAULT,
+	PRIVACY_KEYLESS,   /* The cluster is private, and Kubo has no key. */
+	PRIVACY_REVOKED,   /* Kubo has the key of an earlier secret. */
+	PRIVACY_OTHER_KEY, /* Kubo has another key, and that of a member has the derived one. */
+};
+
+/* Returns the fault of this peer's Kubo. The derived key is always right, because all members have
+ * the same secret. A key of the user is right unless a member has the derived one. A peer with a
+ * fault must not blame a member, nor advise to copy its key. */
+enum privacy_fault privacy_find_fault(const struct privacy_own_key *own);
 
 /* What a peer knows when it decides whether to adopt the mode of the members. */
 struct privacy_tally {

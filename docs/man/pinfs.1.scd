@@ -265,8 +265,10 @@ a cluster becomes private or public as the other peers are. The content is not e
 cluster. *pinfs-kubo private* undoes it. Both commands accept *-o config=*, and restart a Kubo that *pinfs-kubo* runs. Peers
 exchange content only if all of them are private or all are public, so run the command on each machine.
 
-Repositories that *pinfs-kubo* has not created are never changed. If the Kubo of a peer lacks the key, _health/problems_ names
-that peer and the file to copy.
+A private repository has the mode 0700. It has no gateway, unless you have set *Addresses.Gateway* in Kubo's configuration.
+
+Repositories that *pinfs-kubo* has not created are never changed. If the Kubo of a peer lacks the key, or has that of an earlier
+secret, _health/problems_ names that peer and the file to copy.
 
 # SIGNALS
 
@@ -381,8 +383,9 @@ _raft/_, _raft.old.N/_
 _store-copy/data.mdb_
 	This is a copy of the pinset. It is used if _data.mdb_ is damaged, and for backups of the configuration folder.
 
-_kubo-network_, _swarm.key_
-	The first file contains *private* or *open*. The second one has the key that is derived from the secret. See PRIVACY.
+_kubo-network_, _swarm.key_, _revoked-keys_
+	The first file contains *private* or *open*. The second one has the key that is derived from the secret, and the third one
+	the fingerprints of earlier keys. See PRIVACY.
 
 _joining_, _joining.pins_
 	*--join* creates these files, which exist until the peer has joined. The first one names the inviting peer. The second one has

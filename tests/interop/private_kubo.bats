@@ -108,8 +108,20 @@ connects() {
 	pinfs_stop "$(mnt 2)"
 	config_set "$(cfg 1)" ".cluster.secret = \"$secret\""
 	run_both 1
-	CLUSTER_SECRET=$secret run_both 2
 	fails cmp "$(repository 1)/swarm.key" "$BATS_TEST_TMPDIR/old.key"
+
+	stage "a Kubo that has kept the revoked key is blamed on both sides, and only the new key is offered"
+	rm "$(repository 2)/created-by-pinfs"
+	CLUSTER_SECRET=$secret run_both 2
+	wait_for 30 has_problem 1 "Kubo of peer $(peer_id 2).* has another key.* copy $(repository 1)/swarm.key"
+	wait_for 30 has_problem 2 "^the Kubo of this peer runs with the revoked key.* copy $(cfg 2)/swarm.key to $(repository 2)/"
+	fails has_problem 2 "Kubo of peer"
+	cmp "$(cfg 2)/swarm.key" "$(repository 1)/swarm.key"
+
+	stage "its repository follows the secret if pinfs has created it"
+	pinfs_stop "$(mnt 2)"
+	touch "$(repository 2)/created-by-pinfs"
+	CLUSTER_SECRET=$secret run_both 2
 	exchange 2 1
 }
 

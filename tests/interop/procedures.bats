@@ -112,7 +112,7 @@ forget() {
 	done
 }
 
-@test "a lost machine is replaced, and the secret is changed" {
+@test "a lost machine is replaced, and shut out while it runs" {
 	two_machines
 	join carol
 	wait_for 30 has_copies alice 3/3 photos
@@ -120,12 +120,45 @@ forget() {
 	follow recovery.md "Replace a lost machine"
 
 	stop dave
-	stop bob
-	stop alice
+	start carol ./run ''
+	follow operating.md "Shut out a machine"
+	for who in alice bob; do
+		wait_for 30 gone "$(pid_of "$(home "$who")")"
+		stop "$who"
+	done
+	at carol 'echo stolen >~/pinfs/files/photos/stolen; sync ~/pinfs/files/photos'
 	at alice 'cd ~/src/pinfs'
 	follow operating.md "Change the cluster secret"
 	at alice 'echo later >~/pinfs/files/photos/later'
 	wait_for 60 prints bob 'cat ~/pinfs/files/photos/later' later
+	at bob 'test ! -e ~/pinfs/files/photos/stolen'
+	at carol 'test ! -e ~/pinfs/files/photos/later; test -z "$(ipfs swarm peers)"'
+}
+
+# as_neighbour COMMAND...: runs the command as another user of alice-pc.
+as_neighbour() {
+	local -a becoming
+	becoming other
+	on 1 "${becoming[@]}" "$@"
+}
+
+@test "with the password of the manual, other users cannot read the content, and the mode can still be changed" {
+	local cid
+	start alice ./run ''
+	at alice 'mkdir ~/pinfs/files/taxes; echo account-4711 >~/pinfs/files/taxes/bank; sync ~/pinfs/files/'
+	cid=$(at alice 'jq -r .cid ~/pinfs/by-name/taxes/*.json')
+	as_neighbour curl -sf -X POST "http://127.0.0.1:5001/api/v0/cat?arg=$cid/bank"
+	stop alice
+	at alice "$(sed -n '/^### Keep other users out of Kubo/,/^### The/ s/^\$ //p' "$project/docs/installing.md")"
+	start alice ./run 'Kubo is private...'
+	at alice 'echo later >~/pinfs/files/taxes/later; sync ~/pinfs/files/'
+	as_neighbour ls "$(home alice)"
+	fails as_neighbour grep -r account-4711 "$(home alice)"/{.ipfs,.ipfs-cluster,.local,pinfs} -q
+	fails as_neighbour curl -sf -X POST "http://127.0.0.1:5001/api/v0/cat?arg=$cid/bank"
+	fails as_neighbour curl -sf -X POST "http://127.0.0.1:9095/api/v0/cat?arg=$cid/bank"
+	fails as_neighbour curl -sf "http://127.0.0.1:8080/ipfs/$cid/bank"
+	fails as_neighbour curl -sf "http://127.0.0.1:9094/web/files/content?path=taxes/bank"
+	at alice 'cd ~/src/pinfs; ./run --public 2>&1 | grep "^Kubo is public"; ./run --private 2>&1 | grep "^Kubo is private"'
 }
 
 @test "a machine with the only copy of a folder is removed, also if too few machines remain" {

@@ -75,6 +75,37 @@ TEST(keys_differ_only_if_both_are_known)
 	assert_false(privacy_keys_may_differ(&none, &unknown));
 }
 
+TEST(a_peer_with_a_revoked_key_is_at_fault_whatever_the_members_have)
+{
+	struct privacy_own_key own = { .running = first, .derived = second, .was_revoked = true };
+
+	assert_int_equal(privacy_find_fault(&own), PRIVACY_REVOKED);
+	own.member_has_derived = true;
+	assert_int_equal(privacy_find_fault(&own), PRIVACY_REVOKED);
+	own.derived = first; /* The user has gone back to the earlier secret. */
+	assert_int_equal(privacy_find_fault(&own), PRIVACY_NO_FAULT);
+}
+
+TEST(a_key_of_the_user_is_a_fault_only_if_a_member_has_the_key_of_the_secret)
+{
+	struct privacy_own_key own = { .running = first, .derived = second, .is_private = true };
+
+	assert_int_equal(privacy_find_fault(&own), PRIVACY_NO_FAULT);
+	own.member_has_derived = true;
+	assert_int_equal(privacy_find_fault(&own), PRIVACY_OTHER_KEY);
+}
+
+TEST(a_kubo_without_a_key_is_a_fault_only_in_a_private_cluster)
+{
+	struct privacy_own_key own = { .running = none, .derived = second };
+
+	assert_int_equal(privacy_find_fault(&own), PRIVACY_NO_FAULT);
+	own.is_private = true;
+	assert_int_equal(privacy_find_fault(&own), PRIVACY_KEYLESS);
+	own.running = unknown;
+	assert_int_equal(privacy_find_fault(&own), PRIVACY_NO_FAULT);
+}
+
 TEST(a_peer_keeps_its_mode_if_any_member_has_it)
 {
 	struct privacy_tally tally = { .members = { 3, 3, 1, 1 }, .own = PRIVACY_PRIVATE };
