@@ -126,6 +126,34 @@ void link_view_each_fault(const struct link_view *view,
 		}
 }
 
+static bool concerns(const struct link_fault *fault, const struct peerid *peer)
+{
+	return peerid_equal(fault->from, peer) || peerid_equal(fault->to, peer);
+}
+
+struct apart {
+	const struct peerid *self;
+	bool found;
+};
+
+static void note_apart(void *arg, const struct link_fault *fault)
+{
+	struct apart *apart = arg;
+
+	apart->found |= fault->kind == LINK_CLUSTER && concerns(fault, apart->self);
+}
+
+bool link_view_is_apart(const struct cluster *cluster)
+{
+	struct apart apart = { .self = &cluster->opt.self };
+	struct link_view view;
+
+	link_view_init(&view, cluster);
+	link_view_each_fault(&view, note_apart, &apart);
+	link_view_deinit(&view);
+	return apart.found;
+}
+
 struct problems {
 	const struct peerid *self;
 	bool are_own; /* This pass takes the faults between this peer and another one. */
@@ -158,8 +186,7 @@ static void add_problem(void *arg, const struct link_fault *fault)
 				"is enough" },
 	};
 	struct problems *problems = arg;
-	const bool is_own =
-	    peerid_equal(fault->from, problems->self) || peerid_equal(fault->to, problems->self);
+	const bool is_own = concerns(fault, problems->self);
 
 	if (problems->r < 0 || is_own != problems->are_own || ++problems->n > PROBLEM_LINES_MAX)
 		return;

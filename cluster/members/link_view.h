@@ -51,6 +51,10 @@ bool link_view_lacks_kubo(const struct link_view *view, const struct peerid *mem
 json_t *link_view_connected(const struct link_view *view, const struct peerid *member,
 			    const json_t *peers);
 
+/* Returns whether a closed port keeps this peer and a running member apart. Only then does it do
+ * harm that other peers cannot dial this one, as behind NAT. */
+bool link_view_is_apart(const struct cluster *cluster);
+
 /* Appends lines about unreachable ports to @out, for the mounted file health/problems. Returns 0 or
  * a negative errno. */
 int link_view_problems(const struct cluster *cluster, struct buf *out);

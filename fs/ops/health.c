@@ -324,11 +324,13 @@ static int network_problems(struct fs *fs, const struct store_info *info, struct
 	if (!cluster_network(fs->cluster, &net))
 		return 0;
 	cluster_each_metric(fs->cluster, MONITOR_AWAY, false, count_away, &away);
-	if (net.announced == 0)
+	if (net.announced == 0 && (net.trusted_connected == 0 || link_view_is_apart(fs->cluster)))
 		r = buf_str(out, "not listening on any address: other peers cannot connect to this "
 				 "one; correct cluster.listen_multiaddress\n");
-	/* If other peers are connected, those with a different secret belong to another cluster. */
-	if (r == 0 && net.connected == 0 && net.other_secret_ns > clock_now_ns() - OTHER_SECRET_NS)
+	/* If other peers are connected, those with a different secret belong to another cluster.
+	 * So they do if this peer has pins and knows no others. */
+	if (r == 0 && net.connected == 0 && (net.trusted_known > 0 || info->pins == 0) &&
+	    net.other_secret_ns > clock_now_ns() - OTHER_SECRET_NS)
 		r = buf_printf(out,
 			       "connections failed, probably because the secrets differ: %" PRIu64
 			       " since the start, the last one at %s; compare cluster.secret, "
@@ -384,7 +386,7 @@ static int reach_problems(struct fs *fs, const struct store_info *info, struct b
 		    out, net.unspoken, net.n_unspoken, "peer",
 		    "cannot be dialled: it announces no plain TCP address, only others such as "
 		    "WebSocket; add a /tcp address to its cluster.listen_multiaddress");
-	if (r == 0 && net.behind_nat[0] != '\0')
+	if (r == 0 && net.behind_nat[0] != '\0' && link_view_is_apart(fs->cluster))
 		r = buf_printf(out,
 			       "this peer is behind NAT, and peers outside its network cannot "
 			       "connect to it: forward the TCP port on the router, and set "

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # health/problems in clusters of pinfs: which problems are reported, and by which peers.
+# shellcheck disable=SC2030,SC2031 # Some tests have a cluster secret of their own.
 # bats file_tags=root
 load ../bats/lib/common
 load lib/hosts
@@ -186,28 +187,74 @@ kubos_run() {
 	[ ! -s "$(mnt 1)/ipfs/kept" ]
 }
 
-@test "a peer behind NAT reports it, and which address to announce" {
+@test "a peer behind NAT reports it only if a member cannot connect, and names the address to announce" {
 	command -v nft >/dev/null || skip "nft is not installed"
-	local outside=198.51.100.6
+	local outside=198.51.100.6 cid
+	local cluster_secret=${cluster_secret//5/7} # a cluster of its own, whose members all reach that address
+	timers link_grace=2s
 	host_add 6
+	host_add 11
+	host_add 12
 	on 6 nft -f - <<-EOF
 		table ip nat {
 			chain out { type nat hook postrouting priority 100; snat to $outside; }
 			chain in { type nat hook prerouting priority -100; }
 		}
 	EOF
-	on 1 ip route add $outside via "$(host_ip 6)"
+	on 11 ip route add $outside via "$(host_ip 6)"
+	on 12 ip route add unreachable "$(host_ip 6)"
 	ours_init 6
-	peers_know 6 1
+	ours_init 11
+	ours_init 12
+	peers_know 6 11
+	peers_know 12 11
+	ours_start 11
 	ours_start 6
-	wait_for 20 problem 6 "this peer is behind NAT"
-	fails problem 1 "this peer is behind NAT"
+	cid=$(cid_of "behind NAT")
+	touch "$(mnt 6)/pins/$cid.json"
+	wait_for 20 ours_has 11 "$cid"
+	stays 5 fails problem 6 NAT
+
+	stage "a member cannot connect"
+	ours_start 12
+	wait_for 40 problem 6 "this peer is behind NAT"
+	fails problem 11 "this peer is behind NAT"
+
+	stage "the advice is followed"
+	on 12 ip route add $outside via "$(host_ip 6)"
 	on 6 nft add rule ip nat in ip daddr $outside tcp dport 9096 dnat to "$(host_ip 6)" # the router forwards
 	config_set "$(cfg 6)" ".cluster.announce_multiaddress = $(problem 6 "this peer is behind NAT" | grep -o '\[.*\]')"
 	pinfs_stop "$(mnt 6)"
 	ours_start 6
-	wait_for 20 grep -F "\"/ip4/$outside/tcp/9096/p2p/$(peer_id 6)\"" "$(mnt 1)/peers/$(peer_id 6).json"
+	wait_for 20 grep -F "\"/ip4/$outside/tcp/9096/p2p/$(peer_id 6)\"" "$(mnt 11)/peers/$(peer_id 6).json"
+	wait_for 40 jq -e .connected "$(mnt 12)/peers/$(peer_id 6).json"
 	fails problem 6 "this peer is behind NAT"
+	for n in 6 11 12; do
+		pinfs_stop "$(mnt "$n")"
+	done
+}
+
+@test "a peer without an address, or near another cluster, reports that only while it lacks its peers" {
+	local cluster_secret=${cluster_secret//5/8}
+	host_add 13
+	host_add 14
+	ours_init 13
+	ours_init 14 '.cluster.no_announce_multiaddress = ["/ip4/0.0.0.0/ipcidr/0"]'
+	ours_start 13
+	ours_start 14
+	wait_for 20 problem 14 "not listening on any address"
+
+	stage "a peer of another cluster tries to connect to a new peer, which then gets pins of its own"
+	run bash -c "echo $(peer_address 13) >$(mnt 1)/peers/add"
+	wait_for 20 problem 13 "secrets differ"
+	touch "$(mnt 13)/pins/$(cid_of "alone").json"
+	fails problem 13 "secrets differ"
+
+	stage "the peer without an address connects"
+	peer_address 13 >"$(mnt 14)/peers/add"
+	wait_for 20 fails problem 14 "not listening on any address"
+	pinfs_stop "$(mnt 13)"
+	pinfs_stop "$(mnt 14)"
 }
 
 # pings_as N NAME: whether the latest ping that host N has for the identity of host 7 contains this peer
