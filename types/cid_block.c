@@ -12,8 +12,6 @@
 #define DIGEST_MIN 20
 #define DIGEST_MAX 128
 
-/* BLAKE2b has a code for each length of its result: this one plus the number of bytes. */
-#define MULTIHASH_BLAKE2B 0xb200
 #define BLAKE2B_MAX 64
 
 /* These are the digests of no bytes, for the other hash functions that Kubo accepts. */
@@ -107,6 +105,23 @@ const uint8_t *cid_block(const struct cid *cid, size_t *ret_n)
 		return NULL;
 	*ret_n = function == MULTIHASH_IDENTITY ? n : 0;
 	return digest;
+}
+
+bool cid_block_is_damaged(const struct cid *cid, const void *data, size_t n)
+{
+	uint8_t computed[HASH_DIGEST_MAX];
+	uint64_t function;
+	const size_t digest_len = read_multihash(cid, &function);
+	const uint8_t *digest = cid->bytes + cid->len - digest_len;
+	size_t known_len, computed_len;
+
+	if (cid_block(cid, &known_len))
+		return n != known_len || (n > 0 && memcmp(data, digest, n) != 0);
+	if (n == 0)
+		return true;
+	computed_len = hash_digest(function, data, n, computed);
+	return computed_len > 0 &&
+	       (digest_len > computed_len || memcmp(computed, digest, digest_len) != 0);
 }
 
 bool cid_of_empty_block(const struct cid *like, struct cid *ret)

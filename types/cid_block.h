@@ -1,5 +1,6 @@
 /*
- * Recognises blocks whose content follows from their CID, so that they need not be fetched: an
+ * What a CID says about the content of its block. The module compares blocks with their CIDs. It
+ * also recognises blocks whose content follows from their CID, so that they need not be fetched: an
  * identity CID contains its block, and the empty block has a known digest. This matters because
  * Kubo does not send an empty block to other nodes. Pure functions.
  * Source: multiformats/multicodec; the digests were compared with those of Kubo 0.40.
@@ -11,6 +12,11 @@
 /* If @cid is an identity CID or names the empty block, returns the content of the block and stores
  * its length in *@ret_n. The result points into @cid. Returns NULL for any other CID. */
 const uint8_t *cid_block(const struct cid *cid, size_t *ret_n);
+
+/* Returns whether the @n bytes at @data are certainly not the block @cid. If pinfs cannot compute
+ * the hash function (hash_digest), only an empty block counts as damaged, which is what a power
+ * failure leaves. */
+bool cid_block_is_damaged(const struct cid *cid, const void *data, size_t n);
 
 /* Builds the CID of the empty raw block, with the hash function and digest length of the CID @like.
  * Returns false if pinfs does not know the digest of empty input for that function and length. */

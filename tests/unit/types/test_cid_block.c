@@ -77,3 +77,45 @@ TEST(an_identity_cid_contains_its_block)
 	assert_non_null(cid_block(&empty, &n));
 	assert_int_equal(0, n);
 }
+
+/* `printf 'block one' | ipfs block put --mhtype=...` of Kubo 0.40.1 has printed these CIDs. */
+TEST(a_block_is_compared_with_each_hash_that_pinfs_can_compute)
+{
+	static const char *const all[] = {
+		"bafkrcfdxptmoi3pwcs5hyumjorp5fx5k5un4gji",
+		"bafkreifxewo4hitlmtocsbd63qwqc3uxkhcqvy3fryuhadu2ifncs3riqa",
+		("bafkrgqb2bj4c7d7tzzmzihfyvvwig7nltt3zoaedfd4nanuqymg4xjbxz6e73c5g64dew"
+		 "6uuwx6k32qsfk7ohzesgasdqknnhpcfedngx6iyk"),
+		"bafkrohemulpf7pwiqsthzd3vrsl32dmeti67gow7oq3chtklbivq",
+		"bafkrmih55howv6n3lfou7xll542vrtwvxqeivrs5r2eizxb5njzjzl5bru",
+		("bafkrkmd2sok3uzfr6s5u47bmbtp3ln3zlvkrspzvlwsfc6mqw56jczqyzqp3lcwfgbkhm"
+		 "er4b3cm7z77wveq"),
+		("bafkriqehnlxdmqyhdzmauwqmkvbmq3kym33znwtxmqpt6mowurznac4fmcjywmitnxvud"
+		 "hm5xx7mng2baitaguhegt5uvke5qdeu5w4c3obsa"),
+		"bafkvmieu2dfbtnevdkobq5tfbzcrcbr7zu2ivbc2h6kcb3a2vmf32ccesm",
+		"bafkzjzacctinjgj6kecvnxfptnoxjpmmjgyig2sm64",
+		"bafk2bzacebh4bhwtmdqo2whyk4h3eytuxhycnd3qnqn6s75awguepmllaun3w",
+		("bafk4bzacibt5r6immmakqse6dxzfjfcnrye36ofl6yzl2lad5u2t24wal7eknpfprjptr"
+		 "whnincqhgsboygclnvdvkold7lr3yopbbj7iesdakba"),
+		"bafkqaclcnrxwg2zan5xgk",
+		"bafkreffxewo4hitlmtocsbd63qwqc3uxkhcqvyy",
+	};
+
+	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++) {
+		const struct cid cid = parse(all[i]);
+
+		assert_false(cid_block_is_damaged(&cid, "block one", 9));
+		assert_true(cid_block_is_damaged(&cid, "block two", 9));
+		assert_true(cid_block_is_damaged(&cid, "block one", 8));
+		assert_true(cid_block_is_damaged(&cid, NULL, 0));
+	}
+}
+
+TEST(with_an_unknown_hash_function_only_an_empty_block_is_damaged)
+{
+	const struct cid blake3 =
+	    parse("bafkr4ic4tofd6za3w2anc5q7i37bgme5cgxcbi4df345w5f6y54rbna5qm");
+
+	assert_false(cid_block_is_damaged(&blake3, "block two", 9));
+	assert_true(cid_block_is_damaged(&blake3, NULL, 0));
+}
