@@ -104,8 +104,6 @@ void block_put(struct content *content, const struct cid *cid, const uint8_t *da
 {
 	struct block *block = block_find_or_add(content, cid);
 
-	/* Empty data means that Kubo has lost the block. Ignore it, so that a request for this
-	 * single block reports the loss. */
 	if (block && block->state == BLOCK_FAILED && n > 0)
 		block_set_data(block, 0, data, n);
 }

@@ -121,7 +121,8 @@ void block_take_data(struct block *block, int status, uint8_t *data, size_t n);
 /* Stores the result of a fetch as block_take_data does, but copies the @n bytes at @bytes. */
 void block_set_data(struct block *block, int status, const void *bytes, size_t n);
 
-/* Copies a block into the cache, unless the block is empty, already cached, or being fetched. */
+/* Copies a block into the cache, unless the block is empty, already cached, or being fetched. The
+ * caller has computed or checked its hash. */
 void block_put(struct content *content, const struct cid *cid, const uint8_t *data, size_t n);
 
 /* Copies a block into the cache, and then evicts entries until the cache uses at most

@@ -28,7 +28,8 @@ int blocking_kubo_init(struct blocking_kubo *kubo, const struct kubo_config *con
 {
 	int r;
 
-	*kubo = (struct blocking_kubo){ .stop = stop,
+	*kubo = (struct blocking_kubo){ .config = config,
+					.stop = stop,
 					.block_timeout_ms = TIMEOUT_MS,
 					.sync_target.address = config->node_multiaddress };
 	r = uv_loop_init(&kubo->loop);
@@ -210,6 +211,6 @@ int blocking_kubo_sync(struct blocking_kubo *kubo)
 	if (r == 0)
 		r = wait_for(kubo, kubo_ipfs_path(kubo->client, on_path, kubo, &kubo->call));
 	if (r == 0)
-		kubo_sync(&kubo->sync_target);
+		r = kubo_sync(&kubo->sync_target, &kubo->error);
 	return r;
 }

@@ -26,7 +26,8 @@ struct blocking_kubo {
 	/* ---- the caller may read these ---- */
 
 	struct kubo *client; /* the asynchronous client; NULL before blocking_kubo_init */
-	struct err error;    /* the reason for the last failure */
+	const struct kubo_config *config; /* borrowed from blocking_kubo_init */
+	struct err error;                 /* the reason for the last failure */
 
 	/* ---- private ---- */
 

@@ -10,6 +10,7 @@
 #include "content/scheduler.h"
 #include "content/task.h"
 #include "content/threads.h"
+#include "ipfs/kubo_damage.h"
 #include "types/cid_block.h"
 #include "types/unixfs_index.h"
 #include "util/clock.h"
@@ -35,13 +36,6 @@ static bool is_down(int status)
 	return status == -ECONNREFUSED || status == -ECONNABORTED || status == -EHOSTUNREACH;
 }
 
-int block_explain_loss(struct err *e)
-{
-	return err_set(e, -EIO,
-		       "Kubo has an empty block in place of the content, as after a power "
-		       "failure: run `ipfs repo verify --heal`");
-}
-
 static bool is_missing(const struct block *block)
 {
 	return block->missing_ms && clock_mono_ms() - block->missing_ms < MISSING_MS;
@@ -64,8 +58,14 @@ static int64_t timeout_of(const struct block *block)
 static void block_failed(struct block *block, int status, const struct err *e)
 {
 	struct blocks *cache = &block->content->blocks;
+	struct err reason = *e;
+	struct cid cid;
 
-	block_set_data(block, status, e->msg, strlen(e->msg));
+	reason.code = status;
+	/* If the file of the block is damaged, that is the reason, also while Kubo is down. */
+	if (is_down(status) && cid_from_bytes(block->cid, block->cid_len, &cid, NULL) == 0)
+		kubo_damage_find(&cid, &reason);
+	block_set_data(block, reason.code, reason.msg, strlen(reason.msg));
 	block->failed_ms = clock_mono_ms();
 	if (is_down(status)) {
 		cache->down_ms = block->failed_ms;
@@ -128,13 +128,8 @@ static void on_data(void *arg, int status, struct buf *data, const struct err *e
 {
 	const struct block *block = arg;
 	struct content *content = block->content;
-	struct err lost;
 
 	pthread_mutex_lock(&content->lock);
-	if (status == 0 && data->len == 0) {
-		status = block_explain_loss(&lost);
-		e = &lost;
-	}
 	block_ended(arg, status, data, e);
 	pthread_mutex_unlock(&content->lock);
 }
@@ -232,7 +227,7 @@ static void read_from_disk(struct content *content)
 	disk = content->stopping ? KUBO_DISK_NONE : kubo_disk_find(content->config, &repository);
 	for (slot = all; disk != KUBO_DISK_NONE && slot < end; slot++)
 		if (cid_from_bytes(slot->block->cid, slot->block->cid_len, &cid, NULL) == 0)
-			slot->data = kubo_disk_read(&repository, &cid, &slot->n);
+			kubo_disk_read(&repository, &cid, &slot->data, &slot->n, NULL);
 	pthread_mutex_lock(&content->lock);
 	cache->disk = disk;
 	for (slot = all; slot < end; slot++) {

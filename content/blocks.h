@@ -5,6 +5,9 @@
  *   2. A "local request" asks Kubo for its own copy of the block. Kubo answers at once.
  *   3. A "remote request" makes Kubo fetch the block from other IPFS nodes.
  *
+ * An offline peer takes only step 1 (offline.h). Each step checks the hash of the block
+ * (ipfs/kubo_damage.h), so the cache has no damaged block.
+ *
  * Threads: any thread that holds content.lock, unless a function says otherwise.
  */
 #pragma once
@@ -56,8 +59,3 @@ void block_read_ahead(struct content *content, const struct cid *cid);
 /* Sends as many queued requests to Kubo as the limits allow. Only the content thread may call
  * it. */
 void blocks_send_requests(struct content *content);
-
-/* Sets @e to a message that Kubo has lost a block, and returns -EIO. Call it if Kubo answers with
- * an empty block, as it can after a power failure. Such an answer is always wrong: a block that
- * really is empty is recognized by its CID, and never requested. The function needs no lock. */
-int block_explain_loss(struct err *e);

@@ -7,6 +7,7 @@
 #include "content/blocks.h"
 #include "content/internal.h"
 #include "content/scheduler.h"
+#include "ipfs/kubo_damage.h"
 #include "types/car.h"
 #include "util/container.h"
 
@@ -43,11 +44,17 @@ static int on_part(void *arg, const void *data, size_t n)
 
 	if (r < 0)
 		return r;
-	pthread_mutex_lock(&content->lock);
-	while (car_next(&car, &block) == 1)
+	while (car_next(&car, &block) == 1) {
+		/* The request for the single block reports the damage to the task that needs it. */
+		if (kubo_damage_check(&block.cid, block.p, block.n, NULL) < 0)
+			continue;
+		pthread_mutex_lock(&content->lock);
 		block_put(content, &block.cid, block.p, block.n);
+		pthread_mutex_unlock(&content->lock);
+	}
 	bulk->rest.len = (size_t)(car.end - car.p);
 	memmove(bulk->rest.data, car.p, bulk->rest.len);
+	pthread_mutex_lock(&content->lock);
 	tasks_resume(content, &content->block_waiters);
 	pthread_mutex_unlock(&content->lock);
 	return 0;

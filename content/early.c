@@ -9,6 +9,7 @@
 #include "content/internal.h"
 #include "content/threads.h"
 #include "content/upload.h"
+#include "ipfs/sync_failure.h"
 #include "types/hash.h"
 #include "types/unixfs_write.h"
 #include "util/clock.h"
@@ -48,6 +49,8 @@ struct early_batch {
 	bool is_sent;
 	int64_t sent_ms;
 	struct hold hold;
+	/* sync_failure_epoch before the upload. After a change, the blocks may have been lost. */
+	uint64_t disk_epoch;
 };
 
 /* A leaf that is queued for upload, or belongs to a batch. */
@@ -146,6 +149,7 @@ static struct early_batch *take_batch(struct content *content)
 	if (!batch)
 		return NULL;
 	batch->n_leaves = n;
+	batch->disk_epoch = sync_failure_epoch();
 	list_init(&batch->leaves);
 	list_add_tail(&early->batches, &batch->link);
 	while (n-- > 0) {
@@ -213,6 +217,7 @@ static void send_batch(struct content *content, struct upload *upload, struct ea
 	uv_cond_broadcast(&content->early.batch_ended);
 	if (r == 1 && syncs && !content->stopping) {
 		pthread_mutex_unlock(&content->lock);
+		/* The sync of the version reports a failure of this one too. */
 		blocking_kubo_sync(&upload->kubo);
 		pthread_mutex_lock(&content->lock);
 	}
@@ -326,7 +331,8 @@ bool early_take(struct content *content, const struct leaf *leaf, bool *may_wait
 	if (!entry)
 		return false;
 	batch = entry->batch;
-	is_held = batch && entry->block_bytes > 0 && share_hold(content, &batch->hold, holds);
+	is_held = batch && entry->block_bytes > 0 && batch->disk_epoch == sync_failure_epoch() &&
+		  share_hold(content, &batch->hold, holds);
 	ret->len = sizeof(entry->cid);
 	memcpy(ret->bytes, entry->cid, sizeof(entry->cid));
 	*ret_bytes = entry->block_bytes;

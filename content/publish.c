@@ -18,6 +18,7 @@
 #include "content/threads.h"
 #include "content/upload.h"
 #include "content/writers.h"
+#include "ipfs/sync_failure.h"
 #include "types/name.h"
 #include "util/clock.h"
 
@@ -56,7 +57,7 @@ static int get_block(void *arg, const struct cid *cid, struct buf *ret)
 	struct path repository;
 	uint8_t *data = NULL;
 	bool is_cached;
-	size_t n;
+	size_t n = 0;
 	int r;
 
 	buf_reset(ret);
@@ -66,11 +67,9 @@ static int get_block(void *arg, const struct cid *cid, struct buf *ret)
 	if (is_cached)
 		return 0;
 	if (kubo_disk_find(content->config, &repository) != KUBO_DISK_NONE)
-		data = kubo_disk_read(&repository, cid, &n);
+		kubo_disk_read(&repository, cid, &data, &n, NULL);
 	r = data ? buf_append(ret, data, n) : blocking_kubo_get_block(&publisher->kubo, cid, ret);
 	free(data);
-	if (r == 0 && ret->len == 0)
-		return block_explain_loss(&publisher->error);
 	return result_of(publisher, &publisher->kubo, r);
 }
 
@@ -102,15 +101,37 @@ static int check_room(struct publisher *publisher, size_t n)
 	return r < 0 ? err_set(&publisher->error, -ENOSPC, "%s", e.msg) : 0;
 }
 
+/* Makes Kubo look for a block that it may have lost. Kubo does not write a block that it remembers
+ * to have, even after `ipfs repo verify --drop` has removed it. A failed read corrects that memory.
+ * Kubo must not read a damaged file here, since it would then remember that one. */
+static int probe_block(struct publisher *publisher, const struct cid *cid, const void *data,
+		       size_t n)
+{
+	struct path repository;
+	int r;
+
+	if (kubo_disk_find(publisher->content->config, &repository) == KUBO_DISK_RUNNING &&
+	    kubo_disk_compare(&repository, cid, data, n) != -ENOENT)
+		return 0;
+	r = blocking_kubo_get_block(&publisher->kubo, cid, NULL);
+	return r == -ENOENT ? 0 : result_of(publisher, &publisher->kubo, r);
+}
+
 static int put_block(void *arg, const struct cid *cid, const void *data, size_t n)
 {
 	struct publisher *publisher = arg;
 	struct content *content = publisher->content;
+	int r;
 
 	if (atomic_load(&content->stopping))
 		return err_set(&publisher->error, -ESHUTDOWN, "the peer is shutting down");
 	if (check_room(publisher, n) < 0)
 		return publisher->error.code;
+	r = sync_failure_check(&publisher->error);
+	if (r == 0 && publisher->probes)
+		r = probe_block(publisher, cid, data, n);
+	if (r < 0)
+		return r;
 	if (publisher->cached < CACHED_BYTES || n < UNIXFS_LEAF_BYTES) {
 		publisher->cached += n;
 		pthread_mutex_lock(&content->lock);
@@ -337,6 +358,7 @@ static void attempt(struct publisher *publisher, struct change *change)
 	publisher->cached = publisher->sent = 0;
 	publisher->lacks_room = false;
 	publisher->awaits_batches = true;
+	publisher->probes = change->status == -EIO || change->status == -EREMOTEIO;
 	publisher->expected = change->rebuild || change->bytes > live ? live : change->bytes;
 	/* If the log has shrunk, the user may have removed the files that did not fit. */
 	publisher->needed = live < change->lacked_live ? 0 : change->lacked_bytes;

@@ -44,6 +44,9 @@ struct publisher {
 	 * is set, the attempt waits for the batch; otherwise it builds the block again. Each
 	 * attempt starts with the flag set, and clears it when such a wait times out. */
 	bool awaits_batches;
+	/* The previous attempt has failed in a way that suggests lost blocks. So Kubo has to look
+	 * for each block before the block is sent. */
+	bool probes;
 };
 
 /* Creates the publisher's two Kubo clients. A client that an earlier call has created is kept.

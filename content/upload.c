@@ -5,6 +5,9 @@
 #include <sys/random.h>
 
 #include "content/blocking_kubo.h"
+#include "ipfs/kubo_damage.h"
+#include "ipfs/kubo_disk.h"
+#include "ipfs/sync_failure.h"
 #include "types/car.h"
 #include "types/unixfs_write.h"
 #include "util/clock.h"
@@ -45,6 +48,8 @@ static int begin(struct upload *upload)
 	snprintf(upload->type, sizeof(upload->type), FORM_TYPE "%016llx%016llx", random[0],
 		 random[1]);
 	upload->memory.left = MEMORY_MAX;
+	upload->has_repository =
+	    kubo_disk_find(upload->kubo.config, &upload->repository) == KUBO_DISK_RUNNING;
 	return put_car(upload, &none);
 }
 
@@ -91,10 +96,25 @@ static int add_entry(struct upload *upload, const struct cid *cid, size_t n)
 	return buf_append(&upload->entries, &entry, sizeof(entry));
 }
 
+/* Returns whether Kubo has a damaged copy of the block. A power failure during an upload leaves
+ * such copies. */
+static bool has_damaged_copy(const struct upload *upload, const struct cid *cid, const void *data,
+			     size_t n)
+{
+	if (upload->has_repository)
+		return kubo_disk_compare(&upload->repository, cid, data, n) == -EIO;
+	return kubo_damage_find(cid, NULL) < 0;
+}
+
 int upload_block(struct upload *upload, const struct cid *cid, const void *data, size_t n)
 {
-	int r = upload->entries.len == 0 ? begin(upload) : 0;
+	const size_t index = upload->entries.len / sizeof(struct unixfs_entry);
+	int r = sync_failure_check(&upload->kubo.error);
 
+	if (r == 0 && upload->entries.len == 0)
+		r = begin(upload);
+	if (r == 0 && has_damaged_copy(upload, cid, data, n))
+		r = buf_append(&upload->damaged, &index, sizeof(index));
 	if (r == 0)
 		r = add_entry(upload, cid, n);
 	return r < 0 ? r : put_in_car(upload, cid, data, n);
@@ -131,6 +151,25 @@ static int finish_request(struct upload *upload)
 	return blocking_kubo_import_end(&upload->kubo, false);
 }
 
+/* Kubo replaces a damaged copy only if it has not used that block since its start. It reports
+ * success in either case. */
+static int check_replaced(struct upload *upload)
+{
+	const struct unixfs_entry *entries = (const void *)upload->entries.data;
+	const size_t *indexes = (const void *)upload->damaged.data;
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < upload->damaged.len / sizeof(*indexes); i++) {
+		const struct unixfs_entry *entry = &entries[indexes[i]];
+		struct cid cid;
+
+		r = cid_from_bytes(entry->cid, entry->cid_len, &cid, &upload->kubo.error);
+		if (r == 0)
+			r = blocking_kubo_get_block(&upload->kubo, &cid, NULL);
+	}
+	return r;
+}
+
 int upload_commit(struct upload *upload, const struct content_cluster *cluster, bool syncs,
 		  struct hold *ret)
 {
@@ -142,6 +181,8 @@ int upload_commit(struct upload *upload, const struct content_cluster *cluster, 
 	cluster->hold(cluster->arg, &held);
 	memcpy(ret->cid, held.bytes, sizeof(ret->cid));
 	r = finish_request(upload);
+	if (r == 0)
+		r = check_replaced(upload);
 	if (r == 0 && syncs)
 		r = blocking_kubo_sync(&upload->kubo);
 	if (r < 0)
@@ -157,6 +198,7 @@ void upload_reset(struct upload *upload)
 	upload->kubo.error.code = 0;
 	buf_deinit(&upload->out);
 	buf_deinit(&upload->entries);
+	buf_deinit(&upload->damaged);
 	bump_free_all(upload->memory.chunks);
 	upload->memory = (struct bump){ 0 };
 }

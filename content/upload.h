@@ -26,11 +26,15 @@ struct upload {
 	struct buf out;            /* buffered bytes of the request body */
 	/* The entries of the extra folder: one struct unixfs_entry for each uploaded block. */
 	struct buf entries;
-	struct bump memory; /* storage for the CIDs and names of @entries */
+	struct bump memory;  /* storage for the CIDs and names of @entries */
+	bool has_repository; /* Kubo runs with @repository, whose files pinfs can read. */
+	struct path repository;
+	/* The indexes (size_t) in @entries of the blocks of which Kubo had a damaged copy. */
+	struct buf damaged;
 };
 
 /* Adds the block @cid with its @n bytes to the upload. The block may stay in a buffer until
- * upload_commit. Returns 0 or -errno. */
+ * upload_commit. Returns 0, -EIO after a failed sync of Kubo's disk, or another -errno. */
 int upload_block(struct upload *upload, const struct cid *cid, const void *data, size_t n);
 
 /*
@@ -41,7 +45,8 @@ int upload_block(struct upload *upload, const struct cid *cid, const void *data,
  * - 1 on success. @ret is then the hold, the temporary pin of the blocks. When the caller no longer
  *   needs that pin, it must pass the hold's CID to cluster->release.
  * - 0 if the upload has no blocks.
- * - A negative errno on failure.
+ * - -EIO if the sync has failed, or if Kubo has kept a damaged copy of a block.
+ * - Another negative errno after other failures.
  */
 int upload_commit(struct upload *upload, const struct content_cluster *cluster, bool syncs,
 		  struct hold *ret);

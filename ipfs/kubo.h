@@ -326,7 +326,8 @@ unsigned kubo_port(const struct kubo *kubo);
  * not have the block. */
 typedef void (*kubo_data_done)(void *arg, int status, struct buf *data, const struct err *e);
 
-/* Reads the block @cid (block/get). With @local, Kubo does not ask other nodes for it. */
+/* Reads the block @cid (block/get), and checks its hash. The call ends with -EIO if the block is
+ * damaged (kubo_damage.h). With @local, Kubo does not ask other nodes for it. */
 int kubo_block_get(struct kubo *kubo, const struct cid *cid, bool local, int64_t timeout_ms,
 		   kubo_data_done done, void *arg, struct kubo_call **ret_call);
 
@@ -341,6 +342,6 @@ typedef int (*kubo_part)(void *arg, const void *data, size_t n);
 
 /* Exports the block @cid and the blocks below it from Kubo's local store as a CAR archive
  * (dag/export), and passes the bytes to @part as they arrive. The call times out if none arrive for
- * @idle_ms. */
+ * @idle_ms. The caller must pass each block to kubo_damage_check. */
 int kubo_dag_export(struct kubo *kubo, const struct cid *cid, int64_t idle_ms, kubo_part part,
 		    kubo_done done, void *arg);

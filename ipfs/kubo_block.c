@@ -2,6 +2,7 @@
 #include <errno.h>
 
 #include "ipfs/kubo_call.h"
+#include "ipfs/kubo_damage.h"
 #include "util/container.h"
 
 struct block_call {
@@ -9,6 +10,7 @@ struct block_call {
 	kubo_part part; /* NULL: @done gets all @data at the end */
 	struct buf data;
 	kubo_data_done done;
+	struct cid checked; /* the block that @data must be; undefined for other responses */
 };
 
 static int on_bytes(struct kubo_call *call, const void *data, size_t n, struct err *e)
@@ -24,7 +26,15 @@ static int on_bytes(struct kubo_call *call, const void *data, size_t n, struct e
 static void block_done(struct kubo_call *call, int status, const struct err *e)
 {
 	struct block_call *block_call = container_of(call, struct block_call, call);
+	struct err damage;
 
+	if (status == 0 && cid_defined(&block_call->checked) &&
+	    kubo_damage_check(&block_call->checked, block_call->data.data, block_call->data.len,
+			      &damage) < 0) {
+		status = damage.code;
+		e = &damage;
+		buf_reset(&block_call->data);
+	}
 	block_call->done(call->arg, status, &block_call->data, e);
 	buf_deinit(&block_call->data);
 }
@@ -52,6 +62,7 @@ int kubo_block_get(struct kubo *kubo, const struct cid *cid, bool local, int64_t
 
 	if (!block_call)
 		return -ENOMEM;
+	cid_copy(&block_call->checked, cid);
 	if (local)
 		kubo_call_path_raw(&block_call->call, "&offline=true");
 	return kubo_call_start(&block_call->call, timeout_ms, 0, ret_call);

@@ -8,41 +8,62 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "types/hash.h"
+#include "ipfs/kubo_damage.h"
+#include "types/cid_block.h"
 #include "util/base_enc.h"
 
-#define API_MAX 1024           /* bytes of the file with Kubo's address */
-#define DOCUMENT_MAX (1 << 20) /* bytes of the files config and datastore_spec */
+#define API_MAX 1024            /* bytes of the file with Kubo's address */
+#define DOCUMENT_MAX (1 << 20)  /* bytes of the files config and datastore_spec */
+#define READ_BACK_MAX (1 << 30) /* bytes of a block; Kubo can be told to accept large ones */
+#define BLOCK_ENDING ".data"
 
-/* NULL: it cannot be read, or is larger than @max. */
-static uint8_t *read_file(const struct path *folder, const char *name, off_t max, size_t *ret_n)
+/* Reads the whole file @path into *@ret, which the caller frees. With @is_uncached, first drops the
+ * file from the page cache. Returns 0, -EFBIG if it is larger than @max, or another -errno. */
+static int read_file(const char *path, off_t max, bool is_uncached, uint8_t **ret, size_t *ret_n)
 {
-	int fd = open(path_in(folder->s, name).s, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	uint8_t *data = NULL;
 	struct stat st;
+	int r;
 
 	if (fd < 0)
-		return NULL;
-	if (fstat(fd, &st) == 0 && st.st_size <= max)
-		data = malloc((size_t)st.st_size + 1);
-	if (data && path_read_at(fd, data, (size_t)st.st_size, 0) == 0) {
-		*ret_n = (size_t)st.st_size;
-	} else {
-		free(data);
-		data = NULL;
-	}
+		return -errno;
+	r = fstat(fd, &st) < 0 ? -errno : 0;
+	if (r == 0 && is_uncached)
+		r = -posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+	if (r == 0 && st.st_size > max)
+		r = -EFBIG;
+	if (r != 0)
+		goto out;
+	data = malloc((size_t)st.st_size + 1);
+	r = data ? path_read_at(fd, data, (size_t)st.st_size, 0) : -ENOMEM;
+	if (r != 0)
+		goto out;
+	*ret = data;
+	*ret_n = (size_t)st.st_size;
+	data = NULL;
+out:
+	free(data);
 	close(fd);
-	return data;
+	return r;
+}
+
+int kubo_disk_load(const char *repository, const char *name, json_t **ret)
+{
+	struct buf text = BUF_INIT(2 * DOCUMENT_MAX);
+	const int r = path_read(path_in(repository, name).s, DOCUMENT_MAX, &text, NULL);
+
+	if (r == 0)
+		*ret = text.len > 0 ? json_loadb((const char *)text.data, text.len, 0, NULL) : NULL;
+	buf_wipe(&text); /* the file config contains Kubo's private key */
+	return r;
 }
 
 json_t *kubo_disk_document(const char *repository, const char *name)
 {
-	struct buf text = BUF_INIT(2 * DOCUMENT_MAX);
 	json_t *document = NULL;
 
-	if (path_read(path_in(repository, name).s, DOCUMENT_MAX, &text, NULL) == 0 && text.len > 0)
-		document = json_loadb((const char *)text.data, text.len, 0, NULL);
-	buf_wipe(&text); /* the file config contains Kubo's private key */
+	kubo_disk_load(repository, name, &document);
 	return document;
 }
 
@@ -70,21 +91,29 @@ static bool would_listen(const struct kubo_config *cfg, const struct path *repos
 	return found;
 }
 
-enum kubo_disk kubo_disk_find(const struct kubo_config *cfg, struct path *ret_repository)
+bool kubo_disk_default(struct path *ret)
 {
 	const char *named = getenv("IPFS_PATH"), *home = getenv("HOME");
-	uint8_t *address;
-	bool matches;
-	size_t n;
 
 	if (named && *named)
-		*ret_repository = path_in(named, ".");
+		*ret = path_in(named, ".");
 	else if (home && *home)
-		*ret_repository = path_in(home, ".ipfs");
+		*ret = path_in(home, ".ipfs");
 	else
+		return false;
+	return true;
+}
+
+enum kubo_disk kubo_disk_find(const struct kubo_config *cfg, struct path *ret_repository)
+{
+	uint8_t *address = NULL;
+	bool matches;
+	size_t n = 0;
+
+	if (!kubo_disk_default(ret_repository))
 		return KUBO_DISK_NONE;
-	address = read_file(ret_repository, "api", API_MAX, &n); /* it exists while Kubo runs */
-	if (!address)
+	/* The file exists while Kubo runs. */
+	if (read_file(path_in(ret_repository->s, "api").s, API_MAX, false, &address, &n) < 0)
 		return would_listen(cfg, ret_repository) ? KUBO_DISK_STOPPED : KUBO_DISK_NONE;
 	matches = is_configured(cfg, (const char *)address, n);
 	free(address);
@@ -93,32 +122,164 @@ enum kubo_disk kubo_disk_find(const struct kubo_config *cfg, struct path *ret_re
 
 /* Source: go-ds-flatfs with Kubo's default, next-to-last/2. The name of a file is the multihash in
  * base32, and that of its folder the two characters before the last one. */
-uint8_t *kubo_disk_read(const struct path *repository, const struct cid *cid, size_t *ret_n)
+static int find_block_file(const struct path *repository, const struct cid *cid, struct path *ret)
 {
-	uint8_t found[2 + HASH_SHA256_BYTES] = { MULTIHASH_SHA2_256, HASH_SHA256_BYTES };
 	struct buf key = BUF_INIT(0);
-	uint8_t *data = NULL;
-	char name[128];
+	char name[NAME_MAX + sizeof("blocks/XX/")];
 	size_t n;
 	const uint8_t *hash = cid_multihash(cid, &n);
+	int r = base32_upper_encode(&key, hash, n);
 
-	if (n != sizeof(found) || memcmp(hash, found, 2) != 0)
-		return NULL;
-	if (base32_upper_encode(&key, hash, n) == 0) {
-		snprintf(name, sizeof(name), "blocks/%.2s/%.*s.data",
+	if (r == 0 && key.len + strlen(BLOCK_ENDING) > NAME_MAX)
+		r = -ENOENT;
+	if (r == 0) {
+		snprintf(name, sizeof(name), "blocks/%.2s/%.*s" BLOCK_ENDING,
 			 (const char *)key.data + key.len - 3, (int)key.len,
 			 (const char *)key.data);
-		data = read_file(repository, name, KUBO_BLOCK_MAX, ret_n);
+		*ret = path_in(repository->s, name);
 	}
 	buf_deinit(&key);
-	if (!data)
-		return NULL;
-	hash_sha256(found + 2, data, *ret_n);
-	if (memcmp(hash, found, n) == 0)
-		return data;
-	free(data);
-	return NULL;
+	return r;
 }
+
+int kubo_disk_read(const struct path *repository, const struct cid *cid, uint8_t **ret,
+		   size_t *ret_n, struct err *e)
+{
+	uint8_t *data = NULL;
+	struct path file;
+	size_t n = 0;
+	int r = find_block_file(repository, cid, &file);
+
+	if (r == 0)
+		r = read_file(file.s, KUBO_BLOCK_MAX, false, &data, &n);
+	if (r == -EIO)
+		return kubo_damage_add(cid, e);
+	if (r < 0)
+		return err_sys(e, r, "cannot read a block in %s", repository->s);
+	r = kubo_damage_check(cid, data, n, e);
+	if (r < 0) {
+		free(data);
+		return r;
+	}
+	*ret = data;
+	*ret_n = n;
+	return 0;
+}
+
+int kubo_disk_compare(const struct path *repository, const struct cid *cid, const void *data,
+		      size_t n)
+{
+	uint8_t *stored = NULL;
+	size_t n_stored = 0;
+	struct path file;
+	int r = find_block_file(repository, cid, &file);
+
+	if (r == 0)
+		r = read_file(file.s, KUBO_BLOCK_MAX, false, &stored, &n_stored);
+	if (stored && (n_stored != n || memcmp(stored, data, n) != 0))
+		r = -EIO;
+	free(stored);
+	return r;
+}
+
+/* ---- reading blocks back ---- */
+
+/* Gives the block in the file @name a CID. Returns false if the name is not that of a block. */
+static bool parse_block_name(const char *name, struct cid *ret)
+{
+	const char *ending = strrchr(name, '.');
+	uint8_t bytes[CID_BYTES_MAX] = { 1, CODEC_RAW };
+	int n;
+
+	if (!ending || strcmp(ending, BLOCK_ENDING) != 0)
+		return false;
+	n = base32_decode(name, (size_t)(ending - name), bytes + 2, sizeof(bytes) - 2);
+	return n > 0 && cid_from_bytes(bytes, 2 + (size_t)n, ret, NULL) == 0;
+}
+
+int kubo_disk_read_back_file(const struct path *file)
+{
+	const char *slash = strrchr(file->s, '/');
+	uint8_t *data = NULL;
+	struct cid cid;
+	size_t n = 0;
+	int r;
+
+	if (!slash || !parse_block_name(slash + 1, &cid))
+		return 0;
+	r = read_file(file->s, READ_BACK_MAX, true, &data, &n);
+	if (r == 0)
+		r = cid_block_is_damaged(&cid, data, n);
+	free(data);
+	if (r == -EIO || r == -EBADMSG)
+		return 1;
+	return r == -ENOENT ? 0 : r;
+}
+
+/* Calls @visit for each entry of @folder that has changed since read_back->since_s. */
+static int each_changed(const struct path *folder, const atomic_bool *stop,
+			struct kubo_read_back *read_back,
+			int (*visit)(const struct path *path, const atomic_bool *stop,
+				     struct kubo_read_back *read_back))
+{
+	DIR *dir = opendir(folder->s);
+	int r = 0;
+
+	if (!dir)
+		return -errno;
+	while (r == 0) {
+		const struct dirent *entry;
+		struct path path;
+		struct stat st;
+
+		errno = 0;
+		entry = readdir(dir);
+		if (!entry) {
+			r = -errno;
+			break;
+		}
+		/* The folder .temp has the files that Kubo is still writing. */
+		if (entry->d_name[0] == '.' || strcmp(entry->d_name, "lost+found") == 0)
+			continue;
+		path = path_in(folder->s, entry->d_name);
+		if (atomic_load(stop))
+			r = -ECANCELED;
+		else if (stat(path.s, &st) < 0)
+			r = errno == ENOENT ? 0 : -errno;
+		else if (st.st_ctime >= read_back->since_s)
+			r = visit(&path, stop, read_back);
+	}
+	closedir(dir);
+	return r;
+}
+
+static int visit_file(const struct path *file, const atomic_bool *stop,
+		      struct kubo_read_back *read_back)
+{
+	const int r = kubo_disk_read_back_file(file);
+
+	if (r == 1 && read_back->n_damaged++ == 0)
+		read_back->first_damaged = *file;
+	return r < 0 ? r : 0;
+}
+
+/* Kubo renames each block into its folder, so a folder is at least as new as its files. */
+static int visit_folder(const struct path *folder, const atomic_bool *stop,
+			struct kubo_read_back *read_back)
+{
+	const int r = each_changed(folder, stop, read_back, visit_file);
+
+	return r == -ENOTDIR ? 0 : r;
+}
+
+int kubo_disk_read_back(const struct path *blocks, const atomic_bool *stop,
+			struct kubo_read_back *read_back)
+{
+	read_back->n_damaged = 0;
+	return each_changed(blocks, stop, read_back, visit_folder);
+}
+
+/* ---- the kind of repository ---- */
 
 bool kubo_disk_is_own(const struct path *repository)
 {

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <jansson.h>
+#include <stdatomic.h>
 
 #include "ipfs/kubo.h"
 #include "util/path.h"
@@ -25,19 +26,49 @@ enum kubo_disk {
 	KUBO_DISK_STOPPED,
 };
 
-/* Sets *@ret_repository to the repository that the command `ipfs` would use: $IPFS_PATH or ~/.ipfs.
- * The result tells whether that repository belongs to the Kubo at the address in @cfg, and whether
- * that Kubo is running. */
+/* Sets *@ret to the repository that the command `ipfs` would use: $IPFS_PATH or ~/.ipfs. Returns
+ * false if neither IPFS_PATH nor HOME is set. */
+bool kubo_disk_default(struct path *ret);
+
+/* Sets *@ret_repository as kubo_disk_default does. The result tells whether that repository belongs
+ * to the Kubo at the address in @cfg, and whether that Kubo is running. */
 enum kubo_disk kubo_disk_find(const struct kubo_config *cfg, struct path *ret_repository);
 
 /* Reads and parses the JSON file @name in the folder @repository. Returns the JSON value, which the
  * caller releases with json_decref, or NULL if the file cannot be read. */
 json_t *kubo_disk_document(const char *repository, const char *name);
 
-/* Returns the bytes of the block @cid, which the caller frees, and their number in *@ret_n. Returns
- * NULL if no file has the block, if the file does not match the hash in @cid, or if the hash
- * function is not sha2-256. */
-uint8_t *kubo_disk_read(const struct path *repository, const struct cid *cid, size_t *ret_n);
+/* Does the same as kubo_disk_document, but returns 0, or -errno if the file cannot be read. *@ret
+ * is NULL if the file is not JSON. */
+int kubo_disk_load(const char *repository, const char *name, json_t **ret);
+
+/* Reads the block @cid, and checks its hash. The caller frees *@ret, which has *@ret_n bytes.
+ * Returns 0, -ENOENT if no file has the block, -EIO if it is damaged (kubo_damage.h), or another
+ * -errno. */
+int kubo_disk_read(const struct path *repository, const struct cid *cid, uint8_t **ret,
+		   size_t *ret_n, struct err *e);
+
+/* Compares the file of the block @cid with the @n bytes that it must have. Returns 0 if they are
+ * equal, -EIO if not, -ENOENT if there is no such file, or another -errno. */
+int kubo_disk_compare(const struct path *repository, const struct cid *cid, const void *data,
+		      size_t n);
+
+/* The range and the result of kubo_disk_read_back. */
+struct kubo_read_back {
+	int64_t since_s; /* Files that have not changed since this Unix time are skipped. */
+	uint64_t n_damaged;
+	struct path first_damaged;
+};
+
+/* Reads the block in @file from the disk itself, not from the page cache, and hashes it. The file
+ * must have been synced. Returns 1 if the block is damaged, 0 if it is intact or the file is gone,
+ * or -errno. */
+int kubo_disk_read_back_file(const struct path *file);
+
+/* Calls kubo_disk_read_back_file for the new files below the folder @blocks (kubo_disk_blocks), and
+ * counts the damaged ones. Returns 0, -ECANCELED once *@stop is set, or another -errno. */
+int kubo_disk_read_back(const struct path *blocks, const atomic_bool *stop,
+			struct kubo_read_back *read_back);
 
 /* Returns whether the repository was created by pinfs-kubo, the script that installs and runs Kubo
  * for pinfs. The script marks such a repository with the file created-by-pinfs. */

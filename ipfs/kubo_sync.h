@@ -3,19 +3,20 @@
  * destroy pinned content. What kubo_sync does depends on where Kubo is:
  *
  *  - If kubo_sync finds Kubo's repository, it syncs the file systems that hold the repository's
- *    data (syncfs). If that fails, it syncs all file systems (sync).
+ *    data (syncfs). If some are out of reach, it also syncs all file systems (sync).
  *  - If it finds no repository, but Kubo may be running on this machine, it syncs all file systems.
  *  - If it finds no repository, and Kubo's address belongs to another machine, it does nothing.
  *
  * Syncing all file systems is the last resort, because it waits for every disk of the machine, and
- * even for a network file system that hangs.
+ * even for a network file system that hangs. It also reports no errors.
  *
- * One thread at a time may call kubo_sync. It must not be the loop thread, because the function
- * waits for the disk and for DNS.
+ * One thread at a time may use a struct kubo_sync. The loop thread must not call kubo_sync or
+ * kubo_sync_read_back, because they wait for the disk and for DNS.
  */
 #pragma once
 
 #include "ipfs/kubo.h"
+#include "ipfs/kubo_disk.h"
 #include "util/path.h"
 
 /* Whether Kubo runs on this machine. */
@@ -38,8 +39,25 @@ struct kubo_sync {
 	enum kubo_place place;
 };
 
-/* Flushes the content of this Kubo to disk as described above, and waits for that. */
-void kubo_sync(struct kubo_sync *kubo);
+/* Flushes the content of this Kubo to disk as described above, and waits for that. Returns 0 or
+ * -EIO. After an error of the disk, all calls fail until kubo_sync_read_back has closed the failure
+ * (sync_failure.h). */
+int kubo_sync(struct kubo_sync *kubo, struct err *e);
+
+/* Tries to close the open failure: syncs, and reads the blocks that the failure concerns back from
+ * the disk. Returns whether it has closed the failure, and otherwise records the reason there. Ends
+ * early once *@stop is set. The caller zeroes @read_back, and passes it to each call. One thread
+ * at a time may call this function. */
+bool kubo_sync_read_back(struct kubo_sync *kubo, const atomic_bool *stop,
+			 struct kubo_read_back *read_back);
+
+/* Keeps the file systems of this Kubo open, so that kubo_sync also learns of a failed write that
+ * Linux has reported to another program. They cannot be unmounted until kubo_sync_unwatch. Any
+ * thread may call this function; it reads a few small files. */
+void kubo_sync_watch(const struct kubo_sync *kubo);
+
+/* Closes the file systems that kubo_sync_watch has opened. Any thread may call it. */
+void kubo_sync_unwatch(void);
 
 /* Finds the repository of this Kubo among @kubo->ipfs_path, $IPFS_PATH and ~/.ipfs. A repository
  * matches if its configuration has the peer ID @kubo->id, and a running Kubo holds its lock file.

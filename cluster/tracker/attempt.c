@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "cluster/tracker/tracker_internal.h"
+#include "ipfs/sync_failure.h"
 #include "types/cid_block.h"
 #include "types/version_info.h"
 #include "util/clock.h"
@@ -286,6 +287,61 @@ static bool end_if_cancelled(struct op *op, int status, const struct err *e)
 	return true;
 }
 
+static bool is_direct(const struct op *op)
+{
+	return op->want == WANT_DIRECT || op->is_direct_copy;
+}
+
+/* Asks whether Kubo has all blocks of the pin. The call ends with -ENOENT if it has not. */
+static void find_blocks(struct op *op, kubo_progress progress, kubo_done done)
+{
+	struct kubo *kubo = op->tracker->opt.kubo;
+
+	check_started(op, is_direct(op)
+			      ? kubo_block_find(kubo, &op->cid, done, op, &op->call)
+			      : kubo_dag_find(kubo, &op->cid, progress, done, op, &op->call));
+}
+
+static void start_pinning(struct op *op);
+
+static void on_block_found(void *arg, uint64_t blocks)
+{
+	((struct op *)arg)->progress_ms = clock_mono_ms();
+}
+
+static void on_confirmed(void *arg, int status, const struct err *e)
+{
+	struct op *op = arg;
+
+	if (end_if_cancelled(op, status, e))
+		return;
+	if (status == 0) {
+		end_attempt(op, STATUS_PINNED, NULL);
+	} else if (status == -ENOENT && op->state == OP_QUERYING) {
+		op->update.len = 0; /* Only pin/add fetches the blocks of a pin that Kubo lists. */
+		start_pinning(op);
+	} else {
+		fail_attempt(op, status, e);
+	}
+}
+
+/* Ends an attempt whose CID Kubo has pinned. After a failure of Kubo's disk, blocks of the pin may
+ * have been lost or removed (ipfs/sync_failure.h). */
+static void confirm_pinned(struct op *op)
+{
+	struct err failure;
+
+	if (op->kind == OP_CHECK || !sync_failure_exists()) {
+		end_attempt(op, STATUS_PINNED, NULL);
+	} else if (sync_failure_check(&failure) < 0) {
+		op->is_unsynced = true;
+		end_attempt(op, STATUS_PIN_ERROR, failure.msg);
+	} else {
+		op_reset_stall_clock(op);
+		find_blocks(op, on_block_found, on_confirmed);
+	}
+}
+
 /* Handles the answer to pin/add, pin/update or pin/rm. */
 static void on_changed(void *arg, int status, const struct err *e)
 {
@@ -299,16 +355,13 @@ static void on_changed(void *arg, int status, const struct err *e)
 		return;
 	}
 	ops_adapt_slots(op->tracker, 0);
-	if (unpins)
+	if (unpins) {
 		repo_space_note_unpinned(op->tracker);
-	else
+		end_attempt(op, STATUS_UNPINNED, NULL);
+	} else {
 		repo_space_note_pinned(op);
-	end_attempt(op, unpins ? STATUS_UNPINNED : STATUS_PINNED, NULL);
-}
-
-static bool is_direct(const struct op *op)
-{
-	return op->want == WANT_DIRECT || op->is_direct_copy;
+		confirm_pinned(op);
+	}
 }
 
 static void pin_add(struct op *op)
@@ -378,6 +431,8 @@ static void on_update_kind(void *arg, int status, enum kubo_pin_kind kind, const
 						  op_on_progress, on_fetched, op, &op->call));
 }
 
+/* Pins the content only if Kubo has all of it. pin/add would fetch the missing parts, even with
+ * offline=true. */
 static void on_complete(void *arg, int status, const struct err *e)
 {
 	struct op *op = arg;
@@ -390,18 +445,6 @@ static void on_complete(void *arg, int status, const struct err *e)
 		fail_attempt(op, status, e);
 	else
 		pin_add(op);
-}
-
-/* Pins the content only if Kubo has all of it. pin/add would fetch the missing parts, even with
- * offline=true. */
-static void pin_if_complete(struct op *op)
-{
-	struct kubo *kubo = op->tracker->opt.kubo;
-
-	check_started(
-	    op, is_direct(op)
-		    ? kubo_block_find(kubo, &op->cid, on_complete, op, &op->call)
-		    : kubo_dag_find(kubo, &op->cid, op_on_progress, on_complete, op, &op->call));
 }
 
 static void start_pinning(struct op *op)
@@ -422,7 +465,7 @@ static void start_pinning(struct op *op)
 	connect_origins(op->tracker, op->serial);
 	if (admission == ADMIT_LOCAL ||
 	    (op->kind == OP_KEEP && atomic_load(&op->tracker->no_copies)))
-		pin_if_complete(op);
+		find_blocks(op, op_on_progress, on_complete);
 	else if (cid_defined(&op->update))
 		check_started(op, kubo_pin_ls_one(op->tracker->opt.kubo, &op->update,
 						  KUBO_RECURSIVE, on_update_kind, op, &op->call));
@@ -433,6 +476,7 @@ static void start_pinning(struct op *op)
 static void on_kind(void *arg, int status, enum kubo_pin_kind kind, const struct err *e)
 {
 	struct op *op = arg;
+	struct err disk_failure;
 
 	if (end_if_cancelled(op, status, e))
 		return;
@@ -447,9 +491,11 @@ static void on_kind(void *arg, int status, enum kubo_pin_kind kind, const struct
 		op->requeues_pin = false;
 		end_attempt(op, STATUS_UNPINNED, NULL);
 	} else if (kind != KUBO_UNPINNED) {
-		end_attempt(op, STATUS_PINNED, NULL);
+		confirm_pinned(op);
 	} else if (op->kind == OP_CHECK) {
 		end_attempt(op, STATUS_UNEXPECTEDLY_UNPINNED, TRACKER_MISSING);
+	} else if (sync_failure_check(&disk_failure) < 0) {
+		end_attempt(op, STATUS_PIN_ERROR, disk_failure.msg);
 	} else {
 		start_pinning(op);
 	}

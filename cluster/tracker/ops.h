@@ -171,7 +171,8 @@ struct op {
 	/* The status to store. A successful OP_UNPIN has STATUS_UNPINNED. */
 	enum status result;
 	char error[STATUS_ERROR_MAX]; /* The error text to store with @result; may be empty. */
-	bool not_found; /* The last call did not find the content, timed out, or was preempted. */
+	bool is_unsynced; /* Kubo has pinned the CID, but the sync of its disk has failed. */
+	bool not_found;   /* The last call did not find the content, timed out, or was preempted. */
 	/* @result was written to the store. This stays false if the result is out of date, for
 	 * example because the pin was removed meanwhile. */
 	bool is_stored;

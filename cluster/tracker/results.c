@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "cluster/tracker/tracker_internal.h"
@@ -38,7 +39,7 @@ static int put_state(struct store_txn *txn, struct op *op, const struct status_r
 static int save_error(struct store_txn *txn, struct op *op, const struct status_row *old)
 {
 	struct status_row row = { .status = STATUS_PIN_ERROR,
-				  .held = old->held,
+				  .held = old->held || op->is_unsynced,
 				  .attempts = old->attempts + 1,
 				  .error = op->error,
 				  .error_len = strlen(op->error) };
@@ -129,7 +130,7 @@ static int save_pin(struct store_txn *txn, struct op *op, struct pin *pin)
 		return save_result(txn, op, &old);
 	if (r < 0 && r != -ENOENT)
 		return r;
-	return op->result == STATUS_PINNED ? save_held(txn, &op->cid) : 0;
+	return op->result == STATUS_PINNED || op->is_unsynced ? save_held(txn, &op->cid) : 0;
 }
 
 static int save_kept(struct store_txn *txn, const struct op *op)
@@ -209,7 +210,10 @@ static int save_group(struct store_txn *txn, struct store_batch *batch)
 
 static void sync_kubo(uv_work_t *work)
 {
-	kubo_sync(&container_of(work, struct tracker, results.sync)->results.sync_target);
+	struct tracker_results *results = container_of(work, struct tracker_results, sync);
+
+	results->sync_error = (struct err){ 0 };
+	kubo_sync(&results->sync_target, &results->sync_error);
 }
 
 static void store_synced(struct tracker *tracker)
@@ -235,14 +239,42 @@ static void on_stored(struct store_batch *batch, int status)
 	pinned->done(batch, status);
 }
 
+/* Turns the results `pinned` into errors, if they have waited for the sync that has just failed. */
+static void fail_unsynced(struct tracker *tracker)
+{
+	struct result_group *group = &tracker->results.pinned;
+
+	list_each_entry (const struct pinned_batch, pinned, &tracker->results.syncing, link) {
+		if (pinned != &group->save)
+			continue;
+		list_each_entry (struct op, op, &group->ops, link) {
+			op->result = STATUS_PIN_ERROR;
+			op->is_unsynced = true;
+			op->not_found = false;
+			snprintf(op->error, sizeof(op->error), "%s", pinned->sync_error.msg);
+		}
+	}
+}
+
 static void on_synced(uv_work_t *work, int cancelled)
 {
 	struct tracker *tracker = container_of(work, struct tracker, results.sync);
 
+	list_each_entry (struct pinned_batch, pinned, &tracker->results.syncing, link)
+		pinned->sync_error = tracker->results.sync_error;
+	if (tracker->results.sync_error.code < 0)
+		fail_unsynced(tracker);
 	list_move_all(&tracker->results.syncing, &tracker->results.synced);
 	store_synced(tracker);
 	results_start_sync(tracker);
 	runtime_unref(tracker);
+}
+
+void results_describe_kubo(const struct tracker *tracker, struct kubo_sync *ret)
+{
+	*ret = (struct kubo_sync){ .address = tracker->opt.kubo_config->node_multiaddress,
+				   .ipfs_path = tracker->monitor.ipfs_path };
+	memcpy(ret->id, tracker->monitor.known.id, sizeof(ret->id));
 }
 
 void results_start_sync(struct tracker *tracker)
@@ -254,11 +286,7 @@ void results_start_sync(struct tracker *tracker)
 		return;
 	if (results->target_is_stale) {
 		results->target_is_stale = false;
-		results->sync_target =
-		    (struct kubo_sync){ .address = tracker->opt.kubo_config->node_multiaddress,
-					.ipfs_path = tracker->monitor.ipfs_path };
-		memcpy(results->sync_target.id, tracker->monitor.known.id,
-		       sizeof(results->sync_target.id));
+		results_describe_kubo(tracker, &results->sync_target);
 	}
 	list_move_all(&results->unsynced, &results->syncing);
 	runtime_ref(tracker);

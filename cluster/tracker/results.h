@@ -19,6 +19,9 @@
  * batch.done is called. */
 struct pinned_batch {
 	struct store_batch batch;
+	/* The result of the sync, which the callbacks of @batch read. If its code is not 0, the
+	 * batch must not store the status `pinned`. */
+	struct err sync_error;
 
 	/* private */
 	struct list link;
@@ -47,6 +50,7 @@ struct tracker_results {
 	uv_work_t sync;     /* Syncs Kubo's disk on a thread of libuv's pool. */
 	/* Identifies the repository to sync. While a sync runs, only its thread uses this field. */
 	struct kubo_sync sync_target;
+	struct err sync_error; /* The result of that sync, which its thread writes. */
 	/* The next sync must first set @sync_target anew. This flag is set whenever Kubo becomes
 	 * available, because Kubo may have been restarted with another repository. */
 	bool target_is_stale;
@@ -60,12 +64,15 @@ void results_init(struct tracker *tracker);
  * call of this function. */
 void results_commit(struct tracker *tracker);
 
-/* Submits @pinned to the store once all that Kubo has written so far is on disk. */
+/* Submits @pinned to the store after a sync of all that Kubo has written so far. */
 void results_submit_pinned(struct tracker *tracker, struct pinned_batch *pinned);
 
 /* Starts a sync of Kubo's disk if batches wait for one. Does nothing while a sync is running, or
  * while Kubo is being asked for the path of its repository. */
 void results_start_sync(struct tracker *tracker);
+
+/* Sets @ret to what the tracker knows about Kubo and its repository. */
+void results_describe_kubo(const struct tracker *tracker, struct kubo_sync *ret);
 
 /* Makes the next sync locate Kubo's repository again, which a restart of Kubo may have changed. */
 void results_reset_sync_target(struct tracker *tracker);

@@ -33,6 +33,7 @@
 
 #include "cluster/tracker/bloom.h"
 #include "cluster/tracker/tracker_internal.h"
+#include "ipfs/sync_failure.h"
 #include "util/clock.h"
 
 #define LOG_AREA "tracker"
@@ -359,6 +360,10 @@ static int match_page(struct store_txn *txn, struct store_batch *batch)
 	int r = 0;
 
 	page->n_changed = 0;
+	/* After a failure of its disk, Kubo can list pins that lack blocks. attempt.c checks them.
+	 */
+	if (page->save.sync_error.code < 0 || sync_failure_exists())
+		return 0;
 	for (size_t at = 0; r == 0 && at < page->cids.len; at += sizeof(cid.len) + cid.len) {
 		memcpy(&cid.len, page->cids.data + at, sizeof(cid.len));
 		memcpy(cid.bytes, page->cids.data + at + sizeof(cid.len), cid.len);

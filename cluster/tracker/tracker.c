@@ -36,6 +36,7 @@ void tracker_tick(struct tracker *tracker)
 	attempt_supply_empty_block(tracker);
 	interrupt_stalled_pins(tracker);
 	command_watch_poll(tracker);
+	disk_check_tick(tracker);
 	queue_tick(tracker);
 	runtime_schedule(tracker);
 }
@@ -56,6 +57,7 @@ static void on_kubo_available(struct tracker *tracker)
 {
 	command_watch_reset(tracker);
 	results_reset_sync_target(tracker);
+	disk_check_watch(tracker);
 	repo_space_locate(tracker);
 	tracker_round(tracker);
 	runtime_schedule(tracker);
@@ -64,6 +66,7 @@ static void on_kubo_available(struct tracker *tracker)
 static void on_kubo_path(struct tracker *tracker)
 {
 	repo_space_locate(tracker);
+	disk_check_watch(tracker);
 	results_start_sync(tracker);
 }
 
@@ -156,6 +159,7 @@ int tracker_new(const struct tracker_options *opt, struct tracker **ret, struct 
 	runtime_init(tracker, on_work, repo_space_forget_miss, on_last_reference);
 	ops_init(tracker);
 	results_init(tracker);
+	disk_check_init(tracker, tracker_round);
 	round_init(tracker, info.generation);
 	repo_space_init(tracker);
 	attempt_init(tracker);
@@ -182,6 +186,7 @@ void tracker_close(struct tracker *tracker, void (*closed)(void *arg), void *arg
 	round_stop(tracker);
 	kubo_monitor_stop(tracker);
 	command_watch_stop(tracker);
+	disk_check_stop(tracker);
 	repo_space_stop(tracker);
 	runtime_close_timer(&tracker->runtime.work);
 	runtime_close_timer(&tracker->tick);

@@ -11,6 +11,7 @@
  *   ops.c            the operations in progress: their states, and how many may run
  *   kubo_monitor.c   whether Kubo is available, and what it reports about itself
  *   results.c        commits the results of operations to the store
+ *   disk_check.c     finds out when a fault of Kubo's disk is over
  *   round.c          compares the whole pinset with Kubo
  *   repo_space.c     keeps Kubo from filling the disk, and collects garbage
  *   attempt.c        makes the calls to Kubo for one operation
@@ -45,7 +46,8 @@
  *      checking whether Kubo is available.
  *   6. Each lane has between 1 and concurrent_pins slots. A lane is a group of operations, and its
  *      number of slots limits how many of them run at once (ops.h).
- *   7. The result `pinned` is committed only by a batch that waits for a sync of Kubo's disk.
+ *   7. The result `pinned` is committed only by a batch that follows a successful sync of
+ *      Kubo's disk.
  *   8. Each pin that has failed, or that Kubo has lost, has a retry that is planned or due.
  */
 #pragma once
@@ -118,6 +120,10 @@ struct tracker_options {
 	bool no_copies;
 	struct tracker_events events;
 };
+
+/* Appends the lines of health/problems about a failed sync of Kubo's disk, and about damaged
+ * blocks. Any thread may call it, also without a tracker. Returns 0 or -errno. */
+int tracker_disk_problems(struct buf *out);
 
 /* Creates a tracker, which starts to work on the stored queue. Returns 0 or -ENOMEM. */
 int tracker_new(const struct tracker_options *opt, struct tracker **ret, struct err *e);

@@ -14,6 +14,7 @@
 
 #include "cluster/tracker/attempt.h"
 #include "cluster/tracker/command_watch.h"
+#include "cluster/tracker/disk_check.h"
 #include "cluster/tracker/kubo_monitor.h"
 #include "cluster/tracker/ops.h"
 #include "cluster/tracker/queue.h"
@@ -41,6 +42,7 @@ struct tracker {
 	struct tracker_ops ops;
 	struct kubo_monitor monitor;
 	struct tracker_results results;
+	struct disk_check disk_check;
 	struct tracker_rounds rounds;
 	struct repo_space space;
 	struct tracker_attempts attempts;

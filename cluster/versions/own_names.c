@@ -157,12 +157,12 @@ static bool is_file(const struct cluster *cluster, const struct cid *cid)
 	struct path repository;
 	struct unixfs block;
 	uint8_t *data = NULL;
+	size_t n = 0;
 	bool ret;
-	size_t n;
 
 	if (cid_defined(cid) &&
 	    kubo_disk_find(cluster->opt.kubo_config, &repository) != KUBO_DISK_NONE)
-		data = kubo_disk_read(&repository, cid, &n);
+		kubo_disk_read(&repository, cid, &data, &n, NULL);
 	ret = data && unixfs_decode(cid, data, n, &block) == 0 && block.type == UNIXFS_FILE;
 	free(data);
 	return ret;

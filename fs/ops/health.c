@@ -91,6 +91,11 @@ static int kubo_problems(struct fs *fs, const struct store_info *info, struct bu
 	return 0;
 }
 
+static int block_problems(struct fs *fs, const struct store_info *info, struct buf *out)
+{
+	return tracker_disk_problems(out);
+}
+
 static int disk_problems(struct fs *fs, const struct store_info *info, struct buf *out)
 {
 	uint64_t free_bytes, used, limit = store_limit(fs->store);
@@ -572,7 +577,7 @@ static int render_problems(struct call *call, uint64_t ino, struct buf *out, int
 		process_problems, peer_problems,  import_problems, replica_problems, kept_problems,
 		network_problems, reach_problems, name_problems,   clock_problems,   node_problems,
 		sync_problems,    kubo_problems,  disk_problems,   pin_problems,     space_problems,
-		files_problems,   link_problems,
+		files_problems,   link_problems,  block_problems,
 	};
 	const struct store_info *info = call_info(call);
 	struct buf text = BUF_INIT(0);

@@ -300,12 +300,15 @@ stays_longer() {
 }
 
 @test "a signal that a program handles does not end its wait for content" {
-	local pid
-	jq -nc '{name: "awaited"}' >"$M/pins/$(seq 1001 | ipfs add -Q --hash sha2-512).json" # only Kubo reads that
+	local pid block
+	jq -nc '{name: "awaited"}' >"$M/pins/$(echo "awaited content" | ipfs add -Q).json"
+	block=$(grep -rlF "awaited content" "$BATS_FILE_TMPDIR/kubo/blocks")
 	kill -STOP "$(cat "$BATS_FILE_TMPDIR/kubo.pid")"
+	mv "$block" "$D/block" # Without the block's file, pinfs has to ask Kubo.
 	perl -e '$SIG{ALRM} = sub {}; alarm 1; stat shift or die $!' "$F/awaited" 3>&- &
 	pid=$!
 	stays 2 alive "$pid"
+	mv "$D/block" "$block"
 	kill -CONT "$(cat "$BATS_FILE_TMPDIR/kubo.pid")"
 	wait "$pid"
 }

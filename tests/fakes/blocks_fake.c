@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "ipfs/kubo_add.h"
+#include "ipfs/kubo_damage.h"
 #include "ipfs/kubo_sync.h"
 #include "util/container.h"
 #include "util/list.h"
@@ -196,7 +197,7 @@ static int call_result(struct kubo_call *c, struct buf *ret, struct err *e)
 		return gives_up ? err_set(e, -ETIMEDOUT, "timeout") : 1;
 	n_fetched += !here;
 	buf_append(ret, b->data.data, b->data.len);
-	return 0;
+	return kubo_damage_check(&b->cid, ret->data, ret->len, e);
 }
 
 /* The file arrives in parts that end within blocks. */
@@ -385,6 +386,7 @@ int kubo_ipfs_path(struct kubo *k, kubo_path_done done, void *arg, struct kubo_c
 	return 0;
 }
 
-void kubo_sync(struct kubo_sync *target)
+int kubo_sync(struct kubo_sync *target, struct err *e)
 {
+	return 0;
 }

@@ -32,16 +32,36 @@ TEST_WITH(a_block_is_returned_as_it_is, fix_setup, fix_teardown)
 	};
 	struct data_got g = { 0 };
 	struct fix *f = *state;
+	char request[128];
+	struct cid cid;
 
+	cid_of_block(CODEC_RAW, "{\"not JSON", 10, &cid);
 	f->cfg.auth_secret = (char *)(uintptr_t) "bearer:token";
 	fix_serve(f, "/api/v0/block/get", steps);
-	assert_int_equal(0, kubo_block_get(f->kubo, &f->a, true, LONG_MS, got_data, &g, NULL));
+	assert_int_equal(0, kubo_block_get(f->kubo, &cid, true, LONG_MS, got_data, &g, NULL));
 	fix_wait(f, &g.done);
 	assert_int_equal(0, g.status);
 	assert_int_equal(10, g.data.len);
 	assert_memory_equal("{\"not JSON", g.data.data, 10);
-	wants_request(f, "block/get?arg=" CID_A "&offline=true");
+	snprintf(request, sizeof(request), "block/get?arg=%.80s&offline=true", cid_text(&cid).s);
+	wants_request(f, request);
 	assert_string_equal("Bearer token", http_fake_authorization(f->fake));
+	buf_deinit(&g.data);
+}
+
+TEST_WITH(a_block_with_another_hash_is_eio, fix_setup, fix_teardown)
+{
+	static const struct http_fake_step steps[] = { HEAD(200),
+						       { FAKE_CHUNK, "other bytes" },
+						       { FAKE_END } };
+	struct data_got g = { 0 };
+	struct fix *f = *state;
+
+	fix_serve(f, "/api/v0/block/get", steps);
+	assert_int_equal(0, kubo_block_get(f->kubo, &f->a, true, LONG_MS, got_data, &g, NULL));
+	fix_wait(f, &g.done);
+	assert_int_equal(-EIO, g.status);
+	assert_int_equal(0, g.data.len);
 	buf_deinit(&g.data);
 }
 

@@ -27,8 +27,7 @@ static bool has_block(const char *folder, const char *text)
 	size_t n;
 
 	assert_int_equal(0, cid_parse(text, strlen(text), &cid, NULL));
-	data = kubo_disk_read(&repository, &cid, &n);
-	if (!data)
+	if (kubo_disk_read(&repository, &cid, &data, &n, NULL) < 0)
 		return false;
 	assert_int_equal(strlen("block one"), n);
 	assert_memory_equal("block one", data, n);

@@ -6,9 +6,11 @@
 #include <linux/ethtool.h>
 #include <linux/magic.h>
 #include <net/if.h>
+#include <sys/resource.h>
 #include <sys/vfs.h>
 
 #include "ipfs/kubo_sync.h"
+#include "ipfs/sync_failure.h"
 #include "tests/lib/folder.h"
 #include "util/container.h"
 
@@ -28,6 +30,7 @@ static struct machine {
 	unsigned interface_flags;
 	const char *bus_address;
 	int lock_fd;
+	off_t synced_position; /* of the descriptor of the last syncfs */
 } machine;
 
 void __wrap_sync(void);
@@ -47,6 +50,8 @@ void __wrap_sync(void)
 int __wrap_syncfs(int fd)
 {
 	machine.syncs_of_one++;
+	machine.synced_position = lseek(fd, 0, SEEK_CUR);
+	lseek(fd, 1, SEEK_SET);
 	errno = EIO;
 	return machine.syncfs_fails ? -1 : 0;
 }
@@ -102,6 +107,7 @@ static int setup(void **state)
 
 	folder_make(state);
 	machine = (struct machine){ .bus_address = "" };
+	sync_failure_load(*state);
 	unsetenv("IPFS_PATH");
 	unsetenv("HOME");
 	folder_put(*state, "config", "{\"Identity\":{\"PeerID\":\"" ID "\"}}");
@@ -127,7 +133,7 @@ static void wants_syncs(const char *address, const char *ipfs_path, unsigned of_
 	assert_int_equal(0, multiaddr_parse(address, strlen(address), &kubo.address, NULL));
 	snprintf(kubo.ipfs_path.s, sizeof(kubo.ipfs_path.s), "%s", ipfs_path);
 	machine.syncs_of_one = machine.syncs_of_all = 0;
-	kubo_sync(&kubo);
+	assert_int_equal(0, kubo_sync(&kubo, NULL));
 	assert_int_equal(of_one, machine.syncs_of_one);
 	assert_int_equal(of_all, machine.syncs_of_all);
 }
@@ -174,9 +180,6 @@ TEST_WITH(all_file_systems_are_synced_if_a_datastore_cannot_be, setup, teardown)
 	static const char *const specs[] = { "", "[", "{\"mounts\":[{\"type\":\"s3ds\"}]}",
 					     "{\"path\":\"missing\"}" };
 
-	machine.syncfs_fails = true;
-	wants_syncs(LOOPBACK, *state, 1, 1);
-	machine.syncfs_fails = false;
 	machine.is_fuse = true;
 	wants_syncs(LOOPBACK, *state, 0, 1);
 	machine.is_fuse = false;
@@ -207,4 +210,96 @@ TEST_WITH(nothing_is_synced_for_a_kubo_on_another_machine, setup, teardown)
 	machine.bus_address = "";
 	machine.interface_flags = IFF_POINTOPOINT;
 	wants_syncs("/ip4/198.51.100.2/tcp/5001", "", 0, 0);
+}
+
+/* ---- failures ---- */
+
+/* As Kubo 0.40.1 has stored "block one". */
+#define SHARD "blocks/RA"
+#define BLOCK SHARD "/CIQLOJM5YORGWZG4FECH5XBNAFXJOUOFBLRWLDRIOAHJUQK2FFXCRAA.data"
+
+static struct kubo_sync kubo_in(const char *repository)
+{
+	return (struct kubo_sync){ .id = ID, .ipfs_path = path_in(repository, ".") };
+}
+
+static void fail_once(struct kubo_sync *kubo)
+{
+	machine.syncfs_fails = true;
+	assert_int_equal(-EIO, kubo_sync(kubo, NULL));
+	machine.syncfs_fails = false;
+}
+
+static bool read_back(struct kubo_sync *kubo)
+{
+	static const atomic_bool never;
+	struct kubo_read_back result = { 0 };
+
+	return kubo_sync_read_back(kubo, &never, &result);
+}
+
+TEST_WITH(after_a_failed_sync_all_syncs_fail_until_the_new_blocks_are_read_back, setup, teardown)
+{
+	struct kubo_sync kubo = kubo_in(*state), other = kubo;
+
+	assert_int_equal(0, path_mkdirs(path_in(*state, SHARD).s, 0700, NULL));
+	folder_put(*state, BLOCK, "");
+	fail_once(&kubo);
+	assert_int_equal(-EIO, kubo_sync(&other, NULL));
+	assert_false(read_back(&kubo));
+	sync_failure_load(*state); /* a restart */
+	assert_int_equal(-EIO, kubo_sync(&kubo, NULL));
+	assert_false(read_back(&kubo));
+
+	folder_put(*state, BLOCK, "block one");
+	machine.syncfs_fails = true;
+	assert_false(read_back(&kubo));
+	machine.syncfs_fails = false;
+	assert_true(read_back(&kubo));
+	sync_failure_load(*state);
+	assert_int_equal(0, kubo_sync(&kubo, NULL));
+	assert_true(sync_failure_exists());
+	sync_failure_forget();
+	sync_failure_load(*state);
+	assert_false(sync_failure_exists());
+}
+
+TEST_WITH(only_a_user_ends_the_failure_of_a_datastore_that_pinfs_cannot_read, setup, teardown)
+{
+	struct kubo_sync kubo = kubo_in(*state);
+
+	folder_put(*state, "datastore_spec", "{\"path\":\"datastore\",\"type\":\"pebbleds\"}");
+	fail_once(&kubo);
+	assert_false(read_back(&kubo));
+	assert_int_equal(0, unlink(sync_failure_file().s));
+	assert_true(read_back(&kubo));
+}
+
+TEST_WITH(a_sync_fails_if_the_repository_cannot_be_opened, setup, teardown)
+{
+	struct kubo_sync kubo = kubo_in(*state);
+	struct rlimit usual, none = { 0 };
+	int r;
+
+	assert_int_equal(0, getrlimit(RLIMIT_NOFILE, &usual));
+	none.rlim_max = usual.rlim_max;
+	assert_int_equal(0, setrlimit(RLIMIT_NOFILE, &none));
+	r = kubo_sync(&kubo, NULL);
+	assert_int_equal(0, setrlimit(RLIMIT_NOFILE, &usual));
+	assert_int_equal(-EIO, r);
+	assert_int_equal(0, kubo_sync(&kubo, NULL));
+}
+
+/* Only such a descriptor learns of a failure that Linux has reported to another program. */
+TEST_WITH(a_watched_repository_is_synced_through_the_same_descriptor_each_time, setup, teardown)
+{
+	struct kubo_sync kubo = kubo_in(*state);
+
+	kubo_sync_watch(&kubo);
+	wants_syncs(LOOPBACK, *state, 1, 0);
+	wants_syncs(LOOPBACK, *state, 1, 0);
+	assert_int_equal(1, machine.synced_position);
+	kubo_sync_unwatch();
+	wants_syncs(LOOPBACK, *state, 1, 0);
+	assert_int_equal(0, machine.synced_position);
 }

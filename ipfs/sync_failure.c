@@ -1,0 +1,227 @@
+#include "ipfs/sync_failure.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "util/clock.h"
+#include "util/quote.h"
+
+#define LOG_AREA "kubo"
+#include "util/log.h"
+
+/* The file of an open failure has the value of @since_s. If it has no number, all blocks are read
+ * back. The second file exists in both phases, so that removing the first one skips no check. */
+#define OPEN_FILE "kubo-sync-failed"
+#define CHECKING_FILE "kubo-pins-unchecked"
+#define SLACK_S 60 /* allows for coarse times of files, and for small steps of the clock */
+
+enum phase {
+	PHASE_NONE,
+	PHASE_OPEN,
+	PHASE_CHECKING,
+};
+
+static _Atomic enum phase phase;
+static _Atomic uint64_t epoch;
+
+/* The lock protects the changes of @phase, the files, and the next three variables. */
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static struct path folder;
+static int64_t since_s; /* Blocks that were written before this Unix time are on the disk. */
+static bool is_saved;   /* OPEN_FILE was written. */
+
+/* The explanation has a lock of its own, so that health/problems never waits for a disk. */
+static pthread_mutex_t explanation_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct err explanation;
+
+/* An error other than ENOENT does not show that the file is missing. */
+static bool may_exist(const char *name)
+{
+	return access(path_in(folder.s, name).s, F_OK) == 0 || errno != ENOENT;
+}
+
+static int64_t read_since(void)
+{
+	struct buf text = BUF_INIT(0);
+	int64_t time_s = 0;
+
+	if (path_read(path_in(folder.s, OPEN_FILE).s, 64, &text, NULL) == 0 &&
+	    buf_byte(&text, '\0') == 0)
+		time_s = strtoll((const char *)text.data, NULL, 10);
+	buf_deinit(&text);
+	return time_s;
+}
+
+void sync_failure_load(const char *data_folder)
+{
+	struct timespec uptime = { 0 };
+	struct err waits;
+
+	err_set(&waits, -EIO, "start Kubo, so that pinfs can read the blocks back from the disk");
+	sync_failure_explain(&waits);
+	clock_gettime(CLOCK_BOOTTIME, &uptime);
+	pthread_mutex_lock(&lock);
+	snprintf(folder.s, sizeof(folder.s), "%s", data_folder);
+	is_saved = may_exist(OPEN_FILE);
+	if (is_saved) {
+		since_s = read_since();
+		phase = PHASE_OPEN;
+	} else {
+		/* A sync reports no failure from before the start of the machine. */
+		since_s = clock_now_s() - uptime.tv_sec - SLACK_S;
+		phase = may_exist(CHECKING_FILE) ? PHASE_CHECKING : PHASE_NONE;
+	}
+	pthread_mutex_unlock(&lock);
+}
+
+int sync_failure_check(struct err *e)
+{
+	if (phase != PHASE_OPEN)
+		return 0;
+	return err_set(e, -EIO,
+		       "the disk of Kubo has failed to write, and may have lost blocks: see "
+		       "health/problems");
+}
+
+bool sync_failure_exists(void)
+{
+	return phase != PHASE_NONE;
+}
+
+uint64_t sync_failure_epoch(void)
+{
+	return epoch;
+}
+
+void sync_failure_note_success(int64_t time_s)
+{
+	pthread_mutex_lock(&lock);
+	if (phase != PHASE_OPEN)
+		since_s = time_s - SLACK_S;
+	pthread_mutex_unlock(&lock);
+}
+
+static bool create_empty(const char *name)
+{
+	const int fd = path_open_own(path_in(folder.s, name).s, O_WRONLY | O_CREAT, 0600, NULL);
+
+	return fd >= 0 && close(fd) == 0 && path_fsync_dir(folder.s) == 0;
+}
+
+/* An empty file, which also fits on a full disk, serves if the time cannot be written. */
+static void save(void)
+{
+	char text[32];
+	int n;
+
+	if (is_saved || !folder.s[0])
+		return;
+	n = snprintf(text, sizeof(text), "%lld\n", (long long)since_s);
+	is_saved =
+	    (path_write_atomic(path_in(folder.s, OPEN_FILE).s, text, (size_t)n, 0600, NULL) == 0 ||
+	     create_empty(OPEN_FILE)) &&
+	    create_empty(CHECKING_FILE);
+	if (!is_saved)
+		log_err("cannot record the failure of Kubo's disk in %s, and retries", folder.s);
+}
+
+void sync_failure_open(const struct err *reason)
+{
+	sync_failure_explain(reason);
+	pthread_mutex_lock(&lock);
+	if (phase != PHASE_OPEN) {
+		log_err("%s", reason->msg);
+		phase = PHASE_OPEN;
+		epoch++;
+		/* After the clock was set back, new files have earlier times than @since_s. */
+		if (since_s > clock_now_s() - SLACK_S)
+			since_s = 0;
+	}
+	save();
+	pthread_mutex_unlock(&lock);
+}
+
+int64_t sync_failure_since(void)
+{
+	int64_t time_s;
+
+	pthread_mutex_lock(&lock);
+	if (phase == PHASE_OPEN)
+		save();
+	time_s = since_s;
+	pthread_mutex_unlock(&lock);
+	return time_s;
+}
+
+struct path sync_failure_file(void)
+{
+	struct path file;
+
+	pthread_mutex_lock(&lock);
+	file = path_in(folder.s, OPEN_FILE);
+	pthread_mutex_unlock(&lock);
+	return file;
+}
+
+bool sync_failure_is_dismissed(void)
+{
+	bool is_dismissed;
+
+	pthread_mutex_lock(&lock);
+	is_dismissed = is_saved && !may_exist(OPEN_FILE);
+	pthread_mutex_unlock(&lock);
+	return is_dismissed;
+}
+
+void sync_failure_explain(const struct err *reason)
+{
+	pthread_mutex_lock(&explanation_lock);
+	explanation = *reason;
+	pthread_mutex_unlock(&explanation_lock);
+}
+
+/* If the removal fails or is lost, the next start only reads the blocks back once more. */
+void sync_failure_close(void)
+{
+	pthread_mutex_lock(&lock);
+	if (folder.s[0] && create_empty(CHECKING_FILE))
+		unlink(path_in(folder.s, OPEN_FILE).s);
+	is_saved = false;
+	epoch++;
+	phase = PHASE_CHECKING;
+	pthread_mutex_unlock(&lock);
+	log_info("the disk of Kubo works again, and content is stored there again");
+}
+
+void sync_failure_forget(void)
+{
+	pthread_mutex_lock(&lock);
+	if (phase == PHASE_CHECKING) {
+		unlink(path_in(folder.s, CHECKING_FILE).s);
+		phase = PHASE_NONE;
+	}
+	pthread_mutex_unlock(&lock);
+}
+
+int sync_failure_problems(struct buf *out)
+{
+	struct err reason;
+	int r;
+
+	if (phase != PHASE_OPEN)
+		return 0;
+	pthread_mutex_lock(&explanation_lock);
+	reason = explanation;
+	pthread_mutex_unlock(&explanation_lock);
+	r = buf_str(out, "the disk of Kubo has failed to write, so this peer pins nothing, and "
+			 "keeps changes of files/ in its log: ");
+	if (r == 0)
+		r = quote_append(out, reason.msg);
+	return r < 0 ? r : buf_byte(out, '\n');
+}
