@@ -76,16 +76,21 @@ static void block_failed(struct block *block, int status, const struct err *e)
 	block->content->arrived = true;
 }
 
-/* Continues the search for a block that is not in Kubo's files. */
-static void leave_disk(struct block *block)
+/* Continues the search for a block that could not be read from Kubo's files. An offline peer fails
+ * with the reason @e, which is NULL if the files were not searched. */
+static void leave_disk(struct block *block, const struct err *e)
 {
-	static const struct err no_reason = { 0 };
+	static const struct err no_reason = { 0 },
+				no_reader = { -EAGAIN, "cannot start a thread that reads blocks" };
+	const struct err *offline_reason = e ? e : &no_reader;
 
 	list_del(&block->queue_link);
 	block->is_read_ahead = false;
-	block->in_kubo = block->reach != BLOCK_ON_DISK;
+	block->in_kubo = block->reach != BLOCK_ON_DISK && block->content->kubo;
 	if (block->content->stopping) /* No thread may be left to send the request. */
 		block->state = BLOCK_FAILED;
+	else if (!block->content->kubo)
+		block_failed(block, offline_reason->code, offline_reason);
 	else if (block->in_kubo)
 		list_add_tail(&block->content->blocks.queue[false], &block->queue_link);
 	else
@@ -211,11 +216,12 @@ static void read_from_disk(struct content *content)
 		struct block *block;
 		uint8_t *data;
 		size_t n;
+		struct err error;
 	} all[READ_BLOCKS] = { 0 }, *end = all, *slot;
 	struct blocks *cache = &content->blocks;
 	struct list *list = list_empty(&cache->wanted) ? &cache->read_ahead : &cache->wanted;
 	struct path repository;
-	enum kubo_disk disk;
+	enum kubo_disk disk = KUBO_DISK_NONE;
 	struct cid cid;
 
 	for (; end < all + READ_BLOCKS && !list_empty(list); end++) {
@@ -224,20 +230,28 @@ static void read_from_disk(struct content *content)
 		end->block->is_read_ahead = false;
 	}
 	pthread_mutex_unlock(&content->lock);
-	disk = content->stopping ? KUBO_DISK_NONE : kubo_disk_find(content->config, &repository);
-	for (slot = all; disk != KUBO_DISK_NONE && slot < end; slot++)
-		if (cid_from_bytes(slot->block->cid, slot->block->cid_len, &cid, NULL) == 0)
+	if (!content->stopping)
+		disk = content->config ? kubo_disk_find(content->config, &repository)
+				       : KUBO_DISK_STOPPED;
+	for (slot = all; disk != KUBO_DISK_NONE && slot < end; slot++) {
+		if (cid_from_bytes(slot->block->cid, slot->block->cid_len, &cid, &slot->error) < 0)
+			continue;
+		if (content->config)
 			kubo_disk_read(&repository, &cid, &slot->data, &slot->n, NULL);
+		else
+			offline_read_block(&content->offline, &cid, &slot->data, &slot->n,
+					   &slot->error);
+	}
 	pthread_mutex_lock(&content->lock);
 	cache->disk = disk;
 	for (slot = all; slot < end; slot++) {
 		if (slot->data)
 			block_take_data(slot->block, 0, slot->data, slot->n);
 		else
-			leave_disk(slot->block);
+			leave_disk(slot->block, &slot->error);
 	}
 	while (disk == KUBO_DISK_NONE && !list_empty(list))
-		leave_disk(container_of(list->next, struct block, queue_link));
+		leave_disk(container_of(list->next, struct block, queue_link), NULL);
 }
 
 static void run_reader(void *arg)
@@ -284,7 +298,7 @@ static void search_on_disk(struct content *content, struct block *block, bool is
 		list_add_tail(is_read_ahead ? &cache->read_ahead : &cache->wanted,
 			      &block->queue_link);
 	else
-		leave_disk(block);
+		leave_disk(block, NULL);
 }
 
 static void begin_search(struct content *content, struct block *block, enum block_reach reach,
@@ -299,8 +313,7 @@ static void begin_search(struct content *content, struct block *block, enum bloc
 
 void block_read_ahead(struct content *content, const struct cid *cid)
 {
-	struct block *block =
-	    content->kubo && !content->stopping ? block_find_or_add(content, cid) : NULL;
+	struct block *block = content->stopping ? NULL : block_find_or_add(content, cid);
 
 	if (!block || block->state != BLOCK_FAILED || block->failed_ms)
 		return;
@@ -428,9 +441,6 @@ int block_get(struct content_task *task, const struct cid *cid, enum block_reach
 		task->error = content->blocks.down;
 		return task->error.code;
 	}
-	if (!content->kubo)
-		return err_set(&task->error, -ENETDOWN,
-			       "this peer runs offline (option --offline)");
 	r = task_may_wait(task);
 	if (r < 0)
 		return r;

@@ -12,6 +12,7 @@
 #include "content/early.h"
 #include "content/internal.h"
 #include "content/leases.h"
+#include "content/offline.h"
 #include "content/open_holds.h"
 #include "content/publish.h"
 #include "content/readahead.h"
@@ -109,7 +110,10 @@ static void on_load(struct mbox_msg *message)
 	struct content *content = container_of(message, struct content, load);
 
 	content_lock(content, NULL);
-	startup_load_log(content);
+	if (content->offline.data_folder)
+		offline_load_log(content);
+	else
+		startup_load_log(content);
 	content->log.is_loaded = true;
 	pthread_mutex_unlock(&content->lock);
 }
@@ -118,8 +122,9 @@ static void on_load(struct mbox_msg *message)
 static int open_parts(struct content *content, const struct content_options *opt, struct err *e)
 {
 	const int r = opt->kubo ? kubo_new(&content->loop, opt->kubo, &content->kubo, e) : 0;
+	const char *log_folder = content->segments.data_folder;
 
-	content->used = content->data_folder && path_has(content->data_folder, "files");
+	content->used = log_folder && path_has(log_folder, "files");
 	content->log.is_loaded = !content->used;
 	if (r == 0 && content->used) {
 		/* Keep all earlier versions: until the log is replayed, it is unknown which ones
@@ -130,7 +135,7 @@ static int open_parts(struct content *content, const struct content_options *opt
 	return r;
 }
 
-static void init_overlay(struct content *content)
+static void init_overlay(struct content *content, const struct content_options *opt)
 {
 	/* This variable is only for tests, which use it to reach the memory limit with few
 	 * files. */
@@ -144,7 +149,10 @@ static void init_overlay(struct content *content)
 	limits.busy_ms = timer_ms("files_busy", limits.busy_ms);
 	durable_init(content);
 	content->segments.floor = sync_disk_floor;
-	overlay_init(&content->overlay, &limits, &base_ops, content, &segments_disk,
+	if (opt->offline.data_folder)
+		offline_init(content, opt);
+	overlay_init(&content->overlay, &limits, &base_ops, content,
+		     opt->offline.data_folder ? &content->offline.disk : &segments_disk,
 		     &content->segments, segments_size(&content->segments));
 }
 
@@ -197,7 +205,7 @@ int content_new(const struct content_options *opt, struct content **ret, struct 
 	uv_timer_init(&content->loop, &content->timer);
 	r = mbox_init(&content->mbox, &content->loop);
 	content->mbox.closed = r < 0; /* on_end must not close a mailbox that failed to open. */
-	init_overlay(content);
+	init_overlay(content, opt);
 	if (r < 0)
 		goto fail;
 	r = open_parts(content, opt, e);
@@ -233,6 +241,7 @@ void content_free(struct content *content)
 	mbox_drain(&content->mbox);
 	if (!threads_stop(content))
 		return;
-	unstored_end(content);
+	if (content->data_folder)
+		unstored_end(content);
 	free_parts(content);
 }

@@ -148,8 +148,13 @@ struct content_cluster {
 
 struct content_options {
 	struct store *store;
-	const struct kubo_config *kubo; /* NULL if offline; then only top-level names can be read */
+	const struct kubo_config *kubo; /* NULL if the peer runs offline */
 	const char *data_folder;        /* holds the redo log; NULL makes files/ read-only */
+	/* Where an offline peer finds its unstored changes, and perhaps Kubo's repository. It
+	 * writes nothing there. Both are NULL for other peers. */
+	struct {
+		const char *data_folder, *config_folder;
+	} offline;
 	struct content_cluster cluster;
 	/* Makes the kernel look up @name in the node @folder again before its next use. @arg is
 	 * cluster.arg. The kernel locks a folder during a request in that folder. So if a task is
@@ -227,6 +232,10 @@ bool content_has_unstored(struct content *content, const char *name);
  *   - -EROFS if files/ is read-only.
  */
 int content_problems(struct content *content, struct buf *out);
+
+/* Appends a line for health/problems if an offline peer cannot show all unstored changes. Does not
+ * wait. Returns 0 or -errno. */
+int content_offline_problems(struct content *content, struct buf *out);
 
 /* ---- joining a cluster: call these while content_cluster.is_paused returns true ---- */
 

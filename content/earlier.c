@@ -116,8 +116,6 @@ static int begin_unpin(struct content_task *task, const struct node *folder, boo
 		return r;
 	if (is_rmdir && !earlier_is_removed(task, folder->number))
 		return earlier_refuse(task);
-	if (!task->content->data_folder)
-		return err_set(&task->error, -EROFS, "files/ is read-only here");
 	name_of_versions(folder->name, name);
 	r = await_changes(task, name, &version);
 	if (r != 0)

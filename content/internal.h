@@ -13,6 +13,7 @@
 #include "content/guess.h"
 #include "content/leases.h"
 #include "content/names.h"
+#include "content/offline.h"
 #include "content/open_holds.h"
 #include "content/overlay/overlay.h"
 #include "content/publish.h"
@@ -37,6 +38,7 @@ struct content {
 	const struct kubo_config *config; /* NULL if the peer runs offline */
 	const char *data_folder;          /* NULL if files/ is read-only */
 	struct content_cluster cluster;
+	struct offline offline; /* Its header names the fields that change later. */
 
 	/* ---- the content thread and its event loop ---- */
 

@@ -1,5 +1,6 @@
 #include "content/startup.h"
 
+#include <assert.h>
 #include <errno.h>
 
 #include "content/convert.h"
@@ -28,8 +29,7 @@ int startup_open_log(struct content *content, struct err *e)
 
 	if (content->log.is_open)
 		return 0;
-	if (!content->data_folder)
-		return err_set(e, -EROFS, "files/ is read-only here");
+	assert(content->data_folder); /* task_may_change has checked it */
 	if (content->log.failure.code < 0)
 		return err_set(e, -EROFS, "%s", content->log.failure.msg);
 	r = content->segments.folder < 0 ? segments_open(&content->segments, true, e) : 0;

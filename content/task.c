@@ -38,6 +38,8 @@ int task_may_change(struct content_task *task)
 {
 	const struct content_cluster *cluster = &task->content->cluster;
 
+	if (!task->content->data_folder)
+		return err_set(&task->error, -EROFS, "files/ is read-only here");
 	return cluster->may_change(cluster->arg, &task->error);
 }
 

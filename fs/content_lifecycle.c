@@ -22,8 +22,12 @@ int fs_start_files(struct fs *fs, struct content **ret, struct err *e)
 	struct content_options content = { .store = fs->store, .expire_name = expire_name };
 	int r;
 
-	if (opt->kubo)
+	if (opt->kubo) {
 		content.kubo = opt->kubo_config;
+	} else {
+		content.offline.data_folder = opt->data_folder;
+		content.offline.config_folder = opt->config_folder;
+	}
 	if (opt->kubo && !fs->opt.read_only)
 		content.data_folder = opt->data_folder;
 	files_cluster(fs, &content.cluster);

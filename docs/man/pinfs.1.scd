@@ -170,6 +170,10 @@ A file that is replaced is kept with the time in its name, such as _service.json
 	Contact neither other peers nor Kubo. Use this to read, import or reset the pinset of a peer that is stopped. _health/ready_
 	is 0, and pins stay queued until the next normal start.
 
+	_files/_ is read-only, and shows all that this machine has: stored files, earlier versions, and changes that are not stored
+	yet. The blocks come from Kubo's repository, which is *IPFS_PATH* or _~/.ipfs_, or _.ipfs_ beside the configuration folder.
+	Kubo need not run. A block that is not there fails at once with ENETDOWN.
+
 *-o ro*
 	Reject every change with EROFS. With *offline,ro*, *pinfs* also works on a read-only disk or copy, and writes nothing there.
 
@@ -293,6 +297,16 @@ Kubo does not sync its blocks. So *pinfs* syncs the file systems of Kubo's repos
 pins a version of _files/_ that it has written. It looks for the repository at the *IPFS_PATH* of Kubo, at its own *IPFS_PATH*,
 and at _~/.ipfs_. If it cannot read the repository, or the repository is on a FUSE file system, it syncs all file systems. Any
 slow disk of the machine then causes a delay. *pinfs* syncs nothing for a Kubo that it reaches through a network card or a tunnel.
+
+*Failed sync.* If Kubo's disk fails to write, no pin becomes _pinned_, *sync* in _files/_ fails with EIO, and the changes stay in
+the log. That lasts, also after a restart, until *pinfs* has read the new blocks back from the disk with the right hashes. If some
+are damaged, _health/problems_ says so. Repair the disk, and run *ipfs repo verify --drop*; *pinfs* then stores or fetches the
+content again. A sync of all file systems reports no errors, so *pinfs* notices no failure then. While Kubo runs, *pinfs* keeps
+the file systems of its repository open.
+
+*Damaged blocks.* *pinfs* compares each block that it reads with its CID. A damaged one gives EIO and a line in _health/problems_,
+and no version is built on it. *ipfs repo verify --heal* fetches it from other peers. Blocks with another hash function than
+SHA-1, SHA-2, SHA-3 or BLAKE2b are not checked.
 
 A crash of the machine can lose the last lines of _audit_ and _events_. A crash of *pinfs* can lose the last second of _events_.
 

@@ -19,6 +19,7 @@
 #include "cluster/safety/dumps.h"
 #include "cluster/tracker/tracker.h"
 #include "cluster/versions/versions.h"
+#include "content/content.h"
 #include "fs/ops/views.h"
 #include "util/clock.h"
 #include "util/container.h"
@@ -257,7 +258,9 @@ static int kept_problems(struct fs *fs, const struct store_info *info, struct bu
 
 static int files_problems(struct fs *fs, const struct store_info *info, struct buf *out)
 {
-	return versions_problems(fs->cluster, out);
+	const int r = fs->content ? content_offline_problems(fs->content, out) : 0;
+
+	return r < 0 ? r : versions_problems(fs->cluster, out);
 }
 
 static int peer_problems(struct fs *fs, const struct store_info *info, struct buf *out)

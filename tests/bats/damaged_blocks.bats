@@ -110,10 +110,14 @@ restart() {
 	[ "$(ipfs cat "$(<"$F/power~stored")/second")" = "interrupted upload" ]
 }
 
-@test "a damaged block gives EIO also while Kubo is stopped" {
+@test "a damaged block gives EIO also while Kubo is stopped, and on an offline peer" {
 	echo '{"name":"cold"}' >"$M/pins/$(kubo_add "cold storage").json"
 	replace_in_blocks 'cold storage' 'mild storage'
 	kubo_stop
 	refused "Input/output error" cat "$F/cold"
+	pinfs_stop "$M"
+	pinfs_start "$M" "$C" -o offline
+	refused "Input/output error" cat "$F/cold"
+	grep 'damaged blocks in Kubo' "$M/health/problems"
 	kubo_start
 }
