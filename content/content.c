@@ -200,7 +200,7 @@ int content_new(const struct content_options *opt, struct content **ret, struct 
 	list_init(&content->version_waiters);
 	early_init(&content->early);
 	open_holds_init(content);
-	leases_init(&content->leases, opt->expire_name);
+	leases_init(&content->leases, opt->expire_names);
 	uv_cond_init(&content->changed);
 	uv_timer_init(&content->loop, &content->timer);
 	r = mbox_init(&content->mbox, &content->loop);

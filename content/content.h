@@ -35,6 +35,7 @@
 
 struct content;
 struct content_task;
+struct lease_notice;
 struct merged;
 
 #define CONTENT_ROOT 1       /* the node number of the folder files/ itself */
@@ -156,10 +157,10 @@ struct content_options {
 		const char *data_folder, *config_folder;
 	} offline;
 	struct content_cluster cluster;
-	/* Makes the kernel look up @name in the node @folder again before its next use. @arg is
-	 * cluster.arg. The kernel locks a folder during a request in that folder. So if a task is
-	 * serving such a request in @folder, the callback can block until the task has answered. */
-	void (*expire_name)(void *arg, uint64_t folder, const char *name);
+	/* Makes the kernel look up the names of @n @notices again before their next use. @arg is
+	 * cluster.arg. The kernel locks a folder during a request in that folder, so the callback
+	 * can block until a task has answered. The first call has no notices. */
+	void (*expire_names)(void *arg, const struct lease_notice *notices, size_t n);
 };
 
 /* ---- start and stop ---- */
@@ -175,7 +176,7 @@ int content_new(const struct content_options *opt, struct content **ret, struct 
 bool content_flush(struct content *content, int64_t began_ms);
 
 /* Begins the shutdown: from now on, tasks fail with -ESHUTDOWN instead of waiting. The function
- * waits up to 3 seconds for a running call of content_options.expire_name, which may in turn wait
+ * waits up to 3 seconds for a running call of content_options.expire_names, which may in turn wait
  * for a kernel request. So other threads must keep serving the kernel's requests until this
  * function returns. @content may be NULL. */
 void content_stop(struct content *content);

@@ -133,17 +133,10 @@ static bool is_awaited(const struct content *content, uint64_t folder)
 	return false;
 }
 
-/* An expiry notice, which makes the kernel look up @name in @folder again. */
-struct notice {
-	uint64_t folder;
-	char name[NAME_MAX + 1];
-	int64_t due_ms; /* earliest time to send it; used only in leases.bypassed */
-};
-
 /* Ends the lease of the node @number, and fills @ret with its notice. Returns false if the node is
  * gone or the notice is deferred. */
 static bool take_notice(struct content *content, uint64_t number, int64_t now_ms,
-			struct notice *ret)
+			struct lease_notice *ret)
 {
 	struct node *node = node_find(&content->overlay.nodes, number);
 	struct leases *leases = &content->leases;
@@ -161,14 +154,14 @@ static bool take_notice(struct content *content, uint64_t number, int64_t now_ms
 }
 
 /* Sends @n expiry notices to the kernel, and releases the lock meanwhile. */
-static void send_notices(struct content *content, const struct notice *notices, size_t n)
+static void send_notices(struct content *content, const struct lease_notice *notices, size_t n)
 {
 	struct leases *leases = &content->leases;
 
 	pthread_mutex_unlock(&content->lock);
 	atomic_store(&leases->is_notifying, true);
-	for (size_t i = 0; i < n && !atomic_load(&content->stopping); i++)
-		leases->expire_name(content->cluster.arg, notices[i].folder, notices[i].name);
+	if (!atomic_load(&content->stopping))
+		leases->expire_names(content->cluster.arg, notices, n);
 	atomic_store(&leases->is_notifying, false);
 	pthread_mutex_lock(&content->lock);
 }
@@ -176,7 +169,7 @@ static void send_notices(struct content *content, const struct notice *notices, 
 /* Expires up to NOTICES_PER_TURN of the leases in leases.due. */
 static void expire_some(struct content *content)
 {
-	struct notice notices[NOTICES_PER_TURN];
+	struct lease_notice notices[NOTICES_PER_TURN];
 	struct leases *leases = &content->leases;
 	const int64_t now_ms = clock_mono_ms();
 	size_t n = 0;
@@ -194,7 +187,7 @@ static void expire_some(struct content *content)
 /* Sends some of the notices in leases.bypassed that are due. The others wait for the next round. */
 static void expire_bypassed(struct content *content)
 {
-	struct notice due[NOTICES_PER_TURN], *all = (void *)content->leases.bypassed.data;
+	struct lease_notice due[NOTICES_PER_TURN], *all = (void *)content->leases.bypassed.data;
 	const size_t n_all = content->leases.bypassed.len / sizeof(*all);
 	const int64_t now_ms = clock_mono_ms();
 	size_t n_due = 0, n_kept = 0;
@@ -248,6 +241,7 @@ static void run_thread(void *arg)
 
 	pthread_setname_np(pthread_self(), "leases");
 	pthread_mutex_lock(&content->lock);
+	send_notices(content, NULL, 0); /* lets the callback prepare for the first notices */
 	while (!content->stopping) {
 		bool has_work;
 
@@ -394,8 +388,8 @@ void leases_note_version(struct content *content, const char *name, const struct
 	group->own_version = group->pin == node_hash(base) ? node_hash(version) : 0;
 }
 
-/* A moved file that has ever had a lease always expires, because a notice that is in flight has its
- * old name. */
+/* A file that stays in its group keeps its lease. A file whose lease has ended expires once more,
+ * because a notice that is in flight has its old name. */
 void leases_note_move(struct content *content, uint64_t folder, const char *name,
 		      uint64_t to_folder, const char *to_name)
 {
@@ -403,14 +397,16 @@ void leases_note_move(struct content *content, uint64_t folder, const char *name
 	const struct node *moved = node_named(nodes, to_folder, to_name);
 	const struct node *top = node_top(nodes, node_find(nodes, folder));
 	struct lease_group *group;
+	bool keeps_top;
 
 	if (!moved)
 		return;
-	if (moved->had_lease) {
+	keeps_top = top && top == node_top(nodes, moved);
+	if (moved->had_lease && !(moved->leased_ms && keeps_top)) {
 		buf_append(&content->leases.due, &moved->number, sizeof(moved->number));
 		wake_thread(&content->leases);
 	}
-	if (!S_ISDIR(moved->attr.mode) || (top && top == node_top(nodes, moved)))
+	if (!S_ISDIR(moved->attr.mode) || keeps_top)
 		return;
 	group = find_group(&content->leases, top ? top->name : name);
 	if (group)
@@ -420,7 +416,7 @@ void leases_note_move(struct content *content, uint64_t folder, const char *name
 /* Two notices are queued, because the first can overtake the answer that granted the lease. */
 void leases_note_bypass(struct content *content, uint64_t folder, const char *name)
 {
-	struct notice notices[2] = { { .folder = folder } };
+	struct lease_notice notices[2] = { { .folder = folder } };
 
 	snprintf(notices[0].name, sizeof(notices[0].name), "%s", name);
 	notices[1] = notices[0];
@@ -431,9 +427,10 @@ void leases_note_bypass(struct content *content, uint64_t folder, const char *na
 
 /* ---- start and stop ---- */
 
-void leases_init(struct leases *leases, void (*expire_name)(void *, uint64_t, const char *))
+void leases_init(struct leases *leases,
+		 void (*expire_names)(void *, const struct lease_notice *, size_t))
 {
-	leases->expire_name = expire_name;
+	leases->expire_names = expire_names;
 	list_init(&leases->groups);
 	uv_sem_init(&leases->wake, 0);
 }

@@ -17,6 +17,7 @@
  */
 #pragma once
 
+#include <limits.h>
 #include <stdatomic.h>
 #include <uv.h>
 
@@ -27,9 +28,16 @@ struct node;
 /* All leases below one top-level name. */
 struct lease_group;
 
+/* An expiry notice, which makes the kernel look up @name in the node @folder again. */
+struct lease_notice {
+	uint64_t folder;
+	char name[NAME_MAX + 1];
+	int64_t due_ms; /* earliest time to send it; used only in leases.bypassed */
+};
+
 struct leases {
-	/* Sends an expiry notice for @name in the node @folder to the kernel. It may block. */
-	void (*expire_name)(void *arg, uint64_t folder, const char *name);
+	/* Sends @n expiry notices to the kernel. It may block. */
+	void (*expire_names)(void *arg, const struct lease_notice *notices, size_t n);
 	struct list groups; /* all lease groups, the most recently used one first */
 	size_t n_groups, n_leases;
 	struct buf due; /* numbers of the nodes to expire now */
@@ -51,11 +59,12 @@ struct leases {
 	uv_sem_t wake;              /* wakes the lease thread */
 	atomic_bool is_woken;       /* @wake has been posted already. */
 	atomic_bool has_new_pinset; /* The pinset has changed since the groups were checked. */
-	atomic_bool is_notifying;   /* The lease thread may be blocked in @expire_name. */
+	atomic_bool is_notifying;   /* The lease thread may be blocked in @expire_names. */
 };
 
 /* Initializes a zeroed struct, without the lock. The thread starts with the first lease group. */
-void leases_init(struct leases *leases, void (*expire_name)(void *, uint64_t, const char *));
+void leases_init(struct leases *leases,
+		 void (*expire_names)(void *, const struct lease_notice *, size_t));
 
 /* Waits up to 3 seconds until the lease thread is not blocked in the kernel. Call it without the
  * lock, after setting content.stopping, and while kernel requests are still answered. */
@@ -98,7 +107,7 @@ void leases_note_version(struct content *content, const char *name, const struct
  * Ends the leases that a rename has made invalid. Call it after @name in @folder was renamed to
  * @to_name in @to_folder.
  *
- *   - If a file was moved, it loses its lease.
+ *   - If a file was moved to another top-level name, it loses its lease.
  *   - If a folder was moved to another top-level name, all leases below its old top-level name end.
  *     For example, `mv a/x b/x` and `mv a b` in files/ both end all leases below "a".
  */

@@ -229,8 +229,13 @@ int main(int argc, char **argv)
 	struct err e = { 0 };
 	int code;
 
+	if (argc == 2 && strcmp(argv[0], FS_NOTIFIER_PROGRAM) == 0) {
+		close_inherited(-1);
+		fs_run_notifier(argv[1]);
+	}
 	open_standard_streams();
 	env_clean();
+	fs_abort_hanging_mounts(); /* options_parse may already access the mount point */
 	if (timer_init(getenv("PINFS_TEST_TIMERS"), &e) < 0) {
 		quote_print(stderr, "pinfs: %s", e.msg);
 		return EXIT_USAGE;

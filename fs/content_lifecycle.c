@@ -3,23 +3,29 @@
 #include "cluster/context/request.h"
 #include "cluster/versions/versions.h"
 #include "content/content.h"
+#include "content/leases.h"
 #include "fs/internal.h"
-#include "fs/requests.h"
+#include "fs/notifier.h"
 #include "util/clock.h"
 
 /* How long a shutdown waits for changes to be stored. Its other steps need the rest of its ten
  * seconds. */
 #define FLUSH_MS 4000
 
-static void expire_name(void *fs, uint64_t folder, const char *name)
+static void expire_names(void *arg, const struct lease_notice *notices, size_t n)
 {
-	requests_expire_name(fs, node_id(KIND_CONTENT, folder), name);
+	const struct fs *fs = arg;
+
+	for (size_t i = 0; i < n; i++)
+		notifier_expire_name(fs->notifier, node_id(KIND_CONTENT, notices[i].folder),
+				     notices[i].name);
+	notifier_flush(fs->notifier);
 }
 
 int fs_start_files(struct fs *fs, struct content **ret, struct err *e)
 {
 	const struct cluster_options *opt = cluster_options(fs->cluster);
-	struct content_options content = { .store = fs->store, .expire_name = expire_name };
+	struct content_options content = { .store = fs->store, .expire_names = expire_names };
 	int r;
 
 	if (opt->kubo) {

@@ -94,6 +94,20 @@ bool fs_is_attached(const struct fs *fs);
  * call it. */
 void fs_detach(const char *mountpoint);
 
+/* ---- the notifier process (notifier.h) ---- */
+
+/* The value of argv[0] with which pinfs runs itself as the notifier. It does not contain "pinfs",
+ * so that `pkill -9 -f pinfs` spares the process. */
+#define FS_NOTIFIER_PROGRAM "fuse-notifier"
+
+/* Runs the notifier. @short_name is its only argument. The caller must have closed all descriptors
+ * but the standard streams. */
+_Noreturn void fs_run_notifier(const char *short_name);
+
+/* Aborts each connection of this user whose notifier was killed during a notice, and still waits in
+ * the kernel. Any access to such a mount would hang, so call this before using a mount point. */
+void fs_abort_hanging_mounts(void);
+
 /* ---- checks before mounting ---- */
 
 /* Validates the mount options in the members config, fuse_options and peername of @opt; the other

@@ -10,7 +10,6 @@
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
-#include <sys/uio.h>
 #include <unistd.h>
 
 #include "content/content.h"
@@ -38,9 +37,8 @@
 #define SLOW_POINTS 8
 #define SLOW_POINTS_MAX 16
 
-/* The flag EXPIRE_ONLY is part of version 7.38 of the FUSE protocol, which older headers lack. */
+/* The flag FUSE_EXPIRE_ONLY is part of version 7.38 of the FUSE protocol. */
 #define EXPIRE_MINOR 38
-#define EXPIRE_ONLY 1
 
 /* The two threads that take turns as the FUSE thread and the standby thread. */
 struct requests {
@@ -63,7 +61,7 @@ struct requests {
 	/* the ends of the pauses; see SLOW_NS */
 	int64_t no_polls_until_ns, no_changes_until_ns;
 	unsigned slow_points;
-	bool can_expire; /* The kernel supports EXPIRE_ONLY. */
+	bool can_expire; /* The kernel supports FUSE_EXPIRE_ONLY. */
 };
 
 static int64_t monotonic_ns(void)
@@ -346,26 +344,5 @@ void requests_stop(struct fs *fs)
 
 bool requests_can_expire(const struct fs *fs)
 {
-	return fs->requests->can_expire;
-}
-
-/* This writes the notification directly, because libfuse has a function for it only since 3.13, and
- * changed its parameters in 3.15. */
-void requests_expire_name(struct fs *fs, uint64_t folder, const char *name)
-{
-	const size_t name_len = strlen(name);
-	struct {
-		struct fuse_out_header header;
-		uint64_t folder;
-		uint32_t name_len, flags;
-	} notice = { .header = { .len = (uint32_t)(sizeof(notice) + name_len + 1),
-				 .error = FUSE_NOTIFY_INVAL_ENTRY },
-		     .folder = folder,
-		     .name_len = (uint32_t)name_len,
-		     .flags = EXPIRE_ONLY };
-	const struct iovec parts[] = { { &notice, sizeof(notice) },
-				       { (void *)(uintptr_t)name, name_len + 1 } };
-
-	if (writev(fuse_session_fd(fs->session), parts, ARRAY_LEN(parts)) < 0 && errno != ENOENT)
-		log_dbg("cannot tell the kernel that a name has expired: %s", strerror(errno));
+	return fs->requests->can_expire && fs->notifier;
 }

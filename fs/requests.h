@@ -15,7 +15,6 @@
 #pragma once
 
 #include <stdbool.h>
-#include <stdint.h>
 
 struct content_task;
 struct fs;
@@ -32,11 +31,6 @@ void requests_stop(struct fs *fs);
  * So this call must be the last step of a handler. */
 void requests_post_task(struct fs *fs, struct content_task *task);
 
-/* Returns whether the kernel supports requests_expire_name, as Linux does since 6.2. Only the FUSE
- * thread may call it. */
+/* Returns whether names can be expired: the mount has a notifier (notifier.h), and the kernel is
+ * Linux 6.2 or later. Only the FUSE thread may call it. */
 bool requests_can_expire(const struct fs *fs);
-
-/* Makes the kernel look up @name in the FUSE node @folder again before the name is next used.
- * Blocks until no request in that folder is running, so a thread that answers requests must not
- * call this function. */
-void requests_expire_name(struct fs *fs, uint64_t folder, const char *name);
