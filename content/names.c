@@ -128,6 +128,7 @@ static int keep_heads(struct content *content, const struct store_txn *txn, stru
 	const size_t n = n_all < HEADS_COMPARED ? n_all : HEADS_COMPARED;
 	struct lineage *lineages = calloc(n, sizeof(*lineages));
 	bool may_lead = true;
+	uint64_t leading_edit = 0;
 	size_t kept = 0;
 	int r;
 
@@ -136,16 +137,18 @@ static int keep_heads(struct content *content, const struct store_txn *txn, stru
 	r = read_lineages(txn, pins, n, lineages);
 	for (size_t i = 0; i < n_all; i++) {
 		const struct dated_pin pin = pins[i];
+		uint64_t own_edit = 0;
 
 		if (i < n && is_covered(lineages, n, &lineages[i]))
 			continue;
 		may_lead &= i < n && (kept > 0 || !lineage_is_empty(&lineages[i]));
 		pins[kept++] = pin;
-		if (may_lead && !pin.suffixed &&
-		    lineage_has_own_edit(&lineages[i], &content->writers.own)) {
+		if (r == 0 && may_lead && !pin.suffixed)
+			r = writers_last_edit(&content->writers, &lineages[i], &own_edit);
+		if (own_edit > leading_edit) {
 			memmove(pins + 1, pins, (kept - 1) * sizeof(*pins));
 			pins[0] = pin;
-			may_lead = false;
+			leading_edit = own_edit;
 		}
 	}
 	list->len = kept * sizeof(*pins);

@@ -1,16 +1,19 @@
 /*
  * Remembers which stamps this peer has used. A stamp (types/stamp.h) identifies a version of a
  * folder in files/. pinfs needs stamps to merge the versions that different peers have made. A
- * stamp consists of a writer, which is a random ID, and an increasing number. This peer makes a
- * series of versions under the same writer, each with a higher number.
+ * stamp consists of a writer, which is a random ID, and an increasing number. A number claims that
+ * its version includes all versions of that writer with lower numbers.
  *
- * The file files/writers, which is in the peer's data folder and not in the mount, records the last
- * number that this peer has used with each writer. The file is a table of fixed size, so the entry
- * of a new writer can overwrite that of an older one. That is safe, because the peer only reuses a
- * writer that is still in the table. Otherwise it chooses a new random ID, so it never uses a stamp
- * twice.
+ * Invariant: no writer outlives its process. Anything on a disk can come from a backup or a clone,
+ * and another copy of this peer may have continued the writers that are recorded there. So only a
+ * table in memory decides which writers may make further versions.
  *
- * Threads: any; the module has its own lock.
+ * The file files/writers, which is in the peer's data folder and not in the mount, has the same
+ * table for the edits of this process and earlier ones. It only tells which of several concurrent
+ * versions has this peer's last edit. Both tables have a fixed size, so a new writer can overwrite
+ * an older one. That is safe: the peer then chooses a new writer, or shows another version.
+ *
+ * Threads: any; the module has its own locks.
  */
 #pragma once
 
@@ -20,26 +23,36 @@
 #include "util/err.h"
 
 struct writers {
-	struct own_writers own; /* the interface through which the overlay reads the table */
+	struct own_writers own; /* the writers of this process, for lineage_next_stamp */
 	/* The folder that contains files/writers. It is NULL if files/ is read-only, because the
 	 * peer then makes no versions and needs no writer IDs. */
 	const char *data_folder;
-	pthread_mutex_t lock;
-	int fd; /* descriptor of files/writers; -1 until it is opened */
+	/* Serializes writers_record. The kernel reports a failed write to only one of several
+	 * concurrent syncs. It is taken before @lock, so that readers never wait for a sync. */
+	pthread_mutex_t record_lock;
+	pthread_mutex_t lock; /* protects the following members */
+	int fd;               /* descriptor of files/writers; -1 until it is opened */
+	struct stamp *begun;  /* the last stamps of this process, by slot; NULL before the first */
+	bool is_read_error_logged;
 };
 
 /* Initializes the struct without opening the file. Borrows @data_folder, and @host, which is the
  * name of this peer. */
 void writers_init(struct writers *writers, const char *data_folder, const char *host);
 
-/* Closes the file. */
+/* Closes the file, and ends all writers of this process. */
 void writers_deinit(struct writers *writers);
 
 /*
- * Records stamp.number as the last number of stamp.writer, and syncs the file. @last is the number
- * that the caller expects to replace, or 0 for a new writer.
+ * Records stamp.number as the last number of stamp.writer. The stamp of an edit is also written to
+ * the file, which is synced. @last is the number that the caller expects to replace, or 0 for a new
+ * writer.
  *
- * Returns 0 or -errno. -EBUSY means that the file has a different number than @last, for example
- * because this peer has made another version of the folder at the same time.
+ * Returns 0 or -errno. -EBUSY means that this process has recorded a different number than @last,
+ * for example because it has made another version of the folder at the same time.
  */
 int writers_record(struct writers *writers, struct stamp stamp, uint64_t last, struct err *e);
+
+/* Sets @ret to the number of the latest edit in @lineage that this peer has made, in any process,
+ * or to 0 if there is none. Returns 0, or -errno if the file exists but cannot be read. */
+int writers_last_edit(struct writers *writers, const struct lineage *lineage, uint64_t *ret);

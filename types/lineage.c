@@ -148,9 +148,27 @@ static const struct seen_writer *find_own(const struct lineage *lineage, enum wr
 	return NULL;
 }
 
-bool lineage_has_own_edit(const struct lineage *lineage, const struct own_writers *own)
+int lineage_last_own_edit(const struct lineage *lineage, lineage_recorded_fn recorded, void *arg,
+			  uint64_t *ret)
 {
-	return find_own(lineage, WRITER_EDIT, own) != NULL;
+	uint64_t latest = 0;
+
+	for (size_t i = 0; i < lineage->n_seen; i++) {
+		const struct stamp last = lineage->seen[i].last;
+		uint64_t number;
+		int r;
+
+		if (writer_kind(last.writer) != WRITER_EDIT || last.number <= latest)
+			continue;
+		r = recorded(arg, last.writer, &number);
+		if (r < 0)
+			return r;
+		/* A number beyond the recorded one comes from another copy of this peer. */
+		if (number > latest)
+			latest = number < last.number ? number : last.number;
+	}
+	*ret = latest;
+	return 0;
 }
 
 int lineage_next_stamp(const struct lineage *base, enum writer_kind kind, int64_t now_s,

@@ -3,7 +3,7 @@
  * lineage records the history of one version, so that versions from different peers can be merged.
  * The lineage is stored in the metadata of the version's pin, and repeats that pin's CID and name.
  *
- * - A *writer* is a random ID under which one peer makes a series of versions (types/stamp.h).
+ * - A *writer* is a random ID under which one process makes a series of versions (types/stamp.h).
  * - A *stamp* identifies a version. A stamp consists of a writer and an increasing number. Each
  *   file and subfolder carries the stamps of the versions that created it and last changed it.
  * - An *edit* is a version with changes by users. A *merge* combines concurrent versions into one.
@@ -130,10 +130,12 @@ bool lineage_supersedes(const struct lineage *a, const struct lineage *b);
 
 /* ---- making a version ---- */
 
-/* Gives access to the writer IDs that belong to this peer. */
+/* Gives access to the writer IDs that this process has begun. Those of earlier processes must not
+ * be among them: the data of a peer can be restored or cloned, and another copy of the peer may
+ * have continued them. */
 struct own_writers {
-	/* Returns the last stamp number that this peer has used with @writer, or 0 if @writer does
-	 * not belong to this peer. */
+	/* Returns the last stamp number that this process has used with @writer, or 0 if it has
+	 * used none. */
 	uint64_t (*last)(void *arg, uint64_t writer);
 	uint64_t (*random)(void *arg); /* returns 64 random bits for a new writer ID */
 	void *arg;                     /* passed to both callbacks */
@@ -143,12 +145,12 @@ struct own_writers {
 /*
  * Chooses the stamp for a new version that is made from @base.
  * - Writer: each version of a writer must include all earlier versions of that writer. So the
- *   function reuses one of this peer's writers of this @kind only if @base includes that writer's
+ *   function reuses a writer of @own with this @kind only if @base includes that writer's
  *   latest version. If there is no such writer, the function creates a new writer ID.
  * - Number: the highest stamp number in @base plus 1, or the Unix time @now_s, whichever is higher.
  *
- * Before pinning the version, the caller must save the stamp on disk, so that @own->last returns
- * its number even after a crash.
+ * Before pinning the version, the caller must record the stamp, so that @own->last returns its
+ * number.
  *
  * Returns 0, or -E2BIG if the folder would have more than STAMP_WRITERS_MAX writers, or the number
  * would exceed STAMP_NUMBER_MAX.
@@ -156,15 +158,19 @@ struct own_writers {
 int lineage_next_stamp(const struct lineage *base, enum writer_kind kind, int64_t now_s,
 		       const struct own_writers *own, struct stamp *ret);
 
+/* Sets @ret to the last number that this peer has recorded for @writer, in any process, or to 0 if
+ * the writer belongs to another peer. Returns 0 or -errno. */
+typedef int (*lineage_recorded_fn)(void *arg, uint64_t writer, uint64_t *ret);
+
 /*
- * Returns whether @lineage includes this peer's latest edit, according to @own->last. If this peer
- * has edited under several writer IDs, it is enough that @lineage includes the last edit made under
- * one of them.
+ * Sets @ret to the number of this peer's latest edit that @lineage includes, or to 0 if it includes
+ * none. Returns 0, or the first error of @recorded.
  *
- * When a folder has concurrent versions, files/ prefers to show a version for which this function
- * returns true, so that users see their own changes.
+ * When a folder has concurrent versions, files/ shows the one with the highest result, so that
+ * users see their own changes. The other versions often include earlier writers of this peer.
  */
-bool lineage_has_own_edit(const struct lineage *lineage, const struct own_writers *own);
+int lineage_last_own_edit(const struct lineage *lineage, lineage_recorded_fn recorded, void *arg,
+			  uint64_t *ret);
 
 /* Adds @stamp to the version vector. @host is the name of the writer's peer. It may be any text,
  * because this function shortens it and sanitises it for file names. Returns 0, -ENOMEM, or -E2BIG

@@ -5,6 +5,9 @@
 #include "content/overlay/job.h"
 #include "types/name.h"
 
+#define LOG_AREA "files"
+#include "util/log.h"
+
 /* ---- renames ---- */
 
 static bool has_any_lineage(const struct overlay *overlay, const char *name)
@@ -148,6 +151,9 @@ static int choose_stamp(struct job *job, struct stamping *stamping)
 	stamping->host = own->host;
 	if (r != -E2BIG)
 		return r;
+	log_warn("files/%s has reached the limit of %d writers, and continues with a new history. "
+		 "If a peer changes it before it has this version, see health/problems there",
+		 job->change->name, STAMP_WRITERS_MAX);
 	lineage_deinit(&job->before);
 	return lineage_next_stamp(&job->before, WRITER_EDIT, job->state.frozen_s, own,
 				  &stamping->stamp);

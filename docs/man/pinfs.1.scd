@@ -385,7 +385,8 @@ _lmdb/files/log/_
 	This log has the changes in _files/_ that are not stored in the cluster yet. Only *pinfs* can read it.
 
 _lmdb/files/writers_
-	This file has the last stamps that this peer has given to versions of _files/_. Losing it does no harm.
+	This file has the last stamps that this peer has given to versions of _files/_. Losing it does no harm, and neither
+	does restoring an older copy.
 
 _lmdb/import.json_
 	This is the last dump that was accepted.

@@ -120,8 +120,7 @@ static void check_pair(const struct lineage *a, const struct lineage *b)
 	if (r == 0) {
 		check(lineage_restore(&both, &b->cid, b->name, stamp, own.host) == 0);
 		check(lineage_supersedes(&both, a) && lineage_supersedes(&both, b));
-		check(stamp_equal(lineage_stamp(&both), stamp) &&
-		      !lineage_has_own_edit(&both, &own));
+		check(stamp_equal(lineage_stamp(&both), stamp));
 		check_round_trips(&both);
 	}
 	check(r == 0 || r == -E2BIG);

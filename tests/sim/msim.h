@@ -197,7 +197,9 @@ struct msim_member {
 	struct msim_list holds;
 
 	struct msim_list copies;
-	struct msim_list last; /* struct stamp: the last one of each own writer */
+	/* struct stamp: the last one of each own writer. @recorded is on disk, and @begun has the
+	 * writers of the running process. */
+	struct msim_list recorded, begun;
 	struct msim_list dump; /* struct msim_pin */
 
 	/* The second half of a version, which a crash loses. */
@@ -214,6 +216,10 @@ struct msim {
 	unsigned count, n_data;
 	struct msim_list deltas, versions;
 	struct msim_list by_hand; /* struct msim_pin */
+	struct msim_list images;  /* struct msim_member: copies of the disks of members */
+	/* struct msim_member: the disks that images have replaced. Their blocks stay available,
+	 * since no rule of merging can save files whose only copy is destroyed. */
+	struct msim_list replaced_disks;
 };
 
 /* The situations that the seeds have to reach. */
@@ -229,6 +235,10 @@ struct msim {
 	X(removals)                                                                                \
 	X(brought_back)                                                                            \
 	X(restores)                                                                                \
+	X(images_restored)                                                                         \
+	X(images_cloned)                                                                           \
+	X(images_with_changes)                                                                     \
+	X(images_with_unpinned_versions)                                                           \
 	X(merges)                                                                                  \
 	X(merges_of_three)                                                                         \
 	X(merges_of_namesakes)                                                                     \
@@ -361,6 +371,10 @@ bool msim_is_busy(const struct msim_member *member); /* it has something to stor
 void msim_go_on(struct msim_member *member);
 void msim_merge(struct msim_member *member);
 void msim_crash(struct msim_member *member);
+/* Copies the disk of a running member. */
+void msim_take_image(struct msim_member *member);
+/* Replaces the disk of a member by any image: its own is a restore, and another one a clone. */
+void msim_start_image(struct msim_member *member);
 
 /* ---- msim_judge.c ---- */
 

@@ -248,16 +248,21 @@ void msim_repin(struct msim_member *member)
 
 void msim_mark_available(const struct msim_member *member)
 {
+	struct msim_list disks = { 0 };
+
+	for (MSIM_EACH(const struct msim_member, disk, msim.replaced_disks))
+		msim_push(&disks, disk);
+	for (unsigned i = 0; i < msim.n_members; i++)
+		if (msim.members[i].side == member->side)
+			msim_push(&disks, &msim.members[i]);
 	msim_unmark(MSIM_READABLE);
-	for (unsigned i = 0; i < msim.n_members; i++)
-		if (msim.members[i].side == member->side)
-			for (MSIM_EACH(struct msim_block, root, msim.members[i].pinned))
-				msim_mark_tree(root, MSIM_READABLE);
-	for (unsigned i = 0; i < msim.n_members; i++)
-		if (msim.members[i].side == member->side)
-			for (MSIM_EACH(struct msim_hold, hold, msim.members[i].holds))
-				for (MSIM_EACH(struct msim_block, block, hold->blocks))
-					msim_mark(block, MSIM_READABLE);
+	for (MSIM_EACH(const struct msim_member, disk, disks))
+		for (MSIM_EACH(struct msim_block, root, disk->pinned))
+			msim_mark_tree(root, MSIM_READABLE);
+	for (MSIM_EACH(const struct msim_member, disk, disks))
+		for (MSIM_EACH(struct msim_hold, hold, disk->holds))
+			for (MSIM_EACH(struct msim_block, block, hold->blocks))
+				msim_mark(block, MSIM_READABLE);
 }
 
 bool msim_is_complete(const struct msim_block *root)

@@ -12,9 +12,9 @@
 
 /* ---- writers ---- */
 
-static struct stamp *find_last(const struct msim_member *member, uint64_t writer)
+static struct stamp *find_last(const struct msim_list *stamps, uint64_t writer)
 {
-	for (MSIM_EACH(struct stamp, last, member->last))
+	for (MSIM_EACH(struct stamp, last, *stamps))
 		if (last->writer == writer)
 			return last;
 	return NULL;
@@ -22,9 +22,17 @@ static struct stamp *find_last(const struct msim_member *member, uint64_t writer
 
 static uint64_t last_number(void *arg, uint64_t writer)
 {
-	const struct stamp *last = find_last(arg, writer);
+	const struct stamp *last = find_last(&((struct msim_member *)arg)->begun, writer);
 
 	return last ? last->number : 0;
+}
+
+static int recorded_number(void *arg, uint64_t writer, uint64_t *ret)
+{
+	const struct stamp *last = find_last(&((struct msim_member *)arg)->recorded, writer);
+
+	*ret = last ? last->number : 0;
+	return 0;
 }
 
 static uint64_t random_bits(void *arg)
@@ -39,14 +47,20 @@ struct own_writers msim_writers(struct msim_member *member)
 	return (struct own_writers){ last_number, random_bits, member, member->host };
 }
 
-void msim_record_stamp(struct msim_member *member, struct stamp stamp)
+static void set_last(struct msim_list *stamps, struct stamp stamp)
 {
-	struct stamp *last = find_last(member, stamp.writer);
+	struct stamp *last = find_last(stamps, stamp.writer);
 
 	if (last)
 		*last = stamp;
 	else
-		msim_push(&member->last, msim_clone(&stamp, sizeof(stamp)));
+		msim_push(stamps, msim_clone(&stamp, sizeof(stamp)));
+}
+
+void msim_record_stamp(struct msim_member *member, struct stamp stamp)
+{
+	set_last(&member->recorded, stamp);
+	set_last(&member->begun, stamp);
 }
 
 /* ---- heads ---- */
@@ -87,20 +101,22 @@ struct msim_list msim_heads(const struct msim_list *pins)
 struct msim_pin *msim_shown(struct msim_member *member, const char *name)
 {
 	const struct msim_list heads = msim_heads(&member->pins);
-	const struct own_writers own = msim_writers(member);
 	struct msim_list named = { 0 };
 	struct msim_pin *shown = NULL;
-	bool is_shown_own = false;
+	uint64_t shown_edit = 0;
 
 	for (MSIM_EACH(struct msim_pin, pin, heads)) {
-		const bool is_own = lineage_has_own_edit(&pin->version->lineage, &own);
+		uint64_t own_edit;
 
 		if (strcmp(pin->version->name, name) != 0)
 			continue;
 		msim_push(&named, pin);
-		if (!shown || (is_own == is_shown_own ? pin->time > shown->time : is_own)) {
+		assert_int_equal(0, lineage_last_own_edit(&pin->version->lineage, recorded_number,
+							  member, &own_edit));
+		if (!shown || own_edit > shown_edit ||
+		    (own_edit == shown_edit && pin->time > shown->time)) {
 			shown = pin;
-			is_shown_own = is_own;
+			shown_edit = own_edit;
 		}
 	}
 	/* Sometimes a user goes to NAME~abcd1234. */
@@ -445,5 +461,74 @@ void msim_crash(struct msim_member *member)
 {
 	msim_say(member, "crashes");
 	member->stored_copy = NULL;
-	member->merge_results = (struct msim_list){ 0 };
+	member->merge_results = member->begun = (struct msim_list){ 0 };
+}
+
+/* ---- backups and clones ---- */
+
+static void append_all(struct msim_list *to, const struct msim_list *from)
+{
+	for (MSIM_EACH(const void, item, *from))
+		if (!msim_contains(to, item))
+			msim_push(to, item);
+}
+
+/* Replaces the pinset, the local copies and the recorded stamps of @to by those of @from. The
+ * blocks of @from are added. */
+static void copy_disk(struct msim_member *to, const struct msim_member *from)
+{
+	to->deltas = from->deltas;
+	to->pins = to->copies = to->recorded = (struct msim_list){ 0 };
+	append_all(&to->pins, &from->pins);
+	append_all(&to->pinned, &from->pinned);
+	append_all(&to->holds, &from->holds);
+	for (MSIM_EACH(const struct stamp, last, from->recorded))
+		set_last(&to->recorded, *last);
+	for (MSIM_EACH(const struct msim_copy, original, from->copies)) {
+		struct msim_copy *copy = msim_clone(original, sizeof(*copy));
+
+		copy->sources = (struct msim_list){ 0 };
+		append_all(&copy->sources, &original->sources);
+		msim_push(&to->copies, copy);
+	}
+}
+
+static bool has_unpinned_version(const struct msim_member *member)
+{
+	for (MSIM_EACH(const struct msim_copy, copy, member->copies))
+		if (copy->is_unpinned)
+			return true;
+	return false;
+}
+
+void msim_take_image(struct msim_member *member)
+{
+	struct msim_member *image = msim_alloc(sizeof(*image));
+
+	if (member->is_old)
+		return;
+	msim_say(member, "takes an image of its disk");
+	image->index = member->index;
+	copy_disk(image, member);
+	msim_push(&msim.images, image);
+}
+
+/* The judge counts a version as written once it is built. So a disk with the only copy of such a
+ * version is not replaced. The member's changes of the pinset reach the others in the end. */
+void msim_start_image(struct msim_member *member)
+{
+	const struct msim_member *image = msim_any(&msim.images);
+	struct msim_member *replaced = msim_alloc(sizeof(*replaced));
+
+	if (!image || member->is_old || has_unpinned_version(member))
+		return;
+	msim_crash(member);
+	msim_say(member, "starts from an image of %s", msim.members[image->index].host);
+	copy_disk(replaced, member);
+	msim_push(&msim.replaced_disks, replaced);
+	copy_disk(member, image);
+	msim_counts.images_restored += image->index == member->index;
+	msim_counts.images_cloned += image->index != member->index;
+	msim_counts.images_with_changes += dirty_copies(member).n > 0;
+	msim_counts.images_with_unpinned_versions += has_unpinned_version(member);
 }

@@ -1,4 +1,4 @@
-/* The writers of both peers, whose numbers survive a crash. */
+/* The writers of both peers, which end with their process. */
 #include <errno.h>
 
 #include "tests/sim/osim.h"

@@ -1,7 +1,8 @@
 /*
  * Two to six members change the same folders of files/ at once, and any holder merges at any time.
  * There are partitions, crashes, wrong clocks, pauses of months, expiry, garbage collection,
- * restores and a member with an old release. msim_judge.c checks what docs/merging.md promises.
+ * restores of pinsets, backups and clones of disks, and a member with an old release. msim_judge.c
+ * checks what docs/merging.md promises.
  * PINFS_SIM_FIRST and PINFS_SIM_SEEDS choose the seeds, and PINFS_SIM_TRACE prints the events.
  */
 #include <setjmp.h>
@@ -25,9 +26,10 @@ static const struct step {
 	void (*take)(struct msim_member *member);
 	unsigned weight;
 } steps[] = {
-	{ msim_edit, 220 },  { msim_go_on, 340 },    { msim_sync, 200 },   { msim_track, 100 },
-	{ msim_merge, 160 }, { msim_expire, 30 },    { msim_crash, 20 },   { msim_rename, 10 },
-	{ msim_remove, 4 },  { msim_bring_back, 7 }, { msim_restore, 20 }, { msim_repin, 10 },
+	{ msim_edit, 220 },     { msim_go_on, 340 },     { msim_sync, 200 },   { msim_track, 100 },
+	{ msim_merge, 160 },    { msim_expire, 30 },     { msim_crash, 20 },   { msim_rename, 10 },
+	{ msim_remove, 4 },     { msim_bring_back, 7 },  { msim_restore, 20 }, { msim_repin, 10 },
+	{ msim_take_image, 8 }, { msim_start_image, 5 },
 };
 
 static void end(void)
@@ -299,6 +301,32 @@ static void a_deletion_survives_in_a_folder_that_one_side_lacks(void)
 	merge_with(B, A);
 }
 
+/* A is backed up with an unstored change, and stores more. Then @host starts from the backup. */
+static void start_from_backup(enum host host, bool has_version)
+{
+	struct msim_member *original = &msim.members[A];
+
+	save(A, "site", "old", 900);
+	msim_set_file(original, "site", "log", 901);
+	if (has_version)
+		msim_go_on(original);
+	msim_take_image(original);
+	save(A, "site", "new", 902);
+	save(A, "site", "old", 904);
+	msim_start_image(&msim.members[host]);
+	save(host, "site", "later", 905);
+}
+
+static void a_restored_member_undoes_nothing(void)
+{
+	start_from_backup(A, sim_chance(50));
+}
+
+static void a_clone_undoes_nothing(void)
+{
+	start_from_backup(B, sim_chance(50));
+}
+
 struct script {
 	void (*play)(void);
 };
@@ -334,6 +362,8 @@ int main(void)
 		CASE(deleted_copies_leave_room_in_the_list),
 		CASE(an_unchanged_repository_undoes_nothing),
 		CASE(a_deletion_survives_in_a_folder_that_one_side_lacks),
+		CASE(a_restored_member_undoes_nothing),
+		CASE(a_clone_undoes_nothing),
 		cmocka_unit_test(members_end_with_one_folder_that_has_all_changes),
 	};
 

@@ -13,7 +13,8 @@ test('changes', executable('test_changes', 'test_changes.c', content_fake,
 test('build_file', executable('test_build_file', 'test_build_file.c', dependencies: [overlay_dep, unit]),
   suite: one_thread, protocol: 'tap', env: test_env)
 
-test('writers', executable('test_writers', 'test_writers.c', dependencies: [content_dep, threads, unit]),
+test('writers', executable('test_writers', 'test_writers.c',
+  link_args: '-Wl,--wrap=fdatasync', dependencies: [content_dep, threads, unit]),
   suite: 'unit', protocol: 'tap', env: test_env)
 
 overlay_doubles = files('../../sim/osim_cluster.c', '../../sim/osim_disk.c', '../../sim/osim_early.c',

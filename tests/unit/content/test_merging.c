@@ -516,6 +516,43 @@ MERGE_TEST(a_conflict_is_listed_with_the_names_that_programs_see)
 	free_heads(&merged);
 }
 
+/* ---- the limit of writers ---- */
+
+MERGE_TEST(a_folder_at_the_limit_of_writers_keeps_its_files_and_a_concurrent_version)
+{
+	const struct cid none = { .len = 0 };
+	struct heads full = { .n = 0 }, apart = { .n = 0 };
+	struct lineage *lineage = &full.v[0];
+
+	store_site(1);
+	osim_each_pin(add_head, &full);
+	for (uint64_t i = 1; i < STAMP_WRITERS_MAX - 1; i++)
+		assert_int_equal(0, lineage_see(lineage, (struct stamp){ 1, i << 32 }, ""));
+	osim_change_pins(&(struct version_pin){
+	    .name = "site", .cid = &lineage->cid, .base = &none, .lineage = lineage });
+	write_file(there, top(there, "site"), "theirs", "there");
+	osim_settle(&osim.there); /* with the last writer that fits */
+	write_file(there, top(there, "site"), "more", "there");
+	osim.here.n_writers = 0; /* as after a restart */
+	write_file(here, top(here, "site"), "ours", "here");
+	peer_store();
+	osim_each_pin(add_head, &apart);
+	assert_int_equal(1, apart.n);
+	assert_int_equal(1, apart.v[0].n_seen);
+	assert_file(top(here, "site"), "0", "0");
+	assert_file(top(here, "site"), "theirs", "there");
+	assert_file(top(here, "site"), "ours", "here");
+	free_heads(&apart);
+
+	apart = (struct heads){ .n = 0 };
+	osim_settle(&osim.there);
+	osim_each_pin(add_head, &apart);
+	assert_int_equal(2, apart.n);
+	assert_int_equal(-E2BIG, lineage_join(&apart.v[0], &apart.v[1]));
+	free_heads(&apart);
+	free_heads(&full);
+}
+
 /* ---- versions that do not become safe ---- */
 
 /* Builds and pins a version here, which no holder has yet. */

@@ -1,41 +1,146 @@
-/* Tests the file in which a member keeps the last numbers of its writers. */
+/* Tests which writers a peer continues, and the file in which it keeps its last edits. */
 #include "tests/lib/unit.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
 
 #include "content/writers.h"
 #include "tests/lib/store_fixture.h"
 #include "util/path.h"
 
-static uint64_t last(struct writers *writers, uint64_t writer)
+static struct store_fix fix;
+static struct writers writers;
+static struct lineage lineage;
+static bool sync_fails;
+
+int __real_fdatasync(int fd);
+int __wrap_fdatasync(int fd);
+
+int __wrap_fdatasync(int fd)
 {
-	return writers->own.last(writers->own.arg, writer);
+	if (!sync_fails)
+		return __real_fdatasync(fd);
+	errno = EIO;
+	return -1;
 }
 
-TEST(the_last_number_of_a_writer_survives_a_restart_and_is_used_once)
+static int begin(void **state)
 {
-	struct store_fix fix;
-	struct writers writers;
-	struct err e = { 0 };
-	uint64_t writer;
-
 	store_fix_setup(&fix);
 	writers_init(&writers, fix.folder, "laptop");
-	writer = writers.own.random(writers.own.arg);
-	assert_int_equal(0, last(&writers, writer));
-	assert_false(path_has(fix.folder, "files")); /* a peer that only reads has no such folder */
-	assert_int_equal(0, writers_record(&writers, (struct stamp){ 5, writer }, 0, &e));
-	writers_deinit(&writers);
+	return 0;
+}
 
-	writers_init(&writers, fix.folder, "laptop");
-	assert_int_equal(5, last(&writers, writer));
-	assert_int_equal(-EBUSY, writers_record(&writers, (struct stamp){ 7, writer }, 4, &e));
-	assert_int_equal(0, writers_record(&writers, (struct stamp){ 7, writer }, 5, &e));
-
-	/* A writer with the same place makes the member forget the first one. */
-	assert_int_equal(0, last(&writers, writer ^ 1));
-	assert_int_equal(0, writers_record(&writers, (struct stamp){ 9, writer ^ 1 }, 0, &e));
-	assert_int_equal(0, last(&writers, writer));
+static int end(void **state)
+{
+	sync_fails = false;
+	lineage_deinit(&lineage);
 	writers_deinit(&writers);
 	store_fix_teardown(&fix);
+	return 0;
+}
+
+#define WRITERS_TEST(name) TEST_WITH(name, begin, end)
+
+static void restart(void)
+{
+	writers_deinit(&writers);
+	writers_init(&writers, fix.folder, "laptop");
+}
+
+/* Adds a version to the lineage, and returns its stamp. */
+static struct stamp add_version(enum writer_kind kind)
+{
+	const struct seen_writer *seen;
+	struct stamp stamp;
+
+	assert_int_equal(0, lineage_next_stamp(&lineage, kind, 1, &writers.own, &stamp));
+	seen = lineage_find(&lineage, stamp.writer);
+	assert_int_equal(0, writers_record(&writers, stamp, seen ? seen->last.number : 0, NULL));
+	assert_int_equal(0, lineage_see(&lineage, stamp, "laptop"));
+	return stamp;
+}
+
+static int64_t last_edit(const struct lineage *version)
+{
+	uint64_t number = 0;
+	const int r = writers_last_edit(&writers, version, &number);
+
+	return r < 0 ? r : (int64_t)number;
+}
+
+WRITERS_TEST(no_writer_of_edits_or_merges_outlives_its_process)
+{
+	for (enum writer_kind kind = WRITER_EDIT; kind <= WRITER_MERGE; kind++) {
+		const struct stamp first = add_version(kind), second = add_version(kind);
+
+		assert_int_equal(first.writer, second.writer);
+		restart();
+		assert_int_equal(-EBUSY,
+				 writers_record(&writers, (struct stamp){ 99, first.writer },
+						second.number, NULL));
+		assert_int_not_equal(first.writer, add_version(kind).writer);
+	}
+}
+
+WRITERS_TEST(a_number_is_continued_once_and_a_writer_with_the_same_slot_ends_the_first)
+{
+	const struct stamp first = add_version(WRITER_EDIT);
+	const struct stamp rival = { 9, first.writer ^ (uint64_t)1 << 40 };
+
+	add_version(WRITER_EDIT);
+	assert_int_equal(-EBUSY, writers_record(&writers, (struct stamp){ 7, first.writer },
+						first.number, NULL));
+	assert_int_equal(0, writers_record(&writers, rival, 0, NULL));
+	assert_int_not_equal(first.writer, add_version(WRITER_EDIT).writer);
+}
+
+WRITERS_TEST(after_restarts_a_peer_still_knows_which_version_has_its_last_edit)
+{
+	struct lineage other = { .n_seen = 0 };
+	struct stamp first, last;
+
+	assert_int_equal(0, lineage_see(&lineage, (struct stamp){ 1, 4 }, "server"));
+	assert_int_equal(0, last_edit(&lineage));
+	assert_false(path_has(fix.folder, "files")); /* a peer that only reads has no such folder */
+	first = add_version(WRITER_EDIT);
+	assert_int_equal(0, lineage_copy(&other, &lineage));
+	assert_int_equal(0, lineage_see(&other, (struct stamp){ 50, 4 }, "server"));
+	restart();
+	last = add_version(WRITER_EDIT);
+	restart();
+	assert_int_equal(first.number, last_edit(&other));
+	assert_int_equal(last.number, last_edit(&lineage));
+	lineage_deinit(&other);
+}
+
+WRITERS_TEST(an_unreadable_file_does_not_count_as_empty)
+{
+	const struct path path = path_in(fix.folder, "files/writers");
+
+	add_version(WRITER_EDIT);
+	close(writers.fd);
+	writers.fd = open(path.s, O_WRONLY | O_CLOEXEC); /* so that reads fail */
+	assert_int_equal(-EBADF, last_edit(&lineage));
+
+	restart();
+	assert_int_equal(0, unlink(path.s));
+	assert_int_equal(0, path_mkdirs(path.s, 0700, NULL)); /* so that opens fail */
+	assert_int_equal(-EISDIR, last_edit(&lineage));
+	assert_int_equal(0, rmdir(path.s));
+	assert_int_equal(0, last_edit(&lineage));
+}
+
+WRITERS_TEST(a_failed_sync_fails_the_version_and_its_retry_keeps_the_writer)
+{
+	const struct stamp first = add_version(WRITER_EDIT);
+	struct err e = { 0 };
+
+	sync_fails = true;
+	assert_int_equal(
+	    -EIO, writers_record(&writers, (struct stamp){ 7, first.writer }, first.number, &e));
+	assert_non_null(strstr(e.msg, "files/writers"));
+	sync_fails = false;
+	assert_int_equal(first.writer, add_version(WRITER_EDIT).writer);
 }

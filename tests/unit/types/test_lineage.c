@@ -143,7 +143,7 @@ TEST(the_next_number_is_the_time_unless_the_base_is_later)
 	expect_next("", WRITER_EDIT, -100, stamp_of('z', 1));
 }
 
-PAIR_TEST(a_writer_continues_only_from_its_last_number)
+TEST(a_writer_continues_only_from_its_last_number)
 {
 	const struct stamp new_merger = { 9, writer_of(WRITER_MERGE, writer_named('z')) };
 
@@ -152,10 +152,38 @@ PAIR_TEST(a_writer_continues_only_from_its_last_number)
 	expect_next("a6", WRITER_EDIT, 9, stamp_of('z', 9));
 	expect_next("a4 M5", WRITER_MERGE, 9, stamp_of('M', 9));
 	expect_next("a5", WRITER_MERGE, 9, new_merger);
-	p->a = lineage_from("a5 b6");
-	p->b = lineage_from("a4 M5");
-	assert_true(lineage_has_own_edit(&p->a, &own));
-	assert_false(lineage_has_own_edit(&p->b, &own));
+}
+
+/* This member has recorded the stamps a5, c8 and M9, and cannot read the record of the writer e. */
+static int recorded_number(void *arg, uint64_t writer, uint64_t *ret)
+{
+	const struct stamp recorded[] = { stamp_of('a', 5), stamp_of('c', 8), stamp_of('M', 9) };
+
+	*ret = 0;
+	for (size_t i = 0; i < sizeof(recorded) / sizeof(*recorded); i++)
+		if (recorded[i].writer == writer)
+			*ret = recorded[i].number;
+	return writer == writer_named('e') ? -EIO : 0;
+}
+
+static int64_t last_own_edit(const char *text)
+{
+	struct lineage lineage = lineage_from(text);
+	uint64_t number = 0;
+	const int r = lineage_last_own_edit(&lineage, recorded_number, NULL, &number);
+
+	lineage_deinit(&lineage);
+	return r < 0 ? r : (int64_t)number;
+}
+
+TEST(the_last_own_edit_is_the_latest_of_all_own_writers)
+{
+	assert_int_equal(0, last_own_edit("b6 M9"));
+	assert_int_equal(4, last_own_edit("a4 b6"));
+	assert_int_equal(5, last_own_edit("a5 b20"));
+	assert_int_equal(8, last_own_edit("a5 c8"));
+	assert_int_equal(8, last_own_edit("a30 c8")); /* a clone has continued the writer a */
+	assert_int_equal(-EIO, last_own_edit("a5 e6"));
 }
 
 PAIR_TEST(numbers_have_a_limit)
