@@ -176,8 +176,16 @@ void client_walk_end(struct client *client, struct client_walk *walk);
 
 /* Checks the user's permission to read everything below @entry. If @removes is set, checks the
  * permission to remove everything instead. Returns 0, -EACCES if a permission is missing, or
- * another -errno. */
+ * another -errno. A check for reading can also fail as client_check_repeats does. */
 int client_check_tree(struct client *client, const struct client_entry *entry, bool removes);
+
+/* Several paths can lead to one stored folder. A tree may be read as a whole if it repeats at most
+ * this many entries in that way. */
+#define CLIENT_REPEATED_MAX 10000000
+
+/* Checks @folder against CLIENT_REPEATED_MAX, as far as @steps steps of a walk reach that enters
+ * each distinct folder once. Returns 0, -EINVAL at the limit, or another -errno. */
+int client_check_repeats(struct client *client, const struct client_entry *folder, uint64_t steps);
 
 /* ---- client_edit.c: changes, which are durable only after client_sync ---- */
 

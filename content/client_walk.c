@@ -95,42 +95,104 @@ void client_walk_end(struct client *client, struct client_walk *walk)
 	buf_deinit(&walk->path);
 }
 
-/* ---- permissions ---- */
+/* ---- checking a tree ---- */
 
-/* Checks that a file is readable, unless the client @removes it. Enters a folder, unless a folder
- * with the same CID is in @seen. */
-static int check_entry(struct client *client, struct client_walk *walk,
-		       const struct client_entry *entry, bool removes, struct cid_set *seen)
+/* The state of a check, which enters each stored folder once. */
+struct tree_check {
+	struct client_walk walk;
+	bool removes;
+	struct cid_set seen; /* the stored folders, each with its index in @sizes as a note */
+	/* A uint64_t for each folder that was entered. Until the walk leaves the folder, it is the
+	 * value of @entries at its start. Then it is the number of entries below the folder. */
+	struct buf sizes;
+	struct buf open;   /* a stack with the index (uint64_t) of each folder on the path */
+	uint64_t entries;  /* the entries that a walk along all paths would have met so far */
+	uint64_t repeated; /* those of @entries that are below a further link to a folder */
+};
+
+static uint64_t *size_at(const struct tree_check *check, uint64_t index)
 {
+	return (uint64_t *)(void *)check->sizes.data + index;
+}
+
+/* Counts the entries of a folder that the check has met before. A removal does not visit them. */
+static int count_repeat(struct client *client, struct tree_check *check, uint64_t index)
+{
+	if (check->removes)
+		return 0;
+	check->entries += *size_at(check, index);
+	check->repeated += *size_at(check, index);
+	if (check->repeated <= CLIENT_REPEATED_MAX)
+		return 0;
+	return err_set(&client->error, -EINVAL,
+		       "This folder links to the same subfolders so often that its archive would "
+		       "repeat more than %d entries. Download a subfolder instead.",
+		       CLIENT_REPEATED_MAX);
+}
+
+static void leave_folder(struct tree_check *check)
+{
+	uint64_t index;
+
+	check->open.len -= sizeof(index);
+	memcpy(&index, check->open.data + check->open.len, sizeof(index));
+	*size_at(check, index) = check->entries - *size_at(check, index);
+}
+
+/* Checks that a file is readable, unless the client removes it. Enters a folder, unless the check
+ * has met a folder with the same CID. */
+static int check_entry(struct client *client, struct tree_check *check,
+		       const struct client_entry *entry)
+{
+	uint64_t index = check->sizes.len / sizeof(index);
 	int r;
 
+	check->entries++;
 	if (!S_ISDIR(entry->mode))
-		return removes || client_may(client, entry, R_OK)
+		return check->removes || client_may(client, entry, R_OK)
 			   ? 0
 			   : client_refuse(client, -EACCES, "");
-	r = cid_defined(&entry->cid) ? cid_set_add(seen, &entry->cid) : 0;
-	if (r != 0)
-		return r < 0 ? client_refuse(client, r, "") : 0;
-	return client_walk_enter(client, walk, entry);
+	r = cid_defined(&entry->cid) ? cid_set_note(&check->seen, &entry->cid, &index) : 0;
+	if (r == 1)
+		return count_repeat(client, check, index);
+	if (r < 0 || buf_append(&check->sizes, &check->entries, sizeof(check->entries)) < 0 ||
+	    buf_append(&check->open, &index, sizeof(index)) < 0)
+		return client_refuse(client, -ENOMEM, "");
+	return client_walk_enter(client, &check->walk, entry);
+}
+
+/* Ends without an error after @steps steps of the walk. */
+static int check_tree(struct client *client, const struct client_entry *entry, bool removes,
+		      uint64_t steps)
+{
+	struct tree_check check = { .walk.wait = CLIENT_EXACT, .removes = removes };
+	struct client_walk *walk = &check.walk;
+	int r;
+
+	cid_set_init(&check.seen);
+	r = check_entry(client, &check, entry);
+	while (r >= 0 && walk->levels.len > 0 && steps-- > 0 &&
+	       (r = client_walk_next(client, walk)) > 0) {
+		if (removes && !client_may(client, &walk->parent, W_OK))
+			r = client_refuse(client, -EACCES, "");
+		else if (r == CLIENT_ENTRY)
+			r = check_entry(client, &check, &walk->entry);
+		else
+			leave_folder(&check);
+	}
+	client_walk_end(client, walk);
+	cid_set_deinit(&check.seen);
+	buf_deinit(&check.sizes);
+	buf_deinit(&check.open);
+	return r < 0 ? r : 0;
 }
 
 int client_check_tree(struct client *client, const struct client_entry *entry, bool removes)
 {
-	struct client_walk walk = { .wait = CLIENT_EXACT };
-	struct cid_set seen;
-	int r;
+	return client->allows ? check_tree(client, entry, removes, UINT64_MAX) : 0;
+}
 
-	if (!client->allows)
-		return 0;
-	cid_set_init(&seen);
-	r = check_entry(client, &walk, entry, removes, &seen);
-	while (r >= 0 && walk.levels.len > 0 && (r = client_walk_next(client, &walk)) > 0) {
-		if (removes && !client_may(client, &walk.parent, W_OK))
-			r = client_refuse(client, -EACCES, "");
-		else if (r == CLIENT_ENTRY)
-			r = check_entry(client, &walk, &walk.entry, removes, &seen);
-	}
-	client_walk_end(client, &walk);
-	cid_set_deinit(&seen);
-	return r < 0 ? r : 0;
+int client_check_repeats(struct client *client, const struct client_entry *folder, uint64_t steps)
+{
+	return check_tree(client, folder, false, steps);
 }

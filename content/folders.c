@@ -97,6 +97,21 @@ static int add_entry(struct folder_listing *listing, const struct unixfs_entry *
 	return listing_add(listing, &listing->entries, entry, link->cid, shown);
 }
 
+/* Adds a child shard to listing->blocks, unless an earlier link has led to the same shard. */
+static int add_shard(struct folder_listing *listing, const struct unixfs_entry *link)
+{
+	struct cid cid;
+	int r;
+
+	if (cid_from_bytes(link->cid, link->cid_len, &cid, NULL) < 0)
+		return -EBADMSG;
+	r = cid_set_add(&listing->shards, &cid);
+	if (r != 0)
+		return r < 0 ? r : 0;
+	return listing_add(listing, &listing->blocks, (struct listing_entry){ .cid_len = cid.len },
+			   cid.bytes, "");
+}
+
 /* Adds the links of one folder block: child shards to listing->blocks, and all others to
  * listing->entries. */
 static int add_block(struct folder_listing *listing, struct unixfs *block, int64_t pin_ns)
@@ -113,10 +128,7 @@ static int add_block(struct folder_listing *listing, struct unixfs *block, int64
 		entry.name += prefix;
 		entry.name_len -= prefix;
 		if (prefix && entry.name_len == 0)
-			r = listing_add(
-			    listing, &listing->blocks,
-			    (struct listing_entry){ .cid_len = (uint16_t)entry.cid_len }, entry.cid,
-			    "");
+			r = add_shard(listing, &entry);
 		else
 			r = add_entry(listing, &entry, pin_ns);
 		if (r < 0)

@@ -31,5 +31,6 @@ void listing_deinit(struct folder_listing *listing)
 	buf_deinit(&listing->entries);
 	buf_deinit(&listing->bytes);
 	buf_deinit(&listing->blocks);
+	cid_set_deinit(&listing->shards);
 	*listing = (struct folder_listing){ 0 };
 }

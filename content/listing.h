@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
+#include "types/cid_set.h"
 #include "util/buf.h"
 
 /* A folder with more entries than this cannot be listed. */
@@ -19,7 +20,9 @@ struct folder_listing {
 	/* The blocks that encode the folder itself; a large folder is split into many blocks
 	 * (shards). The buffer has a struct listing_entry for each block found so far. */
 	struct buf blocks;
-	struct buf bytes;   /* storage for the CIDs and names of @entries and @blocks */
+	struct buf bytes; /* storage for the CIDs and names of @entries and @blocks */
+	/* The shards in @blocks. A shard that is linked several times is listed once. */
+	struct cid_set shards;
 	size_t blocks_read; /* how many of @blocks have been read */
 	/* Only for files/ itself, whose names are read from the pinset in pages: the position at
 	 * which the next page starts. */

@@ -58,6 +58,24 @@ static size_t count_results(const struct merging *merging)
 	return merging->results.len / sizeof(struct merged);
 }
 
+/* Turns the errors that depend only on the heads into -E2BIG, which stands for a refusal: the same
+ * heads are not tried again. Returns any other @result of a merge as it is. */
+static int refuse_at_limit(struct err *e, int result)
+{
+	if (result == -E2BIG && e->code != result)
+		return err_set(e, result,
+			       "together they have more than %d writers, which are runs "
+			       "of pinfs that have changed the folder",
+			       STAMP_WRITERS_MAX);
+	if (result == -EFBIG && e->code != result)
+		return err_set(e, -E2BIG, "their merge needs more than %zu GiB of memory",
+			       BUILD_MEMORY_MAX >> 30);
+	if (e->code != result || (result != -ELOOP && result != -EEXIST))
+		return result;
+	e->code = -E2BIG;
+	return e->code;
+}
+
 /* Merges the heads, and uploads the new blocks to Kubo. Returns 1 with their hold in @ret, 0 if
  * there are no blocks, or -errno. */
 static int send_blocks(struct merging *merging, struct hold *ret)
@@ -71,14 +89,12 @@ static int send_blocks(struct merging *merging, struct hold *ret)
 	if (r == 0)
 		r = merge_versions(&stamping, merging->heads, merging->n_heads, io->writers,
 				   &merging->results);
+	r = refuse_at_limit(io->error, r);
 	for (size_t i = 0; r == 0 && i < count_results(merging); i++)
 		r = build_send(&merging->build, &result_at(merging, i)->root);
 	if (r == 0)
 		return io->end_upload(io->arg, ret);
 	io->cancel_upload(io->arg);
-	if (r == -E2BIG)
-		return err_set(io->error, r, "the folder has more than %d writers",
-			       STAMP_WRITERS_MAX);
 	return r;
 }
 
@@ -179,19 +195,26 @@ static int merge(struct publisher *publisher, const struct lineage *heads, size_
 
 /* Merges all heads, and returns the result of that attempt. After a failure, tries this peer's head
  * with each other head until one merge succeeds, so that a head with missing content does not block
- * the rest. */
+ * the rest. The result is a refusal only if no attempt is worth repeating. */
 static int merge_heads(struct merger *merger)
 {
 	struct publisher *publisher = &merger->publisher;
-	const int r = merge(publisher, merger->heads, merger->n_heads);
-	const struct err reason = publisher->error;
+	int r = merge(publisher, merger->heads, merger->n_heads);
+	struct err reason = publisher->error;
 
 	if (r == 0 || r == -ECANCELED || merger->n_heads == 2)
 		return r;
-	for (size_t i = 1; i < merger->n_heads && !publisher->content->stopping; i++)
-		if (merge(publisher, (struct lineage[]){ merger->heads[0], merger->heads[i] }, 2) ==
-		    0)
+	for (size_t i = 1; i < merger->n_heads && !publisher->content->stopping; i++) {
+		const struct lineage pair[] = { merger->heads[0], merger->heads[i] };
+		const int pair_result = merge(publisher, pair, 2);
+
+		if (pair_result == 0)
 			break;
+		if (r == -E2BIG && pair_result != -E2BIG) {
+			r = pair_result;
+			reason = publisher->error;
+		}
+	}
 	publisher->error = reason;
 	return r;
 }
@@ -205,8 +228,8 @@ static void end_merger(struct merger *merger, int result)
 	const struct err *e = result < 0 ? &merger->publisher.error : NULL;
 
 	if (e && result != -ECANCELED && !content->stopping)
-		log_warn("the versions of files/%s are not merged yet: %s", merger->heads[0].name,
-			 e->msg);
+		log_warn("the versions of files/%s are not merged%s: %s", merger->heads[0].name,
+			 result == -E2BIG ? "" : " yet", e->msg);
 	content->cluster.end_merge(content->cluster.arg, &merger->heads[0], e);
 	for (size_t i = 0; i < merger->n_heads; i++)
 		lineage_deinit(&merger->heads[i]);

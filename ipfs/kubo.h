@@ -157,7 +157,8 @@ int kubo_pin_update(struct kubo *kubo, const struct cid *from, const struct cid 
  * pin/update would fetch them one by one, at 40 ms each.
  *  - The call follows only the links of files and folders (UnixFS).
  *  - The call keeps track of the blocks that it has visited or has yet to fetch. The memory for
- *    that is limited, and the call ends with -EFBIG if it needs more.
+ *    that is limited, and the call ends with -EFBIG if it needs more. It also ends with -EFBIG
+ *    if many links lead to the same changed blocks, because pin/update would follow each path.
  *  - kubo_config.pin_timeout_ms limits the time for each block.
  *  - @progress can be NULL.
  */

@@ -23,6 +23,10 @@
  * seen. */
 #define WAITING_MAX 500000
 #define SEEN_BYTES_MAX ((size_t)32 << 20)
+/* Kubo's pin/update compares the trees along each path, and every repeated link to a changed block
+ * can double the number of paths. Beyond so many of them, a diff ends, and pin/add does the work.
+ */
+#define REPEATS_MAX 8
 #define LINK_BYTES_MIN 32 /* A block that is not so much larger than its content has no link. */
 #define REPORT_MS 500     /* pin/add reports its progress equally often. */
 
@@ -31,8 +35,10 @@ struct diff {
 	kubo_progress progress;
 	struct list waiting, running; /* They have struct step. */
 	size_t n_waiting;
-	struct byte_map seen; /* It has the blocks that can have links, by their CIDs in @memory. */
+	struct byte_map
+	    seen; /* a struct seen_block in @memory for each block that can have links */
 	struct bump memory;
+	unsigned repeats; /* the links that count towards REPEATS_MAX */
 	uint64_t fetched;
 	int64_t reported_ms;
 	int status;
@@ -69,19 +75,54 @@ static int old_cid(const struct step *step, struct cid *ret)
 
 /* ---- comparing ---- */
 
+/* Whether a block has links is known only when it has arrived. Its repeats count from then on. */
+struct seen_block {
+	unsigned repeats;
+	bool has_links;
+	uint8_t cid[];
+};
+
 /* 1: the diff has seen this block before, so that a tree with repeated parts costs no more than its
  * blocks. */
 static int note_seen(struct diff *diff, const struct unixfs_entry *link)
 {
-	uint8_t *key;
+	struct seen_block *seen;
 
 	if (byte_map_get(&diff->seen, link->cid, link->cid_len))
 		return 1;
-	key = bump_alloc(&diff->memory, link->cid_len);
-	if (!key)
+	seen = bump_alloc(&diff->memory, sizeof(*seen) + link->cid_len);
+	if (!seen)
 		return diff->memory.err;
-	memcpy(key, link->cid, link->cid_len);
-	return byte_map_put(&diff->seen, key, link->cid_len, key);
+	memcpy(seen->cid, link->cid, link->cid_len);
+	return byte_map_put(&diff->seen, seen->cid, link->cid_len, seen);
+}
+
+static int add_repeats(struct diff *diff, unsigned n)
+{
+	diff->repeats += n;
+	return diff->repeats > REPEATS_MAX ? -EFBIG : 0;
+}
+
+/* Counts a further @link to a block that the diff has already. @old is as for add_step. */
+static int count_repeat(struct diff *diff, const struct unixfs_entry *link,
+			const struct unixfs_entry *old)
+{
+	struct seen_block *seen = old ? byte_map_get(&diff->seen, link->cid, link->cid_len) : NULL;
+
+	if (!seen)
+		return 0;
+	seen->repeats++;
+	return seen->has_links ? add_repeats(diff, 1) : 0;
+}
+
+static int note_has_links(const struct step *step)
+{
+	struct seen_block *seen = byte_map_get(&step->diff->seen, step->cids, step->new_len);
+
+	if (!seen)
+		return 0;
+	seen->has_links = true;
+	return add_repeats(step->diff, seen->repeats);
 }
 
 /* Adds a waiting step in front of @next. @old: the link at the same place of the old tree, or NULL.
@@ -94,7 +135,7 @@ static int add_step(struct diff *diff, struct list *next, const struct unixfs_en
 	const int r = is_leaf ? 0 : note_seen(diff, link);
 
 	if (r != 0)
-		return r < 0 ? r : 0;
+		return r < 0 ? r : count_repeat(diff, link, old);
 	if (diff->n_waiting == WAITING_MAX || link->cid_len > CID_BYTES_MAX)
 		return -EFBIG;
 	step = calloc(1, sizeof(*step) + link->cid_len + old_len);
@@ -178,12 +219,19 @@ static int add_children(struct step *step, struct unixfs *block, const struct bu
 	struct unixfs_entry link;
 	struct list *first = diff->waiting.next;
 	bool is_leaf;
-	int r = read_old_links(step, old_block, &old);
+	int r = note_has_links(step);
 
+	if (r == 0)
+		r = read_old_links(step, old_block, &old);
 	for (size_t i = 0; r == 0 && next_link(block, &link, &is_leaf) == 1; i++) {
-		if (byte_map_get(&old.by_cid, link.cid, link.cid_len))
+		const struct unixfs_entry *place = find_place(&old, &link, i);
+		const void *known = byte_map_get(&old.by_cid, link.cid, link.cid_len);
+
+		if (known == step) /* An earlier link of this block leads to the same new block. */
+			r = count_repeat(diff, &link, place);
+		if (known)
 			continue;
-		r = add_step(diff, first, &link, find_place(&old, &link, i), is_leaf);
+		r = add_step(diff, first, &link, place, is_leaf);
 		if (r == 0) /* The block can have the link again. */
 			r = byte_map_put(&old.by_cid, link.cid, link.cid_len, step);
 	}

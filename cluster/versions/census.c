@@ -200,6 +200,7 @@ static void describe_heads(struct split *split)
 		const struct stamp stamp = lineage_stamp(head);
 
 		split->n_heads++;
+		split->heads_hash += hash_short(&stamp, sizeof(stamp));
 		split->state += hash_short(&stamp, sizeof(stamp)) + split->pins[i]->is_complete;
 		if (census_writer_of(head) < split->writer)
 			split->writer = census_writer_of(head);

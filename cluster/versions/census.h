@@ -68,7 +68,9 @@ struct split_progress {
 	/* splits.c numbers its censuses. This is the number of the first census that is sure to
 	 * include the result of the last attempt. The next attempt waits for that census. */
 	uint64_t first_pass;
-	struct err error; /* why the last attempt failed */
+	/* Why the last attempt failed. The code -E2BIG is a refusal: the heads exceed a limit. */
+	struct err error;
+	uint64_t tried_heads; /* the split.heads_hash of the last attempt */
 };
 
 /* A split: a folder with several present stamped pins. To end the split, a peer has to merge the
@@ -82,8 +84,8 @@ struct split {
 	uint64_t writer;
 	/* The logical timestamp of the latest merge that any head includes. */
 	struct stamp last_merge;
-	/* A hash that changes when the heads change, or when this peer has finished fetching
-	 * one. */
+	uint64_t heads_hash; /* a hash that changes when the heads change */
+	/* A hash that changes with @heads_hash, and when this peer has finished fetching a head. */
 	uint64_t state;
 	/* The members take turns in trying to merge the heads. A member takes part if it is up and
 	 * should hold a copy of at least one head. @rank is the number of members whose turn comes

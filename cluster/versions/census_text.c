@@ -266,7 +266,7 @@ static int add_problem(struct problem_report *report, const struct census_pin *o
 		       name.s, versions, why, from, quote_shell(other, to, sizeof(to)));
 	if (r < 0)
 		goto out;
-	if (may_lack_blocks) /* rm -r would have to read the missing blocks */
+	if (may_lack_blocks) /* rm -r would have to read missing blocks, or to visit every path */
 		r = buf_printf(&line, "rm pins/%s.json", cid_text(&odd->lineage.cid).s);
 	else
 		r = buf_printf(&line, "rm -r %s", from);
@@ -285,17 +285,42 @@ out:
 	return r < 0 ? r : buf_byte(report->out, '\n');
 }
 
-/* One head can stay apart while the others are merged again and again. */
+/* One head can stay apart while the others are merged again and again. A refusal is final,
+ * so it is reported at once. */
 static bool is_overdue(const struct split *split)
 {
 	const int64_t limit_ms = clock_mono_ms() - APART_MS;
 
 	if (split->n_heads < 2)
 		return false;
+	if (split->progress.error.code == -E2BIG)
+		return true;
 	for (size_t i = 0; i < split->n_heads; i++)
 		if (split->pins[i]->apart_ms <= limit_ms)
 			return true;
 	return split->progress.since_ms <= limit_ms;
+}
+
+/* Returns whether @a comes after @b among the pins of a name, which begin with the newest. */
+static bool is_older(const struct census_pin *a, const struct census_pin *b)
+{
+	if (a->timestamp != b->timestamp)
+		return a->timestamp < b->timestamp;
+	return bytes_compare(a->lineage.cid.bytes, a->lineage.cid.len, b->lineage.cid.bytes,
+			     b->lineage.cid.len) > 0;
+}
+
+/* Returns the head that the advice moves away. After a failure, that is the one that most likely
+ * lacks blocks. After a refusal it is the oldest: such heads can be unrelated, and the name would
+ * then leave with the newest one (retire_keep_suffix). */
+static const struct census_pin *find_odd_head(const struct split *split)
+{
+	const struct census_pin *odd = split->pins[split->n_heads - 1];
+
+	for (size_t i = 0; split->progress.error.code == -E2BIG && i < split->n_heads; i++)
+		if (is_older(split->pins[i], odd))
+			odd = split->pins[i];
+	return odd;
 }
 
 static int explain_split(struct problem_report *report, const struct split *split)
@@ -309,7 +334,7 @@ static int explain_split(struct problem_report *report, const struct split *spli
 		reason = "no peer that holds one of them has finished a merge; see "
 			 "health/problems on those peers";
 	snprintf(why, sizeof(why), "have not been merged: %s", reason);
-	return add_problem(report, split->pins[split->n_heads - 1], split->n_heads, why);
+	return add_problem(report, find_odd_head(split), split->n_heads, why);
 }
 
 /* Whether the pin stands for a folder that will have its name after all merges. */
@@ -369,10 +394,7 @@ static int explain_name(struct problem_report *report, const struct census *cens
 		joining += joins_namesakes(pin);
 		versions += pin->is_version;
 		stamped += !lineage_is_empty(&pin->lineage);
-		if (!oldest || pin->timestamp < oldest->timestamp ||
-		    (pin->timestamp == oldest->timestamp &&
-		     bytes_compare(pin->lineage.cid.bytes, pin->lineage.cid.len,
-				   oldest->lineage.cid.bytes, oldest->lineage.cid.len) > 0))
+		if (!oldest || is_older(pin, oldest))
 			oldest = pin;
 	}
 	if (folders < 2 || joining == folders || versions == 0)

@@ -46,8 +46,8 @@ struct pass {
 
 /* A merge between versions_take_merge and versions_end_merge. */
 struct attempt {
-	uint64_t writer; /* census_writer_of its own head */
-	uint64_t state;  /* as in struct split */
+	uint64_t writer;            /* census_writer_of its own head */
+	uint64_t state, heads_hash; /* as in struct split */
 };
 
 struct splits {
@@ -122,12 +122,18 @@ static bool is_being_merged(const struct splits *splits, const struct split *spl
 	return false;
 }
 
+static bool is_refused(const struct split *split)
+{
+	return split->progress.error.code == -E2BIG &&
+	       split->progress.tried_heads == split->heads_hash;
+}
+
 /* When this peer is to merge the heads. INT64_MAX: not as long as nothing changes. */
 static int64_t merge_time(const struct splits *splits, const struct split *split)
 {
 	const int64_t turn_ms = turn_of(split);
 
-	if (split->n_heads < 2 || !splits->is_kubo_up ||
+	if (split->n_heads < 2 || !splits->is_kubo_up || is_refused(split) ||
 	    splits->census_pass < split->progress.first_pass || is_being_merged(splits, split))
 		return INT64_MAX;
 	return turn_ms > split->progress.retry_ms ? turn_ms : split->progress.retry_ms;
@@ -414,7 +420,8 @@ bool versions_take_merge(struct cluster *cluster, struct lineage **ret, size_t *
 	if (is_taken) {
 		*ret_n = split->n_heads;
 		splits->attempts[splits->n_attempts++] =
-		    (struct attempt){ census_writer_of(&split->pins[0]->lineage), split->state };
+		    (struct attempt){ census_writer_of(&split->pins[0]->lineage), split->state,
+				      split->heads_hash };
 	}
 	pthread_mutex_unlock(&splits->lock);
 	return is_taken;
@@ -433,6 +440,7 @@ static void note_result(struct splits *splits, const struct attempt *attempt, co
 	progress = &split->progress;
 	progress->first_pass = atomic_load(&splits->passes) + 1;
 	progress->error = has_failed ? *e : (struct err){ 0 };
+	progress->tried_heads = attempt->heads_hash;
 	if (split->state != attempt->state)
 		return;
 	progress->pause_ms =

@@ -153,7 +153,8 @@ bool versions_take_merge(struct cluster *cluster, struct lineage **ret, size_t *
  *
  * @own is the first of the lineages that versions_take_merge has returned. @e says why not all
  * heads were merged, or is NULL. The code -ECANCELED does not count as a failure: it means that the
- * merge was no longer needed, or that the peer is stopping.
+ * merge was no longer needed, or that the peer is stopping. The code -E2BIG is a refusal: the heads
+ * exceed a limit, which is reported at once, and they are not returned again until they change.
  */
 void versions_end_merge(struct cluster *cluster, const struct lineage *own, const struct err *e);
 

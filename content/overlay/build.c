@@ -305,6 +305,7 @@ void build_deinit(struct build *build)
 {
 	buf_deinit(&build->early_holds);
 	byte_map_deinit(&build->blocks);
+	cid_set_deinit(&build->counted);
 	bump_free_all(build->memory.chunks);
 	buf_deinit(&build->results);
 }

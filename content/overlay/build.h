@@ -23,6 +23,7 @@
 #include "content/overlay/overlay.h"
 #include "content/overlay/version.h"
 #include "types/byte_map.h"
+#include "types/cid_set.h"
 #include "types/stamp.h"
 #include "util/bump.h"
 
@@ -30,8 +31,18 @@
 #define BUILD_MEMORY_MAX ((size_t)4 << 30)
 
 /* The maximum depth to which a build descends into the block tree of a file. A changed subtree
- * below that depth is rebuilt from its bytes. */
+ * below that depth is rebuilt from its bytes, within the limit of repeated work. */
 #define BUILD_DEPTH_MAX 16
+
+/*
+ * The limit of repeated work. A few blocks that link to each other again and again have trillions
+ * of paths, so work is counted against distinct blocks: a pass over trees may process each block
+ * BUILD_READS_PER_BLOCK times on average, and BUILD_REPEATED_BYTES beyond that. A block or a link
+ * counts as at least BUILD_STEP_BYTES, so the latter limit stands for 262 144 entries.
+ */
+#define BUILD_READS_PER_BLOCK 8
+#define BUILD_REPEATED_BYTES ((int64_t)16 << 20)
+#define BUILD_STEP_BYTES 64
 
 /* A reference to a tree of blocks. */
 struct link {
@@ -94,6 +105,8 @@ struct build {
 	struct bump memory;     /* arena for CIDs, names and cached blocks */
 	struct byte_map blocks; /* the block cache: struct known_block, by CID */
 	struct buf results;     /* array of struct built, parents before their children */
+	struct cid_set counted; /* the blocks that build_count_work has seen in this pass */
+	int64_t excess_work;    /* the bytes of work that those blocks do not pay for */
 	/* For holes in files: zeros[h] is a full tree of height h whose file bytes are all zero.
 	 * Each of these trees is built only once. */
 	struct link zeros[BUILD_DEPTH_MAX + 1];
@@ -182,6 +195,18 @@ int build_get(struct build *build, const struct cid *cid, struct buf *bytes, str
  * keeps the bytes of folders and their shards (the parts of a large folder). Of other blocks it
  * keeps only the summary, unless build.is_one_file is set. */
 int build_load(struct build *build, const struct link *link, struct known_block **ret);
+
+/* Begins a pass over trees, which has a limit of repeated work of its own. */
+void build_begin_pass(struct build *build);
+
+/* Counts @work bytes that the pass spends on the block @cid, whose size counts as @size. Returns 0,
+ * -ENOMEM, or -E2BIG at the limit of repeated work. It sets no error message. */
+int build_count_work(struct build *build, const struct cid *cid, size_t size, size_t work);
+
+/* Counts the work of going through all links of the folder block @block, which has @n bytes.
+ * Returns as build_count_work, but explains the limit in the error of the build. */
+int build_count_folder(struct build *build, const struct cid *cid, const struct unixfs *block,
+		       size_t n);
 
 /* Returns the cache entry of a block, or NULL if the block is not cached. */
 struct known_block *build_find(const struct build *build, const struct link *link);

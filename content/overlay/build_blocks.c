@@ -87,6 +87,40 @@ static int cache_block(struct build *build, const struct cid *cid, const struct 
 	return r;
 }
 
+/* ---- the limit of repeated work ---- */
+
+void build_begin_pass(struct build *build)
+{
+	cid_set_deinit(&build->counted);
+	build->excess_work = 0;
+}
+
+int build_count_work(struct build *build, const struct cid *cid, size_t size, size_t work)
+{
+	const int was_counted = cid_set_add(&build->counted, cid);
+
+	if (was_counted < 0)
+		return was_counted;
+	if (!was_counted)
+		build->excess_work -= BUILD_READS_PER_BLOCK * (int64_t)size;
+	build->excess_work += (int64_t)work;
+	return build->excess_work > BUILD_REPEATED_BYTES ? -E2BIG : 0;
+}
+
+int build_count_folder(struct build *build, const struct cid *cid, const struct unixfs *block,
+		       size_t n)
+{
+	const size_t least = (block->n_links + 1) * BUILD_STEP_BYTES, size = n > least ? n : least;
+	const int r = build_count_work(build, cid, size, size);
+
+	if (r != -E2BIG)
+		return r;
+	return err_set(build->io->error, r,
+		       "they link to the same subfolders so often that over %d entries would be "
+		       "compared again",
+		       (int)(BUILD_REPEATED_BYTES / BUILD_STEP_BYTES));
+}
+
 /* ---- reading ---- */
 
 int build_get(struct build *build, const struct cid *cid, struct buf *bytes, struct unixfs *ret)

@@ -9,6 +9,9 @@
 #include "content/overlay/build.h"
 #include "types/unixfs_cursor.h"
 
+/* Copying a byte of a file counts as this much less work than processing a byte of links. */
+#define CONTENT_DISCOUNT 16
+
 struct path_block {
 	struct cid cid;
 	struct buf bytes, index;
@@ -27,6 +30,9 @@ struct file {
 	struct unixfs_cursor cursor; /* reads the base */
 	/* The block of the base that was last read at each depth, modulo BUILD_DEPTH_MAX. */
 	struct path_block path[BUILD_DEPTH_MAX];
+	/* A subtree below BUILD_DEPTH_MAX is being rebuilt. That work does not grow with the
+	 * extents but with the paths of the subtree, so it is counted. */
+	bool rebuilds;
 };
 
 /* A subtree, with @bytes bytes of the file. */
@@ -123,10 +129,34 @@ static bool is_hole(const struct file *file, uint64_t from, uint64_t end)
 	return from >= end || from >= file->base->size;
 }
 
+/* Counts a visit to @block that copies @copied of its bytes. */
+static int count_visit(const struct file *file, const struct path_block *block, size_t copied)
+{
+	const size_t size = BUILD_STEP_BYTES + block->bytes.len - block->block.n +
+			    block->block.n / CONTENT_DISCOUNT;
+	const int r = file->rebuilds
+			  ? build_count_work(file->build, &block->cid, size,
+					     BUILD_STEP_BYTES + copied / CONTENT_DISCOUNT)
+			  : 0;
+
+	if (r != -E2BIG)
+		return r;
+	return err_set(
+	    file->build->io->error, -EFBIG,
+	    "the changed file %.100s repeats its blocks too often, at a depth of over %d "
+	    "levels: write the file anew, or remove it",
+	    cid_text(&file->base->cid).s, BUILD_DEPTH_MAX);
+}
+
+static struct path_block *block_at_cursor(struct file *file)
+{
+	return &file->path[unixfs_cursor_depth(&file->cursor) % BUILD_DEPTH_MAX];
+}
+
 static int get_on_path(void *arg, const struct cid *cid, struct unixfs *ret)
 {
 	struct file *file = arg;
-	struct path_block *last = &file->path[unixfs_cursor_depth(&file->cursor) % BUILD_DEPTH_MAX];
+	struct path_block *last = block_at_cursor(file);
 
 	if (!cid_equal(&last->cid, cid)) {
 		int r = build_get(file->build, cid, &last->bytes, &last->block);
@@ -140,7 +170,7 @@ static int get_on_path(void *arg, const struct cid *cid, struct unixfs *ret)
 		cid_copy(&last->cid, cid);
 	}
 	*ret = last->block;
-	return 0;
+	return count_visit(file, last, 0);
 }
 
 /* Reads from the base up to the end of a block, and returns the number of bytes. */
@@ -149,13 +179,14 @@ static ssize_t read_base(struct file *file, uint64_t off, uint8_t *to, size_t n)
 	const struct unixfs_file base = { &file->base->cid, file->base->size, get_on_path, file,
 					  file->build->io->error };
 	struct unixfs_span span;
-	const int r = unixfs_cursor_seek(&file->cursor, &base, off, &span);
+	int r = unixfs_cursor_seek(&file->cursor, &base, off, &span);
 
 	if (r < 0)
 		return r;
 	n = (size_t)smaller(n, span.n);
 	memcpy(to, span.p, n);
-	return (ssize_t)n;
+	r = count_visit(file, block_at_cursor(file), n);
+	return r < 0 ? r : (ssize_t)n;
 }
 
 static int read_bytes(struct file *file, uint64_t off, uint8_t *to, size_t n)
@@ -316,11 +347,16 @@ static int rewrite_leaf(struct file *file, const struct old *old, struct part *r
 	const uint64_t full = span(file, 0);
 	const uint64_t room = old->is_last && old->part.bytes < full ? full : old->part.bytes;
 	const uint64_t bytes = smaller(room, file->size - old->from);
+	int r;
 
-	if (!can_stay(file, old, bytes))
-		return new_tree(file, height_for(file, bytes), old->from, bytes, ret);
-	*ret = old->part;
-	return 0;
+	if (can_stay(file, old, bytes)) {
+		*ret = old->part;
+		return 0;
+	}
+	file->rebuilds = old->depth == BUILD_DEPTH_MAX;
+	r = new_tree(file, height_for(file, bytes), old->from, bytes, ret);
+	file->rebuilds = false;
+	return r;
 }
 
 static int rewrite_children(struct file *file, const struct old *old, struct unixfs *block,

@@ -80,15 +80,19 @@ static int keep_entry(struct build *build, struct unixfs_entry *entry)
 	return 0;
 }
 
-static int get_shard(struct build *build, const struct unixfs_entry *link, struct buf *bytes,
-		     struct unixfs *ret)
+/* A stamped folder is the result of a comparison of trees, which can come to the same shards by
+ * many paths. Other folders are each built once, for a user's change. */
+static int get_shard(const struct folder *folder, const struct unixfs_entry *link,
+		     struct buf *bytes, struct unixfs *ret)
 {
 	struct cid cid;
 	int r = cid_from_bytes(link->cid, link->cid_len, &cid, NULL);
 
 	if (r == 0)
-		r = build_get(build, &cid, bytes, ret);
-	return r == 0 && ret->type != UNIXFS_SHARD ? -EBADMSG : r;
+		r = build_get(folder->build, &cid, bytes, ret);
+	if (r < 0 || ret->type != UNIXFS_SHARD)
+		return r < 0 ? r : -EBADMSG;
+	return folder->stamps ? build_count_folder(folder->build, &cid, ret, bytes->len) : 0;
 }
 
 /* ---- links with their stamps ---- */
@@ -166,7 +170,7 @@ static int read_slots(struct folder *folder, const struct unixfs_entry *link, st
 	struct unixfs_entry entry;
 	struct link_reader reader;
 	struct unixfs shard;
-	int r = get_shard(folder->build, link, bytes, &shard);
+	int r = get_shard(folder, link, bytes, &shard);
 
 	if (r < 0 || shard.shard_bits != UNIXFS_SHARD_BITS)
 		return r < 0 ? r : -EBADMSG;
@@ -291,11 +295,12 @@ static int collect_block(struct folder *folder, const struct unixfs *block, stru
 }
 
 /* Collects all entries of a folder, and returns 1. Returns 0 as soon as the entries are known to
- * exceed @limit bytes. */
+ * exceed @limit bytes. A shard that is linked several times is read once, as in a listing. */
 static int collect(struct folder *folder, const struct unixfs *root, uint64_t limit,
 		   struct buf *entries)
 {
 	struct buf shards = BUF_INIT(0), data = BUF_INIT(0);
+	struct byte_map collected = { 0 };
 	uint64_t bytes = 0;
 	size_t done = 0, left;
 	int r = collect_block(folder, root, entries, &shards, &bytes);
@@ -306,10 +311,15 @@ static int collect(struct folder *folder, const struct unixfs *root, uint64_t li
 		    ((struct unixfs_entry *)(void *)shards.data)[done++];
 		struct unixfs shard;
 
-		r = get_shard(folder->build, &link, &data, &shard);
+		if (byte_map_get(&collected, link.cid, link.cid_len))
+			continue;
+		r = byte_map_put(&collected, link.cid, link.cid_len, folder);
+		if (r == 0)
+			r = get_shard(folder, &link, &data, &shard);
 		if (r == 0)
 			r = collect_block(folder, &shard, entries, &shards, &bytes);
 	}
+	byte_map_deinit(&collected);
 	buf_deinit(&shards);
 	buf_deinit(&data);
 	return r < 0 ? r : left == 0 && bytes <= limit;

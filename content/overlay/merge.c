@@ -21,9 +21,16 @@ struct merge {
 	struct build *build;
 	const struct lineage *sides[SIDES];
 	const struct lineage *result; /* includes both sides */
-	struct buf *copies; /* gets the paths of the new conflict copies, each terminated */
-	struct buf path;    /* path of the current folder, with a trailing slash */
+	struct copies *copies;
+	struct buf path; /* path of the current folder, with a trailing slash */
 	unsigned depth;
+	struct memo merged; /* has a struct merged_folder for each pair of folders */
+};
+
+/* The result of merging a pair of folders, which does not depend on their path. */
+struct merged_folder {
+	struct stamped_entry entry;
+	struct copies_range copies; /* its conflict copies, below the first path to the pair */
 };
 
 /* The result of merging one name. */
@@ -73,8 +80,8 @@ static bool other_has_seen(const struct merge *merge, size_t side, struct stamp 
 }
 
 /* Returns the side whose entry includes all changes of the other side's entry, given their
- * entry_stamps.changed, or SIDES if the changes are concurrent. Both sides dominate only if a peer
- * has used a number twice, as after its data folder was restored from a backup. */
+ * entry_stamps.changed, or SIDES if the changes are concurrent. Both sides dominate only if a
+ * writer has been continued twice, as after a snapshot of a running machine was resumed. */
 static size_t dominant_side(const struct merge *merge, struct stamp left, struct stamp right)
 {
 	const bool left_is_known = other_has_seen(merge, 0, left) && left.number > 0;
@@ -343,15 +350,6 @@ static int add_copy(struct level *level, struct entry_name name, const struct li
 	return r < 0 ? r : note_decided(level, level->edits.len / sizeof(edit) - 1);
 }
 
-static int list_conflict(struct merge *merge, struct entry_name name)
-{
-	int r = buf_append(merge->copies, merge->path.data, merge->path.len);
-
-	if (r == 0)
-		r = buf_append(merge->copies, name.p, name.n);
-	return r < 0 ? r : buf_byte(merge->copies, 0);
-}
-
 /* Chooses the names of a conflict copy. Returns 0 if they are free, or 1 if they already have the
  * same files. */
 static int find_copy_names(struct level *level, const struct loser *loser)
@@ -395,7 +393,8 @@ static int copy_loser(struct level *level, const struct loser *loser)
 			continue;
 		r = add_copy(level, level->unit_merge.names[i], &copy->files[i].link);
 		if (r == 0 && !is_listed)
-			r = list_conflict(level->merge, level->unit_merge.names[i]);
+			r = copies_add(level->merge->copies, &level->merge->path,
+				       level->unit_merge.names[i]);
 		is_listed = true;
 	}
 	return r;
@@ -505,31 +504,23 @@ static int extend_path(struct merge *merge, struct entry_name folder)
 	return buf_printf(&merge->path, "%.*s/", (int)shown.n, shown.p);
 }
 
-/* One of the folders can be absent. */
-static int merge_folders(struct merge *merge, struct entry_name name,
-			 const struct stamped_entry *const entries[SIDES],
-			 struct stamped_entry *ret)
+static int merge_new_pair(struct merge *merge, const struct stamped_entry *const entries[SIDES],
+			  struct merged_folder *ret)
 {
-	const size_t path_len = merge->path.len;
 	struct level *level = calloc(1, sizeof(*level));
-	int r = 0;
+	int r;
 
 	if (!level)
 		return -ENOMEM;
 	level->merge = merge;
-	if (merge->depth > OVERLAY_DEPTH_MAX)
-		r = err_set(merge->build->io->error, -ELOOP,
-			    "a path has more than %d folders: move its end to a higher folder",
-			    OVERLAY_DEPTH_MAX);
-	else if (merge->depth > 0)
-		r = extend_path(merge, name);
+	ret->copies.folder_len = merge->path.len;
+	ret->copies.from = merge->copies->paths.len;
 	merge->depth++;
+	r = merge_entries(level, entries);
 	if (r == 0)
-		r = merge_entries(level, entries);
-	if (r == 0)
-		r = write_folder(level, entries, ret);
+		r = write_folder(level, entries, &ret->entry);
 	merge->depth--;
-	merge->path.len = path_len;
+	ret->copies.end = merge->copies->paths.len;
 	for (size_t side = 0; side < SIDES; side++)
 		stamped_close(&level->sides[side]);
 	byte_map_deinit(&level->decided);
@@ -540,13 +531,41 @@ static int merge_folders(struct merge *merge, struct entry_name name,
 	return r;
 }
 
+/* One of the folders can be absent. Each pair is merged once, however many paths lead to it. */
+static int merge_folders(struct merge *merge, struct entry_name name,
+			 const struct stamped_entry *const entries[SIDES],
+			 struct stamped_entry *ret)
+{
+	const size_t path_len = merge->path.len;
+	void *result = NULL;
+	int r;
+
+	if (merge->depth > OVERLAY_DEPTH_MAX)
+		return err_set(merge->build->io->error, -ELOOP,
+			       "a path has more than %d folders: move its end to a higher folder",
+			       OVERLAY_DEPTH_MAX);
+	r = merge->depth > 0 ? extend_path(merge, name) : 0;
+	if (r == 0)
+		r = memo_find(&merge->merged, (struct stamped_entry[]){ *entries[0], *entries[1] },
+			      SIDES, sizeof(struct merged_folder), &result);
+	if (r == 0)
+		r = merge_new_pair(merge, entries, result);
+	else if (r == 1)
+		r = copies_repeat(merge->copies, &merge->path,
+				  ((struct merged_folder *)result)->copies);
+	if (r == 0)
+		*ret = ((const struct merged_folder *)result)->entry;
+	merge->path.len = path_len;
+	return r;
+}
+
 /* ---- versions ---- */
 
 /* Merges @other into the version with @lineage and @root. Appends a struct loser if one of the two
  * roots becomes a conflict copy. */
 static int merge_two(const struct stamping *stamping, struct lineage *lineage,
 		     struct stamped_entry *root, const struct lineage *other, struct buf *losers,
-		     struct buf *copies)
+		     struct copies *copies)
 {
 	struct lineage before = { .n_seen = 0 };
 	struct merge merge = { stamping, stamping->build, { &before, other }, lineage, copies };
@@ -573,6 +592,7 @@ static int merge_two(const struct stamping *stamping, struct lineage *lineage,
 		*root =
 		    unit_merge.before[0][stamp_compare(root->stamps.born, other->root.born) < 0];
 out:
+	memo_deinit(&merge.merged);
 	buf_deinit(&merge.path);
 	lineage_deinit(&before);
 	return r;
@@ -580,15 +600,15 @@ out:
 
 /* Lists the new @copies, which it takes, and then those of the heads. The limit of the list applies
  * only later, so that copies which the merge has deleted take no place in it. */
-static int list_all_copies(const struct lineage *heads, size_t n, struct buf *copies,
+static int list_all_copies(const struct lineage *heads, size_t n, struct copies *copies,
 			   struct lineage *lineage)
 {
 	int r = 0;
 
 	buf_deinit(&lineage->conflicts);
-	lineage->conflicts = *copies;
-	*copies = (struct buf)BUF_INIT(0);
-	lineage->has_more_conflicts = false;
+	lineage->conflicts = copies->paths;
+	copies->paths = (struct buf)BUF_INIT(0);
+	lineage->has_more_conflicts = copies->has_more;
 	for (size_t i = 0; r == 0 && i < n; i++) {
 		lineage->has_more_conflicts |= heads[i].has_more_conflicts;
 		r = buf_append(&lineage->conflicts, heads[i].conflicts.data,
@@ -691,10 +711,12 @@ int merge_versions(const struct stamping *stamping, const struct lineage *heads,
 {
 	struct stamped_entry root = { .stamps = heads[0].root };
 	struct lineage lineage = { .n_seen = 0 };
-	struct buf losers = BUF_INIT(0), copies = BUF_INIT(0);
+	struct buf losers = BUF_INIT(0);
+	struct copies copies = { .paths = BUF_INIT(0) };
 	int r = lineage_copy(&lineage, &heads[0]);
 
 	assert(n >= 2 && ret->len == 0);
+	build_begin_pass(stamping->build);
 	if (r < 0)
 		goto out;
 	r = build_link(stamping->build, &heads[0].cid, 0, &root.link);
@@ -711,7 +733,7 @@ int merge_versions(const struct stamping *stamping, const struct lineage *heads,
 	r = add_root_copies(stamping, own, &root, &losers, ret);
 out:
 	buf_deinit(&losers);
-	buf_deinit(&copies);
+	buf_deinit(&copies.paths);
 	lineage_deinit(&lineage);
 	return r;
 }

@@ -1,7 +1,7 @@
 /*
- * Decides whether a merge needs a conflict copy, and names the copy. If two peers have changed the
- * same file, one result keeps the name, and the second result becomes the *conflict copy*. Private
- * to merge.c and merge_copies.c.
+ * Decides whether a merge needs a conflict copy, and names and lists the copy. If two peers have
+ * changed the same file, one result keeps the name, and the second result becomes the *conflict
+ * copy*. Private to merge.c and merge_copies.c.
  *
  * A *unit* is a group of files that is merged as one, such as the database "db" with its log
  * "db-wal". The name of the main file, "db", is the *stem* of the unit. An ordinary file such as
@@ -49,3 +49,22 @@ int units_are_equal(struct build *build, const struct entry_name names[UNIT_FILE
 int conflict_stem(struct build *build, const struct lineage *seen, const struct unit *unit,
 		  struct entry_name true_stem, unsigned attempt, size_t name_max,
 		  struct entry_name *ret);
+
+/* The list of the new conflict copies of a merge. Its size is limited. A zeroed struct is empty. */
+struct copies {
+	struct buf paths; /* each path is terminated */
+	bool has_more;    /* some paths are left out */
+};
+
+/* The bytes of copies.paths that list the conflict copies below one folder. */
+struct copies_range {
+	size_t from, end;
+	size_t folder_len; /* length of the folder's path, with which each of the paths begins */
+};
+
+/* Lists the conflict copy @name in the folder with the path @folder, which is empty or ends with a
+ * slash. Returns 0 or -ENOMEM. */
+int copies_add(struct copies *copies, const struct buf *folder, struct entry_name name);
+
+/* Lists the conflict copies of @range once more, below @folder. Returns 0 or -ENOMEM. */
+int copies_repeat(struct copies *copies, const struct buf *folder, struct copies_range range);

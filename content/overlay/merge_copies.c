@@ -1,4 +1,4 @@
-/* Conflict copies: whether one is needed, and its name. */
+/* Conflict copies: whether one is needed, its name, and the list of them. */
 #include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
@@ -12,6 +12,9 @@
 
 #define SUFFIX_MAX (sizeof("-journal") - 1) /* the longest of unit_suffixes */
 #define MARK_MAX (LINEAGE_HOST_MAX + 64)
+/* New conflict copies are listed up to this size. That is far more than a lineage keeps, because
+ * the merge with a further head can delete some. */
+#define COPIES_BYTES_MAX ((size_t)256 << 10)
 
 struct stamp unit_born(const struct unit *unit)
 {
@@ -102,6 +105,46 @@ int conflict_stem(struct build *build, const struct lineage *seen, const struct 
 		return build->memory.err;
 	memcpy(name, stem.p, kept);
 	memcpy(stpcpy(name + kept, mark), stem.p + stem.n - extension, extension);
+	return 0;
+}
+
+/* Makes room for a path of @n bytes. Returns 1, 0 if the list is full, or -ENOMEM. */
+static int reserve_path(struct copies *copies, size_t n)
+{
+	copies->has_more |= copies->paths.len >= COPIES_BYTES_MAX;
+	if (copies->has_more)
+		return 0;
+	return buf_reserve(&copies->paths, n + 1) < 0 ? -ENOMEM : 1;
+}
+
+int copies_add(struct copies *copies, const struct buf *folder, struct entry_name name)
+{
+	int r = reserve_path(copies, folder->len + name.n);
+
+	if (r <= 0)
+		return r;
+	r = buf_append(&copies->paths, folder->data, folder->len);
+	if (r == 0)
+		r = buf_append(&copies->paths, name.p, name.n);
+	return r < 0 ? r : buf_byte(&copies->paths, 0);
+}
+
+int copies_repeat(struct copies *copies, const struct buf *folder, struct copies_range range)
+{
+	for (size_t at = range.from; at < range.end;) {
+		const size_t from = at + range.folder_len;
+		struct entry_name rest = { .n = strlen((const char *)copies->paths.data + from) };
+		/* With this room, the list does not move while copies_add reads from it. */
+		int r = reserve_path(copies, folder->len + rest.n);
+
+		if (r <= 0)
+			return r;
+		rest.p = (const char *)copies->paths.data + from;
+		r = copies_add(copies, folder, rest);
+		if (r < 0)
+			return r;
+		at = from + rest.n + 1;
+	}
 	return 0;
 }
 

@@ -30,15 +30,19 @@ static bool is_from_dominant_head(const struct lineage *heads,
 /* Checks invariant 4 in and below a folder that the merge has written. Returns 1 if it is violated,
  * 0 if it holds, or -errno. The recursion is no deeper than that of the merge. */
 static int find_stale_stamp(const struct stamping *stamping, const struct lineage *heads,
-			    const struct stamped_entry entries[VERSIONS])
+			    const struct stamped_entry entries[VERSIONS], struct memo *checked)
 {
 	const struct entry_stamps *stamps = &entries[RESULT].stamps;
 	struct stamped_folder folders[VERSIONS] = { 0 };
 	struct buf names = BUF_INIT(0);
+	void *unused;
 	int r;
 
 	if (!stamps->edited || !stamp_equal(stamps->changed, stamping->stamp))
 		return 0;
+	r = memo_find(checked, entries, VERSIONS, 0, &unused);
+	if (r != 0)
+		return r < 0 ? r : 0;
 	for (size_t i = 0; i < VERSIONS; i++) {
 		r = stamped_open(stamping->build, &entries[i], &folders[i]);
 		if (r < 0 && r != -ENOTDIR) /* a file counts as an empty folder */
@@ -55,7 +59,7 @@ static int find_stale_stamp(const struct stamping *stamping, const struct lineag
 				goto out;
 		}
 		if (stamp_equal(children[RESULT].stamps.changed, stamping->stamp))
-			r = find_stale_stamp(stamping, heads, children);
+			r = find_stale_stamp(stamping, heads, children, checked);
 		else if (is_present(&children[RESULT]))
 			r = !is_from_dominant_head(heads, children);
 	}
@@ -73,6 +77,20 @@ static struct stamped_entry root_of(const struct lineage *version)
 	return (struct stamped_entry){ { version->cid.bytes, version->cid.len }, version->root };
 }
 
+static bool has_stale_stamp(const struct stamping *stamping, const struct lineage *heads,
+			    const struct lineage *result)
+{
+	const struct stamped_entry roots[VERSIONS] = { root_of(&heads[LEFT]),
+						       root_of(&heads[RIGHT]), root_of(result) };
+	struct memo checked = { 0 };
+	int r;
+
+	build_begin_pass(stamping->build);
+	r = find_stale_stamp(stamping, heads, roots, &checked);
+	memo_deinit(&checked);
+	return r == 1;
+}
+
 static bool any_head_has(const struct lineage *heads, size_t n, struct stamp stamp)
 {
 	for (size_t i = 0; i < n; i++)
@@ -86,8 +104,6 @@ const char *merge_check_invariants(const struct stamping *stamping, const struct
 {
 	const struct merged *versions = (const void *)results->data;
 	const struct lineage *result = &versions[0].lineage;
-	const struct stamped_entry roots[VERSIONS] = { root_of(&heads[LEFT]),
-						       root_of(&heads[RIGHT]), root_of(result) };
 
 	for (size_t i = 0; i < n; i++)
 		if (!lineage_covers(result, &heads[i]))
@@ -103,7 +119,7 @@ const char *merge_check_invariants(const struct stamping *stamping, const struct
 	for (size_t i = 0; i < n; i++)
 		if (lineage_stamp(&heads[i]).number >= stamping->stamp.number)
 			return "3: the merge is not later than a head";
-	if (n == 2 && find_stale_stamp(stamping, heads, roots) == 1)
+	if (n == 2 && has_stale_stamp(stamping, heads, result))
 		return "4: an entry that the merge has decided on keeps its old stamp";
 	for (size_t i = 1; i < results->len / sizeof(*versions); i++) {
 		const struct lineage *copy = &versions[i].lineage;

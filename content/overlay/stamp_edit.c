@@ -9,6 +9,9 @@
 
 #include "content/overlay/stamped.h"
 
+#define LOG_AREA "files"
+#include "util/log.h"
+
 enum difference {
 	UNCHANGED,
 	WITHIN,   /* a folder in which something has changed */
@@ -23,16 +26,29 @@ struct pair {
 	enum difference difference;
 };
 
+/* A folder block of the new content, and the stamped block that stands for it in the version. */
+struct replacement {
+	struct known_block *unstamped;
+	struct link stamped;
+};
+
+/* One comparison of the new content with its base. */
+struct pass {
+	const struct stamping *stamping;
+	struct memo stamped;     /* has the resulting struct pair for each pair of folders */
+	struct buf replacements; /* struct replacement */
+};
+
 /* One folder of the path that is being compared. It is on the heap, since a path can be long. */
 struct level {
-	const struct stamping *stamping;
+	struct pass *pass;
 	unsigned depth;
 	struct stamped_folder old, new;
 	struct pair unit[UNIT_FILES];
 	struct buf stems, edits;
 };
 
-static int stamp_pair(const struct stamping *stamping, unsigned depth, struct pair *pair);
+static int stamp_pair(struct pass *pass, unsigned depth, struct pair *pair);
 
 static bool has_same_attr(const struct summary *a, const struct summary *b)
 {
@@ -49,14 +65,14 @@ static int read_unit(struct level *level, struct entry_name stem)
 		struct pair *pair = &level->unit[i];
 
 		*pair = (struct pair){ .difference = UNCHANGED };
-		r = unit_file_name(level->stamping->build, stem, i, &pair->name);
+		r = unit_file_name(level->pass->stamping->build, stem, i, &pair->name);
 		if (r != 1)
 			continue;
 		r = stamped_find(&level->old, pair->name, &pair->old);
 		if (r == 0)
 			r = stamped_find(&level->new, pair->name, &pair->new);
 		if (r == 0)
-			r = stamp_pair(level->stamping, level->depth, pair);
+			r = stamp_pair(level->pass, level->depth, pair);
 	}
 	return r;
 }
@@ -77,9 +93,9 @@ static int has_replaced_file(struct level *level, size_t except)
 	for (size_t i = 0; r == 0 && i < UNIT_FILES; i++) {
 		if (i == except || level->unit[i].difference != REPLACED)
 			continue;
-		r = is_file(level->stamping->build, &level->unit[i].new);
+		r = is_file(level->pass->stamping->build, &level->unit[i].new);
 		if (r == 0)
-			r = is_file(level->stamping->build, &level->unit[i].old);
+			r = is_file(level->pass->stamping->build, &level->unit[i].old);
 	}
 	return r;
 }
@@ -87,7 +103,7 @@ static int has_replaced_file(struct level *level, size_t except)
 /* If one file of a unit was replaced, all of its files are stamped as new. */
 static int stamp_unit(struct level *level, struct entry_name stem)
 {
-	struct build *build = level->stamping->build;
+	struct build *build = level->pass->stamping->build;
 	int r = read_unit(level, stem);
 
 	for (size_t i = 0; r >= 0 && i < UNIT_FILES; i++) {
@@ -100,7 +116,7 @@ static int stamp_unit(struct level *level, struct entry_name stem)
 		if (r == 1)
 			r = is_file(build, &pair->new);
 		if (r == 1)
-			pair->new.stamps = entry_born_at(level->stamping->stamp);
+			pair->new.stamps = entry_born_at(level->pass->stamping->stamp);
 		if (r < 0 || (r == 0 && pair->difference == UNCHANGED))
 			continue;
 		r = stamped_edit_of(build, &level->old.stamps, pair->name, &pair->new, &edit);
@@ -125,25 +141,26 @@ static int write_folder(struct level *level, struct pair *pair)
 	}
 	pair->difference = WITHIN;
 	pair->new.stamps = pair->old.stamps;
-	pair->new.stamps.changed = level->stamping->stamp;
+	pair->new.stamps.changed = level->pass->stamping->stamp;
 	pair->new.stamps.edited = true;
 	if (folder_mode(old->mode) != folder_mode(new->mode))
-		pair->new.stamps.touched = level->stamping->stamp;
-	return build_stamped_folder(level->stamping->build, &pair->old.link,
+		pair->new.stamps.touched = level->pass->stamping->stamp;
+	return build_stamped_folder(level->pass->stamping->build, &pair->old.link,
 				    (struct folder_edit *)(void *)level->edits.data,
 				    level->edits.len / sizeof(struct folder_edit), &attr,
 				    &level->old.stamps, &pair->new.link);
 }
 
-static int stamp_folder(const struct stamping *stamping, unsigned depth, struct pair *pair)
+static int stamp_new_folder(struct pass *pass, unsigned depth, struct pair *pair)
 {
+	const struct stamping *stamping = pass->stamping;
 	struct known_block *unstamped = build_find(stamping->build, &pair->new.link);
 	struct level *level = calloc(1, sizeof(*level));
 	int r;
 
 	if (!level)
 		return -ENOMEM;
-	level->stamping = stamping;
+	level->pass = pass;
 	level->depth = depth + 1;
 	r = stamped_open(stamping->build, &pair->old, &level->old);
 	if (r < 0)
@@ -162,7 +179,9 @@ static int stamp_folder(const struct stamping *stamping, unsigned depth, struct 
 	}
 	r = write_folder(level, pair);
 	if (r == 0 && unstamped)
-		unstamped->replacement = pair->new.link;
+		r = buf_append(&pass->replacements,
+			       &(struct replacement){ unstamped, pair->new.link },
+			       sizeof(struct replacement));
 out:
 	stamped_close(&level->old);
 	stamped_close(&level->new);
@@ -170,6 +189,25 @@ out:
 	buf_deinit(&level->edits);
 	free(level);
 	return r;
+}
+
+/* Each pair of folders is stamped once, however many paths lead to it. */
+static int stamp_folder(struct pass *pass, unsigned depth, struct pair *pair)
+{
+	void *result = NULL;
+	int r = memo_find(&pass->stamped, (struct stamped_entry[]){ pair->old, pair->new }, 2,
+			  sizeof(struct pair), &result);
+	struct pair *known = result;
+
+	if (r < 0)
+		return r;
+	if (r == 0) {
+		*known = *pair;
+		r = stamp_new_folder(pass, depth, known);
+	}
+	pair->new = known->new;
+	pair->difference = known->difference;
+	return r < 0 ? r : 0;
 }
 
 /* ---- an entry ---- */
@@ -187,8 +225,9 @@ static int are_folders(struct build *build, unsigned depth, const struct pair *p
 }
 
 /* Sets @pair->difference, and turns @pair->new into the stamped entry of the new version. */
-static int stamp_pair(const struct stamping *stamping, unsigned depth, struct pair *pair)
+static int stamp_pair(struct pass *pass, unsigned depth, struct pair *pair)
 {
+	const struct stamping *stamping = pass->stamping;
 	const bool has_both = is_present(&pair->old) && is_present(&pair->new);
 	int r;
 
@@ -200,7 +239,7 @@ static int stamp_pair(const struct stamping *stamping, unsigned depth, struct pa
 	}
 	r = has_both ? are_folders(stamping->build, depth, pair) : 0;
 	if (r != 0)
-		return r < 0 ? r : stamp_folder(stamping, depth, pair);
+		return r < 0 ? r : stamp_folder(pass, depth, pair);
 	if (has_both && !pair->old.stamps.edited)
 		r = stamped_same_content(stamping->build, pair->name, &pair->old, &pair->new);
 	if (block_is_missing(r)) /* a file that is lost can still be overwritten */
@@ -257,6 +296,26 @@ static int ignore_version_stamp(struct build *build, struct pair *root)
 	return r < 0 ? r : 0;
 }
 
+/* Stamps the differences of the @root pair. Only a pass that succeeds sets known_block.replacement,
+ * because the stamped blocks of any other pass are never uploaded. */
+static int stamp_root(const struct stamping *stamping, struct pair *root)
+{
+	struct pass pass = { .stamping = stamping };
+	const struct replacement *replacements;
+	int r;
+
+	build_begin_pass(stamping->build);
+	r = stamp_pair(&pass, 0, root);
+	if (r == 0 && root->difference == TOUCHED)
+		r = ignore_version_stamp(stamping->build, root);
+	replacements = (const void *)pass.replacements.data;
+	for (size_t i = 0; r == 0 && i < pass.replacements.len / sizeof(*replacements); i++)
+		replacements[i].unstamped->replacement = replacements[i].stamped;
+	buf_deinit(&pass.replacements);
+	memo_deinit(&pass.stamped);
+	return r;
+}
+
 int stamp_edit(const struct stamping *stamping, const struct edit *edit, struct link *ret_root,
 	       struct lineage *ret)
 {
@@ -275,14 +334,18 @@ int stamp_edit(const struct stamping *stamping, const struct edit *edit, struct 
 		if (r < 0)
 			return r;
 	}
-	r = stamp_pair(stamping, 0, &root);
+	r = stamp_root(stamping, &root);
+	if (r == -E2BIG) { /* A change must be stored, and new content needs no comparison. */
+		log_warn(
+		    "the version of files/%s counts as writing every file if it is merged, because "
+		    "comparing it with the one before exceeds a limit: %s",
+		    edit->name, stamping->build->io->error->msg);
+		*stamping->build->io->error = (struct err){ 0 };
+		root = (struct pair){ .name = root.name, .new.link = edit->root };
+		r = stamp_root(stamping, &root);
+	}
 	if (r < 0)
 		return r;
-	if (root.difference == TOUCHED) {
-		r = ignore_version_stamp(stamping->build, &root);
-		if (r < 0)
-			return r;
-	}
 	if (root.difference == UNCHANGED && !is_renamed && !edit->is_forced) {
 		*ret_root = root.new.link;
 		return 1;

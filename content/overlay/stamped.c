@@ -12,9 +12,6 @@
 #define GIT_INDEX "index" /* "git status" writes it */
 /* Two first blocks with the same bytes differ in size by less than this. */
 #define ATTR_BYTES_MAX 128
-/* A comparison is charged to the memory of the build, as if it took this much. That ends the work
- * on content which links to the same folder again and again. */
-#define NAME_COST 64
 
 struct block_link {
 	struct entry_name name; /* in a shard, it begins with the index */
@@ -88,6 +85,9 @@ static int read_block(struct stamped_folder *folder, const struct link *link, un
 	if (r < 0 || (level > 0 && block.type != UNIXFS_SHARD) ||
 	    (level + 1) * block.shard_bits > HASH_BITS)
 		return -EBADMSG;
+	r = build_count_folder(folder->build, &cid, &block, known->n);
+	if (r < 0)
+		return r;
 	stamps_reader_of(&block, folder->stamps.born, &stamps);
 	if (level == 0) {
 		folder->summary = known->summary;
@@ -210,6 +210,51 @@ int stamped_is_folder(struct build *build, const struct stamped_entry *entry)
 	return r < 0 ? r : summary.is_folder;
 }
 
+/* ---- a memo ---- */
+
+static int add_to_key(struct buf *key, const struct stamped_entry *entry)
+{
+	const struct entry_stamps *stamps = &entry->stamps;
+	const uint64_t numbers[] = { entry->link.cid_len,    entry->link.blocks,
+				     stamps->born.number,    stamps->born.writer,
+				     stamps->changed.number, stamps->changed.writer,
+				     stamps->touched.number, stamps->touched.writer,
+				     stamps->edited };
+	const int r = buf_append(key, numbers, sizeof(numbers));
+
+	return r < 0 ? r : buf_append(key, entry->link.cid, entry->link.cid_len);
+}
+
+int memo_find(struct memo *memo, const struct stamped_entry *entries, size_t n, size_t size,
+	      void **ret)
+{
+	uint8_t *result;
+	int r = 0;
+
+	buf_reset(&memo->key);
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = add_to_key(&memo->key, &entries[i]);
+	if (r < 0)
+		return r;
+	*ret = byte_map_get(&memo->results, memo->key.data, memo->key.len);
+	if (*ret)
+		return 1;
+	if (!memo->memory.chunks)
+		memo->memory.left = BUILD_MEMORY_MAX;
+	*ret = result = bump_alloc(&memo->memory, size + memo->key.len);
+	if (!result)
+		return memo->memory.err;
+	memcpy(result + size, memo->key.data, memo->key.len);
+	return byte_map_put(&memo->results, result + size, memo->key.len, result);
+}
+
+void memo_deinit(struct memo *memo)
+{
+	byte_map_deinit(&memo->results);
+	bump_free_all(memo->memory.chunks);
+	buf_deinit(&memo->key);
+}
+
 /* ---- two folders ---- */
 
 struct comparison {
@@ -223,13 +268,9 @@ static int list_block(struct comparison *comparison, size_t side, struct folder_
 static int list_link(struct comparison *comparison, size_t side, const struct folder_block *block,
 		     struct block_link *link)
 {
-	struct bump *memory = &comparison->folders[side]->build->memory;
 	const struct entry_name name = name_of(block, link);
 	int r;
 
-	if (memory->left < NAME_COST)
-		return -EFBIG;
-	memory->left -= NAME_COST;
 	if (!is_shard(block, link))
 		return buf_append(comparison->names, &name, sizeof(name));
 	r = enter_shard(comparison->folders[side], block, link);
@@ -374,11 +415,12 @@ static int pair_entries(struct build *build, const struct stamped_entry pair[2],
 
 /* The size of all blocks often shows that a file has other bytes, so @pair[0] need not be read. */
 static int compare_content(struct build *build, const struct stamped_entry pair[2],
-			   const char *except, struct buf *pairs)
+			   const char *except, struct buf *pairs, struct memo *compared)
 {
 	const uint64_t size_a = pair[0].link.blocks, size_b = pair[1].link.blocks;
 	const uint64_t difference = size_a < size_b ? size_b - size_a : size_a - size_b;
 	struct summary a, b;
+	void *unused;
 	int r;
 
 	if (has_same_link(&pair[0], &pair[1]))
@@ -389,7 +431,12 @@ static int compare_content(struct build *build, const struct stamped_entry pair[
 	r = stamped_summary(build, &pair[0], &a);
 	if (r < 0 || a.is_folder != b.is_folder)
 		return r;
-	return a.is_folder ? pair_entries(build, pair, except, pairs) : a.digest == b.digest;
+	if (!a.is_folder)
+		return a.digest == b.digest;
+	/* Folders that were compared before are equal so far, and their entries are in @pairs. */
+	r = memo_find(compared, (struct stamped_entry[]){ { pair[0].link }, { pair[1].link } }, 2,
+		      0, &unused);
+	return r != 0 ? r : pair_entries(build, pair, except, pairs);
 }
 
 int stamped_same_content(struct build *build, struct entry_name name, const struct stamped_entry *a,
@@ -397,13 +444,16 @@ int stamped_same_content(struct build *build, struct entry_name name, const stru
 {
 	struct stamped_entry pair[2] = { *a, *b };
 	struct buf pairs = BUF_INIT(0);
-	int r = compare_content(build, pair, is_repository(name) ? GIT_INDEX : NULL, &pairs);
+	struct memo compared = { 0 };
+	int r =
+	    compare_content(build, pair, is_repository(name) ? GIT_INDEX : NULL, &pairs, &compared);
 
 	while (r == 1 && pairs.len > 0) {
 		pairs.len -= sizeof(pair);
 		memcpy(pair, pairs.data + pairs.len, sizeof(pair));
-		r = compare_content(build, pair, NULL, &pairs);
+		r = compare_content(build, pair, NULL, &pairs, &compared);
 	}
+	memo_deinit(&compared);
 	buf_deinit(&pairs);
 	return r;
 }
@@ -525,6 +575,7 @@ static int drop_resolved_conflicts(struct build *build, const struct stamped_ent
 	lineage_each_conflict (path, lineage) {
 		if (r < 0 || kept.has_more_conflicts)
 			break;
+		build_begin_pass(build); /* A path is no walk, and all begin at the same block. */
 		if (exists >= 0)
 			exists = *path ? has_path(build, root, path)
 				       : strstr(lineage->name, CONFLICT_MARK) != NULL;

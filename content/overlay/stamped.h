@@ -1,7 +1,9 @@
 /*
  * Reads folders with the stamps of their entries (types/stamp.h), and finds where two folders
  * differ, for stamp_edit.c and merge.c. Only the necessary blocks are read, so the work grows with
- * the differences. A *stamp* identifies the version that wrote or changed an entry.
+ * the differences. Each reading of a folder's block counts towards the limit of repeated work
+ * (build.h), at which the functions fail with -E2BIG. A *stamp* identifies the version that wrote
+ * or changed an entry.
  *
  * A *unit* is a group of files that is merged as one: a database file with any name X, and the
  * files X-wal, X-shm and X-journal beside it. The name X is the *stem* of the unit. Any other file
@@ -79,6 +81,25 @@ int stamped_summary(struct build *build, const struct stamped_entry *entry, stru
 /* Returns 1 if an existing entry is a folder, 0 if not, or -errno. Reads no block if the stamps
  * tell the type. */
 int stamped_is_folder(struct build *build, const struct stamped_entry *entry);
+
+/* ---- a memo ---- */
+
+/* Keeps the results of a walk over several trees, so that a combination of folders costs the same
+ * however many paths lead to it. A zeroed struct is empty. */
+struct memo {
+	struct byte_map results;
+	struct bump memory; /* arena for the keys and the results */
+	struct buf key;     /* scratch buffer */
+};
+
+/* Looks up the links and stamps of @n @entries, which may be absent. Returns 1 if they are known.
+ * Otherwise adds them with a zeroed result of @size bytes, and returns 0. In both cases, @ret gets
+ * the address of the result, which is valid until memo_deinit. Can fail with -errno. */
+int memo_find(struct memo *memo, const struct stamped_entry *entries, size_t n, size_t size,
+	      void **ret);
+
+/* Frees the memory of @memo. */
+void memo_deinit(struct memo *memo);
 
 /* ---- two folders ---- */
 

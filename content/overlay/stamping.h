@@ -61,6 +61,9 @@ struct edit {
  *   1       if the content and the name equal those of the base, and @edit->is_forced is false.
  *           Both outputs then describe the base;
  *   -errno  after an error.
+ *
+ * If the comparison reaches the limit of repeated work (build.h), or a block would name more than
+ * STAMP_WRITERS_MAX writers, every file counts as newly written, as with @edit->is_anew.
  */
 int stamp_edit(const struct stamping *stamping, const struct edit *edit, struct link *ret_root,
 	       struct lineage *ret);
@@ -83,7 +86,8 @@ struct merged {
  *     file directly in files/. Such a copy needs its own pin, and is stamped with a new writer ID
  *     from @own.
  *
- * Returns 0 or -errno. The caller calls merged_free_all even after a failure.
+ * Returns 0 or -errno; -E2BIG at the limit of repeated work (build.h) or of writers. The caller
+ * calls merged_free_all even after a failure.
  */
 int merge_versions(const struct stamping *stamping, const struct lineage *heads, size_t n,
 		   const struct own_writers *own, struct buf *ret);

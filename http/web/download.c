@@ -13,6 +13,7 @@
 #include "http/headers.h"
 #include "http/web/files.h"
 #include "http/web/web.h"
+#include "types/cid_set.h"
 #include "util/base_enc.h"
 #include "util/clock.h"
 #include "util/container.h"
@@ -21,6 +22,10 @@
 
 #define START_BYTES 1024 /* the first bytes of a file, which determine its media type */
 #define READ_BYTES ((size_t)256 << 10)
+/* A check of a whole tree for repeats would delay each large archive. So only this many steps
+ * precede the archive. The whole check follows when it has had so many entries with a known CID. */
+#define FIRST_CHECK_STEPS 1000
+#define UNCHECKED_REPEATS 10000
 
 /* ---- types ---- */
 
@@ -186,15 +191,38 @@ out:
 	return r;
 }
 
+/* The CIDs of the entries of an archive, and how many entries had the CID of an earlier one. */
+struct repeats {
+	struct cid_set seen;
+	uint64_t n;
+};
+
+/* Counts an @entry of the archive of @folder, and checks that folder at UNCHECKED_REPEATS. */
+static int count_entry(struct job *job, const struct client_entry *folder,
+		       const struct client_entry *entry, struct repeats *repeats)
+{
+	int r;
+
+	if (repeats->n == UNCHECKED_REPEATS || !cid_defined(&entry->cid))
+		return 0;
+	r = cid_set_add(&repeats->seen, &entry->cid);
+	if (r <= 0 || ++repeats->n < UNCHECKED_REPEATS)
+		return r < 0 ? r : 0;
+	return client_check_repeats(&job->client, folder, UINT64_MAX);
+}
+
 /* As with tar in the mount, changes during the download may or may not be in the archive. */
 static int send_archive(struct job *job, const struct client_entry *folder, const char *name,
 			struct buf *bytes)
 {
 	struct client_walk walk = { .wait = CLIENT_EXACT };
 	struct buf path = BUF_INIT(0);
+	struct repeats repeats = { .n = 0 };
 	int r = client_check_tree(&job->client, folder, false);
 
 	job->type = "application/x-tar";
+	if (r == 0)
+		r = client_check_repeats(&job->client, folder, FIRST_CHECK_STEPS);
 	if (r < 0)
 		goto out;
 	r = client_walk_enter(&job->client, &walk, folder);
@@ -206,6 +234,9 @@ static int send_archive(struct job *job, const struct client_entry *folder, cons
 	while ((r = client_walk_next(&job->client, &walk)) > 0) {
 		if (r == CLIENT_LEAVE)
 			continue;
+		r = count_entry(job, folder, &walk.entry, &repeats);
+		if (r < 0)
+			goto out;
 		buf_reset(&path);
 		r = buf_printf(&path, "%s/%s%c", name, (const char *)walk.path.data, 0);
 		if (r < 0)
@@ -221,6 +252,7 @@ static int send_archive(struct job *job, const struct client_entry *folder, cons
 	}
 out:
 	client_walk_end(&job->client, &walk);
+	cid_set_deinit(&repeats.seen);
 	buf_deinit(&path);
 	if (r < 0)
 		return r;

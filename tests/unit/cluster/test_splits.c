@@ -473,6 +473,28 @@ VERSIONS_TEST(heads_that_stay_apart_for_five_minutes_are_a_problem)
 	assert_int_equal(0, count_in(f, versions_problems, "\n"));
 }
 
+VERSIONS_TEST(a_refused_merge_is_reported_at_once_and_waits_until_the_heads_change)
+{
+	const struct cid older = version_cid(2);
+	struct lineage own;
+	struct err e;
+
+	start(f);
+	split(f);
+	settle(f);
+	assert_true(take(f, &own));
+	err_set(&e, -E2BIG, "they exceed a limit");
+	versions_end_merge(f->cluster, &own, &e);
+	lineage_deinit(&own);
+	assert_int_equal(1, count_in(f, versions_problems,
+				     "have not been merged: they exceed a limit. To keep one"));
+	assert_int_equal(1, count_in(f, versions_problems, cid_text(&older).s));
+	for (int i = 0; i < 3; i++)
+		assert_false(is_due_after(f, 60 * MINUTE_MS));
+	store(f, 2, 5, "site", "a3");
+	assert_true(is_due_after(f, 0));
+}
+
 VERSIONS_TEST(without_the_setting_a_peer_does_not_merge_and_says_how_to_turn_it_on)
 {
 	start(f);

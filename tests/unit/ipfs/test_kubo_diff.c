@@ -171,6 +171,36 @@ TEST_WITH(a_part_that_repeats_is_fetched_once, NULL, forget_blocks)
 	assert_int_equal(7, diff(add_leaf(1), hole, NO_LIMIT).fetched);
 }
 
+/* Each of its folders links twice to the one below. */
+static struct tree add_doubling_folder(unsigned content, unsigned height)
+{
+	struct tree tree = add_leaf(content);
+
+	while (height-- > 0)
+		tree = add_folder((struct tree[]){ tree, tree }, 2);
+	return tree;
+}
+
+TEST_WITH(trees_that_differ_along_very_many_paths_are_left_to_pin_add, NULL, forget_blocks)
+{
+	const struct diff_result result =
+	    diff(add_doubling_folder(0, 40), add_doubling_folder(1, 40), NO_LIMIT);
+
+	assert_int_equal(-EFBIG, result.status);
+	assert_in_range(result.fetched, 1, 41);
+	assert_int_equal(
+	    0, diff(add_doubling_folder(0, 3), add_doubling_folder(1, 3), NO_LIMIT).status);
+}
+
+TEST_WITH(small_files_that_got_the_same_content_are_no_repeated_paths, NULL, forget_blocks)
+{
+	static struct tree files[FILES];
+
+	for (unsigned i = 0; i < FILES; i++)
+		files[i] = add_leaf(FILES);
+	assert_int_equal(0, diff(add_site(0), add_folder(files, FILES), NO_LIMIT).status);
+}
+
 TEST_WITH(without_the_old_tree_all_blocks_are_fetched, NULL, forget_blocks)
 {
 	struct tree absent;
