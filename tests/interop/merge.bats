@@ -289,3 +289,106 @@ spoil() {
 	host_plug 2
 	becomes back text:good lost:good away:new
 }
+
+@test "a member that is restored from a backup with an unstored change keeps its later files" {
+	share laptop old:0
+	change 2 laptop first:2
+	becomes laptop old:0 first:2
+	put "$F2/laptop" log:2
+	sync "$F2/laptop/log" # makes the change durable
+	kill -STOP "$(pid_of "$(mnt 2)")"
+	cp -a --sparse=always "$(cfg 2)" "$D/backup"
+	kill -CONT "$(pid_of "$(mnt 2)")"
+	change 2 laptop new:2 old:edited
+	becomes laptop old:edited {first,log,new}:2
+
+	pinfs_stop "$(mnt 2)"
+	rm -r "$(cfg 2)"
+	mv "$D/backup" "$(cfg 2)"
+	host_unplug 2
+	ours_start 2
+	change 2 laptop later:2
+	host_plug 2
+	becomes laptop old:edited {first,log,new,later}:2
+}
+
+# move_in_apart NAME KIND: each host puts another folder of repeating-folder.py at NAME/sub while they are apart.
+move_in_apart() {
+	local n cid
+	share "$1" a:0
+	host_unplug 2
+	for n in 1 2; do
+		cid=$(python3 "$BATS_TEST_DIRNAME/../bats/lib/repeating-folder.py" "$2" "$n" | ipfs_on "$n" dag import | grep -o 'bafy[a-z0-9]*')
+		echo "{\"name\":\"$1$n\"}" >"$(mnt "$n")/pins/$cid.json"
+		wait_for 20 test -d "$(files "$n")/$1$n/sub"
+		mv "$(files "$n")/$1$n/sub" "$(files "$n")/$1/"
+		sync "$(files "$n")/$1"
+	done
+	host_plug 2
+}
+
+# reports_limit NAME TEXT: whether health/problems of a host has a line about the folder with this text.
+reports_limit() {
+	{ reports 1 "$1" || reports 2 "$1"; } | grep -F "$2"
+}
+
+# keep_apart NAME: runs the command with which health/problems gives one version another name.
+keep_apart() {
+	local n line
+	for n in 1 2; do
+		line=$(reports "$n" "$1") && break
+	done
+	line=${line#*under another name: }
+	(cd "$(mnt "$n")" && eval "${line%%;*}" && sync files/)
+}
+
+@test "folders with trillions of paths are merged by their blocks, or refused with a remedy" {
+	move_in_apart paths folders
+	wait_for 60 grep -q '^files/paths/sub/0/0/.*conflict' "$(mnt 1)/status/conflicts"
+	wait_for 60 is_settled paths 1 2
+
+	stage "repeated shards are refused"
+	move_in_apart shards shards
+	wait_for 60 reports_limit shards 'link to the same subfolders'
+	keep_apart shards
+	wait_for 60 has_versions 1 shards 1 2
+	wait_for 20 fails reports_limit shards merged
+}
+
+# fill_writers NAME: adds writers to the lineage of a folder that has one, as 499 further starts with edits would.
+fill_writers() {
+	local pin lineage
+	pin=$(present 1 "$1")
+	lineage=$(jq -r '.metadata["pinfs.version"]' <<<"$pin" | python3 -c '
+import base64, sys
+more = b"".join(b"\x1a\x05\x08\x01\x10" + bytes([128 | writer & 127, writer >> 7]) for writer in range(128, 128 + 4 * 499, 4))
+print(base64.b64encode(base64.b64decode(sys.stdin.read()) + more).decode())')
+	jq -c --arg lineage "$lineage" '{import: {method: "merge"}}, (.metadata["pinfs.version"] = $lineage)' <<<"$pin" >"$D/dump"
+	cp "$D/dump" "$(mnt 1)/state/import"
+	wait_for 30 grep -qF "$lineage" "$(mnt 2)/state/export"
+}
+
+@test "a folder at the limit of writers continues, and a concurrent version stays with a remedy" {
+	share full old:0
+	fill_writers full
+	host_unplug 2
+	change 1 full one:1 # with the writer that the folder has
+	change 2 full two:2
+	host_plug 2
+	wait_for 60 reports_limit full 'more than 500 writers'
+	keep_apart full
+	wait_for 60 compgen -G "$F1/full-*/old"
+	wait_for 60 is_settled full 1 2
+	[ "$(cd "$F1" && grep -r '' full full-* | cut -d/ -f2 | sort | xargs)" = "old:0 old:0 one:1 two:2" ]
+
+	stage "later changes are merged again"
+	cp "$F1"/full-*/* "$F1/full/"
+	sync "$F1/full"
+	becomes full old:0 one:1 two:2
+	change 2 full three:2
+	becomes full old:0 one:1 two:2 three:2
+	put "$F1/full" four:1
+	put "$F2/full" five:2
+	sync "$F1/full" "$F2/full"
+	becomes full old:0 one:1 two:2 three:2 four:1 five:2
+}
