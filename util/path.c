@@ -24,9 +24,71 @@ struct path path_in(const char *dir, const char *name)
 	return p;
 }
 
+bool path_error_is_absence(int r)
+{
+	return r == -ENOENT || r == -ENOTDIR;
+}
+
+bool path_error_is_failure(int r)
+{
+	return r < 0 && !path_error_is_absence(r) && r != -EACCES && r != -EPERM && r != -EISDIR &&
+	       r != -ELOOP && r != -EFBIG;
+}
+
+int path_find(const char *dir, const char *name)
+{
+	if (access(path_in(dir, name).s, F_OK) == 0)
+		return 1;
+	return path_error_is_absence(-errno) ? 0 : -errno;
+}
+
 bool path_has(const char *dir, const char *name)
 {
-	return access(path_in(dir, name).s, F_OK) == 0;
+	return path_find(dir, name) == 1;
+}
+
+bool path_lacks(const char *dir, const char *name)
+{
+	return path_find(dir, name) == 0;
+}
+
+/* Lists the folder @path, which is relative to the open folder @at. */
+static int list_folder(int at, const char *path, path_entry_fn fn, void *arg)
+{
+	const int fd = openat(at, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+	int r = 0;
+
+	if (!dir) {
+		r = -errno;
+		if (fd >= 0)
+			close(fd);
+		return r;
+	}
+	while (r == 0) {
+		const struct dirent *entry;
+
+		errno = 0; /* Only errno tells an error from the end. */
+		entry = readdir(dir);
+		if (!entry) {
+			r = -errno;
+			break;
+		}
+		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
+			r = fn(arg, fd, entry->d_name);
+	}
+	closedir(dir);
+	return r;
+}
+
+int path_list(const char *dir, path_entry_fn fn, void *arg)
+{
+	return list_folder(AT_FDCWD, dir, fn, arg);
+}
+
+int path_list_at(int folder, path_entry_fn fn, void *arg)
+{
+	return list_folder(folder, ".", fn, arg);
 }
 
 const struct dirent *path_next_entry(DIR *dir)
@@ -39,14 +101,16 @@ const struct dirent *path_next_entry(DIR *dir)
 	return entry;
 }
 
+static int stop_at_entry(void *arg, int folder, const char *name)
+{
+	return 1;
+}
+
 bool path_is_empty(const char *dir)
 {
-	DIR *listing = opendir(dir);
-	bool empty = listing ? !path_next_entry(listing) : errno == ENOENT;
+	const int r = path_list(dir, stop_at_entry, NULL);
 
-	if (listing)
-		closedir(listing);
-	return empty;
+	return r == 0 || r == -ENOENT;
 }
 
 int path_mkdirs(const char *path, mode_t mode, struct err *e)
@@ -147,11 +211,25 @@ void path_write_back(int fd, uint64_t size, uint64_t *begun)
 	*begun = size;
 }
 
-void path_write_out(int fd, uint64_t from, uint64_t n)
+int path_write_out(int fd, uint64_t from, uint64_t n)
 {
-	sync_file_range(fd, (off_t)from, (off_t)n,
-			SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE |
-			    SYNC_FILE_RANGE_WAIT_AFTER);
+	if (sync_file_range(fd, (off_t)from, (off_t)n,
+			    SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE |
+				SYNC_FILE_RANGE_WAIT_AFTER) == 0)
+		return 0;
+	/* Some kernels and sandboxes lack the call. Then the fsync does all the work. */
+	return errno == ENOSYS || errno == EPERM || errno == EINVAL || errno == EOPNOTSUPP ? 0
+											   : -errno;
+}
+
+void path_redirty(int fd, uint64_t from)
+{
+	char piece[16384];
+	ssize_t n;
+
+	while ((n = pread(fd, piece, sizeof(piece), (off_t)from)) > 0 &&
+	       (n = pwrite(fd, piece, (size_t)n, (off_t)from)) > 0)
+		from += (uint64_t)n;
 }
 
 int path_fsync_dir(const char *dir)

@@ -31,13 +31,42 @@ struct path {
  */
 struct path path_in(const char *dir, const char *name);
 
-/* Returns whether "@dir/@name" exists. Returns false for a dangling symbolic link. */
+/*
+ * Looks for "@dir/@name". Returns 1 if it exists, and 0 if it does not exist or is a dangling
+ * symbolic link. Returns -errno if the answer is unknown, as on a disk that fails.
+ */
+int path_find(const char *dir, const char *name);
+
+/* Returns true if "@dir/@name" is known to exist. False does not prove that it is missing. */
 bool path_has(const char *dir, const char *name);
+
+/* Returns true if "@dir/@name" is known to be missing. False does not prove that it exists. */
+bool path_lacks(const char *dir, const char *name);
+
+/* Returns whether the negative errno @r of a call on a path says that there is no such file. */
+bool path_error_is_absence(int r);
+
+/* Returns whether the result @r of a call on a path is an error that leaves the content unknown,
+ * although the file may exist and this user may read it. -EFBIG of path_read is no such error. */
+bool path_error_is_failure(int r);
+
+/* Receives the entry @name of the open folder @folder. A result other than 0 ends the listing. */
+typedef int (*path_entry_fn)(void *arg, int folder, const char *name);
+
+/*
+ * Calls @fn for each entry of the folder @dir, except "." and "..". Returns 0 only if @fn has
+ * received all entries. Otherwise returns the result of @fn that has ended the listing, or -errno
+ * if the folder cannot be opened or read to its end.
+ */
+int path_list(const char *dir, path_entry_fn fn, void *arg);
+
+/* Works like path_list for the open folder @folder, whose position stays as it is. */
+int path_list_at(int folder, path_entry_fn fn, void *arg);
 
 /* Returns the next entry of @dir like readdir, but skips "." and "..". */
 const struct dirent *path_next_entry(DIR *dir);
 
-/* Returns true if the folder @dir has no entries or does not exist. */
+/* Returns true if the folder @dir is known to have no entries, or not to exist. */
 bool path_is_empty(const char *dir);
 
 /* Creates the folder @path and its missing parents with @mode, like mkdir -p. Returns 0 or
@@ -96,6 +125,16 @@ int path_fsync_dir(const char *dir);
 /* Syncs the folder that contains @path. Returns 0 or -errno. */
 int path_fsync_parent(const char *path);
 
+/*
+ * Writes the bytes of the file @fd from the offset @from on again, with the same content. @fd must
+ * be open for reading and writing, and no other thread may change the file meanwhile.
+ *
+ * Call it after a failed sync of a file that stays in use. Linux marks the pages that it could not
+ * write as clean, and reports the error only once. So the next sync, also that of another process,
+ * would succeed without writing them. Errors are ignored, since the caller already has one.
+ */
+void path_redirty(int fd, uint64_t from);
+
 /* Opens an unnamed temporary file in @dir, which is deleted when it is closed. Returns the
  * descriptor or -errno. */
 int path_unnamed(const char *dir);
@@ -128,9 +167,10 @@ void path_write_back(int fd, uint64_t size, uint64_t *begun);
 
 /*
  * Writes back the dirty pages of the @n bytes at the offset @from, and waits until that is done
- * (sync_file_range). Ignores errors. The data is not durable until the caller also calls fsync.
+ * (sync_file_range). The data is not durable until the caller also calls fsync. Returns 0 or
+ * -errno. The caller must not ignore an error, because that fsync does not report it again.
  *
  * Code that writes a large file in the background calls path_write_out after each piece. Otherwise
  * dirty pages would pile up, and writing them all at once would delay syncs of other files.
  */
-void path_write_out(int fd, uint64_t from, uint64_t n);
+int path_write_out(int fd, uint64_t from, uint64_t n);
