@@ -51,21 +51,25 @@ static int write_dump(struct store *store, const char *folder)
 	return r < 0 ? r : rename_durably(folder, PARTIAL_DUMP, COMPLETE_DUMP);
 }
 
-static bool is_empty_file(const char *folder, const char *name)
+/* Returns 1 if the file of the pins is empty, 0 if it is missing or has content, or -errno. */
+static int is_dump_empty(const char *folder)
 {
 	struct stat st;
 
-	return stat(path_in(folder, name).s, &st) == 0 && st.st_size == 0;
+	if (stat(path_in(folder, NEWCOMER_PINS_FILE).s, &st) < 0)
+		return path_error_is_failure(-errno) ? -errno : 0;
+	return st.st_size == 0;
 }
 
 int brought_set_aside(const struct raft_node_options *peer, struct err *e)
 {
 	const char *folder = peer->config_folder;
-	int r = 0;
+	int r = is_dump_empty(folder);
 
-	if (!is_empty_file(folder, NEWCOMER_PINS_FILE))
-		return 0;
-	if (!path_has(folder, COMPLETE_DUMP))
+	if (r <= 0)
+		return r < 0 ? err_sys(e, r, "%s/" NEWCOMER_PINS_FILE, folder) : 0;
+	r = path_find(folder, COMPLETE_DUMP);
+	if (r == 0)
 		r = write_dump(peer->store, folder);
 	if (r < 0)
 		return err_sys(e, r, "cannot write the pins of this peer to %s/" PARTIAL_DUMP,
@@ -73,9 +77,13 @@ int brought_set_aside(const struct raft_node_options *peer, struct err *e)
 	r = raft_node_start_over(peer, e);
 	if (r < 0)
 		return r;
-	unlink(path_in(folder, CLUSTER_STORE_ID).s); /* This store has no pinset any more. */
+	/* This store has no pinset any more. */
+	if (unlink(path_in(folder, CLUSTER_STORE_ID).s) < 0 && errno != ENOENT)
+		return err_sys(e, -errno, "cannot remove %s/" CLUSTER_STORE_ID, folder);
 	r = rename_durably(folder, COMPLETE_DUMP, NEWCOMER_PINS_FILE);
-	if (r == 0 && is_empty_file(folder, NEWCOMER_PINS_FILE))
+	if (r == 0)
+		r = is_dump_empty(folder);
+	if (r == 1)
 		r = unlink(path_in(folder, NEWCOMER_PINS_FILE).s) < 0 ? -errno
 								      : path_fsync_dir(folder);
 	return r < 0 ? err_sys(e, r, "%s/" NEWCOMER_PINS_FILE, folder) : 0;

@@ -242,7 +242,7 @@ static int expand(const char *folder, const char *content, char **path, struct e
 
 	if (r != 0)
 		return r < 0 ? r : 0;
-	if (strcmp(expanded, *path) != 0 && !path_has(expanded, content) &&
+	if (strcmp(expanded, *path) != 0 && path_lacks(expanded, content) &&
 	    path_has(path_in(folder, *path).s, content)) {
 		log_warn("%s/%s is used, because %s/%s does not exist: stop the peer and move the "
 			 "files there",

@@ -261,6 +261,13 @@ static void note_other(struct store *own, const char *other)
 			 other, program_command(), quote_shell(other, word, sizeof(word)));
 }
 
+static bool may_be_go_store(const char *folder)
+{
+	const int r = gostore_is_store(folder);
+
+	return r == 1 || path_error_is_failure(r);
+}
+
 /* Prints the pins of @own, which may be NULL, and those of a store of ipfs-cluster-service that a
  * start would import. If the import fails, prints only the pins of @own. */
 static int print_both(const struct options *options, const struct config *config, struct store *own,
@@ -272,7 +279,7 @@ static int print_both(const struct options *options, const struct config *config
 
 	if (!own && !options->salvage && cluster_had_pins(config->folder, NULL)) {
 		r = explain_nothing(config, damaged, plan.folder, e);
-	} else if (!own && !plan.folder && gostore_kind(config->folder) != GOSTORE_NONE) {
+	} else if (!own && !plan.folder && may_be_go_store(config->folder)) {
 		/* The given folder is itself a store of ipfs-cluster-service. */
 		r = print_taken(options, config, config->folder, NULL, &printed, e);
 	} else if (r == GO_STORE_TAKE) {
@@ -311,7 +318,7 @@ int daemon_export(const struct options *options, struct err *e)
 		return EXIT_RUNTIME;
 	}
 	known = damaged.code == 0;
-	if (!path_has(folder, CONFIG_FILE)) /* A copied folder may lack the file. */
+	if (path_lacks(folder, CONFIG_FILE)) /* A copied folder may lack the file. */
 		damaged.code = 0;
 	if (damaged.code)
 		log_warn("%s", damaged.msg);

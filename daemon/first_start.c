@@ -36,6 +36,15 @@ static bool is_vacant(const char *folder)
 	return path_is_empty(folder) && (stat(folder, &st) == 0 || lstat(folder, &st) < 0);
 }
 
+/* Whether service.json is missing. In a folder that this user may not search, it counts as missing:
+ * the attempt to create it then reports the rights. */
+static bool lacks_config(const char *folder)
+{
+	const int r = path_find(folder, CONFIG_FILE);
+
+	return r != 1 && !path_error_is_failure(r);
+}
+
 /* Whether a missing configuration is an error, because the peer or its cluster must exist already,
  * and a disk may not be mounted. */
 static bool is_for_existing(const struct options *options)
@@ -91,9 +100,8 @@ int first_start_init(const struct options *options, struct err *e)
 	bool is_new;
 	int r = 0;
 
-	is_new =
-	    io.folder && !is_for_existing(options) &&
-	    (first_start_is_by_run() ? !path_has(io.folder, CONFIG_FILE) : is_vacant(io.folder));
+	is_new = io.folder && !is_for_existing(options) &&
+		 (first_start_is_by_run() ? lacks_config(io.folder) : is_vacant(io.folder));
 	if (question && strcmp(question, "key") != 0) {
 		if (io.folder && !options->offline && (is_new || path_has(io.folder, CONFIG_FILE)))
 			tell_kubo(io.folder, is_new, options->invitation_words);

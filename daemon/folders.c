@@ -1,6 +1,5 @@
 #include "daemon/folders.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <fts.h>
@@ -69,23 +68,35 @@ static bool is_volume(const char *path, const struct stat *st)
 	       stat(parent, &up) == 0 && up.st_dev != st->st_dev;
 }
 
-/* A symbolic link of another user could redirect writes to any file that this process may write. */
+struct link_check {
+	const char *path;
+	uid_t config_owner;
+	struct err *e;
+};
+
+/* Returns 1 with a message for a symbolic link of another user. */
+static int refuse_link(void *arg, int folder, const char *name)
+{
+	const struct link_check *check = arg;
+	struct stat st;
+
+	if (fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) < 0 || !S_ISLNK(st.st_mode) ||
+	    trusted(st.st_uid, check->config_owner))
+		return 0;
+	err_set(check->e, -EINVAL, "%s/%.100s is a symbolic link of another user (%u): remove it",
+		check->path, name, (unsigned)st.st_uid);
+	return 1;
+}
+
+/* A symbolic link of another user could redirect writes to any file that this process may write. A
+ * failed listing only gives a warning, so that the pins can be saved from a failing disk. */
 static int check_links(const char *path, uid_t config_owner, struct err *e)
 {
-	DIR *dir = opendir(path);
-	const struct dirent *entry;
-	struct stat st;
-	int r = 0;
+	const int r = path_list(path, refuse_link, &(struct link_check){ path, config_owner, e });
 
-	while (dir && r == 0 && (entry = readdir(dir)))
-		if (fstatat(dirfd(dir), entry->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
-		    S_ISLNK(st.st_mode) && !trusted(st.st_uid, config_owner))
-			r = err_set(e, -EINVAL,
-				    "%s/%.100s is a symbolic link of another user (%u): remove it",
-				    path, entry->d_name, (unsigned)st.st_uid);
-	if (dir)
-		closedir(dir);
-	return r;
+	if (path_error_is_failure(r))
+		log_warn("cannot list the folder %s: %s. Check the disk", path, strerror(-r));
+	return r == 1 ? -EINVAL : 0;
 }
 
 /* Whether the group may write and has a member besides root, the owner and this user. */

@@ -1,11 +1,15 @@
 #include "daemon/go_find.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 
 #include "gostore/gostore.h"
+#include "util/path.h"
+
+#define LOG_AREA "daemon"
+#include "util/log.h"
 
 #define UNREADABLE 1 /* a time that is older than that of any file */
 
@@ -14,25 +18,40 @@ static int64_t time_of(const struct stat *st)
 	return st->st_mtim.tv_sec * INT64_C(1000000000) + st->st_mtim.tv_nsec;
 }
 
-/* 0: no store. In raft mode, pinfs 0.1 had files in the same folder. */
-static int64_t latest(const char *folder, bool is_raft)
+static int note_time(void *arg, int folder, const char *name)
 {
-	DIR *dir = opendir(folder);
-	int64_t best = dir || errno == ENOENT || errno == ENOTDIR ? 0 : UNREADABLE;
-	struct dirent *ent;
+	int64_t *best = arg;
 	struct stat st;
 
-	if (dir && is_raft &&
-	    (fstatat(dirfd(dir), "raft.db", &st, 0) == 0 ||
-	     fstatat(dirfd(dir), "snapshots", &st, 0) == 0))
-		best = time_of(&st);
-	while (dir && !is_raft && (ent = readdir(dir)))
-		if (fstatat(dirfd(dir), ent->d_name, &st, 0) == 0 && S_ISREG(st.st_mode) &&
-		    time_of(&st) > best)
-			best = time_of(&st);
-	if (dir)
-		closedir(dir);
-	return best;
+	if (fstatat(folder, name, &st, 0) < 0)
+		return path_error_is_failure(-errno) ? -errno : 0;
+	if (S_ISREG(st.st_mode) && time_of(&st) > *best)
+		*best = time_of(&st);
+	return 0;
+}
+
+/* In raft mode, pinfs 0.1 had files in the same folder, so only these two names count. */
+static int read_raft_time(const char *folder, int64_t *ret)
+{
+	struct stat st;
+
+	if (stat(path_in(folder, "raft.db").s, &st) < 0 &&
+	    (errno != ENOENT || stat(path_in(folder, "snapshots").s, &st) < 0))
+		return -errno;
+	*ret = time_of(&st);
+	return 0;
+}
+
+/* Returns the time of the last change of the store in @folder, or 0 if there is no store. */
+static int64_t latest(const char *folder, bool is_raft)
+{
+	int64_t time = 0;
+	const int r = is_raft ? read_raft_time(folder, &time) : path_list(folder, note_time, &time);
+
+	if (path_error_is_failure(r))
+		log_warn("cannot tell whether ipfs-cluster-service has changed %s: %s", folder,
+			 strerror(-r));
+	return r == 0 || path_error_is_absence(r) ? time : UNREADABLE;
 }
 
 /* Takes @folder, if it has a store. */

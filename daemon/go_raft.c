@@ -22,8 +22,9 @@ char *go_raft_own_folder(const struct config *config)
 		free(theirs);
 		return NULL;
 	}
-	if (access(own, F_OK) < 0 &&
-	    (gostore_kind(theirs) != GOSTORE_RAFT || path_has(theirs, FOLDER_PEER))) {
+	/* A folder whose files cannot be looked up is chosen, so that opening it reports that. */
+	if (access(own, F_OK) < 0 && !path_error_is_failure(-errno) &&
+	    (gostore_is_raft(theirs) != 1 || !path_lacks(theirs, FOLDER_PEER))) {
 		free(own);
 		return theirs;
 	}
@@ -34,7 +35,7 @@ char *go_raft_own_folder(const struct config *config)
 bool go_raft_is_due(const struct config *config)
 {
 	char *theirs = go_folder_raft(config), *own = go_raft_own_folder(config);
-	bool due = theirs && own && gostore_kind(theirs) == GOSTORE_RAFT && raft_node_is_new(own) &&
+	bool due = theirs && own && gostore_is_raft(theirs) != 0 && raft_node_is_new(own) &&
 		   !cluster_had_pins(config->folder, NULL);
 
 	free(theirs);

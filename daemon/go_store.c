@@ -24,20 +24,27 @@ struct go_stamp {
 	char history[HISTORY_MAX + 1]; /* empty: none contains the store */
 };
 
-/* Version 0.1.0 had the file in the data folder. */
-static void read_stamp(const struct config *config, struct go_stamp *ret)
+/* Version 0.1.0 had the file in the data folder. Without a file, the stamp is empty. */
+static int read_stamp(const struct config *config, struct go_stamp *ret, struct err *e)
 {
 	char *data = config_resolve_folder(config, config->store.folder);
-	const char *folder =
-	    path_has(config->folder, GO_STORE_STAMP) || !data ? config->folder : data;
-	struct buf b = BUF_INIT(0);
+	const struct path path =
+	    path_in(data && path_lacks(config->folder, GO_STORE_STAMP) ? data : config->folder,
+		    GO_STORE_STAMP);
+	struct buf text = BUF_INIT(0);
+	int r = path_read(path.s, STAMP_MAX, &text, NULL);
 
 	*ret = (struct go_stamp){ 0 };
-	if (path_read(path_in(folder, GO_STORE_STAMP).s, STAMP_MAX, &b, NULL) == 0 &&
-	    buf_terminate(&b) == 0)
-		sscanf((const char *)b.data, "%" SCNd64 " %12s", &ret->time, ret->history);
-	buf_deinit(&b);
+	if (r == 0)
+		r = buf_terminate(&text);
+	if (r == 0)
+		sscanf((const char *)text.data, "%" SCNd64 " %12s", &ret->time, ret->history);
+	buf_deinit(&text);
 	free(data);
+	return path_error_is_failure(r)
+		   ? err_set(e, r, "cannot read %s: %s. Check the disk, or remove that file",
+			     path.s, strerror(-r))
+		   : 0;
 }
 
 /* A name that changes when the pinset is removed or replaced. */
@@ -64,8 +71,8 @@ static int write_stamp(const struct config *config, const struct go_stamp *stamp
 	char text[STAMP_MAX + 1];
 	struct go_stamp before;
 
-	read_stamp(config, &before);
-	if (before.time == stamp->time && strcmp(before.history, stamp->history) == 0)
+	if (read_stamp(config, &before, NULL) == 0 && before.time == stamp->time &&
+	    strcmp(before.history, stamp->history) == 0)
 		return 0; /* nothing to write, so a start succeeds on a full disk */
 	snprintf(text, sizeof(text), "%" PRId64 "%s%s", stamp->time, *stamp->history ? " " : "",
 		 stamp->history);
@@ -201,8 +208,10 @@ static int decide(const struct config *config, const struct options *options, st
 	struct gostore named = gostore_of(config, found->v[0].folder, false);
 	bool unused = is_new(config, store), same;
 	struct go_stamp before;
+	const int r = read_stamp(config, &before, e);
 
-	read_stamp(config, &before);
+	if (r < 0)
+		return r;
 	same = continues(config, store, &before);
 	if (unused && same) /* earlier versions recorded also stores of which they used nothing */
 		before.time = 0;
@@ -264,9 +273,10 @@ static int merge_history(const struct config *config, const struct gostore *from
 			 struct store *store, struct err *e)
 {
 	struct go_stamp now;
-	int r;
+	int r = read_stamp(config, &now, e);
 
-	read_stamp(config, &now);
+	if (r < 0)
+		return r;
 	if (first)
 		now.time = 0;
 	name_history(store, now.history);
@@ -313,10 +323,10 @@ static int take(const struct config *config, const struct options *options, stru
 int go_store_take_again(const struct config *config, struct store *store, struct err *e)
 {
 	struct go_stamp of;
+	const int r = read_stamp(config, &of, e);
 
-	read_stamp(config, &of);
-	if (!continues(config, store, &of))
-		return 0;
+	if (r < 0 || !continues(config, store, &of))
+		return r;
 	of.time = 0;
 	return write_stamp(config, &of, e);
 }

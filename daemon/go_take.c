@@ -123,9 +123,11 @@ static int take_pinset(struct taking *taking)
 static int take(void *arg)
 {
 	struct taking *taking = arg;
+	const int is_raft = gostore_is_raft(taking->from.folder);
 
-	return gostore_kind(taking->from.folder) == GOSTORE_RAFT ? take_pinset(taking)
-								 : take_history(taking);
+	if (is_raft < 0)
+		return err_sys(taking->e, is_raft, "%s", taking->from.folder);
+	return is_raft ? take_pinset(taking) : take_history(taking);
 }
 
 static void report(const struct taking *taking, uint64_t before)
@@ -201,7 +203,7 @@ int go_take_look(const struct gostore *from, struct err *e)
 	uint64_t n = 0;
 	int r = 0;
 
-	if (gostore_kind(from->folder) != GOSTORE_RAFT)
+	if (gostore_is_raft(from->folder) != 1)
 		r = gostore_blocks(from, count_block, &n, &found, &why);
 	if (r == 0 && n == 0)
 		r = gostore_pins(from, count_pin, &n, &found, &why);

@@ -34,18 +34,20 @@ struct init_file {
 	char kept[INIT_KEPT_MAX];
 };
 
+/* A file that the disk fails to look up counts as existing, so that it is not replaced. */
 static bool exists(const char *folder, const char *name)
 {
 	struct stat st;
 
-	return lstat(path_in(folder, name).s, &st) == 0;
+	return lstat(path_in(folder, name).s, &st) == 0 || path_error_is_failure(-errno);
 }
 
 static bool has_content(const char *folder, const char *name)
 {
 	struct stat st;
 
-	return lstat(path_in(folder, name).s, &st) == 0 && st.st_size > 0;
+	return lstat(path_in(folder, name).s, &st) == 0 ? st.st_size > 0
+							: path_error_is_failure(-errno);
 }
 
 /* Copies a file to the dated name file->kept. Returns -EEXIST if that name is taken. */
@@ -89,6 +91,18 @@ static int keep(const char *folder, struct init_file *file, struct err *e)
 	return r < 0 ? err_sys(e, r, "cannot keep a copy of %s/%s", folder, file->name) : 0;
 }
 
+static bool has_text(const char *path, const struct buf *text)
+{
+	struct buf found = BUF_INIT(0);
+	const bool is_same = path_read(path, KEPT_BYTES_MAX, &found, NULL) == 0 &&
+			     found.len == text->len &&
+			     (found.len == 0 || memcmp(found.data, text->data, found.len) == 0);
+
+	buf_wipe(&found);
+	return is_same;
+}
+
+/* Restores a file from its copy. If that fails, the copy stays. */
 static void undo(const char *folder, const struct init_file *file)
 {
 	const struct path path = path_in(folder, file->name), kept = path_in(folder, file->kept);
@@ -100,10 +114,11 @@ static void undo(const char *folder, const struct init_file *file)
 		if (!is_link)
 			unlink(path.s);
 	} else if (is_link || rename(kept.s, path.s) < 0) { /* rename fails on a mount point. */
-		if (path_read(kept.s, KEPT_BYTES_MAX, &text, NULL) == 0)
-			path_rewrite(path.s, text.data, text.len, 0600, NULL);
+		if (path_read(kept.s, KEPT_BYTES_MAX, &text, NULL) == 0 &&
+		    (has_text(path.s, &text) ||
+		     path_rewrite(path.s, text.data, text.len, 0600, NULL) == 0))
+			unlink(kept.s);
 		buf_wipe(&text);
-		unlink(kept.s);
 	}
 }
 
@@ -237,31 +252,34 @@ static bool is_set(const char *variable)
 	return value && *value;
 }
 
-/* Loads service.json unchanged. Returns NULL if the file is missing or is not JSON. With @valid,
- * also returns NULL if the configuration is invalid. */
-static json_t *service_load(const char *folder, bool valid)
+/* Loads service.json unchanged. *@ret is NULL if the file is missing or is not JSON, and with
+ * @valid also if the configuration is invalid. Returns -errno if the disk fails. */
+static int service_load(const char *folder, bool valid, json_t **ret, struct err *e)
 {
 	struct conf_source src = { .file = CONFIG_FILE };
 	struct buf text = BUF_INIT(TEXT_MAX);
 	struct config *config = NULL;
-	json_t *doc = NULL;
+	const int r = path_read(path_in(folder, CONFIG_FILE).s, CONFIG_BYTES_MAX, &text, NULL);
 
-	if (path_read(path_in(folder, CONFIG_FILE).s, CONFIG_BYTES_MAX, &text, NULL) == 0 &&
-	    (!valid || config_parse(text.data, text.len, &src, &config, NULL) == 0))
-		config_text_load(CONFIG_FILE, text.data, text.len, &doc, NULL);
+	*ret = NULL;
+	if (r == 0 && (!valid || config_parse(text.data, text.len, &src, &config, NULL) == 0))
+		config_text_load(CONFIG_FILE, text.data, text.len, ret, NULL);
 	buf_wipe(&text);
 	config_free(config);
-	return doc;
+	return path_error_is_failure(r) ? err_sys(e, r, "cannot read %s/" CONFIG_FILE, folder) : 0;
 }
 
 int init_find_identity(const char *folder, struct identity *ret, bool *ret_is_new, struct err *e)
 {
 	bool there = exists(folder, CONFIG_IDENTITY_FILE);
-	json_t *old = there ? NULL : service_load(folder, false);
-	json_t *cluster = conf_get(old, "cluster"); /* old files contain the identity themselves */
-	bool kept = there || conf_get(cluster, "private_key");
-	int r;
+	json_t *old = NULL, *cluster;
+	bool kept;
+	int r = there ? 0 : service_load(folder, false, &old, e);
 
+	if (r < 0)
+		return r;
+	cluster = conf_get(old, "cluster"); /* old files contain the identity themselves */
+	kept = there || conf_get(cluster, "private_key");
 	if (kept || is_set("CLUSTER_ID") || is_set("CLUSTER_PRIVATEKEY"))
 		r = config_identity_load(folder, cluster, ret, e);
 	else
@@ -350,13 +368,16 @@ static int edit_service(const struct init_options *options, struct plan *plan, j
 static int plan_keep(const struct init_options *options, struct plan *plan, struct init_result *ret,
 		     struct err *e)
 {
-	json_t *doc = service_load(options->folder, true), *before = json_deep_copy(doc);
+	json_t *doc;
+	int r = service_load(options->folder, true, &doc, e);
+	json_t *before = json_deep_copy(doc);
 	/* Old files contain the private key themselves. */
 	bool has_key = conf_get(conf_get(doc, "cluster"), "private_key");
 	bool changes = options->random_ports || options->http_rights || options->ask_secret ||
 		       options->on_demand || options->join;
-	int r;
 
+	if (r < 0)
+		goto out;
 	if (!doc || options->n_peers > 0 || ((plan->there.identity || has_key) && !changes)) {
 		r = refuse_existing(options, CONFIG_FILE, e);
 		goto out;

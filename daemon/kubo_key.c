@@ -12,7 +12,7 @@
  * stays, and only a running peer replaces a key by none. */
 static bool is_certain(const struct config *config)
 {
-	return !path_has(config->folder, SWARM_KEY_FILE) ||
+	return path_lacks(config->folder, SWARM_KEY_FILE) ||
 	       (config->cluster.has_secret && lockfile_holder(config->folder) == 0);
 }
 

@@ -1,5 +1,4 @@
 /* The commands of pinfs(1), and moving to the background when the mount is ready. */
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -21,6 +20,7 @@
 #include "daemon/secret.h"
 #include "fs/fs.h"
 #include "types/hash.h"
+#include "util/path.h"
 #define LOG_AREA "config"
 #include "util/log.h"
 #include "util/path.h"
@@ -96,21 +96,20 @@ static int wait_for_child(int pipe_end, pid_t pid)
 	return WEXITSTATUS(status);
 }
 
+static int close_unless_kept(void *kept, int folder, const char *name)
+{
+	const int fd = atoi(name);
+
+	if (fd > STDERR_FILENO && fd != folder && fd != *(int *)kept)
+		close(fd);
+	return 0;
+}
+
 /* Closes inherited descriptors but @kept, because they may hold locks of the calling script:
  * flock(1) would wait for this process. To be called before any library opens a descriptor. */
 static void close_inherited(int kept)
 {
-	DIR *dir = opendir("/proc/self/fd");
-	struct dirent *entry;
-
-	while (dir && (entry = readdir(dir))) {
-		int fd = atoi(entry->d_name);
-
-		if (fd > STDERR_FILENO && fd != dirfd(dir) && fd != kept)
-			close(fd);
-	}
-	if (dir)
-		closedir(dir);
+	path_list("/proc/self/fd", close_unless_kept, &kept);
 }
 
 static int run_in_background(const struct options *options)

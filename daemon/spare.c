@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 
 #include "store/copy.h"
@@ -29,12 +30,30 @@ static int64_t last_change(const struct spare *spare)
 		   : st.st_mtim.tv_sec * NS_PER_S + st.st_mtim.tv_nsec;
 }
 
+/* Returns how the data file is lost, or NULL if it is to be opened. @status is the result of
+ * store_verify. */
+static const char *describe_loss(const struct store_options *store_options, int status)
+{
+	if (status == -EBADMSG)
+		return "damaged";
+	/* An empty data folder can be the place of a disk that is not mounted. */
+	if (path_lacks(store_options->folder, "lock.mdb"))
+		return NULL;
+	if (status == -ENOENT)
+		return "missing";
+	/* The disk may recover, so an unreadable file is never replaced. */
+	return store_options->read_only && (status == -EIO || status == -EUCLEAN) ? "unreadable"
+										  : NULL;
+}
+
 int spare_recover(struct spare *spare, const char *config_folder,
 		  const struct store_options *store_options, struct err *e)
 {
 	struct store_options copy = *store_options;
 	int status = store_verify(store_options), r = 0;
+	const char *loss = describe_loss(store_options, status);
 	char time[RFC3339_LEN + 1] = "";
+	int copy_status;
 	bool has_copy;
 
 	spare->data_folder = store_options->folder;
@@ -42,12 +61,19 @@ int spare_recover(struct spare *spare, const char *config_folder,
 	if (!spare->folder)
 		return err_sys(e, -ENOMEM, "starting");
 	spare->copied_ns = last_change(spare);
-	/* An empty data folder can be the place of a disk that is not mounted. */
-	if (status != -EBADMSG &&
-	    (status != -ENOENT || !path_has(store_options->folder, "lock.mdb")))
+	if (!loss)
 		return 0;
 	copy.folder = spare->folder;
-	has_copy = store_verify(&copy) == 0;
+	copy_status = store_verify(&copy);
+	has_copy = copy_status == 0;
+	/* A start without pins would soon replace the copy, which may be intact. */
+	if (!store_options->read_only && copy_status != -EBADMSG && copy_status != -ENOTSUP &&
+	    path_error_is_failure(copy_status))
+		return err_set(
+		    e, copy_status,
+		    "%s/data.mdb is %s, and its copy in %s cannot be read: %s. Check the "
+		    "disk. To start without pins, move the folder of the copy away",
+		    spare->data_folder, loss, spare->folder, strerror(-copy_status));
 	if (!has_copy && (status == -ENOENT || store_options->read_only))
 		return 0;
 	spare->recovered = true;
@@ -58,7 +84,7 @@ int spare_recover(struct spare *spare, const char *config_folder,
 		return r;
 	rfc3339_format(last_change(spare) / NS_PER_S, time);
 	log_warn("%s/data.mdb is %s; continuing %s%s. Other peers have the later changes",
-		 spare->data_folder, status == -EBADMSG ? "damaged" : "missing",
+		 spare->data_folder, loss,
 		 has_copy ? "with the copy, whose last change is of "
 			  : "without pins, since there is no copy",
 		 has_copy ? time : "");
@@ -119,7 +145,7 @@ void spare_deinit(struct spare *spare)
 
 int spare_problem(const struct spare *spare, struct buf *out)
 {
-	if (!path_has(spare->data_folder, "data.mdb.damaged"))
+	if (path_find(spare->data_folder, "data.mdb.damaged") != 1)
 		return 0;
 	return buf_printf(out,
 			  "the data file was damaged: pinfs renamed it to %s/data.mdb.damaged, and "

@@ -1,4 +1,3 @@
-#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,6 +22,7 @@ static const struct kind tables_kind = { ".sst", 6 }, values_kind = { ".vlog", 6
 /* ---- files ---- */
 
 struct ids {
+	const struct kind *kind;
 	uint64_t *v; /* sorted */
 	size_t n;
 };
@@ -40,8 +40,23 @@ static int compare_ids(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
-static int add_id(struct ids *ids, uint64_t id)
+/* Returns whether @name is that of a file of this @kind, and its ID in *@ret. */
+static bool parse_name(const char *name, const struct kind *kind, uint64_t *ret)
 {
+	char expected[BADGER_NAME_MAX];
+
+	*ret = strtoull(name, NULL, 10);
+	print_name(expected, kind, *ret);
+	return strcmp(expected, name) == 0;
+}
+
+static int add_id(void *arg, int folder, const char *name)
+{
+	struct ids *ids = arg;
+	uint64_t id;
+
+	if (!parse_name(name, ids->kind, &id))
+		return 0;
 	if (ids->n == FILES_MAX)
 		return -EFBIG;
 	if (array_room(ids->v, ids->n) < 0)
@@ -51,36 +66,30 @@ static int add_id(struct ids *ids, uint64_t id)
 }
 
 /* Lists the files of one kind; the caller frees @ret->v. */
-static int list_files(const char *folder, const struct kind *kind, struct ids *ret)
+static int list_files(struct badger *badger, const struct kind *kind, struct ids *ret)
 {
-	DIR *dir = opendir(folder);
-	struct dirent *file;
-	int r = dir ? 0 : -errno;
+	int r;
 
-	while (r == 0 && (file = readdir(dir))) {
-		uint64_t id = strtoull(file->d_name, NULL, 10);
-		char name[BADGER_NAME_MAX];
-
-		print_name(name, kind, id);
-		if (strcmp(name, file->d_name) == 0)
-			r = add_id(ret, id);
-	}
-	if (dir)
-		closedir(dir);
+	ret->kind = kind;
+	r = scan_list(badger->scan, ".", add_id, ret, badger->e);
 	if (ret->n > 0)
 		qsort(ret->v, ret->n, sizeof(*ret->v), compare_ids);
 	return r;
 }
 
-bool badger_is_store(const char *folder)
+static int is_value_log(void *arg, int folder, const char *name)
 {
-	struct ids logs = { 0 };
-	bool is;
+	uint64_t id;
 
-	list_files(folder, &values_kind, &logs);
-	is = logs.n > 0 || path_has(folder, "MANIFEST");
-	free(logs.v);
-	return is;
+	return parse_name(name, &values_kind, &id);
+}
+
+int badger_is_store(const char *folder)
+{
+	const int has_manifest = path_find(folder, "MANIFEST");
+	const int has_log = has_manifest == 1 ? 1 : path_list(folder, is_value_log, NULL);
+
+	return has_log != 0 ? has_log : has_manifest;
 }
 
 /* Opens the file @badger->name. Returns 1 or a negative errno; in salvage mode, returns 0 if the
@@ -105,7 +114,7 @@ static int read_manifest(struct badger *badger, struct badger_tables *ret)
 	int r;
 
 	/* This guess applies if the manifest does not give the version. */
-	badger->v1 = !path_has(scan_folder(badger->scan), "KEYREGISTRY");
+	badger->v1 = path_lacks(scan_folder(badger->scan), "KEYREGISTRY");
 	snprintf(badger->name, sizeof(badger->name), "MANIFEST");
 	r = open_file(badger, &file);
 	if (r > 0)
@@ -133,7 +142,7 @@ static int read_table(struct badger *badger, const struct badger_table *table)
 static int read_other_tables(struct badger *badger, const struct badger_tables *known)
 {
 	struct ids ids = { 0 };
-	int r = list_files(scan_folder(badger->scan), &tables_kind, &ids);
+	int r = list_files(badger, &tables_kind, &ids);
 
 	for (size_t i = 0, k = 0; r == 0 && i < ids.n; i++) {
 		while (k < known->n && known->v[k].id < ids.v[i])
@@ -172,7 +181,7 @@ static int check_head(struct badger *badger, struct span file)
 static int open_value_logs(struct badger *badger)
 {
 	struct ids ids = { 0 };
-	int r = list_files(scan_folder(badger->scan), &values_kind, &ids);
+	int r = list_files(badger, &values_kind, &ids);
 
 	if (r == 0 && ids.n > 0) {
 		badger->logs = calloc(ids.n, sizeof(*badger->logs));
@@ -267,7 +276,7 @@ static int salvage_value_logs(struct badger *badger)
 static int read_changes(struct badger *badger)
 {
 	struct ids ids = { 0 };
-	int r = list_files(scan_folder(badger->scan), &changes_kind, &ids);
+	int r = list_files(badger, &changes_kind, &ids);
 
 	for (size_t i = 0; r == 0 && i < ids.n; i++) {
 		struct span file = { 0 };

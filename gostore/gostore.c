@@ -1,6 +1,5 @@
 #include "gostore/gostore.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -26,7 +25,7 @@ struct receiver {
 
 /* Returns whether @name is numbered, as tables and logs are. A file with another name could be the
  * log of any program. */
-static bool is_numbered(const char *name)
+static int is_numbered(void *arg, int folder, const char *name)
 {
 	static const char *const endings[] = { ".sst", ".ldb", ".log", ".vlog" };
 	const char *ending = name + strspn(name, "0123456789");
@@ -37,21 +36,21 @@ static bool is_numbered(const char *name)
 	return false;
 }
 
-enum gostore_kind gostore_kind(const char *folder)
+int gostore_is_raft(const char *folder)
 {
-	enum gostore_kind kind = GOSTORE_NONE;
-	struct dirent *entry;
-	DIR *dir;
+	const int has_log = path_find(folder, "raft.db");
+	const int has_snapshots = has_log == 1 ? 1 : path_find(folder, "snapshots");
 
-	if (path_has(folder, "raft.db") || path_has(folder, "snapshots"))
-		return GOSTORE_RAFT;
-	dir = opendir(folder);
-	while (dir && kind == GOSTORE_NONE && (entry = readdir(dir)))
-		if (is_numbered(entry->d_name))
-			kind = GOSTORE_CRDT;
-	if (dir)
-		closedir(dir);
-	return kind;
+	return has_snapshots != 0 ? has_snapshots : has_log;
+}
+
+int gostore_is_store(const char *folder)
+{
+	int r = gostore_is_raft(folder);
+
+	if (r == 0)
+		r = path_list(folder, is_numbered, NULL);
+	return path_error_is_absence(r) ? 0 : r;
 }
 
 /* ---- namespaces ---- */
@@ -151,15 +150,19 @@ static int find_namespace(const struct gostore *store, scan_reader read, char re
 static int run(const struct gostore *store, const char *place, struct scan_query query,
 	       struct gostore_found *ret, struct err *e)
 {
-	bool raft = gostore_kind(store->folder) == GOSTORE_RAFT;
+	const int is_raft = gostore_is_raft(store->folder);
 	scan_reader read = raft_read;
 	char prefix[PREFIX_MAX + sizeof(BLOCKS)] = "";
 	struct receiver *receiver = query.arg;
 
-	if (!raft) {
-		int r;
+	if (is_raft < 0)
+		return err_sys(e, is_raft, "%s", store->folder);
+	if (!is_raft) {
+		int r = badger_is_store(store->folder);
 
-		read = badger_is_store(store->folder) ? badger_read : lsm_read;
+		/* If the folder cannot be listed, lsm_read reports that. It also finds that the
+		 * files of Badger are not its own. */
+		read = r == 1 ? badger_read : lsm_read;
 		r = find_namespace(store, read, prefix, e);
 		if (r < 0)
 			return r;

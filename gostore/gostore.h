@@ -20,15 +20,12 @@
 #include "types/peerid.h"
 #include "util/err.h"
 
-/* The consensus mode that a store was written in. GOSTORE_NONE means that there is no store. */
-enum gostore_kind {
-	GOSTORE_NONE,
-	GOSTORE_CRDT,
-	GOSTORE_RAFT
-};
+/* Returns 1 if the names of the files in @folder are those of a store in raft mode, 0 if they are
+ * not, or -errno if that is unknown. */
+int gostore_is_raft(const char *folder);
 
-/* Returns the kind of store in @folder, judging by the names of its files. */
-enum gostore_kind gostore_kind(const char *folder);
+/* Works like gostore_is_raft, for a store in either mode. */
+int gostore_is_store(const char *folder);
 
 /* Which store to read, and how. The strings are borrowed. */
 struct gostore {

@@ -1,5 +1,4 @@
 /* Reads the folder of a pebble or leveldb store: selects the live files and their order. */
-#include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -27,7 +26,8 @@ struct file {
 };
 
 struct folder {
-	struct file *files; /* tables and logs, by number */
+	uint64_t manifest_marker, format_marker; /* the highest numbers of these markers */
+	struct file *files;                      /* tables and logs, by number */
 	size_t n;
 	char manifest[256]; /* the manifest's file name */
 	unsigned format;    /* assumed for tables that do not state their format */
@@ -76,34 +76,31 @@ static int compare_files(const void *a, const void *b)
 	return (x->number > y->number) - (x->number < y->number);
 }
 
-static int list_folder(const char *path, struct folder *ret, struct err *e)
+static int note_entry(void *arg, int fd, const char *name)
 {
-	uint64_t manifest = 0, version = 0;
-	const struct dirent *ent;
-	DIR *dir = opendir(path);
-	const char *value;
-	int r = 0;
+	struct folder *folder = arg;
+	const char *value = read_marker(name, MARKER_MANIFEST, &folder->manifest_marker);
 
-	if (!dir)
-		return err_sys(e, -errno, "%s", path);
-	while (r == 0 && (ent = readdir(dir))) {
-		value = read_marker(ent->d_name, MARKER_MANIFEST, &manifest);
-		if (value)
-			snprintf(ret->manifest, sizeof(ret->manifest), "%s", value);
-		value = read_marker(ent->d_name, MARKER_FORMAT, &version);
-		if (value) {
-			unsigned long store_format = strtoul(value, NULL, 10);
+	if (value)
+		snprintf(folder->manifest, sizeof(folder->manifest), "%s", value);
+	value = read_marker(name, MARKER_FORMAT, &folder->format_marker);
+	if (value) {
+		unsigned long store_format = strtoul(value, NULL, 10);
 
-			if (store_format >= STORE_COLUMNS)
-				ret->format = TABLE_COLUMNS;
-			else if (store_format >= STORE_VALUE_PREFIX)
-				ret->format = TABLE_VALUE_PREFIX;
-			else
-				ret->format = TABLE_LEVELDB;
-		}
-		r = add_file(ret, ent->d_name);
+		if (store_format >= STORE_COLUMNS)
+			folder->format = TABLE_COLUMNS;
+		else if (store_format >= STORE_VALUE_PREFIX)
+			folder->format = TABLE_VALUE_PREFIX;
+		else
+			folder->format = TABLE_LEVELDB;
 	}
-	closedir(dir);
+	return add_file(folder, name);
+}
+
+static int list_folder(struct scan *scan, struct folder *ret, struct err *e)
+{
+	const int r = scan_list(scan, ".", note_entry, ret, e);
+
 	if (ret->n > 0)
 		qsort(ret->files, ret->n, sizeof(*ret->files), compare_files);
 	return r;
@@ -232,7 +229,7 @@ static int read_file(struct scan *scan, struct folder *folder, const struct file
 int lsm_read(struct scan *scan, struct err *e)
 {
 	struct folder folder = { .version = LSM_ANY_VERSION };
-	int r = list_folder(scan_folder(scan), &folder, e);
+	int r = list_folder(scan, &folder, e);
 
 	if (r == 0 && !scan_salvages(scan))
 		r = choose_files(scan, &folder, e);

@@ -66,7 +66,7 @@ static int check_complete(struct scan *scan, const struct raft_store *store,
 
 static int open_log(struct scan *scan, struct raft_store *store, struct err *e)
 {
-	if (path_has(scan_folder(scan), RAFT_LOG_FILE))
+	if (!path_lacks(scan_folder(scan), RAFT_LOG_FILE))
 		return raft_log_open(scan, &store->log, e);
 	return store->snapshot.index == IMPORT_INDEX
 		   ? 0

@@ -13,8 +13,8 @@ int lsm_read(struct scan *scan, struct err *e);
 /* Reads a store of Badger, version 1 or 3. */
 int badger_read(struct scan *scan, struct err *e);
 
-/* Returns whether @folder contains a Badger store. */
-bool badger_is_store(const char *folder);
+/* Returns 1 if @folder contains a Badger store, 0 if it does not, or -errno if that is unknown. */
+int badger_is_store(const char *folder);
 
 /* Reads a raft store: the pins of its snapshot and its log. Each pin is reported in the form that a
  * crdt store uses, but without the configurable key prefix. The key is "/s/k/<CID>/v" with the CID

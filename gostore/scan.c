@@ -130,6 +130,33 @@ int scan_damaged(struct scan *scan, struct err *e, const char *file, const char 
 	return 0;
 }
 
+struct listing {
+	path_entry_fn fn;
+	void *arg;
+	int status; /* the last result of @fn */
+};
+
+static int pass_entry(void *arg, int folder, const char *name)
+{
+	struct listing *listing = arg;
+
+	listing->status = listing->fn(listing->arg, folder, name);
+	return listing->status;
+}
+
+int scan_list(struct scan *scan, const char *name, path_entry_fn fn, void *arg, struct err *e)
+{
+	const struct path path = path_in(scan->query->folder, name);
+	struct listing listing = { .fn = fn, .arg = arg };
+	const int r = path_list(path.s, pass_entry, &listing);
+
+	if (r == 0 || listing.status < 0)
+		return r;
+	if (path_error_is_failure(r) && r != -ENOMEM && r != -EMFILE)
+		return scan_damaged(scan, e, name, "the folder cannot be listed: %s", strerror(-r));
+	return err_sys(e, r, "%s", strcmp(name, ".") == 0 ? scan->query->folder : path.s);
+}
+
 /* ---- entries ---- */
 
 static int remember(struct scan *scan, struct span key, uint64_t version, unsigned flags)

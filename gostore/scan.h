@@ -17,6 +17,7 @@
 
 #include "gostore/bytes.h"
 #include "util/err.h"
+#include "util/path.h"
 
 struct scan;
 
@@ -103,6 +104,12 @@ int scan_value(struct scan *scan, struct span value);
 /* Returns whether the entry just reported is live, but neither it nor a duplicate (SCAN_COPY) has a
  * readable value. The reader can then name the damaged file with scan_damaged. */
 bool scan_is_lost(const struct scan *scan);
+
+/* Calls @fn for each entry of the folder @name of the store, which is "." for the store's own
+ * folder. Returns 0, the error of @fn, or another -errno. A folder that the disk fails to list is
+ * reported with scan_damaged, so that a salvage continues with the entries that @fn has received.
+ */
+int scan_list(struct scan *scan, const char *name, path_entry_fn fn, void *arg, struct err *e);
 
 /* Reports damage in @file. Returns -EBADMSG with a message that names the file. When salvaging,
  * logs a warning and returns 0, and the reader continues after the damage. */

@@ -1,6 +1,5 @@
 #include "gostore/snapshot.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <jansson.h>
@@ -69,20 +68,20 @@ static void insert(struct names *names, const struct name *name)
 	names->v[i] = *name;
 }
 
-static int list(struct scan *scan, struct names *ret, struct err *e)
+static int note_entry(void *names, int folder, const char *text)
 {
-	DIR *dir = opendir(path_in(scan_folder(scan), FOLDER).s);
-	int r = dir || errno == ENOENT ? 0 : -errno;
-	const struct dirent *entry;
 	struct name name;
 
+	if (parse(text, &name))
+		insert(names, &name);
+	return 0;
+}
+
+static int list(struct scan *scan, struct names *ret, struct err *e)
+{
 	ret->n = 0;
-	while (dir && (entry = readdir(dir)))
-		if (parse(entry->d_name, &name))
-			insert(ret, &name);
-	if (dir)
-		closedir(dir);
-	return r < 0 ? err_sys(e, r, "%s/" FOLDER, scan_folder(scan)) : 0;
+	return path_lacks(scan_folder(scan), FOLDER) ? 0
+						     : scan_list(scan, FOLDER, note_entry, ret, e);
 }
 
 /* ---- the checksum, CRC-64 as in xz ---- */

@@ -145,6 +145,8 @@ static int put_aside(const char *folder)
 	snprintf(name, sizeof(name), "%s.damaged", data.s);
 	while (access(name, F_OK) == 0)
 		snprintf(name, sizeof(name), "%s.damaged.%u", data.s, ++n);
+	if (errno != ENOENT)
+		return -errno;
 	return rename(data.s, name) < 0 && errno != ENOENT ? -errno : 0;
 }
 

@@ -144,7 +144,7 @@ int store_verify_here(const struct store_options *opt, const atomic_bool *end)
 	r = store_read(store, &txn);
 	if (r < 0)
 		goto out_store;
-	if (!end && meta_get(txn, MARK_RUNNING, &val) < 0)
+	if (!end && meta_get(txn, MARK_RUNNING, &val) == -ENOENT)
 		goto out_txn; /* the file was closed cleanly */
 	r = verify_tables(txn, end);
 	if (r < 0)
@@ -171,7 +171,9 @@ int store_verify(const struct store_options *opt)
 	int status, null;
 	pid_t pid;
 
-	if (stat(path_in(opt->folder, "data.mdb").s, &st) < 0 || st.st_size == 0)
+	if (stat(path_in(opt->folder, "data.mdb").s, &st) < 0)
+		return path_error_is_absence(-errno) ? -ENOENT : -errno;
+	if (st.st_size == 0)
 		return -ENOENT;
 	pid = fork();
 	if (pid < 0)
