@@ -272,6 +272,8 @@ int store_open(const struct store_options *opt, struct mbox *loop, struct store 
 		store_close(store);
 		return r;
 	}
+	if (!store->read_only && !store->temporary)
+		map_watch(store, true);
 	*ret = store;
 	return 0;
 }
@@ -295,6 +297,7 @@ void store_close(struct store *store)
 		return;
 	if (store->started)
 		writer_stop(store);
+	map_watch(store, false);
 	/* Remove MARK_RUNNING only if this process has set it. */
 	if (store->started || (store->marked && !store->killed)) {
 		if (!store->read_only && disk_check_file(store) == 0 && forget_running(store) < 0)

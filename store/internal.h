@@ -207,7 +207,7 @@ struct store {
 /* ---- access to tables: table.c ---- */
 
 /* Converts a result of LMDB, which is 0, a positive errno value or one of LMDB's own negative
- * codes, to 0 or -errno. */
+ * codes, to 0 or -errno. A damaged page ends a running peer (map_end_if_watched). */
 int lmdb_errno(int code);
 
 /* Returns an MDB_val that points to the @n bytes at @data. */
@@ -341,6 +341,19 @@ int generation_adopt(struct store *store, MDB_txn *txn, MDB_dbi main_dbi, uint64
 
 /* Checks the version of LMDB, and opens data.mdb as store->env. Returns 0 or -errno. */
 int env_open(struct store *store, const struct store_options *opt, struct err *e);
+
+/* Makes @store the one that map_end_if_watched blames for damage, or ends that if @is_watched is
+ * false. A running peer has one store that it writes. */
+void map_watch(struct store *store, bool is_watched);
+
+/* Ends the process with a message if a store is watched. Call it when LMDB has found a damaged
+ * page: many readers would take that error for a missing row, or for the end of a table. The next
+ * start finds the damage, and continues with the copy of the store. */
+void map_end_if_watched(const char *why);
+
+/* Works like map_end_if_watched if the list of tables of the watched store is damaged. LMDB reports
+ * that only as MDB_BAD_TXN, which has other causes too. */
+void map_check_watched(void);
 
 /* Sets @e to a message about the error @r of data.mdb, with advice if the file is damaged. @doing
  * names the failed action, such as "opening". Returns @r. */

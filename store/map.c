@@ -108,6 +108,43 @@ static void on_damage(MDB_env *env, const char *why)
 	_exit(STORE_EXIT_DAMAGED);
 }
 
+static _Atomic(struct store *) watched;
+
+void map_watch(struct store *store, bool is_watched)
+{
+	if (is_watched)
+		atomic_store(&watched, store);
+	else
+		atomic_compare_exchange_strong(&watched, &store, NULL);
+}
+
+void map_end_if_watched(const char *why)
+{
+	struct store *store = atomic_load(&watched);
+
+	/* A file that another program has overwritten is not damaged, and is reported as it is. */
+	if (store && disk_check_file(store) == 0)
+		on_damage(store->env, why);
+}
+
+void map_check_watched(void)
+{
+	const struct store *store = atomic_load(&watched);
+	MDB_val key = val_of("?", 1), value;
+	MDB_txn *txn;
+	MDB_dbi tables;
+	int code;
+
+	if (!store || mdb_txn_begin(store->env, NULL, MDB_RDONLY, &txn) != 0)
+		return;
+	code = mdb_dbi_open(txn, NULL, 0, &tables);
+	if (code == 0)
+		code = mdb_get(txn, tables, &key, &value);
+	mdb_txn_abort(txn);
+	if (code == MDB_CORRUPTED || code == MDB_PAGE_NOTFOUND)
+		map_end_if_watched(mdb_strerror(code));
+}
+
 static int map_explain(const struct store *store, int code, struct err *e)
 {
 	if (code == MDB_VERSION_MISMATCH)

@@ -29,12 +29,16 @@ int lmdb_errno(int code)
 		return -EIO;
 	case MDB_CORRUPTED:
 	case MDB_PAGE_NOTFOUND:
+		map_end_if_watched(mdb_strerror(code));
+		return -EBADMSG;
 	case MDB_VERSION_MISMATCH:
 	case MDB_INVALID:
 	case MDB_INCOMPATIBLE:
 		return -EBADMSG;
-	case MDB_BAD_VALSIZE:
 	case MDB_BAD_TXN:
+		map_check_watched();
+		return -EPROTO;
+	case MDB_BAD_VALSIZE:
 	case MDB_BAD_DBI:
 	case MDB_BAD_RSLOT:
 		return -EPROTO;

@@ -112,6 +112,20 @@ copy_has() {
 	pins_same "$exported"
 }
 
+@test "a damaged page is not taken for a missing pin: the lookup ends the peer" {
+	local cid
+	peer_with 2000
+	cid=$(head -n 1 "$exported" | cids)
+	# The first two pages say where the tables begin, and stay intact.
+	dd if=/dev/zero of="$data" bs=4096 seek=2 count=$(($(stat -c %s "$data") / 4096 - 2)) conv=notrunc status=none
+	run ! stat "$M/pins/$cid.json"
+	wait_for 20 gone "$(pid_of "$M")"
+	grep -F "$data is damaged" "$M.log"
+	rm "$M.pid"
+	pinfs_start "$M" "$D" -o offline
+	pins_same "$exported"
+}
+
 @test "a damaged data file on a read-only disk is not replaced: -o offline,ro shows the copy" {
 	peer_with 2000
 	pinfs_kill9 "$M"
