@@ -255,8 +255,9 @@ static int apply_file(struct store *store, const char *path, struct bulk_mark *m
 		return errno == ENOENT ? forget_mark(store, mark) : -errno;
 	size = lseek(fd, 0, SEEK_END);
 	if (size < 0 || (uint64_t)size != mark->end) {
+		r = size < 0 ? -errno : forget_mark(store, mark);
 		close(fd);
-		return forget_mark(store, mark);
+		return r;
 	}
 	record = mmap(NULL, mark->end, PROT_READ, MAP_PRIVATE, fd, 0);
 	r = record == MAP_FAILED ? -errno : 0;

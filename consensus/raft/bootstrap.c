@@ -225,7 +225,7 @@ static bool was_sole_member(const struct raft_node *node)
 
 	if (folder_is_blank(&node->stored))
 		return node->stored.begins;
-	if (!path_has(node->opt.folder, FOLDER_DISK) ||
+	if (path_find(node->opt.folder, FOLDER_DISK) != 1 ||
 	    store_applied_read(node->opt.store, &applied) < 0 ||
 	    stored_log_read(node->opt.folder, &stored, NULL) < 0)
 		return false;

@@ -49,6 +49,8 @@ static int write_dump(const struct store_txn *txn, const char *path)
 	if (status == 0 && fsync(fd) < 0)
 		status = -errno;
 	close(fd);
+	if (status == 0)
+		status = path_fsync_parent(path);
 	if (status < 0)
 		unlink(path); /* frees space if the disk is full */
 	return status;
@@ -76,7 +78,7 @@ static int put_aside(const struct raft_node *node, struct err *e)
 {
 	const char *folder = node->opt.folder;
 
-	if (!path_has(folder, FOLDER_DISK) && !path_has(folder, FOLDER_PINSET))
+	if (path_lacks(folder, FOLDER_DISK) && path_lacks(folder, FOLDER_PINSET))
 		return folder_delete(folder, e);
 	return folder_archive(folder, NULL, (unsigned)node->opt.config->backups_rotate, e);
 }
@@ -96,7 +98,8 @@ int reset_archive(struct raft_node *node, bool begins, struct err *e)
 		status = reset_write_dump(node, FOLDER_PINSET, e);
 	/* If the reset is interrupted after the folder was moved, the next start finds in the
 	 * backup whether the peer is to start a cluster. */
-	if (status == 0 && identity.begins != begins && path_has(node->opt.folder, FOLDER_PEER)) {
+	if (status == 0 && identity.begins != begins &&
+	    !path_lacks(node->opt.folder, FOLDER_PEER)) {
 		identity.begins = begins;
 		status = node_identity_write(node, &identity, e);
 	}

@@ -1,6 +1,5 @@
 #include "consensus/raft/storage/disk_internal.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -116,29 +115,30 @@ static bool is_file(const char *name, const char *kind, uint64_t *ret)
 	return *end == '\0';
 }
 
-/* Counts files that the state does not name; with @drop, deletes them. */
-static int count_leftovers(const struct disk *disk, bool drop, struct err *e)
+/* Returns 1 for a file of the log or a snapshot that the state does not name. */
+static int is_leftover(void *arg, int folder, const char *name)
 {
-	const struct disk_state *state = &disk->state;
-	DIR *dir = opendir(disk->folder);
-	struct dirent *entry;
+	const struct disk_state *state = arg;
 	uint64_t number;
-	int n = 0;
 
-	if (!dir)
-		return err_sys(e, -errno, "reading the folder %s", disk->folder);
-	while ((entry = readdir(dir))) {
-		if (is_file(entry->d_name, DISK_LOG, &number)
-			? number >= state->from && number <= state->to
-			: !is_file(entry->d_name, DISK_SNAPSHOT, &number) ||
-			      number == state->snapshot)
-			continue;
-		n++;
-		if (drop)
-			unlinkat(dirfd(dir), entry->d_name, 0);
-	}
-	closedir(dir);
-	return n;
+	if (is_file(name, DISK_LOG, &number))
+		return number < state->from || number > state->to;
+	return is_file(name, DISK_SNAPSHOT, &number) && number != state->snapshot;
+}
+
+static int drop_leftover(void *state, int folder, const char *name)
+{
+	if (is_leftover(state, folder, name))
+		unlinkat(folder, name, 0);
+	return 0;
+}
+
+/* Calls @fn with the state for each file in the folder, and returns the result of path_list. */
+static int each_file(struct disk *disk, path_entry_fn fn, struct err *e)
+{
+	const int r = path_list(disk->folder, fn, &disk->state);
+
+	return r < 0 ? err_sys(e, r, "reading the folder %s", disk->folder) : r;
 }
 
 /* ---- open and close ---- */
@@ -150,7 +150,7 @@ static int create_state(struct disk *disk, struct err *e)
 
 	memcpy(state.magic, STATE_MAGIC, sizeof(state.magic));
 	disk->state = state;
-	r = count_leftovers(disk, false, e);
+	r = each_file(disk, is_leftover, e);
 	if (r > 0)
 		r = err_set(e, -EBADMSG, "%s has log files, but the file \"state\" is missing",
 			    disk->folder);
@@ -172,7 +172,9 @@ static int make_durable(struct disk *disk, struct err *e)
 		r = log_truncate_tail(disk);
 	else if (disk->tail.fd >= 0 && fdatasync(disk->tail.fd) < 0)
 		r = -errno;
-	if (r == 0)
+	if (r < 0)
+		path_redirty(disk->tail.fd, 0);
+	else
 		r = path_fsync_dir(disk->folder);
 	return r < 0 ? err_sys(e, r, "syncing the log in %s", disk->folder) : 0;
 }
@@ -200,8 +202,7 @@ static int load_disk(struct disk *disk, struct err *e)
 	r = make_durable(disk, e);
 	if (r < 0)
 		return r;
-	r = count_leftovers(disk, true, e);
-	return r < 0 ? r : 0;
+	return each_file(disk, drop_leftover, e);
 }
 
 int disk_open(const char *folder, struct disk **ret, struct err *e)

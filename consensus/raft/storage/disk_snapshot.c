@@ -95,7 +95,8 @@ static int put_data(int fd, const struct snapshot *snapshot, const uint8_t *data
 			r = path_write_all(fd, &check, sizeof(check));
 		/* Starts writing early, so that a sync of the log is not delayed by all data at the
 		 * end. */
-		path_write_out(fd, at, n + sizeof(check));
+		if (r == 0)
+			r = path_write_out(fd, at, n + sizeof(check));
 		at += n + sizeof(check);
 		data += n;
 		left -= n;

@@ -1,6 +1,5 @@
 #include "consensus/raft/storage/folder.h"
 
-#include <dirent.h>
 #include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -176,11 +175,14 @@ static struct path old_name(const char *folder, unsigned i)
 	return p;
 }
 
-static bool path_exists(const char *path)
+/* Returns 1 if @path exists, also as a dangling link, 0 if it does not, or -errno. */
+static int find_path(const char *path)
 {
 	struct stat st;
 
-	return lstat(path, &st) == 0;
+	if (lstat(path, &st) == 0)
+		return 1;
+	return path_error_is_absence(-errno) ? 0 : -errno;
 }
 
 int folder_read_archived(const char *folder, const uint8_t lineage[16], struct folder_peer *ret)
@@ -189,9 +191,10 @@ int folder_read_archived(const char *folder, const uint8_t lineage[16], struct f
 
 	for (unsigned i = 0;; i++) {
 		const struct path old = old_name(folder, i);
+		const int found = find_path(old.s);
 
-		if (!path_exists(old.s))
-			return -ENOENT;
+		if (found <= 0)
+			return found < 0 ? found : -ENOENT;
 		if (folder_read(old.s, &identity, NULL) == 0 &&
 		    folder_same_lineage(identity.cluster, lineage))
 			break;
@@ -202,25 +205,35 @@ int folder_read_archived(const char *folder, const uint8_t lineage[16], struct f
 
 bool folder_has_archives(const char *folder)
 {
-	return path_exists(old_name(folder, 0).s);
+	return find_path(old_name(folder, 0).s) != 0;
+}
+
+/* Deletes the entry @name of the open @folder. If the entry is a folder, it may have *@arg - 1
+ * levels of folders in it. */
+static int delete_entry(void *arg, int folder, const char *name)
+{
+	const unsigned depth = *(const unsigned *)arg;
+	int fd, r;
+
+	if (unlinkat(folder, name, 0) == 0)
+		return 0;
+	if (depth == 0)
+		return -errno;
+	fd = openat(folder, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (fd < 0)
+		return -errno;
+	r = path_list_at(fd, delete_entry, &(unsigned){ depth - 1 });
+	close(fd);
+	return r == 0 && unlinkat(folder, name, AT_REMOVEDIR) < 0 ? -errno : r;
 }
 
 /* Deletes a folder with up to @depth levels of folders in it. */
 static int delete_folder(const char *path, unsigned depth)
 {
-	const struct dirent *ent;
-	DIR *dir = opendir(path);
-	int r = 0;
+	const int r = path_list(path, delete_entry, &depth);
 
-	if (!dir)
-		return errno == ENOTDIR && unlink(path) == 0 ? 0 : -errno;
-	while (r == 0 && (ent = path_next_entry(dir))) {
-		const struct path below = path_in(path, ent->d_name);
-
-		if (unlink(below.s) < 0)
-			r = depth > 0 ? delete_folder(below.s, depth - 1) : -errno;
-	}
-	closedir(dir);
+	if (r == -ENOTDIR)
+		return unlink(path) < 0 ? -errno : 0;
 	return r == 0 && rmdir(path) < 0 ? -errno : r;
 }
 
@@ -233,10 +246,12 @@ static int move_to(const char *from, const char *to, struct err *e)
 static int rotate(const char *folder, unsigned keep, struct err *e)
 {
 	unsigned n = 0;
-	int r = 0;
+	int found = 0, r = 0;
 
-	while (n < keep && path_exists(old_name(folder, n).s))
+	while (n < keep && (found = find_path(old_name(folder, n).s)) == 1)
 		n++;
+	if (found < 0)
+		return err_sys(e, found, "%s.old.%u", folder, n);
 	if (n == keep && n > 0) {
 		r = delete_folder(old_name(folder, --n).s, 2);
 		if (r < 0)
@@ -266,10 +281,10 @@ static int move_part(const char *folder, const char *part, const char *backup, s
 int folder_archive(const char *folder, const char *part, unsigned keep, struct err *e)
 {
 	const struct path old = old_name(folder, 0);
-	int r;
+	int r = part ? path_find(folder, part) : find_path(folder);
 
-	if (!(part ? path_has(folder, part) : path_exists(folder)))
-		return 0;
+	if (r <= 0)
+		return r < 0 ? err_sys(e, r, "%s", folder) : 0;
 	r = rotate(folder, keep, e);
 	if (r < 0)
 		return r;
@@ -287,7 +302,7 @@ static int delete_own_parts(const char *folder)
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < sizeof(parts) / sizeof(parts[0]); i++)
-		if (path_has(folder, parts[i]))
+		if (!path_lacks(folder, parts[i]))
 			r = delete_folder(path_in(folder, parts[i]).s, 1);
 	return r;
 }
@@ -295,12 +310,17 @@ static int delete_own_parts(const char *folder)
 /* Deletes the identity first: it must not be used again without its log and vote. */
 int folder_delete(const char *folder, struct err *e)
 {
-	bool shared = path_has(folder, FOLDER_GO_LOG) || path_has(folder, FOLDER_GO_SNAPSHOTS);
-	int r = 0;
+	const int has_log = path_find(folder, FOLDER_GO_LOG);
+	const int is_shared = has_log != 0 ? has_log : path_find(folder, FOLDER_GO_SNAPSHOTS);
+	int r = is_shared < 0 ? is_shared : find_path(folder);
 
-	if (unlink(path_in(folder, FOLDER_PEER).s) == 0)
+	if (r == 0)
+		return 0;
+	if (r == 1 && unlink(path_in(folder, FOLDER_PEER).s) == 0)
 		r = path_fsync_dir(folder);
-	if (r == 0 && path_exists(folder))
-		r = shared ? delete_own_parts(folder) : delete_folder(folder, 2);
+	else if (r == 1)
+		r = path_error_is_absence(-errno) ? 0 : -errno;
+	if (r == 0)
+		r = is_shared ? delete_own_parts(folder) : delete_folder(folder, 2);
 	return r < 0 ? err_sys(e, r, "deleting %s", folder) : 0;
 }
