@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/state_file.h"
 #include "cluster/members/newcomer.h"
-#include "util/path.h"
 
 static int read_addresses(const struct options *options, struct config *config,
 			  struct bootstrap *ret, struct err *e)
@@ -49,18 +49,18 @@ static int trust(struct crdt_config *crdt, const struct peerid *peers, size_t n,
 	return 0;
 }
 
-/* False: --join has left nothing to finish. */
-static bool find_inviter(const char *config_folder, struct peerid *ret)
+/* Returns 1 with the peer that has invited this one, 0 if --join has left nothing to finish, or
+ * -errno. */
+static int find_inviter(const char *config_folder, bool is_offline, struct peerid *ret)
 {
 	struct buf text = BUF_INIT(0);
-	const bool found =
-	    path_read(path_in(config_folder, NEWCOMER_FILE).s, PEERID_TEXT_MAX, &text, NULL) == 0 &&
-	    buf_terminate(&text) == 0 &&
-	    peerid_parse((const char *)text.data, strcspn((const char *)text.data, "\n"), ret,
-			 NULL) == 0;
+	int r = state_file_load(config_folder, NEWCOMER_FILE, PEERID_TEXT_MAX, is_offline, &text);
 
+	if (r == 0 && text.len > 0)
+		r = peerid_parse((const char *)text.data, strcspn((const char *)text.data, "\n"),
+				 ret, NULL) == 0;
 	buf_deinit(&text);
-	return found;
+	return r;
 }
 
 int bootstrap_read(const struct options *options, struct config *config, struct bootstrap *ret,
@@ -73,7 +73,10 @@ int bootstrap_read(const struct options *options, struct config *config, struct 
 		r = trust(&config->crdt, ret->peers, options->no_trust ? 0 : ret->n, e);
 	if (r < 0)
 		return r;
-	ret->is_invited = ret->n == 0 && find_inviter(config->folder, ret->peers);
+	r = ret->n == 0 ? find_inviter(config->folder, options->offline, ret->peers) : 0;
+	if (r < 0)
+		return err_sys(e, r, "could not start the peer");
+	ret->is_invited = r == 1;
 	ret->n += ret->is_invited;
 	return 0;
 }

@@ -134,11 +134,15 @@ static int find_membership(struct join *join, struct err *e)
 	const bool is_same = has_same_secret(&join->config->cluster, invitation) &&
 			     has_same_cluster(join->config, invitation);
 	struct buf list = BUF_INIT(0);
-	const bool has_met_member = seen_read(join->data_folder, &list) > 0;
+	int r = seen_read(join->data_folder, &list);
+	const bool has_met_member = list.len > 0;
 	const struct peerid *others;
 	size_t n;
-	int r = 0;
 
+	if (r < 0) {
+		buf_deinit(&list);
+		return err_sys(e, r, "cannot tell which cluster this peer belongs to");
+	}
 	if (!has_met_member)
 		add_stored_peers(join->config, &list);
 	others = (const void *)list.data;
@@ -170,7 +174,7 @@ static int inspect_peer(struct join *join, struct err *e)
 	const char *folder = join->options->config;
 	int r;
 
-	if (!path_has(folder, CONFIG_FILE))
+	if (path_lacks(folder, CONFIG_FILE))
 		return 0;
 	r = config_load(folder, &join->config, e);
 	if (r < 0)

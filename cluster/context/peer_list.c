@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cluster/context/context.h"
+#include "cluster/context/state_file.h"
 #include "util/path.h"
 
 #define LOG_AREA "cluster"
@@ -46,16 +47,14 @@ void peer_list_put(struct buf *list, const struct peer_entry *entry)
 }
 
 /* Each line has the form "PEER NUMBER TIME". The time may be missing. */
-void peer_list_read(const char *data_folder, const char *file, struct buf *ret)
+static int read_list(const char *data_folder, const char *file, bool is_offline, struct buf *ret)
 {
-	struct buf text = BUF_INIT(ret->max / sizeof(struct peer_entry) * LINE_MAX_BYTES);
-	int r = path_read(path_in(data_folder, file).s, text.max, &text, NULL);
-	char *rest = NULL, *line = NULL, *end;
+	const size_t max = ret->max / sizeof(struct peer_entry) * LINE_MAX_BYTES;
+	struct buf text = BUF_INIT(0);
+	const int r = state_file_load(data_folder, file, max, is_offline, &text);
+	char *rest = NULL, *end;
+	char *line = text.len > 0 ? strtok_r((char *)text.data, "\n", &rest) : NULL;
 
-	if (r == 0)
-		r = buf_terminate(&text);
-	if (r == 0)
-		line = strtok_r((char *)text.data, "\n", &rest);
 	for (; line; line = strtok_r(NULL, "\n", &rest)) {
 		size_t n = strcspn(line, " ");
 		struct peer_entry entry = { .number = strtoll(line + n, &end, 10) };
@@ -64,14 +63,18 @@ void peer_list_read(const char *data_folder, const char *file, struct buf *ret)
 		if (peerid_parse(line, n, &entry.peer, NULL) == 0)
 			buf_append(ret, &entry, sizeof(entry));
 	}
-	if (r < 0 && r != -ENOENT)
-		log_warn("could not read %s/%s: %s", data_folder, file, strerror(-r));
 	buf_deinit(&text);
+	return r;
 }
 
-void peer_list_load(const struct cluster *cluster, const char *file, struct buf *ret)
+int peer_list_read(const char *data_folder, const char *file, struct buf *ret)
 {
-	peer_list_read(cluster->opt.data_folder, file, ret);
+	return read_list(data_folder, file, false, ret);
+}
+
+int peer_list_load(const struct cluster *cluster, const char *file, struct buf *ret)
+{
+	return read_list(cluster->opt.data_folder, file, cluster->opt.offline, ret);
 }
 
 static int replace_file(const char *folder, const char *file, const struct buf *text)

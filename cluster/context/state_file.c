@@ -7,15 +7,43 @@
 #include "cluster/context/context.h"
 #include "util/path.h"
 
-json_t *state_file_read(const struct cluster *cluster, const char *name, size_t max)
+#define LOG_AREA "cluster"
+#include "util/log.h"
+
+int state_file_load(const char *folder, const char *name, size_t max, bool is_offline,
+		    struct buf *out)
+{
+	const struct path path = path_in(folder, name);
+	int r = path_read(path.s, max, out, NULL);
+
+	if (r == 0)
+		r = buf_terminate(out);
+	if (r == 0)
+		return 0;
+	buf_reset(out);
+	if (r == -ENOMEM)
+		return r;
+	if (path_error_is_failure(r) && !is_offline) {
+		log_err("cannot read %s: %s. Check the disk. To start without what this file has, "
+			"remove it",
+			path.s, strerror(-r));
+		return r;
+	}
+	if (!path_error_is_absence(r))
+		log_warn("cannot read %s: %s; continuing without that file", path.s, strerror(-r));
+	return 0;
+}
+
+int state_file_read(const struct cluster *cluster, const char *name, size_t max, json_t **ret)
 {
 	struct buf text = BUF_INIT(0);
-	json_t *doc = NULL;
+	const int r =
+	    state_file_load(cluster->opt.data_folder, name, max, cluster->opt.offline, &text);
 
-	if (path_read(path_in(cluster->opt.data_folder, name).s, max, &text, NULL) == 0)
-		doc = json_loadb((const char *)text.data, text.len, 0, NULL);
+	if (r == 0)
+		*ret = text.len > 0 ? json_loadb((const char *)text.data, text.len, 0, NULL) : NULL;
 	buf_deinit(&text);
-	return doc;
+	return r;
 }
 
 int state_file_write(const struct cluster *cluster, const char *name, const json_t *doc,

@@ -153,6 +153,8 @@ static int write_kept(struct journal *journal, const char *path)
 	r = journal_keep(&kept, &old, journal->half, journal->keeps, since_s, fd);
 	if (r == 0) /* the lines must not look newer than they are */
 		r = path_set_mtime(fd, journal->old.mtime_ns);
+	if (r == 0 && fsync(fd) < 0) /* Only a sync reports that the disk has failed to write. */
+		r = -errno;
 	close(fd);
 	if (r == 0 && rename(path, journal->kept.path) < 0)
 		r = -errno;

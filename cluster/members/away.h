@@ -20,8 +20,8 @@ struct cluster_request;
 
 /* Loads what away_save has written in the previous run: the maintenances, and the other flags of
  * members, such as "retired" (marks.h). Also starts a countdown of AWAY_PINGS heartbeat intervals
- * for away_tick. Called once when the peer starts. */
-void away_begin(struct members *members);
+ * for away_tick. Called once when the peer starts. Returns 0, or the error of state_file_load. */
+int away_begin(struct members *members);
 
 /* Ends this peer's own maintenance, if it has one, when AWAY_PINGS heartbeat intervals have passed
  * since away_begin. If this peer announces its own maintenance after away_begin, the countdown is

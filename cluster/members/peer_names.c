@@ -7,11 +7,11 @@
 
 #include "cluster/context/context.h"
 #include "cluster/context/peer_list.h"
+#include "cluster/context/state_file.h"
 #include "cluster/members/marks.h"
 #include "cluster/members/others.h"
 #include "cluster/members/seen.h"
 #include "types/rpc_types.h"
-#include "util/path.h"
 #include "util/quote.h"
 
 #define NAMES_FILE "peer_names"
@@ -154,15 +154,14 @@ static int list_trusted(const struct cluster *cluster, struct buf *ret)
 
 /* ---- the file, which has a line "ID NAME" for each peer ---- */
 
-static void load(const struct cluster *cluster, struct buf *list)
+static int load(const struct cluster *cluster, struct buf *list)
 {
 	struct buf text = BUF_INIT(0);
-	char *rest = NULL, *line = NULL;
+	const int r = state_file_load(cluster->opt.data_folder, NAMES_FILE, FILE_BYTES_MAX,
+				      cluster->opt.offline, &text);
+	char *rest = NULL;
+	char *line = text.len > 0 ? strtok_r((char *)text.data, "\n", &rest) : NULL;
 
-	if (path_read(path_in(cluster->opt.data_folder, NAMES_FILE).s, FILE_BYTES_MAX, &text,
-		      NULL) == 0 &&
-	    buf_terminate(&text) == 0)
-		line = strtok_r((char *)text.data, "\n", &rest);
 	for (; line; line = strtok_r(NULL, "\n", &rest)) {
 		const char *blank = strchr(line, ' ');
 		struct named_peer named = { 0 };
@@ -173,6 +172,7 @@ static void load(const struct cluster *cluster, struct buf *list)
 		put(list, &named);
 	}
 	buf_deinit(&text);
+	return r;
 }
 
 static void save(const struct cluster *cluster, const struct buf *list)
@@ -194,8 +194,7 @@ int peer_names_new(struct cluster *cluster)
 	if (!cluster->peer_names)
 		return -ENOMEM;
 	pthread_mutex_init(&cluster->peer_names->lock, NULL);
-	load(cluster, &cluster->peer_names->list);
-	return 0;
+	return load(cluster, &cluster->peer_names->list);
 }
 
 void peer_names_tick(struct cluster *cluster)

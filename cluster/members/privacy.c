@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "cluster/context/context.h"
+#include "cluster/context/state_file.h"
 #include "cluster/members/links.h"
 #include "cluster/members/members.h"
 #include "cluster/members/newcomer.h"
@@ -85,16 +86,36 @@ static const struct suspect *find_suspect(const struct privacy *privacy, const s
 
 /* ---- files ---- */
 
-static enum privacy_mode read_mode(const struct cluster *cluster)
+static enum privacy_mode parse_mode(const struct buf *text)
 {
-	struct buf text = BUF_INIT(2 * MODE_BYTES_MAX);
-	enum privacy_mode mode = PRIVACY_UNSAID;
+	const enum privacy_mode mode = text->len > 0
+					   ? privacy_mode_parse((const char *)text->data, text->len)
+					   : PRIVACY_UNSAID;
 
-	if (path_read(path_in(cluster->opt.config_folder, PRIVACY_FILE).s, MODE_BYTES_MAX, &text,
-		      NULL) == 0)
-		mode = privacy_mode_parse((const char *)text.data, text.len);
-	buf_deinit(&text);
 	return mode == PRIVACY_UNDECIDED ? PRIVACY_UNSAID : mode;
+}
+
+static int load_mode(const struct cluster *cluster)
+{
+	struct buf text = BUF_INIT(0);
+	const int r = state_file_load(cluster->opt.config_folder, PRIVACY_FILE, MODE_BYTES_MAX,
+				      cluster->opt.offline, &text);
+
+	cluster->privacy->stored = parse_mode(&text);
+	buf_deinit(&text);
+	return r;
+}
+
+/* Other programs write the file too. While the disk fails, the last known mode stays. */
+static void reload_mode(const struct cluster *cluster)
+{
+	struct buf text = BUF_INIT(0);
+	const int r = path_read(path_in(cluster->opt.config_folder, PRIVACY_FILE).s, MODE_BYTES_MAX,
+				&text, NULL);
+
+	if (!path_error_is_failure(r))
+		cluster->privacy->stored = r == 0 ? parse_mode(&text) : PRIVACY_UNSAID;
+	buf_deinit(&text);
 }
 
 /* A failed write is repeated each second, so only the first failure is logged. */
@@ -338,7 +359,7 @@ void privacy_tick(struct cluster *cluster)
 	if (!cluster->tracker || !cluster->members)
 		return;
 	tracker_kubo(cluster->tracker, &kubo);
-	privacy->stored = read_mode(cluster);
+	reload_mode(cluster);
 	read_repository(cluster, &next);
 	next.claim.kubo_runs = kubo.up;
 	/* Without the file "api", another Kubo answers at the address of the repository. */
@@ -374,6 +395,7 @@ int privacy_new(struct cluster *cluster)
 {
 	struct privacy *privacy = cluster->privacy = calloc(1, sizeof(*privacy));
 	struct store_info info;
+	int r;
 
 	if (!privacy)
 		return -ENOMEM;
@@ -382,9 +404,11 @@ int privacy_new(struct cluster *cluster)
 	if (!cluster->opt.config_folder)
 		return 0;
 	privacy->started_ms = clock_mono_ms();
-	privacy->stored = read_mode(cluster);
+	r = load_mode(cluster);
+	if (r < 0)
+		return r;
 	privacy->invited = privacy->stored != PRIVACY_UNSAID &&
-			   path_has(cluster->opt.config_folder, NEWCOMER_FILE);
+			   !path_lacks(cluster->opt.config_folder, NEWCOMER_FILE);
 	privacy->had_members = seen_had_member(cluster) || cluster->opt.took_over ||
 			       (store_info_read(cluster->opt.store, &info) == 0 && info.pins > 0);
 	if (cluster->opt.config->has_secret)

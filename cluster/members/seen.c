@@ -22,27 +22,29 @@ struct seen {
 
 int seen_new(struct cluster *cluster)
 {
+	int r;
+
 	cluster->seen = calloc(1, sizeof(*cluster->seen));
 	if (!cluster->seen)
 		return -ENOMEM;
 	buf_init(&cluster->seen->list, SEEN_PEERS_MAX * sizeof(struct peer_entry));
-	peer_list_load(cluster, SEEN_FILE, &cluster->seen->list);
+	r = peer_list_load(cluster, SEEN_FILE, &cluster->seen->list);
 	atomic_init(&cluster->seen->had_member, cluster->seen->list.len > 0);
-	return 0;
+	return r;
 }
 
-size_t seen_read(const char *data_folder, struct buf *out)
+int seen_read(const char *data_folder, struct buf *out)
 {
 	struct buf list = BUF_INIT(SEEN_PEERS_MAX * sizeof(struct peer_entry));
 	const struct peer_entry *entries;
 	size_t n;
+	int r = peer_list_read(data_folder, SEEN_FILE, &list);
 
-	peer_list_read(data_folder, SEEN_FILE, &list);
 	entries = peer_list(&list, &n);
-	for (size_t i = 0; i < n; i++)
-		buf_append(out, &entries[i].peer, sizeof(entries[i].peer));
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = buf_append(out, &entries[i].peer, sizeof(entries[i].peer));
 	buf_deinit(&list);
-	return n;
+	return r;
 }
 
 void seen_free(struct cluster *cluster)

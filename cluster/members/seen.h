@@ -26,8 +26,8 @@ struct cluster;
 #define SEEN_FILE "seen"
 
 /* Reads SEEN_FILE in @data_folder. Appends each current or former member to @out as a struct
- * peerid, and returns their number. The function also works while the peer is not running. */
-size_t seen_read(const char *data_folder, struct buf *out);
+ * peerid, and returns 0 or -errno. The function also works while the peer is not running. */
+int seen_read(const char *data_folder, struct buf *out);
 
 /* Returns the number of other members, and appends each as a struct peerid to @up or to @down.
  * Either buffer may be NULL. */

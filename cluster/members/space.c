@@ -29,8 +29,7 @@ int space_new(struct cluster *cluster)
 	if (!cluster->space)
 		return -ENOMEM;
 	buf_init(&cluster->space->notes, SPACE_NOTES_MAX * sizeof(struct peer_entry));
-	peer_list_load(cluster, SPACE_FILE, &cluster->space->notes);
-	return 0;
+	return peer_list_load(cluster, SPACE_FILE, &cluster->space->notes);
 }
 
 void space_free(struct cluster *cluster)

@@ -34,8 +34,7 @@ int go_peers_new(struct cluster *cluster)
 	if (!cluster->go_peers)
 		return -ENOMEM;
 	buf_init(&cluster->go_peers->list, PINFS_MAX * sizeof(struct peer_entry));
-	peer_list_load(cluster, GO_PEERS_FILE, &cluster->go_peers->list);
-	return 0;
+	return peer_list_load(cluster, GO_PEERS_FILE, &cluster->go_peers->list);
 }
 
 void go_peers_free(struct cluster *cluster)

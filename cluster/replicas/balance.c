@@ -450,8 +450,7 @@ int balance_new(struct cluster *cluster)
 		return -ENOMEM;
 	pin_init(&cluster->balance->pin);
 	buf_init(&cluster->balance->plan, (BALANCE_PEERS_MAX + 1) * sizeof(struct peer_entry));
-	peer_list_load(cluster, BALANCE_FILE, &cluster->balance->plan);
-	return 0;
+	return peer_list_load(cluster, BALANCE_FILE, &cluster->balance->plan);
 }
 
 void balance_free(struct cluster *cluster)

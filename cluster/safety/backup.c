@@ -8,7 +8,6 @@
 #include "cluster/safety/backup.h"
 
 #include <ctype.h>
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -46,12 +45,12 @@ struct backups {
 	char *folder;
 	int fd; /* the open folder */
 	unsigned rotate;
-	uint64_t next; /* serial of the next dump */
 
 	/* The dumps in the order of their serials, as last read from the folder. */
 	pthread_mutex_t list_lock;
 	struct entry *list;
 	size_t n_list;
+	uint64_t last;     /* the highest serial that was listed or given to a dump */
 	bool listed;       /* the list is valid while the folder has the mtime folder_ns */
 	int64_t folder_ns; /* two external changes within a clock tick can have the same mtime */
 };
@@ -99,17 +98,21 @@ static bool parse_file_name(const char *file, struct entry *ret)
 	return true;
 }
 
-static bool read_entry(struct backups *backups, const char *file, struct entry *ret)
+/* Returns 1 if @file is a dump, 0 if it is something else or is gone, or -errno. */
+static int read_entry(struct backups *backups, const char *file, struct entry *ret)
 {
 	struct stat st;
 
-	if (!parse_file_name(file, ret) ||
-	    fstatat(backups->fd, file, &st, AT_SYMLINK_NOFOLLOW) < 0 || !S_ISREG(st.st_mode))
-		return false;
+	if (!parse_file_name(file, ret))
+		return 0;
+	if (fstatat(backups->fd, file, &st, AT_SYMLINK_NOFOLLOW) < 0)
+		return errno == ENOENT ? 0 : -errno;
+	if (!S_ISREG(st.st_mode))
+		return 0;
 	ret->backup.size = (uint64_t)st.st_size;
 	ret->backup.time_ns = ns_of(st.st_ctim);
 	ret->change_ns = ns_of(st.st_mtim);
-	return true;
+	return 1;
 }
 
 /* ---- the list ---- */
@@ -121,12 +124,15 @@ static void forget_list(struct backups *backups)
 	pthread_mutex_unlock(&backups->list_lock);
 }
 
-static int add_entry(struct backups *backups, const char *file)
+static int add_entry(void *arg, int folder, const char *file)
 {
-	if (array_room(backups->list, backups->n_list) < 0)
-		return -ENOMEM;
-	backups->n_list += read_entry(backups, file, &backups->list[backups->n_list]);
-	return 0;
+	struct backups *backups = arg;
+	int r = array_room(backups->list, backups->n_list);
+
+	if (r == 0)
+		r = read_entry(backups, file, &backups->list[backups->n_list]);
+	backups->n_list += r == 1;
+	return r < 0 ? r : 0;
 }
 
 static int compare_serials(const void *a, const void *b)
@@ -138,20 +144,10 @@ static int compare_serials(const void *a, const void *b)
 
 static int read_folder(struct backups *backups)
 {
-	int fd = openat(backups->fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC), r = 0;
-	DIR *dir = fd < 0 ? NULL : fdopendir(fd);
-	struct dirent *dirent;
+	int r;
 
-	if (!dir) {
-		r = -errno;
-		if (fd >= 0)
-			close(fd);
-		return r;
-	}
 	backups->n_list = 0;
-	while (r == 0 && (dirent = readdir(dir)))
-		r = add_entry(backups, dirent->d_name);
-	closedir(dir);
+	r = path_list_at(backups->fd, add_entry, backups);
 	if (backups->n_list > 0)
 		qsort(backups->list, backups->n_list, sizeof(*backups->list), compare_serials);
 	return r;
@@ -170,6 +166,8 @@ static int list_lock(struct backups *backups)
 	if (backups->fd < 0 || (backups->listed && backups->folder_ns == ns_of(st.st_mtim)))
 		return 0;
 	r = read_folder(backups);
+	if (backups->n_list > 0 && backups->list[backups->n_list - 1].backup.serial > backups->last)
+		backups->last = backups->list[backups->n_list - 1].backup.serial;
 	backups->listed = r == 0;
 	backups->folder_ns = ns_of(st.st_mtim);
 	return r;
@@ -307,19 +305,26 @@ static int write_new(struct backups *backups, const struct content *content, con
 {
 	char file[FILE_NAME_MAX];
 	struct entry entry;
-	int r = write_temporary(backups, content);
+	int r = list_lock(backups);
+	const uint64_t serial = backups->last + 1;
 
+	pthread_mutex_unlock(&backups->list_lock);
 	if (r == 0)
-		r = file_name(backups->next, name, file);
+		r = write_temporary(backups, content);
+	if (r == 0)
+		r = file_name(serial, name, file);
 	if (r == 0 && renameat(backups->fd, TEMPORARY, backups->fd, file) < 0)
 		r = -errno;
 	if (r < 0) {
 		unlinkat(backups->fd, TEMPORARY, 0);
 		return r;
 	}
-	backups->next++;
-	forget_list(backups);
-	if (fsync(backups->fd) < 0 || !read_entry(backups, file, &entry)) {
+	pthread_mutex_lock(&backups->list_lock);
+	if (backups->last < serial)
+		backups->last = serial;
+	backups->listed = false;
+	pthread_mutex_unlock(&backups->list_lock);
+	if (fsync(backups->fd) < 0 || read_entry(backups, file, &entry) != 1) {
 		remove_file(backups, file);
 		return -EIO;
 	}
@@ -441,19 +446,19 @@ int backups_open(const char *folder, unsigned rotate_at, struct backups **ret, s
 	pthread_mutex_init(&backups->lock, NULL);
 	pthread_mutex_init(&backups->list_lock, NULL);
 	backups->fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (backups->fd >= 0) {
-		r = list_lock(backups);
-		pthread_mutex_unlock(&backups->list_lock);
-	} else {
-		r = is_absent ? 0 : -errno;
-	}
-	if (r < 0) {
-		err_sys(e, r, "could not open %s", folder);
+	if (backups->fd < 0 && !is_absent) {
+		r = err_sys(e, -errno, "could not open %s", folder);
 		backups_close(backups);
 		return r;
 	}
-	backups->next =
-	    backups->n_list > 0 ? backups->list[backups->n_list - 1].backup.serial + 1 : 1;
+	/* The peer can start without the list. Each use of it tries again, and reports the error.
+	 */
+	r = list_lock(backups);
+	pthread_mutex_unlock(&backups->list_lock);
+	if (r < 0)
+		log_warn(
+		    "cannot list the dumps in %s: %s. Check the disk, or move that folder away",
+		    folder, strerror(-r));
 	unlinkat(backups->fd, TEMPORARY, 0);
 	*ret = backups;
 	return 0;

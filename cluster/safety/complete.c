@@ -60,7 +60,7 @@ static void write_file(const struct cluster *cluster, const char *id, const char
 
 static bool is_file_removed(const struct complete *complete)
 {
-	return access(complete->path, F_OK) < 0;
+	return access(complete->path, F_OK) < 0 && path_error_is_absence(-errno);
 }
 
 /* Prints the ID of @store in hex, or "" if there is no store or it has no ID. */
@@ -74,19 +74,27 @@ static void format_store_id(struct store *store, char ret[ID_TEXT + 1])
 			snprintf(ret + (size_t)2 * i, 3, "%02x", id[i]);
 }
 
+static bool store_has_pins(struct store *store)
+{
+	struct store_info info;
+
+	return store_info_read(store, &info) == 0 && info.pins > 0;
+}
+
 bool cluster_had_pins(const char *config_folder, struct store *except)
 {
-	char *path = path_join(config_folder, CLUSTER_STORE_ID);
 	char except_id[ID_TEXT + 1];
 	struct buf file = BUF_INIT(0);
-	bool had = path && read_file(path, &file) == 0 &&
-		   strncmp((const char *)file.data, no_id, ID_TEXT) != 0;
+	const int r = read_file(path_in(config_folder, CLUSTER_STORE_ID).s, &file);
+	bool had;
 
 	format_store_id(except, except_id);
-	had = had && strncmp((const char *)file.data, except_id, ID_TEXT) != 0;
-
+	if (r == 0)
+		had = strncmp((const char *)file.data, no_id, ID_TEXT) != 0 &&
+		      strncmp((const char *)file.data, except_id, ID_TEXT) != 0;
+	else
+		had = !path_error_is_absence(r) && !(except && store_has_pins(except));
 	buf_deinit(&file);
-	free(path);
 	return had;
 }
 
@@ -109,7 +117,9 @@ static enum complete_state parse_file(struct cluster *cluster, char *text)
 	if (strncmp(text, no_id, ID_TEXT) == 0)
 		return COMPLETE_NEW;
 	complete->missing_folder = strdup(folder);
-	return complete->missing_folder ? COMPLETE_MISSING : COMPLETE_UNRECORDED;
+	if (!complete->missing_folder)
+		complete->read_error = -ENOMEM;
+	return COMPLETE_MISSING;
 }
 
 /* ---- conditions and effects of the transitions in complete_rules.c ---- */
@@ -121,9 +131,7 @@ static bool is_complete(enum complete_state state)
 
 static bool has_pins(const struct cluster *cluster)
 {
-	struct store_info info;
-
-	return store_info_read(cluster->opt.store, &info) == 0 && info.pins > 0;
+	return store_has_pins(cluster->opt.store);
 }
 
 /* Evaluates COMPLETE_IF_ONLY_OWN_PINS. Any thread. */
@@ -215,16 +223,23 @@ int complete_new(struct cluster *cluster)
 {
 	struct complete *complete = cluster->complete = calloc(1, sizeof(*complete));
 	struct buf file = BUF_INIT(0);
+	int r;
 
-	if (complete)
-		complete->path = path_join(cluster->opt.config_folder, CLUSTER_STORE_ID);
-	if (!complete || !complete->path)
+	if (!complete)
+		return -ENOMEM;
+	complete->path = path_join(cluster->opt.config_folder, CLUSTER_STORE_ID);
+	if (!complete->path)
 		return -ENOMEM;
 	format_store_id(cluster->opt.store, complete->id);
-	if (read_file(complete->path, &file) == 0)
+	r = read_file(complete->path, &file);
+	if (r == 0) {
 		atomic_store(&complete->state, parse_file(cluster, (char *)file.data));
+	} else if (!path_error_is_absence(r)) {
+		complete->read_error = r;
+		atomic_store(&complete->state, COMPLETE_MISSING);
+	}
 	buf_deinit(&file);
-	return 0;
+	return complete->read_error == -ENOMEM ? -ENOMEM : 0;
 }
 
 void complete_confirm(struct cluster *cluster)
@@ -322,6 +337,23 @@ bool cluster_store_missing(const struct cluster *cluster)
 	       cluster_complete(cluster, NULL) < 0;
 }
 
+/* Returns the result of cluster_complete for an unreadable store-id. An offline peer shows the pins
+ * that it has, because the user may need them to recover from a failing disk. */
+static int explain_unreadable(const struct cluster *cluster, const char *quoted_path,
+			      struct err *why)
+{
+	const int error = cluster->complete->read_error;
+
+	err_set(why, -ENODATA,
+		"the pinset of this peer may be missing: " CLUSTER_STORE_ID
+		", which identifies it, cannot be read "
+		"(%s). Check the disk and the rights, and start pinfs again. If %s has the right "
+		"pinset, first run: rm %s",
+		error == -EBADMSG || error == -EFBIG ? "it is damaged" : strerror(-error),
+		cluster->opt.data_folder, quoted_path);
+	return cluster->opt.offline && has_pins(cluster) ? 0 : -ENODATA;
+}
+
 int cluster_complete(const struct cluster *cluster, struct err *why)
 {
 	const struct complete *complete = cluster->complete;
@@ -344,6 +376,8 @@ int cluster_complete(const struct cluster *cluster, struct err *why)
 			raft ? "" : quoted_path);
 		return state == COMPLETE_UNCOMPARED || has_only_own_pins(cluster) ? 0 : -ENODATA;
 	}
+	if (complete->read_error < 0)
+		return explain_unreadable(cluster, quoted_path, why);
 	return err_set(
 	    why, -ENODATA,
 	    "the pinset of this peer is missing: it was in %s, and %s has a new store. If a disk "

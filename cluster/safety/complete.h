@@ -6,7 +6,8 @@
  * received the pins yet. Or the data disk may not be mounted, so that pinfs has created a second,
  * empty store in the data folder. To tell such stores apart, each has an ID, and the file store-id
  * in the configuration folder records the ID of the store that has the pinset. "The open store" is
- * the one that this process uses.
+ * the one that this process uses. If store-id exists but cannot be read, any store may have the
+ * pinset, so the pinset counts as missing.
  *
  * The consensus engine is the module that replicates the pinset between the peers, in raft mode or
  * crdt mode. In crdt mode, the peers exchange their changes as CRDT blocks.
@@ -35,6 +36,7 @@ struct cluster;
  *   - 0 if it is complete.
  *   - 0, with a warning in @why, if this peer is new and pins were added to it while no other peer
  *     was connected. The warning ends when this peer has compared its pins with other peers.
+ *   - 0, with a warning in @why, if store-id is unreadable, but this peer is offline and has pins.
  *   - -ENODATA otherwise, with the reason and the remedy in @why. The caller must then refuse to
  *     list pins, since the list would look like a smaller pinset.
  */
@@ -42,7 +44,7 @@ int cluster_complete(const struct cluster *cluster, struct err *why);
 
 /* Returns whether this peer has had a pinset in a store other than @except, according to the file
  * store-id in @config_folder. If @except is NULL, any store counts. A new peer has had no pinset.
- */
+ * If the file cannot be read, the result is true unless @except has pins. */
 bool cluster_had_pins(const char *config_folder, struct store *except);
 
 /* Returns whether the pinset of this peer is in another store than the open one, for example on a

@@ -108,12 +108,15 @@ static void save_or_warn(const struct cluster *cluster)
 		log_warn("could not save the numbers of copies: %s", e.msg);
 }
 
-static void load(struct cluster *cluster)
+static int load(struct cluster *cluster)
 {
 	struct folder_copies *copies = cluster->folder_copies;
-	json_t *doc = state_file_read(cluster, STATE_FILE, STATE_BYTES_MAX), *entry;
+	json_t *doc, *entry;
 	size_t i;
+	const int r = state_file_read(cluster, STATE_FILE, STATE_BYTES_MAX, &doc);
 
+	if (r < 0)
+		return r;
 	copies->fallback = setting_of(json_object_get(doc, DEFAULT_KEY));
 	copies->is_provisional = json_is_true(json_object_get(doc, "provisional"));
 	json_array_foreach (json_object_get(doc, "folders"), i, entry) {
@@ -126,6 +129,7 @@ static void load(struct cluster *cluster)
 			buf_append(&copies->commands, &command, sizeof(command));
 	}
 	json_decref(doc);
+	return 0;
 }
 
 static void set_default(struct cluster *cluster, struct setting setting, bool is_provisional)
@@ -551,8 +555,7 @@ int folder_copies_new(struct cluster *cluster)
 	if (!cluster->folder_copies)
 		return -ENOMEM;
 	buf_init(&cluster->folder_copies->commands, COMMANDS_MAX * sizeof(struct command));
-	load(cluster);
-	return 0;
+	return load(cluster);
 }
 
 void folder_copies_free(struct cluster *cluster)

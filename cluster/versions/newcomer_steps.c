@@ -276,10 +276,10 @@ static bool must_pause_files(struct cluster *cluster)
 	case NEWCOMER_JOINING:
 		return steps->met_ms > 0 || steps->is_fitting ||
 		       own_names_have_begun(steps->names) ||
-		       path_has(cluster->opt.config_folder, NEWCOMER_PINS_FILE);
+		       !path_lacks(cluster->opt.config_folder, NEWCOMER_PINS_FILE);
 	case NEWCOMER_JOINED:
 		return uv_now(cluster->opt.loop) - steps->progress_ms < (uint64_t)STALLED_MS &&
-		       path_has(cluster->opt.config_folder, NEWCOMER_PINS_FILE);
+		       !path_lacks(cluster->opt.config_folder, NEWCOMER_PINS_FILE);
 	default:
 		return false;
 	}
@@ -372,12 +372,11 @@ static bool had_members(struct cluster *cluster, bool has_state)
 	return !has_state && has_history(cluster) && cluster_known_others(cluster) > 0;
 }
 
-/* @saved is silent if there is no file. @is_same: the secret has not changed since. */
+/* @saved is silent if there is no file. @is_same: the secret has not changed since. @is_told:
+ * NEWCOMER_FILE exists. */
 static enum newcomer_state first_state(struct cluster *cluster, const struct newcomer_claim *saved,
-				       bool is_same)
+				       bool is_same, bool is_told)
 {
-	const bool is_told = path_has(cluster->opt.config_folder, NEWCOMER_FILE);
-
 	if (saved->stage == CLAIM_MEMBER && is_same)
 		return is_told ? NEWCOMER_JOINED : NEWCOMER_MEMBER;
 	if (is_told || (saved->stage == CLAIM_JOINING && is_same))
@@ -387,14 +386,14 @@ static enum newcomer_state first_state(struct cluster *cluster, const struct new
 	return NEWCOMER_ALONE;
 }
 
-int newcomer_start(struct cluster *cluster)
+/* Starts with the saved state @doc, which may be NULL. */
+static int start_from(struct cluster *cluster, const json_t *doc, bool is_told)
 {
 	struct newcomer_steps *steps = cluster->newcomer_steps;
-	json_t *doc = state_file_read(cluster, STATE_FILE, STATE_BYTES_MAX);
 	const struct newcomer_claim saved = newcomer_claim_read(doc, &cluster->opt.self);
 	const char *mark = json_string_value(json_object_get(doc, "cluster"));
 	const bool is_same = mark && strcmp(mark, steps->secret_mark) == 0;
-	const enum newcomer_state state = first_state(cluster, &saved, is_same);
+	const enum newcomer_state state = first_state(cluster, &saved, is_same, is_told);
 	int r = 0;
 
 	if (is_same)
@@ -404,7 +403,6 @@ int newcomer_start(struct cluster *cluster)
 	steps->claim->has_address = cluster_known_others(cluster) > 0;
 	if (is_same && state != NEWCOMER_MEMBER && saved.stage != CLAIM_ALONE)
 		r = own_names_read(steps->names, doc);
-	json_decref(doc);
 	steps->poll = r == 0 ? malloc(sizeof(*steps->poll)) : NULL;
 	if (!steps->poll)
 		return -ENOMEM;
@@ -416,6 +414,19 @@ int newcomer_start(struct cluster *cluster)
 	atomic_store(&steps->pauses_files, must_pause_files(cluster));
 	newcomer_publish(cluster);
 	return 0;
+}
+
+int newcomer_start(struct cluster *cluster)
+{
+	const int is_told = path_find(cluster->opt.config_folder, NEWCOMER_FILE);
+	json_t *doc;
+	int r = is_told < 0 ? is_told : state_file_read(cluster, STATE_FILE, STATE_BYTES_MAX, &doc);
+
+	if (r < 0)
+		return r;
+	r = start_from(cluster, doc, is_told);
+	json_decref(doc);
+	return r;
 }
 
 int newcomer_steps_new(struct cluster *cluster)

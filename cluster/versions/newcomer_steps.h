@@ -46,7 +46,7 @@ bool newcomer_pauses_files(struct cluster *cluster);
 
 /* Loads the saved state, and decides whether this peer is alone (it has never met a member), is
  * joining a cluster, or is a member. Call it after the configured peer addresses were passed to the
- * network layer, and before that layer runs. Returns 0 or -ENOMEM. */
+ * network layer, and before that layer runs. Returns 0 or -errno. */
 int newcomer_start(struct cluster *cluster);
 
 /* ---- private to cluster/; loop's thread ---- */

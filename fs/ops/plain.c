@@ -1,6 +1,5 @@
 #include "fs/ops/plain.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -14,6 +13,9 @@
 #include "util/clock.h"
 #include "util/container.h"
 #include "util/path.h"
+
+#define LOG_AREA "fs"
+#include "util/log.h"
 
 #define PLAIN_MAX 65536 /* limit of ordinary files in pins/; sed -i.bak creates one per pin */
 #define PLAIN_PINS_BYTES_MAX (1ULL << 20) /* size limit of a file in pins/, as for a pin */
@@ -30,6 +32,7 @@ struct plain_files {
 	uint64_t bytes[2]; /* total size of the drafts [0], and of the files in pins/ [1] */
 	unsigned in_pins;  /* number of files in pins/ */
 	char *folder;
+	int error; /* why the files in pins/ are not all known, or 0 */
 };
 
 static uint64_t name_hash(const char *name)
@@ -132,51 +135,57 @@ int plain_next(struct fs *fs, enum fixed dir, uint64_t first, const struct node_
 		ret->cookie = first + file->serial;
 		return 0;
 	}
-	return -ENOENT;
+	return dir == FIXED_PINS && fs->plain_files->error < 0 ? fs->plain_files->error : -ENOENT;
 }
 
 /* ---- the start ---- */
 
-typedef void found_fn(struct plain_files *all, int dir, const char *name);
-
-static void each_in(struct plain_files *all, const char *folder, found_fn *found)
+/* Calls @fn for each file in a folder of other-files/. Returns 0, or the error of the disk. */
+static int each_in(struct plain_files *all, const char *folder, path_entry_fn fn)
 {
-	DIR *dir = opendir(path_in(all->folder, folder).s);
-	const struct dirent *entry;
+	const struct path path = path_in(all->folder, folder);
+	const int r = path_list(path.s, fn, all);
 
-	while (dir && (entry = path_next_entry(dir)))
-		found(all, dirfd(dir), entry->d_name);
-	if (dir)
-		closedir(dir);
+	if (r < 0 && !path_error_is_absence(r))
+		log_warn("cannot list %s: %s. Check the disk and the rights, and start pinfs again",
+			 path.s, strerror(-r));
+	return path_error_is_failure(r) ? r : 0;
 }
 
-static void drop_draft(struct plain_files *all, int dir, const char *name)
+static int drop_draft(void *all, int dir, const char *name)
 {
 	unlinkat(dir, name, 0);
+	return 0;
 }
 
 /* Keeps the document of a renamed pin: the previous run ended before it knew whether the unpin was
  * committed. */
-static void keep_document(struct plain_files *all, int dir, const char *name)
+static int keep_document(void *arg, int dir, const char *name)
 {
+	const struct plain_files *all = arg;
+
 	renameat(dir, name, AT_FDCWD, path_in(path_in(all->folder, "pins").s, name).s);
+	return 0;
 }
 
-static void find_file(struct plain_files *all, int dir, const char *name)
+static int find_file(void *arg, int dir, const char *name)
 {
+	struct plain_files *all = arg;
 	struct plain_file *file;
 	struct stat st;
 
-	if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) < 0 ||
-	    !(S_ISREG(st.st_mode) || S_ISLNK(st.st_mode)))
-		return;
+	if (fstatat(dir, name, &st, AT_SYMLINK_NOFOLLOW) < 0)
+		return errno == ENOENT ? 0 : -errno;
+	if (!S_ISREG(st.st_mode) && !S_ISLNK(st.st_mode))
+		return 0;
 	file = add(all, FIXED_PINS, name);
 	if (!file)
-		return;
+		return -ENOMEM;
 	file->is_link = S_ISLNK(st.st_mode);
 	file->size = (uint64_t)st.st_size;
 	file->mtime_ns = clock_ns_of(st.st_mtim.tv_sec, st.st_mtim.tv_nsec);
 	all->bytes[file->dir == FIXED_PINS] += file->size;
+	return 0;
 }
 
 struct plain_files *plain_files_new(const char *data_folder)
@@ -195,7 +204,7 @@ struct plain_files *plain_files_new(const char *data_folder)
 	each_in(all, "top", drop_draft);
 	each_in(all, "state", drop_draft);
 	each_in(all, "new", keep_document);
-	each_in(all, "pins", find_file);
+	all->error = each_in(all, "pins", find_file);
 	return all;
 }
 
@@ -423,8 +432,13 @@ static int create_and_open(struct call *call, enum fixed dir, const char *name, 
 			   struct plain_file **ret)
 {
 	const struct store_info *info = dir == FIXED_PINS ? NULL : call_info(call);
-	int fd, r = add_for_caller(call, dir, name, was_pin, ret);
+	int fd, r = dir == FIXED_PINS ? call->fs->plain_files->error : 0;
 
+	if (r < 0) /* The new file could replace one that is not known. */
+		return call_refuse(call, r,
+				   "the ordinary files in pins/ could not be listed at the start: "
+				   "check the disk, and start pinfs again");
+	r = add_for_caller(call, dir, name, was_pin, ret);
 	if (r < 0)
 		return r;
 	fd = path_open_new(path_of(call->fs->plain_files, *ret).s, O_RDWR, 0600);

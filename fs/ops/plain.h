@@ -57,7 +57,8 @@ struct plain_file *plain_find(struct fs *fs, enum fixed dir, const char *name);
 struct plain_file *plain_by_serial(struct fs *fs, uint64_t serial);
 
 /* Fills @ret with the next ordinary file of a listing of @dir. The cookie (listing position) of
- * each file is @first plus its serial. Returns 0, or -ENOENT after the last file. */
+ * each file is @first plus its serial. Returns 0, or -ENOENT after the last file. If the
+ * disk has failed to list the files at the start, the listing ends with that error instead. */
 int plain_next(struct fs *fs, enum fixed dir, uint64_t first, const struct node_list *listing,
 	       struct node_entry *ret);
 

@@ -58,10 +58,16 @@ void web_get_backups(struct http_request *rq)
 	struct backups *all = cluster_backups(rq->cluster);
 	json_t *list = json_array();
 	struct backup backup = { 0 };
+	int r;
 
-	while (backups_next(all, backup.serial, &backup) == 0)
+	while ((r = backups_next(all, backup.serial, &backup)) == 0)
 		json_array_insert_new(list, 0, web_backup_json(all, &backup));
-	http_reply_value(rq, list);
+	if (r == -ENOENT) {
+		http_reply_value(rq, list);
+		return;
+	}
+	json_decref(list);
+	http_fail_with(rq, r, NULL);
 }
 
 static void web_on_backup(struct http_request *rq, struct cluster_request *peer_rq, int status)
