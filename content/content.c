@@ -124,7 +124,7 @@ static int open_parts(struct content *content, const struct content_options *opt
 	const int r = opt->kubo ? kubo_new(&content->loop, opt->kubo, &content->kubo, e) : 0;
 	const char *log_folder = content->segments.data_folder;
 
-	content->used = log_folder && path_has(log_folder, "files");
+	content->used = log_folder && !path_lacks(log_folder, "files");
 	content->log.is_loaded = !content->used;
 	if (r == 0 && content->used) {
 		/* Keep all earlier versions: until the log is replayed, it is unknown which ones

@@ -84,37 +84,44 @@ static bool is_unchanged(const char *target)
 	return target[0] == MARK && target[1] != MARK;
 }
 
-/* Reads the CID from the link @which, such as "base", in the folder @copy. Returns false if the
- * link is missing or invalid. */
-static bool read_pin(const char *copy, const char *which, struct cid *ret)
+/* Reads the CID from the link @which, such as "base", in the folder @copy. Returns 1, 0 if the link
+ * is missing or invalid, or -errno if the disk fails. */
+static int read_pin(const char *copy, const char *which, struct cid *ret)
 {
 	char target[PATH_MAX];
 	struct inode inode;
+	const int r = read_target(path_in(copy, which).s, target);
 
-	if (read_target(path_in(copy, which).s, target) < 0 || !is_unchanged(target) ||
-	    parse_unchanged(target + 1, &inode) < 0)
-		return false;
+	if (r < 0)
+		return r != -EINVAL && path_error_is_failure(r) ? r : 0;
+	if (!is_unchanged(target) || parse_unchanged(target + 1, &inode) < 0)
+		return 0;
 	cid_copy(ret, &inode.base.cid);
-	return true;
+	return 1;
+}
+
+struct copy_listing {
+	struct path names;
+	int (*each)(void *arg, const char *name, const struct cid *base);
+	void *arg;
+};
+
+static int pass_copy(void *arg, int folder, const char *name)
+{
+	const struct copy_listing *listing = arg;
+	struct cid base = { .len = 0 };
+	const int r = read_pin(path_in(listing->names.s, name).s, "base", &base);
+
+	return r < 0 ? r : listing->each(listing->arg, name, &base);
 }
 
 int convert_each_copy(const char *data_folder,
 		      int (*each)(void *arg, const char *name, const struct cid *base), void *arg)
 {
-	const struct path names = path_in(data_folder, "files/names");
-	DIR *dir = opendir(names.s);
-	const struct dirent *entry;
-	int r = dir || errno == ENOENT ? 0 : -errno;
+	struct copy_listing listing = { path_in(data_folder, "files/names"), each, arg };
 
-	while (r == 0 && dir && (entry = path_next_entry(dir))) {
-		struct cid base = { .len = 0 };
-
-		read_pin(path_in(names.s, entry->d_name).s, "base", &base);
-		r = each(arg, entry->d_name, &base);
-	}
-	if (dir)
-		closedir(dir);
-	return r;
+	return path_lacks(listing.names.s, ".") ? 0
+						: path_list(listing.names.s, pass_copy, &listing);
 }
 
 /* ---- one copy ---- */
@@ -179,6 +186,12 @@ static int convert_entry(struct content *content, const FTSENT *entry, struct in
 	return overlay_import_bytes(&content->overlay, inode, 0, text, strlen(text));
 }
 
+static int count_entry(void *count, int folder, const char *name)
+{
+	++*(int64_t *)count;
+	return 0;
+}
+
 /* Imports the tree "now" of the folder @copy under the top-level @name. */
 static int convert_tree(struct content *content, const char *copy, const char *name,
 			int64_t untimed_ns)
@@ -186,6 +199,8 @@ static int convert_tree(struct content *content, const char *copy, const char *n
 	struct path now = path_in(copy, "now");
 	FTS *tree = fts_open((char *[]){ now.s, NULL }, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
 	FTSENT *entry;
+	/* fts_read can take a failed listing for a complete one, so the entries are counted. */
+	int64_t unvisited = 0;
 	int r = tree ? 0 : -errno;
 
 	while (tree && r == 0 && (entry = fts_read(tree))) {
@@ -203,28 +218,45 @@ static int convert_tree(struct content *content, const char *copy, const char *n
 		snprintf(inode.name, sizeof(inode.name), "%s", is_top ? name : entry->fts_name);
 		r = content->stopping ? -ESHUTDOWN : convert_entry(content, entry, &inode);
 		entry->fts_number = (long)inode.number;
+		unvisited -= !is_top;
+		if (r == 0 && entry->fts_info == FTS_D)
+			r = path_list(entry->fts_accpath, count_entry, &unvisited);
 	}
 	if (tree)
 		fts_close(tree);
-	return r;
+	return r == 0 && unvisited != 0 ? -EIO : r;
 }
 
 /* Builds the state of the top-level @name from the links in the folder @copy. */
-static void read_state(struct content *content, const char *copy, const char *name,
-		       struct name_state *ret)
+static int read_state(struct content *content, const char *copy, const char *name,
+		      struct name_state *ret)
 {
 	char user[PATH_MAX];
 	struct cid cid;
+	int r;
 
 	*ret = (struct name_state){ .borrows = true, .uid = getuid() };
-	read_pin(copy, "base", &ret->base);
+	r = read_pin(copy, "base", &ret->base);
+	if (r < 0)
+		return r;
 	cid_copy(&ret->origin, &ret->base);
-	if (read_pin(copy, "next", &cid) && name_use(content, name, &cid) <= NAME_HAD)
+	r = read_pin(copy, "next", &cid);
+	if (r < 0)
+		return r;
+	if (r == 1 && name_use(content, name, &cid) <= NAME_HAD)
 		cid_copy(&ret->base, &cid);
-	ret->moved = read_pin(copy, "moved", &cid);
-	ret->ended = read_pin(copy, "ended", &cid) && cid_equal(&cid, &ret->base);
-	if (read_target(path_in(copy, "user").s, user) == 0)
+	r = read_pin(copy, "moved", &cid);
+	if (r < 0)
+		return r;
+	ret->moved = r == 1;
+	r = read_pin(copy, "ended", &cid);
+	if (r < 0)
+		return r;
+	ret->ended = r == 1 && cid_equal(&cid, &ret->base);
+	r = read_target(path_in(copy, "user").s, user);
+	if (r == 0)
 		ret->uid = (uid_t)strtoul(user, NULL, 10);
+	return r != -EINVAL && path_error_is_failure(r) ? r : 0;
 }
 
 /* Returns whether the redo log has changes of @name that exist nowhere else. That excludes stored
@@ -281,7 +313,9 @@ static int convert_copy(void *arg, const char *name, const struct cid *base)
 
 	if (r < 0)
 		return r;
-	read_state(content, copy.s, name, &state);
+	r = read_state(content, copy.s, name, &state);
+	if (r < 0)
+		return r;
 	if (name_find(content, NULL, name, &pin) < 0)
 		pin.time_ns = content->overlay.now_ns;
 	r = overlay_import_begin(&content->overlay, new_name, &state);

@@ -97,6 +97,8 @@ void durable_report_damage(struct content *content)
 	struct overlay *overlay = &content->overlay;
 	struct buf text = BUF_INIT(0);
 	const int r = path_read(list.s, (size_t)16 << 20, &text, NULL);
+	const bool is_unreadable =
+	    r < 0 && !path_error_is_absence(r) && !path_lacks(content->data_folder, DAMAGED_LIST);
 
 	for (size_t at = 0; at < overlay->damaged.len;
 	     at += strlen((char *)overlay->damaged.data + at) + 1)
@@ -105,10 +107,11 @@ void durable_report_damage(struct content *content)
 			buf_byte(&text, '\n');
 	if (overlay->was_damaged) {
 		path_mkdirs(path_in(content->data_folder, SEGMENTS_DAMAGED).s, 0700, NULL);
-		path_write_atomic(list.s, text.data, text.len, 0600, NULL);
+		if (!is_unreadable)
+			path_write_atomic(list.s, text.data, text.len, 0600, NULL);
 		log_warn("the log of the changes in files/ is damaged; see health/problems");
 	}
-	content->log.is_damaged |= r == 0 || overlay->was_damaged;
+	content->log.is_damaged |= r == 0 || is_unreadable || overlay->was_damaged;
 	buf_deinit(&content->log.damaged);
 	content->log.damaged = text;
 	overlay->was_damaged = false;

@@ -172,5 +172,6 @@ void offline_init(struct content *content, const struct content_options *opt)
 					    .remove = remove_nothing,
 					    .keep = keep_nothing,
 					    .free_bytes = segments_disk.free_bytes,
-					    .drop_ballast = drop_nothing };
+					    .drop_ballast = drop_nothing,
+					    .is_read_only = true };
 }

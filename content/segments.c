@@ -4,8 +4,13 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
+
+#define LOG_AREA "files"
+#include "util/log.h"
 
 #define BALLAST "ballast"
 #define SEGMENTS_PER_DISK 64
@@ -34,11 +39,18 @@ static int open_file(const struct segments *segments, uint32_t segment, enum red
 	return fd < 0 ? -errno : fd;
 }
 
+/* Closes a file that was open for writing. The next sync reports an error. */
+static void close_written(struct segments *segments, int fd)
+{
+	if (close(fd) < 0 && errno != EINTR)
+		segments->close_error = -errno;
+}
+
 static void close_current(struct segments *segments)
 {
 	for (int file = 0; file < 2; file++) {
 		if (segments->fds[file] >= 0)
-			close(segments->fds[file]);
+			close_written(segments, segments->fds[file]);
 		segments->fds[file] = -1;
 	}
 }
@@ -117,28 +129,23 @@ static uint64_t free_bytes(void *arg)
 	return bytes > floor ? bytes - floor : 0;
 }
 
+static int add_number(void *numbers, int folder, const char *name)
+{
+	const uint32_t number = (uint32_t)strtoul(name, NULL, 10);
+
+	if (number > 0 && number < INT32_MAX &&
+	    (strcmp(name, name_of(number, REDO_RECORDS).s) == 0 ||
+	     strcmp(name, name_of(number, REDO_DATA).s) == 0))
+		return buf_append(numbers, &number, sizeof(number));
+	return 0;
+}
+
 /* Appends the segment number of each log file as a uint32_t, unsorted and with duplicates. */
 static int list(void *arg, struct buf *ret)
 {
 	const struct segments *segments = arg;
-	const int fd = openat(segments->folder, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	DIR *dir = fd < 0 ? NULL : fdopendir(fd);
-	const struct dirent *entry;
-	int r = dir ? 0 : -errno;
 
-	if (!dir && fd >= 0)
-		close(fd);
-	while (dir && r == 0 && (entry = path_next_entry(dir))) {
-		const uint32_t number = (uint32_t)strtoul(entry->d_name, NULL, 10);
-
-		if (number > 0 && number < INT32_MAX &&
-		    (strcmp(entry->d_name, name_of(number, REDO_RECORDS).s) == 0 ||
-		     strcmp(entry->d_name, name_of(number, REDO_DATA).s) == 0))
-			r = buf_append(ret, &number, sizeof(number));
-	}
-	if (dir)
-		closedir(dir);
-	return r;
+	return path_list_at(segments->folder, add_number, ret);
 }
 
 /* ---- segments ---- */
@@ -189,14 +196,50 @@ static int write_file(void *arg, uint32_t segment, enum redo_file file, uint64_t
 
 static int truncate_file(void *arg, uint32_t segment, enum redo_file file, uint64_t size)
 {
-	const int fd = open_file(arg, segment, file, O_WRONLY);
+	struct segments *segments = arg;
+	const int fd = open_file(segments, segment, file, O_WRONLY);
 	int r;
 
 	if (fd < 0)
 		return fd == -ENOENT ? 0 : fd;
 	r = ftruncate(fd, (off_t)size) < 0 ? -errno : 0;
-	close(fd);
+	close_written(segments, fd);
+	if (segment == segments->synced && segments->synced_size[file] > size)
+		segments->synced_size[file] = size;
 	return r;
+}
+
+/* Syncs one file of a segment. *@ret_size is the number of its bytes that are now on disk. */
+static int sync_file(const struct segments *segments, uint32_t segment, enum redo_file file,
+		     uint64_t *ret_size)
+{
+	const int fd = open_file(segments, segment, file, O_WRONLY);
+	struct stat st;
+	int r;
+
+	*ret_size = 0;
+	if (fd < 0)
+		return fd == -ENOENT ? 0 : fd;
+	if (fstat(fd, &st) == 0)
+		*ret_size = (uint64_t)st.st_size;
+	r = fdatasync(fd) < 0 ? -errno : 0;
+	if (close(fd) < 0 && r == 0)
+		r = -errno;
+	return r;
+}
+
+/* This process does not sync the log again after a failure, but the next one does. That sync must
+ * write the bytes which the kernel has given up. */
+static void redirty(const struct segments *segments, uint32_t segment)
+{
+	for (int file = 0; file < 2; file++) {
+		const int fd = open_file(segments, segment, file, O_RDWR);
+
+		if (fd < 0)
+			continue;
+		path_redirty(fd, segment == segments->synced ? segments->synced_size[file] : 0);
+		close(fd);
+	}
 }
 
 /* Syncs the data of a segment, then its records, and then the folder if it has new files. Releases
@@ -205,24 +248,25 @@ static int sync_segment(void *arg, uint32_t segment)
 {
 	struct segments *segments = arg;
 	const bool has_new_names = segments->has_new_names;
+	uint64_t size[2];
 	int r = 0;
 
 	segments->has_new_names = false;
 	segments->begin_wait(segments->arg);
-	for (int file = REDO_DATA; r == 0 && file >= REDO_RECORDS; file--) {
-		const int fd = open_file(segments, segment, file, O_WRONLY);
-
-		if (fd < 0) {
-			r = fd == -ENOENT ? 0 : fd;
-			continue;
-		}
-		r = fdatasync(fd) < 0 ? -errno : 0;
-		close(fd);
-	}
+	for (int file = REDO_DATA; r == 0 && file >= REDO_RECORDS; file--)
+		r = sync_file(segments, segment, file, &size[file]);
 	if (r == 0 && has_new_names && fsync(segments->folder) < 0)
 		r = -errno;
 	segments->end_wait(segments->arg);
-	return r;
+	if (r == 0)
+		r = segments->close_error;
+	if (r < 0) {
+		redirty(segments, segment);
+		return r;
+	}
+	segments->synced = segment;
+	memcpy(segments->synced_size, size, sizeof(size));
+	return 0;
 }
 
 static int remove_file(void *arg, uint32_t segment, enum redo_file file)
@@ -241,8 +285,27 @@ static int remove_file(void *arg, uint32_t segment, enum redo_file file)
 	return r;
 }
 
-/* Copies the files of a damaged segment to SEGMENTS_DAMAGED, without overwriting earlier copies.
- * Failures are ignored, so that they do not prevent the start. */
+/* Copies the open file @from to the new file @path, which is removed again after a failure. */
+static int copy_file(int from, const char *path)
+{
+	const int to = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	ssize_t n;
+	int r;
+
+	if (to < 0)
+		return -errno;
+	while ((n = copy_file_range(from, NULL, to, NULL, SEGMENT_BYTES_MAX, 0)) > 0)
+		;
+	r = n < 0 || fsync(to) < 0 ? -errno : 0;
+	close(to);
+	if (r < 0)
+		unlink(path);
+	return r;
+}
+
+/* Saves the files of a damaged segment in SEGMENTS_DAMAGED, without overwriting earlier copies. A
+ * file that cannot be copied gets a second name there, so that it outlasts the segment. A failure
+ * is only logged, so that it does not prevent the start. */
 static void keep(void *arg, uint32_t segment)
 {
 	const struct segments *segments = arg;
@@ -250,20 +313,18 @@ static void keep(void *arg, uint32_t segment)
 
 	path_mkdirs(folder.s, 0700, NULL);
 	for (int file = 0; file < 2; file++) {
+		const struct file_name name = name_of(segment, file);
+		const struct path copy = path_in(folder.s, name.s);
 		const int from = open_file(segments, segment, file, O_RDONLY);
-		const int to = from < 0 ? -1
-					: open(path_in(folder.s, name_of(segment, file).s).s,
-					       O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+		const int r = from < 0 ? from : copy_file(from, copy.s);
 
-		while (to >= 0 && copy_file_range(from, NULL, to, NULL, SEGMENT_BYTES_MAX, 0) > 0)
-			;
-		if (to >= 0) {
-			fsync(to);
-			close(to);
-		}
 		if (from >= 0)
 			close(from);
+		if (r < 0 && from != -ENOENT && r != -EEXIST &&
+		    linkat(segments->folder, name.s, AT_FDCWD, copy.s, 0) < 0)
+			log_warn("cannot save %s: %s", copy.s, strerror(-r));
 	}
+	path_fsync_dir(folder.s);
 }
 
 /* ---- the ballast ---- */

@@ -29,6 +29,10 @@ struct segments {
 	int fds[2];
 	bool has_new_names; /* Files may have been created since log/ was last synced. */
 	bool has_ballast;
+	int close_error; /* A file system such as NFS reports a failed write only to close(2). */
+	/* The segment that was last synced, and the sizes that its two files had then. */
+	uint32_t synced;
+	uint64_t synced_size[2];
 	/* Releases the caller's lock before a slow disk operation. */
 	void (*begin_wait)(void *arg);
 	/* Takes the caller's lock again after a slow disk operation. */

@@ -298,7 +298,7 @@ static int add_damage(struct content *content, struct buf *out)
 	unsigned named = 0;
 	int r;
 
-	content->log.is_damaged = content->log.is_damaged && access(folder.s, F_OK) == 0;
+	content->log.is_damaged = content->log.is_damaged && !path_lacks(folder.s, ".");
 	if (!content->log.is_damaged)
 		return 0;
 	r = buf_str(out, "the log of the changes in files/ was damaged, so some of them are lost. "

@@ -398,9 +398,8 @@ static int build_network(struct daemon *daemon, struct err *e)
 	if (daemon->go.has_run)
 		cluster_compare_pins(daemon->cluster);
 	cluster_expect_pins(daemon->cluster, daemon->go.lacks_pins);
-	if (newcomer_start(daemon->cluster) < 0)
-		return err_sys(e, -ENOMEM, "cannot start the network");
-	return 0;
+	r = newcomer_start(daemon->cluster);
+	return r < 0 ? err_sys(e, r, "cannot start the network") : 0;
 }
 
 static int build_mount(struct daemon *daemon, struct err *e)

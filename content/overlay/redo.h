@@ -69,6 +69,8 @@ struct redo_disk {
 	/* Deletes the ballast file, which reserves space for the case of a full disk. Returns false
 	 * if there is none. */
 	bool (*drop_ballast)(void *arg);
+
+	bool is_read_only; /* No callback changes a file, so a replay can destroy nothing. */
 };
 
 /* The bookkeeping for one segment of the log. */

@@ -4,7 +4,8 @@
  * Each batch says how far the log was on disk when it was written. A batch after the last such
  * point that is missing or wrong was torn by a power failure: the log is cut there, so the map is
  * that after some batch. A batch before that point is damage: the replay keeps a copy of the
- * segment, and continues with the next batch that it can read.
+ * segment, and continues with the next batch that it can read. Bytes that the disk fails to read
+ * are no sign of a power failure: the replay fails rather than cut them off.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -15,6 +16,7 @@
 #define READ_BYTES ((size_t)1 << 20)
 #define RECORDS_FILE_MAX (SEGMENT_BYTES_MAX + 2 * BATCH_RECORDS_MAX)
 #define SECTOR_BYTES 512
+#define PAGE_BYTES 4096
 #define SEARCHED_BYTES_MAX ((size_t)1 << 20) /* how much of a damaged range is searched */
 
 /* ---- files ---- */
@@ -42,8 +44,50 @@ static int add_segments(struct redo *log)
 	return r;
 }
 
-/* A missing file counts as empty, and what the disk cannot read as zeros. */
-static int read_records(const struct redo *log, uint32_t segment, struct buf *ret)
+/* The last bytes of the log that the disk has failed to read. */
+struct unreadable {
+	uint32_t segment; /* 0 if there are none */
+	enum redo_file file;
+	uint64_t end; /* the offset in the records file up to which batches are affected */
+};
+
+static void note_unreadable(struct unreadable *last, struct unreadable found)
+{
+	if (found.segment > last->segment ||
+	    (found.segment == last->segment && found.end > last->end))
+		*last = found;
+}
+
+/* Reads like redo_disk.read, but after EIO once more, page by page. A page that fails again reads
+ * as zeros, and is noted in @unreadable. */
+static ssize_t read_pages(const struct redo *log, uint32_t segment, enum redo_file file,
+			  uint64_t at, uint8_t *data, size_t n, struct unreadable *unreadable)
+{
+	ssize_t part = log->disk->read(log->arg, segment, file, at, data, n);
+	size_t done = 0;
+
+	if (part != -EIO)
+		return part;
+	for (; done < n && part != 0; done += (size_t)part) {
+		const size_t rest = PAGE_BYTES - (at + done) % PAGE_BYTES;
+		const size_t wanted = rest < n - done ? rest : n - done;
+
+		part = log->disk->read(log->arg, segment, file, at + done, data + done, wanted);
+		if (part == -EIO) {
+			memset(data + done, 0, wanted);
+			part = (ssize_t)wanted;
+			note_unreadable(unreadable,
+					(struct unreadable){ segment, file, at + done + wanted });
+		}
+		if (part < 0)
+			return part;
+	}
+	return (ssize_t)done;
+}
+
+/* A missing file counts as empty. */
+static int read_records(const struct redo *log, uint32_t segment, struct buf *ret,
+			struct unreadable *unreadable)
 {
 	ssize_t n;
 
@@ -53,12 +97,8 @@ static int read_records(const struct redo *log, uint32_t segment, struct buf *re
 
 		if (r < 0)
 			return r;
-		n = log->disk->read(log->arg, segment, REDO_RECORDS, ret->len, ret->data + ret->len,
-				    READ_BYTES);
-		if (n == -EIO) {
-			memset(ret->data + ret->len, 0, READ_BYTES);
-			n = READ_BYTES;
-		}
+		n = read_pages(log, segment, REDO_RECORDS, ret->len, ret->data + ret->len,
+			       READ_BYTES, unreadable);
 		ret->len += n > 0 ? (size_t)n : 0;
 	} while (n == READ_BYTES && ret->len < RECORDS_FILE_MAX);
 	if (n < 0 && n != -ENOENT)
@@ -69,7 +109,7 @@ static int read_records(const struct redo *log, uint32_t segment, struct buf *re
 /* Returns 1 if the data of a batch matches its checksum, and 0 if not. @data gets the bytes that
  * exist. */
 static int check_data(const struct redo *log, uint32_t segment, const struct batch_head *head,
-		      struct buf *data)
+		      struct buf *data, struct unreadable *unreadable)
 {
 	ssize_t n;
 
@@ -78,10 +118,10 @@ static int check_data(const struct redo *log, uint32_t segment, const struct bat
 		return 1;
 	n = buf_reserve(data, head->data);
 	if (n == 0)
-		n = log->disk->read(log->arg, segment, REDO_DATA, head->data_at, data->data,
-				    head->data);
+		n = read_pages(log, segment, REDO_DATA, head->data_at, data->data, head->data,
+			       unreadable);
 	if (n < 0)
-		return n == -ENOENT || n == -EIO ? 0 : (int)n;
+		return n == -ENOENT ? 0 : (int)n;
 	data->len = (size_t)n;
 	return data->len == head->data && batch_checksum(data->data, data->len) == head->data_sum;
 }
@@ -90,12 +130,13 @@ int redo_verify(const struct redo *log, uint32_t segment, struct buf *ret)
 {
 	struct buf file = BUF_INIT(0), data = BUF_INIT(0);
 	struct batch batch = { .end = 0 };
-	int r = read_records(log, segment, &file);
+	struct unreadable unreadable = { 0 };
+	int r = read_records(log, segment, &file, &unreadable);
 
 	while (r >= 0 && batch_find(file.data, file.len, batch.end, &batch)) {
 		const struct redo_range range = { segment, batch.head.data_at, batch.head.data };
 
-		r = check_data(log, segment, &batch.head, &data);
+		r = check_data(log, segment, &batch.head, &data, &unreadable);
 		if (r == 0)
 			r = buf_append(ret, &range, sizeof(range));
 	}
@@ -110,6 +151,7 @@ struct replay {
 	struct redo *log;
 	struct redo_damage *damage;
 	struct buf file, data;
+	struct unreadable unreadable;
 	uint64_t synced;      /* all batches up to this one were on disk */
 	uint64_t last_inode;  /* number of the first inode in the last batch with an inode */
 	uint32_t last_intact; /* the segment of the last batch that was applied */
@@ -140,7 +182,8 @@ static int find_synced(struct replay *replay)
 	bool found = false;
 
 	for (size_t i = log->n_segments; i-- > 0 && !found;) {
-		const int r = read_records(log, log->segments[i].number, &replay->file);
+		const int r =
+		    read_records(log, log->segments[i].number, &replay->file, &replay->unreadable);
 		struct batch batch = { .end = 0 };
 
 		if (r < 0)
@@ -209,6 +252,7 @@ static int accept_batch(struct replay *replay, uint32_t segment, size_t from,
 	const bool follows =
 	    is_first ? skipped == 0 && !replay->has_garbage : batch->head.seq == redo_next(log);
 	const bool lost_were_synced = is_first ? replay->synced > 0 : replay->synced > log->seq;
+	struct unreadable data = { 0 };
 	int r;
 
 	if (!follows && !lost_were_synced) {
@@ -221,7 +265,9 @@ static int accept_batch(struct replay *replay, uint32_t segment, size_t from,
 	}
 	if (batch->head.seq <= replay->synced)
 		return 1; /* redo_verify checks its data later */
-	r = check_data(log, segment, &batch->head, &replay->data);
+	r = check_data(log, segment, &batch->head, &replay->data, &data);
+	data.end = batch->end;
+	note_unreadable(&replay->unreadable, data);
 	replay->is_wrong =
 	    r == 0 && replay->data.len == batch->head.data &&
 	    !looks_unwritten(replay->data.data, replay->data.len, batch->head.data_at);
@@ -255,7 +301,7 @@ static int replay_segment(struct replay *replay, struct segment *segment)
 	const struct buf *file = &replay->file;
 	size_t from = sizeof(struct segment_head);
 	struct batch batch;
-	int r = read_records(replay->log, segment->number, &replay->file);
+	int r = read_records(replay->log, segment->number, &replay->file, &replay->unreadable);
 
 	segment->has_data_file = true;
 	while (r >= 0 && batch_find(file->data, file->len, from, &batch)) {
@@ -281,7 +327,8 @@ static int replay_segment(struct replay *replay, struct segment *segment)
 static int report_discarded(struct replay *replay, const struct segment *segment)
 {
 	struct batch batch = { .end = segment->size[REDO_RECORDS] };
-	const int r = read_records(replay->log, segment->number, &replay->file);
+	const int r =
+	    read_records(replay->log, segment->number, &replay->file, &replay->unreadable);
 	struct record record;
 	struct inode inode;
 
@@ -328,6 +375,15 @@ static int cut_tail(struct replay *replay)
 	return r < 0 ? r : redo_sync(log);
 }
 
+/* Returns whether the disk has failed to read bytes behind the last batch that was applied. */
+static bool is_tail_unreadable(const struct replay *replay)
+{
+	const struct segment *segment = redo_segment(replay->log, replay->unreadable.segment);
+
+	return segment && segment->number >= replay->last_intact &&
+	       replay->unreadable.end > segment->size[REDO_RECORDS];
+}
+
 int redo_replay(struct redo *log, struct redo_damage *damage, struct err *e)
 {
 	struct replay replay = { .log = log, .damage = damage };
@@ -342,10 +398,22 @@ int redo_replay(struct redo *log, struct redo_damage *damage, struct err *e)
 	redo_recount(log);
 	log->changed = log->frozen = log->seq;
 	log->unchecked = log->map != NULL;
+	if (r == 0 && is_tail_unreadable(&replay)) {
+		damage->found = true;
+		r = log->disk->is_read_only ? 0 : -EIO;
+	}
 	if (r == 0)
 		r = cut_tail(&replay);
 	buf_deinit(&replay.file);
 	buf_deinit(&replay.data);
+	if (r == -EIO && is_tail_unreadable(&replay))
+		return err_set(
+		    e, r,
+		    "the disk fails to read files/log/%08u.%s in the data folder. Check the "
+		    "disk, and restart pinfs. If the error stays, replace that file by a copy "
+		    "of its readable parts, made with: dd conv=noerror,sync",
+		    replay.unreadable.segment,
+		    replay.unreadable.file == REDO_DATA ? "data" : "records");
 	if (r == -EPROTONOSUPPORT)
 		return err_set(
 		    e, r,
@@ -375,6 +443,7 @@ static int apply_names(struct map **names, const struct batch *batch)
 int redo_read_names(const struct redo_disk *disk, void *arg, struct map **ret)
 {
 	struct buf file = BUF_INIT(0);
+	struct unreadable unreadable = { 0 };
 	struct map *names = NULL;
 	struct redo log;
 	int r;
@@ -385,12 +454,15 @@ int redo_read_names(const struct redo_disk *disk, void *arg, struct map **ret)
 		const uint32_t number = log.segments[i].number;
 		struct batch batch = { .end = 0 };
 
-		r = read_records(&log, number, &file);
+		r = read_records(&log, number, &file, &unreadable);
+		if (r == 0 && unreadable.segment != 0)
+			r = -EIO;
 		while (r == 0 && batch_find(file.data, file.len, batch.end, &batch))
 			r = apply_names(&names, &batch);
 		/* A running peer may have begun another segment, and moved names there. */
 		if (r == 0 && i + 1 == log.n_segments &&
-		    disk->read(arg, number + 1, REDO_RECORDS, 0, &batch, 1) == 1)
+		    read_pages(&log, number + 1, REDO_RECORDS, 0, &(uint8_t){ 0 }, 1,
+			       &unreadable) == 1)
 			r = redo_add_segment(&log, number + 1);
 	}
 	buf_deinit(&file);

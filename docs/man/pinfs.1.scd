@@ -411,7 +411,7 @@ _new-cluster_
 
 _store-id_
 	This file identifies the pinset of this peer, so that a missing data disk is noticed. In crdt mode, delete it to accept a new,
-	empty pinset in place of a lost one.
+	empty pinset in place of a lost one. If the file cannot be read, the pinset counts as missing.
 
 # EXAMPLES
 
