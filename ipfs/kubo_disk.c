@@ -216,41 +216,40 @@ int kubo_disk_read_back_file(const struct path *file)
 	return r == -ENOENT ? 0 : r;
 }
 
+struct walk {
+	const struct path *folder;
+	const atomic_bool *stop;
+	struct kubo_read_back *read_back;
+	int (*visit)(const struct path *path, const atomic_bool *stop,
+		     struct kubo_read_back *read_back);
+};
+
+static int visit_if_changed(void *arg, int folder, const char *name)
+{
+	const struct walk *walk = arg;
+	const struct path path = path_in(walk->folder->s, name);
+	struct stat st;
+
+	/* The folder .temp has the files that Kubo is still writing. */
+	if (name[0] == '.' || strcmp(name, "lost+found") == 0)
+		return 0;
+	if (atomic_load(walk->stop))
+		return -ECANCELED;
+	if (stat(path.s, &st) < 0)
+		return errno == ENOENT ? 0 : -errno;
+	return st.st_ctime >= walk->read_back->since_s
+		   ? walk->visit(&path, walk->stop, walk->read_back)
+		   : 0;
+}
+
 /* Calls @visit for each entry of @folder that has changed since read_back->since_s. */
 static int each_changed(const struct path *folder, const atomic_bool *stop,
 			struct kubo_read_back *read_back,
 			int (*visit)(const struct path *path, const atomic_bool *stop,
 				     struct kubo_read_back *read_back))
 {
-	DIR *dir = opendir(folder->s);
-	int r = 0;
-
-	if (!dir)
-		return -errno;
-	while (r == 0) {
-		const struct dirent *entry;
-		struct path path;
-		struct stat st;
-
-		errno = 0;
-		entry = readdir(dir);
-		if (!entry) {
-			r = -errno;
-			break;
-		}
-		/* The folder .temp has the files that Kubo is still writing. */
-		if (entry->d_name[0] == '.' || strcmp(entry->d_name, "lost+found") == 0)
-			continue;
-		path = path_in(folder->s, entry->d_name);
-		if (atomic_load(stop))
-			r = -ECANCELED;
-		else if (stat(path.s, &st) < 0)
-			r = errno == ENOENT ? 0 : -errno;
-		else if (st.st_ctime >= read_back->since_s)
-			r = visit(&path, stop, read_back);
-	}
-	closedir(dir);
-	return r;
+	return path_list(folder->s, visit_if_changed,
+			 &(struct walk){ folder, stop, read_back, visit });
 }
 
 static int visit_file(const struct path *file, const atomic_bool *stop,

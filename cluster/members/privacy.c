@@ -155,7 +155,7 @@ static void store_key(struct cluster *cluster, bool is_own)
 		return;
 	/* Advice names the file, so it must never keep the key of an earlier secret. */
 	if (privacy->stored != PRIVACY_PRIVATE && !is_own && privacy->key.state != SWARM_KEY_SET &&
-	    !path_has(cluster->opt.config_folder, SWARM_KEY_FILE))
+	    path_lacks(cluster->opt.config_folder, SWARM_KEY_FILE))
 		return;
 	privacy->key_written =
 	    is_written(privacy,
