@@ -15,6 +15,8 @@ static _Thread_local struct {
 	ino_t bad_file;
 	off_t bad_sector;
 	size_t written;
+	bool cuts_listings, has_cut;
+	long good_entries, listed;
 } faults;
 
 bool io_faults_next(struct io_round *round)
@@ -50,6 +52,17 @@ void io_faults_bad_sector(const char *path, long offset)
 	faults.bad_sector = offset - offset % SECTOR_BYTES;
 }
 
+bool io_faults_bad_listing(long n)
+{
+	const bool has_cut = faults.has_cut;
+
+	faults.cuts_listings = n >= 0;
+	faults.has_cut = false;
+	faults.good_entries = n;
+	faults.listed = 0;
+	return has_cut;
+}
+
 void io_faults_fail_sync(void)
 {
 	faults.fails_sync = true;
@@ -77,6 +90,15 @@ static bool sync_fails(void)
 	if (!faults.fails_sync)
 		return fails();
 	faults.fails_sync = false;
+	errno = EIO;
+	return true;
+}
+
+static bool listing_fails(void)
+{
+	if (!faults.cuts_listings || faults.listed++ < faults.good_entries)
+		return fails();
+	faults.has_cut = true;
 	errno = EIO;
 	return true;
 }
@@ -110,7 +132,8 @@ static bool read_fails(int fd, off_t at, size_t n)
 
 /* clang-format off */
 WRAP(DIR *, opendir, (const char *path), (path), fails(), NULL)
-WRAP(struct dirent *, readdir64, (DIR *dir), (dir), fails(), NULL)
+WRAP(struct dirent *, readdir64, (DIR *dir), (dir), listing_fails(), NULL)
+WRAP(int, closedir, (DIR *dir), (dir), (faults.listed = 0, false), -1)
 WRAP(int, access, (const char *path, int mode), (path, mode), fails(), -1)
 WRAP(int, stat64, (const char *path, struct stat *st), (path, st), fails(), -1)
 WRAP(int, lstat64, (const char *path, struct stat *st), (path, st), fails(), -1)

@@ -30,6 +30,10 @@ void io_faults_end(struct io_round *round);
  * NULL ends that. */
 void io_faults_bad_sector(const char *path, long offset);
 
+/* Makes each listing of a folder fail after @n entries, which include "." and "..". A negative @n
+ * ends that. Returns whether a listing has failed since the last call. */
+bool io_faults_bad_listing(long n);
+
 /* Makes the next sync of a file fail. */
 void io_faults_fail_sync(void);
 

@@ -91,6 +91,31 @@ static int sum_pins(const struct gostore *store, uint64_t *ret)
 	return r == 0 && found.damages > 0 ? -EBADMSG : r;
 }
 
+/* A store is read twice, so only a fault that is the same in both passes can go unnoticed. */
+static void check_cut_listings(struct gostore store, uint64_t right)
+{
+	uint64_t sum;
+	long n;
+	int r;
+
+	for (n = 0;; n++) {
+		io_faults_bad_listing(n);
+		r = sum_pins(&store, &sum);
+		if (!io_faults_bad_listing(-1))
+			break;
+		if (r == 0 && sum != right)
+			fail_msg("%s lacks pins if listings end after %ld entries", store.folder,
+				 n);
+	}
+	/* If only the end of a listing fails, a salvage reports damage, and finds the pins. */
+	store.salvage = true;
+	io_faults_bad_listing(n - 1);
+	r = sum_pins(&store, &sum);
+	io_faults_bad_listing(-1);
+	assert_int_equal(-EBADMSG, r);
+	assert_int_not_equal(0, sum);
+}
+
 TEST(a_store_of_the_go_program_gives_all_its_pins_or_an_error)
 {
 	static const char *const kinds[] = { "pebble", "leveldb", "badger", "badger3", "raft" };
@@ -115,6 +140,7 @@ TEST(a_store_of_the_go_program_gives_all_its_pins_or_an_error)
 			io_faults_end(&round);
 			check(&round, r, sum == right);
 		}
+		check_cut_listings(store, right);
 		answer_remove(folder);
 	}
 }
