@@ -175,6 +175,10 @@ struct consensus_head {
 struct consensus_heads {
 	int64_t heard_s; /* Unix time of the announcement */
 	size_t total;    /* number of heads in the announcement */
+	/* True if the announcement is older than this peer's history. Its sender may have newer
+	 * heads that this peer will not hear of soon, such as the last changes that this peer made
+	 * before its history was deleted. */
+	bool is_outdated;
 	/* The binary CIDs of the first @n announced heads. */
 	uint8_t v[CONSENSUS_HEADS_MAX][CONSENSUS_HEAD_BYTES];
 	size_t n;

@@ -6,7 +6,7 @@
 #include "cluster/pins/change_internal.h"
 #include "cluster/pins/latest.h"
 #include "cluster/safety/backup.h"
-#include "cluster/safety/complete.h"
+#include "cluster/safety/complete_ask.h"
 #include "cluster/safety/dumps.h"
 #include "util/container.h"
 
@@ -44,6 +44,7 @@ static void clean_done(struct store_batch *batch, int status)
 		event_line(cluster, "cleanup", NULL);
 		complete_reset(cluster);
 		pinset_announce(cluster);
+		complete_await_heads(cluster);
 	}
 	request_end(rq, status);
 }

@@ -6,11 +6,14 @@
 #include "cluster/members/members.h"
 #include "cluster/members/survey.h"
 #include "types/rpc_types.h"
+#include "util/timer.h"
 
 #define ANSWER_MS 10000
 #define RETRY_MS 3000
 #define ANNOUNCED_INTERVALS 3
 #define PIN_MEMORY_MAX (64u << 10)
+/* The wait begins and ends at a tick, so it ends at most 10 s after a reset. */
+#define PRESENT_HEADS_MS timer_ms("present_heads", 8000)
 
 bool complete_lacks_blocks(const struct cluster *cluster)
 {
@@ -18,6 +21,52 @@ bool complete_lacks_blocks(const struct cluster *cluster)
 
 	return cluster_sync(cluster, &sync) && sync.wanted > 0;
 }
+
+/* ---- the wait for the present heads ---- */
+
+struct announcements {
+	const struct cluster *cluster;
+	bool any_connected; /* A trusted member is connected. */
+	bool any_present;   /* Such a member has announced its present heads. */
+	bool any_outdated;  /* The last announcement of some member is outdated. */
+};
+
+static bool note_announcement(void *arg, const struct member *member)
+{
+	const bool is_source = member->connected && member->trusted;
+	struct announcements *found = arg;
+	struct consensus_heads heads;
+	bool merged;
+
+	found->any_connected |= is_source;
+	if (cluster_heads_of(found->cluster, &member->peer, &heads, &merged)) {
+		found->any_present |= is_source && !heads.is_outdated;
+		found->any_outdated |= heads.is_outdated;
+	}
+	return true;
+}
+
+/* Ends the wait if it is over. The engine knows of announced heads before they count here, so
+ * cluster_caught_up stays false until they are merged. */
+static void check_heads(struct cluster *cluster)
+{
+	struct announcements found = { .cluster = cluster };
+	struct complete *complete = cluster->complete;
+
+	if (cluster->members && uv_now(cluster->opt.loop) < complete->heads_until_ms)
+		members_each(cluster->members, note_announcement, &found);
+	if (!found.any_connected || !found.any_outdated || found.any_present)
+		complete->heads_until_ms = 0;
+	atomic_store(&complete->must_compare, complete->heads_until_ms != 0);
+}
+
+void complete_await_heads(struct cluster *cluster)
+{
+	cluster->complete->heads_until_ms = uv_now(cluster->opt.loop) + (uint64_t)PRESENT_HEADS_MS;
+	check_heads(cluster);
+}
+
+/* ---- the comparison ---- */
 
 /* Adds a member to the peers to ask. ipfs-cluster-service crashes on a call that arrives before it
  * can send its ID. */
@@ -135,7 +184,11 @@ static void on_all_answered(void *arg, struct survey_peer *peers, size_t n)
 	 * So it must also have heard an announcement of their history. */
 	complete->has_compared = outcome == COMPLETE_NEW_CLUSTER ||
 				 (cluster_sync(cluster, &sync) && sync.last_heard_s > 0);
-	atomic_store(&complete->must_compare, false);
+	/* A member that lacked its pinset has started over, and may lack its own last changes. */
+	if (tally.state != COMPLETE_RECORDED && !tally.is_newcomer)
+		complete_await_heads(cluster);
+	else if (complete->heads_until_ms == 0)
+		atomic_store(&complete->must_compare, false);
 	complete_confirm(cluster);
 }
 
@@ -167,6 +220,11 @@ void complete_ask(struct cluster *cluster)
 				    .arg = cluster };
 	struct complete *complete = cluster->complete;
 
+	if (complete->heads_until_ms != 0) {
+		check_heads(cluster);
+		if (atomic_load(&complete->state) == COMPLETE_RECORDED)
+			return;
+	}
 	if (complete->is_asking || !cluster->members || cluster_has_peerset(cluster) ||
 	    !cluster->consensus->ops->caught_up(cluster->consensus))
 		return;

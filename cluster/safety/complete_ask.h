@@ -31,10 +31,13 @@ struct complete {
 	 * process started. The timeouts in enum complete_condition count from this time. */
 	uint64_t waiting_since_ms;
 
-	/* True if this peer has yet to compare its pins with the other peers, because
-	 * ipfs-cluster-service has run in place of pinfs. cluster_compare_pins sets it at
-	 * startup. */
+	/* True if this peer may be behind the other peers although its pinset is complete:
+	 * - ipfs-cluster-service has run in place of pinfs, and the pins have yet to be compared.
+	 *   cluster_compare_pins sets the flag at startup.
+	 * - This peer has started over, and waits for the present heads of a member. */
 	atomic_bool must_compare;
+	/* When the wait for the present heads ends at the latest, or 0 if there is no such wait. */
+	uint64_t heads_until_ms;
 	/* True if a comparison since the start of this process had one of these results:
 	 * - This peer has all pins of another member, and some peer has announced its heads to this
 	 *   peer. Equal CIDs alone are not enough, since a joining peer may have pinned the same
@@ -58,6 +61,12 @@ struct complete {
  * that no peer provides. Any thread may call it. */
 bool complete_lacks_blocks(const struct cluster *cluster);
 
+/* Makes cluster_caught_up false until a connected member has announced its present heads, but for
+ * at most 10 s. This peer does not wait if no member is connected, or if it knows of no outdated
+ * announcement. Call it when this peer starts over with an empty history. */
+void complete_await_heads(struct cluster *cluster);
+
 /* Starts a comparison if one is due. If no pins turn out to be missing, the comparison ends by
- * recording that the pinset is complete. Does nothing in raft mode. */
+ * recording that the pinset is complete. Also ends the wait of complete_await_heads. Does nothing
+ * in raft mode. */
 void complete_ask(struct cluster *cluster);

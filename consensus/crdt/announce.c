@@ -253,6 +253,15 @@ void heard_note(struct heard *heard, const struct peerid *peer, const struct cid
 	pthread_mutex_unlock(&heard->lock);
 }
 
+void heard_mark_outdated(struct heard *heard, const struct peerid *peer)
+{
+	pthread_mutex_lock(&heard->lock);
+	for (size_t i = 0; i < heard->n; i++)
+		if (!peer || peerid_equal(&heard->peers[i].peer, peer))
+			heard->peers[i].heads.is_outdated = true;
+	pthread_mutex_unlock(&heard->lock);
+}
+
 bool heard_get(struct heard *heard, const struct peerid *peer, struct consensus_heads *ret)
 {
 	const struct heard_peer *entry;

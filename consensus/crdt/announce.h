@@ -80,6 +80,10 @@ void heard_deinit(struct heard *heard);
 void heard_note(struct heard *heard, const struct peerid *peer, const struct cid *heads, size_t n,
 		int64_t now_s);
 
+/* Sets consensus_heads.is_outdated in the latest announcement of @peer, or of all peers if @peer is
+ * NULL. */
+void heard_mark_outdated(struct heard *heard, const struct peerid *peer);
+
 /* Copies the latest announcement of @peer to *ret. Returns false if none is known. Any thread may
  * call it. */
 bool heard_get(struct heard *heard, const struct peerid *peer, struct consensus_heads *ret);

@@ -263,18 +263,22 @@ static void close_next(void *arg)
 	}
 }
 
-/* Announces the new heads, and fetches heads announced earlier, which may be missing from the new
- * history. */
+/* Announces the new heads. If the history was replaced, also fetches the heads of the other peers
+ * again. Their last announcements lack the changes that this peer has made since, and their next
+ * ones omit the heads that this peer has announced, so the peers are asked. */
 static void crdt_announce(struct consensus *base)
 {
 	struct crdt *crdt = crdt_of(base);
 
 	if (crdt->ending)
 		return;
+	if (crdt->dag && dag_restart(crdt->dag)) {
+		heard_mark_outdated(&crdt->heard, NULL);
+		if (crdt->net->request_heads)
+			crdt->net->request_heads(crdt->net->arg);
+	}
 	if (crdt->announce)
 		announce_now(crdt->announce);
-	if (crdt->dag)
-		dag_restart(crdt->dag);
 }
 
 /* ---- resuming an import or a large batch after a failure or a crash ---- */

@@ -65,6 +65,11 @@ static void net_have(void *arg, const struct cid *cid)
 	exchange_have(((struct crdt_host *)arg)->exchange, cid);
 }
 
+static void net_request_heads(void *arg)
+{
+	pubsub_request_greetings(((struct crdt_host *)arg)->pubsub);
+}
+
 /* ---- events of the network ---- */
 
 static int block_get(void *arg, const struct cid *cid, struct buf *out, size_t *ret_size)
@@ -106,6 +111,15 @@ static void message(void *arg, const struct peerid *author, const struct peerid 
 		crdt_receive_heads(crdt_host->engine, author, from, data, n);
 }
 
+static void late_message(void *arg, const struct peerid *author, const struct peerid *from,
+			 const uint8_t *data, size_t n)
+{
+	struct crdt_host *crdt_host = arg;
+
+	if (!crdt_host->closing)
+		crdt_receive_old_heads(crdt_host->engine, author, from, data, n);
+}
+
 static void greet(void *arg, const struct peerid *peer, struct buf *out)
 {
 	struct crdt_host *crdt_host = arg;
@@ -129,6 +143,7 @@ int crdt_host_new(struct consensus *engine, struct store *store, const struct cr
 		.validate = validate,
 		.wants_past = wants_past,
 		.message = message,
+		.late = late_message,
 		.greet = greet,
 		.arg = crdt_host,
 	};
@@ -154,6 +169,7 @@ int crdt_host_new(struct consensus *engine, struct store *store, const struct cr
 					    .want = net_want,
 					    .cancel = net_cancel,
 					    .have = net_have,
+					    .request_heads = net_request_heads,
 					    .arg = crdt_host };
 	*ret = crdt_host;
 	r = pubsub_subscribe(pubsub, &topic);

@@ -30,10 +30,10 @@ void crdt_note_others(struct consensus *base)
 	atomic_store(&crdt_of(base)->others_known, true);
 }
 
-void crdt_receive_heads(struct consensus *base, const struct peerid *author,
-			const struct peerid *from, const uint8_t *data, size_t n)
+static void receive_heads(struct crdt *crdt, const struct peerid *author, const struct peerid *from,
+			  const uint8_t *data, size_t n, bool is_old)
 {
-	struct crdt *crdt = crdt_of(base);
+	struct consensus_heads known;
 	struct err e = { 0 };
 	struct cid *heads;
 	size_t count;
@@ -44,10 +44,26 @@ void crdt_receive_heads(struct consensus *base, const struct peerid *author,
 		log_dbg("dropping a broadcast: %s", e.msg);
 		return;
 	}
-	heard_note(&crdt->heard, author, heads, count, clock_now_s());
+	if (!is_old || !heard_get(&crdt->heard, author, &known)) {
+		heard_note(&crdt->heard, author, heads, count, clock_now_s());
+		if (is_old)
+			heard_mark_outdated(&crdt->heard, author);
+	}
 	announce_note_heads(crdt->announce, heads, count);
 	dag_receive_heads(crdt->dag, heads, count, author, from);
 	free(heads);
+}
+
+void crdt_receive_heads(struct consensus *base, const struct peerid *author,
+			const struct peerid *from, const uint8_t *data, size_t n)
+{
+	receive_heads(crdt_of(base), author, from, data, n, false);
+}
+
+void crdt_receive_old_heads(struct consensus *base, const struct peerid *author,
+			    const struct peerid *from, const uint8_t *data, size_t n)
+{
+	receive_heads(crdt_of(base), author, from, data, n, true);
 }
 
 void crdt_receive_block(struct consensus *base, const struct cid *cid, const struct peerid *from,

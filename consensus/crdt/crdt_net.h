@@ -29,6 +29,9 @@ struct crdt_net {
 	/* Reports that the block @cid has been stored, so that the network can send it to peers
 	 * that requested it. */
 	void (*have)(void *arg, const struct cid *cid);
+	/* Asks the connected peers to announce all their heads. Peers that run ipfs-cluster-service
+	 * do not answer. The callback may be NULL. */
+	void (*request_heads)(void *arg);
 	void *arg;
 };
 
@@ -54,6 +57,11 @@ bool crdt_trusts(const struct crdt_config *cfg, const struct peerid *self,
  * message. */
 void crdt_receive_heads(struct consensus *base, const struct peerid *author,
 			const struct peerid *from, const uint8_t *data, size_t n);
+
+/* Like crdt_receive_heads, for an announcement that @author made before this peer first heard from
+ * it. The announcement counts as outdated, and does not replace another one of @author. */
+void crdt_receive_old_heads(struct consensus *base, const struct peerid *author,
+			    const struct peerid *from, const uint8_t *data, size_t n);
 
 /* Queues a requested block to be merged. The caller has checked that its bytes match @cid. The
  * sender @from is not used. */

@@ -276,13 +276,13 @@ static void forget_all(struct dag *dag, enum fetch_state state)
 	}
 }
 
-void dag_restart(struct dag *dag)
+bool dag_restart(struct dag *dag)
 {
 	struct store_info info;
 
 	if (store_info_read(dag->store, &info) < 0 || info.generation == dag->generation) {
 		dag_refill(dag);
-		return;
+		return false;
 	}
 	dag->generation = info.generation;
 	dag->place = 0;
@@ -291,6 +291,7 @@ void dag_restart(struct dag *dag)
 	forget_all(dag, FETCH_FAILED);
 	forget_all(dag, FETCH_BAD);
 	add_heads(dag, dag->last, dag->n_last, NULL, NULL);
+	return true;
 }
 
 /* ---- received blocks ---- */

@@ -95,9 +95,9 @@ void dag_retry(struct dag *dag);
 /* Resumes fetching after the pinset was imported or deleted. Both actions can replace this peer's
  * history of blocks, so call the function after each of them.
  * - If the history was replaced, the function cancels all requests, and fetches the most recently
- *   announced heads again.
- * - Otherwise it just continues to fetch the missing blocks. */
-void dag_restart(struct dag *dag);
+ *   announced heads again. It returns true.
+ * - Otherwise it just continues to fetch the missing blocks, and returns false. */
+bool dag_restart(struct dag *dag);
 
 /* Copies the progress of fetching and merging to *ret. Any thread may call it. */
 void dag_state(struct dag *dag, struct consensus_sync *ret);

@@ -349,6 +349,17 @@ void pubsub_leave(struct pubsub *pubsub, const char *topic)
 	gossip_leave(pubsub->gossip, topic);
 }
 
+void pubsub_request_greetings(struct pubsub *pubsub)
+{
+	list_each_entry (struct peer, peer, &pubsub->peers, item) {
+		if (!peer->connected || !peer->out)
+			continue;
+		stream_reset(peer->out, YAMUX_RESET_NONE);
+		out_failed(peer);
+		open_stream(peer);
+	}
+}
+
 int pubsub_publish(struct pubsub *pubsub, const char *topic, const void *data, size_t n,
 		   size_t *ret_reached)
 {

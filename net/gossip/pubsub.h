@@ -53,6 +53,11 @@ int pubsub_subscribe(struct pubsub *pubsub, const struct gossip_topic *topic);
  * not notified. */
 void pubsub_leave(struct pubsub *pubsub, const char *topic);
 
+/* Makes each connected peer that runs pinfs repeat its greetings (gossip_topic.greet). Gossipsub
+ * has no request for that, but every release greets a peer whose stream is new. So this function
+ * replaces the outgoing streams, and the frames that are still queued on them are lost. */
+void pubsub_request_greetings(struct pubsub *pubsub);
+
 /* Publishes a message on @topic. Sets *ret_reached to the number of peers for which the message was
  * queued; @ret_reached may be NULL. Returns 0 or an error of gossip_publish. */
 int pubsub_publish(struct pubsub *pubsub, const char *topic, const void *data, size_t n,

@@ -158,6 +158,80 @@ TEST(a_new_crdt_peer_does_not_wait_for_a_block_that_is_lost)
 	store_fix_teardown(&store);
 }
 
+static struct consensus_heads announced;
+
+static bool heads_of(struct consensus *c, const struct peerid *peer, struct consensus_heads *ret)
+{
+	*ret = announced;
+	return true;
+}
+
+static int has_heads(struct consensus *c, const struct consensus_heads *heads)
+{
+	return 1;
+}
+
+/* Returns a crdt peer that lacked its pinset, and has merged an outdated announcement. */
+static struct cluster start_over(struct store_fix *store, enum complete_role role)
+{
+	static const struct consensus_ops ops = { .sync = sync_blocks,
+						  .caught_up = has_caught_up,
+						  .heads_of = heads_of,
+						  .has_heads = has_heads };
+	static struct consensus engine = { &ops };
+	struct cluster c;
+
+	store_fix_setup(store);
+	blocks = (struct consensus_sync){ 0 };
+	announced = (struct consensus_heads){ .is_outdated = true };
+	c = cluster_with(&engine, store);
+	c.members = (struct members *)&engine;
+	assert_int_equal(0, complete_new(&c));
+	complete_set_role(&c, role);
+	cluster_expect_pins(&c, false);
+	complete_tick(&c);
+	assert_int_equal(0, cluster_complete(&c, NULL));
+	return c;
+}
+
+TEST(a_peer_that_has_started_over_waits_for_the_present_heads)
+{
+	struct store_fix store;
+	struct cluster c = start_over(&store, COMPLETE_AS_MEMBER);
+
+	complete_tick(&c);
+	assert_false(cluster_caught_up(&c));
+	announced.is_outdated = false;
+	complete_tick(&c);
+	assert_true(cluster_caught_up(&c));
+	complete_free(&c);
+	store_fix_teardown(&store);
+}
+
+TEST(the_wait_for_the_present_heads_ends_within_10_s)
+{
+	struct store_fix store;
+	struct cluster c = start_over(&store, COMPLETE_AS_MEMBER);
+
+	assert_false(cluster_caught_up(&c));
+	store.loop.time += 9000; /* The next tick follows within a second. */
+	complete_tick(&c);
+	assert_true(cluster_caught_up(&c));
+	complete_free(&c);
+	store_fix_teardown(&store);
+}
+
+TEST(a_newcomer_does_not_wait_for_the_present_heads)
+{
+	struct store_fix store;
+	struct cluster c = start_over(&store, COMPLETE_AS_NEWCOMER);
+
+	complete_set_role(&c, COMPLETE_AS_MEMBER);
+	assert_true(cluster_caught_up(&c));
+	complete_free(&c);
+	store_fix_teardown(&store);
+}
+
 /* Another thread lists the pins when the file has its name, but is not on disk yet. */
 static const struct cluster *listing;
 

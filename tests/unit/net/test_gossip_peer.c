@@ -114,23 +114,26 @@ ROUTER_TEST(who_is_gone_is_forgotten_at_the_heartbeat, router_start_among(r, 4, 
 /* ---- greetings ---- */
 
 static const char *our_heads;
+static unsigned n_delivered;
 
 static void greet(void *arg, const struct peerid *peer, struct buf *out)
 {
 	assert_int_equal(0, buf_str(out, our_heads));
 }
 
-static void ignore_message(void *arg, const struct peerid *author, const struct peerid *from,
-			   const uint8_t *p, size_t n)
+static void count_message(void *arg, const struct peerid *author, const struct peerid *from,
+			  const uint8_t *p, size_t n)
 {
+	n_delivered++;
 }
 
 /* Subscribes to HEADS, whose greeting is @our_heads, and connects @peers. */
 static void start_greeting(struct router *r, unsigned peers)
 {
-	const struct gossip_topic t = { .name = HEADS, .message = ignore_message, .greet = greet };
+	const struct gossip_topic t = { .name = HEADS, .message = count_message, .greet = greet };
 
 	our_heads = "";
+	n_delivered = 0;
 	router_start(r, 4);
 	assert_int_equal(0, gossip_subscribe(r->g, &t));
 	for (unsigned p = 1; p <= peers; p++) {
@@ -195,6 +198,20 @@ ROUTER_TEST(metrics_that_no_peer_has_yet_come_before_the_greeting, start_greetin
 	assert_int_equal(0, router_feed(r, 1, "+" HEADS " +" METRICS));
 	assert_string_equal("1:msg 0.1000=a;1:+" HEADS " +" METRICS " msg 0.1001=x;",
 			    router_sent(r));
+}
+
+ROUTER_TEST(a_greeting_that_repeats_a_message_is_delivered_but_not_passed_on, start_greeting(r, 3))
+{
+	assert_int_equal(0, router_feed_message(r, 1, 1, 1, HEADS, "x"));
+	assert_int_equal(0, router_feed_message(r, 2, 2, 1, HEADS, "y"));
+	router_sent(r);
+	be_greeted(r, 1, 1, 1, "x");
+	assert_int_equal(3, n_delivered);
+	assert_string_equal("", router_sent(r));
+	/* Other copies say nothing about the author's present state. */
+	be_greeted(r, 2, 1, 1, "x");
+	assert_int_equal(0, router_feed_message(r, 1, 1, 1, HEADS, "x"));
+	assert_int_equal(3, n_delivered);
 }
 
 ROUTER_TEST(a_greeting_is_passed_on_only_if_it_is_news, start_greeting(r, 3))

@@ -282,6 +282,18 @@ BENCH_TEST(a_peer_is_greeted_whenever_our_stream_to_it_opens)
 	assert_int_equal(2, b->greeted);
 }
 
+BENCH_TEST(greetings_are_requested_with_a_new_stream)
+{
+	pass(200);
+	host_fake_up(b->host, id_of(1), ALL, false);
+	host_fake_up(b->host, id_of(2), "/ipfs/ping/1.0.0", false);
+	assert_string_equal(HELLO, written(b, 1));
+	assert_string_equal("", written(b, 1));
+	pubsub_request_greetings(b->p);
+	assert_string_equal(HELLO, written(b, 1));
+	assert_null(host_fake_outbound(b->host, id_of(2)));
+}
+
 BENCH_TEST(what_cannot_be_opened_is_tried_again)
 {
 	host_fake_refuse(b->host, true);
