@@ -25,11 +25,12 @@ static int settle_some(struct store_txn *txn)
 		return r;
 	while (n < SETTLE_AT_ONCE &&
 	       (r = lmdb_errno(mdb_cursor_get(cur, &key, &val, MDB_FIRST))) == 0) {
+		const bool was_pinned = get_u64(&key) < BULK_GONE_FIRST || get_u64(&key) % 2 == 0;
 		uint8_t cid[CID_BYTES_MAX];
 		size_t len = val.mv_size < sizeof(cid) ? val.mv_size : sizeof(cid);
 
 		__builtin_memcpy(cid, val.mv_data, len); /* valid until the next change only */
-		r = unpin_add(txn, cid, len, now);
+		r = unpin_add_pin(txn, cid, len, now, was_pinned);
 		if (r == 0)
 			r = lmdb_errno(mdb_cursor_del(cur, 0));
 		if (r < 0)

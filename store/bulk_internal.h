@@ -18,6 +18,16 @@
 #define BULK_DUE_BYTES (1u << 20)   /* memory for sorting expiry times */
 #define BULK_ABORT_EVERY 1024       /* keys between two checks of the abort flag */
 
+/* The keys of TABLE_GONE ascend in steps of 2 from BULK_GONE_FIRST, and an odd key marks a CID that
+ * was never pinned. The smaller keys that older releases have left mark nothing. */
+#define BULK_GONE_FIRST (1ull << 62)
+
+/* The header of a CID in bulk_plan.gone. */
+struct bulk_gone {
+	uint16_t cid_len;
+	uint16_t was_pinned; /* the result of status_was_pinned */
+};
+
 /* The header of a pin in bulk.records. The header is followed by the CID, the protobuf, and the
  * encoded name. The encoded name is the pin's name, escaped for use as the name of a folder in the
  * mount's by-name/ (name_folder). */
@@ -112,7 +122,7 @@ struct bulk_plan {
 	 * CID in the tables of the CRDT. */
 	uint64_t base;
 	struct spool rows; /* one struct bulk_row per pin, in key order */
-	struct spool gone; /* length and CID of each pin that is to be unpinned */
+	struct spool gone; /* a struct bulk_gone and the CID of each pin that is to be unpinned */
 	/* The pins that the load removes from the pinset, but does not unpin in Kubo. Each of them
 	 * stores a version (the state at one moment) of a folder in the mount's files/, and the
 	 * local Kubo has its content. That content may be this peer's last copy of the folder. Each

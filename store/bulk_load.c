@@ -289,14 +289,16 @@ static int fill_gone(struct filler *filler)
 	const uint8_t *next = filler->plan->gone.data, *end = next + filler->plan->gone.len;
 	int r = 0;
 
-	for (uint64_t n = 1; r == 0 && next < end; n++) {
+	for (uint64_t n = BULK_GONE_FIRST; r == 0 && next < end; n += 2) {
+		struct bulk_gone gone;
+		uint64_t key;
 		MDB_val val;
-		uint16_t len;
 
-		memcpy(&len, next, sizeof(len));
-		val = val_of(next + sizeof(len), len);
-		r = bulk_load_append(filler, TABLE_GONE, val_u64(&n), &val, 0);
-		next += sizeof(len) + len;
+		memcpy(&gone, next, sizeof(gone));
+		key = gone.was_pinned ? n : n + 1;
+		val = val_of(next + sizeof(gone), gone.cid_len);
+		r = bulk_load_append(filler, TABLE_GONE, val_u64(&key), &val, 0);
+		next += sizeof(gone) + gone.cid_len;
 		if (r == 0)
 			r = fill_cut(filler);
 	}

@@ -35,13 +35,16 @@ static int same_work(struct planner *planner, const struct bulk_step *step,
 
 static int plan_gone(struct planner *planner, const struct bulk_step *step)
 {
-	uint16_t len = (uint16_t)step->old.cid_len;
+	struct bulk_gone gone = { .cid_len = (uint16_t)step->old.cid_len };
+	struct status_row old;
 	int r;
 
-	if (len == 0)
+	if (gone.cid_len == 0)
 		return 0;
-	r = spool_append(&planner->plan->gone, &len, sizeof(len));
-	return r < 0 ? r : spool_append(&planner->plan->gone, step->old.cid, len);
+	gone.was_pinned =
+	    status_get(planner->plan->txn, step->old.serial, &old) < 0 || status_was_pinned(&old);
+	r = spool_append(&planner->plan->gone, &gone, sizeof(gone));
+	return r < 0 ? r : spool_append(&planner->plan->gone, step->old.cid, gone.cid_len);
 }
 
 static int plan_status(struct planner *planner, const struct bulk_step *step,
@@ -57,7 +60,7 @@ static int plan_status(struct planner *planner, const struct bulk_step *step,
 	r = status_get(planner->plan->txn, step->old.serial, &old);
 	if (r < 0)
 		return r == -ENOENT ? 0 : r;
-	row->held = old.held || old.status == STATUS_PINNED;
+	row->held = status_was_pinned(&old);
 	if (old.status != STATUS_PINNED || !same_work(planner, step, view))
 		return 0;
 	row->status = STATUS_PINNED;

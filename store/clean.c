@@ -3,6 +3,7 @@
 #include "store/bulk.h"
 #include "store/internal.h"
 #include "store/notes.h"
+#include "store/status.h"
 
 static int make_current(struct store *store, const struct generation *fresh)
 {
@@ -14,6 +15,10 @@ static int make_current(struct store *store, const struct generation *fresh)
 	if (r < 0)
 		return r;
 	old = txn->gen;
+	if (status_any_was_pinned(txn)) /* Kubo's pins stay. */
+		r = status_set_history_lost(txn, true);
+	if (r < 0)
+		goto out_abort;
 	r = unpins_clear(txn);
 	if (r < 0)
 		goto out_abort;

@@ -465,7 +465,7 @@ static int row_index(struct store_txn *txn, uint64_t serial, bool is_new, const 
 
 	if (r < 0 && r != -ENOENT)
 		return r;
-	status.held = !is_new && r == 0 && (old.held || old.status == STATUS_PINNED);
+	status.held = !is_new && r == 0 && status_was_pinned(&old);
 	r = 0;
 	if (is_new && txn->names_later)
 		names_postpone(txn, serial);
@@ -551,6 +551,14 @@ int pin_row_becomes_direct(const struct pin_row *old, const uint8_t *value, size
 	return r == -ENOMEM || r > 0 ? r : 0;
 }
 
+/* A status that cannot be read may have been `pinned`. */
+static bool was_pinned(const struct store_txn *txn, uint64_t serial)
+{
+	struct status_row status;
+
+	return status_get(txn, serial, &status) < 0 || status_was_pinned(&status);
+}
+
 /* Queues the recursive pin to be unpinned in Kubo if the new value is a direct pin. */
 static int end_recursive(struct store_txn *txn, uint64_t serial, const struct cid *cid,
 			 const uint8_t *value, size_t len)
@@ -561,7 +569,8 @@ static int end_recursive(struct store_txn *txn, uint64_t serial, const struct ci
 	if (r == 0)
 		r = pin_row_becomes_direct(&row, value, len);
 	if (r > 0)
-		r = unpin_add(txn, cid->bytes, cid->len, clock_now_ns());
+		r = unpin_add_pin(txn, cid->bytes, cid->len, clock_now_ns(),
+				  was_pinned(txn, serial));
 	return r == -ENOENT ? 0 : r;
 }
 
@@ -634,7 +643,8 @@ static int end_copy(struct store_txn *txn, const struct pin_row *row)
 	if (r == 1)
 		r = notes_put_kept(txn, note.data, note.len);
 	else
-		r = unpin_add(txn, cid, row->cid_len, clock_now_ns() + UNPIN_DELAY_NS);
+		r = unpin_add_pin(txn, cid, row->cid_len, clock_now_ns() + UNPIN_DELAY_NS,
+				  was_pinned(txn, row->serial));
 	buf_deinit(&note);
 	return r;
 }

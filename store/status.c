@@ -5,6 +5,8 @@
 
 #include "store/rows.h"
 
+#define MARK_LOST "statuses_lost"
+
 static int head_get(const struct store_txn *txn, uint64_t serial, struct status_head *ret,
 		    MDB_val *val)
 {
@@ -127,4 +129,49 @@ int status_del(struct store_txn *txn, uint64_t serial)
 	int r = unindex(txn, serial, &passed_on);
 
 	return r < 0 ? r : table_del(txn, TABLE_STATUS, val_u64(&serial));
+}
+
+/* ---- what this peer knows about earlier pins in Kubo ---- */
+
+static bool any_status_was_pinned(const struct store_txn *txn)
+{
+	struct status_head head;
+	MDB_cursor *cur;
+	MDB_val key, val;
+	int r;
+
+	if (mdb_cursor_open(txn->txn, txn->gen->dbi[TABLE_STATUS], &cur) != 0)
+		return true;
+	while ((r = mdb_cursor_get(cur, &key, &val, MDB_NEXT)) == 0 &&
+	       val.mv_size >= sizeof(head)) {
+		memcpy(&head, val.mv_data, sizeof(head));
+		if (status_was_pinned(&(struct status_row){ .status = (enum status)head.status,
+							    .held = head.held }))
+			break;
+	}
+	mdb_cursor_close(cur);
+	return r != MDB_NOTFOUND;
+}
+
+bool status_any_was_pinned(const struct store_txn *txn)
+{
+	struct unpin_row unpin = { 0 };
+	int r;
+
+	while ((r = unpin_next(txn, unpin.sequence, &unpin)) == 0)
+		if (unpin_was_pinned(txn, &unpin.cid))
+			return true;
+	return r != -ENOENT || any_status_was_pinned(txn);
+}
+
+bool status_history_is_lost(const struct store_txn *txn)
+{
+	MDB_val val;
+
+	return meta_get(txn, MARK_LOST, &val) != -ENOENT;
+}
+
+int status_set_history_lost(struct store_txn *txn, bool is_lost)
+{
+	return is_lost ? meta_put(txn, MARK_LOST, "\1", 1) : meta_del(txn, MARK_LOST);
 }

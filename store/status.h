@@ -46,6 +46,14 @@ struct status_row {
 	size_t error_len;
 };
 
+/* Returns whether Kubo has pinned the content for this pin, and this peer has not given up that
+ * copy. Kubo may have lost its pin since. */
+static inline bool status_was_pinned(const struct status_row *row)
+{
+	return row->held || row->status == STATUS_PINNED ||
+	       row->status == STATUS_UNEXPECTEDLY_UNPINNED;
+}
+
 /* A cursor among the pins with one status. A zeroed cursor is before the first pin. */
 struct status_place {
 	uint8_t rank;
@@ -69,6 +77,18 @@ int status_put(struct store_txn *txn, uint64_t serial, const struct status_row *
 /* Deletes the status of the pin @serial and its scheduled retry, if they exist. Returns 0 or
  * -errno. */
 int status_del(struct store_txn *txn, uint64_t serial);
+
+/* Returns whether any pin or entry of the unpin queue was pinned in Kubo. Also returns true if they
+ * cannot be read. */
+bool status_any_was_pinned(const struct store_txn *txn);
+
+/* Returns whether earlier statuses of this peer are lost, as after a reset. Kubo may then have the
+ * content of any pin, whatever status_was_pinned says. Also returns true if the mark cannot be
+ * read. */
+bool status_history_is_lost(const struct store_txn *txn);
+
+/* Sets or clears the mark that status_history_is_lost reads. Returns 0 or -errno. */
+int status_set_history_lost(struct store_txn *txn, bool is_lost);
 
 /* Delay between the removal of a pin and its unpin in Kubo. The mount shows each pin as a file. A
  * program may delete that file and at once create it again, which removes the pin and adds it back.
@@ -130,6 +150,20 @@ int unpin_find(const struct store_txn *txn, const struct cid *cid, struct unpin_
 /* Appends the binary CID @cid to the unpin queue, replacing an earlier entry for it. @due_ns is the
  * earliest Unix time of the unpin, or UNPIN_UPLOAD_NS or UNPIN_RELEASED_NS. Returns 0 or -errno. */
 int unpin_add(struct store_txn *txn, const uint8_t *cid, size_t n, int64_t due_ns);
+
+/* Like unpin_add, for a pin that leaves the pinset or becomes a direct pin. @was_pinned is what
+ * status_was_pinned says about that pin. The unpin is needed in any case, since Kubo may have
+ * completed a pin whose result was not recorded. */
+int unpin_add_pin(struct store_txn *txn, const uint8_t *cid, size_t n, int64_t due_ns,
+		  bool was_pinned);
+
+/* Returns whether @cid is in the unpin queue, and was pinned in Kubo as far as this peer knows.
+ * Only the entries that unpin_add_pin has added without @was_pinned are known not to be. Also
+ * returns true if the queue cannot be read. */
+bool unpin_was_pinned(const struct store_txn *txn, const struct cid *cid);
+
+/* Makes unpin_was_pinned true for the entry of @cid, if there is one. Returns 0 or -errno. */
+int unpin_assume_pinned(struct store_txn *txn, const struct cid *cid);
 
 /* Overwrites the queue entry row->sequence with @row, which must have the same CID. Returns 0 or
  * -errno. */

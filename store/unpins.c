@@ -68,7 +68,12 @@ static int unpin_write(struct store_txn *txn, uint64_t sequence, const struct un
 /* ---- the index: sort key of a CID -> sequence ----
  * Older releases change the list without updating the index. Each index entry is therefore checked
  * against its row, and a start rebuilds an incomplete index. If nothing could be written at the
- * start, there is no index, and a CID can have several rows. */
+ * start, there is no index, and a CID can have several rows.
+ *
+ * A byte after the sequence marks a CID that was never pinned. The rows have no room for a flag
+ * that older releases would accept. Whatever loses the mark errs on the safe side. */
+
+#define NEVER_PINNED_BYTES (sizeof(uint64_t) + 1)
 
 static int index_get(const struct store_txn *txn, const struct sortkey *key, uint64_t *ret)
 {
@@ -89,6 +94,30 @@ static int index_put(struct store_txn *txn, const struct sortkey *key, uint64_t 
 	return txn->store->unpin_keys
 		   ? lmdb_errno(mdb_put(txn->txn, txn->store->unpin_keys, &index_key, &val, 0))
 		   : 0;
+}
+
+static bool is_never_pinned(const struct store_txn *txn, const struct unpin_row *row)
+{
+	struct sortkey key;
+	MDB_val val;
+
+	sortkey_of_cid(row->cid.bytes, row->cid.len, &key);
+	return txn->store->unpin_keys &&
+	       mdb_get(txn->txn, txn->store->unpin_keys, &(MDB_val){ key.len, key.bytes }, &val) ==
+		   0 &&
+	       val.mv_size == NEVER_PINNED_BYTES && get_u64(&val) == row->sequence;
+}
+
+static int mark_never_pinned(struct store_txn *txn, const struct cid *cid, uint64_t sequence)
+{
+	uint8_t bytes[NEVER_PINNED_BYTES] = { 0 };
+	MDB_val val = val_of(bytes, sizeof(bytes));
+	struct sortkey key;
+
+	memcpy(bytes, &sequence, sizeof(sequence));
+	sortkey_of_cid(cid->bytes, cid->len, &key);
+	return lmdb_errno(
+	    mdb_put(txn->txn, txn->store->unpin_keys, &(MDB_val){ key.len, key.bytes }, &val, 0));
 }
 
 static int row_get(const struct store_txn *txn, uint64_t sequence, struct unpin_row *ret)
@@ -166,6 +195,41 @@ int unpin_add(struct store_txn *txn, const uint8_t *cid, size_t n, int64_t due_n
 	int r = take_place(txn, cid, n, sequence);
 
 	return r < 0 ? r : unpin_write(txn, sequence, &head, cid, "");
+}
+
+bool unpin_was_pinned(const struct store_txn *txn, const struct cid *cid)
+{
+	struct unpin_row row;
+	const int r = unpin_find(txn, cid, &row);
+
+	return r == 0 ? !is_never_pinned(txn, &row) : r != -ENOENT;
+}
+
+int unpin_add_pin(struct store_txn *txn, const uint8_t *cid, size_t n, int64_t due_ns,
+		  bool was_pinned)
+{
+	const uint64_t sequence = store_info(txn)->next_serial;
+	struct cid parsed;
+	int r;
+
+	/* Without an index, there is no place for the mark, and searching the list is slow. */
+	if (was_pinned || !txn->store->unpin_keys || cid_from_bytes(cid, n, &parsed, NULL) < 0 ||
+	    unpin_was_pinned(txn, &parsed))
+		return unpin_add(txn, cid, n, due_ns);
+	r = unpin_add(txn, cid, n, due_ns);
+	return r < 0 ? r : mark_never_pinned(txn, &parsed, sequence);
+}
+
+int unpin_assume_pinned(struct store_txn *txn, const struct cid *cid)
+{
+	struct unpin_row row;
+	struct sortkey key;
+	const int r = unpin_find(txn, cid, &row);
+
+	if (r < 0)
+		return r == -ENOENT ? 0 : r;
+	sortkey_of_cid(cid->bytes, cid->len, &key);
+	return index_put(txn, &key, row.sequence);
 }
 
 int unpin_put(struct store_txn *txn, const struct unpin_row *row)

@@ -17,6 +17,10 @@
  * failed to pin. Such a copy is reported and kept until an operator releases it
  * (release_start).
  *
+ * A pin that never had the status `pinned` leaves no copy. But a peer that has lost its statuses,
+ * as by a reset, cannot know which pins had it. When such a peer is retired, each pin counts as a
+ * copy until the holders or Kubo have answered.
+ *
  * Loop's thread unless stated otherwise.
  */
 #include <assert.h>
@@ -29,6 +33,8 @@
 #include "cluster/members/marks.h"
 #include "cluster/replicas/handover.h"
 #include "cluster/replicas/requests.h"
+#include "cluster/safety/complete.h"
+#include "cluster/tracker/pin_state.h"
 #include "cluster/tracker/tracker.h"
 #include "store/notes.h"
 #include "store/pinset.h"
@@ -47,6 +53,22 @@
 #define LATE_INTERVALS 120
 #define READ_MAX 4096 /* Maximum number of kept copies that one transaction reads. */
 
+/* The steps of a peer that has lost its statuses. */
+enum lost_step {
+	LOST_IDLE,
+	LOST_RECORD, /* The store is new, and has yet to record that there were statuses before. */
+	LOST_ASSUME, /* The peer is retired, so each pin becomes a copy. LOST_FORGET follows. */
+	LOST_FORGET, /* The statuses are reliable again. */
+};
+
+struct lost_statuses {
+	enum lost_step step;
+	bool is_busy;   /* @batch is submitted. */
+	uint64_t after; /* LOST_ASSUME continues after this serial. */
+	uint64_t last; /* The last serial that @batch has changed, or 0 at the end of the pinset. */
+	struct tracker_batch batch;
+};
+
 struct handover {
 	struct cluster *cluster;
 	uint64_t after; /* serial of the last copy that was read; 0: the next pass starts */
@@ -58,6 +80,7 @@ struct handover {
 	struct cluster_kept published; /* The counts of the last pass, under cluster.lock. */
 	struct tracker_batch batch;
 	struct pin pin; /* scratch memory, used by one thread at a time */
+	struct lost_statuses lost;
 };
 
 static bool is_replaced(const struct confirm *question)
@@ -100,7 +123,88 @@ static int handover_release(struct store_txn *txn, struct tracker_batch *batch)
 	return r;
 }
 
+static int write_lost(struct store_txn *txn, struct tracker_batch *batch)
+{
+	struct lost_statuses *lost = container_of(batch, struct lost_statuses, batch);
+	uint64_t serials[TRACKER_PAGE];
+	struct pinset_iter iter;
+	struct pin_row row;
+	size_t n = 0;
+	int r;
+
+	if (lost->step != LOST_ASSUME)
+		return status_set_history_lost(txn, lost->step == LOST_RECORD);
+	r = pinset_iter_serials(txn, lost->after, &iter);
+	if (r < 0)
+		return r;
+	while (n < ARRAY_LEN(serials) && (r = pinset_next(&iter, &row)) == 0)
+		serials[n++] = row.serial;
+	pinset_iter_end(&iter);
+	if (r < 0 && r != -ENOENT)
+		return r;
+	lost->last = n > 0 ? serials[n - 1] : 0;
+	r = 0;
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = pin_state_assume_held(txn, serials[i]);
+	return r;
+}
+
 /* ---- loop's thread ---- */
+
+static void check_lost(struct handover *handover);
+
+static void on_lost_written(struct tracker_batch *batch, int status)
+{
+	struct handover *handover = container_of(batch, struct handover, lost.batch);
+	struct lost_statuses *lost = &handover->lost;
+
+	lost->is_busy = false;
+	if (status < 0) {
+		log_warn("could not record which copies Kubo may have: %s; retrying",
+			 strerror(-status));
+		return;
+	}
+	if (lost->step != LOST_ASSUME) {
+		lost->step = LOST_IDLE;
+		return;
+	}
+	lost->after = lost->last;
+	if (lost->last == 0)
+		lost->step = LOST_FORGET;
+	check_lost(handover);
+}
+
+/* Returns whether this retired peer has lost its statuses, and has got the pinset again. The mark
+ * stays until then, because no comparison with Kubo finds the copies of remote pins. */
+static bool must_assume_copies(const struct cluster *cluster)
+{
+	struct store_txn *txn;
+	bool is_lost;
+
+	if (!marks_has(cluster->monitor, MARK_RETIRED, &cluster->opt.self) ||
+	    store_read(cluster->opt.store, &txn) < 0)
+		return false;
+	is_lost = status_history_is_lost(txn) && store_info(txn)->pins > 0;
+	store_read_end(txn);
+	return is_lost && cluster_caught_up(cluster);
+}
+
+static void check_lost(struct handover *handover)
+{
+	struct lost_statuses *lost = &handover->lost;
+	struct cluster *cluster = handover->cluster;
+
+	if (lost->is_busy || !cluster->tracker || cluster->closing || cluster->opt.read_only)
+		return;
+	if (lost->step == LOST_IDLE && must_assume_copies(cluster))
+		lost->step = LOST_ASSUME;
+	if (lost->step == LOST_IDLE)
+		return;
+	lost->is_busy = true;
+	lost->batch.fn = write_lost;
+	lost->batch.done = on_lost_written;
+	tracker_submit(cluster->tracker, &lost->batch);
+}
 
 void cluster_kept(struct cluster *cluster, struct cluster_kept *ret)
 {
@@ -248,6 +352,7 @@ void handover_tick(struct cluster *cluster)
 {
 	struct handover *handover = cluster->handover;
 
+	check_lost(handover);
 	if (!cluster->tracker || !cluster->rpc || cluster->closing || handover->group.n > 0 ||
 	    clock_mono_ms() < handover->next_ms || !can_release(cluster))
 		return;
@@ -263,6 +368,9 @@ int handover_new(struct cluster *cluster)
 		return -ENOMEM;
 	cluster->handover->cluster = cluster;
 	pin_init(&cluster->handover->pin);
+	if (cluster->opt.took_over ||
+	    cluster_had_pins(cluster->opt.config_folder, cluster->opt.store))
+		cluster->handover->lost.step = LOST_RECORD;
 	return 0;
 }
 

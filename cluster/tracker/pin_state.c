@@ -145,8 +145,8 @@ static int requeue_row(struct store_txn *txn, uint64_t serial, enum pin_state fr
 	return pin_state_move(txn, serial, from, row);
 }
 
-int pin_state_requeue(struct store_txn *txn, const struct tracker *tracker, uint64_t serial,
-		      bool is_urgent)
+static int requeue(struct store_txn *txn, const struct tracker *tracker, uint64_t serial,
+		   bool is_urgent)
 {
 	struct status_row row;
 	struct pin_row pin;
@@ -156,13 +156,39 @@ int pin_state_requeue(struct store_txn *txn, const struct tracker *tracker, uint
 	if (r < 0)
 		return r;
 	from = pin_state_of(&row);
-	row.held |= row.status == STATUS_PINNED || row.status == STATUS_UNEXPECTEDLY_UNPINNED;
+	row.held = status_was_pinned(&row);
 	row.status = STATUS_PIN_QUEUED;
 	row.rank = is_urgent ? 0 : rank_of(tracker, &row, &pin);
 	row.since_ns = clock_now_ns();
 	if (is_urgent || row.attempts == 0)
 		row.error_len = 0;
 	return requeue_row(txn, serial, from, &row);
+}
+
+static bool is_kubo_up(struct tracker *tracker)
+{
+	bool is_up;
+
+	pthread_mutex_lock(&tracker->lock);
+	is_up = tracker->monitor.known.up;
+	pthread_mutex_unlock(&tracker->lock);
+	return is_up;
+}
+
+int pin_state_requeue(struct store_txn *txn, struct tracker *tracker, uint64_t serial,
+		      bool is_urgent)
+{
+	struct status_row status;
+	struct pin_row pin;
+	struct cid cid;
+	int r = pin_state_read(txn, serial, &pin, &status);
+
+	/* Kubo can tell now whether it has a CID whose unpin waits. So the CID becomes a kept copy,
+	 * which is checked, even if it never had the status `pinned`. */
+	if (r == 0 && pin_state_of(&status) == PIN_STATE_REMOTE && is_kubo_up(tracker) &&
+	    cid_from_bytes(pin.cid, pin.cid_len, &cid, NULL) == 0)
+		r = unpin_assume_pinned(txn, &cid);
+	return r < 0 ? r : requeue(txn, tracker, serial, is_urgent);
 }
 
 int pin_state_retry(struct store_txn *txn, const struct tracker *tracker, uint64_t serial)
@@ -178,7 +204,7 @@ int pin_state_retry(struct store_txn *txn, const struct tracker *tracker, uint64
 	if (from == PIN_STATE_RETRYING)
 		return 0;
 	if (from != PIN_STATE_FAILED)
-		return pin_state_requeue(txn, tracker, serial, false);
+		return requeue(txn, tracker, serial, false);
 	row.rank = rank_of(tracker, &row, &pin) | RANK_FAILED;
 	return requeue_row(txn, serial, from, &row);
 }
@@ -210,7 +236,7 @@ int pin_state_set_elsewhere(struct store_txn *txn, uint64_t serial, const struct
 			    enum want want, const struct status_row *old)
 {
 	struct status_row row = { .since_ns = clock_now_ns() };
-	bool held = old->held || old->status == STATUS_PINNED;
+	bool held = status_was_pinned(old);
 	struct unpin_row unpin;
 	int r;
 
@@ -220,7 +246,9 @@ int pin_state_set_elsewhere(struct store_txn *txn, uint64_t serial, const struct
 		return r < 0 ? r : pin_state_move(txn, serial, pin_state_of(old), &row);
 	}
 	r = unpin_find(txn, cid, &unpin);
-	if (r == 0) { /* The CID was pinned again before its unpin, so Kubo still has it. */
+	/* The CID was pinned again before its unpin, so Kubo still has what it had. If that is
+	 * nothing, as far as this peer knows, the unpin waits until Kubo can be asked. */
+	if (r == 0 && (held || unpin_was_pinned(txn, cid))) {
 		r = unpin_del(txn, unpin.sequence);
 		held = true;
 	}
@@ -230,6 +258,23 @@ int pin_state_set_elsewhere(struct store_txn *txn, uint64_t serial, const struct
 	row.held = held;
 	row.rank = held ? RANK_UNCHECKED : 0;
 	return pin_state_move(txn, serial, pin_state_of(old), &row);
+}
+
+int pin_state_assume_held(struct store_txn *txn, uint64_t serial)
+{
+	struct status_row row;
+	enum pin_state from;
+	const int r = status_get(txn, serial, &row);
+
+	if (r < 0)
+		return r == -ENOENT ? 0 : r;
+	from = pin_state_of(&row);
+	if (status_was_pinned(&row) || from == PIN_STATE_SHARDED || from == PIN_STATE_RELEASED)
+		return 0;
+	row.held = true;
+	if (from == PIN_STATE_REMOTE)
+		row.rank = RANK_UNCHECKED;
+	return pin_state_move(txn, serial, from, &row);
 }
 
 /* Moves a remote pin with the status @row to the state that @rank encodes. */

@@ -99,7 +99,7 @@ int64_t pin_state_retry_delay_s(const struct tracker *tracker, uint32_t attempts
 
 /* Queues the pin @serial, whatever its present state is. With @is_urgent, the pin gets the highest
  * priority; otherwise its age and its number of attempts determine the priority. */
-int pin_state_requeue(struct store_txn *txn, const struct tracker *tracker, uint64_t serial,
+int pin_state_requeue(struct store_txn *txn, struct tracker *tracker, uint64_t serial,
 		      bool is_urgent);
 
 /* Makes the next attempt of a pin due. A failed pin keeps its status and error text until that
@@ -121,6 +121,11 @@ bool pin_state_is_kept(const struct status_row *row);
  */
 int pin_state_set_elsewhere(struct store_txn *txn, uint64_t serial, const struct cid *cid,
 			    enum want want, const struct status_row *old);
+
+/* Treats the pin @serial as if Kubo had pinned it before, for a peer that has lost its statuses. A
+ * remote pin becomes an unchecked kept copy. Any other pin becomes one when it moves to other
+ * peers. */
+int pin_state_assume_held(struct store_txn *txn, uint64_t serial);
 
 /* Moves a kept copy that Kubo may have lost to PIN_STATE_UNCHECKED, so that it is checked again.
  * Older releases of pinfs stored some kept copies as PIN_STATE_REMOTE with the flag `held`; such a

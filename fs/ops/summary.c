@@ -137,13 +137,15 @@ static json_t *space_object(struct fs *fs)
 
 /* Whether this peer is out of service, and has nothing that the other peers still need from it.
  * @kept is the number of copies that it keeps for them. */
-static bool has_handed_over(struct fs *fs, const struct store_info *info, json_int_t kept)
+static bool has_handed_over(struct fs *fs, const struct store_txn *txn, json_int_t kept)
 {
+	const struct store_info *info = store_info(txn);
 	const uint64_t of_others = info->by_status[STATUS_REMOTE] + info->by_status[STATUS_SHARDED];
 	struct buf waiting = BUF_INIT(0);
 	bool has_no_changes;
 
-	if (!no_copies_is_out_of_service(fs->cluster) || kept > 0 || of_others < info->pins)
+	if (!no_copies_is_out_of_service(fs->cluster) || kept > 0 || of_others < info->pins ||
+	    (info->pins > 0 && status_history_is_lost(txn)))
 		return false;
 	has_no_changes = files_status(fs, &waiting) == 0 && waiting.len == 0;
 	buf_deinit(&waiting);
@@ -175,6 +177,6 @@ static int render_summary(struct call *call, uint64_t ino, struct buf *out, int6
 			   (json_int_t)unpins, "kept", kept, "rates", rates_object(call->fs),
 			   "space", space_object(call->fs), "default_copies",
 			   copies != 0 ? json_integer(copies) : json_null(), "handed_over",
-			   has_handed_over(call->fs, info, kept)));
+			   has_handed_over(call->fs, call->txn, kept)));
 }
 TEXT_OPS(summary);

@@ -38,7 +38,7 @@ cluster/pins: cluster/context cluster/members cluster/safety cluster/tracker
 cluster/versions: cluster/context cluster/members cluster/pins cluster/safety cluster/tracker
 cluster/import: cluster/context cluster/journal cluster/members cluster/pins cluster/safety cluster/versions
 cluster/rpc: cluster/context cluster/members cluster/pins cluster/safety cluster/tracker
-cluster/replicas: cluster/context cluster/members cluster/pins cluster/rpc cluster/tracker
+cluster/replicas: cluster/context cluster/members cluster/pins cluster/rpc cluster/safety cluster/tracker
 cluster: cluster/context cluster/import cluster/journal cluster/members cluster/pins cluster/replicas cluster/rpc cluster/safety cluster/tracker cluster/versions
 consensus/raft/entries: consensus
 consensus/raft/messages:

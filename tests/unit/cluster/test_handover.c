@@ -12,6 +12,7 @@
 #include "cluster/replicas/handover.h"
 #include "cluster/replicas/requests.h"
 #include "cluster/rpc/rpc_server.h"
+#include "cluster/safety/complete.h"
 #include "cluster/tracker/tracker.h"
 #include "tests/unit/cluster/tracker_fixture.h"
 #include "types/rpc_types.h"
@@ -50,6 +51,16 @@ size_t __wrap_seen_holders(struct cluster *c, struct buf *up, struct buf *down)
 {
 	assert_int_equal(0, buf_append(up, holders, n_holders_up * sizeof(*holders)));
 	return ARRAY_LEN(holders);
+}
+
+bool cluster_had_pins(const char *config_folder, struct store *except)
+{
+	return false;
+}
+
+bool cluster_caught_up(const struct cluster *cluster)
+{
+	return true;
 }
 
 /* ---- a peer with a tracker ---- */

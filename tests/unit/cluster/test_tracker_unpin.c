@@ -449,6 +449,59 @@ TEST_WITH(what_is_pinned_again_elsewhere_stays_until_it_is_there, fix_setup, fix
 	others_have_it(f, fix_put(f));
 }
 
+static bool keeps_a_copy(struct fix *f)
+{
+	struct store_txn *t = store_fix_read(&f->s);
+	uint64_t serial;
+	const int r = tracker_next_kept(t, 0, &serial);
+
+	store_read_end(t);
+	return r == 0;
+}
+
+/* Pin 1 is added and removed twice while Kubo is silent, and returns as a pin of the other peer. */
+static void return_elsewhere_without_kubo(struct fix *f)
+{
+	kubo_fake_away(f->kubo, true);
+	fix_probe(f, 0);
+	for (int i = 0; i < 2; i++) {
+		fix_add(f, 1);
+		fix_del(f, 1);
+	}
+	fix_pin(f, 1);
+	fix_leave_to_other(f);
+	fix_put(f);
+	fix_after(f, 5);
+	tracker_recover(f->t, &f->pin.cid);
+	fix_after(f, 5);
+}
+
+TEST_WITH(a_pin_that_was_pinned_leaves_a_copy_while_kubo_is_silent, fix_setup, fix_teardown)
+{
+	struct fix *f = *state;
+
+	fix_run(f);
+	fix_pinned(f, 1);
+	return_elsewhere_without_kubo(f);
+	assert_true(keeps_a_copy(f));
+}
+
+TEST_WITH(a_pin_that_was_never_pinned_leaves_a_copy_only_if_kubo_has_one, fix_setup, fix_teardown)
+{
+	struct fix *f = *state;
+
+	fix_run(f);
+	return_elsewhere_without_kubo(f);
+	assert_false(keeps_a_copy(f));
+	fix_set_kubo(f, 1, KUBO_RECURSIVE);
+	kubo_fake_away(f->kubo, false);
+	fix_probe(f, 0);
+	fix_after(f, 5);
+	assert_true(keeps_a_copy(f));
+	assert_int_equal(0, fix_unpins(f));
+	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
+}
+
 /* The unpin has failed, and has not been tried again when the pin is back. */
 TEST_WITH(a_copy_that_stays_for_others_needs_no_unpin, fix_setup, fix_teardown)
 {
