@@ -2,6 +2,7 @@
 # Data folders written by earlier versions (tests/stores) open with the same pins.
 load lib/common
 load lib/ipfs
+load lib/listing
 
 stores=$project/tests/stores
 
@@ -79,31 +80,12 @@ exports_the_same() {
 	each_store exports_the_same
 }
 
-# listing PATH...: prints the paths in files/, their modes, and the times and hashes of files.
-listing() {
-	local path
-	cd "$M/files" || return
-	find "$@" | LC_ALL=C sort | while IFS= read -r path; do
-		if [ -L "$path" ]; then
-			echo "$path -> $(readlink "$path")"
-		elif [ -d "$path" ]; then
-			stat -c '%n %a' "$path"
-		else
-			echo "$(stat -c '%n %a %Y' "$path") $(sha256sum <"$path")"
-		fi
-	done
-}
-
-# shows_files FILE: whether files/ and the first version of "site" are as that listing says.
-shows_files() {
-	diff "$1" <(cd "$M/files" && listing -- * site~versions/2026-12-26T05-59-03Z/)
-}
-
-# unpack_files: starts the Kubo of the folder with files/ of 8444df97, and puts its peer at $peer.
+# unpack_files [RELEASE]: starts the Kubo of the folder with files/ of that release, by default 8444df97, and puts its
+# peer at $peer.
 unpack_files() {
 	skip_without_kubo
 	local at=$BATS_FILE_TMPDIR
-	store=$stores/schema3-8444df97 peer=$at/peer
+	store=$stores/schema3-${1:-8444df97} peer=$at/peer
 	kubo_stop
 	rm -rf "$at/kubo" "$peer"
 	zstd -dcq "$store/files.tzst" | tar -C "$at" -xf -
@@ -114,7 +96,7 @@ unpack_files() {
 	kubo_start
 }
 
-# stores_converted: checks that files/ has the changes of 8444df97, and stores them.
+# stores_converted: checks that files/ has the unstored changes of the release, and stores them.
 stores_converted() {
 	shows_files "$store/files.listing"
 	sync "$M/files/"
@@ -123,14 +105,19 @@ stores_converted() {
 }
 
 @test "files/ of an earlier version opens with its versions and its unstored changes, which are then stored" {
-	unpack_files
-	pinfs_start "$M" "$peer"
-	stores_converted
-	pinfs_stop "$M"
-	kubo_rpc repo/gc >"$BATS_TEST_TMPDIR/collected"
-	pinfs_start "$M" "$peer"
-	shows_files "$store/files.listing"
-	[ -d "$M/files/gone~versions" ]
+	local release
+	for release in 8444df97 87ba3579; do
+		stage "release $release"
+		unpack_files "$release"
+		pinfs_start "$M" "$peer"
+		stores_converted
+		pinfs_stop "$M"
+		kubo_rpc repo/gc >"$BATS_TEST_TMPDIR/collected"
+		pinfs_start "$M" "$peer"
+		shows_files "$store/files.listing"
+		[ -d "$M/files/gone~versions" ]
+		pinfs_stop "$M"
+	done
 }
 
 # start_killed_at CALL PATH N: starts the peer, and kills it before its Nth such system call on lmdb/files/PATH.
