@@ -79,6 +79,7 @@ at() {
 # typed [LINE...]: runs the transcript in the arguments, or on standard input. A line with a prompt ("$ ", "bob$ ") is
 # a command, which must succeed unless a line such as "[1]" follows with its exit status. Other lines are the output
 # of the command before them, in which "..." stands for any text. Without such lines, the output is not compared.
+# The comment of a command can say that it "prints nothing", or that its output comes "after a few seconds".
 # The output of the last command is in $output. Each key of $placeholder is replaced by its value, the longest first.
 typed() {
 	local text key line who command='' expected wanted prompt='^([a-z]*)[#$] (.*)'
@@ -93,7 +94,7 @@ typed() {
 	while IFS= read -r line; do
 		if [[ $line =~ $prompt ]]; then
 			set -- "${BASH_REMATCH[@]}"
-			[ -z "$command" ] || type_one "$who" "$command" "$wanted" "${expected%$'\n'}" || return
+			[ -z "$command" ] || type_patiently "$who" "$command" "$wanted" "${expected%$'\n'}" || return
 			who=${2:-$me} command=$3 expected='' wanted=0
 		elif [[ $line =~ ^\[([0-9]+)\]$ ]]; then
 			wanted=${BASH_REMATCH[1]}
@@ -101,7 +102,16 @@ typed() {
 			expected+=$line$'\n'
 		fi
 	done <<<"$text"
-	type_one "$who" "$command" "$wanted" "${expected%$'\n'}"
+	type_patiently "$who" "$command" "$wanted" "${expected%$'\n'}"
+}
+
+# type_patiently WHO COMMAND STATUS OUTPUT: like type_one, but repeats a command whose comment allows it.
+type_patiently() {
+	if [[ $2 == *\#*"after a few seconds"* ]]; then
+		wait_for 60 type_one "$@"
+	else
+		type_one "$@"
+	fi
 }
 
 # type_one WHO COMMAND STATUS OUTPUT: runs the command in a shell that has the variables and the working directory
@@ -122,7 +132,7 @@ type_one() {
 		echo "the exit status is $status, not $3"
 		return $((status == 124 ? 124 : 1))
 	}
-	[ -n "$4" ] || return 0
+	[ -n "$4" ] || [[ $2 == *\#*"prints nothing"* ]] || return 0
 	pattern=$(sed 's/[][\\*?(]/\\&/g; s/\.\.\./*/g' <<<"$4")
 	# shellcheck disable=SC2053 # it is a pattern
 	[[ $output == $pattern ]] || {
