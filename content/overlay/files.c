@@ -126,22 +126,28 @@ int overlay_set_attr(struct overlay *overlay, struct node *node, const struct at
 
 /* ---- opening and closing ---- */
 
-static bool is_draft(const struct overlay *overlay, const struct node *node)
-{
-	const struct key draft = inode_key(ITEM_DRAFT, node->number);
-
-	return map_get(overlay->log.map, &draft) != NULL;
-}
-
 void file_attach(struct overlay *overlay, struct overlay_file *file)
 {
 	struct node *node = file->node;
+	struct inode inode;
 
 	list_add_tail(&overlay->files, &file->link);
 	node->opens++;
 	node->writers += overlay_file_writes(file);
-	if (overlay_file_writes(file) && node->draft_owners == 0 && is_draft(overlay, node))
-		set_owner(file, true);
+	if (!overlay_file_writes(file) || node->draft_owners > 0 ||
+	    !inode_find(overlay->log.map, ITEM_INODE, node->number, &inode) ||
+	    !inode.draft.since_ns)
+		return;
+	set_owner(file, true);
+	file->accepts_cut = inode.draft.flaw == DRAFT_CUT;
+}
+
+/* Returns whether @file may end the draft @inode. A failed write forbids that, also one through
+ * another open file. */
+static bool may_end_draft(const struct overlay_file *file, const struct inode *inode)
+{
+	return inode->draft.since_ns && !file->failed &&
+	       (inode->draft.flaw != DRAFT_CUT || file->accepts_cut);
 }
 
 int overlay_open(struct overlay *overlay, struct node *node, int flags, struct overlay_file *ret)
@@ -172,9 +178,9 @@ int overlay_open(struct overlay *overlay, struct node *node, int flags, struct o
  * there is no draft that @file may end. */
 static int find_draft(struct overlay *overlay, const struct overlay_file *file, struct inode *ret)
 {
-	if (!overlay_file_writes(file) || file->failed ||
+	if (!overlay_file_writes(file) ||
 	    !inode_find(overlay->log.map, ITEM_INODE, file->node->number, ret) ||
-	    !ret->draft.since_ns)
+	    !may_end_draft(file, ret))
 		return -ENOENT;
 	return overlay_rebase(overlay, change_of(overlay, ret)->name);
 }
@@ -228,7 +234,7 @@ void overlay_close(struct overlay *overlay, struct overlay_file *file, bool by_p
 		inode_delete(overlay, &inode);
 		if (overlay_commit(overlay, NULL, 0) == 0)
 			inode_save_to_node(overlay, &inode, NULL);
-	} else if (exists && inode.draft.since_ns && by_program && is_last_owner && !file->failed) {
+	} else if (exists && by_program && is_last_owner && may_end_draft(file, &inode)) {
 		draft_finish(overlay, &inode);
 	}
 	node_release(&overlay->nodes, node, 0);

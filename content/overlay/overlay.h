@@ -193,6 +193,8 @@ struct overlay_file {
 	/* This open file has begun the node's latest draft, has emptied it again, or has found it
 	 * unfinished. The flag stays set if that draft ends before the close. */
 	bool owns_draft;
+	bool
+	    accepts_cut; /* The draft was unfinished and had DRAFT_CUT when this file was opened. */
 	/* A write at the offset @failed_at has failed, and was not repeated successfully. */
 	bool failed;
 	uint64_t failed_at;
@@ -312,7 +314,7 @@ int overlay_relabel(struct overlay *overlay, const char *from, const char *to);
 int overlay_open(struct overlay *overlay, struct node *node, int flags, struct overlay_file *ret);
 
 /* Handles fsync(2): ends the file's draft, so that the next version includes the file. Does nothing
- * if @file is read-only, or @file->failed is set. The caller syncs the log afterwards. */
+ * if @file is read-only, or a write has failed. The caller syncs the log afterwards. */
 int overlay_fsync(struct overlay *overlay, struct overlay_file *file);
 
 /* Like overlay_fsync, but does nothing if the draft replaces content: versions keep that content.
@@ -323,7 +325,7 @@ int overlay_end_new_draft(struct overlay *overlay, struct overlay_file *file);
  * Releases @file after its last descriptor was closed. If the file is a draft and @file is its last
  * owner, the draft ends, except in two cases:
  *
- *   - A write has failed (@file->failed).
+ *   - A write has failed since @file was opened, through any open file.
  *   - @by_program is false, which means that the peer is stopping while the file is open.
  */
 void overlay_close(struct overlay *overlay, struct overlay_file *file, bool by_program);
