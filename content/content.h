@@ -201,9 +201,9 @@ void content_note_pinset(struct content *content);
  * Call it after each change of the pinset, before the peer unpins anything. Does not wait. */
 void content_hold_open_files(struct content *content);
 
-/* Repeats the attempts of content_hold_open_files that have failed because Kubo did not run. Does
- * not wait. Call it once a second. */
-void content_retry_holds(struct content *content);
+/* Does the same for the files whose path has ended without a change of the pinset, and repeats the
+ * attempts that have failed. Does not wait. Call it once a second. */
+void content_check_open_files(struct content *content);
 
 /* Starts threads for the merges that are due. Does not wait. Call it once a second. */
 void content_start_merges(struct content *content);

@@ -16,12 +16,16 @@
 #define RUNNING_MAX 4 /* the largest number of holds that are made at the same time */
 /* The largest block that Kubo accepts inside of an identity CID. The length fits into one byte. */
 #define INLINE_BYTES_MAX 127
+/* A failed hold is repeated after RETRY_MS, and after RETRY_SHARE times as long as it took. */
+#define RETRY_MS 5000
+#define RETRY_SHARE 20
 
 /* Invariant: the peer delays its unpins once for each hold that is wanted or running. */
 enum hold_state {
 	HOLD_WANTED,  /* It is in open_holds.wanted. */
 	HOLD_RUNNING, /* Kubo checks that it has the file, and then pins it. */
-	HOLD_ENDED,   /* Kubo has pinned the file, or cannot do so. */
+	HOLD_PINNED,
+	HOLD_FAILED, /* A search from @retry_ms on wants it again. */
 };
 
 struct open_hold {
@@ -32,6 +36,7 @@ struct open_hold {
 	 * file gets another base if it is in a version that is retired later. */
 	struct open_hold *earlier;
 	bool is_released; /* The hold was released while it was running, so its call frees it. */
+	int64_t began_ms, retry_ms; /* monotonic times; @retry_ms is 0 before the first failure */
 	struct cid file;
 	/* The CID that Kubo pins, which is undefined until that begins. It is not @file, because a
 	 * user may have pinned that one too. */
@@ -95,6 +100,7 @@ static void end_running(struct open_hold *hold, int status)
 {
 	struct content *content = hold->content;
 	struct open_holds *holds = &content->open_holds;
+	const int64_t now_ms = clock_mono_ms();
 
 	holds->n_running--;
 	if (is_kubo_down(status) && !hold->is_released) {
@@ -103,14 +109,16 @@ static void end_running(struct open_hold *hold, int status)
 		atomic_store(&holds->awaits_kubo, true);
 		return;
 	}
-	if (status < 0 && status != -ENOENT && status != -ECANCELED)
+	if (status < 0 && status != -ENOENT && status != -ECANCELED && !hold->retry_ms)
 		log_warn(
 		    "cannot keep the content %s of an open file whose name is gone, so a garbage "
 		    "collection may delete it: %s",
 		    cid_text(&hold->file).s, strerror(-status));
 	if (status == 0)
 		release_chain(content, &hold->earlier);
-	hold->state = HOLD_ENDED;
+	else
+		hold->retry_ms = now_ms + RETRY_MS + RETRY_SHARE * (now_ms - hold->began_ms);
+	hold->state = status == 0 ? HOLD_PINNED : HOLD_FAILED;
 	delay_unpins(content, false);
 	if (hold->is_released)
 		hold_free(hold);
@@ -193,6 +201,7 @@ static void on_start(struct mbox_msg *message)
 			break;
 		list_del(&hold->link);
 		hold->state = HOLD_RUNNING;
+		hold->began_ms = clock_mono_ms();
 		holds->n_running++;
 		r = kubo_dag_find(content->kubo, &hold->file, ignore_progress, on_found, hold,
 				  NULL);
@@ -202,27 +211,25 @@ static void on_start(struct mbox_msg *message)
 	pthread_mutex_unlock(&content->lock);
 }
 
-void content_retry_holds(struct content *content)
-{
-	if (atomic_exchange(&content->open_holds.awaits_kubo, false))
-		start_soon(content);
-}
-
 /* ---- the search ---- */
 
 static void want_hold(struct content *content, struct node *node, const struct cid *file)
 {
-	struct open_hold *hold;
+	struct open_hold *hold = node->hold;
 
-	if (node->hold && cid_equal(&node->hold->file, file))
-		return;
-	hold = calloc(1, sizeof(*hold));
-	if (!hold)
-		return; /* The next search tries again. */
-	hold->content = content;
-	hold->earlier = node->hold;
-	cid_copy(&hold->file, file);
-	node->hold = hold;
+	if (hold && cid_equal(&hold->file, file)) {
+		if (hold->state != HOLD_FAILED || content->overlay.now_ms < hold->retry_ms)
+			return;
+	} else {
+		hold = calloc(1, sizeof(*hold));
+		if (!hold)
+			return; /* The next search tries again. */
+		hold->content = content;
+		hold->earlier = node->hold;
+		cid_copy(&hold->file, file);
+		node->hold = hold;
+	}
+	hold->state = HOLD_WANTED;
 	list_add_tail(&content->open_holds.wanted, &hold->link);
 	delay_unpins(content, true);
 	start_soon(content);
@@ -233,7 +240,7 @@ static int run_search(struct content_task *task)
 	struct content *content = task->content;
 	bool waits = false;
 
-	content->open_holds.n_covered = atomic_load(&content->open_holds.n_changes);
+	content->open_holds.n_covered = atomic_load(&content->open_holds.n_requests);
 	if (content->stopping)
 		return 0;
 	list_each_entry (struct overlay_file, file, &content->overlay.files, link) {
@@ -263,21 +270,36 @@ static void end_search(struct content_task *task)
 	struct content *content = task->content;
 	const unsigned covered = content->open_holds.n_covered;
 
-	if (atomic_fetch_sub(&content->open_holds.n_changes, covered) > covered &&
+	if (atomic_fetch_sub(&content->open_holds.n_requests, covered) > covered &&
 	    !content->stopping)
 		post_search(content);
-	else
+	else if (atomic_exchange(&content->open_holds.delays_unpins, false))
 		delay_unpins(content, false);
+}
+
+static void request_search(struct content *content, bool delays_unpins)
+{
+	struct open_holds *holds = &content->open_holds;
+
+	if (!content->kubo || atomic_load(&content->stopping) || atomic_load(&holds->n_open) == 0)
+		return;
+	if (delays_unpins && !atomic_exchange(&holds->delays_unpins, true))
+		delay_unpins(content, true);
+	if (atomic_fetch_add(&holds->n_requests, 1) == 0)
+		post_search(content);
 }
 
 void content_hold_open_files(struct content *content)
 {
-	if (!content->kubo || atomic_load(&content->stopping) ||
-	    atomic_load(&content->open_holds.n_open) == 0 ||
-	    atomic_fetch_add(&content->open_holds.n_changes, 1) > 0)
-		return;
-	delay_unpins(content, true);
-	post_search(content);
+	request_search(content, true);
+}
+
+/* This search delays nothing, because the tracker looks for due unpins at the same ticks. */
+void content_check_open_files(struct content *content)
+{
+	if (atomic_exchange(&content->open_holds.awaits_kubo, false))
+		start_soon(content);
+	request_search(content, false);
 }
 
 void open_holds_init(struct content *content)

@@ -3,12 +3,12 @@
  * close.
  *
  * The stored bytes of an open file are safe from Kubo's garbage collection while a pinned version
- * has them. After each change of the pinset, a search finds the open files to which no path leads
- * any more: they were removed or replaced, here or on another peer, or their version has ended.
- * Each of them gets a "hold", a temporary pin in Kubo, until its last close. The peer unpins
- * nothing from the change of the pinset until the holds exist.
+ * has them. After each change of the pinset, and once a second, a search finds the open files to
+ * which no path leads any more: they were removed or replaced, here or on another peer, or their
+ * version has ended. Each of them gets a "hold", a temporary pin in Kubo, until its last close. The
+ * peer unpins nothing from a change of the pinset until the holds exist.
  *
- * A hold fetches nothing. So a file of which Kubo lacks blocks gets none.
+ * A hold fetches nothing. So a file gets none while Kubo lacks some of its blocks.
  *
  * Threads: the caller holds content.lock, unless a function says otherwise.
  * Ownership: a hold belongs to the node of its file, and after the last close to its running call.
@@ -24,10 +24,11 @@ struct node;
 struct open_holds {
 	/* The number of open files and folders. While it is 0, no search is needed. */
 	atomic_uint n_open;
-	/* The changes of the pinset that no finished search has covered. The task @search exists
+	/* The requests for a search that no finished search has covered. The task @search exists
 	 * while this is not 0, and has covered @n_covered of them. */
-	atomic_uint n_changes;
+	atomic_uint n_requests;
 	unsigned n_covered;
+	atomic_bool delays_unpins; /* The peer unpins nothing until the searches have ended. */
 	struct content_task search;
 
 	struct list wanted; /* the holds that wait for their calls to Kubo */

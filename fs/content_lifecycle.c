@@ -44,7 +44,8 @@ int fs_start_files(struct fs *fs, struct content **ret, struct err *e)
 }
 
 /* Passes the current problems of files/ to cluster/, which caches them so that health/problems and
- * the metrics never wait for content/. Also starts the retries and merges that are due. */
+ * the metrics never wait for content/. Also checks the open files, and starts the merges that are
+ * due. */
 void files_tick(struct fs *fs)
 {
 	struct buf problems = BUF_INIT(0);
@@ -53,7 +54,7 @@ void files_tick(struct fs *fs)
 	if (names >= 0)
 		versions_set_unstored(fs->cluster, (uint64_t)names, &problems);
 	buf_deinit(&problems);
-	content_retry_holds(fs->content);
+	content_check_open_files(fs->content);
 	if (!atomic_load(&fs->frozen))
 		content_start_merges(fs->content);
 }
