@@ -225,6 +225,9 @@ struct client_upload {
 	const char *name;
 	bool replaces; /* Replace an existing file, instead of failing with -EEXIST. */
 
+	/* The name of the draft that the file has become because it outgrows the log; otherwise "".
+	 */
+	char temporary[32];
 	struct content_open *open;
 	uint64_t size; /* bytes written so far */
 };

@@ -334,17 +334,37 @@ int client_upload_begin(struct client *client, struct client_upload *upload)
 }
 
 struct write_args {
-	struct content_open *open;
-	uint64_t offset;
+	struct client_upload *upload;
 	const void *data;
 	size_t size;
 };
 
+/* Makes an upload a draft if the log cannot be expected to hold all of it. Only versions can then
+ * take its bytes out of the log. */
+static int spill_if_large(struct content_task *task, struct client_upload *upload)
+{
+	struct overlay *overlay = &task->content->overlay;
+	char name[sizeof(upload->temporary)];
+	int r;
+
+	if (*upload->temporary || upload->size < overlay->log.segment_bytes ||
+	    !sync_log_is_large(task->content))
+		return 0;
+	snprintf(name, sizeof(name), ".upload-%08x", (uint32_t)(overlay->now_ns ^ task->node));
+	r = overlay_name_file(overlay, &upload->open->file, upload->folder->node, name,
+			      NAMING_DRAFT);
+	if (r == 0)
+		strcpy(upload->temporary, name);
+	return r;
+}
+
 static int write_bytes(struct content_task *task, void *arg)
 {
 	const struct write_args *args = arg;
+	struct client_upload *upload = args->upload;
+	const int r = spill_if_large(task, upload);
 
-	return content_write(task, args->open, args->offset, args->data, args->size);
+	return r != 0 ? r : content_write(task, upload->open, upload->size, args->data, args->size);
 }
 
 int client_upload_append(struct client *client, struct client_upload *upload, const void *data,
@@ -352,8 +372,7 @@ int client_upload_append(struct client *client, struct client_upload *upload, co
 {
 	for (size_t done = 0; done < n;) {
 		const size_t part = n - done < WRITE_BYTES_MAX ? n - done : WRITE_BYTES_MAX;
-		struct write_args args = { .open = upload->open,
-					   .offset = upload->size,
+		struct write_args args = { .upload = upload,
 					   .data = (const uint8_t *)data + done,
 					   .size = part };
 		struct client_call call = { .task.node = upload->open->node,
@@ -378,13 +397,20 @@ static int set_attr(struct content_task *task, void *attr)
 
 static int name_file(struct content_task *task, void *arg)
 {
-	const struct client_upload *upload = arg;
+	struct client_upload *upload = arg;
+	const bool was_leased = upload->open->file.node->had_lease;
 	const bool replaces_leased = has_lease(task, task->node, task->name);
-	const int r = content_name_file(task, upload->open, upload->replaces);
+	const int r =
+	    content_name_file(task, upload->open, upload->replaces ? NAMING_REPLACE : NAMING_NEW);
 
-	if (r == 0 && replaces_leased)
+	if (r != 0)
+		return r;
+	if (was_leased)
+		leases_note_bypass(task->content, task->node, upload->temporary);
+	if (replaces_leased)
 		leases_note_bypass(task->content, task->node, task->name);
-	return r;
+	upload->temporary[0] = '\0';
+	return 0;
 }
 
 int client_upload_commit(struct client *client, struct client_upload *upload,
@@ -409,9 +435,11 @@ int client_upload_commit(struct client *client, struct client_upload *upload,
 	return run_change(client, &naming);
 }
 
+/* A regular close would end a draft that could not be removed. */
 static int close_file(struct content_task *task, void *open)
 {
-	return content_close(task, open);
+	tree_free_open(task->content, open, false);
+	return 0;
 }
 
 void client_upload_end(struct client *client, struct client_upload *upload)
@@ -421,6 +449,13 @@ void client_upload_end(struct client *client, struct client_upload *upload)
 
 	if (!upload->open)
 		return;
+	if (*upload->temporary) {
+		const bool was_interrupted = atomic_exchange(&client->is_interrupted, false);
+
+		remove_one(client, upload->folder->node, upload->temporary, S_IFREG);
+		if (was_interrupted)
+			atomic_store(&client->is_interrupted, true);
+	}
 	run_change(client, &call);
 	upload->open = NULL;
 	client->error = reason;

@@ -162,10 +162,10 @@ int content_create_unnamed(struct content_task *task, mode_t mode, struct conten
 	return tree_end_open(task, open, sync_await_room(task, r), ret);
 }
 
-int content_name_file(struct content_task *task, struct content_open *open, bool replaces)
+int content_name_file(struct content_task *task, struct content_open *open, enum naming naming)
 {
 	const int r =
-	    overlay_name_file(overlay_of(task), &open->file, task->node, task->name, replaces);
+	    overlay_name_file(overlay_of(task), &open->file, task->node, task->name, naming);
 
 	if (r == 0)
 		correct_removal_count(task, task->node, task->name);

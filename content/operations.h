@@ -36,6 +36,7 @@
 #include <sys/stat.h>
 
 #include "content/content.h"
+#include "content/overlay/overlay.h"
 #include "content/task.h"
 
 /* An open file or folder. It is valid until content_close. */
@@ -163,9 +164,8 @@ int content_create(struct content_task *task, mode_t mode, int flags, struct con
  * in no folder and in no version, and its close or a crash leaves nothing of it. */
 int content_create_unnamed(struct content_task *task, mode_t mode, struct content_open **ret);
 
-/* Makes a file from content_create_unnamed the task's entry. An existing file is replaced if
- * @replaces is set, and otherwise gives -EEXIST. */
-int content_name_file(struct content_task *task, struct content_open *open, bool replaces);
+/* Makes a file from content_create_unnamed the task's entry, as overlay_name_file does. */
+int content_name_file(struct content_task *task, struct content_open *open, enum naming naming);
 
 /* Writes all @size bytes at @offset. They are appended to the overlay's log on the local disk,
  * without a sync. If the disk or the memory is full, the task waits while the peer frees room by

@@ -256,6 +256,13 @@ uint64_t sync_disk_floor(void *arg)
 	return content->cluster.disk_floor(content->cluster.arg);
 }
 
+bool sync_log_is_large(const struct content *content)
+{
+	const struct redo *log = &content->overlay.log;
+
+	return log->live_data > log->free_bytes / 2 && log->live_data > log->segment_bytes;
+}
+
 /* Has large changes stored, including drafts, once the redo log takes a third of the available
  * space. This applies if Kubo shares the disk of the log, because Kubo needs as much space again.
  * Returns CONTENT_WAIT if the writer must wait for that, and otherwise 0. */
@@ -264,8 +271,7 @@ static int store_early(struct content_task *task)
 	struct content *content = task->content;
 	struct overlay *overlay = &content->overlay;
 
-	if (overlay->log.live_data <= overlay->log.free_bytes / 2 ||
-	    overlay->log.live_data <= overlay->log.segment_bytes || sync_disk_floor(content) == 0)
+	if (!sync_log_is_large(content) || sync_disk_floor(content) == 0)
 		return 0;
 	if (overlay_expose_drafts(overlay, true) == OVERLAY_WAIT)
 		return CONTENT_WAIT;

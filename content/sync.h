@@ -47,6 +47,9 @@ void sync_note_writer(struct content_task *task, struct content_open *open);
  * Returns @result if no space can be freed, or if @result is any other value. */
 int sync_await_room(struct content_task *task, int result);
 
+/* Returns whether the bytes in the redo log take more than a third of the available space. */
+bool sync_log_is_large(const struct content *content);
+
 /* Applies backpressure before a write. Returns CONTENT_WAIT if more data would leave Kubo no disk
  * space for the changes that are being stored, and otherwise 0. */
 int sync_pace_writer(struct content_task *task);

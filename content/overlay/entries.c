@@ -15,6 +15,7 @@ struct slot {
 	struct node *node;   /* with a reference; NULL: the name is free */
 	struct inode inode;  /* the node's inode, set by slot_prepare */
 	struct change *change;
+	bool begins_draft; /* A move of the node makes it a draft. */
 };
 
 static void slot_close(struct overlay *overlay, struct slot *slot)
@@ -45,6 +46,7 @@ static int slot_open(struct overlay *overlay, uint64_t folder, const char *name,
 	ret->name = name;
 	ret->node = NULL;
 	ret->change = NULL;
+	ret->begins_draft = false;
 	r = folder == OVERLAY_ROOT ? 0 : copy_up_folder(overlay, folder, &ret->parent);
 	if (r == 0)
 		r = overlay_lookup(overlay, folder, name, &ret->node);
@@ -480,6 +482,8 @@ static int prepare_rename(struct overlay *overlay, struct slot *from, struct slo
 static void move_inode(struct overlay *overlay, struct slot *from, struct slot *to)
 {
 	draft_end(overlay, &from->inode);
+	if (from->begins_draft)
+		draft_begin(overlay, &from->inode, NULL);
 	from->inode.parent = to->folder;
 	strcpy(from->inode.name, to->name);
 	inode_set_ctime(overlay, &from->inode);
@@ -581,24 +585,32 @@ static int prepare_target(struct overlay *overlay, struct slot *to, bool replace
 	return r != 0 ? r : slot_prepare(overlay, to);
 }
 
-int overlay_name_file(struct overlay *overlay, const struct overlay_file *file, uint64_t folder,
-		      const char *name, bool replaces)
+int overlay_name_file(struct overlay *overlay, struct overlay_file *file, uint64_t folder,
+		      const char *name, enum naming naming)
 {
-	struct slot from = { .node = file->node }, to = { .node = NULL };
-	int r = slot_open(overlay, folder, name, &to);
+	struct slot from = { .node = file->node, .begins_draft = naming == NAMING_DRAFT }, to;
+	int r;
 
+	if (!inode_find(overlay->log.map, ITEM_INODE, from.node->number, &from.inode))
+		return -ESTALE;
+	if (from.inode.parent)
+		return overlay_rename(overlay, from.inode.parent, from.inode.name, folder, name,
+				      naming == NAMING_REPLACE ? 0 : RENAME_NOREPLACE);
+	if (file->owns_draft) /* A program has removed the draft. */
+		return -ESTALE;
+	assert(!cid_defined(&from.inode.base.cid));
 	node_hold(&overlay->nodes, from.node);
+	r = slot_open(overlay, folder, name, &to);
 	if (r == 0)
-		r = prepare_target(overlay, &to, replaces);
-	if (r == 0 && !inode_find(overlay->log.map, ITEM_INODE, from.node->number, &from.inode))
-		r = -ESTALE;
+		r = prepare_target(overlay, &to, naming == NAMING_REPLACE);
 	if (r != 0)
 		goto out;
-	assert(from.inode.parent == 0 && !cid_defined(&from.inode.base.cid));
 	from.inode.changed = redo_next(&overlay->log);
 	r = commit_rename(overlay, &from, &to, false);
-	if (r == 0)
-		inode_count_bytes(overlay, &from.inode, from.inode.attr.size);
+	if (r < 0)
+		goto out;
+	file_set_owner(file, from.begins_draft);
+	inode_count_bytes(overlay, &from.inode, from.inode.attr.size);
 out:
 	slot_close(overlay, &from);
 	slot_close(overlay, &to);

@@ -49,7 +49,7 @@ static int check_size(struct overlay *overlay, uint64_t off, uint64_t n)
 
 /* ---- the owners of drafts ---- */
 
-static void set_owner(struct overlay_file *file, bool owns_draft)
+void file_set_owner(struct overlay_file *file, bool owns_draft)
 {
 	file->node->draft_owners -= file->owns_draft;
 	file->node->draft_owners += owns_draft;
@@ -64,7 +64,7 @@ static void drop_owners(struct overlay *overlay, const struct node *node)
 		return;
 	list_each_entry (struct overlay_file, file, &overlay->files, link)
 		if (file->node == node)
-			set_owner(file, false);
+			file_set_owner(file, false);
 }
 
 /* ---- sizes and attributes ---- */
@@ -120,7 +120,7 @@ int overlay_set_attr(struct overlay *overlay, struct node *node, const struct at
 		inode.attr.mtime_ns = *change->mtime_ns;
 	r = end_edit(overlay, node, &inode, NULL, 0);
 	if (r == 0 && as_draft && inode.draft.since_ns)
-		set_owner(change->file, true);
+		file_set_owner(change->file, true);
 	return r;
 }
 
@@ -138,7 +138,7 @@ void file_attach(struct overlay *overlay, struct overlay_file *file)
 	    !inode_find(overlay->log.map, ITEM_INODE, node->number, &inode) ||
 	    !inode.draft.since_ns)
 		return;
-	set_owner(file, true);
+	file_set_owner(file, true);
 	file->accepts_cut = inode.draft.flaw == DRAFT_CUT;
 }
 
@@ -225,7 +225,7 @@ void overlay_close(struct overlay *overlay, struct overlay_file *file, bool by_p
 	const bool is_last_owner = file->owns_draft && node->draft_owners == 1;
 
 	assert(node->opens > 0 && node->draft_owners <= node->writers);
-	set_owner(file, false);
+	file_set_owner(file, false);
 	list_del(&file->link);
 	node->opens--;
 	node->writers -= overlay_file_writes(file);

@@ -275,6 +275,9 @@ void inode_of_base(const struct node *node, const struct place *place, struct in
 
 /* ---- files.c ---- */
 
+/* Sets @file->owns_draft, and keeps node.draft_owners in step. */
+void file_set_owner(struct overlay_file *file, bool owns_draft);
+
 /* Registers @file, whose node and flags are set, as an open file. If the node is a draft without an
  * owner, a file that writes becomes its owner. */
 void file_attach(struct overlay *overlay, struct overlay_file *file);

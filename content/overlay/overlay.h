@@ -280,10 +280,19 @@ int overlay_create(struct overlay *overlay, uint64_t folder, const char *name, m
 int overlay_create_unnamed(struct overlay *overlay, uint64_t folder, const char *name, mode_t mode,
 			   struct overlay_file *ret);
 
-/* Gives a name to a @file from overlay_create_unnamed. If the name is taken, the function replaces
- * that file if @replaces is set, and otherwise returns -EEXIST. A folder gives -EISDIR. */
-int overlay_name_file(struct overlay *overlay, const struct overlay_file *file, uint64_t folder,
-		      const char *name, bool replaces);
+/* How overlay_name_file gives a file its name. */
+enum naming {
+	NAMING_NEW,     /* The name must be free. */
+	NAMING_REPLACE, /* A file with that name is replaced. */
+	/* The name must be free, and the file is a draft until it gets another one. So versions can
+	 * have its bytes as NAME.partial-ID, which frees the log. */
+	NAMING_DRAFT,
+};
+
+/* Gives a name to a @file from overlay_create_unnamed. Returns -EEXIST if the name must be free and
+ * is not, -EISDIR for the name of a folder, or -ESTALE if the file was removed as a draft. */
+int overlay_name_file(struct overlay *overlay, struct overlay_file *file, uint64_t folder,
+		      const char *name, enum naming naming);
 
 /* Implements link(2) as a copy-on-write copy of @source, and sets @ret to the new node with one
  * reference. Fails like overlay_make. Also returns -EPERM if @source is open for writing. A folder

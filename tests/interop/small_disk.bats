@@ -158,6 +158,15 @@ two_of_three_are_pinned() {
 	why_says "free space there" "$(mnt 2)"
 }
 
+@test "a member without copies takes an upload of the web page that is larger than its disk" {
+	start_crdt '.fuse.on_demand = true'
+	head -c 70M /dev/urandom >"$BATS_TEST_TMPDIR/film"
+	while_free 2 on 2 curl -sf -m 300 -T "$BATS_TEST_TMPDIR/film" 'http://127.0.0.1:9094/web/files/content?path=mine/film'
+	while_free 2 sync "$F2/mine"
+	wait_for 30 cmp "$BATS_TEST_TMPDIR/film" "$F1/mine/film"
+	[ "$(ls -A "$F1/mine")" = film ]
+}
+
 @test "a file that a holder has no room for fails, and the disk does not fill" {
 	start_crdt
 	mkdir "$F2/mine"
