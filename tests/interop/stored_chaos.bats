@@ -340,6 +340,10 @@ a_round() {
 	exec 5>&-
 	start
 	[ "$(cat "$F/open/log" "$F/open/text")" = $'1\ntext' ]
+	# The shell never closed the file, so it is a draft that the user has to accept.
+	grep 'log is unfinished' "$(mnt 1)/status/files"
+	touch "$F/open/log"
+	sync "$F/open"
 }
 
 @test "a version that was replaced while its host had no power does not come back" {
