@@ -84,6 +84,13 @@ static bool is_unchanged(const char *target)
 	return target[0] == MARK && target[1] != MARK;
 }
 
+/* Returns the result @r of read_target if the disk has failed, and 0 otherwise. A file that is not
+ * a link gives -EINVAL. */
+static int disk_error_of(int r)
+{
+	return r != -EINVAL && path_error_is_failure(r) ? r : 0;
+}
+
 /* Reads the CID from the link @which, such as "base", in the folder @copy. Returns 1, 0 if the link
  * is missing or invalid, or -errno if the disk fails. */
 static int read_pin(const char *copy, const char *which, struct cid *ret)
@@ -93,7 +100,7 @@ static int read_pin(const char *copy, const char *which, struct cid *ret)
 	const int r = read_target(path_in(copy, which).s, target);
 
 	if (r < 0)
-		return r != -EINVAL && path_error_is_failure(r) ? r : 0;
+		return disk_error_of(r);
 	if (!is_unchanged(target) || parse_unchanged(target + 1, &inode) < 0)
 		return 0;
 	cid_copy(ret, &inode.base.cid);
@@ -256,7 +263,7 @@ static int read_state(struct content *content, const char *copy, const char *nam
 	r = read_target(path_in(copy, "user").s, user);
 	if (r == 0)
 		ret->uid = (uid_t)strtoul(user, NULL, 10);
-	return r != -EINVAL && path_error_is_failure(r) ? r : 0;
+	return disk_error_of(r);
 }
 
 /* Returns whether the redo log has changes of @name that exist nowhere else. That excludes stored

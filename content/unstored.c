@@ -78,9 +78,8 @@ static int add_follower_advice(struct content *content, struct buf *out)
 	    out,
 	    "this peer is a follower, so it cannot store its own changes in files/, and the names "
 	    "that status/files lists do not follow the other peers. To keep the changes, copy "
-	    "these "
-	    "names out of files/ with cp -a. To discard the changes and follow again, stop pinfs, "
-	    "run this command, and start pinfs: mv %s %s\n",
+	    "these names out of files/ with cp -a. To discard the changes and follow again, stop "
+	    "pinfs, run this command, and start pinfs: mv %s %s\n",
 	    quote_shell(path_in(content->data_folder, "files/log").s, log, sizeof(log)),
 	    quote_shell(path_in(content->data_folder, "discarded-log").s, discarded,
 			sizeof(discarded)));

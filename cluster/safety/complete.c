@@ -74,7 +74,7 @@ static void format_store_id(struct store *store, char ret[ID_TEXT + 1])
 			snprintf(ret + (size_t)2 * i, 3, "%02x", id[i]);
 }
 
-static bool store_has_pins(struct store *store)
+static bool has_pins(struct store *store)
 {
 	struct store_info info;
 
@@ -93,7 +93,7 @@ bool cluster_had_pins(const char *config_folder, struct store *except)
 		had = strncmp((const char *)file.data, no_id, ID_TEXT) != 0 &&
 		      strncmp((const char *)file.data, except_id, ID_TEXT) != 0;
 	else
-		had = !path_error_is_absence(r) && !(except && store_has_pins(except));
+		had = !path_error_is_absence(r) && !(except && has_pins(except));
 	buf_deinit(&file);
 	return had;
 }
@@ -129,18 +129,13 @@ static bool is_complete(enum complete_state state)
 	return state == COMPLETE_UNRECORDED || state == COMPLETE_RECORDED;
 }
 
-static bool has_pins(const struct cluster *cluster)
-{
-	return store_has_pins(cluster->opt.store);
-}
-
 /* Evaluates COMPLETE_IF_ONLY_OWN_PINS. Any thread. */
 static bool has_only_own_pins(const struct cluster *cluster)
 {
 	return cluster->consensus && !cluster_has_peerset(cluster) &&
 	       atomic_load(&cluster->complete->state) == COMPLETE_NEW &&
 	       atomic_load(&cluster->complete->connected_ms) == 0 &&
-	       !complete_lacks_blocks(cluster) && has_pins(cluster);
+	       !complete_lacks_blocks(cluster) && has_pins(cluster->opt.store);
 }
 
 static uint64_t waited_ms(const struct cluster *cluster)
@@ -158,7 +153,7 @@ static bool condition_holds(const void *arg, enum complete_condition condition)
 	case COMPLETE_IF_WRITABLE:
 		return !cluster->opt.read_only;
 	case COMPLETE_IF_HAS_PINS:
-		return has_pins(cluster);
+		return has_pins(cluster->opt.store);
 	case COMPLETE_IF_KNOWS_OTHERS:
 		return cluster_known_others(cluster) > 0;
 	case COMPLETE_IF_CAUGHT_UP:
@@ -262,7 +257,7 @@ void complete_check(struct cluster *cluster)
 void cluster_expect_pins(struct cluster *cluster, bool lacks)
 {
 	if (cluster_is_blank(cluster)) /* a raft peer that has no cluster yet, or has lost it */
-		lacks |= !has_pins(cluster);
+		lacks |= !has_pins(cluster->opt.store);
 	handle_event(cluster, lacks ? COMPLETE_ON_PINS_LACKING : COMPLETE_ON_PEER_CHECK);
 }
 
@@ -351,7 +346,7 @@ static int explain_unreadable(const struct cluster *cluster, const char *quoted_
 		"pinset, first run: rm %s",
 		error == -EBADMSG || error == -EFBIG ? "it is damaged" : strerror(-error),
 		cluster->opt.data_folder, quoted_path);
-	return cluster->opt.offline && has_pins(cluster) ? 0 : -ENODATA;
+	return cluster->opt.offline && has_pins(cluster->opt.store) ? 0 : -ENODATA;
 }
 
 int cluster_complete(const struct cluster *cluster, struct err *why)
