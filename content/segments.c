@@ -229,7 +229,7 @@ static int sync_file(const struct segments *segments, uint32_t segment, enum red
 }
 
 /* This process does not sync the log again after a failure, but the next one does. That sync must
- * write the bytes which the kernel has given up. */
+ * also write the pages that the kernel marked as clean when their write failed. */
 static void redirty(const struct segments *segments, uint32_t segment)
 {
 	for (int file = 0; file < 2; file++) {

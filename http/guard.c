@@ -104,9 +104,9 @@ bool http_guard_origin(const struct http_config *cfg, const char *origin)
 
 /* Who can point a host name at this peer. */
 enum host_kind {
-	HOST_FIXED,  /* nobody: it is an IP address, or a name that always means loopback */
-	HOST_LOCAL,  /* anybody on the local network, by mDNS, LLMNR or a name in DHCP */
-	HOST_PUBLIC, /* the owner of that domain, from anywhere */
+	HOST_FIXED,  /* Nobody can, because it is an IP address or a name of loopback. */
+	HOST_LOCAL,  /* Anybody on the local network can, by mDNS, LLMNR or DHCP. */
+	HOST_PUBLIC, /* The owner of the domain can, from anywhere. */
 };
 
 static bool has_suffix(const char *name, const char *suffix)

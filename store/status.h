@@ -46,7 +46,7 @@ struct status_row {
 	size_t error_len;
 };
 
-/* Returns whether Kubo has pinned the content for this pin, and this peer has not given up that
+/* Returns whether Kubo has pinned the content for this pin, and this peer has not released that
  * copy. Kubo may have lost its pin since. */
 static inline bool status_was_pinned(const struct status_row *row)
 {
@@ -83,8 +83,8 @@ int status_del(struct store_txn *txn, uint64_t serial);
 bool status_any_was_pinned(const struct store_txn *txn);
 
 /* Returns whether earlier statuses of this peer are lost, as after a reset. Kubo may then have the
- * content of any pin, whatever status_was_pinned says. Also returns true if the mark cannot be
- * read. */
+ * content of any pin, even if status_was_pinned returns false. The result is also true if the mark
+ * cannot be read. */
 bool status_history_is_lost(const struct store_txn *txn);
 
 /* Sets or clears the mark that status_history_is_lost reads. Returns 0 or -errno. */

@@ -71,7 +71,7 @@ static int unpin_write(struct store_txn *txn, uint64_t sequence, const struct un
  * start, there is no index, and a CID can have several rows.
  *
  * A byte after the sequence marks a CID that was never pinned. The rows have no room for a flag
- * that older releases would accept. Whatever loses the mark errs on the safe side. */
+ * that older releases would accept. Without the mark, a CID counts as pinned, which is safe. */
 
 #define NEVER_PINNED_BYTES (sizeof(uint64_t) + 1)
 

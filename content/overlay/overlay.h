@@ -385,8 +385,8 @@ int overlay_expose_drafts(struct overlay *overlay, bool all);
 
 /* Selects the drafts that overlay_each_draft visits. */
 enum draft_phase {
-	DRAFTS_IN_PROGRESS, /* those that have an owner */
-	DRAFTS_UNFINISHED,  /* the others, which a failed write or a crash has left */
+	DRAFTS_IN_PROGRESS, /* An open file owns the draft. */
+	DRAFTS_UNFINISHED,  /* A failed write or a crash has left the draft without an owner. */
 };
 
 /* Calls @each for the drafts in @phase. Stops at the first nonzero result and returns it. */

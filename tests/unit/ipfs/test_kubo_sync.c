@@ -30,7 +30,7 @@ static struct machine {
 	unsigned interface_flags;
 	const char *bus_address;
 	int lock_fd;
-	off_t synced_position; /* of the descriptor of the last syncfs */
+	off_t synced_position; /* The descriptor of the last syncfs had this file offset. */
 } machine;
 
 void __wrap_sync(void);
