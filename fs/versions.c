@@ -27,61 +27,78 @@
 
 /* ---- requests ---- */
 
-/* The pending request. A mutex allows one at a time. It is static, because the cluster may answer
- * after the mount has been freed, or never. */
-static struct {
+/* What a waiting thread and the answer to its request share. During the shutdown, the thread gives
+ * up before the answer arrives, so the last of the two frees the request and this structure. */
+struct answer {
 	struct cluster_request *rq;
-	sem_t ended;
+	sem_t arrived;
 	int status;
-} pending;
+	atomic_int references;
+};
 
-static pthread_mutex_t pending_lock = PTHREAD_MUTEX_INITIALIZER;
+static void release_answer(struct answer *answer)
+{
+	if (atomic_fetch_sub(&answer->references, 1) > 1)
+		return;
+	cluster_request_free(answer->rq);
+	sem_destroy(&answer->arrived);
+	free(answer);
+}
 
 static void on_ended(struct cluster_request *rq, int status)
 {
-	pending.status = status;
-	sem_post(&pending.ended);
+	struct answer *answer = rq->arg;
+
+	answer->status = status;
+	sem_post(&answer->arrived);
+	release_answer(answer);
 }
 
-static int run_request_locked(struct fs *fs, struct cluster_request *rq,
-			      struct cluster_replies **ret, struct err *e)
+/* Returns false if the shutdown has ended the wait. */
+static bool wait_for_answer(struct fs *fs, struct answer *answer)
 {
-	struct timespec until;
-	int r = -1;
+	while (!atomic_load(&fs->flushed)) {
+		const struct timespec until = clock_timespec(clock_now_ns() + 100 * NS_PER_MS);
 
-	if (!rq)
-		return err_sys(e, -ENOMEM, "cannot ask the peer");
+		if (sem_timedwait(&answer->arrived, &until) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Posts @rq, waits for it, and returns its status, or -EROFS during the shutdown. Takes ownership
+ * of @rq; NULL gives -ENOMEM. If @ret is not NULL, it receives the replies to a query. Several
+ * threads may wait at once, so a query that waits for a vanished member delays only its caller. */
+static int run_request(struct fs *fs, struct cluster_request *rq, struct cluster_replies **ret,
+		       struct err *e)
+{
+	struct answer *answer;
+	int r;
+
 	if (atomic_load(&fs->flushed)) {
 		cluster_request_free(rq);
 		return err_sys(e, -EROFS, "cannot ask the peer");
 	}
-	sem_init(&pending.ended, 0, 0);
-	pending.rq = rq;
-	rq->done = on_ended;
-	cluster_post(fs->cluster, rq);
-	while (r < 0 && !atomic_load(&fs->flushed)) {
-		until = clock_timespec(clock_now_ns() + 100 * NS_PER_MS);
-		r = sem_timedwait(&pending.ended, &until);
+	answer = rq ? calloc(1, sizeof(*answer)) : NULL;
+	if (!answer) {
+		cluster_request_free(rq);
+		return err_sys(e, -ENOMEM, "cannot ask the peer");
 	}
-	if (r < 0)
-		return err_set(e, -EROFS, "the peer is shutting down");
-	*e = rq->error;
-	if (ret)
-		*ret = cluster_query_take(rq);
-	cluster_request_free(rq);
-	return pending.status;
-}
-
-/* Posts @rq, waits for it, and returns its status, or -EROFS during the shutdown. Takes ownership
- * of @rq; NULL gives -ENOMEM. If @ret is not NULL, it receives the replies to a query. */
-static int run_request(struct fs *fs, struct cluster_request *rq, struct cluster_replies **ret,
-		       struct err *e)
-{
-	int r;
-
-	pthread_mutex_lock(&pending_lock);
-	r = run_request_locked(fs, rq, ret, e);
-	pthread_mutex_unlock(&pending_lock);
+	answer->rq = rq;
+	sem_init(&answer->arrived, 0, 0);
+	atomic_init(&answer->references, 2);
+	rq->done = on_ended;
+	rq->arg = answer;
+	cluster_post(fs->cluster, rq);
+	if (wait_for_answer(fs, answer)) {
+		r = answer->status;
+		*e = rq->error;
+		if (ret)
+			*ret = cluster_query_take(rq);
+	} else {
+		r = err_set(e, -EROFS, "the peer is shutting down");
+	}
+	release_answer(answer);
 	return r;
 }
 
