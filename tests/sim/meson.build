@@ -20,3 +20,4 @@ if raft.found()
     'rsim_server.c', 'sim_clock.c', 'test_raft_sim.c', dependencies: [consensus_dep, cmocka]),
     suite: 'sim', protocol: 'tap', env: test_env, timeout: 120)
 endif
+subdir('world')

@@ -1,0 +1,345 @@
+#include "tests/sim/world/files.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "cluster/context/options.h"
+#include "cluster/import/import.h"
+#include "content/client.h"
+#include "daemon/daemon_internal.h"
+#include "store/export.h"
+#include "tests/sim/world/items.h"
+#include "tests/sim/world/peer.h"
+
+/* Every so many writes, a file is large enough for several blocks. */
+#define LARGE_EVERY 23
+#define LARGE_BYTES 300000
+#define VERSIONS_MAX 1000
+
+static struct err last_error;
+
+const char *files_error(void)
+{
+	return last_error.msg;
+}
+
+static void make_bytes(int write, struct buf *ret)
+{
+	do
+		need(buf_printf(ret, "%d is the number of this write, at %zu\n", write, ret->len) ==
+		     0);
+	while (write % LARGE_EVERY == 0 && ret->len < LARGE_BYTES);
+}
+
+/* ---- calls in the peer ---- */
+
+/* One action of a user. Each kind uses those arguments that its function in files.h has. */
+struct action {
+	int (*work)(struct client *client, const struct action *action);
+	const char *path, *new_path;
+	int write;
+	struct buf *ret;
+};
+
+static int run_action(struct daemon *daemon, void *arg)
+{
+	const struct action *action = arg;
+	struct client client = { .content = daemon->content };
+	const int r = action->work(&client, action);
+
+	last_error = client.error;
+	client_deinit(&client);
+	return r;
+}
+
+static int call(struct machine *machine, int (*work)(struct daemon *daemon, void *arg), void *arg)
+{
+	int r;
+
+	last_error = (struct err){ 0 };
+	r = peer_call(machine, work, arg);
+	if (r < 0 && last_error.code != r)
+		err_set(&last_error, r, "%s", strerror(-r));
+	return r;
+}
+
+/* ---- reading ---- */
+
+static int read_entry(struct client *client, const struct client_entry *file)
+{
+	struct buf bytes = BUF_INIT(0), expected = BUF_INIT(0);
+	struct content_open *open;
+	int write, r = client_open(client, file, &open);
+
+	if (r < 0)
+		return r;
+	r = client_read(client, open, 0, file->size + 1, &bytes);
+	client_close(client, open);
+	need(buf_terminate(&bytes) == 0);
+	write = (int)strtol((const char *)bytes.data, NULL, 10);
+	make_bytes(write, &expected);
+	if (r >= 0 &&
+	    (bytes.len != expected.len || memcmp(bytes.data, expected.data, bytes.len) != 0))
+		r = -EILSEQ;
+	buf_deinit(&bytes);
+	buf_deinit(&expected);
+	return r < 0 ? r : write;
+}
+
+static int read_file(struct client *client, const struct action *action)
+{
+	struct client_entry file;
+	const int r = client_find(client, NULL, action->path, CLIENT_EXACT, &file);
+
+	return r < 0 ? r : read_entry(client, &file);
+}
+
+int files_read(struct machine *machine, const char *path)
+{
+	return call(machine, run_action, &(struct action){ .work = read_file, .path = path });
+}
+
+static int compare_names(const void *a, const void *b)
+{
+	return strcmp(a, b);
+}
+
+/* Sorts an array of structures that begin with a name. */
+static void sort_by_name(struct buf *items, size_t item_size)
+{
+	if (items->len > 0)
+		qsort(items->data, items->len / item_size, item_size, compare_names);
+}
+
+static int read_tree(struct client *client, const struct action *action)
+{
+	struct client_walk walk = { .wait = CLIENT_EXACT };
+	struct client_entry folder;
+	int r = client_find(client, NULL, action->path, CLIENT_EXACT, &folder);
+
+	if (r == 0)
+		r = client_walk_enter(client, &walk, &folder);
+	while (r >= 0 && (r = client_walk_next(client, &walk)) > 0) {
+		const bool is_folder = S_ISDIR(walk.entry.mode);
+		struct shown entry = { .write = ENTRY_FOLDER };
+
+		if (r != CLIENT_ENTRY)
+			continue;
+		snprintf(entry.path, sizeof(entry.path), "%s%s%s", action->path,
+			 *action->path ? "/" : "", (const char *)walk.path.data);
+		r = is_folder ? client_walk_enter(client, &walk, &walk.entry)
+			      : read_entry(client, &walk.entry);
+		if (!is_folder)
+			entry.write = r;
+		if (r >= 0)
+			item_add(action->ret, &entry);
+		else if (r == -EILSEQ)
+			err_set(&client->error, r, "%s has bytes that nobody wrote", entry.path);
+	}
+	client_walk_end(client, &walk);
+	sort_by_name(action->ret, sizeof(struct shown));
+	return r;
+}
+
+int files_read_tree(struct machine *machine, const char *path, struct buf *ret)
+{
+	return call(machine, run_action,
+		    &(struct action){ .work = read_tree, .path = path, .ret = ret });
+}
+
+/* A version that cannot be read, or that expires meanwhile, adds what could be read of it. */
+static int read_versions(struct client *client, const struct action *action)
+{
+	struct buf versions = BUF_INIT(0);
+	int r = client_list_versions(client, action->path, VERSIONS_MAX, &versions);
+
+	if (r >= 0)
+		r = (int)item_count(struct client_version, &versions);
+	each_item (struct client_version, version, &versions)
+		if (action->ret)
+			read_tree(client,
+				  &(struct action){ .path = version->path, .ret = action->ret });
+	buf_deinit(&versions);
+	return r == -ENOENT ? 0 : r;
+}
+
+int files_read_versions(struct machine *machine, const char *name, struct buf *ret)
+{
+	return call(machine, run_action,
+		    &(struct action){ .work = read_versions, .path = name, .ret = ret });
+}
+
+static int list_tops(struct client *client, const struct action *action)
+{
+	struct buf names = BUF_INIT(0);
+	struct client_entry root;
+	int r = client_find(client, NULL, "", CLIENT_EXACT, &root);
+
+	if (r == 0)
+		r = client_list(client, &root, &names);
+	buf_each_text (name, &names) {
+		struct client_top described;
+		struct top top = { .name = "" };
+
+		if (r < 0 || (r = client_describe_top(client, name, &described)) < 0)
+			break;
+		snprintf(top.name, sizeof(top.name), "%s", name);
+		snprintf(top.unstored, sizeof(top.unstored), "%s", described.unstored);
+		cid_copy(&top.version, &described.pin);
+		item_add(action->ret, &top);
+	}
+	buf_deinit(&names);
+	sort_by_name(action->ret, sizeof(struct top));
+	return r;
+}
+
+int files_list_tops(struct machine *machine, struct buf *ret)
+{
+	return call(machine, run_action, &(struct action){ .work = list_tops, .ret = ret });
+}
+
+/* ---- changing ---- */
+
+static int write_file(struct client *client, const struct action *action)
+{
+	struct client_entry folder;
+	struct client_upload upload = { .folder = &folder, .replaces = true };
+	struct buf bytes = BUF_INIT(0);
+	int r = client_find_parent(client, action->path, true, &folder, &upload.name);
+
+	if (r < 0)
+		return r;
+	make_bytes(action->write, &bytes);
+	r = client_upload_begin(client, &upload);
+	if (r == 0)
+		r = client_upload_append(client, &upload, bytes.data, bytes.len);
+	if (r == 0)
+		r = client_upload_commit(client, &upload, NULL);
+	client_upload_end(client, &upload);
+	buf_deinit(&bytes);
+	return r;
+}
+
+int files_write(struct machine *machine, const char *path, int write)
+{
+	return call(machine, run_action,
+		    &(struct action){ .work = write_file, .path = path, .write = write });
+}
+
+static int remove_entry(struct client *client, const struct action *action)
+{
+	struct client_entry folder;
+	const char *name;
+	const int r = client_find_parent(client, action->path, false, &folder, &name);
+
+	return r < 0 ? r : client_remove(client, &folder, name);
+}
+
+int files_remove(struct machine *machine, const char *path)
+{
+	return call(machine, run_action, &(struct action){ .work = remove_entry, .path = path });
+}
+
+static int move_entry(struct client *client, const struct action *action)
+{
+	struct client_entry folder, new_folder;
+	const char *name, *new_name;
+	int r = client_find_parent(client, action->path, false, &folder, &name);
+
+	if (r == 0)
+		r = client_find_parent(client, action->new_path, false, &new_folder, &new_name);
+	return r < 0 ? r : client_rename(client, &folder, name, &new_folder, new_name);
+}
+
+int files_move(struct machine *machine, const char *from, const char *to)
+{
+	return call(machine, run_action,
+		    &(struct action){ .work = move_entry, .path = from, .new_path = to });
+}
+
+static int sync_changes(struct client *client, const struct action *action)
+{
+	return client_sync(client);
+}
+
+int files_sync(struct machine *machine)
+{
+	return call(machine, run_action, &(struct action){ .work = sync_changes });
+}
+
+/* ---- state/ and health/ ---- */
+
+static int export_pins(struct daemon *daemon, void *arg)
+{
+	struct buf *dump = arg;
+	struct export *export;
+	struct store_txn *txn;
+	char piece[4096];
+	ssize_t n;
+
+	need(store_read(daemon->store, &txn) == 0 && export_new(txn, &export) == 0);
+	while ((n = export_read(export, dump->len, piece, sizeof(piece))) > 0)
+		need(buf_append(dump, piece, (size_t)n) == 0);
+	export_free(export);
+	store_read_end(txn);
+	return (int)n;
+}
+
+int files_export(struct machine *machine, struct buf *ret)
+{
+	buf_reset(ret);
+	return call(machine, export_pins, ret);
+}
+
+static int run_request(struct daemon *daemon, void *arg)
+{
+	struct cluster_request *rq = arg;
+	const int r = peer_request(daemon, rq);
+
+	last_error = rq->error;
+	cluster_request_free(rq);
+	return r;
+}
+
+static int import_pins(struct daemon *daemon, void *arg)
+{
+	const struct buf *dump = *(const struct buf **)arg;
+	struct import *import;
+	int r = cluster_import_begin(daemon->cluster, false, &import);
+
+	if (r < 0)
+		return r;
+	r = import_feed(import, dump->data, dump->len, &last_error);
+	if (r == 0)
+		r = import_finish(import, &last_error);
+	if (r == 0)
+		return run_request(daemon, cluster_import_new(import, false));
+	import_free(import);
+	return r;
+}
+
+int files_import(struct machine *machine, const struct buf *dump)
+{
+	return call(machine, import_pins, &dump);
+}
+
+int files_reset(struct machine *machine)
+{
+	return call(machine, run_request, cluster_request_new(CLUSTER_CLEAN));
+}
+
+static int check_health(struct daemon *daemon, void *problems)
+{
+	bool is_ready;
+
+	need(fs_health(daemon->fs, &is_ready, problems) == 0 && buf_terminate(problems) == 0);
+	return is_ready;
+}
+
+int files_check_health(struct machine *machine, struct buf *ret_problems)
+{
+	buf_reset(ret_problems);
+	return call(machine, check_health, ret_problems);
+}

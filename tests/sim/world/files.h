@@ -1,0 +1,73 @@
+/*
+ * What a user can do on one machine, without any judgement. files/ is reached through
+ * content/client.h, as by the web page, and state/ through the requests that the mount posts.
+ *
+ * The bytes of a file identify the *write* that has made them, by its number from 1 on. Paths are
+ * relative to files/. The functions return 0 or a number, or -errno with the reason in
+ * files_error(). Only the director calls them, and only for a machine whose peer runs.
+ */
+#pragma once
+
+#include <stdbool.h>
+
+#include "tests/sim/world/system/machine.h"
+#include "types/cid.h"
+#include "util/buf.h"
+
+#define NAME_BYTES 200 /* the size of a name or a path, with its zero */
+
+#define ENTRY_FOLDER 0
+
+/* A file or folder that a machine shows. */
+struct shown {
+	char path[NAME_BYTES];
+	int write; /* or ENTRY_FOLDER */
+};
+
+/* A name directly in files/. */
+struct top {
+	char name[NAME_BYTES];
+	struct cid version; /* undefined if the name has no version */
+	char unstored[600]; /* its line in status/files, or "" */
+};
+
+const char *files_error(void);
+
+/* Returns the write that the file has. The result is -EILSEQ if nobody has written these bytes. */
+int files_read(struct machine *machine, const char *path);
+
+/* Appends a struct shown to @ret for everything below the folder @path, or below files/ for "". The
+ * order depends only on the names. */
+int files_read_tree(struct machine *machine, const char *path, struct buf *ret);
+
+/* Does the same for all earlier versions of the top-level @name. Returns their number. @ret may be
+ * NULL, and the content is not read then. */
+int files_read_versions(struct machine *machine, const char *name, struct buf *ret);
+
+/* Appends a struct top to @ret for each name in files/, in the order of the names. */
+int files_list_tops(struct machine *machine, struct buf *ret);
+
+/* Creates or replaces a file, and creates the folders on its path. */
+int files_write(struct machine *machine, const char *path, int write);
+
+/* Removes a file, or a folder with all that it has. */
+int files_remove(struct machine *machine, const char *path);
+
+/* The name @to must be free. */
+int files_move(struct machine *machine, const char *from, const char *to);
+
+/* Waits until all changes are on the disk of the machine, as fsync(2) does. */
+int files_sync(struct machine *machine);
+
+/* Replaces the contents of @ret by state/export. */
+int files_export(struct machine *machine, struct buf *ret);
+
+/* Writes @dump to state/import. */
+int files_import(struct machine *machine, const struct buf *dump);
+
+/* Does `rm -r state`. */
+int files_reset(struct machine *machine);
+
+/* Returns whether health/ready is 1, and replaces the contents of @ret_problems by the text of
+ * health/problems, with a zero. */
+int files_check_health(struct machine *machine, struct buf *ret_problems);

@@ -1,0 +1,16 @@
+/* A struct buf as a growing array of structures. Adding an item can move the others. */
+#pragma once
+
+#include "tests/sim/world/system/replace.h"
+#include "util/buf.h"
+
+#define item_count(type, items) ((items)->len / sizeof(type))
+#define item_at(type, items, index) ((type *)(void *)(items)->data + (index))
+
+/* Appends a copy of *@item. */
+#define item_add(items, item) need(buf_append(items, item, sizeof(*(item))) == 0)
+
+/* The body must not add to @items. */
+#define each_item(type, item, items)                                                               \
+	for (type *item = (type *)(void *)(items)->data;                                           \
+	     (item) && (const uint8_t *)(item) < (items)->data + (items)->len; (item)++)

@@ -1,0 +1,314 @@
+#include "tests/sim/world/judge.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "tests/sim/world/items.h"
+#include "tests/sim/world/places.h"
+#include "tests/sim/world/story.h"
+#include "tests/sim/world/system/clocks.h"
+#include "tests/sim/world/system/scheduler.h"
+
+#define PROMISE_AFTER (HOUR + MINUTE)
+#define PROMISE_LASTS (7 * DAY - HOUR)
+
+struct write {
+	const struct machine *author;
+	char path[NAME_BYTES];
+	int replaced; /* the write that the author had seen at this path, or NO_WRITE */
+	unsigned period;
+	int64_t time; /* as time_running gives it */
+
+	/* Rule 1. */
+	bool is_acknowledged;
+	bool is_removed; /* A user who saw it has tried to remove it. */
+
+	/* Rule 2. */
+	int64_t hidden[MACHINES_MAX]; /* when the user of a machine got rid of it, or 0 */
+	bool is_gone;                 /* All machines have agreed that it is gone. */
+	bool may_return;              /* The manual allows that it comes back in this period. */
+
+	/* Rule 5. These are the first and the last of a series of agreements that had it, as
+	 * time_passed gives them. They are equal to 0 if none had. */
+	int64_t first_agreed, last_agreed;
+	bool is_present; /* The tree of the last agreement has it. */
+};
+
+struct machine_facts {
+	int64_t synced;         /* the time of its user's last fsync */
+	unsigned backup_period; /* when its backup was taken */
+	bool is_behind;         /* It has been restored in this period. */
+};
+
+static struct buf writes;
+static struct machine_facts facts[MACHINES_MAX];
+static unsigned period = 1;
+static unsigned folders_changed_period; /* the last period in which a folder left its name */
+static bool has_trouble, tolerates_known_faults;
+
+static struct write *write_of(int number)
+{
+	if (number < 1 || (size_t)number > item_count(struct write, &writes))
+		wrong("a file has write %d, which nobody has made", number);
+	return item_at(struct write, &writes, number - 1);
+}
+
+static int number_of(const struct write *write)
+{
+	return (int)(write - item_at(struct write, &writes, 0)) + 1;
+}
+
+void judge_tolerate_known_faults(void)
+{
+	tolerates_known_faults = true;
+}
+
+/* ---- what users do ---- */
+
+int judge_attempt_write(const struct machine *machine, const char *path, int replaced)
+{
+	struct write write = {
+		.author = machine, .replaced = replaced, .period = period, .time = time_running()
+	};
+	const int number = (int)item_count(struct write, &writes) + 1;
+
+	snprintf(write.path, sizeof(write.path), "%s", path);
+	item_add(&writes, &write);
+	places_add(machine, number, path);
+	return number;
+}
+
+void judge_done_write(int number)
+{
+	struct write *write = write_of(number);
+
+	write->is_acknowledged = true;
+	if (write->replaced != NO_WRITE)
+		judge_done_removal(write->author, write->path, write->replaced);
+}
+
+void judge_attempt_removal(const struct machine *machine, const char *path, int write)
+{
+	write_of(write)->is_removed = true;
+	places_add(machine, write, path);
+}
+
+/* Two merges can make the same conflict copy, so the removal of a copy promises nothing. */
+void judge_done_removal(const struct machine *machine, const char *path, int write)
+{
+	if (!place_of(path).is_copy)
+		write_of(write)->hidden[machine->index] = time_running();
+}
+
+/* A moved file is a new one, which stays if another user replaces the old one. */
+void judge_attempt_move(const struct machine *machine, int write, const char *path)
+{
+	write_of(write)->may_return = true;
+	places_add(machine, write, path);
+}
+
+/* If another user changes the folder, it stays as that user had it. If it is made again, that
+ * counts as writing every file. */
+void judge_attempt_folder_removal(const char *name)
+{
+	each_item (struct write, write, &writes)
+		write->may_return |= places_had_in_folder(number_of(write), name);
+	places_exempt(name);
+	folders_changed_period = period;
+}
+
+void judge_attempt_folder_rename(const struct machine *machine, const char *from, const char *to)
+{
+	places_add_rename(machine, from, to);
+	folders_changed_period = period;
+}
+
+void judge_done_folder_rename(void)
+{
+	places_confirm_rename();
+}
+
+void judge_done_sync(const struct machine *machine)
+{
+	facts[machine->index].synced = time_running();
+}
+
+/* ---- what happens to machines ---- */
+
+void judge_note_power_failure(const struct machine *machine)
+{
+	const int64_t synced = facts[machine->index].synced;
+
+	each_item (struct write, write, &writes) {
+		if (write->author == machine && write->time > synced)
+			write->is_acknowledged = false;
+		if (write->hidden[machine->index] > synced)
+			write->hidden[machine->index] = 0;
+	}
+	places_doubt_renames(machine, synced);
+}
+
+void judge_note_trouble(void)
+{
+	has_trouble = true;
+}
+
+void judge_note_backup(const struct machine *machine)
+{
+	facts[machine->index].backup_period = period;
+}
+
+/* The unstored changes in the backup are stored again. A change on the restored machine also
+ * brings back a whole folder that has been removed since. */
+void judge_note_restore(const struct machine *machine, const struct machine *source)
+{
+	const unsigned backup_period = facts[source->index].backup_period;
+
+	each_item (struct write, write, &writes)
+		write->may_return |=
+		    write->period <= backup_period &&
+		    (write->author == source || folders_changed_period >= backup_period);
+	facts[machine->index].is_behind = true;
+	places_exempt(NULL);
+}
+
+/* The user wants the folders as they were, in place of all that is in them now. */
+void judge_note_import(void)
+{
+	each_item (struct write, write, &writes)
+		write->is_removed = write->may_return = true;
+	places_exempt(NULL);
+	folders_changed_period = period;
+}
+
+void judge_note_join(const struct machine *machine)
+{
+	places_note_join(machine);
+}
+
+/* ---- rule 2 ---- */
+
+void judge_sight(const struct machine *machine, const char *path, int number)
+{
+	const struct write *write = write_of(number);
+	const struct place place = place_of(path);
+
+	if (write->may_return || place.is_copy || place.is_unmerged)
+		return;
+	if (write->is_gone && !facts[machine->index].is_behind)
+		wrong("%s sees write %d in %s, although all machines had agreed that it is gone",
+		      machine->name, number, path);
+	if (write->hidden[machine->index] == 0)
+		return;
+	if (tolerates_known_faults && has_trouble && places_changed_elsewhere(machine, place.top))
+		tell("(a known fault: %s sees write %d in %s again)", machine->name, number, path);
+	else
+		wrong("%s sees write %d in %s again, after replacing or removing it", machine->name,
+		      number, path);
+}
+
+/* ---- rule 1 ---- */
+
+/* A write that has not been acknowledged can be lost, and then what it has replaced must stay. */
+static bool is_accounted_for(const struct write *write)
+{
+	if (write->is_present || write->is_removed || write->is_gone)
+		return true;
+	each_item (const struct write, later, &writes)
+		if (later->replaced == number_of(write) &&
+		    (later->is_acknowledged || is_accounted_for(later)))
+			return true;
+	return false;
+}
+
+/* ---- rule 4 ---- */
+
+static bool follows(int later, int earlier)
+{
+	if (write_of(later)->may_return || write_of(earlier)->may_return)
+		return false;
+	while (later != NO_WRITE && later != earlier)
+		later = write_of(later)->replaced;
+	return later == earlier;
+}
+
+/* ---- rule 5 ---- */
+
+static bool has_write(const struct buf *tree, int write)
+{
+	each_item (const struct shown, entry, tree)
+		if (entry->write == write)
+			return true;
+	return false;
+}
+
+static bool is_promised(const struct write *write)
+{
+	return !write->is_present && write->last_agreed - write->first_agreed >= PROMISE_AFTER &&
+	       time_passed() < write->last_agreed + PROMISE_LASTS;
+}
+
+static void check_versions(struct machine *reader)
+{
+	struct buf found = BUF_INIT(0);
+	bool has_read = false;
+
+	each_item (const struct write, write, &writes) {
+		if (!is_promised(write))
+			continue;
+		buf_each_text (name, places_ever_used())
+			if (!has_read)
+				files_read_versions(reader, name, &found);
+		has_read = true;
+		if (!has_write(&found, number_of(write)))
+			wrong(
+			    "write %d was in %s for %s until %s ago, but %s finds it in no earlier "
+			    "version",
+			    number_of(write), write->path,
+			    duration_text(write->last_agreed - write->first_agreed).s,
+			    duration_text(time_passed() - write->last_agreed).s, reader->name);
+	}
+	buf_deinit(&found);
+}
+
+/* ---- the end of a period ---- */
+
+/* The write starts the next period as one that everybody has seen, or that is gone. */
+static void carry_over(struct write *write, bool was_present)
+{
+	if (write->is_present) {
+		if (!was_present || write->is_removed || write->may_return)
+			write->first_agreed = time_passed();
+		write->last_agreed = time_passed();
+	}
+	write->is_gone = !write->is_present;
+	write->is_acknowledged = write->is_present;
+	write->is_removed = write->may_return = false;
+	write->replaced = NO_WRITE;
+	memset(write->hidden, 0, sizeof(write->hidden));
+}
+
+void judge_agreement(const struct buf *tree, struct machine *reader)
+{
+	has_trouble = false;
+	each_machine (machine)
+		facts[machine->index].is_behind = false;
+	each_item (const struct shown, entry, tree) {
+		each_machine (machine)
+			if (entry->write != ENTRY_FOLDER)
+				judge_sight(machine, entry->path, entry->write);
+	}
+	each_item (struct write, write, &writes)
+		write->is_present = has_write(tree, number_of(write));
+	each_item (const struct write, write, &writes)
+		if (write->is_acknowledged && !is_accounted_for(write))
+			wrong("write %d, which %s saved as %s, is lost", number_of(write),
+			      write->author->name, write->path);
+	places_check(tree, follows);
+	each_item (struct write, write, &writes)
+		carry_over(write, write->period < period && !write->is_gone);
+	each_machine (machine)
+		judge_done_sync(machine);
+	period++;
+	check_versions(reader);
+}

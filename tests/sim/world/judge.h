@@ -1,0 +1,80 @@
+/*
+ * The judge knows only what users did and saw. It reads no pins and no stamps. Its rules are:
+ *
+ * 1. An acknowledged write survives, perhaps as a conflict copy, unless somebody who saw it has
+ *    replaced or removed it.
+ * 2. A machine never shows bytes again that its own user has replaced or removed. Once all machines
+ *    have agreed that they are gone, no machine does.
+ * 3. Connected machines show each other's writes within a bound, end with equal trees, and stop
+ *    making versions. settle.c checks this rule, since it needs no memory.
+ * 4. Names change only as the manual says, and each conflict copy has two concurrent writes.
+ * 5. What was in a folder for an hour stays in its earlier versions for a week.
+ *
+ * A *period* lasts from one agreement of all machines (settle.h) to the next. The exceptions that
+ * the manual makes hold until the end of the period in which their cause has occurred.
+ *
+ * A violation ends the run. An "attempt" is reported before the action, since an action that fails
+ * may still take effect, and "done" after its success.
+ */
+#pragma once
+
+#include "tests/sim/world/files.h"
+
+#define NO_WRITE 0
+
+/* ---- what users do ---- */
+
+/* The user is about to write @path, which has the write @replaced or NO_WRITE. Returns the number
+ * of the new write. */
+int judge_attempt_write(const struct machine *machine, const char *path, int replaced);
+void judge_done_write(int write);
+
+/* The user removes the file @path, in which they have just seen @write. */
+void judge_attempt_removal(const struct machine *machine, const char *path, int write);
+void judge_done_removal(const struct machine *machine, const char *path, int write);
+
+/* The user moves the file that has @write to @path. */
+void judge_attempt_move(const struct machine *machine, int write, const char *path);
+
+/* The user removes the top-level folder @name. Its files are reported one by one. */
+void judge_attempt_folder_removal(const char *name);
+
+/* The user renames a top-level folder. */
+void judge_attempt_folder_rename(const struct machine *machine, const char *from, const char *to);
+void judge_done_folder_rename(void);
+
+/* An fsync has succeeded. */
+void judge_done_sync(const struct machine *machine);
+
+/* ---- what happens to machines ---- */
+
+void judge_note_power_failure(const struct machine *machine);
+
+/* Something keeps machines from fetching each other's content, until the end of the period. */
+void judge_note_trouble(void);
+
+/* A backup of the machine is taken, or that of @source is put on @machine. */
+void judge_note_backup(const struct machine *machine);
+void judge_note_restore(const struct machine *machine, const struct machine *source);
+
+/* A dump is imported, which sets all folders back. */
+void judge_note_import(void);
+
+/* @machine, which has run alone, joins the cluster. The folders that have the name of one of the
+ * cluster's get a suffix. */
+void judge_note_join(const struct machine *machine);
+
+/* ---- what users see ---- */
+
+/* @machine shows @write at @path. */
+void judge_sight(const struct machine *machine, const char *path, int write);
+
+/* All machines show @tree, an array of struct shown. This ends the period. The earlier versions are
+ * read on @reader. */
+void judge_agreement(const struct buf *tree, struct machine *reader);
+
+/* ---- known faults ---- */
+
+/* Random runs would often meet the faults that scenarios.c marks as known. After this call, the
+ * judge tells of such a case, and goes on. */
+void judge_tolerate_known_faults(void);

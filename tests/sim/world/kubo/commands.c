@@ -1,0 +1,449 @@
+#include "tests/sim/world/kubo/commands.h"
+
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "tests/sim/world/system/chance.h"
+#include "tests/sim/world/system/network.h"
+#include "tests/sim/world/system/replace.h"
+#include "tests/sim/world/system/scheduler.h"
+#include "types/car.h"
+
+#define RETRY_TIME (250 * MILLISECOND) /* between two looks for a block that nobody has */
+#define FINISHED_LISTED 10
+#define NO_SPACE "write blocks/.temp: no space left on device"
+#define NOT_LOCAL "block was not found locally (offline)"
+
+static int64_t transfer_time;
+
+void commands_set_transfer_time(int64_t duration)
+{
+	transfer_time = duration;
+}
+
+/* ---- requests and responses ---- */
+
+static bool has_option(const struct command *command, const char *option)
+{
+	return strstr(command->query, option) != NULL;
+}
+
+/* Returns the CID of an argument, which may be a path below /ipfs. */
+static struct cid cid_argument(const struct command *command, unsigned index)
+{
+	const char *text = command->arguments[index];
+	struct cid cid;
+
+	need(text);
+	if (strrchr(text, '/'))
+		text = strrchr(text, '/') + 1;
+	need(cid_parse(text, strlen(text), &cid, NULL) == 0);
+	return cid;
+}
+
+static int append_text(const char *text, size_t n, void *output)
+{
+	return buf_append(output, text, n);
+}
+
+/* Sends one JSON value, and takes ownership of it. */
+static int64_t reply(struct command *command, json_t *value)
+{
+	need(json_dump_callback(value, append_text, &command->output, JSON_COMPACT) == 0);
+	need(buf_byte(&command->output, '\n') == 0);
+	json_decref(value);
+	return COMMAND_DONE;
+}
+
+static int64_t refuse(struct command *command, const char *message)
+{
+	buf_reset(&command->output);
+	command->has_failed = true;
+	return reply(command,
+		     json_pack("{sssiss}", "Message", message, "Code", 0, "Type", "error"));
+}
+
+/* Gets the tree or the block @cid. Returns true when the node has it. Otherwise, *@ret_step is the
+ * result for command_step. */
+static bool obtain(struct command *command, const struct cid *cid, bool is_recursive,
+		   int64_t *ret_step)
+{
+	if (has_option(command, "offline=true")) {
+		if (node_walk(command->node, cid, is_recursive, NULL, NULL))
+			return true;
+		*ret_step = refuse(command, NOT_LOCAL);
+		return false;
+	}
+	switch (node_fetch(command->node, cid, is_recursive)) {
+	case FETCH_COMPLETE:
+		return true;
+	case FETCH_PROGRESS:
+		*ret_step = 2 * network_delay() + roll_between(DICE_SYSTEM, 0, transfer_time);
+		break;
+	case FETCH_STALLED:
+		*ret_step = RETRY_TIME;
+		break;
+	case FETCH_NO_SPACE:
+		*ret_step = refuse(command, NO_SPACE);
+		break;
+	}
+	return false;
+}
+
+/* ---- the node ---- */
+
+static int64_t show_id(struct command *command)
+{
+	const struct peerid_text id = peerid_text(&command->node->id);
+
+	return reply(command,
+		     json_pack("{sssss[o]}", "ID", id.s, "AgentVersion", "kubo/0.42.0", "Addresses",
+			       json_sprintf("/ip4/10.0.0.%u/tcp/4001/p2p/%s",
+					    command->node->machine->index + 1, id.s)));
+}
+
+/* Answers `config` and diag/sys with the defaults. */
+static int64_t show_defaults(struct command *command)
+{
+	return reply(command, json_pack("{s{}}", "Value"));
+}
+
+static int64_t show_repository(struct command *command)
+{
+	return reply(command, json_pack("{sIsIsi}", "RepoSize",
+					(json_int_t)node_size(command->node), "StorageMax",
+					(json_int_t)command->node->storage_max, "NumObjects", 0));
+}
+
+static int64_t collect(struct command *command)
+{
+	node_collect(command->node);
+	return COMMAND_DONE;
+}
+
+/* A peer polls this list every few seconds, so the text is written without jansson's cost. The
+ * start time only has to differ between two runs of the node. */
+static int64_t list_commands(struct command *command)
+{
+	struct buf *output = &command->output;
+	char separator = '[';
+
+	list_each_entry (struct command, listed, &command->node->commands, item) {
+		need(buf_printf(output,
+				"%c{\"ID\":%" PRIu64
+				",\"Active\":%s,\"Command\":\"%s\",\"StartTime\":\"%u\",\"Args\":[",
+				separator, listed->number, listed->is_running ? "true" : "false",
+				listed->name, command->node->run) == 0);
+		for (unsigned i = 0; i < COMMAND_ARGUMENTS_MAX && listed->arguments[i]; i++)
+			need(buf_printf(output, "%s\"%s\"", i ? "," : "", listed->arguments[i]) ==
+			     0);
+		need(buf_str(output, "]}") == 0);
+		separator = ',';
+	}
+	need(buf_str(output, "]\n") == 0);
+	return COMMAND_DONE;
+}
+
+/* ---- connections ---- */
+
+static struct node *node_argument(const struct command *command)
+{
+	struct node *other = node_named_in(command->arguments[0]);
+
+	need(other);
+	return other;
+}
+
+static int64_t connect_node(struct command *command)
+{
+	if (!node_connect(command->node, node_argument(command)))
+		return refuse(command, "failed to dial: all dials failed");
+	return reply(command, json_pack("{s[]}", "Strings"));
+}
+
+static int64_t disconnect_node(struct command *command)
+{
+	node_disconnect(command->node, node_argument(command));
+	return reply(command, json_pack("{s[]}", "Strings"));
+}
+
+static int64_t list_nodes(struct command *command)
+{
+	json_t *peers = json_array();
+
+	each_machine (machine)
+		if (node_is_connected(command->node, node_of(machine)))
+			json_array_append_new(
+			    peers, json_pack("{ss}", "Peer", peerid_text(&node_of(machine)->id).s));
+	return reply(command, json_pack("{so}", "Peers", peers));
+}
+
+/* Answers `ping` and bitswap/ledger. A connection here never stalls, so it counts as used. */
+static int64_t show_connection(struct command *command)
+{
+	const bool is_connected = node_is_connected(command->node, node_argument(command));
+
+	return reply(command, json_pack("{sbsi}", "Success", is_connected, "Recv", is_connected));
+}
+
+/* ---- pins ---- */
+
+static void count_block(void *count, const struct cid *cid, const struct buf *bytes)
+{
+	++*(json_int_t *)count;
+}
+
+static int64_t fetch_and_pin(struct command *command, const struct cid *cid, bool is_recursive)
+{
+	json_int_t n_blocks = 0;
+	int64_t step;
+
+	cid_copy(&command->pinning, cid);
+	if (obtain(command, cid, is_recursive, &step)) {
+		node_pin(command->node, cid, is_recursive);
+		return reply(command, json_pack("{s[s]}", "Pins", cid_text(cid).s));
+	}
+	if (step != COMMAND_DONE && has_option(command, "progress=true")) {
+		node_walk(command->node, cid, is_recursive, count_block, &n_blocks);
+		reply(command, json_pack("{sI}", "Progress", n_blocks));
+	}
+	return step;
+}
+
+static int64_t add_pin(struct command *command)
+{
+	const struct cid cid = cid_argument(command, 0);
+
+	return fetch_and_pin(command, &cid, has_option(command, "recursive=true"));
+}
+
+static int64_t update_pin(struct command *command)
+{
+	const struct cid from = cid_argument(command, 0), to = cid_argument(command, 1);
+	const struct node_pin *pin = node_find_pin(command->node, &from);
+
+	if (!pin || !pin->is_recursive)
+		return refuse(command, "'from' cid was not recursively pinned already");
+	return fetch_and_pin(command, &to, true);
+}
+
+static int64_t remove_pin(struct command *command)
+{
+	const struct cid cid = cid_argument(command, 0);
+	struct node_pin *pin = node_find_pin(command->node, &cid);
+
+	if (!pin)
+		return refuse(command, "not pinned or pinned indirectly");
+	node_unpin(pin);
+	return reply(command, json_pack("{s[s]}", "Pins", cid_text(&cid).s));
+}
+
+static int64_t list_pins(struct command *command)
+{
+	const bool is_recursive = has_option(command, "type=recursive");
+	const char *type = is_recursive ? "recursive" : "direct";
+	const struct node_pin *pin;
+	struct cid cid;
+
+	if (!command->arguments[0]) {
+		list_each_entry (struct node_pin, listed, &command->node->repository.pins, item)
+			if (listed->is_recursive == is_recursive)
+				reply(command, json_pack("{ssss}", "Cid", cid_text(&listed->cid).s,
+							 "Type", type));
+		return COMMAND_DONE;
+	}
+	cid = cid_argument(command, 0);
+	pin = node_find_pin(command->node, &cid);
+	if (!pin || pin->is_recursive != is_recursive)
+		return refuse(command, "the path is not pinned");
+	return reply(command, json_pack("{s{s{ss}}}", "Keys", cid_text(&cid).s, "Type", type));
+}
+
+/* ---- blocks ---- */
+
+static int64_t get_block(struct command *command)
+{
+	const struct cid cid = cid_argument(command, 0);
+	const struct buf *bytes;
+	int64_t step;
+
+	if (!obtain(command, &cid, false, &step))
+		return step;
+	bytes = node_block(command->node, &cid);
+	need(buf_append(&command->output, bytes->data, bytes->len) == 0);
+	return COMMAND_DONE;
+}
+
+static int64_t describe_block(struct command *command)
+{
+	const struct cid cid = cid_argument(command, 0);
+	int64_t step;
+
+	if (!obtain(command, &cid, false, &step))
+		return step;
+	return reply(command, json_pack("{ss}", "Key", cid_text(&cid).s));
+}
+
+/* A peer stores only the empty block in this way, which is raw. */
+static int64_t put_block(struct command *command)
+{
+	struct cid cid;
+
+	need(command->upload.len == 0);
+	cid_of_block(CODEC_RAW, "", 0, &cid);
+	if (!node_store(command->node, &cid, "", 0))
+		return refuse(command, NO_SPACE);
+	return reply(command, json_pack("{ss}", "Key", cid_text(&cid).s));
+}
+
+static void report_block(void *command, const struct cid *cid, const struct buf *bytes)
+{
+	reply(command, json_object());
+}
+
+static int64_t check_tree(struct command *command)
+{
+	const struct cid cid = cid_argument(command, 0);
+
+	if (!node_walk(command->node, &cid, true, report_block, command))
+		return refuse(command, NOT_LOCAL);
+	return COMMAND_DONE;
+}
+
+static void export_block(void *output, const struct cid *cid, const struct buf *bytes)
+{
+	need(car_put_block(output, cid, bytes->data, bytes->len) == 0);
+}
+
+static int64_t export_tree(struct command *command)
+{
+	const struct cid cid = cid_argument(command, 0);
+
+	need(car_put_head(&command->output, &cid) == 0);
+	if (!node_walk(command->node, &cid, true, export_block, &command->output))
+		return refuse(command, NOT_LOCAL);
+	return COMMAND_DONE;
+}
+
+/* Returns a cursor over the first file of the multipart form @form, whose first line is the
+ * boundary. */
+static struct pb_reader first_file(const struct buf *form)
+{
+	const uint8_t *end = form->data + form->len;
+	const uint8_t *line_end = memchr(form->data, '\r', form->len);
+	const uint8_t *start = memmem(form->data, form->len, "\r\n\r\n", 4), *next_boundary;
+
+	need(line_end && start);
+	start += 4;
+	next_boundary =
+	    memmem(start, (size_t)(end - start), form->data, (size_t)(line_end - form->data));
+	need(next_boundary);
+	return pb_reader_of(start, (size_t)(next_boundary - strlen("\r\n") - start));
+}
+
+/* content/upload.c sends all blocks in the first file, and the root that is to be pinned last. */
+static int64_t import_blocks(struct command *command)
+{
+	struct pb_reader car = first_file(&command->upload);
+	struct car_block block;
+	struct cid root = { .len = 0 };
+
+	while (car_next(&car, &block) == 1) {
+		if (!node_store(command->node, &block.cid, block.p, block.n))
+			return refuse(command, NO_SPACE);
+		cid_copy(&root, &block.cid);
+	}
+	need(cid_defined(&root) && node_walk(command->node, &root, true, NULL, NULL));
+	node_pin(command->node, &root, true);
+	return reply(command, json_pack("{s{s{ss}}}", "Root", "Cid", "/", cid_text(&root).s));
+}
+
+/* ---- the life of a command ---- */
+
+static const struct {
+	const char *name;
+	int64_t (*step)(struct command *command);
+} handlers[] = {
+	{ "bitswap/ledger", show_connection },
+	{ "block/get", get_block },
+	{ "block/put", put_block },
+	{ "block/stat", describe_block },
+	{ "config", show_defaults },
+	{ "dag/export", export_tree },
+	{ "dag/import", import_blocks },
+	{ "dag/stat", check_tree },
+	{ "diag/cmds", list_commands },
+	{ "diag/sys", show_defaults },
+	{ "id", show_id },
+	{ "pin/add", add_pin },
+	{ "pin/ls", list_pins },
+	{ "pin/rm", remove_pin },
+	{ "pin/update", update_pin },
+	{ "ping", show_connection },
+	{ "repo/gc", collect },
+	{ "repo/stat", show_repository },
+	{ "swarm/connect", connect_node },
+	{ "swarm/disconnect", disconnect_node },
+	{ "swarm/peers", list_nodes },
+};
+
+int64_t command_step(struct command *command)
+{
+	for (size_t i = 0; i < ARRAY_LEN(handlers); i++)
+		if (strcmp(handlers[i].name, command->name) == 0)
+			return handlers[i].step(command);
+	need_failed(command->name, __FILE__, __LINE__);
+}
+
+/* The arguments stay percent-encoded, which changes no CID and no peer ID. */
+struct command *command_begin(struct node *node, const char *url)
+{
+	static const char prefix[] = "/api/v0/";
+	struct command *command = allocate(sizeof(*command));
+	const char *path = strstr(url, prefix), *argument;
+	char *query;
+
+	need(path && (command->name = strdup(path + strlen(prefix))));
+	query = strchr(command->name, '?');
+	if (query)
+		*query++ = '\0';
+	argument = command->query = query ? query : "";
+	for (unsigned i = 0; i < COMMAND_ARGUMENTS_MAX && (argument = strstr(argument, "arg="));
+	     i++) {
+		argument += strlen("arg=");
+		need(command->arguments[i] = strndup(argument, strcspn(argument, "&")));
+	}
+	command->node = node;
+	command->is_running = true;
+	list_init(&command->item);
+	if (node->run) {
+		command->number = node->n_commands++;
+		list_add_tail(&node->commands, &command->item);
+	}
+	return command;
+}
+
+static void free_command(struct command *command)
+{
+	list_del(&command->item);
+	for (unsigned i = 0; i < COMMAND_ARGUMENTS_MAX; i++)
+		free(command->arguments[i]);
+	free(command->name);
+	free(command);
+}
+
+void command_end(struct command *command)
+{
+	const struct node *node = command->node;
+
+	command->is_running = false;
+	buf_deinit(&command->upload);
+	buf_deinit(&command->output);
+	if (list_empty(&command->item))
+		free_command(command);
+	list_each_entry_safe (struct command, listed, &node->commands, item)
+		if (!listed->is_running && listed->number + FINISHED_LISTED < node->n_commands)
+			free_command(listed);
+}

@@ -1,0 +1,216 @@
+/*
+ * Whole peers in one simulation (docs/simulation.md). Each run has a process of its own, which
+ * prints its story. As a test, the program starts such processes, and prints TAP.
+ */
+#include <fcntl.h>
+#include <inttypes.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "tests/sim/world/random_run.h"
+#include "tests/sim/world/scenarios.h"
+#include "tests/sim/world/steps.h"
+#include "tests/sim/world/story.h"
+#include "tests/sim/world/system/disk.h"
+#include "tests/sim/world/system/replace.h"
+
+#define USUAL_SEEDS 4
+#define CPU_SECONDS_MAX 300 /* of one run; only an endless loop needs more */
+#define STORY_BYTES_MAX ((size_t)64 << 20)
+#define LINES_SHOWN 25 /* of a story that has ended badly */
+
+static const char usage[] =
+    "Usage: world RUN SEED [--logs]   prints the story of one run, with --logs also what the peers "
+    "log\n"
+    "       world --test RUN          tests several seeds, each twice, and prints TAP\n"
+    "       world --search RUN        the same, but each seed once\n"
+    "       world --scenarios         tests all scenarios, and prints TAP\n"
+    "RUN is `random` or the name of a scenario. PINFS_SIM_FIRST and PINFS_SIM_SEEDS choose the "
+    "seeds.\n";
+
+static const struct scenario random_scenario = { "random", random_run };
+
+static const struct scenario *find_scenario(const char *name)
+{
+	for (const struct scenario *scenario = scenarios; scenario->name; scenario++)
+		if (strcmp(scenario->name, name) == 0)
+			return scenario;
+	return strcmp(name, random_scenario.name) == 0 ? &random_scenario : NULL;
+}
+
+/* Returns the exit code of @child as a shell gives it. */
+static int wait_for_exit(pid_t child)
+{
+	int status;
+
+	need(waitpid(child, &status, 0) == child);
+	return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+}
+
+/* ---- one run ---- */
+
+/* The run happens in a child, so that its disks are removed even after a crash. */
+static int run(const struct scenario *scenario, uint64_t seed)
+{
+	const struct rlimit cpu = { CPU_SECONDS_MAX, CPU_SECONDS_MAX };
+	char in_memory[] = "/dev/shm/pinfs-world-XXXXXX", on_disk[] = "/tmp/pinfs-world-XXXXXX";
+	const char *folder = mkdtemp(in_memory) ? in_memory : mkdtemp(on_disk);
+	pid_t child;
+	int code;
+
+	need(folder && (child = fork()) >= 0);
+	if (child == 0) {
+		need(setrlimit(RLIMIT_CPU, &cpu) == 0);
+		world_begin(seed, folder);
+		scenario->run();
+		story_end();
+	}
+	code = wait_for_exit(child);
+	disk_remove(folder);
+	return code;
+}
+
+/* ---- tests ---- */
+
+struct outcome {
+	int code;
+	struct buf story; /* ends with a zero in place of the last newline */
+};
+
+static struct outcome run_apart(char *program, const struct scenario *scenario, uint64_t seed)
+{
+	const int output = memfd_create("story", MFD_CLOEXEC);
+	char name[256], number[32], output_path[32];
+	char *const arguments[] = { program, name, number, NULL };
+	struct outcome outcome = { .story = BUF_INIT(0) };
+	posix_spawn_file_actions_t actions;
+	pid_t child;
+
+	snprintf(name, sizeof(name), "%s", scenario->name);
+	snprintf(number, sizeof(number), "%" PRIu64, seed);
+	snprintf(output_path, sizeof(output_path), "/proc/self/fd/%d", output);
+	need(output >= 0 && posix_spawn_file_actions_init(&actions) == 0);
+	need(posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO) == 0);
+	need(posix_spawn_file_actions_adddup2(&actions, output, STDERR_FILENO) == 0);
+	need(posix_spawn(&child, "/proc/self/exe", &actions, NULL, arguments, environ) == 0);
+	posix_spawn_file_actions_destroy(&actions);
+	outcome.code = wait_for_exit(child);
+	need(path_read(output_path, STORY_BYTES_MAX, &outcome.story, NULL) == 0);
+	close(output);
+	outcome.story.len -= outcome.story.len > 0;
+	need(buf_terminate(&outcome.story) == 0);
+	return outcome;
+}
+
+/* Returns the start of the last @n lines. */
+static const char *last_lines(const struct outcome *outcome, unsigned n)
+{
+	const char *story = (const char *)outcome->story.data, *at = story + outcome->story.len;
+
+	while (at > story && (at[-1] != '\n' || --n > 0))
+		at--;
+	return at;
+}
+
+static void print_comment(const char *text)
+{
+	for (const char *line = text; line;
+	     line = strchr(line, '\n') ? strchr(line, '\n') + 1 : NULL)
+		printf("# %.*s\n", (int)strcspn(line, "\n"), line);
+}
+
+/* Returns what is wrong with @outcome, or NULL. */
+static const char *find_failure(const struct scenario *scenario, const struct outcome *outcome)
+{
+	if (outcome->code != EXIT_SUCCESS && outcome->code != EXIT_FAULT)
+		return "the run has crashed";
+	if (!scenario->known_fault)
+		return outcome->code == EXIT_FAULT ? "the judge has found a fault" : NULL;
+	if (outcome->code == EXIT_SUCCESS)
+		return "the known fault is gone: remove its mark in scenarios.c";
+	return strstr(last_lines(outcome, 1), scenario->known_fault)
+		   ? NULL
+		   : "the judge has found another fault than the known one";
+}
+
+/* Prints the result of one test. Returns whether it has passed. */
+static bool test(char *program, const struct scenario *scenario, uint64_t seed, bool repeats)
+{
+	static unsigned n_tests;
+	struct outcome first = run_apart(program, scenario, seed), second = { 0 };
+	const char *failure = find_failure(scenario, &first);
+
+	if (!failure && repeats) {
+		second = run_apart(program, scenario, seed);
+		if (strcmp((char *)first.story.data, (char *)second.story.data) != 0)
+			failure = "a second run has another story or another trace";
+	}
+	printf("%s %u - %s, seed %" PRIu64 "%s\n", failure ? "not ok" : "ok", ++n_tests,
+	       scenario->name, seed, scenario->known_fault ? " (a known fault)" : "");
+	if (failure) {
+		print_comment(last_lines(&first, LINES_SHOWN));
+		printf("# %s. The whole story: %s %s %" PRIu64 "\n", failure, program,
+		       scenario->name, seed);
+	}
+	fflush(stdout);
+	buf_deinit(&first.story);
+	buf_deinit(&second.story);
+	return !failure;
+}
+
+static uint64_t setting(const char *variable, uint64_t usual)
+{
+	const char *text = getenv(variable);
+
+	return text ? strtoull(text, NULL, 10) : usual;
+}
+
+static int test_seeds(char *program, const struct scenario *scenario, bool repeats)
+{
+	const uint64_t first = setting("PINFS_SIM_FIRST", 1);
+	const uint64_t n = setting("PINFS_SIM_SEEDS", USUAL_SEEDS);
+	bool have_passed = true;
+
+	for (uint64_t seed = first; seed < first + n; seed++)
+		have_passed &= test(program, scenario, seed, repeats);
+	printf("1..%" PRIu64 "\n", n);
+	return have_passed ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
+static int test_scenarios(char *program)
+{
+	bool have_passed = true;
+	unsigned n = 0;
+
+	for (; scenarios[n].name; n++)
+		have_passed &= test(program, &scenarios[n], setting("PINFS_SIM_FIRST", 1), false);
+	printf("1..%u\n", n);
+	return have_passed ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
+int main(int argc, char **argv)
+{
+	const bool is_test = argc == 3 && strcmp(argv[1], "--test") == 0;
+	const bool is_search = argc == 3 && strcmp(argv[1], "--search") == 0;
+	const bool shows_logs = argc == 4 && strcmp(argv[3], "--logs") == 0;
+	const struct scenario *scenario = NULL;
+
+	if (argc == 2 && strcmp(argv[1], "--scenarios") == 0)
+		return test_scenarios(argv[0]);
+	if (argc == 3 || shows_logs)
+		scenario = find_scenario(argv[is_test || is_search ? 2 : 1]);
+	if (!scenario) {
+		fputs(usage, stderr);
+		return 2;
+	}
+	if (is_test || is_search)
+		return test_seeds(argv[0], scenario, is_test);
+	if (shows_logs)
+		story_show_logs();
+	return run(scenario, strtoull(argv[2], NULL, 10));
+}

@@ -1,0 +1,330 @@
+#include "tests/sim/world/peer.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "content/writers.h"
+#include "daemon/daemon.h"
+#include "daemon/daemon_internal.h"
+#include "daemon/init.h"
+#include "store/verify.h"
+#include "tests/sim/world/items.h"
+#include "tests/sim/world/story.h"
+#include "tests/sim/world/system/descriptors.h"
+#include "tests/sim/world/system/disk.h"
+#include "tests/sim/world/system/replace.h"
+
+#define PORT 9096
+#define SECRET "5ec2e75ec2e75ec2e75ec2e75ec2e75ec2e75ec2e75ec2e75ec2e75ec2e75ec2"
+#define MAP_BYTES ((json_int_t)1 << 30)
+#define START_TIME_MAX MINUTE
+#define STOP_TIME_MAX (10 * SECOND)
+#define CALL_TIME_MAX (30 * MINUTE)
+
+struct peer {
+	struct machine *machine;
+	char id[PEERID_TEXT_MAX];
+	bool is_on_demand;
+
+	/* The present run. */
+	struct fiber *main_thread;
+	const struct machine *bootstrap;
+	struct daemon *daemon; /* set from the start of its front ends until it stops */
+	bool is_ready, is_stopping;
+	uv_signal_t *terminate; /* its handler of SIGTERM */
+	uv_signal_cb on_terminate;
+	struct mbox_msg signal;
+
+	struct writers *writers;
+	struct buf stamps, saved_stamps; /* struct recorded: of this run, and of the snapshot */
+};
+
+static struct peer peers[MACHINES_MAX];
+static bool uses_raft;
+
+void peers_use_raft(void)
+{
+	uses_raft = true;
+}
+
+bool peers_have_raft(void)
+{
+	return uses_raft;
+}
+
+bool peer_is_on_demand(const struct machine *machine)
+{
+	return peers[machine->index].is_on_demand;
+}
+
+struct daemon *peer_of(const struct machine *machine)
+{
+	return peers[machine->index].daemon;
+}
+
+static struct peer *running_peer(void)
+{
+	return &peers[fiber_machine()->index];
+}
+
+/* ---- what allows only one peer in a process ---- */
+
+WRAP("lockfile_take",
+     int wrapped_lockfile_take(const char *folder, struct lockfile *ret, struct err *e))
+{
+	return 0;
+}
+
+/* The original forks, so that a damaged store cannot crash the peer. Here that would be a fault. */
+WRAP("store_verify", int wrapped_store_verify(const struct store_options *options))
+{
+	struct stat status;
+
+	if (stat(path_in(options->folder, "data.mdb").s, &status) < 0 || status.st_size == 0)
+		return -ENOENT;
+	return store_verify_here(options, NULL);
+}
+
+/* The free memory of the one heap says nothing about a peer, and measuring it is slow. */
+WRAP("process_return_memory", void wrapped_return_memory(void))
+{
+}
+
+/* A real signal would reach all peers. The handle also reveals the daemon. */
+WRAP("uv_signal_start",
+     int wrapped_signal_start(uv_signal_t *handle, uv_signal_cb handler, int number))
+{
+	struct peer *peer = running_peer();
+
+	if (number == SIGTERM) {
+		peer->terminate = handle;
+		peer->on_terminate = handler;
+		peer->daemon = handle->data;
+	}
+	return 0;
+}
+
+/* ---- the configuration ---- */
+
+static void edit_configuration(const struct peer *peer, const char *file)
+{
+	json_t *service = json_load_file(file, 0, NULL);
+	json_t *changes =
+	    json_pack("{s{sssssss[o]}s{sb}s{s{sI}}}", "cluster", "peername", peer->machine->name,
+		      "secret", SECRET, "mdns_interval", "0s", "listen_multiaddress",
+		      json_sprintf("/ip4/10.0.0.%u/tcp/%d", peer->machine->index + 1, PORT), "fuse",
+		      "on_demand", peer->is_on_demand, "datastore", "lmdb", "map_size", MAP_BYTES);
+
+	need(json_object_update_recursive(service, changes) == 0);
+	json_object_del(service, "api");
+	need(json_dump_file(service, file, 0) == 0);
+	json_decref(service);
+	json_decref(changes);
+}
+
+void peer_create(struct machine *machine, bool is_on_demand)
+{
+	struct peer *peer = &peers[machine->index];
+	const struct path folder = disk_folder(machine->name);
+	const struct init_options options = { .folder = folder.s,
+					      .consensus = uses_raft ? CONFIG_RAFT : CONFIG_CRDT };
+	struct init_result result;
+	struct err e = { 0 };
+
+	unlink(path_in(folder.s, CONFIG_IDENTITY_FILE).s);
+	if (config_init(&options, &result, &e) < 0)
+		wrong("pinfs --init fails for %s: %s", machine->name, e.msg);
+	*peer = (struct peer){ .machine = machine, .is_on_demand = is_on_demand };
+	memcpy(peer->id, result.id, sizeof(peer->id));
+	edit_configuration(peer, path_in(folder.s, CONFIG_FILE).s);
+}
+
+/* ---- starting and ending ---- */
+
+static void on_ready(void *arg)
+{
+	struct peer *peer = arg;
+
+	peer->is_ready = true;
+	fibers_wake(peer);
+}
+
+static void *run_daemon(void *arg)
+{
+	struct peer *peer = arg;
+	const struct path folder = disk_folder(peer->machine->name);
+	struct options options = {
+		.command = COMMAND_MOUNT, .config = folder.s, .foreground = true, .no_mount = true
+	};
+	char address[64 + PEERID_TEXT_MAX];
+	struct err e = { 0 };
+	int code;
+
+	if (peer->bootstrap) {
+		snprintf(address, sizeof(address), "/ip4/10.0.0.%u/tcp/%d/p2p/%s",
+			 peer->bootstrap->index + 1, PORT, peers[peer->bootstrap->index].id);
+		options.bootstrap[options.n_bootstrap++] = address;
+	}
+	code = daemon_run(&options, on_ready, peer, &e);
+	peer->daemon = NULL;
+	if ((code != EXIT_OK || !peer->is_stopping) && !peer->machine->is_disk_full)
+		wrong("the pinfs of %s ends with the exit code %d: %s", peer->machine->name, code,
+		      e.msg);
+	fibers_wake(peer);
+	return NULL;
+}
+
+bool peer_start(struct machine *machine, const struct machine *bootstrap)
+{
+	struct peer *peer = &peers[machine->index];
+
+	need(!peer->daemon && machine->is_on);
+	peer->bootstrap = bootstrap;
+	peer->is_ready = peer->is_stopping = false;
+	buf_reset(&peer->stamps);
+	peer->main_thread = fiber_start(machine, run_daemon, peer);
+	if (!fiber_wait(peer, time_running() + START_TIME_MAX))
+		wrong("the pinfs of %s does not start", machine->name);
+	if (!peer->is_ready)
+		peer_kill(machine);
+	return peer->is_ready;
+}
+
+static void on_signal(struct mbox_msg *signal)
+{
+	struct peer *peer = container_of(signal, struct peer, signal);
+
+	peer->on_terminate(peer->terminate, SIGTERM);
+}
+
+void peer_stop(struct machine *machine)
+{
+	struct peer *peer = &peers[machine->index];
+
+	peer->is_stopping = true;
+	peer->signal.fn = on_signal;
+	mbox_post(&peer->daemon->mbox, &peer->signal);
+	if (!fiber_join(peer->main_thread, time_running() + STOP_TIME_MAX))
+		wrong("the pinfs of %s does not stop", machine->name);
+	peer_kill(
+	    machine); /* The end of a process also ends the threads that it has left behind. */
+}
+
+void peer_kill(struct machine *machine)
+{
+	fibers_kill(machine);
+	descriptors_close(machine);
+	disk_close_files(machine);
+	peers[machine->index].daemon = NULL;
+	machine->is_frozen = false;
+	machine->syncs_until_freeze = 0;
+}
+
+/* ---- calls into the peer ---- */
+
+struct call {
+	int (*work)(struct daemon *daemon, void *arg);
+	void *arg;
+	int result;
+	bool has_ended;
+};
+
+static void *run_call(void *arg)
+{
+	struct call *call = arg;
+
+	call->result = call->work(running_peer()->daemon, call->arg);
+	call->has_ended = true;
+	fibers_wake(fiber_machine());
+	return NULL;
+}
+
+int peer_call(struct machine *machine, int (*work)(struct daemon *daemon, void *arg), void *arg)
+{
+	struct call call = { .work = work, .arg = arg };
+
+	need(peer_of(machine));
+	if (machine->is_frozen)
+		return -EINTR;
+	fiber_start(machine, run_call, &call);
+	if (!fiber_wait(machine, time_running() + CALL_TIME_MAX))
+		wrong("a program of %s hangs", machine->name);
+	return call.has_ended ? call.result : -EINTR;
+}
+
+static void on_request_ended(struct cluster_request *rq, int status)
+{
+	*(int *)rq->arg = status;
+	fibers_wake(rq);
+}
+
+int peer_request(struct daemon *daemon, struct cluster_request *rq)
+{
+	int status = 1;
+
+	need(rq);
+	rq->done = on_request_ended;
+	rq->arg = &status;
+	cluster_post(daemon->cluster, rq);
+	while (status == 1)
+		fiber_wait(rq, NEVER);
+	return status;
+}
+
+/* ---- snapshots of the memory ---- */
+
+ORIGINAL("writers_init",
+	 void original_writers_init(struct writers *writers, const char *folder, const char *host));
+ORIGINAL("writers_record", int original_writers_record(struct writers *writers, struct stamp stamp,
+						       uint64_t last, struct err *e));
+
+WRAP("writers_init",
+     void wrapped_writers_init(struct writers *writers, const char *folder, const char *host))
+{
+	running_peer()->writers = writers;
+	original_writers_init(writers, folder, host);
+}
+
+/* One call of writers_record. */
+struct recorded {
+	struct stamp stamp;
+	uint64_t last;
+};
+
+WRAP("writers_record", int wrapped_writers_record(struct writers *writers, struct stamp stamp,
+						  uint64_t last, struct err *e))
+{
+	const struct recorded recorded = { stamp, last };
+	const int r = original_writers_record(writers, stamp, last, e);
+
+	if (r == 0)
+		need(buf_append(&running_peer()->stamps, &recorded, sizeof(recorded)) == 0);
+	return r;
+}
+
+void peer_save_memory(const struct machine *machine)
+{
+	struct peer *peer = &peers[machine->index];
+
+	buf_reset(&peer->saved_stamps);
+	need(buf_append(&peer->saved_stamps, peer->stamps.data, peer->stamps.len) == 0);
+}
+
+static int record_again(struct daemon *daemon, void *arg)
+{
+	const struct peer *peer = arg;
+	struct err e;
+
+	each_item (const struct recorded, recorded, &peer->saved_stamps)
+		need(wrapped_writers_record(peer->writers, recorded->stamp, recorded->last, &e) ==
+		     0);
+	return 0;
+}
+
+void peer_restore_memory(struct machine *machine)
+{
+	peer_call(machine, record_again, &peers[machine->index]);
+}

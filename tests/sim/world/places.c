@@ -1,0 +1,252 @@
+#include "tests/sim/world/places.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "tests/sim/world/items.h"
+#include "tests/sim/world/story.h"
+#include "tests/sim/world/system/scheduler.h"
+
+/* A name that a write has had in this period. */
+struct naming {
+	int write;
+	char path[NAME_BYTES];
+	struct place place;
+	const struct machine *machine; /* who gave the name; NULL if it is older than the period */
+};
+
+struct rename {
+	char from[NAME_BYTES], to[NAME_BYTES];
+	const struct machine *machine;
+	int64_t time;
+	bool is_certain;
+};
+
+/* The state of the period. Names are zero-terminated, one after the other. */
+static struct buf namings, renames, exempt_names;
+static bool are_all_exempt;
+
+static struct buf agreed_names, used_names;
+
+struct place place_of(const char *path)
+{
+	const size_t top_length = strcspn(path, "/");
+	struct place place = { .is_copy = false };
+	char *suffix;
+
+	snprintf(place.top, sizeof(place.top), "%.*s", (int)top_length, path);
+	snprintf(place.rest, sizeof(place.rest), "%s", path + top_length);
+	place.is_unmerged = strchr(place.top, '~') != NULL;
+	suffix = strstr(place.rest, ".conflict-");
+	if (suffix) {
+		const char *extension = strrchr(suffix + 1, '.');
+
+		place.is_copy = true;
+		extension = extension ? extension : "";
+		memmove(suffix, extension, strlen(extension) + 1);
+	}
+	return place;
+}
+
+static bool contains(const struct buf *names, const char *name)
+{
+	buf_each_text (listed, names)
+		if (strcmp(listed, name) == 0)
+			return true;
+	return false;
+}
+
+static void include(struct buf *names, const char *name)
+{
+	if (!contains(names, name))
+		need(buf_append(names, name, strlen(name) + 1) == 0);
+}
+
+const struct buf *places_ever_used(void)
+{
+	return &used_names;
+}
+
+/* ---- recording ---- */
+
+void places_add(const struct machine *machine, int write, const char *path)
+{
+	struct naming naming = { .write = write, .place = place_of(path), .machine = machine };
+
+	snprintf(naming.path, sizeof(naming.path), "%s", path);
+	item_add(&namings, &naming);
+	include(&used_names, naming.place.top);
+}
+
+void places_add_rename(const struct machine *machine, const char *from, const char *to)
+{
+	struct rename rename = { .machine = machine, .time = time_running() };
+
+	snprintf(rename.from, sizeof(rename.from), "%s", from);
+	snprintf(rename.to, sizeof(rename.to), "%s", to);
+	item_add(&renames, &rename);
+	include(&used_names, to);
+}
+
+void places_confirm_rename(void)
+{
+	item_at(struct rename, &renames, item_count(struct rename, &renames) - 1)->is_certain =
+	    true;
+}
+
+void places_doubt_renames(const struct machine *machine, int64_t synced)
+{
+	each_item (struct rename, rename, &renames)
+		if (rename->machine == machine && rename->time > synced)
+			rename->is_certain = false;
+}
+
+void places_note_join(const struct machine *machine)
+{
+	each_item (struct naming, naming, &namings) {
+		char *top = naming->place.top;
+
+		if (naming->machine != machine || !contains(&agreed_names, top))
+			continue;
+		snprintf(top + strlen(top), NAME_BYTES - strlen(top), ".%s", machine->name);
+		include(&used_names, top);
+	}
+}
+
+void places_exempt(const char *name)
+{
+	if (name)
+		include(&exempt_names, name);
+	else
+		are_all_exempt = true;
+}
+
+/* ---- folders through their renames ---- */
+
+/* Appends all names that the folder @name has had in this period to @ret. */
+static void find_aliases(const char *name, struct buf *ret)
+{
+	size_t length_before = 0;
+
+	include(ret, name);
+	while (ret->len > length_before) {
+		length_before = ret->len;
+		each_item (const struct rename, rename, &renames) {
+			if (contains(ret, rename->from) || contains(ret, rename->to)) {
+				include(ret, rename->from);
+				include(ret, rename->to);
+			}
+		}
+	}
+}
+
+static bool is_same_folder(const char *a, const char *b)
+{
+	struct buf aliases = BUF_INIT(0);
+	bool is_same;
+
+	find_aliases(a, &aliases);
+	is_same = contains(&aliases, b);
+	buf_deinit(&aliases);
+	return is_same;
+}
+
+bool places_had_in_folder(int write, const char *name)
+{
+	each_item (const struct naming, naming, &namings)
+		if (naming->write == write && is_same_folder(naming->place.top, name))
+			return true;
+	return false;
+}
+
+bool places_changed_elsewhere(const struct machine *machine, const char *name)
+{
+	each_item (const struct naming, naming, &namings)
+		if (naming->machine && naming->machine != machine &&
+		    is_same_folder(naming->place.top, name))
+			return true;
+	each_item (const struct rename, rename, &renames)
+		if (rename->machine != machine && is_same_folder(rename->from, name))
+			return true;
+	return false;
+}
+
+/* ---- checking ---- */
+
+static bool is_exempt(const char *name)
+{
+	buf_each_text (exempt, &exempt_names)
+		if (is_same_folder(exempt, name))
+			return true;
+	return are_all_exempt;
+}
+
+/* Returns whether @naming explains a file at @place, which may be its conflict copy. */
+static bool leads_to(const struct naming *naming, const struct place *place)
+{
+	return strcmp(naming->place.rest, place->rest) == 0 &&
+	       is_same_folder(naming->place.top, place->top);
+}
+
+static bool has_concurrent_write(int write, const struct place *place,
+				 bool (*follows)(int later, int earlier))
+{
+	each_item (const struct naming, other, &namings)
+		if (other->machine && other->write != write && leads_to(other, place) &&
+		    !follows(other->write, write) && !follows(write, other->write))
+			return true;
+	return false;
+}
+
+static void check_file(const struct shown *file, bool (*follows)(int later, int earlier))
+{
+	const struct place place = place_of(file->path);
+	bool is_named = false, is_new = false;
+
+	each_item (const struct naming, naming, &namings) {
+		if (naming->write != file->write || !leads_to(naming, &place))
+			continue;
+		if (naming->place.is_copy == place.is_copy)
+			return;
+		is_named = place.is_copy;
+		is_new |= naming->machine != NULL;
+	}
+	if (!is_named)
+		wrong("write %d is at %s, where no user has put it", file->write, file->path);
+	if (!is_new || !has_concurrent_write(file->write, &place, follows))
+		wrong("%s is a conflict copy of write %d, but nobody wrote that file at the same "
+		      "time",
+		      file->path, file->write);
+}
+
+/* A folder that all machines knew must not keep the name from which a user has renamed it. */
+static void check_folder(const char *name)
+{
+	each_item (const struct rename, rename, &renames)
+		if (rename->is_certain && strcmp(rename->from, name) == 0 &&
+		    contains(&agreed_names, name))
+			wrong("%s has renamed %s to %s, but the folder has its old name",
+			      rename->machine->name, rename->from, rename->to);
+}
+
+void places_check(const struct buf *tree, bool (*follows)(int later, int earlier))
+{
+	each_item (const struct shown, entry, tree) {
+		if (is_exempt(place_of(entry->path).top))
+			continue;
+		if (entry->write != ENTRY_FOLDER)
+			check_file(entry, follows);
+		else if (!strchr(entry->path, '/'))
+			check_folder(entry->path);
+	}
+	buf_reset(&namings);
+	buf_reset(&renames);
+	buf_reset(&exempt_names);
+	buf_reset(&agreed_names);
+	are_all_exempt = false;
+	each_item (const struct shown, entry, tree) {
+		include(&agreed_names, place_of(entry->path).top);
+		if (entry->write != ENTRY_FOLDER)
+			places_add(NULL, entry->write, entry->path);
+	}
+}

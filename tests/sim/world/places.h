@@ -1,0 +1,47 @@
+/*
+ * The part of the judge that checks rule 4: where a write may be at the end of a period, and
+ * whether a conflict copy has a cause. Private to judge.c.
+ */
+#pragma once
+
+#include "tests/sim/world/files.h"
+
+/* A path, taken apart. */
+struct place {
+	char top[NAME_BYTES];  /* the name directly in files/ */
+	char rest[NAME_BYTES]; /* the path below that, as it was before any conflict */
+	bool is_copy;          /* The file is a conflict copy. */
+	bool is_unmerged;      /* The top name has a suffix such as ~abcd1234. */
+};
+
+struct place place_of(const char *path);
+
+/* Records that the user of @machine gives @write the name @path. */
+void places_add(const struct machine *machine, int write, const char *path);
+
+/* Records the attempt to rename a folder, and its success. */
+void places_add_rename(const struct machine *machine, const char *from, const char *to);
+void places_confirm_rename(void);
+
+/* Records that the renames of @machine since the time @synced may be lost. */
+void places_doubt_renames(const struct machine *machine, int64_t synced);
+
+/* Gives the folders of @machine a suffix where the cluster has their names. */
+void places_note_join(const struct machine *machine);
+
+/* Exempts the folder @name from the rule for this period, or all folders if @name is NULL. */
+void places_exempt(const char *name);
+
+/* Returns whether @write was in the folder @name during this period, under any of its names. */
+bool places_had_in_folder(int write, const char *name);
+
+/* Returns whether a user other than that of @machine has changed the folder @name in this
+ * period. */
+bool places_changed_elsewhere(const struct machine *machine, const char *name);
+
+/* Checks the tree on which all machines agree, and begins the next period with it. @follows says
+ * whether the user who made the write @later had seen @earlier in its place. */
+void places_check(const struct buf *tree, bool (*follows)(int later, int earlier));
+
+/* Returns all top-level names that were ever used, each with a zero. */
+const struct buf *places_ever_used(void);

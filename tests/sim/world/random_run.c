@@ -1,0 +1,451 @@
+#include "tests/sim/world/random_run.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "tests/sim/world/items.h"
+#include "tests/sim/world/kubo/commands.h"
+#include "tests/sim/world/peer.h"
+#include "tests/sim/world/settle.h"
+#include "tests/sim/world/story.h"
+#include "tests/sim/world/system/chance.h"
+#include "tests/sim/world/system/network.h"
+#include "util/container.h"
+
+#define STEPS 70
+#define MEMBERS_MAX 4
+#define ARRIVAL_TIME_MAX (30 * SECOND) /* of a write, among connected machines */
+#define RAFT_ONE_IN 6
+
+static unsigned n_members, n_folders;
+static bool has_backup[MACHINES_MAX], has_dump;
+
+static uint64_t choose(uint64_t n)
+{
+	return roll(DICE_PLAN, n);
+}
+
+/* Returns a duration from @shortest to @longest. Each doubling is equally likely. */
+static int64_t choose_duration(int64_t shortest, int64_t longest)
+{
+	unsigned doublings = 0;
+	int64_t low;
+
+	while (shortest << (doublings + 1) <= longest)
+		doublings++;
+	low = shortest << choose(doublings);
+	return roll_between(DICE_PLAN, low, 2 * low);
+}
+
+static struct machine *any_member(void)
+{
+	return &machines[choose(n_members)];
+}
+
+/* ---- what users choose ---- */
+
+struct name {
+	char s[NAME_BYTES];
+};
+
+/* Returns a name that no folder has had. */
+static struct name new_folder(void)
+{
+	struct name name;
+
+	snprintf(name.s, sizeof(name.s), "folder%u", ++n_folders);
+	return name;
+}
+
+/* Returns one of the folders that the user sees, or a new name if there is none. A user leaves
+ * versions alone that are not merged yet. */
+static struct name any_folder(struct machine *machine)
+{
+	struct buf tops = BUF_INIT(0);
+	struct name name = { "" };
+	unsigned n = 0;
+
+	files_list_tops(machine, &tops);
+	each_item (const struct top, top, &tops)
+		if (!strchr(top->name, '~') && choose(++n) == 0)
+			memcpy(name.s, top->name, sizeof(name.s));
+	buf_deinit(&tops);
+	return n > 0 ? name : new_folder();
+}
+
+/* There are few names, so that users often meet in one file. */
+static struct name any_file_in(const struct name *folder)
+{
+	static const char *const files[] = { "a.txt", "b.txt", "c.txt", "sub/d.txt", "sub/e.txt" };
+	struct name path;
+
+	snprintf(path.s, sizeof(path.s), "%.100s/%s", folder->s, files[choose(ARRAY_LEN(files))]);
+	return path;
+}
+
+static struct name any_file(struct machine *machine)
+{
+	const struct name folder = any_folder(machine);
+
+	return any_file_in(&folder);
+}
+
+/* ---- steps of users ---- */
+
+static void edit(struct machine *machine)
+{
+	if (choose(2))
+		save(machine, any_file(machine).s);
+	else
+		write_file(machine, any_file(machine).s);
+}
+
+static void read_a_file(struct machine *machine)
+{
+	look(machine, any_file(machine).s);
+}
+
+static void remove_a_file(struct machine *machine)
+{
+	remove_file(machine, any_file(machine).s);
+}
+
+static void move_a_file(struct machine *machine)
+{
+	const struct name from = any_file(machine), to = any_file(machine);
+
+	move_file(machine, from.s, to.s);
+}
+
+static void resolve_a_conflict(struct machine *machine)
+{
+	struct buf tree = BUF_INIT(0);
+
+	files_read_tree(machine, any_folder(machine).s, &tree);
+	each_item (const struct shown, entry, &tree) {
+		if (strstr(entry->path, ".conflict-")) {
+			remove_file(machine, entry->path);
+			break;
+		}
+	}
+	buf_deinit(&tree);
+}
+
+/* Sometimes a second user has the same idea. */
+static void make_a_folder(struct machine *machine)
+{
+	const struct name folder = new_folder();
+	struct machine *other = any_member();
+
+	save(machine, any_file_in(&folder).s);
+	if (peer_of(other) && choose(3) == 0)
+		save(other, any_file_in(&folder).s);
+}
+
+static void rename_a_folder(struct machine *machine)
+{
+	const struct name from = any_folder(machine), to = new_folder();
+
+	rename_folder(machine, from.s, to.s);
+}
+
+static void remove_a_folder(struct machine *machine)
+{
+	remove_folder(machine, any_folder(machine).s);
+}
+
+/* ---- faults ---- */
+
+static void go_offline(struct machine *machine)
+{
+	struct machine *other = any_member();
+
+	if (other != machine && choose(3) == 0)
+		cut_link(machine, other);
+	else
+		unplug(machine);
+}
+
+static void crash(struct machine *machine)
+{
+	if (choose(2))
+		kill_pinfs(machine);
+	else
+		cut_power(machine);
+	if (choose(3))
+		start(machine);
+}
+
+/* Storing a version takes about six syncs, and so does merging. */
+static void crash_while_storing(struct machine *machine)
+{
+	const struct name path = any_file(machine);
+	struct machine *victim = choose(3) ? machine : any_member();
+
+	if (!peer_of(victim))
+		return;
+	victim->syncs_until_freeze = 1 + (unsigned)choose(10);
+	save(machine, path.s);
+	if (!victim->is_frozen)
+		fiber_wait(victim, time_running() + 10 * SECOND);
+	crash(victim);
+}
+
+static void restart(struct machine *machine)
+{
+	stop(machine);
+	if (choose(2))
+		start(machine);
+}
+
+static void lose_kubo(struct machine *machine)
+{
+	if (choose(2))
+		stop_kubo(machine);
+	else
+		block_kubo(machine);
+}
+
+static void fill_the_disk(struct machine *machine)
+{
+	set_disk_full(machine, true);
+}
+
+/* The time of the cluster is that of most machines, so only one clock is wrong at a time. */
+static void change_the_clock(struct machine *machine)
+{
+	each_machine (other) {
+		if (other->clock_error_ns != 0) {
+			set_clock_error(other, 0);
+			return;
+		}
+	}
+	set_clock_error(machine, (choose(2) ? 1 : -1) * choose_duration(MINUTE, 400 * DAY));
+}
+
+/* ---- time ---- */
+
+static void pause_a_while(struct machine *machine)
+{
+	wait_for(choose_duration(4 * SECOND, 2 * MINUTE));
+}
+
+static void let_hours_pass(struct machine *machine)
+{
+	settle();
+	sleep_for(choose_duration(HOUR, 6 * DAY));
+	settle();
+}
+
+/* The others go on working, and their earlier versions expire. */
+static void stay_away(struct machine *machine)
+{
+	unplug(machine);
+	for (int month = 0; month < 2; month++) {
+		each_machine (other)
+			if (peer_of(other))
+				edit(other);
+		wait_for(5 * SECOND);
+		sleep_for(roll_between(DICE_PLAN, 20 * DAY, 45 * DAY));
+		collect_garbage(any_member());
+	}
+}
+
+static void expect_quick_arrival(struct machine *machine)
+{
+	struct name path;
+	int write;
+
+	settle();
+	path = any_file(machine);
+	write = save(machine, path.s);
+	if (write < 0)
+		wrong("%s cannot write %s, although nothing is broken", machine->name, path.s);
+	each_machine (other)
+		if (is_member(other))
+			expect_within(ARRIVAL_TIME_MAX, other, path.s, write);
+}
+
+/* ---- backups, dumps and new machines ---- */
+
+/* A step that destroys the state of a machine begins with an agreement. Otherwise it could destroy
+ * the only copy of a write. */
+static void back_up_or_restore(struct machine *machine)
+{
+	struct machine *revived = machine;
+
+	if (!has_backup[machine->index]) {
+		has_backup[machine->index] = true;
+		back_up(machine);
+		return;
+	}
+	settle();
+	if (n_members < MEMBERS_MAX && choose(3) == 0) {
+		revived = &machines[n_members++];
+		clone_backup(revived, machine);
+	} else {
+		restore(machine);
+	}
+	if (choose(2))
+		unplug(revived);
+	start(revived);
+	edit(revived);
+}
+
+static void export_or_import(struct machine *machine)
+{
+	if (!has_dump)
+		export_pins(machine);
+	else
+		import_pins(machine);
+	has_dump = !has_dump;
+}
+
+static void reset(struct machine *machine)
+{
+	settle();
+	reset_state(machine);
+}
+
+static void add_a_machine(struct machine *member)
+{
+	struct machine *newcomer = &machines[n_members];
+	struct name shared, own;
+
+	if (n_members == MEMBERS_MAX)
+		return;
+	settle();
+	shared = any_folder(member);
+	own = new_folder();
+	n_members++;
+	set_up(newcomer, choose(3) ? HOLDER : ON_DEMAND);
+	for (int i = 0; i < 3; i++) {
+		save(newcomer, any_file_in(choose(2) ? &shared : &own).s);
+		wait_for(choose_duration(100 * MILLISECOND, 8 * SECOND));
+	}
+	if (choose(2))
+		kill_pinfs(newcomer);
+	join(newcomer);
+	if (choose(3) == 0) {
+		wait_for(choose_duration(MILLISECOND, 4 * SECOND));
+		crash(newcomer);
+	}
+	settle();
+}
+
+/* ---- the plan ---- */
+
+enum step_flags {
+	OPTIONAL =
+	    1 << 0, /* Each run has only some of these, so that rare pairs meet more often. */
+	ANY_STATE = 1 << 1, /* The pinfs of the machine need not run. */
+	CRDT_ONLY = 1 << 2,
+};
+
+static const struct step {
+	void (*take)(struct machine *machine);
+	unsigned weight, flags;
+} steps[] = {
+	{ edit, 300 },
+	{ read_a_file, 80 },
+	{ remove_a_file, 50 },
+	{ move_a_file, 40, OPTIONAL },
+	{ resolve_a_conflict, 20 },
+	{ make_a_folder, 15 },
+	{ rename_a_folder, 20, OPTIONAL },
+	{ remove_a_folder, 12, OPTIONAL },
+	{ go_offline, 50, ANY_STATE },
+	{ mend, 130, ANY_STATE },
+	{ crash, 25, OPTIONAL },
+	{ crash_while_storing, 30, OPTIONAL },
+	{ restart, 20, OPTIONAL },
+	{ lose_kubo, 20, OPTIONAL },
+	{ collect_garbage, 60, OPTIONAL | ANY_STATE },
+	{ fill_the_disk, 15, OPTIONAL },
+	{ change_the_clock, 20, OPTIONAL | ANY_STATE },
+	{ pause_a_while, 25, ANY_STATE },
+	{ let_hours_pass, 20, OPTIONAL | ANY_STATE },
+	{ stay_away, 8, OPTIONAL | ANY_STATE },
+	{ expect_quick_arrival, 8, ANY_STATE },
+	{ back_up_or_restore, 40, OPTIONAL | CRDT_ONLY },
+	{ export_or_import, 25, OPTIONAL },
+	{ reset, 10, OPTIONAL | CRDT_ONLY },
+	{ add_a_machine, 12, OPTIONAL | CRDT_ONLY },
+};
+
+static void choose_weights(unsigned ret[ARRAY_LEN(steps)])
+{
+	for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
+		const bool is_left_out = (steps[i].flags & OPTIONAL) && choose(5) < 3;
+
+		ret[i] = is_left_out || ((steps[i].flags & CRDT_ONLY) && peers_have_raft())
+			     ? 0
+			     : steps[i].weight;
+	}
+}
+
+static const struct step *choose_step(const unsigned weights[ARRAY_LEN(steps)])
+{
+	const struct step *chosen = NULL;
+	unsigned sum = 0;
+
+	for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
+		sum += weights[i];
+		if (choose(sum) < weights[i])
+			chosen = &steps[i];
+	}
+	need(chosen);
+	return chosen;
+}
+
+static void begin(void)
+{
+	const int64_t delay = choose_duration(500 * MICROSECOND, 128 * MILLISECOND);
+	const int64_t transfer = choose_duration(MILLISECOND, 2 * SECOND);
+
+	if (choose(RAFT_ONE_IN) == 0)
+		peers_use_raft();
+	n_members = peers_have_raft() ? 3 : 2 + (unsigned)choose(2);
+	tell("the cluster uses %s; a packet takes up to %s, and a block %s more",
+	     peers_have_raft() ? "raft" : "crdt", duration_text(delay).s,
+	     duration_text(transfer).s);
+	network_set_delay(delay);
+	commands_set_transfer_time(transfer);
+	set_up(alice, HOLDER);
+	for (unsigned i = 1; i < n_members; i++)
+		add_member(&machines[i], choose(5) == 0 ? ON_DEMAND : HOLDER);
+	settle();
+	make_a_folder(alice);
+}
+
+static void finish(void)
+{
+	struct machine *machine = any_member();
+
+	each_machine (other)
+		if (other->clock_error_ns != 0)
+			set_clock_error(other, 0);
+	settle();
+	if (choose(3) == 0)
+		expect_versions_to_end();
+	if (!peer_is_on_demand(machine))
+		expect_own_copy(machine);
+}
+
+void random_run(void)
+{
+	unsigned weights[ARRAY_LEN(steps)];
+
+	judge_tolerate_known_faults();
+	begin();
+	choose_weights(weights);
+	for (unsigned i = 0; i < STEPS; i++) {
+		const struct step *step = choose_step(weights);
+		struct machine *machine = any_member();
+
+		if (peer_of(machine) || (step->flags & ANY_STATE))
+			step->take(machine);
+		wait_for(choose_duration(30 * MILLISECOND, 8 * SECOND));
+	}
+	finish();
+}

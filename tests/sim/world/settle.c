@@ -1,0 +1,275 @@
+#include "tests/sim/world/settle.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "tests/sim/world/items.h"
+#include "tests/sim/world/kubo/node.h"
+#include "tests/sim/world/peer.h"
+#include "tests/sim/world/places.h"
+#include "tests/sim/world/story.h"
+#include "tests/sim/world/system/chance.h"
+
+#define POLL_TIME (2 * SECOND)
+#define QUIET_TIME (12 * SECOND) /* longer than a holder waits for its turn to merge */
+/* The slowest timer that a recovery can depend on is pin_recover_interval, with 12 minutes. */
+#define SETTLE_TIME_MAX (15 * MINUTE)
+
+static struct buf agreed_tree, agreed_tops;
+
+/* Why the members do not agree yet, as the end of a sentence. */
+static struct err obstacle;
+
+/* ---- agreement ---- */
+
+static bool have_same_versions(const struct buf *a, const struct buf *b)
+{
+	if (a->len != b->len)
+		return false;
+	for (size_t i = 0; i < item_count(struct top, a); i++) {
+		const struct top *x = item_at(const struct top, a, i),
+				 *y = item_at(const struct top, b, i);
+
+		if (strcmp(x->name, y->name) != 0 || !cid_equal(&x->version, &y->version))
+			return false;
+	}
+	return true;
+}
+
+/* Lists the names of @machine. Returns 0 if it has nothing left to do for them, or -EAGAIN. */
+static int list_finished(struct machine *machine, struct buf *ret)
+{
+	static struct buf problems;
+
+	buf_reset(ret);
+	if (files_check_health(machine, &problems) != 1)
+		return err_set(&obstacle, -EAGAIN, "%s is not ready", machine->name);
+	if (files_list_tops(machine, ret) < 0)
+		return err_set(&obstacle, -EAGAIN, "%s cannot list files/: %s", machine->name,
+			       files_error());
+	each_item (const struct top, top, ret) {
+		if (strchr(top->name, '~'))
+			return err_set(&obstacle, -EAGAIN, "%s still shows %s", machine->name,
+				       top->name);
+		if (*top->unstored || !cid_defined(&top->version))
+			return err_set(&obstacle, -EAGAIN, "%s has not stored %s: %s",
+				       machine->name, top->name, top->unstored);
+		if (!peer_is_on_demand(machine) && !node_find_pin(node_of(machine), &top->version))
+			return err_set(&obstacle, -EAGAIN, "%s has no copy of %s", machine->name,
+				       top->name);
+	}
+	return 0;
+}
+
+/* Returns 0 if all members have the versions of `agreed_tops`, and otherwise -EAGAIN. */
+static int compare_versions(void)
+{
+	static struct buf tops;
+	int r = 0;
+
+	each_machine (machine) {
+		if (!is_member(machine))
+			continue;
+		if (list_finished(machine, &tops) < 0)
+			return -EAGAIN;
+		if (have_same_versions(&tops, &agreed_tops))
+			continue;
+		r = err_set(&obstacle, -EAGAIN,
+			    "%s has other versions than the others, or new ones", machine->name);
+		buf_reset(&agreed_tops);
+		need(buf_append(&agreed_tops, tops.data, tops.len) == 0);
+	}
+	return r;
+}
+
+/* Returns 0 if @machine shows `agreed_tree`, and otherwise -EAGAIN. With @is_first, the machine
+ * sets that tree. */
+static int compare_tree(struct machine *machine, bool is_first)
+{
+	static struct buf other_tree;
+	struct buf *tree = is_first ? &agreed_tree : &other_tree;
+
+	buf_reset(tree);
+	if (files_read_tree(machine, "", tree) < 0)
+		return err_set(&obstacle, -EAGAIN, "%s cannot read files/: %s", machine->name,
+			       files_error());
+	if (tree->len != agreed_tree.len ||
+	    (tree->len > 0 && memcmp(tree->data, agreed_tree.data, tree->len) != 0))
+		return err_set(&obstacle, -EAGAIN, "%s shows other files than the others",
+			       machine->name);
+	return 0;
+}
+
+static int compare_trees(void)
+{
+	bool is_first = true;
+
+	each_machine (machine) {
+		if (!is_member(machine))
+			continue;
+		if (compare_tree(machine, is_first) < 0)
+			return -EAGAIN;
+		is_first = false;
+	}
+	return 0;
+}
+
+static void tell_tree(const struct buf *tree)
+{
+	each_item (const struct shown, entry, tree) {
+		if (entry->write != ENTRY_FOLDER)
+			tell("  %s has write %d", entry->path, entry->write);
+		else if (!strchr(entry->path, '/'))
+			tell("  %s/", entry->path);
+	}
+}
+
+static void tell_pins(struct machine *machine)
+{
+	static struct buf dump;
+
+	files_export(machine, &dump);
+	need(buf_terminate(&dump) == 0);
+	tell_detail("state/export of %s has:\n%s", machine->name, (char *)dump.data);
+}
+
+static _Noreturn void give_up(const char *expectation)
+{
+	const struct err reason = obstacle;
+	struct buf problems = BUF_INIT(0);
+
+	each_machine (machine) {
+		if (!is_member(machine) || !peer_of(machine))
+			continue;
+		tell("%s shows:", machine->name);
+		compare_tree(machine, true);
+		tell_tree(&agreed_tree);
+		tell_pins(machine);
+		files_check_health(machine, &problems);
+		if (problems.len > 0)
+			tell("health/problems of %s says:\n%s", machine->name,
+			     (char *)problems.data);
+	}
+	wrong("%s: %s", expectation, reason.msg);
+}
+
+static struct machine *any_member(void)
+{
+	struct machine *machine;
+
+	do
+		machine = &machines[roll(DICE_PLAN, MACHINES_MAX)];
+	while (!is_member(machine));
+	return machine;
+}
+
+void settle(void)
+{
+	int64_t began, quiet_since;
+
+	each_machine (machine)
+		if (is_member(machine))
+			mend(machine);
+	began = quiet_since = time_running();
+	do {
+		if (time_running() > began + SETTLE_TIME_MAX)
+			give_up("the machines do not agree");
+		wait_for(POLL_TIME);
+		if (compare_versions() < 0)
+			quiet_since = time_running();
+	} while (time_running() < quiet_since + QUIET_TIME || compare_trees() < 0);
+	tell("all machines agree");
+	tell_tree(&agreed_tree);
+	tell_pins(alice);
+	judge_agreement(&agreed_tree, any_member());
+}
+
+/* ---- expectations ---- */
+
+void expect_within(int64_t bound, struct machine *machine, const char *path, int write)
+{
+	const int64_t deadline = time_running() + bound;
+	int seen;
+
+	while ((seen = files_read(machine, path)) != write) {
+		if (time_running() > deadline)
+			wrong("%s does not see write %d in %s within %s", machine->name, write,
+			      path, duration_text(bound).s);
+		if (seen > 0)
+			judge_sight(machine, path, seen);
+		wait_for(SECOND);
+	}
+	tell("%s sees write %d in %s", machine->name, write, path);
+}
+
+void expect_file(const char *path, int write)
+{
+	bool exists = false, has_write = false;
+
+	each_item (const struct shown, entry, &agreed_tree) {
+		exists |= strcmp(entry->path, path) == 0;
+		has_write |= strcmp(entry->path, path) == 0 && entry->write == write;
+	}
+	if (write == NO_WRITE && exists)
+		wrong("%s should not exist", path);
+	if (write != NO_WRITE && !has_write)
+		wrong("%s should have write %d", path, write);
+}
+
+void expect_conflicts(unsigned n)
+{
+	unsigned found = 0;
+
+	each_item (const struct shown, entry, &agreed_tree)
+		found += place_of(entry->path).is_copy;
+	if (found != n)
+		wrong("there should be %u conflict copies, not %u", n, found);
+}
+
+void expect_own_copy(struct machine *machine)
+{
+	unplug(machine);
+	stop(machine); /* That empties the caches of pinfs. */
+	collect_garbage(machine);
+	start(machine);
+	if (compare_tree(machine, false) < 0)
+		give_up("a holder cannot work offline");
+	tell("%s reads all files", machine->name);
+	plug_in(machine);
+}
+
+/* Returns 0 if nothing is left of earlier versions on @machine, and otherwise -EAGAIN. */
+static int check_versions_ended(struct machine *machine)
+{
+	buf_each_text (name, places_ever_used())
+		if (files_read_versions(machine, name, NULL) != 0)
+			return err_set(&obstacle, -EAGAIN, "%s still has %s~versions",
+				       machine->name, name);
+	list_each_entry (struct node_pin, pin, &node_of(machine)->repository.pins, item) {
+		bool is_needed = false;
+
+		each_item (const struct top, top, &agreed_tops)
+			is_needed |= cid_equal(&top->version, &pin->cid);
+		if (!is_needed || peer_is_on_demand(machine))
+			return err_set(&obstacle, -EAGAIN, "the Kubo of %s still pins %.80s",
+				       machine->name, cid_text(&pin->cid).s);
+	}
+	return 0;
+}
+
+void expect_versions_to_end(void)
+{
+	int64_t deadline;
+
+	sleep_for(8 * DAY);
+	deadline = time_running() + SETTLE_TIME_MAX;
+	each_machine (machine) {
+		while (is_member(machine) && check_versions_ended(machine) < 0) {
+			if (time_running() > deadline)
+				give_up("earlier versions do not end");
+			wait_for(5 * POLL_TIME);
+		}
+	}
+	tell("all earlier versions have ended");
+}

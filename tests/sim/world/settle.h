@@ -1,0 +1,24 @@
+/* Checks that wait for the machines: rule 3 of the judge, and what scenarios expect. */
+#pragma once
+
+#include "tests/sim/world/steps.h"
+
+/* Ends all faults, and waits until the members agree: they show the same tree, each holder has
+ * all of it, and nobody makes further versions. Then the judge checks that tree. */
+void settle(void);
+
+/* Waits until @machine shows @write at @path, for at most @bound. */
+void expect_within(int64_t bound, struct machine *machine, const char *path, int write);
+
+/* Expects that the tree of the last agreement has @write at @path, or no such path for NO_WRITE. */
+void expect_file(const char *path, int write);
+
+/* Expects that this tree has so many conflict copies. */
+void expect_conflicts(unsigned n);
+
+/* Expects that a holder can read this tree without a network, also after a garbage collection. */
+void expect_own_copy(struct machine *machine);
+
+/* Lets more than the week of the earlier versions pass. Then none may be left, and each Kubo may
+ * pin only the present versions. */
+void expect_versions_to_end(void);

@@ -1,0 +1,442 @@
+#include "tests/sim/world/steps.h"
+
+#include <errno.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "tests/sim/world/items.h"
+#include "tests/sim/world/kubo/node.h"
+#include "tests/sim/world/peer.h"
+#include "tests/sim/world/settle.h"
+#include "tests/sim/world/story.h"
+#include "tests/sim/world/system/chance.h"
+#include "tests/sim/world/system/clocks.h"
+#include "tests/sim/world/system/disk.h"
+#include "tests/sim/world/system/network.h"
+#include "types/hash.h"
+
+#define AWAKE_TIME (20 * SECOND) /* after a suspension; enough for a ping of each peer */
+
+struct machine *const alice = &machines[0], *const bob = &machines[1], *const carol = &machines[2],
+		      *const dave = &machines[3];
+
+static bool members[MACHINES_MAX];
+static struct machine *first_member;
+static struct buf dump;
+
+void world_begin(uint64_t seed, const char *folder)
+{
+	static const char *const names[MACHINES_MAX] = { "alice", "bob",  "carol",
+							 "dave",  "erin", "frank" };
+
+	chance_seed(seed);
+	json_object_seed(1);
+	need(clearenv() == 0 && setenv("TZ", "UTC", 1) == 0 && hash_init() == 0);
+	/* A start tries out this many threads. system/threads.c ignores the number. */
+	need(setenv("UV_THREADPOOL_SIZE", "2", 1) == 0);
+	disks_init(folder);
+	for (unsigned i = 0; i < MACHINES_MAX; i++)
+		machines[i] = (struct machine){ .index = i, .name = names[i] };
+	each_machine (machine)
+		network_set_power(machine, false);
+	nodes_create();
+}
+
+/* ---- the cluster ---- */
+
+bool is_member(const struct machine *machine)
+{
+	return members[machine->index];
+}
+
+static void boot(struct machine *machine)
+{
+	const bool has_address = is_member(machine) && machine != first_member;
+
+	if (!machine->is_on)
+		network_set_power(machine, true);
+	node_start(node_of(machine));
+	if (!peer_of(machine) && !peer_start(machine, has_address ? first_member : NULL))
+		tell("the pinfs of %s does not start on the full disk", machine->name);
+}
+
+static void create(struct machine *machine, enum role role)
+{
+	tell("%s sets up a machine%s", machine->name, role == ON_DEMAND ? " with --on-demand" : "");
+	peer_create(machine, role == ON_DEMAND);
+}
+
+void set_up(struct machine *machine, enum role role)
+{
+	create(machine, role);
+	if (!first_member) {
+		first_member = machine;
+		members[machine->index] = true;
+	}
+	boot(machine);
+}
+
+void join(struct machine *machine)
+{
+	if (peer_of(machine))
+		peer_stop(machine);
+	tell("%s joins the cluster", machine->name);
+	members[machine->index] = true;
+	judge_note_join(machine);
+	boot(machine);
+}
+
+void add_member(struct machine *machine, enum role role)
+{
+	create(machine, role);
+	join(machine);
+}
+
+void set_up_cluster(unsigned n)
+{
+	set_up(alice, HOLDER);
+	for (unsigned i = 1; i < n; i++)
+		add_member(&machines[i], HOLDER);
+	settle();
+}
+
+/* ---- time ---- */
+
+void wait_for(int64_t duration)
+{
+	fiber_sleep(duration);
+}
+
+void sleep_for(int64_t duration)
+{
+	tell("all machines sleep for %s", duration_text(duration).s);
+	time_skip(duration);
+	wait_for(AWAKE_TIME);
+}
+
+/* ---- users ---- */
+
+/* Returns whether @r is a success, and tells the reason if not. */
+static bool succeeds(int r)
+{
+	if (r == -EILSEQ)
+		wrong("a file has bytes that nobody wrote (%s)", files_error());
+	if (r < 0)
+		tell("  that fails: %s", files_error());
+	return r >= 0;
+}
+
+/* The first read can wait for blocks while another version arrives. The second one is so quick that
+ * the user's next action meets the same version. */
+static int read_twice(struct machine *machine, const char *path)
+{
+	int write = files_read(machine, path);
+
+	if (write >= 0 || write == -ENOENT)
+		write = files_read(machine, path);
+	if (write > 0)
+		judge_sight(machine, path, write);
+	if (write < 0 && write != -ENOENT) {
+		tell("%s opens %s", machine->name, path);
+		succeeds(write);
+	}
+	return write;
+}
+
+int look(struct machine *machine, const char *path)
+{
+	const int write = read_twice(machine, path);
+
+	if (write > 0)
+		tell("%s sees write %d in %s", machine->name, write, path);
+	else if (write == -ENOENT)
+		tell("%s finds no %s", machine->name, path);
+	return write;
+}
+
+int write_file(struct machine *machine, const char *path)
+{
+	const int seen = read_twice(machine, path);
+	int write, r;
+
+	if (seen < 0 && seen != -ENOENT)
+		return seen;
+	write = judge_attempt_write(machine, path, seen > 0 ? seen : NO_WRITE);
+	if (seen > 0)
+		tell("%s writes %s (write %d, over write %d)", machine->name, path, write, seen);
+	else
+		tell("%s writes %s (write %d)", machine->name, path, write);
+	r = files_write(machine, path, write);
+	if (!succeeds(r))
+		return r;
+	judge_done_write(write);
+	return write;
+}
+
+void sync_files(struct machine *machine)
+{
+	tell("%s calls fsync", machine->name);
+	if (succeeds(files_sync(machine)))
+		judge_done_sync(machine);
+}
+
+int save(struct machine *machine, const char *path)
+{
+	const int write = write_file(machine, path);
+
+	if (write > 0)
+		sync_files(machine);
+	return write;
+}
+
+void remove_file(struct machine *machine, const char *path)
+{
+	const int seen = read_twice(machine, path);
+
+	if (seen < 0)
+		return;
+	tell("%s removes %s (write %d)", machine->name, path, seen);
+	judge_attempt_removal(machine, path, seen);
+	if (succeeds(files_remove(machine, path)))
+		judge_done_removal(machine, path, seen);
+}
+
+void move_file(struct machine *machine, const char *from, const char *to)
+{
+	int seen;
+
+	if (read_twice(machine, to) != -ENOENT || (seen = read_twice(machine, from)) < 0)
+		return;
+	tell("%s moves %s (write %d) to %s", machine->name, from, seen, to);
+	judge_attempt_move(machine, seen, to);
+	succeeds(files_move(machine, from, to));
+}
+
+void remove_folder(struct machine *machine, const char *name)
+{
+	struct buf seen = BUF_INIT(0);
+	int r = files_read_tree(machine, name, &seen);
+
+	buf_reset(&seen);
+	if (r == 0)
+		r = files_read_tree(machine, name, &seen);
+	tell("%s looks through the folder %s", machine->name, name);
+	if (succeeds(r)) {
+		each_item (const struct shown, entry, &seen) {
+			if (entry->write == ENTRY_FOLDER)
+				continue;
+			tell("  %s has write %d", entry->path, entry->write);
+			judge_sight(machine, entry->path, entry->write);
+			judge_attempt_removal(machine, entry->path, entry->write);
+		}
+		tell("%s removes the folder %s", machine->name, name);
+		judge_attempt_folder_removal(name);
+		succeeds(files_remove(machine, name));
+	}
+	buf_deinit(&seen);
+}
+
+void rename_folder(struct machine *machine, const char *from, const char *to)
+{
+	tell("%s renames the folder %s to %s", machine->name, from, to);
+	judge_attempt_folder_rename(machine, from, to);
+	if (succeeds(files_move(machine, from, to)))
+		judge_done_folder_rename();
+}
+
+void export_pins(struct machine *machine)
+{
+	tell("%s copies state/export", machine->name);
+	succeeds(files_export(machine, &dump));
+}
+
+void import_pins(struct machine *machine)
+{
+	tell("%s copies the dump to state/import", machine->name);
+	judge_note_import();
+	succeeds(files_import(machine, &dump));
+}
+
+void reset_state(struct machine *machine)
+{
+	tell("%s runs rm -r state", machine->name);
+	succeeds(files_reset(machine));
+}
+
+/* ---- faults ---- */
+
+static void set_links(struct machine *machine, bool is_up)
+{
+	each_machine (other)
+		if (other != machine)
+			network_set_link(machine, other, is_up);
+}
+
+void unplug(struct machine *machine)
+{
+	tell("%s goes offline", machine->name);
+	judge_note_trouble();
+	set_links(machine, false);
+}
+
+void plug_in(struct machine *machine)
+{
+	tell("%s can reach all others again", machine->name);
+	node_of(machine)->is_blocked = false;
+	set_links(machine, true);
+}
+
+void cut_link(struct machine *a, struct machine *b)
+{
+	tell("the network between %s and %s fails", a->name, b->name);
+	judge_note_trouble();
+	network_set_link(a, b, false);
+}
+
+void stop(struct machine *machine)
+{
+	tell("%s stops pinfs", machine->name);
+	judge_note_trouble();
+	peer_stop(machine);
+}
+
+void kill_pinfs(struct machine *machine)
+{
+	tell("the pinfs of %s is killed", machine->name);
+	judge_note_trouble();
+	peer_kill(machine);
+}
+
+static void switch_off(struct machine *machine)
+{
+	judge_note_trouble();
+	network_set_power(machine, false);
+	peer_kill(machine);
+	node_stop(node_of(machine));
+}
+
+void cut_power(struct machine *machine)
+{
+	tell("the power of %s fails", machine->name);
+	switch_off(machine);
+	disk_lose_power(machine);
+	node_lose_power(node_of(machine));
+	judge_note_power_failure(machine);
+}
+
+void start(struct machine *machine)
+{
+	if (!machine->is_on)
+		tell("%s switches the machine on", machine->name);
+	else if (!peer_of(machine))
+		tell("%s starts pinfs", machine->name);
+	else if (!node_of(machine)->run)
+		tell("%s starts Kubo", machine->name);
+	boot(machine);
+}
+
+void stop_kubo(struct machine *machine)
+{
+	tell("the Kubo of %s stops", machine->name);
+	judge_note_trouble();
+	node_stop(node_of(machine));
+}
+
+void block_kubo(struct machine *machine)
+{
+	tell("a firewall blocks the Kubo of %s", machine->name);
+	judge_note_trouble();
+	node_of(machine)->is_blocked = true;
+}
+
+void collect_garbage(struct machine *machine)
+{
+	tell("the Kubo of %s collects garbage", machine->name);
+	node_collect(node_of(machine));
+}
+
+void set_kubo_limit(struct machine *machine, uint64_t bytes)
+{
+	tell("%s limits Kubo to %llu bytes", machine->name, (unsigned long long)bytes);
+	node_of(machine)->storage_max = bytes;
+}
+
+void set_disk_full(struct machine *machine, bool is_full)
+{
+	tell("the disk of %s %s", machine->name, is_full ? "is full" : "has space again");
+	judge_note_trouble();
+	machine->is_disk_full = is_full;
+}
+
+void set_clock_error(struct machine *machine, int64_t error)
+{
+	if (error == 0)
+		tell("the clock of %s is set right", machine->name);
+	else
+		tell("the clock of %s is %s %s", machine->name, duration_text(llabs(error)).s,
+		     error > 0 ? "ahead" : "behind");
+	machine->clock_error_ns = error;
+}
+
+void mend(struct machine *machine)
+{
+	bool is_cut_off = node_of(machine)->is_blocked;
+
+	if (machine->is_disk_full)
+		set_disk_full(machine, false);
+	start(machine);
+	each_machine (other)
+		is_cut_off |= is_member(other) && network_is_cut(machine, other);
+	if (is_cut_off)
+		plug_in(machine);
+}
+
+/* ---- backups ---- */
+
+static struct path backup_of(const struct machine *machine)
+{
+	struct path name;
+
+	snprintf(name.s, sizeof(name.s), "backup of %s", machine->name);
+	return name;
+}
+
+void back_up(struct machine *machine)
+{
+	tell("%s takes a snapshot of the disk", machine->name);
+	disk_copy(machine->name, backup_of(machine).s);
+	node_back_up(node_of(machine));
+	peer_save_memory(machine);
+	judge_note_backup(machine);
+}
+
+static void copy_backup(struct machine *machine, const struct machine *source)
+{
+	switch_off(machine);
+	disk_copy(backup_of(source).s, machine->name);
+	node_restore(node_of(machine), node_of(source));
+	judge_note_restore(machine, source);
+}
+
+void restore(struct machine *machine)
+{
+	tell("the disk of %s dies, and a new one gets the snapshot", machine->name);
+	copy_backup(machine, machine);
+}
+
+void resume_snapshot(struct machine *machine)
+{
+	tell("%s resumes the snapshot, with the memory of that moment", machine->name);
+	copy_backup(machine, machine);
+	boot(machine);
+	peer_restore_memory(machine);
+}
+
+void clone_backup(struct machine *machine, struct machine *source)
+{
+	tell("%s sets up a machine from the snapshot of %s", machine->name, source->name);
+	copy_backup(machine, source);
+	peer_create(machine, peer_is_on_demand(source));
+	members[machine->index] = true;
+}

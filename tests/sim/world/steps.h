@@ -1,0 +1,107 @@
+/*
+ * The vocabulary of scenarios and random runs. Each step acts, tells the story, and informs the
+ * judge. A step of a user can fail, for example while content cannot be fetched; the story then has
+ * the reason, and the run goes on. Only the director takes steps.
+ */
+#pragma once
+
+#include "tests/sim/world/judge.h"
+#include "tests/sim/world/system/scheduler.h"
+
+extern struct machine *const alice, *const bob, *const carol, *const dave;
+
+/* Prepares a run, with the disks of the machines in the empty @folder. */
+void world_begin(uint64_t seed, const char *folder);
+
+/* ---- the cluster ---- */
+
+enum role {
+	HOLDER,
+	ON_DEMAND, /* The machine holds no copies. */
+};
+
+/* Sets up a new machine, and starts it alone. The first one is the first member of the cluster. */
+void set_up(struct machine *machine, enum role role);
+
+/* Restarts a machine that has run alone, with the address of the first member. */
+void join(struct machine *machine);
+
+/* Sets up a new machine that joins at its first start. */
+void add_member(struct machine *machine, enum role role);
+
+/* Sets up the first @n machines as holders of one cluster, and lets them settle. */
+void set_up_cluster(unsigned n);
+
+bool is_member(const struct machine *machine);
+
+/* ---- time ---- */
+
+void wait_for(int64_t duration);
+
+/* Suspends all machines for @duration, and then lets them run for a moment. */
+void sleep_for(int64_t duration);
+
+/* ---- users. A user reads a file before replacing or removing it ---- */
+
+/* Returns the write that the user sees at @path, or -errno. */
+int look(struct machine *machine, const char *path);
+
+/* Writes a file. Returns the number of the write, or -errno. */
+int write_file(struct machine *machine, const char *path);
+
+/* Does the same, and then fsync. */
+int save(struct machine *machine, const char *path);
+
+void sync_files(struct machine *machine);
+void remove_file(struct machine *machine, const char *path);
+void move_file(struct machine *machine, const char *from, const char *to);
+void remove_folder(struct machine *machine, const char *name);
+void rename_folder(struct machine *machine, const char *from, const char *to);
+
+/* There is one dump, which the next export replaces. */
+void export_pins(struct machine *machine);
+void import_pins(struct machine *machine);
+
+/* Does `rm -r state`. */
+void reset_state(struct machine *machine);
+
+/* ---- faults, and their ends ---- */
+
+/* Cuts or mends all links of a machine, or the one between two. */
+void unplug(struct machine *machine);
+void plug_in(struct machine *machine);
+void cut_link(struct machine *a, struct machine *b);
+
+void stop(struct machine *machine);
+void kill_pinfs(struct machine *machine);
+void cut_power(struct machine *machine);
+
+/* Starts whatever is not running: the machine, its Kubo, and its pinfs. */
+void start(struct machine *machine);
+
+void stop_kubo(struct machine *machine);
+
+/* Lets the Kubo of the machine exchange no blocks. plug_in ends that. */
+void block_kubo(struct machine *machine);
+
+void collect_garbage(struct machine *machine);
+void set_kubo_limit(struct machine *machine, uint64_t bytes);
+void set_disk_full(struct machine *machine, bool is_full);
+void set_clock_error(struct machine *machine, int64_t error);
+
+/* Ends all faults of a member and its links, except for a wrong clock. */
+void mend(struct machine *machine);
+
+/* ---- backups. Each machine has one, of its data folder and its Kubo at one moment ---- */
+
+void back_up(struct machine *machine);
+
+/* Gives the machine a new disk with its backup. The machine is off afterwards. */
+void restore(struct machine *machine);
+
+/* Does the same, starts the machine, and gives it the memory that it had at the backup. */
+void resume_snapshot(struct machine *machine);
+
+/* Sets up @machine, which is new, from the backup of @source, with a peer ID of its own. It is a
+ * member, and is off. */
+void clone_backup(struct machine *machine, struct machine *source);
