@@ -15,10 +15,11 @@
 #define STEPS 70
 #define MEMBERS_MAX 4
 #define ARRIVAL_TIME_MAX (30 * SECOND) /* of a write, among connected machines */
+#define CLOCK_ERROR_MAX (400 * DAY)
 #define RAFT_ONE_IN 6
 
 static unsigned n_members, n_folders;
-static bool has_backup[MACHINES_MAX], has_dump;
+static bool has_backup[MACHINES_MAX], has_dump, had_wrong_clock;
 
 static uint64_t choose(uint64_t n)
 {
@@ -220,7 +221,8 @@ static void change_the_clock(struct machine *machine)
 			return;
 		}
 	}
-	set_clock_error(machine, (choose(2) ? 1 : -1) * choose_duration(MINUTE, 400 * DAY));
+	set_clock_error(machine, (choose(2) ? 1 : -1) * choose_duration(MINUTE, CLOCK_ERROR_MAX));
+	had_wrong_clock = true;
 }
 
 /* ---- time ---- */
@@ -427,7 +429,7 @@ static void finish(void)
 			set_clock_error(other, 0);
 	settle();
 	if (choose(3) == 0)
-		expect_versions_to_end();
+		expect_versions_to_end(8 * DAY + (had_wrong_clock ? 2 * CLOCK_ERROR_MAX : 0));
 	if (!peer_is_on_demand(machine))
 		expect_own_copy(machine);
 }

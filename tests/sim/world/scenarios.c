@@ -1,22 +1,361 @@
+/* The judge watches each scenario, so it needs an expectation only for what the judge's rules do
+ * not say. */
 #include "tests/sim/world/scenarios.h"
 
+#include <stdio.h>
+
+#include "tests/sim/world/kubo/commands.h"
 #include "tests/sim/world/settle.h"
+
+#define STORE_TIME (10 * SECOND) /* A change is stored by then. */
+
+/* Sets up @n machines that share the file trip/plan.txt. Returns its write. */
+static int share_a_folder(unsigned n)
+{
+	int plan;
+
+	set_up_cluster(n);
+	plan = save(alice, "trip/plan.txt");
+	settle();
+	return plan;
+}
+
+/* ---- merging ---- */
 
 static void changes_of_different_files_are_merged(void)
 {
-	int ours, theirs;
+	int plan, hotel;
+
+	share_a_folder(2);
+	unplug(bob);
+	plan = save(alice, "trip/plan.txt");
+	hotel = save(bob, "trip/hotel.txt");
+	wait_for(STORE_TIME);
+	settle();
+	expect_file("trip/plan.txt", plan);
+	expect_file("trip/hotel.txt", hotel);
+	expect_conflicts(0);
+}
+
+static void the_later_of_two_writes_keeps_the_name_and_the_other_is_a_conflict_copy(void)
+{
+	int later;
+
+	share_a_folder(2);
+	unplug(bob);
+	save(alice, "trip/plan.txt");
+	wait_for(STORE_TIME);
+	later = save(bob, "trip/plan.txt");
+	wait_for(STORE_TIME);
+	settle();
+	expect_file("trip/plan.txt", later);
+	expect_conflicts(1);
+}
+
+static void a_folder_that_is_renamed_while_another_machine_changes_it_has_the_new_name(void)
+{
+	const int plan = share_a_folder(2);
+	int hotel;
+
+	unplug(bob);
+	rename_folder(alice, "trip", "summer");
+	hotel = save(bob, "trip/hotel.txt");
+	wait_for(STORE_TIME);
+	settle();
+	expect_file("summer/plan.txt", plan);
+	expect_file("summer/hotel.txt", hotel);
+}
+
+static void a_folder_that_is_removed_while_another_machine_changes_it_stays_whole(void)
+{
+	const int plan = share_a_folder(2);
+
+	unplug(bob);
+	remove_folder(alice, "trip");
+	save(bob, "trip/hotel.txt");
+	wait_for(STORE_TIME);
+	settle();
+	expect_file("trip/plan.txt", plan);
+}
+
+static void two_new_folders_with_the_same_name_become_one(void)
+{
+	int plan, hotel;
 
 	set_up_cluster(2);
+	unplug(bob);
+	plan = save(alice, "trip/plan.txt");
+	hotel = save(bob, "trip/hotel.txt");
+	wait_for(STORE_TIME);
+	settle();
+	expect_file("trip/plan.txt", plan);
+	expect_file("trip/hotel.txt", hotel);
+}
+
+static void a_machine_that_was_away_for_months_brings_no_removed_file_back(void)
+{
+	share_a_folder(2);
+	unplug(bob);
+	save(bob, "trip/hotel.txt");
+	remove_file(alice, "trip/plan.txt");
+	wait_for(STORE_TIME);
+	sleep_for(90 * DAY);
+	collect_garbage(alice);
+	settle();
+	expect_file("trip/plan.txt", NO_WRITE);
+}
+
+/* ---- backups and dumps ---- */
+
+static void a_merge_does_not_undo_an_import(void)
+{
+	const int plan = share_a_folder(2);
+	int hotel;
+
+	export_pins(alice);
 	save(alice, "trip/plan.txt");
 	settle();
 	unplug(bob);
-	ours = save(alice, "trip/plan.txt");
-	theirs = save(bob, "trip/hotel.txt");
-	wait_for(30 * SECOND);
+	import_pins(alice);
+	hotel = save(bob, "trip/hotel.txt");
+	wait_for(STORE_TIME);
 	settle();
-	expect_file("trip/plan.txt", ours);
-	expect_file("trip/hotel.txt", theirs);
-	expect_conflicts(0);
+	expect_file("trip/plan.txt", plan);
+	expect_file("trip/hotel.txt", hotel);
+}
+
+static void a_machine_that_is_restored_with_an_unstored_change_keeps_its_later_files(void)
+{
+	share_a_folder(2);
+	save(bob, "trip/hotel.txt");
+	back_up(bob);
+	save(bob, "trip/ticket.txt");
+	settle();
+	restore(bob);
+	settle();
+}
+
+static void a_peer_fetches_all_folders_again_after_a_reset(void)
+{
+	share_a_folder(2);
+	reset_state(bob);
+	settle();
+	expect_own_copy(bob);
+}
+
+/* ---- joining ---- */
+
+static void the_folder_of_a_newcomer_gets_its_name_if_the_cluster_has_such_a_folder(void)
+{
+	const int plan = share_a_folder(1);
+	int stored, unstored;
+
+	set_up(bob, HOLDER);
+	stored = save(bob, "trip/plan.txt");
+	wait_for(STORE_TIME);
+	unstored = save(bob, "trip/hotel.txt");
+	kill_pinfs(bob);
+	join(bob);
+	settle();
+	expect_file("trip/plan.txt", plan);
+	expect_file("trip.bob/plan.txt", stored);
+	expect_file("trip.bob/hotel.txt", unstored);
+}
+
+/* ---- storing and copies ---- */
+
+static void what_is_written_while_kubo_is_down_is_stored_when_it_is_back(void)
+{
+	share_a_folder(2);
+	stop_kubo(alice);
+	save(alice, "photos/1.jpg");
+	wait_for(MINUTE);
+	cut_power(alice);
+	settle();
+}
+
+static void a_machine_without_copies_keeps_its_changes_until_a_holder_has_them(void)
+{
+	share_a_folder(1);
+	add_member(bob, ON_DEMAND);
+	settle();
+	unplug(bob);
+	save(bob, "photos/1.jpg");
+	wait_for(MINUTE);
+	collect_garbage(bob);
+	settle();
+	expect_versions_to_end(8 * DAY);
+}
+
+static void a_vanished_machine_does_not_delay_the_storing_of_other_folders(void)
+{
+	share_a_folder(3);
+	cut_power(carol);
+	save(alice, "trip/plan.txt");
+	wait_for(SECOND / 2);
+	expect_within(3 * SECOND, bob, "photos/1.jpg", save(alice, "photos/1.jpg"));
+}
+
+static void a_holder_shows_its_last_complete_version_while_it_cannot_fetch_the_present_one(void)
+{
+	const int plan = share_a_folder(2);
+
+	block_kubo(alice);
+	save(alice, "trip/plan.txt");
+	wait_for(STORE_TIME);
+	sleep_for(10 * DAY);
+	cut_power(alice);
+	wait_for(MINUTE);
+	collect_garbage(bob);
+	stop(bob);
+	start(bob);
+	expect_within(MINUTE, bob, "trip/plan.txt", plan);
+}
+
+/* ---- earlier versions ---- */
+
+static void what_was_in_a_folder_for_an_hour_stays_for_a_week_and_then_ends(void)
+{
+	share_a_folder(2);
+	sleep_for(2 * HOUR);
+	settle();
+	save(bob, "trip/plan.txt");
+	settle();
+	sleep_for(6 * DAY);
+	settle();
+	expect_versions_to_end(2 * DAY);
+}
+
+static void a_version_that_is_replaced_offline_gets_its_week_from_the_cluster(void)
+{
+	share_a_folder(2);
+	sleep_for(2 * HOUR);
+	settle();
+	unplug(bob);
+	set_clock_error(bob, -30 * DAY);
+	wait_for(MINUTE);
+	save(bob, "trip/plan.txt");
+	wait_for(STORE_TIME);
+	set_clock_error(bob, 0);
+	settle();
+	sleep_for(6 * DAY);
+	settle();
+	expect_versions_to_end(2 * DAY);
+}
+
+/* ---- known faults ---- */
+
+static void a_folder_from_before_the_second_machine_can_be_renamed(void)
+{
+	share_a_folder(1);
+	add_member(bob, HOLDER);
+	settle();
+	unplug(bob);
+	rename_folder(alice, "trip", "summer");
+	wait_for(STORE_TIME);
+	save(bob, "trip/hotel.txt");
+	wait_for(STORE_TIME);
+	settle();
+}
+
+static void a_busy_folder_gets_the_changes_of_other_machines(void)
+{
+	int plan;
+
+	share_a_folder(2);
+	save(alice, "trip/app.log");
+	plan = save(bob, "trip/plan.txt");
+	for (int seconds = 0; seconds < 45; seconds++) {
+		save(alice, "trip/app.log");
+		wait_for(SECOND);
+	}
+	expect_within(0, alice, "trip/plan.txt", plan);
+}
+
+/* The machines take turns at merging, so alice merges only some of the folders. */
+static void a_machine_that_leaves_during_a_merge_shows_its_own_edits(void)
+{
+	set_up_cluster(2);
+	commands_set_transfer_time(8 * SECOND);
+	for (int i = 1; i <= 12; i++) {
+		char letter[NAME_BYTES], other[NAME_BYTES];
+		int edit;
+
+		snprintf(letter, sizeof(letter), "folder%d/letter.txt", i);
+		snprintf(other, sizeof(other), "folder%d/other.txt", i);
+		save(alice, letter);
+		settle();
+		unplug(bob);
+		edit = save(bob, letter);
+		wait_for(STORE_TIME);
+		save(alice, other);
+		wait_for(STORE_TIME);
+		plug_in(bob);
+		expect_within(5 * MINUTE, alice, letter, edit);
+		unplug(bob);
+		wait_for(MINUTE);
+		expect_within(0, bob, letter, edit);
+	}
+}
+
+static void a_new_folder_keeps_the_name_that_a_renamed_folder_had(void)
+{
+	int fresh, hotel;
+
+	share_a_folder(2);
+	unplug(bob);
+	rename_folder(alice, "trip", "trip-2039");
+	wait_for(STORE_TIME);
+	fresh = save(alice, "trip/fresh.txt");
+	wait_for(STORE_TIME);
+	hotel = save(bob, "trip/hotel.txt");
+	wait_for(STORE_TIME);
+	settle();
+	expect_file("trip/fresh.txt", fresh);
+	expect_file("trip-2039/hotel.txt", hotel);
+}
+
+static void text_files_are_no_database_because_of_their_names(void)
+{
+	set_up_cluster(2);
+	save(alice, "notes/travel");
+	save(alice, "notes/travel-journal");
+	settle();
+	unplug(bob);
+	save(bob, "notes/travel");
+	save(alice, "notes/travel-journal");
+	wait_for(STORE_TIME);
+	settle();
+}
+
+static void a_resumed_snapshot_of_a_machine_loses_no_later_files(void)
+{
+	share_a_folder(2);
+	save(bob, "trip/hotel.txt");
+	settle();
+	back_up(bob);
+	save(bob, "trip/ticket.txt");
+	settle();
+	unplug(bob);
+	resume_snapshot(bob);
+	save(bob, "trip/notes.txt");
+	wait_for(STORE_TIME);
+	settle();
+}
+
+static void a_busy_file_does_not_end_the_promised_versions_of_other_folders(void)
+{
+	share_a_folder(1);
+	set_kubo_limit(alice, 500000);
+	sleep_for(2 * HOUR);
+	settle();
+	remove_folder(alice, "trip");
+	for (int i = 0; i < 70; i++) {
+		save(alice, "work/database");
+		wait_for(3 * SECOND);
+	}
+	sleep_for(15 * MINUTE);
+	settle();
 }
 
 #define SCENARIO(function)                                                                         \
@@ -30,5 +369,28 @@ static void changes_of_different_files_are_merged(void)
 
 const struct scenario scenarios[] = {
 	SCENARIO(changes_of_different_files_are_merged),
+	SCENARIO(the_later_of_two_writes_keeps_the_name_and_the_other_is_a_conflict_copy),
+	SCENARIO(a_folder_that_is_renamed_while_another_machine_changes_it_has_the_new_name),
+	SCENARIO(a_folder_that_is_removed_while_another_machine_changes_it_stays_whole),
+	SCENARIO(two_new_folders_with_the_same_name_become_one),
+	SCENARIO(a_machine_that_was_away_for_months_brings_no_removed_file_back),
+	SCENARIO(a_merge_does_not_undo_an_import),
+	SCENARIO(a_machine_that_is_restored_with_an_unstored_change_keeps_its_later_files),
+	SCENARIO(a_peer_fetches_all_folders_again_after_a_reset),
+	SCENARIO(the_folder_of_a_newcomer_gets_its_name_if_the_cluster_has_such_a_folder),
+	SCENARIO(what_is_written_while_kubo_is_down_is_stored_when_it_is_back),
+	SCENARIO(a_machine_without_copies_keeps_its_changes_until_a_holder_has_them),
+	SCENARIO(a_vanished_machine_does_not_delay_the_storing_of_other_folders),
+	SCENARIO(a_holder_shows_its_last_complete_version_while_it_cannot_fetch_the_present_one),
+	SCENARIO(what_was_in_a_folder_for_an_hour_stays_for_a_week_and_then_ends),
+	SCENARIO(a_version_that_is_replaced_offline_gets_its_week_from_the_cluster),
+	KNOWN_FAULT(a_folder_from_before_the_second_machine_can_be_renamed, "has its old name"),
+	KNOWN_FAULT(a_busy_folder_gets_the_changes_of_other_machines, "alice does not see"),
+	KNOWN_FAULT(a_machine_that_leaves_during_a_merge_shows_its_own_edits, "after replacing"),
+	KNOWN_FAULT(a_new_folder_keeps_the_name_that_a_renamed_folder_had, "still shows trip~"),
+	KNOWN_FAULT(text_files_are_no_database_because_of_their_names, "in notes/travel again"),
+	KNOWN_FAULT(a_resumed_snapshot_of_a_machine_loses_no_later_files, "ticket.txt, is lost"),
+	KNOWN_FAULT(a_busy_file_does_not_end_the_promised_versions_of_other_folders,
+		    "in no earlier version"),
 	{ NULL },
 };

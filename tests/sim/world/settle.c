@@ -1,6 +1,7 @@
 #include "tests/sim/world/settle.h"
 
 #include <errno.h>
+#include <jansson.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -125,13 +126,27 @@ static void tell_tree(const struct buf *tree)
 	}
 }
 
+/* This is for a reader who looks for the cause of a fault. No check depends on it. */
 static void tell_pins(struct machine *machine)
 {
 	static struct buf dump;
+	json_error_t parsed = { .position = 0 };
 
 	files_export(machine, &dump);
-	need(buf_terminate(&dump) == 0);
-	tell_detail("state/export of %s has:\n%s", machine->name, (char *)dump.data);
+	for (size_t at = 0; at + 1 < dump.len; at += (size_t)parsed.position) {
+		json_t *pin = json_loadb((char *)dump.data + at, dump.len - at,
+					 JSON_DISABLE_EOF_CHECK, &parsed);
+		const char *cid, *name, *expiry, *author = "nobody", *end = "present";
+
+		need(json_unpack(pin, "{s:s,s:s,s:s,s:{s?s,s?s}}", "cid", &cid, "name", &name,
+				 "expire_at", &expiry, "metadata", "pinfs.host", &author,
+				 "pinfs.end", &end) == 0);
+		tell_detail("%s has the pin %s: %s by %s, %s, expiry %s", machine->name, cid, name,
+			    author, end, expiry);
+		json_decref(pin);
+	}
+	list_each_entry (struct node_pin, pin, &node_of(machine)->repository.pins, item)
+		tell_detail("the Kubo of %s pins %s", machine->name, cid_text(&pin->cid).s);
 }
 
 static _Noreturn void give_up(const char *expectation)
@@ -258,11 +273,11 @@ static int check_versions_ended(struct machine *machine)
 	return 0;
 }
 
-void expect_versions_to_end(void)
+void expect_versions_to_end(int64_t after)
 {
 	int64_t deadline;
 
-	sleep_for(8 * DAY);
+	sleep_for(after);
 	deadline = time_running() + SETTLE_TIME_MAX;
 	each_machine (machine) {
 		while (is_member(machine) && check_versions_ended(machine) < 0) {

@@ -19,6 +19,6 @@ void expect_conflicts(unsigned n);
 /* Expects that a holder can read this tree without a network, also after a garbage collection. */
 void expect_own_copy(struct machine *machine);
 
-/* Lets more than the week of the earlier versions pass. Then none may be left, and each Kubo may
- * pin only the present versions. */
-void expect_versions_to_end(void);
+/* Lets the time @after pass. Then no earlier version may be left, and each Kubo may pin only the
+ * present versions. */
+void expect_versions_to_end(int64_t after);

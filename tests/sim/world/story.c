@@ -95,7 +95,7 @@ WRAP("log_write",
 	if (!shows_logs || !log_enabled(level))
 		return;
 	print_time();
-	printf("    [%s] %s: ", fiber_machine() ? fiber_machine()->name : "", area);
+	printf("    [%s] ", fiber_machine() ? fiber_machine()->name : area);
 	va_start(values, format);
 	print_line(format, values);
 	va_end(values);
