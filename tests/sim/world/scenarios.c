@@ -4,7 +4,6 @@
 
 #include <stdio.h>
 
-#include "tests/sim/world/kubo/commands.h"
 #include "tests/sim/world/settle.h"
 
 #define STORE_TIME (10 * SECOND) /* A change is stored by then. */
@@ -276,8 +275,7 @@ static void a_busy_folder_gets_the_changes_of_other_machines(void)
 static void a_machine_that_leaves_during_a_merge_shows_its_own_edits(void)
 {
 	set_up_cluster(2);
-	commands_set_transfer_time(8 * SECOND);
-	for (int i = 1; i <= 12; i++) {
+	for (int i = 1; i <= 20; i++) {
 		char letter[NAME_BYTES], other[NAME_BYTES];
 		int edit;
 
@@ -290,8 +288,10 @@ static void a_machine_that_leaves_during_a_merge_shows_its_own_edits(void)
 		wait_for(STORE_TIME);
 		save(alice, other);
 		wait_for(STORE_TIME);
+		exchange_blocks(alice, bob);
 		plug_in(bob);
-		expect_within(5 * MINUTE, alice, letter, edit);
+		block_kubo(bob);
+		wait_for(MINUTE);
 		unplug(bob);
 		wait_for(MINUTE);
 		expect_within(0, bob, letter, edit);

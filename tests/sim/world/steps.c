@@ -350,6 +350,13 @@ void block_kubo(struct machine *machine)
 	node_of(machine)->is_blocked = true;
 }
 
+void exchange_blocks(struct machine *a, struct machine *b)
+{
+	tell("the Kubos of %s and %s exchange their blocks", a->name, b->name);
+	node_copy_blocks(node_of(a), node_of(b));
+	node_copy_blocks(node_of(b), node_of(a));
+}
+
 void collect_garbage(struct machine *machine)
 {
 	tell("the Kubo of %s collects garbage", machine->name);

@@ -84,6 +84,9 @@ void stop_kubo(struct machine *machine);
 /* Lets the Kubo of the machine exchange no blocks. plug_in ends that. */
 void block_kubo(struct machine *machine);
 
+/* Gives each of the two Kubos all blocks of the other one, whatever the network does. */
+void exchange_blocks(struct machine *a, struct machine *b);
+
 void collect_garbage(struct machine *machine);
 void set_kubo_limit(struct machine *machine, uint64_t bytes);
 void set_disk_full(struct machine *machine, bool is_full);

@@ -229,6 +229,13 @@ enum fetch_result node_fetch(struct node *node, const struct cid *root, bool is_
 									: fetch.result;
 }
 
+void node_copy_blocks(const struct node *from, const struct node *to)
+{
+	list_each_entry (struct block, block, &blocks, item)
+		if (has(from, block) && !has(to, block))
+			block->stored[to->repository.index] = time_running();
+}
+
 uint64_t node_size(const struct node *node)
 {
 	uint64_t size = 0;

@@ -84,6 +84,9 @@ bool node_walk(const struct node *node, const struct cid *root, bool is_recursiv
 /* Fetches those missing blocks of the same tree whose CIDs the node knows by now. */
 enum fetch_result node_fetch(struct node *node, const struct cid *root, bool is_recursive);
 
+/* Gives @to all blocks of @from. */
+void node_copy_blocks(const struct node *from, const struct node *to);
+
 /* Returns the bytes of all blocks of the node. */
 uint64_t node_size(const struct node *node);
 
