@@ -271,7 +271,7 @@ static int await_pin(struct content_task *task, void *arg)
 {
 	struct change *change = change_find(&task->content->overlay, task->name);
 
-	if (!change || (change->pinned && !change_is_dirty(change)))
+	if (!change || (change_is_pinned(change) && !change_is_dirty(change)))
 		return 0;
 	return sync_await_name(task, change);
 }

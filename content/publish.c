@@ -359,12 +359,13 @@ static void attempt(struct publisher *publisher, struct change *change)
 	publisher->lacks_room = false;
 	publisher->awaits_batches = true;
 	publisher->probes = change->status == -EIO || change->status == -EREMOTEIO;
-	publisher->expected = change->rebuild || change->bytes > live ? live : change->bytes;
+	publisher->expected =
+	    change_needs_rebuild(change) || change->bytes > live ? live : change->bytes;
 	/* If the log has shrunk, the user may have removed the files that did not fit. */
 	publisher->needed = live < change->lacked_live ? 0 : change->lacked_bytes;
 	note_progress(publisher);
 	publish_wake(content); /* Another publisher must watch for the next name that is due. */
-	if (version_attempt(&content->overlay, change, &io) < 0 && !change->pinned) {
+	if (version_attempt(&content->overlay, change, &io) < 0 && !change_is_pinned(change)) {
 		log_warn("files/%s is not stored in the cluster yet: %s", change->name,
 			 publisher->error.msg);
 		durable_sync_soon(content);

@@ -203,7 +203,7 @@ int content_fsync(struct content_task *task, struct content_open *open)
 /* Returns whether the last version of @change is pinned, but no peer has copied it in time. */
 static bool is_stalled(const struct overlay *overlay, const struct change *change)
 {
-	return change->pinned && !change->busy &&
+	return change_is_pinned(change) && !change->busy &&
 	       overlay->now_ms >
 		   change->pinned_ms + COPY_MS + (int64_t)(overlay->log.live_data >> 20) * 1000;
 }
@@ -277,7 +277,7 @@ static int store_early(struct content_task *task)
 		return CONTENT_WAIT;
 	list_each_entry (struct change, change, &overlay->changes.all, link) {
 		if (change->status < 0 || is_stalled(overlay, change) || task_may_wait(task) < 0 ||
-		    !(change->busy || change->has_version ||
+		    !(change->busy || change_has_version(change) ||
 		      change->bytes > overlay->log.segment_bytes) ||
 		    change_await(overlay, change, redo_next(&overlay->log), task->began_ms) !=
 			OVERLAY_WAIT)
@@ -297,7 +297,7 @@ int sync_pace_writer(struct content_task *task)
 	if (!redo_is_tight(&overlay->log))
 		return 0;
 	list_each_entry (const struct change, change, &overlay->changes.all, link)
-		if (change->status == 0 && (change->busy || change->has_version) &&
+		if (change->status == 0 && (change->busy || change_has_version(change)) &&
 		    !is_stalled(overlay, change) && task_may_wait(task) == 0)
 			return task_wait(task, &task->content->version_waiters);
 	return 0;

@@ -63,7 +63,8 @@ static bool is_stuck_follower(struct content *content)
 	if (!content->cluster.is_follower)
 		return false;
 	list_each_entry (const struct change, change, &content->overlay.changes.all, link)
-		if (!change_is_safe(change) && (!change->pinned || change_is_dirty(change)))
+		if (!change_is_safe(change) &&
+		    (!change_is_pinned(change) || change_is_dirty(change)))
 			return true;
 	return overlay_each_draft(&content->overlay, DRAFTS_UNFINISHED, stop_at_draft, NULL) != 0;
 }
@@ -101,7 +102,7 @@ static const char *state_of(struct content *content, const struct change *change
 			   : NULL;
 	if (change->status < 0)
 		return "not stored yet: ";
-	return change->pinned && !change_is_dirty(change)
+	return change_is_pinned(change) && !change_is_dirty(change)
 		   ? "stored, but no peer has all of its content yet"
 		   : "not stored yet";
 }

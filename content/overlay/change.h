@@ -24,6 +24,7 @@
 #include <sys/types.h>
 
 #include "content/overlay/items.h"
+#include "content/overlay/publish_state.h"
 #include "util/err.h"
 #include "util/hash_table.h"
 #include "util/list.h"
@@ -68,14 +69,7 @@ struct change {
 	uint64_t covered; /* sequence number of the last version that was built */
 	uint64_t wanted;  /* a program waits for a version with at least this sequence number */
 
-	/* Whether a version is pending (built, but not retired), and whether it is pinned. */
-	bool has_version, pinned;
-	/* The local Kubo has the new blocks of the pending version, so the next version can reuse
-	 * them. */
-	bool trusted;
-	/* The pending version has to be built again. For example, Kubo has lost its blocks. Or the
-	 * same CID was pinned under another name meanwhile, and a CID can have only one pin. */
-	bool rebuild;
+	struct publish_state publish; /* the state of the pending version */
 	/* An array of struct hold: the temporary pins in Kubo that protect the uploaded blocks. */
 	struct buf holds;
 	unsigned held_versions; /* number of versions that have added to @holds */
@@ -176,6 +170,38 @@ static inline bool change_is_safe(const struct change *change)
 static inline bool change_is_dirty(const struct change *change)
 {
 	return change->changed > change->covered;
+}
+
+/* Returns whether the name has a pending version. */
+static inline bool change_has_version(const struct change *change)
+{
+	return change->publish.stage != PUBLISH_STAGE_NONE;
+}
+
+/* Returns whether the name has a pending version that is not known to be in the pinset. */
+static inline bool change_awaits_pin(const struct change *change)
+{
+	return change->publish.stage == PUBLISH_STAGE_BUILT;
+}
+
+/* Returns whether the name has a pending version that has reached the pinset. */
+static inline bool change_is_pinned(const struct change *change)
+{
+	return change->publish.stage == PUBLISH_STAGE_PINNED;
+}
+
+/* Returns whether the next build can reuse the blocks of the pending version. */
+static inline bool change_has_blocks(const struct change *change)
+{
+	return change->publish.blocks == PUBLISH_BLOCKS_HELD ||
+	       change->publish.blocks == PUBLISH_BLOCKS_REBUILD;
+}
+
+/* Returns whether a version has to be built again, even if the name has not changed since. */
+static inline bool change_needs_rebuild(const struct change *change)
+{
+	return change->publish.blocks == PUBLISH_BLOCKS_REBUILD ||
+	       change->publish.blocks == PUBLISH_BLOCKS_RESEND;
 }
 
 /* Returns whether a program has a file at or below the name open for writing. */

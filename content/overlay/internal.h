@@ -29,6 +29,7 @@
  *   merge.c             merging versions
  *   merge_invariants.c  the invariants of a merge
  * Top-level names
+ *   publish_state.c     the states of a pending version, and their transitions
  *   commit.c            space checks, common records, and the commit of a batch
  *   lineages.c          the lineages of names in the log
  *   change.c            the table of changed names

@@ -27,7 +27,8 @@ static const char *check_name(const struct overlay *overlay, const struct item *
 	if (!change)
 		return "3: an ITEM_NAME has no struct change";
 	name_state_of(item, &state);
-	if (change->has_version != (state.version_seq != 0) || change->pinned != state.pinned)
+	if (change_has_version(change) != (state.version_seq != 0) ||
+	    change_is_pinned(change) != state.pinned)
 		return "4: a struct change and its ITEM_NAME disagree on the pending version";
 	return NULL;
 }

@@ -319,15 +319,17 @@ static int load_name(struct overlay *overlay, const struct item *item)
 	if (!change)
 		return -ENOMEM;
 	name_state_of(item, &state);
-	change->has_version = state.version_seq != 0;
-	change->pinned = state.pinned;
-	/* A later version can have been noted in some inodes. Retiring this one would leave them
-	 * with bases that nothing keeps pinned. */
-	change->rebuild = change->has_version && state.changed > state.version_seq;
-	change->covered = change->has_version ? state.version_seq : state.stored;
+	if (state.version_seq != 0)
+		publish_state_move(state.pinned ? PUBLISH_REPLAYED_PINNED : PUBLISH_REPLAYED_BUILT,
+				   &change->publish);
+	/* Some inodes may already have the CIDs of a later version. Retiring the pending version
+	 * would leave these inodes with bases that nothing keeps pinned. */
+	if (state.version_seq != 0 && state.changed > state.version_seq)
+		publish_state_move(PUBLISH_REPLAYED_CHANGE, &change->publish);
+	change->covered = change_has_version(change) ? state.version_seq : state.stored;
 	change->changed = state.changed;
 	change->frozen = overlay->log.seq;
-	if (state.changed > state.stored || change->has_version)
+	if (state.changed > state.stored || change_has_version(change))
 		change->oldest = 1;
 	change->first_ms = change->last_ms = change->pinned_ms = overlay->now_ms;
 	change->safe_s = state.safe_s;
@@ -335,7 +337,7 @@ static int load_name(struct overlay *overlay, const struct item *item)
 	change->moved_root = state.moved_root;
 	change->logged_uid = state.uid;
 	change->caller = (struct change_caller){ .uid = state.uid, .program = "files" };
-	return change->has_version ? list_built(overlay, change) : 0;
+	return change_has_version(change) ? list_built(overlay, change) : 0;
 }
 
 /* After damage, it is unknown which changes the versions include, so all names are stored again. */

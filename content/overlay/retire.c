@@ -172,7 +172,7 @@ static int retire_name(struct overlay *overlay, struct change *change, const str
 		return r;
 	change->oldest = change_is_dirty(change) ? state.stored + 1 : 0;
 	change->safe_s = state.safe_s;
-	change->has_version = change->pinned = change->trusted = false;
+	publish_state_move(PUBLISH_FLUSHED, &change->publish);
 	change->superseded = 0;
 	change->follow_ms = 0;
 	buf_deinit(&change->built);
@@ -186,7 +186,7 @@ int retire_version(struct overlay *overlay, struct change *change, const struct 
 	const uint64_t seq = change->covered;
 	int r = 0;
 
-	assert(change->busy && change->has_version && change->pinned);
+	assert(change->busy && change_is_pinned(change));
 	redo_begin(&overlay->log);
 	for (size_t i = 0; r == 0 && i < n; i++) {
 		set_base(overlay, numbers[i], seq);

@@ -39,7 +39,7 @@ static int64_t build_due(const struct overlay *overlay, const struct change *cha
 	const int64_t doublings = earlier(change->superseded, SUPERSEDE_DOUBLINGS);
 	int64_t due;
 
-	if (change->rebuild)
+	if (change_needs_rebuild(change))
 		return retry_at(overlay, change);
 	if (!change_is_dirty(change))
 		return INT64_MAX;
@@ -48,7 +48,7 @@ static int64_t build_due(const struct overlay *overlay, const struct change *cha
 	due = earlier(change->last_ms + limits->quiet_ms, change->first_ms + limits->busy_ms);
 	if (change->bytes >= limits->version_bytes || change->count >= limits->version_changes)
 		due = 0;
-	if (change->has_version && change->pinned)
+	if (change_is_pinned(change))
 		due = later(due, change->pinned_ms + (SUPERSEDE_MS << doublings));
 	return later(due, retry_at(overlay, change));
 }
@@ -58,9 +58,10 @@ static int64_t version_due(const struct overlay *overlay, const struct change *c
 	const int64_t interval = (CHECK_MIN_MS + (change->tried_ms - change->pinned_ms) / 4) /
 				 (change->wanted > change->oldest ? AWAITED_CHECKS : 1);
 
-	if (!change->has_version || change->rebuild || (!change->pinned && overlay->pinning))
+	if (!change_has_version(change) || change_needs_rebuild(change) ||
+	    (change_awaits_pin(change) && overlay->pinning))
 		return INT64_MAX;
-	if (!change->pinned || change->status < 0)
+	if (change_awaits_pin(change) || change->status < 0)
 		return retry_at(overlay, change);
 	return change->tried_ms + earlier(interval, CHECK_MAX_MS);
 }
@@ -72,7 +73,7 @@ static bool follows_partner(const struct change *change)
 
 	if (!to || change->moved_away <= change->frozen || change_is_safe(to) || to->status < 0)
 		return false;
-	return to->covered < change->moved_away || (to->has_version && !to->pinned);
+	return to->covered < change->moved_away || change_awaits_pin(to);
 }
 
 /* A version of the old place has the moved content, so the new place need not send it again. */
@@ -80,8 +81,8 @@ static bool awaits_partner(const struct overlay *overlay, const struct change *c
 {
 	const struct change *from = change->partner;
 
-	return from && from->moved_away > change->frozen && from->has_version && from->pinned &&
-	       from->holds.len > 0 && from->status == 0 && !from->rebuild &&
+	return from && from->moved_away > change->frozen && change_is_pinned(from) &&
+	       from->holds.len > 0 && from->status == 0 && !change_needs_rebuild(from) &&
 	       overlay->now_ms < from->pinned_ms + SUPERSEDE_MS;
 }
 

@@ -43,8 +43,9 @@ static int check_next_hold(struct change *change, const struct version_io *io)
 	struct hold hold;
 	int r;
 
-	change->rebuild |= !change->trusted;
-	if (change->rebuild || count_holds(change) == 0)
+	if (change->publish.blocks == PUBLISH_BLOCKS_UNCHECKED)
+		publish_state_move(PUBLISH_HOLD_LOST, &change->publish);
+	if (change_needs_rebuild(change) || count_holds(change) == 0)
 		return 0;
 	hold =
 	    ((struct hold *)(void *)change->holds.data)[change->next_hold++ % count_holds(change)];
@@ -53,8 +54,7 @@ static int check_next_hold(struct change *change, const struct version_io *io)
 	io->lock(io->arg);
 	if (r != -ENOENT)
 		return r;
-	change->trusted = false;
-	change->rebuild = true;
+	publish_state_move(PUBLISH_HOLD_LOST, &change->publish);
 	return 0;
 }
 
@@ -68,7 +68,7 @@ static int freeze(struct job *job)
 
 	if (r < 0)
 		return r;
-	if (change->trusted && change->held_versions < HELD_VERSIONS_MAX)
+	if (change_has_blocks(change) && change->held_versions < HELD_VERSIONS_MAX)
 		job->build.trusted = change->covered;
 	change_read_state(overlay, change, &job->state);
 	r = job_read_lineage(job);
@@ -209,7 +209,7 @@ static int note_version(struct job *job)
 {
 	const struct version_io *io = job->build.io;
 	struct change *change = job->change;
-	const bool had_version = change->has_version;
+	const bool had_version = change_has_version(change);
 	struct name_state state;
 	int r;
 
@@ -233,10 +233,9 @@ static int note_version(struct job *job)
 	r = change_end_batch(job->overlay, change, &state);
 	if (r < 0)
 		return r;
-	change->superseded += change->has_version && change->pinned;
-	change->has_version = change->trusted = true;
-	change->rebuild = false;
-	change->pinned = state.pinned;
+	change->superseded += change_is_pinned(change);
+	publish_state_move(state.pinned ? PUBLISH_NOTED_AS_PINNED : PUBLISH_NOTED,
+			   &change->publish);
 	change->pinned_ms = job->overlay->now_ms;
 	change->covered = state.version_seq;
 	return state.pinned && !had_version && cid_equal(&state.version, &state.origin) &&
@@ -259,9 +258,7 @@ static int note(struct job *job)
 		return r;
 	buf_reset(early);
 	change->held_versions += job->has_hold;
-	/* From here on, the inodes no longer describe the version before. */
-	change->trusted = false;
-	change->rebuild = true;
+	publish_state_move(PUBLISH_NOTING, &change->publish);
 	r = retire_note(job->overlay, change, &job->build, job->snapshot.seq, job->has_times);
 	if (r == 0)
 		r = note_version(job);
@@ -322,7 +319,7 @@ static int note_pinned(struct overlay *overlay, struct change *change, const str
 	r = change_commit(overlay, change, &state);
 	if (r < 0)
 		return r;
-	change->pinned = true;
+	publish_state_move(PUBLISH_PINNED, &change->publish);
 	change->pinned_ms = overlay->now_ms;
 	change->counted &= change_is_dirty(change);
 	return io->sync_log(io->arg);
@@ -341,7 +338,8 @@ static int resolve_uncertain_pin(struct overlay *overlay, struct change *change,
 	use = io->name_use(io->arg, change->name, &state.version);
 	if (use == NAME_SHOWS && !cid_equal(&state.version, &state.base) &&
 	    cid_defined(&state.base) &&
-	    io->name_use(io->arg, change->name, &state.base) == NAME_SHOWS && change->trusted)
+	    io->name_use(io->arg, change->name, &state.base) == NAME_SHOWS &&
+	    change_has_blocks(change))
 		return 0; /* the pin has to replace its base all the same */
 	if (use == NAME_SHOWS || (use == NAME_HAD && !state.was_earlier))
 		return note_pinned(overlay, change, io);
@@ -371,7 +369,7 @@ static int pin_version(struct overlay *overlay, struct change *change, const str
 	change_read_state(overlay, change, &state);
 	if (cid_defined(&state.version) &&
 	    io->name_use(io->arg, change->name, &state.version) == NAME_TAKEN) {
-		change->rebuild = true;
+		publish_state_move(PUBLISH_PIN_LOST, &change->publish);
 		return 0;
 	}
 	r = read_stamps(overlay, change, &state, &lineage);
@@ -391,7 +389,7 @@ static int pin_version(struct overlay *overlay, struct change *change, const str
 	pin.size = state.version_blocks;
 	if (overlay->now_ns / NS_PER_S > state.first_s && state.first_s > 0)
 		pin.age_s = overlay->now_ns / NS_PER_S - state.first_s;
-	assert(change->has_version && !change->pinned);
+	assert(change_awaits_pin(change));
 	overlay->pinning = true;
 	io->unlock(io->arg);
 	r = io->pin(io->arg, &pin);
@@ -451,16 +449,18 @@ static int check_version(struct overlay *overlay, struct change *change,
 	use = io->name_use(io->arg, change->name, &state.version);
 	/* Another peer has given the same content another name at the same time. If it is still
 	 * the pin of this peer, a user has renamed it. */
-	change->rebuild |= is_new && use == NAME_TAKEN && !io->is_own_pin(io->arg, &state.version);
+	if (is_new && use == NAME_TAKEN && !io->is_own_pin(io->arg, &state.version))
+		publish_state_move(PUBLISH_PIN_LOST, &change->publish);
 	/* A pin that was removed keeps nothing, so later changes must not be built on it. */
-	change->rebuild |= use == NAME_LACKS && change_is_dirty(change);
+	if (use == NAME_LACKS && change_is_dirty(change))
+		publish_state_move(PUBLISH_PIN_LOST, &change->publish);
 	if (safe != 1 && !is_new && use == NAME_HAD &&
 	    is_safely_merged(overlay, change, io, &state))
 		safe = 1;
-	if (safe == 1 && !change->rebuild)
+	if (safe == 1 && !change_needs_rebuild(change))
 		return retire_and_release(overlay, change, io);
 	r = check_next_hold(change, io);
-	if (r < 0 || change->rebuild || (safe == -EIO && is_new))
+	if (r < 0 || change_needs_rebuild(change) || (safe == -EIO && is_new))
 		return r;
 	return safe < 0 ? safe : 0;
 }
@@ -471,14 +471,14 @@ static int take_steps(struct overlay *overlay, struct change *change, const stru
 {
 	int checked = 0, r;
 
-	if (change->has_version && !change->pinned) {
+	if (change_awaits_pin(change)) {
 		r = resolve_uncertain_pin(overlay, change, io);
 		if (r < 0)
 			return r;
 	}
-	if (change->has_version && !change->rebuild)
-		checked = change->pinned ? check_version(overlay, change, io)
-					 : check_next_hold(change, io);
+	if (change_has_version(change) && !change_needs_rebuild(change))
+		checked = change_is_pinned(change) ? check_version(overlay, change, io)
+						   : check_next_hold(change, io);
 	if (change_may_build(overlay, change)) {
 		*io->error = (struct err){ 0 }; /* a new version makes a failed check irrelevant */
 		r = build_version(overlay, change, io);
@@ -489,7 +489,7 @@ static int take_steps(struct overlay *overlay, struct change *change, const stru
 	} else if (checked != 0) {
 		return checked;
 	}
-	if (change->has_version && !change->pinned && !change->rebuild)
+	if (change_awaits_pin(change) && !change_needs_rebuild(change))
 		return pin_version(overlay, change, io);
 	return 0;
 }
@@ -500,7 +500,8 @@ static void note_result(struct overlay *overlay, struct change *change, const st
 	change->tried_ms = overlay->now_ms;
 	if (change->status == 0) {
 		/* A new version alone proves nothing: the peers may fail to copy it as before. */
-		if (got_safe || (change->pinned && overlay->now_ms >= change->pinned_ms + GRACE_MS))
+		if (got_safe ||
+		    (change_is_pinned(change) && overlay->now_ms >= change->pinned_ms + GRACE_MS))
 			change->failing_ms = 0;
 		return;
 	}

@@ -30,7 +30,7 @@ static struct change *find_rename_target(const struct overlay *overlay, const st
 	    root.parent != OVERLAY_ROOT)
 		return NULL;
 	to = change_find(overlay, root.name);
-	return to && !to->has_version && !has_any_lineage(overlay, to->name) ? to : NULL;
+	return to && !change_has_version(to) && !has_any_lineage(overlay, to->name) ? to : NULL;
 }
 
 /* The first version of @to can retire the pin of @from. So @from needs a new pin if it is
@@ -222,6 +222,6 @@ int job_abandon_before(struct job *job)
 	redo_begin(&job->overlay->log);
 	state.abandoned = redo_next(&job->overlay->log);
 	name_put_lineage(job->overlay, job->change->name, LINEAGE_OF_VERSION, NULL);
-	job->change->rebuild = true;
+	publish_state_move(PUBLISH_PREVIOUS_LOST, &job->change->publish);
 	return change_end_batch(job->overlay, job->change, &state);
 }

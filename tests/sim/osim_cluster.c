@@ -33,6 +33,7 @@ struct sim_pin {
 	int64_t replaced_s; /* 0: it is a present pin */
 	bool is_removed;
 	struct lineage lineage; /* it is empty if the pin has no stamps */
+	bool is_foreign;        /* The pin was added without an overlay. */
 };
 
 /* One attempt, with its upload. */
@@ -277,6 +278,7 @@ void osim_add_pin(const char *name, const struct cid *cid)
 	strcpy(pin->name, name);
 	pin->replaced_s = 0;
 	pin->is_removed = false;
+	pin->is_foreign = true;
 	lineage_deinit(&pin->lineage);
 }
 
@@ -595,6 +597,7 @@ void osim_change_pins(const struct version_pin *version)
 	if (removes)
 		return;
 	osim_add_pin(version->name, version->cid);
+	pin_of(version->cid)->is_foreign = false;
 	if (!version->lineage)
 		return;
 	assert_true(cid_equal(&stamps->cid, version->cid));
@@ -659,7 +662,9 @@ static enum name_use name_use(void *arg, const char *name, const struct cid *cid
 
 static bool is_own_pin(void *arg, const struct cid *cid)
 {
-	return true;
+	const struct sim_pin *found = pin_of(cid);
+
+	return found && !found->is_foreign;
 }
 
 static bool wants_stamps(void *arg)

@@ -527,9 +527,13 @@ static struct node *begin_with_site(void)
 /* Changes site/file, and builds a version although no holder has the one before. */
 static void attempt_further_version(const struct node *folder, uint64_t off, unsigned writes_left)
 {
+	struct change *site;
+
 	osim.now_ms += 5000;
 	write_to(folder, "file", off);
-	change_find(here, "site")->rebuild = true;
+	site = change_find(here, "site");
+	site->publish.blocks =
+	    change_has_blocks(site) ? PUBLISH_BLOCKS_REBUILD : PUBLISH_BLOCKS_RESEND;
 	osim.writes_left = writes_left;
 	assert_true(osim_attempt(&osim.here));
 	osim.writes_left = 0;
@@ -560,7 +564,7 @@ static void the_base_of_a_hard_link_stays_pinned_until_a_version_has_the_link(vo
 	assert_int_equal(0, overlay_lookup(here, folder->number, "file", &file));
 	assert_int_equal(0, overlay_link(here, file, folder->number, "copy", &copy));
 	assert_true(osim_attempt(&osim.here));
-	assert_false(change_find(here, "site")->has_version);
+	assert_false(change_has_version(change_find(here, "site")));
 	assert_readable("copy");
 	end();
 }
@@ -610,6 +614,54 @@ static void a_name_that_returns_is_pinned_again_after_a_crash_in_its_removal(voi
 	}
 }
 
+static void count_pin(void *arg, const struct unixfs_entry *pin)
+{
+	(*(unsigned *)arg)++;
+}
+
+/* Another peer pins the same content under another name, with and without a restart of this one. */
+static void a_version_whose_cid_another_name_takes_is_built_again(void **state)
+{
+	for (int restarts = 0; restarts <= 1; restarts++) {
+		struct name_state site;
+		unsigned n_pins = 0;
+
+		attempt_further_version(begin_with_site(), 1, 0);
+		assert_true(name_state_find(here->log.map, "site", &site) && site.pinned);
+		osim_add_pin("other", &site.version);
+		if (restarts) {
+			stop_process();
+			osim_start(&osim.here);
+		}
+		osim.now_ms += 500;
+		assert_true(osim_attempt(&osim.here));
+		osim_settle(&osim.here);
+		osim_each_pin(count_pin, &n_pins);
+		assert_int_equal(2, n_pins);
+		assert_readable("file");
+		end();
+	}
+}
+
+/* Kubo has lost the root of the previous version, but still has its hold. */
+static void a_version_that_cannot_be_stamped_on_the_previous_one_is_built_again(void **state)
+{
+	const struct node *folder = begin_with_site();
+	struct name_state site;
+
+	osim.wants_stamps = true;
+	attempt_further_version(folder, 1, 0);
+	assert_true(name_state_find(here->log.map, "site", &site) && site.pinned);
+	osim_lose_block(&site.version);
+	write_to(folder, "file", 2);
+	ask_for_all();
+	assert_true(osim_attempt(&osim.here));
+	assert_int_equal(PUBLISH_BLOCKS_REBUILD, change_find(here, "site")->publish.blocks);
+	osim_settle(&osim.here);
+	assert_readable("file");
+	end();
+}
+
 static void at_the_limit_of_memory_only_stored_changes_make_room(void **state)
 {
 	struct node *folder, *node;
@@ -628,6 +680,37 @@ static void at_the_limit_of_memory_only_stored_changes_make_room(void **state)
 	end();
 }
 
+/* ---- the table of transitions ---- */
+
+static unsigned transitions_made[PUBLISH_STATE_ROWS];
+
+void __real_publish_state_move(enum publish_event event, struct publish_state *state);
+void __wrap_publish_state_move(enum publish_event event, struct publish_state *state);
+
+void __wrap_publish_state_move(enum publish_event event, struct publish_state *state)
+{
+	const int row = publish_state_row(event, *state);
+
+	if (row < 0)
+		fail_msg("no transition for event %d in stage %d with blocks %d", event,
+			 state->stage, state->blocks);
+	else
+		transitions_made[row]++;
+	__real_publish_state_move(event, state);
+}
+
+/* Some rows are rare, so only a run that includes the usual seeds has to reach them all. */
+static void the_tests_above_reach_each_transition(void **state)
+{
+	unsigned first;
+	const bool has_usual_seeds = sim_seeds(3 * SEEDS, &first) >= 3 * SEEDS && first == 1;
+
+	for (int row = 0; row < PUBLISH_STATE_ROWS; row++) {
+		print_message("# row %d: %u\n", row, transitions_made[row]);
+		assert_true(transitions_made[row] > 0 || !has_usual_seeds);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -637,10 +720,14 @@ int main(void)
 		cmocka_unit_test(the_base_of_a_hard_link_stays_pinned_until_a_version_has_the_link),
 		cmocka_unit_test(a_crash_after_any_batch_of_a_version_keeps_the_bases_pinned),
 		cmocka_unit_test(a_name_that_returns_is_pinned_again_after_a_crash_in_its_removal),
+		cmocka_unit_test(a_version_whose_cid_another_name_takes_is_built_again),
+		cmocka_unit_test(
+		    a_version_that_cannot_be_stamped_on_the_previous_one_is_built_again),
 		cmocka_unit_test(at_the_limit_of_memory_only_stored_changes_make_room),
 		cmocka_unit_test(content_that_moves_between_names_is_not_lost),
 		cmocka_unit_test(nothing_acknowledged_is_lost_and_each_version_is_one_moment),
 		cmocka_unit_test(a_damaged_log_is_kept_and_reported_and_the_rest_is_stored),
+		cmocka_unit_test(the_tests_above_reach_each_transition),
 	};
 
 	return hash_init() < 0 ? 1 : cmocka_run_group_tests_name("overlay_sim", tests, NULL, NULL);

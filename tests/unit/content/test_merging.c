@@ -560,7 +560,7 @@ static void pin_unsafe_version(void)
 {
 	osim.now_ms += 5000;
 	assert_true(osim_attempt(&osim.here));
-	assert_true(change_find(here, "site")->pinned);
+	assert_true(change_is_pinned(change_find(here, "site")));
 }
 
 MERGE_TEST(a_version_whose_blocks_are_lost_is_replaced_by_one_with_a_new_writer)

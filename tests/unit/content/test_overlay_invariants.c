@@ -73,7 +73,7 @@ BROKEN_TEST(a_name_without_state_is_detected)
 
 BROKEN_TEST(a_version_that_the_log_lacks_is_detected)
 {
-	change_find(here, "site")->has_version = true;
+	change_find(here, "site")->publish.stage = PUBLISH_STAGE_BUILT;
 	assert_violates(4);
 }
 
