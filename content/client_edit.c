@@ -435,7 +435,8 @@ int client_upload_commit(struct client *client, struct client_upload *upload,
 	return run_change(client, &naming);
 }
 
-/* A regular close would end a draft that could not be removed. */
+/* Closes the file as at a shutdown. If the draft of the upload could not be removed, a regular
+ * close would end the draft, and versions would contain the incomplete file. */
 static int close_file(struct content_task *task, void *open)
 {
 	tree_free_open(task->content, open, false);

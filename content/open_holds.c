@@ -16,16 +16,16 @@
 #define RUNNING_MAX 4 /* the largest number of holds that are made at the same time */
 /* The largest block that Kubo accepts inside of an identity CID. The length fits into one byte. */
 #define INLINE_BYTES_MAX 127
-/* A failed hold is repeated after RETRY_MS, and after RETRY_SHARE times as long as it took. */
+/* A failed hold is retried after RETRY_MS plus RETRY_SHARE times the duration of the attempt. */
 #define RETRY_MS 5000
 #define RETRY_SHARE 20
 
 /* Invariant: the peer delays its unpins once for each hold that is wanted or running. */
 enum hold_state {
-	HOLD_WANTED,  /* It is in open_holds.wanted. */
+	HOLD_WANTED,  /* The hold is in open_holds.wanted. */
 	HOLD_RUNNING, /* Kubo checks that it has the file, and then pins it. */
 	HOLD_PINNED,
-	HOLD_FAILED, /* A search from @retry_ms on wants it again. */
+	HOLD_FAILED, /* The first search after @retry_ms makes the hold wanted again. */
 };
 
 struct open_hold {
@@ -33,7 +33,7 @@ struct open_hold {
 	enum hold_state state;
 	struct list link; /* in open_holds.wanted */
 	/* An earlier hold of the same node, which lasts until Kubo has pinned this one. A removed
-	 * file gets another base if it is in a version that is retired later. */
+	 * file gets another base when a version that still contains the file is flushed. */
 	struct open_hold *earlier;
 	bool is_released; /* The hold was released while it was running, so its call frees it. */
 	int64_t began_ms, retry_ms; /* monotonic times; @retry_ms is 0 before the first failure */

@@ -101,9 +101,10 @@ static int check_room(struct publisher *publisher, size_t n)
 	return r < 0 ? err_set(&publisher->error, -ENOSPC, "%s", e.msg) : 0;
 }
 
-/* Makes Kubo look for a block that it may have lost. Kubo does not write a block that it remembers
- * to have, even after `ipfs repo verify --drop` has removed it. A failed read corrects that memory.
- * Kubo must not read a damaged file here, since it would then remember that one. */
+/* Makes Kubo look for a block that it may have lost. Kubo does not write a block that its cache
+ * lists as present, even after `ipfs repo verify --drop` has removed the block. A failed read
+ * corrects the cache. The read is skipped if the block's file exists, because reading a damaged
+ * file would make the cache list the block as present. */
 static int probe_block(struct publisher *publisher, const struct cid *cid, const void *data,
 		       size_t n)
 {

@@ -56,8 +56,8 @@ static int stop_at_draft(void *arg, const struct change *change, const struct in
 	return 1;
 }
 
-/* Returns whether this peer is a follower whose log has changes that it would have to pin. It has
- * got them before it became one, or under a release that accepted them. */
+/* Returns whether this peer is a follower whose log has changes that it would have to pin. Such
+ * changes date from before the peer became a follower, or from a release that accepted them. */
 static bool is_stuck_follower(struct content *content)
 {
 	if (!content->cluster.is_follower)

@@ -8,7 +8,7 @@
  *   sequence number  a position in the redo log. It orders changes and snapshots.
  *   version          the content of a name at one snapshot
  *   safe             A version is safe when a peer to which its pin is allocated stores all of it.
- *   retire           to drop the changes of a safe version from the overlay
+ *   flush            to drop the changes of a safe version from the overlay
  *   attempt          one run of version_attempt, which builds a version, pins it, or checks whether
  *                    it is safe
  *   draft            a file that a program is still writing from scratch
@@ -50,7 +50,7 @@ struct change_caller {
  *
  *   1. A program changes the name or a file below it. The name is now *dirty*.
  *   2. A version is built and pinned.
- *   3. The version becomes safe, and is retired. The name is now *idle*. The overlay can still
+ *   3. The version becomes safe, and is flushed. The name is now *idle*. The overlay can still
  *      contain drafts below the name, and new folder mtimes that alone are no reason for another
  *      version.
  *

@@ -67,8 +67,8 @@ void inode_delete(struct overlay *overlay, const struct inode *inode)
 	redo_delete(&overlay->log, inode_key(ITEM_INODE, inode->number));
 }
 
-/* A removal leaves a whiteout only if a base can have the name, now or when a version is retired.
- * Otherwise temporary files would fill the overlay. */
+/* A removal leaves a whiteout only if the folder's base can have the name, now or after a version
+ * is flushed. Otherwise the whiteouts of temporary files would fill the overlay. */
 void entry_set(struct overlay *overlay, uint64_t folder, const char *name, uint64_t child,
 	       bool in_base)
 {

@@ -45,7 +45,7 @@
  *   recover.c           recovery at startup
  *   invariants.c        the invariants of the overlay
  * Storing a version
- *   retire.c            dropping the items that a safe version includes
+ *   flush.c             dropping the items that a safe version includes
  *   version_stamps.c    the lineage and the stamp of a version
  *   version.c           the steps of an attempt
  */
@@ -283,7 +283,7 @@ void file_set_owner(struct overlay_file *file, bool owns_draft);
  * owner, a file that writes becomes its owner. */
 void file_attach(struct overlay *overlay, struct overlay_file *file);
 
-/* ---- retire.c ---- */
+/* ---- flush.c ---- */
 
 struct build;
 struct version_io;
@@ -296,11 +296,11 @@ struct version_io;
  * Adding or removing an entry changes the mtime of its folder. If only such mtimes differ from the
  * base, the build leaves them out, and the caller passes false as @has_times.
  */
-int retire_note(struct overlay *overlay, struct change *change, const struct build *build,
-		uint64_t seq, bool has_times);
+int flush_note(struct overlay *overlay, struct change *change, const struct build *build,
+	       uint64_t seq, bool has_times);
 
 /* Removes from the overlay all changes that are part of the last built version of the name @change.
  * Each inode's content in that version becomes the inode's base. Call it once the version is safe,
  * which means that a peer to which its pin is allocated stores all its blocks. May release the
  * lock. Returns 0 or -errno. */
-int retire_version(struct overlay *overlay, struct change *change, const struct version_io *io);
+int flush_version(struct overlay *overlay, struct change *change, const struct version_io *io);

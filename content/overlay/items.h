@@ -7,7 +7,7 @@
  * A *base* is the pinned content that changes apply to. *Sequence numbers* count the batches of the
  * log. A *version* is the content of a top-level name at one snapshot. It is *pending* from its
  * build until a peer to which its pin is allocated stores the whole version. The version is then
- * *safe*, and is *retired*: its changes leave the overlay. overlay.h defines the other terms.
+ * *safe*, and is *flushed*: its changes leave the overlay. overlay.h defines the other terms.
  *
  * Pure functions, for any thread that may read the map. Decoded values are copies; returned items
  * belong to the map.
@@ -125,7 +125,7 @@ struct extent {
 struct name_state {
 	struct cid base; /* the pin that the next version replaces; undefined if the name is new */
 	/* The pin from which unchanged content is read. @base advances when a version is pinned,
-	 * but @origin only when that version is retired. */
+	 * but @origin only when that version is flushed. */
 	struct cid origin;
 
 	/* The sequence number of a recent change of the name. The overlay updates the field for the
@@ -133,7 +133,7 @@ struct name_state {
 	 * tell whether a version lacks a change: the field is then above the version's sequence
 	 * number. */
 	uint64_t changed;
-	uint64_t stored; /* sequence number of the last retired version */
+	uint64_t stored; /* sequence number of the last flushed version */
 	/* The sequence number at which the name was last removed, or 0. For a folder, a rename or a
 	 * move also counts as a removal of the old name. The field is reset to 0 when the peer pins
 	 * a version that includes the removal. */
@@ -148,7 +148,7 @@ struct name_state {
 	 */
 	uint64_t abandoned;
 
-	/* The sequence number of the pending version, which is built but not retired; 0 if there is
+	/* The sequence number of the pending version, which is built but not flushed; 0 if there is
 	 * none. */
 	uint64_t version_seq;
 	/* Root of the pending version; undefined if the version removes the name. */
@@ -183,7 +183,7 @@ struct name_state {
 	/* Content was possibly moved or linked into this name from other top-level names. */
 	bool borrows;
 	bool partial;    /* the name is the NAME.partial-ID of an incompletely written file */
-	bool has_drafts; /* the name contained drafts when its last version was retired */
+	bool has_drafts; /* the name contained drafts when its last version was flushed */
 	/* The name was imported from the plain files in which an old release (commit 8444df97) kept
 	 * its changes. Those files may still exist. */
 	bool converted;
@@ -194,7 +194,7 @@ struct name_state {
  * in an ITEM_LINEAGE, whose key has one of these constants as its id. */
 enum lineage_of {
 	LINEAGE_OF_ORIGIN,  /* the lineage of the pin that the changes are based on */
-	LINEAGE_OF_VERSION, /* the lineage of the last built version, until that is retired */
+	LINEAGE_OF_VERSION, /* the lineage of the last built version, until that is flushed */
 };
 
 /* Appends the value of an ITEM_INODE or ITEM_DRAFT to @out. Returns 0 or -ENOMEM. */

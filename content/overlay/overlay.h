@@ -15,9 +15,8 @@
  *   safe             A version is safe when a peer to which its pin is allocated stores the whole
  *                    version. That peer can be the local one. A version whose pin was removed
  *                    also counts as safe, because nothing is left to store.
- *   retire           to drop changes from the overlay because a safe version includes them. (In
- *                    cluster/versions/, the word means to make a pin an earlier version.)
- *   pending          A version is pending from its build until it is retired.
+ *   flush            to drop changes from the overlay because a safe version includes them
+ *   pending          A version is pending from its build until it is flushed.
  *   draft            a file that a program has created or emptied, and writes from scratch. Until
  *                    the draft is complete, versions contain the file's previous content, or omit a
  *                    new file. The open file that began a draft is its *owner*, and the draft is

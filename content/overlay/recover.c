@@ -149,7 +149,8 @@ static void choose_recovered_name(const struct overlay *overlay, struct inode *i
 	while (entry_find(overlay->log.map, OVERLAY_ROOT, inode->name));
 }
 
-/* An inode whose place is lost or taken gets a top-level name. */
+/* Restores the entry and the ITEM_DRAFT of an inode. The inode gets a top-level name if its folder
+ * is lost or lies below the inode itself, or if another inode has its name. */
 static int repair_inode(struct recovery *recovery, struct inode *inode)
 {
 	struct overlay *overlay = recovery->overlay;
@@ -263,7 +264,8 @@ static int add_contents(const struct map *map, enum item_kind kind, struct buf *
 	return r;
 }
 
-/* These batches may fail, since the next start can do the same. */
+/* Deletes the items that only open files needed. Failures are ignored, because the next start
+ * repeats the deletion. */
 static void delete_unused(struct overlay *overlay)
 {
 	struct map *map = map_snapshot(overlay->log.map);
@@ -322,7 +324,7 @@ static int load_name(struct overlay *overlay, const struct item *item)
 	if (state.version_seq != 0)
 		publish_state_move(state.pinned ? PUBLISH_REPLAYED_PINNED : PUBLISH_REPLAYED_BUILT,
 				   &change->publish);
-	/* Some inodes may already have the CIDs of a later version. Retiring the pending version
+	/* Some inodes may already have the CIDs of a later version. Flushing the pending version
 	 * would leave these inodes with bases that nothing keeps pinned. */
 	if (state.version_seq != 0 && state.changed > state.version_seq)
 		publish_state_move(PUBLISH_REPLAYED_CHANGE, &change->publish);

@@ -299,7 +299,8 @@ void redo_put_extent(struct redo *log, uint64_t content, struct extent extent, u
 }
 
 /* Coalesces the new extent with the preceding one if their bytes are adjacent in the data file too.
- * An extent that a snapshot has stays separate, or it could not be retired. */
+ * An extent that is part of a snapshot stays separate, because the version of that snapshot could
+ * not flush a combined extent. */
 void redo_put_data(struct redo *log, uint64_t content, uint64_t off, size_t n)
 {
 	const struct item *item = map_get(log->map, &(struct key){ ITEM_EXTENT, content, off, "" });
@@ -511,7 +512,8 @@ int redo_sync(struct redo *log)
 		log->synced = seq;
 	if (marked > log->proven)
 		log->proven = marked;
-	/* An empty batch tells a later start that damage before it was no power failure. */
+	/* An empty batch records how far the log is synced. A later start then knows that a bad
+	 * batch before that point is damage, and not the result of a power failure. */
 	if (log->marked < log->changed && log->marked < log->synced) {
 		redo_begin(log);
 		redo_commit(log, NULL, 0);

@@ -1,6 +1,6 @@
 /*
- * Gives a top-level name of the overlay another name, as if it had always had that one. Unlike mv,
- * this is no change: it leaves no whiteout, and the pins are renamed by the cluster.
+ * Renames a top-level name of the overlay after the cluster has renamed its pins. Unlike mv, this
+ * leaves no whiteout: the overlay looks as if it had always used the new name.
  */
 #include <assert.h>
 #include <errno.h>
@@ -10,7 +10,8 @@
 #include "content/overlay/internal.h"
 #include "types/name.h"
 
-/* The origin of a pin without stamps follows from its name, so that peers derive the same one. */
+/* Copies a lineage to the name @to. All peers derive the lineage of a pin without stamps from its
+ * CID and name, so such a lineage is derived again. */
 static int move_lineage(struct overlay *overlay, const char *from, const char *to,
 			enum lineage_of which)
 {
@@ -78,7 +79,7 @@ static int move_name(struct overlay *overlay, struct change *change, const char 
 	if (r < 0)
 		return r;
 	move_change(change, renamed);
-	/* The entry is newer than any version, so only another version can retire it. */
+	/* The moved entry is newer than any snapshot, so flushing it takes another version. */
 	return entry_find(overlay->log.map, OVERLAY_ROOT, to) ? change_touch(overlay, renamed) : 0;
 }
 
@@ -100,7 +101,7 @@ static int move_name_and_partial(struct overlay *overlay, struct change *change,
 	r = move_name(overlay, change, to);
 	if (r < 0)
 		return r;
-	inode_find(overlay->log.map, ITEM_INODE, root.number, &root); /* It has a new name. */
+	inode_find(overlay->log.map, ITEM_INODE, root.number, &root); /* Read its new name. */
 	return draft_expose_again(overlay, &root, former);
 }
 

@@ -1,4 +1,4 @@
-/* Decides when the next attempt to build, pin, check or retire a version is due. */
+/* Decides when the next attempt to build, pin, check or flush a version is due. */
 #include "content/overlay/internal.h"
 
 #define RETRY_MS 10000
@@ -6,8 +6,8 @@
 #define CHECK_MIN_MS 20
 #define CHECK_MAX_MS 1000
 #define AWAITED_CHECKS 4 /* checks are this many times as frequent while a program waits */
-/* Only the last version of a name can be retired. So it gets this time to become safe before
- * another one follows, and twice as long each time that was not enough. */
+/* Only the last version of a name can be flushed. So a pinned version gets this time to become safe
+ * before the next one is built. The time doubles with each version that was not safe by then. */
 #define SUPERSEDE_MS 10000
 #define SUPERSEDE_DOUBLINGS 5
 
@@ -21,7 +21,8 @@ static int64_t later(int64_t a, int64_t b)
 	return a > b ? a : b;
 }
 
-/* After a failure, only a new request or a new change is a reason to try again early. */
+/* Returns the earliest time of the next attempt. After a failure, that is RETRY_MS later, unless a
+ * program has begun to wait or has changed the name since. */
 static int64_t retry_at(const struct overlay *overlay, const struct change *change)
 {
 	if (change->status == 0 || change->asked_ms > change->tried_ms)
@@ -66,7 +67,8 @@ static int64_t version_due(const struct overlay *overlay, const struct change *c
 	return change->tried_ms + earlier(interval, CHECK_MAX_MS);
 }
 
-/* Content that was moved is stored at its new place first, which takes the pin along. */
+/* Returns whether @change, from which content was moved, must wait until the destination is pinned.
+ * The version of the destination can then take over the pin of that content. */
 static bool follows_partner(const struct change *change)
 {
 	const struct change *to = change->partner;
@@ -76,7 +78,8 @@ static bool follows_partner(const struct change *change)
 	return to->covered < change->moved_away || change_awaits_pin(to);
 }
 
-/* A version of the old place has the moved content, so the new place need not send it again. */
+/* Returns whether @change, into which content was moved, waits for the pending version of the
+ * source. Once that version is flushed, the content need not be uploaded again. */
 static bool awaits_partner(const struct overlay *overlay, const struct change *change)
 {
 	const struct change *from = change->partner;

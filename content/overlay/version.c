@@ -10,8 +10,8 @@
 #include "util/clock.h"
 
 #define GRACE_MS 10000 /* time for peers to learn of a new pin, and to reach their Kubo */
-/* After so many versions of a name that are not safe, the next one sends all their content
- * again. */
+/* After this many consecutive versions of a name that are not safe, the next version uploads all
+ * their content again, so that their holds can be released. */
 #define HELD_VERSIONS_MAX 1000
 
 /* ---- holds ---- */
@@ -37,7 +37,8 @@ static void release_holds(struct buf *holds, size_t bytes, const struct version_
 		memmove(holds->data, holds->data + bytes, holds->len);
 }
 
-/* Peers copy the new blocks from the local Kubo. If it has lost a hold, the version is rebuilt. */
+/* Checks one hold of the pending version. Peers copy the new blocks from the local Kubo, so the
+ * version is built again if Kubo has lost the hold, or if an earlier process has made the holds. */
 static int check_next_hold(struct change *change, const struct version_io *io)
 {
 	struct hold hold;
@@ -75,11 +76,11 @@ static int freeze(struct job *job)
 	if (r < 0)
 		return r;
 	job->state.frozen_s = overlay->now_ns / NS_PER_S;
-	/* The inodes will describe this version in place of the one before, even if they are equal.
-	 * So retiring that one is no longer enough. */
+	/* The inodes will get the CIDs of the new version, even if it equals the previous one. So
+	 * the log marks the name as changed, and a restart does not flush the previous version. */
 	job->state.changed = redo_next(&overlay->log);
-	r = change_commit(overlay, change,
-			  &job->state); /* so each snapshot has its own sequence number */
+	/* This batch also gives each snapshot a sequence number of its own. */
+	r = change_commit(overlay, change, &job->state);
 	if (r < 0)
 		return r;
 	redo_take_snapshot(&overlay->log, &job->snapshot);
@@ -133,7 +134,7 @@ static int choose_root(struct job *job)
 	link_cid(&root->link, &job->root);
 	if (!cid_defined(&job->root))
 		return 0;
-	job->blocks = root->link.blocks; /* if the stamped root has no size, this is close */
+	job->blocks = root->link.blocks; /* an estimate, if the stamped root has no size */
 	r = job_stamp(job);
 	if (r == 0)
 		r = choose_plain_root(job);
@@ -165,7 +166,7 @@ static int upload(struct job *job)
 	return r < 0 ? r : job_record_stamp(job);
 }
 
-/* A name that is new takes the options of the pin that its content comes from. */
+/* For a new name, finds the pin that its content comes from. The new pin gets the same options. */
 static void find_source(struct job *job)
 {
 	const struct version_io *io = job->build.io;
@@ -183,8 +184,9 @@ static void find_source(struct job *job)
 		cid_copy(&job->source, source);
 }
 
-/* The pinset needs no change if it has the version, or had it until another peer replaced it. It
- * may have been this peer that replaced it, if the pin of the version before was never noted. */
+/* Returns whether the pinset has to change. It need not if the new version equals the base, even if
+ * another peer has superseded the base since. But if the result of the previous pin request is
+ * unknown, this peer may have superseded the base itself, and has to pin it again. */
 static bool needs_pin(const struct job *job, const struct name_state *before)
 {
 	const struct version_io *io = job->build.io;
@@ -199,7 +201,7 @@ static bool needs_pin(const struct job *job, const struct name_state *before)
 	/* If another name has taken the CID since choose_root, pin_version requests a rebuild. */
 	if (use == NAME_TAKEN)
 		return !job->keeps_base;
-	return use == NAME_CAN_GET || /* it was moved away and back */
+	return use == NAME_CAN_GET || /* The content was moved away and back. */
 	       (is_uncertain && use != NAME_SHOWS);
 }
 
@@ -259,7 +261,7 @@ static int note(struct job *job)
 	buf_reset(early);
 	change->held_versions += job->has_hold;
 	publish_state_move(PUBLISH_NOTING, &change->publish);
-	r = retire_note(job->overlay, change, &job->build, job->snapshot.seq, job->has_times);
+	r = flush_note(job->overlay, change, &job->build, job->snapshot.seq, job->has_times);
 	if (r == 0)
 		r = note_version(job);
 	if (r >= 0 && !job->build.trusted) {
@@ -302,8 +304,8 @@ static int build_version(struct overlay *overlay, struct change *change,
 
 /* ---- pinning ---- */
 
-/* Records that the version is pinned, and syncs the log before any program is told. The pin can be
- * replaced and expire before the next start, which would otherwise pin it again. */
+/* Records that the version is pinned, and syncs the log before any program is told. Without the
+ * sync, the next start could pin the version again after it has been superseded and has expired. */
 static int note_pinned(struct overlay *overlay, struct change *change, const struct version_io *io)
 {
 	struct name_state state;
@@ -325,7 +327,8 @@ static int note_pinned(struct overlay *overlay, struct change *change, const str
 	return io->sync_log(io->arg);
 }
 
-/* A pin can have succeeded although its request failed, or this peer ended before it noted that. */
+/* Looks for the pending version in the pinset. A pin request can have succeeded although it has
+ * returned an error, or although the peer stopped before it recorded the result. */
 static int resolve_uncertain_pin(struct overlay *overlay, struct change *change,
 				 const struct version_io *io)
 {
@@ -340,7 +343,7 @@ static int resolve_uncertain_pin(struct overlay *overlay, struct change *change,
 	    cid_defined(&state.base) &&
 	    io->name_use(io->arg, change->name, &state.base) == NAME_SHOWS &&
 	    change_has_blocks(change))
-		return 0; /* the pin has to replace its base all the same */
+		return 0; /* The base is still present, so a request has to supersede it. */
 	if (use == NAME_SHOWS || (use == NAME_HAD && !state.was_earlier))
 		return note_pinned(overlay, change, io);
 	return 0;
@@ -401,11 +404,11 @@ static int pin_version(struct overlay *overlay, struct change *change, const str
 
 /* ---- checking ---- */
 
-/* Retires the version, which is safe, and releases all holds of the name. */
-static int retire_and_release(struct overlay *overlay, struct change *change,
-			      const struct version_io *io)
+/* Flushes the version, which is safe, and releases all holds of the name. */
+static int flush_and_release(struct overlay *overlay, struct change *change,
+			     const struct version_io *io)
 {
-	const int r = retire_version(overlay, change, io);
+	const int r = flush_version(overlay, change, io);
 
 	if (r < 0)
 		return r;
@@ -414,8 +417,9 @@ static int retire_and_release(struct overlay *overlay, struct change *change,
 	return 0;
 }
 
-/* A version can refer to files that other peers have deleted long ago. It then never becomes
- * safe, but its merge does. No change may be left that would be built on it. */
+/* Returns whether a safe merge includes the pending version. A version that refers to files which
+ * other peers deleted long ago never becomes safe itself. Returns false for a dirty name, because
+ * its next version would be built on the pending one. */
 static bool is_safely_merged(struct overlay *overlay, struct change *change,
 			     const struct version_io *io, const struct name_state *state)
 {
@@ -431,7 +435,7 @@ static bool is_safely_merged(struct overlay *overlay, struct change *change,
 	return r == 1 && !change_is_dirty(change);
 }
 
-/* Retires the version if it is safe. */
+/* Flushes the version if it is safe. */
 static int check_version(struct overlay *overlay, struct change *change,
 			 const struct version_io *io)
 {
@@ -442,23 +446,23 @@ static int check_version(struct overlay *overlay, struct change *change,
 
 	change_read_state(overlay, change, &state);
 	if (!cid_defined(&state.version))
-		return retire_and_release(overlay, change, io);
+		return flush_and_release(overlay, change, io);
 	io->unlock(io->arg);
 	safe = io->is_safe(io->arg, &state.version);
 	io->lock(io->arg);
 	use = io->name_use(io->arg, change->name, &state.version);
-	/* Another peer has given the same content another name at the same time. If it is still
-	 * the pin of this peer, a user has renamed it. */
+	/* Another peer may have pinned the same CID under another name at the same time. But if the
+	 * pin is still the one that this peer has made, a user has only renamed it. */
 	if (is_new && use == NAME_TAKEN && !io->is_own_pin(io->arg, &state.version))
 		publish_state_move(PUBLISH_PIN_LOST, &change->publish);
-	/* A pin that was removed keeps nothing, so later changes must not be built on it. */
+	/* A removed pin protects no blocks, so later changes must not be built on its content. */
 	if (use == NAME_LACKS && change_is_dirty(change))
 		publish_state_move(PUBLISH_PIN_LOST, &change->publish);
 	if (safe != 1 && !is_new && use == NAME_HAD &&
 	    is_safely_merged(overlay, change, io, &state))
 		safe = 1;
 	if (safe == 1 && !change_needs_rebuild(change))
-		return retire_and_release(overlay, change, io);
+		return flush_and_release(overlay, change, io);
 	r = check_next_hold(change, io);
 	if (r < 0 || change_needs_rebuild(change) || (safe == -EIO && is_new))
 		return r;
@@ -485,7 +489,7 @@ static int take_steps(struct overlay *overlay, struct change *change, const stru
 		if (r < 0)
 			return r;
 		if (r == 1)
-			return retire_and_release(overlay, change, io);
+			return flush_and_release(overlay, change, io);
 	} else if (checked != 0) {
 		return checked;
 	}

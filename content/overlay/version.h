@@ -9,7 +9,7 @@
  *   stamp    If the folder may have to be merged, stamp the changed entries (stamping.h).
  *   note     Record each new CID in its inode (inode.built), and sync the log.
  *   pin      Add the version to the pinset.
- *   retire   Once the version is safe, make its CIDs the bases, and drop the items it includes.
+ *   flush    Once the version is safe, make its CIDs the bases, and drop the items it includes.
  *
  * An *attempt* is one call of version_attempt, which runs the steps that are due. Several threads
  * may run attempts, each for a different name and with its own struct version_io. The arguments of

@@ -33,7 +33,7 @@ static struct change *find_rename_target(const struct overlay *overlay, const st
 	return to && !change_has_version(to) && !has_any_lineage(overlay, to->name) ? to : NULL;
 }
 
-/* The first version of @to can retire the pin of @from. So @from needs a new pin if it is
+/* The first version of @to can supersede the pin of @from. So @from needs a new pin if it is
  * recreated. */
 static int transfer_lineages(struct overlay *overlay, struct change *from, const struct change *to)
 {
@@ -104,7 +104,8 @@ int job_read_lineage(struct job *job)
 	return r < 0 ? r : 0;
 }
 
-/* Pinned content keeps its CID if it is only moved or restored to a name without stamps. */
+/* Returns false if pinned content is only moved or restored to a name without stamps. Such content
+ * keeps its CID. */
 static bool needs_stamps(struct job *job, struct edit *edit)
 {
 	const struct version_io *io = job->build.io;
@@ -120,7 +121,8 @@ static bool needs_stamps(struct job *job, struct edit *edit)
 	       use == NAME_TAKEN;
 }
 
-/* A folder that was moved away and back is not new. */
+/* Returns whether the name was removed and created again. A folder that was moved away and back
+ * does not count. */
 static bool is_anew(const struct job *job)
 {
 	struct inode root;
@@ -141,7 +143,8 @@ static int can_be_stamped(struct job *job)
 	return r < 0 ? r : !first->summary.opaque;
 }
 
-/* A folder at its limit of writers continues as a new one. */
+/* Chooses the stamp of the version. A folder that has reached the limit of writers begins a new
+ * lineage. */
 static int choose_stamp(struct job *job, struct stamping *stamping)
 {
 	const struct own_writers *own = job->build.io->writers;
@@ -212,8 +215,9 @@ int job_record_stamp(struct job *job)
 	return io->record_stamp(io->arg, job->stamp, seen ? seen->last.number : 0);
 }
 
-/* The next version then has another writer, and does not claim to include the lost version. So it
- * merges correctly with any version that another peer has based on the lost one. */
+/* Without the lineage of the lost version, the next version gets another writer, and does not claim
+ * to include the lost one. So it merges correctly with any version that another peer has based on
+ * the lost one. */
 int job_abandon_before(struct job *job)
 {
 	struct name_state state;

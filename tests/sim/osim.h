@@ -137,7 +137,7 @@ void osim_cluster_clear(void);
 void osim_add_block(const struct cid *cid, const void *p, size_t n);
 void osim_add_pin(const char *name, const struct cid *cid);
 void osim_lose_block(const struct cid *cid);
-/* Pins a version, and retires the pins that it replaces. */
+/* Pins a version, and supersedes the pins that it replaces. */
 void osim_change_pins(const struct version_pin *version);
 const struct buf *osim_block(const uint8_t *cid, size_t cid_len); /* the block must exist */
 void osim_decode(const uint8_t *cid, size_t cid_len, struct unixfs *ret);

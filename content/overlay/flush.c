@@ -29,8 +29,9 @@ static const enum item_kind inode_kinds[] = { ITEM_INODE, ITEM_DRAFT };
 
 /* ---- noting ---- */
 
-/* The inode can have moved to another name since the snapshot, whose later version then counts. It
- * can also have been emptied, so that the built content is what its draft has replaced. */
+/* Records the CID of one built inode. If the inode has moved to another name since the snapshot, a
+ * later version of that name takes precedence. If the file has been emptied since, the built
+ * content is the one that its ITEM_DRAFT has saved. */
 static void note_inode(struct overlay *overlay, const struct built *built, uint64_t seq,
 		       bool has_times)
 {
@@ -47,13 +48,13 @@ static void note_inode(struct overlay *overlay, const struct built *built, uint6
 		inode.built.seq = seq;
 		if (!has_times && inode.touched)
 			inode.touched =
-			    redo_next(&overlay->log); /* a later version gets its time */
+			    redo_next(&overlay->log); /* A later version stores the mtime. */
 		redo_put_inode(&overlay->log, inode_kinds[i], &inode);
 	}
 }
 
-int retire_note(struct overlay *overlay, struct change *change, const struct build *build,
-		uint64_t seq, bool has_times)
+int flush_note(struct overlay *overlay, struct change *change, const struct build *build,
+	       uint64_t seq, bool has_times)
 {
 	const struct built *results = (const void *)build->results.data;
 	int r = 0;
@@ -71,7 +72,7 @@ int retire_note(struct overlay *overlay, struct change *change, const struct bui
 	return r < 0 ? r : commit_step(overlay, build->io, true);
 }
 
-/* ---- retiring ---- */
+/* ---- flushing ---- */
 
 static void set_base(struct overlay *overlay, uint64_t number, uint64_t seq)
 {
@@ -91,8 +92,9 @@ static void set_base(struct overlay *overlay, uint64_t number, uint64_t seq)
 	}
 }
 
-/* Adds the records that drop an entry if the version has it, and nothing below has changed since.
- * @folder: the new base of its folder; NULL for the root. */
+/* Adds the records that drop an entry, if the version @seq includes the entry and nothing below it
+ * has changed since. @folder is the new base of the entry's folder, or NULL for the root. Returns
+ * whether the entry is dropped. */
 static bool drop_entry(struct overlay *overlay, const struct item *item, uint64_t seq,
 		       const struct cid *folder)
 {
@@ -145,7 +147,7 @@ static bool has_drafts(const struct overlay *overlay, const struct change *chang
 	return false;
 }
 
-static int retire_name(struct overlay *overlay, struct change *change, const struct version_io *io)
+static int flush_name(struct overlay *overlay, struct change *change, const struct version_io *io)
 {
 	const struct item *top = entry_find(overlay->log.map, OVERLAY_ROOT, change->name);
 	struct name_state state;
@@ -179,7 +181,7 @@ static int retire_name(struct overlay *overlay, struct change *change, const str
 	return 0;
 }
 
-int retire_version(struct overlay *overlay, struct change *change, const struct version_io *io)
+int flush_version(struct overlay *overlay, struct change *change, const struct version_io *io)
 {
 	const uint64_t *numbers = (const void *)change->built.data;
 	const size_t n = change->built.len / sizeof(*numbers);
@@ -199,5 +201,5 @@ int retire_version(struct overlay *overlay, struct change *change, const struct 
 	 * bases back. */
 	if (r == 0 && n > 0)
 		r = io->sync_log(io->arg);
-	return r < 0 ? r : retire_name(overlay, change, io);
+	return r < 0 ? r : flush_name(overlay, change, io);
 }
