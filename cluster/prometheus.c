@@ -12,7 +12,7 @@
 #include "cluster/replicas/replicas.h"
 #include "cluster/shown.h"
 #include "cluster/tracker/tracker.h"
-#include "cluster/versions/versions.h"
+#include "folders/versions/versions.h"
 #include "ipfs/kubo.h"
 #include "util/clock.h"
 

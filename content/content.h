@@ -41,7 +41,7 @@ struct merged;
 #define CONTENT_ROOT 1       /* the node number of the folder files/ itself */
 #define CONTENT_NODE_BITS 56 /* Node numbers fit into this many bits. */
 
-/* The callbacks through which content/ uses the cluster. fs/versions.c implements them. */
+/* The callbacks through which content/ uses the cluster. folders/callbacks.c implements them. */
 struct content_cluster {
 	/* ---- callbacks that block, which only worker threads call ---- */
 

@@ -12,7 +12,7 @@
 #include "cluster/members/newcomer.h"
 #include "cluster/pins/change.h"
 #include "cluster/safety/complete.h"
-#include "cluster/versions/newcomer_steps.h"
+#include "folders/joining/newcomer_steps.h"
 #include "store/export.h"
 #include "util/container.h"
 #include "util/path.h"

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/versions/versions.h"
 #include "content/content.h"
+#include "folders/versions/versions.h"
 #include "types/name.h"
 #include "util/quote.h"
 

@@ -1,9 +1,9 @@
 /* Starts and stops content/ with the mount, and passes events of the peer to it. Loop thread. */
 #include "cluster/context/options.h"
 #include "cluster/context/request.h"
-#include "cluster/versions/versions.h"
 #include "content/content.h"
 #include "content/leases.h"
+#include "folders/versions/versions.h"
 #include "fs/internal.h"
 #include "fs/notifier.h"
 #include "util/clock.h"

@@ -9,7 +9,7 @@
  * 2. The peer has been alone so far, and meets another peer. The rule in newcomer_rule.h compares
  *    the claims of both, and decides that this peer is the one that joins.
  *
- * The cluster owns this module's state, which cluster/versions/newcomer_steps.h changes on the
+ * The cluster owns this module's state, which folders/joining/newcomer_steps.h changes on the
  * loop's thread.
  * Source: "Who joins whom" in docs/crdt.md.
  */

@@ -76,7 +76,7 @@ void cluster_compare_pins(struct cluster *cluster);
 
 /* ---- private to cluster/ ---- */
 
-/* How this peer relates to its cluster, as cluster/versions/newcomer_steps.h determines it. */
+/* How this peer relates to its cluster, as folders/joining/newcomer_steps.h determines it. */
 enum complete_role {
 	/* This peer belongs to a cluster. */
 	COMPLETE_AS_MEMBER,

@@ -10,7 +10,7 @@
 #include "cluster/replicas/no_copies_self.h"
 #include "cluster/shown.h"
 #include "cluster/tracker/tracker.h"
-#include "cluster/versions/folder_copies.h"
+#include "folders/copies/folder_copies.h"
 #include "fs/internal.h"
 #include "fs/ops/views.h"
 #include "store/notes.h"

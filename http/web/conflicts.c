@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "cluster/members/members_json.h"
-#include "cluster/versions/versions.h"
+#include "folders/versions/versions.h"
 #include "http/web/files.h"
 #include "http/web/web.h"
 

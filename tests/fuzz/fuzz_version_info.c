@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/versions/retention.h"
+#include "folders/versions/retention.h"
 #include "types/pin_pb.h"
 #include "types/version_info.h"
 #include "util/rfc3339.h"

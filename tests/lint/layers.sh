@@ -14,11 +14,11 @@ store: types util
 net: types util
 ipfs: types util
 consensus: store net types util
-cluster: consensus ipfs net store types util
+cluster: folders consensus ipfs net store types util
 content: ipfs store types util
-fs: cluster content store types util
-http: cluster content ipfs store types util
-daemon: util types gostore store net ipfs consensus cluster content fs http
+fs: folders cluster content store types util
+http: folders cluster content ipfs store types util
+daemon: util types gostore store net ipfs consensus cluster content folders fs http
 '
 
 # The same for subfolders.
@@ -35,11 +35,10 @@ cluster/tracker: cluster/context
 cluster/members: cluster/context cluster/tracker
 cluster/safety: cluster/context cluster/journal cluster/members cluster/tracker
 cluster/pins: cluster/context cluster/members cluster/safety cluster/tracker
-cluster/versions: cluster/context cluster/members cluster/pins cluster/safety cluster/tracker
-cluster/import: cluster/context cluster/journal cluster/members cluster/pins cluster/safety cluster/versions
+cluster/import: cluster/context cluster/journal cluster/members cluster/pins cluster/safety
 cluster/rpc: cluster/context cluster/members cluster/pins cluster/safety cluster/tracker
 cluster/replicas: cluster/context cluster/members cluster/pins cluster/rpc cluster/safety cluster/tracker
-cluster: cluster/context cluster/import cluster/journal cluster/members cluster/pins cluster/replicas cluster/rpc cluster/safety cluster/tracker cluster/versions
+cluster: cluster/context cluster/import cluster/journal cluster/members cluster/pins cluster/replicas cluster/rpc cluster/safety cluster/tracker
 consensus/raft/entries: consensus
 consensus/raft/messages:
 consensus/raft/storage:
@@ -88,10 +87,10 @@ cluster/safety/dumps.h
 cluster/safety/rights.h
 cluster/shown.h
 cluster/tracker/tracker.h
-cluster/versions/copies_line.h
-cluster/versions/folder_copies.h
-cluster/versions/newcomer_steps.h
-cluster/versions/versions.h
+folders/copies/copies_line.h
+folders/copies/folder_copies.h
+folders/joining/newcomer_steps.h
+folders/versions/versions.h
 '
 
 # HEADER (a regular expression): the folders that may include it.

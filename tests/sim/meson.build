@@ -9,7 +9,7 @@ test('versions', executable('test_versions_sim', 'sim_clock.c', 'test_versions_s
   'vsim_oracle.c', 'vsim_pinset.c', dependencies: [cluster_dep, sodium, cmocka]),
   suite: 'sim', protocol: 'tap', env: test_env, timeout: 120)
 test('overlay', executable('test_overlay_sim', 'osim_cluster.c', 'osim_disk.c', 'osim_early.c', 'osim_model.c', 'osim_peers.c', 'osim_programs.c', 'osim_stamps.c',
-  'sim_clock.c', '../../cluster/versions/heads.c',
+  'sim_clock.c', '../../folders/versions/heads.c',
   'test_overlay_sim.c', dependencies: [overlay_dep, sodium, cmocka]),
   suite: 'sim', protocol: 'tap', env: test_env, timeout: 120)
 test('merge', executable('test_merge_sim', 'msim_blocks.c', 'msim_judge.c', 'msim_parts.c', 'msim_pinset.c', 'msim_users.c',

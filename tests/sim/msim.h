@@ -17,8 +17,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cluster/versions/heads.h"
 #include "content/overlay/stamping.h"
+#include "folders/versions/heads.h"
 #include "tests/sim/sim_clock.h"
 #include "util/container.h"
 

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/import/restore.h"
+#include "folders/import/restore.h"
 #include "tests/sim/msim.h"
 
 #define COMMON_DATA 2 /* the first bytes are those that several users write */

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "cluster/versions/heads.h"
+#include "folders/versions/heads.h"
 #include "tests/sim/osim.h"
 #include "types/unixfs_names.h"
 #include "util/hash_table.h"

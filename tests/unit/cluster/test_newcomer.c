@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "cluster/members/newcomer_rule.h"
-#include "cluster/versions/own_pins.h"
+#include "folders/joining/own_pins.h"
 #include "util/container.h"
 
 static struct peerid peer_of(const char *text)

@@ -19,7 +19,7 @@ test('writers', executable('test_writers', 'test_writers.c',
 
 overlay_doubles = files('../../sim/osim_cluster.c', '../../sim/osim_disk.c', '../../sim/osim_early.c',
   '../../sim/osim_model.c', '../../sim/osim_peers.c', '../../sim/sim_clock.c',
-  '../../sim/osim_stamps.c', '../../../cluster/versions/heads.c', 'overlay_peer.c')
+  '../../sim/osim_stamps.c', '../../../folders/versions/heads.c', 'overlay_peer.c')
 foreach name : ['drafts', 'foreign_files', 'foreign_folders', 'merging', 'overlay_invariants', 'rebase', 'relabel', 'repeats']
   test(name, executable('test_' + name, 'test_' + name + '.c', overlay_doubles, dependencies: [overlay_dep, sodium, unit]),
     suite: one_thread, protocol: 'tap', env: test_env)

@@ -1,0 +1,279 @@
+/*
+ * A step reads some notes (collect), asks the holders of the present versions that are allocated
+ * elsewhere, and moves the notes that are not needed to the list of unpins (end_notes). That batch
+ * decides again, since the pinset can change meanwhile.
+ */
+#include "folders/copies/last_copy.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/context/context.h"
+#include "cluster/members/confirm.h"
+#include "cluster/safety/complete.h"
+#include "cluster/tracker/tracker.h"
+#include "folders/versions/sweep.h"
+#include "folders/versions/versions.h"
+#include "store/history.h"
+#include "store/notes.h"
+#include "util/clock.h"
+#include "util/container.h"
+
+#define LOG_AREA "files"
+#include "util/log.h"
+
+#define NOTES_AT_ONCE 256
+#define ROWS_AT_ONCE 4096 /* pins that a step reads for their names */
+#define ASK_MS 3000       /* between two questions to the holders */
+
+struct ending {
+	struct note note;
+	const struct confirm *question; /* about the present version; NULL: none is needed */
+};
+
+struct last_copy {
+	struct cluster *cluster;
+	struct note_place place;
+	int64_t started_ms, next_ask_ms;
+	int64_t awaited_move; /* at the start of the step */
+	bool running, again;
+	struct ending *endings; /* NOTES_AT_ONCE during a step */
+	size_t n;
+	struct confirms questions;
+	struct tracker_batch batch;
+};
+
+/* The history of the name of one note after the other. */
+struct reading {
+	struct history history;
+	char folder[NAME_FOLDER_MAX + 1];
+	size_t rows;
+	int64_t awaited_move;
+};
+
+static int read_fate(const struct store_txn *txn, const struct note *note, struct reading *reading,
+		     enum history_fate *ret)
+{
+	struct cid cid;
+
+	if (strcmp(reading->folder, note->folder) != 0) {
+		int r = history_read(txn, note->folder, &reading->history);
+
+		if (r < 0)
+			return r;
+		strcpy(reading->folder, note->folder);
+		reading->rows += reading->history.n;
+		reading->history.awaited_move = reading->awaited_move;
+	}
+	for (size_t i = reading->history.n;
+	     i-- > 0 && reading->history.entries[i].state == HISTORY_KEPT;) {
+		history_cid(&reading->history, &reading->history.entries[i], &cid);
+		if (cid_equal(&cid, &note->cid)) {
+			*ret = history_fate(&reading->history, &reading->history.entries[i]);
+			return 0;
+		}
+	}
+	return -ENOENT;
+}
+
+/* While an import is applied, or names are being indexed, a name can seem to be gone. */
+static bool has_all_names(const struct store_txn *txn)
+{
+	struct bulk_mark mark;
+
+	return store_info(txn)->names_after == 0 && bulk_mark_get(txn, &mark) == -ENOENT;
+}
+
+/* ---- writer's thread ---- */
+
+static bool is_handed_over(const struct ending *ending, const struct history *history)
+{
+	const struct confirm *question = ending->question;
+	struct cid present;
+
+	if (!question || question->pinned < question->needed)
+		return false;
+	history_cid(history, history_newest(history, NULL), &present);
+	return cid_equal(&present, &question->cid);
+}
+
+static int end_notes(struct store_txn *txn, struct tracker_batch *batch)
+{
+	const struct last_copy *last_copy = container_of(batch, struct last_copy, batch);
+	struct reading reading = { .awaited_move = last_copy->awaited_move };
+	enum history_fate fate;
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < last_copy->n && has_all_names(txn); i++) {
+		const struct ending *ending = &last_copy->endings[i];
+
+		r = read_fate(txn, &ending->note, &reading, &fate);
+		if (r == 0 && (fate == HISTORY_UNPIN || (fate == HISTORY_HAND_OVER &&
+							 is_handed_over(ending, &reading.history))))
+			r = notes_unpin(txn, &ending->note, clock_now_ns() + UNPIN_DELAY_NS);
+		r = r == -ENOENT ? 0 : r; /* a user has released it */
+	}
+	history_deinit(&reading.history);
+	return r;
+}
+
+/* ---- loop's thread ---- */
+
+static void end_step(struct last_copy *last_copy)
+{
+	confirms_clear(&last_copy->questions);
+	free(last_copy->endings);
+	last_copy->endings = NULL;
+	last_copy->n = 0;
+	last_copy->running = false;
+}
+
+static void on_ended(struct tracker_batch *batch, int status)
+{
+	struct last_copy *last_copy = container_of(batch, struct last_copy, batch);
+	struct cluster *cluster = last_copy->cluster;
+
+	if (status < 0)
+		log_warn("could not queue earlier versions to be unpinned: %s; retrying",
+			 strerror(-status));
+	end_step(last_copy);
+	if (status == 0 && last_copy->again)
+		last_copy_tick(cluster);
+	work_end(cluster);
+}
+
+static void on_answered(void *arg)
+{
+	struct last_copy *last_copy = arg;
+	bool any = false;
+
+	for (size_t i = 0; i < last_copy->n; i++) {
+		const struct confirm *question = last_copy->endings[i].question;
+
+		any |= !question || question->pinned >= question->needed;
+	}
+	if (!any || last_copy->cluster->closing) {
+		last_copy->again = false;
+		on_ended(&last_copy->batch, 0);
+		return;
+	}
+	last_copy->batch.fn = end_notes;
+	last_copy->batch.done = on_ended;
+	tracker_submit(last_copy->cluster->tracker, &last_copy->batch);
+}
+
+/* Adds the question whether the holders have the present version. NULL: not now. */
+static const struct confirm *add_question(struct last_copy *last_copy, const struct store_txn *txn,
+					  const struct history *history)
+{
+	const struct confirm *question = NULL;
+	struct cid cid;
+	struct pin pin;
+
+	if (!last_copy->cluster->rpc || last_copy->questions.n == CONFIRMS_MAX ||
+	    clock_mono_ms() < last_copy->next_ask_ms)
+		return NULL;
+	history_cid(history, history_newest(history, NULL), &cid);
+	pin_init(&pin);
+	if (pinset_read(txn, &cid, &pin, NULL) == 0)
+		question = confirms_add_pin(&last_copy->questions, last_copy->cluster, &pin);
+	pin_deinit(&pin);
+	return question;
+}
+
+/* Changes on this disk take their unchanged files from the version that they were made to. */
+static void spare_bases(struct last_copy *last_copy)
+{
+	struct buf bases = BUF_INIT(0);
+	const int r = versions_unstored_bases(last_copy->cluster, &bases);
+	const struct cid *cids = (const void *)bases.data;
+	size_t kept = 0;
+
+	for (size_t i = 0; r == 0 && i < last_copy->n; i++) {
+		bool is_base = false;
+
+		for (size_t k = 0; !is_base && k < bases.len / sizeof(*cids); k++)
+			is_base = cid_equal(&cids[k], &last_copy->endings[i].note.cid);
+		if (!is_base)
+			last_copy->endings[kept++] = last_copy->endings[i];
+	}
+	last_copy->n = kept;
+	buf_deinit(&bases);
+}
+
+static void collect(struct last_copy *last_copy, const struct store_txn *txn)
+{
+	struct reading reading = { .awaited_move = last_copy->awaited_move };
+	enum history_fate fate;
+	struct note note;
+	int r = 0;
+
+	while (r == 0 && last_copy->n < NOTES_AT_ONCE && reading.rows < ROWS_AT_ONCE &&
+	       (r = notes_next(txn, NOTE_KEPT, NULL, &last_copy->place, &note)) == 0) {
+		const struct confirm *question;
+
+		if (read_fate(txn, &note, &reading, &fate) < 0 || fate == HISTORY_KEEP)
+			continue;
+		question = fate == HISTORY_HAND_OVER
+			       ? add_question(last_copy, txn, &reading.history)
+			       : NULL;
+		if (fate == HISTORY_HAND_OVER && !question)
+			continue;
+		if (!last_copy->endings)
+			last_copy->endings = calloc(NOTES_AT_ONCE, sizeof(*last_copy->endings));
+		if (last_copy->endings)
+			last_copy->endings[last_copy->n++] = (struct ending){ note, question };
+	}
+	last_copy->again = r == 0;
+	if (r == -ENOENT)
+		last_copy->place = (struct note_place){ 0 };
+	history_deinit(&reading.history);
+}
+
+void last_copy_tick(struct cluster *cluster)
+{
+	struct last_copy *last_copy = cluster->last_copy;
+	struct store_txn *txn;
+
+	last_copy->again = true;
+	if (last_copy->running || !cluster->tracker || cluster->closing ||
+	    cluster_importing(cluster) || store_read(cluster->opt.store, &txn) < 0)
+		return;
+	last_copy->awaited_move = sweep_awaited_move(cluster);
+	if (has_all_names(txn))
+		collect(last_copy, txn);
+	store_read_end(txn);
+	/* The changes that this peer lacks can bring the name back. */
+	if (last_copy->n > 0 &&
+	    cluster_is_behind(cluster, clock_mono_ms() - last_copy->started_ms < TRACKER_BEHIND_MS))
+		last_copy->n = 0;
+	if (last_copy->n > 0)
+		spare_bases(last_copy);
+	if (last_copy->n == 0) {
+		end_step(last_copy);
+		return;
+	}
+	last_copy->running = true;
+	work_begin(cluster);
+	if (last_copy->questions.n > 0)
+		last_copy->next_ask_ms = clock_mono_ms() + ASK_MS;
+	if (last_copy->questions.n == 0 ||
+	    !confirms_ask(&last_copy->questions, cluster, on_answered, last_copy))
+		on_answered(last_copy);
+}
+
+int last_copy_new(struct cluster *cluster)
+{
+	cluster->last_copy = calloc(1, sizeof(*cluster->last_copy));
+	if (!cluster->last_copy)
+		return -ENOMEM;
+	cluster->last_copy->cluster = cluster;
+	cluster->last_copy->started_ms = clock_mono_ms();
+	return 0;
+}
+
+void last_copy_free(struct cluster *cluster)
+{
+	free(cluster->last_copy);
+}

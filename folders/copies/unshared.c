@@ -1,0 +1,332 @@
+/*
+ * A step reads some notes (collect), asks the members that are up and are to hold their versions,
+ * and deletes the notes that have ended. A version that was made while no other member was up has
+ * no other allocations: the step gives it some as soon as it can.
+ */
+#include "folders/copies/unshared.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/context/context.h"
+#include "cluster/members/confirm.h"
+#include "cluster/members/seen.h"
+#include "cluster/pins/change.h"
+#include "cluster/tracker/tracker.h"
+#include "folders/versions/versions.h"
+#include "store/notes.h"
+#include "util/clock.h"
+#include "util/container.h"
+
+#define LOG_AREA "files"
+#include "util/log.h"
+
+#define READ_MAX 1024 /* notes per step */
+#define ALLOCATE_MS 10000
+
+struct unshared {
+	struct cluster *cluster;
+	struct note_place place;
+	bool running, again, allocating;
+	unsigned adding; /* notes that wait for the writer */
+	int64_t next_allocate_ms;
+	struct buf ended;                /* struct note */
+	struct note asked[CONFIRMS_MAX]; /* the notes of the questions */
+	struct confirms questions;
+	struct tracker_batch batch;
+};
+
+/* Reads the pin of a note. -ENOENT: it is no present version of that name for several members. */
+static int read_pin(const struct store_txn *txn, const struct note *note, struct pin *ret)
+{
+	char folder[NAME_FOLDER_MAX + 1];
+	int r;
+
+	pin_reset(ret);
+	r = pinset_read(txn, &note->cid, ret, NULL);
+	if (r < 0)
+		return r;
+	name_folder(ret->name.p, ret->name.n, folder);
+	if (version_pin_is_earlier(ret) || ret->replication_max == 1)
+		return -ENOENT;
+	return strcmp(folder, note->folder) == 0 ? 0 : -ENOENT;
+}
+
+/* ---- any thread ---- */
+
+int versions_each_unshared(const struct store_txn *txn, int (*each)(void *arg, const char *folder),
+			   void *arg)
+{
+	struct note_place place = { 0 };
+	struct note note;
+	struct pin pin;
+	int r = 0;
+
+	pin_init(&pin);
+	while (r == 0 && notes_next(txn, NOTE_UNSHARED, NULL, &place, &note) == 0)
+		if (read_pin(txn, &note, &pin) == 0)
+			r = each(arg, note.folder);
+	pin_deinit(&pin);
+	return r;
+}
+
+static int count_one(void *arg, const char *folder)
+{
+	++*(uint64_t *)arg;
+	return 0;
+}
+
+uint64_t versions_unshared(const struct store_txn *txn)
+{
+	uint64_t n = 0;
+
+	versions_each_unshared(txn, count_one, &n);
+	return n;
+}
+
+/* ---- a new note ---- */
+
+struct addition {
+	struct tracker_batch batch;
+	struct cluster *cluster;
+	struct note note;
+};
+
+static int add_note(struct store_txn *txn, struct tracker_batch *batch)
+{
+	return notes_put(txn, &container_of(batch, struct addition, batch)->note);
+}
+
+static void on_added(struct tracker_batch *batch, int status)
+{
+	struct addition *addition = container_of(batch, struct addition, batch);
+	struct cluster *cluster = addition->cluster;
+
+	if (status < 0)
+		log_warn("could not note that no other peer has files/%s yet: %s",
+			 addition->note.folder, strerror(-status));
+	cluster->unshared->adding--;
+	free(addition);
+	work_end(cluster);
+}
+
+/* If this peer is no holder, the version does not count as stored before another member has it. */
+static bool needs_note(struct cluster *cluster, const struct cid *cid, struct note *ret)
+{
+	struct store_txn *txn;
+	struct pin pin;
+	bool needs;
+
+	if (store_read(cluster->opt.store, &txn) < 0)
+		return false;
+	pin_init(&pin);
+	needs = pinset_read(txn, cid, &pin, NULL) == 0 && pin.type == PIN_TYPE_DATA &&
+		pin.replication_max != 1 && pin_is_for(&pin, &cluster->opt.self);
+	if (needs) {
+		ret->kind = NOTE_UNSHARED;
+		name_folder(pin.name.p, pin.name.n, ret->folder);
+		cid_copy(&ret->cid, cid);
+	}
+	pin_deinit(&pin);
+	store_read_end(txn);
+	return needs;
+}
+
+void unshared_note(struct cluster *cluster, const struct cid *cid)
+{
+	struct addition *addition;
+
+	seen_tick(cluster); /* a member may have joined within this second */
+	if (!cluster->tracker || seen_holders(cluster, NULL, NULL) == 0)
+		return;
+	addition = calloc(1, sizeof(*addition));
+	if (!addition || !needs_note(cluster, cid, &addition->note)) {
+		free(addition);
+		return;
+	}
+	addition->cluster = cluster;
+	addition->batch.fn = add_note;
+	addition->batch.done = on_added;
+	cluster->unshared->adding++;
+	work_begin(cluster);
+	tracker_submit(cluster->tracker, &addition->batch);
+}
+
+/* ---- steps ---- */
+
+static int delete_notes(struct store_txn *txn, struct tracker_batch *batch)
+{
+	const struct unshared *unshared = container_of(batch, struct unshared, batch);
+	const struct note *notes = (const void *)unshared->ended.data;
+	int r = 0;
+
+	for (size_t i = 0; (r == 0 || r == -ENOENT) && i < unshared->ended.len / sizeof(*notes);
+	     i++)
+		r = notes_del(txn, &notes[i]);
+	return r == -ENOENT ? 0 : r;
+}
+
+static void end_step(struct tracker_batch *batch, int status)
+{
+	struct unshared *unshared = container_of(batch, struct unshared, batch);
+	const bool continues = status == 0 && unshared->again && unshared->ended.len > 0;
+	struct cluster *cluster = unshared->cluster;
+
+	buf_deinit(&unshared->ended);
+	unshared->running = false;
+	if (continues)
+		unshared_tick(cluster);
+	work_end(cluster);
+}
+
+static void on_answered(void *arg)
+{
+	struct unshared *unshared = arg;
+
+	for (size_t i = 0; i < unshared->questions.n; i++) {
+		const struct confirm *question = &unshared->questions.v[i];
+
+		/* A peer that uses the same Kubo adds no copy. */
+		if (question->pinned > question->shared)
+			buf_append(&unshared->ended, &unshared->asked[i],
+				   sizeof(unshared->asked[i]));
+	}
+	confirms_clear(&unshared->questions);
+	if (unshared->ended.len == 0 || unshared->cluster->closing) {
+		end_step(&unshared->batch, 0);
+		return;
+	}
+	unshared->batch.fn = delete_notes;
+	unshared->batch.done = end_step;
+	tracker_submit(unshared->cluster->tracker, &unshared->batch);
+}
+
+static void on_allocated(struct cluster_request *rq, int status)
+{
+	struct unshared *unshared = rq->arg;
+
+	unshared->allocating = false;
+	if (status < 0 || cluster_change_of(rq)->pinned == 0)
+		unshared->next_allocate_ms = clock_mono_ms() + ALLOCATE_MS;
+	cluster_request_free(rq);
+}
+
+static void add_to_allocate(struct unshared *unshared, const struct cid *cid,
+			    struct cluster_request **rq)
+{
+	if (unshared->allocating || clock_mono_ms() < unshared->next_allocate_ms)
+		return;
+	if (!*rq) {
+		*rq = cluster_change_new(CONFIRMS_MAX);
+		if (!*rq)
+			return;
+		(*rq)->n_items = 0;
+	}
+	if ((*rq)->n_items < CONFIRMS_MAX)
+		cid_copy(&(*rq)->items[(*rq)->n_items++].pin.cid, cid);
+}
+
+/* Asks those of the members @up that are to hold the pin. */
+static void add_question(struct unshared *unshared, const struct note *note, const struct pin *pin,
+			 const struct buf *up, struct cluster_request **allocate)
+{
+	const struct peerid *peers = (const void *)up->data;
+	struct buf holders = BUF_INIT(0);
+
+	for (size_t i = 0; i < up->len / sizeof(*peers); i++)
+		if (pin_is_for(pin, &peers[i]))
+			buf_append(&holders, &peers[i], sizeof(*peers));
+	if (holders.len > 0) {
+		unshared->asked[unshared->questions.n] = *note;
+		confirms_add(&unshared->questions, &note->cid, (const void *)holders.data,
+			     holders.len / sizeof(*peers), 1);
+	} else if (up->len > 0 && (int64_t)pin->n_allocations < pin->replication_max &&
+		   pin->n_allocations == 1) {
+		add_to_allocate(unshared, &note->cid, allocate);
+	}
+	buf_deinit(&holders);
+}
+
+static void collect(struct unshared *unshared, const struct store_txn *txn,
+		    struct cluster_request **allocate)
+{
+	struct buf up = BUF_INIT(0);
+	const bool is_alone = seen_holders(unshared->cluster, &up, NULL) == 0;
+	struct note note;
+	struct pin pin;
+	int r = 0;
+
+	pin_init(&pin);
+	for (unsigned i = 0; i < READ_MAX && unshared->questions.n < CONFIRMS_MAX; i++) {
+		r = notes_next(txn, NOTE_UNSHARED, NULL, &unshared->place, &note);
+		if (r < 0)
+			break;
+		r = is_alone ? -ENOENT : read_pin(txn, &note, &pin);
+		if (r == 0)
+			add_question(unshared, &note, &pin, &up, allocate);
+		else if (r == -ENOENT)
+			buf_append(&unshared->ended, &note, sizeof(note));
+		r = 0;
+	}
+	unshared->again = r == 0;
+	if (r == -ENOENT)
+		unshared->place = (struct note_place){ 0 };
+	pin_deinit(&pin);
+	buf_deinit(&up);
+}
+
+void unshared_tick(struct cluster *cluster)
+{
+	struct unshared *unshared = cluster->unshared;
+	struct cluster_request *allocate = NULL;
+	struct store_txn *txn;
+
+	if (unshared->running || !cluster->tracker || !cluster->rpc || cluster->closing ||
+	    cluster_importing(cluster) || store_read(cluster->opt.store, &txn) < 0)
+		return;
+	collect(unshared, txn, &allocate);
+	store_read_end(txn);
+	if (allocate) {
+		cluster_change_of(allocate)->kind = CHANGE_REPIN;
+		allocate->done = on_allocated;
+		allocate->arg = unshared;
+		unshared->allocating = true;
+		cluster_post(cluster, allocate);
+	}
+	unshared->running = true;
+	work_begin(cluster);
+	if (unshared->questions.n == 0 ||
+	    !confirms_ask(&unshared->questions, cluster, on_answered, unshared))
+		on_answered(unshared);
+}
+
+bool versions_are_being_shared(struct cluster *cluster)
+{
+	struct buf up = BUF_INIT(0);
+	struct store_txn *txn;
+	bool waits = cluster->unshared->adding > 0;
+
+	seen_holders(cluster, &up, NULL);
+	if (!waits && up.len > 0 && store_read(cluster->opt.store, &txn) == 0) {
+		waits = versions_unshared(txn) > 0;
+		store_read_end(txn);
+		unshared_tick(cluster);
+	}
+	buf_deinit(&up);
+	return waits;
+}
+
+int unshared_new(struct cluster *cluster)
+{
+	cluster->unshared = calloc(1, sizeof(*cluster->unshared));
+	if (!cluster->unshared)
+		return -ENOMEM;
+	cluster->unshared->cluster = cluster;
+	return 0;
+}
+
+void unshared_free(struct cluster *cluster)
+{
+	free(cluster->unshared);
+}

@@ -1,0 +1,152 @@
+#include "folders/import/stamped_set.h"
+
+#include "types/version_info.h"
+#include "util/array.h"
+#include "util/order.h"
+
+struct record_head {
+	uint32_t len; /* the length of the lineage that follows */
+	bool is_present;
+};
+
+struct writer_key {
+	uint64_t writer; /* comes first, for uint64_compare */
+	uint64_t at;     /* the offset of the record */
+};
+
+void stamped_set_deinit(struct stamped_set *set)
+{
+	buf_deinit(&set->records);
+	buf_deinit(&set->keys);
+}
+
+static int add_record(struct stamped_set *set, const struct lineage *lineage, bool is_present)
+{
+	const size_t at = set->records.len, keys_len = set->keys.len;
+	struct record_head head = { .is_present = is_present };
+	int r = buf_append(&set->records, &head, sizeof(head));
+
+	if (r == 0)
+		r = lineage_encode(lineage, &set->records);
+	for (size_t i = 0; r == 0 && i < lineage->n_seen; i++) {
+		const struct writer_key key = { lineage->seen[i].last.writer, at };
+
+		r = buf_append(&set->keys, &key, sizeof(key));
+	}
+	if (r < 0) {
+		set->records.len = at;
+		set->keys.len = keys_len;
+		return r;
+	}
+	head.len = (uint32_t)(set->records.len - at - sizeof(head));
+	memcpy(set->records.data + at, &head, sizeof(head));
+	set->is_sorted = false;
+	set->has_origins |= lineage_has_origin(lineage);
+	return 0;
+}
+
+int stamped_set_add(struct stamped_set *set, const struct pin *pin)
+{
+	struct lineage lineage = { .n_seen = 0 };
+	int r = lineage_read(pin, &lineage);
+
+	if (r == 1)
+		r = add_record(set, &lineage, !version_pin_is_earlier(pin));
+	lineage_deinit(&lineage);
+	return r;
+}
+
+static struct record_head head_at(const struct stamped_set *set, size_t at)
+{
+	struct record_head head;
+
+	memcpy(&head, set->records.data + at, sizeof(head));
+	return head;
+}
+
+static int read_record(const struct stamped_set *set, size_t at, struct restore_version *ret)
+{
+	const struct record_head head = head_at(set, at);
+
+	*ret = (struct restore_version){ .is_present = head.is_present };
+	return lineage_decode(set->records.data + at + sizeof(head), head.len, &ret->lineage);
+}
+
+int stamped_set_next_present(const struct stamped_set *set, size_t *at, struct cid *ret)
+{
+	while (*at < set->records.len) {
+		const size_t start = *at;
+		const struct record_head head = head_at(set, start);
+		struct restore_version version;
+		int r;
+
+		*at += sizeof(head) + head.len;
+		if (!head.is_present)
+			continue;
+		r = read_record(set, start, &version);
+		if (r < 0)
+			return r;
+		cid_copy(ret, &version.lineage.cid);
+		lineage_deinit(&version.lineage);
+		return 1;
+	}
+	return 0;
+}
+
+/* Appends the places of the records that have @writer, each as a uint64_t. */
+static int find_writer(const struct stamped_set *set, uint64_t writer, struct buf *places)
+{
+	const struct writer_key *keys = (const void *)set->keys.data;
+	const size_t n = set->keys.len / sizeof(*keys);
+	size_t low = 0, high = n;
+	int r = 0;
+
+	while (low < high) {
+		const size_t middle = low + (high - low) / 2;
+
+		if (keys[middle].writer < writer)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	for (; r == 0 && low < n && keys[low].writer == writer; low++)
+		r = buf_append(places, &keys[low].at, sizeof(keys[low].at));
+	return r;
+}
+
+int stamped_set_find(struct stamped_set *set, const struct lineage *lineage,
+		     struct restore_versions *ret)
+{
+	struct buf found = BUF_INIT(0);
+	uint64_t *places;
+	size_t n;
+	int r = 0;
+
+	if (!set->is_sorted && set->keys.len > 0)
+		qsort(set->keys.data, set->keys.len / sizeof(struct writer_key),
+		      sizeof(struct writer_key), uint64_compare);
+	set->is_sorted = true;
+	for (size_t i = 0; r == 0 && i < lineage->n_seen; i++)
+		r = find_writer(set, lineage->seen[i].last.writer, &found);
+	places = (void *)found.data;
+	n = found.len / sizeof(*places);
+	if (n > 1)
+		qsort(places, n, sizeof(*places), uint64_compare);
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		if (i > 0 && places[i] == places[i - 1])
+			continue;
+		r = array_room(ret->v, ret->n);
+		if (r == 0)
+			r = read_record(set, (size_t)places[i], &ret->v[ret->n]);
+		ret->n += r == 0;
+	}
+	buf_deinit(&found);
+	return r;
+}
+
+void stamped_set_free_found(struct restore_versions *found)
+{
+	for (size_t i = 0; i < found->n; i++)
+		lineage_deinit(&found->v[i].lineage);
+	free(found->v);
+}

@@ -1,0 +1,52 @@
+/*
+ * A set of stamped pins: versions of folders in files/ that have a lineage (a version vector, see
+ * types/lineage.h). A lineage lists writers, the IDs under which peers have made the folder's
+ * versions (types/stamp.h). Versions of one folder have writers in common, so the set uses the
+ * writers as its index to find the other versions of a folder.
+ *
+ * A version is either current or earlier. An earlier version is one that is still pinned although
+ * it has been replaced or removed. For each pin, the set stores only a copy of the lineage and
+ * whether the version is current.
+ *
+ * One thread at a time uses a set.
+ */
+#pragma once
+
+#include "folders/import/restore.h"
+
+/* A zeroed struct is an empty set. */
+struct stamped_set {
+	struct buf records; /* for each pin, a header and its encoded lineage */
+	struct buf keys;    /* the index: one entry for each writer of each record */
+	bool is_sorted;     /* @keys is sorted by writer. */
+	/* True if a folder in the set began as an ordinary pin, which a user then edited in files/.
+	 * That pin is the folder's oldest state, but has no lineage. So if this flag is set,
+	 * importing a pin without a lineage can also roll a folder back. */
+	bool has_origins;
+};
+
+/* Returns whether the set has no pins. */
+static inline bool stamped_set_is_empty(const struct stamped_set *set)
+{
+	return set->records.len == 0;
+}
+
+/* Frees the contents of @set. */
+void stamped_set_deinit(struct stamped_set *set);
+
+/* Adds @pin if it has a lineage, and ignores it otherwise. Returns 0 or -ENOMEM. */
+int stamped_set_add(struct stamped_set *set, const struct pin *pin);
+
+/* Iterates over the current versions in @set. The caller sets the cursor *@at to 0 before the first
+ * call. Each call copies the root CID of the next current version to @ret. Returns 1 if there was a
+ * next version, 0 at the end, or -ENOMEM. */
+int stamped_set_next_present(const struct stamped_set *set, size_t *at, struct cid *ret);
+
+/* Fills @ret with the versions that have a writer in common with @lineage. @ret must be empty
+ * before the call. Returns 0 or -ENOMEM. In both cases, the caller frees @ret with
+ * stamped_set_free_found. */
+int stamped_set_find(struct stamped_set *set, const struct lineage *lineage,
+		     struct restore_versions *ret);
+
+/* Frees the result of stamped_set_find. */
+void stamped_set_free_found(struct restore_versions *found);

@@ -1,0 +1,460 @@
+#include "folders/joining/newcomer_steps.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/context/context.h"
+#include "cluster/context/state_file.h"
+#include "cluster/members/members.h"
+#include "cluster/members/newcomer.h"
+#include "cluster/members/newcomer_rule.h"
+#include "cluster/members/seen.h"
+#include "cluster/safety/complete.h"
+#include "folders/joining/own_names.h"
+#include "types/hash.h"
+#include "util/clock.h"
+#include "util/path.h"
+#include "util/timer.h"
+
+#define LOG_AREA "members"
+#include "util/log.h"
+
+#define STATE_FILE "membership"
+#define STATE_BYTES_MAX (64u << 20) /* It lists the renamed folders. */
+#define SECRET_MARK_LEN 16
+
+/* After a connection or a step of joining, the next steps do not wait for the tick. */
+#define POLL_MS 50
+#define POLLING_MS 5000
+/* Within this time, the ping of a connected peer arrives, and running peers with known addresses
+ * are connected. */
+#define MEETING_MS timer_ms("join_meeting", 3000)
+/* If nothing arrives from connected members for this time, joining continues with what is here. */
+#define STALLED_MS timer_ms("join_stalled", 30000)
+/* A peer that is found within this time after the first start with a secret had it before. */
+#define FOUND_AT_ONCE_S 10
+
+struct newcomer_steps {
+	struct newcomer_claim *claim; /* It belongs to members/newcomer.c. */
+	atomic_bool pauses_files;
+	char secret_mark[SECRET_MARK_LEN + 1]; /* It identifies the cluster of the state. */
+	struct own_names *names;
+	uv_timer_t *poll; /* NULL: the peer is offline, or is closing. */
+
+	/* These are times of the loop. */
+	uint64_t poll_until_ms;
+	uint64_t met_ms;      /* Peers have been connected since then; 0: none is. */
+	uint64_t progress_ms; /* Joining has made progress at that time, or has ended. */
+
+	uint64_t revision; /* The pinset had this one at @progress_ms. */
+	bool is_fitting;   /* The pins of the cluster have arrived. */
+};
+
+/* ---- the state ---- */
+
+static void mark_secret(const struct cluster_config *config, char ret[SECRET_MARK_LEN + 1])
+{
+	static const char purpose[] = "pinfs membership";
+	uint8_t mac[HASH_HMAC_MAX];
+
+	hash_hmac(256, config->secret, config->has_secret ? sizeof(config->secret) : 0, purpose,
+		  sizeof(purpose), mac);
+	for (size_t i = 0; i < SECRET_MARK_LEN / 2; i++)
+		snprintf(ret + 2 * i, 3, "%02x", mac[i]);
+}
+
+static int save(void *arg)
+{
+	const struct cluster *cluster = arg;
+	const struct newcomer_steps *steps = cluster->newcomer_steps;
+	json_t *doc = json_pack("{ss}", "cluster", steps->secret_mark);
+	struct err e = { 0 };
+	int r = doc ? newcomer_claim_write(steps->claim, doc) : -ENOMEM;
+
+	if (r == 0)
+		r = own_names_write(steps->names, doc);
+	r = state_file_write(cluster, STATE_FILE, r == 0 ? doc : NULL, &e);
+	if (r < 0)
+		log_warn("could not save whether this peer has joined a cluster: %s", e.msg);
+	json_decref(doc);
+	return r;
+}
+
+static void set_role(struct cluster *cluster)
+{
+	const struct newcomer_claim *claim = cluster->newcomer_steps->claim;
+
+	if (claim->stage == CLAIM_JOINING)
+		complete_set_role(cluster, COMPLETE_AS_NEWCOMER);
+	else if (claim->stage == CLAIM_ALONE && !claim->has_address)
+		complete_set_role(cluster, COMPLETE_AS_LONE);
+	else
+		complete_set_role(cluster, COMPLETE_AS_MEMBER);
+}
+
+static void enter(struct cluster *cluster, enum newcomer_state state)
+{
+	newcomer_set_state(cluster, state);
+	cluster->newcomer_steps->progress_ms = uv_now(cluster->opt.loop);
+	set_role(cluster);
+}
+
+/* Enters a state while the peer runs. The history is announced if it was withheld until now. */
+static void advance(struct cluster *cluster, enum newcomer_state state)
+{
+	enter(cluster, state);
+	save(cluster);
+	newcomer_publish(cluster);
+	if (!newcomer_withholds(cluster) && cluster->consensus->ops->announce)
+		cluster->consensus->ops->announce(cluster->consensus);
+}
+
+/* ---- meeting the first member ---- */
+
+struct meeting {
+	size_t connected; /* This counts all peers, including non-members. */
+	struct buf members;
+};
+
+struct met_member {
+	struct peerid peer;
+	bool is_pinfs;
+};
+
+static bool note_member(void *arg, const struct member *member)
+{
+	struct meeting *meeting = arg;
+	const struct met_member met = { member->peer, !member_runs_another(member) };
+
+	meeting->connected += member->connected;
+	if (member->connected && member->trusted)
+		buf_append(&meeting->members, &met, sizeof(met));
+	return true;
+}
+
+/* The caller frees the members. In raft mode, they are only those of the peerset. */
+static struct meeting find_connected(struct cluster *cluster)
+{
+	struct meeting meeting = { .members = BUF_INIT(0) };
+	struct met_member *all;
+	size_t kept = 0;
+
+	members_each(cluster->members, note_member, &meeting);
+	all = (struct met_member *)(void *)meeting.members.data;
+	for (size_t i = 0; i < meeting.members.len / sizeof(*all); i++)
+		if (cluster_is_participant(cluster, &all[i].peer))
+			all[kept++] = all[i];
+	meeting.members.len = kept * sizeof(*all);
+	if (cluster_has_peerset(cluster))
+		meeting.connected = kept;
+	return meeting;
+}
+
+static void parse_ping(void *arg, const struct metric *ping)
+{
+	if (ping->value_len > 0)
+		*(json_t **)arg = json_loadb(ping->value, ping->value_len, 0, NULL);
+}
+
+/* False: the member may make a claim, but its ping has not arrived. */
+static bool read_claim(struct cluster *cluster, const struct met_member *member,
+		       struct newcomer_claim *ret)
+{
+	json_t *ping = NULL;
+	bool is_known;
+
+	monitor_find(cluster->monitor, MONITOR_PING, &member->peer, parse_ping, &ping);
+	is_known = ping || !member->is_pinfs;
+	*ret = newcomer_claim_read(ping, &member->peer);
+	json_decref(ping);
+	return is_known;
+}
+
+static bool was_first(struct cluster *cluster, const struct peerid *other)
+{
+	return host_has_dialled(cluster->host, other) &&
+	       llabs(clock_now_s() - cluster->newcomer_steps->claim->since_s) <= FOUND_AT_ONCE_S;
+}
+
+static void begin_joining(struct cluster *cluster, const struct peerid *member)
+{
+	log_info("this peer joins the cluster of peer %s", peerid_text(member).s);
+	cluster->newcomer_steps->claim->joined = *member;
+	advance(cluster, NEWCOMER_JOINING);
+}
+
+/* Invariant: the peer stays alone for at most MEETING_MS after another one has connected. A peer
+ * that was given an address waits that long for a member that it is to join. */
+static void meet(struct cluster *cluster, const struct meeting *meeting)
+{
+	const struct met_member *members = (const void *)meeting->members.data;
+	const size_t n = meeting->members.len / sizeof(*members);
+	struct newcomer_steps *steps = cluster->newcomer_steps;
+	bool waits = steps->claim->has_address, is_joined = false, all_are_new = n > 0;
+
+	for (size_t i = 0; i < n; i++) {
+		struct newcomer_claim other;
+		enum newcomer_verdict verdict;
+
+		if (!read_claim(cluster, &members[i], &other)) {
+			waits = true;
+			all_are_new = false;
+			continue;
+		}
+		verdict = newcomer_decide(steps->claim, &other, was_first(cluster, &other.peer));
+		if (verdict == VERDICT_JOINS) {
+			begin_joining(cluster, &other.peer);
+			return;
+		}
+		is_joined |= verdict == VERDICT_IS_JOINED;
+		all_are_new &= other.stage != CLAIM_SILENT;
+	}
+	if (waits && !is_joined && uv_now(cluster->opt.loop) - steps->met_ms < (uint64_t)MEETING_MS)
+		return;
+	if (all_are_new)
+		complete_found(cluster);
+	advance(cluster, NEWCOMER_MEMBER);
+}
+
+/* ---- joining ---- */
+
+static void poll_soon(struct cluster *cluster);
+
+static bool has_stalled(struct cluster *cluster)
+{
+	struct newcomer_steps *steps = cluster->newcomer_steps;
+	const uint64_t now_ms = uv_now(cluster->opt.loop);
+	struct store_info info;
+
+	if (store_info_read(cluster->opt.store, &info) == 0 && info.revision != steps->revision) {
+		steps->revision = info.revision;
+		steps->progress_ms = now_ms;
+	}
+	if (steps->progress_ms < steps->met_ms)
+		steps->progress_ms = steps->met_ms;
+	return now_ms - steps->progress_ms >= (uint64_t)STALLED_MS;
+}
+
+static void join(struct cluster *cluster, const struct meeting *meeting)
+{
+	const struct met_member *members = (const void *)meeting->members.data;
+	struct newcomer_steps *steps = cluster->newcomer_steps;
+	struct err e = { 0 };
+	int r;
+
+	if (!steps->is_fitting && meeting->members.len == 0)
+		return;
+	if (!steps->is_fitting) {
+		if (steps->claim->joined.len == 0)
+			begin_joining(cluster, &members[0].peer);
+		if (!complete_has_joined(cluster) && !has_stalled(cluster))
+			return;
+		steps->is_fitting = true;
+		atomic_store(&steps->pauses_files, true);
+		steps->progress_ms = uv_now(cluster->opt.loop);
+	}
+	r = own_names_fit(steps->names, &e);
+	if (r == -EINPROGRESS)
+		poll_soon(cluster);
+	if (r == -EINPROGRESS || (r < 0 && !has_stalled(cluster)))
+		return;
+	if (r < 0)
+		log_warn("could not rename the folders of this peer whose names the cluster has: "
+			 "%s. Both stay, and health/problems names them",
+			 e.msg);
+	advance(cluster, NEWCOMER_JOINED);
+	log_info("this peer has joined the cluster");
+}
+
+static bool must_pause_files(struct cluster *cluster)
+{
+	const struct newcomer_steps *steps = cluster->newcomer_steps;
+
+	switch (newcomer_state(cluster)) {
+	case NEWCOMER_JOINING:
+		return steps->met_ms > 0 || steps->is_fitting ||
+		       own_names_have_begun(steps->names) ||
+		       !path_lacks(cluster->opt.config_folder, NEWCOMER_PINS_FILE);
+	case NEWCOMER_JOINED:
+		return uv_now(cluster->opt.loop) - steps->progress_ms < (uint64_t)STALLED_MS &&
+		       !path_lacks(cluster->opt.config_folder, NEWCOMER_PINS_FILE);
+	default:
+		return false;
+	}
+}
+
+void newcomer_steps_tick(struct cluster *cluster)
+{
+	struct newcomer_steps *steps = cluster->newcomer_steps;
+	struct meeting meeting;
+
+	if (!steps->poll)
+		return;
+	if (newcomer_withholds(cluster)) {
+		set_role(cluster); /* A user may have given an address. */
+		meeting = find_connected(cluster);
+		if (meeting.connected == 0)
+			steps->met_ms = 0;
+		else if (steps->met_ms == 0)
+			steps->met_ms = uv_now(cluster->opt.loop);
+		if (newcomer_state(cluster) == NEWCOMER_ALONE && meeting.connected > 0)
+			meet(cluster, &meeting);
+		if (newcomer_state(cluster) == NEWCOMER_JOINING)
+			join(cluster, &meeting);
+		buf_deinit(&meeting.members);
+	}
+	atomic_store(&steps->pauses_files, must_pause_files(cluster));
+}
+
+static void on_poll(uv_timer_t *timer)
+{
+	struct cluster *cluster = timer->data;
+
+	newcomer_steps_tick(cluster);
+	if (uv_now(cluster->opt.loop) >= cluster->newcomer_steps->poll_until_ms ||
+	    (!newcomer_withholds(cluster) && !newcomer_pauses_files(cluster)))
+		uv_timer_stop(timer);
+}
+
+static void poll_soon(struct cluster *cluster)
+{
+	struct newcomer_steps *steps = cluster->newcomer_steps;
+
+	steps->poll_until_ms = uv_now(cluster->opt.loop) + POLLING_MS;
+	if (!uv_is_active((uv_handle_t *)steps->poll))
+		uv_timer_start(steps->poll, on_poll, 0, POLL_MS);
+}
+
+void newcomer_note_connected(struct cluster *cluster)
+{
+	struct newcomer_steps *steps = cluster->newcomer_steps;
+
+	if (!steps->poll || !newcomer_withholds(cluster))
+		return;
+	if (own_names_mark(steps->names) && newcomer_state(cluster) == NEWCOMER_JOINING)
+		save(cluster);
+	poll_soon(cluster);
+}
+
+/* ---- for other modules ---- */
+
+int newcomer_renamed(struct cluster *cluster, struct buf *out)
+{
+	return own_names_report(cluster->newcomer_steps->names, out);
+}
+
+int newcomer_fit_pin(struct cluster *cluster, struct pin *pin)
+{
+	return own_names_fit_pin(cluster->newcomer_steps->names, pin);
+}
+
+bool newcomer_pauses_files(struct cluster *cluster)
+{
+	return atomic_load(&cluster->newcomer_steps->pauses_files);
+}
+
+/* ---- start and end ---- */
+
+static bool has_history(const struct cluster *cluster)
+{
+	struct store_info info;
+
+	return store_info_read(cluster->opt.store, &info) < 0 || info.revision > 0;
+}
+
+/* Whether a peer that has not noted a member evidently had some, as under an earlier release. */
+static bool had_members(struct cluster *cluster, bool has_state)
+{
+	if (cluster->opt.took_over || seen_had_member(cluster) || cluster_store_missing(cluster))
+		return true;
+	return !has_state && has_history(cluster) && cluster_known_others(cluster) > 0;
+}
+
+/* @saved is silent if there is no file. @is_same: the secret has not changed since. @is_told:
+ * NEWCOMER_FILE exists. */
+static enum newcomer_state first_state(struct cluster *cluster, const struct newcomer_claim *saved,
+				       bool is_same, bool is_told)
+{
+	if (saved->stage == CLAIM_MEMBER && is_same)
+		return is_told ? NEWCOMER_JOINED : NEWCOMER_MEMBER;
+	if (is_told || (saved->stage == CLAIM_JOINING && is_same))
+		return NEWCOMER_JOINING;
+	if (saved->stage == CLAIM_MEMBER || had_members(cluster, saved->stage != CLAIM_SILENT))
+		return NEWCOMER_MEMBER;
+	return NEWCOMER_ALONE;
+}
+
+/* Starts with the saved state @doc, which may be NULL. */
+static int start_from(struct cluster *cluster, const json_t *doc, bool is_told)
+{
+	struct newcomer_steps *steps = cluster->newcomer_steps;
+	const struct newcomer_claim saved = newcomer_claim_read(doc, &cluster->opt.self);
+	const char *mark = json_string_value(json_object_get(doc, "cluster"));
+	const bool is_same = mark && strcmp(mark, steps->secret_mark) == 0;
+	const enum newcomer_state state = first_state(cluster, &saved, is_same, is_told);
+	int r = 0;
+
+	if (is_same)
+		*steps->claim = saved;
+	else if (doc || !has_history(cluster)) /* Otherwise an earlier release had the secret. */
+		steps->claim->since_s = clock_now_s();
+	steps->claim->has_address = cluster_known_others(cluster) > 0;
+	if (is_same && state != NEWCOMER_MEMBER && saved.stage != CLAIM_ALONE)
+		r = own_names_read(steps->names, doc);
+	steps->poll = r == 0 ? malloc(sizeof(*steps->poll)) : NULL;
+	if (!steps->poll)
+		return -ENOMEM;
+	uv_timer_init(cluster->opt.loop, steps->poll);
+	steps->poll->data = cluster;
+	enter(cluster, state);
+	if (!is_same || saved.stage != steps->claim->stage)
+		save(cluster);
+	atomic_store(&steps->pauses_files, must_pause_files(cluster));
+	newcomer_publish(cluster);
+	return 0;
+}
+
+int newcomer_start(struct cluster *cluster)
+{
+	const int is_told = path_find(cluster->opt.config_folder, NEWCOMER_FILE);
+	json_t *doc;
+	int r = is_told < 0 ? is_told : state_file_read(cluster, STATE_FILE, STATE_BYTES_MAX, &doc);
+
+	if (r < 0)
+		return r;
+	r = start_from(cluster, doc, is_told);
+	json_decref(doc);
+	return r;
+}
+
+int newcomer_steps_new(struct cluster *cluster)
+{
+	struct newcomer_steps *steps = cluster->newcomer_steps = calloc(1, sizeof(*steps));
+
+	if (!steps)
+		return -ENOMEM;
+	steps->claim = newcomer_own_claim(cluster);
+	mark_secret(cluster->opt.config, steps->secret_mark);
+	return own_names_new(cluster, save, &steps->names);
+}
+
+static void free_timer(uv_handle_t *timer)
+{
+	free(timer);
+}
+
+void newcomer_steps_abort(struct cluster *cluster)
+{
+	if (cluster->newcomer_steps->poll)
+		uv_close((uv_handle_t *)cluster->newcomer_steps->poll, free_timer);
+	cluster->newcomer_steps->poll = NULL;
+}
+
+void newcomer_steps_free(struct cluster *cluster)
+{
+	if (cluster->newcomer_steps)
+		own_names_free(cluster->newcomer_steps->names);
+	free(cluster->newcomer_steps);
+}

@@ -1,0 +1,438 @@
+#include "folders/merging/census_text.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/context/log_events.h"
+#include "types/hash.h"
+#include "types/name.h"
+#include "util/array.h"
+#include "util/clock.h"
+#include "util/order.h"
+#include "util/quote.h"
+#include "util/timer.h"
+
+#define APART_MS timer_ms("files_apart", 5 * 60 * 1000)
+#define PROBLEM_LINES_MAX 20
+#define MARK_LEN 8 /* the end of a CID in NAME~abcd1234 */
+
+/* ---- paths ---- */
+
+struct top_path {
+	char s[sizeof("files/") + NAME_FOLDER_MAX + 1 + MARK_LEN];
+};
+
+/* Returns files/NAME, or with @is_marked files/NAME~abcd1234, which always leads to this pin. */
+static struct top_path path_of(const struct census_pin *pin, bool is_marked)
+{
+	char folder[NAME_FOLDER_MAX + 1], name[NAME_FOLDER_MAX + 1], cid[CID_TEXT_MAX + 1];
+	const size_t n = cid_format(&pin->lineage.cid, cid);
+	const char *mark = cid + (n > MARK_LEN ? n - MARK_LEN : 0);
+	struct top_path path;
+
+	name_shown(folder, name_folder(pin->lineage.name, strlen(pin->lineage.name), folder), name);
+	snprintf(path.s, sizeof(path.s), "files/%s%s%.*s", name, is_marked ? "~" : "",
+		 is_marked ? MARK_LEN : 0, mark);
+	return path;
+}
+
+/* Replaces the text of @ret by the path of a conflict copy. */
+static int path_of_copy(const struct census_pin *pin, const char *copy, struct buf *ret)
+{
+	int r;
+
+	buf_reset(ret);
+	r = buf_printf(ret, "%s%s%s", path_of(pin, pin->suffixed).s, *copy ? "/" : "", copy);
+	return r < 0 ? r : buf_terminate(ret);
+}
+
+/* ---- status/conflicts ---- */
+
+struct lines {
+	char **v;
+	size_t n;
+};
+
+/* Quotes @line and appends it to @lines. */
+static int add_line(struct lines *lines, struct buf *line)
+{
+	struct buf quoted = BUF_INIT(0);
+
+	if (buf_terminate(line) < 0 || quote_append(&quoted, (const char *)line->data) < 0 ||
+	    buf_terminate(&quoted) < 0 || array_room(lines->v, lines->n) < 0) {
+		buf_deinit(&quoted);
+		return -ENOMEM;
+	}
+	lines->v[lines->n++] = (char *)quoted.data;
+	return 0;
+}
+
+static int add_copies(struct lines *lines, const struct census_pin *pin)
+{
+	char word[QUOTE_WORD_MAX];
+	struct buf line = BUF_INIT(0);
+	int r = 0;
+
+	lineage_each_conflict (copy, &pin->lineage) {
+		r = path_of_copy(pin, copy, &line);
+		if (r < 0)
+			goto out;
+		r = add_line(lines, &line);
+		if (r < 0)
+			goto out;
+	}
+	if (pin->lineage.has_more_conflicts) {
+		buf_reset(&line);
+		r = buf_printf(&line, "more conflict copies: find %s -name '*.conflict-*'",
+			       quote_shell(path_of(pin, pin->suffixed).s, word, sizeof(word)));
+		if (r == 0)
+			r = add_line(lines, &line);
+	}
+out:
+	buf_deinit(&line);
+	return r;
+}
+
+static int compare_lines(const void *a, const void *b)
+{
+	return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+/* Several heads of a folder list the same copies. */
+int census_list_conflicts(const struct census *census, struct buf *out)
+{
+	struct lines lines = { 0 };
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < census->n_pins; i++)
+		if (!census->pins[i].successor)
+			r = add_copies(&lines, &census->pins[i]);
+	if (lines.n > 1)
+		qsort(lines.v, lines.n, sizeof(*lines.v), compare_lines);
+	for (size_t i = 0; r == 0 && i < lines.n; i++)
+		if (i == 0 || strcmp(lines.v[i - 1], lines.v[i]) != 0)
+			r = buf_printf(out, "%s\n", lines.v[i]);
+	for (size_t i = 0; i < lines.n; i++)
+		free(lines.v[i]);
+	free(lines.v);
+	return r;
+}
+
+/* ---- events ---- */
+
+/* A conflict copy is identified by its path and either the name or the writer of its folder: a
+ * rename changes the name, and a merge of namesakes changes the writer. */
+struct copy_id {
+	uint64_t hashes[2];
+};
+
+static struct copy_id id_of(const struct lineage *lineage, const char *copy)
+{
+	const uint64_t path = hash_short(copy, strlen(copy));
+	const uint64_t by_name[] = { path, hash_short(lineage->name, strlen(lineage->name)) };
+	const uint64_t by_writer[] = { path, census_writer_of(lineage) };
+
+	return (struct copy_id){ { hash_short(by_name, sizeof(by_name)),
+				   hash_short(by_writer, sizeof(by_writer)) } };
+}
+
+static bool is_among(const struct buf *sorted, const struct copy_id *id)
+{
+	const size_t n = sorted->len / sizeof(uint64_t);
+
+	return n > 0 &&
+	       (bsearch(&id->hashes[0], sorted->data, n, sizeof(uint64_t), uint64_compare) ||
+		bsearch(&id->hashes[1], sorted->data, n, sizeof(uint64_t), uint64_compare));
+}
+
+static int list_ids(const struct census *census, struct buf *ret)
+{
+	for (size_t i = 0; i < census->n_pins; i++)
+		lineage_each_conflict (copy, &census->pins[i].lineage) {
+			const struct copy_id id = id_of(&census->pins[i].lineage, copy);
+
+			if (buf_append(ret, id.hashes, sizeof(id.hashes)) < 0)
+				return -ENOMEM;
+		}
+	if (ret->len > 0)
+		qsort(ret->data, ret->len / sizeof(uint64_t), sizeof(uint64_t), uint64_compare);
+	return 0;
+}
+
+/* Whether a head that comes before @pin in its split lists the copy too. */
+static bool is_listed_before(const struct census_pin *pin, const char *copy)
+{
+	for (size_t i = 0; pin->split && pin->split->pins[i] != pin; i++)
+		lineage_each_conflict (other, &pin->split->pins[i]->lineage)
+			if (strcmp(other, copy) == 0)
+				return true;
+	return false;
+}
+
+int census_conflict_paths(const struct census *census, struct buf *out)
+{
+	const size_t prefix = strlen("files/");
+	struct buf path = BUF_INIT(0);
+	bool has_more = false;
+	int r = 0;
+
+	for (size_t i = 0; i < census->n_pins; i++) {
+		const struct census_pin *pin = &census->pins[i];
+
+		if (pin->successor)
+			continue;
+		has_more |= pin->lineage.has_more_conflicts;
+		lineage_each_conflict (copy, &pin->lineage) {
+			if (r < 0 || is_listed_before(pin, copy))
+				continue;
+			r = path_of_copy(pin, copy, &path);
+			if (r == 0)
+				r = buf_append(out, path.data + prefix, path.len + 1 - prefix);
+		}
+	}
+	buf_deinit(&path);
+	return r < 0 ? r : has_more;
+}
+
+void census_announce_conflicts(struct cluster *cluster, const struct census *old,
+			       const struct census *census, uint64_t first_serial)
+{
+	struct buf known = BUF_INIT(0), path = BUF_INIT(0);
+	const int r = list_ids(old, &known);
+
+	for (size_t i = 0; r == 0 && i < census->n_pins; i++) {
+		const struct census_pin *pin = &census->pins[i];
+
+		if (pin->successor || pin->serial < first_serial)
+			continue;
+		lineage_each_conflict (copy, &pin->lineage) {
+			const struct copy_id id = id_of(&pin->lineage, copy);
+
+			if (!is_among(&known, &id) && !is_listed_before(pin, copy) &&
+			    path_of_copy(pin, copy, &path) == 0)
+				event_line(cluster, "conflict", "\"cid\":%s,\"path\":%s",
+					   cid_text(&pin->lineage.cid).s, (const char *)path.data);
+		}
+	}
+	buf_deinit(&known);
+	buf_deinit(&path);
+}
+
+/* ---- health/problems ---- */
+
+struct problem_report {
+	struct buf *out;
+	const char *config_folder;
+	size_t lines; /* number of lines, including those beyond PROBLEM_LINES_MAX */
+};
+
+/* The configuration file contains the cluster secret, so the suggested command preserves the file's
+ * mode and owner. */
+static int add_setting(const char *config_folder, struct buf *out)
+{
+	char path[PATH_MAX], word[QUOTE_WORD_MAX];
+
+	snprintf(path, sizeof(path), "%s/service.json", config_folder);
+	quote_shell(path, word, sizeof(word));
+	return buf_printf(
+	    out,
+	    ". To have the changes of several peers merged in future, run this on each machine, "
+	    "and restart its peer: j=$(jq '.fuse.merge = true' %s) && printf '%%s\\n' \"$j\" > %s",
+	    word, word);
+}
+
+/* Appends the line for a name whose versions stay unmerged, with commands to rename or remove the
+ * version @odd. */
+static int add_problem(struct problem_report *report, const struct census_pin *odd, size_t versions,
+		       const char *why)
+{
+	const struct top_path name = path_of(odd, false), marked = path_of(odd, true);
+	const bool may_lack_blocks = odd->split && odd->split->progress.error.code < 0;
+	char other[sizeof(marked.s)], from[QUOTE_WORD_MAX], to[QUOTE_WORD_MAX];
+	struct buf line = BUF_INIT(0);
+	int r;
+
+	if (++report->lines > PROBLEM_LINES_MAX)
+		return 0;
+	strcpy(other, marked.s);
+	other[strlen(name.s)] = '-';
+	quote_shell(marked.s, from, sizeof(from));
+	r = buf_printf(&line,
+		       "%s has %zu versions that %s. To keep one of them under another name: "
+		       "mv %s %s; to remove it: ",
+		       name.s, versions, why, from, quote_shell(other, to, sizeof(to)));
+	if (r < 0)
+		goto out;
+	if (may_lack_blocks) /* rm -r would have to read missing blocks, or to visit every path */
+		r = buf_printf(&line, "rm pins/%s.json", cid_text(&odd->lineage.cid).s);
+	else
+		r = buf_printf(&line, "rm -r %s", from);
+	if (r < 0)
+		goto out;
+	if (report->config_folder) {
+		r = add_setting(report->config_folder, &line);
+		if (r < 0)
+			goto out;
+	}
+	r = buf_terminate(&line);
+	if (r == 0)
+		r = quote_append(report->out, (const char *)line.data);
+out:
+	buf_deinit(&line);
+	return r < 0 ? r : buf_byte(report->out, '\n');
+}
+
+/* One head can stay apart while the others are merged again and again. A refusal is final,
+ * so it is reported at once. */
+static bool is_overdue(const struct split *split)
+{
+	const int64_t limit_ms = clock_mono_ms() - APART_MS;
+
+	if (split->n_heads < 2)
+		return false;
+	if (split->progress.error.code == -E2BIG)
+		return true;
+	for (size_t i = 0; i < split->n_heads; i++)
+		if (split->pins[i]->apart_ms <= limit_ms)
+			return true;
+	return split->progress.since_ms <= limit_ms;
+}
+
+/* Returns whether @a comes after @b among the pins of a name, which begin with the newest. */
+static bool is_older(const struct census_pin *a, const struct census_pin *b)
+{
+	if (a->timestamp != b->timestamp)
+		return a->timestamp < b->timestamp;
+	return bytes_compare(a->lineage.cid.bytes, a->lineage.cid.len, b->lineage.cid.bytes,
+			     b->lineage.cid.len) > 0;
+}
+
+/* Returns the head that the advice moves away. After a failure, that is the one that most likely
+ * lacks blocks. After a refusal it is the oldest: such heads can be unrelated, and the name would
+ * then leave with the newest one (retire_keep_suffix). */
+static const struct census_pin *find_odd_head(const struct split *split)
+{
+	const struct census_pin *odd = split->pins[split->n_heads - 1];
+
+	for (size_t i = 0; split->progress.error.code == -E2BIG && i < split->n_heads; i++)
+		if (is_older(split->pins[i], odd))
+			odd = split->pins[i];
+	return odd;
+}
+
+static int explain_split(struct problem_report *report, const struct split *split)
+{
+	const char *reason = split->progress.error.msg;
+	char why[sizeof(split->progress.error.msg) + 64];
+
+	if (report->config_folder)
+		reason = "fuse.merge is off on this peer";
+	else if (!*reason)
+		reason = "no peer that holds one of them has finished a merge; see "
+			 "health/problems on those peers";
+	snprintf(why, sizeof(why), "have not been merged: %s", reason);
+	return add_problem(report, find_odd_head(split), split->n_heads, why);
+}
+
+/* Whether the pin stands for a folder that will have its name after all merges. */
+static bool represents_folder(const struct census_pin *pin)
+{
+	const struct census_pin *named = pin->split ? pin->split->pins[0] : pin;
+
+	for (size_t i = 0; pin->split && i < pin->split->n_heads; i++)
+		if (stamp_compare(pin->split->pins[i]->lineage.named, named->lineage.named) > 0)
+			named = pin->split->pins[i];
+	return named == pin;
+}
+
+/* Whether the folder of the pin is joined with its namesakes, see heads_find. */
+static bool joins_namesakes(const struct census_pin *pin)
+{
+	for (size_t i = 0; pin->split && i < pin->split->n_heads; i++)
+		if (lineage_has_origin(&pin->split->pins[i]->lineage))
+			return false;
+	return !lineage_is_empty(&pin->lineage) && !lineage_has_origin(&pin->lineage);
+}
+
+/* Pins that were made by hand can share a name, as nightly builds do. If a user has edited the
+ * newest one, the others are no versions of that folder. Returns the time up to which that holds.
+ */
+static int64_t time_of_origin(const struct census *census, const struct present_key *first)
+{
+	int64_t time = 0;
+
+	for (const struct present_key *key = first; key; key = present_next(&census->index, key)) {
+		const struct census_pin *pin = census_find_pin(census, key->serial);
+
+		if (pin && pin->untimed > time)
+			time = pin->untimed;
+	}
+	return time;
+}
+
+/* @first is the first key of the name. */
+static int explain_name(struct problem_report *report, const struct census *census,
+			const struct present_key *first)
+{
+	const int64_t origin_s = time_of_origin(census, first);
+	size_t folders = 0, joining = 0, versions = 0, stamped = 0;
+	const struct census_pin *oldest = NULL;
+	const char *why = "cannot be merged, because they began as different folders";
+
+	for (const struct present_key *key = first; key; key = present_next(&census->index, key)) {
+		const struct census_pin *pin = census_find_pin(census, key->serial);
+
+		if (!pin || !represents_folder(pin) ||
+		    (!pin->is_version && !pin->is_update && pin->timestamp <= origin_s))
+			continue;
+		if (pin->split && is_overdue(pin->split))
+			return 0; /* the name has a line already */
+		folders++;
+		joining += joins_namesakes(pin);
+		versions += pin->is_version;
+		stamped += !lineage_is_empty(&pin->lineage);
+		if (!oldest || is_older(pin, oldest))
+			oldest = pin;
+	}
+	if (folders < 2 || joining == folders || versions == 0)
+		return 0;
+	if (versions < folders)
+		why = "cannot be merged, because one was not made in files/, or was made by a "
+		      "Go peer or an earlier release of pinfs";
+	else if (stamped < folders)
+		why =
+		    "cannot be merged, because one was stored while fuse.merge was off, or before "
+		    "its peer knew other peers";
+	return add_problem(report, oldest, folders, why);
+}
+
+/* Returns whether the key @i is the first of several keys with the same name. */
+static bool begins_shared_name(const struct present_index *index, size_t i)
+{
+	const struct present_key *key = &index->keys[i];
+
+	return key->kind == PRESENT_NAME && present_next(index, key) &&
+	       (i == 0 || !present_next(index, key - 1));
+}
+
+int census_explain(const struct census *census, const char *config_folder, struct buf *out)
+{
+	struct problem_report report = { .out = out, .config_folder = config_folder };
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < census->n_splits; i++)
+		if (is_overdue(&census->splits[i]))
+			r = explain_split(&report, &census->splits[i]);
+	for (size_t i = 0; r == 0 && census->n_pins > 0 && i < census->index.n; i++)
+		if (begins_shared_name(&census->index, i))
+			r = explain_name(&report, census, &census->index.keys[i]);
+	if (r < 0 || report.lines <= PROBLEM_LINES_MAX)
+		return r;
+	return buf_printf(out,
+			  "%zu more names in files/ have versions that stay apart; list them with "
+			  "ls -d files/*~????????\n",
+			  report.lines - PROBLEM_LINES_MAX);
+}

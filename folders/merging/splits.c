@@ -1,0 +1,540 @@
+/*
+ * A pass updates the index of the present versions on the pool, and takes a census. It follows each
+ * change at once. While there are splits, a pass also runs each second, since members come and go,
+ * and heads become complete. The loop then replaces the census that other threads read.
+ */
+#include "folders/merging/splits.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "cluster/context/context.h"
+#include "cluster/pins/candidates.h"
+#include "cluster/safety/complete.h"
+#include "cluster/tracker/tracker.h"
+#include "folders/merging/census.h"
+#include "folders/merging/census_text.h"
+#include "folders/versions/retire.h"
+#include "folders/versions/versions.h"
+#include "store/pinset.h"
+#include "util/array.h"
+#include "util/clock.h"
+#include "util/container.h"
+#include "util/timer.h"
+
+#define LOG_AREA "files"
+#include "util/log.h"
+
+#define TURN_MS timer_ms("merge_turn", 5000)    /* for each live holder before this peer */
+#define RETRY_MS timer_ms("merge_retry", 10000) /* the first pause after a failure */
+#define UNCHANGED_MS 1000 /* the first pause if an attempt neither fails nor changes the heads */
+#define PAUSE_MAX_MS (5 * 60 * 1000)
+/* Passes take 1/10 of the time at most, but can save up their share of a second. */
+#define REST_SHARE 10
+#define CREDIT_MS 1000
+
+/* What the pool works on. The loop leaves it alone meanwhile. */
+struct pass {
+	uv_work_t work;
+	bool restarts, is_in_step;
+	struct buf changed; /* uint64_t: serials; they remain after a failure */
+	struct candidates_view *members;
+	struct census census;
+	int64_t took_ms;
+	int status;
+};
+
+/* A merge between versions_take_merge and versions_end_merge. */
+struct attempt {
+	uint64_t writer;            /* census_writer_of its own head */
+	uint64_t state, heads_hash; /* as in struct split */
+};
+
+struct splits {
+	struct cluster *cluster;
+	struct pass pass;
+	bool running, retiring;
+	bool has_searched, restart_due, is_due;
+	struct buf changed; /* uint64_t: serials for the next pass */
+	int64_t rest_until_ms, retire_again_ms;
+	uint64_t first_new_serial; /* pins from this one on have arrived after the start */
+	int failure;               /* the error of the last request, which is logged once */
+
+	_Atomic int64_t due_ms;  /* no merge is due before this time */
+	_Atomic uint64_t passes; /* the number of the last pass that has begun */
+	pthread_mutex_t lock;    /* for the rest. Only the loop replaces the census */
+	struct census census;
+	uint64_t census_pass; /* the number of its pass; 0: there was none yet */
+	bool is_kubo_up;
+	struct attempt *attempts;
+	size_t n_attempts;
+};
+
+int splits_new(struct cluster *cluster)
+{
+	struct splits *splits = calloc(1, sizeof(*splits));
+
+	if (!splits)
+		return -ENOMEM;
+	splits->cluster = cluster;
+	splits->first_new_serial = cluster_next_serial(cluster);
+	atomic_store(&splits->due_ms, INT64_MAX);
+	pthread_mutex_init(&splits->lock, NULL);
+	cluster->splits = splits;
+	return 0;
+}
+
+void splits_free(struct cluster *cluster)
+{
+	struct splits *splits = cluster->splits;
+
+	if (!splits)
+		return;
+	census_deinit(&splits->census);
+	buf_deinit(&splits->pass.changed);
+	buf_deinit(&splits->changed);
+	pthread_mutex_destroy(&splits->lock);
+	free(splits->attempts);
+	free(splits);
+}
+
+/* ---- whose turn it is: under the lock ---- */
+
+static bool may_change_pins(const struct cluster *cluster)
+{
+	return cluster->opt.kubo && !cluster->opt.offline && !cluster->opt.read_only &&
+	       !cluster->opt.config->follower_mode;
+}
+
+/* INT64_MAX: this peer holds none of the heads. */
+static int64_t turn_of(const struct split *split)
+{
+	return split->pins[0]->is_allocated ? split->progress.since_ms + split->rank * TURN_MS
+					    : INT64_MAX;
+}
+
+static bool is_being_merged(const struct splits *splits, const struct split *split)
+{
+	for (size_t i = 0; i < splits->n_attempts; i++)
+		for (size_t k = 0; k < split->n_heads; k++)
+			if (lineage_find(&split->pins[k]->lineage, splits->attempts[i].writer))
+				return true;
+	return false;
+}
+
+static bool is_refused(const struct split *split)
+{
+	return split->progress.error.code == -E2BIG &&
+	       split->progress.tried_heads == split->heads_hash;
+}
+
+/* When this peer is to merge the heads. INT64_MAX: not as long as nothing changes. */
+static int64_t merge_time(const struct splits *splits, const struct split *split)
+{
+	const int64_t turn_ms = turn_of(split);
+
+	if (split->n_heads < 2 || !splits->is_kubo_up || is_refused(split) ||
+	    splits->census_pass < split->progress.first_pass || is_being_merged(splits, split))
+		return INT64_MAX;
+	return turn_ms > split->progress.retry_ms ? turn_ms : split->progress.retry_ms;
+}
+
+/* Sets splits.due_ms, and returns the split that is due then, or NULL. */
+static struct split *schedule(struct splits *splits)
+{
+	const size_t n = splits->cluster->opt.merge && may_change_pins(splits->cluster)
+			     ? splits->census.n_splits
+			     : 0;
+	int64_t first_ms = INT64_MAX;
+	struct split *first = NULL;
+
+	for (size_t i = 0; i < n; i++) {
+		const int64_t time = merge_time(splits, &splits->census.splits[i]);
+
+		if (time < first_ms) {
+			first_ms = time;
+			first = &splits->census.splits[i];
+		}
+	}
+	atomic_store(&splits->due_ms, first_ms);
+	return first;
+}
+
+/* ---- covered pins: loop's thread ---- */
+
+static void on_retired(struct cluster_request *rq, int status)
+{
+	struct splits *splits = rq->arg;
+
+	splits->retiring = false;
+	splits->retire_again_ms = status < 0 ? clock_mono_ms() + RETRY_MS : 0;
+	if (status < 0 && status != splits->failure && !splits->cluster->closing)
+		log_warn("could not retire outdated versions: %s; retrying", rq->error.msg);
+	splits->failure = status < 0 ? status : 0;
+	cluster_request_free(rq);
+}
+
+static size_t list_covered(struct splits *splits, struct covered_pin ret[RETIRE_PINS_MAX])
+{
+	const int64_t now_ms = clock_mono_ms();
+	size_t n = 0;
+
+	for (size_t i = 0; i < splits->census.n_splits; i++) {
+		const struct split *split = &splits->census.splits[i];
+
+		if (turn_of(split) > now_ms)
+			continue;
+		for (size_t k = split->n_heads; k < split->n_pins && n < RETIRE_PINS_MAX; k++) {
+			cid_copy(&ret[n].cid, &split->pins[k]->lineage.cid);
+			cid_copy(&ret[n++].successor, &split->pins[k]->successor->lineage.cid);
+		}
+	}
+	return n;
+}
+
+static void retire_covered(struct splits *splits)
+{
+	struct cluster_request *rq = NULL;
+	struct retention_clock clock;
+	struct covered_pin *pins;
+	size_t n;
+
+	if (splits->census.n_splits == 0 || splits->retiring ||
+	    clock_mono_ms() < splits->retire_again_ms || !may_change_pins(splits->cluster) ||
+	    cluster_importing(splits->cluster))
+		return;
+	pins = malloc(RETIRE_PINS_MAX * sizeof(*pins));
+	n = pins ? list_covered(splits, pins) : 0;
+	if (n > 0) {
+		clock = versions_clock(splits->cluster);
+		rq = retire_covered_new(pins, n, &clock);
+	}
+	free(pins);
+	if (!rq)
+		return; /* the next pass tries again */
+	rq->done = on_retired;
+	rq->arg = splits;
+	splits->retiring = true;
+	cluster_post(splits->cluster, rq);
+}
+
+/* ---- passes ---- */
+
+static void pass_work(uv_work_t *work)
+{
+	struct splits *splits = container_of(work, struct splits, pass.work);
+	const int64_t began_ms = clock_mono_ms();
+	struct pass *pass = &splits->pass;
+
+	pass->status = present_update(&splits->census.index, &pass->changed, pass->restarts,
+				      splits->cluster->opt.store, &pass->census.index);
+	if (pass->status == 0)
+		pass->status =
+		    census_take(&pass->census, splits->cluster, pass->members, pass->is_in_step);
+	pass->took_ms = clock_mono_ms() - began_ms;
+}
+
+/* Copies the timers and errors of the census @old to @census. */
+static void carry_over(const struct census *old, struct census *census)
+{
+	const int64_t now_ms = clock_mono_ms();
+
+	for (size_t i = 0; i < census->n_splits; i++) {
+		struct split *split = &census->splits[i];
+
+		split->progress.since_ms = now_ms;
+		for (size_t k = 0; split->n_heads > 1 && k < split->n_heads; k++) {
+			const struct census_pin *was = census_find_pin(old, split->pins[k]->serial);
+
+			split->pins[k]->apart_ms = was && was->apart_ms ? was->apart_ms : now_ms;
+		}
+	}
+	for (size_t i = 0; i < old->n_splits; i++) {
+		const struct split *was = &old->splits[i];
+		struct split *split = census_find_split(census, was->writer);
+
+		if (!split || (was->n_heads == 1 && split->n_heads > 1))
+			continue;
+		split->progress = was->progress;
+		if (stamp_compare(split->last_merge, was->last_merge) > 0)
+			split->progress.since_ms = now_ms;
+		if (split->state != was->state)
+			split->progress.retry_ms = split->progress.pause_ms = 0;
+	}
+}
+
+static bool is_kubo_up(struct cluster *cluster)
+{
+	struct tracker_kubo kubo = { .up = true };
+
+	if (cluster->tracker)
+		tracker_kubo(cluster->tracker, &kubo);
+	return kubo.up;
+}
+
+/* Exchanges the census of the pass for the present one. */
+static void use_pass(struct splits *splits, struct pass *pass)
+{
+	const bool is_up = is_kubo_up(splits->cluster);
+	struct census old;
+
+	census_announce_conflicts(splits->cluster, &splits->census, &pass->census,
+				  splits->census_pass == 0 ? splits->first_new_serial : 0);
+	pthread_mutex_lock(&splits->lock);
+	carry_over(&splits->census, &pass->census);
+	old = splits->census;
+	splits->census = pass->census;
+	splits->census_pass = atomic_load(&splits->passes);
+	splits->is_kubo_up = is_up;
+	schedule(splits);
+	pthread_mutex_unlock(&splits->lock);
+	pass->census = old;
+	pass->restarts = false;
+	buf_deinit(&pass->changed);
+	retire_covered(splits);
+}
+
+static void begin_pass(struct splits *splits);
+
+static void pass_done(uv_work_t *work, int cancelled)
+{
+	struct splits *splits = container_of(work, struct splits, pass.work);
+	const int64_t now_ms = clock_mono_ms();
+	struct pass *pass = &splits->pass;
+
+	splits->running = false;
+	if (splits->rest_until_ms < now_ms - CREDIT_MS)
+		splits->rest_until_ms = now_ms - CREDIT_MS;
+	splits->rest_until_ms += pass->restarts ? 0 : REST_SHARE * pass->took_ms;
+	if (cancelled || pass->status < 0) {
+		splits->is_due = true;
+		splits->rest_until_ms = now_ms + RETRY_MS;
+	} else if (!splits->cluster->closing) {
+		use_pass(splits, pass);
+	}
+	census_deinit(&pass->census);
+	candidates_view_free(pass->members);
+	begin_pass(splits);
+	work_end(splits->cluster);
+}
+
+static bool is_in_step(const struct cluster *cluster)
+{
+	return cluster_caught_up(cluster) && !cluster_is_behind(cluster, false);
+}
+
+/* If a pass is due but cannot begin, the next tick tries again. */
+static void begin_pass(struct splits *splits)
+{
+	struct cluster *cluster = splits->cluster;
+	struct pass *pass = &splits->pass;
+
+	if (!splits->is_due || !splits->has_searched || splits->running || cluster->closing ||
+	    clock_mono_ms() < splits->rest_until_ms ||
+	    buf_append(&pass->changed, splits->changed.data, splits->changed.len) < 0)
+		return;
+	buf_deinit(&splits->changed);
+	pass->restarts |= splits->restart_due;
+	pass->is_in_step = is_in_step(cluster);
+	if (cluster_candidates(cluster, &pass->members) < 0)
+		return;
+	atomic_fetch_add(&splits->passes, 1);
+	if (uv_queue_work(cluster->opt.loop, &pass->work, pass_work, pass_done) < 0) {
+		candidates_view_free(pass->members);
+		return;
+	}
+	splits->is_due = splits->restart_due = false;
+	splits->running = true;
+	work_begin(cluster);
+}
+
+void splits_tick(struct cluster *cluster)
+{
+	struct splits *splits = cluster->splits;
+
+	splits->is_due |=
+	    splits->census.n_splits > 0 || splits->census.index.lacks_names ||
+	    (splits->census.n_pins > 0 && splits->pass.is_in_step != is_in_step(cluster));
+	begin_pass(splits);
+}
+
+int splits_restart(struct cluster *cluster, const struct buf *serials)
+{
+	struct splits *splits = cluster->splits;
+	const int r = buf_append(&splits->changed, serials->data, serials->len);
+
+	if (r < 0)
+		return r;
+	splits->has_searched = splits->restart_due = splits->is_due = true;
+	begin_pass(splits);
+	return 0;
+}
+
+int splits_note_pin(struct cluster *cluster, uint64_t serial, bool may_be_version)
+{
+	struct splits *splits = cluster->splits;
+	int r;
+
+	/* Any pin can have the name of a version, but many clusters have no versions. */
+	if (!may_be_version && splits->census.index.n == 0 && !splits->running)
+		return 0;
+	r = buf_append(&splits->changed, &serial, sizeof(serial));
+	splits->is_due = true;
+	begin_pass(splits);
+	return r;
+}
+
+/* ---- any thread ---- */
+
+static int copy_heads(const struct split *split, struct lineage **ret)
+{
+	struct lineage *heads = calloc(split->n_heads, sizeof(*heads));
+	int r = heads ? 0 : -ENOMEM;
+
+	for (size_t i = 0; r == 0 && i < split->n_heads; i++)
+		r = lineage_copy(&heads[i], &split->pins[i]->lineage);
+	if (r == 0) {
+		*ret = heads;
+		return 0;
+	}
+	for (size_t i = 0; heads && i < split->n_heads; i++)
+		lineage_deinit(&heads[i]);
+	free(heads);
+	return r;
+}
+
+bool versions_take_merge(struct cluster *cluster, struct lineage **ret, size_t *ret_n)
+{
+	struct splits *splits = cluster->splits;
+	const int64_t now_ms = clock_mono_ms();
+	const struct split *split;
+	bool is_taken;
+
+	if (now_ms < atomic_load(&splits->due_ms) || cluster_importing(cluster))
+		return false;
+	pthread_mutex_lock(&splits->lock);
+	split = schedule(splits);
+	is_taken = split && atomic_load(&splits->due_ms) <= now_ms &&
+		   array_room(splits->attempts, splits->n_attempts) == 0 &&
+		   copy_heads(split, ret) == 0;
+	if (is_taken) {
+		*ret_n = split->n_heads;
+		splits->attempts[splits->n_attempts++] =
+		    (struct attempt){ census_writer_of(&split->pins[0]->lineage), split->state,
+				      split->heads_hash };
+	}
+	pthread_mutex_unlock(&splits->lock);
+	return is_taken;
+}
+
+/* The pause counts only for the same heads: carry_over ends it when they change. */
+static void note_result(struct splits *splits, const struct attempt *attempt, const struct err *e)
+{
+	struct split *split = census_find_split(&splits->census, attempt->writer);
+	const bool has_failed = e && e->code != -ECANCELED;
+	const int64_t least_ms = has_failed ? RETRY_MS : UNCHANGED_MS;
+	struct split_progress *progress;
+
+	if (!split)
+		return;
+	progress = &split->progress;
+	progress->first_pass = atomic_load(&splits->passes) + 1;
+	progress->error = has_failed ? *e : (struct err){ 0 };
+	progress->tried_heads = attempt->heads_hash;
+	if (split->state != attempt->state)
+		return;
+	progress->pause_ms =
+	    progress->pause_ms < PAUSE_MAX_MS / 2 ? 2 * progress->pause_ms : PAUSE_MAX_MS;
+	if (progress->pause_ms < least_ms)
+		progress->pause_ms = least_ms;
+	progress->retry_ms = clock_mono_ms() + progress->pause_ms;
+}
+
+void versions_end_merge(struct cluster *cluster, const struct lineage *own, const struct err *e)
+{
+	struct splits *splits = cluster->splits;
+
+	pthread_mutex_lock(&splits->lock);
+	for (size_t i = 0; i < splits->n_attempts; i++) {
+		if (splits->attempts[i].writer != census_writer_of(own))
+			continue;
+		note_result(splits, &splits->attempts[i], e);
+		splits->attempts[i] = splits->attempts[--splits->n_attempts];
+		break;
+	}
+	schedule(splits);
+	pthread_mutex_unlock(&splits->lock);
+}
+
+/* The index can still have a pin that was retired a moment ago, as by "rm -r site; mkdir site". */
+static bool is_still_present(struct store *store, uint64_t serial)
+{
+	bool is_present;
+	struct store_txn *txn;
+	struct pin_row row;
+	struct pin pin;
+
+	if (store_read(store, &txn) < 0)
+		return true;
+	pin_init(&pin);
+	is_present = pinset_row(txn, serial, &row) == 0 && pinset_decode(&row, &pin, NULL) == 0 &&
+		     !version_pin_is_earlier(&pin);
+	pin_deinit(&pin);
+	store_read_end(txn);
+	return is_present;
+}
+
+bool versions_have_relative(struct cluster *cluster, const struct lineage *lineage)
+{
+	struct splits *splits = cluster->splits;
+	const struct present_index *index = &splits->census.index;
+	struct buf serials = BUF_INIT(0);
+	bool found;
+
+	pthread_mutex_lock(&splits->lock);
+	found = splits->census_pass == 0;
+	for (size_t i = 0; i < lineage->n_seen; i++)
+		for (const struct present_key *key =
+			 present_find(index, PRESENT_WRITER, lineage->seen[i].last.writer);
+		     !found && key; key = present_next(index, key))
+			found = buf_append(&serials, &key->serial, sizeof(key->serial)) < 0;
+	pthread_mutex_unlock(&splits->lock);
+	for (size_t i = 0; !found && i < serials.len / sizeof(uint64_t); i++)
+		found = is_still_present(cluster->opt.store, ((uint64_t *)(void *)serials.data)[i]);
+	buf_deinit(&serials);
+	return found;
+}
+
+int versions_conflicts(struct cluster *cluster, struct buf *out)
+{
+	struct splits *splits = cluster->splits;
+	int r;
+
+	pthread_mutex_lock(&splits->lock);
+	r = census_list_conflicts(&splits->census, out);
+	pthread_mutex_unlock(&splits->lock);
+	return r;
+}
+
+int versions_conflict_paths(struct cluster *cluster, struct buf *out)
+{
+	struct splits *splits = cluster->splits;
+	int r;
+
+	pthread_mutex_lock(&splits->lock);
+	r = census_conflict_paths(&splits->census, out);
+	pthread_mutex_unlock(&splits->lock);
+	return r;
+}
+
+int splits_problems(struct cluster *cluster, struct buf *out)
+{
+	struct splits *splits = cluster->splits;
+	int r;
+
+	pthread_mutex_lock(&splits->lock);
+	r = census_explain(&splits->census, cluster->opt.merge ? NULL : cluster->opt.config_folder,
+			   out);
+	pthread_mutex_unlock(&splits->lock);
+	return r;
+}

@@ -1,0 +1,218 @@
+#include "folders/versions/heads.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- the index ---- */
+
+/* A pin has seen a writer up to a number. */
+struct sighting {
+	struct stamp last;
+	size_t pin;
+};
+
+/* Sorted by writer, and the highest number of a writer comes first. */
+struct index {
+	struct sighting *v;
+	size_t n;
+};
+
+static int compare_sightings(const void *a, const void *b)
+{
+	const struct sighting *x = a, *y = b;
+
+	if (x->last.writer != y->last.writer)
+		return x->last.writer < y->last.writer ? -1 : 1;
+	if (x->last.number != y->last.number)
+		return x->last.number > y->last.number ? -1 : 1;
+	return (x->pin > y->pin) - (x->pin < y->pin);
+}
+
+static int make_index(const struct head *pins, size_t n, struct index *ret)
+{
+	size_t total = 0;
+
+	for (size_t i = 0; i < n; i++)
+		total += pins[i].lineage->n_seen;
+	*ret = (struct index){ .v = calloc(total + 1, sizeof(*ret->v)) };
+	if (!ret->v)
+		return -ENOMEM;
+	for (size_t i = 0; i < n; i++)
+		for (size_t k = 0; k < pins[i].lineage->n_seen; k++)
+			ret->v[ret->n++] = (struct sighting){ pins[i].lineage->seen[k].last, i };
+	qsort(ret->v, ret->n, sizeof(*ret->v), compare_sightings);
+	return 0;
+}
+
+static size_t first_sighting(const struct index *index, uint64_t writer)
+{
+	size_t low = 0, high = index->n;
+
+	while (low < high) {
+		const size_t middle = low + (high - low) / 2;
+
+		if (index->v[middle].last.writer < writer)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+/* ---- covered pins ---- */
+
+static struct stamp last_edit(const struct lineage *lineage)
+{
+	struct stamp last = { 0 };
+
+	for (size_t i = 0; i < lineage->n_seen; i++)
+		if (writer_kind(lineage->seen[i].last.writer) == WRITER_EDIT)
+			last = stamp_later(last, lineage->seen[i].last);
+	return last;
+}
+
+/* Returns a pin that supersedes @pin, or else @pin. Such a pin has the last edit of @pin. */
+static size_t find_successor(const struct head *pins, const struct index *index, size_t pin)
+{
+	const struct stamp edit = last_edit(pins[pin].lineage);
+
+	for (size_t i = first_sighting(index, edit.writer); i < index->n; i++) {
+		const struct sighting *other = &index->v[i];
+
+		if (other->last.writer != edit.writer || other->last.number < edit.number)
+			break;
+		if (other->pin != pin &&
+		    lineage_supersedes(pins[other->pin].lineage, pins[pin].lineage))
+			return other->pin;
+	}
+	return pin;
+}
+
+/* lineage_supersedes is a strict order, so each chain of successors ends at a head. */
+static void find_covered(struct head *pins, size_t n, const struct index *index)
+{
+	for (size_t i = 0; i < n; i++)
+		pins[i].successor = find_successor(pins, index, i);
+	for (size_t i = 0; i < n; i++)
+		while (heads_is_covered(pins, pins[i].successor))
+			pins[i].successor = pins[pins[i].successor].successor;
+}
+
+/* ---- folders: a union-find structure in head.folder ---- */
+
+static size_t folder_of(struct head *pins, size_t i)
+{
+	while (pins[i].folder != i) {
+		pins[i].folder = pins[pins[i].folder].folder;
+		i = pins[i].folder;
+	}
+	return i;
+}
+
+static void join(struct head *pins, size_t a, size_t b)
+{
+	a = folder_of(pins, a);
+	b = folder_of(pins, b);
+	if (a < b)
+		pins[b].folder = a;
+	else
+		pins[a].folder = b;
+}
+
+static void join_related(struct head *pins, const struct index *index)
+{
+	const struct sighting *before = NULL;
+
+	for (const struct sighting *x = index->v; x < index->v + index->n; x++) {
+		if (heads_is_covered(pins, x->pin))
+			continue;
+		if (before && before->last.writer == x->last.writer)
+			join(pins, before->pin, x->pin);
+		before = x;
+	}
+}
+
+struct namesake {
+	const char *name; /* NULL: the name of the pin joins it with no other one */
+	size_t pin;
+};
+
+static int compare_namesakes(const void *a, const void *b)
+{
+	return strcmp(((const struct namesake *)a)->name, ((const struct namesake *)b)->name);
+}
+
+/* A folder with several heads waits for their merge, which can change its name. */
+static int join_namesakes(struct head *pins, size_t n)
+{
+	struct namesake *namesakes = calloc(n + 1, sizeof(*namesakes));
+	size_t kept = 0;
+
+	if (!namesakes)
+		return -ENOMEM;
+	for (size_t i = 0; i < n; i++) {
+		const size_t first = folder_of(pins, i);
+
+		if (first != i)
+			namesakes[first].name = NULL;
+		else if (!heads_is_covered(pins, i) && !pins[i].suffixed &&
+			 !lineage_has_origin(pins[i].lineage))
+			namesakes[i] = (struct namesake){ pins[i].lineage->name, i };
+	}
+	for (size_t i = 0; i < n; i++)
+		if (namesakes[i].name)
+			namesakes[kept++] = namesakes[i];
+	qsort(namesakes, kept, sizeof(*namesakes), compare_namesakes);
+	for (size_t i = 1; i < kept; i++)
+		if (compare_namesakes(&namesakes[i - 1], &namesakes[i]) == 0)
+			join(pins, namesakes[i - 1].pin, namesakes[i].pin);
+	free(namesakes);
+	return 0;
+}
+
+int heads_find(struct head *pins, size_t n, bool is_in_step)
+{
+	struct index index;
+	int r = make_index(pins, n, &index);
+
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < n; i++)
+		pins[i].folder = i;
+	find_covered(pins, n, &index);
+	join_related(pins, &index);
+	free(index.v);
+	r = is_in_step ? join_namesakes(pins, n) : 0;
+	for (size_t i = 0; i < n; i++)
+		pins[i].folder = folder_of(pins, pins[i].successor);
+	return r;
+}
+
+/* ---- changes ---- */
+
+static bool covers(const struct lineage *a, const struct lineage *b)
+{
+	return !lineage_is_empty(a) && !lineage_is_empty(b) && lineage_covers(a, b);
+}
+
+/* A related base that is not covered has got a new meaning from an import, and is merged. */
+bool heads_version_retires(const struct lineage *version, const struct lineage *pin,
+			   enum heads_base base)
+{
+	return base == HEADS_ABANDONED || covers(version, pin) ||
+	       (base == HEADS_REPLACED && !lineage_related(version, pin));
+}
+
+/* These pins would otherwise become heads, and the name would return with older content. */
+bool heads_removal_retires(const struct lineage *base, const struct lineage *pin)
+{
+	return covers(base, pin);
+}
+
+void heads_check_merge(struct merge_check *check, const struct lineage *merge,
+		       const struct lineage *pin)
+{
+	check->has_relative |= lineage_related(merge, pin);
+	check->is_covered |= covers(pin, merge);
+}

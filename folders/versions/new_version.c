@@ -1,0 +1,618 @@
+/* Requests that change the versions of a name. They are decided on in the transaction that applies
+ * them, so that no import or other change can come between. */
+#include <assert.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/context/context.h"
+#include "cluster/pins/change.h"
+#include "folders/copies/folder_copies.h"
+#include "folders/copies/unshared.h"
+#include "folders/versions/heads.h"
+#include "folders/versions/retire.h"
+#include "folders/versions/sweep.h"
+#include "folders/versions/versions.h"
+#include "store/history.h"
+#include "store/pinset.h"
+#include "util/container.h"
+#include "util/rfc3339.h"
+
+/* A version that is being added to a request. */
+struct version_build {
+	struct retiring retiring;
+	const struct version_change *change;
+	const struct lineage *lineage; /* empty: the version has no stamps */
+	struct found base, source;
+	struct found same; /* the pin that has the new CID already, as after mv */
+	/* A related present pin with this name. It is read only if @base, @source and @same are all
+	 * missing. */
+	struct found relative;
+	struct retention_edit edit;
+};
+
+static const struct lineage no_lineage;
+
+static struct pin_text text_of(const char *name)
+{
+	return (struct pin_text){ name, strlen(name) };
+}
+
+/* ---- the pin of the new version ---- */
+
+/* The timestamp of a new version. It is later than those of the other versions of its name,
+ * whatever the clocks are, so that all members agree on their order. */
+static int next_timestamp(const struct version_build *build, int64_t *ret)
+{
+	const int64_t now = build->retiring.clock->now;
+	int64_t last = found_exists(&build->base) ? build->base.pin.timestamp : 0;
+	struct history history = { 0 };
+	int r = history_read_name(build->retiring.txn, build->change->name,
+				  strlen(build->change->name), &history);
+
+	for (size_t i = 0; r == 0 && i < history.n; i++) {
+		const struct history_entry *other = &history.entries[i];
+		const int64_t time =
+		    other->state == HISTORY_PRESENT ? other->timestamp : other->stored;
+
+		last = time > last ? time : last;
+	}
+	history_deinit(&history);
+	if (last < now)
+		*ret = now;
+	else
+		*ret = last < RFC3339_MAX ? last + 1 : RFC3339_MAX;
+	return r;
+}
+
+/* The pin that gives the version its options. It may not exist. */
+static const struct found *options_of(const struct version_build *build)
+{
+	if (found_exists(&build->same))
+		return &build->same;
+	if (found_exists(&build->base))
+		return &build->base;
+	return found_exists(&build->source) ? &build->source : &build->relative;
+}
+
+/* Gives @item the options of the pin @from, for the CID of the new version. */
+static int take_options(const struct version_change *change, const struct found *from,
+			struct cluster_item *item)
+{
+	struct pin *pin = &item->pin;
+	int r = pin_copy(pin, &from->pin);
+
+	/* An earlier version without an end has the expiry that its user has set. */
+	if (from->info.dated > 0)
+		pin->expire_at = PIN_TIME_UNSET;
+	item->as_it_was = true;
+	if (r < 0 || cid_equal(&pin->cid, &change->cid))
+		return r;
+	/* Members store all of a new version, also after a direct or sharded pin. The latter has no
+	 * allocations, so they are decided on now. */
+	item->as_it_was = pin->type == PIN_TYPE_DATA;
+	pin->max_depth = PIN_DEPTH_RECURSIVE;
+	pin->reference.len = 0;
+	/* Kubo fetches only what differs, and keeps the last complete version for that. */
+	if (change->base_is_safe || !cid_defined(&pin->pin_update))
+		cid_copy(&pin->pin_update, &pin->cid);
+	return 0;
+}
+
+/* An existing pin with the new CID keeps its origin: files/, or another program. */
+static int write_keys(const struct version_build *build, struct pin *pin)
+{
+	const struct found *same = &build->same;
+	const struct cluster *cluster = build->retiring.rq->cluster;
+	const int64_t copies_time = version_info_copies_time(pin);
+	int r = 0;
+
+	if (!found_is_present(same) || same->info.marked || !lineage_is_empty(&same->lineage))
+		r = version_info_clear(pin);
+	if (r == 0 && (!found_exists(same) || version_is_made(&same->info))) {
+		r = retention_mark(pin, found_exists(&build->base) ? &build->base.info : NULL,
+				   &build->edit, build->retiring.clock);
+		if (r == 0)
+			r = version_info_set_host(pin, cluster->opt.config->peername);
+		if (r == 0)
+			r = version_info_set_copies_time(pin, copies_time);
+	}
+	return r < 0 || lineage_is_empty(build->lineage) ? r : lineage_write(pin, build->lineage);
+}
+
+static int add_present(const struct version_build *build)
+{
+	struct cluster_request *rq = build->retiring.rq;
+	const struct found *options = options_of(build);
+	struct cluster_item *item = &rq->items[rq->n_items++];
+	struct pin *pin = &item->pin;
+	int r = found_exists(options) ? take_options(build->change, options, item) : 0;
+
+	item->keys.given = PIN_KEY_NAME | PIN_KEY_TIMESTAMP;
+	cid_copy(&pin->cid, &build->change->cid);
+	if (r == 0)
+		r = pin_copy_text(pin, &pin->name, build->change->name,
+				  strlen(build->change->name));
+	if (r == 0)
+		r = next_timestamp(build, &pin->timestamp);
+	if (r == 0)
+		r = write_keys(build, pin);
+	return r < 0 || found_exists(options) ? r
+					      : folder_copies_apply(rq, item, build->retiring.e);
+}
+
+/* Content without a time keeps the time that files/ has shown for the pin @from. */
+static int64_t untimed_of(const struct found *from)
+{
+	if (from->info.untimed || !found_exists(from))
+		return from->info.untimed;
+	return version_is_earlier(&from->info) ? from->info.stored : from->pin.timestamp;
+}
+
+static bool has_other_name(const struct version_build *build, const struct found *pin)
+{
+	return found_exists(pin) && !found_has_name(pin, build->change->name);
+}
+
+static int take_relative(void *arg, const struct found *pin)
+{
+	struct version_build *build = arg;
+
+	if (found_exists(&build->relative) || !lineage_related(build->lineage, &pin->lineage))
+		return 0;
+	return found_read(build->retiring.txn, &pin->pin.cid, &build->relative, build->retiring.e);
+}
+
+/* Reads the pins that @change refers to. The caller calls build_deinit, also after an error. */
+static int build_init(struct version_build *build, const struct retiring *retiring,
+		      const struct version_change *change)
+{
+	const struct pin_text name = text_of(change->name);
+	const struct store_txn *txn = retiring->txn;
+	int r;
+
+	*build =
+	    (struct version_build){ .retiring = *retiring,
+				    .change = change,
+				    .lineage = change->lineage ? change->lineage : &no_lineage };
+	found_init(&build->base);
+	found_init(&build->source);
+	found_init(&build->same);
+	found_init(&build->relative);
+	r = found_read(txn, &change->base, &build->base, retiring->e);
+	if (r == 0)
+		r = found_read(txn, &change->source, &build->source, retiring->e);
+	if (r == 0)
+		r = found_read(txn, &change->cid, &build->same, retiring->e);
+	/* The base can expire while a member is offline, but the folder keeps its options. */
+	if (r == 0 && change->lineage && !found_exists(options_of(build)))
+		r = found_each_present(txn, &name, take_relative, build, retiring->e);
+	build->edit = (struct retention_edit){
+		.size = change->size > 0 ? change->size : build->same.info.size,
+		.age_s = change->age_s,
+		.returns = found_exists(&build->same),
+		.borrows = change->borrows || has_other_name(build, options_of(build)) ||
+			   has_other_name(build, &build->source),
+		.anew = change->anew,
+		.untimed = untimed_of(options_of(build)),
+	};
+	return r;
+}
+
+static void build_deinit(struct version_build *build)
+{
+	found_deinit(&build->base);
+	found_deinit(&build->source);
+	found_deinit(&build->same);
+	found_deinit(&build->relative);
+}
+
+/* ---- the pins that the new version retires ---- */
+
+static bool is_retired(const struct version_build *build, const struct found *pin)
+{
+	const struct version_change *change = build->change;
+	enum heads_base base = HEADS_OTHER;
+
+	if (cid_equal(&pin->pin.cid, &change->base)) {
+		if (change->abandons)
+			base = HEADS_ABANDONED;
+		else if (change->replaces)
+			base = HEADS_REPLACED;
+	}
+	if (cid_defined(&change->cid))
+		return heads_version_retires(build->lineage, &pin->lineage, base);
+	return base != HEADS_OTHER ||
+	       (change->replaces && heads_removal_retires(&build->base.lineage, &pin->lineage));
+}
+
+static int retire_if_due(void *arg, const struct found *pin)
+{
+	struct version_build *build = arg;
+	const struct version_change *change = build->change;
+	/* The end of a draft neither shrinks nor removes anything. */
+	const struct retention_edit draft_end = { .size = pin->info.size };
+
+	if (!found_is_present(pin) || !is_retired(build, pin))
+		return 0;
+	if (change->partial)
+		return retire_pin(&build->retiring, pin, VERSION_REPLACED, &draft_end);
+	if (!cid_defined(&change->cid))
+		return retire_pin(&build->retiring, pin,
+				  change->moved ? VERSION_MOVED : VERSION_REMOVED, NULL);
+	if (change->lineage && has_other_name(build, pin))
+		return retire_pin(&build->retiring, pin, VERSION_MOVED, NULL);
+	return retire_pin(&build->retiring, pin, VERSION_REPLACED, &build->edit);
+}
+
+static int retire_in_name(struct version_build *build, const struct pin_text *name)
+{
+	return found_each_present(build->retiring.txn, name, retire_if_due, build,
+				  build->retiring.e);
+}
+
+/* The items from @first on are retired pins. Calls retire_keep_suffix for the names that they
+ * leave. */
+static int keep_suffixes(struct version_build *build, size_t first)
+{
+	const struct cluster_request *rq = build->retiring.rq;
+	const struct pin_text own = text_of(build->change->name);
+	const struct pin_text *done = NULL;
+	const size_t end = rq->n_items;
+	int r = 0;
+
+	for (size_t i = first; r == 0 && i < end; i++) {
+		const struct pin_text *name = &rq->items[i].pin.name;
+
+		if ((cid_defined(&build->change->cid) && pin_text_compare(name, &own) == 0) ||
+		    (done && pin_text_compare(name, done) == 0))
+			continue;
+		r = retire_keep_suffix(&build->retiring, name, build->lineage);
+		done = name;
+	}
+	if (r == 0 && found_is_present(&build->same) && build->same.pin.name.n > 0 &&
+	    has_other_name(build, &build->same))
+		r = retire_keep_suffix(&build->retiring, &build->same.pin.name, build->lineage);
+	return r;
+}
+
+/* ---- an edit or a removal ---- */
+
+/* A request frees its plan as one block. So the lineages are encoded, and follow the struct. */
+struct new_version {
+	struct change_plan plan;
+	struct version_change change; /* without its lineage */
+	struct retention_clock clock;
+	size_t lineage_len;
+	uint8_t rest[]; /* the lineage, and then the name */
+};
+
+static int add_removal(struct version_build *build)
+{
+	int r = retire_if_due(build, &build->base);
+
+	if (r == 0 && !lineage_is_empty(&build->base.lineage))
+		r = retire_in_name(build, &build->base.pin.name);
+	if (r == 0 && build->retiring.has_left_out)
+		return err_set(build->retiring.e, -EBUSY,
+			       "the name has too many outdated versions for one change; it is "
+			       "removed when a holder has retired them");
+	return r < 0 ? r : keep_suffixes(build, 0);
+}
+
+/* Retires the pins that a stamped version covers under its name, and under the names of its base
+ * and its source. Further names are left to splits.c, since the store has no index of writers. */
+static int retire_covered(struct version_build *build)
+{
+	const struct pin_text name = text_of(build->change->name);
+	int r = retire_if_due(build, &build->source);
+
+	if (r < 0)
+		return r;
+	r = retire_in_name(build, &name);
+	if (r < 0)
+		return r;
+	if (has_other_name(build, &build->base) && build->base.pin.name.n > 0) {
+		r = retire_in_name(build, &build->base.pin.name);
+		if (r < 0)
+			return r;
+	}
+	if (has_other_name(build, &build->source) && build->source.pin.name.n > 0)
+		return retire_in_name(build, &build->source.pin.name);
+	return 0;
+}
+
+static int add_edit(struct version_build *build)
+{
+	int r = add_present(build);
+
+	if (r < 0)
+		return r;
+	r = retire_if_due(build, &build->base);
+	if (r < 0)
+		return r;
+	if (build->change->lineage) {
+		r = retire_covered(build);
+		if (r < 0)
+			return r;
+	}
+	return keep_suffixes(build, 1);
+}
+
+static int version_fill(struct change_plan *plan, struct cluster_request *rq,
+			const struct store_txn *txn, struct err *e)
+{
+	const struct new_version *version = container_of(plan, struct new_version, plan);
+	const struct retiring retiring = { .rq = rq, .txn = txn, .clock = &version->clock, .e = e };
+	struct version_change change = version->change;
+	struct lineage lineage = { 0 };
+	struct version_build build;
+	int r = 0;
+
+	if (version->lineage_len > 0) {
+		r = lineage_decode(version->rest, version->lineage_len, &lineage);
+		change.lineage = &lineage;
+	}
+	if (r < 0)
+		return r;
+	r = build_init(&build, &retiring, &change);
+	if (r == 0)
+		r = cid_defined(&change.cid) ? add_edit(&build) : add_removal(&build);
+	build_deinit(&build);
+	lineage_deinit(&lineage);
+	return r;
+}
+
+static void version_start(struct change_plan *plan, struct cluster_request *rq)
+{
+	container_of(plan, struct new_version, plan)->clock = versions_clock(rq->cluster);
+}
+
+static void note_stored(struct cluster *cluster, const struct cid *cid)
+{
+	sweep_note_new_version(cluster);
+	unshared_note(cluster, cid);
+}
+
+static void version_committed(struct change_plan *plan, struct cluster_request *rq)
+{
+	const struct new_version *version = container_of(plan, struct new_version, plan);
+
+	if (cid_defined(&version->change.cid))
+		note_stored(rq->cluster, &version->change.cid);
+}
+
+struct cluster_request *versions_change_new(const struct version_change *change)
+{
+	struct buf rest = BUF_INIT(0);
+	struct new_version *version = NULL;
+	int r = 0;
+	size_t lineage_len;
+
+	if (change->lineage && cid_defined(&change->cid))
+		r = lineage_encode(change->lineage, &rest);
+	lineage_len = rest.len;
+	if (r == 0 && buf_append(&rest, change->name, strlen(change->name) + 1) == 0)
+		version = calloc(1, sizeof(*version) + rest.len);
+	if (version)
+		memcpy(version->rest, rest.data, rest.len);
+	buf_deinit(&rest);
+	if (!version)
+		return NULL;
+	/* The version and the pin that had its CID can each add an item. */
+	version->plan = (struct change_plan){ .items_max = 2 + RETIRE_ITEMS_MAX,
+					      .start = version_start,
+					      .fill = version_fill,
+					      .committed = version_committed };
+	version->change = *change;
+	version->change.name = (const char *)version->rest + lineage_len;
+	version->change.lineage = NULL;
+	version->lineage_len = lineage_len;
+	return cluster_change_planned(&version->plan);
+}
+
+/* ---- a merge ---- */
+
+/* A result or an input. */
+struct merge_part {
+	struct cid cid;
+	char name[LINEAGE_NAME_MAX + 1];
+	/* Only a result has the following members. */
+	uint64_t size;
+	size_t lineage_at, lineage_len; /* a range of the bytes that follow the parts */
+};
+
+struct new_merge {
+	struct change_plan plan;
+	struct retention_clock clock;
+	size_t n_results, n_parts;
+	struct merge_part parts[]; /* the results, and then the inputs */
+};
+
+/* Calls @each for the inputs that are present, and for the present pins with their names or that of
+ * the merge. It can get a pin twice. */
+static int each_concerned(const struct new_merge *merge, const struct retiring *in,
+			  int (*each)(void *arg, const struct found *pin), void *arg)
+{
+	struct found input;
+	int r = 0;
+
+	found_init(&input);
+	for (size_t i = merge->n_results; r == 0 && i < merge->n_parts; i++) {
+		r = found_read(in->txn, &merge->parts[i].cid, &input, in->e);
+		if (r == 0 && found_is_present(&input))
+			r = each(arg, &input);
+	}
+	found_deinit(&input);
+	for (size_t i = 0; r == 0 && i < merge->n_parts; i++) {
+		const struct pin_text name = text_of(merge->parts[i].name);
+		size_t first = 0;
+
+		while (strcmp(merge->parts[first].name, name.p) != 0)
+			first++;
+		if (first == i)
+			r = found_each_present(in->txn, &name, each, arg, in->e);
+	}
+	return r;
+}
+
+struct checking {
+	const struct lineage *merge;
+	struct merge_check check;
+};
+
+static int check_pin(void *arg, const struct found *pin)
+{
+	struct checking *checking = arg;
+
+	heads_check_merge(&checking->check, checking->merge, &pin->lineage);
+	return 0;
+}
+
+static bool is_complete_here(const struct store_txn *txn, const struct cid *cid)
+{
+	struct status_row status;
+	struct pin_row row;
+
+	return pinset_find(txn, cid, &row) == 0 && status_get(txn, row.serial, &status) == 0 &&
+	       status.status == STATUS_PINNED;
+}
+
+/* Describes the result @i as an edit of the first input. The caller frees @ret_lineage. */
+static int read_result(const struct new_merge *merge, size_t i, const struct store_txn *txn,
+		       struct version_change *ret, struct lineage *ret_lineage)
+{
+	const struct merge_part *result = &merge->parts[i], *own = &merge->parts[merge->n_results];
+	const uint8_t *lineages = (const uint8_t *)(merge->parts + merge->n_parts);
+
+	*ret = (struct version_change){ .name = result->name,
+					.base_is_safe = is_complete_here(txn, &own->cid),
+					.size = result->size,
+					.lineage = ret_lineage };
+	cid_copy(&ret->cid, &result->cid);
+	cid_copy(i == 0 ? &ret->base : &ret->source, &own->cid);
+	for (size_t k = merge->n_results; k < merge->n_parts; k++)
+		ret->borrows |= strcmp(merge->parts[k].name, result->name) != 0;
+	return lineage_decode(lineages + result->lineage_at, result->lineage_len, ret_lineage);
+}
+
+static int add_conflict_copy(const struct new_merge *merge, size_t i,
+			     const struct retiring *retiring)
+{
+	struct lineage lineage = { 0 };
+	struct version_change change;
+	struct version_build build;
+	int r = read_result(merge, i, retiring->txn, &change, &lineage);
+
+	if (r < 0)
+		return r;
+	r = build_init(&build, retiring, &change);
+	if (r == 0)
+		r = add_present(&build);
+	build_deinit(&build);
+	lineage_deinit(&lineage);
+	return r;
+}
+
+static int add_merge(const struct new_merge *merge, struct version_build *build)
+{
+	struct checking checking = { .merge = build->lineage };
+	int r = each_concerned(merge, &build->retiring, check_pin, &checking);
+
+	if (r < 0)
+		return r;
+	if (!heads_may_publish(&checking.check))
+		return err_set(build->retiring.e, -ECANCELED,
+			       "the merge is not needed any more: %s",
+			       checking.check.is_covered ? "another version has all of its changes"
+							 : "the folder was removed or renamed");
+	r = add_present(build);
+	if (r < 0)
+		return r;
+	for (size_t i = 1; i < merge->n_results; i++) {
+		r = add_conflict_copy(merge, i, &build->retiring);
+		if (r < 0)
+			return r;
+	}
+	r = each_concerned(merge, &build->retiring, retire_if_due, build);
+	return r < 0 ? r : keep_suffixes(build, merge->n_results);
+}
+
+static int merge_fill(struct change_plan *plan, struct cluster_request *rq,
+		      const struct store_txn *txn, struct err *e)
+{
+	const struct new_merge *merge = container_of(plan, struct new_merge, plan);
+	const struct retiring retiring = { .rq = rq, .txn = txn, .clock = &merge->clock, .e = e };
+	struct lineage lineage = { 0 };
+	struct version_change change;
+	struct version_build build;
+	int r = read_result(merge, 0, txn, &change, &lineage);
+
+	if (r < 0)
+		return r;
+	r = build_init(&build, &retiring, &change);
+	if (r == 0)
+		r = add_merge(merge, &build);
+	build_deinit(&build);
+	lineage_deinit(&lineage);
+	return r;
+}
+
+static void merge_start(struct change_plan *plan, struct cluster_request *rq)
+{
+	container_of(plan, struct new_merge, plan)->clock = versions_clock(rq->cluster);
+	rq->who = (struct cluster_who){ .peer = rq->cluster->opt.self };
+}
+
+static void merge_committed(struct change_plan *plan, struct cluster_request *rq)
+{
+	const struct new_merge *merge = container_of(plan, struct new_merge, plan);
+
+	for (size_t i = 0; i < merge->n_results; i++)
+		note_stored(rq->cluster, &merge->parts[i].cid);
+}
+
+static void set_part(struct merge_part *part, const struct lineage *lineage)
+{
+	cid_copy(&part->cid, &lineage->cid);
+	strcpy(part->name, lineage->name);
+}
+
+struct cluster_request *versions_merge_new(const struct merge_result *results, size_t n_results,
+					   const struct lineage *inputs, size_t n_inputs)
+{
+	const size_t n_parts = n_results + n_inputs;
+	const size_t size = sizeof(struct new_merge) + n_parts * sizeof(struct merge_part);
+	struct new_merge *parts_only = calloc(1, size), *merge = NULL;
+	struct buf lineages = BUF_INIT(0);
+	int r = parts_only ? 0 : -ENOMEM;
+
+	assert(n_results > 0 && n_inputs > 0);
+	for (size_t i = 0; r == 0 && i < n_results; i++) {
+		struct merge_part *part = &parts_only->parts[i];
+
+		set_part(part, results[i].lineage);
+		part->size = results[i].size;
+		part->lineage_at = lineages.len;
+		r = lineage_encode(results[i].lineage, &lineages);
+		part->lineage_len = lineages.len - part->lineage_at;
+	}
+	if (r == 0)
+		merge = realloc(parts_only, size + lineages.len);
+	if (merge)
+		memcpy(merge->parts + n_parts, lineages.data, lineages.len);
+	else
+		free(parts_only);
+	buf_deinit(&lineages);
+	if (!merge)
+		return NULL;
+	for (size_t i = 0; i < n_inputs; i++)
+		set_part(&merge->parts[n_results + i], &inputs[i]);
+	merge->plan = (struct change_plan){ .items_max = n_results + 1 + RETIRE_ITEMS_MAX,
+					    .start = merge_start,
+					    .fill = merge_fill,
+					    .committed = merge_committed };
+	merge->n_results = n_results;
+	merge->n_parts = n_parts;
+	return cluster_change_planned(&merge->plan);
+}

@@ -1,0 +1,128 @@
+#include "folders/versions/removed_names.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "folders/versions/retention.h"
+#include "store/history.h"
+#include "store/pinset.h"
+#include "types/name.h"
+#include "util/array.h"
+#include "util/order.h"
+#include "util/rfc3339.h"
+
+/* Removals that are less than BURST_GAP_S apart form a burst. It has many if it has more than
+ * ALWAYS_MANY, or more than FEW that are also more than a tenth of the names. */
+#define BURST_GAP_S 60
+#define ALWAYS_MANY 100
+#define FEW 2
+#define MANY_PART 10
+
+_Static_assert(sizeof(((struct removed_names *)0)->folder) > NAME_FOLDER_MAX, "a name fits");
+
+/* 1: a pin has the name now. */
+static int is_present(const struct store_txn *txn, const char *folder)
+{
+	struct history history = { 0 };
+	int r = history_read(txn, folder, &history);
+	const struct history_entry *newest = r == 0 ? history_newest(&history, NULL) : NULL;
+
+	if (r == 0)
+		r = newest && !newest->suffixed;
+	history_deinit(&history);
+	return r;
+}
+
+/* Editors leave such files beside a document that is directly in files/, and remove them. */
+static bool is_temporary(const struct pin_text *name)
+{
+	return name->n == 0 || name->p[0] == '.' || name->p[name->n - 1] == '~';
+}
+
+int removed_names_add(struct removed_names *names, const struct store_txn *txn,
+		      const struct pin *pin, const struct version_info *info, int64_t now)
+{
+	char folder[NAME_FOLDER_MAX + 1];
+
+	if (info->end != VERSION_REMOVED || now - version_earlier_since(info) >= RETENTION_DAY_S ||
+	    is_temporary(&pin->name))
+		return 0;
+	name_folder(pin->name.p, pin->name.n, folder);
+	if (strcmp(folder, names->folder) != 0) {
+		int r = is_present(txn, folder);
+
+		if (r < 0)
+			return r;
+		strcpy(names->folder, folder);
+		names->has_returned = r == 1;
+	}
+	if (names->has_returned)
+		return 0;
+	if (array_room(names->times, names->n) < 0)
+		return -ENOMEM;
+	names->times[names->n++] = info->replaced;
+	return 0;
+}
+
+int removed_names_count(struct removed_names *names, struct store *store)
+{
+	char folder[NAME_FOLDER_MAX + 1];
+	uint64_t at = 0, pins;
+	struct store_txn *txn;
+	const char *name;
+	size_t len;
+	int r;
+
+	if (names->n <= FEW)
+		return 0;
+	qsort(names->times, names->n, sizeof(*names->times), int64_compare);
+	r = store_read(store, &txn);
+	if (r < 0)
+		return r;
+	while (r >= 0 && names->present < ALWAYS_MANY * MANY_PART &&
+	       (r = names_next(txn, at, &at, &name, &len, &pins)) == 0) {
+		memcpy(folder, name, len);
+		folder[len] = '\0';
+		r = strcmp(folder, NAME_UNNAMED) == 0 ? 0 : is_present(txn, folder);
+		names->present += r == 1;
+	}
+	store_read_end(txn);
+	return r < 0 && r != -ENOENT ? r : 0;
+}
+
+static bool is_many(const struct removed_names *names, size_t n)
+{
+	return n > ALWAYS_MANY || (n > FEW && n > (names->present + n) / MANY_PART);
+}
+
+int removed_names_explain(const struct removed_names *names, struct buf *out)
+{
+	char since[RFC3339_LEN + 1] = "";
+	size_t first = 0, end = 0;
+
+	/* Finds the first burst that has many. */
+	for (; names->n > FEW && first < names->n; first = end) {
+		for (end = first + 1;
+		     end < names->n && names->times[end] - names->times[end - 1] < BURST_GAP_S;)
+			end++;
+		if (is_many(names, end - first))
+			break;
+	}
+	if (first == end || rfc3339_format(names->times[first], since) < 0)
+		return 0;
+	return buf_printf(out,
+			  "%zu names were removed in files/ since %s, and can be brought back "
+			  "until their earlier "
+			  "versions expire. One: mv files/NAME~versions/TIME files/NAME. All: "
+			  "jq -c 'select(.metadata[\"pinfs.end\"] == \"removed\" and "
+			  ".metadata.replaced >= \"%s\") "
+			  "| del(.metadata.replaced, .expire_at)' state/export | cat > batch\n",
+			  names->n - first, since, since);
+}
+
+void removed_names_deinit(struct removed_names *names)
+{
+	free(names->times);
+	*names = (struct removed_names){ 0 };
+}

@@ -1,0 +1,246 @@
+#include "folders/versions/retire.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/pins/change.h"
+#include "store/history.h"
+#include "store/pinset.h"
+#include "util/container.h"
+
+/* ---- reading pins ---- */
+
+void found_init(struct found *found)
+{
+	*found = (struct found){ 0 };
+	pin_init(&found->pin);
+}
+
+void found_deinit(struct found *found)
+{
+	pin_deinit(&found->pin);
+	lineage_deinit(&found->lineage);
+}
+
+int found_read(const struct store_txn *txn, const struct cid *cid, struct found *ret, struct err *e)
+{
+	int r;
+
+	found_deinit(ret);
+	found_init(ret);
+	r = cid_defined(cid) ? pinset_read(txn, cid, &ret->pin, e) : -ENOENT;
+	if (r < 0)
+		return r == -ENOENT ? 0 : r;
+	version_info_read(&ret->pin, &ret->info);
+	r = lineage_read(&ret->pin, &ret->lineage);
+	return r < 0 ? r : 0;
+}
+
+int found_each_present(const struct store_txn *txn, const struct pin_text *name,
+		       int (*each)(void *arg, const struct found *pin), void *arg, struct err *e)
+{
+	struct history history = { 0 };
+	struct found pin;
+	struct cid cid;
+	int r = history_read_name(txn, name->p, name->n, &history);
+
+	found_init(&pin);
+	for (size_t i = 0; r == 0 && i < history.n; i++) {
+		if (history.entries[i].state != HISTORY_PRESENT)
+			continue;
+		history_cid(&history, &history.entries[i], &cid);
+		r = found_read(txn, &cid, &pin, e);
+		if (r == 0 && found_exists(&pin))
+			r = each(arg, &pin);
+	}
+	found_deinit(&pin);
+	history_deinit(&history);
+	return r;
+}
+
+/* ---- items ---- */
+
+/* Returns the new value that the request gives to the pin @cid, or NULL if it has no item for
+ * it. */
+static const struct pin *find_item(const struct cluster_request *rq, const struct cid *cid)
+{
+	for (size_t i = 0; i < rq->n_items; i++)
+		if (cid_equal(&rq->items[i].pin.cid, cid))
+			return &rq->items[i].pin;
+	return NULL;
+}
+
+int retire_pin(struct retiring *retiring, const struct found *pin, enum version_end end,
+	       const struct retention_edit *edit)
+{
+	const struct pin_meta *lineage = pin_find_metadata(&pin->pin, VERSION_LINEAGE_KEY);
+	struct cluster_item *item;
+	int r;
+
+	if (find_item(retiring->rq, &pin->pin.cid))
+		return 0;
+	if (retiring->pins == RETIRE_PINS_MAX || retiring->bytes >= RETIRE_BYTES_MAX) {
+		retiring->has_left_out = true;
+		return 0;
+	}
+	retiring->pins++;
+	retiring->bytes += lineage ? lineage->value.n : 0;
+	item = &retiring->rq->items[retiring->rq->n_items++];
+	item->as_it_was = true;
+	r = pin_copy(&item->pin, &pin->pin);
+	return r < 0 ? r : retention_retire(&item->pin, end, edit, retiring->clock);
+}
+
+/* Returns the pin that would take over @name because the request retires or renames all newer pins,
+ * or NULL. *ret_leaving then gets the new value of the newest pin. Marks the leaving pins as
+ * earlier versions in @history. */
+static const struct history_entry *find_next_in_name(const struct cluster_request *rq,
+						     const struct pin_text *name,
+						     struct history *history,
+						     const struct pin **ret_leaving)
+{
+	const struct history_entry *newest;
+	const struct pin *leaving = NULL;
+	struct cid cid;
+
+	while ((newest = history_newest(history, NULL))) {
+		const struct pin *changed;
+
+		history_cid(history, newest, &cid);
+		changed = find_item(rq, &cid);
+		if (!changed)
+			break;
+		if (!version_pin_is_earlier(changed) && pin_text_compare(&changed->name, name) == 0)
+			return NULL;
+		leaving = leaving ? leaving : changed;
+		history->entries[newest - history->entries].state = HISTORY_EARLIER;
+	}
+	*ret_leaving = leaving;
+	return leaving ? newest : NULL;
+}
+
+/* Adds an item that makes the pin @cid keep its suffix, unless that pin is related to the pin
+ * @leaving or to the version @renamed. */
+static int suffix_if_unrelated(struct retiring *retiring, const struct cid *cid,
+			       const struct pin *leaving, const struct lineage *renamed)
+{
+	struct lineage leaving_lineage = { 0 };
+	struct cluster_item *item;
+	struct found next;
+	int r;
+
+	found_init(&next);
+	r = lineage_read(leaving, &leaving_lineage);
+	if (r < 0)
+		goto out;
+	r = found_read(retiring->txn, cid, &next, retiring->e);
+	if (r < 0 || !found_exists(&next))
+		goto out;
+	if (lineage_related(renamed, &next.lineage) ||
+	    lineage_related(&leaving_lineage, &next.lineage))
+		goto out;
+	item = &retiring->rq->items[retiring->rq->n_items++];
+	item->as_it_was = true;
+	next.info.suffixed = true;
+	r = pin_copy(&item->pin, &next.pin);
+	if (r == 0)
+		r = version_info_write(&item->pin, &next.info);
+out:
+	found_deinit(&next);
+	lineage_deinit(&leaving_lineage);
+	return r;
+}
+
+int retire_keep_suffix(struct retiring *retiring, const struct pin_text *name,
+		       const struct lineage *renamed)
+{
+	const struct history_entry *next = NULL;
+	const struct pin *leaving = NULL;
+	struct history history = { 0 };
+	struct cid cid;
+	int r = history_read_name(retiring->txn, name->p, name->n, &history);
+
+	if (r == 0)
+		next = find_next_in_name(retiring->rq, name, &history, &leaving);
+	if (next && !next->suffixed) {
+		history_cid(&history, next, &cid);
+		r = suffix_if_unrelated(retiring, &cid, leaving, renamed);
+	}
+	history_deinit(&history);
+	return r;
+}
+
+/* ---- covered pins ---- */
+
+/* The plan of a request from retire_covered_new. */
+struct covered_pins {
+	struct change_plan plan;
+	struct retention_clock clock;
+	size_t n;
+	struct covered_pin pins[];
+};
+
+static bool is_present_and_stamped(const struct found *found)
+{
+	return found_is_present(found) && !lineage_is_empty(&found->lineage);
+}
+
+/* Retires @pin if it and @successor are still present, and @successor still supersedes it. */
+static int retire_if_covered(struct retiring *retiring, const struct found *pin,
+			     const struct found *successor)
+{
+	const struct retention_edit edit = { .size = successor->info.size };
+	const size_t before = retiring->pins;
+	int r;
+
+	if (!is_present_and_stamped(pin) || !is_present_and_stamped(successor) ||
+	    !lineage_supersedes(&successor->lineage, &pin->lineage))
+		return 0;
+	if (found_has_name(pin, successor->lineage.name))
+		return retire_pin(retiring, pin, VERSION_REPLACED, &edit);
+	r = retire_pin(retiring, pin, VERSION_MOVED, NULL);
+	if (r == 0 && retiring->pins > before)
+		r = retire_keep_suffix(retiring, &pin->pin.name, &successor->lineage);
+	return r;
+}
+
+static int covered_fill(struct change_plan *plan, struct cluster_request *rq,
+			const struct store_txn *txn, struct err *e)
+{
+	const struct covered_pins *covered = container_of(plan, struct covered_pins, plan);
+	struct retiring retiring = { .rq = rq, .txn = txn, .clock = &covered->clock, .e = e };
+	struct found pin, successor;
+	int r = 0;
+
+	found_init(&pin);
+	found_init(&successor);
+	for (size_t i = 0; r == 0 && i < covered->n; i++) {
+		r = found_read(txn, &covered->pins[i].cid, &pin, e);
+		if (r == 0)
+			r = found_read(txn, &covered->pins[i].successor, &successor, e);
+		if (r == 0)
+			r = retire_if_covered(&retiring, &pin, &successor);
+	}
+	found_deinit(&pin);
+	found_deinit(&successor);
+	return r;
+}
+
+struct cluster_request *retire_covered_new(const struct covered_pin *pins, size_t n,
+					   const struct retention_clock *clock)
+{
+	struct covered_pins *covered = calloc(1, sizeof(*covered) + n * sizeof(*pins));
+	struct cluster_request *rq;
+
+	if (!covered)
+		return NULL;
+	covered->plan = (struct change_plan){ .items_max = 2 * n, .fill = covered_fill };
+	covered->clock = *clock;
+	covered->n = n;
+	memcpy(covered->pins, pins, n * sizeof(*pins));
+	rq = cluster_change_planned(&covered->plan);
+	if (rq)
+		rq->who.peer = clock->self;
+	return rq;
+}

@@ -1,0 +1,118 @@
+/*
+ * Retires versions of the folders in files/. Retiring turns a present (current) version into an
+ * earlier version, which normally expires. The functions do not write to the store themselves. They
+ * add items to a request that changes the pinset (struct cluster_request), and each item changes
+ * one pin.
+ *
+ * The module also reads pins together with their version metadata. A lineage is the version vector
+ * in that metadata. versions.h defines the other terms.
+ *
+ * Private to cluster/versions/. Unless stated otherwise, call the functions from the callback that
+ * adds the items to the request (change_plan.fill in pins/change.h). The request owns the added
+ * items.
+ */
+#pragma once
+
+#include "cluster/context/request.h"
+#include "folders/versions/retention.h"
+#include "types/lineage.h"
+
+/* A request stops retiring pins when it has reached this number of pins, or this total size of
+ * their lineages in bytes. If a pin is left out although a newer version includes all of its edits,
+ * splits.c retires it later. */
+#define RETIRE_PINS_MAX 64
+#define RETIRE_BYTES_MAX (256 << 10)
+/* Maximum number of items that retiring adds to a request. Each retired pin needs one item.
+ * retire_keep_suffix may add a second one, so that files/ does not show an older pin under the name
+ * of the retired pin. */
+#define RETIRE_ITEMS_MAX (2 * RETIRE_PINS_MAX)
+
+/* The result of looking up a CID: the pin and its decoded version metadata. The CID of @pin is
+ * undefined if no pin was found. */
+struct found {
+	struct pin pin;
+	struct version_info info;
+	/* The version vector of the pin; empty if it has none. */
+	struct lineage lineage;
+};
+
+/* Initialises @found as a result without a pin. */
+void found_init(struct found *found);
+
+/* Frees the memory of the pin and of its lineage. */
+void found_deinit(struct found *found);
+
+/* Looks up @cid, and replaces the content of the initialised @ret. Returns 0, even if @cid is
+ * undefined or not pinned, or a negative errno. */
+int found_read(const struct store_txn *txn, const struct cid *cid, struct found *ret,
+	       struct err *e);
+
+/* Calls @each for every pin called @name that is not an earlier version. Stops at the first result
+ * that is not 0. Returns that result, 0, or an error of the store. */
+int found_each_present(const struct store_txn *txn, const struct pin_text *name,
+		       int (*each)(void *arg, const struct found *pin), void *arg, struct err *e);
+
+/* Returns whether the lookup has found a pin. */
+static inline bool found_exists(const struct found *found)
+{
+	return cid_defined(&found->pin.cid);
+}
+
+/* Returns whether the lookup has found a pin that is not an earlier version. */
+static inline bool found_is_present(const struct found *found)
+{
+	return found_exists(found) && !version_is_earlier(&found->info);
+}
+
+/* Returns whether the found pin is called @name. */
+static inline bool found_has_name(const struct found *found, const char *name)
+{
+	return pin_text_compare(&found->pin.name, &(struct pin_text){ name, strlen(name) }) == 0;
+}
+
+/* The context for retiring pins in one request. The caller sets the four pointers, and zeroes the
+ * rest. */
+struct retiring {
+	struct cluster_request *rq;
+	const struct store_txn *txn;
+	const struct retention_clock *clock;
+	struct err *e;
+	/* The number of pins retired so far, and the total size of their lineages. */
+	size_t pins, bytes;
+	/* A pin was not retired because of RETIRE_PINS_MAX or RETIRE_BYTES_MAX. */
+	bool has_left_out;
+};
+
+/* Adds an item that makes @pin an earlier version, unless the request already has an item for the
+ * pin or has reached its limits. @end is the reason for retiring the pin. If it is
+ * VERSION_REPLACED, @edit describes the new version; otherwise @edit must be NULL. Returns 0 or
+ * -ENOMEM. */
+int retire_pin(struct retiring *retiring, const struct found *pin, enum version_end end,
+	       const struct retention_edit *edit);
+
+/*
+ * Keeps a removed or renamed @name from reappearing with older content. If several present pins are
+ * called @name, files/ lists the newest as NAME and the others as NAME~CID. So if the request
+ * removes or renames the newest pin, the second newest would appear as NAME. This function adds an
+ * item that keeps the second newest pin listed as NAME~CID.
+ *
+ * For a rename, @renamed is the lineage of the version that has the new name, and is empty if that
+ * version has none. For a removal, @renamed is empty.
+ *
+ * No item is added if the second newest pin is an unmerged version of the same folder. That is so
+ * if its lineage shares a writer with the lineage of the newest pin, or with @renamed. Returns 0 or
+ * a negative errno.
+ */
+int retire_keep_suffix(struct retiring *retiring, const struct pin_text *name,
+		       const struct lineage *renamed);
+
+/* A superseded pin: the present version @successor includes all edits of the pin @cid. */
+struct covered_pin {
+	struct cid cid, successor;
+};
+
+/* Creates a request that retires the @n @pins. The request checks each pin again within its
+ * transaction, and skips a pin that is no longer superseded. @n is at most RETIRE_PINS_MAX. Call it
+ * on the loop's thread. Returns NULL if out of memory. */
+struct cluster_request *retire_covered_new(const struct covered_pin *pins, size_t n,
+					   const struct retention_clock *clock);

@@ -1,0 +1,579 @@
+/*
+ * A pass reads the earlier versions on the thread pool, lets retention_plan decide on them, and
+ * posts the changes. The store has no index of versions. So the first pass, and the one after an
+ * import, search the whole pinset; later ones read only the pins that were found, and those that
+ * have been changed since. A pass runs after versions have changed, and otherwise once a minute.
+ */
+#include "folders/versions/sweep.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/context/context.h"
+#include "cluster/pins/candidates.h"
+#include "cluster/pins/change.h"
+#include "cluster/pins/expiry.h"
+#include "cluster/pins/responsible.h"
+#include "cluster/tracker/tracker.h"
+#include "folders/merging/splits.h"
+#include "folders/versions/present.h"
+#include "folders/versions/removed_names.h"
+#include "folders/versions/versions.h"
+#include "store/history.h"
+#include "store/pinset.h"
+#include "util/array.h"
+#include "util/clock.h"
+#include "util/container.h"
+#include "util/order.h"
+
+#define LOG_AREA "files"
+#include "util/log.h"
+
+#define PASS_INTERVAL_MS 60000
+/* Delay after a pass or a request has failed. */
+#define RETRY_MS 10000
+/* A pass is followed by a pause of this many times its duration. */
+#define REST_SHARE 20
+/* Maximum number of pins in one request. */
+#define CHANGES_AT_ONCE 256
+/* How long this peer waits for each member whose turn comes first (see is_own_turn). */
+#define TURN_S 3
+/* Kubo is short of space if less than 1/SPACE_PART of its limit is free. */
+#define SPACE_PART 20
+/* Space is freed only when Kubo collects garbage, which it does once an hour. So versions are
+ * evicted in steps: one for each new version, and 1/EVICT_PART of them each hour. */
+#define EVICT_PART 10
+#define EVICT_MS (RETENTION_HOUR_S * 1000)
+/* A peer without a confirmed clock evicts versions by unpinning them at once. So it first waits
+ * this long for the pings of other members, for example after its start. */
+#define UNCONFIRMED_MS 60000
+
+/* The input and the result of one pass. The loop does not touch it while the thread pool runs the
+ * pass. */
+struct pass {
+	uv_work_t work;
+	bool searches_all;
+	/* An array of uint64_t: the pins that may be versions. The pass drops those that are
+	 * not. */
+	struct buf serials;
+	struct retention_entry *entries; /* the @n earlier versions */
+	size_t n;
+	int64_t awaited_move; /* see struct history */
+	struct removed_names removed;
+	struct retention_clock clock;
+	int64_t began_ms;
+	int status;
+};
+
+struct sweep {
+	struct cluster *cluster;
+	struct pass pass;
+	bool running; /* a pass, or the request with its changes, is running */
+	/* Whether a pass is due, and whether one has to search the whole pinset. */
+	bool is_due, search_due;
+	uint64_t invalidations; /* cluster.invalidations at the last tick */
+	int64_t confirmed_ms;   /* when the clock was last confirmed, or the peer has started */
+	bool was_confirmed;     /* the clock was confirmed at the last tick */
+	struct buf changed;     /* uint64_t: serials for the next pass */
+	/* The earliest time for any further pass, and the time of the next periodic one. */
+	int64_t rest_until_ms, next_pass_ms;
+	int64_t awaited_move;  /* the result of the last pass */
+	bool has_evictable;    /* the last pass has found a version that frees space */
+	size_t new_versions;   /* number of versions stored since the last pass */
+	int64_t next_evict_ms; /* earliest time for the next hourly eviction */
+	int failure;           /* the error of the last request, which is logged once */
+
+	/* Other threads also use the remaining fields. */
+	_Atomic int64_t needed_since;
+	atomic_bool needs_more; /* @needed_since has moved back */
+	atomic_bool has_versions, stopping;
+	_Atomic uint64_t unstored;
+	struct buf unstored_problems, removal_problems; /* under cluster.lock */
+};
+
+int sweep_new(struct cluster *cluster)
+{
+	struct sweep *sweep = calloc(1, sizeof(*sweep));
+
+	if (!sweep)
+		return -ENOMEM;
+	sweep->cluster = cluster;
+	sweep->search_due = true;
+	sweep->confirmed_ms = clock_mono_ms();
+	atomic_store(&sweep->needed_since, INT64_MAX);
+	cluster->sweep = sweep;
+	expiry_set_guard(cluster, retention_is_overdue);
+	return 0;
+}
+
+void sweep_abort(struct cluster *cluster)
+{
+	atomic_store(&cluster->sweep->stopping, true);
+}
+
+void sweep_free(struct cluster *cluster)
+{
+	struct sweep *sweep = cluster->sweep;
+
+	if (!sweep)
+		return;
+	buf_deinit(&sweep->pass.serials);
+	buf_deinit(&sweep->changed);
+	buf_deinit(&sweep->unstored_problems);
+	buf_deinit(&sweep->removal_problems);
+	free(sweep);
+}
+
+/* ---- reading the versions: the pool ---- */
+
+static int note_serial(void *arg, const struct pin_row *row)
+{
+	return version_info_may_be_in(row->value, row->value_len)
+		   ? buf_append(arg, &row->serial, sizeof(row->serial))
+		   : 0;
+}
+
+/* Lists all pins that may be versions in pass.serials, in short transactions. */
+static int search_all(struct sweep *sweep)
+{
+	struct store_txn *txn;
+	uint64_t position = 0;
+	int r;
+
+	buf_reset(&sweep->pass.serials);
+	do {
+		r = atomic_load(&sweep->stopping) ? -ECANCELED
+						  : store_read(sweep->cluster->opt.store, &txn);
+		if (r < 0)
+			break;
+		r = pinset_turn(txn, false, &position, note_serial, &sweep->pass.serials);
+		store_read_end(txn);
+	} while (r == 1);
+	return r;
+}
+
+/* Reads the pin @serial into @pin, and adds an entry to @pass if it is an earlier version. Returns
+ * 1 for a present or earlier version, 0 for any other pin, or a negative errno. */
+static int read_version(struct pass *pass, const struct store_txn *txn, uint64_t serial,
+			struct pin *pin)
+{
+	struct retention_entry entry = { .serial = serial };
+	struct status_row status;
+	struct pin_row row;
+	int r = pinset_row(txn, serial, &row);
+
+	pin_reset(pin);
+	if (r == 0)
+		r = status_get(txn, serial, &status);
+	if (r == 0)
+		r = pinset_decode(&row, pin, NULL);
+	if (r < 0)
+		return r == -ENOMEM ? r : 0;
+	version_info_read(pin, &entry.info);
+	if (status.status != STATUS_PINNED && status.status != STATUS_REMOTE &&
+	    entry.info.borrowed > pass->awaited_move)
+		pass->awaited_move = entry.info.borrowed;
+	/* If "replaced" is not a time, a user has set that key and the expiry. */
+	if (entry.info.replaced == 0)
+		return present_is_version(pin, &entry.info);
+	entry.expire_at = pin->expire_at;
+	entry.changed_ns = row.changed_ns;
+	entry.is_here = history_copy_of(pin, &status) != HISTORY_NO_COPY;
+	if (array_room(pass->entries, pass->n) < 0)
+		return -ENOMEM;
+	pass->entries[pass->n++] = entry;
+	r = removed_names_add(&pass->removed, txn, pin, &entry.info, pass->clock.now);
+	return r < 0 ? r : 1;
+}
+
+/* Reads the pins in pass.serials, and drops the serials that are not versions. */
+static int read_versions(struct sweep *sweep)
+{
+	struct pass *pass = &sweep->pass;
+	uint64_t *serials = (uint64_t *)(void *)pass->serials.data, last = 0;
+	const size_t n = pass->serials.len / sizeof(*serials);
+	struct store_txn *txn;
+	struct pin pin;
+	size_t kept = 0;
+	int r = 0;
+
+	if (n > 1)
+		qsort(serials, n, sizeof(*serials), uint64_compare);
+	pin_init(&pin);
+	for (size_t i = 0; r >= 0 && i < n;) {
+		const size_t end = i + PINSET_TURN_ROWS;
+
+		r = store_read(sweep->cluster->opt.store, &txn);
+		if (r < 0)
+			break;
+		for (; r >= 0 && i < n && i < end; i++) {
+			r = serials[i] == last ? 0 : read_version(pass, txn, serials[i], &pin);
+			last = serials[i];
+			if (r == 1)
+				serials[kept++] = last;
+		}
+		store_read_end(txn);
+	}
+	pin_deinit(&pin);
+	pass->serials.len = kept * sizeof(*serials);
+	return r < 0 ? r : 0;
+}
+
+static void pass_work(uv_work_t *work)
+{
+	struct sweep *sweep = container_of(work, struct sweep, pass.work);
+	struct pass *pass = &sweep->pass;
+
+	pass->status = pass->searches_all ? search_all(sweep) : 0;
+	if (pass->status == 0)
+		pass->status = read_versions(sweep);
+	if (pass->status == 0)
+		pass->status = removed_names_count(&pass->removed, sweep->cluster->opt.store);
+}
+
+/* ---- changing the versions ---- */
+
+struct sweep_changes {
+	struct change_plan plan;
+	struct retention_clock clock;
+	struct retention_entry entries[];
+};
+
+/* Adds an item for each planned action. Skips the pins that have changed since the pass read
+ * them. */
+static int fill_changes(struct change_plan *plan, struct cluster_request *rq,
+			const struct store_txn *txn, struct err *e)
+{
+	const struct sweep_changes *changes = container_of(plan, struct sweep_changes, plan);
+	struct pin_row row;
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < plan->items_max; i++) {
+		const struct retention_entry *entry = &changes->entries[i];
+		struct cluster_item *item = &rq->items[rq->n_items];
+		struct version_info current;
+
+		if (pinset_row(txn, entry->serial, &row) < 0 || row.changed_ns != entry->changed_ns)
+			continue;
+		pin_reset(&item->pin);
+		r = pinset_decode(&row, &item->pin, e);
+		if (r < 0)
+			break;
+		version_info_read(&item->pin, &current);
+		if (current.end != entry->info.end || current.pending_s != entry->info.pending_s)
+			continue; /* two changes can have the same changed_ns */
+		rq->n_items++;
+		item->unpin = item->unlimited = entry->action == RETENTION_REMOVE;
+		item->as_it_was = !item->unpin;
+		if (!item->unpin)
+			r = retention_apply(&item->pin, entry->action, &changes->clock);
+	}
+	return r;
+}
+
+static void on_changed(struct cluster_request *rq, int status)
+{
+	struct sweep *sweep = rq->arg;
+
+	sweep->running = false;
+	sweep->is_due = true;
+	if (status < 0) {
+		sweep->rest_until_ms = clock_mono_ms() + RETRY_MS;
+		if (status != sweep->failure && !sweep->cluster->closing)
+			log_warn("could not set when earlier versions expire: %s; retrying",
+				 rq->error.msg);
+	}
+	sweep->failure = status < 0 ? status : 0;
+	cluster_request_free(rq);
+}
+
+/* Returns whether this peer applies the action of @entry now; if not, schedules another pass. Any
+ * member with a confirmed clock can set a pending expiry, but one is enough. So the members take
+ * turns by @rank, counted from the arrival of the version. */
+static bool is_own_turn(struct sweep *sweep, const struct retention_entry *entry, unsigned rank)
+{
+	const int64_t waited_s = (clock_now_ns() - entry->changed_ns) / NS_PER_S;
+
+	if (entry->action != RETENTION_DATE || rank == 0 || llabs(waited_s) >= rank * TURN_S)
+		return true;
+	sweep->is_due = true;
+	return false;
+}
+
+/* Posts one request with the actions that are due. Overwrites pass.entries. */
+static void post_changes(struct sweep *sweep, struct pass *pass)
+{
+	static const struct cid any = { 4, { 1, CODEC_RAW, MULTIHASH_IDENTITY, 0 } };
+	struct candidates_view *members;
+	struct sweep_changes *changes;
+	struct cluster_request *rq;
+	unsigned rank;
+	size_t first = 0, n = 0;
+
+	while (first < pass->n && pass->entries[first].action == RETENTION_NOTHING)
+		first++;
+	if (first == pass->n || cluster_candidates(sweep->cluster, &members) < 0)
+		return;
+	rank = responsible_rank(sweep->cluster, members, true, &any);
+	candidates_view_free(members);
+	for (size_t i = first; i < pass->n && n < CHANGES_AT_ONCE; i++)
+		if (pass->entries[i].action != RETENTION_NOTHING &&
+		    is_own_turn(sweep, &pass->entries[i], rank))
+			pass->entries[n++] = pass->entries[i];
+	changes = n > 0 ? calloc(1, sizeof(*changes) + n * sizeof(changes->entries[0])) : NULL;
+	if (!changes)
+		return;
+	changes->plan = (struct change_plan){ .items_max = n, .fill = fill_changes };
+	changes->clock = pass->clock;
+	memcpy(changes->entries, pass->entries, n * sizeof(changes->entries[0]));
+	rq = cluster_change_planned(&changes->plan);
+	if (!rq)
+		return;
+	rq->who.peer = sweep->cluster->opt.self;
+	rq->done = on_changed;
+	rq->arg = sweep;
+	sweep->running = true;
+	cluster_post(sweep->cluster, rq);
+}
+
+/* ---- space ---- */
+
+/* If Kubo has no storage limit, the disk of the data folder is taken to be Kubo's disk, as in
+ * df. */
+static bool is_short_of_space(struct cluster *cluster)
+{
+	struct tracker_kubo kubo = { 0 };
+	uint64_t free_bytes, used;
+
+	if (cluster->tracker)
+		tracker_kubo(cluster->tracker, &kubo);
+	if (kubo.repo_ns == 0 || kubo.repo.storage_max == 0)
+		return false;
+	if (kubo.repo.storage_max != KUBO_NO_LIMIT)
+		return kubo.repo.repo_size >
+		       kubo.repo.storage_max - kubo.repo.storage_max / SPACE_PART;
+	return store_space(cluster->opt.store, &free_bytes, &used) == 0 &&
+	       free_bytes < (free_bytes + kubo.repo.repo_size) / SPACE_PART;
+}
+
+static bool must_evict(struct sweep *sweep)
+{
+	return (sweep->was_confirmed || clock_mono_ms() - sweep->confirmed_ms >= UNCONFIRMED_MS) &&
+	       is_short_of_space(sweep->cluster);
+}
+
+static bool is_hourly_eviction_due(struct sweep *sweep)
+{
+	return clock_mono_ms() >= sweep->next_evict_ms && sweep->has_evictable && must_evict(sweep);
+}
+
+/* Returns how many versions this pass evicts, and restarts the count of new versions. */
+static size_t versions_to_evict(struct sweep *sweep, const struct pass *pass)
+{
+	size_t evictable = 0, n = must_evict(sweep) ? sweep->new_versions : 0;
+
+	for (size_t i = 0; i < pass->n; i++)
+		evictable += retention_will_free_space(&pass->entries[i]);
+	sweep->has_evictable = evictable > 0;
+	if (is_hourly_eviction_due(sweep)) {
+		const size_t part = (evictable + EVICT_PART - 1) / EVICT_PART;
+
+		sweep->next_evict_ms = clock_mono_ms() + EVICT_MS;
+		n = part > n ? part : n;
+	}
+	sweep->new_versions = 0;
+	return n;
+}
+
+/* ---- passes: loop's thread ---- */
+
+static void use_pass(struct sweep *sweep, struct pass *pass)
+{
+	struct cluster *cluster = sweep->cluster;
+	const struct retention_demand demand = { .needed_since = atomic_load(&sweep->needed_since),
+						 .evict = versions_to_evict(sweep, pass) };
+
+	atomic_store(&sweep->has_versions, pass->serials.len > 0);
+	pthread_mutex_lock(&cluster->lock);
+	buf_reset(&sweep->removal_problems);
+	removed_names_explain(&pass->removed, &sweep->removal_problems);
+	pthread_mutex_unlock(&cluster->lock);
+	if (cluster->opt.offline || cluster->opt.config->follower_mode)
+		return;
+	retention_plan(pass->entries, pass->n, &demand, &pass->clock);
+	post_changes(sweep, pass);
+}
+
+static void pass_done(uv_work_t *work, int cancelled)
+{
+	struct sweep *sweep = container_of(work, struct sweep, pass.work);
+	const int64_t now_ms = clock_mono_ms();
+	struct pass *pass = &sweep->pass;
+
+	sweep->running = false;
+	sweep->rest_until_ms =
+	    now_ms + REST_SHARE * (pass->searches_all ? 0 : now_ms - pass->began_ms);
+	if (pass->awaited_move > 0)
+		sweep->next_pass_ms = now_ms + RETRY_MS;
+	else
+		sweep->next_pass_ms = pass->n > 0 ? now_ms + PASS_INTERVAL_MS : INT64_MAX;
+	sweep->awaited_move = pass->awaited_move;
+	if (!cancelled && pass->status == 0 && pass->searches_all)
+		pass->status = splits_restart(sweep->cluster, &pass->serials);
+	if (cancelled || pass->status < 0) {
+		sweep->search_due = true;
+		sweep->rest_until_ms = now_ms + RETRY_MS;
+	} else if (!sweep->cluster->closing && !sweep->search_due) {
+		use_pass(sweep, pass);
+	}
+	free(pass->entries);
+	removed_names_deinit(&pass->removed);
+	work_end(sweep->cluster);
+}
+
+static bool is_pass_due(struct sweep *sweep, const struct retention_clock *clock)
+{
+	sweep->search_due |= sweep->invalidations != sweep->cluster->invalidations;
+	sweep->invalidations = sweep->cluster->invalidations;
+	sweep->is_due |= clock->confirmed != sweep->was_confirmed;
+	sweep->is_due |= atomic_exchange(&sweep->needs_more, false);
+	sweep->was_confirmed = clock->confirmed;
+	if (clock->confirmed)
+		sweep->confirmed_ms = clock_mono_ms();
+	if (sweep->running || cluster_importing(sweep->cluster) ||
+	    clock_mono_ms() < sweep->rest_until_ms)
+		return false;
+	if (sweep->search_due || sweep->changed.len > 0)
+		return true;
+	return sweep->pass.serials.len > 0 &&
+	       (sweep->is_due || clock_mono_ms() >= sweep->next_pass_ms ||
+		is_hourly_eviction_due(sweep));
+}
+
+void sweep_tick(struct cluster *cluster)
+{
+	const struct retention_clock clock = versions_clock(cluster);
+	struct sweep *sweep = cluster->sweep;
+	struct pass *pass = &sweep->pass;
+
+	if (!is_pass_due(sweep, &clock))
+		return;
+	*pass = (struct pass){ .searches_all = sweep->search_due,
+			       .serials = pass->serials,
+			       .clock = clock,
+			       .began_ms = clock_mono_ms() };
+	if (buf_append(&pass->serials, sweep->changed.data, sweep->changed.len) < 0 ||
+	    uv_queue_work(cluster->opt.loop, &pass->work, pass_work, pass_done) < 0)
+		return; /* the next tick tries again */
+	buf_reset(&sweep->changed);
+	sweep->is_due = sweep->search_due = false;
+	sweep->running = true;
+	work_begin(cluster);
+}
+
+void sweep_note_pin(struct cluster *cluster, uint64_t serial, bool removed)
+{
+	struct sweep *sweep = cluster->sweep;
+	struct store_txn *txn;
+	struct pin_row row;
+	bool may_be_version = false;
+	int r = removed ? 0 : store_read(cluster->opt.store, &txn);
+
+	sweep->is_due = true;
+	if (r == 0 && !removed) {
+		may_be_version = pinset_row(txn, serial, &row) == 0 &&
+				 version_info_may_be_in(row.value, row.value_len);
+		store_read_end(txn);
+	}
+	if (may_be_version && !sweep->search_due)
+		r = buf_append(&sweep->changed, &serial, sizeof(serial));
+	if (r == 0)
+		r = splits_note_pin(cluster, serial, may_be_version);
+	sweep->search_due |= r < 0;
+}
+
+int64_t sweep_awaited_move(const struct cluster *cluster)
+{
+	const struct sweep *sweep = cluster->sweep;
+
+	return sweep->running || sweep->search_due || sweep->changed.len > 0 ? INT64_MAX
+									     : sweep->awaited_move;
+}
+
+void sweep_note_new_version(struct cluster *cluster)
+{
+	cluster->sweep->new_versions++;
+}
+
+/* ---- any thread ---- */
+
+void versions_set_needed(struct cluster *cluster, int64_t since)
+{
+	if (atomic_exchange(&cluster->sweep->needed_since, since) > since)
+		atomic_store(&cluster->sweep->needs_more, true);
+}
+
+void versions_set_unstored(struct cluster *cluster, uint64_t names, const struct buf *problems)
+{
+	struct sweep *sweep = cluster->sweep;
+
+	atomic_store(&sweep->unstored, names);
+	pthread_mutex_lock(&cluster->lock);
+	buf_reset(&sweep->unstored_problems);
+	buf_append(&sweep->unstored_problems, problems->data, problems->len);
+	pthread_mutex_unlock(&cluster->lock);
+}
+
+uint64_t versions_unstored(struct cluster *cluster)
+{
+	return atomic_load(&cluster->sweep->unstored);
+}
+
+int versions_problems(struct cluster *cluster, struct buf *out)
+{
+	struct sweep *sweep = cluster->sweep;
+	int r;
+
+	pthread_mutex_lock(&cluster->lock);
+	r = buf_append(out, sweep->unstored_problems.data, sweep->unstored_problems.len);
+	if (r == 0)
+		r = buf_append(out, sweep->removal_problems.data, sweep->removal_problems.len);
+	pthread_mutex_unlock(&cluster->lock);
+	if (r == 0)
+		r = splits_problems(cluster, out);
+	if (r < 0 || !atomic_load(&sweep->has_versions) || !is_short_of_space(cluster))
+		return r;
+	return buf_str(out,
+		       "Kubo is short of space, so earlier versions of files/ end before their "
+		       "time, the oldest first: raise Datastore.StorageMax, or remove what you "
+		       "do not need with rm -r files/NAME~versions; then write to ipfs/gc\n");
+}
+
+static int find_version(void *arg, const struct pin_row *row)
+{
+	struct version_info info = { 0 };
+	bool *found = arg;
+	struct pin pin;
+
+	if (!version_info_may_be_in(row->value, row->value_len))
+		return 0;
+	pin_init(&pin);
+	if (pinset_decode(row, &pin, NULL) == 0)
+		version_info_read(&pin, &info);
+	pin_deinit(&pin);
+	*found = version_is_of_files(&info);
+	return *found;
+}
+
+/* Reads the newest pins directly, because sweep.has_versions lags a second behind a change or a
+ * start. */
+bool versions_are_in(struct cluster *cluster, const struct store_txn *txn)
+{
+	bool found = false;
+	uint64_t position = 0;
+
+	if (pinset_turn(txn, true, &position, find_version, &found) == 0 || found)
+		return found;
+	return atomic_load(&cluster->sweep->has_versions);
+}

@@ -1,0 +1,121 @@
+/* The clock of the versions, the removal of an earlier one, and the mass-removal limit. */
+#include "folders/versions/versions.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "cluster/context/context.h"
+#include "cluster/pins/change.h"
+#include "cluster/pins/expiry.h"
+#include "cluster/safety/removal_limit.h"
+#include "folders/versions/retire.h"
+#include "util/container.h"
+
+struct retention_clock versions_clock(struct cluster *cluster)
+{
+	struct retention_clock clock = { .days = cluster->opt.versions_days,
+					 .self = cluster->opt.self };
+
+	clock.confirmed = expiry_confirms_clock(cluster, &clock.now);
+	clock.cut_off = !clock.confirmed && expiry_is_cut_off(cluster);
+	clock.run = expiry_clock_run(cluster);
+	return clock;
+}
+
+int versions_unstored_bases(const struct cluster *cluster, struct buf *ret)
+{
+	return cluster->opt.unstored_bases
+		   ? cluster->opt.unstored_bases(cluster->opt.data_folder, ret)
+		   : 0;
+}
+
+/* ---- removing an earlier version ---- */
+
+struct removal {
+	struct change_plan plan;
+	struct cid cid;
+};
+
+static int removal_fill(struct change_plan *plan, struct cluster_request *rq,
+			const struct store_txn *txn, struct err *e)
+{
+	const struct removal *removal = container_of(plan, struct removal, plan);
+	struct found version;
+	int r;
+
+	found_init(&version);
+	r = found_read(txn, &removal->cid, &version, e);
+	if (r == 0 && found_exists(&version) && !version_is_earlier(&version.info))
+		r = err_set(e, -EBUSY, "this version has been brought back meanwhile");
+	if (r == 0 && found_exists(&version)) {
+		rq->items[0].unpin = true;
+		/* A folder has more than a hundred versions after a week. */
+		rq->items[0].unlimited = version_is_made(&version.info) ||
+					 (!version.info.marked && version.info.dated > 0);
+		cid_copy(&rq->items[rq->n_items++].pin.cid, &removal->cid);
+	}
+	found_deinit(&version);
+	return r;
+}
+
+struct cluster_request *versions_removal_new(const struct cid *cid)
+{
+	struct removal *removal = calloc(1, sizeof(*removal));
+
+	if (!removal)
+		return NULL;
+	removal->plan = (struct change_plan){ .items_max = 1, .fill = removal_fill };
+	cid_copy(&removal->cid, cid);
+	return cluster_change_planned(&removal->plan);
+}
+
+/* ---- the mass-removal limit ---- */
+
+/* 1: @cid is a present pin that files/ did not make. */
+static int is_limited(const struct store_txn *txn, const struct cid *cid, struct err *e)
+{
+	struct found found;
+	int r;
+
+	found_init(&found);
+	r = found_read(txn, cid, &found, e);
+	if (r == 0)
+		r = found_exists(&found) && !version_is_made(&found.info) &&
+		    !version_is_earlier(&found.info);
+	found_deinit(&found);
+	return r;
+}
+
+int versions_count_removal(struct cluster *cluster, const struct cid *cid, struct err *e)
+{
+	/* Without a list of changes, the limit retains the whole pinset for its dump. That has the
+	 * pin as it is now, before it gets an expiry. */
+	const struct removal_limit_removals one = { .n = 1 };
+	struct store_txn *txn;
+	uint64_t spent;
+	int limited, r = store_read(cluster->opt.store, &txn);
+
+	if (r < 0)
+		return err_sys(e, r, "cannot read the pinset");
+	limited = is_limited(txn, cid, e);
+	if (limited == 1)
+		r = removal_limit_count(cluster->removal_limit, txn, &one, &spent, e);
+	store_read_end(txn);
+	return r < 0 ? r : limited;
+}
+
+void versions_uncount_removal(struct cluster *cluster)
+{
+	removal_limit_uncount(cluster->removal_limit, 1, 0);
+}
+
+int versions_check_removal(struct cluster *cluster, const struct cid *cid, struct err *e)
+{
+	int r = removal_limit_is_reached(cluster->removal_limit)
+		    ? versions_count_removal(cluster, cid, e)
+		    : 0;
+
+	if (r == 1) /* the burst has just ended */
+		versions_uncount_removal(cluster);
+	return r < 0 ? r : 0;
+}
