@@ -18,10 +18,6 @@
 #include "cluster/pins/uploads.h"
 #include "cluster/safety/complete.h"
 #include "cluster/safety/removal_limit.h"
-#include "folders/copies/folder_copies.h"
-#include "folders/copies/last_copy.h"
-#include "folders/joining/newcomer_steps.h"
-#include "folders/versions/sweep.h"
 #include "ipfs/kubo.h"
 #include "util/clock.h"
 
@@ -38,9 +34,8 @@ static void on_pin(struct cluster *cluster, const struct cid *cid, uint64_t seri
 		tracker_pin_del(cluster->tracker, cid, serial);
 	else if (cluster->tracker)
 		tracker_pin_put(cluster->tracker, serial);
-	sweep_note_pin(cluster, serial, removed);
-	if (removed)
-		last_copy_tick(cluster);
+	if (cluster->hooks.pin_changed)
+		cluster->hooks.pin_changed(cluster->hooks.arg, serial, removed);
 	if (cluster->events.pin_changed)
 		cluster->events.pin_changed(cluster->events.arg, serial);
 }
@@ -214,9 +209,12 @@ static void on_alert(void *arg, const struct monitor_alert *alert)
 
 static void on_connected(void *arg, const struct peerid *peer, const char *agent)
 {
-	go_peers_note(arg, peer, agent);
-	newcomer_note_connected(arg);
-	trust_forget(arg, peer);
+	struct cluster *cluster = arg;
+
+	go_peers_note(cluster, peer, agent);
+	if (cluster->hooks.connected)
+		cluster->hooks.connected(cluster->hooks.arg);
+	trust_forget(cluster, peer);
 }
 
 static void on_id(void *arg, const struct rpc_id *id)
@@ -229,19 +227,23 @@ static void on_id(void *arg, const struct rpc_id *id)
 
 static void on_ping(void *arg, const struct metric *ping)
 {
-	links_note_ping(arg, ping);
-	folder_copies_note_ping(arg, ping);
+	struct cluster *cluster = arg;
+
+	links_note_ping(cluster, ping);
+	if (cluster->hooks.ping)
+		cluster->hooks.ping(cluster->hooks.arg, ping);
 }
 
 static int add_to_ping(void *arg, json_t *ping)
 {
-	int r = newcomer_add_to_ping(arg, ping);
+	struct cluster *cluster = arg;
+	int r = newcomer_add_to_ping(cluster, ping);
 
+	if (r == 0 && cluster->hooks.add_to_ping)
+		r = cluster->hooks.add_to_ping(cluster->hooks.arg, ping);
 	if (r == 0)
-		r = folder_copies_add_to_ping(arg, ping);
-	if (r == 0)
-		r = privacy_add_to_ping(arg, ping);
-	return r < 0 ? r : links_add_to_ping(arg, ping);
+		r = privacy_add_to_ping(cluster, ping);
+	return r < 0 ? r : links_add_to_ping(cluster, ping);
 }
 
 static void on_gone(void *arg, const struct peerid *peer)

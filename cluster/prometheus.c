@@ -5,14 +5,13 @@
  */
 #include <string.h>
 
-#include "cluster/context/options.h"
+#include "cluster/context/context.h"
 #include "cluster/members/monitor.h"
 #include "cluster/members/others.h"
 #include "cluster/members/space.h"
 #include "cluster/replicas/replicas.h"
 #include "cluster/shown.h"
 #include "cluster/tracker/tracker.h"
-#include "folders/versions/versions.h"
 #include "ipfs/kubo.h"
 #include "util/clock.h"
 
@@ -112,16 +111,18 @@ static int write_statuses(const uint64_t by_status[STATUS_NR], struct buf *out)
 static int write_ours(struct cluster *cluster, struct store_txn *txn, bool up, struct buf *out)
 {
 	const struct store_info *info = store_info(txn);
-	uint64_t unpins = 0, free_bytes = 0, used = 0;
+	uint64_t unpins = 0, free_bytes = 0, used = 0, unstored = 0, unshared = 0;
 	int r = unpin_count(txn, &unpins);
 
 	store_space(cluster_store(cluster), &free_bytes, &used);
+	if (cluster->hooks.counts)
+		cluster->hooks.counts(cluster->hooks.arg, txn, &unstored, &unshared);
 	const struct row rows[] = {
 		{ "pinfs_unpins_waiting", "CIDs waiting to be unpinned in Kubo", unpins },
 		{ "pinfs_files_unstored", "Names in files/ that could not be stored for a minute",
-		  versions_unstored(cluster) },
+		  unstored },
 		{ "pinfs_files_unshared", "Names in files/ whose last version no other peer has",
-		  versions_unshared(txn) },
+		  unshared },
 		{ "pinfs_kubo_up", "1 if Kubo answers, else 0", up },
 		{ "pinfs_revision", "Revision of the pinset: the number of committed changes",
 		  info->revision },

@@ -36,7 +36,6 @@
 struct content;
 struct content_task;
 struct lease_notice;
-struct merged;
 
 #define CONTENT_ROOT 1       /* the node number of the folder files/ itself */
 #define CONTENT_NODE_BITS 56 /* Node numbers fit into this many bits. */
@@ -48,19 +47,6 @@ struct content_cluster {
 	/* Pins a new version, with the options of the pin that it is based on. Returns 0 when the
 	 * pinset has the version, or -errno. */
 	int (*pin)(void *arg, const struct version_pin *version, struct err *e);
-	/*
-	 * Pins the @results of merging the concurrent versions @heads. The first result is the
-	 * merged version.
-	 *
-	 * There are further results if a top-level name itself has a conflict. For example, two
-	 * peers have changed the file files/notes.txt. That file is a whole pin, so the merged
-	 * version can be only one of the two variants. The other variant becomes a further result,
-	 * with a pin of its own.
-	 *
-	 * Returns 0, -ECANCELED if the merge is no longer needed, or another -errno.
-	 */
-	int (*pin_merge)(void *arg, const struct merged *results, size_t n_results,
-			 const struct lineage *heads, size_t n_heads, struct err *e);
 	/* Unpins an earlier version on behalf of @caller. Returns 0 or -errno. */
 	int (*unpin)(void *arg, const struct cid *cid, const struct change_caller *caller,
 		     struct err *e);
@@ -133,13 +119,6 @@ struct content_cluster {
 	 * vector (types/lineage.h) of one version of the folder. Returns false if only earlier
 	 * versions of the folder are left. */
 	bool (*has_relative)(void *arg, const struct lineage *lineage);
-	/* Takes the next merge job: an array of the concurrent versions of one folder, with this
-	 * peer's version first. The caller frees the array and calls @end_merge. Returns false if
-	 * there is no job. */
-	bool (*take_merge)(void *arg, struct lineage **ret, size_t *ret_n);
-	/* Ends the merge job whose first version is @own. @e is NULL if all versions were merged,
-	 * and otherwise says why not. */
-	void (*end_merge)(void *arg, const struct lineage *own, const struct err *e);
 
 	struct peerid self; /* the ID of this peer */
 	const char *host;   /* the name of this peer */
@@ -204,9 +183,6 @@ void content_hold_open_files(struct content *content);
 /* Does the same for the files whose path has ended without a change of the pinset, and repeats the
  * attempts that have failed. Does not wait. Call it once a second. */
 void content_check_open_files(struct content *content);
-
-/* Starts threads for the merges that are due. Does not wait. Call it once a second. */
-void content_start_merges(struct content *content);
 
 /* ---- status ---- */
 

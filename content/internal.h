@@ -60,7 +60,6 @@ struct content {
 	/* The number of queued tasks that close a written file. While it is not 0, all new tasks
 	 * are queued too, so that they find the file closed. */
 	atomic_uint closing;
-	atomic_uint mergers; /* number of running merges */
 	struct writers writers;
 
 	/* Protects all fields below. content_post never waits for this lock. */

@@ -114,7 +114,7 @@ static int take_pin(void *arg, const struct pin *pin, struct err *e)
 	pin_init(&item.pin);
 	r = pin_copy(&item.pin, pin);
 	if (r == 0)
-		r = newcomer_fit_pin(brought->cluster, &item.pin);
+		r = newcomer_fit_pin(brought->folders, &item.pin);
 	if (r > 0) {
 		r = buf_append(&brought->items, &item, sizeof(item));
 		if (r == 0)
@@ -205,9 +205,11 @@ static void on_timer(uv_timer_t *timer)
 		retry(brought, &e);
 }
 
-int brought_start(struct brought *brought, struct cluster *cluster, struct err *e)
+int brought_start(struct brought *brought, struct cluster *cluster, struct folders *folders,
+		  struct err *e)
 {
 	brought->cluster = cluster;
+	brought->folders = folders;
 	brought->fd = open(dump_path(brought).s, O_RDONLY | O_CLOEXEC);
 	if (brought->fd < 0)
 		return errno == ENOENT ? 0 : err_sys(e, -errno, "%s", dump_path(brought).s);

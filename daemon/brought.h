@@ -23,10 +23,12 @@
 #include "util/err.h"
 
 struct cluster;
+struct folders;
 
 /* The progress of adding the dumped pins to the cluster. A zeroed struct has nothing to add. */
 struct brought {
 	struct cluster *cluster;
+	struct folders *folders;
 	uv_timer_t timer;
 	bool is_running; /* True while @timer, @fd and @reader are initialised. */
 	bool is_pending; /* True until all pins are added and the dump is deleted. */
@@ -45,7 +47,8 @@ int brought_set_aside(const struct raft_node_options *peer, struct err *e);
 
 /* Starts a timer that adds the pins in NEWCOMER_PINS_FILE to the cluster once the peer has joined.
  * Does nothing without that file. @brought must outlive the event loop. Returns 0 or -errno. */
-int brought_start(struct brought *brought, struct cluster *cluster, struct err *e);
+int brought_start(struct brought *brought, struct cluster *cluster, struct folders *folders,
+		  struct err *e);
 
 /* Stops adding pins. An unfinished dump stays on disk for the next start. */
 void brought_stop(struct brought *brought);

@@ -21,7 +21,6 @@
 #include "consensus/crdt/crdt.h"
 #include "consensus/crdt/crdt_net.h"
 #include "consensus/raft/raft_node.h"
-#include "content/content.h"
 #include "daemon/bootstrap.h"
 #include "daemon/brought.h"
 #include "daemon/daemon_internal.h"
@@ -38,6 +37,7 @@
 #include "daemon/unstored.h"
 #include "daemon/warnings.h"
 #include "daemon/welcome.h"
+#include "folders/folders.h"
 #include "folders/joining/newcomer_steps.h"
 #include "fs/fs.h"
 #include "http/front.h"
@@ -331,6 +331,15 @@ static int build_consensus(struct daemon *daemon, struct err *e)
 	return r;
 }
 
+static int build_folders(struct daemon *daemon, struct err *e)
+{
+	const struct folders_options options = { .cluster = daemon->cluster,
+						 .versions_days = daemon->config->fs.versions_days,
+						 .merge = daemon->config->fs.merge };
+
+	return folders_new(&options, &daemon->folders, e);
+}
+
 static int build_cluster(struct daemon *daemon, struct err *e)
 {
 	const struct config *config = daemon->config;
@@ -345,10 +354,7 @@ static int build_cluster(struct daemon *daemon, struct err *e)
 		.max_unpins = config->fs.max_unpins,
 		.backups_rotate = (unsigned)config->fs.backups_rotate,
 		.audit_days = (unsigned)config->fs.audit_days,
-		.versions_days = config->fs.versions_days,
-		.merge = config->fs.merge,
 		.on_demand = config->fs.on_demand,
-		.unstored_bases = content_unstored_bases,
 		.config_folder = config->folder,
 		.data_folder = daemon->data_folder,
 		.self = config->identity.id,
@@ -368,6 +374,9 @@ static int build_cluster(struct daemon *daemon, struct err *e)
 	}
 	options.kubo = daemon->kubo;
 	r = cluster_new(&options, &daemon->cluster, e);
+	if (r < 0)
+		return r;
+	r = build_folders(daemon, e);
 	if (r < 0)
 		return r;
 	r = bootstrap_read(daemon->opt, daemon->config, &daemon->bootstrap, e);
@@ -398,7 +407,7 @@ static int build_network(struct daemon *daemon, struct err *e)
 	if (daemon->go.has_run)
 		cluster_compare_pins(daemon->cluster);
 	cluster_expect_pins(daemon->cluster, daemon->go.lacks_pins);
-	r = newcomer_start(daemon->cluster);
+	r = newcomer_start(daemon->folders);
 	return r < 0 ? err_sys(e, r, "cannot start the network") : 0;
 }
 
@@ -411,6 +420,7 @@ static int build_mount(struct daemon *daemon, struct err *e)
 		.read_only = daemon->opt->read_only,
 		.debug = daemon->opt->debug,
 		.cluster = daemon->cluster,
+		.folders = daemon->folders,
 		.peername = daemon->config->cluster.peername,
 		.source = { .config = show_config,
 			    .problems = show_problems,
@@ -434,7 +444,7 @@ static int build_mount(struct daemon *daemon, struct err *e)
 	warnings_each(daemon->opt, daemon->config, log_warning, NULL);
 	atomic_store(&daemon->mounted, daemon->mountpoint.path != NULL);
 	daemon->ended.fn = on_unmounted;
-	return fs_start_files(daemon->fs, &daemon->content, e);
+	return fs_start_files(daemon->fs, e);
 }
 
 static int show_health(void *arg, bool *ret_ready, struct buf *problems)
@@ -458,7 +468,7 @@ static int build_http(struct daemon *daemon, struct err *e)
 {
 	const struct http_front_options options = {
 		.cluster = daemon->cluster,
-		.content = daemon->content,
+		.folders = daemon->folders,
 		.folder = daemon->config->folder,
 		.restapi = daemon->opt->offline ? NULL : &daemon->config->restapi,
 		.pinsvcapi = daemon->opt->offline ? NULL : &daemon->config->pinsvcapi,
@@ -522,7 +532,7 @@ static int start_front_ends(struct daemon *daemon, struct err *e)
 	if (r < 0)
 		return r;
 	if (daemon_has_idle_changes(daemon))
-		unstored_report(daemon->data_folder, daemon->cluster);
+		unstored_report(daemon->data_folder, daemon->folders);
 	r = build_http(daemon, e);
 	if (r < 0)
 		return r;
@@ -563,13 +573,14 @@ static int build(struct daemon *daemon, struct err *e)
 	if (r < 0)
 		return r;
 	if (can_join(daemon)) {
-		r = brought_start(&daemon->brought, daemon->cluster, e);
+		r = brought_start(&daemon->brought, daemon->cluster, daemon->folders, e);
 		if (r < 0)
 			return r;
 	}
 	r = start_front_ends(daemon, e);
 	if (r < 0)
 		return r;
+	daemon->has_started = true;
 	watch_mount(daemon);
 	return uv_timer_start(&daemon->tick, on_tick, 0, TICK_MS);
 }
@@ -598,6 +609,7 @@ static void start_welcome(struct daemon *daemon, void (*answered)(void *arg), vo
 		.loop = &daemon->loop,
 		.config = daemon->config,
 		.cluster = daemon->cluster,
+		.folders = daemon->folders,
 		.network = daemon->network,
 		.fs = daemon->fs,
 		.brought = &daemon->brought,

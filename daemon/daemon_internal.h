@@ -37,10 +37,10 @@ struct daemon {
 	struct store *store;
 	struct kubo *kubo;
 	struct cluster *cluster;
+	struct folders *folders;
 	struct consensus *consensus;
 	struct network *network; /* The libp2p network, or NULL with -o offline. */
 	struct fs *fs;
-	struct content *content;  /* The tree below files/, which @fs owns. */
 	struct http_front *front; /* The HTTP servers, or NULL if none is configured. */
 	uv_signal_t signals[3];
 	unsigned n_signals;
@@ -70,7 +70,8 @@ struct daemon {
 	/* @loop_open is true once @loop is initialised. @stopping is true once the shutdown has
 	 * begun. @watched is true if the watchdog thread was started. */
 	bool loop_open, stopping, watched;
-	bool failed; /* True if the store has failed, so the process exits with an error. */
+	bool has_started; /* True if all parts of the peer were started. */
+	bool failed;      /* True if the store has failed, so the process exits with an error. */
 };
 
 /* Returns true if the peer is offline or read-only. Such a peer cannot store changes of files/ in

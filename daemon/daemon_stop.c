@@ -9,6 +9,7 @@
 #include "daemon/network.h"
 #include "daemon/process.h"
 #include "daemon/unstored.h"
+#include "folders/folders.h"
 #include "http/front.h"
 #include "ipfs/kubo.h"
 #include "util/clock.h"
@@ -82,7 +83,7 @@ static void on_flush_check(uv_timer_t *timer)
 {
 	struct daemon *daemon = container_of(timer, struct daemon, tick);
 
-	if (daemon->fs && !fs_flush(daemon->fs)) {
+	if (daemon->folders && !folders_flush(daemon->folders)) {
 		uv_timer_start(&daemon->tick, on_flush_check, FLUSH_CHECK_MS, 0);
 		return;
 	}
@@ -102,6 +103,8 @@ void daemon_stop(struct daemon *daemon)
 	process_notify("STOPPING=1\nSTATUS=");
 	if (daemon->fs)
 		fs_freeze(daemon->fs);
+	if (daemon->folders)
+		folders_freeze(daemon->folders, daemon->has_started);
 	uv_timer_stop(&daemon->tick);
 	spare_stop(&daemon->spare);
 	welcome_stop(&daemon->welcome);
@@ -121,6 +124,7 @@ void daemon_close(struct daemon *daemon)
 		uv_run(&daemon->loop, UV_RUN_DEFAULT);
 	}
 	fs_free(daemon->fs); /* files that are still open read the store */
+	folders_free(daemon->folders);
 	spare_deinit(&daemon->spare);
 	store_close(daemon->store);
 	if (daemon->loop_open) {

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "content/content.h"
-#include "folders/versions/versions.h"
+#include "folders/folders.h"
 #include "types/name.h"
 #include "util/quote.h"
 
@@ -68,7 +68,7 @@ void unstored_each(const char *data_folder, struct store *store,
 		each_change(data_folder, &to);
 	if (!store || store_read(store, &txn) < 0)
 		return;
-	versions_each_unshared(txn, say_unshared, &to);
+	folders_each_unshared(txn, say_unshared, &to);
 	store_read_end(txn);
 }
 
@@ -95,11 +95,11 @@ static void add_problem(void *arg, const char *sentence)
 		buf_byte(&x->lines, '\n');
 }
 
-void unstored_report(const char *data_folder, struct cluster *cluster)
+void unstored_report(const char *data_folder, struct folders *folders)
 {
 	struct problems x = { .lines = BUF_INIT(0) };
 
 	unstored_each(data_folder, NULL, add_problem, &x);
-	versions_set_unstored(cluster, x.names, &x.lines);
+	folders_set_unstored(folders, x.names, &x.lines);
 	buf_deinit(&x.lines);
 }

@@ -7,7 +7,7 @@
  */
 #pragma once
 
-struct cluster;
+struct folders;
 struct store;
 
 /*
@@ -25,4 +25,4 @@ void unstored_log(const char *data_folder, struct store *store);
 
 /* Reports the uncommitted changes in @data_folder as warnings in the mount's file health/problems.
  * Call this function for an offline or read-only peer, which will not commit the changes. */
-void unstored_report(const char *data_folder, struct cluster *cluster);
+void unstored_report(const char *data_folder, struct folders *folders);

@@ -181,7 +181,7 @@ static void print_joined(struct welcome *welcome)
 	const size_t n_folders = count_folders(cluster_store(cluster));
 	struct buf renamed = BUF_INIT(0);
 
-	newcomer_renamed(cluster, &renamed);
+	newcomer_renamed(welcome->opt.folders, &renamed);
 	print_news(welcome, NULL, &renamed);
 	buf_deinit(&renamed);
 	fprintf(stderr, "Joined: %zu machines, %s%zu %s.\n", count_machines(cluster),

@@ -18,6 +18,7 @@
 
 struct brought;
 struct cluster;
+struct folders;
 struct fs;
 struct network;
 
@@ -26,6 +27,7 @@ struct welcome_options {
 	uv_loop_t *loop;
 	const struct config *config;
 	struct cluster *cluster;
+	struct folders *folders;
 	struct network *network; /* The peer's network, or NULL with -o offline. */
 	struct fs *fs;
 	const struct brought *brought;

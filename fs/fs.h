@@ -16,7 +16,7 @@
 #include "fs/fs_config.h"
 #include "util/err.h"
 
-struct content;
+struct folders;
 struct fs;
 
 /* Callbacks through which the daemon provides the text of some files. Each appends to @out, returns
@@ -43,6 +43,7 @@ struct fs_options {
 	bool read_only;
 	bool debug; /* libfuse logs every request */
 	struct cluster *cluster;
+	struct folders *folders;
 	struct fs_source source;
 	const char *peername;
 	struct mbox *mbox;      /* the event loop's mailbox */
@@ -55,10 +56,9 @@ struct fs_options {
  * advice for the user in @e. */
 int fs_new(const struct fs_options *opt, struct fs **ret, struct err *e);
 
-/* Starts content/, the module that implements the tree of files/, and stores its state in *ret.
- * Call this function even if there is no mount. The HTTP front end may use *ret until fs_stop.
- * Returns 0 or -errno. */
-int fs_start_files(struct fs *fs, struct content **ret, struct err *e);
+/* Calls folders_start with what the tree of files/ needs from the mount. Call this function even if
+ * there is no mount. The HTTP front end may use the tree until fs_stop. Returns 0 or -errno. */
+int fs_start_files(struct fs *fs, struct err *e);
 
 /* Starts the FUSE thread. Call it after fs_start_files. Returns 0 or -errno. */
 int fs_start(struct fs *fs, struct err *e);
@@ -73,13 +73,9 @@ void fs_tick(struct fs *fs);
 /* Begins the shutdown: all further changes fail with EROFS. */
 void fs_freeze(struct fs *fs);
 
-/* Stores the pending changes of files/ in the cluster during the shutdown. After fs_freeze, call
- * this function repeatedly until it returns true. It returns true once each change is stored or has
- * failed, and at the latest 4 seconds after fs_freeze. */
-bool fs_flush(struct fs *fs);
-
-/* Unmounts the file system and joins its threads. Before the call, let the cluster finish its
- * pending requests, so that no FUSE request still waits for an answer from the cluster. */
+/* Unmounts the file system, joins its threads, and stops the tree of files/. Before the call, let
+ * the cluster finish its pending requests, so that no FUSE request still waits for an answer from
+ * the cluster. */
 void fs_stop(struct fs *fs);
 
 /* Frees @fs, which may be NULL. Call it after fs_stop, when the loop has ended. */

@@ -14,6 +14,7 @@
 
 #include "content/content.h"
 #include "content/task.h"
+#include "folders/folders.h"
 #include "fs/internal.h"
 #include "fs/ops/drafts.h"
 #include "fs/ops/plain.h"
@@ -207,7 +208,7 @@ void requests_post_task(struct fs *fs, struct content_task *task)
 			uv_cond_signal(&requests->wake);
 	}
 	uv_mutex_unlock(&requests->lock);
-	content_post(fs->content, task);
+	content_post(folders_content(fs->folders), task);
 	uv_mutex_lock(&requests->lock);
 	if (is_fuse_thread(requests)) {
 		requests->is_in_task = false;

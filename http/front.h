@@ -16,15 +16,15 @@
 #include "util/err.h"
 
 struct cluster;
-struct content;
+struct folders;
 struct http_front;
 struct rights;
 
 struct http_front_options {
 	struct cluster *cluster;
-	/* Gives the web page access to the mount's folder files/. It must live until
+	/* Gives the web page access to the mount's folder files/. Its tree must live until
 	 * http_front_stop. */
-	struct content *content;
+	struct folders *folders;
 	/* The configuration folder. Relative paths of TLS files and access logs start there. */
 	const char *folder;
 	/* The settings of each interface. NULL disables the interface. */

@@ -1,6 +1,6 @@
 /*
  * Defines struct cluster, the state of the peer that all modules of cluster/ share. Only cluster/
- * may include this header.
+ * and folders/ may include this header.
  *
  * cluster.c creates and frees the struct and its parts. Unless a comment allows other threads, only
  * the loop thread may change the struct and its parts, or call the functions below.
@@ -9,6 +9,7 @@
 
 #include <pthread.h>
 
+#include "cluster/context/hooks.h"
 #include "cluster/context/log_events.h"
 #include "cluster/context/options.h"
 #include "cluster/context/request.h"
@@ -41,6 +42,7 @@ struct request_queue {
 struct cluster {
 	struct cluster_options opt;
 	struct cluster_events events;
+	struct cluster_hooks hooks;
 	struct consensus *consensus;
 	struct tracker *tracker; /* Makes Kubo follow the pinset. It is NULL in offline mode. */
 	/* @host, @rpc, @members and @monitor are NULL in offline mode, and before cluster_join. */
@@ -89,15 +91,12 @@ struct cluster {
 	struct balance *balance;
 	struct complete *complete;
 	struct expiry *expiry;
-	struct folder_copies *folder_copies;
 	struct go_peers *go_peers;
 	struct handover *handover;
 	struct imports *imports;
-	struct last_copy *last_copy;
 	struct latest *latest;
 	struct links *links;
 	struct newcomer *newcomer;
-	struct newcomer_steps *newcomer_steps;
 	struct peer_adds *peer_adds;
 	struct peer_names *peer_names;
 	struct privacy *privacy;
@@ -110,10 +109,7 @@ struct cluster {
 	struct repins *repins;
 	struct seen *seen;
 	struct space *space;
-	struct splits *splits;
-	struct sweep *sweep;
 	struct trust *trust;
-	struct unshared *unshared;
 	struct uploads *uploads;
 };
 

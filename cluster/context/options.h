@@ -31,14 +31,6 @@ struct store;
 struct tracker;
 struct tracker_config;
 
-/* A file or folder directly in files/ whose local changes are not yet stored as a pin. */
-struct unstored_name {
-	char name[NAME_MAX + 1];
-	/* The CID of the version that was changed, or an undefined CID if the name is new. */
-	struct cid base;
-	bool is_file, is_removed;
-};
-
 /* The callbacks from the peer to the mount. They run on the loop thread. */
 struct cluster_events {
 	/* Reports that a pin has changed, so that the kernel's cache of it is stale. @serial is the
@@ -46,15 +38,6 @@ struct cluster_events {
 	void (*pin_changed)(void *arg, uint64_t serial);
 	/* Reports that any pin may have changed, for example by an import. */
 	void (*all_changed)(void *arg);
-	/* Appends a struct unstored_name to @ret for each name in files/ whose local changes are
-	 * not yet stored as a pin. Returns 0, -EAGAIN if the caller must retry later, or another
-	 * -errno. The callback may be NULL. */
-	int (*list_unstored)(void *arg, struct buf *ret);
-	/* Moves the unstored local changes of files/@from to files/@to. When this peer joins a
-	 * cluster that already uses the name of one of this peer's folders, the peer renames its
-	 * folder (versions/own_names.h), and the changes must move with the folder. Returns 0,
-	 * -EAGAIN if the caller must retry later, or another -errno. The callback may be NULL. */
-	int (*rename_unstored)(void *arg, const char *from, const char *to);
 	void *arg;
 };
 
@@ -73,22 +56,9 @@ struct cluster_options {
 	int64_t max_unpins;
 	/* How many dumps backups/ keeps, and for how many days the audit log keeps its lines. */
 	unsigned backups_rotate, audit_days;
-	int32_t versions_days; /* For how many days earlier versions in files/ are kept. */
-	/* Whether this peer merges the changes that several peers make concurrently to one folder
-	 * of files/. This is the setting fuse.merge of service.json. Merging needs extra data in
-	 * each version of the folder. The peer does not write that data until it has seen another
-	 * member. */
-	bool merge;
 	/* This peer holds no copies of pinned content, and fetches content when it is read. This is
 	 * the setting fuse.on_demand of service.json; see members/no_copies.h. */
 	bool on_demand;
-	/* Appends to @ret the CIDs of the folder versions on which unstored changes are based, each
-	 * as a struct cid. Returns 0 or -errno. The callback runs on any thread, and may be NULL.
-	 *
-	 * Each version of a folder in files/ is a pin. A user's changes to the folder are
-	 * "unstored" until the peer pins a new version that contains them. Until then, the changes
-	 * are saved in @data_folder as differences from an existing version, their base. */
-	int (*unstored_bases)(const char *data_folder, struct buf *ret);
 	/* The configuration folder. The peer records the ID of its store there, in the file
 	 * store-id, to notice when it is started with another store. */
 	const char *config_folder;

@@ -107,7 +107,7 @@ static bool runs_exclusively(const struct import *import)
 const char *import_check_invariants(const struct import *import)
 {
 	const struct import_result *result = &import->result;
-	const struct import_folders *folders = &import->folders;
+	const struct import_preserved *preserved = &import->preserved;
 	const bool is_invalid = import->phase == IMPORT_PHASE_INVALID;
 	const bool is_running = import->phase == IMPORT_PHASE_RUNNING;
 	const bool may_have_committed =
@@ -128,7 +128,7 @@ const char *import_check_invariants(const struct import *import)
 	if (!import->check && result->status == IMPORT_STATUS_DONE &&
 	    result->counts.changed + result->counts.removed > 0 && !result->backup[0])
 		return "6: pins were changed or removed without a backup";
-	if (folders->missing > folders->staying.n || result->displaced > folders->staying.n)
+	if (preserved->missing > preserved->cids.n || result->displaced > preserved->cids.n)
 		return "7: a folder that the dump lacks or displaces is not preserved";
 	return NULL;
 }

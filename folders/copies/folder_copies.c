@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/context/context.h"
 #include "cluster/context/state_file.h"
 #include "cluster/members/members.h"
 #include "cluster/members/newcomer.h"
@@ -14,6 +13,7 @@
 #include "cluster/pins/change_internal.h"
 #include "cluster/pins/pinning.h"
 #include "cluster/safety/complete.h"
+#include "folders/internal.h"
 #include "folders/joining/own_pins.h"
 #include "folders/versions/retire.h"
 #include "store/history.h"
@@ -45,7 +45,7 @@ struct command {
 	bool had_pin; /* The command ends with the folder, but not before that was stored. */
 };
 
-/* The loop's thread changes the first two members under cluster.lock. */
+/* The loop's thread changes the first two members under folders.lock. */
 struct folder_copies {
 	struct setting fallback; /* This is the default for new folders. */
 	struct buf commands;     /* struct command, the oldest first */
@@ -81,9 +81,9 @@ static struct command *commands_of(const struct folder_copies *copies, size_t *r
 	return (void *)copies->commands.data;
 }
 
-static int save(const struct cluster *cluster, struct err *e)
+static int save(const struct folders *folders, struct err *e)
 {
-	const struct folder_copies *copies = cluster->folder_copies;
+	const struct folder_copies *copies = folders->folder_copies;
 	json_t *list = json_array();
 	json_t *doc = json_pack("{sosbso}", DEFAULT_KEY, setting_json(copies->fallback),
 				"provisional", copies->is_provisional, "folders", list);
@@ -95,25 +95,25 @@ static int save(const struct cluster *cluster, struct err *e)
 		r = json_array_append_new(
 		    list,
 		    json_pack("[sob]", all[i].name, setting_json(all[i].setting), all[i].had_pin));
-	r = state_file_write(cluster, STATE_FILE, r == 0 ? doc : NULL, e);
+	r = state_file_write(folders->cluster, STATE_FILE, r == 0 ? doc : NULL, e);
 	json_decref(doc);
 	return r;
 }
 
-static void save_or_warn(const struct cluster *cluster)
+static void save_or_warn(const struct folders *folders)
 {
 	struct err e = { 0 };
 
-	if (save(cluster, &e) < 0)
+	if (save(folders, &e) < 0)
 		log_warn("could not save the numbers of copies: %s", e.msg);
 }
 
-static int load(struct cluster *cluster)
+static int load(struct folders *folders)
 {
-	struct folder_copies *copies = cluster->folder_copies;
+	struct folder_copies *copies = folders->folder_copies;
 	json_t *doc, *entry;
 	size_t i;
-	const int r = state_file_read(cluster, STATE_FILE, STATE_BYTES_MAX, &doc);
+	const int r = state_file_read(folders->cluster, STATE_FILE, STATE_BYTES_MAX, &doc);
 
 	if (r < 0)
 		return r;
@@ -132,74 +132,74 @@ static int load(struct cluster *cluster)
 	return 0;
 }
 
-static void set_default(struct cluster *cluster, struct setting setting, bool is_provisional)
+static void set_default(struct folders *folders, struct setting setting, bool is_provisional)
 {
-	pthread_mutex_lock(&cluster->lock);
-	cluster->folder_copies->fallback = setting;
-	pthread_mutex_unlock(&cluster->lock);
-	cluster->folder_copies->is_provisional = is_provisional;
+	pthread_mutex_lock(&folders->lock);
+	folders->folder_copies->fallback = setting;
+	pthread_mutex_unlock(&folders->lock);
+	folders->folder_copies->is_provisional = is_provisional;
 }
 
 /* A newcomer takes the settings of the cluster. Its commands may name folders of the cluster. */
-static void end_provisional(struct cluster *cluster)
+static void end_provisional(struct folders *folders)
 {
-	struct folder_copies *copies = cluster->folder_copies;
-	const enum newcomer_state state = newcomer_state(cluster);
+	struct folder_copies *copies = folders->folder_copies;
+	const enum newcomer_state state = newcomer_state(folders->cluster);
 
-	if (state == NEWCOMER_ALONE || !copies->is_provisional || cluster->opt.offline)
+	if (state == NEWCOMER_ALONE || !copies->is_provisional || folders->cluster->opt.offline)
 		return;
 	copies->is_provisional = false;
 	if (state != NEWCOMER_MEMBER) {
-		set_default(cluster, (struct setting){ 0 }, false);
-		pthread_mutex_lock(&cluster->lock);
+		set_default(folders, (struct setting){ 0 }, false);
+		pthread_mutex_lock(&folders->lock);
 		buf_reset(&copies->commands);
-		pthread_mutex_unlock(&cluster->lock);
+		pthread_mutex_unlock(&folders->lock);
 	}
-	save_or_warn(cluster);
+	save_or_warn(folders);
 }
 
-int folder_copies_add_to_ping(struct cluster *cluster, json_t *ping)
+int folder_copies_add_to_ping(struct folders *folders, json_t *ping)
 {
-	const struct folder_copies *copies = cluster->folder_copies;
+	const struct folder_copies *copies = folders->folder_copies;
 
 	if (copies->fallback.copies == 0 ||
-	    (copies->is_provisional && newcomer_state(cluster) != NEWCOMER_MEMBER))
+	    (copies->is_provisional && newcomer_state(folders->cluster) != NEWCOMER_MEMBER))
 		return 0;
 	return json_object_set_new(ping, DEFAULT_KEY, setting_json(copies->fallback)) == 0
 		   ? 0
 		   : -ENOMEM;
 }
 
-void folder_copies_note_ping(struct cluster *cluster, const struct metric *ping)
+void folder_copies_note_ping(struct folders *folders, const struct metric *ping)
 {
-	const struct folder_copies *copies = cluster->folder_copies;
+	const struct folder_copies *copies = folders->folder_copies;
 	struct setting heard;
 	json_t *doc;
 
 	if (ping->value_len == 0 ||
 	    !memmem(ping->value, ping->value_len, DEFAULT_KEY, strlen(DEFAULT_KEY)) ||
-	    !cluster_is_participant(cluster, &ping->peer))
+	    !cluster_is_participant(folders->cluster, &ping->peer))
 		return;
 	doc = json_loadb(ping->value, ping->value_len, 0, NULL);
 	heard = setting_of(json_object_get(doc, DEFAULT_KEY));
 	json_decref(doc);
-	end_provisional(cluster);
+	end_provisional(folders);
 	/* The larger number decides a tie. Without its sign, COPIES_ALL is the largest one. */
 	if (copies->is_provisional || heard.time_s < copies->fallback.time_s ||
 	    (heard.time_s == copies->fallback.time_s &&
 	     (uint32_t)heard.copies <= (uint32_t)copies->fallback.copies))
 		return;
-	set_default(cluster, heard, false);
-	save_or_warn(cluster);
+	set_default(folders, heard, false);
+	save_or_warn(folders);
 }
 
-int32_t folder_copies_default(struct cluster *cluster)
+int32_t folder_copies_default(struct folders *folders)
 {
 	int32_t copies;
 
-	pthread_mutex_lock(&cluster->lock);
-	copies = cluster->folder_copies->fallback.copies;
-	pthread_mutex_unlock(&cluster->lock);
+	pthread_mutex_lock(&folders->lock);
+	copies = folders->folder_copies->fallback.copies;
+	pthread_mutex_unlock(&folders->lock);
 	return copies;
 }
 
@@ -216,29 +216,29 @@ static struct command *find_command(const struct folder_copies *copies, const ch
 	return NULL;
 }
 
-static void forget(struct cluster *cluster, struct command *command)
+static void forget(struct folders *folders, struct command *command)
 {
-	struct buf *list = &cluster->folder_copies->commands;
+	struct buf *list = &folders->folder_copies->commands;
 
-	pthread_mutex_lock(&cluster->lock);
+	pthread_mutex_lock(&folders->lock);
 	list->len -= sizeof(*command);
 	memmove(command, command + 1, (size_t)(list->data + list->len - (uint8_t *)command));
-	pthread_mutex_unlock(&cluster->lock);
+	pthread_mutex_unlock(&folders->lock);
 }
 
-static int remember(struct cluster *cluster, const struct command *command)
+static int remember(struct folders *folders, const struct command *command)
 {
-	struct folder_copies *copies = cluster->folder_copies;
+	struct folder_copies *copies = folders->folder_copies;
 	struct command *old = find_command(copies, command->name);
 	int r;
 
 	if (!old && copies->commands.len == copies->commands.max)
 		old = (void *)copies->commands.data;
 	if (old)
-		forget(cluster, old);
-	pthread_mutex_lock(&cluster->lock);
+		forget(folders, old);
+	pthread_mutex_lock(&folders->lock);
 	r = buf_append(&copies->commands, command, sizeof(*command));
-	pthread_mutex_unlock(&cluster->lock);
+	pthread_mutex_unlock(&folders->lock);
 	return r;
 }
 
@@ -281,21 +281,21 @@ static int place(struct cluster_request *rq, const struct pin *from, struct sett
 	return r;
 }
 
-int folder_copies_apply(struct cluster_request *rq, struct cluster_item *item, struct err *e)
+int folder_copies_apply(struct folders *folders, struct cluster_request *rq,
+			struct cluster_item *item, struct err *e)
 {
-	struct cluster *cluster = rq->cluster;
 	char shown[NAME_FOLDER_MAX + 1];
 	const struct command *command;
 	struct setting setting;
 
 	own_pins_shown_name(&item->pin, shown);
-	pthread_mutex_lock(&cluster->lock);
-	command = find_command(cluster->folder_copies, shown);
+	pthread_mutex_lock(&folders->lock);
+	command = find_command(folders->folder_copies, shown);
 	if (command && !command->had_pin)
 		setting = command->setting;
 	else
-		setting = (struct setting){ .copies = cluster->folder_copies->fallback.copies };
-	pthread_mutex_unlock(&cluster->lock);
+		setting = (struct setting){ .copies = folders->folder_copies->fallback.copies };
+	pthread_mutex_unlock(&folders->lock);
 	if (setting.copies == 0)
 		return 0;
 	if (setting.copies > 0 && cluster_change_of(rq)->candidates->n_peers == 0)
@@ -317,6 +317,7 @@ struct order {
 
 struct copies_change {
 	struct change_plan plan;
+	struct folders *folders;
 	bool repeats; /* This peer repeats earlier commands. */
 	size_t n;
 	struct order orders[];
@@ -411,11 +412,12 @@ static void audit_order(struct cluster_request *rq, const struct command *comman
 static int succeeded(struct change_plan *plan, struct cluster_request *rq)
 {
 	struct copies_change *change = container_of(plan, struct copies_change, plan);
-	struct cluster *cluster = rq->cluster;
-	struct folder_copies *state = cluster->folder_copies;
+	struct folders *folders = change->folders;
+	struct cluster *cluster = folders->cluster;
+	struct folder_copies *state = folders->folder_copies;
 	int r = 0;
 
-	end_provisional(cluster);
+	end_provisional(folders);
 	state->is_provisional |= newcomer_state(cluster) == NEWCOMER_ALONE;
 	for (struct order *order = change->orders; r == 0 && order < change->orders + change->n;
 	     order++) {
@@ -423,32 +425,35 @@ static int succeeded(struct change_plan *plan, struct cluster_request *rq)
 
 		audit_order(rq, &order->command);
 		if (order->command.name[0]) {
-			r = order->lasts ? remember(cluster, &order->command) : 0;
+			r = order->lasts ? remember(folders, &order->command) : 0;
 			continue;
 		}
 		if (setting->time_s <= state->fallback.time_s)
 			setting->time_s = state->fallback.time_s + 1;
-		set_default(cluster, *setting, state->is_provisional);
+		set_default(folders, *setting, state->is_provisional);
 		if (cluster->members)
 			members_publish_disk(cluster->members); /* The ping follows. */
 	}
 	state->revision = 0;
 	return r < 0 ? err_sys(&rq->error, r, "cannot note the number of copies")
-		     : save(cluster, &rq->error);
+		     : save(folders, &rq->error);
 }
 
-static struct copies_change *change_new(size_t n)
+static struct copies_change *change_new(struct folders *folders, size_t n)
 {
 	struct copies_change *change = calloc(1, sizeof(*change) + n * sizeof(struct order));
 
-	if (change)
-		change->plan = (struct change_plan){ .items_max = n, .fill = fill };
+	if (!change)
+		return NULL;
+	change->plan = (struct change_plan){ .items_max = n, .fill = fill };
+	change->folders = folders;
 	return change;
 }
 
-struct cluster_request *folder_copies_change_new(const struct copies_line *lines, size_t n)
+struct cluster_request *folder_copies_change_new(struct folders *folders,
+						 const struct copies_line *lines, size_t n)
 {
-	struct copies_change *change = change_new(n);
+	struct copies_change *change = change_new(folders, n);
 
 	if (!change)
 		return NULL;
@@ -467,7 +472,7 @@ struct cluster_request *folder_copies_change_new(const struct copies_line *lines
 
 static void repeated(struct cluster_request *rq, int status)
 {
-	struct folder_copies *copies = rq->cluster->folder_copies;
+	struct folder_copies *copies = rq->arg;
 
 	copies->is_repeating = false;
 	if (status < 0) {
@@ -487,53 +492,54 @@ static bool has_ended(const struct command *command, const struct found *present
 }
 
 /* Forgets the commands that have ended, and adds those to @due that have to be repeated. */
-static void compare(struct cluster *cluster, const struct store_txn *txn, struct copies_change *due)
+static void compare(struct folders *folders, const struct store_txn *txn, struct copies_change *due)
 {
 	struct found present;
 	bool has_changed = false;
 	size_t n;
-	struct command *all = commands_of(cluster->folder_copies, &n);
+	struct command *all = commands_of(folders->folder_copies, &n);
 
 	found_init(&present);
 	for (size_t i = n; i-- > 0;) {
 		if (read_present(txn, all[i].name, &present, NULL) < 0)
 			continue;
 		if (has_ended(&all[i], &present)) {
-			forget(cluster, &all[i]);
+			forget(folders, &all[i]);
 			has_changed = true;
 			continue;
 		}
 		has_changed |= found_exists(&present) && !all[i].had_pin;
-		pthread_mutex_lock(&cluster->lock);
+		pthread_mutex_lock(&folders->lock);
 		all[i].had_pin = found_exists(&present);
-		pthread_mutex_unlock(&cluster->lock);
+		pthread_mutex_unlock(&folders->lock);
 		if (lacks_command(&present, &all[i]))
 			due->orders[due->n++].command = all[i];
 	}
 	found_deinit(&present);
 	if (has_changed)
-		save_or_warn(cluster);
+		save_or_warn(folders);
 }
 
-void folder_copies_tick(struct cluster *cluster)
+void folder_copies_tick(struct folders *folders)
 {
-	struct folder_copies *copies = cluster->folder_copies;
+	struct cluster *cluster = folders->cluster;
+	struct folder_copies *copies = folders->folder_copies;
 	struct copies_change *due = NULL;
 	struct cluster_request *rq;
 	struct store_txn *txn;
 
-	end_provisional(cluster);
+	end_provisional(folders);
 	if (copies->commands.len == 0 || copies->is_repeating ||
 	    clock_mono_ms() < copies->retry_ms || cluster->opt.offline ||
 	    cluster_importing(cluster) || !cluster_caught_up(cluster) ||
 	    store_read(cluster->opt.store, &txn) < 0)
 		return;
 	if (store_info(txn)->revision != copies->revision && store_info(txn)->names_after == 0)
-		due = change_new(copies->commands.len / sizeof(struct command));
+		due = change_new(folders, copies->commands.len / sizeof(struct command));
 	if (due) {
 		copies->revision = store_info(txn)->revision;
 		due->repeats = true;
-		compare(cluster, txn, due);
+		compare(folders, txn, due);
 	}
 	store_read_end(txn);
 	if (!due || due->n == 0) {
@@ -545,22 +551,23 @@ void folder_copies_tick(struct cluster *cluster)
 		return;
 	rq->who.peer = cluster->opt.self;
 	rq->done = repeated;
+	rq->arg = copies;
 	copies->is_repeating = true;
 	request_start_own(cluster, rq);
 }
 
-int folder_copies_new(struct cluster *cluster)
+int folder_copies_new(struct folders *folders)
 {
-	cluster->folder_copies = calloc(1, sizeof(*cluster->folder_copies));
-	if (!cluster->folder_copies)
+	folders->folder_copies = calloc(1, sizeof(*folders->folder_copies));
+	if (!folders->folder_copies)
 		return -ENOMEM;
-	buf_init(&cluster->folder_copies->commands, COMMANDS_MAX * sizeof(struct command));
-	return load(cluster);
+	buf_init(&folders->folder_copies->commands, COMMANDS_MAX * sizeof(struct command));
+	return load(folders);
 }
 
-void folder_copies_free(struct cluster *cluster)
+void folder_copies_free(struct folders *folders)
 {
-	if (cluster->folder_copies)
-		buf_deinit(&cluster->folder_copies->commands);
-	free(cluster->folder_copies);
+	if (folders->folder_copies)
+		buf_deinit(&folders->folder_copies->commands);
+	free(folders->folder_copies);
 }

@@ -14,7 +14,7 @@
  * The default for new folders is the latest one that was set on any member. Members send the
  * default to each other in their periodic pings.
  *
- * struct cluster owns the commands and the default. The module saves both in the file `copies` in
+ * struct folders owns the commands and the default. The module saves both in the file `copies` in
  * the data folder.
  */
 #pragma once
@@ -25,18 +25,21 @@
 #include "folders/copies/copies_line.h"
 #include "types/metric.h"
 
+struct folders;
+
 /* ---- any thread ---- */
 
 /* Returns a new request that applies all of the @n lines or none, or NULL if out of memory. The
  * request fails with -ENOENT if a name does not exist in files/, and with -ENOSPC if too few
  * members can hold a folder. */
-struct cluster_request *folder_copies_change_new(const struct copies_line *lines, size_t n);
+struct cluster_request *folder_copies_change_new(struct folders *folders,
+						 const struct copies_line *lines, size_t n);
 
 /* Returns the number of copies for new folders, or 0 if the configured replication factors
  * apply. */
-int32_t folder_copies_default(struct cluster *cluster);
+int32_t folder_copies_default(struct folders *folders);
 
-/* ---- private to cluster/ ---- */
+/* ---- private to folders/ ---- */
 
 /*
  * Sets the replication factors of @item, the first pin of a new folder, and allocates peers to the
@@ -46,13 +49,14 @@ int32_t folder_copies_default(struct cluster *cluster);
  * Call it from the callback that adds the items to @rq (change_plan.fill in pins/change.h). Returns
  * 0, -ENOSPC if no peer can hold a copy, or -ENOMEM.
  */
-int folder_copies_apply(struct cluster_request *rq, struct cluster_item *item, struct err *e);
+int folder_copies_apply(struct folders *folders, struct cluster_request *rq,
+			struct cluster_item *item, struct err *e);
 
-/* ---- private to cluster/; loop's thread ---- */
+/* ---- private to folders/; loop's thread ---- */
 
-/* Allocates cluster.folder_copies, and loads the saved commands and the default. Returns 0 or
+/* Allocates folders.folder_copies, and loads the saved commands and the default. Returns 0 or
  * -ENOMEM. */
-int folder_copies_new(struct cluster *cluster);
+int folder_copies_new(struct folders *folders);
 
 /*
  * Compares each remembered command with the current version of its folder. Called each second.
@@ -60,15 +64,15 @@ int folder_copies_new(struct cluster *cluster);
  *   - If the number was set after the command, forgets the command.
  * Also forgets a command that is too old, or whose folder was removed.
  */
-void folder_copies_tick(struct cluster *cluster);
+void folder_copies_tick(struct folders *folders);
 
-/* Frees cluster.folder_copies, which may be NULL. */
-void folder_copies_free(struct cluster *cluster);
+/* Frees folders.folder_copies, which may be NULL. */
+void folder_copies_free(struct folders *folders);
 
 /* Adds the default number of copies to @ping, if one is set for the cluster. Returns 0 or
  * -ENOMEM. */
-int folder_copies_add_to_ping(struct cluster *cluster, json_t *ping);
+int folder_copies_add_to_ping(struct folders *folders, json_t *ping);
 
 /* Adopts the default number of copies from a trusted member's @ping, if that default was set later
  * than the default that this peer has. */
-void folder_copies_note_ping(struct cluster *cluster, const struct metric *ping);
+void folder_copies_note_ping(struct folders *folders, const struct metric *ping);

@@ -9,12 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/context/context.h"
 #include "cluster/members/confirm.h"
 #include "cluster/safety/complete.h"
 #include "cluster/tracker/tracker.h"
+#include "content/content.h"
+#include "folders/internal.h"
 #include "folders/versions/sweep.h"
-#include "folders/versions/versions.h"
 #include "store/history.h"
 #include "store/notes.h"
 #include "util/clock.h"
@@ -33,7 +33,7 @@ struct ending {
 };
 
 struct last_copy {
-	struct cluster *cluster;
+	struct folders *folders;
 	struct note_place place;
 	int64_t started_ms, next_ask_ms;
 	int64_t awaited_move; /* at the start of the step */
@@ -132,15 +132,15 @@ static void end_step(struct last_copy *last_copy)
 static void on_ended(struct tracker_batch *batch, int status)
 {
 	struct last_copy *last_copy = container_of(batch, struct last_copy, batch);
-	struct cluster *cluster = last_copy->cluster;
+	struct folders *folders = last_copy->folders;
 
 	if (status < 0)
 		log_warn("could not queue earlier versions to be unpinned: %s; retrying",
 			 strerror(-status));
 	end_step(last_copy);
 	if (status == 0 && last_copy->again)
-		last_copy_tick(cluster);
-	work_end(cluster);
+		last_copy_tick(folders);
+	work_end(folders->cluster);
 }
 
 static void on_answered(void *arg)
@@ -153,14 +153,14 @@ static void on_answered(void *arg)
 
 		any |= !question || question->pinned >= question->needed;
 	}
-	if (!any || last_copy->cluster->closing) {
+	if (!any || last_copy->folders->cluster->closing) {
 		last_copy->again = false;
 		on_ended(&last_copy->batch, 0);
 		return;
 	}
 	last_copy->batch.fn = end_notes;
 	last_copy->batch.done = on_ended;
-	tracker_submit(last_copy->cluster->tracker, &last_copy->batch);
+	tracker_submit(last_copy->folders->cluster->tracker, &last_copy->batch);
 }
 
 /* Adds the question whether the holders have the present version. NULL: not now. */
@@ -171,13 +171,14 @@ static const struct confirm *add_question(struct last_copy *last_copy, const str
 	struct cid cid;
 	struct pin pin;
 
-	if (!last_copy->cluster->rpc || last_copy->questions.n == CONFIRMS_MAX ||
+	if (!last_copy->folders->cluster->rpc || last_copy->questions.n == CONFIRMS_MAX ||
 	    clock_mono_ms() < last_copy->next_ask_ms)
 		return NULL;
 	history_cid(history, history_newest(history, NULL), &cid);
 	pin_init(&pin);
 	if (pinset_read(txn, &cid, &pin, NULL) == 0)
-		question = confirms_add_pin(&last_copy->questions, last_copy->cluster, &pin);
+		question =
+		    confirms_add_pin(&last_copy->questions, last_copy->folders->cluster, &pin);
 	pin_deinit(&pin);
 	return question;
 }
@@ -186,7 +187,7 @@ static const struct confirm *add_question(struct last_copy *last_copy, const str
 static void spare_bases(struct last_copy *last_copy)
 {
 	struct buf bases = BUF_INIT(0);
-	const int r = versions_unstored_bases(last_copy->cluster, &bases);
+	const int r = content_unstored_bases(last_copy->folders->cluster->opt.data_folder, &bases);
 	const struct cid *cids = (const void *)bases.data;
 	size_t kept = 0;
 
@@ -231,16 +232,17 @@ static void collect(struct last_copy *last_copy, const struct store_txn *txn)
 	history_deinit(&reading.history);
 }
 
-void last_copy_tick(struct cluster *cluster)
+void last_copy_tick(struct folders *folders)
 {
-	struct last_copy *last_copy = cluster->last_copy;
+	struct cluster *cluster = folders->cluster;
+	struct last_copy *last_copy = folders->last_copy;
 	struct store_txn *txn;
 
 	last_copy->again = true;
 	if (last_copy->running || !cluster->tracker || cluster->closing ||
 	    cluster_importing(cluster) || store_read(cluster->opt.store, &txn) < 0)
 		return;
-	last_copy->awaited_move = sweep_awaited_move(cluster);
+	last_copy->awaited_move = sweep_awaited_move(folders);
 	if (has_all_names(txn))
 		collect(last_copy, txn);
 	store_read_end(txn);
@@ -263,17 +265,17 @@ void last_copy_tick(struct cluster *cluster)
 		on_answered(last_copy);
 }
 
-int last_copy_new(struct cluster *cluster)
+int last_copy_new(struct folders *folders)
 {
-	cluster->last_copy = calloc(1, sizeof(*cluster->last_copy));
-	if (!cluster->last_copy)
+	folders->last_copy = calloc(1, sizeof(*folders->last_copy));
+	if (!folders->last_copy)
 		return -ENOMEM;
-	cluster->last_copy->cluster = cluster;
-	cluster->last_copy->started_ms = clock_mono_ms();
+	folders->last_copy->folders = folders;
+	folders->last_copy->started_ms = clock_mono_ms();
 	return 0;
 }
 
-void last_copy_free(struct cluster *cluster)
+void last_copy_free(struct folders *folders)
 {
-	free(cluster->last_copy);
+	free(folders->last_copy);
 }

@@ -5,18 +5,19 @@
  * Usually that happens at once, because this peer has a later complete version. The exact rules are
  * in store/history.h (history_fate).
  *
- * Private to cluster/. All functions run on the loop's thread. The cluster owns the module's state.
+ * Private to folders/. All functions run on the loop's thread. struct folders owns the module's
+ * state.
  */
 #pragma once
 
-struct cluster;
+struct folders;
 
-/* Allocates cluster.last_copy, the state of this module. Returns 0 or -ENOMEM. */
-int last_copy_new(struct cluster *cluster);
+/* Allocates folders.last_copy, the state of this module. Returns 0 or -ENOMEM. */
+int last_copy_new(struct folders *folders);
 
-/* Frees cluster.last_copy, which may be NULL. */
-void last_copy_free(struct cluster *cluster);
+/* Frees folders.last_copy, which may be NULL. */
+void last_copy_free(struct folders *folders);
 
 /* Checks the next batch of kept versions, and queues unpins for those that are no longer needed.
  * Called each second, and after a pin was removed. */
-void last_copy_tick(struct cluster *cluster);
+void last_copy_tick(struct folders *folders);

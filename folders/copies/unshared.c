@@ -9,13 +9,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/context/context.h"
 #include "cluster/members/confirm.h"
 #include "cluster/members/seen.h"
 #include "cluster/pins/change.h"
 #include "cluster/tracker/tracker.h"
-#include "folders/versions/versions.h"
+#include "folders/internal.h"
 #include "store/notes.h"
+#include "types/version_info.h"
 #include "util/clock.h"
 #include "util/container.h"
 
@@ -26,7 +26,7 @@
 #define ALLOCATE_MS 10000
 
 struct unshared {
-	struct cluster *cluster;
+	struct folders *folders;
 	struct note_place place;
 	bool running, again, allocating;
 	unsigned adding; /* notes that wait for the writer */
@@ -55,8 +55,8 @@ static int read_pin(const struct store_txn *txn, const struct note *note, struct
 
 /* ---- any thread ---- */
 
-int versions_each_unshared(const struct store_txn *txn, int (*each)(void *arg, const char *folder),
-			   void *arg)
+int folders_each_unshared(const struct store_txn *txn, int (*each)(void *arg, const char *folder),
+			  void *arg)
 {
 	struct note_place place = { 0 };
 	struct note note;
@@ -77,11 +77,11 @@ static int count_one(void *arg, const char *folder)
 	return 0;
 }
 
-uint64_t versions_unshared(const struct store_txn *txn)
+uint64_t unshared_count(const struct store_txn *txn)
 {
 	uint64_t n = 0;
 
-	versions_each_unshared(txn, count_one, &n);
+	folders_each_unshared(txn, count_one, &n);
 	return n;
 }
 
@@ -89,7 +89,7 @@ uint64_t versions_unshared(const struct store_txn *txn)
 
 struct addition {
 	struct tracker_batch batch;
-	struct cluster *cluster;
+	struct folders *folders;
 	struct note note;
 };
 
@@ -101,14 +101,14 @@ static int add_note(struct store_txn *txn, struct tracker_batch *batch)
 static void on_added(struct tracker_batch *batch, int status)
 {
 	struct addition *addition = container_of(batch, struct addition, batch);
-	struct cluster *cluster = addition->cluster;
+	struct folders *folders = addition->folders;
 
 	if (status < 0)
 		log_warn("could not note that no other peer has files/%s yet: %s",
 			 addition->note.folder, strerror(-status));
-	cluster->unshared->adding--;
+	folders->unshared->adding--;
 	free(addition);
-	work_end(cluster);
+	work_end(folders->cluster);
 }
 
 /* If this peer is no holder, the version does not count as stored before another member has it. */
@@ -133,8 +133,9 @@ static bool needs_note(struct cluster *cluster, const struct cid *cid, struct no
 	return needs;
 }
 
-void unshared_note(struct cluster *cluster, const struct cid *cid)
+void unshared_note(struct folders *folders, const struct cid *cid)
 {
+	struct cluster *cluster = folders->cluster;
 	struct addition *addition;
 
 	seen_tick(cluster); /* a member may have joined within this second */
@@ -145,10 +146,10 @@ void unshared_note(struct cluster *cluster, const struct cid *cid)
 		free(addition);
 		return;
 	}
-	addition->cluster = cluster;
+	addition->folders = folders;
 	addition->batch.fn = add_note;
 	addition->batch.done = on_added;
-	cluster->unshared->adding++;
+	folders->unshared->adding++;
 	work_begin(cluster);
 	tracker_submit(cluster->tracker, &addition->batch);
 }
@@ -171,13 +172,13 @@ static void end_step(struct tracker_batch *batch, int status)
 {
 	struct unshared *unshared = container_of(batch, struct unshared, batch);
 	const bool continues = status == 0 && unshared->again && unshared->ended.len > 0;
-	struct cluster *cluster = unshared->cluster;
+	struct folders *folders = unshared->folders;
 
 	buf_deinit(&unshared->ended);
 	unshared->running = false;
 	if (continues)
-		unshared_tick(cluster);
-	work_end(cluster);
+		unshared_tick(folders);
+	work_end(folders->cluster);
 }
 
 static void on_answered(void *arg)
@@ -193,13 +194,13 @@ static void on_answered(void *arg)
 				   sizeof(unshared->asked[i]));
 	}
 	confirms_clear(&unshared->questions);
-	if (unshared->ended.len == 0 || unshared->cluster->closing) {
+	if (unshared->ended.len == 0 || unshared->folders->cluster->closing) {
 		end_step(&unshared->batch, 0);
 		return;
 	}
 	unshared->batch.fn = delete_notes;
 	unshared->batch.done = end_step;
-	tracker_submit(unshared->cluster->tracker, &unshared->batch);
+	tracker_submit(unshared->folders->cluster->tracker, &unshared->batch);
 }
 
 static void on_allocated(struct cluster_request *rq, int status)
@@ -252,7 +253,7 @@ static void collect(struct unshared *unshared, const struct store_txn *txn,
 		    struct cluster_request **allocate)
 {
 	struct buf up = BUF_INIT(0);
-	const bool is_alone = seen_holders(unshared->cluster, &up, NULL) == 0;
+	const bool is_alone = seen_holders(unshared->folders->cluster, &up, NULL) == 0;
 	struct note note;
 	struct pin pin;
 	int r = 0;
@@ -276,9 +277,10 @@ static void collect(struct unshared *unshared, const struct store_txn *txn,
 	buf_deinit(&up);
 }
 
-void unshared_tick(struct cluster *cluster)
+void unshared_tick(struct folders *folders)
 {
-	struct unshared *unshared = cluster->unshared;
+	struct cluster *cluster = folders->cluster;
+	struct unshared *unshared = folders->unshared;
 	struct cluster_request *allocate = NULL;
 	struct store_txn *txn;
 
@@ -301,32 +303,32 @@ void unshared_tick(struct cluster *cluster)
 		on_answered(unshared);
 }
 
-bool versions_are_being_shared(struct cluster *cluster)
+bool unshared_are_being_fetched(struct folders *folders)
 {
 	struct buf up = BUF_INIT(0);
 	struct store_txn *txn;
-	bool waits = cluster->unshared->adding > 0;
+	bool waits = folders->unshared->adding > 0;
 
-	seen_holders(cluster, &up, NULL);
-	if (!waits && up.len > 0 && store_read(cluster->opt.store, &txn) == 0) {
-		waits = versions_unshared(txn) > 0;
+	seen_holders(folders->cluster, &up, NULL);
+	if (!waits && up.len > 0 && store_read(folders->cluster->opt.store, &txn) == 0) {
+		waits = unshared_count(txn) > 0;
 		store_read_end(txn);
-		unshared_tick(cluster);
+		unshared_tick(folders);
 	}
 	buf_deinit(&up);
 	return waits;
 }
 
-int unshared_new(struct cluster *cluster)
+int unshared_new(struct folders *folders)
 {
-	cluster->unshared = calloc(1, sizeof(*cluster->unshared));
-	if (!cluster->unshared)
+	folders->unshared = calloc(1, sizeof(*folders->unshared));
+	if (!folders->unshared)
 		return -ENOMEM;
-	cluster->unshared->cluster = cluster;
+	folders->unshared->folders = folders;
 	return 0;
 }
 
-void unshared_free(struct cluster *cluster)
+void unshared_free(struct folders *folders)
 {
-	free(cluster->unshared);
+	free(folders->unshared);
 }

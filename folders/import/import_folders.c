@@ -7,13 +7,17 @@
  * The first release with files/ did not mark its pins. One of them counts as a folder if its name
  * has earlier versions, or if the audit of this peer shows that files/ has stored it.
  */
+#include "folders/import/import_folders.h"
+
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/import/import_internal.h"
 #include "cluster/journal/journal.h"
+#include "content/content.h"
+#include "folders/import/import_marks.h"
+#include "folders/import/state.h"
 #include "folders/versions/versions.h"
 #include "store/history.h"
 #include "store/pinset.h"
@@ -154,7 +158,7 @@ static int read_audit(struct folder_scan *scan)
 static int read_bases(struct folder_scan *scan)
 {
 	struct buf bases = BUF_INIT(0);
-	int r = versions_unstored_bases(scan->import->cluster, &bases);
+	int r = content_unstored_bases(scan->import->cluster->opt.data_folder, &bases);
 	const struct cid *cids = (const void *)bases.data;
 
 	for (size_t i = 0; r >= 0 && i < bases.len / sizeof(*cids); i++)
@@ -186,7 +190,7 @@ static int find_folders(struct folder_scan *scan)
 		r = read_bases(scan);
 	if (r < 0)
 		return r;
-	return scan->names.n > 0 || scan->wanted.n > 0 || scan->import->folders.are_in_dump ||
+	return scan->names.n > 0 || scan->wanted.n > 0 || scan->import->may_have_versions ||
 	       !stamped_set_is_empty(&scan->marks.stored);
 }
 
@@ -220,7 +224,7 @@ static int report(struct cid_set *reported, struct import_names *list, const str
 
 static int report_set_back(struct import *import, const struct pin_text *name)
 {
-	return report(&import->folders.set_back, &import->result.set_back, name);
+	return report(&import_folders_of(import)->set_back, &import->result.set_back, name);
 }
 
 /* Handles a pin of the dump that the pinset lacks. */
@@ -232,7 +236,8 @@ static int note_new(struct folder_scan *scan)
 	version_info_read(&scan->dumped, &version);
 	if (version_is_earlier(&version) || !is_folder(scan, &scan->dumped, &version))
 		return 0;
-	return report(&import->folders.expired, &import->result.expired, &scan->dumped.name);
+	return report(&import_folders_of(import)->expired, &import->result.expired,
+		      &scan->dumped.name);
 }
 
 /* Returns 1 if the folder with the name of @pin has a current version, 0 if not, or -errno. */
@@ -259,7 +264,7 @@ static int note_stored(struct folder_scan *scan, const struct store_txn *txn, bo
 	if (!is_folder(scan, &scan->stored, &version) || (gone && scan->merges))
 		return 0;
 	addition.how = retention_import(&scan->stored, gone ? NULL : &scan->dumped, scan->merges,
-					import->folders.clock.now);
+					import_folders_of(import)->clock.now);
 	/* A merge never rolls a folder back: it would only put an old version beside the present
 	 * one. */
 	if (addition.how == RETENTION_AS_DUMPED && scan->merges && version_is_earlier(&version) &&
@@ -275,10 +280,10 @@ static int note_stored(struct folder_scan *scan, const struct store_txn *txn, bo
 		return pin_text_compare(&scan->stored.name, &scan->dumped.name) == 0
 			   ? 0
 			   : report_set_back(import, &scan->stored.name);
-	r = cid_set_add(&import->folders.staying, &scan->stored.cid);
+	r = cid_set_add(&import->preserved.cids, &scan->stored.cid);
 	if (r != 0) /* an earlier call has added the CID */
 		return r < 0 ? r : 0;
-	import->folders.missing += gone;
+	import->preserved.missing += gone;
 	import->result.displaced += addition.how == RETENTION_DISPLACED;
 	r = addition.how == RETENTION_DISPLACED ? report_set_back(import, &scan->stored.name) : 0;
 	if (r == 0)
@@ -318,7 +323,8 @@ static int read_staying(struct folder_scan *scan, const struct store_txn *txn,
 	r = pinset_read(txn, cid, &scan->stored, NULL);
 	if (r < 0 || how != RETENTION_DISPLACED)
 		return r;
-	r = retention_retire(&scan->stored, VERSION_DISPLACED, NULL, &scan->import->folders.clock);
+	r = retention_retire(&scan->stored, VERSION_DISPLACED, NULL,
+			     &import_folders_of(scan->import)->clock);
 	if (r < 0 || pin_json_check(&scan->stored, NULL) == 0)
 		return r;
 	pin_reset(&scan->stored);
@@ -345,14 +351,50 @@ static int add_versions(struct folder_scan *scan)
 		if (r == 0)
 			r = import_load_pin(import, &scan->stored, 0);
 		import->kept += r == 0;
-		import->folders.overridden += r == 0 && addition.overrides;
+		import->preserved.overridden += r == 0 && addition.overrides;
 		r = r == -ENOENT ? 0 : r; /* during a check, a user can remove the pin */
 	}
 	store_read_end(txn);
 	return r < 0 ? r : import->loader->ops->seal(import->loader);
 }
 
-int import_keep_folders(struct import *import, bool adds, struct err *e)
+/* ---- the hooks ---- */
+
+int import_folders_new(void *folders, struct import *import)
+{
+	struct import_folders *state = calloc(1, sizeof(*state));
+
+	if (!state)
+		return -ENOMEM;
+	cid_set_init(&state->set_back);
+	cid_set_init(&state->expired);
+	cid_set_init(&state->restored);
+	import->hook_state = state;
+	return 0;
+}
+
+void import_folders_free(void *folders, struct import *import)
+{
+	struct import_folders *state = import_folders_of(import);
+
+	cid_set_deinit(&state->set_back);
+	cid_set_deinit(&state->expired);
+	cid_set_deinit(&state->restored);
+	stamped_set_deinit(&state->dumped);
+	free(state);
+}
+
+int import_folders_note_pin(void *folders, struct import *import, const struct pin *pin)
+{
+	return pin->n_metadata > 0 ? stamped_set_add(&import_folders_of(import)->dumped, pin) : 0;
+}
+
+void import_folders_start(void *folders, struct import *import)
+{
+	import_folders_of(import)->clock = versions_clock(folders);
+}
+
+int import_folders_keep(void *folders, struct import *import, bool adds, struct err *e)
 {
 	struct folder_scan scan = { .import = import,
 				    .merges = import->load.method == CONSENSUS_MERGE,
@@ -384,15 +426,15 @@ int import_keep_folders(struct import *import, bool adds, struct err *e)
 	return r < 0 && e->code == 0 ? err_sys(e, r, "could not keep the folders of files/") : r;
 }
 
-void import_forget_folders(struct import *import)
+void import_folders_forget(void *folders, struct import *import)
 {
-	struct cid_set *const sets[] = { &import->folders.staying, &import->folders.set_back,
-					 &import->folders.expired, &import->folders.marked };
+	struct import_folders *state = import_folders_of(import);
+	struct cid_set *const sets[] = { &state->set_back, &state->expired, &state->restored };
 
 	for (size_t i = 0; i < ARRAY_LEN(sets); i++) {
 		cid_set_deinit(sets[i]);
 		cid_set_init(sets[i]);
 	}
-	import->folders.missing = import->folders.overridden = import->result.displaced = 0;
+	import->result.displaced = 0;
 	import->result.set_back = import->result.expired = (struct import_names){ 0 };
 }

@@ -1,9 +1,9 @@
-/* When an import rolls a folder back, marks the imported pin as a restore (restore.h). The marked
- * pins are added to the dump, so they are committed and replicated with it. */
+#include "folders/import/import_marks.h"
+
 #include <errno.h>
 #include <sys/random.h>
 
-#include "cluster/import/import_internal.h"
+#include "folders/import/state.h"
 #include "store/pinset.h"
 #include "types/pin_pb.h"
 
@@ -37,7 +37,7 @@ static int keep_marked(struct import_marks *marks, const struct pin *pin)
 {
 	struct buf *value = &marks->import->value;
 	struct marked_head head = { .cid_len = pin->cid.len };
-	int r = cid_set_add(&marks->import->folders.marked, &pin->cid);
+	int r = cid_set_add(&import_folders_of(marks->import)->restored, &pin->cid);
 
 	if (r != 0)
 		return r < 0 ? r : 0;
@@ -57,13 +57,13 @@ static int decide_lineage(struct import_marks *marks, const struct lineage *line
 {
 	const char *host = marks->import->cluster->opt.config->peername;
 	struct restore restore = { .pin = lineage,
-				   .now_s = marks->import->folders.clock.now,
+				   .now_s = import_folders_of(marks->import)->clock.now,
 				   .host = host ? host : "" };
 	int r = stamped_set_find(&marks->stored, lineage, &restore.stored);
 
 	if (r != 0 || restore.stored.n == 0)
 		goto out;
-	r = stamped_set_find(&marks->import->folders.dumped, lineage, &restore.dumped);
+	r = stamped_set_find(&import_folders_of(marks->import)->dumped, lineage, &restore.dumped);
 	if (r != 0)
 		goto out;
 	if (getrandom(&restore.random_bits, sizeof(restore.random_bits), 0) < 0)
@@ -88,8 +88,8 @@ static bool may_restore(const struct import_marks *marks, const struct pin *pin)
 	       pin->name.n <= LINEAGE_NAME_MAX && !memchr(pin->name.p, '\0', pin->name.n) &&
 	       !version_pin_is_earlier(pin) &&
 	       (pin->expire_at == PIN_TIME_UNSET ||
-		pin->expire_at > marks->import->folders.clock.now) &&
-	       !cid_set_has(&marks->import->folders.staying, &pin->cid);
+		pin->expire_at > import_folders_of(marks->import)->clock.now) &&
+	       !cid_set_has(&marks->import->preserved.cids, &pin->cid);
 }
 
 /* Marks @pin if it rolls a folder back. A lineage that is too large does not fail the import. */
@@ -140,8 +140,8 @@ static int mark_unchanged(struct import_marks *marks, struct pin *pin)
 
 	if (r < 0)
 		return r;
-	while (r == 0 &&
-	       (r = stamped_set_next_present(&marks->import->folders.dumped, &at, &cid)) == 1) {
+	while (r == 0 && (r = stamped_set_next_present(&import_folders_of(marks->import)->dumped,
+						       &at, &cid)) == 1) {
 		r = pinset_find(txn, &cid, &row);
 		if (r == 0 && row.serial < marks->import->opened_serial &&
 		    !cid_set_has(&marks->differing, &cid)) {
@@ -177,7 +177,7 @@ int import_marks_add(struct import_marks *marks)
 		if (r == 0)
 			r = import_load_pin(import, &pin, 0);
 		import->kept += r == 0;
-		import->folders.overridden += r == 0;
+		import->preserved.overridden += r == 0;
 	}
 	pin_deinit(&pin);
 	return r < 0 || marks->pins.len == 0 ? r : import->loader->ops->seal(import->loader);

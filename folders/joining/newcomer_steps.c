@@ -5,13 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/context/context.h"
 #include "cluster/context/state_file.h"
 #include "cluster/members/members.h"
 #include "cluster/members/newcomer.h"
 #include "cluster/members/newcomer_rule.h"
 #include "cluster/members/seen.h"
 #include "cluster/safety/complete.h"
+#include "folders/internal.h"
 #include "folders/joining/own_names.h"
 #include "types/hash.h"
 #include "util/clock.h"
@@ -65,26 +65,26 @@ static void mark_secret(const struct cluster_config *config, char ret[SECRET_MAR
 		snprintf(ret + 2 * i, 3, "%02x", mac[i]);
 }
 
-static int save(void *arg)
+static int save(const struct folders *folders)
 {
-	const struct cluster *cluster = arg;
-	const struct newcomer_steps *steps = cluster->newcomer_steps;
+	const struct newcomer_steps *steps = folders->newcomer_steps;
 	json_t *doc = json_pack("{ss}", "cluster", steps->secret_mark);
 	struct err e = { 0 };
 	int r = doc ? newcomer_claim_write(steps->claim, doc) : -ENOMEM;
 
 	if (r == 0)
 		r = own_names_write(steps->names, doc);
-	r = state_file_write(cluster, STATE_FILE, r == 0 ? doc : NULL, &e);
+	r = state_file_write(folders->cluster, STATE_FILE, r == 0 ? doc : NULL, &e);
 	if (r < 0)
 		log_warn("could not save whether this peer has joined a cluster: %s", e.msg);
 	json_decref(doc);
 	return r;
 }
 
-static void set_role(struct cluster *cluster)
+static void set_role(struct folders *folders)
 {
-	const struct newcomer_claim *claim = cluster->newcomer_steps->claim;
+	struct cluster *cluster = folders->cluster;
+	const struct newcomer_claim *claim = folders->newcomer_steps->claim;
 
 	if (claim->stage == CLAIM_JOINING)
 		complete_set_role(cluster, COMPLETE_AS_NEWCOMER);
@@ -94,18 +94,20 @@ static void set_role(struct cluster *cluster)
 		complete_set_role(cluster, COMPLETE_AS_MEMBER);
 }
 
-static void enter(struct cluster *cluster, enum newcomer_state state)
+static void enter(struct folders *folders, enum newcomer_state state)
 {
-	newcomer_set_state(cluster, state);
-	cluster->newcomer_steps->progress_ms = uv_now(cluster->opt.loop);
-	set_role(cluster);
+	newcomer_set_state(folders->cluster, state);
+	folders->newcomer_steps->progress_ms = uv_now(folders->cluster->opt.loop);
+	set_role(folders);
 }
 
 /* Enters a state while the peer runs. The history is announced if it was withheld until now. */
-static void advance(struct cluster *cluster, enum newcomer_state state)
+static void advance(struct folders *folders, enum newcomer_state state)
 {
-	enter(cluster, state);
-	save(cluster);
+	struct cluster *cluster = folders->cluster;
+
+	enter(folders, state);
+	save(folders);
 	newcomer_publish(cluster);
 	if (!newcomer_withholds(cluster) && cluster->consensus->ops->announce)
 		cluster->consensus->ops->announce(cluster->consensus);
@@ -172,26 +174,27 @@ static bool read_claim(struct cluster *cluster, const struct met_member *member,
 	return is_known;
 }
 
-static bool was_first(struct cluster *cluster, const struct peerid *other)
+static bool was_first(struct folders *folders, const struct peerid *other)
 {
-	return host_has_dialled(cluster->host, other) &&
-	       llabs(clock_now_s() - cluster->newcomer_steps->claim->since_s) <= FOUND_AT_ONCE_S;
+	return host_has_dialled(folders->cluster->host, other) &&
+	       llabs(clock_now_s() - folders->newcomer_steps->claim->since_s) <= FOUND_AT_ONCE_S;
 }
 
-static void begin_joining(struct cluster *cluster, const struct peerid *member)
+static void begin_joining(struct folders *folders, const struct peerid *member)
 {
 	log_info("this peer joins the cluster of peer %s", peerid_text(member).s);
-	cluster->newcomer_steps->claim->joined = *member;
-	advance(cluster, NEWCOMER_JOINING);
+	folders->newcomer_steps->claim->joined = *member;
+	advance(folders, NEWCOMER_JOINING);
 }
 
 /* Invariant: the peer stays alone for at most MEETING_MS after another one has connected. A peer
  * that was given an address waits that long for a member that it is to join. */
-static void meet(struct cluster *cluster, const struct meeting *meeting)
+static void meet(struct folders *folders, const struct meeting *meeting)
 {
+	struct cluster *cluster = folders->cluster;
 	const struct met_member *members = (const void *)meeting->members.data;
 	const size_t n = meeting->members.len / sizeof(*members);
-	struct newcomer_steps *steps = cluster->newcomer_steps;
+	struct newcomer_steps *steps = folders->newcomer_steps;
 	bool waits = steps->claim->has_address, is_joined = false, all_are_new = n > 0;
 
 	for (size_t i = 0; i < n; i++) {
@@ -203,9 +206,9 @@ static void meet(struct cluster *cluster, const struct meeting *meeting)
 			all_are_new = false;
 			continue;
 		}
-		verdict = newcomer_decide(steps->claim, &other, was_first(cluster, &other.peer));
+		verdict = newcomer_decide(steps->claim, &other, was_first(folders, &other.peer));
 		if (verdict == VERDICT_JOINS) {
-			begin_joining(cluster, &other.peer);
+			begin_joining(folders, &other.peer);
 			return;
 		}
 		is_joined |= verdict == VERDICT_IS_JOINED;
@@ -215,20 +218,21 @@ static void meet(struct cluster *cluster, const struct meeting *meeting)
 		return;
 	if (all_are_new)
 		complete_found(cluster);
-	advance(cluster, NEWCOMER_MEMBER);
+	advance(folders, NEWCOMER_MEMBER);
 }
 
 /* ---- joining ---- */
 
-static void poll_soon(struct cluster *cluster);
+static void poll_soon(struct folders *folders);
 
-static bool has_stalled(struct cluster *cluster)
+static bool has_stalled(struct folders *folders)
 {
-	struct newcomer_steps *steps = cluster->newcomer_steps;
-	const uint64_t now_ms = uv_now(cluster->opt.loop);
+	struct newcomer_steps *steps = folders->newcomer_steps;
+	const uint64_t now_ms = uv_now(folders->cluster->opt.loop);
 	struct store_info info;
 
-	if (store_info_read(cluster->opt.store, &info) == 0 && info.revision != steps->revision) {
+	if (store_info_read(folders->cluster->opt.store, &info) == 0 &&
+	    info.revision != steps->revision) {
 		steps->revision = info.revision;
 		steps->progress_ms = now_ms;
 	}
@@ -237,10 +241,10 @@ static bool has_stalled(struct cluster *cluster)
 	return now_ms - steps->progress_ms >= (uint64_t)STALLED_MS;
 }
 
-static void join(struct cluster *cluster, const struct meeting *meeting)
+static void join(struct folders *folders, const struct meeting *meeting)
 {
 	const struct met_member *members = (const void *)meeting->members.data;
-	struct newcomer_steps *steps = cluster->newcomer_steps;
+	struct newcomer_steps *steps = folders->newcomer_steps;
 	struct err e = { 0 };
 	int r;
 
@@ -248,29 +252,30 @@ static void join(struct cluster *cluster, const struct meeting *meeting)
 		return;
 	if (!steps->is_fitting) {
 		if (steps->claim->joined.len == 0)
-			begin_joining(cluster, &members[0].peer);
-		if (!complete_has_joined(cluster) && !has_stalled(cluster))
+			begin_joining(folders, &members[0].peer);
+		if (!complete_has_joined(folders->cluster) && !has_stalled(folders))
 			return;
 		steps->is_fitting = true;
 		atomic_store(&steps->pauses_files, true);
-		steps->progress_ms = uv_now(cluster->opt.loop);
+		steps->progress_ms = uv_now(folders->cluster->opt.loop);
 	}
 	r = own_names_fit(steps->names, &e);
 	if (r == -EINPROGRESS)
-		poll_soon(cluster);
-	if (r == -EINPROGRESS || (r < 0 && !has_stalled(cluster)))
+		poll_soon(folders);
+	if (r == -EINPROGRESS || (r < 0 && !has_stalled(folders)))
 		return;
 	if (r < 0)
 		log_warn("could not rename the folders of this peer whose names the cluster has: "
 			 "%s. Both stay, and health/problems names them",
 			 e.msg);
-	advance(cluster, NEWCOMER_JOINED);
+	advance(folders, NEWCOMER_JOINED);
 	log_info("this peer has joined the cluster");
 }
 
-static bool must_pause_files(struct cluster *cluster)
+static bool must_pause_files(struct folders *folders)
 {
-	const struct newcomer_steps *steps = cluster->newcomer_steps;
+	struct cluster *cluster = folders->cluster;
+	const struct newcomer_steps *steps = folders->newcomer_steps;
 
 	switch (newcomer_state(cluster)) {
 	case NEWCOMER_JOINING:
@@ -285,74 +290,76 @@ static bool must_pause_files(struct cluster *cluster)
 	}
 }
 
-void newcomer_steps_tick(struct cluster *cluster)
+void newcomer_steps_tick(struct folders *folders)
 {
-	struct newcomer_steps *steps = cluster->newcomer_steps;
+	struct cluster *cluster = folders->cluster;
+	struct newcomer_steps *steps = folders->newcomer_steps;
 	struct meeting meeting;
 
 	if (!steps->poll)
 		return;
 	if (newcomer_withholds(cluster)) {
-		set_role(cluster); /* A user may have given an address. */
+		set_role(folders); /* A user may have given an address. */
 		meeting = find_connected(cluster);
 		if (meeting.connected == 0)
 			steps->met_ms = 0;
 		else if (steps->met_ms == 0)
 			steps->met_ms = uv_now(cluster->opt.loop);
 		if (newcomer_state(cluster) == NEWCOMER_ALONE && meeting.connected > 0)
-			meet(cluster, &meeting);
+			meet(folders, &meeting);
 		if (newcomer_state(cluster) == NEWCOMER_JOINING)
-			join(cluster, &meeting);
+			join(folders, &meeting);
 		buf_deinit(&meeting.members);
 	}
-	atomic_store(&steps->pauses_files, must_pause_files(cluster));
+	atomic_store(&steps->pauses_files, must_pause_files(folders));
 }
 
 static void on_poll(uv_timer_t *timer)
 {
-	struct cluster *cluster = timer->data;
+	struct folders *folders = timer->data;
 
-	newcomer_steps_tick(cluster);
-	if (uv_now(cluster->opt.loop) >= cluster->newcomer_steps->poll_until_ms ||
-	    (!newcomer_withholds(cluster) && !newcomer_pauses_files(cluster)))
+	newcomer_steps_tick(folders);
+	if (uv_now(folders->cluster->opt.loop) >= folders->newcomer_steps->poll_until_ms ||
+	    (!newcomer_withholds(folders->cluster) && !newcomer_pauses_files(folders)))
 		uv_timer_stop(timer);
 }
 
-static void poll_soon(struct cluster *cluster)
+static void poll_soon(struct folders *folders)
 {
-	struct newcomer_steps *steps = cluster->newcomer_steps;
+	struct newcomer_steps *steps = folders->newcomer_steps;
 
-	steps->poll_until_ms = uv_now(cluster->opt.loop) + POLLING_MS;
+	steps->poll_until_ms = uv_now(folders->cluster->opt.loop) + POLLING_MS;
 	if (!uv_is_active((uv_handle_t *)steps->poll))
 		uv_timer_start(steps->poll, on_poll, 0, POLL_MS);
 }
 
-void newcomer_note_connected(struct cluster *cluster)
+void newcomer_note_connected(struct folders *folders)
 {
-	struct newcomer_steps *steps = cluster->newcomer_steps;
+	struct cluster *cluster = folders->cluster;
+	struct newcomer_steps *steps = folders->newcomer_steps;
 
 	if (!steps->poll || !newcomer_withholds(cluster))
 		return;
 	if (own_names_mark(steps->names) && newcomer_state(cluster) == NEWCOMER_JOINING)
-		save(cluster);
-	poll_soon(cluster);
+		save(folders);
+	poll_soon(folders);
 }
 
 /* ---- for other modules ---- */
 
-int newcomer_renamed(struct cluster *cluster, struct buf *out)
+int newcomer_renamed(struct folders *folders, struct buf *out)
 {
-	return own_names_report(cluster->newcomer_steps->names, out);
+	return own_names_report(folders->newcomer_steps->names, out);
 }
 
-int newcomer_fit_pin(struct cluster *cluster, struct pin *pin)
+int newcomer_fit_pin(struct folders *folders, struct pin *pin)
 {
-	return own_names_fit_pin(cluster->newcomer_steps->names, pin);
+	return own_names_fit_pin(folders->newcomer_steps->names, pin);
 }
 
-bool newcomer_pauses_files(struct cluster *cluster)
+bool newcomer_pauses_files(struct folders *folders)
 {
-	return atomic_load(&cluster->newcomer_steps->pauses_files);
+	return atomic_load(&folders->newcomer_steps->pauses_files);
 }
 
 /* ---- start and end ---- */
@@ -387,9 +394,10 @@ static enum newcomer_state first_state(struct cluster *cluster, const struct new
 }
 
 /* Starts with the saved state @doc, which may be NULL. */
-static int start_from(struct cluster *cluster, const json_t *doc, bool is_told)
+static int start_from(struct folders *folders, const json_t *doc, bool is_told)
 {
-	struct newcomer_steps *steps = cluster->newcomer_steps;
+	struct cluster *cluster = folders->cluster;
+	struct newcomer_steps *steps = folders->newcomer_steps;
 	const struct newcomer_claim saved = newcomer_claim_read(doc, &cluster->opt.self);
 	const char *mark = json_string_value(json_object_get(doc, "cluster"));
 	const bool is_same = mark && strcmp(mark, steps->secret_mark) == 0;
@@ -407,37 +415,38 @@ static int start_from(struct cluster *cluster, const json_t *doc, bool is_told)
 	if (!steps->poll)
 		return -ENOMEM;
 	uv_timer_init(cluster->opt.loop, steps->poll);
-	steps->poll->data = cluster;
-	enter(cluster, state);
+	steps->poll->data = folders;
+	enter(folders, state);
 	if (!is_same || saved.stage != steps->claim->stage)
-		save(cluster);
-	atomic_store(&steps->pauses_files, must_pause_files(cluster));
+		save(folders);
+	atomic_store(&steps->pauses_files, must_pause_files(folders));
 	newcomer_publish(cluster);
 	return 0;
 }
 
-int newcomer_start(struct cluster *cluster)
+int newcomer_start(struct folders *folders)
 {
-	const int is_told = path_find(cluster->opt.config_folder, NEWCOMER_FILE);
+	const int is_told = path_find(folders->cluster->opt.config_folder, NEWCOMER_FILE);
 	json_t *doc;
-	int r = is_told < 0 ? is_told : state_file_read(cluster, STATE_FILE, STATE_BYTES_MAX, &doc);
+	int r = is_told < 0 ? is_told
+			    : state_file_read(folders->cluster, STATE_FILE, STATE_BYTES_MAX, &doc);
 
 	if (r < 0)
 		return r;
-	r = start_from(cluster, doc, is_told);
+	r = start_from(folders, doc, is_told);
 	json_decref(doc);
 	return r;
 }
 
-int newcomer_steps_new(struct cluster *cluster)
+int newcomer_steps_new(struct folders *folders)
 {
-	struct newcomer_steps *steps = cluster->newcomer_steps = calloc(1, sizeof(*steps));
+	struct newcomer_steps *steps = folders->newcomer_steps = calloc(1, sizeof(*steps));
 
 	if (!steps)
 		return -ENOMEM;
-	steps->claim = newcomer_own_claim(cluster);
-	mark_secret(cluster->opt.config, steps->secret_mark);
-	return own_names_new(cluster, save, &steps->names);
+	steps->claim = newcomer_own_claim(folders->cluster);
+	mark_secret(folders->cluster->opt.config, steps->secret_mark);
+	return own_names_new(folders, save, &steps->names);
 }
 
 static void free_timer(uv_handle_t *timer)
@@ -445,16 +454,16 @@ static void free_timer(uv_handle_t *timer)
 	free(timer);
 }
 
-void newcomer_steps_abort(struct cluster *cluster)
+void newcomer_steps_abort(struct folders *folders)
 {
-	if (cluster->newcomer_steps->poll)
-		uv_close((uv_handle_t *)cluster->newcomer_steps->poll, free_timer);
-	cluster->newcomer_steps->poll = NULL;
+	if (folders->newcomer_steps->poll)
+		uv_close((uv_handle_t *)folders->newcomer_steps->poll, free_timer);
+	folders->newcomer_steps->poll = NULL;
 }
 
-void newcomer_steps_free(struct cluster *cluster)
+void newcomer_steps_free(struct folders *folders)
 {
-	if (cluster->newcomer_steps)
-		own_names_free(cluster->newcomer_steps->names);
-	free(cluster->newcomer_steps);
+	if (folders->newcomer_steps)
+		own_names_free(folders->newcomer_steps->names);
+	free(folders->newcomer_steps);
 }

@@ -5,8 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/context/context.h"
 #include "cluster/pins/change.h"
+#include "content/content.h"
+#include "folders/internal.h"
 #include "folders/joining/own_pins.h"
 #include "ipfs/kubo_disk.h"
 #include "types/unixfs.h"
@@ -28,6 +29,13 @@ enum rename_kind {
 	RENAME_SAME,     /* The cluster has the same CID under the other name, which stays. */
 };
 
+/* A top-level name with unstored changes. */
+struct unstored_name {
+	char name[NAME_MAX + 1];
+	struct cid base; /* the version that was changed; undefined if the name is new */
+	bool is_file, is_removed;
+};
+
 /* The names are those in files/. */
 struct rename {
 	enum rename_kind kind;
@@ -44,8 +52,8 @@ enum stage {
 };
 
 struct own_names {
-	struct cluster *cluster;
-	int (*save)(void *cluster);
+	struct folders *folders;
+	int (*save)(const struct folders *folders);
 	struct own_limits limits;
 	bool is_marked;
 
@@ -173,13 +181,14 @@ static int choose_name(struct own_names *names, const struct store_txn *txn, con
 		       const struct name_sides *sides, struct rename *ret)
 {
 	const struct unstored_name *unstored = find_unstored(names, from);
-	const bool as_file = unstored ? unstored->is_file : is_file(names->cluster, &sides->sample);
-	const char *host = names->cluster->opt.config->peername;
+	const bool as_file =
+	    unstored ? unstored->is_file : is_file(names->folders->cluster, &sides->sample);
+	const char *host = names->folders->cluster->opt.config->peername;
 	char id[PEERID_TEXT_MAX];
 	uint64_t taken;
 	int r = 0;
 
-	peerid_format(&names->cluster->opt.self, id);
+	peerid_format(&names->folders->cluster->opt.self, id);
 	if (!host || !host[0])
 		host = id + strlen(id) - ID_END_LEN;
 	*ret = (struct rename){ .kind = as_file ? RENAME_FILE : RENAME_FOLDER };
@@ -330,10 +339,10 @@ static void search(uv_work_t *work)
 {
 	struct own_names *names = container_of(work, struct own_names, work);
 	struct store_txn *txn;
-	int r = store_read(names->cluster->opt.store, &txn);
+	int r = store_read(names->folders->cluster->opt.store, &txn);
 
 	if (r == 0) {
-		const struct own_view view = { names->cluster, txn, names->limits };
+		const struct own_view view = { names->folders->cluster, txn, names->limits };
 
 		r = names->stage == STAGE_SHARED ? search_shared(names, &view)
 						 : search_names(names, &view);
@@ -347,13 +356,13 @@ static void searched(uv_work_t *work, int status)
 {
 	struct own_names *names = container_of(work, struct own_names, work);
 	const int r =
-	    names->error.code == 0 && own_names_have_begun(names) ? names->save(names->cluster) : 0;
+	    names->error.code == 0 && own_names_have_begun(names) ? names->save(names->folders) : 0;
 
 	if (r < 0)
 		err_sys(&names->error, r, "cannot save the new names");
 	names->is_busy = false;
 	names->has_searched = names->error.code == 0;
-	work_end(names->cluster);
+	work_end(names->folders->cluster);
 }
 
 /* Whether the peer has brought any pin. */
@@ -370,19 +379,28 @@ static bool has_own_pins(const struct own_names *names, const struct store_txn *
 	return ret;
 }
 
+static int append_unstored(void *list, const char *name, const struct cid *base, mode_t mode)
+{
+	struct unstored_name entry = { .is_file = S_ISREG(mode), .is_removed = mode == 0 };
+
+	snprintf(entry.name, sizeof(entry.name), "%s", name);
+	cid_copy(&entry.base, base);
+	return buf_append(list, &entry, sizeof(entry));
+}
+
 /* The search for names needs their index, which follows a large merge a little later. A peer that
  * has brought nothing does not wait for it. */
 static int prepare_names(struct own_names *names, struct err *e)
 {
-	const struct cluster_events *events = &names->cluster->events;
+	struct content *content = names->folders->content;
 	struct store_txn *txn;
 	int r = 0;
 
 	buf_reset(&names->unstored);
-	if (events->list_unstored)
-		r = events->list_unstored(events->arg, &names->unstored);
+	if (content)
+		r = content_each_unstored(content, append_unstored, &names->unstored);
 	if (r == 0)
-		r = store_read(names->cluster->opt.store, &txn);
+		r = store_read(names->folders->cluster->opt.store, &txn);
 	if (r < 0)
 		return r == -EAGAIN ? -EINPROGRESS : err_sys(e, r, "cannot list the own folders");
 	if (store_info(txn)->names_after > 0 &&
@@ -399,11 +417,11 @@ static int begin_search(struct own_names *names, struct err *e)
 	if (r < 0)
 		return r;
 	buf_reset(&names->serials);
-	r = uv_queue_work(names->cluster->opt.loop, &names->work, search, searched);
+	r = uv_queue_work(names->folders->cluster->opt.loop, &names->work, search, searched);
 	if (r < 0)
 		return err_sys(e, r, "cannot search the pinset");
 	names->is_busy = true;
-	work_begin(names->cluster);
+	work_begin(names->folders->cluster);
 	return -EINPROGRESS;
 }
 
@@ -437,7 +455,7 @@ static int fill(struct change_plan *plan, struct cluster_request *rq, const stru
 {
 	const struct fitting *fitting = container_of(plan, struct fitting, plan);
 	struct own_names *names = fitting->names;
-	const struct own_view view = { names->cluster, txn, names->limits };
+	const struct own_view view = { names->folders->cluster, txn, names->limits };
 	const uint64_t *serials = (const void *)names->serials.data;
 	struct pin_sides sides;
 	int r = 0;
@@ -490,10 +508,10 @@ static int begin_change(struct own_names *names, struct err *e)
 	}
 	if (!rq)
 		return err_sys(e, -ENOMEM, "cannot change the own pins");
-	rq->who.peer = names->cluster->opt.self;
+	rq->who.peer = names->folders->cluster->opt.self;
 	rq->done = changed;
 	names->is_busy = true;
-	request_start_own(names->cluster, rq);
+	request_start_own(names->folders->cluster, rq);
 	return -EINPROGRESS;
 }
 
@@ -501,25 +519,25 @@ static int begin_change(struct own_names *names, struct err *e)
 
 static int rename_unstored(struct own_names *names, struct err *e)
 {
-	const struct cluster_events *events = &names->cluster->events;
+	struct content *content = names->folders->content;
 	struct rename rename;
 	int r = 0;
 
-	for (size_t i = 0; r == 0 && events->rename_unstored && rename_at(names, i, &rename); i++)
+	for (size_t i = 0; r == 0 && content && rename_at(names, i, &rename); i++)
 		if (rename.kind != RENAME_SAME)
-			r = events->rename_unstored(events->arg, rename.from, rename.to);
+			r = content_rename_unstored(content, rename.from, rename.to);
 	if (r < 0)
 		return r == -EAGAIN ? -EINPROGRESS
 				    : err_sys(e, r, "cannot rename unstored changes");
 	for (size_t i = 0; rename_at(names, i, &rename); i++)
-		log_rename(names->cluster, &rename);
+		log_rename(names->folders->cluster, &rename);
 	names->stage = STAGE_DONE;
 	return 0;
 }
 
 int own_names_fit(struct own_names *names, struct err *e)
 {
-	if (names->cluster->opt.config->follower_mode) /* It changes no pin. */
+	if (names->folders->cluster->opt.config->follower_mode) /* It changes no pin. */
 		return 0;
 	if (names->is_busy)
 		return -EINPROGRESS;
@@ -541,7 +559,7 @@ static void set_limits(struct own_names *names, struct own_limits limits)
 {
 	names->is_marked = true;
 	names->limits = limits;
-	if (cluster_has_peerset(names->cluster))
+	if (cluster_has_peerset(names->folders->cluster))
 		names->limits.serial = names->limits.block = 0;
 }
 
@@ -549,7 +567,7 @@ bool own_names_mark(struct own_names *names)
 {
 	struct store_info info;
 
-	if (names->is_marked || store_info_read(names->cluster->opt.store, &info) < 0)
+	if (names->is_marked || store_info_read(names->folders->cluster->opt.store, &info) < 0)
 		return false;
 	set_limits(names, (struct own_limits){ info.next_serial, info.next_block, clock_now_s() });
 	return true;
@@ -586,7 +604,7 @@ int own_names_fit_pin(struct own_names *names, struct pin *pin)
 	struct rename rename;
 	struct pin stored;
 	bool is_added = true;
-	int r = store_read(names->cluster->opt.store, &txn);
+	int r = store_read(names->folders->cluster->opt.store, &txn);
 
 	if (r < 0)
 		return r;
@@ -599,12 +617,13 @@ int own_names_fit_pin(struct own_names *names, struct pin *pin)
 	if (!is_added)
 		r = note_same(names, pin, &stored, &rename);
 	else if (r == 0 && pin->name.n > 0)
-		r = fit_name(names, &(struct own_view){ names->cluster, txn, names->limits }, pin,
+		r = fit_name(names,
+			     &(struct own_view){ names->folders->cluster, txn, names->limits }, pin,
 			     &rename);
 	pin_deinit(&stored);
 	store_read_end(txn);
 	if (r == 1)
-		log_rename(names->cluster, &rename);
+		log_rename(names->folders->cluster, &rename);
 	return r < 0 ? r : is_added;
 }
 
@@ -672,13 +691,14 @@ int own_names_read(struct own_names *names, const json_t *doc)
 	return r;
 }
 
-int own_names_new(struct cluster *cluster, int (*save)(void *cluster), struct own_names **ret)
+int own_names_new(struct folders *folders, int (*save)(const struct folders *folders),
+		  struct own_names **ret)
 {
 	struct own_names *names = calloc(1, sizeof(*names));
 
 	if (!names)
 		return -ENOMEM;
-	names->cluster = cluster;
+	names->folders = folders;
 	names->save = save;
 	buf_init(&names->unstored, 0);
 	buf_init(&names->serials, 0);

@@ -13,7 +13,7 @@
  *   - The module saves all new names on disk before it uses any of them. So after a crash, it can
  *     repeat the renaming with the same names.
  *
- * Private to cluster/. The functions run on the loop's thread unless stated otherwise. The caller
+ * Private to folders/. The functions run on the loop's thread unless stated otherwise. The caller
  * owns the struct own_names.
  * Source: "Folders of a newcomer" in docs/merging.md.
  */
@@ -26,16 +26,17 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-struct cluster;
+struct folders;
 struct own_names;
 
 /*
  * Creates the module's state in *ret, without any renames. Returns 0 or -ENOMEM.
  *
- * The module later calls @save with @cluster to persist the state. @save may return 0 only after it
+ * The module later calls @save with @folders to persist the state. @save may return 0 only after it
  * has put the output of own_names_write on disk.
  */
-int own_names_new(struct cluster *cluster, int (*save)(void *cluster), struct own_names **ret);
+int own_names_new(struct folders *folders, int (*save)(const struct folders *folders),
+		  struct own_names **ret);
 
 /* Frees @names, which may be NULL. */
 void own_names_free(struct own_names *names);

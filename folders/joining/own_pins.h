@@ -4,7 +4,7 @@
  * newcomer, which is this peer) and "theirs" (the cluster). A "present" pin is a current version of
  * a folder in files/, and an "earlier" one was replaced or removed.
  *
- * Private to cluster/versions/. The module has no state and does not write to the store, so any
+ * Private to folders/. The module has no state and does not write to the store, so any
  * thread may call it.
  */
 #pragma once

@@ -12,7 +12,7 @@
  *   - Pin A "supersedes" pin B if A includes all edits of B.
  *   - A "head" is a present stamped pin that no other pin supersedes.
  *
- * Private to cluster/versions/. Any thread may take a census, and owns it until census_deinit.
+ * Private to folders/. Any thread may take a census, and owns it until census_deinit.
  */
 #pragma once
 

@@ -3,7 +3,7 @@
  * (census.h) lists the folders of files/ that have unmerged versions or conflict copies. A conflict
  * copy is a file that a merge keeps under another name, because two edits conflict.
  *
- * Private to cluster/versions/. The module has no state. Any thread may call it.
+ * Private to folders/. The module has no state. Any thread may call it.
  */
 #pragma once
 

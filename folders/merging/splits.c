@@ -8,10 +8,10 @@
 #include <errno.h>
 #include <stdlib.h>
 
-#include "cluster/context/context.h"
 #include "cluster/pins/candidates.h"
 #include "cluster/safety/complete.h"
 #include "cluster/tracker/tracker.h"
+#include "folders/internal.h"
 #include "folders/merging/census.h"
 #include "folders/merging/census_text.h"
 #include "folders/versions/retire.h"
@@ -44,14 +44,14 @@ struct pass {
 	int status;
 };
 
-/* A merge between versions_take_merge and versions_end_merge. */
+/* A merge between splits_take_merge and splits_end_merge. */
 struct attempt {
 	uint64_t writer;            /* census_writer_of its own head */
 	uint64_t state, heads_hash; /* as in struct split */
 };
 
 struct splits {
-	struct cluster *cluster;
+	struct folders *folders;
 	struct pass pass;
 	bool running, retiring;
 	bool has_searched, restart_due, is_due;
@@ -70,23 +70,23 @@ struct splits {
 	size_t n_attempts;
 };
 
-int splits_new(struct cluster *cluster)
+int splits_new(struct folders *folders)
 {
 	struct splits *splits = calloc(1, sizeof(*splits));
 
 	if (!splits)
 		return -ENOMEM;
-	splits->cluster = cluster;
-	splits->first_new_serial = cluster_next_serial(cluster);
+	splits->folders = folders;
+	splits->first_new_serial = cluster_next_serial(folders->cluster);
 	atomic_store(&splits->due_ms, INT64_MAX);
 	pthread_mutex_init(&splits->lock, NULL);
-	cluster->splits = splits;
+	folders->splits = splits;
 	return 0;
 }
 
-void splits_free(struct cluster *cluster)
+void splits_free(struct folders *folders)
 {
-	struct splits *splits = cluster->splits;
+	struct splits *splits = folders->splits;
 
 	if (!splits)
 		return;
@@ -142,7 +142,7 @@ static int64_t merge_time(const struct splits *splits, const struct split *split
 /* Sets splits.due_ms, and returns the split that is due then, or NULL. */
 static struct split *schedule(struct splits *splits)
 {
-	const size_t n = splits->cluster->opt.merge && may_change_pins(splits->cluster)
+	const size_t n = splits->folders->merge && may_change_pins(splits->folders->cluster)
 			     ? splits->census.n_splits
 			     : 0;
 	int64_t first_ms = INT64_MAX;
@@ -168,7 +168,7 @@ static void on_retired(struct cluster_request *rq, int status)
 
 	splits->retiring = false;
 	splits->retire_again_ms = status < 0 ? clock_mono_ms() + RETRY_MS : 0;
-	if (status < 0 && status != splits->failure && !splits->cluster->closing)
+	if (status < 0 && status != splits->failure && !splits->folders->cluster->closing)
 		log_warn("could not retire outdated versions: %s; retrying", rq->error.msg);
 	splits->failure = status < 0 ? status : 0;
 	cluster_request_free(rq);
@@ -200,13 +200,14 @@ static void retire_covered(struct splits *splits)
 	size_t n;
 
 	if (splits->census.n_splits == 0 || splits->retiring ||
-	    clock_mono_ms() < splits->retire_again_ms || !may_change_pins(splits->cluster) ||
-	    cluster_importing(splits->cluster))
+	    clock_mono_ms() < splits->retire_again_ms ||
+	    !may_change_pins(splits->folders->cluster) ||
+	    cluster_importing(splits->folders->cluster))
 		return;
 	pins = malloc(RETIRE_PINS_MAX * sizeof(*pins));
 	n = pins ? list_covered(splits, pins) : 0;
 	if (n > 0) {
-		clock = versions_clock(splits->cluster);
+		clock = versions_clock(splits->folders);
 		rq = retire_covered_new(pins, n, &clock);
 	}
 	free(pins);
@@ -215,7 +216,7 @@ static void retire_covered(struct splits *splits)
 	rq->done = on_retired;
 	rq->arg = splits;
 	splits->retiring = true;
-	cluster_post(splits->cluster, rq);
+	cluster_post(splits->folders->cluster, rq);
 }
 
 /* ---- passes ---- */
@@ -227,10 +228,10 @@ static void pass_work(uv_work_t *work)
 	struct pass *pass = &splits->pass;
 
 	pass->status = present_update(&splits->census.index, &pass->changed, pass->restarts,
-				      splits->cluster->opt.store, &pass->census.index);
+				      splits->folders->cluster->opt.store, &pass->census.index);
 	if (pass->status == 0)
-		pass->status =
-		    census_take(&pass->census, splits->cluster, pass->members, pass->is_in_step);
+		pass->status = census_take(&pass->census, splits->folders->cluster, pass->members,
+					   pass->is_in_step);
 	pass->took_ms = clock_mono_ms() - began_ms;
 }
 
@@ -275,10 +276,10 @@ static bool is_kubo_up(struct cluster *cluster)
 /* Exchanges the census of the pass for the present one. */
 static void use_pass(struct splits *splits, struct pass *pass)
 {
-	const bool is_up = is_kubo_up(splits->cluster);
+	const bool is_up = is_kubo_up(splits->folders->cluster);
 	struct census old;
 
-	census_announce_conflicts(splits->cluster, &splits->census, &pass->census,
+	census_announce_conflicts(splits->folders->cluster, &splits->census, &pass->census,
 				  splits->census_pass == 0 ? splits->first_new_serial : 0);
 	pthread_mutex_lock(&splits->lock);
 	carry_over(&splits->census, &pass->census);
@@ -309,13 +310,13 @@ static void pass_done(uv_work_t *work, int cancelled)
 	if (cancelled || pass->status < 0) {
 		splits->is_due = true;
 		splits->rest_until_ms = now_ms + RETRY_MS;
-	} else if (!splits->cluster->closing) {
+	} else if (!splits->folders->cluster->closing) {
 		use_pass(splits, pass);
 	}
 	census_deinit(&pass->census);
 	candidates_view_free(pass->members);
 	begin_pass(splits);
-	work_end(splits->cluster);
+	work_end(splits->folders->cluster);
 }
 
 static bool is_in_step(const struct cluster *cluster)
@@ -326,7 +327,8 @@ static bool is_in_step(const struct cluster *cluster)
 /* If a pass is due but cannot begin, the next tick tries again. */
 static void begin_pass(struct splits *splits)
 {
-	struct cluster *cluster = splits->cluster;
+	struct folders *folders = splits->folders;
+	struct cluster *cluster = folders->cluster;
 	struct pass *pass = &splits->pass;
 
 	if (!splits->is_due || !splits->has_searched || splits->running || cluster->closing ||
@@ -348,19 +350,19 @@ static void begin_pass(struct splits *splits)
 	work_begin(cluster);
 }
 
-void splits_tick(struct cluster *cluster)
+void splits_tick(struct folders *folders)
 {
-	struct splits *splits = cluster->splits;
+	struct splits *splits = folders->splits;
 
 	splits->is_due |=
 	    splits->census.n_splits > 0 || splits->census.index.lacks_names ||
-	    (splits->census.n_pins > 0 && splits->pass.is_in_step != is_in_step(cluster));
+	    (splits->census.n_pins > 0 && splits->pass.is_in_step != is_in_step(folders->cluster));
 	begin_pass(splits);
 }
 
-int splits_restart(struct cluster *cluster, const struct buf *serials)
+int splits_restart(struct folders *folders, const struct buf *serials)
 {
-	struct splits *splits = cluster->splits;
+	struct splits *splits = folders->splits;
 	const int r = buf_append(&splits->changed, serials->data, serials->len);
 
 	if (r < 0)
@@ -370,9 +372,9 @@ int splits_restart(struct cluster *cluster, const struct buf *serials)
 	return 0;
 }
 
-int splits_note_pin(struct cluster *cluster, uint64_t serial, bool may_be_version)
+int splits_note_pin(struct folders *folders, uint64_t serial, bool may_be_version)
 {
-	struct splits *splits = cluster->splits;
+	struct splits *splits = folders->splits;
 	int r;
 
 	/* Any pin can have the name of a version, but many clusters have no versions. */
@@ -403,14 +405,14 @@ static int copy_heads(const struct split *split, struct lineage **ret)
 	return r;
 }
 
-bool versions_take_merge(struct cluster *cluster, struct lineage **ret, size_t *ret_n)
+bool splits_take_merge(struct folders *folders, struct lineage **ret, size_t *ret_n)
 {
-	struct splits *splits = cluster->splits;
+	struct splits *splits = folders->splits;
 	const int64_t now_ms = clock_mono_ms();
 	const struct split *split;
 	bool is_taken;
 
-	if (now_ms < atomic_load(&splits->due_ms) || cluster_importing(cluster))
+	if (now_ms < atomic_load(&splits->due_ms) || cluster_importing(folders->cluster))
 		return false;
 	pthread_mutex_lock(&splits->lock);
 	split = schedule(splits);
@@ -450,9 +452,9 @@ static void note_result(struct splits *splits, const struct attempt *attempt, co
 	progress->retry_ms = clock_mono_ms() + progress->pause_ms;
 }
 
-void versions_end_merge(struct cluster *cluster, const struct lineage *own, const struct err *e)
+void splits_end_merge(struct folders *folders, const struct lineage *own, const struct err *e)
 {
-	struct splits *splits = cluster->splits;
+	struct splits *splits = folders->splits;
 
 	pthread_mutex_lock(&splits->lock);
 	for (size_t i = 0; i < splits->n_attempts; i++) {
@@ -484,9 +486,9 @@ static bool is_still_present(struct store *store, uint64_t serial)
 	return is_present;
 }
 
-bool versions_have_relative(struct cluster *cluster, const struct lineage *lineage)
+bool splits_have_relative(struct folders *folders, const struct lineage *lineage)
 {
-	struct splits *splits = cluster->splits;
+	struct splits *splits = folders->splits;
 	const struct present_index *index = &splits->census.index;
 	struct buf serials = BUF_INIT(0);
 	bool found;
@@ -500,14 +502,15 @@ bool versions_have_relative(struct cluster *cluster, const struct lineage *linea
 			found = buf_append(&serials, &key->serial, sizeof(key->serial)) < 0;
 	pthread_mutex_unlock(&splits->lock);
 	for (size_t i = 0; !found && i < serials.len / sizeof(uint64_t); i++)
-		found = is_still_present(cluster->opt.store, ((uint64_t *)(void *)serials.data)[i]);
+		found = is_still_present(folders->cluster->opt.store,
+					 ((uint64_t *)(void *)serials.data)[i]);
 	buf_deinit(&serials);
 	return found;
 }
 
-int versions_conflicts(struct cluster *cluster, struct buf *out)
+int folders_conflicts(struct folders *folders, struct buf *out)
 {
-	struct splits *splits = cluster->splits;
+	struct splits *splits = folders->splits;
 	int r;
 
 	pthread_mutex_lock(&splits->lock);
@@ -516,9 +519,9 @@ int versions_conflicts(struct cluster *cluster, struct buf *out)
 	return r;
 }
 
-int versions_conflict_paths(struct cluster *cluster, struct buf *out)
+int folders_conflict_paths(struct folders *folders, struct buf *out)
 {
-	struct splits *splits = cluster->splits;
+	struct splits *splits = folders->splits;
 	int r;
 
 	pthread_mutex_lock(&splits->lock);
@@ -527,14 +530,14 @@ int versions_conflict_paths(struct cluster *cluster, struct buf *out)
 	return r;
 }
 
-int splits_problems(struct cluster *cluster, struct buf *out)
+int splits_problems(struct folders *folders, struct buf *out)
 {
-	struct splits *splits = cluster->splits;
+	struct splits *splits = folders->splits;
 	int r;
 
 	pthread_mutex_lock(&splits->lock);
-	r = census_explain(&splits->census, cluster->opt.merge ? NULL : cluster->opt.config_folder,
-			   out);
+	r = census_explain(&splits->census,
+			   folders->merge ? NULL : folders->cluster->opt.config_folder, out);
 	pthread_mutex_unlock(&splits->lock);
 	return r;
 }

@@ -2,41 +2,69 @@
  * Finds splits: the folders of files/ that have several current versions, for example after two
  * peers have edited a folder at once. If one version has all edits of another, the module turns the
  * other one into an earlier version. Otherwise the versions have to be merged, and the module
- * decides when this peer does that. Code outside cluster/ gets the results through versions.h; for
- * example, versions_take_merge returns the versions that are to be merged now.
+ * decides when this peer does that. mergers.h takes the merges that are due. The module also
+ * implements folders_conflicts and folders_conflict_paths.
  *
- * Private to cluster/. The functions run on the loop's thread unless stated otherwise. The cluster
+ * Private to folders/. The functions run on the loop's thread unless stated otherwise. The cluster
  * owns the module's state.
  * Source: docs/merging.md.
  */
 #pragma once
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 struct buf;
-struct cluster;
+struct err;
+struct folders;
+struct lineage;
 
-/* Allocates cluster.splits, the state of this module. Returns 0 or -ENOMEM. */
-int splits_new(struct cluster *cluster);
+/* Allocates folders.splits, the state of this module. Returns 0 or -ENOMEM. */
+int splits_new(struct folders *folders);
 
-/* Frees cluster.splits, which may be NULL. */
-void splits_free(struct cluster *cluster);
+/* Frees folders.splits, which may be NULL. */
+void splits_free(struct folders *folders);
 
 /* Starts a new search for splits on the thread pool, if one is due. Called each second. */
-void splits_tick(struct cluster *cluster);
+void splits_tick(struct folders *folders);
 
 /* Schedules a rebuild of the index of current versions (present.h). Call it after scanning the
  * whole pinset. A serial is the number that the store gives to a pin. @serials holds the serial
  * (uint64_t) of each pin that is a current or earlier version of a name in files/. Returns 0 or
  * -ENOMEM. After -ENOMEM, the caller has to repeat the scan. */
-int splits_restart(struct cluster *cluster, const struct buf *serials);
+int splits_restart(struct folders *folders, const struct buf *serials);
 
 /* Records that the pin @serial was changed or removed. Pass false for @may_be_version if the pin
  * was removed, or certainly has no version metadata. Returns 0, or -ENOMEM, after which the caller
  * has to scan the pinset and call splits_restart. */
-int splits_note_pin(struct cluster *cluster, uint64_t serial, bool may_be_version);
+int splits_note_pin(struct folders *folders, uint64_t serial, bool may_be_version);
+
+/* ---- any thread ---- */
 
 /* Appends a line for health/problems for each name whose versions remain unmerged. Returns 0 or a
- * negative errno. Any thread may call it. */
-int splits_problems(struct cluster *cluster, struct buf *out);
+ * negative errno. */
+int splits_problems(struct folders *folders, struct buf *out);
+
+/* Claims a folder that this peer is to merge now. Returns false if no merge is due. Otherwise *ret
+ * gets an array with the lineages of at least two heads. The first of these heads is allocated to
+ * this peer. The caller frees each lineage and the array. The folder is not returned again before
+ * splits_end_merge. */
+bool splits_take_merge(struct folders *folders, struct lineage **ret, size_t *ret_n);
+
+/*
+ * Ends a merge from splits_take_merge. If the folder still has several heads afterwards,
+ * splits_take_merge returns it again. While the heads stay the same, each attempt comes after a
+ * longer delay.
+ *
+ * @own is the first of the lineages that splits_take_merge has returned. @e says why not all
+ * heads were merged, or is NULL. The code -ECANCELED does not count as a failure: it means that the
+ * merge was no longer needed, or that the peer is stopping. The code -E2BIG is a refusal: the heads
+ * exceed a limit, which is reported at once, and they are not returned again until they change.
+ */
+void splits_end_merge(struct folders *folders, const struct lineage *own, const struct err *e);
+
+/* Returns whether a present pin, under any name, shares a writer with @lineage. The function uses
+ * an index that is updated in the background, so it can overlook a pin that has just been added to
+ * the pinset. Until the index is first built after the start, the result is always true. */
+bool splits_have_relative(struct folders *folders, const struct lineage *lineage);

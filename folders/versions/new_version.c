@@ -1,14 +1,16 @@
 /* Requests that change the versions of a name. They are decided on in the transaction that applies
  * them, so that no import or other change can come between. */
+#include "folders/versions/new_version.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/context/context.h"
 #include "cluster/pins/change.h"
 #include "folders/copies/folder_copies.h"
 #include "folders/copies/unshared.h"
+#include "folders/internal.h"
 #include "folders/versions/heads.h"
 #include "folders/versions/retire.h"
 #include "folders/versions/sweep.h"
@@ -20,6 +22,7 @@
 
 /* A version that is being added to a request. */
 struct version_build {
+	struct folders *folders;
 	struct retiring retiring;
 	const struct version_change *change;
 	const struct lineage *lineage; /* empty: the version has no stamps */
@@ -137,8 +140,9 @@ static int add_present(const struct version_build *build)
 		r = next_timestamp(build, &pin->timestamp);
 	if (r == 0)
 		r = write_keys(build, pin);
-	return r < 0 || found_exists(options) ? r
-					      : folder_copies_apply(rq, item, build->retiring.e);
+	return r < 0 || found_exists(options)
+		   ? r
+		   : folder_copies_apply(build->folders, rq, item, build->retiring.e);
 }
 
 /* Content without a time keeps the time that files/ has shown for the pin @from. */
@@ -164,15 +168,16 @@ static int take_relative(void *arg, const struct found *pin)
 }
 
 /* Reads the pins that @change refers to. The caller calls build_deinit, also after an error. */
-static int build_init(struct version_build *build, const struct retiring *retiring,
-		      const struct version_change *change)
+static int build_init(struct version_build *build, struct folders *folders,
+		      const struct retiring *retiring, const struct version_change *change)
 {
 	const struct pin_text name = text_of(change->name);
 	const struct store_txn *txn = retiring->txn;
 	int r;
 
 	*build =
-	    (struct version_build){ .retiring = *retiring,
+	    (struct version_build){ .folders = folders,
+				    .retiring = *retiring,
 				    .change = change,
 				    .lineage = change->lineage ? change->lineage : &no_lineage };
 	found_init(&build->base);
@@ -281,6 +286,7 @@ static int keep_suffixes(struct version_build *build, size_t first)
 /* A request frees its plan as one block. So the lineages are encoded, and follow the struct. */
 struct new_version {
 	struct change_plan plan;
+	struct folders *folders;
 	struct version_change change; /* without its lineage */
 	struct retention_clock clock;
 	size_t lineage_len;
@@ -355,7 +361,7 @@ static int version_fill(struct change_plan *plan, struct cluster_request *rq,
 	}
 	if (r < 0)
 		return r;
-	r = build_init(&build, &retiring, &change);
+	r = build_init(&build, version->folders, &retiring, &change);
 	if (r == 0)
 		r = cid_defined(&change.cid) ? add_edit(&build) : add_removal(&build);
 	build_deinit(&build);
@@ -365,13 +371,15 @@ static int version_fill(struct change_plan *plan, struct cluster_request *rq,
 
 static void version_start(struct change_plan *plan, struct cluster_request *rq)
 {
-	container_of(plan, struct new_version, plan)->clock = versions_clock(rq->cluster);
+	struct new_version *version = container_of(plan, struct new_version, plan);
+
+	version->clock = versions_clock(version->folders);
 }
 
-static void note_stored(struct cluster *cluster, const struct cid *cid)
+static void note_stored(struct folders *folders, const struct cid *cid)
 {
-	sweep_note_new_version(cluster);
-	unshared_note(cluster, cid);
+	sweep_note_new_version(folders);
+	unshared_note(folders, cid);
 }
 
 static void version_committed(struct change_plan *plan, struct cluster_request *rq)
@@ -379,10 +387,11 @@ static void version_committed(struct change_plan *plan, struct cluster_request *
 	const struct new_version *version = container_of(plan, struct new_version, plan);
 
 	if (cid_defined(&version->change.cid))
-		note_stored(rq->cluster, &version->change.cid);
+		note_stored(version->folders, &version->change.cid);
 }
 
-struct cluster_request *versions_change_new(const struct version_change *change)
+struct cluster_request *new_version_of_change(struct folders *folders,
+					      const struct version_change *change)
 {
 	struct buf rest = BUF_INIT(0);
 	struct new_version *version = NULL;
@@ -404,6 +413,7 @@ struct cluster_request *versions_change_new(const struct version_change *change)
 					      .start = version_start,
 					      .fill = version_fill,
 					      .committed = version_committed };
+	version->folders = folders;
 	version->change = *change;
 	version->change.name = (const char *)version->rest + lineage_len;
 	version->change.lineage = NULL;
@@ -424,6 +434,7 @@ struct merge_part {
 
 struct new_merge {
 	struct change_plan plan;
+	struct folders *folders;
 	struct retention_clock clock;
 	size_t n_results, n_parts;
 	struct merge_part parts[]; /* the results, and then the inputs */
@@ -506,7 +517,7 @@ static int add_conflict_copy(const struct new_merge *merge, size_t i,
 
 	if (r < 0)
 		return r;
-	r = build_init(&build, retiring, &change);
+	r = build_init(&build, merge->folders, retiring, &change);
 	if (r == 0)
 		r = add_present(&build);
 	build_deinit(&build);
@@ -550,7 +561,7 @@ static int merge_fill(struct change_plan *plan, struct cluster_request *rq,
 
 	if (r < 0)
 		return r;
-	r = build_init(&build, &retiring, &change);
+	r = build_init(&build, merge->folders, &retiring, &change);
 	if (r == 0)
 		r = add_merge(merge, &build);
 	build_deinit(&build);
@@ -560,7 +571,9 @@ static int merge_fill(struct change_plan *plan, struct cluster_request *rq,
 
 static void merge_start(struct change_plan *plan, struct cluster_request *rq)
 {
-	container_of(plan, struct new_merge, plan)->clock = versions_clock(rq->cluster);
+	struct new_merge *merge = container_of(plan, struct new_merge, plan);
+
+	merge->clock = versions_clock(merge->folders);
 	rq->who = (struct cluster_who){ .peer = rq->cluster->opt.self };
 }
 
@@ -569,7 +582,7 @@ static void merge_committed(struct change_plan *plan, struct cluster_request *rq
 	const struct new_merge *merge = container_of(plan, struct new_merge, plan);
 
 	for (size_t i = 0; i < merge->n_results; i++)
-		note_stored(rq->cluster, &merge->parts[i].cid);
+		note_stored(merge->folders, &merge->parts[i].cid);
 }
 
 static void set_part(struct merge_part *part, const struct lineage *lineage)
@@ -578,8 +591,9 @@ static void set_part(struct merge_part *part, const struct lineage *lineage)
 	strcpy(part->name, lineage->name);
 }
 
-struct cluster_request *versions_merge_new(const struct merge_result *results, size_t n_results,
-					   const struct lineage *inputs, size_t n_inputs)
+struct cluster_request *new_version_of_merge(struct folders *folders,
+					     const struct merge_result *results, size_t n_results,
+					     const struct lineage *inputs, size_t n_inputs)
 {
 	const size_t n_parts = n_results + n_inputs;
 	const size_t size = sizeof(struct new_merge) + n_parts * sizeof(struct merge_part);
@@ -612,6 +626,7 @@ struct cluster_request *versions_merge_new(const struct merge_result *results, s
 					    .start = merge_start,
 					    .fill = merge_fill,
 					    .committed = merge_committed };
+	merge->folders = folders;
 	merge->n_results = n_results;
 	merge->n_parts = n_parts;
 	return cluster_change_planned(&merge->plan);

@@ -8,7 +8,7 @@
  * needs no scan of the whole pinset. Only the changed pins, and the pins that share a writer or a
  * name with them, have to be read from the store.
  *
- * Private to cluster/versions/. An index is immutable, so any thread may read it. The caller owns
+ * Private to folders/. An index is immutable, so any thread may read it. The caller owns
  * it until present_deinit.
  */
 #pragma once

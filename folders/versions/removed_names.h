@@ -6,7 +6,7 @@
  * succeeds. To let users notice a mistake in time to restore the names, health/problems shows a
  * warning. The warning depends only on the pinset, so all members show it, also after a restart.
  *
- * Private to cluster/versions/. The caller owns the struct, which one thread at a time may use.
+ * Private to folders/. The caller owns the struct, which one thread at a time may use.
  */
 #pragma once
 

@@ -7,7 +7,7 @@
  * The module also reads pins together with their version metadata. A lineage is the version vector
  * in that metadata. versions.h defines the other terms.
  *
- * Private to cluster/versions/. Unless stated otherwise, call the functions from the callback that
+ * Private to folders/. Unless stated otherwise, call the functions from the callback that
  * adds the items to the request (change_plan.fill in pins/change.h). The request owns the added
  * items.
  */

@@ -10,12 +10,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/context/context.h"
 #include "cluster/pins/candidates.h"
 #include "cluster/pins/change.h"
 #include "cluster/pins/expiry.h"
 #include "cluster/pins/responsible.h"
 #include "cluster/tracker/tracker.h"
+#include "folders/internal.h"
 #include "folders/merging/splits.h"
 #include "folders/versions/present.h"
 #include "folders/versions/removed_names.h"
@@ -67,7 +67,7 @@ struct pass {
 };
 
 struct sweep {
-	struct cluster *cluster;
+	struct folders *folders;
 	struct pass pass;
 	bool running; /* a pass, or the request with its changes, is running */
 	/* Whether a pass is due, and whether one has to search the whole pinset. */
@@ -88,39 +88,37 @@ struct sweep {
 	_Atomic int64_t needed_since;
 	atomic_bool needs_more; /* @needed_since has moved back */
 	atomic_bool has_versions, stopping;
-	_Atomic uint64_t unstored;
-	struct buf unstored_problems, removal_problems; /* under cluster.lock */
+	struct buf removal_problems; /* under folders.lock */
 };
 
-int sweep_new(struct cluster *cluster)
+int sweep_new(struct folders *folders)
 {
 	struct sweep *sweep = calloc(1, sizeof(*sweep));
 
 	if (!sweep)
 		return -ENOMEM;
-	sweep->cluster = cluster;
+	sweep->folders = folders;
 	sweep->search_due = true;
 	sweep->confirmed_ms = clock_mono_ms();
 	atomic_store(&sweep->needed_since, INT64_MAX);
-	cluster->sweep = sweep;
-	expiry_set_guard(cluster, retention_is_overdue);
+	folders->sweep = sweep;
+	expiry_set_guard(folders->cluster, retention_is_overdue);
 	return 0;
 }
 
-void sweep_abort(struct cluster *cluster)
+void sweep_abort(struct folders *folders)
 {
-	atomic_store(&cluster->sweep->stopping, true);
+	atomic_store(&folders->sweep->stopping, true);
 }
 
-void sweep_free(struct cluster *cluster)
+void sweep_free(struct folders *folders)
 {
-	struct sweep *sweep = cluster->sweep;
+	struct sweep *sweep = folders->sweep;
 
 	if (!sweep)
 		return;
 	buf_deinit(&sweep->pass.serials);
 	buf_deinit(&sweep->changed);
-	buf_deinit(&sweep->unstored_problems);
 	buf_deinit(&sweep->removal_problems);
 	free(sweep);
 }
@@ -143,8 +141,9 @@ static int search_all(struct sweep *sweep)
 
 	buf_reset(&sweep->pass.serials);
 	do {
-		r = atomic_load(&sweep->stopping) ? -ECANCELED
-						  : store_read(sweep->cluster->opt.store, &txn);
+		r = atomic_load(&sweep->stopping)
+			? -ECANCELED
+			: store_read(sweep->folders->cluster->opt.store, &txn);
 		if (r < 0)
 			break;
 		r = pinset_turn(txn, false, &position, note_serial, &sweep->pass.serials);
@@ -204,7 +203,7 @@ static int read_versions(struct sweep *sweep)
 	for (size_t i = 0; r >= 0 && i < n;) {
 		const size_t end = i + PINSET_TURN_ROWS;
 
-		r = store_read(sweep->cluster->opt.store, &txn);
+		r = store_read(sweep->folders->cluster->opt.store, &txn);
 		if (r < 0)
 			break;
 		for (; r >= 0 && i < n && i < end; i++) {
@@ -229,7 +228,8 @@ static void pass_work(uv_work_t *work)
 	if (pass->status == 0)
 		pass->status = read_versions(sweep);
 	if (pass->status == 0)
-		pass->status = removed_names_count(&pass->removed, sweep->cluster->opt.store);
+		pass->status =
+		    removed_names_count(&pass->removed, sweep->folders->cluster->opt.store);
 }
 
 /* ---- changing the versions ---- */
@@ -280,7 +280,7 @@ static void on_changed(struct cluster_request *rq, int status)
 	sweep->is_due = true;
 	if (status < 0) {
 		sweep->rest_until_ms = clock_mono_ms() + RETRY_MS;
-		if (status != sweep->failure && !sweep->cluster->closing)
+		if (status != sweep->failure && !sweep->folders->cluster->closing)
 			log_warn("could not set when earlier versions expire: %s; retrying",
 				 rq->error.msg);
 	}
@@ -313,9 +313,9 @@ static void post_changes(struct sweep *sweep, struct pass *pass)
 
 	while (first < pass->n && pass->entries[first].action == RETENTION_NOTHING)
 		first++;
-	if (first == pass->n || cluster_candidates(sweep->cluster, &members) < 0)
+	if (first == pass->n || cluster_candidates(sweep->folders->cluster, &members) < 0)
 		return;
-	rank = responsible_rank(sweep->cluster, members, true, &any);
+	rank = responsible_rank(sweep->folders->cluster, members, true, &any);
 	candidates_view_free(members);
 	for (size_t i = first; i < pass->n && n < CHANGES_AT_ONCE; i++)
 		if (pass->entries[i].action != RETENTION_NOTHING &&
@@ -330,11 +330,11 @@ static void post_changes(struct sweep *sweep, struct pass *pass)
 	rq = cluster_change_planned(&changes->plan);
 	if (!rq)
 		return;
-	rq->who.peer = sweep->cluster->opt.self;
+	rq->who.peer = sweep->folders->cluster->opt.self;
 	rq->done = on_changed;
 	rq->arg = sweep;
 	sweep->running = true;
-	cluster_post(sweep->cluster, rq);
+	cluster_post(sweep->folders->cluster, rq);
 }
 
 /* ---- space ---- */
@@ -360,7 +360,7 @@ static bool is_short_of_space(struct cluster *cluster)
 static bool must_evict(struct sweep *sweep)
 {
 	return (sweep->was_confirmed || clock_mono_ms() - sweep->confirmed_ms >= UNCONFIRMED_MS) &&
-	       is_short_of_space(sweep->cluster);
+	       is_short_of_space(sweep->folders->cluster);
 }
 
 static bool is_hourly_eviction_due(struct sweep *sweep)
@@ -390,16 +390,16 @@ static size_t versions_to_evict(struct sweep *sweep, const struct pass *pass)
 
 static void use_pass(struct sweep *sweep, struct pass *pass)
 {
-	struct cluster *cluster = sweep->cluster;
+	struct folders *folders = sweep->folders;
 	const struct retention_demand demand = { .needed_since = atomic_load(&sweep->needed_since),
 						 .evict = versions_to_evict(sweep, pass) };
 
 	atomic_store(&sweep->has_versions, pass->serials.len > 0);
-	pthread_mutex_lock(&cluster->lock);
+	pthread_mutex_lock(&folders->lock);
 	buf_reset(&sweep->removal_problems);
 	removed_names_explain(&pass->removed, &sweep->removal_problems);
-	pthread_mutex_unlock(&cluster->lock);
-	if (cluster->opt.offline || cluster->opt.config->follower_mode)
+	pthread_mutex_unlock(&folders->lock);
+	if (folders->cluster->opt.offline || folders->cluster->opt.config->follower_mode)
 		return;
 	retention_plan(pass->entries, pass->n, &demand, &pass->clock);
 	post_changes(sweep, pass);
@@ -420,28 +420,28 @@ static void pass_done(uv_work_t *work, int cancelled)
 		sweep->next_pass_ms = pass->n > 0 ? now_ms + PASS_INTERVAL_MS : INT64_MAX;
 	sweep->awaited_move = pass->awaited_move;
 	if (!cancelled && pass->status == 0 && pass->searches_all)
-		pass->status = splits_restart(sweep->cluster, &pass->serials);
+		pass->status = splits_restart(sweep->folders, &pass->serials);
 	if (cancelled || pass->status < 0) {
 		sweep->search_due = true;
 		sweep->rest_until_ms = now_ms + RETRY_MS;
-	} else if (!sweep->cluster->closing && !sweep->search_due) {
+	} else if (!sweep->folders->cluster->closing && !sweep->search_due) {
 		use_pass(sweep, pass);
 	}
 	free(pass->entries);
 	removed_names_deinit(&pass->removed);
-	work_end(sweep->cluster);
+	work_end(sweep->folders->cluster);
 }
 
 static bool is_pass_due(struct sweep *sweep, const struct retention_clock *clock)
 {
-	sweep->search_due |= sweep->invalidations != sweep->cluster->invalidations;
-	sweep->invalidations = sweep->cluster->invalidations;
+	sweep->search_due |= sweep->invalidations != sweep->folders->cluster->invalidations;
+	sweep->invalidations = sweep->folders->cluster->invalidations;
 	sweep->is_due |= clock->confirmed != sweep->was_confirmed;
 	sweep->is_due |= atomic_exchange(&sweep->needs_more, false);
 	sweep->was_confirmed = clock->confirmed;
 	if (clock->confirmed)
 		sweep->confirmed_ms = clock_mono_ms();
-	if (sweep->running || cluster_importing(sweep->cluster) ||
+	if (sweep->running || cluster_importing(sweep->folders->cluster) ||
 	    clock_mono_ms() < sweep->rest_until_ms)
 		return false;
 	if (sweep->search_due || sweep->changed.len > 0)
@@ -451,10 +451,10 @@ static bool is_pass_due(struct sweep *sweep, const struct retention_clock *clock
 		is_hourly_eviction_due(sweep));
 }
 
-void sweep_tick(struct cluster *cluster)
+void sweep_tick(struct folders *folders)
 {
-	const struct retention_clock clock = versions_clock(cluster);
-	struct sweep *sweep = cluster->sweep;
+	const struct retention_clock clock = versions_clock(folders);
+	struct sweep *sweep = folders->sweep;
 	struct pass *pass = &sweep->pass;
 
 	if (!is_pass_due(sweep, &clock))
@@ -464,21 +464,21 @@ void sweep_tick(struct cluster *cluster)
 			       .clock = clock,
 			       .began_ms = clock_mono_ms() };
 	if (buf_append(&pass->serials, sweep->changed.data, sweep->changed.len) < 0 ||
-	    uv_queue_work(cluster->opt.loop, &pass->work, pass_work, pass_done) < 0)
+	    uv_queue_work(folders->cluster->opt.loop, &pass->work, pass_work, pass_done) < 0)
 		return; /* the next tick tries again */
 	buf_reset(&sweep->changed);
 	sweep->is_due = sweep->search_due = false;
 	sweep->running = true;
-	work_begin(cluster);
+	work_begin(folders->cluster);
 }
 
-void sweep_note_pin(struct cluster *cluster, uint64_t serial, bool removed)
+void sweep_note_pin(struct folders *folders, uint64_t serial, bool removed)
 {
-	struct sweep *sweep = cluster->sweep;
+	struct sweep *sweep = folders->sweep;
 	struct store_txn *txn;
 	struct pin_row row;
 	bool may_be_version = false;
-	int r = removed ? 0 : store_read(cluster->opt.store, &txn);
+	int r = removed ? 0 : store_read(folders->cluster->opt.store, &txn);
 
 	sweep->is_due = true;
 	if (r == 0 && !removed) {
@@ -489,61 +489,46 @@ void sweep_note_pin(struct cluster *cluster, uint64_t serial, bool removed)
 	if (may_be_version && !sweep->search_due)
 		r = buf_append(&sweep->changed, &serial, sizeof(serial));
 	if (r == 0)
-		r = splits_note_pin(cluster, serial, may_be_version);
+		r = splits_note_pin(folders, serial, may_be_version);
 	sweep->search_due |= r < 0;
 }
 
-int64_t sweep_awaited_move(const struct cluster *cluster)
+int64_t sweep_awaited_move(const struct folders *folders)
 {
-	const struct sweep *sweep = cluster->sweep;
+	const struct sweep *sweep = folders->sweep;
 
 	return sweep->running || sweep->search_due || sweep->changed.len > 0 ? INT64_MAX
 									     : sweep->awaited_move;
 }
 
-void sweep_note_new_version(struct cluster *cluster)
+void sweep_note_new_version(struct folders *folders)
 {
-	cluster->sweep->new_versions++;
+	folders->sweep->new_versions++;
 }
 
 /* ---- any thread ---- */
 
-void versions_set_needed(struct cluster *cluster, int64_t since)
+void sweep_set_needed(struct folders *folders, int64_t since)
 {
-	if (atomic_exchange(&cluster->sweep->needed_since, since) > since)
-		atomic_store(&cluster->sweep->needs_more, true);
+	if (atomic_exchange(&folders->sweep->needed_since, since) > since)
+		atomic_store(&folders->sweep->needs_more, true);
 }
 
-void versions_set_unstored(struct cluster *cluster, uint64_t names, const struct buf *problems)
+int sweep_explain_removals(struct folders *folders, struct buf *out)
 {
-	struct sweep *sweep = cluster->sweep;
-
-	atomic_store(&sweep->unstored, names);
-	pthread_mutex_lock(&cluster->lock);
-	buf_reset(&sweep->unstored_problems);
-	buf_append(&sweep->unstored_problems, problems->data, problems->len);
-	pthread_mutex_unlock(&cluster->lock);
-}
-
-uint64_t versions_unstored(struct cluster *cluster)
-{
-	return atomic_load(&cluster->sweep->unstored);
-}
-
-int versions_problems(struct cluster *cluster, struct buf *out)
-{
-	struct sweep *sweep = cluster->sweep;
+	const struct sweep *sweep = folders->sweep;
 	int r;
 
-	pthread_mutex_lock(&cluster->lock);
-	r = buf_append(out, sweep->unstored_problems.data, sweep->unstored_problems.len);
-	if (r == 0)
-		r = buf_append(out, sweep->removal_problems.data, sweep->removal_problems.len);
-	pthread_mutex_unlock(&cluster->lock);
-	if (r == 0)
-		r = splits_problems(cluster, out);
-	if (r < 0 || !atomic_load(&sweep->has_versions) || !is_short_of_space(cluster))
-		return r;
+	pthread_mutex_lock(&folders->lock);
+	r = buf_append(out, sweep->removal_problems.data, sweep->removal_problems.len);
+	pthread_mutex_unlock(&folders->lock);
+	return r;
+}
+
+int sweep_explain_eviction(struct folders *folders, struct buf *out)
+{
+	if (!atomic_load(&folders->sweep->has_versions) || !is_short_of_space(folders->cluster))
+		return 0;
 	return buf_str(out,
 		       "Kubo is short of space, so earlier versions of files/ end before their "
 		       "time, the oldest first: raise Datastore.StorageMax, or remove what you "
@@ -568,12 +553,12 @@ static int find_version(void *arg, const struct pin_row *row)
 
 /* Reads the newest pins directly, because sweep.has_versions lags a second behind a change or a
  * start. */
-bool versions_are_in(struct cluster *cluster, const struct store_txn *txn)
+bool folders_are_in(struct folders *folders, const struct store_txn *txn)
 {
 	bool found = false;
 	uint64_t position = 0;
 
 	if (pinset_turn(txn, true, &position, find_version, &found) == 0 || found)
 		return found;
-	return atomic_load(&cluster->sweep->has_versions);
+	return atomic_load(&folders->sweep->has_versions);
 }

@@ -7,36 +7,38 @@
  *     version's blocks.
  *   - If Kubo is short of space, it "evicts" versions: it makes them expire early.
  *
- * Private to cluster/. All functions run on the loop's thread. The cluster owns the module's state.
+ * Private to folders/. The functions run on the loop's thread unless stated otherwise. struct
+ * folders owns the module's state.
  */
 #pragma once
 
 #include <stdbool.h>
 #include <stdint.h>
 
-struct cluster;
+struct buf;
+struct folders;
 
-/* Allocates cluster.sweep, the state of this module. Also makes the expiry module (pins/expiry.h)
+/* Allocates folders.sweep, the state of this module. Also makes the expiry module (pins/expiry.h)
  * keep earlier versions longer while this peer has no contact with the other members. Returns 0 or
  * -ENOMEM. */
-int sweep_new(struct cluster *cluster);
+int sweep_new(struct folders *folders);
 
-/* Frees cluster.sweep, which may be NULL. */
-void sweep_free(struct cluster *cluster);
+/* Frees folders.sweep, which may be NULL. */
+void sweep_free(struct folders *folders);
 
 /* Starts a pass over the earlier versions on the thread pool, if one is due. Called each second. */
-void sweep_tick(struct cluster *cluster);
+void sweep_tick(struct folders *folders);
 
 /* Makes a running scan of the pinset end early. Called at shutdown. */
-void sweep_abort(struct cluster *cluster);
+void sweep_abort(struct folders *folders);
 
 /* Records that the pin @serial was changed or @removed, so that the next pass takes the change into
  * account. Also passes the change on to splits_note_pin. */
-void sweep_note_pin(struct cluster *cluster, uint64_t serial, bool removed);
+void sweep_note_pin(struct folders *folders, uint64_t serial, bool removed);
 
 /* Counts a version that this peer has stored. If Kubo is short of space, the next pass evicts one
  * earlier version for each new one. */
-void sweep_note_new_version(struct cluster *cluster);
+void sweep_note_new_version(struct folders *folders);
 
 /*
  * Tells the caller whether old versions may still be needed because of a move between folders.
@@ -46,4 +48,18 @@ void sweep_note_new_version(struct cluster *cluster);
  * - 0 if there is no such move;
  * - INT64_MAX if the answer is not known, because a pass has yet to read the changed pins.
  */
-int64_t sweep_awaited_move(const struct cluster *cluster);
+int64_t sweep_awaited_move(const struct folders *folders);
+
+/* ---- any thread ---- */
+
+/* Protects the versions retired at or after the Unix time @since from expiry and eviction, because
+ * unstored changes may need their blocks. INT64_MAX ends the protection. */
+void sweep_set_needed(struct folders *folders, int64_t since);
+
+/* Appends lines for health/problems if many names were removed, which removed_names.h detects.
+ * Returns 0 or a negative errno. */
+int sweep_explain_removals(struct folders *folders, struct buf *out);
+
+/* Appends a line for health/problems if earlier versions are being evicted. Returns 0 or a negative
+ * errno. */
+int sweep_explain_eviction(struct folders *folders, struct buf *out);

@@ -1,19 +1,20 @@
-/* The clock of the versions, the removal of an earlier one, and the mass-removal limit. */
 #include "folders/versions/versions.h"
 
 #include <errno.h>
 #include <stdlib.h>
 
-#include "cluster/context/context.h"
+#include "cluster/members/seen.h"
 #include "cluster/pins/change.h"
 #include "cluster/pins/expiry.h"
 #include "cluster/safety/removal_limit.h"
+#include "folders/internal.h"
 #include "folders/versions/retire.h"
 #include "util/container.h"
 
-struct retention_clock versions_clock(struct cluster *cluster)
+struct retention_clock versions_clock(struct folders *folders)
 {
-	struct retention_clock clock = { .days = cluster->opt.versions_days,
+	struct cluster *cluster = folders->cluster;
+	struct retention_clock clock = { .days = folders->versions_days,
 					 .self = cluster->opt.self };
 
 	clock.confirmed = expiry_confirms_clock(cluster, &clock.now);
@@ -22,11 +23,10 @@ struct retention_clock versions_clock(struct cluster *cluster)
 	return clock;
 }
 
-int versions_unstored_bases(const struct cluster *cluster, struct buf *ret)
+/* Without stamps, a folder has the CID of `ipfs add -r`. */
+bool versions_are_stamped(struct folders *folders)
 {
-	return cluster->opt.unstored_bases
-		   ? cluster->opt.unstored_bases(cluster->opt.data_folder, ret)
-		   : 0;
+	return folders->merge && seen_had_member(folders->cluster);
 }
 
 /* ---- removing an earlier version ---- */
@@ -86,36 +86,36 @@ static int is_limited(const struct store_txn *txn, const struct cid *cid, struct
 	return r;
 }
 
-int versions_count_removal(struct cluster *cluster, const struct cid *cid, struct err *e)
+int versions_count_removal(struct folders *folders, const struct cid *cid, struct err *e)
 {
 	/* Without a list of changes, the limit retains the whole pinset for its dump. That has the
 	 * pin as it is now, before it gets an expiry. */
 	const struct removal_limit_removals one = { .n = 1 };
 	struct store_txn *txn;
 	uint64_t spent;
-	int limited, r = store_read(cluster->opt.store, &txn);
+	int limited, r = store_read(folders->cluster->opt.store, &txn);
 
 	if (r < 0)
 		return err_sys(e, r, "cannot read the pinset");
 	limited = is_limited(txn, cid, e);
 	if (limited == 1)
-		r = removal_limit_count(cluster->removal_limit, txn, &one, &spent, e);
+		r = removal_limit_count(folders->cluster->removal_limit, txn, &one, &spent, e);
 	store_read_end(txn);
 	return r < 0 ? r : limited;
 }
 
-void versions_uncount_removal(struct cluster *cluster)
+void versions_uncount_removal(struct folders *folders)
 {
-	removal_limit_uncount(cluster->removal_limit, 1, 0);
+	removal_limit_uncount(folders->cluster->removal_limit, 1, 0);
 }
 
-int versions_check_removal(struct cluster *cluster, const struct cid *cid, struct err *e)
+int versions_check_removal(struct folders *folders, const struct cid *cid, struct err *e)
 {
-	int r = removal_limit_is_reached(cluster->removal_limit)
-		    ? versions_count_removal(cluster, cid, e)
+	int r = removal_limit_is_reached(folders->cluster->removal_limit)
+		    ? versions_count_removal(folders, cid, e)
 		    : 0;
 
 	if (r == 1) /* the burst has just ended */
-		versions_uncount_removal(cluster);
+		versions_uncount_removal(folders);
 	return r < 0 ? r : 0;
 }

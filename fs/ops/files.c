@@ -11,10 +11,11 @@
 #include "content/content.h"
 #include "folders/copies/copies_line.h"
 #include "folders/copies/folder_copies.h"
-#include "folders/versions/versions.h"
+#include "folders/folders.h"
 #include "fs/internal.h"
 #include "fs/text.h"
 #include "types/name.h"
+#include "types/version_info.h"
 #include "util/clock.h"
 #include "util/quote.h"
 
@@ -52,9 +53,9 @@ static bool has_named_pins(const struct store_txn *txn)
  * There, a backup program that follows links would fetch the content of all pins. */
 bool files_is_listed(struct call *call)
 {
-	return content_is_used(call->fs->content) ||
+	return content_is_used(folders_content(call->fs->folders)) ||
 	       (call_view(call) == 0 &&
-		(!has_named_pins(call->txn) || versions_are_in(call->fs->cluster, call->txn)));
+		(!has_named_pins(call->txn) || folders_are_in(call->fs->folders, call->txn)));
 }
 
 static int attr_files(struct call *call, uint64_t ino, struct stat *st)
@@ -111,14 +112,14 @@ int files_status(struct fs *fs, struct buf *out)
 {
 	struct unshared_lines lines = { .out = out };
 	struct store_txn *txn;
-	int r = content_progress(fs->content, out);
+	int r = content_progress(folders_content(fs->folders), out);
 
 	if (r == 0)
 		r = store_read(fs->store, &txn);
 	if (r < 0)
 		return r;
 	lines.changes_len = out->len;
-	r = versions_each_unshared(txn, add_unshared, &lines);
+	r = folders_each_unshared(txn, add_unshared, &lines);
 	store_read_end(txn);
 	return r;
 }
@@ -135,7 +136,7 @@ TEXT_OPS(files_status);
 static int render_files_conflicts(struct call *call, uint64_t ino, struct buf *out,
 				  int64_t *ret_mtime_ns)
 {
-	return versions_conflicts(call->fs->cluster, out);
+	return folders_conflicts(call->fs->folders, out);
 }
 TEXT_OPS(files_conflicts);
 
@@ -239,9 +240,10 @@ static struct cluster_request *take_copies(struct handle *handle, bool late, str
 
 	handle->text.len = 0;
 	for (size_t i = 0; i < n; i++)
-		all[i].is_unstored = content_has_unstored(handle->fs->content, all[i].name);
+		all[i].is_unstored =
+		    content_has_unstored(folders_content(handle->fs->folders), all[i].name);
 	if (n > 0)
-		rq = handle_request(folder_copies_change_new(all, n), e);
+		rq = handle_request(folder_copies_change_new(handle->fs->folders, all, n), e);
 	buf_deinit(&lines);
 	return rq;
 }

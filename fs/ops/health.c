@@ -19,7 +19,7 @@
 #include "cluster/safety/dumps.h"
 #include "cluster/tracker/tracker.h"
 #include "content/content.h"
-#include "folders/versions/versions.h"
+#include "folders/folders.h"
 #include "fs/ops/views.h"
 #include "util/clock.h"
 #include "util/container.h"
@@ -258,9 +258,10 @@ static int kept_problems(struct fs *fs, const struct store_info *info, struct bu
 
 static int files_problems(struct fs *fs, const struct store_info *info, struct buf *out)
 {
-	const int r = fs->content ? content_offline_problems(fs->content, out) : 0;
+	struct content *content = folders_content(fs->folders);
+	const int r = content ? content_offline_problems(content, out) : 0;
 
-	return r < 0 ? r : versions_problems(fs->cluster, out);
+	return r < 0 ? r : folders_problems(fs->folders, out);
 }
 
 static int peer_problems(struct fs *fs, const struct store_info *info, struct buf *out)

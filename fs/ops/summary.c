@@ -155,7 +155,7 @@ static bool has_handed_over(struct fs *fs, const struct store_txn *txn, json_int
 static int render_summary(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
 	const struct store_info *info = call_info(call);
-	const int32_t copies = folder_copies_default(call->fs->cluster);
+	const int32_t copies = folder_copies_default(call->fs->folders);
 	char self[PEERID_TEXT_MAX];
 	uint64_t unpins = 0, serial = 0;
 	struct note_place place = { 0 };

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "cluster/members/members_json.h"
-#include "folders/versions/versions.h"
+#include "folders/folders.h"
 #include "http/web/files.h"
 #include "http/web/web.h"
 
@@ -57,7 +57,7 @@ static int reply_conflicts(struct job *job)
 {
 	struct buf paths = BUF_INIT(0);
 	json_t *list = json_array();
-	int r = versions_conflict_paths(job->cluster, &paths);
+	int r = folders_conflict_paths(job->folders, &paths);
 	bool has_more = r == 1;
 
 	buf_each_text (path, &paths) {

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "cluster/safety/rights.h"
+#include "folders/folders.h"
 #include "http/internal.h"
 #include "http/web/web.h"
 #include "util/container.h"
@@ -319,7 +320,8 @@ void job_start(struct http_request *rq, job_work work)
 			  "The peer is busy with too many requests for files. Try again later.");
 		return;
 	}
-	job->client.content = front->opt.content;
+	job->client.content = folders_content(front->opt.folders);
+	job->folders = front->opt.folders;
 	job->cluster = rq->cluster;
 	job->rq = rq;
 	job->front = front;

@@ -27,6 +27,7 @@ struct job {
 	/* Input and output of the job's thread. */
 	struct client client; /* must be first, because callbacks cast the client to its job */
 	struct cluster *cluster;
+	struct folders *folders;
 	bool may_write; /* The user may change pins, and the peer is not read-only. */
 	struct http_query query;
 	/* The path segment that matched the first placeholder of the route, such as {cid}. It is a

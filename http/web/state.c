@@ -12,7 +12,7 @@
 #include "cluster/shown.h"
 #include "cluster/tracker/tracker.h"
 #include "content/content.h"
-#include "folders/versions/versions.h"
+#include "folders/folders.h"
 #include "http/internal.h"
 #include "http/web/web.h"
 #include "store/pinset.h"
@@ -142,11 +142,12 @@ static json_t *web_own_pins(struct http_request *rq)
 /* Whether the cluster has folders that files/ has made, or this peer is about to store one. */
 static bool web_has_files(struct http_request *rq)
 {
-	bool found = content_is_used(rq->front->opt.content);
+	struct folders *folders = rq->front->opt.folders;
+	bool found = content_is_used(folders_content(folders));
 	struct store_txn *txn;
 
 	if (!found && store_read(cluster_store(rq->cluster), &txn) == 0) {
-		found = versions_are_in(rq->cluster, txn);
+		found = folders_are_in(folders, txn);
 		store_read_end(txn);
 	}
 	return found;

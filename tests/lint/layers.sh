@@ -14,8 +14,9 @@ store: types util
 net: types util
 ipfs: types util
 consensus: store net types util
-cluster: folders consensus ipfs net store types util
+cluster: consensus ipfs net store types util
 content: ipfs store types util
+folders: cluster content ipfs store types util
 fs: folders cluster content store types util
 http: folders cluster content ipfs store types util
 daemon: util types gostore store net ipfs consensus cluster content folders fs http
@@ -44,6 +45,11 @@ consensus/raft/messages:
 consensus/raft/storage:
 consensus/raft/libraft: consensus consensus/raft/entries consensus/raft/storage
 content/overlay:
+folders/joining:
+folders/versions: folders/copies folders/merging
+folders/merging: folders/versions
+folders/copies: folders/joining folders/versions
+folders/import: folders/versions
 http/metrics:
 http/pinsvc:
 http/proxy:
@@ -52,7 +58,8 @@ http/rest: http/web
 consensus/raft: consensus consensus/raft/entries consensus/raft/libraft consensus/raft/messages consensus/raft/storage
 '
 
-# The public headers of cluster/, which are the only ones that fs/ and http/ may include.
+# The public headers of cluster/ and folders/. fs/ and http/ may include no other header of these two layers, and daemon/
+# no other header of folders/.
 public_headers='
 cluster/cluster.h
 cluster/context/cluster_config.h
@@ -89,8 +96,8 @@ cluster/shown.h
 cluster/tracker/tracker.h
 folders/copies/copies_line.h
 folders/copies/folder_copies.h
+folders/folders.h
 folders/joining/newcomer_steps.h
-folders/versions/versions.h
 '
 
 # HEADER (a regular expression): the folders that may include it.
@@ -107,7 +114,7 @@ microhttpd\.h: http
 gnutls/.*: types http
 '
 
-project_files 'util/*' 'types/*' 'gostore/*' 'store/*' 'net/*' 'ipfs/*' 'consensus/*' 'cluster/*' 'content/*' 'fs/*' 'http/*' 'daemon/*' |
+project_files 'util/*' 'types/*' 'gostore/*' 'store/*' 'net/*' 'ipfs/*' 'consensus/*' 'cluster/*' 'content/*' 'folders/*' 'fs/*' 'http/*' 'daemon/*' |
 	grep '\.[ch]$' | xargs -r -d '\n' awk -v may="$may_include$may_include_inside" -v homes="$homes" \
 	-v public="$public_headers" '
 	BEGIN {
@@ -159,7 +166,9 @@ project_files 'util/*' 'types/*' 'gostore/*' 'store/*' 'net/*' 'ipfs/*' 'consens
 			refuse(from_inside " may not include " to_inside)
 		if ((from == "fs" || from == "http") && to == "cluster" && !is_public(path))
 			refuse(from " may include only the public headers of cluster/")
-		if (is_public(FILENAME) && path ~ /^cluster\/(context\/context|.*_internal)\.h$/)
+		if (from != "folders" && to == "folders" && !is_public(path))
+			refuse(from " may include only the public headers of folders/")
+		if (is_public(FILENAME) && path ~ /^(cluster\/(context\/context|.*_internal)|folders\/internal)\.h$/)
 			refuse("a public header must not show the private state of the peer")
 		if (from != "consensus" && from != "daemon" && path ~ /^consensus\/(crdt|raft)\//)
 			refuse("only daemon/ may include headers of the engines; use consensus/consensus.h")

@@ -6,14 +6,14 @@ test('crdt', executable('test_crdt_sim', 'sim_clock.c', 'sim_disk.c', 'sim_net.c
   link_args: ['-Wl,--wrap=store_submit,--wrap=store_submit_job,--wrap=store_commit,--wrap=merge_step,--wrap=writer_start,--wrap=writer_stop']),
   suite: 'sim', protocol: 'tap', env: test_env, timeout: 120)
 test('versions', executable('test_versions_sim', 'sim_clock.c', 'test_versions_sim.c', 'vsim_files.c', 'vsim_member.c',
-  'vsim_oracle.c', 'vsim_pinset.c', dependencies: [cluster_dep, sodium, cmocka]),
+  'vsim_oracle.c', 'vsim_pinset.c', dependencies: [folders_dep, sodium, cmocka]),
   suite: 'sim', protocol: 'tap', env: test_env, timeout: 120)
 test('overlay', executable('test_overlay_sim', 'osim_cluster.c', 'osim_disk.c', 'osim_early.c', 'osim_model.c', 'osim_peers.c', 'osim_programs.c', 'osim_stamps.c',
   'sim_clock.c', '../../folders/versions/heads.c',
   'test_overlay_sim.c', dependencies: [overlay_dep, sodium, cmocka]),
   suite: 'sim', protocol: 'tap', env: test_env, timeout: 120)
 test('merge', executable('test_merge_sim', 'msim_blocks.c', 'msim_judge.c', 'msim_parts.c', 'msim_pinset.c', 'msim_users.c',
-  'msim_versions.c', 'sim_clock.c', 'test_merge_sim.c', dependencies: [cluster_dep, overlay_dep, sodium, cmocka]),
+  'msim_versions.c', 'sim_clock.c', 'test_merge_sim.c', dependencies: [folders_dep, overlay_dep, sodium, cmocka]),
   suite: 'sim', protocol: 'tap', env: test_env, timeout: 120)
 if raft.found()
   test('raft', executable('test_raft_sim', 'rsim_disk.c', 'rsim_io.c', 'rsim_members.c', 'rsim_net.c', 'rsim_oracle.c',

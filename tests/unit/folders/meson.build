@@ -1,10 +1,10 @@
 foreach name, suites : {
-  'copies_line': one_thread, 'heads': one_thread, 'import_folders': 'unit',
+  'copies_line': one_thread, 'heads': one_thread, 'import_folders': 'unit', 'own_pins': one_thread,
   'restore': one_thread, 'retention': one_thread, 'versions': 'unit',
 }
-  exe = executable('test_' + name, 'test_' + name + '.c', dependencies: [cluster_dep, sodium, uv, jansson, unit])
+  exe = executable('test_' + name, 'test_' + name + '.c', dependencies: [folders_dep, sodium, uv, jansson, unit])
   test('folders_' + name, exe, suite: suites, env: test_env, protocol: 'tap')
 endforeach
 test('folders_splits', executable('test_splits', 'test_splits.c',
-  link_args: '-Wl,--wrap=clock_mono_ms', dependencies: [cluster_dep, sodium, uv, jansson, unit]),
+  link_args: '-Wl,--wrap=clock_mono_ms', dependencies: [folders_dep, sodium, uv, jansson, unit]),
   suite: 'unit', env: test_env, protocol: 'tap')

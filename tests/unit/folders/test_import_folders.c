@@ -62,7 +62,7 @@ VERSIONS_TEST(what_an_import_displaces_becomes_an_earlier_version_and_earlier_on
 	struct buf dump;
 	int64_t second_end;
 
-	open_cluster(f);
+	open_peer(f);
 	edit(f, "site", NONE, 1);
 	dump = dump_of(f);
 	edit(f, "site", 1, 2);
@@ -86,7 +86,7 @@ VERSIONS_TEST(a_check_names_the_folders_that_go_back_in_time_and_changes_nothing
 {
 	struct buf dump;
 
-	open_cluster(f);
+	open_peer(f);
 	edit(f, "site", NONE, 1);
 	edit(f, "unchanged", NONE, 3);
 	dump = dump_of(f);
@@ -102,7 +102,7 @@ VERSIONS_TEST(an_import_warns_if_the_version_in_the_dump_has_expired)
 	const struct cid first = version_cid(1);
 	struct buf dump;
 
-	open_cluster(f);
+	open_peer(f);
 	edit(f, "site", NONE, 1);
 	dump = dump_of(f);
 	edit(f, "site", 1, 2);
@@ -119,7 +119,7 @@ VERSIONS_TEST(the_expiry_in_an_old_dump_does_not_end_a_version_that_was_brought_
 {
 	struct buf dump;
 
-	open_cluster(f);
+	open_peer(f);
 	edit(f, "site", NONE, 1);
 	edit(f, "site", 1, 2);
 	dump = dump_of(f);
@@ -136,7 +136,7 @@ VERSIONS_TEST(an_unmarked_folder_is_recognised_by_its_earlier_versions)
 	struct cluster_request *rq = foreign_pin("site", 1);
 	struct buf dump;
 
-	open_cluster(f);
+	open_peer(f);
 	assert_int_equal(0, run(f, foreign_pin("other", 9)));
 	dump = dump_of(f);
 	assert_int_equal(0, pin_set_metadata(&rq->items[0].pin, &replaced, 1));
@@ -153,7 +153,7 @@ VERSIONS_TEST(a_pinset_without_folders_is_restored_byte_for_byte)
 {
 	struct buf before, after;
 
-	open_cluster(f);
+	open_peer(f);
 	assert_int_equal(0, run(f, foreign_pin("site", 1)));
 	before = dump_of(f);
 	after = dump_of(f);
@@ -179,7 +179,7 @@ VERSIONS_TEST(a_folder_without_room_for_more_metadata_stays_as_it_is)
 	struct buf dump;
 	struct pin full;
 
-	open_cluster(f);
+	open_peer(f);
 	assert_int_equal(0, run(f, foreign_pin("other", 9)));
 	dump = dump_of(f);
 	pin_init(&full);
@@ -191,7 +191,7 @@ VERSIONS_TEST(a_folder_without_room_for_more_metadata_stays_as_it_is)
 	assert_int_equal(0, version_info_write(&full, &made));
 	put_directly(f, &full);
 	pin_deinit(&full);
-	assert_int_equal(-EFBIG, run(f, versions_change_new(&removal)));
+	assert_int_equal(-EFBIG, run(f, new_version_of_change(folders, &removal)));
 	assert_int_equal(0, import_dump(f, dump, false));
 	expect_present(f, 1, "site");
 }
@@ -200,7 +200,7 @@ VERSIONS_TEST(a_merge_brings_removed_folders_back_and_leaves_the_others_as_they_
 {
 	struct buf dump = BUF_INIT(0), pins;
 
-	open_cluster(f);
+	open_peer(f);
 	edit(f, "changed", NONE, 1);
 	edit(f, "removed", NONE, 3);
 	pins = dump_of(f);
@@ -219,7 +219,7 @@ VERSIONS_TEST(an_import_that_undoes_mv_names_the_folder_that_disappears)
 {
 	struct buf dump;
 
-	open_cluster(f);
+	open_peer(f);
 	edit(f, "before", NONE, 1);
 	dump = dump_of(f);
 	edit(f, "after", NONE, 1);
@@ -235,7 +235,7 @@ static void put_stamped(struct fix *f, unsigned number, unsigned origin, const c
 			enum version_end end)
 {
 	const struct version_info made = { .writer = peer(1), .stored = NOON };
-	const struct retention_clock clock = versions_clock(f->cluster);
+	const struct retention_clock clock = versions_clock(folders);
 	const struct cid origin_cid = version_cid(origin);
 	struct lineage lineage = { .name = "site" };
 	struct pin pin;
@@ -305,7 +305,7 @@ static void restore_twice_and_undo(struct fix *f, const char *method)
 {
 	struct buf old, newer, restored;
 
-	open_cluster(f);
+	open_peer(f);
 	put_stamped(f, 1, NONE, "a1", VERSION_PRESENT);
 	old = dump_of(f);
 	put_stamped(f, 1, NONE, "a1", VERSION_MOVED);
@@ -353,7 +353,7 @@ VERSIONS_TEST(a_restored_pin_without_stamps_is_marked_and_other_pins_are_not)
 	const struct cid first = version_cid(1);
 	struct buf dump, restored;
 
-	open_cluster(f);
+	open_peer(f);
 	assert_int_equal(0, run(f, foreign_pin("site", 1)));
 	assert_int_equal(0, run(f, foreign_pin("site", 9)));
 	dump = dump_of(f);
@@ -373,7 +373,7 @@ VERSIONS_TEST(a_version_that_is_still_present_is_marked_if_the_import_displaces_
 {
 	struct buf dump;
 
-	open_cluster(f);
+	open_peer(f);
 	put_stamped(f, 1, NONE, "a2", VERSION_PRESENT);
 	dump = dump_of(f);
 	put_stamped(f, 2, NONE, "a1 b3", VERSION_PRESENT);
@@ -384,7 +384,7 @@ VERSIONS_TEST(a_version_that_is_still_present_is_marked_if_the_import_displaces_
 
 VERSIONS_TEST(an_export_with_stamped_pins_is_imported_byte_for_byte)
 {
-	open_cluster(f);
+	open_peer(f);
 	put_stamped(f, 1, NONE, "a1", VERSION_MOVED);
 	put_stamped(f, 2, NONE, "a2", VERSION_PRESENT);
 	put_stamped(f, 3, NONE, "a1 b3", VERSION_PRESENT);
@@ -399,7 +399,7 @@ VERSIONS_TEST(a_merge_of_pinsets_marks_nothing)
 {
 	struct buf dump;
 
-	open_cluster(f);
+	open_peer(f);
 	put_stamped(f, 1, NONE, "a1", VERSION_PRESENT);
 	dump = dump_of(f);
 	put_stamped(f, 2, NONE, "a2", VERSION_PRESENT);
@@ -414,7 +414,7 @@ VERSIONS_TEST(a_restore_does_not_cover_a_version_that_was_stored_while_the_dump_
 	struct import *im;
 	struct buf dump;
 
-	open_cluster(f);
+	open_peer(f);
 	put_stamped(f, 1, NONE, "a1", VERSION_PRESENT);
 	dump = dump_of(f);
 	put_stamped(f, 1, NONE, "a1", VERSION_MOVED);

@@ -32,8 +32,8 @@ static void wait_ms(struct fix *f, int64_t ms)
 {
 	settle(f);
 	mono_ms += ms;
-	sweep_tick(f->cluster);
-	splits_tick(f->cluster);
+	sweep_tick(folders);
+	splits_tick(folders);
 	settle(f);
 	settle(f); /* a request that the pass has posted */
 }
@@ -44,9 +44,9 @@ static void start(struct fix *f)
 	static char host[] = "laptop";
 
 	f->config.peername = host;
-	open_cluster(f);
+	open_peer(f);
 	f->cluster->opt.kubo = (struct kubo *)(void *)f;
-	f->cluster->opt.merge = true;
+	folders->merge = true;
 	wait_ms(f, 0);
 }
 
@@ -68,7 +68,7 @@ static void store_as(struct fix *f, struct version_change change, unsigned numbe
 	change.name = name;
 	change.cid = lineage.cid;
 	change.lineage = &lineage;
-	rq = versions_change_new(&change);
+	rq = new_version_of_change(folders, &change);
 	lineage_deinit(&lineage);
 	assert_int_equal(0, run(f, rq));
 }
@@ -103,7 +103,7 @@ static void arrive(struct fix *f, unsigned number, const char *name, const char 
 static int publish(struct fix *f, struct lineage *results, size_t n, struct lineage inputs[2])
 {
 	const struct merge_result merged[] = { { &results[0] }, { &results[n - 1] } };
-	struct cluster_request *rq = versions_merge_new(merged, n, inputs, 2);
+	struct cluster_request *rq = new_version_of_merge(folders, merged, n, inputs, 2);
 
 	for (size_t i = 0; i < n; i++)
 		lineage_deinit(&results[i]);
@@ -216,7 +216,7 @@ VERSIONS_TEST(a_version_whose_base_has_expired_takes_the_options_of_a_related_he
 
 VERSIONS_TEST(a_removal_also_retires_the_pins_that_its_base_covers)
 {
-	open_cluster(f);
+	open_peer(f);
 	arrive(f, 1, "site", "a1 b2", 0);
 	arrive(f, 2, "site", "a1", 0);
 	arrive(f, 3, "site", "a2", 0);
@@ -291,12 +291,12 @@ VERSIONS_TEST(covered_pins_beyond_the_limit_of_a_request_are_retired_later)
 	unsigned present = 0;
 	char seen[16];
 
-	open_cluster(f);
+	open_peer(f);
 	for (unsigned i = 1; i <= n; i++) {
 		snprintf(seen, sizeof(seen), "a%u", i);
 		arrive(f, i, "site", seen, 0);
 	}
-	assert_int_equal(-EBUSY, run(f, versions_change_new(&removal)));
+	assert_int_equal(-EBUSY, run(f, new_version_of_change(folders, &removal)));
 	store(f, n, n + 1, "site", "a999");
 	for (unsigned i = 1; i <= n; i++)
 		present += end_of(f, i) == VERSION_PRESENT;
@@ -316,7 +316,7 @@ static bool take(struct fix *f, struct lineage *ret_own)
 	struct lineage *heads;
 	size_t n;
 
-	if (!versions_take_merge(f->cluster, &heads, &n))
+	if (!splits_take_merge(folders, &heads, &n))
 		return false;
 	assert_int_equal(2, n);
 	*ret_own = heads[0];
@@ -335,7 +335,7 @@ static bool is_due_after(struct fix *f, int64_t ms)
 	if (!take(f, &own))
 		return false;
 	err_set(&e, -EIO, "a block is missing");
-	versions_end_merge(f->cluster, &own, &e);
+	splits_end_merge(folders, &own, &e);
 	lineage_deinit(&own);
 	return true;
 }
@@ -351,7 +351,7 @@ VERSIONS_TEST(a_split_is_offered_once_and_not_again_after_its_merge)
 	wait_ms(f, MINUTE_MS);
 	assert_false(take(f, &again));
 	assert_int_equal(0, merge(f, NULL));
-	versions_end_merge(f->cluster, &own, NULL);
+	splits_end_merge(folders, &own, NULL);
 	mono_ms += MINUTE_MS;
 	assert_false(take(f, &again));
 	assert_false(is_due_after(f, MINUTE_MS));
@@ -431,27 +431,27 @@ VERSIONS_TEST(a_relative_is_known_under_any_name_while_it_is_present)
 	struct lineage first = stamped(1, "site", "a1");
 
 	start(f);
-	assert_false(versions_have_relative(f->cluster, &first));
+	assert_false(splits_have_relative(folders, &first));
 	store(f, NONE, 2, "www", "a2");
 	settle(f);
-	assert_true(versions_have_relative(f->cluster, &first));
+	assert_true(splits_have_relative(folders, &first));
 	edit(f, "www", 2, NONE);
 	settle(f);
-	assert_false(versions_have_relative(f->cluster, &first));
+	assert_false(splits_have_relative(folders, &first));
 	lineage_deinit(&first);
 }
 
 /* ---- reports ---- */
 
 /* How often the text of @write has @words. */
-static unsigned count_in(struct fix *f, int (*write)(struct cluster *c, struct buf *out),
+static unsigned count_in(struct fix *f, int (*write)(struct folders *layer, struct buf *out),
 			 const char *words)
 {
 	struct buf text = BUF_INIT(0);
 	unsigned n = 0;
 
 	settle(f);
-	assert_int_equal(0, write(f->cluster, &text));
+	assert_int_equal(0, write(folders, &text));
 	assert_int_equal(0, buf_terminate(&text));
 	for (const char *at = (const char *)text.data; (at = strstr(at, words)); at++)
 		n++;
@@ -464,13 +464,13 @@ VERSIONS_TEST(heads_that_stay_apart_for_five_minutes_are_a_problem)
 	start(f);
 	split(f);
 	assert_true(is_due_after(f, 5 * MINUTE_MS - 1));
-	assert_int_equal(0, count_in(f, versions_problems, "\n"));
+	assert_int_equal(0, count_in(f, folders_problems, "\n"));
 	wait_ms(f, 1);
-	assert_int_equal(1, count_in(f, versions_problems,
+	assert_int_equal(1, count_in(f, folders_problems,
 				     "files/site has 2 versions that have not been merged: a block "
 				     "is missing."));
 	assert_int_equal(0, merge(f, NULL));
-	assert_int_equal(0, count_in(f, versions_problems, "\n"));
+	assert_int_equal(0, count_in(f, folders_problems, "\n"));
 }
 
 VERSIONS_TEST(a_refused_merge_is_reported_at_once_and_waits_until_the_heads_change)
@@ -484,11 +484,11 @@ VERSIONS_TEST(a_refused_merge_is_reported_at_once_and_waits_until_the_heads_chan
 	settle(f);
 	assert_true(take(f, &own));
 	err_set(&e, -E2BIG, "they exceed a limit");
-	versions_end_merge(f->cluster, &own, &e);
+	splits_end_merge(folders, &own, &e);
 	lineage_deinit(&own);
-	assert_int_equal(1, count_in(f, versions_problems,
+	assert_int_equal(1, count_in(f, folders_problems,
 				     "have not been merged: they exceed a limit. To keep one"));
-	assert_int_equal(1, count_in(f, versions_problems, cid_text(&older).s));
+	assert_int_equal(1, count_in(f, folders_problems, cid_text(&older).s));
 	for (int i = 0; i < 3; i++)
 		assert_false(is_due_after(f, 60 * MINUTE_MS));
 	store(f, 2, 5, "site", "a3");
@@ -498,10 +498,10 @@ VERSIONS_TEST(a_refused_merge_is_reported_at_once_and_waits_until_the_heads_chan
 VERSIONS_TEST(without_the_setting_a_peer_does_not_merge_and_says_how_to_turn_it_on)
 {
 	start(f);
-	f->cluster->opt.merge = false;
+	folders->merge = false;
 	split(f);
 	assert_false(is_due_after(f, 5 * MINUTE_MS));
-	assert_int_equal(1, count_in(f, versions_problems, "jq '.fuse.merge = true'"));
+	assert_int_equal(1, count_in(f, folders_problems, "jq '.fuse.merge = true'"));
 }
 
 VERSIONS_TEST(versions_that_can_never_be_merged_are_a_problem_at_once)
@@ -512,19 +512,19 @@ VERSIONS_TEST(versions_that_can_never_be_merged_are_a_problem_at_once)
 	store(f, NONE, 3, "photos", "a1");
 	store(f, NONE, 4, "photos", "b1");
 	store(f, NONE, 5, "site", "c1");
-	assert_int_equal(0, count_in(f, versions_problems, "\n"));
+	assert_int_equal(0, count_in(f, folders_problems, "\n"));
 	assert_int_equal(0, run(f, foreign_pin("site", 6)));
-	assert_int_equal(1, count_in(f, versions_problems, "a Go peer"));
+	assert_int_equal(1, count_in(f, folders_problems, "a Go peer"));
 	edit(f, "old", NONE, 7);
 	edit(f, "old", NONE, 8);
-	assert_int_equal(1, count_in(f, versions_problems, "while fuse.merge was off"));
+	assert_int_equal(1, count_in(f, folders_problems, "while fuse.merge was off"));
 	store(f, NONE, 9, "joined", "d1");
 	store(f, NONE, 10, "joined", "_1 e2");
-	assert_int_equal(1, count_in(f, versions_problems, "began as different folders"));
+	assert_int_equal(1, count_in(f, folders_problems, "began as different folders"));
 	edit(f, "site", 6, NONE);
 	edit(f, "old", 8, NONE);
 	edit(f, "old", NONE, 11); /* version 7 has a suffix */
-	assert_int_equal(1, count_in(f, versions_problems, "\n"));
+	assert_int_equal(1, count_in(f, folders_problems, "\n"));
 }
 
 VERSIONS_TEST(the_lines_about_versions_that_stay_apart_are_limited)
@@ -536,19 +536,19 @@ VERSIONS_TEST(the_lines_about_versions_that_stay_apart_are_limited)
 		snprintf(name, sizeof(name), "name%u", i / 2);
 		edit(f, name, NONE, i + 1);
 	}
-	assert_int_equal(21, count_in(f, versions_problems, "\n"));
-	assert_int_equal(1, count_in(f, versions_problems, "5 more names"));
+	assert_int_equal(21, count_in(f, folders_problems, "\n"));
+	assert_int_equal(1, count_in(f, folders_problems, "5 more names"));
 }
 
-static int read_events(struct cluster *c, struct buf *out)
+static int read_events(struct folders *layer, struct buf *out)
 {
 	uint64_t start, end;
 	int64_t mtime_ns;
 
-	journal_flush(c->events_log);
-	journal_range(c->events_log, &start, &end, &mtime_ns);
+	journal_flush(layer->cluster->events_log);
+	journal_range(layer->cluster->events_log, &start, &end, &mtime_ns);
 	assert_int_equal(0, buf_reserve(out, end));
-	out->len = (size_t)journal_read(c->events_log, start, 0, out->data, end);
+	out->len = (size_t)journal_read(layer->cluster->events_log, start, 0, out->data, end);
 	return 0;
 }
 
@@ -562,16 +562,16 @@ VERSIONS_TEST(a_conflict_copy_is_announced_once_and_listed_while_a_head_has_it)
 	start(f);
 	split(f);
 	assert_int_equal(0, merge(f, "d/two\nlines"));
-	assert_int_equal(1, count_in(f, versions_conflicts, "files/site/d/two\\nlines\n"));
+	assert_int_equal(1, count_in(f, folders_conflicts, "files/site/d/two\\nlines\n"));
 	assert_int_equal(0, lineage_add_conflict(&renamed, "d/two\nlines"));
 	renamed.has_more_conflicts = true;
-	assert_int_equal(0, run(f, versions_change_new(&change)));
+	assert_int_equal(0, run(f, new_version_of_change(folders, &change)));
 	lineage_deinit(&renamed);
 	assert_int_equal(1,
-			 count_in(f, versions_conflicts,
+			 count_in(f, folders_conflicts,
 				  "files/www/d/two\\nlines\n"
 				  "more conflict copies: find files/www -name '*.conflict-*'\n"));
 	assert_int_equal(1, count_in(f, read_events, "\"conflict\""));
 	store(f, 5, 6, "www", "a5 b2 M3");
-	assert_int_equal(0, count_in(f, versions_conflicts, "\n"));
+	assert_int_equal(0, count_in(f, folders_conflicts, "\n"));
 }

@@ -15,7 +15,7 @@
 
 VERSIONS_TEST(a_version_that_was_present_at_a_full_hour_stays_for_versions_days)
 {
-	open_cluster(f);
+	open_peer(f);
 	edit(f, "site", NONE, 1);
 	now_s += 30;
 	edit(f, "site", 1, 2);
@@ -29,7 +29,7 @@ VERSIONS_TEST(a_version_that_was_present_at_a_full_hour_stays_for_versions_days)
 
 VERSIONS_TEST(the_last_state_of_a_removed_name_stays_for_versions_days)
 {
-	open_cluster(f);
+	open_peer(f);
 	edit(f, "site", NONE, 1);
 	edit(f, "site", 1, NONE);
 	expect_earlier(f, 1, VERSION_REMOVED, now_s + WEEK);
@@ -37,7 +37,7 @@ VERSIONS_TEST(the_last_state_of_a_removed_name_stays_for_versions_days)
 
 VERSIONS_TEST(a_version_that_is_brought_back_has_no_expiry)
 {
-	open_cluster(f);
+	open_peer(f);
 	edit(f, "site", NONE, 1);
 	edit(f, "site", 1, 2);
 	edit(f, "site", 2, 1);
@@ -47,7 +47,7 @@ VERSIONS_TEST(a_version_that_is_brought_back_has_no_expiry)
 
 VERSIONS_TEST(an_edit_gives_no_expiry_to_a_pin_of_another_program_however_often_it_returns)
 {
-	open_cluster(f);
+	open_peer(f);
 	assert_int_equal(0, run(f, foreign_pin("site", 1)));
 	for (int round = 0; round < 2; round++) {
 		edit(f, "site", 1, 2);
@@ -60,7 +60,7 @@ VERSIONS_TEST(an_edit_gives_no_expiry_to_a_pin_of_another_program_however_often_
 
 VERSIONS_TEST(a_pin_of_another_program_stays_one_if_a_folder_gets_the_same_content)
 {
-	open_cluster(f);
+	open_peer(f);
 	assert_int_equal(0, run(f, foreign_pin("release", 1)));
 	edit(f, "copy", NONE, 1);
 	edit(f, "copy", 1, 2);
@@ -69,7 +69,7 @@ VERSIONS_TEST(a_pin_of_another_program_stays_one_if_a_folder_gets_the_same_conte
 
 VERSIONS_TEST(rm_keeps_a_pin_of_another_program_for_versions_days)
 {
-	open_cluster(f);
+	open_peer(f);
 	assert_int_equal(0, run(f, foreign_pin("site", 1)));
 	edit(f, "site", 1, NONE);
 	expect_earlier(f, 1, VERSION_REMOVED, now_s + WEEK);
@@ -77,7 +77,7 @@ VERSIONS_TEST(rm_keeps_a_pin_of_another_program_for_versions_days)
 
 VERSIONS_TEST(after_rm_an_older_pin_with_the_same_name_keeps_its_suffix)
 {
-	open_cluster(f);
+	open_peer(f);
 	assert_int_equal(0, run(f, foreign_pin("site", 1)));
 	now_s += 10;
 	assert_int_equal(0, run(f, foreign_pin("site", 2)));
@@ -103,7 +103,7 @@ VERSIONS_TEST(a_new_version_of_a_direct_pin_is_pinned_with_all_of_its_content)
 
 	old.max_depth = PIN_DEPTH_DIRECT;
 	put_directly(f, &old);
-	open_cluster(f);
+	open_peer(f);
 	edit(f, "site", 1, 2);
 	assert_int_equal(PIN_DEPTH_RECURSIVE, version(f, 2).pin.max_depth);
 	assert_int_equal(PIN_DEPTH_DIRECT, version(f, 1).pin.max_depth);
@@ -119,7 +119,7 @@ VERSIONS_TEST(a_new_version_of_sharded_content_is_an_ordinary_pin)
 	old.replication_min = old.replication_max = 2;
 	store_fix_cid(7, &old.reference);
 	put_directly(f, &old);
-	open_cluster(f);
+	open_peer(f);
 	see_peers(f, 3);
 	edit(f, "site", 1, 2);
 	assert_int_equal(PIN_TYPE_DATA, version(f, 2).pin.type);
@@ -135,7 +135,7 @@ VERSIONS_TEST(a_new_version_is_later_than_the_one_it_replaces)
 
 	old.timestamp = now_s + 100; /* the clock of another member */
 	put_directly(f, &old);
-	open_cluster(f);
+	open_peer(f);
 	edit(f, "site", 1, 2);
 	assert_int_equal(old.timestamp + 1, version(f, 2).pin.timestamp);
 	pin_deinit(&old);
@@ -147,7 +147,7 @@ VERSIONS_TEST(only_an_earlier_version_can_be_removed_as_one)
 {
 	const struct cid earlier = version_cid(1), present = version_cid(2);
 
-	open_cluster(f);
+	open_peer(f);
 	edit(f, "site", NONE, 1);
 	edit(f, "site", 1, 2);
 	assert_int_equal(-EBUSY, run(f, versions_removal_new(&present)));
@@ -162,14 +162,14 @@ VERSIONS_TEST(only_names_of_other_programs_count_for_the_mass_removal_limit)
 	struct err e = { 0 };
 
 	f->max_unpins = 2;
-	open_cluster(f);
+	open_peer(f);
 	edit(f, "own", NONE, 1);
 	assert_int_equal(0, run(f, foreign_pin("foreign", 2)));
 	for (int i = 0; i < 2; i++)
-		assert_int_equal(1, versions_count_removal(f->cluster, &foreign, &e));
-	assert_int_equal(-EPERM, versions_check_removal(f->cluster, &foreign, &e));
-	assert_int_equal(-EPERM, versions_count_removal(f->cluster, &foreign, &e));
-	assert_int_equal(0, versions_count_removal(f->cluster, &own, &e));
+		assert_int_equal(1, versions_count_removal(folders, &foreign, &e));
+	assert_int_equal(-EPERM, versions_check_removal(folders, &foreign, &e));
+	assert_int_equal(-EPERM, versions_count_removal(folders, &foreign, &e));
+	assert_int_equal(0, versions_count_removal(folders, &own, &e));
 }
 
 /* ---- passes ---- */
@@ -177,7 +177,7 @@ VERSIONS_TEST(only_names_of_other_programs_count_for_the_mass_removal_limit)
 /* Runs passes until @done. A pass rests for some milliseconds after the one before. */
 #define SWEEP_UNTIL(f, done)                                                                       \
 	do {                                                                                       \
-		sweep_tick((f)->cluster);                                                          \
+		sweep_tick(folders);                                                               \
 		while ((f)->cluster->requests.running > 0)                                         \
 			uv_run(&(f)->store.loop, UV_RUN_ONCE);                                     \
 	} while (!(done))
@@ -186,14 +186,14 @@ VERSIONS_TEST(an_earlier_version_stays_until_what_replaced_it_is_safe)
 {
 	int64_t first_end;
 
-	open_cluster(f);
+	open_peer(f);
 	edit(f, "old", NONE, 1);
 	edit(f, "old", 1, 2);
 	first_end = now_s + HOUR;
 	now_s += 10;
 	edit(f, "site", NONE, 3);
 	edit(f, "site", 3, 4);
-	versions_set_needed(f->cluster, now_s);
+	sweep_set_needed(folders, now_s);
 	now_s += HOUR - 60;
 	SWEEP_UNTIL(f, version(f, 3).pin.expire_at > now_s + HOUR);
 	assert_in_range(version(f, 3).pin.expire_at, now_s + HOUR, now_s + 2 * HOUR);
@@ -218,7 +218,7 @@ static void hear_clock(struct fix *f, unsigned i, int64_t ahead_s)
 VERSIONS_TEST(a_clock_that_is_behind_sets_no_expiry_until_it_is_right)
 {
 	f->config.monitor_ping_interval_ms = 15000;
-	open_cluster(f);
+	open_peer(f);
 	hear_clock(f, 3, 10 * HOUR);
 	edit(f, "site", NONE, 1);
 	edit(f, "site", 1, NONE);
@@ -256,7 +256,7 @@ VERSIONS_TEST(a_laptop_that_is_cut_off_and_whose_clock_is_ahead_ends_no_version_
 	struct cluster_request *ordinary = foreign_pin("other", 2);
 	static struct consensus_ops ops;
 
-	open_cluster(f);
+	open_peer(f);
 	edit(f, "site", NONE, 1);
 	edit(f, "site", 1, NONE);
 	ordinary->items[0].pin.expire_at = now_s + WEEK;
@@ -280,7 +280,7 @@ static bool problems_have(struct fix *f, const char *text)
 	struct buf out = BUF_INIT(0);
 	bool found;
 
-	assert_int_equal(0, versions_problems(f->cluster, &out));
+	assert_int_equal(0, folders_problems(folders, &out));
 	assert_int_equal(0, buf_terminate(&out));
 	found = strstr((const char *)out.data, text) != NULL;
 	buf_deinit(&out);
@@ -291,7 +291,7 @@ VERSIONS_TEST(the_removal_of_many_names_is_a_problem_for_a_day)
 {
 	const char *const names[] = { "a", "b", "c", "d" };
 
-	open_cluster(f);
+	open_peer(f);
 	for (unsigned i = 1; i <= ARRAY_LEN(names); i++) {
 		edit(f, names[i - 1], NONE, i);
 		edit(f, names[i - 1], i, NONE);
@@ -312,7 +312,7 @@ VERSIONS_TEST(members_are_the_trusted_peers_that_were_seen_within_30_days)
 	const struct peerid member = peer(3);
 
 	f->config.monitor_ping_interval_ms = 15000;
-	open_cluster(f);
+	open_peer(f);
 	assert_int_equal(0, seen_members(f->cluster, NULL, NULL));
 	hear_clock(f, 3, 0);
 	hear_clock(f, 4, 0); /* it is not trusted */
@@ -334,14 +334,14 @@ VERSIONS_TEST(versions_are_stamped_from_the_first_connection_of_a_member_on)
 	const struct peerid member = peer(3), stranger = peer(4);
 	const int64_t now_ns = clock_now_ns();
 
-	open_cluster(f);
-	f->cluster->opt.merge = true;
+	open_peer(f);
+	folders->merge = true;
 	hear_clock(f, 1, 0); /* this peer */
 	monitor_note_connected(f->monitor, &stranger, now_ns, now_ns + NS_PER_S);
 	seen_tick(f->cluster);
-	assert_false(versions_are_stamped(f->cluster));
+	assert_false(versions_are_stamped(folders));
 	monitor_note_connected(f->monitor, &member, now_ns, now_ns + NS_PER_S);
-	assert_true(versions_are_stamped(f->cluster));
+	assert_true(versions_are_stamped(folders));
 	seen_tick(f->cluster);
 	assert_int_equal(0, seen_members(f->cluster, NULL, NULL)); /* it has sent no ping */
 
@@ -350,7 +350,7 @@ VERSIONS_TEST(versions_are_stamped_from_the_first_connection_of_a_member_on)
 	seen_free(f->cluster); /* as at a restart */
 	assert_int_equal(0, seen_new(f->cluster));
 	seen_tick(f->cluster);
-	assert_true(versions_are_stamped(f->cluster));
-	f->cluster->opt.merge = false;
-	assert_false(versions_are_stamped(f->cluster));
+	assert_true(versions_are_stamped(folders));
+	folders->merge = false;
+	assert_false(versions_are_stamped(folders));
 }

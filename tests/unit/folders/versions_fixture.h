@@ -2,6 +2,8 @@
 #pragma once
 
 #include "cluster/context/request.h"
+#include "folders/internal.h"
+#include "folders/versions/new_version.h"
 #include "folders/versions/retention.h"
 #include "folders/versions/sweep.h"
 #include "folders/versions/versions.h"
@@ -13,6 +15,7 @@
 #define NONE 0 /* in place of the number of a version */
 
 static _Atomic int64_t now_s;
+static struct folders *folders; /* the layer above fix.cluster; it has no tree */
 
 static inline int64_t simulated_time(void)
 {
@@ -32,7 +35,26 @@ static inline int versions_setup(void **state)
 	return 0;
 }
 
-#define VERSIONS_TEST(name) TEST_OF(name, struct fix, f, versions_setup, teardown)
+static inline int versions_teardown(void **state)
+{
+	teardown(state);
+	folders_free(folders);
+	folders = NULL;
+	return 0;
+}
+
+/* Creates and starts peer 1 with folders/. */
+static inline void open_peer(struct fix *f)
+{
+	struct err e = { 0 };
+
+	open_cluster(f);
+	if (folders_new(&(struct folders_options){ .cluster = f->cluster, .versions_days = 7 },
+			&folders, &e) < 0)
+		fail_msg("%s", e.msg);
+}
+
+#define VERSIONS_TEST(name) TEST_OF(name, struct fix, f, versions_setup, versions_teardown)
 
 /* A CID of the kind that files/ writes. */
 static inline struct cid version_cid(unsigned version)
@@ -54,7 +76,7 @@ static inline void edit(struct fix *f, const char *name, unsigned base, unsigned
 					       .base_is_safe = true,
 					       .size = version == NONE ? 0 : 1000 };
 
-	assert_int_equal(0, run(f, versions_change_new(&change)));
+	assert_int_equal(0, run(f, new_version_of_change(folders, &change)));
 }
 
 /* A request that pins as another program does. The caller may set more. */

@@ -1,0 +1,46 @@
+/*
+ * Merges the heads (concurrent versions) of a folder into a new version in the local Kubo. The
+ * caller then adds that version to the pinset.
+ *
+ * Kubo pins the whole result before content_merge returns. So a merge that lacks content never
+ * replaces the versions that it was made from.
+ *
+ * Threads: the functions block, so the caller needs a thread of its own. Several threads may merge
+ * at once. content_stop makes their merges fail, and each merge must have ended before
+ * content_free.
+ */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+
+struct content;
+struct content_merge;
+struct err;
+struct lineage;
+struct merged;
+
+/*
+ * Merges the @n_heads @heads, of which the first is this peer's. files/ must be writable. On
+ * success, *ret protects the results from garbage collection, and borrows @heads, until
+ * content_merge_end. Returns:
+ * - 0 on success.
+ * - -E2BIG if the heads exceed a limit, so that another attempt would fail too.
+ * - Another -errno, such as -ETIMEDOUT if content is missing.
+ */
+int content_merge(struct content *content, const struct lineage *heads, size_t n_heads,
+		  struct content_merge **ret, struct err *e);
+
+/*
+ * Returns the *ret_n versions that are to be pinned (overlay/stamping.h). The first one is the
+ * merged version. There are none if the merge has made no blocks.
+ *
+ * There are further results if a top-level name itself has a conflict. For example, two peers have
+ * changed the file files/notes.txt. That file is a whole pin, so the merged version can be only one
+ * of the two variants. The other variant becomes a further result, with a pin of its own.
+ */
+const struct merged *content_merge_results(const struct content_merge *merge, size_t *ret_n);
+
+/* Releases the results, and frees @merge. Set @is_cancelled only if the pinset has certainly not
+ * received them. The stamp of the merge is then rolled back, so that its writer can continue. */
+void content_merge_end(struct content_merge *merge, bool is_cancelled);

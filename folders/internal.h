@@ -1,0 +1,47 @@
+/*
+ * Defines struct folders, the state that the modules of folders/ share. Only folders/ may include
+ * this header. folders.c creates and frees the struct and its parts.
+ */
+#pragma once
+
+#include <pthread.h>
+#include <stdatomic.h>
+
+#include "cluster/context/context.h"
+#include "folders/folders.h"
+#include "util/buf.h"
+
+struct folders {
+	/* ---- set before other threads use them ---- */
+
+	struct cluster *cluster;
+	int32_t versions_days; /* as in struct folders_options */
+	bool merge;
+	struct folders_mount mount;
+	struct content *content; /* NULL before folders_start and after folders_stop */
+
+	/* The state of each module. Each struct is private to the module that defines it. */
+	struct folder_copies *folder_copies;
+	struct last_copy *last_copy;
+	struct mergers *mergers;
+	struct newcomer_steps *newcomer_steps;
+	struct splits *splits;
+	struct sweep *sweep;
+	struct unshared *unshared;
+
+	/* ---- only for the loop's thread ---- */
+
+	bool is_frozen;    /* The shutdown has begun. */
+	bool flushes;      /* The shutdown waits for changes to be stored. */
+	int64_t frozen_ms; /* the monotonic time at which the shutdown began */
+
+	/* ---- for any thread ---- */
+
+	/* folders_flush has returned true. The peer is about to close, so other threads must not
+	 * wait for it any more, or post requests. */
+	atomic_bool is_flushed;
+	_Atomic uint64_t unstored; /* the number of names whose changes cannot be stored */
+	/* Protects @unstored_problems, and those parts of the modules' structs that say so. */
+	pthread_mutex_t lock;
+	struct buf unstored_problems; /* the lines for health/problems about these names */
+};

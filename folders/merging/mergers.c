@@ -1,0 +1,172 @@
+#include "folders/merging/mergers.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "content/merger.h"
+#include "content/overlay/stamping.h"
+#include "folders/blocking.h"
+#include "folders/internal.h"
+#include "folders/merging/splits.h"
+#include "folders/versions/new_version.h"
+
+#define LOG_AREA "files"
+#include "util/log.h"
+
+/* The limit of concurrent merges. There are several, so that a folder with missing content does not
+ * delay the others. */
+#define MERGERS_MAX 4
+
+/* A thread and its job. The loop's thread does not touch the job while the thread runs. */
+struct merger {
+	struct folders *folders;
+	struct lineage *heads; /* the versions to merge, with this peer's version first */
+	size_t n_heads;
+	uv_thread_t thread;
+	bool has_thread;       /* @thread was started, and has not been joined. */
+	atomic_bool has_ended; /* @thread has finished its job. */
+};
+
+struct mergers {
+	struct merger v[MERGERS_MAX];
+};
+
+/* ---- a merger's thread ---- */
+
+/* Commits the results of @merge to the pinset. Returns 0, -ECANCELED if the merge is no longer
+ * needed, or another -errno. */
+static int pin_results(struct folders *folders, const struct content_merge *merge,
+		       const struct lineage *heads, size_t n_heads, struct err *e)
+{
+	size_t n;
+	const struct merged *results = content_merge_results(merge, &n);
+	struct merge_result *pins;
+	struct cluster_request *rq;
+
+	if (n == 0)
+		return 0;
+	pins = calloc(n, sizeof(*pins));
+	for (size_t i = 0; pins && i < n; i++)
+		pins[i] = (struct merge_result){ &results[i].lineage, results[i].root.blocks };
+	rq = pins ? new_version_of_merge(folders, pins, n, heads, n_heads) : NULL;
+	free(pins);
+	return blocking_request(folders, rq, NULL, e);
+}
+
+/* Makes one attempt to merge @n heads and to pin the result. Returns 0 or -errno. */
+static int attempt(struct folders *folders, const struct lineage *heads, size_t n, struct err *e)
+{
+	struct content_merge *merge;
+	int r = content_merge(folders->content, heads, n, &merge, e);
+
+	if (r < 0)
+		return r;
+	r = pin_results(folders, merge, heads, n, e);
+	content_merge_end(merge, r == -ECANCELED);
+	return r < 0 && e->code != r ? err_sys(e, r, "cannot merge") : r;
+}
+
+/* Merges all heads, and returns the result of that attempt. After a failure, tries this peer's head
+ * with each other head until one merge succeeds, so that a head with missing content does not block
+ * the rest. The result is a refusal (-E2BIG) only if no attempt is worth repeating. */
+static int merge_heads(const struct merger *merger, struct err *e)
+{
+	struct folders *folders = merger->folders;
+	int r = attempt(folders, merger->heads, merger->n_heads, e);
+
+	if (r == 0 || r == -ECANCELED || merger->n_heads == 2)
+		return r;
+	for (size_t i = 1; i < merger->n_heads && !atomic_load(&folders->is_flushed); i++) {
+		const struct lineage pair[] = { merger->heads[0], merger->heads[i] };
+		struct err reason = { 0 };
+		const int pair_result = attempt(folders, pair, 2, &reason);
+
+		if (pair_result == 0)
+			break;
+		if (r == -E2BIG && pair_result != -E2BIG) {
+			r = pair_result;
+			*e = reason;
+		}
+	}
+	return r;
+}
+
+/* Reports the @result of the job to splits.c, and frees the heads. @e explains a failure. */
+static void end_job(struct merger *merger, int result, const struct err *e)
+{
+	if (result < 0 && result != -ECANCELED && !atomic_load(&merger->folders->is_flushed))
+		log_warn("the versions of files/%s are not merged%s: %s", merger->heads[0].name,
+			 result == -E2BIG ? "" : " yet", e->msg);
+	splits_end_merge(merger->folders, &merger->heads[0], result < 0 ? e : NULL);
+	for (size_t i = 0; i < merger->n_heads; i++)
+		lineage_deinit(&merger->heads[i]);
+	free(merger->heads);
+}
+
+static void run(void *arg)
+{
+	struct merger *merger = arg;
+	struct err e = { 0 };
+
+	pthread_setname_np(pthread_self(), "merger");
+	end_job(merger, merge_heads(merger, &e), &e);
+	atomic_store(&merger->has_ended, true);
+}
+
+/* ---- loop's thread ---- */
+
+static void start(struct merger *merger)
+{
+	struct err e = { 0 };
+	int r;
+
+	atomic_store(&merger->has_ended, false);
+	/* Use libuv, because the default stack of pthread_create is small in some C libraries. */
+	r = uv_thread_create(&merger->thread, run, merger);
+	merger->has_thread = r == 0;
+	if (r < 0)
+		end_job(merger, err_sys(&e, r, "cannot start a thread"), &e);
+}
+
+static void join(struct merger *merger)
+{
+	if (merger->has_thread)
+		uv_thread_join(&merger->thread);
+	merger->has_thread = false;
+}
+
+void mergers_tick(struct folders *folders)
+{
+	if (!folders->content || folders->mount.read_only || folders->is_frozen)
+		return;
+	for (size_t i = 0; i < MERGERS_MAX; i++) {
+		struct merger *merger = &folders->mergers->v[i];
+
+		if (atomic_load(&merger->has_ended))
+			join(merger);
+		if (!merger->has_thread &&
+		    splits_take_merge(folders, &merger->heads, &merger->n_heads))
+			start(merger);
+	}
+}
+
+void mergers_join(struct folders *folders)
+{
+	for (size_t i = 0; i < MERGERS_MAX; i++)
+		join(&folders->mergers->v[i]);
+}
+
+int mergers_new(struct folders *folders)
+{
+	folders->mergers = calloc(1, sizeof(*folders->mergers));
+	if (!folders->mergers)
+		return -ENOMEM;
+	for (size_t i = 0; i < MERGERS_MAX; i++)
+		folders->mergers->v[i].folders = folders;
+	return 0;
+}
+
+void mergers_free(struct folders *folders)
+{
+	free(folders->mergers);
+}
