@@ -2,7 +2,7 @@
 folders_lib = static_library('folders',
   # Pure rules, and reading versions from the pinset
   'versions/heads.c', 'versions/retention.c', 'versions/present.c', 'versions/removed_names.c',
-  'versions/retire.c', 'versions/versions.c',
+  'versions/supersede.c', 'versions/versions.c',
   # Joining a cluster with own folders
   'joining/own_pins.c', 'joining/own_names.c', 'joining/newcomer_steps.c',
   # Finding the folders that need a merge, and applying the rules of retention
@@ -10,7 +10,7 @@ folders_lib = static_library('folders',
   # The copies of versions
   'copies/copies_line.c', 'copies/folder_copies.c', 'copies/last_copy.c', 'copies/unshared.c',
   # Imports
-  'import/restore.c', 'import/stamped_set.c', 'import/import_marks.c', 'import/import_folders.c',
+  'import/restore.c', 'import/stamped_set.c', 'import/rollbacks.c', 'import/import_folders.c',
   # Storing edits and merges
   'versions/new_version.c', 'blocking.c', 'merging/mergers.c', 'callbacks.c',
   # Start and stop, and the hooks

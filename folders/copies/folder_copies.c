@@ -15,7 +15,7 @@
 #include "cluster/safety/complete.h"
 #include "folders/internal.h"
 #include "folders/joining/own_pins.h"
-#include "folders/versions/retire.h"
+#include "folders/versions/supersede.h"
 #include "store/history.h"
 #include "util/clock.h"
 #include "util/container.h"

@@ -16,7 +16,7 @@
 
 #include "cluster/journal/journal.h"
 #include "content/content.h"
-#include "folders/import/import_marks.h"
+#include "folders/import/rollbacks.h"
 #include "folders/import/state.h"
 #include "folders/versions/versions.h"
 #include "store/history.h"
@@ -36,7 +36,7 @@ struct folder_scan {
 	struct pin stored, dumped;
 	struct buf additions; /* struct addition, each followed by its CID */
 	bool adds;
-	struct import_marks marks; /* empty unless @adds */
+	struct rollbacks rollbacks; /* empty unless @adds */
 };
 
 struct addition {
@@ -88,7 +88,7 @@ static int note_row(void *arg, const struct pin_row *row)
 	version_info_read(&scan->stored, &version);
 	r = version_is_of_files(&version) ? add_name(&scan->names, &scan->stored.name) : 0;
 	if (r >= 0 && scan->adds)
-		r = import_marks_note_stored(&scan->marks, row, &scan->stored);
+		r = rollbacks_note_stored(&scan->rollbacks, row, &scan->stored);
 	return r < 0 ? r : 0;
 }
 
@@ -191,7 +191,7 @@ static int find_folders(struct folder_scan *scan)
 	if (r < 0)
 		return r;
 	return scan->names.n > 0 || scan->wanted.n > 0 || scan->import->may_have_versions ||
-	       !stamped_set_is_empty(&scan->marks.stored);
+	       !stamped_set_is_empty(&scan->rollbacks.stored);
 }
 
 /* files/ writes CIDs of version 1 and dag-pb. */
@@ -308,8 +308,8 @@ static int note_difference(void *arg, const struct bulk_change *change)
 	r = change->is_new ? note_new(scan) : note_stored(scan, change->txn, change->gone);
 	if (r < 0)
 		return r;
-	return import_marks_note_difference(&scan->marks, change->is_new ? NULL : &scan->stored,
-					    change->gone ? NULL : &scan->dumped);
+	return rollbacks_note_difference(&scan->rollbacks, change->is_new ? NULL : &scan->stored,
+					 change->gone ? NULL : &scan->dumped);
 }
 
 /* Reads a pin to preserve into scan->stored, and turns a displaced pin into an earlier version. A
@@ -323,8 +323,8 @@ static int read_staying(struct folder_scan *scan, const struct store_txn *txn,
 	r = pinset_read(txn, cid, &scan->stored, NULL);
 	if (r < 0 || how != RETENTION_DISPLACED)
 		return r;
-	r = retention_retire(&scan->stored, VERSION_DISPLACED, NULL,
-			     &import_folders_of(scan->import)->clock);
+	r = retention_supersede(&scan->stored, VERSION_DISPLACED, NULL,
+				&import_folders_of(scan->import)->clock);
 	if (r < 0 || pin_json_check(&scan->stored, NULL) == 0)
 		return r;
 	pin_reset(&scan->stored);
@@ -399,7 +399,7 @@ int import_folders_keep(void *folders, struct import *import, bool adds, struct 
 	struct folder_scan scan = { .import = import,
 				    .merges = import->load.method == CONSENSUS_MERGE,
 				    .adds = adds,
-				    .marks.import = import };
+				    .rollbacks.import = import };
 	struct consensus_load comparison = { .method = import->load.method,
 					     .differs = note_difference,
 					     .arg = &scan,
@@ -416,8 +416,8 @@ int import_folders_keep(void *folders, struct import *import, bool adds, struct 
 	if (r == 0 && adds && scan.additions.len > 0)
 		r = add_versions(&scan);
 	if (r == 0)
-		r = import_marks_add(&scan.marks);
-	import_marks_deinit(&scan.marks);
+		r = rollbacks_add(&scan.rollbacks);
+	rollbacks_deinit(&scan.rollbacks);
 	buf_deinit(&scan.additions);
 	cid_set_deinit(&scan.names);
 	cid_set_deinit(&scan.wanted);

@@ -1,7 +1,7 @@
 #include "folders/import/restore.h"
 
 /* Returns whether another present pin of the dump replaces the imported pin. */
-static bool is_superseded(const struct restore *restore)
+static bool has_successor(const struct restore *restore)
 {
 	for (size_t i = 0; i < restore->dumped.n; i++)
 		if (restore->dumped.v[i].is_present &&
@@ -47,7 +47,7 @@ static uint64_t given_bits(void *arg)
 
 /* Turns @seen, which includes the pin and all undone versions, into the lineage of the restore. Its
  * writer is new, and so needs no record on disk. */
-static int mark(const struct restore *restore, struct lineage *seen)
+static int stamp_restore(const struct restore *restore, struct lineage *seen)
 {
 	uint64_t bits = restore->random_bits;
 	const struct own_writers own = {
@@ -74,7 +74,7 @@ int restore_decide(const struct restore *restore, struct lineage *ret)
 	bool undoes = false;
 	int r;
 
-	if (is_superseded(restore))
+	if (has_successor(restore))
 		return 0;
 	r = lineage_copy(&seen, restore->pin);
 	for (size_t i = 0; r == 0 && i < restore->stored.n; i++) {
@@ -85,7 +85,7 @@ int restore_decide(const struct restore *restore, struct lineage *ret)
 	}
 	if (r == 0 && undoes)
 		r = twin && lineage_covers(twin, &seen) ? lineage_copy(&seen, twin)
-							: mark(restore, &seen);
+							: stamp_restore(restore, &seen);
 	if (r < 0 || !undoes) {
 		lineage_deinit(&seen);
 		return r;

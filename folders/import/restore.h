@@ -3,7 +3,7 @@
  *
  * Each version of a folder in files/ is a pin. The pin's lineage is a version vector that says
  * which other versions it includes (types/lineage.h). Peers compare lineages when they merge
- * versions of a folder, and a version supersedes every version that it includes.
+ * versions of a folder, and a version covers every version that it includes.
  *
  * An import can roll a folder back, by restoring an old version. With its old lineage, the restored
  * version would lose against the newer ones in the next merge, which would undo the rollback. So

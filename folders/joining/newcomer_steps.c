@@ -23,7 +23,7 @@
 
 #define STATE_FILE "membership"
 #define STATE_BYTES_MAX (64u << 20) /* It lists the renamed folders. */
-#define SECRET_MARK_LEN 16
+#define FINGERPRINT_LEN 16
 
 /* After a connection or a step of joining, the next steps do not wait for the tick. */
 #define POLL_MS 50
@@ -39,7 +39,7 @@
 struct newcomer_steps {
 	struct newcomer_claim *claim; /* It belongs to members/newcomer.c. */
 	atomic_bool pauses_files;
-	char secret_mark[SECRET_MARK_LEN + 1]; /* It identifies the cluster of the state. */
+	char fingerprint[FINGERPRINT_LEN + 1]; /* It identifies the cluster of the state. */
 	struct own_names *names;
 	uv_timer_t *poll; /* NULL: the peer is offline, or is closing. */
 
@@ -54,21 +54,21 @@ struct newcomer_steps {
 
 /* ---- the state ---- */
 
-static void mark_secret(const struct cluster_config *config, char ret[SECRET_MARK_LEN + 1])
+static void fingerprint_secret(const struct cluster_config *config, char ret[FINGERPRINT_LEN + 1])
 {
 	static const char purpose[] = "pinfs membership";
 	uint8_t mac[HASH_HMAC_MAX];
 
 	hash_hmac(256, config->secret, config->has_secret ? sizeof(config->secret) : 0, purpose,
 		  sizeof(purpose), mac);
-	for (size_t i = 0; i < SECRET_MARK_LEN / 2; i++)
+	for (size_t i = 0; i < FINGERPRINT_LEN / 2; i++)
 		snprintf(ret + 2 * i, 3, "%02x", mac[i]);
 }
 
 static int save(const struct folders *folders)
 {
 	const struct newcomer_steps *steps = folders->newcomer_steps;
-	json_t *doc = json_pack("{ss}", "cluster", steps->secret_mark);
+	json_t *doc = json_pack("{ss}", "cluster", steps->fingerprint);
 	struct err e = { 0 };
 	int r = doc ? newcomer_claim_write(steps->claim, doc) : -ENOMEM;
 
@@ -340,7 +340,7 @@ void newcomer_note_connected(struct folders *folders)
 
 	if (!steps->poll || !newcomer_withholds(cluster))
 		return;
-	if (own_names_mark(steps->names) && newcomer_state(cluster) == NEWCOMER_JOINING)
+	if (own_names_record_limits(steps->names) && newcomer_state(cluster) == NEWCOMER_JOINING)
 		save(folders);
 	poll_soon(folders);
 }
@@ -399,8 +399,8 @@ static int start_from(struct folders *folders, const json_t *doc, bool is_told)
 	struct cluster *cluster = folders->cluster;
 	struct newcomer_steps *steps = folders->newcomer_steps;
 	const struct newcomer_claim saved = newcomer_claim_read(doc, &cluster->opt.self);
-	const char *mark = json_string_value(json_object_get(doc, "cluster"));
-	const bool is_same = mark && strcmp(mark, steps->secret_mark) == 0;
+	const char *fingerprint = json_string_value(json_object_get(doc, "cluster"));
+	const bool is_same = fingerprint && strcmp(fingerprint, steps->fingerprint) == 0;
 	const enum newcomer_state state = first_state(cluster, &saved, is_same, is_told);
 	int r = 0;
 
@@ -445,7 +445,7 @@ int newcomer_steps_new(struct folders *folders)
 	if (!steps)
 		return -ENOMEM;
 	steps->claim = newcomer_own_claim(folders->cluster);
-	mark_secret(folders->cluster->opt.config, steps->secret_mark);
+	fingerprint_secret(folders->cluster->opt.config, steps->fingerprint);
 	return own_names_new(folders, save, &steps->names);
 }
 

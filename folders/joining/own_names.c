@@ -55,7 +55,7 @@ struct own_names {
 	struct folders *folders;
 	int (*save)(const struct folders *folders);
 	struct own_limits limits;
-	bool is_marked;
+	bool has_limits;
 
 	enum stage stage;
 	bool is_busy; /* A search or a request is running, and uses the next four members. */
@@ -557,17 +557,17 @@ int own_names_fit(struct own_names *names, struct err *e)
 
 static void set_limits(struct own_names *names, struct own_limits limits)
 {
-	names->is_marked = true;
+	names->has_limits = true;
 	names->limits = limits;
 	if (cluster_has_peerset(names->folders->cluster))
 		names->limits.serial = names->limits.block = 0;
 }
 
-bool own_names_mark(struct own_names *names)
+bool own_names_record_limits(struct own_names *names)
 {
 	struct store_info info;
 
-	if (names->is_marked || store_info_read(names->folders->cluster->opt.store, &info) < 0)
+	if (names->has_limits || store_info_read(names->folders->cluster->opt.store, &info) < 0)
 		return false;
 	set_limits(names, (struct own_limits){ info.next_serial, info.next_block, clock_now_s() });
 	return true;
@@ -658,7 +658,7 @@ int own_names_write(struct own_names *names, json_t *doc)
 	for (size_t i = 0; r == 0 && rename_at(names, i, &rename); i++)
 		r = json_array_append_new(list,
 					  json_pack("[iss]", rename.kind, rename.from, rename.to));
-	if (r == 0 && names->is_marked)
+	if (r == 0 && names->has_limits)
 		r = json_object_set_new(doc, "own",
 					json_pack("[III]", (json_int_t)names->limits.serial,
 						  (json_int_t)names->limits.block,

@@ -52,7 +52,7 @@ int own_names_read(struct own_names *names, const json_t *doc);
 /* Records that all pins stored so far are this peer's own, so that they can be told from the
  * cluster's pins that arrive later. Returns false if that was recorded before, or if the store
  * cannot be read. */
-bool own_names_mark(struct own_names *names);
+bool own_names_record_limits(struct own_names *names);
 
 /*
  * Takes the next step of resolving the conflicts. Call it only after the pins of the cluster have

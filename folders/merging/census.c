@@ -76,7 +76,7 @@ static int read_pin(struct reading *reading, uint64_t serial)
 	return r == -ENOMEM ? r : r == 0;
 }
 
-/* Skips a pin that was retired or removed after the index was made. */
+/* Skips a pin that was superseded or removed after the index was made. */
 static int add_pin(struct census *census, struct reading *reading, uint64_t serial)
 {
 	struct census_pin *ret = &census->pins[census->n_pins];

@@ -1,16 +1,6 @@
 /*
  * A census is a snapshot of the folders of files/ that need attention: those with several current
- * versions ("splits"), and those with conflict copies. A conflict copy is a file that a merge keeps
- * under another name, because two edits conflict.
- *
- * Each version of a folder is a pin. These terms describe the pins (versions.h has the full
- * definitions):
- *   - A pin is "present" (current) until a peer marks it as replaced or removed. The pin is then an
- *     "earlier version", which normally expires after some time.
- *   - A "stamped" pin has a lineage: a version vector with an entry for each writer. A writer is an
- *     ID under which one peer makes versions.
- *   - Pin A "supersedes" pin B if A includes all edits of B.
- *   - A "head" is a present stamped pin that no other pin supersedes.
+ * versions ("splits"), and those with conflict copies.
  *
  * Private to folders/. Any thread may take a census, and owns it until census_deinit.
  */
@@ -49,7 +39,7 @@ struct census_pin {
 	 * content. */
 	bool is_allocated, is_complete;
 
-	const struct census_pin *successor; /* The head that supersedes this pin, or NULL. */
+	const struct census_pin *successor; /* The head that covers this pin, or NULL. */
 	/* The split that contains this pin, or NULL if the folder has no other present pin. */
 	struct split *split;
 	/* The monotonic time since which the pin has been one of several unmerged heads, or 0 if it
@@ -74,9 +64,9 @@ struct split_progress {
 };
 
 /* A split: a folder with several present stamped pins. To end the split, a peer has to merge the
- * heads, and to mark the superseded pins as earlier versions. */
+ * heads, and to supersede the covered pins. */
 struct split {
-	/* The @n_heads heads, followed by the superseded pins. The first head is the one on which
+	/* The @n_heads heads, followed by the covered pins. The first head is the one on which
 	 * this peer would base a merge. */
 	struct census_pin **pins;
 	size_t n_heads, n_pins;

@@ -17,25 +17,25 @@
 
 #define APART_MS timer_ms("files_apart", 5 * 60 * 1000)
 #define PROBLEM_LINES_MAX 20
-#define MARK_LEN 8 /* the end of a CID in NAME~abcd1234 */
+#define SUFFIX_LEN 8 /* the end of a CID in NAME~abcd1234 */
 
 /* ---- paths ---- */
 
 struct top_path {
-	char s[sizeof("files/") + NAME_FOLDER_MAX + 1 + MARK_LEN];
+	char s[sizeof("files/") + NAME_FOLDER_MAX + 1 + SUFFIX_LEN];
 };
 
-/* Returns files/NAME, or with @is_marked files/NAME~abcd1234, which always leads to this pin. */
-static struct top_path path_of(const struct census_pin *pin, bool is_marked)
+/* Returns files/NAME, or with @has_suffix files/NAME~abcd1234, which always leads to this pin. */
+static struct top_path path_of(const struct census_pin *pin, bool has_suffix)
 {
 	char folder[NAME_FOLDER_MAX + 1], name[NAME_FOLDER_MAX + 1], cid[CID_TEXT_MAX + 1];
 	const size_t n = cid_format(&pin->lineage.cid, cid);
-	const char *mark = cid + (n > MARK_LEN ? n - MARK_LEN : 0);
+	const char *suffix = cid + (n > SUFFIX_LEN ? n - SUFFIX_LEN : 0);
 	struct top_path path;
 
 	name_shown(folder, name_folder(pin->lineage.name, strlen(pin->lineage.name), folder), name);
-	snprintf(path.s, sizeof(path.s), "files/%s%s%.*s", name, is_marked ? "~" : "",
-		 is_marked ? MARK_LEN : 0, mark);
+	snprintf(path.s, sizeof(path.s), "files/%s%s%.*s", name, has_suffix ? "~" : "",
+		 has_suffix ? SUFFIX_LEN : 0, suffix);
 	return path;
 }
 
@@ -249,17 +249,17 @@ static int add_setting(const char *config_folder, struct buf *out)
 static int add_problem(struct problem_report *report, const struct census_pin *odd, size_t versions,
 		       const char *why)
 {
-	const struct top_path name = path_of(odd, false), marked = path_of(odd, true);
+	const struct top_path name = path_of(odd, false), suffixed = path_of(odd, true);
 	const bool may_lack_blocks = odd->split && odd->split->progress.error.code < 0;
-	char other[sizeof(marked.s)], from[QUOTE_WORD_MAX], to[QUOTE_WORD_MAX];
+	char other[sizeof(suffixed.s)], from[QUOTE_WORD_MAX], to[QUOTE_WORD_MAX];
 	struct buf line = BUF_INIT(0);
 	int r;
 
 	if (++report->lines > PROBLEM_LINES_MAX)
 		return 0;
-	strcpy(other, marked.s);
+	strcpy(other, suffixed.s);
 	other[strlen(name.s)] = '-';
-	quote_shell(marked.s, from, sizeof(from));
+	quote_shell(suffixed.s, from, sizeof(from));
 	r = buf_printf(&line,
 		       "%s has %zu versions that %s. To keep one of them under another name: "
 		       "mv %s %s; to remove it: ",
@@ -312,7 +312,7 @@ static bool is_older(const struct census_pin *a, const struct census_pin *b)
 
 /* Returns the head that the advice moves away. After a failure, that is the one that most likely
  * lacks blocks. After a refusal it is the oldest: such heads can be unrelated, and the name would
- * then leave with the newest one (retire_keep_suffix). */
+ * then leave with the newest one (supersede_keep_suffix). */
 static const struct census_pin *find_odd_head(const struct split *split)
 {
 	const struct census_pin *odd = split->pins[split->n_heads - 1];

@@ -14,7 +14,7 @@
 #include "folders/internal.h"
 #include "folders/merging/census.h"
 #include "folders/merging/census_text.h"
-#include "folders/versions/retire.h"
+#include "folders/versions/supersede.h"
 #include "folders/versions/versions.h"
 #include "store/pinset.h"
 #include "util/array.h"
@@ -53,10 +53,10 @@ struct attempt {
 struct splits {
 	struct folders *folders;
 	struct pass pass;
-	bool running, retiring;
+	bool running, superseding;
 	bool has_searched, restart_due, is_due;
 	struct buf changed; /* uint64_t: serials for the next pass */
-	int64_t rest_until_ms, retire_again_ms;
+	int64_t rest_until_ms, supersede_again_ms;
 	uint64_t first_new_serial; /* pins from this one on have arrived after the start */
 	int failure;               /* the error of the last request, which is logged once */
 
@@ -162,19 +162,19 @@ static struct split *schedule(struct splits *splits)
 
 /* ---- covered pins: loop's thread ---- */
 
-static void on_retired(struct cluster_request *rq, int status)
+static void on_superseded(struct cluster_request *rq, int status)
 {
 	struct splits *splits = rq->arg;
 
-	splits->retiring = false;
-	splits->retire_again_ms = status < 0 ? clock_mono_ms() + RETRY_MS : 0;
+	splits->superseding = false;
+	splits->supersede_again_ms = status < 0 ? clock_mono_ms() + RETRY_MS : 0;
 	if (status < 0 && status != splits->failure && !splits->folders->cluster->closing)
 		log_warn("could not retire outdated versions: %s; retrying", rq->error.msg);
 	splits->failure = status < 0 ? status : 0;
 	cluster_request_free(rq);
 }
 
-static size_t list_covered(struct splits *splits, struct covered_pin ret[RETIRE_PINS_MAX])
+static size_t list_covered(struct splits *splits, struct covered_pin ret[SUPERSEDE_PINS_MAX])
 {
 	const int64_t now_ms = clock_mono_ms();
 	size_t n = 0;
@@ -184,7 +184,7 @@ static size_t list_covered(struct splits *splits, struct covered_pin ret[RETIRE_
 
 		if (turn_of(split) > now_ms)
 			continue;
-		for (size_t k = split->n_heads; k < split->n_pins && n < RETIRE_PINS_MAX; k++) {
+		for (size_t k = split->n_heads; k < split->n_pins && n < SUPERSEDE_PINS_MAX; k++) {
 			cid_copy(&ret[n].cid, &split->pins[k]->lineage.cid);
 			cid_copy(&ret[n++].successor, &split->pins[k]->successor->lineage.cid);
 		}
@@ -192,30 +192,30 @@ static size_t list_covered(struct splits *splits, struct covered_pin ret[RETIRE_
 	return n;
 }
 
-static void retire_covered(struct splits *splits)
+static void supersede_covered(struct splits *splits)
 {
 	struct cluster_request *rq = NULL;
 	struct retention_clock clock;
 	struct covered_pin *pins;
 	size_t n;
 
-	if (splits->census.n_splits == 0 || splits->retiring ||
-	    clock_mono_ms() < splits->retire_again_ms ||
+	if (splits->census.n_splits == 0 || splits->superseding ||
+	    clock_mono_ms() < splits->supersede_again_ms ||
 	    !may_change_pins(splits->folders->cluster) ||
 	    cluster_importing(splits->folders->cluster))
 		return;
-	pins = malloc(RETIRE_PINS_MAX * sizeof(*pins));
+	pins = malloc(SUPERSEDE_PINS_MAX * sizeof(*pins));
 	n = pins ? list_covered(splits, pins) : 0;
 	if (n > 0) {
 		clock = versions_clock(splits->folders);
-		rq = retire_covered_new(pins, n, &clock);
+		rq = supersede_covered_new(pins, n, &clock);
 	}
 	free(pins);
 	if (!rq)
 		return; /* the next pass tries again */
-	rq->done = on_retired;
+	rq->done = on_superseded;
 	rq->arg = splits;
-	splits->retiring = true;
+	splits->superseding = true;
 	cluster_post(splits->folders->cluster, rq);
 }
 
@@ -292,7 +292,7 @@ static void use_pass(struct splits *splits, struct pass *pass)
 	pass->census = old;
 	pass->restarts = false;
 	buf_deinit(&pass->changed);
-	retire_covered(splits);
+	supersede_covered(splits);
 }
 
 static void begin_pass(struct splits *splits);
@@ -468,7 +468,8 @@ void splits_end_merge(struct folders *folders, const struct lineage *own, const 
 	pthread_mutex_unlock(&splits->lock);
 }
 
-/* The index can still have a pin that was retired a moment ago, as by "rm -r site; mkdir site". */
+/* The index can still have a pin that was superseded a moment ago, as by "rm -r site; mkdir site".
+ */
 static bool is_still_present(struct store *store, uint64_t serial)
 {
 	bool is_present;

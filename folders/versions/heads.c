@@ -72,7 +72,8 @@ static struct stamp last_edit(const struct lineage *lineage)
 	return last;
 }
 
-/* Returns a pin that supersedes @pin, or else @pin. Such a pin has the last edit of @pin. */
+/* Returns a successor of @pin, or else @pin. Only the pins that have the last edit of @pin need to
+ * be compared with it. */
 static size_t find_successor(const struct head *pins, const struct index *index, size_t pin)
 {
 	const struct stamp edit = last_edit(pins[pin].lineage);
@@ -197,15 +198,15 @@ static bool covers(const struct lineage *a, const struct lineage *b)
 }
 
 /* A related base that is not covered has got a new meaning from an import, and is merged. */
-bool heads_version_retires(const struct lineage *version, const struct lineage *pin,
-			   enum heads_base base)
+bool heads_version_supersedes(const struct lineage *version, const struct lineage *pin,
+			      enum heads_base base)
 {
 	return base == HEADS_ABANDONED || covers(version, pin) ||
 	       (base == HEADS_REPLACED && !lineage_related(version, pin));
 }
 
 /* These pins would otherwise become heads, and the name would return with older content. */
-bool heads_removal_retires(const struct lineage *base, const struct lineage *pin)
+bool heads_removal_supersedes(const struct lineage *base, const struct lineage *pin)
 {
 	return covers(base, pin);
 }

@@ -1,12 +1,6 @@
 /*
  * Compares the versions of the folders in files/: decides which are the latest, which belong to one
- * folder, and which versions a change retires (turns into earlier versions).
- *
- * A version is a pin, which is "present" until it is retired. A "stamped" pin has a lineage: a
- * version vector with an entry for each writer. A writer is an ID under which one peer makes
- * versions. Pins that share a writer are "related". Pin A "supersedes" pin B if A includes all
- * edits of B. A "head" is a present stamped pin that no other pin supersedes. versions.h has the
- * full definitions.
+ * folder, and which versions a change supersedes.
  *
  * The functions are pure, so any thread may call them.
  * Source: docs/merging.md.
@@ -25,7 +19,7 @@ struct head {
 	 * a pin is not grouped with other heads by its name. */
 	bool suffixed;
 
-	/* Result: the array index of a head that supersedes this pin, or the pin's own index if it
+	/* Result: the array index of a head that covers this pin, or the pin's own index if it
 	 * is a head. */
 	size_t successor;
 	/* Result: the array index of the first head of the folder. All pins of one folder get the
@@ -50,7 +44,7 @@ struct head {
  */
 int heads_find(struct head *pins, size_t n, bool is_in_step);
 
-/* Returns whether heads_find has found a pin that supersedes @pins[@i]. */
+/* Returns whether heads_find has found a successor of @pins[@i]. */
 static inline bool heads_is_covered(const struct head *pins, size_t i)
 {
 	return pins[i].successor != i;
@@ -67,12 +61,12 @@ enum heads_base {
 	 * folder's name. The latter happens, for example, if another member has changed the folder
 	 * meanwhile. */
 	HEADS_OTHER,
-	/* The pin is the base, and the new version is meant to replace it. So the base is retired,
-	 * with one exception: the two are related, but the new version lacks some edits of the
-	 * base. The base then remains present, to be merged. */
+	/* The pin is the base, and the new version is meant to replace it. So the base is
+	 * superseded, with one exception: the two are related, but the new version lacks some edits
+	 * of the base. The base then remains present, to be merged. */
 	HEADS_REPLACED,
 	/* The pin is the base, but the new version does not continue its lineage, for example
-	 * because the blocks of the base are lost. The base is always retired. */
+	 * because the blocks of the base are lost. The base is always superseded. */
 	HEADS_ABANDONED,
 };
 
@@ -84,13 +78,13 @@ enum heads_base {
  *   - @base is HEADS_ABANDONED.
  * For a merge, @base is always HEADS_OTHER.
  */
-bool heads_version_retires(const struct lineage *version, const struct lineage *pin,
-			   enum heads_base base);
+bool heads_version_supersedes(const struct lineage *version, const struct lineage *pin,
+			      enum heads_base base);
 
-/* Returns whether removing the version @base also retires @pin, another present pin with the same
- * name. It does if @base has all edits of @pin, because the name would otherwise reappear with
+/* Returns whether removing the version @base also supersedes @pin, another present pin with the
+ * same name. It does if @base has all edits of @pin, because the name would otherwise reappear with
  * older content. */
-bool heads_removal_retires(const struct lineage *base, const struct lineage *pin);
+bool heads_removal_supersedes(const struct lineage *base, const struct lineage *pin);
 
 /* The pinset can change while a peer computes a merge. This struct collects the facts that decide
  * whether the finished merge may still be published, that is, added to the pinset. Start with a

@@ -12,7 +12,7 @@
 #include "folders/copies/unshared.h"
 #include "folders/internal.h"
 #include "folders/versions/heads.h"
-#include "folders/versions/retire.h"
+#include "folders/versions/supersede.h"
 #include "folders/versions/sweep.h"
 #include "folders/versions/versions.h"
 #include "store/history.h"
@@ -23,7 +23,7 @@
 /* A version that is being added to a request. */
 struct version_build {
 	struct folders *folders;
-	struct retiring retiring;
+	struct superseding superseding;
 	const struct version_change *change;
 	const struct lineage *lineage; /* empty: the version has no stamps */
 	struct found base, source;
@@ -47,10 +47,10 @@ static struct pin_text text_of(const char *name)
  * whatever the clocks are, so that all members agree on their order. */
 static int next_timestamp(const struct version_build *build, int64_t *ret)
 {
-	const int64_t now = build->retiring.clock->now;
+	const int64_t now = build->superseding.clock->now;
 	int64_t last = found_exists(&build->base) ? build->base.pin.timestamp : 0;
 	struct history history = { 0 };
-	int r = history_read_name(build->retiring.txn, build->change->name,
+	int r = history_read_name(build->superseding.txn, build->change->name,
 				  strlen(build->change->name), &history);
 
 	for (size_t i = 0; r == 0 && i < history.n; i++) {
@@ -106,15 +106,15 @@ static int take_options(const struct version_change *change, const struct found 
 static int write_keys(const struct version_build *build, struct pin *pin)
 {
 	const struct found *same = &build->same;
-	const struct cluster *cluster = build->retiring.rq->cluster;
+	const struct cluster *cluster = build->superseding.rq->cluster;
 	const int64_t copies_time = version_info_copies_time(pin);
 	int r = 0;
 
 	if (!found_is_present(same) || same->info.marked || !lineage_is_empty(&same->lineage))
 		r = version_info_clear(pin);
 	if (r == 0 && (!found_exists(same) || version_is_made(&same->info))) {
-		r = retention_mark(pin, found_exists(&build->base) ? &build->base.info : NULL,
-				   &build->edit, build->retiring.clock);
+		r = retention_describe(pin, found_exists(&build->base) ? &build->base.info : NULL,
+				       &build->edit, build->superseding.clock);
 		if (r == 0)
 			r = version_info_set_host(pin, cluster->opt.config->peername);
 		if (r == 0)
@@ -125,7 +125,7 @@ static int write_keys(const struct version_build *build, struct pin *pin)
 
 static int add_present(const struct version_build *build)
 {
-	struct cluster_request *rq = build->retiring.rq;
+	struct cluster_request *rq = build->superseding.rq;
 	const struct found *options = options_of(build);
 	struct cluster_item *item = &rq->items[rq->n_items++];
 	struct pin *pin = &item->pin;
@@ -142,7 +142,7 @@ static int add_present(const struct version_build *build)
 		r = write_keys(build, pin);
 	return r < 0 || found_exists(options)
 		   ? r
-		   : folder_copies_apply(build->folders, rq, item, build->retiring.e);
+		   : folder_copies_apply(build->folders, rq, item, build->superseding.e);
 }
 
 /* Content without a time keeps the time that files/ has shown for the pin @from. */
@@ -164,34 +164,35 @@ static int take_relative(void *arg, const struct found *pin)
 
 	if (found_exists(&build->relative) || !lineage_related(build->lineage, &pin->lineage))
 		return 0;
-	return found_read(build->retiring.txn, &pin->pin.cid, &build->relative, build->retiring.e);
+	return found_read(build->superseding.txn, &pin->pin.cid, &build->relative,
+			  build->superseding.e);
 }
 
 /* Reads the pins that @change refers to. The caller calls build_deinit, also after an error. */
 static int build_init(struct version_build *build, struct folders *folders,
-		      const struct retiring *retiring, const struct version_change *change)
+		      const struct superseding *superseding, const struct version_change *change)
 {
 	const struct pin_text name = text_of(change->name);
-	const struct store_txn *txn = retiring->txn;
+	const struct store_txn *txn = superseding->txn;
 	int r;
 
 	*build =
 	    (struct version_build){ .folders = folders,
-				    .retiring = *retiring,
+				    .superseding = *superseding,
 				    .change = change,
 				    .lineage = change->lineage ? change->lineage : &no_lineage };
 	found_init(&build->base);
 	found_init(&build->source);
 	found_init(&build->same);
 	found_init(&build->relative);
-	r = found_read(txn, &change->base, &build->base, retiring->e);
+	r = found_read(txn, &change->base, &build->base, superseding->e);
 	if (r == 0)
-		r = found_read(txn, &change->source, &build->source, retiring->e);
+		r = found_read(txn, &change->source, &build->source, superseding->e);
 	if (r == 0)
-		r = found_read(txn, &change->cid, &build->same, retiring->e);
+		r = found_read(txn, &change->cid, &build->same, superseding->e);
 	/* The base can expire while a member is offline, but the folder keeps its options. */
 	if (r == 0 && change->lineage && !found_exists(options_of(build)))
-		r = found_each_present(txn, &name, take_relative, build, retiring->e);
+		r = found_each_present(txn, &name, take_relative, build, superseding->e);
 	build->edit = (struct retention_edit){
 		.size = change->size > 0 ? change->size : build->same.info.size,
 		.age_s = change->age_s,
@@ -212,9 +213,9 @@ static void build_deinit(struct version_build *build)
 	found_deinit(&build->relative);
 }
 
-/* ---- the pins that the new version retires ---- */
+/* ---- the pins that the new version supersedes ---- */
 
-static bool is_retired(const struct version_build *build, const struct found *pin)
+static bool is_superseded(const struct version_build *build, const struct found *pin)
 {
 	const struct version_change *change = build->change;
 	enum heads_base base = HEADS_OTHER;
@@ -226,41 +227,41 @@ static bool is_retired(const struct version_build *build, const struct found *pi
 			base = HEADS_REPLACED;
 	}
 	if (cid_defined(&change->cid))
-		return heads_version_retires(build->lineage, &pin->lineage, base);
+		return heads_version_supersedes(build->lineage, &pin->lineage, base);
 	return base != HEADS_OTHER ||
-	       (change->replaces && heads_removal_retires(&build->base.lineage, &pin->lineage));
+	       (change->replaces && heads_removal_supersedes(&build->base.lineage, &pin->lineage));
 }
 
-static int retire_if_due(void *arg, const struct found *pin)
+static int supersede_if_due(void *arg, const struct found *pin)
 {
 	struct version_build *build = arg;
 	const struct version_change *change = build->change;
 	/* The end of a draft neither shrinks nor removes anything. */
 	const struct retention_edit draft_end = { .size = pin->info.size };
 
-	if (!found_is_present(pin) || !is_retired(build, pin))
+	if (!found_is_present(pin) || !is_superseded(build, pin))
 		return 0;
 	if (change->partial)
-		return retire_pin(&build->retiring, pin, VERSION_REPLACED, &draft_end);
+		return supersede_pin(&build->superseding, pin, VERSION_REPLACED, &draft_end);
 	if (!cid_defined(&change->cid))
-		return retire_pin(&build->retiring, pin,
-				  change->moved ? VERSION_MOVED : VERSION_REMOVED, NULL);
+		return supersede_pin(&build->superseding, pin,
+				     change->moved ? VERSION_MOVED : VERSION_REMOVED, NULL);
 	if (change->lineage && has_other_name(build, pin))
-		return retire_pin(&build->retiring, pin, VERSION_MOVED, NULL);
-	return retire_pin(&build->retiring, pin, VERSION_REPLACED, &build->edit);
+		return supersede_pin(&build->superseding, pin, VERSION_MOVED, NULL);
+	return supersede_pin(&build->superseding, pin, VERSION_REPLACED, &build->edit);
 }
 
-static int retire_in_name(struct version_build *build, const struct pin_text *name)
+static int supersede_in_name(struct version_build *build, const struct pin_text *name)
 {
-	return found_each_present(build->retiring.txn, name, retire_if_due, build,
-				  build->retiring.e);
+	return found_each_present(build->superseding.txn, name, supersede_if_due, build,
+				  build->superseding.e);
 }
 
-/* The items from @first on are retired pins. Calls retire_keep_suffix for the names that they
+/* The items from @first on are superseded pins. Calls supersede_keep_suffix for the names that they
  * leave. */
 static int keep_suffixes(struct version_build *build, size_t first)
 {
-	const struct cluster_request *rq = build->retiring.rq;
+	const struct cluster_request *rq = build->superseding.rq;
 	const struct pin_text own = text_of(build->change->name);
 	const struct pin_text *done = NULL;
 	const size_t end = rq->n_items;
@@ -272,12 +273,13 @@ static int keep_suffixes(struct version_build *build, size_t first)
 		if ((cid_defined(&build->change->cid) && pin_text_compare(name, &own) == 0) ||
 		    (done && pin_text_compare(name, done) == 0))
 			continue;
-		r = retire_keep_suffix(&build->retiring, name, build->lineage);
+		r = supersede_keep_suffix(&build->superseding, name, build->lineage);
 		done = name;
 	}
 	if (r == 0 && found_is_present(&build->same) && build->same.pin.name.n > 0 &&
 	    has_other_name(build, &build->same))
-		r = retire_keep_suffix(&build->retiring, &build->same.pin.name, build->lineage);
+		r = supersede_keep_suffix(&build->superseding, &build->same.pin.name,
+					  build->lineage);
 	return r;
 }
 
@@ -295,36 +297,36 @@ struct new_version {
 
 static int add_removal(struct version_build *build)
 {
-	int r = retire_if_due(build, &build->base);
+	int r = supersede_if_due(build, &build->base);
 
 	if (r == 0 && !lineage_is_empty(&build->base.lineage))
-		r = retire_in_name(build, &build->base.pin.name);
-	if (r == 0 && build->retiring.has_left_out)
-		return err_set(build->retiring.e, -EBUSY,
+		r = supersede_in_name(build, &build->base.pin.name);
+	if (r == 0 && build->superseding.has_left_out)
+		return err_set(build->superseding.e, -EBUSY,
 			       "the name has too many outdated versions for one change; it is "
 			       "removed when a holder has retired them");
 	return r < 0 ? r : keep_suffixes(build, 0);
 }
 
-/* Retires the pins that a stamped version covers under its name, and under the names of its base
+/* Supersedes the pins that a stamped version covers under its name, and under the names of its base
  * and its source. Further names are left to splits.c, since the store has no index of writers. */
-static int retire_covered(struct version_build *build)
+static int supersede_covered(struct version_build *build)
 {
 	const struct pin_text name = text_of(build->change->name);
-	int r = retire_if_due(build, &build->source);
+	int r = supersede_if_due(build, &build->source);
 
 	if (r < 0)
 		return r;
-	r = retire_in_name(build, &name);
+	r = supersede_in_name(build, &name);
 	if (r < 0)
 		return r;
 	if (has_other_name(build, &build->base) && build->base.pin.name.n > 0) {
-		r = retire_in_name(build, &build->base.pin.name);
+		r = supersede_in_name(build, &build->base.pin.name);
 		if (r < 0)
 			return r;
 	}
 	if (has_other_name(build, &build->source) && build->source.pin.name.n > 0)
-		return retire_in_name(build, &build->source.pin.name);
+		return supersede_in_name(build, &build->source.pin.name);
 	return 0;
 }
 
@@ -334,11 +336,11 @@ static int add_edit(struct version_build *build)
 
 	if (r < 0)
 		return r;
-	r = retire_if_due(build, &build->base);
+	r = supersede_if_due(build, &build->base);
 	if (r < 0)
 		return r;
 	if (build->change->lineage) {
-		r = retire_covered(build);
+		r = supersede_covered(build);
 		if (r < 0)
 			return r;
 	}
@@ -349,7 +351,9 @@ static int version_fill(struct change_plan *plan, struct cluster_request *rq,
 			const struct store_txn *txn, struct err *e)
 {
 	const struct new_version *version = container_of(plan, struct new_version, plan);
-	const struct retiring retiring = { .rq = rq, .txn = txn, .clock = &version->clock, .e = e };
+	const struct superseding superseding = {
+		.rq = rq, .txn = txn, .clock = &version->clock, .e = e
+	};
 	struct version_change change = version->change;
 	struct lineage lineage = { 0 };
 	struct version_build build;
@@ -361,7 +365,7 @@ static int version_fill(struct change_plan *plan, struct cluster_request *rq,
 	}
 	if (r < 0)
 		return r;
-	r = build_init(&build, version->folders, &retiring, &change);
+	r = build_init(&build, version->folders, &superseding, &change);
 	if (r == 0)
 		r = cid_defined(&change.cid) ? add_edit(&build) : add_removal(&build);
 	build_deinit(&build);
@@ -409,7 +413,7 @@ struct cluster_request *new_version_of_change(struct folders *folders,
 	if (!version)
 		return NULL;
 	/* The version and the pin that had its CID can each add an item. */
-	version->plan = (struct change_plan){ .items_max = 2 + RETIRE_ITEMS_MAX,
+	version->plan = (struct change_plan){ .items_max = 2 + SUPERSEDE_ITEMS_MAX,
 					      .start = version_start,
 					      .fill = version_fill,
 					      .committed = version_committed };
@@ -442,7 +446,7 @@ struct new_merge {
 
 /* Calls @each for the inputs that are present, and for the present pins with their names or that of
  * the merge. It can get a pin twice. */
-static int each_concerned(const struct new_merge *merge, const struct retiring *in,
+static int each_concerned(const struct new_merge *merge, const struct superseding *in,
 			  int (*each)(void *arg, const struct found *pin), void *arg)
 {
 	struct found input;
@@ -508,16 +512,16 @@ static int read_result(const struct new_merge *merge, size_t i, const struct sto
 }
 
 static int add_conflict_copy(const struct new_merge *merge, size_t i,
-			     const struct retiring *retiring)
+			     const struct superseding *superseding)
 {
 	struct lineage lineage = { 0 };
 	struct version_change change;
 	struct version_build build;
-	int r = read_result(merge, i, retiring->txn, &change, &lineage);
+	int r = read_result(merge, i, superseding->txn, &change, &lineage);
 
 	if (r < 0)
 		return r;
-	r = build_init(&build, merge->folders, retiring, &change);
+	r = build_init(&build, merge->folders, superseding, &change);
 	if (r == 0)
 		r = add_present(&build);
 	build_deinit(&build);
@@ -528,12 +532,12 @@ static int add_conflict_copy(const struct new_merge *merge, size_t i,
 static int add_merge(const struct new_merge *merge, struct version_build *build)
 {
 	struct checking checking = { .merge = build->lineage };
-	int r = each_concerned(merge, &build->retiring, check_pin, &checking);
+	int r = each_concerned(merge, &build->superseding, check_pin, &checking);
 
 	if (r < 0)
 		return r;
 	if (!heads_may_publish(&checking.check))
-		return err_set(build->retiring.e, -ECANCELED,
+		return err_set(build->superseding.e, -ECANCELED,
 			       "the merge is not needed any more: %s",
 			       checking.check.is_covered ? "another version has all of its changes"
 							 : "the folder was removed or renamed");
@@ -541,11 +545,11 @@ static int add_merge(const struct new_merge *merge, struct version_build *build)
 	if (r < 0)
 		return r;
 	for (size_t i = 1; i < merge->n_results; i++) {
-		r = add_conflict_copy(merge, i, &build->retiring);
+		r = add_conflict_copy(merge, i, &build->superseding);
 		if (r < 0)
 			return r;
 	}
-	r = each_concerned(merge, &build->retiring, retire_if_due, build);
+	r = each_concerned(merge, &build->superseding, supersede_if_due, build);
 	return r < 0 ? r : keep_suffixes(build, merge->n_results);
 }
 
@@ -553,7 +557,9 @@ static int merge_fill(struct change_plan *plan, struct cluster_request *rq,
 		      const struct store_txn *txn, struct err *e)
 {
 	const struct new_merge *merge = container_of(plan, struct new_merge, plan);
-	const struct retiring retiring = { .rq = rq, .txn = txn, .clock = &merge->clock, .e = e };
+	const struct superseding superseding = {
+		.rq = rq, .txn = txn, .clock = &merge->clock, .e = e
+	};
 	struct lineage lineage = { 0 };
 	struct version_change change;
 	struct version_build build;
@@ -561,7 +567,7 @@ static int merge_fill(struct change_plan *plan, struct cluster_request *rq,
 
 	if (r < 0)
 		return r;
-	r = build_init(&build, merge->folders, &retiring, &change);
+	r = build_init(&build, merge->folders, &superseding, &change);
 	if (r == 0)
 		r = add_merge(merge, &build);
 	build_deinit(&build);
@@ -622,7 +628,7 @@ struct cluster_request *new_version_of_merge(struct folders *folders,
 		return NULL;
 	for (size_t i = 0; i < n_inputs; i++)
 		set_part(&merge->parts[n_results + i], &inputs[i]);
-	merge->plan = (struct change_plan){ .items_max = n_results + 1 + RETIRE_ITEMS_MAX,
+	merge->plan = (struct change_plan){ .items_max = n_results + 1 + SUPERSEDE_ITEMS_MAX,
 					    .start = merge_start,
 					    .fill = merge_fill,
 					    .committed = merge_committed };

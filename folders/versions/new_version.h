@@ -24,7 +24,7 @@ struct version_change {
 	bool moved; /* the name is gone because of mv, not rm */
 	/* The removed name is NAME.partial-ID, the temporary name under which a file was stored
 	 * while it was still being written. No content is lost, because the finished file has it.
-	 * So the request retires the pin of the temporary name with the reason VERSION_REPLACED
+	 * So the request supersedes the pin of the temporary name with the reason VERSION_REPLACED
 	 * instead of VERSION_REMOVED. */
 	bool partial;
 	bool base_is_safe; /* some member has all of the content of @base */
@@ -42,7 +42,7 @@ struct version_change {
 	/* The version vector of the new version, or NULL if it has no stamps. */
 	const struct lineage *lineage;
 	/* The new version does not claim to include the edits of @base, for example because the
-	 * blocks of @base are lost. @base is to be retired anyway. */
+	 * blocks of @base are lost. @base is to be superseded anyway. */
 	bool abandons;
 };
 
@@ -50,14 +50,14 @@ struct version_change {
  * Returns a new request that applies @change, or NULL if out of memory. @change is copied.
  *
  * If the name has new content, the request pins the new version with the options of the base. It
- * also retires the following pins, and leaves any other version of the name present:
+ * also supersedes the following pins, and leaves any other version of the name present:
  * - The stamped pins that the new version covers. They normally include the base.
  * - The base, if @replaces is set and the base shares no writer with the new version. That is
  *   always so if one of them has no stamps.
  * - The base, if @abandons is set.
  *
- * If the name was removed, the request retires the base if @replaces or @abandons is set. With
- * @replaces, it also retires the stamped pins of that name that the base covers. It fails with
+ * If the name was removed, the request supersedes the base if @replaces or @abandons is set. With
+ * @replaces, it also supersedes the stamped pins of that name that the base covers. It fails with
  * -EBUSY if these pins are too many for one change.
  */
 struct cluster_request *new_version_of_change(struct folders *folders,
@@ -72,7 +72,7 @@ struct merge_result {
 /* Returns a new request that commits the merge of the heads @inputs atomically, or NULL if out of
  * memory. @results[0] is the merged version. Further results are conflict copies that become
  * top-level names in files/, and so need their own pins. All results are copied. Their pins inherit
- * the options of @inputs[0]. The pins that the merge covers are retired. The request fails with
+ * the options of @inputs[0]. The pins that the merge covers are superseded. The request fails with
  * -ECANCELED if the folder no longer exists, or if a present version covers the merge. */
 struct cluster_request *new_version_of_merge(struct folders *folders,
 					     const struct merge_result *results, size_t n_results,

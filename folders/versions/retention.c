@@ -42,7 +42,7 @@ static bool shrinks(const struct version_info *info, const struct retention_edit
 	       (edit->size < info->size && info->size - edit->size > info->size / SHRINK_PART);
 }
 
-/* Returns for how many seconds a retired version stays, or 0 if it gets no expiry. */
+/* Returns for how many seconds a superseded version stays, or 0 if it gets no expiry. */
 static int64_t retention_period(const struct version_info *info, enum version_end end,
 				const struct retention_edit *edit,
 				const struct retention_clock *clock)
@@ -73,8 +73,8 @@ static void set_pending_expiry(struct pin *pin, struct version_info *info, int64
 	info->pending_s = 0;
 }
 
-int retention_retire(struct pin *pin, enum version_end end, const struct retention_edit *edit,
-		     const struct retention_clock *clock)
+int retention_supersede(struct pin *pin, enum version_end end, const struct retention_edit *edit,
+			const struct retention_clock *clock)
 {
 	struct version_info info;
 
@@ -90,8 +90,8 @@ int retention_retire(struct pin *pin, enum version_end end, const struct retenti
 	return version_info_write(pin, &info);
 }
 
-int retention_mark(struct pin *pin, const struct version_info *before,
-		   const struct retention_edit *edit, const struct retention_clock *clock)
+int retention_describe(struct pin *pin, const struct version_info *before,
+		       const struct retention_edit *edit, const struct retention_clock *clock)
 {
 	/* Changes are stored after a delay. Changes made before a full hour were already in the
 	 * folder at that hour, so their version counts as present then. */
@@ -114,14 +114,15 @@ int retention_mark(struct pin *pin, const struct version_info *before,
 
 /* ---- earlier versions, as time passes ---- */
 
-/* Returns the start of the retention period, or else the time at which the version was retired. */
+/* Returns the start of the retention period, or else the time at which the version was superseded.
+ */
 static int64_t counted_from(const struct version_info *info)
 {
 	return info->dated > 0 ? info->dated : info->replaced;
 }
 
-/* Returns when the cluster learned that the version was retired, or INT64_MAX while its expiry is
- * pending. */
+/* Returns when the cluster learned that the version was superseded, or INT64_MAX while its expiry
+ * is pending. */
 static int64_t known_since(const struct version_info *info)
 {
 	return info->pending_s > 0 ? INT64_MAX : counted_from(info);
@@ -277,8 +278,8 @@ static bool grants_period(const struct transition *change, int64_t period_s, int
 					   change->new_expiry == RFC3339_MAX);
 }
 
-static const char *check_retirement(const struct transition *change,
-				    const struct retention_clock *clock)
+static const char *check_superseding(const struct transition *change,
+				     const struct retention_clock *clock)
 {
 	const enum version_end end = change->after.end;
 	const bool sets_expiry = change->new_expiry < change->old_expiry;
@@ -294,9 +295,9 @@ static const char *check_retirement(const struct transition *change,
 	    change->before.since / RETENTION_HOUR_S == clock->now / RETENTION_HOUR_S)
 		period_s = RETENTION_HOUR_S;
 	if (!grants_period(change, period_s, clock->now))
-		return "2: a retired version has not got its retention period";
+		return "2: a superseded version has not got its retention period";
 	if (sets_expiry && !clock->confirmed)
-		return "3: an unconfirmed clock has set the expiry of a retired version";
+		return "3: an unconfirmed clock has set the expiry of a superseded version";
 	return NULL;
 }
 
@@ -343,7 +344,7 @@ const char *retention_check_invariants(const struct pin *before, const struct pi
 		version_info_read(after, &change.after);
 
 	if (after && !version_is_earlier(&change.before))
-		violated = check_retirement(&change, clock);
+		violated = check_superseding(&change, clock);
 	else if (after && change.before.pending_s != change.after.pending_s)
 		violated = check_dating(&change, clock);
 	else if (change.new_expiry < change.old_expiry)

@@ -1,9 +1,9 @@
 /*
  * Decides the retention period of the versions of files/: how long a version stays pinned after it
- * was retired, that is, replaced or removed. The functions depend only on their arguments and
+ * was superseded, that is, replaced or removed. The functions depend only on their arguments and
  * change only the caller's pins, so any thread may call them.
  *
- * A retired version is also called an earlier version. Its retention period is normally an hour.
+ * The retention period of an earlier version is normally an hour.
  * The period is the setting fuse.versions_days in these cases:
  *   - The version was the current one at a full hour, such as 10:00. So a file that has been in a
  *     folder for an hour is always in a version with the long period.
@@ -18,14 +18,14 @@
  *   - A member's clock is "confirmed" if it roughly agrees with the times in the other members'
  *     pings, or if there are no other members. A member that is cut off has no confirmed clock.
  *   - "Unstored changes" are local edits that the cluster has not completely stored yet. They can
- *     refer to blocks of retired versions, and then "need" these versions.
+ *     refer to blocks of superseded versions, and then "need" these versions.
  *   - To "evict" a version is to end its retention period early, in order to free space.
  *
  * The following rules are invariants. retention_check_invariants checks them for one change of a
  * pin:
  *   1. If a pin was not made by writing to files/, pinfs sets no expiry on it when a user edits its
- *      content or moves it with mv. The retired pin thus stays pinned.
- *   2. In all other cases, a retired version gets a retention period of at least an hour. The
+ *      content or moves it with mv. The superseded pin thus stays pinned.
+ *   2. In all other cases, a superseded version gets a retention period of at least an hour. The
  *      period is versions_days if the version was current at a full hour, or if it was removed,
  *      moved, or displaced by an import. If a user has set the pin to expire sooner, that expiry
  *      remains.
@@ -42,7 +42,7 @@
  *
  * Rules 3 and 5 make a member wait for the other members, but these may have left for good. So the
  * wait is limited to 30 days, or to a day if the version's period is an hour. The wait begins when
- * the version is retired (rule 3), or when its expiry time passes (rule 5). After the wait, the
+ * the version is superseded (rule 3), or when its expiry time passes (rule 5). After the wait, the
  * member acts by its own clock.
  *
  * Source: "Earlier versions" in pinfs-tree(7); docs/decisions/0025.
@@ -86,7 +86,7 @@ struct retention_edit {
 	/* The CID of the new version is pinned already, for example because a user has restored an
 	 * earlier version. The version is then older than @age_s says, by an unknown time, and may
 	 * have been current at a full hour. So it will get the long retention period
-	 * (versions_days) when it is retired. */
+	 * (versions_days) when it is superseded. */
 	bool returns;
 	/* Content came into the version from another top-level name, as by mv. */
 	bool borrows;
@@ -100,14 +100,14 @@ struct retention_edit {
 /* Makes the present @pin an earlier version, for the reason @end, and gives it its retention
  * period. @edit describes the successor if @end is VERSION_REPLACED, and must be NULL otherwise.
  * Returns 0 or -ENOMEM. */
-int retention_retire(struct pin *pin, enum version_end end, const struct retention_edit *edit,
-		     const struct retention_clock *clock);
+int retention_supersede(struct pin *pin, enum version_end end, const struct retention_edit *edit,
+			const struct retention_clock *clock);
 
-/* Writes the metadata that marks @pin as a version made by files/. The CID and timestamp of @pin
- * must be set. @before describes the previous version as it was before retention_retire, or is NULL
- * if there is none. Returns 0 or -ENOMEM. */
-int retention_mark(struct pin *pin, const struct version_info *before,
-		   const struct retention_edit *edit, const struct retention_clock *clock);
+/* Writes the metadata that identifies @pin as a version made by files/. The CID and timestamp of
+ * @pin must be set. @before describes the previous version as it was before retention_supersede, or
+ * is NULL if there is none. Returns 0 or -ENOMEM. */
+int retention_describe(struct pin *pin, const struct version_info *before,
+		       const struct retention_edit *edit, const struct retention_clock *clock);
 
 /* ---- earlier versions, as time passes ---- */
 
@@ -148,9 +148,10 @@ static inline bool retention_will_free_space(const struct retention_entry *entry
 
 /* This peer's reasons to keep versions longer, or to end them early. */
 struct retention_demand {
-	/* Versions that were retired at or after this Unix time must neither expire nor be evicted.
-	 * Unstored changes can refer to the blocks of these versions, so the members may have to
-	 * fetch those blocks in order to store the changes. INT64_MAX if no version is needed. */
+	/* Versions that were superseded at or after this Unix time must neither expire nor be
+	 * evicted. Unstored changes can refer to the blocks of these versions, so the members may
+	 * have to fetch those blocks in order to store the changes. INT64_MAX if no version is
+	 * needed. */
 	int64_t needed_since;
 	/* Number of versions to evict because Kubo is short of space. */
 	size_t evict;
@@ -210,8 +211,8 @@ enum retention_import retention_import(const struct pin *stored, const struct pi
  *
  * @before is the pin before the change. @after is the pin after the change, or NULL if the pin was
  * removed. If the change is an action from retention_plan, @demand is the demand that was passed to
- * that function. If the change retires the version, or removes it because it has expired, @demand
- * is NULL.
+ * that function. If the change supersedes the version, or removes it because it has expired,
+ * @demand is NULL.
  */
 const char *retention_check_invariants(const struct pin *before, const struct pin *after,
 				       const struct retention_demand *demand,

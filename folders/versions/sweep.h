@@ -1,7 +1,7 @@
 /*
  * Applies the rules of retention.h to the earlier (replaced or removed) versions of files/ as time
  * passes. The module reads these versions periodically, in a "pass", which does the following:
- *   - It sets missing expiries. A peer leaves the expiry unset if it retires a version while it
+ *   - It sets missing expiries. A peer leaves the expiry unset if it supersedes a version while it
  *     cannot confirm that its clock agrees with the other members' clocks.
  *   - It postpones the expiry of a version if local edits that are not stored yet may need the
  *     version's blocks.
@@ -52,8 +52,8 @@ int64_t sweep_awaited_move(const struct folders *folders);
 
 /* ---- any thread ---- */
 
-/* Protects the versions retired at or after the Unix time @since from expiry and eviction, because
- * unstored changes may need their blocks. INT64_MAX ends the protection. */
+/* Protects the versions superseded at or after the Unix time @since from expiry and eviction,
+ * because unstored changes may need their blocks. INT64_MAX ends the protection. */
 void sweep_set_needed(struct folders *folders, int64_t since);
 
 /* Appends lines for health/problems if many names were removed, which removed_names.h detects.

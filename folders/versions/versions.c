@@ -8,7 +8,7 @@
 #include "cluster/pins/expiry.h"
 #include "cluster/safety/removal_limit.h"
 #include "folders/internal.h"
-#include "folders/versions/retire.h"
+#include "folders/versions/supersede.h"
 #include "util/container.h"
 
 struct retention_clock versions_clock(struct folders *folders)

@@ -1,6 +1,6 @@
 /*
  * Any metadata on a pin, as a version of files/: it is read, written, kept in a document, cleared
- * and retired, and the promises of version_info.h and retention.h hold whatever it says.
+ * and superseded, and the promises of version_info.h and retention.h hold whatever it says.
  *
  * An input has a struct head, the lines "KEY=VALUE" of the pin, an empty line, and the lines of a
  * document for it. The value "@" stands for the CID of the pin.
@@ -163,24 +163,24 @@ static void check_sweep(struct pin *pin, const struct retention_clock *clock)
 	}
 }
 
-static void check_retire(struct pin *pin, const struct version_info *v, const struct head *head,
-			 const struct retention_clock *clock)
+static void check_supersede(struct pin *pin, const struct version_info *v, const struct head *head,
+			    const struct retention_clock *clock)
 {
 	const enum version_end end = VERSION_REPLACED + head->end % VERSION_DISPLACED;
 	const struct retention_edit edit = { .size = number(head->size, sizeof(head->size)),
 					     .returns = head->flags & RETURNS };
 	const int64_t before = pin->expire_at;
-	struct version_info retired;
+	struct version_info superseded;
 
-	check(retention_retire(pin, end, end == VERSION_REPLACED ? &edit : NULL, clock) == 0);
-	retired = info_of(pin);
-	check(retired.end == end && retired.stored == v->stored);
-	check(version_is_made(&retired) == version_is_made(v));
+	check(retention_supersede(pin, end, end == VERSION_REPLACED ? &edit : NULL, clock) == 0);
+	superseded = info_of(pin);
+	check(superseded.end == end && superseded.stored == v->stored);
+	check(version_is_made(&superseded) == version_is_made(v));
 	check(before == PIN_TIME_UNSET || pin->expire_at <= before);
 	check(pin->expire_at == before ||
 	      (clock->confirmed && pin->expire_at >= clock->now + RETENTION_HOUR_S));
 	if (!version_is_made(v) && end == VERSION_REPLACED)
-		check(pin->expire_at == before && retired.pending_s == 0);
+		check(pin->expire_at == before && superseded.pending_s == 0);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
@@ -224,7 +224,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 	check_clear(&pin, &a);
 	check_keep(&pin, &v, &document);
 	if (!version_is_earlier(&v))
-		check_retire(&pin, &v, &head, &clock);
+		check_supersede(&pin, &v, &head, &clock);
 	check_sweep(&pin, &clock);
 
 	pin_deinit(&b);

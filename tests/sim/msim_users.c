@@ -399,9 +399,9 @@ void msim_remove(struct msim_member *member)
 	msim_counts.removals++;
 	msim_judge_removed(head->version);
 	for (MSIM_EACH(struct msim_pin, pin, present))
-		if (pin == head ||
-		    (strcmp(pin->version->name, head->version->name) == 0 &&
-		     heads_removal_retires(msim_stamps(head->version), msim_stamps(pin->version))))
+		if (pin == head || (strcmp(pin->version->name, head->version->name) == 0 &&
+				    heads_removal_supersedes(msim_stamps(head->version),
+							     msim_stamps(pin->version))))
 			msim_push(&retired, msim_retired(member, pin));
 	msim_write(member, retired, (struct msim_list){ 0 });
 }

@@ -261,8 +261,8 @@ static void pin_edit(struct msim_member *member, struct msim_copy *copy)
 		const enum heads_base base = pin == origin ? HEADS_REPLACED : HEADS_OTHER;
 
 		if (member->is_old ? pin == origin
-				   : heads_version_retires(&new->version->lineage,
-							   msim_stamps(pin->version), base))
+				   : heads_version_supersedes(&new->version->lineage,
+							      msim_stamps(pin->version), base))
 			msim_push(&adds, msim_retired(member, pin));
 	}
 	msim_write(member, adds, (struct msim_list){ 0 });
@@ -376,7 +376,8 @@ static void pin_merge(struct msim_member *member)
 	}
 	msim_judge_merge(&adds, &member->merge_inputs);
 	for (MSIM_EACH(struct msim_pin, pin, present))
-		if (heads_version_retires(&merge->lineage, msim_stamps(pin->version), HEADS_OTHER))
+		if (heads_version_supersedes(&merge->lineage, msim_stamps(pin->version),
+					     HEADS_OTHER))
 			msim_push(&adds, msim_retired(member, pin));
 	msim_write(member, adds, (struct msim_list){ 0 });
 }

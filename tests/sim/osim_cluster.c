@@ -586,7 +586,7 @@ void osim_change_pins(const struct version_pin *version)
 
 		if (pin->replaced_s ||
 		    !(removes ? role != HEADS_OTHER
-			      : heads_version_retires(stamps, &pin->lineage, role)))
+			      : heads_version_supersedes(stamps, &pin->lineage, role)))
 			continue;
 		pin->replaced_s = osim.now_ms / 1000;
 		pin->is_removed = removes && !version->moved;

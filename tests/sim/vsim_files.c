@@ -87,7 +87,7 @@ static struct vsim_value *make_present(const struct vsim_member *member, unsigne
 		assert_int_equal(0, version_info_clear(&value->pin));
 	if (!same || version_is_made(&same->info))
 		assert_int_equal(
-		    0, retention_mark(&value->pin, base ? &base->info : NULL, edit, &clock));
+		    0, retention_describe(&value->pin, base ? &base->info : NULL, edit, &clock));
 	return value;
 }
 
@@ -98,7 +98,7 @@ static struct vsim_value *make_earlier(const struct vsim_member *member,
 	const struct retention_clock clock = vsim_clock(member);
 	struct vsim_value *value = vsim_value_new(base->content, base);
 
-	assert_int_equal(0, retention_retire(&value->pin, end, edit, &clock));
+	assert_int_equal(0, retention_supersede(&value->pin, end, edit, &clock));
 	vsim_check_retention(member, base, value, NULL);
 	value->truth.earlier = true;
 	value->truth.removed = end == VERSION_REMOVED;

@@ -1,4 +1,4 @@
-/* Which pins are heads, which heads are one folder, and which pins a change retires. */
+/* Which pins are heads, which heads are one folder, and which pins a change supersedes. */
 #include "tests/lib/unit.h"
 
 #include <stdio.h>
@@ -116,12 +116,12 @@ TEST(many_unrelated_folders_are_all_heads)
 	free(heads);
 }
 
-TEST(a_version_retires_what_it_covers_and_a_base_that_cannot_be_merged)
+TEST(a_version_supersedes_what_it_covers_and_a_base_that_cannot_be_merged)
 {
 	static const struct {
 		const char *version, *pin;
 		enum heads_base base;
-		bool retires;
+		bool supersedes;
 	} cases[] = {
 		{ "a1 b2", "a1", HEADS_OTHER, true },     { "a1 b2", "a2", HEADS_OTHER, false },
 		{ "a1 b2", "a2", HEADS_REPLACED, false }, { "a1 b2", "a2", HEADS_ABANDONED, true },
@@ -134,8 +134,8 @@ TEST(a_version_retires_what_it_covers_and_a_base_that_cannot_be_merged)
 		struct lineage version = lineage_from("site", cases[i].version);
 		struct lineage pin = lineage_from("site", cases[i].pin);
 
-		assert_int_equal(cases[i].retires,
-				 heads_version_retires(&version, &pin, cases[i].base));
+		assert_int_equal(cases[i].supersedes,
+				 heads_version_supersedes(&version, &pin, cases[i].base));
 		lineage_deinit(&version);
 		lineage_deinit(&pin);
 	}

@@ -249,7 +249,7 @@ static void put_stamped(struct fix *f, unsigned number, unsigned origin, const c
 	assert_int_equal(0, version_info_write(&pin, &made));
 	assert_int_equal(0, lineage_write(&pin, &lineage));
 	if (end != VERSION_PRESENT)
-		assert_int_equal(0, retention_retire(&pin, end, NULL, &clock));
+		assert_int_equal(0, retention_supersede(&pin, end, NULL, &clock));
 	put_directly(f, &pin);
 	pin_deinit(&pin);
 	lineage_deinit(&lineage);

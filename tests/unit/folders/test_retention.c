@@ -70,7 +70,7 @@ static void create_at(struct folder *f, int64_t time)
 
 	f->clock.now = time;
 	pin_foreign(f);
-	assert_int_equal(0, retention_mark(&f->present, NULL, &first, &f->clock));
+	assert_int_equal(0, retention_describe(&f->present, NULL, &first, &f->clock));
 }
 
 static int64_t time_left(const struct folder *f)
@@ -90,10 +90,10 @@ static void assert_invariants(const struct folder *f, const struct pin *before,
 }
 
 /* These three return for how long the version stays that was present. */
-static int64_t retire(struct folder *f, enum version_end end, const struct retention_edit *edit)
+static int64_t supersede(struct folder *f, enum version_end end, const struct retention_edit *edit)
 {
 	assert_int_equal(0, pin_copy(&f->earlier, &f->present));
-	assert_int_equal(0, retention_retire(&f->earlier, end, edit, &f->clock));
+	assert_int_equal(0, retention_supersede(&f->earlier, end, edit, &f->clock));
 	assert_invariants(f, &f->present, &f->earlier, NULL);
 	assert_int_equal(end, info_of(&f->earlier).end);
 	assert_int_equal(f->clock.now, info_of(&f->earlier).replaced);
@@ -104,10 +104,10 @@ static int64_t retire(struct folder *f, enum version_end end, const struct reten
 static int64_t change(struct folder *f, struct retention_edit edit)
 {
 	const struct version_info before = info_of(&f->present);
-	const int64_t left = retire(f, VERSION_REPLACED, &edit);
+	const int64_t left = supersede(f, VERSION_REPLACED, &edit);
 
 	pin_foreign(f);
-	assert_int_equal(0, retention_mark(&f->present, &before, &edit, &f->clock));
+	assert_int_equal(0, retention_describe(&f->present, &before, &edit, &f->clock));
 	return left;
 }
 
@@ -160,9 +160,9 @@ FOLDER_TEST(a_version_that_returns_does_not_lose_its_days)
 FOLDER_TEST(the_last_state_of_a_name_stays_for_versions_days_however_new_it_is)
 {
 	create_at(f, TEN + MINUTE);
-	assert_int_equal(WEEK, retire(f, VERSION_REMOVED, NULL));
-	assert_int_equal(WEEK, retire(f, VERSION_MOVED, NULL));
-	assert_int_equal(WEEK, retire(f, VERSION_DISPLACED, NULL));
+	assert_int_equal(WEEK, supersede(f, VERSION_REMOVED, NULL));
+	assert_int_equal(WEEK, supersede(f, VERSION_MOVED, NULL));
+	assert_int_equal(WEEK, supersede(f, VERSION_DISPLACED, NULL));
 }
 
 FOLDER_TEST(the_state_before_a_shrink_by_more_than_a_tenth_stays_for_versions_days)
@@ -202,7 +202,7 @@ FOLDER_TEST(an_edit_gives_no_expiry_to_a_pin_of_another_program)
 
 		f->clock.confirmed = confirmed;
 		pin_foreign(f);
-		assert_int_equal(NO_END, retire(f, VERSION_MOVED, NULL));
+		assert_int_equal(NO_END, supersede(f, VERSION_MOVED, NULL));
 		assert_int_equal(NO_END, edit_at(f, TEN + WEEK, 1));
 		v = info_of(&f->earlier);
 		assert_int_equal(0, v.pending_s);
@@ -220,18 +220,18 @@ FOLDER_TEST(a_pin_that_pin_update_has_made_from_a_folder_gets_no_expiry_either)
 FOLDER_TEST(rm_keeps_a_pin_of_another_program_for_versions_days)
 {
 	pin_foreign(f);
-	assert_int_equal(WEEK, retire(f, VERSION_REMOVED, NULL));
+	assert_int_equal(WEEK, supersede(f, VERSION_REMOVED, NULL));
 	/* An import displaces the unmarked folders of the first release. */
-	assert_int_equal(WEEK, retire(f, VERSION_DISPLACED, NULL));
+	assert_int_equal(WEEK, supersede(f, VERSION_DISPLACED, NULL));
 }
 
 FOLDER_TEST(an_expiry_that_a_user_has_set_is_not_made_later)
 {
 	create_at(f, TEN + 1);
 	f->present.expire_at = f->clock.now + WEEK - 1;
-	assert_int_equal(WEEK - 1, retire(f, VERSION_REMOVED, NULL));
+	assert_int_equal(WEEK - 1, supersede(f, VERSION_REMOVED, NULL));
 	f->present.expire_at = f->clock.now + WEEK + 1;
-	assert_int_equal(WEEK, retire(f, VERSION_REMOVED, NULL));
+	assert_int_equal(WEEK, supersede(f, VERSION_REMOVED, NULL));
 	pin_foreign(f);
 	f->present.expire_at = f->clock.now + 100 * DAY;
 	assert_int_equal(100 * DAY, edit_at(f, f->clock.now, 1000));
@@ -241,7 +241,7 @@ FOLDER_TEST(the_largest_versions_days_gives_an_expiry_that_can_be_written)
 {
 	f->clock.days = INT32_MAX;
 	create_at(f, TEN);
-	retire(f, VERSION_REMOVED, NULL);
+	supersede(f, VERSION_REMOVED, NULL);
 	assert_int_equal(RFC3339_MAX, f->earlier.expire_at);
 }
 
@@ -275,7 +275,7 @@ FOLDER_TEST(a_laptop_with_a_wrong_clock_shortens_nothing)
 	create_at(f, TEN);
 	f->clock.confirmed = false;
 	f->clock.now = TEN - 365 * DAY;
-	assert_int_equal(NO_END, retire(f, VERSION_REMOVED, NULL));
+	assert_int_equal(NO_END, supersede(f, VERSION_REMOVED, NULL));
 	assert_int_equal(RETENTION_NOTHING, sweep_at(f, f->clock.now + HOUR, no_demand));
 	f->clock.confirmed = true;
 	assert_int_equal(RETENTION_DATE, sweep_at(f, TEN + DAY, no_demand));
@@ -309,7 +309,7 @@ FOLDER_TEST(a_peer_that_stays_alone_dates_versions_by_its_own_clock_in_the_end)
 	assert_int_equal(RETENTION_DATE, sweep_at(f, TEN + 2 + DAY, no_demand));
 	assert_int_equal(HOUR, time_left(f));
 	f->clock.now = TEN;
-	retire(f, VERSION_REMOVED, NULL);
+	supersede(f, VERSION_REMOVED, NULL);
 	assert_int_equal(RETENTION_NOTHING, sweep_at(f, TEN + 30 * DAY - 1, no_demand));
 	assert_int_equal(RETENTION_DATE, sweep_at(f, TEN + 30 * DAY, no_demand));
 	assert_int_equal(WEEK, time_left(f));
@@ -320,7 +320,7 @@ FOLDER_TEST(a_pending_expiry_does_not_make_that_of_a_user_later)
 	create_at(f, TEN);
 	f->present.expire_at = TEN + 2 * DAY;
 	f->clock.confirmed = false;
-	assert_int_equal(2 * DAY, retire(f, VERSION_REMOVED, NULL));
+	assert_int_equal(2 * DAY, supersede(f, VERSION_REMOVED, NULL));
 	f->clock.confirmed = true;
 	assert_int_equal(RETENTION_DATE, sweep_at(f, TEN + DAY, no_demand));
 	assert_int_equal(DAY, time_left(f));
@@ -363,7 +363,7 @@ FOLDER_TEST(lack_of_space_spares_the_newest_version_for_an_hour)
 	const struct retention_demand full = { .needed_since = INT64_MAX, .evict = 1 };
 
 	create_at(f, TEN);
-	retire(f, VERSION_REMOVED, NULL);
+	supersede(f, VERSION_REMOVED, NULL);
 	assert_int_equal(RETENTION_NOTHING, sweep_at(f, TEN + HOUR - 1, full));
 	assert_int_equal(RETENTION_EVICT, sweep_at(f, TEN + HOUR, full));
 	assert_int_equal(RETENTION_EVICTED_S, time_left(f));
@@ -439,7 +439,7 @@ FOLDER_TEST(a_member_that_is_cut_off_makes_room_with_versions_whose_expiry_is_pe
 
 	create_at(f, TEN);
 	f->clock.confirmed = false;
-	retire(f, VERSION_REMOVED, NULL);
+	supersede(f, VERSION_REMOVED, NULL);
 	assert_int_equal(RETENTION_NOTHING, sweep_at(f, TEN + HOUR - 1, full));
 	assert_int_equal(RETENTION_REMOVE, sweep_at(f, TEN + HOUR, full));
 }
@@ -491,7 +491,7 @@ static void assert_import(enum retention_import want, const struct pin *stored,
 FOLDER_TEST(a_folder_that_the_dump_lacks_becomes_an_earlier_version_and_earlier_ones_stay)
 {
 	create_at(f, TEN);
-	retire(f, VERSION_REMOVED, NULL);
+	supersede(f, VERSION_REMOVED, NULL);
 	assert_import(RETENTION_DISPLACED, &f->present, NULL, false);
 	assert_import(RETENTION_AS_STORED, &f->present, NULL, true);
 	assert_import(RETENTION_AS_STORED, &f->earlier, NULL, false);
@@ -502,7 +502,7 @@ FOLDER_TEST(a_folder_that_the_dump_lacks_becomes_an_earlier_version_and_earlier_
 FOLDER_TEST(the_present_version_of_a_dump_returns_unless_it_has_expired)
 {
 	create_at(f, TEN);
-	retire(f, VERSION_REMOVED, NULL);
+	supersede(f, VERSION_REMOVED, NULL);
 	assert_import(RETENTION_AS_DUMPED, &f->earlier, &f->present, false);
 	f->present.expire_at = TEN + 1;
 	assert_import(RETENTION_AS_DUMPED, &f->earlier, &f->present, true);
@@ -513,7 +513,7 @@ FOLDER_TEST(the_present_version_of_a_dump_returns_unless_it_has_expired)
 FOLDER_TEST(an_earlier_version_of_a_dump_does_not_bring_its_old_expiry)
 {
 	create_at(f, TEN - DAY);
-	retire(f, VERSION_REMOVED, NULL);
+	supersede(f, VERSION_REMOVED, NULL);
 	assert_import(RETENTION_DISPLACED, &f->present, &f->earlier, false);
 	assert_import(RETENTION_AS_STORED, &f->present, &f->earlier, true);
 	assert_import(RETENTION_AS_STORED, &f->earlier, &f->earlier, false);
@@ -544,23 +544,23 @@ static void assert_violates(const struct folder *f, int number, const struct pin
 	assert_int_equal(number, violated ? violated[0] - '0' : 0);
 }
 
-/* Retires the present version, and leaves the result in both pins of the folder. */
-static void retire_in_place(struct folder *f, enum version_end end)
+/* Supersedes the present version, and leaves the result in both pins of the folder. */
+static void supersede_in_place(struct folder *f, enum version_end end)
 {
-	retire(f, end, NULL);
+	supersede(f, end, NULL);
 	assert_int_equal(0, pin_copy(&f->present, &f->earlier));
 }
 
-FOLDER_TEST(the_check_detects_a_wrong_expiry_of_a_retired_version)
+FOLDER_TEST(the_check_detects_a_wrong_expiry_of_a_superseded_version)
 {
 	pin_foreign(f);
-	retire(f, VERSION_MOVED, NULL);
+	supersede(f, VERSION_MOVED, NULL);
 	f->earlier.expire_at = TEN + WEEK;
 	assert_violates(f, 1, &f->earlier, NULL);
 
 	create_at(f, TEN - 1);
 	f->clock.now = TEN;
-	retire(f, VERSION_REPLACED, &(struct retention_edit){ .size = 1000 });
+	supersede(f, VERSION_REPLACED, &(struct retention_edit){ .size = 1000 });
 	f->earlier.expire_at = TEN + WEEK - 1;
 	assert_violates(f, 2, &f->earlier, NULL);
 	f->earlier.expire_at = TEN + WEEK;
@@ -575,7 +575,7 @@ FOLDER_TEST(the_check_detects_a_pending_expiry_that_is_set_too_soon_or_too_short
 {
 	create_at(f, TEN);
 	f->clock.confirmed = false;
-	retire_in_place(f, VERSION_REMOVED);
+	supersede_in_place(f, VERSION_REMOVED);
 	assert_int_equal(0, retention_apply(&f->earlier, RETENTION_DATE, &f->clock));
 	assert_violates(f, 3, &f->earlier, &no_demand);
 	f->clock.confirmed = true;
@@ -588,7 +588,7 @@ FOLDER_TEST(the_check_detects_a_forbidden_extension_or_expiry)
 	const struct retention_demand needs = { .needed_since = TEN };
 
 	create_at(f, TEN);
-	retire_in_place(f, VERSION_REMOVED);
+	supersede_in_place(f, VERSION_REMOVED);
 	f->clock.now = f->earlier.expire_at++;
 	assert_violates(f, 7, &f->earlier, &no_demand);
 	f->clock.confirmed = false;
@@ -603,7 +603,7 @@ FOLDER_TEST(the_check_detects_a_forbidden_eviction)
 	const struct retention_demand needs = { .needed_since = TEN, .evict = 1 };
 
 	create_at(f, TEN);
-	retire_in_place(f, VERSION_REMOVED);
+	supersede_in_place(f, VERSION_REMOVED);
 	f->earlier.expire_at--;
 	assert_violates(f, 8, &f->earlier, &no_demand);
 	assert_violates(f, 8, NULL, &needs);
@@ -611,6 +611,6 @@ FOLDER_TEST(the_check_detects_a_forbidden_eviction)
 	assert_violates(f, 3, &f->earlier, &full);
 
 	pin_foreign(f);
-	retire_in_place(f, VERSION_MOVED);
+	supersede_in_place(f, VERSION_MOVED);
 	assert_violates(f, 8, NULL, &full);
 }

@@ -4,7 +4,7 @@
 #include "cluster/context/request.h"
 #include "cluster/journal/journal.h"
 #include "folders/merging/splits.h"
-#include "folders/versions/retire.h"
+#include "folders/versions/supersede.h"
 #include "folders/versions/versions.h"
 #include "tests/unit/folders/lineage_fixture.h"
 #include "tests/unit/folders/versions_fixture.h"
@@ -81,7 +81,7 @@ static void store(struct fix *f, unsigned base, unsigned number, const char *nam
 	store_as(f, change, number, name, seen);
 }
 
-/* A stamped pin arrives that retires nothing. @on: its holder; 0: all members. */
+/* A stamped pin arrives that supersedes nothing. @on: its holder; 0: all members. */
 static void arrive(struct fix *f, unsigned number, const char *name, const char *seen, unsigned on)
 {
 	struct cluster_request *rq = foreign_pin(name, number);
@@ -214,7 +214,7 @@ VERSIONS_TEST(a_version_whose_base_has_expired_takes_the_options_of_a_related_he
 	assert_int_equal(1, version(f, 3).pin.replication_max);
 }
 
-VERSIONS_TEST(a_removal_also_retires_the_pins_that_its_base_covers)
+VERSIONS_TEST(a_removal_also_supersedes_the_pins_that_its_base_covers)
 {
 	open_peer(f);
 	arrive(f, 1, "site", "a1 b2", 0);
@@ -282,9 +282,9 @@ VERSIONS_TEST(a_merge_of_two_names_gives_the_own_options_to_its_conflict_copy_to
 	assert_int_equal(1, version(f, 4).pin.replication_max);
 }
 
-VERSIONS_TEST(covered_pins_beyond_the_limit_of_a_request_are_retired_later)
+VERSIONS_TEST(covered_pins_beyond_the_limit_of_a_request_are_superseded_later)
 {
-	const unsigned n = RETIRE_PINS_MAX + 5;
+	const unsigned n = SUPERSEDE_PINS_MAX + 5;
 	const struct version_change removal = { .name = "site",
 						.base = version_cid(n),
 						.replaces = true };

@@ -1,14 +1,10 @@
 /*
- * Retires versions of the folders in files/. Retiring turns a present (current) version into an
- * earlier version, which normally expires. The functions do not write to the store themselves. They
- * add items to a request that changes the pinset (struct cluster_request), and each item changes
- * one pin.
+ * Supersedes versions of files/, and reads pins together with their version metadata. The functions
+ * do not write to the store themselves. They add items to a request that changes the pinset, and
+ * each item changes one pin.
  *
- * The module also reads pins together with their version metadata. A lineage is the version vector
- * in that metadata. versions.h defines the other terms.
- *
- * Private to folders/. Unless stated otherwise, call the functions from the callback that
- * adds the items to the request (change_plan.fill in pins/change.h). The request owns the added
+ * Private to folders/. Unless stated otherwise, call the functions from the callback that adds the
+ * items to the request (change_plan.fill in cluster/pins/change.h). The request owns the added
  * items.
  */
 #pragma once
@@ -17,15 +13,15 @@
 #include "folders/versions/retention.h"
 #include "types/lineage.h"
 
-/* A request stops retiring pins when it has reached this number of pins, or this total size of
+/* A request stops superseding pins when it has reached this number of pins, or this total size of
  * their lineages in bytes. If a pin is left out although a newer version includes all of its edits,
- * splits.c retires it later. */
-#define RETIRE_PINS_MAX 64
-#define RETIRE_BYTES_MAX (256 << 10)
-/* Maximum number of items that retiring adds to a request. Each retired pin needs one item.
- * retire_keep_suffix may add a second one, so that files/ does not show an older pin under the name
- * of the retired pin. */
-#define RETIRE_ITEMS_MAX (2 * RETIRE_PINS_MAX)
+ * splits.c supersedes it later. */
+#define SUPERSEDE_PINS_MAX 64
+#define SUPERSEDE_BYTES_MAX (256 << 10)
+/* Maximum number of items that superseding adds to a request. Each superseded pin needs one item.
+ * supersede_keep_suffix may add a second one, so that files/ does not show an older pin under the
+ * name of the superseded pin. */
+#define SUPERSEDE_ITEMS_MAX (2 * SUPERSEDE_PINS_MAX)
 
 /* The result of looking up a CID: the pin and its decoded version metadata. The CID of @pin is
  * undefined if no pin was found. */
@@ -70,25 +66,25 @@ static inline bool found_has_name(const struct found *found, const char *name)
 	return pin_text_compare(&found->pin.name, &(struct pin_text){ name, strlen(name) }) == 0;
 }
 
-/* The context for retiring pins in one request. The caller sets the four pointers, and zeroes the
- * rest. */
-struct retiring {
+/* The context for superseding pins in one request. The caller sets the four pointers, and zeroes
+ * the rest. */
+struct superseding {
 	struct cluster_request *rq;
 	const struct store_txn *txn;
 	const struct retention_clock *clock;
 	struct err *e;
-	/* The number of pins retired so far, and the total size of their lineages. */
+	/* The number of pins superseded so far, and the total size of their lineages. */
 	size_t pins, bytes;
-	/* A pin was not retired because of RETIRE_PINS_MAX or RETIRE_BYTES_MAX. */
+	/* A pin was not superseded because of SUPERSEDE_PINS_MAX or SUPERSEDE_BYTES_MAX. */
 	bool has_left_out;
 };
 
 /* Adds an item that makes @pin an earlier version, unless the request already has an item for the
- * pin or has reached its limits. @end is the reason for retiring the pin. If it is
+ * pin or has reached its limits. @end is the reason for superseding the pin. If it is
  * VERSION_REPLACED, @edit describes the new version; otherwise @edit must be NULL. Returns 0 or
  * -ENOMEM. */
-int retire_pin(struct retiring *retiring, const struct found *pin, enum version_end end,
-	       const struct retention_edit *edit);
+int supersede_pin(struct superseding *superseding, const struct found *pin, enum version_end end,
+		  const struct retention_edit *edit);
 
 /*
  * Keeps a removed or renamed @name from reappearing with older content. If several present pins are
@@ -103,16 +99,16 @@ int retire_pin(struct retiring *retiring, const struct found *pin, enum version_
  * if its lineage shares a writer with the lineage of the newest pin, or with @renamed. Returns 0 or
  * a negative errno.
  */
-int retire_keep_suffix(struct retiring *retiring, const struct pin_text *name,
-		       const struct lineage *renamed);
+int supersede_keep_suffix(struct superseding *superseding, const struct pin_text *name,
+			  const struct lineage *renamed);
 
-/* A superseded pin: the present version @successor includes all edits of the pin @cid. */
+/* A covered pin: the present version @successor includes all edits of the pin @cid. */
 struct covered_pin {
 	struct cid cid, successor;
 };
 
-/* Creates a request that retires the @n @pins. The request checks each pin again within its
- * transaction, and skips a pin that is no longer superseded. @n is at most RETIRE_PINS_MAX. Call it
+/* Creates a request that supersedes the @n @pins. The request checks each pin again within its
+ * transaction, and skips a pin that is no longer covered. @n is at most SUPERSEDE_PINS_MAX. Call it
  * on the loop's thread. Returns NULL if out of memory. */
-struct cluster_request *retire_covered_new(const struct covered_pin *pins, size_t n,
-					   const struct retention_clock *clock);
+struct cluster_request *supersede_covered_new(const struct covered_pin *pins, size_t n,
+					      const struct retention_clock *clock);

@@ -1,4 +1,4 @@
-#include "folders/versions/retire.h"
+#include "folders/versions/supersede.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -71,29 +71,29 @@ static const struct pin *find_item(const struct cluster_request *rq, const struc
 	return NULL;
 }
 
-int retire_pin(struct retiring *retiring, const struct found *pin, enum version_end end,
-	       const struct retention_edit *edit)
+int supersede_pin(struct superseding *superseding, const struct found *pin, enum version_end end,
+		  const struct retention_edit *edit)
 {
 	const struct pin_meta *lineage = pin_find_metadata(&pin->pin, VERSION_LINEAGE_KEY);
 	struct cluster_item *item;
 	int r;
 
-	if (find_item(retiring->rq, &pin->pin.cid))
+	if (find_item(superseding->rq, &pin->pin.cid))
 		return 0;
-	if (retiring->pins == RETIRE_PINS_MAX || retiring->bytes >= RETIRE_BYTES_MAX) {
-		retiring->has_left_out = true;
+	if (superseding->pins == SUPERSEDE_PINS_MAX || superseding->bytes >= SUPERSEDE_BYTES_MAX) {
+		superseding->has_left_out = true;
 		return 0;
 	}
-	retiring->pins++;
-	retiring->bytes += lineage ? lineage->value.n : 0;
-	item = &retiring->rq->items[retiring->rq->n_items++];
+	superseding->pins++;
+	superseding->bytes += lineage ? lineage->value.n : 0;
+	item = &superseding->rq->items[superseding->rq->n_items++];
 	item->as_it_was = true;
 	r = pin_copy(&item->pin, &pin->pin);
-	return r < 0 ? r : retention_retire(&item->pin, end, edit, retiring->clock);
+	return r < 0 ? r : retention_supersede(&item->pin, end, edit, superseding->clock);
 }
 
-/* Returns the pin that would take over @name because the request retires or renames all newer pins,
- * or NULL. *ret_leaving then gets the new value of the newest pin. Marks the leaving pins as
+/* Returns the pin that would take over @name because the request supersedes or renames all newer
+ * pins, or NULL. *ret_leaving then gets the new value of the newest pin. Marks the leaving pins as
  * earlier versions in @history. */
 static const struct history_entry *find_next_in_name(const struct cluster_request *rq,
 						     const struct pin_text *name,
@@ -122,7 +122,7 @@ static const struct history_entry *find_next_in_name(const struct cluster_reques
 
 /* Adds an item that makes the pin @cid keep its suffix, unless that pin is related to the pin
  * @leaving or to the version @renamed. */
-static int suffix_if_unrelated(struct retiring *retiring, const struct cid *cid,
+static int suffix_if_unrelated(struct superseding *superseding, const struct cid *cid,
 			       const struct pin *leaving, const struct lineage *renamed)
 {
 	struct lineage leaving_lineage = { 0 };
@@ -134,13 +134,13 @@ static int suffix_if_unrelated(struct retiring *retiring, const struct cid *cid,
 	r = lineage_read(leaving, &leaving_lineage);
 	if (r < 0)
 		goto out;
-	r = found_read(retiring->txn, cid, &next, retiring->e);
+	r = found_read(superseding->txn, cid, &next, superseding->e);
 	if (r < 0 || !found_exists(&next))
 		goto out;
 	if (lineage_related(renamed, &next.lineage) ||
 	    lineage_related(&leaving_lineage, &next.lineage))
 		goto out;
-	item = &retiring->rq->items[retiring->rq->n_items++];
+	item = &superseding->rq->items[superseding->rq->n_items++];
 	item->as_it_was = true;
 	next.info.suffixed = true;
 	r = pin_copy(&item->pin, &next.pin);
@@ -152,20 +152,20 @@ out:
 	return r;
 }
 
-int retire_keep_suffix(struct retiring *retiring, const struct pin_text *name,
-		       const struct lineage *renamed)
+int supersede_keep_suffix(struct superseding *superseding, const struct pin_text *name,
+			  const struct lineage *renamed)
 {
 	const struct history_entry *next = NULL;
 	const struct pin *leaving = NULL;
 	struct history history = { 0 };
 	struct cid cid;
-	int r = history_read_name(retiring->txn, name->p, name->n, &history);
+	int r = history_read_name(superseding->txn, name->p, name->n, &history);
 
 	if (r == 0)
-		next = find_next_in_name(retiring->rq, name, &history, &leaving);
+		next = find_next_in_name(superseding->rq, name, &history, &leaving);
 	if (next && !next->suffixed) {
 		history_cid(&history, next, &cid);
-		r = suffix_if_unrelated(retiring, &cid, leaving, renamed);
+		r = suffix_if_unrelated(superseding, &cid, leaving, renamed);
 	}
 	history_deinit(&history);
 	return r;
@@ -173,7 +173,7 @@ int retire_keep_suffix(struct retiring *retiring, const struct pin_text *name,
 
 /* ---- covered pins ---- */
 
-/* The plan of a request from retire_covered_new. */
+/* The plan of a request from supersede_covered_new. */
 struct covered_pins {
 	struct change_plan plan;
 	struct retention_clock clock;
@@ -186,22 +186,22 @@ static bool is_present_and_stamped(const struct found *found)
 	return found_is_present(found) && !lineage_is_empty(&found->lineage);
 }
 
-/* Retires @pin if it and @successor are still present, and @successor still supersedes it. */
-static int retire_if_covered(struct retiring *retiring, const struct found *pin,
-			     const struct found *successor)
+/* Supersedes @pin if it and @successor are still present, and @successor still covers it. */
+static int supersede_if_covered(struct superseding *superseding, const struct found *pin,
+				const struct found *successor)
 {
 	const struct retention_edit edit = { .size = successor->info.size };
-	const size_t before = retiring->pins;
+	const size_t before = superseding->pins;
 	int r;
 
 	if (!is_present_and_stamped(pin) || !is_present_and_stamped(successor) ||
 	    !lineage_supersedes(&successor->lineage, &pin->lineage))
 		return 0;
 	if (found_has_name(pin, successor->lineage.name))
-		return retire_pin(retiring, pin, VERSION_REPLACED, &edit);
-	r = retire_pin(retiring, pin, VERSION_MOVED, NULL);
-	if (r == 0 && retiring->pins > before)
-		r = retire_keep_suffix(retiring, &pin->pin.name, &successor->lineage);
+		return supersede_pin(superseding, pin, VERSION_REPLACED, &edit);
+	r = supersede_pin(superseding, pin, VERSION_MOVED, NULL);
+	if (r == 0 && superseding->pins > before)
+		r = supersede_keep_suffix(superseding, &pin->pin.name, &successor->lineage);
 	return r;
 }
 
@@ -209,7 +209,7 @@ static int covered_fill(struct change_plan *plan, struct cluster_request *rq,
 			const struct store_txn *txn, struct err *e)
 {
 	const struct covered_pins *covered = container_of(plan, struct covered_pins, plan);
-	struct retiring retiring = { .rq = rq, .txn = txn, .clock = &covered->clock, .e = e };
+	struct superseding superseding = { .rq = rq, .txn = txn, .clock = &covered->clock, .e = e };
 	struct found pin, successor;
 	int r = 0;
 
@@ -220,15 +220,15 @@ static int covered_fill(struct change_plan *plan, struct cluster_request *rq,
 		if (r == 0)
 			r = found_read(txn, &covered->pins[i].successor, &successor, e);
 		if (r == 0)
-			r = retire_if_covered(&retiring, &pin, &successor);
+			r = supersede_if_covered(&superseding, &pin, &successor);
 	}
 	found_deinit(&pin);
 	found_deinit(&successor);
 	return r;
 }
 
-struct cluster_request *retire_covered_new(const struct covered_pin *pins, size_t n,
-					   const struct retention_clock *clock)
+struct cluster_request *supersede_covered_new(const struct covered_pin *pins, size_t n,
+					      const struct retention_clock *clock)
 {
 	struct covered_pins *covered = calloc(1, sizeof(*covered) + n * sizeof(*pins));
 	struct cluster_request *rq;
