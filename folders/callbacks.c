@@ -119,7 +119,7 @@ static int pin(void *arg, const struct version_pin *version, struct err *e)
 	struct err unsafe;
 
 	if (!cid_defined(version->cid) && !version->replaces)
-		return 0; /* the name never was a pin, or another member has changed it */
+		return 0; /* The removed name never was a pin, or another member has changed it. */
 	cid_copy(&change.cid, version->cid);
 	cid_copy(&change.base, version->base);
 	cid_copy(&change.source, version->source);

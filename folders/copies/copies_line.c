@@ -10,7 +10,7 @@
 #include "util/spelling.h"
 
 #define FOLDER_PREFIX "files/"
-#define SHOWN_BYTES_MAX 40 /* A message repeats so much of a wrong word. */
+#define SHOWN_BYTES_MAX 40 /* how much of an invalid word a message quotes */
 #define EXAMPLE "write a number or \"all\", and then the name of a folder, such as \"2 photos\""
 
 struct span {
@@ -72,7 +72,7 @@ static int parse_number(struct span word, int32_t *ret, struct err *e)
 	return 0;
 }
 
-/* The name may also be a path, as a shell completes it. */
+/* Also accepts a path such as "files/photos/", as the completion of a shell writes it. */
 static int parse_name(struct span name, char ret[NAME_FOLDER_MAX + 1], struct err *e)
 {
 	const struct span inner = without_prefix(name, FOLDER_PREFIX);

@@ -28,7 +28,8 @@
 #define STATE_BYTES_MAX (1u << 20)
 #define DEFAULT_KEY "default_copies"
 #define COMMANDS_MAX COPIES_LINES_MAX /* A further command replaces the oldest one. */
-/* A member that was away for longer no longer counts as one. */
+/* How long a command is remembered. A peer that was offline for longer no longer counts as a
+ * member. */
 #define COMMAND_S (SEEN_DAYS * 24 * 3600LL)
 #define RETRY_MS 10000
 
@@ -42,17 +43,17 @@ struct setting {
 struct command {
 	char name[NAME_FOLDER_MAX + 1];
 	struct setting setting;
-	bool had_pin; /* The command ends with the folder, but not before that was stored. */
+	bool had_pin; /* The folder has had a pin, so the command ends when that is gone. */
 };
 
 /* The loop's thread changes the first two members under folders.lock. */
 struct folder_copies {
-	struct setting fallback; /* This is the default for new folders. */
+	struct setting fallback; /* the default for new folders */
 	struct buf commands;     /* struct command, the oldest first */
 	/* The default was set while the peer was alone, so it ends if the peer joins a cluster. */
 	bool is_provisional;
 
-	uint64_t revision; /* The commands were compared with the pinset at this revision. */
+	uint64_t revision; /* the revision of the pinset with which the commands were compared */
 	bool is_repeating;
 	int64_t retry_ms;
 };
@@ -140,7 +141,9 @@ static void set_default(struct folders *folders, struct setting setting, bool is
 	folders->folder_copies->is_provisional = is_provisional;
 }
 
-/* A newcomer takes the settings of the cluster. Its commands may name folders of the cluster. */
+/* Ends the provisional state once this peer has met a cluster. A newcomer drops its default, and
+ * adopts the cluster's. It also drops its commands, whose names may now mean folders of the
+ * cluster. */
 static void end_provisional(struct folders *folders)
 {
 	struct folder_copies *copies = folders->folder_copies;
@@ -184,7 +187,8 @@ void folder_copies_note_ping(struct folders *folders, const struct metric *ping)
 	heard = setting_of(json_object_get(doc, DEFAULT_KEY));
 	json_decref(doc);
 	end_provisional(folders);
-	/* The larger number decides a tie. Without its sign, COPIES_ALL is the largest one. */
+	/* If the times are equal, the larger number wins. As an unsigned number, COPIES_ALL is the
+	 * largest. */
 	if (copies->is_provisional || heard.time_s < copies->fallback.time_s ||
 	    (heard.time_s == copies->fallback.time_s &&
 	     (uint32_t)heard.copies <= (uint32_t)copies->fallback.copies))
@@ -244,7 +248,7 @@ static int remember(struct folders *folders, const struct command *command)
 
 /* ---- pins ---- */
 
-/* Reads the pin that has the name in files/. It does not exist if there is none. */
+/* Reads the pin that files/ lists as @shown. If there is none, found_exists(@ret) is false. */
 static int read_present(const struct store_txn *txn, const char *shown, struct found *ret,
 			struct err *e)
 {
@@ -260,8 +264,9 @@ static int read_present(const struct store_txn *txn, const char *shown, struct f
 	return r < 0 ? r : found_read(txn, &cid, ret, e);
 }
 
-/* Makes @item the pin @from with this number of copies, on as many members as there are. Members
- * that lose their place keep their copy until the others have theirs (replicas/handover.c). */
+/* Sets @item to the pin @from with the number of copies in @setting, and allocates as many members
+ * as are available. A member that is no longer allocated keeps its copy until the others have
+ * theirs (cluster/replicas/handover.c). */
 static int place(struct cluster_request *rq, const struct pin *from, struct setting setting,
 		 struct cluster_item *item, struct err *e)
 {
@@ -312,7 +317,7 @@ int folder_copies_apply(struct folders *folders, struct cluster_request *rq,
 struct order {
 	struct command command; /* Its name is empty for the default. */
 	bool is_unstored;
-	bool lasts; /* It is to be remembered, which is not so for a pin that was made by hand. */
+	bool lasts; /* The command is remembered, unless the pin was made by hand. */
 };
 
 struct copies_change {
@@ -323,7 +328,8 @@ struct copies_change {
 	struct order orders[];
 };
 
-/* A member that holds the pin counts, even if it takes no new ones. */
+/* Checks that enough members can hold @pin. A member that holds it already counts, even if that
+ * member accepts no new pins. */
 static int check_members(const struct candidates_view *view, const struct command *command,
 			 const struct pin *pin, struct err *e)
 {
@@ -387,7 +393,8 @@ static int fill(struct change_plan *plan, struct cluster_request *rq, const stru
 		if (r < 0 || !found_exists(&present) ||
 		    (change->repeats && !lacks_command(&present, &order->command)))
 			continue;
-		/* As for any change of options, the time advances, and the pin stays the newest. */
+		/* Advance the timestamp, as any change of options does. The pin thus stays the
+		 * newest of its name. */
 		if (present.pin.timestamp < clock_now_s())
 			present.pin.timestamp = clock_now_s();
 		else if (present.pin.timestamp < RFC3339_MAX)
@@ -432,7 +439,7 @@ static int succeeded(struct change_plan *plan, struct cluster_request *rq)
 			setting->time_s = state->fallback.time_s + 1;
 		set_default(folders, *setting, state->is_provisional);
 		if (cluster->members)
-			members_publish_disk(cluster->members); /* The ping follows. */
+			members_publish_disk(cluster->members); /* also sends a ping */
 	}
 	state->revision = 0;
 	return r < 0 ? err_sys(&rq->error, r, "cannot note the number of copies")

@@ -1,7 +1,7 @@
 /*
  * A step reads some notes (collect), asks the holders of the present versions that are allocated
- * elsewhere, and moves the notes that are not needed to the list of unpins (end_notes). That batch
- * decides again, since the pinset can change meanwhile.
+ * elsewhere, and moves the notes that are not needed to the list of unpins (end_notes). end_notes
+ * checks each note again in its transaction, because the pinset can change meanwhile.
  */
 #include "folders/copies/last_copy.h"
 
@@ -24,27 +24,28 @@
 #include "util/log.h"
 
 #define NOTES_AT_ONCE 256
-#define ROWS_AT_ONCE 4096 /* pins that a step reads for their names */
-#define ASK_MS 3000       /* between two questions to the holders */
+#define ROWS_AT_ONCE 4096 /* the most pins of histories that one step reads */
+#define ASK_MS 3000       /* the least time between two questions to the holders */
 
+/* A note whose version may be unpinned. */
 struct ending {
 	struct note note;
-	const struct confirm *question; /* about the present version; NULL: none is needed */
+	const struct confirm *question; /* whether holders have the present version, or NULL */
 };
 
 struct last_copy {
 	struct folders *folders;
 	struct note_place place;
 	int64_t started_ms, next_ask_ms;
-	int64_t awaited_move; /* at the start of the step */
+	int64_t awaited_move; /* sweep_awaited_move at the start of the step */
 	bool running, again;
-	struct ending *endings; /* NOTES_AT_ONCE during a step */
+	struct ending *endings; /* has room for NOTES_AT_ONCE during a step */
 	size_t n;
 	struct confirms questions;
 	struct tracker_batch batch;
 };
 
-/* The history of the name of one note after the other. */
+/* Caches the history of the last name, because consecutive notes often have the same name. */
 struct reading {
 	struct history history;
 	char folder[NAME_FOLDER_MAX + 1];
@@ -112,7 +113,7 @@ static int end_notes(struct store_txn *txn, struct tracker_batch *batch)
 		if (r == 0 && (fate == HISTORY_UNPIN || (fate == HISTORY_HAND_OVER &&
 							 is_handed_over(ending, &reading.history))))
 			r = notes_unpin(txn, &ending->note, clock_now_ns() + UNPIN_DELAY_NS);
-		r = r == -ENOENT ? 0 : r; /* a user has released it */
+		r = r == -ENOENT ? 0 : r; /* A user has released the version meanwhile. */
 	}
 	history_deinit(&reading.history);
 	return r;
@@ -163,7 +164,8 @@ static void on_answered(void *arg)
 	tracker_submit(last_copy->folders->cluster->tracker, &last_copy->batch);
 }
 
-/* Adds the question whether the holders have the present version. NULL: not now. */
+/* Adds the question whether the holders have the present version. Returns NULL if it cannot be
+ * asked in this step. */
 static const struct confirm *add_question(struct last_copy *last_copy, const struct store_txn *txn,
 					  const struct history *history)
 {
@@ -183,7 +185,8 @@ static const struct confirm *add_question(struct last_copy *last_copy, const str
 	return question;
 }
 
-/* Changes on this disk take their unchanged files from the version that they were made to. */
+/* Removes the bases of unstored changes from the endings, because these changes take their
+ * unmodified files from their base. */
 static void spare_bases(struct last_copy *last_copy)
 {
 	struct buf bases = BUF_INIT(0);
@@ -246,7 +249,7 @@ void last_copy_tick(struct folders *folders)
 	if (has_all_names(txn))
 		collect(last_copy, txn);
 	store_read_end(txn);
-	/* The changes that this peer lacks can bring the name back. */
+	/* If this peer is behind, a change that it has not received yet may restore the name. */
 	if (last_copy->n > 0 &&
 	    cluster_is_behind(cluster, clock_mono_ms() - last_copy->started_ms < TRACKER_BEHIND_MS))
 		last_copy->n = 0;

@@ -1,7 +1,7 @@
 /*
- * A step reads some notes (collect), asks the members that are up and are to hold their versions,
- * and deletes the notes that have ended. A version that was made while no other member was up has
- * no other allocations: the step gives it some as soon as it can.
+ * A step reads some notes (collect), asks the live holders of these versions, and deletes the notes
+ * that are no longer needed. A version that was made while no other member was up is allocated only
+ * to this peer, so the step allocates further peers as soon as it can.
  */
 #include "folders/copies/unshared.h"
 
@@ -37,7 +37,8 @@ struct unshared {
 	struct tracker_batch batch;
 };
 
-/* Reads the pin of a note. -ENOENT: it is no present version of that name for several members. */
+/* Reads the pin of @note. Returns -ENOENT unless the pin is a present version, still has the note's
+ * name, and may have several copies. */
 static int read_pin(const struct store_txn *txn, const struct note *note, struct pin *ret)
 {
 	char folder[NAME_FOLDER_MAX + 1];
@@ -111,7 +112,9 @@ static void on_added(struct tracker_batch *batch, int status)
 	work_end(folders->cluster);
 }
 
-/* If this peer is no holder, the version does not count as stored before another member has it. */
+/* Returns whether the version @cid needs a note, and then fills @ret. A version that is not
+ * allocated to this peer needs none, because it counts as stored only when another member has it.
+ */
 static bool needs_note(struct cluster *cluster, const struct cid *cid, struct note *ret)
 {
 	struct store_txn *txn;
@@ -228,7 +231,8 @@ static void add_to_allocate(struct unshared *unshared, const struct cid *cid,
 		cid_copy(&(*rq)->items[(*rq)->n_items++].pin.cid, cid);
 }
 
-/* Asks those of the members @up that are to hold the pin. */
+/* Adds a question to those of the members @up that are to hold @pin. If there are none, and the pin
+ * needs more copies, adds it to the request *allocate. */
 static void add_question(struct unshared *unshared, const struct note *note, const struct pin *pin,
 			 const struct buf *up, struct cluster_request **allocate)
 {

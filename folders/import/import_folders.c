@@ -1,11 +1,12 @@
 /*
- * An import never destroys a folder of files/. A dump has no content, so it could not bring back
- * what was written since it was made. Before the import is committed, the dump is therefore
+ * An import never destroys a folder of files/. A dump has no content, so it could not restore the
+ * files that were written after the dump. Before the import is committed, the dump is therefore
  * compared with the pinset, and the versions that it would remove are added to it
  * (retention_import). The pinset and the data folder alone decide, so nothing waits for Kubo.
  *
- * The first release with files/ did not mark its pins. One of them counts as a folder if its name
- * has earlier versions, or if the audit of this peer shows that files/ has stored it.
+ * The first release with files/ wrote no version metadata to its pins. Such a pin counts as a
+ * folder if its name has earlier versions, or if this peer's audit log shows that files/ has stored
+ * it.
  */
 #include "folders/import/import_folders.h"
 
@@ -32,7 +33,7 @@ struct folder_scan {
 	struct import *import;
 	bool merges;
 	struct cid_set names;  /* the names of folders, as name_key hashes them */
-	struct cid_set wanted; /* unmarked pins that are folders, or that unstored changes need */
+	struct cid_set wanted; /* folders without metadata, and the bases of unstored changes */
 	struct pin stored, dumped;
 	struct buf additions; /* struct addition, each followed by its CID */
 	bool adds;
@@ -194,7 +195,8 @@ static int find_folders(struct folder_scan *scan)
 	       !stamped_set_is_empty(&scan->rollbacks.stored);
 }
 
-/* files/ writes CIDs of version 1 and dag-pb. */
+/* Returns whether @pin is a version of a folder. A pin without metadata counts if it has the name
+ * of a folder, and the kind of CID that files/ writes: version 1 with dag-pb. */
 static bool is_folder(const struct folder_scan *scan, const struct pin *pin,
 		      const struct version_info *version)
 {

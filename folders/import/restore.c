@@ -10,7 +10,7 @@ static bool has_successor(const struct restore *restore)
 	return false;
 }
 
-/* Whether @stored is a version of the folder with edits that the dump does not know. */
+/* Returns whether @stored is a version of the folder with edits that no version in the dump has. */
 static bool is_undone(const struct restore *restore, const struct lineage *stored)
 {
 	if (!lineage_related(restore->pin, stored) || lineage_covers(restore->pin, stored))
@@ -21,7 +21,7 @@ static bool is_undone(const struct restore *restore, const struct lineage *store
 	return true;
 }
 
-/* The present pin of the pinset that has the same CID and name, or NULL. */
+/* Returns the present pin of the pinset that has the CID and name of the imported pin, or NULL. */
 static const struct lineage *find_twin(const struct restore *restore)
 {
 	for (size_t i = 0; i < restore->stored.n; i++) {
@@ -45,8 +45,8 @@ static uint64_t given_bits(void *arg)
 	return *(const uint64_t *)arg;
 }
 
-/* Turns @seen, which includes the pin and all undone versions, into the lineage of the restore. Its
- * writer is new, and so needs no record on disk. */
+/* Turns @seen, which includes the pin and all undone versions, into the lineage of the restore. The
+ * restore has a new writer, which therefore needs no record on disk. */
 static int stamp_restore(const struct restore *restore, struct lineage *seen)
 {
 	uint64_t bits = restore->random_bits;

@@ -1,10 +1,6 @@
 /*
  * Decides whether an imported pin needs a new lineage. See docs/merging.md.
  *
- * Each version of a folder in files/ is a pin. The pin's lineage is a version vector that says
- * which other versions it includes (types/lineage.h). Peers compare lineages when they merge
- * versions of a folder, and a version covers every version that it includes.
- *
  * An import can roll a folder back, by restoring an old version. With its old lineage, the restored
  * version would lose against the newer ones in the next merge, which would undo the rollback. So
  * the restored pin gets a new lineage, which also includes those newer versions.
@@ -33,9 +29,8 @@ struct restore {
 	const struct lineage *pin;
 	struct restore_versions dumped, stored; /* the versions in the dump, and in the pinset */
 	int64_t now_s;                          /* the current Unix time */
-	/* Random bits for the ID of a new writer. A writer is an ID under which a peer makes
-	 * versions (types/stamp.h), and a version vector has one entry for each writer. The new
-	 * lineage records the rollback under a new writer. */
+	/* Random bits for the ID of a new writer. The new lineage records the rollback under that
+	 * writer. */
 	uint64_t random_bits;
 	const char *host; /* the name of this peer */
 };

@@ -23,7 +23,7 @@ void rollbacks_deinit(struct rollbacks *rollbacks)
 	buf_deinit(&rollbacks->pins);
 }
 
-/* A pin that was made after the dump was opened stays, so the import does not undo it. */
+/* A pin that was made after the dump was opened is preserved, so the import cannot roll it back. */
 int rollbacks_note_stored(struct rollbacks *rollbacks, const struct pin_row *row,
 			  const struct pin *pin)
 {

@@ -1,11 +1,8 @@
 /*
- * A set of stamped pins: versions of folders in files/ that have a lineage (a version vector, see
- * types/lineage.h). A lineage lists writers, the IDs under which peers have made the folder's
- * versions (types/stamp.h). Versions of one folder have writers in common, so the set uses the
- * writers as its index to find the other versions of a folder.
+ * A set of stamped pins. Versions of one folder have writers in common, so the set uses the writers
+ * as its index to find the other versions of a folder.
  *
- * A version is either current or earlier. An earlier version is one that is still pinned although
- * it has been replaced or removed. For each pin, the set stores only a copy of the lineage and
+ * For each pin, the set stores only a copy of the lineage and
  * whether the version is current.
  *
  * One thread at a time uses a set.

@@ -22,34 +22,37 @@
 #include "util/log.h"
 
 #define STATE_FILE "membership"
-#define STATE_BYTES_MAX (64u << 20) /* It lists the renamed folders. */
+#define STATE_BYTES_MAX (64u << 20) /* The file lists all renamed folders. */
 #define FINGERPRINT_LEN 16
 
-/* After a connection or a step of joining, the next steps do not wait for the tick. */
+/* After a new connection or a step of joining, the next steps run every POLL_MS for POLLING_MS, so
+ * that they need not wait for the tick. */
 #define POLL_MS 50
 #define POLLING_MS 5000
-/* Within this time, the ping of a connected peer arrives, and running peers with known addresses
- * are connected. */
+/* The time that is allowed for the ping of a connected peer to arrive, and for connecting to the
+ * running peers whose addresses are known. */
 #define MEETING_MS timer_ms("join_meeting", 3000)
-/* If nothing arrives from connected members for this time, joining continues with what is here. */
+/* If the pinset does not change for this long while members are connected, joining continues with
+ * the pins that have arrived. */
 #define STALLED_MS timer_ms("join_stalled", 30000)
-/* A peer that is found within this time after the first start with a secret had it before. */
+/* If this peer finds another one within this time after its first start with a secret, the other
+ * peer is assumed to have had the secret first. */
 #define FOUND_AT_ONCE_S 10
 
 struct newcomer_steps {
-	struct newcomer_claim *claim; /* It belongs to members/newcomer.c. */
+	struct newcomer_claim *claim; /* owned by cluster/members/newcomer.c */
 	atomic_bool pauses_files;
-	char fingerprint[FINGERPRINT_LEN + 1]; /* It identifies the cluster of the state. */
+	char fingerprint[FINGERPRINT_LEN + 1]; /* identifies the cluster's secret */
 	struct own_names *names;
 	uv_timer_t *poll; /* NULL: the peer is offline, or is closing. */
 
-	/* These are times of the loop. */
+	/* These three times are values of uv_now. */
 	uint64_t poll_until_ms;
-	uint64_t met_ms;      /* Peers have been connected since then; 0: none is. */
-	uint64_t progress_ms; /* Joining has made progress at that time, or has ended. */
+	uint64_t met_ms;      /* since when peers have been connected; 0 if none is */
+	uint64_t progress_ms; /* when joining last made progress, or ended */
 
-	uint64_t revision; /* The pinset had this one at @progress_ms. */
-	bool is_fitting;   /* The pins of the cluster have arrived. */
+	uint64_t revision; /* the revision of the pinset at @progress_ms */
+	bool is_fitting;   /* The cluster's pins have arrived, and own_names_fit has begun. */
 };
 
 /* ---- the state ---- */
@@ -101,7 +104,8 @@ static void enter(struct folders *folders, enum newcomer_state state)
 	set_role(folders);
 }
 
-/* Enters a state while the peer runs. The history is announced if it was withheld until now. */
+/* Enters @state while the peer runs, and saves it. If the new state no longer withholds this peer's
+ * changes of the pinset, they are announced. */
 static void advance(struct folders *folders, enum newcomer_state state)
 {
 	struct cluster *cluster = folders->cluster;
@@ -116,7 +120,7 @@ static void advance(struct folders *folders, enum newcomer_state state)
 /* ---- meeting the first member ---- */
 
 struct meeting {
-	size_t connected; /* This counts all peers, including non-members. */
+	size_t connected; /* the number of connected peers, including non-members */
 	struct buf members;
 };
 
@@ -136,7 +140,8 @@ static bool note_member(void *arg, const struct member *member)
 	return true;
 }
 
-/* The caller frees the members. In raft mode, they are only those of the peerset. */
+/* Returns the connected peers. The caller frees meeting.members. In raft mode, only the members of
+ * the peerset count. */
 static struct meeting find_connected(struct cluster *cluster)
 {
 	struct meeting meeting = { .members = BUF_INIT(0) };
@@ -160,7 +165,8 @@ static void parse_ping(void *arg, const struct metric *ping)
 		*(json_t **)arg = json_loadb(ping->value, ping->value_len, 0, NULL);
 }
 
-/* False: the member may make a claim, but its ping has not arrived. */
+/* Reads the claim of @member from its ping. Returns false if the member may make a claim, but its
+ * ping has not arrived yet. */
 static bool read_claim(struct cluster *cluster, const struct met_member *member,
 		       struct newcomer_claim *ret)
 {
@@ -187,8 +193,9 @@ static void begin_joining(struct folders *folders, const struct peerid *member)
 	advance(folders, NEWCOMER_JOINING);
 }
 
-/* Invariant: the peer stays alone for at most MEETING_MS after another one has connected. A peer
- * that was given an address waits that long for a member that it is to join. */
+/* Decides whether this peer, which is alone, joins a connected member. The decision is made at most
+ * MEETING_MS after the first connection. A peer that was given an address waits that long for a
+ * member to join. */
 static void meet(struct folders *folders, const struct meeting *meeting)
 {
 	struct cluster *cluster = folders->cluster;
@@ -371,7 +378,8 @@ static bool has_history(const struct cluster *cluster)
 	return store_info_read(cluster->opt.store, &info) < 0 || info.revision > 0;
 }
 
-/* Whether a peer that has not noted a member evidently had some, as under an earlier release. */
+/* Returns whether this peer has evidently had other members, although its saved state does not say
+ * so. Earlier releases saved no state. */
 static bool had_members(struct cluster *cluster, bool has_state)
 {
 	if (cluster->opt.took_over || seen_had_member(cluster) || cluster_store_missing(cluster))
@@ -379,7 +387,8 @@ static bool had_members(struct cluster *cluster, bool has_state)
 	return !has_state && has_history(cluster) && cluster_known_others(cluster) > 0;
 }
 
-/* @saved is silent if there is no file. @is_same: the secret has not changed since. @is_told:
+/* Returns the state in which the peer starts. The stage of @saved is CLAIM_SILENT if no state was
+ * saved. @is_same says that the secret has not changed since the state was saved, and @is_told that
  * NEWCOMER_FILE exists. */
 static enum newcomer_state first_state(struct cluster *cluster, const struct newcomer_claim *saved,
 				       bool is_same, bool is_told)

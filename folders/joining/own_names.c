@@ -20,12 +20,12 @@
 #include "util/log.h"
 
 #define PINS_PER_REQUEST 256
-#define ID_END_LEN 8 /* So many characters of its ID stand for a peer without a name. */
+#define ID_END_LEN 8 /* A peer without a name uses this many characters of its ID. */
 
 enum rename_kind {
 	RENAME_FOLDER,
 	RENAME_FILE,
-	RENAME_VERSIONS, /* The name has only earlier versions here. */
+	RENAME_VERSIONS, /* This peer has only earlier versions of the name. */
 	RENAME_SAME,     /* The cluster has the same CID under the other name, which stays. */
 };
 
@@ -36,7 +36,7 @@ struct unstored_name {
 	bool is_file, is_removed;
 };
 
-/* The names are those in files/. */
+/* One rename. Both names are spelled as files/ shows them. */
 struct rename {
 	enum rename_kind kind;
 	char from[NAME_FOLDER_MAX + 1], to[NAME_FOLDER_MAX + 1];
@@ -45,7 +45,7 @@ struct rename {
 /* Each of the first two stages searches the pinset on a thread of the pool, and then changes the
  * pins that it has found. */
 enum stage {
-	STAGE_SHARED, /* The pins that both sides have get the value that is to count. */
+	STAGE_SHARED, /* Each pin that both sides have gets the value that wins. */
 	STAGE_NAMES,  /* The own pins get their new names. */
 	STAGE_UNSTORED,
 	STAGE_DONE,
@@ -61,17 +61,17 @@ struct own_names {
 	bool is_busy; /* A search or a request is running, and uses the next four members. */
 	bool has_searched;
 	struct buf unstored; /* struct unstored_name */
-	struct buf serials;  /* These pins are still to be changed, the last ones first. */
-	struct err error;    /* The last search or request has failed if it has a code. */
+	struct buf serials;  /* the pins that remain to be changed, from the end of the array */
+	struct err error;    /* why the last search or request has failed, if the code is set */
 	uv_work_t work;
 
-	pthread_mutex_t lock; /* It protects the next member. */
+	pthread_mutex_t lock; /* protects @renames */
 	struct buf renames;   /* struct rename */
 };
 
 /* ---- the list of renames ---- */
 
-/* False: there are only @i renames. */
+/* Copies the rename with the index @i to @ret. Returns false if the list is shorter. */
 static bool rename_at(struct own_names *names, size_t i, struct rename *ret)
 {
 	bool exists;
@@ -159,7 +159,8 @@ static const struct unstored_name *find_unstored(const struct own_names *names, 
 	return NULL;
 }
 
-/* Content that is not in the files of Kubo here counts as a folder. */
+/* Returns whether @cid is a file. Content whose root block cannot be read from the local repository
+ * of Kubo counts as a folder. */
 static bool is_file(const struct cluster *cluster, const struct cid *cid)
 {
 	struct path repository;
@@ -176,7 +177,7 @@ static bool is_file(const struct cluster *cluster, const struct cid *cid)
 	return ret;
 }
 
-/* Adds the rename of @from to the list. */
+/* Chooses an unused name for @from, and adds the rename to the list. */
 static int choose_name(struct own_names *names, const struct store_txn *txn, const char *from,
 		       const struct name_sides *sides, struct rename *ret)
 {
@@ -203,8 +204,8 @@ static int choose_name(struct own_names *names, const struct store_txn *txn, con
 	return r == -ENOENT ? add_rename(names, ret) : r;
 }
 
-/* Notes that an own folder is no longer shown by its name, since the cluster has its CID. 1: that
- * is so, and @ret is new in the list. */
+/* Records that an own folder loses its name, because the cluster has the same CID under another
+ * name. Returns 1 if @ret was added to the list, 0 if nothing was added, or -ENOMEM. */
 static int note_same(struct own_names *names, const struct pin *own, const struct pin *theirs,
 		     struct rename *ret)
 {
@@ -224,7 +225,7 @@ static int note_same(struct own_names *names, const struct pin *own, const struc
 	return add_rename(names, ret) < 0 ? -ENOMEM : 1;
 }
 
-/* The cluster's pin keeps its options, but takes the own name if it has none. */
+/* If the cluster's pin has no name, gives it the name of the own pin. Its other options stay. */
 static int lend_name(const struct pin *own, struct pin *theirs)
 {
 	if (theirs->name.n > 0 || own->name.n == 0 || version_pin_is_earlier(own))
@@ -259,8 +260,8 @@ static int search_shared(struct own_names *names, const struct own_view *view)
 	return r == -ENOENT ? 0 : r;
 }
 
-/* Unstored changes are the newcomer's own unless they were made to a pin of the cluster that has
- * their name. */
+/* Counts the name with @unstored changes for the newcomer's side, unless the changes are based on a
+ * pin of the cluster with that name. */
 static int add_unstored(const struct own_view *view, const struct unstored_name *unstored,
 			struct name_sides *sides)
 {
@@ -365,7 +366,7 @@ static void searched(uv_work_t *work, int status)
 	work_end(names->folders->cluster);
 }
 
-/* Whether the peer has brought any pin. */
+/* Returns whether this peer had any pin before it joined. */
 static bool has_own_pins(const struct own_names *names, const struct store_txn *txn)
 {
 	struct pinset_iter iter;
@@ -388,8 +389,9 @@ static int append_unstored(void *list, const char *name, const struct cid *base,
 	return buf_append(list, &entry, sizeof(entry));
 }
 
-/* The search for names needs their index, which follows a large merge a little later. A peer that
- * has brought nothing does not wait for it. */
+/* Lists the names with unstored changes. Returns -EINPROGRESS while the store is still indexing
+ * names, as after many pins have arrived, because the search needs that index. A peer without own
+ * pins or changes does not wait for the index. */
 static int prepare_names(struct own_names *names, struct err *e)
 {
 	struct content *content = names->folders->content;
@@ -433,7 +435,7 @@ struct fitting {
 	size_t first; /* The request is for own_names.serials from this index on. */
 };
 
-/* Returns the value that the pin is to have in this stage, or NULL if it stays. */
+/* Sets *ret to the value that the pin gets in this stage, or to NULL if the pin stays unchanged. */
 static int fit_sides(struct own_names *names, struct pin_sides *sides, struct pin **ret)
 {
 	struct pin *pin = own_pins_choose(sides);
@@ -537,7 +539,7 @@ static int rename_unstored(struct own_names *names, struct err *e)
 
 int own_names_fit(struct own_names *names, struct err *e)
 {
-	if (names->folders->cluster->opt.config->follower_mode) /* It changes no pin. */
+	if (names->folders->cluster->opt.config->follower_mode) /* A follower changes no pin. */
 		return 0;
 	if (names->is_busy)
 		return -EINPROGRESS;
@@ -575,7 +577,8 @@ bool own_names_record_limits(struct own_names *names)
 
 /* ---- pins that were set aside ---- */
 
-/* Gives @pin the new name of its folder. 1: @ret is new in the list. */
+/* Gives @pin the new name of its folder, if the folder needs one. Returns 1 if the rename @ret was
+ * added to the list, and otherwise 0 or -errno. */
 static int fit_name(struct own_names *names, const struct own_view *view, struct pin *pin,
 		    struct rename *ret)
 {
@@ -588,7 +591,7 @@ static int fit_name(struct own_names *names, const struct own_view *view, struct
 		return own_pins_rename(pin, ret->to);
 	r = own_pins_of_name(view, shown, &sides);
 	name_side_add(&sides.own, pin);
-	sides.own.has_present = true; /* That pin may come later. */
+	sides.own.has_present = true; /* The present version may come later in the dump. */
 	cid_copy(&sides.sample, &pin->cid);
 	if (r < 0 || !own_pins_clash(&sides))
 		return r;

@@ -29,8 +29,8 @@ void pin_sides_deinit(struct pin_sides *sides)
 	pin_deinit(&sides->theirs);
 }
 
-/* Whether files/ of this peer has made the pin while the peer joins. The cluster can have older
- * pins of a peer with the same ID, which has lost its data since. */
+/* Returns whether this peer has made the pin in files/ since it began to join. Older pins with this
+ * peer's ID belong to the cluster: the peer may have lost its data, and be joining again. */
 static bool is_written_here(const struct own_view *view, const uint8_t *value, size_t n)
 {
 	struct version_info info = { 0 };
@@ -138,7 +138,7 @@ void own_pins_shown_name(const struct pin *pin, char ret[NAME_FOLDER_MAX + 1])
 	name_shown(folder, name_folder(pin->name.p, pin->name.n, folder), ret);
 }
 
-/* @lineage is that of the first present pin of the side that has stamps. */
+/* Adds @pin to @side. @lineage receives the lineage of the side's first present stamped pin. */
 static int add_to_name(const struct pin *pin, struct name_side *side, struct lineage *lineage)
 {
 	name_side_add(side, pin);
@@ -208,7 +208,8 @@ int own_pins_rename(struct pin *pin, const char *shown)
 	return r;
 }
 
-/* Replaces what a name in files/ would have to encode, and what a shell would split. */
+/* Copies @text to @ret, with a hyphen for each character that a name in files/ would have to
+ * encode, or at which a shell would split the name. */
 static void clean_part(const char *text, size_t n, char *ret, size_t max)
 {
 	n = utf8_clean(text, n, ret, max);
@@ -234,7 +235,7 @@ void own_pins_new_name(const char *shown, bool is_file, const char *host, unsign
 	clean_part(host, strlen(host), clean_host, HOST_BYTES_MAX);
 	if (number > 1)
 		snprintf(count, sizeof(count), "-%u", number);
-	/* The stem is cut until the name is valid, which it is without a stem. */
+	/* Shorten the stem until the name is valid. With an empty stem, it always is. */
 	for (;; stem--) {
 		snprintf(name, sizeof(name), "%.*s.%s%s%s", (int)stem, shown, clean_host, count,
 			 extension);

@@ -1,8 +1,7 @@
 /*
  * Distinguishes the pins of a newcomer from those of the cluster that it joins, after both are in
  * one pinset, and chooses new names for conflicting folders. The two sides are called "own" (the
- * newcomer, which is this peer) and "theirs" (the cluster). A "present" pin is a current version of
- * a folder in files/, and an "earlier" one was replaced or removed.
+ * newcomer, which is this peer) and "theirs" (the cluster).
  *
  * Private to folders/. The module has no state and does not write to the store, so any
  * thread may call it.

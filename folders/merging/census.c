@@ -64,7 +64,8 @@ struct reading {
 	struct pin pin;
 };
 
-/* Decodes the pin into reading.pin. 1: it exists. */
+/* Decodes the pin @serial into reading.pin. Returns 1 if the pin exists, and otherwise 0 or
+ * -ENOMEM. */
 static int read_pin(struct reading *reading, uint64_t serial)
 {
 	struct pin_row row;
@@ -76,7 +77,7 @@ static int read_pin(struct reading *reading, uint64_t serial)
 	return r == -ENOMEM ? r : r == 0;
 }
 
-/* Skips a pin that was superseded or removed after the index was made. */
+/* Adds the pin @serial to @census, unless it was superseded or removed after the index was made. */
 static int add_pin(struct census *census, struct reading *reading, uint64_t serial)
 {
 	struct census_pin *ret = &census->pins[census->n_pins];
@@ -211,7 +212,8 @@ static void describe_heads(struct split *split)
 	}
 }
 
-/* The holders have the order of responsible.h, for a CID that consists of the folder's writer. */
+/* Sets split->rank. The holders of the heads are ordered as responsible.h orders members for a CID.
+ * That CID is made of the folder's writer, so all members compute the same order. */
 static int rank_holders(struct split *split, struct reading *reading)
 {
 	struct cid key = { 12, { 1, CODEC_RAW, MULTIHASH_IDENTITY, sizeof(split->writer) } };

@@ -101,7 +101,7 @@ static int compare_lines(const void *a, const void *b)
 	return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-/* Several heads of a folder list the same copies. */
+/* Several heads of a folder can list the same conflict copy, which is shown only once. */
 int census_list_conflicts(const struct census *census, struct buf *out)
 {
 	struct lines lines = { 0 };
@@ -162,7 +162,7 @@ static int list_ids(const struct census *census, struct buf *ret)
 	return 0;
 }
 
-/* Whether a head that comes before @pin in its split lists the copy too. */
+/* Returns whether a head that precedes @pin in its split also lists the conflict copy. */
 static bool is_listed_before(const struct census_pin *pin, const char *copy)
 {
 	for (size_t i = 0; pin->split && pin->split->pins[i] != pin; i++)
@@ -285,8 +285,9 @@ out:
 	return r < 0 ? r : buf_byte(report->out, '\n');
 }
 
-/* One head can stay apart while the others are merged again and again. A refusal is final,
- * so it is reported at once. */
+/* Returns whether @split is to be reported. The time is counted for each head, because one head can
+ * stay unmerged while the others are merged repeatedly. A refusal is final, so it is reported at
+ * once. */
 static bool is_overdue(const struct split *split)
 {
 	const int64_t limit_ms = clock_mono_ms() - APART_MS;
@@ -310,9 +311,9 @@ static bool is_older(const struct census_pin *a, const struct census_pin *b)
 			     b->lineage.cid.len) > 0;
 }
 
-/* Returns the head that the advice moves away. After a failure, that is the one that most likely
- * lacks blocks. After a refusal it is the oldest: such heads can be unrelated, and the name would
- * then leave with the newest one (supersede_keep_suffix). */
+/* Returns the head that the user is advised to rename or remove. After a failure, that is the head
+ * that most likely lacks blocks. After a refusal it is the oldest: such heads can be unrelated, and
+ * the name would then leave with the newest one (supersede_keep_suffix). */
 static const struct census_pin *find_odd_head(const struct split *split)
 {
 	const struct census_pin *odd = split->pins[split->n_heads - 1];
@@ -337,7 +338,7 @@ static int explain_split(struct problem_report *report, const struct split *spli
 	return add_problem(report, find_odd_head(split), split->n_heads, why);
 }
 
-/* Whether the pin stands for a folder that will have its name after all merges. */
+/* Returns whether @pin represents a folder that will still have the pin's name after all merges. */
 static bool represents_folder(const struct census_pin *pin)
 {
 	const struct census_pin *named = pin->split ? pin->split->pins[0] : pin;
@@ -348,7 +349,7 @@ static bool represents_folder(const struct census_pin *pin)
 	return named == pin;
 }
 
-/* Whether the folder of the pin is joined with its namesakes, see heads_find. */
+/* Returns whether heads_find groups the folder of @pin with other folders of the same name. */
 static bool joins_namesakes(const struct census_pin *pin)
 {
 	for (size_t i = 0; pin->split && i < pin->split->n_heads; i++)
@@ -358,7 +359,8 @@ static bool joins_namesakes(const struct census_pin *pin)
 }
 
 /* Pins that were made by hand can share a name, as nightly builds do. If a user has edited the
- * newest one, the others are no versions of that folder. Returns the time up to which that holds.
+ * newest one, the others are not versions of that folder. Returns the timestamp up to which pins of
+ * the name count as such other pins.
  */
 static int64_t time_of_origin(const struct census *census, const struct present_key *first)
 {
@@ -373,7 +375,7 @@ static int64_t time_of_origin(const struct census *census, const struct present_
 	return time;
 }
 
-/* @first is the first key of the name. */
+/* Reports a name that several folders share. @first is the first key of the name in the index. */
 static int explain_name(struct problem_report *report, const struct census *census,
 			const struct present_key *first)
 {

@@ -1,7 +1,6 @@
 /*
  * Renders a census for users: status/conflicts, and lines of events and health/problems. A census
- * (census.h) lists the folders of files/ that have unmerged versions or conflict copies. A conflict
- * copy is a file that a merge keeps under another name, because two edits conflict.
+ * (census.h) lists the folders of files/ that have unmerged versions or conflict copies.
  *
  * Private to folders/. The module has no state. Any thread may call it.
  */

@@ -1,7 +1,8 @@
 /*
- * A pass updates the index of the present versions on the pool, and takes a census. It follows each
- * change at once. While there are splits, a pass also runs each second, since members come and go,
- * and heads become complete. The loop then replaces the census that other threads read.
+ * A pass updates the index of the present versions on the pool, and takes a census. The loop then
+ * replaces the census that other threads read. A pass starts after each change of a pin. While
+ * there are splits, one also starts each second, because members go up and down, and heads finish
+ * downloading.
  */
 #include "folders/merging/splits.h"
 
@@ -25,19 +26,21 @@
 #define LOG_AREA "files"
 #include "util/log.h"
 
-#define TURN_MS timer_ms("merge_turn", 5000)    /* for each live holder before this peer */
+#define TURN_MS timer_ms("merge_turn", 5000)    /* the wait per step of split.rank */
 #define RETRY_MS timer_ms("merge_retry", 10000) /* the first pause after a failure */
 #define UNCHANGED_MS 1000 /* the first pause if an attempt neither fails nor changes the heads */
 #define PAUSE_MAX_MS (5 * 60 * 1000)
-/* Passes take 1/10 of the time at most, but can save up their share of a second. */
+/* Each pass adds a pause of REST_SHARE times its duration. Up to CREDIT_MS of earlier idle time
+ * counts towards these pauses. */
 #define REST_SHARE 10
 #define CREDIT_MS 1000
 
-/* What the pool works on. The loop leaves it alone meanwhile. */
+/* The input and the result of one pass. The loop does not touch it while the thread pool runs the
+ * pass. */
 struct pass {
 	uv_work_t work;
 	bool restarts, is_in_step;
-	struct buf changed; /* uint64_t: serials; they remain after a failure */
+	struct buf changed; /* uint64_t: serials, which are kept if the pass fails */
 	struct candidates_view *members;
 	struct census census;
 	int64_t took_ms;
@@ -46,7 +49,7 @@ struct pass {
 
 /* A merge between splits_take_merge and splits_end_merge. */
 struct attempt {
-	uint64_t writer;            /* census_writer_of its own head */
+	uint64_t writer;            /* census_writer_of this peer's head */
 	uint64_t state, heads_hash; /* as in struct split */
 };
 
@@ -62,9 +65,10 @@ struct splits {
 
 	_Atomic int64_t due_ms;  /* no merge is due before this time */
 	_Atomic uint64_t passes; /* the number of the last pass that has begun */
-	pthread_mutex_t lock;    /* for the rest. Only the loop replaces the census */
+	/* Protects the remaining fields. Only the loop replaces the census. */
+	pthread_mutex_t lock;
 	struct census census;
-	uint64_t census_pass; /* the number of its pass; 0: there was none yet */
+	uint64_t census_pass; /* the number of the pass that took @census, or 0 */
 	bool is_kubo_up;
 	struct attempt *attempts;
 	size_t n_attempts;
@@ -106,7 +110,8 @@ static bool may_change_pins(const struct cluster *cluster)
 	       !cluster->opt.config->follower_mode;
 }
 
-/* INT64_MAX: this peer holds none of the heads. */
+/* Returns when it is this peer's turn to act on @split, or INT64_MAX if none of the heads is
+ * allocated to this peer. */
 static int64_t turn_of(const struct split *split)
 {
 	return split->pins[0]->is_allocated ? split->progress.since_ms + split->rank * TURN_MS
@@ -128,7 +133,7 @@ static bool is_refused(const struct split *split)
 	       split->progress.tried_heads == split->heads_hash;
 }
 
-/* When this peer is to merge the heads. INT64_MAX: not as long as nothing changes. */
+/* Returns when this peer is to merge the heads, or INT64_MAX if it has to wait for a change. */
 static int64_t merge_time(const struct splits *splits, const struct split *split)
 {
 	const int64_t turn_ms = turn_of(split);
@@ -273,7 +278,7 @@ static bool is_kubo_up(struct cluster *cluster)
 	return kubo.up;
 }
 
-/* Exchanges the census of the pass for the present one. */
+/* Makes the census of @pass the current one, and leaves the old census in @pass. */
 static void use_pass(struct splits *splits, struct pass *pass)
 {
 	const bool is_up = is_kubo_up(splits->folders->cluster);
@@ -429,7 +434,8 @@ bool splits_take_merge(struct folders *folders, struct lineage **ret, size_t *re
 	return is_taken;
 }
 
-/* The pause counts only for the same heads: carry_over ends it when they change. */
+/* Records the result of @attempt, and sets the pause before the next one. The pause applies only to
+ * the same heads: carry_over ends it when they change. */
 static void note_result(struct splits *splits, const struct attempt *attempt, const struct err *e)
 {
 	struct split *split = census_find_split(&splits->census, attempt->writer);

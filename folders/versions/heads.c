@@ -6,13 +6,14 @@
 
 /* ---- the index ---- */
 
-/* A pin has seen a writer up to a number. */
+/* One entry of a lineage: the pin with the index @pin includes the versions of a writer up to the
+ * stamp @last. */
 struct sighting {
 	struct stamp last;
 	size_t pin;
 };
 
-/* Sorted by writer, and the highest number of a writer comes first. */
+/* The entries of all lineages, sorted by writer, and then by descending number. */
 struct index {
 	struct sighting *v;
 	size_t n;
@@ -135,7 +136,7 @@ static void join_related(struct head *pins, const struct index *index)
 }
 
 struct namesake {
-	const char *name; /* NULL: the name of the pin joins it with no other one */
+	const char *name; /* NULL if the pin is not grouped by its name */
 	size_t pin;
 };
 
@@ -144,7 +145,8 @@ static int compare_namesakes(const void *a, const void *b)
 	return strcmp(((const struct namesake *)a)->name, ((const struct namesake *)b)->name);
 }
 
-/* A folder with several heads waits for their merge, which can change its name. */
+/* Groups the unrelated heads that have the same name. A folder with several heads is left out until
+ * they are merged, because the merge can change its name. */
 static int join_namesakes(struct head *pins, size_t n)
 {
 	struct namesake *namesakes = calloc(n + 1, sizeof(*namesakes));
@@ -197,7 +199,8 @@ static bool covers(const struct lineage *a, const struct lineage *b)
 	return !lineage_is_empty(a) && !lineage_is_empty(b) && lineage_covers(a, b);
 }
 
-/* A related base that is not covered has got a new meaning from an import, and is merged. */
+/* A base can be related to the version without being covered, if an import has given the base a new
+ * lineage. Such a base stays present, and is merged. */
 bool heads_version_supersedes(const struct lineage *version, const struct lineage *pin,
 			      enum heads_base base)
 {
@@ -205,7 +208,8 @@ bool heads_version_supersedes(const struct lineage *version, const struct lineag
 	       (base == HEADS_REPLACED && !lineage_related(version, pin));
 }
 
-/* These pins would otherwise become heads, and the name would return with older content. */
+/* The pins that the removed base covers would otherwise become heads, and the name would return
+ * with older content. */
 bool heads_removal_supersedes(const struct lineage *base, const struct lineage *pin)
 {
 	return covers(base, pin);

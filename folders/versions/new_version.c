@@ -1,5 +1,5 @@
-/* Requests that change the versions of a name. They are decided on in the transaction that applies
- * them, so that no import or other change can come between. */
+/* Each request computes its items in the transaction that applies them, so that no import or other
+ * change can come between. */
 #include "folders/versions/new_version.h"
 
 #include <assert.h>
@@ -43,8 +43,8 @@ static struct pin_text text_of(const char *name)
 
 /* ---- the pin of the new version ---- */
 
-/* The timestamp of a new version. It is later than those of the other versions of its name,
- * whatever the clocks are, so that all members agree on their order. */
+/* Chooses the timestamp of a new version. It is later than the timestamps of all other versions of
+ * the name, even if clocks are wrong, so that all members agree on the order. */
 static int next_timestamp(const struct version_build *build, int64_t *ret)
 {
 	const int64_t now = build->superseding.clock->now;
@@ -68,7 +68,7 @@ static int next_timestamp(const struct version_build *build, int64_t *ret)
 	return r;
 }
 
-/* The pin that gives the version its options. It may not exist. */
+/* Returns the pin from which the version inherits its options. That pin may not exist. */
 static const struct found *options_of(const struct version_build *build)
 {
 	if (found_exists(&build->same))
@@ -85,24 +85,26 @@ static int take_options(const struct version_change *change, const struct found 
 	struct pin *pin = &item->pin;
 	int r = pin_copy(pin, &from->pin);
 
-	/* An earlier version without an end has the expiry that its user has set. */
+	/* An expiry that retention has set is not inherited. One that a user has set is. */
 	if (from->info.dated > 0)
 		pin->expire_at = PIN_TIME_UNSET;
 	item->as_it_was = true;
 	if (r < 0 || cid_equal(&pin->cid, &change->cid))
 		return r;
-	/* Members store all of a new version, also after a direct or sharded pin. The latter has no
-	 * allocations, so they are decided on now. */
+	/* A new version is pinned recursively, even if @from is a direct or sharded pin. A sharded
+	 * pin has no allocations, so the request has to choose them. */
 	item->as_it_was = pin->type == PIN_TYPE_DATA;
 	pin->max_depth = PIN_DEPTH_RECURSIVE;
 	pin->reference.len = 0;
-	/* Kubo fetches only what differs, and keeps the last complete version for that. */
+	/* pin_update names the last complete version. Kubo then fetches only the blocks that differ
+	 * from that version. */
 	if (change->base_is_safe || !cid_defined(&pin->pin_update))
 		cid_copy(&pin->pin_update, &pin->cid);
 	return 0;
 }
 
-/* An existing pin with the new CID keeps its origin: files/, or another program. */
+/* Writes the version's metadata to @pin. If another program has already pinned the new CID, the pin
+ * still does not count as made by files/. */
 static int write_keys(const struct version_build *build, struct pin *pin)
 {
 	const struct found *same = &build->same;
@@ -145,7 +147,8 @@ static int add_present(const struct version_build *build)
 		   : folder_copies_apply(build->folders, rq, item, build->superseding.e);
 }
 
-/* Content without a time keeps the time that files/ has shown for the pin @from. */
+/* Returns the mtime for files that store none: the time that files/ has shown for them in the pin
+ * @from. */
 static int64_t untimed_of(const struct found *from)
 {
 	if (from->info.untimed || !found_exists(from))
@@ -236,7 +239,8 @@ static int supersede_if_due(void *arg, const struct found *pin)
 {
 	struct version_build *build = arg;
 	const struct version_change *change = build->change;
-	/* The end of a draft neither shrinks nor removes anything. */
+	/* When a draft is finished, its temporary name ends without any loss of content, so that
+	 * change must not count as shrinking. */
 	const struct retention_edit draft_end = { .size = pin->info.size };
 
 	if (!found_is_present(pin) || !is_superseded(build, pin))
@@ -309,7 +313,8 @@ static int add_removal(struct version_build *build)
 }
 
 /* Supersedes the pins that a stamped version covers under its name, and under the names of its base
- * and its source. Further names are left to splits.c, since the store has no index of writers. */
+ * and its source. splits.c finds the covered pins with other names, because the store has no index
+ * of writers. */
 static int supersede_covered(struct version_build *build)
 {
 	const struct pin_text name = text_of(build->change->name);
@@ -427,7 +432,7 @@ struct cluster_request *new_version_of_change(struct folders *folders,
 
 /* ---- a merge ---- */
 
-/* A result or an input. */
+/* A result or an input of a merge. */
 struct merge_part {
 	struct cid cid;
 	char name[LINEAGE_NAME_MAX + 1];
@@ -445,7 +450,7 @@ struct new_merge {
 };
 
 /* Calls @each for the inputs that are present, and for the present pins with their names or that of
- * the merge. It can get a pin twice. */
+ * the merge. @each can receive a pin twice. */
 static int each_concerned(const struct new_merge *merge, const struct superseding *in,
 			  int (*each)(void *arg, const struct found *pin), void *arg)
 {

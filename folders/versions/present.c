@@ -118,8 +118,8 @@ void present_deinit(struct present_index *index)
 
 struct update {
 	const struct present_index *old;
-	struct present_index added; /* not sorted yet */
-	struct buf names;           /* whose pins are read again */
+	struct present_index added; /* the new keys, not sorted yet */
+	struct buf names;           /* uint64_t: the names whose pins are read again */
 	struct pin pin;
 	struct lineage lineage;
 };
@@ -132,7 +132,8 @@ static int add_key(struct update *update, enum present_kind kind, uint64_t value
 	return 0;
 }
 
-/* Decodes the row into update.pin. 1: it is a present pin that files/ lists. */
+/* Decodes the row into update.pin. Returns 1 for a present pin that files/ lists, and otherwise 0
+ * or -ENOMEM. */
 static int read_present(struct update *update, const struct pin_row *row, struct version_info *ret)
 {
 	int r;
@@ -146,8 +147,9 @@ static int read_present(struct update *update, const struct pin_row *row, struct
 	       update->pin.type != PIN_TYPE_CLUSTERDAG && update->pin.type != PIN_TYPE_SHARD;
 }
 
-/* Adds the name of the row to those that are read again. With @if_known, it must have a version in
- * the old index. A name that the store has not indexed yet is left to the next update. */
+/* Adds the name of the row to update.names. With @if_known, the name is added only if it has a
+ * version in the old index. A name that the store has not indexed yet is left to the next update.
+ */
 static int add_name(struct update *update, const struct store_txn *txn, const struct pin_row *row,
 		    bool if_known)
 {
@@ -268,7 +270,7 @@ int present_update(const struct present_index *old, struct buf *changed, bool re
 		r = add_number(changed, old->keys[i].serial);
 	if (r == 0)
 		r = read_each(&update, store, changed, read_changed);
-	/* The pins can have left these names. */
+	/* A changed pin may have lost its name, so its former name is read again too. */
 	for (size_t i = 0; r == 0 && i < old->n; i++)
 		if (old->keys[i].kind == PRESENT_NAME && has_number(changed, old->keys[i].serial))
 			r = add_number(&update.names, old->keys[i].value);

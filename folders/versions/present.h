@@ -1,8 +1,6 @@
 /*
- * An in-memory index of the present (not replaced or removed) versions of the folders in files/, by
- * writer and by name. A writer is an ID under which one peer makes versions. Each version lists its
- * writers in its lineage (version vector), and versions that share a writer belong to the same
- * folder.
+ * An in-memory index of the present versions of the folders in files/, by writer and by name.
+ * Versions that share a writer belong to the same folder.
  *
  * The index stores only a few numbers for each pin, not the pin itself. With the index, a change
  * needs no scan of the whole pinset. Only the changed pins, and the pins that share a writer or a

@@ -12,8 +12,9 @@
 #include "util/order.h"
 #include "util/rfc3339.h"
 
-/* Removals that are less than BURST_GAP_S apart form a burst. It has many if it has more than
- * ALWAYS_MANY, or more than FEW that are also more than a tenth of the names. */
+/* Removals that are less than BURST_GAP_S apart form a burst. A burst causes a warning if it
+ * removes more than ALWAYS_MANY names, or more than FEW names that are also more than 1/MANY_PART
+ * of all names. */
 #define BURST_GAP_S 60
 #define ALWAYS_MANY 100
 #define FEW 2
@@ -21,7 +22,7 @@
 
 _Static_assert(sizeof(((struct removed_names *)0)->folder) > NAME_FOLDER_MAX, "a name fits");
 
-/* 1: a pin has the name now. */
+/* Returns 1 if files/ shows a pin under the name @folder, and otherwise 0 or -errno. */
 static int is_present(const struct store_txn *txn, const char *folder)
 {
 	struct history history = { 0 };
@@ -34,7 +35,8 @@ static int is_present(const struct store_txn *txn, const char *folder)
 	return r;
 }
 
-/* Editors leave such files beside a document that is directly in files/, and remove them. */
+/* Returns whether @name looks like a temporary file, which an editor creates and removes beside a
+ * document that is directly in files/. */
 static bool is_temporary(const struct pin_text *name)
 {
 	return name->n == 0 || name->p[0] == '.' || name->p[name->n - 1] == '~';
@@ -101,7 +103,7 @@ int removed_names_explain(const struct removed_names *names, struct buf *out)
 	char since[RFC3339_LEN + 1] = "";
 	size_t first = 0, end = 0;
 
-	/* Finds the first burst that has many. */
+	/* Find the first burst with many removals. */
 	for (; names->n > FEW && first < names->n; first = end) {
 		for (end = first + 1;
 		     end < names->n && names->times[end] - names->times[end - 1] < BURST_GAP_S;)

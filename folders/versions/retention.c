@@ -18,8 +18,8 @@
 /* ---- a new version ---- */
 
 /* Returns the ID of the clock for version_info.clock. The ID differs while the clock is
- * unconfirmed. So a member that is cut off never treats a version from before as short-lived: for
- * the other members, that version is still the present one. */
+ * unconfirmed. So a member that is cut off never treats a version from before the partition as
+ * short-lived: for the other members, that version is still the present one. */
 static uint64_t clock_id(const struct retention_clock *clock)
 {
 	assert(clock->run > 0);
@@ -241,7 +241,8 @@ enum retention_import retention_import(const struct pin *stored, const struct pi
 		    dumped->expire_at != PIN_TIME_UNSET && dumped->expire_at <= now;
 
 		version_info_read(dumped, &dumped_info);
-		/* A listing of CIDs says that the content is to stay, and nothing about folders. */
+		/* A dump that only lists CIDs asks to keep the content. It must not take the name
+		 * or the metadata from a version. */
 		if (dumped->name.n == 0 || (version_is_made(&stored_info) && !dumped_info.marked))
 			return RETENTION_AS_STORED;
 		if (!expired && !version_is_earlier(&dumped_info))

@@ -93,8 +93,8 @@ int supersede_pin(struct superseding *superseding, const struct found *pin, enum
 }
 
 /* Returns the pin that would take over @name because the request supersedes or renames all newer
- * pins, or NULL. *ret_leaving then gets the new value of the newest pin. Marks the leaving pins as
- * earlier versions in @history. */
+ * pins, or NULL. *ret_leaving then gets the new value of the newest pin. In @history, the pins that
+ * leave the name become earlier versions. */
 static const struct history_entry *find_next_in_name(const struct cluster_request *rq,
 						     const struct pin_text *name,
 						     struct history *history,

@@ -49,7 +49,8 @@ static int removal_fill(struct change_plan *plan, struct cluster_request *rq,
 		r = err_set(e, -EBUSY, "this version has been brought back meanwhile");
 	if (r == 0 && found_exists(&version)) {
 		rq->items[0].unpin = true;
-		/* A folder has more than a hundred versions after a week. */
+		/* The mass-removal limit does not apply to the versions that files/ has made,
+		 * because a folder has more than a hundred of them after a week. */
 		rq->items[0].unlimited = version_is_made(&version.info) ||
 					 (!version.info.marked && version.info.dated > 0);
 		cid_copy(&rq->items[rq->n_items++].pin.cid, &removal->cid);
@@ -71,7 +72,7 @@ struct cluster_request *versions_removal_new(const struct cid *cid)
 
 /* ---- the mass-removal limit ---- */
 
-/* 1: @cid is a present pin that files/ did not make. */
+/* Returns 1 if @cid is a present pin that files/ did not make, and otherwise 0 or -errno. */
 static int is_limited(const struct store_txn *txn, const struct cid *cid, struct err *e)
 {
 	struct found found;
@@ -88,8 +89,8 @@ static int is_limited(const struct store_txn *txn, const struct cid *cid, struct
 
 int versions_count_removal(struct folders *folders, const struct cid *cid, struct err *e)
 {
-	/* Without a list of changes, the limit retains the whole pinset for its dump. That has the
-	 * pin as it is now, before it gets an expiry. */
+	/* Without a list of changes, the limit retains the whole pinset for its dump. The dump thus
+	 * has the pin as it is now, before it gets an expiry. */
 	const struct removal_limit_removals one = { .n = 1 };
 	struct store_txn *txn;
 	uint64_t spent;
