@@ -87,7 +87,7 @@ static void on_happened(void *arg, const char *event, const char *more)
 
 static void on_removed(void *arg, const struct peerid *peer)
 {
-	marks_set(arg, MARK_RETIRED, peer, false); /* The removed peer may join again. */
+	marks_set(arg, MARK_DECOMMISSIONED, peer, false); /* The removed peer may join again. */
 }
 
 static bool withholds(void *arg)

@@ -388,7 +388,7 @@ static int make_current(struct filler *filler, struct bulk_counts *ret)
 	r = store_commit(txn);
 	if (r < 0)
 		return r;
-	generation_retire(filler->store, old);
+	generation_drop_later(filler->store, old);
 	*ret = plan->counts;
 	return 0;
 }
@@ -407,7 +407,7 @@ static int fill_and_switch(struct filler *filler, struct bulk_counts *ret)
 	if (r == 0)
 		r = make_current(filler, ret);
 	if (r < 0 && filler->gen)
-		generation_retire(filler->store, filler->gen);
+		generation_drop_later(filler->store, filler->gen);
 	return r;
 }
 

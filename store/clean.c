@@ -40,7 +40,7 @@ static int make_current(struct store *store, const struct generation *fresh)
 	r = store_commit(txn);
 	if (r < 0)
 		return r;
-	generation_retire(store, old);
+	generation_drop_later(store, old);
 	return 0;
 
 out_abort:
@@ -59,6 +59,6 @@ int store_clean(struct store *store)
 	r = make_current(store, fresh);
 	sync_at_once(store, false);
 	if (r < 0)
-		generation_retire(store, fresh);
+		generation_drop_later(store, fresh);
 	return r;
 }

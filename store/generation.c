@@ -89,13 +89,13 @@ static uint64_t generation_bytes(struct store *store, const struct generation *g
 	return bytes;
 }
 
-void generation_retire(struct store *store, struct generation *gen)
+void generation_drop_later(struct store *store, struct generation *gen)
 {
 	uint64_t bytes = generation_bytes(store, gen);
 
 	pthread_mutex_lock(&store->lock);
 	gen->bytes = bytes;
-	gen->retired = true;
+	gen->is_obsolete = true;
 	pthread_mutex_unlock(&store->lock);
 }
 
@@ -169,7 +169,7 @@ static struct generation *to_drop(struct store *store)
 	for (unsigned i = 0; !found && i < STORE_GENERATIONS_MAX; i++) {
 		struct generation *gen = &store->gens[i];
 
-		if (gen->number != 0 && gen->retired && gen->readers == 0)
+		if (gen->number != 0 && gen->is_obsolete && gen->readers == 0)
 			found = gen;
 	}
 	pthread_mutex_unlock(&store->lock);
@@ -258,7 +258,7 @@ static void adopt(struct store *store, uint64_t number)
 	if (!gen)
 		return;
 	gen->number = number;
-	gen->retired = true;
+	gen->is_obsolete = true;
 }
 
 int generation_adopt(struct store *store, MDB_txn *txn, MDB_dbi main_dbi, uint64_t current)

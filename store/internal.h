@@ -4,7 +4,7 @@
  *
  * Terms (store.h, pinset.h and blocks.h have more):
  * - A generation is one complete set of the tables of a pinset. An import fills a new generation,
- *   and the old one is then retired: the store drops it when no read transaction uses it any more.
+ *   and the old one is then obsolete: the store drops it when no read transaction uses it any more.
  * - A serial is the number of a pin's row, from a counter that only increases.
  * - A snapshot is a read transaction. It retains disk space, because LMDB cannot reuse the pages
  *   that later commits free.
@@ -82,8 +82,8 @@ enum table {
 struct generation {
 	uint64_t number;  /* suffix of the table names; 0 if this slot is unused */
 	unsigned readers; /* number of read transactions; guarded by store.lock */
-	bool retired;     /* the tables are to be dropped when @readers is 0 */
-	uint64_t bytes;   /* size of the tables when the generation was retired */
+	bool is_obsolete; /* the tables are to be dropped when @readers is 0 */
+	uint64_t bytes;   /* size of the tables when the generation became obsolete */
 	MDB_dbi dbi[TABLE_NR];
 };
 
@@ -189,7 +189,7 @@ struct store {
 	atomic_int write_status; /* result of the last commit or disk check: 0 or -errno */
 	atomic_int room_status;  /* -ENOSPC if data.mdb is full and cannot grow, otherwise 0 */
 	_Atomic int64_t try_ms;  /* monotonic time of the next disk check */
-	/* The last results, 0 or -errno, of deleting retired generations (generation_sweep) and
+	/* The last results, 0 or -errno, of deleting obsolete generations (generation_sweep) and
 	 * obsolete staged parts (staged_sweep). They are kept so that a repeated error is logged
 	 * only once. */
 	int drop_status, unstage_status;
@@ -312,12 +312,12 @@ int generation_open(struct store *store, MDB_txn *txn, uint64_t number, bool cre
 
 /* Schedules the tables of @gen to be dropped once they have no readers. If @gen was current, the
  * switch to another generation must have been committed. */
-void generation_retire(struct store *store, struct generation *gen);
+void generation_drop_later(struct store *store, struct generation *gen);
 
 /* Frees the slot of a generation whose tables were dropped or never committed. */
 void generation_forget(struct store *store, struct generation *gen);
 
-/* Deletes a limited amount of data from retired generations that have no readers. Runs on the
+/* Deletes a limited amount of data from obsolete generations that have no readers. Runs on the
  * writer thread, outside a transaction. Returns true if there is more to delete. */
 bool generation_sweep(struct store *store);
 
@@ -332,7 +332,7 @@ int generation_create(struct store *store, struct generation **ret);
 
 /* Schedules all generations on disk except @current to be dropped. It is called at the start, to
  * remove what the previous process left behind: the generation of an unfinished import, or a
- * retired one that was not dropped yet. If store.gens is full, the remaining generations are left
+ * obsolete one that was not dropped yet. If store.gens is full, the remaining generations are left
  * on disk until the next start. @main_dbi is LMDB's unnamed database, which lists the tables.
  * Returns 0 or -errno. */
 int generation_adopt(struct store *store, MDB_txn *txn, MDB_dbi main_dbi, uint64_t current);

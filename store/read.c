@@ -93,7 +93,7 @@ static enum store_need need_of(const struct store_txn *txn)
 {
 	const struct store *store = txn->store;
 	uint64_t cost =
-	    store->freed - txn->freed_before + (txn->gen->retired ? txn->gen->bytes : 0);
+	    store->freed - txn->freed_before + (txn->gen->is_obsolete ? txn->gen->bytes : 0);
 	uint64_t share = store->free_bytes / COST_SHARE;
 
 	if (cost == 0)

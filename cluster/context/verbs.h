@@ -118,10 +118,10 @@ struct peer_add_args {
 struct peer_remove_args {
 	char *member;       /* The ID or the name of the member, as the user wrote it. */
 	struct peerid peer; /* Private: the ID that @member stands for. */
-	/* Private: this request has marked the member as retired, so that it gets no new pins. The
-	 * mark is cleared again if the request fails with an error other than -ENOSPC or
+	/* Private: this request has marked the member as decommissioned, so that it gets no new
+	 * pins. The mark is cleared again if the request fails with an error other than -ENOSPC or
 	 * -ETIMEDOUT. */
-	bool has_retired;
+	bool has_decommissioned;
 	/* Private: the time (uv_now) until which the request waits for the member to leave. */
 	uint64_t deadline_ms;
 };

@@ -19,8 +19,9 @@ struct cluster_request;
 #define AWAY_PINGS 20
 
 /* Loads what away_save has written in the previous run: the maintenances, and the other flags of
- * members, such as "retired" (marks.h). Also starts a countdown of AWAY_PINGS heartbeat intervals
- * for away_tick. Called once when the peer starts. Returns 0, or the error of state_file_load. */
+ * members, such as MARK_DECOMMISSIONED (marks.h). Also starts a countdown of AWAY_PINGS heartbeat
+ * intervals for away_tick. Called once when the peer starts. Returns 0, or the error of
+ * state_file_load. */
 int away_begin(struct members *members);
 
 /* Ends this peer's own maintenance, if it has one, when AWAY_PINGS heartbeat intervals have passed
@@ -29,7 +30,7 @@ int away_begin(struct members *members);
 void away_tick(struct members *members);
 
 /* Writes the known maintenances to a file, together with the other flags of members, such as
- * "retired" (marks.h). A failure is only logged. */
+ * MARK_DECOMMISSIONED (marks.h). A failure is only logged. */
 void away_save(const struct members *members);
 
 /* Handles a CLUSTER_MAINTENANCE request, by which a user announces or ends the maintenance of a

@@ -10,7 +10,8 @@
 #include "util/clock.h"
 #include "util/container.h"
 
-static const char *const kinds[] = { MONITOR_AWAY, MARK_RETIRED, MARK_BALANCE, MARK_ON_DEMAND };
+static const char *const kinds[] = { MONITOR_AWAY, MARK_DECOMMISSIONED, MARK_BALANCE,
+				     MARK_ON_DEMAND };
 
 /* An identity hash of nothing. */
 const struct peerid marks_cluster = { .len = 2 };

@@ -32,7 +32,7 @@ struct members;
 
 /* The mark of a member that was taken out of service. No new pins are allocated to that member, and
  * its existing pins move to other members. */
-#define MARK_RETIRED "retired"
+#define MARK_DECOMMISSIONED "retired"
 /* The mark of a member that has fuse.on_demand. Only that member sets it. */
 #define MARK_ON_DEMAND "on_demand"
 /* The mark that tells the members to balance their disks. It belongs to no single member, so it is

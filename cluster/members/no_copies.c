@@ -14,7 +14,7 @@ bool cluster_is_on_demand(const struct cluster *cluster, const struct peerid *me
 bool cluster_holds_no_copies(const struct cluster *cluster, const struct peerid *member)
 {
 	return cluster_is_on_demand(cluster, member) ||
-	       marks_has(cluster->monitor, MARK_RETIRED, member);
+	       marks_has(cluster->monitor, MARK_DECOMMISSIONED, member);
 }
 
 bool cluster_is_holder(const struct cluster *cluster, const struct pin *pin,

@@ -153,8 +153,8 @@ static void peer_add_finish(struct peer_add *add, int status)
 		if (add->address.len > 0)
 			host_learn(cluster->host, &peer, &add->address, ADDRBOOK_CONFIGURED);
 		host_keep(cluster->host, &peer);
-		marks_set(cluster, MARK_RETIRED, &peer, false);
-		marks_set(cluster, MARK_RETIRED, &cluster->opt.self, false);
+		marks_set(cluster, MARK_DECOMMISSIONED, &peer, false);
+		marks_set(cluster, MARK_DECOMMISSIONED, &cluster->opt.self, false);
 	}
 	if (status == 0 && rq->verb == CLUSTER_PEER_INVITE) {
 		add->rq = NULL;

@@ -238,10 +238,10 @@ static int rank_of(const struct cluster *cluster, const struct peerid *peer,
 {
 	const bool has_left =
 	    cluster_has_peerset(cluster) && !cluster_is_participant(cluster, peer);
-	const bool is_retired = marks_has(cluster->monitor, MARK_RETIRED, peer);
+	const bool is_decommissioned = marks_has(cluster->monitor, MARK_DECOMMISSIONED, peer);
 	const bool is_preferred = choice == PEER_PREFER_UP && seen_is_up(cluster, peer);
 
-	return 1 + 4 * !has_left + 2 * !is_retired + is_preferred;
+	return 1 + 4 * !has_left + 2 * !is_decommissioned + is_preferred;
 }
 
 /* Appends an item to a list in a message. The list ends with "..." if it is too long. */

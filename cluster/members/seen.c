@@ -148,7 +148,7 @@ bool seen_is_up(const struct cluster *cluster, const struct peerid *peer)
 
 bool seen_is_removed(const struct cluster *cluster, const struct peerid *peer)
 {
-	return marks_has(cluster->monitor, MARK_RETIRED, peer);
+	return marks_has(cluster->monitor, MARK_DECOMMISSIONED, peer);
 }
 
 bool seen_takes_part(const struct cluster *cluster, const struct peerid *peer)

@@ -135,7 +135,8 @@ static int write_removed(const struct cluster *cluster, const struct peer_entry 
 	if ((!alive && clock_now_s() - entry->time_s >= REMOVED_S) ||
 	    !consensus_trusts(cluster->consensus, &entry->peer) ||
 	    peerid_equal(&entry->peer, &cluster->opt.self) ||
-	    !marks_has(cluster->monitor, MARK_RETIRED, &entry->peer)) /* it was added again */
+	    !marks_has(cluster->monitor, MARK_DECOMMISSIONED,
+		       &entry->peer)) /* it was added again */
 		return 0;
 	return buf_printf(out,
 			  "peer %s was removed, but can still change all pins: if others control "

@@ -72,7 +72,7 @@ static bool add_member(void *arg, const struct metric *ping)
 /* It was removed, and switched off. */
 static bool is_gone(const struct cluster *cluster, const struct peerid *peer)
 {
-	return marks_has(cluster->monitor, MARK_RETIRED, peer) &&
+	return marks_has(cluster->monitor, MARK_DECOMMISSIONED, peer) &&
 	       !monitor_is_alive(cluster->monitor, peer, clock_now_ns());
 }
 

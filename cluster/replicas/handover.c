@@ -18,8 +18,8 @@
  * (release_start).
  *
  * A pin that never had the status `pinned` leaves no copy. But a peer that has lost its statuses,
- * as by a reset, cannot know which pins had it. When such a peer is retired, each pin counts as a
- * copy until the holders or Kubo have answered.
+ * as by a reset, cannot know which pins had it. When such a peer is decommissioned, each pin counts
+ * as a copy until the holders or Kubo have answered.
  *
  * Loop's thread unless stated otherwise.
  */
@@ -57,7 +57,8 @@
 enum lost_step {
 	LOST_IDLE,
 	LOST_RECORD, /* The store is new, and has yet to record that there were statuses before. */
-	LOST_ASSUME, /* The peer is retired, so each pin becomes a copy. LOST_FORGET follows. */
+	LOST_ASSUME, /* The peer is decommissioned, so each pin becomes a copy. LOST_FORGET follows.
+		      */
 	LOST_FORGET, /* The statuses are reliable again. */
 };
 
@@ -174,14 +175,14 @@ static void on_lost_written(struct tracker_batch *batch, int status)
 	check_lost(handover);
 }
 
-/* Returns whether this retired peer has lost its statuses, and has got the pinset again. The mark
- * stays until then, because no comparison with Kubo finds the copies of remote pins. */
+/* Returns whether this decommissioned peer has lost its statuses, and has got the pinset again. The
+ * mark stays until then, because no comparison with Kubo finds the copies of remote pins. */
 static bool must_assume_copies(const struct cluster *cluster)
 {
 	struct store_txn *txn;
 	bool is_lost;
 
-	if (!marks_has(cluster->monitor, MARK_RETIRED, &cluster->opt.self) ||
+	if (!marks_has(cluster->monitor, MARK_DECOMMISSIONED, &cluster->opt.self) ||
 	    store_read(cluster->opt.store, &txn) < 0)
 		return false;
 	is_lost = status_history_is_lost(txn) && store_info(txn)->pins > 0;
@@ -339,13 +340,14 @@ static void ask_some(struct handover *handover)
 }
 
 /* Returns whether copies may be released now. Kubo must be up to unpin them at once, because the
- * confirmations of other peers can become stale. A retired peer does not wait for its Kubo. */
+ * confirmations of other peers can become stale. A decommissioned peer does not wait for its Kubo.
+ */
 static bool can_release(const struct cluster *cluster)
 {
 	struct tracker_kubo kubo;
 
 	tracker_kubo(cluster->tracker, &kubo);
-	return kubo.up || marks_has(cluster->monitor, MARK_RETIRED, &cluster->opt.self);
+	return kubo.up || marks_has(cluster->monitor, MARK_DECOMMISSIONED, &cluster->opt.self);
 }
 
 void handover_tick(struct cluster *cluster)

@@ -39,7 +39,7 @@ bool no_copies_is_out_of_service(const struct cluster *cluster)
 {
 	if (cluster_has_peerset(cluster))
 		return cluster_is_blank(cluster);
-	return marks_has(cluster->monitor, MARK_RETIRED, &cluster->opt.self);
+	return marks_has(cluster->monitor, MARK_DECOMMISSIONED, &cluster->opt.self);
 }
 
 static bool note_connected(void *arg, const struct member *member)

@@ -12,13 +12,13 @@
 #define LARGE 3000 /* more than one part scans */
 
 /* Peer 1 was written to peers/remove, and restarted. */
-static void retire_self(struct fix *f)
+static void decommission_self(struct fix *f)
 {
 	put_metric(f, "retired", 1);
 }
 
 /* Peer 2 is only restarting. */
-TEST_WITH(a_retired_peer_moves_its_pins_when_it_sees_all_members, setup, teardown)
+TEST_WITH(a_decommissioned_peer_moves_its_pins_when_it_sees_all_members, setup, teardown)
 {
 	struct fix *f = *state;
 
@@ -32,7 +32,7 @@ TEST_WITH(a_retired_peer_moves_its_pins_when_it_sees_all_members, setup, teardow
 	come_to_rest(f);
 	f->config.monitor_ping_interval_ms = HOUR_MS;
 	fall_silent(f, 2);
-	retire_self(f);
+	decommission_self(f);
 	come_to_rest(f);
 	assert_on(f, 1, "21");
 	put_metric(f, "ping", 2);
@@ -41,7 +41,7 @@ TEST_WITH(a_retired_peer_moves_its_pins_when_it_sees_all_members, setup, teardow
 }
 
 /* There are too few other peers to move it away. */
-TEST_WITH(a_retired_peer_replaces_lost_copies_of_its_pins, setup, teardown)
+TEST_WITH(a_decommissioned_peer_replaces_lost_copies_of_its_pins, setup, teardown)
 {
 	struct fix *f = *state;
 	unsigned mine = 1;
@@ -52,7 +52,7 @@ TEST_WITH(a_retired_peer_replaces_lost_copies_of_its_pins, setup, teardown)
 	open_cluster(f);
 	see_peers(f, 2);
 	assert_int_equal(0, pin(f, mine));
-	retire_self(f);
+	decommission_self(f);
 	fall_silent(f, 2);
 	come_to_rest(f);
 	assert_on(f, mine, "21");
@@ -75,7 +75,7 @@ TEST_WITH(a_drain_ends_when_the_peer_returns_to_service, setup, teardown)
 	cluster_change_of(rq)->source = (struct cluster_source){ .next = next_item, .arg = f };
 	assert_int_equal(0, run(f, rq));
 	see_peers(f, 2);
-	retire_self(f);
+	decommission_self(f);
 	repin_tick(f->cluster);
 	assert_non_null(f->cluster->repins->running);
 	put_weight(f, "retired", 1, -clock_now_s());
@@ -221,7 +221,7 @@ TEST_WITH(a_pin_of_all_peers_that_only_one_has_keeps_it_in_the_peerset, setup, t
 	assert_int_equal(0, status_put(t, row.serial, &status));
 	pin_deinit(&p);
 	assert_int_equal(0, store_commit(t));
-	retire_self(f);
+	decommission_self(f);
 	f->engine.base.ops = &raft;
 	repin_tick(f->cluster);
 	assert_non_null(f->cluster->repins->running);

@@ -147,18 +147,19 @@ TEST_WITH(of_two_marks_the_later_one_counts, fix_setup, fix_teardown)
 	const struct peerid peer = fix_peer(2);
 	json_t *repeated = json_object();
 
-	assert_false(marks_has(m, MARK_RETIRED, &peer));
-	learn_mark(m, MARK_RETIRED, 100);
-	assert_true(marks_has(m, MARK_RETIRED, &peer));
+	assert_false(marks_has(m, MARK_DECOMMISSIONED, &peer));
+	learn_mark(m, MARK_DECOMMISSIONED, 100);
+	assert_true(marks_has(m, MARK_DECOMMISSIONED, &peer));
 	assert_false(marks_has(m, MARK_BALANCE, &peer));
-	learn_mark(m, MARK_RETIRED, -99);
-	assert_true(marks_has(m, MARK_RETIRED, &peer));
-	learn_mark(m, MARK_RETIRED, -101); /* peers/add */
-	learn_mark(m, MARK_RETIRED, 100);  /* which a peer still repeats */
-	assert_false(marks_has(m, MARK_RETIRED, &peer));
+	learn_mark(m, MARK_DECOMMISSIONED, -99);
+	assert_true(marks_has(m, MARK_DECOMMISSIONED, &peer));
+	learn_mark(m, MARK_DECOMMISSIONED, -101); /* peers/add */
+	learn_mark(m, MARK_DECOMMISSIONED, 100);  /* which a peer still repeats */
+	assert_false(marks_has(m, MARK_DECOMMISSIONED, &peer));
 	assert_int_equal(0, marks_add(m, MARKS_IN_PING, repeated));
-	assert_int_equal(-101, json_integer_value(json_object_get(
-				   json_object_get(repeated, MARK_RETIRED), peerid_text(&peer).s)));
+	assert_int_equal(
+	    -101, json_integer_value(json_object_get(json_object_get(repeated, MARK_DECOMMISSIONED),
+						     peerid_text(&peer).s)));
 	json_decref(repeated);
 }
 
@@ -169,7 +170,7 @@ TEST_WITH(a_mark_remains_while_other_metrics_make_room, fix_setup, fix_teardown)
 	const struct peerid peer = fix_peer(2), other = fix_peer(3);
 	char name[16];
 
-	learn_mark(m, MARK_RETIRED, 100);
+	learn_mark(m, MARK_DECOMMISSIONED, 100);
 	for (unsigned i = 0; i < MONITOR_NAMES_MAX / 2; i++) {
 		struct metric tag = {
 			.name = name, .peer = other, .expire_ns = fix_now_ns, .weight = 1
@@ -181,7 +182,7 @@ TEST_WITH(a_mark_remains_while_other_metrics_make_room, fix_setup, fix_teardown)
 	assert_true(marks_has(m, "tag:0", &other));
 	monitor_check(m, fix_now_ns + NS_PER_S);
 	assert_false(marks_has(m, "tag:0", &other));
-	assert_true(marks_has(m, MARK_RETIRED, &peer));
+	assert_true(marks_has(m, MARK_DECOMMISSIONED, &peer));
 }
 
 TEST_WITH(a_mark_finds_room_beside_any_number_of_names, fix_setup, fix_teardown)
@@ -201,9 +202,9 @@ TEST_WITH(a_mark_finds_room_beside_any_number_of_names, fix_setup, fix_teardown)
 		r = monitor_put(m, &tag, fix_now_ns);
 	}
 	assert_int_equal(-ENOSPC, r);
-	assert_int_equal(0, marks_put(f->m, MARK_RETIRED, &peer, 1700000000));
+	assert_int_equal(0, marks_put(f->m, MARK_DECOMMISSIONED, &peer, 1700000000));
 	assert_int_equal(0, marks_put(f->m, MONITOR_AWAY, &peer, fix_now_ns + 3600 * NS_PER_S));
-	assert_true(marks_has(m, MARK_RETIRED, &peer));
+	assert_true(marks_has(m, MARK_DECOMMISSIONED, &peer));
 	assert_true(maintenance(f) > 0);
 }
 
@@ -216,7 +217,7 @@ TEST_WITH(a_restart_forgets_no_mark, fix_setup, fix_teardown)
 	for (unsigned i = 1; i <= MARKS_IN_FILE; i++) {
 		const struct peerid peer = fix_peer(i);
 
-		assert_int_equal(0, marks_put(f->m, MARK_RETIRED, &peer, 1700000000));
+		assert_int_equal(0, marks_put(f->m, MARK_DECOMMISSIONED, &peer, 1700000000));
 		assert_int_equal(0, marks_put(f->m, MONITOR_AWAY, &peer, end_ns));
 	}
 	for (unsigned i = 1; i <= MARKS_IN_FILE; i++) {
@@ -228,7 +229,7 @@ TEST_WITH(a_restart_forgets_no_mark, fix_setup, fix_teardown)
 	for (unsigned i = 1; i <= MARKS_IN_FILE; i++) {
 		const struct peerid peer = fix_peer(i);
 
-		assert_int_equal(1700000000, marks_time(m, MARK_RETIRED, &peer));
+		assert_int_equal(1700000000, marks_time(m, MARK_DECOMMISSIONED, &peer));
 		assert_int_equal(end_ns, marks_time(m, MONITOR_AWAY, &peer));
 	}
 }

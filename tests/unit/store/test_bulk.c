@@ -514,13 +514,13 @@ static size_t largest_free_record(struct store *s)
 	return largest;
 }
 
-static bool retired_is_left(struct store *s)
+static bool obsolete_is_left(struct store *s)
 {
 	bool left = false;
 
 	pthread_mutex_lock(&s->lock);
 	for (unsigned i = 0; i < STORE_GENERATIONS_MAX; i++)
-		left |= s->gens[i].number != 0 && s->gens[i].retired;
+		left |= s->gens[i].number != 0 && s->gens[i].is_obsolete;
 	pthread_mutex_unlock(&s->lock);
 	return left;
 }
@@ -532,13 +532,13 @@ STORE_TEST(a_replaced_set_is_dropped_in_small_steps)
 
 	load_range(f, 0, 20000, &counts);
 	load_range(f, 10, 20010, &counts);
-	assert_true(retired_is_left(f->store));
+	assert_true(obsolete_is_left(f->store));
 	/* At its start the writer immediately drops old generations. */
 	store_close(f->store);
 	store_fix_open(f);
-	for (int i = 0; i < 3000 && retired_is_left(f->store); i++)
+	for (int i = 0; i < 3000 && obsolete_is_left(f->store); i++)
 		usleep(10000);
-	assert_false(retired_is_left(f->store));
+	assert_false(obsolete_is_left(f->store));
 	assert_in_range(largest_free_record(f->store), 1, 2000);
 }
 

@@ -102,7 +102,7 @@ STORE_TEST(a_view_of_replaced_tables_costs_what_they_take)
 	view = store_fix_read(f);
 	assert_int_equal(0, store_clean(f->store));
 	freed = f->store->freed - view->freed_before;
-	assert_true(view->gen->retired);
+	assert_true(view->gen->is_obsolete);
 	assert_in_range(view->gen->bytes, 4096, 1 << 20);
 	assert_in_range(freed, 0, 1 << 20);
 	store_read_end(view);
