@@ -11,11 +11,11 @@
 #include "cluster/members/others.h"
 #include "cluster/members/peer_names.h"
 #include "cluster/safety/complete.h"
-#include "cluster/versions/newcomer_steps.h"
 #include "daemon/brought.h"
 #include "daemon/first_start.h"
 #include "daemon/handshake.h"
 #include "daemon/network.h"
+#include "folders/joining/newcomer_steps.h"
 #include "fs/fs.h"
 #include "store/history.h"
 #include "store/pinset.h"
@@ -181,7 +181,7 @@ static void print_joined(struct welcome *welcome)
 	const size_t n_folders = count_folders(cluster_store(cluster));
 	struct buf renamed = BUF_INIT(0);
 
-	newcomer_renamed(cluster, &renamed);
+	newcomer_renamed(welcome->opt.folders, &renamed);
 	print_news(welcome, NULL, &renamed);
 	buf_deinit(&renamed);
 	fprintf(stderr, "Joined: %zu machines, %s%zu %s.\n", count_machines(cluster),

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "cluster/versions/heads.h"
+#include "folders/versions/heads.h"
 #include "tests/sim/osim.h"
 #include "types/unixfs_names.h"
 #include "util/hash_table.h"
@@ -588,7 +588,7 @@ void osim_change_pins(const struct version_pin *version)
 
 		if (pin->replaced_s ||
 		    !(removes ? role != HEADS_OTHER
-			      : heads_version_retires(stamps, &pin->lineage, role)))
+			      : heads_version_supersedes(stamps, &pin->lineage, role)))
 			continue;
 		pin->replaced_s = osim.now_ms / 1000;
 		pin->is_removed = removes && !version->moved;
