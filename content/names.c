@@ -18,23 +18,18 @@
 /* The number of characters of a CID in the mark of "NAME~k3q7xyza". */
 #define MARK_LEN 8
 #define PAGE_NAMES 4096
-#define SAME_NAME_MAX 10000 /* Further pins with the same name are not shown. */
-/* Only this many of the newest pins of a name have their lineages compared. An older pin is listed
- * even if another one supersedes it. */
-#define HEADS_COMPARED 64
+#define EARLIER_MAX 10000          /* Further earlier versions of a name are not shown. */
 #define STALLED_MS (5 * 60 * 1000) /* A stalled version is retried after this time. */
 
 #define STORED "~stored"
 
-/* The fields of a pin that decide its order and its name in files/. */
+/* The fields of an earlier version that decide its order and its name in NAME~versions. */
 struct dated_pin {
-	int64_t timestamp;  /* Unix time of the pin, or when an earlier version was stored */
+	int64_t timestamp;  /* the Unix time at which the version was stored */
 	int64_t untimed;    /* see version_info.untimed */
 	int64_t replaced;   /* see named_pin.replaced */
-	bool suffixed;      /* The name has a mark even if this is the newest pin. */
 	const uint8_t *cid; /* points into the store's transaction */
 	size_t cid_len;
-	uint64_t serial; /* row number in the store */
 };
 
 /* Orders pins by time, newest first, and then by CID. */
@@ -56,9 +51,9 @@ static bool is_name(const struct pin_row *row, struct pin *pin)
 	       pin->type != PIN_TYPE_SHARD;
 }
 
-/* Fills @out with a struct dated_pin for each pin of the name with the number @name, newest first.
- * Lists the earlier versions if @replaced is set, and otherwise the present pins. */
-static int pins_of(const struct store_txn *txn, uint64_t name, bool replaced, struct buf *out)
+/* Fills @out with a struct dated_pin for each earlier version of the name with the number @name,
+ * newest first. */
+static int list_earlier(const struct store_txn *txn, uint64_t name, struct buf *out)
 {
 	struct pin_row row;
 	struct pin pin;
@@ -68,22 +63,20 @@ static int pins_of(const struct store_txn *txn, uint64_t name, bool replaced, st
 	buf_reset(out);
 	pin_init(&pin);
 	for (uint64_t serial = 0;
-	     r == 0 && n < SAME_NAME_MAX && names_next_pin(txn, name, serial, &serial) == 0;) {
+	     r == 0 && n < EARLIER_MAX && names_next_pin(txn, name, serial, &serial) == 0;) {
 		struct dated_pin found;
 		struct version_info info;
 
 		if (pinset_row(txn, serial, &row) < 0 || !is_name(&row, &pin) ||
-		    version_pin_is_earlier(&pin) != replaced)
+		    !version_pin_is_earlier(&pin))
 			continue;
 		version_info_read(&pin, &info);
 		found = (struct dated_pin){
-			.timestamp = replaced ? info.stored : row.timestamp,
+			.timestamp = info.stored,
 			.untimed = info.untimed,
 			.replaced = version_earlier_since(&info),
-			.suffixed = info.suffixed,
 			.cid = row.cid,
 			.cid_len = row.cid_len,
-			.serial = serial,
 		};
 		r = buf_append(out, &found, sizeof(found));
 		n++;
@@ -91,70 +84,6 @@ static int pins_of(const struct store_txn *txn, uint64_t name, bool replaced, st
 	pin_deinit(&pin);
 	if (r == 0 && n > 1)
 		qsort(out->data, n, sizeof(struct dated_pin), compare_pins);
-	return r;
-}
-
-static int read_lineages(const struct store_txn *txn, const struct dated_pin *pins, size_t n,
-			 struct lineage *ret)
-{
-	struct pin_row row;
-	struct pin pin;
-	int r = 0;
-
-	pin_init(&pin);
-	for (size_t i = 0; r >= 0 && i < n; i++)
-		if (pinset_row(txn, pins[i].serial, &row) == 0 && is_name(&row, &pin))
-			r = lineage_read(&pin, &ret[i]);
-	pin_deinit(&pin);
-	return r < 0 ? r : 0;
-}
-
-/* Returns whether one of the @n @lineages supersedes @pin. */
-static bool is_covered(const struct lineage *lineages, size_t n, const struct lineage *pin)
-{
-	for (size_t i = 0; !lineage_is_empty(pin) && i < n; i++)
-		if (!lineage_is_empty(&lineages[i]) && lineage_supersedes(&lineages[i], pin))
-			return true;
-	return false;
-}
-
-/* Removes the superseded versions from a @list of present pins, which leaves the heads. If the
- * first head has a stamp, the head with this peer's last edit moves to the front, so that programs
- * see what they have written. */
-static int keep_heads(struct content *content, const struct store_txn *txn, struct buf *list)
-{
-	struct dated_pin *pins = (struct dated_pin *)(void *)list->data;
-	const size_t n_all = list->len / sizeof(*pins);
-	const size_t n = n_all < HEADS_COMPARED ? n_all : HEADS_COMPARED;
-	struct lineage *lineages = calloc(n, sizeof(*lineages));
-	bool may_lead = true;
-	uint64_t leading_edit = 0;
-	size_t kept = 0;
-	int r;
-
-	if (!lineages)
-		return -ENOMEM;
-	r = read_lineages(txn, pins, n, lineages);
-	for (size_t i = 0; i < n_all; i++) {
-		const struct dated_pin pin = pins[i];
-		uint64_t own_edit = 0;
-
-		if (i < n && is_covered(lineages, n, &lineages[i]))
-			continue;
-		may_lead &= i < n && (kept > 0 || !lineage_is_empty(&lineages[i]));
-		pins[kept++] = pin;
-		if (r == 0 && may_lead && !pin.suffixed)
-			r = writers_last_edit(&content->writers, &lineages[i], &own_edit);
-		if (own_edit > leading_edit) {
-			memmove(pins + 1, pins, (kept - 1) * sizeof(*pins));
-			pins[0] = pin;
-			leading_edit = own_edit;
-		}
-	}
-	list->len = kept * sizeof(*pins);
-	for (size_t i = 0; i < n; i++)
-		lineage_deinit(&lineages[i]);
-	free(lineages);
 	return r;
 }
 
@@ -167,21 +96,17 @@ static char *add_mark(char *name, const struct cid *cid)
 	return strcat(strcat(name, "~"), text + (n > MARK_LEN ? n - MARK_LEN : 0));
 }
 
-/* Calls @each for the pins of the name with this @number. Present pins are named @shown; with
- * @replaced, earlier versions are named by their time. Duplicate names get a mark. Stops at the
- * first result other than 0, and returns it. */
-static int each_pin(struct content *content, const struct store_txn *txn, uint64_t number,
-		    bool replaced, const char *shown, name_each each, void *arg)
+/* Calls @each for the earlier versions of the name with this @number, which are named by their
+ * times. Duplicate names get a mark. Stops at the first result other than 0, and returns it. */
+static int each_earlier(const struct store_txn *txn, uint64_t number, name_each each, void *arg)
 {
 	struct buf all = BUF_INIT(0);
 	char name[NAME_MAX + MARK_LEN + 2];
-	int r = pins_of(txn, number, replaced, &all);
+	int r = list_earlier(txn, number, &all);
 	int64_t last = INT64_MAX;
 	struct named_pin pin = { .incomplete = 0 };
 	struct tm tm;
 
-	if (r == 0 && !replaced && all.len > sizeof(struct dated_pin))
-		r = keep_heads(content, txn, &all);
 	for (size_t i = 0; r == 0 && i < all.len / sizeof(struct dated_pin); i++) {
 		const struct dated_pin *dated =
 		    (const struct dated_pin *)(const void *)all.data + i;
@@ -191,11 +116,8 @@ static int each_pin(struct content *content, const struct store_txn *txn, uint64
 			continue;
 		pin.time_ns = clock_ns_of(dated->untimed ? dated->untimed : dated->timestamp, 0);
 		pin.replaced = dated->replaced;
-		if (replaced)
-			strftime(name, sizeof(name), "%Y-%m-%dT%H-%M-%SZ", &tm);
-		else
-			snprintf(name, sizeof(name), "%s", shown);
-		if (replaced ? dated->timestamp == last : i > 0 || dated->suffixed)
+		strftime(name, sizeof(name), "%Y-%m-%dT%H-%M-%SZ", &tm);
+		if (dated->timestamp == last)
 			add_mark(name, &pin.cid);
 		last = dated->timestamp;
 		r = each(arg, name, &pin);
@@ -204,22 +126,58 @@ static int each_pin(struct content *content, const struct store_txn *txn, uint64
 	return r;
 }
 
-/* Calls each_pin for the name that files/ shows as @shown. Returns -ENOENT if no pin has that
- * name. */
+static int last_own_edit(void *writers, const struct lineage *lineage, uint64_t *ret)
+{
+	return writers_last_edit(writers, lineage, ret);
+}
+
+/* Calls @each for the heads of the name @folder. The head that has the name is called @shown, and
+ * the others also get a mark. Stops at the first result other than 0, and returns it. */
+static int each_head(struct content *content, const struct store_txn *txn, const char *folder,
+		     const char *shown, name_each each, void *arg)
+{
+	const struct history_viewer viewer = { last_own_edit, &content->writers };
+	char name[NAME_MAX + MARK_LEN + 2];
+	struct named_pin pin = { .incomplete = 0 };
+	struct resolved resolved = { 0 };
+	struct tm tm;
+	int r = history_resolve(txn, folder, &viewer, &resolved);
+
+	for (size_t i = 0; r == 0 && i < resolved.n_heads; i++) {
+		const struct history_entry *head = resolved.heads[i];
+
+		if (!gmtime_r(&head->timestamp, &tm))
+			continue;
+		history_cid(&resolved.history, head, &pin.cid);
+		pin.time_ns = clock_ns_of(head->untimed ? head->untimed : head->timestamp, 0);
+		snprintf(name, sizeof(name), "%s", shown);
+		if (head != resolved.shown)
+			add_mark(name, &pin.cid);
+		r = each(arg, name, &pin);
+	}
+	resolved_deinit(&resolved);
+	return r;
+}
+
+/* Calls each_head for the name that files/ shows as @shown, or with @earlier calls each_earlier.
+ * Returns -ENOENT if no pin has that name. */
 static int each_shown(struct content *content, const struct store_txn *txn, const char *shown,
-		      bool replaced, name_each each, void *arg)
+		      bool earlier, name_each each, void *arg)
 {
 	char name[256], folder[NAME_FOLDER_MAX + 1];
 	size_t n = name_of_shown(shown, name);
 	uint64_t number;
 	int r = names_find(txn, folder, name_folder(name, n, folder), &number);
 
-	return r < 0 ? r : each_pin(content, txn, number, replaced, shown, each, arg);
+	if (r < 0)
+		return r;
+	return earlier ? each_earlier(txn, number, each, arg)
+		       : each_head(content, txn, folder, shown, each, arg);
 }
 
 int names_page(struct content *content, uint64_t *at, name_each each, void *arg)
 {
-	char shown[NAME_FOLDER_MAX + 1];
+	char folder[NAME_FOLDER_MAX + 1], shown[NAME_FOLDER_MAX + 1];
 	struct store_txn *txn;
 	const char *name;
 	uint64_t count;
@@ -235,7 +193,8 @@ int names_page(struct content *content, uint64_t *at, name_each each, void *arg)
 		if (n == strlen(NAME_UNNAMED) && memcmp(name, NAME_UNNAMED, n) == 0)
 			continue;
 		name_shown(name, n, shown);
-		r = each_pin(content, txn, *at, false, shown, each, arg);
+		snprintf(folder, sizeof(folder), "%.*s", (int)n, name);
+		r = each_head(content, txn, folder, shown, each, arg);
 	}
 	store_read_end(txn);
 	return r < 0 ? r : more == 0;
@@ -396,16 +355,14 @@ static void fall_back(const struct store_txn *txn, const char *shown, struct nam
 {
 	char name[256];
 	const size_t n = name_of_shown(shown, name);
-	const struct history_entry *last;
-	struct history history = { 0 };
+	struct resolved resolved = { 0 };
 
-	last = history_read_name(txn, name, n, &history) == 0 ? history_fallback(&history) : NULL;
-	if (last) {
-		history_cid(&history, last, &ret->cid);
-		ret->time_ns = clock_ns_of(last->stored, 0);
+	if (history_resolve_name(txn, name, n, NULL, &resolved) == 0 && resolved.fallback) {
+		history_cid(&resolved.history, resolved.fallback, &ret->cid);
+		ret->time_ns = clock_ns_of(resolved.fallback->stored, 0);
 		ret->incomplete = 0;
 	}
-	history_deinit(&history);
+	resolved_deinit(&resolved);
 }
 
 /* Marks the present version @ret as incomplete if the local Kubo has not pinned it. Then falls back

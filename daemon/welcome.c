@@ -111,7 +111,7 @@ static void on_dialled(void *arg, const struct peerid *peer, int status, const s
 /* Counts the names of files/, up to NAMES_COUNTED. */
 static size_t count_folders(struct store *store)
 {
-	struct history history = { 0 };
+	struct resolved resolved = { 0 };
 	char folder[NAME_FOLDER_MAX + 1];
 	struct store_txn *txn;
 	uint64_t number = 0, n_pins;
@@ -123,10 +123,10 @@ static size_t count_folders(struct store *store)
 	while (n < NAMES_COUNTED && names_next(txn, number, &number, &name, &len, &n_pins) == 0) {
 		snprintf(folder, sizeof(folder), "%.*s", (int)len, name);
 		n += strcmp(folder, NAME_UNNAMED) != 0 &&
-		     history_read(txn, folder, &history) == 0 && history_newest(&history, NULL);
+		     history_resolve(txn, folder, NULL, &resolved) == 0 && resolved.n_present > 0;
 	}
 	store_read_end(txn);
-	history_deinit(&history);
+	resolved_deinit(&resolved);
 	return n;
 }
 

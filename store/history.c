@@ -36,8 +36,8 @@ void history_cid(const struct history *history, const struct history_entry *entr
 	memcpy(ret->bytes, history->cids.data + entry->cid_at, entry->cid_len);
 }
 
-/* Each change of a pin queues it again, so a copy is held for a moment when it becomes an earlier
- * version. */
+/* The store queues a pin again whenever the pin changes. So a complete version has the state
+ * HISTORY_HELD for a moment after it has become an earlier version. */
 enum history_copy history_copy_of(const struct pin *pin, const struct status_row *status)
 {
 	if (pin->type != PIN_TYPE_DATA || pin->max_depth != PIN_DEPTH_RECURSIVE)
@@ -58,10 +58,11 @@ int history_add_pin(struct history *history, const struct pin *pin, const struct
 	struct version_info version;
 
 	if (pin->type == PIN_TYPE_CLUSTERDAG || pin->type == PIN_TYPE_SHARD)
-		return 0; /* the parts of sharded content are not names */
+		return 0; /* A part of sharded content is no version of the name. */
 	version_info_read(pin, &version);
 	entry.state = version_is_earlier(&version) ? HISTORY_EARLIER : HISTORY_PRESENT;
 	entry.stored = version.stored;
+	entry.untimed = version.untimed;
 	entry.suffixed = version.suffixed;
 	entry.made = version_is_made(&version);
 	entry.removed = version.end == VERSION_REMOVED;
@@ -70,23 +71,44 @@ int history_add_pin(struct history *history, const struct pin *pin, const struct
 
 /* ---- reading the store ---- */
 
-static int read_pins(const struct store_txn *txn, const char *folder, struct history *ret)
+/* Appends an entry for the pin @serial. @pin is scratch space. For a viewer, a pin that cannot be
+ * decoded is skipped, and a pin without a status counts as having no copy. */
+static int read_pin(const struct store_txn *txn, uint64_t serial, bool is_viewed, struct pin *pin,
+		    struct history *ret)
+{
+	const size_t at = ret->n;
+	struct status_row status = { 0 };
+	struct pin_row row;
+	int r;
+
+	if (pinset_row(txn, serial, &row) < 0 ||
+	    (status_get(txn, serial, &status) < 0 && !is_viewed))
+		return 0;
+	pin_reset(pin);
+	r = pinset_decode(&row, pin, NULL);
+	if (r < 0)
+		return is_viewed ? 0 : r;
+	r = history_add_pin(ret, pin, &status);
+	if (ret->n > at)
+		ret->entries[at].serial = serial;
+	return r;
+}
+
+static int read_pins(const struct store_txn *txn, const char *folder, bool is_viewed,
+		     struct history *ret)
 {
 	uint64_t name, serial = 0;
-	struct status_row status;
-	struct pin_row row;
+	size_t n_present = 0;
 	struct pin pin;
 	int r = names_find(txn, folder, strlen(folder), &name);
 
 	pin_init(&pin);
-	while (r == 0 && ret->n < HISTORY_PINS_MAX &&
+	while (r == 0 && (is_viewed ? n_present < HISTORY_VIEWED_MAX : ret->n < HISTORY_PINS_MAX) &&
 	       (r = names_next_pin(txn, name, serial, &serial)) == 0) {
-		if (pinset_row(txn, serial, &row) < 0 || status_get(txn, serial, &status) < 0)
-			continue;
-		pin_reset(&pin);
-		r = pinset_decode(&row, &pin, NULL);
-		if (r == 0)
-			r = history_add_pin(ret, &pin, &status);
+		const size_t at = ret->n;
+
+		r = read_pin(txn, serial, is_viewed, &pin, ret);
+		n_present += ret->n > at && ret->entries[at].state == HISTORY_PRESENT;
 	}
 	pin_deinit(&pin);
 	return r == -ENOENT ? 0 : r;
@@ -115,7 +137,7 @@ int history_read(const struct store_txn *txn, const char *folder, struct history
 	int r;
 
 	history_deinit(ret);
-	r = read_pins(txn, folder, ret);
+	r = read_pins(txn, folder, false, ret);
 	return r < 0 ? r : read_kept(txn, folder, ret);
 }
 
@@ -127,7 +149,7 @@ int history_read_name(const struct store_txn *txn, const char *name, size_t n, s
 	return history_read(txn, folder, ret);
 }
 
-/* ---- rules ---- */
+/* ---- the order of entries ---- */
 
 static int compare_cids(const struct history *history, const struct history_entry *a,
 			const struct history_entry *b)
@@ -136,31 +158,41 @@ static int compare_cids(const struct history *history, const struct history_entr
 			     history->cids.data + b->cid_at, b->cid_len);
 }
 
+/* Orders versions by the time at which they were first stored. The lowest CID wins a tie. */
 static bool is_stored_later(const struct history *history, const struct history_entry *a,
 			    const struct history_entry *b)
 {
 	return a->stored != b->stored ? a->stored > b->stored : compare_cids(history, a, b) < 0;
 }
 
-const struct history_entry *history_newest(const struct history *history,
-					   const struct history_entry *except)
+/* Orders present pins by their timestamps, newest first. The lowest CID wins a tie. */
+static int compare_present(const struct history *history, const struct history_entry *a,
+			   const struct history_entry *b)
+{
+	if (a->timestamp != b->timestamp)
+		return a->timestamp > b->timestamp ? -1 : 1;
+	return compare_cids(history, a, b);
+}
+
+/* ---- the last complete version ---- */
+
+/* Returns the present pin that comes first in the order of compare_present, or NULL. */
+static const struct history_entry *find_newest(const struct history *history)
 {
 	const struct history_entry *newest = NULL;
 
 	for (size_t i = 0; i < history->n; i++) {
 		const struct history_entry *entry = &history->entries[i];
 
-		if (entry->state != HISTORY_PRESENT || entry == except)
-			continue;
-		if (!newest || entry->timestamp > newest->timestamp ||
-		    (entry->timestamp == newest->timestamp &&
-		     compare_cids(history, entry, newest) < 0))
+		if (entry->state == HISTORY_PRESENT &&
+		    (!newest || compare_present(history, entry, newest) < 0))
 			newest = entry;
 	}
 	return newest;
 }
 
-/* A present pin of another program only has the same name, and is no version of the folder. */
+/* Returns whether @entry is a version of the folder. A present pin that another program has made is
+ * not: it merely has the same name. */
 static bool is_version(const struct history_entry *entry)
 {
 	return entry->state != HISTORY_PRESENT || entry->made;
@@ -168,11 +200,12 @@ static bool is_version(const struct history_entry *entry)
 
 const struct history_entry *history_fallback(const struct history *history)
 {
-	const struct history_entry *present = history_newest(history, NULL), *last = NULL;
+	const struct history_entry *present = find_newest(history), *last = NULL;
 
 	if (!present || present->suffixed || present->copy != HISTORY_NO_COPY)
 		return NULL;
-	/* A removal ends the search: what was there before it must not return. */
+	/* Find the latest version that Kubo has, or that a user has removed. If the removal is the
+	 * later one, there is no fallback, because removed content must not reappear. */
 	for (size_t i = 0; i < history->n; i++) {
 		const struct history_entry *entry = &history->entries[i];
 
@@ -184,7 +217,8 @@ const struct history_entry *history_fallback(const struct history *history)
 	return last && !last->removed ? last : NULL;
 }
 
-/* Whether @kept, whose name is gone, may be the last copy of what mv has taken to another name. */
+/* Returns whether @kept, a version of a folder that is gone, may be the last copy of files that
+ * were moved to another folder. It cannot be if a later version is complete, or was removed. */
 static bool is_moving(const struct history *history, const struct history_entry *kept)
 {
 	if (kept->removed || history->awaited_move == 0 || kept->stored > history->awaited_move)
@@ -201,7 +235,7 @@ static bool is_moving(const struct history *history, const struct history_entry 
 
 enum history_fate history_fate(const struct history *history, const struct history_entry *kept)
 {
-	const struct history_entry *present = history_newest(history, NULL);
+	const struct history_entry *present = find_newest(history);
 
 	assert(kept->state == HISTORY_KEPT);
 	if (!present || present->suffixed)
@@ -213,10 +247,169 @@ enum history_fate history_fate(const struct history *history, const struct histo
 
 		if (entry == kept || entry->copy != HISTORY_COMPLETE)
 			continue;
-		/* The same CID can be in the pinset again. */
+		/* @kept is not needed if a later version is complete, or if its own CID has
+		 * returned to the pinset and is complete. */
 		if ((is_version(entry) && is_stored_later(history, entry, kept)) ||
 		    compare_cids(history, entry, kept) == 0)
 			return HISTORY_UNPIN;
 	}
 	return present->remote ? HISTORY_HAND_OVER : HISTORY_KEEP;
+}
+
+/* ---- which pin has the name ---- */
+
+void resolved_deinit(struct resolved *resolved)
+{
+	history_deinit(&resolved->history);
+	free(resolved->present); /* This allocation contains the heads too. */
+	*resolved = (struct resolved){ 0 };
+}
+
+static int compare_present_pointers(const void *a, const void *b, void *history)
+{
+	return compare_present(history, *(const struct history_entry *const *)a,
+			       *(const struct history_entry *const *)b);
+}
+
+/* Fills @resolved->present, and allocates room for as many heads. */
+static int list_present(struct resolved *resolved)
+{
+	struct history *history = &resolved->history;
+	size_t n = 0;
+
+	for (size_t i = 0; i < history->n; i++)
+		n += history->entries[i].state == HISTORY_PRESENT;
+	if (n == 0)
+		return 0;
+	resolved->present = calloc(2 * n, sizeof(const struct history_entry *));
+	if (!resolved->present)
+		return -ENOMEM;
+	resolved->heads = resolved->present + n;
+	for (size_t i = 0; i < history->n; i++)
+		if (history->entries[i].state == HISTORY_PRESENT)
+			resolved->present[resolved->n_present++] = &history->entries[i];
+	qsort_r(resolved->present, n, sizeof(const struct history_entry *),
+		compare_present_pointers, history);
+	return 0;
+}
+
+/* Reads the lineages of the first @n present pins. That of a pin without stamps stays empty. */
+static int read_lineages(const struct store_txn *txn, const struct resolved *resolved, size_t n,
+			 struct lineage *ret)
+{
+	struct pin_row row;
+	struct pin pin;
+	int r = 0;
+
+	pin_init(&pin);
+	for (size_t i = 0; r >= 0 && i < n; i++) {
+		pin_reset(&pin);
+		if (pinset_row(txn, resolved->present[i]->serial, &row) == 0 &&
+		    pinset_decode(&row, &pin, NULL) == 0)
+			r = lineage_read(&pin, &ret[i]);
+	}
+	pin_deinit(&pin);
+	return r < 0 ? r : 0;
+}
+
+/* Returns whether one of the @n @lineages supersedes @version. */
+static bool is_superseded(const struct lineage *lineages, size_t n, const struct lineage *version)
+{
+	for (size_t i = 0; !lineage_is_empty(version) && i < n; i++)
+		if (!lineage_is_empty(&lineages[i]) && lineage_supersedes(&lineages[i], version))
+			return true;
+	return false;
+}
+
+/* Fills @resolved->heads. @lineages belong to the first @n present pins. */
+static int list_heads(struct resolved *resolved, const struct lineage *lineages, size_t n,
+		      const struct history_viewer *viewer)
+{
+	const struct history_entry **heads = resolved->heads;
+	bool prefers_own = viewer != NULL;
+	uint64_t latest_edit = 0;
+
+	for (size_t i = 0; i < resolved->n_present; i++) {
+		const struct history_entry *entry = resolved->present[i];
+		uint64_t edit = 0;
+		int r = 0;
+
+		if (i < n && is_superseded(lineages, n, &lineages[i]))
+			continue;
+		if (i >= n || (resolved->n_heads == 0 && lineage_is_empty(&lineages[i])))
+			prefers_own = false;
+		heads[resolved->n_heads++] = entry;
+		if (prefers_own && !entry->suffixed)
+			r = viewer->last_edit(viewer->arg, &lineages[i], &edit);
+		if (r < 0)
+			return r;
+		if (edit > latest_edit) {
+			for (size_t k = resolved->n_heads - 1; k > 0; k--)
+				heads[k] = heads[k - 1];
+			heads[0] = entry;
+			latest_edit = edit;
+		}
+	}
+	return 0;
+}
+
+static int find_heads(const struct store_txn *txn, const struct history_viewer *viewer,
+		      struct resolved *resolved)
+{
+	const size_t n =
+	    resolved->n_present < HISTORY_COMPARED_MAX ? resolved->n_present : HISTORY_COMPARED_MAX;
+	struct lineage *lineages;
+	int r;
+
+	if (n < 2) /* A single pin is a head, whatever its lineage is. */
+		return list_heads(resolved, NULL, 0, NULL);
+	lineages = calloc(n, sizeof(*lineages));
+	if (!lineages)
+		return -ENOMEM;
+	r = read_lineages(txn, resolved, n, lineages);
+	if (r == 0)
+		r = list_heads(resolved, lineages, n, viewer);
+	for (size_t i = 0; i < n; i++)
+		lineage_deinit(&lineages[i]);
+	free(lineages);
+	return r;
+}
+
+int history_resolve(const struct store_txn *txn, const char *folder,
+		    const struct history_viewer *viewer, struct resolved *ret)
+{
+	bool has_all_kept;
+	int r;
+
+	resolved_deinit(ret);
+	r = read_pins(txn, folder, viewer != NULL, &ret->history);
+	if (r < 0)
+		goto fail;
+	r = read_kept(txn, folder, &ret->history);
+	if (r < 0 && !viewer)
+		goto fail;
+	has_all_kept = r == 0;
+	r = list_present(ret);
+	if (r < 0)
+		goto fail;
+	r = find_heads(txn, viewer, ret);
+	if (r < 0)
+		goto fail;
+	if (ret->n_heads > 0 && !ret->heads[0]->suffixed)
+		ret->shown = ret->heads[0];
+	if (has_all_kept)
+		ret->fallback = history_fallback(&ret->history);
+	return 0;
+fail:
+	resolved_deinit(ret);
+	return r;
+}
+
+int history_resolve_name(const struct store_txn *txn, const char *name, size_t n,
+			 const struct history_viewer *viewer, struct resolved *ret)
+{
+	char folder[NAME_FOLDER_MAX + 1];
+
+	name_folder(name, n, folder);
+	return history_resolve(txn, folder, viewer, ret);
 }

@@ -16,6 +16,8 @@
  * So each complete version that leaves the pinset becomes a kept version, until history_fate allows
  * unpinning it.
  *
+ * history_resolve is the only rule for which of several pins has the name.
+ *
  * The caller owns a history, which does not point into the store. Any thread may call these
  * functions.
  */
@@ -26,11 +28,18 @@
 #include <stdint.h>
 
 #include "store/status.h"
+#include "types/lineage.h"
 #include "types/pin.h"
 #include "types/version_info.h"
 
 /* Maximum number of pins that history_read reads for one name. It ignores further pins. */
 #define HISTORY_PINS_MAX 100000
+/* Maximum number of present pins that history_resolve reads for a viewer. It ignores further pins.
+ */
+#define HISTORY_VIEWED_MAX 10000
+/* Only this many of the newest present pins have their lineages compared. An older pin counts as a
+ * head even if another one supersedes it. */
+#define HISTORY_COMPARED_MAX 64
 
 /* Whether the local Kubo has the content of a version. */
 enum history_copy {
@@ -56,8 +65,7 @@ struct history_entry {
 	enum history_state state;
 	enum history_copy copy;
 	/* The timestamp of the pin in Unix seconds. Several pins can have the same name, so a
-	 * history can have several entries in HISTORY_PRESENT. Among those, history_newest chooses
-	 * the one with the latest timestamp. */
+	 * history can have several entries in HISTORY_PRESENT. This time orders them. */
 	int64_t timestamp;
 	/* Time in Unix seconds at which the version was first stored in the cluster, as recorded in
 	 * its pin. This time orders the versions of a name. Unlike @timestamp, it does not change
@@ -71,9 +79,11 @@ struct history_entry {
 	 * unrelated content. The peer prevents that by setting this flag on the next pin.
 	 */
 	bool suffixed;
-	bool made;    /* the pin was created through files/, not by another program */
-	bool removed; /* this was the folder's last version when a user removed the folder */
-	bool remote;  /* the pin is allocated only to other peers */
+	bool made;       /* the pin was created through files/, not by another program */
+	bool removed;    /* this was the folder's last version when a user removed the folder */
+	bool remote;     /* the pin is allocated only to other peers */
+	int64_t untimed; /* see version_info.untimed */
+	uint64_t serial; /* the pin's row in the store; 0 if the entry was not read from a row */
 	uint16_t cid_len;
 	size_t cid_at; /* offset of the version's CID in history.cids */
 };
@@ -126,14 +136,59 @@ void history_cid(const struct history *history, const struct history_entry *entr
  * always HISTORY_NO_COPY unless @pin is a recursive pin of type PIN_TYPE_DATA. */
 enum history_copy history_copy_of(const struct pin *pin, const struct status_row *status);
 
-/* Returns the entry in HISTORY_PRESENT with the latest timestamp, or NULL if there is none. The
- * lowest CID wins a tie. Skips the entry @except, which may be NULL. */
-const struct history_entry *history_newest(const struct history *history,
-					   const struct history_entry *except);
+/* ---- which pin has the name ---- */
+
+/* The peer whose files/ shows a name. */
+struct history_viewer {
+	/* Sets @ret to the number of the peer's latest edit that @lineage includes, or to 0 if it
+	 * includes none. Returns 0 or -errno. */
+	int (*last_edit)(void *arg, const struct lineage *lineage, uint64_t *ret);
+	void *arg;
+};
+
+/* The result of history_resolve. The pointers lead to entries of @history. A zeroed struct is an
+ * empty result. */
+struct resolved {
+	struct history history;
+	/* The present pins, newest first. The lowest CID wins a tie. */
+	const struct history_entry **present;
+	size_t n_present;
+	/* The present pins that no other one supersedes, in the same order. One exception lets
+	 * programs see what they have written: if the first head has stamps, the unsuffixed head
+	 * with the viewer's last edit precedes it. */
+	const struct history_entry **heads;
+	size_t n_heads;
+	/* The pin that has the plain name: the first head, or NULL if there is none or if that head
+	 * is suffixed. */
+	const struct history_entry *shown;
+	const struct history_entry *fallback; /* the result of history_fallback */
+};
 
 /*
- * Returns the version that files/ can show instead of the present version (history_newest), while
- * the present version cannot be fetched. This substitute is the latest version that the local Kubo
+ * Reads the history of a name like history_read, and decides which pins stand for the name.
+ * Replaces the contents of *ret, which must be initialized. Returns 0, even if the name has no
+ * pins, or -errno. After an error, *ret is empty.
+ *
+ * - For a decision that enters the pinset, pass NULL as @viewer, so that all peers agree. A pin
+ *   or a kept version that cannot be decoded is then an error.
+ * - To show the name, pass the peer as @viewer. Such damage then hides no other pin: the pin is
+ *   skipped, and a damaged kept version only means that there is no fallback.
+ */
+int history_resolve(const struct store_txn *txn, const char *folder,
+		    const struct history_viewer *viewer, struct resolved *ret);
+
+/* Like history_resolve, but takes the unescaped pin name @name, of @n bytes. */
+int history_resolve_name(const struct store_txn *txn, const char *name, size_t n,
+			 const struct history_viewer *viewer, struct resolved *ret);
+
+/* Frees the contents of @resolved, and leaves an empty result. */
+void resolved_deinit(struct resolved *resolved);
+
+/* ---- the last complete version ---- */
+
+/*
+ * Returns the version that files/ can show instead of the newest present version, while that
+ * version cannot be fetched. This substitute is the latest version that the local Kubo
  * has (HISTORY_HELD or HISTORY_COMPLETE). If the folder was removed and then created again,
  * versions from before the removal are not considered.
  *
@@ -158,7 +213,7 @@ enum history_fate {
 
 /*
  * Returns whether to keep or unpin @kept, an entry of @history in the state HISTORY_KEPT. The
- * present version is the result of history_newest. The folder is "gone" if there is no present
+ * present version is the newest one. The folder is "gone" if there is no present
  * version, or if that version is listed only as NAME~CID. The first matching rule decides:
  * 1. The folder is gone, but @kept may be the only copy of files that were moved to another folder,
  *    as described at history.awaited_move: HISTORY_KEEP.

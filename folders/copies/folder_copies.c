@@ -252,15 +252,14 @@ static int remember(struct folders *folders, const struct command *command)
 static int read_present(const struct store_txn *txn, const char *shown, struct found *ret,
 			struct err *e)
 {
-	struct history history = { 0 };
+	struct resolved resolved = { 0 };
 	char name[NAME_MAX + 1];
 	struct cid cid = { .len = 0 };
-	int r = history_read_name(txn, name, name_of_shown(shown, name), &history);
-	const struct history_entry *newest = r == 0 ? history_newest(&history, NULL) : NULL;
+	int r = history_resolve_name(txn, name, name_of_shown(shown, name), NULL, &resolved);
 
-	if (newest && !newest->suffixed)
-		history_cid(&history, newest, &cid);
-	history_deinit(&history);
+	if (resolved.n_present > 0 && !resolved.present[0]->suffixed)
+		history_cid(&resolved.history, resolved.present[0], &cid);
+	resolved_deinit(&resolved);
 	return r < 0 ? r : found_read(txn, &cid, ret, e);
 }
 

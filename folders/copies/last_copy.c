@@ -47,7 +47,7 @@ struct last_copy {
 
 /* Caches the history of the last name, because consecutive notes often have the same name. */
 struct reading {
-	struct history history;
+	struct resolved resolved;
 	char folder[NAME_FOLDER_MAX + 1];
 	size_t rows;
 	int64_t awaited_move;
@@ -56,22 +56,22 @@ struct reading {
 static int read_fate(const struct store_txn *txn, const struct note *note, struct reading *reading,
 		     enum history_fate *ret)
 {
+	struct history *history = &reading->resolved.history;
 	struct cid cid;
 
 	if (strcmp(reading->folder, note->folder) != 0) {
-		int r = history_read(txn, note->folder, &reading->history);
+		int r = history_resolve(txn, note->folder, NULL, &reading->resolved);
 
 		if (r < 0)
 			return r;
 		strcpy(reading->folder, note->folder);
-		reading->rows += reading->history.n;
-		reading->history.awaited_move = reading->awaited_move;
+		reading->rows += history->n;
+		history->awaited_move = reading->awaited_move;
 	}
-	for (size_t i = reading->history.n;
-	     i-- > 0 && reading->history.entries[i].state == HISTORY_KEPT;) {
-		history_cid(&reading->history, &reading->history.entries[i], &cid);
+	for (size_t i = history->n; i-- > 0 && history->entries[i].state == HISTORY_KEPT;) {
+		history_cid(history, &history->entries[i], &cid);
 		if (cid_equal(&cid, &note->cid)) {
-			*ret = history_fate(&reading->history, &reading->history.entries[i]);
+			*ret = history_fate(history, &history->entries[i]);
 			return 0;
 		}
 	}
@@ -88,14 +88,14 @@ static bool has_all_names(const struct store_txn *txn)
 
 /* ---- writer's thread ---- */
 
-static bool is_handed_over(const struct ending *ending, const struct history *history)
+static bool is_handed_over(const struct ending *ending, const struct resolved *resolved)
 {
 	const struct confirm *question = ending->question;
 	struct cid present;
 
 	if (!question || question->pinned < question->needed)
 		return false;
-	history_cid(history, history_newest(history, NULL), &present);
+	history_cid(&resolved->history, resolved->present[0], &present);
 	return cid_equal(&present, &question->cid);
 }
 
@@ -110,12 +110,13 @@ static int end_notes(struct store_txn *txn, struct tracker_batch *batch)
 		const struct ending *ending = &last_copy->endings[i];
 
 		r = read_fate(txn, &ending->note, &reading, &fate);
-		if (r == 0 && (fate == HISTORY_UNPIN || (fate == HISTORY_HAND_OVER &&
-							 is_handed_over(ending, &reading.history))))
+		if (r == 0 &&
+		    (fate == HISTORY_UNPIN ||
+		     (fate == HISTORY_HAND_OVER && is_handed_over(ending, &reading.resolved))))
 			r = notes_unpin(txn, &ending->note, clock_now_ns() + UNPIN_DELAY_NS);
 		r = r == -ENOENT ? 0 : r; /* A user has released the version meanwhile. */
 	}
-	history_deinit(&reading.history);
+	resolved_deinit(&reading.resolved);
 	return r;
 }
 
@@ -167,7 +168,7 @@ static void on_answered(void *arg)
 /* Adds the question whether the holders have the present version. Returns NULL if it cannot be
  * asked in this step. */
 static const struct confirm *add_question(struct last_copy *last_copy, const struct store_txn *txn,
-					  const struct history *history)
+					  const struct resolved *resolved)
 {
 	const struct confirm *question = NULL;
 	struct cid cid;
@@ -176,7 +177,7 @@ static const struct confirm *add_question(struct last_copy *last_copy, const str
 	if (!last_copy->folders->cluster->rpc || last_copy->questions.n == CONFIRMS_MAX ||
 	    clock_mono_ms() < last_copy->next_ask_ms)
 		return NULL;
-	history_cid(history, history_newest(history, NULL), &cid);
+	history_cid(&resolved->history, resolved->present[0], &cid);
 	pin_init(&pin);
 	if (pinset_read(txn, &cid, &pin, NULL) == 0)
 		question =
@@ -220,7 +221,7 @@ static void collect(struct last_copy *last_copy, const struct store_txn *txn)
 		if (read_fate(txn, &note, &reading, &fate) < 0 || fate == HISTORY_KEEP)
 			continue;
 		question = fate == HISTORY_HAND_OVER
-			       ? add_question(last_copy, txn, &reading.history)
+			       ? add_question(last_copy, txn, &reading.resolved)
 			       : NULL;
 		if (fate == HISTORY_HAND_OVER && !question)
 			continue;
@@ -232,7 +233,7 @@ static void collect(struct last_copy *last_copy, const struct store_txn *txn)
 	last_copy->again = r == 0;
 	if (r == -ENOENT)
 		last_copy->place = (struct note_place){ 0 };
-	history_deinit(&reading.history);
+	resolved_deinit(&reading.resolved);
 }
 
 void last_copy_tick(struct folders *folders)

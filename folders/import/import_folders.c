@@ -245,12 +245,12 @@ static int note_new(struct folder_scan *scan)
 /* Returns 1 if the folder with the name of @pin has a current version, 0 if not, or -errno. */
 static int is_in_use(const struct store_txn *txn, const struct pin *pin)
 {
-	struct history history = { 0 };
-	int r = history_read_name(txn, pin->name.p, pin->name.n, &history);
+	struct resolved resolved = { 0 };
+	int r = history_resolve_name(txn, pin->name.p, pin->name.n, NULL, &resolved);
 
 	if (r == 0)
-		r = history_newest(&history, NULL) != NULL;
-	history_deinit(&history);
+		r = resolved.n_present > 0;
+	resolved_deinit(&resolved);
 	return r;
 }
 

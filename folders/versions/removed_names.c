@@ -25,13 +25,12 @@ _Static_assert(sizeof(((struct removed_names *)0)->folder) > NAME_FOLDER_MAX, "a
 /* Returns 1 if files/ shows a pin under the name @folder, and otherwise 0 or -errno. */
 static int is_present(const struct store_txn *txn, const char *folder)
 {
-	struct history history = { 0 };
-	int r = history_read(txn, folder, &history);
-	const struct history_entry *newest = r == 0 ? history_newest(&history, NULL) : NULL;
+	struct resolved resolved = { 0 };
+	int r = history_resolve(txn, folder, NULL, &resolved);
 
 	if (r == 0)
-		r = newest && !newest->suffixed;
-	history_deinit(&history);
+		r = resolved.n_present > 0 && !resolved.present[0]->suffixed;
+	resolved_deinit(&resolved);
 	return r;
 }
 

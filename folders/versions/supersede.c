@@ -93,31 +93,28 @@ int supersede_pin(struct superseding *superseding, const struct found *pin, enum
 }
 
 /* Returns the pin that would take over @name because the request supersedes or renames all newer
- * pins, or NULL. *ret_leaving then gets the new value of the newest pin. In @history, the pins that
- * leave the name become earlier versions. */
+ * pins, or NULL. *ret_leaving then gets the new value of the newest pin. */
 static const struct history_entry *find_next_in_name(const struct cluster_request *rq,
 						     const struct pin_text *name,
-						     struct history *history,
+						     const struct resolved *resolved,
 						     const struct pin **ret_leaving)
 {
-	const struct history_entry *newest;
-	const struct pin *leaving = NULL;
 	struct cid cid;
 
-	while ((newest = history_newest(history, NULL))) {
+	*ret_leaving = NULL;
+	for (size_t i = 0; i < resolved->n_present; i++) {
 		const struct pin *changed;
 
-		history_cid(history, newest, &cid);
+		history_cid(&resolved->history, resolved->present[i], &cid);
 		changed = find_item(rq, &cid);
 		if (!changed)
-			break;
+			return i > 0 ? resolved->present[i] : NULL;
 		if (!version_pin_is_earlier(changed) && pin_text_compare(&changed->name, name) == 0)
 			return NULL;
-		leaving = leaving ? leaving : changed;
-		history->entries[newest - history->entries].state = HISTORY_EARLIER;
+		if (i == 0)
+			*ret_leaving = changed;
 	}
-	*ret_leaving = leaving;
-	return leaving ? newest : NULL;
+	return NULL;
 }
 
 /* Adds an item that makes the pin @cid keep its suffix, unless that pin is related to the pin
@@ -157,17 +154,17 @@ int supersede_keep_suffix(struct superseding *superseding, const struct pin_text
 {
 	const struct history_entry *next = NULL;
 	const struct pin *leaving = NULL;
-	struct history history = { 0 };
+	struct resolved resolved = { 0 };
 	struct cid cid;
-	int r = history_read_name(superseding->txn, name->p, name->n, &history);
+	int r = history_resolve_name(superseding->txn, name->p, name->n, NULL, &resolved);
 
 	if (r == 0)
-		next = find_next_in_name(superseding->rq, name, &history, &leaving);
+		next = find_next_in_name(superseding->rq, name, &resolved, &leaving);
 	if (next && !next->suffixed) {
-		history_cid(&history, next, &cid);
+		history_cid(&resolved.history, next, &cid);
 		r = suffix_if_unrelated(superseding, &cid, leaving, renamed);
 	}
-	history_deinit(&history);
+	resolved_deinit(&resolved);
 	return r;
 }
 

@@ -217,6 +217,9 @@ void vsim_set_status(struct vsim_member *member, struct vsim_content *content, e
 void vsim_sync(void);
 /* The same as history_read. The result is valid until the next call. */
 const struct history *vsim_history(const struct vsim_member *member, unsigned name);
+/* The first of resolved.present, or NULL. Skips @except. The simulation has no store to resolve. */
+const struct history_entry *vsim_newest(const struct history *versions,
+					const struct history_entry *except);
 /* The value behind an entry of the last history. NULL gives NULL. */
 const struct vsim_value *vsim_value_of(const struct history_entry *entry);
 /* The pin that files/ lists under the name itself; NULL: there is none. */

@@ -112,7 +112,7 @@ static void suffix_next(struct vsim_member *member, unsigned name)
 {
 	const struct history *history = vsim_history(member, name);
 	const struct vsim_value *next =
-	    vsim_value_of(history_newest(history, history_newest(history, NULL)));
+	    vsim_value_of(vsim_newest(history, vsim_newest(history, NULL)));
 	struct version_info info;
 	struct vsim_value *value;
 

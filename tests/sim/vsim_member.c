@@ -249,7 +249,7 @@ static void drop_note(struct vsim_member *member, const struct vsim_value *value
 static void end_kept_copies(struct vsim_member *member, unsigned name)
 {
 	const struct history *history = vsim_history(member, name);
-	const struct vsim_value *present = vsim_value_of(history_newest(history, NULL));
+	const struct vsim_value *present = vsim_value_of(vsim_newest(history, NULL));
 
 	for (size_t i = 0; i < history->n; i++) {
 		const struct history_entry *entry = &history->entries[i];

@@ -201,7 +201,7 @@ static void take_stock(struct inventory *stock, const struct vsim_value *value, 
 static void check_name(struct vsim_member *member, unsigned name)
 {
 	const struct history *history = vsim_history(member, name);
-	const struct history_entry *newest = history_newest(history, NULL);
+	const struct history_entry *newest = vsim_newest(history, NULL);
 	struct inventory stock = { .present = vsim_value_of(newest) };
 	const struct vsim_value *shown = vsim_value_of(history_fallback(history)), *expected;
 	const struct vsim_row *row;

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 
 #include "tests/sim/vsim.h"
+#include "util/order.h"
 
 /* A stamp has the height of a change, its member, and a last bit that is set by a removal. */
 #define STAMP_HEIGHT_SHIFT 4
@@ -233,6 +234,26 @@ const struct history *vsim_history(const struct vsim_member *member, unsigned na
 	return &history;
 }
 
+const struct history_entry *vsim_newest(const struct history *versions,
+					const struct history_entry *except)
+{
+	const struct history_entry *newest = NULL;
+	const uint8_t *cids = versions->cids.data;
+
+	for (size_t i = 0; i < versions->n; i++) {
+		const struct history_entry *entry = &versions->entries[i];
+
+		if (entry->state != HISTORY_PRESENT || entry == except)
+			continue;
+		if (!newest || entry->timestamp > newest->timestamp ||
+		    (entry->timestamp == newest->timestamp &&
+		     bytes_compare(cids + entry->cid_at, entry->cid_len, cids + newest->cid_at,
+				   newest->cid_len) < 0))
+			newest = entry;
+	}
+	return newest;
+}
+
 const struct vsim_value *vsim_value_of(const struct history_entry *entry)
 {
 	return entry ? history_values[entry - history.entries] : NULL;
@@ -240,7 +261,7 @@ const struct vsim_value *vsim_value_of(const struct history_entry *entry)
 
 const struct vsim_value *vsim_shown(const struct vsim_member *member, unsigned name)
 {
-	const struct history_entry *newest = history_newest(vsim_history(member, name), NULL);
+	const struct history_entry *newest = vsim_newest(vsim_history(member, name), NULL);
 
 	return newest && !newest->suffixed ? vsim_value_of(newest) : NULL;
 }

@@ -1,4 +1,4 @@
-/* Tests that a peer keeps its last complete version of a name: the notes and the rules. */
+/* Tests that a peer keeps its last complete version of a name, and which pin has the name. */
 #include "tests/lib/unit.h"
 
 #include <errno.h>
@@ -8,6 +8,7 @@
 #include "store/notes.h"
 #include "tests/lib/store_check.h"
 #include "tests/lib/store_fixture.h"
+#include "util/order.h"
 
 #define STORED 1600000000 /* plus its number, for each version */
 #define NUMBERS 10        /* pins are numbered by one digit */
@@ -333,7 +334,6 @@ STORE_TEST(a_holder_shows_its_last_complete_version_until_it_has_a_later_one)
 	put(*state, 2, "photos", FOLDER, STATUS_PIN_ERROR);
 	put(*state, 3, "other", REPLACED, STATUS_PINNED);
 	read_photos(*state, &h);
-	assert_int_equal(2, number_in(&h, history_newest(&h, NULL)));
 	assert_int_equal(1, number_in(&h, history_fallback(&h)));
 	assert_int_equal(HISTORY_EARLIER, history_fallback(&h)->state);
 	unpin_up_to(*state, 1);
@@ -377,32 +377,6 @@ static void add(struct history *h, unsigned i, enum history_state state, enum hi
 
 	store_fix_cid(i, &cid);
 	assert_int_equal(0, history_add(h, &entry, &cid));
-}
-
-HISTORY_TEST(the_newest_present_pin_comes_first)
-{
-	add(h, 9, HISTORY_EARLIER, HISTORY_COMPLETE);
-	add(h, 8, HISTORY_KEPT, HISTORY_COMPLETE);
-	assert_null(history_newest(h, NULL));
-	add(h, 2, HISTORY_PRESENT, HISTORY_COMPLETE);
-	add(h, 3, HISTORY_PRESENT, HISTORY_NO_COPY);
-	add(h, 1, HISTORY_PRESENT, HISTORY_COMPLETE);
-	assert_int_equal(3, number_in(h, history_newest(h, NULL)));
-	assert_int_equal(2, number_in(h, history_newest(h, history_newest(h, NULL))));
-}
-
-HISTORY_TEST(pins_of_the_same_second_have_the_same_order_on_all_peers)
-{
-	unsigned first[2];
-
-	for (unsigned i = 0; i < 2; i++) {
-		history_deinit(h);
-		add(h, 1 + i, HISTORY_PRESENT, HISTORY_COMPLETE);
-		add(h, 2 - i, HISTORY_PRESENT, HISTORY_COMPLETE);
-		h->entries[0].timestamp = h->entries[1].timestamp;
-		first[i] = number_in(h, history_newest(h, NULL));
-	}
-	assert_int_equal(first[0], first[1]);
 }
 
 HISTORY_TEST(the_fallback_is_the_last_version_that_is_here)
@@ -543,4 +517,188 @@ STORE_TEST(a_kept_version_keeps_its_lineage)
 	assert_int_equal(-ENOENT, kept_stamp(*state, 2));
 	assert_int_equal(STORED + 3, kept_stamp(*state, 3));
 	assert_int_equal(STORED + 4, kept_stamp(*state, 4));
+}
+
+/* ---- which pin has the name ---- */
+
+#define ALICE writer_of(WRITER_EDIT, 4)
+#define BOB writer_of(WRITER_EDIT, 8)
+
+/* A present pin of "photos". It has stamps if it includes an edit of Alice or Bob. */
+struct present {
+	int64_t timestamp;
+	uint64_t alice, bob; /* the numbers of their last edits, or 0 */
+	bool suffixed;
+};
+
+static void put_present(struct store_fix *f, unsigned i, struct present present)
+{
+	struct lineage lineage = { 0 };
+	struct version_info info;
+	struct pin p;
+
+	make_pin(&p, i, "photos", FOLDER);
+	p.timestamp = present.timestamp;
+	version_info_read(&p, &info);
+	info.suffixed = present.suffixed;
+	assert_int_equal(0, version_info_write(&p, &info));
+	if (present.alice || present.bob) {
+		const struct stamp alice = { present.alice, ALICE }, bob = { present.bob, BOB };
+
+		assert_int_equal(0, lineage_restore(&lineage, &p.cid, "photos",
+						    present.alice ? alice : bob, "laptop"));
+		if (present.bob)
+			assert_int_equal(0, lineage_see(&lineage, bob, "desktop"));
+		assert_int_equal(0, lineage_write(&p, &lineage));
+	}
+	lineage_deinit(&lineage);
+	put_pin(f, &p, STATUS_PIN_ERROR);
+}
+
+static int last_edit_of_alice(void *arg, const struct lineage *lineage, uint64_t *ret)
+{
+	const struct seen_writer *seen = lineage_find(lineage, ALICE);
+
+	*ret = seen ? seen->last.number : 0;
+	return 0;
+}
+
+static const struct history_viewer alice = { .last_edit = last_edit_of_alice };
+
+static int resolve_photos(struct store_fix *f, const struct history_viewer *viewer,
+			  struct resolved *ret)
+{
+	struct store_txn *t = store_fix_read(f);
+	const int r = history_resolve(t, "photos", viewer, ret);
+
+	store_read_end(t);
+	return r;
+}
+
+static void assert_entries(const char *expected, const struct history *h,
+			   const struct history_entry **entries, size_t n)
+{
+	assert_int_equal(strlen(expected), n);
+	for (size_t i = 0; i < n; i++)
+		assert_int_equal(expected[i] - '0', number_in(h, entries[i]));
+}
+
+/* @present and @heads have one digit for each pin. @shown is 0 if no pin has the plain name. */
+static void assert_resolves(struct store_fix *f, const struct history_viewer *viewer,
+			    const char *present, const char *heads, unsigned shown)
+{
+	struct resolved resolved = { 0 };
+
+	assert_int_equal(0, resolve_photos(f, viewer, &resolved));
+	assert_entries(present, &resolved.history, resolved.present, resolved.n_present);
+	assert_entries(heads, &resolved.history, resolved.heads, resolved.n_heads);
+	assert_int_equal(shown, number_in(&resolved.history, resolved.shown));
+	resolved_deinit(&resolved);
+}
+
+STORE_TEST(the_newest_present_pin_comes_first)
+{
+	assert_resolves(*state, NULL, "", "", 0);
+	put(*state, 1, "photos", REPLACED, STATUS_PINNED);
+	put(*state, 9, "photos", REPLACED, STATUS_PINNED);
+	unpin_up_to(*state, 1);
+	assert_resolves(*state, NULL, "", "", 0);
+	put_present(*state, 3, (struct present){ .timestamp = 20 });
+	assert_resolves(*state, &alice, "3", "3", 3);
+	put_present(*state, 4, (struct present){ .timestamp = 30 });
+	put_present(*state, 2, (struct present){ .timestamp = 10 });
+	assert_resolves(*state, NULL, "432", "432", 4);
+}
+
+STORE_TEST(pins_of_the_same_second_are_ordered_by_cid)
+{
+	struct resolved resolved = { 0 };
+	struct cid previous, cid;
+
+	for (unsigned i = 1; i < NUMBERS; i++)
+		put_present(*state, i, (struct present){ .timestamp = 10 });
+	assert_int_equal(0, resolve_photos(*state, NULL, &resolved));
+	assert_int_equal(NUMBERS - 1, resolved.n_present);
+	for (size_t i = 1; i < resolved.n_present; i++) {
+		history_cid(&resolved.history, resolved.present[i - 1], &previous);
+		history_cid(&resolved.history, resolved.present[i], &cid);
+		assert_true(bytes_compare(previous.bytes, previous.len, cid.bytes, cid.len) < 0);
+	}
+	resolved_deinit(&resolved);
+}
+
+STORE_TEST(a_superseded_pin_is_no_head_even_if_it_is_newer)
+{
+	put_present(*state, 1, (struct present){ .timestamp = 30, .alice = 5 });
+	put_present(*state, 2, (struct present){ .timestamp = 20, .alice = 5, .bob = 6 });
+	put_present(*state, 3, (struct present){ .timestamp = 10 });
+	assert_resolves(*state, NULL, "123", "23", 2);
+	assert_resolves(*state, &alice, "123", "23", 2);
+}
+
+STORE_TEST(only_a_viewer_prefers_its_last_edit)
+{
+	put_present(*state, 1, (struct present){ .timestamp = 30, .alice = 5, .bob = 6 });
+	put_present(*state, 2, (struct present){ .timestamp = 20 });
+	put_present(*state, 3, (struct present){ .timestamp = 10, .alice = 7 });
+	assert_resolves(*state, NULL, "123", "123", 1);
+	assert_resolves(*state, &alice, "123", "312", 3);
+}
+
+STORE_TEST(the_newest_head_keeps_the_name_if_it_has_no_stamps)
+{
+	put_present(*state, 1, (struct present){ .timestamp = 20 });
+	put_present(*state, 2, (struct present){ .timestamp = 10, .alice = 7 });
+	assert_resolves(*state, &alice, "12", "12", 1);
+}
+
+STORE_TEST(a_suffixed_pin_never_has_the_plain_name)
+{
+	put_present(*state, 1, (struct present){ .timestamp = 10, .alice = 7, .suffixed = true });
+	assert_resolves(*state, &alice, "1", "1", 0);
+	put_present(*state, 2, (struct present){ .timestamp = 20, .bob = 6 });
+	assert_resolves(*state, &alice, "21", "21", 2);
+}
+
+STORE_TEST(only_the_newest_pins_are_compared)
+{
+	struct resolved resolved = { 0 };
+
+	for (unsigned i = 1; i <= HISTORY_COMPARED_MAX + 2; i++)
+		put_present(*state, i, (struct present){ .timestamp = i, .alice = i });
+	assert_int_equal(0, resolve_photos(*state, &alice, &resolved));
+	assert_int_equal(3, resolved.n_heads);
+	assert_int_equal(HISTORY_COMPARED_MAX + 2, resolved.shown->timestamp);
+	resolved_deinit(&resolved);
+}
+
+static int fail_to_read(void *arg, const struct lineage *lineage, uint64_t *ret)
+{
+	return -EIO;
+}
+
+STORE_TEST(an_error_of_the_viewer_leaves_an_empty_result)
+{
+	const struct history_viewer broken = { .last_edit = fail_to_read };
+	struct resolved resolved = { 0 };
+
+	put_present(*state, 1, (struct present){ .timestamp = 10, .alice = 7 });
+	assert_int_equal(0, resolve_photos(*state, &broken, &resolved));
+	put_present(*state, 2, (struct present){ .timestamp = 20, .bob = 6 });
+	assert_int_equal(-EIO, resolve_photos(*state, &broken, &resolved));
+	assert_int_equal(0, resolved.n_heads);
+	assert_null(resolved.shown);
+}
+
+STORE_TEST(the_result_has_the_fallback)
+{
+	struct resolved resolved = { 0 };
+
+	put(*state, 1, "photos", REPLACED, STATUS_PINNED);
+	put(*state, 2, "photos", FOLDER, STATUS_PIN_ERROR);
+	unpin_up_to(*state, 1);
+	assert_int_equal(0, resolve_photos(*state, &alice, &resolved));
+	assert_int_equal(2, number_in(&resolved.history, resolved.shown));
+	assert_int_equal(1, number_in(&resolved.history, resolved.fallback));
+	resolved_deinit(&resolved);
 }
