@@ -198,7 +198,7 @@ static void on_timer(uv_timer_t *timer)
 	const enum newcomer_state state = newcomer_state(brought->cluster);
 	struct err e = { 0 };
 
-	if (state == NEWCOMER_ALONE || state == NEWCOMER_JOINING ||
+	if (state == NEWCOMER_ALONE || newcomer_is_joining(state) ||
 	    !cluster_caught_up(brought->cluster))
 		uv_timer_start(timer, on_timer, CHECK_MS, 0);
 	else if (add_part(brought, &e) < 0)

@@ -151,7 +151,7 @@ static bool has_joined(const struct welcome *welcome)
 	return count_machines(cluster) > 1 && cluster_complete(cluster, NULL) == 0 &&
 	       cluster_caught_up(cluster) && !welcome->opt.brought->is_pending &&
 	       newcomer_state(cluster) != NEWCOMER_ALONE &&
-	       newcomer_state(cluster) != NEWCOMER_JOINING;
+	       !newcomer_is_joining(newcomer_state(cluster));
 }
 
 /* Prints each line of @text that was not printed before. */

@@ -6,10 +6,11 @@
 #include "cluster/context/context.h"
 #include "cluster/members/members.h"
 #include "cluster/members/newcomer_rule.h"
+#include "cluster/members/newcomer_transitions.h"
 
 struct newcomer {
 	struct newcomer_claim claim;
-	atomic_int state; /* This is an enum newcomer_state. */
+	atomic_int state; /* an enum newcomer_state */
 };
 
 int newcomer_new(struct cluster *cluster)
@@ -18,7 +19,8 @@ int newcomer_new(struct cluster *cluster)
 	if (!cluster->newcomer)
 		return -ENOMEM;
 	cluster->newcomer->claim.peer = cluster->opt.self;
-	newcomer_set_state(cluster, NEWCOMER_MEMBER);
+	cluster->newcomer->claim.stage = CLAIM_MEMBER;
+	atomic_init(&cluster->newcomer->state, NEWCOMER_MEMBER);
 	return 0;
 }
 
@@ -37,12 +39,14 @@ struct newcomer_claim *newcomer_own_claim(const struct cluster *cluster)
 	return &cluster->newcomer->claim;
 }
 
-void newcomer_set_state(struct cluster *cluster, enum newcomer_state state)
+void newcomer_move(struct cluster *cluster, enum newcomer_event event)
 {
-	static const enum claim_stage stages[] = { [NEWCOMER_ALONE] = CLAIM_ALONE,
-						   [NEWCOMER_JOINING] = CLAIM_JOINING,
-						   [NEWCOMER_JOINED] = CLAIM_MEMBER,
-						   [NEWCOMER_MEMBER] = CLAIM_MEMBER };
+	static const enum claim_stage stages[] = {
+		[NEWCOMER_ALONE] = CLAIM_ALONE,      [NEWCOMER_WAITING] = CLAIM_JOINING,
+		[NEWCOMER_FETCHING] = CLAIM_JOINING, [NEWCOMER_RENAMING] = CLAIM_JOINING,
+		[NEWCOMER_JOINED] = CLAIM_MEMBER,    [NEWCOMER_MEMBER] = CLAIM_MEMBER,
+	};
+	const enum newcomer_state state = newcomer_transition(event, newcomer_state(cluster));
 
 	cluster->newcomer->claim.stage = stages[state];
 	atomic_store(&cluster->newcomer->state, state);
@@ -51,7 +55,7 @@ void newcomer_set_state(struct cluster *cluster, enum newcomer_state state)
 void newcomer_publish(struct cluster *cluster)
 {
 	if (cluster->members)
-		members_publish_disk(cluster->members); /* The ping follows. */
+		members_publish_disk(cluster->members); /* This also sends the ping. */
 }
 
 int newcomer_add_to_ping(struct cluster *cluster, json_t *ping)
@@ -71,5 +75,5 @@ bool newcomer_withholds(struct cluster *cluster)
 {
 	const enum newcomer_state state = newcomer_state(cluster);
 
-	return state == NEWCOMER_ALONE || state == NEWCOMER_JOINING;
+	return state == NEWCOMER_ALONE || newcomer_is_joining(state);
 }

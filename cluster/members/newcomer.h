@@ -32,8 +32,12 @@ struct newcomer_claim;
 enum newcomer_state {
 	/* The peer has never met a member, and has no NEWCOMER_FILE. */
 	NEWCOMER_ALONE,
-	/* The peer is joining a cluster, and has not finished yet. */
-	NEWCOMER_JOINING,
+	/* The peer has to join a cluster, but no other peer is connected. */
+	NEWCOMER_WAITING,
+	/* Another peer is connected, and this peer fetches the pins of the cluster. */
+	NEWCOMER_FETCHING,
+	/* The peer resolves the conflicts between its own pins and those of the cluster. */
+	NEWCOMER_RENAMING,
 	/* The peer has finished joining during this run. A peer also starts in this state if its
 	 * previous run finished joining, but stopped before it could delete NEWCOMER_FILE. */
 	NEWCOMER_JOINED,
@@ -41,6 +45,29 @@ enum newcomer_state {
 	 * network (-o offline). */
 	NEWCOMER_MEMBER,
 };
+
+/* The causes of transitions. newcomer_transitions.c has the table. */
+enum newcomer_event {
+	/* At a start, the saved state and NEWCOMER_FILE decide between these four. */
+	NEWCOMER_STARTS_ALONE,
+	NEWCOMER_STARTS_JOINING,
+	NEWCOMER_STARTS_JOINED,
+	NEWCOMER_STARTS_AS_MEMBER,
+
+	NEWCOMER_DECIDES_TO_JOIN, /* newcomer_decide says that this peer joins a connected one. */
+	NEWCOMER_DECIDES_TO_STAY, /* The first meeting with other peers has had any other result. */
+	NEWCOMER_CONNECTS,        /* Another peer has connected. */
+	NEWCOMER_DISCONNECTS,     /* All other peers have disconnected. */
+	NEWCOMER_ENDS_FETCHING,   /* The pinset is complete, or fetching has stalled. */
+	NEWCOMER_ENDS_RENAMING,   /* The conflicts are resolved, or that has failed for too long. */
+};
+
+/* Returns whether @state is one of the three that are saved and sent as `joining`. */
+static inline bool newcomer_is_joining(enum newcomer_state state)
+{
+	return state == NEWCOMER_WAITING || state == NEWCOMER_FETCHING ||
+	       state == NEWCOMER_RENAMING;
+}
 
 /* Returns how far this peer has come in joining. Any thread may call it. */
 enum newcomer_state newcomer_state(struct cluster *cluster);
@@ -54,12 +81,14 @@ int newcomer_new(struct cluster *cluster);
 void newcomer_free(struct cluster *cluster);
 
 /* Returns the claim (newcomer_rule.h) that this peer sends in its pings. The caller may change any
- * field except `stage`, which newcomer_set_state sets. */
+ * field except `stage`, which newcomer_move sets. */
 struct newcomer_claim *newcomer_own_claim(const struct cluster *cluster);
 
-/* Sets the state. Also updates this peer's claim, so that later pings say whether the peer is now
- * alone, joining or a member. Sends no ping itself. */
-void newcomer_set_state(struct cluster *cluster, enum newcomer_state state);
+/* Makes the transition for @event, and aborts if the table has none. Also updates this peer's
+ * claim, so that later pings say whether the peer is now alone, joining or a member. Sends no ping
+ * itself.
+ */
+void newcomer_move(struct cluster *cluster, enum newcomer_event event);
 
 /* Sends a ping at once, so that the other peers learn of a changed claim. */
 void newcomer_publish(struct cluster *cluster);

@@ -264,7 +264,7 @@ static bool is_following(struct cluster *cluster, const struct shown *shown)
 
 	return shown->is_own && !privacy->has_followed && cluster->opt.config->has_secret &&
 	       !has_foreign_key(privacy) &&
-	       (state == NEWCOMER_JOINING || state == NEWCOMER_JOINED ||
+	       (newcomer_is_joining(state) || state == NEWCOMER_JOINED ||
 		(privacy->had_members && is_new_repository(privacy, shown)));
 }
 

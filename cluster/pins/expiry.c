@@ -357,7 +357,7 @@ void expiry_tick(struct cluster *cluster)
 		return;
 	atomic_store(&cluster->expiry->now_s, cluster_time_s(cluster));
 	/* The expiry of a newcomer's pin must not remove a pin of the cluster with that CID. */
-	if (cluster->expiry->removing || newcomer_state(cluster) == NEWCOMER_JOINING)
+	if (cluster->expiry->removing || newcomer_is_joining(newcomer_state(cluster)))
 		return;
 	if (now >= cluster->expiry->again_ms) {
 		cluster->expiry->second = 0;

@@ -52,7 +52,6 @@ struct newcomer_steps {
 	uint64_t progress_ms; /* when joining last made progress, or ended */
 
 	uint64_t revision; /* the revision of the pinset at @progress_ms */
-	bool is_fitting;   /* The cluster's pins have arrived, and own_names_fit has begun. */
 };
 
 /* ---- the state ---- */
@@ -97,20 +96,19 @@ static void set_role(struct folders *folders)
 		complete_set_role(cluster, COMPLETE_AS_MEMBER);
 }
 
-static void enter(struct folders *folders, enum newcomer_state state)
+static void move(struct folders *folders, enum newcomer_event event)
 {
-	newcomer_set_state(folders->cluster, state);
+	newcomer_move(folders->cluster, event);
 	folders->newcomer_steps->progress_ms = uv_now(folders->cluster->opt.loop);
 	set_role(folders);
 }
 
-/* Enters @state while the peer runs, and saves it. If the new state no longer withholds this peer's
- * changes of the pinset, they are announced. */
-static void advance(struct folders *folders, enum newcomer_state state)
+/* Saves the changed claim of this peer, and sends it to the other peers. If the state no longer
+ * withholds this peer's changes of the pinset, they are announced. */
+static void publish_claim(struct folders *folders)
 {
 	struct cluster *cluster = folders->cluster;
 
-	enter(folders, state);
 	save(folders);
 	newcomer_publish(cluster);
 	if (!newcomer_withholds(cluster) && cluster->consensus->ops->announce)
@@ -186,11 +184,13 @@ static bool was_first(struct folders *folders, const struct peerid *other)
 	       llabs(clock_now_s() - folders->newcomer_steps->claim->since_s) <= FOUND_AT_ONCE_S;
 }
 
-static void begin_joining(struct folders *folders, const struct peerid *member)
+/* Records which member this peer joins. */
+static void choose_member(struct folders *folders, const struct peerid *member)
 {
 	log_info("this peer joins the cluster of peer %s", peerid_text(member).s);
 	folders->newcomer_steps->claim->joined = *member;
-	advance(folders, NEWCOMER_JOINING);
+	folders->newcomer_steps->progress_ms = uv_now(folders->cluster->opt.loop);
+	publish_claim(folders);
 }
 
 /* Decides whether this peer, which is alone, joins a connected member. The decision is made at most
@@ -215,7 +215,8 @@ static void meet(struct folders *folders, const struct meeting *meeting)
 		}
 		verdict = newcomer_decide(steps->claim, &other, was_first(folders, &other.peer));
 		if (verdict == VERDICT_JOINS) {
-			begin_joining(folders, &other.peer);
+			move(folders, NEWCOMER_DECIDES_TO_JOIN);
+			choose_member(folders, &other.peer);
 			return;
 		}
 		is_joined |= verdict == VERDICT_IS_JOINED;
@@ -225,7 +226,8 @@ static void meet(struct folders *folders, const struct meeting *meeting)
 		return;
 	if (all_are_new)
 		complete_found(cluster);
-	advance(folders, NEWCOMER_MEMBER);
+	move(folders, NEWCOMER_DECIDES_TO_STAY);
+	publish_claim(folders);
 }
 
 /* ---- joining ---- */
@@ -248,25 +250,27 @@ static bool has_stalled(struct folders *folders)
 	return now_ms - steps->progress_ms >= (uint64_t)STALLED_MS;
 }
 
-static void join(struct folders *folders, const struct meeting *meeting)
+/* Ends fetching once the pinset is complete or has stalled. That needs a connected member. */
+static void check_fetching(struct folders *folders, const struct meeting *meeting)
 {
 	const struct met_member *members = (const void *)meeting->members.data;
 	struct newcomer_steps *steps = folders->newcomer_steps;
-	struct err e = { 0 };
-	int r;
 
-	if (!steps->is_fitting && meeting->members.len == 0)
+	if (meeting->members.len == 0)
 		return;
-	if (!steps->is_fitting) {
-		if (steps->claim->joined.len == 0)
-			begin_joining(folders, &members[0].peer);
-		if (!complete_has_joined(folders->cluster) && !has_stalled(folders))
-			return;
-		steps->is_fitting = true;
-		atomic_store(&steps->pauses_files, true);
-		steps->progress_ms = uv_now(folders->cluster->opt.loop);
-	}
-	r = own_names_fit(steps->names, &e);
+	if (steps->claim->joined.len == 0)
+		choose_member(folders, &members[0].peer);
+	if (!complete_has_joined(folders->cluster) && !has_stalled(folders))
+		return;
+	move(folders, NEWCOMER_ENDS_FETCHING);
+	atomic_store(&steps->pauses_files, true);
+}
+
+static void continue_renaming(struct folders *folders)
+{
+	struct err e = { 0 };
+	const int r = own_names_fit(folders->newcomer_steps->names, &e);
+
 	if (r == -EINPROGRESS)
 		poll_soon(folders);
 	if (r == -EINPROGRESS || (r < 0 && !has_stalled(folders)))
@@ -275,7 +279,8 @@ static void join(struct folders *folders, const struct meeting *meeting)
 		log_warn("could not rename the folders of this peer whose names the cluster has: "
 			 "%s. Both stay, and health/problems names them",
 			 e.msg);
-	advance(folders, NEWCOMER_JOINED);
+	move(folders, NEWCOMER_ENDS_RENAMING);
+	publish_claim(folders);
 	log_info("this peer has joined the cluster");
 }
 
@@ -285,9 +290,11 @@ static bool must_pause_files(struct folders *folders)
 	const struct newcomer_steps *steps = folders->newcomer_steps;
 
 	switch (newcomer_state(cluster)) {
-	case NEWCOMER_JOINING:
-		return steps->met_ms > 0 || steps->is_fitting ||
-		       own_names_have_begun(steps->names) ||
+	case NEWCOMER_FETCHING:
+	case NEWCOMER_RENAMING:
+		return true;
+	case NEWCOMER_WAITING:
+		return own_names_have_begun(steps->names) ||
 		       !path_lacks(cluster->opt.config_folder, NEWCOMER_PINS_FILE);
 	case NEWCOMER_JOINED:
 		return uv_now(cluster->opt.loop) - steps->progress_ms < (uint64_t)STALLED_MS &&
@@ -297,26 +304,40 @@ static bool must_pause_files(struct folders *folders)
 	}
 }
 
-void newcomer_steps_tick(struct folders *folders)
+/* Makes all transitions that are due. One call can lead from ALONE or WAITING to JOINED. */
+static void take_steps(struct folders *folders)
 {
 	struct cluster *cluster = folders->cluster;
 	struct newcomer_steps *steps = folders->newcomer_steps;
-	struct meeting meeting;
+	struct meeting meeting = find_connected(cluster);
+	const bool is_connected = meeting.connected > 0;
+
+	if (!is_connected)
+		steps->met_ms = 0;
+	else if (steps->met_ms == 0)
+		steps->met_ms = uv_now(cluster->opt.loop);
+	if (newcomer_state(cluster) == NEWCOMER_ALONE && is_connected)
+		meet(folders, &meeting);
+	if (newcomer_state(cluster) == NEWCOMER_WAITING && is_connected)
+		move(folders, NEWCOMER_CONNECTS);
+	if (newcomer_state(cluster) == NEWCOMER_FETCHING && !is_connected)
+		move(folders, NEWCOMER_DISCONNECTS);
+	if (newcomer_state(cluster) == NEWCOMER_FETCHING)
+		check_fetching(folders, &meeting);
+	if (newcomer_state(cluster) == NEWCOMER_RENAMING)
+		continue_renaming(folders);
+	buf_deinit(&meeting.members);
+}
+
+void newcomer_steps_tick(struct folders *folders)
+{
+	struct newcomer_steps *steps = folders->newcomer_steps;
 
 	if (!steps->poll)
 		return;
-	if (newcomer_withholds(cluster)) {
+	if (newcomer_withholds(folders->cluster)) {
 		set_role(folders); /* A user may have given an address. */
-		meeting = find_connected(cluster);
-		if (meeting.connected == 0)
-			steps->met_ms = 0;
-		else if (steps->met_ms == 0)
-			steps->met_ms = uv_now(cluster->opt.loop);
-		if (newcomer_state(cluster) == NEWCOMER_ALONE && meeting.connected > 0)
-			meet(folders, &meeting);
-		if (newcomer_state(cluster) == NEWCOMER_JOINING)
-			join(folders, &meeting);
-		buf_deinit(&meeting.members);
+		take_steps(folders);
 	}
 	atomic_store(&steps->pauses_files, must_pause_files(folders));
 }
@@ -347,7 +368,7 @@ void newcomer_note_connected(struct folders *folders)
 
 	if (!steps->poll || !newcomer_withholds(cluster))
 		return;
-	if (own_names_record_limits(steps->names) && newcomer_state(cluster) == NEWCOMER_JOINING)
+	if (own_names_record_limits(steps->names) && newcomer_is_joining(newcomer_state(cluster)))
 		save(folders);
 	poll_soon(folders);
 }
@@ -387,19 +408,19 @@ static bool had_members(struct cluster *cluster, bool has_state)
 	return !has_state && has_history(cluster) && cluster_known_others(cluster) > 0;
 }
 
-/* Returns the state in which the peer starts. The stage of @saved is CLAIM_SILENT if no state was
+/* Decides in which state the peer starts. The stage of @saved is CLAIM_SILENT if no state was
  * saved. @is_same says that the secret has not changed since the state was saved, and @is_told that
  * NEWCOMER_FILE exists. */
-static enum newcomer_state first_state(struct cluster *cluster, const struct newcomer_claim *saved,
+static enum newcomer_event start_event(struct cluster *cluster, const struct newcomer_claim *saved,
 				       bool is_same, bool is_told)
 {
 	if (saved->stage == CLAIM_MEMBER && is_same)
-		return is_told ? NEWCOMER_JOINED : NEWCOMER_MEMBER;
+		return is_told ? NEWCOMER_STARTS_JOINED : NEWCOMER_STARTS_AS_MEMBER;
 	if (is_told || (saved->stage == CLAIM_JOINING && is_same))
-		return NEWCOMER_JOINING;
+		return NEWCOMER_STARTS_JOINING;
 	if (saved->stage == CLAIM_MEMBER || had_members(cluster, saved->stage != CLAIM_SILENT))
-		return NEWCOMER_MEMBER;
-	return NEWCOMER_ALONE;
+		return NEWCOMER_STARTS_AS_MEMBER;
+	return NEWCOMER_STARTS_ALONE;
 }
 
 /* Starts with the saved state @doc, which may be NULL. */
@@ -410,7 +431,7 @@ static int start_from(struct folders *folders, const json_t *doc, bool is_told)
 	const struct newcomer_claim saved = newcomer_claim_read(doc, &cluster->opt.self);
 	const char *fingerprint = json_string_value(json_object_get(doc, "cluster"));
 	const bool is_same = fingerprint && strcmp(fingerprint, steps->fingerprint) == 0;
-	const enum newcomer_state state = first_state(cluster, &saved, is_same, is_told);
+	const enum newcomer_event event = start_event(cluster, &saved, is_same, is_told);
 	int r = 0;
 
 	if (is_same)
@@ -418,14 +439,14 @@ static int start_from(struct folders *folders, const json_t *doc, bool is_told)
 	else if (doc || !has_history(cluster)) /* Otherwise an earlier release had the secret. */
 		steps->claim->since_s = clock_now_s();
 	steps->claim->has_address = cluster_known_others(cluster) > 0;
-	if (is_same && state != NEWCOMER_MEMBER && saved.stage != CLAIM_ALONE)
+	if (is_same && event != NEWCOMER_STARTS_AS_MEMBER && saved.stage != CLAIM_ALONE)
 		r = own_names_read(steps->names, doc);
 	steps->poll = r == 0 ? malloc(sizeof(*steps->poll)) : NULL;
 	if (!steps->poll)
 		return -ENOMEM;
 	uv_timer_init(cluster->opt.loop, steps->poll);
 	steps->poll->data = folders;
-	enter(folders, state);
+	move(folders, event);
 	if (!is_same || saved.stage != steps->claim->stage)
 		save(folders);
 	atomic_store(&steps->pauses_files, must_pause_files(folders));

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cluster/members/newcomer_rule.h"
+#include "cluster/members/newcomer_transitions.h"
 #include "util/container.h"
 
 static struct peerid peer_of(const char *text)
@@ -88,4 +89,33 @@ TEST(a_peer_without_a_claim_is_joined_only_if_its_address_was_given_or_it_was_fi
 		assert_int_equal(VERDICT_JOINS, newcomer_decide(&given, &silent, false));
 		json_decref(ping);
 	}
+}
+
+/* Returns the states that can be reached from @start, with one bit for each. */
+static unsigned reachable_from(enum newcomer_state start)
+{
+	unsigned reached = 1u << start;
+
+	for (int round = 0; round < NEWCOMER_TRANSITION_ROWS; round++)
+		for (enum newcomer_state state = 0; state <= NEWCOMER_MEMBER; state++)
+			for (enum newcomer_event event = NEWCOMER_DECIDES_TO_JOIN;
+			     event <= NEWCOMER_ENDS_RENAMING; event++)
+				if ((reached & 1u << state) &&
+				    newcomer_transition_row(event, state) >= 0)
+					reached |= 1u << newcomer_transition(event, state);
+	return reached;
+}
+
+TEST(a_peer_that_has_begun_to_join_can_only_end_as_joined)
+{
+	const unsigned last_steps = 1u << NEWCOMER_RENAMING | 1u << NEWCOMER_JOINED;
+	const unsigned joining = 1u << NEWCOMER_WAITING | 1u << NEWCOMER_FETCHING | last_steps;
+
+	assert_int_equal(joining | 1u << NEWCOMER_ALONE | 1u << NEWCOMER_MEMBER,
+			 reachable_from(NEWCOMER_ALONE));
+	assert_int_equal(joining, reachable_from(NEWCOMER_WAITING));
+	assert_int_equal(joining, reachable_from(NEWCOMER_FETCHING));
+	assert_int_equal(last_steps, reachable_from(NEWCOMER_RENAMING));
+	assert_int_equal(1u << NEWCOMER_JOINED, reachable_from(NEWCOMER_JOINED));
+	assert_int_equal(1u << NEWCOMER_MEMBER, reachable_from(NEWCOMER_MEMBER));
 }
