@@ -101,9 +101,10 @@ static int check_room(struct publisher *publisher, size_t n)
 	return r < 0 ? err_set(&publisher->error, -ENOSPC, "%s", e.msg) : 0;
 }
 
-/* Makes Kubo look for a block that it may have lost. Kubo does not write a block that it remembers
- * to have, even after `ipfs repo verify --drop` has removed it. A failed read corrects that memory.
- * Kubo must not read a damaged file here, since it would then remember that one. */
+/* Makes Kubo look for a block that it may have lost. Kubo does not write a block that its cache
+ * lists as present, even after `ipfs repo verify --drop` has removed the block. A failed read
+ * corrects the cache. The read is skipped if the block's file exists, because reading a damaged
+ * file would make the cache list the block as present. */
 static int probe_block(struct publisher *publisher, const struct cid *cid, const void *data,
 		       size_t n)
 {
@@ -359,12 +360,13 @@ static void attempt(struct publisher *publisher, struct change *change)
 	publisher->lacks_room = false;
 	publisher->awaits_batches = true;
 	publisher->probes = change->status == -EIO || change->status == -EREMOTEIO;
-	publisher->expected = change->rebuild || change->bytes > live ? live : change->bytes;
+	publisher->expected =
+	    change_needs_rebuild(change) || change->bytes > live ? live : change->bytes;
 	/* If the log has shrunk, the user may have removed the files that did not fit. */
 	publisher->needed = live < change->lacked_live ? 0 : change->lacked_bytes;
 	note_progress(publisher);
 	publish_wake(content); /* Another publisher must watch for the next name that is due. */
-	if (version_attempt(&content->overlay, change, &io) < 0 && !change->pinned) {
+	if (version_attempt(&content->overlay, change, &io) < 0 && !change_is_pinned(change)) {
 		log_warn("files/%s is not stored in the cluster yet: %s", change->name,
 			 publisher->error.msg);
 		durable_sync_soon(content);

@@ -11,11 +11,11 @@
 #include "cluster/members/others.h"
 #include "cluster/members/peer_names.h"
 #include "cluster/safety/complete.h"
-#include "cluster/versions/newcomer_steps.h"
 #include "daemon/brought.h"
 #include "daemon/first_start.h"
 #include "daemon/handshake.h"
 #include "daemon/network.h"
+#include "folders/joining/newcomer_steps.h"
 #include "fs/fs.h"
 #include "store/history.h"
 #include "store/pinset.h"
@@ -111,7 +111,7 @@ static void on_dialled(void *arg, const struct peerid *peer, int status, const s
 /* Counts the names of files/, up to NAMES_COUNTED. */
 static size_t count_folders(struct store *store)
 {
-	struct history history = { 0 };
+	struct resolved resolved = { 0 };
 	char folder[NAME_FOLDER_MAX + 1];
 	struct store_txn *txn;
 	uint64_t number = 0, n_pins;
@@ -123,10 +123,10 @@ static size_t count_folders(struct store *store)
 	while (n < NAMES_COUNTED && names_next(txn, number, &number, &name, &len, &n_pins) == 0) {
 		snprintf(folder, sizeof(folder), "%.*s", (int)len, name);
 		n += strcmp(folder, NAME_UNNAMED) != 0 &&
-		     history_read(txn, folder, &history) == 0 && history_newest(&history, NULL);
+		     history_resolve(txn, folder, NULL, &resolved) == 0 && resolved.n_present > 0;
 	}
 	store_read_end(txn);
-	history_deinit(&history);
+	resolved_deinit(&resolved);
 	return n;
 }
 
@@ -151,7 +151,7 @@ static bool has_joined(const struct welcome *welcome)
 	return count_machines(cluster) > 1 && cluster_complete(cluster, NULL) == 0 &&
 	       cluster_caught_up(cluster) && !welcome->opt.brought->is_pending &&
 	       newcomer_state(cluster) != NEWCOMER_ALONE &&
-	       newcomer_state(cluster) != NEWCOMER_JOINING;
+	       !newcomer_is_joining(newcomer_state(cluster));
 }
 
 /* Prints each line of @text that was not printed before. */
@@ -181,7 +181,7 @@ static void print_joined(struct welcome *welcome)
 	const size_t n_folders = count_folders(cluster_store(cluster));
 	struct buf renamed = BUF_INIT(0);
 
-	newcomer_renamed(cluster, &renamed);
+	newcomer_renamed(welcome->opt.folders, &renamed);
 	print_news(welcome, NULL, &renamed);
 	buf_deinit(&renamed);
 	fprintf(stderr, "Joined: %zu machines, %s%zu %s.\n", count_machines(cluster),

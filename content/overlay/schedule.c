@@ -1,4 +1,4 @@
-/* Decides when the next attempt to build, pin, check or retire a version is due. */
+/* Decides when the next attempt to build, pin, check or flush a version is due. */
 #include "content/overlay/internal.h"
 
 #define RETRY_MS 10000
@@ -6,8 +6,8 @@
 #define CHECK_MIN_MS 20
 #define CHECK_MAX_MS 1000
 #define AWAITED_CHECKS 4 /* checks are this many times as frequent while a program waits */
-/* Only the last version of a name can be retired. So it gets this time to become safe before
- * another one follows, and twice as long each time that was not enough. */
+/* Only the last version of a name can be flushed. So a pinned version gets this time to become safe
+ * before the next one is built. The time doubles with each version that was not safe by then. */
 #define SUPERSEDE_MS 10000
 #define SUPERSEDE_DOUBLINGS 5
 
@@ -21,7 +21,8 @@ static int64_t later(int64_t a, int64_t b)
 	return a > b ? a : b;
 }
 
-/* After a failure, only a new request or a new change is a reason to try again early. */
+/* Returns the earliest time of the next attempt. After a failure, that is RETRY_MS later, unless a
+ * program has begun to wait or has changed the name since. */
 static int64_t retry_at(const struct overlay *overlay, const struct change *change)
 {
 	if (change->status == 0 || change->asked_ms > change->tried_ms)
@@ -39,7 +40,7 @@ static int64_t build_due(const struct overlay *overlay, const struct change *cha
 	const int64_t doublings = earlier(change->superseded, SUPERSEDE_DOUBLINGS);
 	int64_t due;
 
-	if (change->rebuild)
+	if (change_needs_rebuild(change))
 		return retry_at(overlay, change);
 	if (!change_is_dirty(change))
 		return INT64_MAX;
@@ -48,7 +49,7 @@ static int64_t build_due(const struct overlay *overlay, const struct change *cha
 	due = earlier(change->last_ms + limits->quiet_ms, change->first_ms + limits->busy_ms);
 	if (change->bytes >= limits->version_bytes || change->count >= limits->version_changes)
 		due = 0;
-	if (change->has_version && change->pinned)
+	if (change_is_pinned(change))
 		due = later(due, change->pinned_ms + (SUPERSEDE_MS << doublings));
 	return later(due, retry_at(overlay, change));
 }
@@ -58,30 +59,33 @@ static int64_t version_due(const struct overlay *overlay, const struct change *c
 	const int64_t interval = (CHECK_MIN_MS + (change->tried_ms - change->pinned_ms) / 4) /
 				 (change->wanted > change->oldest ? AWAITED_CHECKS : 1);
 
-	if (!change->has_version || change->rebuild || (!change->pinned && overlay->pinning))
+	if (!change_has_version(change) || change_needs_rebuild(change) ||
+	    (change_awaits_pin(change) && overlay->pinning))
 		return INT64_MAX;
-	if (!change->pinned || change->status < 0)
+	if (change_awaits_pin(change) || change->status < 0)
 		return retry_at(overlay, change);
 	return change->tried_ms + earlier(interval, CHECK_MAX_MS);
 }
 
-/* Content that was moved is stored at its new place first, which takes the pin along. */
+/* Returns whether @change, from which content was moved, must wait until the destination is pinned.
+ * The version of the destination can then take over the pin of that content. */
 static bool follows_partner(const struct change *change)
 {
 	const struct change *to = change->partner;
 
 	if (!to || change->moved_away <= change->frozen || change_is_safe(to) || to->status < 0)
 		return false;
-	return to->covered < change->moved_away || (to->has_version && !to->pinned);
+	return to->covered < change->moved_away || change_awaits_pin(to);
 }
 
-/* A version of the old place has the moved content, so the new place need not send it again. */
+/* Returns whether @change, into which content was moved, waits for the pending version of the
+ * source. Once that version is flushed, the content need not be uploaded again. */
 static bool awaits_partner(const struct overlay *overlay, const struct change *change)
 {
 	const struct change *from = change->partner;
 
-	return from && from->moved_away > change->frozen && from->has_version && from->pinned &&
-	       from->holds.len > 0 && from->status == 0 && !from->rebuild &&
+	return from && from->moved_away > change->frozen && change_is_pinned(from) &&
+	       from->holds.len > 0 && from->status == 0 && !change_needs_rebuild(from) &&
 	       overlay->now_ms < from->pinned_ms + SUPERSEDE_MS;
 }
 

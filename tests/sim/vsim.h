@@ -4,7 +4,7 @@
  * The rules are those of the product: retention.h, history.h, version_info.h and clocks.h. What
  * connects them to stores, Kubo and the network is modelled here:
  *   vsim_pinset.c: a replica of the pinset for each member, and replication
- *   vsim_files.c: what users do, as in cluster/versions/versions.c and import_folders.c
+ *   vsim_files.c: what users do, as in folders/versions/versions.c and import_folders.c
  *   vsim_member.c: what members do as time passes, as in sweep.c, last_copy.c and expiry.c
  *   vsim_oracle.c: the promises of the manual, by true time and without the rules of the product
  * Times are Unix seconds. They are true unless they are said to come from a clock.
@@ -15,7 +15,7 @@
 #include <stdint.h>
 
 #include "cluster/members/clocks.h"
-#include "cluster/versions/retention.h"
+#include "folders/versions/retention.h"
 #include "store/history.h"
 #include "tests/sim/sim_clock.h"
 
@@ -217,6 +217,9 @@ void vsim_set_status(struct vsim_member *member, struct vsim_content *content, e
 void vsim_sync(void);
 /* The same as history_read. The result is valid until the next call. */
 const struct history *vsim_history(const struct vsim_member *member, unsigned name);
+/* The first of resolved.present, or NULL. Skips @except. The simulation has no store to resolve. */
+const struct history_entry *vsim_newest(const struct history *versions,
+					const struct history_entry *except);
 /* The value behind an entry of the last history. NULL gives NULL. */
 const struct vsim_value *vsim_value_of(const struct history_entry *entry);
 /* The pin that files/ lists under the name itself; NULL: there is none. */

@@ -1,5 +1,5 @@
 /* What users do, and the changes of the pinset that follow. The steps are those of
- * cluster/versions/versions.c and cluster/import/import_folders.c. */
+ * folders/versions/versions.c and folders/import/import_folders.c. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -87,7 +87,7 @@ static struct vsim_value *make_present(const struct vsim_member *member, unsigne
 		assert_int_equal(0, version_info_clear(&value->pin));
 	if (!same || version_is_made(&same->info))
 		assert_int_equal(
-		    0, retention_mark(&value->pin, base ? &base->info : NULL, edit, &clock));
+		    0, retention_describe(&value->pin, base ? &base->info : NULL, edit, &clock));
 	return value;
 }
 
@@ -98,7 +98,7 @@ static struct vsim_value *make_earlier(const struct vsim_member *member,
 	const struct retention_clock clock = vsim_clock(member);
 	struct vsim_value *value = vsim_value_new(base->content, base);
 
-	assert_int_equal(0, retention_retire(&value->pin, end, edit, &clock));
+	assert_int_equal(0, retention_supersede(&value->pin, end, edit, &clock));
 	vsim_check_retention(member, base, value, NULL);
 	value->truth.earlier = true;
 	value->truth.removed = end == VERSION_REMOVED;
@@ -112,7 +112,7 @@ static void suffix_next(struct vsim_member *member, unsigned name)
 {
 	const struct history *history = vsim_history(member, name);
 	const struct vsim_value *next =
-	    vsim_value_of(history_newest(history, history_newest(history, NULL)));
+	    vsim_value_of(vsim_newest(history, vsim_newest(history, NULL)));
 	struct version_info info;
 	struct vsim_value *value;
 

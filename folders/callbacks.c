@@ -1,0 +1,278 @@
+#include "folders/callbacks.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "cluster/context/options.h"
+#include "cluster/context/request.h"
+#include "cluster/members/seen.h"
+#include "cluster/pins/change.h"
+#include "cluster/pins/uploads.h"
+#include "cluster/replicas/no_copies_self.h"
+#include "cluster/rpc/query.h"
+#include "cluster/shown.h"
+#include "cluster/tracker/tracker.h"
+#include "folders/blocking.h"
+#include "folders/internal.h"
+#include "folders/joining/newcomer_steps.h"
+#include "folders/merging/splits.h"
+#include "folders/versions/new_version.h"
+#include "folders/versions/sweep.h"
+#include "folders/versions/versions.h"
+#include "store/pinset.h"
+
+_Static_assert(CHANGE_OTHER_UIDS_MAX == CLUSTER_OTHER_UIDS_MAX, "the lists are copied");
+
+/* Runs the change @rq with blocking_request, and attributes it to @caller in the audit log. */
+static int run_change(struct folders *folders, struct cluster_request *rq,
+		      const struct change_caller *caller, struct err *e)
+{
+	if (rq) {
+		rq->who = (struct cluster_who){ .uid = caller->uid,
+						.pid = caller->pid,
+						.n_other_uids = caller->n_other_uids };
+		snprintf(rq->who.program, sizeof(rq->who.program), "%s", caller->program);
+		snprintf(rq->who.address, sizeof(rq->who.address), "%s", caller->address);
+		snprintf(rq->who.user, sizeof(rq->who.user), "%s", caller->user);
+		memcpy(rq->who.other_uids, caller->other_uids, sizeof(rq->who.other_uids));
+	}
+	return blocking_request(folders, rq, NULL, e);
+}
+
+/* ---- whether members have a version ---- */
+
+/* Returns whether the pin is meant for all peers, but no peer that holds copies has reported a
+ * status. This peer then holds no copies either. */
+static bool lacks_holders(const struct pin *pin, uint32_t statuses)
+{
+	return pin_is_for_all(pin) && (statuses & ~(1u << STATUS_CLUSTER_ERROR)) == 0;
+}
+
+/* Returns 1 if a peer to which the pin is allocated has pinned it, 0 if none has yet, or -errno.
+ * @replies has the statuses of the other peers; with NULL, only this peer counts. */
+static int is_held(struct folders *folders, const struct cid *cid, struct cluster_replies *replies,
+		   struct err *e)
+{
+	char reason[CLUSTER_REASON_MAX] = "";
+	uint32_t statuses = 0;
+	struct store_txn *txn;
+	struct pin_row row;
+	struct pin pin;
+	int r = store_read(folders->cluster->opt.store, &txn);
+
+	if (r < 0)
+		return r;
+	pin_init(&pin);
+	r = pinset_find(txn, cid, &row);
+	if (r == 0)
+		r = pinset_decode(&row, &pin, e);
+	if (r == 0)
+		r = cluster_holders(folders->cluster, txn, &row, &pin, replies, &statuses, reason);
+	if (r == 0 && replies && lacks_holders(&pin, statuses)) {
+		reason[0] = '\0';
+		r = no_copies_keep(folders->cluster, txn, row.serial, &pin, e);
+	}
+	pin_deinit(&pin);
+	store_read_end(txn);
+	if (r == -ENOENT) /* the pin was removed meanwhile, so nothing has to be stored */
+		return 1;
+	if (r < 0)
+		return r;
+	if (r > 0 || statuses & 1u << STATUS_PINNED)
+		return 1;
+	return replies && *reason ? err_set(e, -EIO, "%s", reason) : 0;
+}
+
+/* Returns the result of is_held. Queries the other peers only if this peer lacks the pin. */
+static int is_safe(void *arg, const struct cid *cid, struct err *e)
+{
+	struct folders *folders = arg;
+	struct cluster_replies *replies = NULL;
+	struct cluster_request *rq;
+	int r = is_held(folders, cid, NULL, e);
+
+	if (r != 0)
+		return r;
+	rq = cluster_query_pin(cid, false);
+	r = blocking_request(folders, rq, &replies, e);
+	if (r == 0)
+		r = is_held(folders, cid, replies, e);
+	cluster_replies_free(replies);
+	return r;
+}
+
+/* ---- changes ---- */
+
+static int pin(void *arg, const struct version_pin *version, struct err *e)
+{
+	struct version_change change = { .name = version->name,
+					 .replaces = version->replaces,
+					 .moved = version->moved,
+					 .partial = version->partial,
+					 .size = version->size,
+					 .age_s = version->age_s,
+					 .borrows = version->borrows,
+					 .anew = version->anew,
+					 .lineage = version->lineage,
+					 .abandons = version->abandons };
+	struct err unsafe;
+
+	if (!cid_defined(version->cid) && !version->replaces)
+		return 0; /* The removed name never was a pin, or another member has changed it. */
+	cid_copy(&change.cid, version->cid);
+	cid_copy(&change.base, version->base);
+	cid_copy(&change.source, version->source);
+	change.base_is_safe = cid_defined(version->cid) && cid_defined(version->base) &&
+			      is_safe(arg, version->base, &unsafe) == 1;
+	return run_change(arg, new_version_of_change(arg, &change), &version->caller, e);
+}
+
+static int unpin(void *arg, const struct cid *cid, const struct change_caller *caller,
+		 struct err *e)
+{
+	return run_change(arg, versions_removal_new(cid), caller, e);
+}
+
+/* ---- callbacks that do not block ---- */
+
+static struct cluster *cluster_of(void *arg)
+{
+	return ((struct folders *)arg)->cluster;
+}
+
+static int may_change(void *arg, struct err *e)
+{
+	struct err reason;
+
+	if (change_check_peer(cluster_of(arg), CHANGE_INPUT_FILES, &reason) == 0)
+		return 0;
+	return err_set(e, -EROFS, "%s", reason.msg);
+}
+
+static void keep(void *arg, int64_t since)
+{
+	sweep_set_needed(arg, since);
+}
+
+static void hold(void *arg, const struct cid *cid)
+{
+	uploads_begin(cluster_of(arg), cid, 1);
+}
+
+static void release(void *arg, const struct cid *cid)
+{
+	struct folders *folders = arg;
+
+	if (!atomic_load(&folders->is_flushed))
+		uploads_end(folders->cluster, cid, 1);
+}
+
+static void delay_unpins(void *arg, bool delays)
+{
+	struct folders *folders = arg;
+
+	if (!atomic_load(&folders->is_flushed))
+		uploads_delay_unpins(folders->cluster, delays);
+}
+
+static int count_removal(void *arg, const struct cid *cid, struct err *e)
+{
+	return versions_count_removal(arg, cid, e);
+}
+
+static int check_removal(void *arg, const struct cid *cid, struct err *e)
+{
+	return versions_check_removal(arg, cid, e);
+}
+
+static void uncount_removal(void *arg)
+{
+	versions_uncount_removal(arg);
+}
+
+/* Returns the tracker, or NULL if the peer runs offline or the shutdown may have freed the
+ * tracker. */
+static struct tracker *tracker_of(void *arg)
+{
+	return atomic_load(&((struct folders *)arg)->is_flushed) ? NULL
+								 : cluster_tracker(cluster_of(arg));
+}
+
+static int request_room(void *arg, uint64_t bytes, struct err *e)
+{
+	struct tracker *tracker = tracker_of(arg);
+
+	return tracker ? tracker_room_ask(tracker, bytes, e) : 0;
+}
+
+static uint64_t disk_floor(void *arg)
+{
+	struct tracker *tracker = tracker_of(arg);
+
+	return tracker ? tracker_room_floor(tracker) : 0;
+}
+
+static int check_room_of(void *arg, const struct cid *cid, struct err *e)
+{
+	struct status_row status;
+	struct store_txn *txn;
+	struct pin_row row;
+	int r = 0;
+
+	if (store_read(cluster_of(arg)->opt.store, &txn) < 0)
+		return 0;
+	if (pinset_find(txn, cid, &row) == 0 && status_get(txn, row.serial, &status) == 0 &&
+	    tracker_lacks_room(&status))
+		r = err_set(e, -ENOSPC, "%.*s", (int)status.error_len, status.error);
+	store_read_end(txn);
+	return r;
+}
+
+static bool is_up(void *arg, const struct peerid *member)
+{
+	return seen_is_up(cluster_of(arg), member);
+}
+
+static bool wants_stamps(void *arg)
+{
+	return versions_are_stamped(arg);
+}
+
+static bool is_paused(void *arg)
+{
+	return newcomer_pauses_files(arg);
+}
+
+static bool has_relative(void *arg, const struct lineage *lineage)
+{
+	return splits_have_relative(arg, lineage);
+}
+
+struct content_cluster callbacks_for_content(struct folders *folders)
+{
+	const struct cluster_options *options = cluster_options(folders->cluster);
+
+	return (struct content_cluster){ .pin = pin,
+					 .unpin = unpin,
+					 .is_safe = is_safe,
+					 .may_change = may_change,
+					 .keep = keep,
+					 .hold = hold,
+					 .release = release,
+					 .delay_unpins = delay_unpins,
+					 .count_removal = count_removal,
+					 .check_removal = check_removal,
+					 .uncount_removal = uncount_removal,
+					 .request_room = request_room,
+					 .disk_floor = disk_floor,
+					 .check_room_of = check_room_of,
+					 .is_up = is_up,
+					 .wants_stamps = wants_stamps,
+					 .is_paused = is_paused,
+					 .has_relative = has_relative,
+					 .self = options->self,
+					 .host = options->config->peername,
+					 .is_follower = options->config->follower_mode,
+					 .arg = folders };
+}

@@ -1,0 +1,23 @@
+/*
+ * Unpins old versions of the folders in files/ from Kubo. A version that leaves the pinset may be
+ * this peer's last complete copy of the folder. So it stays pinned in Kubo, and the store records
+ * it as a "kept version". This module queues the unpin when the version is no longer needed.
+ * Usually that happens at once, because this peer has a later complete version. The exact rules are
+ * in store/history.h (history_fate).
+ *
+ * Private to folders/. All functions run on the loop's thread. struct folders owns the module's
+ * state.
+ */
+#pragma once
+
+struct folders;
+
+/* Allocates folders.last_copy, the state of this module. Returns 0 or -ENOMEM. */
+int last_copy_new(struct folders *folders);
+
+/* Frees folders.last_copy, which may be NULL. */
+void last_copy_free(struct folders *folders);
+
+/* Checks the next batch of kept versions, and queues unpins for those that are no longer needed.
+ * Called each second, and after a pin was removed. */
+void last_copy_tick(struct folders *folders);

@@ -1,0 +1,122 @@
+#include "folders/versions/versions.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "cluster/members/seen.h"
+#include "cluster/pins/change.h"
+#include "cluster/pins/expiry.h"
+#include "cluster/safety/removal_limit.h"
+#include "folders/internal.h"
+#include "folders/versions/supersede.h"
+#include "util/container.h"
+
+struct retention_clock versions_clock(struct folders *folders)
+{
+	struct cluster *cluster = folders->cluster;
+	struct retention_clock clock = { .days = folders->versions_days,
+					 .self = cluster->opt.self };
+
+	clock.confirmed = expiry_confirms_clock(cluster, &clock.now);
+	clock.cut_off = !clock.confirmed && expiry_is_cut_off(cluster);
+	clock.run = expiry_clock_run(cluster);
+	return clock;
+}
+
+/* Without stamps, a folder has the CID of `ipfs add -r`. */
+bool versions_are_stamped(struct folders *folders)
+{
+	return folders->merge && seen_had_member(folders->cluster);
+}
+
+/* ---- removing an earlier version ---- */
+
+struct removal {
+	struct change_plan plan;
+	struct cid cid;
+};
+
+static int removal_fill(struct change_plan *plan, struct cluster_request *rq,
+			const struct store_txn *txn, struct err *e)
+{
+	const struct removal *removal = container_of(plan, struct removal, plan);
+	struct found version;
+	int r;
+
+	found_init(&version);
+	r = found_read(txn, &removal->cid, &version, e);
+	if (r == 0 && found_exists(&version) && !version_is_earlier(&version.info))
+		r = err_set(e, -EBUSY, "this version has been brought back meanwhile");
+	if (r == 0 && found_exists(&version)) {
+		rq->items[0].unpin = true;
+		/* The mass-removal limit does not apply to the versions that files/ has made,
+		 * because a folder has more than a hundred of them after a week. */
+		rq->items[0].unlimited = version_is_made(&version.info) ||
+					 (!version.info.marked && version.info.dated > 0);
+		cid_copy(&rq->items[rq->n_items++].pin.cid, &removal->cid);
+	}
+	found_deinit(&version);
+	return r;
+}
+
+struct cluster_request *versions_removal_new(const struct cid *cid)
+{
+	struct removal *removal = calloc(1, sizeof(*removal));
+
+	if (!removal)
+		return NULL;
+	removal->plan = (struct change_plan){ .items_max = 1, .fill = removal_fill };
+	cid_copy(&removal->cid, cid);
+	return cluster_change_planned(&removal->plan);
+}
+
+/* ---- the mass-removal limit ---- */
+
+/* Returns 1 if @cid is a present pin that files/ did not make, and otherwise 0 or -errno. */
+static int is_limited(const struct store_txn *txn, const struct cid *cid, struct err *e)
+{
+	struct found found;
+	int r;
+
+	found_init(&found);
+	r = found_read(txn, cid, &found, e);
+	if (r == 0)
+		r = found_exists(&found) && !version_is_made(&found.info) &&
+		    !version_is_earlier(&found.info);
+	found_deinit(&found);
+	return r;
+}
+
+int versions_count_removal(struct folders *folders, const struct cid *cid, struct err *e)
+{
+	/* Without a list of changes, the limit retains the whole pinset for its dump. The dump thus
+	 * has the pin as it is now, before it gets an expiry. */
+	const struct removal_limit_removals one = { .n = 1 };
+	struct store_txn *txn;
+	uint64_t spent;
+	int limited, r = store_read(folders->cluster->opt.store, &txn);
+
+	if (r < 0)
+		return err_sys(e, r, "cannot read the pinset");
+	limited = is_limited(txn, cid, e);
+	if (limited == 1)
+		r = removal_limit_count(folders->cluster->removal_limit, txn, &one, &spent, e);
+	store_read_end(txn);
+	return r < 0 ? r : limited;
+}
+
+void versions_uncount_removal(struct folders *folders)
+{
+	removal_limit_uncount(folders->cluster->removal_limit, 1, 0);
+}
+
+int versions_check_removal(struct folders *folders, const struct cid *cid, struct err *e)
+{
+	int r = removal_limit_is_reached(folders->cluster->removal_limit)
+		    ? versions_count_removal(folders, cid, e)
+		    : 0;
+
+	if (r == 1) /* the burst has just ended */
+		versions_uncount_removal(folders);
+	return r < 0 ? r : 0;
+}
