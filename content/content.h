@@ -63,6 +63,9 @@ struct content_cluster {
 	 * none of the peers that do store content answers.
 	 */
 	int (*is_safe)(void *arg, const struct cid *cid, struct err *e);
+	/* Waits until the holds that @hold has taken are on the disk. Call it before Kubo pins
+	 * their CIDs, so that the next start can remove these pins after a crash. */
+	void (*await_holds)(void *arg);
 
 	/* ---- callbacks that return at once ---- */
 

@@ -131,6 +131,7 @@ static int prepare(struct content_merge *merge)
 	merge->is_held = true;
 	for (size_t i = 0; i < count_results(merge); i++)
 		cluster->hold(cluster->arg, &result_at(merge, i)->lineage.cid);
+	cluster->await_holds(cluster->arg);
 	r = pin_in_kubo(merge);
 	if (r < 0)
 		return r;

@@ -140,13 +140,15 @@ static int add_root_folder(struct upload *upload, int64_t time_ns, struct cid *r
 	return r < 0 ? r : 1;
 }
 
-/* Returns when Kubo has pinned the folder of all blocks. */
-static int finish_request(struct upload *upload)
+/* Returns when Kubo has pinned the folder of all blocks. It does so only at the end of the request,
+ * so it stores the blocks while the hold is being recorded. */
+static int finish_request(struct upload *upload, const struct content_cluster *cluster)
 {
 	int r = send_out(upload);
 
 	if (r < 0)
 		return r;
+	cluster->await_holds(cluster->arg);
 	upload->is_running = false;
 	return blocking_kubo_import_end(&upload->kubo, false);
 }
@@ -180,7 +182,7 @@ int upload_commit(struct upload *upload, const struct content_cluster *cluster, 
 		return r;
 	cluster->hold(cluster->arg, &held);
 	memcpy(ret->cid, held.bytes, sizeof(ret->cid));
-	r = finish_request(upload);
+	r = finish_request(upload, cluster);
 	if (r == 0)
 		r = check_replaced(upload);
 	if (r == 0 && syncs)

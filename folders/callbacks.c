@@ -104,6 +104,14 @@ static int is_safe(void *arg, const struct cid *cid, struct err *e)
 
 /* ---- changes ---- */
 
+/* After a failure, the only risk is a pin that stays in Kubo, so the upload goes on. */
+static void await_holds(void *arg)
+{
+	struct err ignored;
+
+	blocking_request(arg, cluster_request_new(CLUSTER_AWAIT_UPLOADS), NULL, &ignored);
+}
+
 static int pin(void *arg, const struct version_pin *version, struct err *e)
 {
 	struct version_change change = { .name = version->name,
@@ -259,6 +267,7 @@ struct content_cluster callbacks_for_content(struct folders *folders)
 					 .may_change = may_change,
 					 .keep = keep,
 					 .hold = hold,
+					 .await_holds = await_holds,
 					 .release = release,
 					 .delay_unpins = delay_unpins,
 					 .count_removal = count_removal,

@@ -186,6 +186,7 @@ static void free_arguments(struct cluster_request *rq)
 	case CLUSTER_RECOVER_ALL:
 	case CLUSTER_GC_ALL:
 	case CLUSTER_REPO_STAT:
+	case CLUSTER_AWAIT_UPLOADS:
 	case CLUSTER_GRAPH:
 		break;
 	}

@@ -51,6 +51,8 @@ enum cluster_verb {
 	/* After a pin was reallocated to other peers, this peer normally keeps its copy until they
 	 * have the content. This verb unpins that copy from Kubo without waiting for them. */
 	CLUSTER_RELEASE,
+	/* Ends when the uploads that have begun (pins/uploads.h) are recorded in the store. */
+	CLUSTER_AWAIT_UPLOADS,
 
 	/* ---- these verbs call other members or Kubo, and leave the pinset as it is ---- */
 

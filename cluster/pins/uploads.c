@@ -230,6 +230,24 @@ static void uploads_start(struct mbox_msg *msg)
 	tracker_submit(batch->cluster->tracker, &batch->write);
 }
 
+static int write_nothing(struct store_txn *txn, struct store_batch *batch)
+{
+	return 0;
+}
+
+static void end_await(struct store_batch *batch, int status)
+{
+	request_end(container_of(batch, struct cluster_request, batch), status);
+}
+
+/* The store commits batches in the order of their submission. */
+void uploads_await_start(struct cluster_request *rq)
+{
+	rq->batch.fn = write_nothing;
+	rq->batch.done = end_await;
+	store_submit(rq->cluster->opt.store, &rq->batch);
+}
+
 /* ---- any thread ---- */
 
 static int uploads_decide(const struct store_txn *txn, const struct cluster *cluster,

@@ -38,6 +38,11 @@ int uploads_peers(struct cluster *cluster, const struct cluster_item *item, stru
  * same CIDs. */
 void uploads_begin(struct cluster *cluster, const struct cid *cids, size_t n);
 
+/* Starts CLUSTER_AWAIT_UPLOADS, on the loop's thread. uploads_begin does not wait for the disk. A
+ * caller that knows a CID in advance posts this request before Kubo pins it, since a crash would
+ * otherwise leave a pin in Kubo that nothing ever removes. */
+void uploads_await_start(struct cluster_request *rq);
+
 /* Ends the uploads of @cids, and hands Kubo's pins over to the tracker:
  * - A CID that is allocated to this peer remains pinned.
  * - A CID that is allocated only to other peers remains pinned until they have the content.

@@ -350,6 +350,10 @@ static inline uint64_t cluster_no_floor(void *arg)
 	return 0;
 }
 
+static inline void cluster_await_holds(void *arg)
+{
+}
+
 static inline int setup(void **state)
 {
 	static struct fix f;
@@ -359,6 +363,7 @@ static inline int setup(void **state)
 						    .may_change = cluster_may_change,
 						    .keep = cluster_keep,
 						    .hold = cluster_note,
+						    .await_holds = cluster_await_holds,
 						    .release = cluster_note,
 						    .count_removal = cluster_allow_removal,
 						    .check_removal = cluster_allow_removal,

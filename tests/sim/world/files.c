@@ -9,6 +9,7 @@
 #include "cluster/import/import.h"
 #include "content/client.h"
 #include "daemon/daemon_internal.h"
+#include "folders/folders.h"
 #include "store/export.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/peer.h"
@@ -46,7 +47,7 @@ struct action {
 static int run_action(struct daemon *daemon, void *arg)
 {
 	const struct action *action = arg;
-	struct client client = { .content = daemon->content };
+	struct client client = { .content = folders_content(daemon->folders) };
 	const int r = action->work(&client, action);
 
 	last_error = client.error;

@@ -215,12 +215,9 @@ static void fill_the_disk(struct machine *machine)
 /* The time of the cluster is that of most machines, so only one clock is wrong at a time. */
 static void change_the_clock(struct machine *machine)
 {
-	each_machine (other) {
-		if (other->clock_error_ns != 0) {
-			set_clock_error(other, 0);
-			return;
-		}
-	}
+	set_clocks_right();
+	if (choose(3) == 0)
+		return;
 	set_clock_error(machine, (choose(2) ? 1 : -1) * choose_duration(MINUTE, CLOCK_ERROR_MAX));
 	had_wrong_clock = true;
 }
@@ -424,9 +421,7 @@ static void finish(void)
 {
 	struct machine *machine = any_member();
 
-	each_machine (other)
-		if (other->clock_error_ns != 0)
-			set_clock_error(other, 0);
+	set_clocks_right();
 	settle();
 	if (choose(3) == 0)
 		expect_versions_to_end(8 * DAY + (had_wrong_clock ? 2 * CLOCK_ERROR_MAX : 0));

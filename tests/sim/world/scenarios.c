@@ -186,6 +186,20 @@ static void a_machine_without_copies_keeps_its_changes_until_a_holder_has_them(v
 	expect_versions_to_end(8 * DAY);
 }
 
+/* The kill hits each sync of storing a version in turn. */
+static void a_kill_leaves_no_temporary_pin_in_kubo(void)
+{
+	share_a_folder(2);
+	for (unsigned syncs = 1; syncs <= 8; syncs++) {
+		save(alice, "trip/plan.txt");
+		alice->syncs_until_freeze = syncs;
+		wait_for(STORE_TIME);
+		kill_pinfs(alice);
+		settle();
+	}
+	expect_versions_to_end(8 * DAY);
+}
+
 static void a_vanished_machine_does_not_delay_the_storing_of_other_folders(void)
 {
 	share_a_folder(3);
@@ -235,7 +249,7 @@ static void a_version_that_is_replaced_offline_gets_its_week_from_the_cluster(vo
 	wait_for(MINUTE);
 	save(bob, "trip/plan.txt");
 	wait_for(STORE_TIME);
-	set_clock_error(bob, 0);
+	set_clocks_right();
 	settle();
 	sleep_for(6 * DAY);
 	settle();
@@ -380,6 +394,7 @@ const struct scenario scenarios[] = {
 	SCENARIO(the_folder_of_a_newcomer_gets_its_name_if_the_cluster_has_such_a_folder),
 	SCENARIO(what_is_written_while_kubo_is_down_is_stored_when_it_is_back),
 	SCENARIO(a_machine_without_copies_keeps_its_changes_until_a_holder_has_them),
+	SCENARIO(a_kill_leaves_no_temporary_pin_in_kubo),
 	SCENARIO(a_vanished_machine_does_not_delay_the_storing_of_other_folders),
 	SCENARIO(a_holder_shows_its_last_complete_version_while_it_cannot_fetch_the_present_one),
 	SCENARIO(what_was_in_a_folder_for_an_hour_stays_for_a_week_and_then_ends),

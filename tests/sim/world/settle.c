@@ -17,6 +17,9 @@
 /* The slowest timer that a recovery can depend on is pin_recover_interval, with 12 minutes. */
 #define SETTLE_TIME_MAX (15 * MINUTE)
 
+/* A machine whose clock is ahead takes the others for down, and asks for its clock to be set. */
+#define CLOCK_PATIENCE MINUTE
+
 static struct buf agreed_tree, agreed_tops;
 
 /* Why the members do not agree yet, as the end of a sentence. */
@@ -190,6 +193,8 @@ void settle(void)
 	do {
 		if (time_running() > began + SETTLE_TIME_MAX)
 			give_up("the machines do not agree");
+		if (time_running() > began + CLOCK_PATIENCE)
+			set_clocks_right();
 		wait_for(POLL_TIME);
 		if (compare_versions() < 0)
 			quiet_since = time_running();
@@ -208,11 +213,11 @@ void expect_within(int64_t bound, struct machine *machine, const char *path, int
 	int seen;
 
 	while ((seen = files_read(machine, path)) != write) {
+		if (seen > 0)
+			judge_sight(machine, path, seen);
 		if (time_running() > deadline)
 			wrong("%s does not see write %d in %s within %s", machine->name, write,
 			      path, duration_text(bound).s);
-		if (seen > 0)
-			judge_sight(machine, path, seen);
 		wait_for(SECOND);
 	}
 	tell("%s sees write %d in %s", machine->name, write, path);

@@ -378,12 +378,18 @@ void set_disk_full(struct machine *machine, bool is_full)
 
 void set_clock_error(struct machine *machine, int64_t error)
 {
-	if (error == 0)
-		tell("the clock of %s is set right", machine->name);
-	else
-		tell("the clock of %s is %s %s", machine->name, duration_text(llabs(error)).s,
-		     error > 0 ? "ahead" : "behind");
+	tell("the clock of %s is %s %s", machine->name, duration_text(llabs(error)).s,
+	     error > 0 ? "ahead" : "behind");
 	machine->clock_error_ns = error;
+}
+
+void set_clocks_right(void)
+{
+	each_machine (machine) {
+		if (machine->clock_error_ns != 0)
+			tell("the clock of %s is set right", machine->name);
+		machine->clock_error_ns = 0;
+	}
 }
 
 void mend(struct machine *machine)

@@ -91,6 +91,7 @@ void collect_garbage(struct machine *machine);
 void set_kubo_limit(struct machine *machine, uint64_t bytes);
 void set_disk_full(struct machine *machine, bool is_full);
 void set_clock_error(struct machine *machine, int64_t error);
+void set_clocks_right(void);
 
 /* Ends all faults of a member and its links, except for a wrong clock. */
 void mend(struct machine *machine);
