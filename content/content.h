@@ -152,7 +152,7 @@ int content_new(const struct content_options *opt, struct content **ret, struct 
 /* Requests that all changes are stored now, for a shutdown that began at @began_ms (clock_mono_ms).
  * Does not wait: call it repeatedly. Returns true once no top-level name is pending: for each name,
  * either the changes are safe, or an attempt to store them has failed since @began_ms. */
-bool content_flush(struct content *content, int64_t began_ms);
+bool content_drain(struct content *content, int64_t began_ms);
 
 /* Begins the shutdown: from now on, tasks fail with -ESHUTDOWN instead of waiting. The function
  * waits up to 3 seconds for a running call of content_options.expire_names, which may in turn wait

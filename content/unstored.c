@@ -369,7 +369,7 @@ int content_problems(struct content *content, struct buf *out)
 
 /* ---- shutdown ---- */
 
-bool content_flush(struct content *content, int64_t began_ms)
+bool content_drain(struct content *content, int64_t began_ms)
 {
 	struct overlay *overlay = &content->overlay;
 	bool done;

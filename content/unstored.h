@@ -4,7 +4,7 @@
  *
  * unstored.c also implements some functions that content.h declares:
  * - The functions that report to the files status/files and health/problems.
- * - content_flush, which the shutdown calls to have all changes stored.
+ * - content_drain, which the shutdown calls to have all changes stored.
  *
  * Threads: any thread that holds content.lock.
  */

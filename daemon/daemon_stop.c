@@ -20,7 +20,7 @@
 
 #define STOP_WITHIN_MS 9000 /* after this time the process exits without waiting any longer */
 #define STOP_CHECK_US 10000
-#define FLUSH_CHECK_MS 20
+#define DRAIN_CHECK_MS 20
 
 static void cluster_drained(void *arg)
 {
@@ -79,12 +79,12 @@ static void *watchdog(void *arg)
 }
 
 /* The peer keeps running until files/ is stored. */
-static void on_flush_check(uv_timer_t *timer)
+static void on_drain_check(uv_timer_t *timer)
 {
 	struct daemon *daemon = container_of(timer, struct daemon, tick);
 
-	if (daemon->folders && !folders_flush(daemon->folders)) {
-		uv_timer_start(&daemon->tick, on_flush_check, FLUSH_CHECK_MS, 0);
+	if (daemon->folders && !folders_drain(daemon->folders)) {
+		uv_timer_start(&daemon->tick, on_drain_check, DRAIN_CHECK_MS, 0);
 		return;
 	}
 	if (daemon->fs)
@@ -114,7 +114,7 @@ void daemon_stop(struct daemon *daemon)
 	if (r != 0)
 		log_warn("could not start the watchdog, so the shutdown has no time limit: %s",
 			 strerror(r));
-	on_flush_check(&daemon->tick);
+	on_drain_check(&daemon->tick);
 }
 
 void daemon_close(struct daemon *daemon)

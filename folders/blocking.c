@@ -39,7 +39,7 @@ static void on_ended(struct cluster_request *rq, int status)
 /* Returns false if the shutdown has ended the wait. */
 static bool wait_for_answer(struct folders *folders, struct answer *answer)
 {
-	while (!atomic_load(&folders->is_flushed)) {
+	while (!atomic_load(&folders->is_drained)) {
 		const struct timespec until = clock_timespec(clock_now_ns() + 100 * NS_PER_MS);
 
 		if (sem_timedwait(&answer->arrived, &until) == 0)
@@ -54,7 +54,7 @@ int blocking_request(struct folders *folders, struct cluster_request *rq,
 	struct answer *answer;
 	int r;
 
-	if (atomic_load(&folders->is_flushed)) {
+	if (atomic_load(&folders->is_drained)) {
 		cluster_request_free(rq);
 		return err_sys(e, -EROFS, "cannot ask the peer");
 	}

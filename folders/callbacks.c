@@ -164,7 +164,7 @@ static void release(void *arg, const struct cid *cid)
 {
 	struct folders *folders = arg;
 
-	if (!atomic_load(&folders->is_flushed))
+	if (!atomic_load(&folders->is_drained))
 		uploads_end(folders->cluster, cid, 1);
 }
 
@@ -172,7 +172,7 @@ static void delay_unpins(void *arg, bool delays)
 {
 	struct folders *folders = arg;
 
-	if (!atomic_load(&folders->is_flushed))
+	if (!atomic_load(&folders->is_drained))
 		uploads_delay_unpins(folders->cluster, delays);
 }
 
@@ -195,7 +195,7 @@ static void uncount_removal(void *arg)
  * tracker. */
 static struct tracker *tracker_of(void *arg)
 {
-	return atomic_load(&((struct folders *)arg)->is_flushed) ? NULL
+	return atomic_load(&((struct folders *)arg)->is_drained) ? NULL
 								 : cluster_tracker(cluster_of(arg));
 }
 

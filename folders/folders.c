@@ -21,7 +21,7 @@
 
 /* How long a shutdown waits for changes to be stored. Its other steps need the rest of its ten
  * seconds. */
-#define FLUSH_MS 4000
+#define DRAIN_MS 4000
 
 /* ---- problems ---- */
 
@@ -220,22 +220,22 @@ struct content *folders_content(const struct folders *folders)
 	return folders->content;
 }
 
-void folders_freeze(struct folders *folders, bool flushes)
+void folders_freeze(struct folders *folders, bool drains)
 {
 	folders->is_frozen = true;
-	folders->flushes = flushes;
+	folders->drains = drains;
 	folders->frozen_ms = clock_mono_ms();
 }
 
-bool folders_flush(struct folders *folders)
+bool folders_drain(struct folders *folders)
 {
-	const bool may_wait = folders->flushes && !store_broken(folders->cluster->opt.store) &&
-			      clock_mono_ms() < folders->frozen_ms + FLUSH_MS;
+	const bool may_wait = folders->drains && !store_broken(folders->cluster->opt.store) &&
+			      clock_mono_ms() < folders->frozen_ms + DRAIN_MS;
 
-	if (may_wait && (!content_flush(folders->content, folders->frozen_ms) ||
+	if (may_wait && (!content_drain(folders->content, folders->frozen_ms) ||
 			 unshared_are_being_fetched(folders)))
 		return false;
-	atomic_store(&folders->is_flushed, true);
+	atomic_store(&folders->is_drained, true);
 	return true;
 }
 

@@ -8,7 +8,7 @@
  *   1. folders_new, after cluster_new and before the loop runs. The peer then calls the layer
  * through its hooks (cluster/context/hooks.h).
  *   2. folders_start, which creates the tree.
- *   3. folders_freeze and folders_flush, before cluster_close.
+ *   3. folders_freeze and folders_drain, before cluster_close.
  *   4. folders_end_waits and folders_stop, in the callback `drained` of cluster_close.
  *   5. folders_free, when the peer has closed.
  *
@@ -54,14 +54,14 @@ int folders_new(const struct folders_options *opt, struct folders **ret, struct 
  * -errno. */
 int folders_start(struct folders *folders, const struct folders_mount *mount, struct err *e);
 
-/* Begins the shutdown: no further merge starts. With @flushes, folders_flush waits for up to 4
+/* Begins the shutdown: no further merge starts. With @drains, folders_drain waits for up to 4
  * seconds from now; otherwise it does not wait. */
-void folders_freeze(struct folders *folders, bool flushes);
+void folders_freeze(struct folders *folders, bool drains);
 
 /* Stores the pending changes in the cluster during the shutdown. After folders_freeze, call this
  * function repeatedly until it returns true. It returns true once each change has failed, or is
  * stored and copied by a member that is up, or when the time is over. */
-bool folders_flush(struct folders *folders);
+bool folders_drain(struct folders *folders);
 
 /* Makes the waiting requests below files/ fail. Other threads must keep serving the kernel's
  * requests until this function returns (see content_stop). */

@@ -32,14 +32,14 @@ struct folders {
 	/* ---- only for the loop's thread ---- */
 
 	bool is_frozen;    /* The shutdown has begun. */
-	bool flushes;      /* The shutdown waits for changes to be stored. */
+	bool drains;       /* The shutdown waits for changes to be stored. */
 	int64_t frozen_ms; /* the monotonic time at which the shutdown began */
 
 	/* ---- for any thread ---- */
 
-	/* folders_flush has returned true. The peer is about to close, so other threads must not
+	/* folders_drain has returned true. The peer is about to close, so other threads must not
 	 * wait for it any more, or post requests. */
-	atomic_bool is_flushed;
+	atomic_bool is_drained;
 	_Atomic uint64_t unstored; /* the number of names whose changes cannot be stored */
 	/* Protects @unstored_problems, and those parts of the modules' structs that say so. */
 	pthread_mutex_t lock;

@@ -76,7 +76,7 @@ static int merge_heads(const struct merger *merger, struct err *e)
 
 	if (r == 0 || r == -ECANCELED || merger->n_heads == 2)
 		return r;
-	for (size_t i = 1; i < merger->n_heads && !atomic_load(&folders->is_flushed); i++) {
+	for (size_t i = 1; i < merger->n_heads && !atomic_load(&folders->is_drained); i++) {
 		const struct lineage pair[] = { merger->heads[0], merger->heads[i] };
 		struct err reason = { 0 };
 		const int pair_result = attempt(folders, pair, 2, &reason);
@@ -94,7 +94,7 @@ static int merge_heads(const struct merger *merger, struct err *e)
 /* Reports the @result of the job to splits.c, and frees the heads. @e explains a failure. */
 static void end_job(struct merger *merger, int result, const struct err *e)
 {
-	if (result < 0 && result != -ECANCELED && !atomic_load(&merger->folders->is_flushed))
+	if (result < 0 && result != -ECANCELED && !atomic_load(&merger->folders->is_drained))
 		log_warn("the versions of files/%s are not merged%s: %s", merger->heads[0].name,
 			 result == -E2BIG ? "" : " yet", e->msg);
 	splits_end_merge(merger->folders, &merger->heads[0], result < 0 ? e : NULL);
