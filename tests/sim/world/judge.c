@@ -234,12 +234,13 @@ static bool follows(int later, int earlier)
 
 /* ---- rule 5 ---- */
 
-static bool has_write(const struct buf *tree, int write)
+static unsigned count_in(const struct buf *tree, const struct write *write)
 {
+	unsigned n = 0;
+
 	each_item (const struct shown, entry, tree)
-		if (entry->write == write)
-			return true;
-	return false;
+		n += entry->write == number_of(write);
+	return n;
 }
 
 static bool is_promised(const struct write *write)
@@ -260,7 +261,7 @@ static void check_versions(struct machine *reader)
 			if (!has_read)
 				files_read_versions(reader, name, &found);
 		has_read = true;
-		if (!has_write(&found, number_of(write)))
+		if (count_in(&found, write) == 0)
 			wrong(
 			    "write %d was in %s for %s until %s ago, but %s finds it in no earlier "
 			    "version",
@@ -274,8 +275,10 @@ static void check_versions(struct machine *reader)
 /* ---- the end of a period ---- */
 
 /* The write starts the next period as one that everybody has seen, or that is gone. */
-static void carry_over(struct write *write, bool was_present)
+static void carry_over(struct write *write, const struct buf *tree)
 {
+	const bool was_present = write->period < period && !write->is_gone;
+
 	if (write->is_present) {
 		if (!was_present || write->is_removed || write->may_return)
 			write->first_agreed = time_passed();
@@ -283,7 +286,8 @@ static void carry_over(struct write *write, bool was_present)
 	}
 	write->is_gone = !write->is_present;
 	write->is_acknowledged = write->is_present;
-	write->is_removed = write->may_return = false;
+	write->is_removed = false;
+	write->may_return = count_in(tree, write) > 1; /* A user can remove one of its two names. */
 	write->replaced = NO_WRITE;
 	memset(write->hidden, 0, sizeof(write->hidden));
 }
@@ -299,14 +303,14 @@ void judge_agreement(const struct buf *tree, struct machine *reader)
 				judge_sight(machine, entry->path, entry->write);
 	}
 	each_item (struct write, write, &writes)
-		write->is_present = has_write(tree, number_of(write));
+		write->is_present = count_in(tree, write) > 0;
 	each_item (const struct write, write, &writes)
 		if (write->is_acknowledged && !is_accounted_for(write))
 			wrong("write %d, which %s saved as %s, is lost", number_of(write),
 			      write->author->name, write->path);
 	places_check(tree, follows);
 	each_item (struct write, write, &writes)
-		carry_over(write, write->period < period && !write->is_gone);
+		carry_over(write, tree);
 	each_machine (machine)
 		judge_done_sync(machine);
 	period++;
