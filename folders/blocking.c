@@ -9,16 +9,19 @@
 #include "folders/internal.h"
 #include "util/clock.h"
 
-/* What a waiting thread and the answer to its request share. During the shutdown, the thread gives
- * up before the answer arrives, so the last of the two frees the request and this structure. */
-struct answer {
+#define SHUTDOWN_CHECK_MS 100 /* how often a waiting thread checks for the shutdown */
+
+/* What a waiting thread and the answer to its request share. The thread can give up before the
+ * answer arrives, so the last of the two frees the request and this structure. */
+struct blocking_answer {
 	struct cluster_request *rq;
 	sem_t arrived;
+	bool has_arrived; /* The waiting thread has taken @arrived. */
 	int status;
 	atomic_int references;
 };
 
-static void release_answer(struct answer *answer)
+void blocking_release(struct blocking_answer *answer)
 {
 	if (atomic_fetch_sub(&answer->references, 1) > 1)
 		return;
@@ -29,39 +32,25 @@ static void release_answer(struct answer *answer)
 
 static void on_ended(struct cluster_request *rq, int status)
 {
-	struct answer *answer = rq->arg;
+	struct blocking_answer *answer = rq->arg;
 
 	answer->status = status;
 	sem_post(&answer->arrived);
-	release_answer(answer);
+	blocking_release(answer);
 }
 
-/* Returns false if the shutdown has ended the wait. */
-static bool wait_for_answer(struct folders *folders, struct answer *answer)
+int blocking_post(struct folders *folders, struct cluster_request *rq, struct blocking_answer **ret,
+		  struct err *e)
 {
-	while (!atomic_load(&folders->is_flushed)) {
-		const struct timespec until = clock_timespec(clock_now_ns() + 100 * NS_PER_MS);
+	const bool is_flushed = atomic_load(&folders->is_flushed);
+	struct blocking_answer *answer = rq && !is_flushed ? calloc(1, sizeof(*answer)) : NULL;
 
-		if (sem_timedwait(&answer->arrived, &until) == 0)
-			return true;
-	}
-	return false;
-}
-
-int blocking_request(struct folders *folders, struct cluster_request *rq,
-		     struct cluster_replies **ret, struct err *e)
-{
-	struct answer *answer;
-	int r;
-
-	if (atomic_load(&folders->is_flushed)) {
-		cluster_request_free(rq);
-		return err_sys(e, -EROFS, "cannot ask the peer");
-	}
-	answer = rq ? calloc(1, sizeof(*answer)) : NULL;
 	if (!answer) {
+		const int r = is_flushed ? -EROFS : -ENOMEM;
+
 		cluster_request_free(rq);
-		return err_sys(e, -ENOMEM, "cannot ask the peer");
+		err_sys(e, r, "cannot ask the peer");
+		return r;
 	}
 	answer->rq = rq;
 	sem_init(&answer->arrived, 0, 0);
@@ -69,14 +58,45 @@ int blocking_request(struct folders *folders, struct cluster_request *rq,
 	rq->done = on_ended;
 	rq->arg = answer;
 	cluster_post(folders->cluster, rq);
-	if (wait_for_answer(folders, answer)) {
-		r = answer->status;
-		*e = rq->error;
-		if (ret)
-			*ret = cluster_query_take(rq);
-	} else {
-		r = err_set(e, -EROFS, "the peer is shutting down");
+	*ret = answer;
+	return 0;
+}
+
+bool blocking_wait(struct folders *folders, struct blocking_answer *answer, int64_t until_ms)
+{
+	while (!answer->has_arrived && !atomic_load(&folders->is_flushed)) {
+		const int64_t left_ms = until_ms - clock_mono_ms();
+		const int64_t wait_ms = left_ms < SHUTDOWN_CHECK_MS ? left_ms : SHUTDOWN_CHECK_MS;
+		const struct timespec until = clock_timespec(clock_now_ns() + wait_ms * NS_PER_MS);
+
+		if (left_ms <= 0) {
+			answer->has_arrived = sem_trywait(&answer->arrived) == 0;
+			return answer->has_arrived;
+		}
+		answer->has_arrived = sem_timedwait(&answer->arrived, &until) == 0;
 	}
-	release_answer(answer);
+	return true;
+}
+
+int blocking_result(struct blocking_answer *answer, struct cluster_replies **ret, struct err *e)
+{
+	if (!answer->has_arrived)
+		return err_set(e, -EROFS, "the peer is shutting down");
+	*e = answer->rq->error;
+	if (ret)
+		*ret = cluster_query_take(answer->rq);
+	return answer->status;
+}
+
+int blocking_request(struct folders *folders, struct cluster_request *rq, struct err *e)
+{
+	struct blocking_answer *answer;
+	int r = blocking_post(folders, rq, &answer, e);
+
+	if (r < 0)
+		return r;
+	blocking_wait(folders, answer, INT64_MAX);
+	r = blocking_result(answer, NULL, e);
+	blocking_release(answer);
 	return r;
 }

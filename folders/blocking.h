@@ -4,12 +4,34 @@
  */
 #pragma once
 
+#include <stdbool.h>
+#include <stdint.h>
+
+struct blocking_answer;
 struct cluster_replies;
 struct cluster_request;
 struct err;
 struct folders;
 
 /* Posts @rq, waits for it, and returns its status, or -EROFS during the shutdown. Takes ownership
- * of @rq; NULL gives -ENOMEM. If @ret is not NULL, it receives the replies to a query. */
-int blocking_request(struct folders *folders, struct cluster_request *rq,
-		     struct cluster_replies **ret, struct err *e);
+ * of @rq; NULL gives -ENOMEM. */
+int blocking_request(struct folders *folders, struct cluster_request *rq, struct err *e);
+
+/* ---- the single steps, for a caller that limits its wait. One thread at a time uses an answer
+ * ---- */
+
+/* Posts @rq, and takes ownership of it. The caller frees *ret with blocking_release. Returns 0,
+ * -EROFS during the shutdown, or -ENOMEM, also if @rq is NULL. */
+int blocking_post(struct folders *folders, struct cluster_request *rq, struct blocking_answer **ret,
+		  struct err *e);
+
+/* Waits until the request has ended or the peer shuts down, and then returns true. Returns false at
+ * the time @until_ms (clock_mono_ms), after which the caller may wait again. */
+bool blocking_wait(struct folders *folders, struct blocking_answer *answer, int64_t until_ms);
+
+/* Returns the status of the request after blocking_wait has returned true, or -EROFS if the
+ * shutdown has ended the wait. If @ret is not NULL, it receives the replies to a query. */
+int blocking_result(struct blocking_answer *answer, struct cluster_replies **ret, struct err *e);
+
+/* Releases @answer. A request that has not ended yet continues. Any thread may call it. */
+void blocking_release(struct blocking_answer *answer);

@@ -9,18 +9,18 @@
 #include "cluster/members/seen.h"
 #include "cluster/pins/change.h"
 #include "cluster/pins/uploads.h"
-#include "cluster/replicas/no_copies_self.h"
-#include "cluster/rpc/query.h"
-#include "cluster/shown.h"
 #include "cluster/tracker/tracker.h"
 #include "folders/blocking.h"
 #include "folders/internal.h"
 #include "folders/joining/newcomer_steps.h"
 #include "folders/merging/splits.h"
+#include "folders/safe.h"
 #include "folders/versions/new_version.h"
 #include "folders/versions/sweep.h"
 #include "folders/versions/versions.h"
 #include "store/pinset.h"
+
+/* ---- callbacks that block ---- */
 
 _Static_assert(CHANGE_OTHER_UIDS_MAX == CLUSTER_OTHER_UIDS_MAX, "the lists are copied");
 
@@ -37,72 +37,8 @@ static int run_change(struct folders *folders, struct cluster_request *rq,
 		snprintf(rq->who.user, sizeof(rq->who.user), "%s", caller->user);
 		memcpy(rq->who.other_uids, caller->other_uids, sizeof(rq->who.other_uids));
 	}
-	return blocking_request(folders, rq, NULL, e);
+	return blocking_request(folders, rq, e);
 }
-
-/* ---- whether members have a version ---- */
-
-/* Returns whether the pin is meant for all peers, but no peer that holds copies has reported a
- * status. This peer then holds no copies either. */
-static bool lacks_holders(const struct pin *pin, uint32_t statuses)
-{
-	return pin_is_for_all(pin) && (statuses & ~(1u << STATUS_CLUSTER_ERROR)) == 0;
-}
-
-/* Returns 1 if a peer to which the pin is allocated has pinned it, 0 if none has yet, or -errno.
- * @replies has the statuses of the other peers; with NULL, only this peer counts. */
-static int is_held(struct folders *folders, const struct cid *cid, struct cluster_replies *replies,
-		   struct err *e)
-{
-	char reason[CLUSTER_REASON_MAX] = "";
-	uint32_t statuses = 0;
-	struct store_txn *txn;
-	struct pin_row row;
-	struct pin pin;
-	int r = store_read(folders->cluster->opt.store, &txn);
-
-	if (r < 0)
-		return r;
-	pin_init(&pin);
-	r = pinset_find(txn, cid, &row);
-	if (r == 0)
-		r = pinset_decode(&row, &pin, e);
-	if (r == 0)
-		r = cluster_holders(folders->cluster, txn, &row, &pin, replies, &statuses, reason);
-	if (r == 0 && replies && lacks_holders(&pin, statuses)) {
-		reason[0] = '\0';
-		r = no_copies_keep(folders->cluster, txn, row.serial, &pin, e);
-	}
-	pin_deinit(&pin);
-	store_read_end(txn);
-	if (r == -ENOENT) /* the pin was removed meanwhile, so nothing has to be stored */
-		return 1;
-	if (r < 0)
-		return r;
-	if (r > 0 || statuses & 1u << STATUS_PINNED)
-		return 1;
-	return replies && *reason ? err_set(e, -EIO, "%s", reason) : 0;
-}
-
-/* Returns the result of is_held. Queries the other peers only if this peer lacks the pin. */
-static int is_safe(void *arg, const struct cid *cid, struct err *e)
-{
-	struct folders *folders = arg;
-	struct cluster_replies *replies = NULL;
-	struct cluster_request *rq;
-	int r = is_held(folders, cid, NULL, e);
-
-	if (r != 0)
-		return r;
-	rq = cluster_query_pin(cid, false);
-	r = blocking_request(folders, rq, &replies, e);
-	if (r == 0)
-		r = is_held(folders, cid, replies, e);
-	cluster_replies_free(replies);
-	return r;
-}
-
-/* ---- changes ---- */
 
 static int pin(void *arg, const struct version_pin *version, struct err *e)
 {
@@ -124,8 +60,13 @@ static int pin(void *arg, const struct version_pin *version, struct err *e)
 	cid_copy(&change.base, version->base);
 	cid_copy(&change.source, version->source);
 	change.base_is_safe = cid_defined(version->cid) && cid_defined(version->base) &&
-			      is_safe(arg, version->base, &unsafe) == 1;
+			      safe_check(arg, version->base, &unsafe) == 1;
 	return run_change(arg, new_version_of_change(arg, &change), &version->caller, e);
+}
+
+static int is_safe(void *arg, const struct cid *cid, struct err *e)
+{
+	return safe_check(arg, cid, e);
 }
 
 static int unpin(void *arg, const struct cid *cid, const struct change_caller *caller,

@@ -15,6 +15,7 @@
 #include "folders/joining/newcomer_steps.h"
 #include "folders/merging/mergers.h"
 #include "folders/merging/splits.h"
+#include "folders/safe.h"
 #include "folders/versions/sweep.h"
 #include "util/clock.h"
 #include "util/container.h"
@@ -81,6 +82,7 @@ static const struct module {
 	{ folder_copies_new, folder_copies_tick, NULL, folder_copies_free },
 	{ splits_new, splits_tick, NULL, splits_free },
 	{ unshared_new, unshared_tick, NULL, unshared_free },
+	{ safe_new, safe_tick, NULL, safe_free },
 	{ NULL, tree_tick, NULL, NULL },
 	{ mergers_new, mergers_tick, NULL, mergers_free },
 };

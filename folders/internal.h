@@ -25,6 +25,7 @@ struct folders {
 	struct last_copy *last_copy;
 	struct mergers *mergers;
 	struct newcomer_steps *newcomer_steps;
+	struct safe *safe;
 	struct splits *splits;
 	struct sweep *sweep;
 	struct unshared *unshared;

@@ -50,7 +50,7 @@ static int pin_results(struct folders *folders, const struct content_merge *merg
 		pins[i] = (struct merge_result){ &results[i].lineage, results[i].root.blocks };
 	rq = pins ? new_version_of_merge(folders, pins, n, heads, n_heads) : NULL;
 	free(pins);
-	return blocking_request(folders, rq, NULL, e);
+	return blocking_request(folders, rq, e);
 }
 
 /* Makes one attempt to merge @n heads and to pin the result. Returns 0 or -errno. */

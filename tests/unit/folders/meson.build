@@ -8,3 +8,6 @@ endforeach
 test('folders_splits', executable('test_splits', 'test_splits.c',
   link_args: '-Wl,--wrap=clock_mono_ms', dependencies: [folders_dep, sodium, uv, jansson, unit]),
   suite: 'unit', env: test_env, protocol: 'tap')
+test('folders_safe', executable('test_safe', 'test_safe.c',
+  link_args: '-Wl,--wrap=clock_mono_ms,--wrap=cluster_post', dependencies: [folders_dep, sodium, uv, jansson, unit]),
+  suite: 'unit', env: test_env, protocol: 'tap')

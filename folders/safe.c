@@ -1,0 +1,205 @@
+#include "folders/safe.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "cluster/replicas/no_copies_self.h"
+#include "cluster/rpc/query.h"
+#include "cluster/shown.h"
+#include "folders/blocking.h"
+#include "folders/internal.h"
+#include "store/pinset.h"
+#include "util/clock.h"
+#include "util/list.h"
+
+#define WAIT_MS 500                /* A query that takes longer is late. */
+#define FORGET_MS (10 * 60 * 1000) /* how long a version is remembered after its last check */
+
+/* The queries for one version. The version is remembered if a query was late or has failed. */
+struct check {
+	struct list link;
+	struct cid cid;
+	int64_t used_ms;
+	struct blocking_answer *query; /* the query whose result was not taken yet, or NULL */
+	int64_t late_ms;               /* the time from which @query is late */
+	bool was_late;                 /* Some query has been late. */
+	/* The result of the previous query, and its reason if it is negative. A failure has to be
+	 * repeated, because content/ reports only failures that last for a minute without a break.
+	 */
+	int result;
+	struct err error;
+};
+
+struct safe {
+	/* struct check, the least recently used first. folders.lock protects the list. A thread
+	 * removes a check from the list while it uses the check. */
+	struct list checks;
+};
+
+/* ---- the statuses of a version ---- */
+
+/* Returns whether the pin is meant for all peers, but no peer that holds copies has reported a
+ * status. This peer then holds no copies either. */
+static bool lacks_holders(const struct pin *pin, uint32_t statuses)
+{
+	return pin_is_for_all(pin) && (statuses & ~(1u << STATUS_CLUSTER_ERROR)) == 0;
+}
+
+/* Returns 1 if a peer to which the pin is allocated has pinned it, 0 if none has yet, or -errno.
+ * @replies has the statuses of the other peers; with NULL, only this peer counts. */
+static int is_held(struct folders *folders, const struct cid *cid, struct cluster_replies *replies,
+		   struct err *e)
+{
+	char reason[CLUSTER_REASON_MAX] = "";
+	uint32_t statuses = 0;
+	struct store_txn *txn;
+	struct pin_row row;
+	struct pin pin;
+	int r = store_read(folders->cluster->opt.store, &txn);
+
+	if (r < 0)
+		return r;
+	pin_init(&pin);
+	r = pinset_find(txn, cid, &row);
+	if (r == 0)
+		r = pinset_decode(&row, &pin, e);
+	if (r == 0)
+		r = cluster_holders(folders->cluster, txn, &row, &pin, replies, &statuses, reason);
+	if (r == 0 && replies && lacks_holders(&pin, statuses)) {
+		reason[0] = '\0';
+		r = no_copies_keep(folders->cluster, txn, row.serial, &pin, e);
+	}
+	pin_deinit(&pin);
+	store_read_end(txn);
+	if (r == -ENOENT) /* the pin was removed meanwhile, so nothing has to be stored */
+		return 1;
+	if (r < 0)
+		return r;
+	if (r > 0 || statuses & 1u << STATUS_PINNED)
+		return 1;
+	return replies && *reason ? err_set(e, -EIO, "%s", reason) : 0;
+}
+
+/* ---- remembered versions ---- */
+
+static void check_free(struct check *check)
+{
+	if (check->query)
+		blocking_release(check->query);
+	free(check);
+}
+
+/* Removes the check of @cid from the list and returns it, or else returns a new one. Returns NULL
+ * if out of memory. */
+static struct check *take(struct folders *folders, const struct cid *cid)
+{
+	struct check *found = NULL;
+
+	pthread_mutex_lock(&folders->lock);
+	list_each_entry (struct check, check, &folders->safe->checks, link)
+		if (cid_equal(&check->cid, cid))
+			found = check;
+	if (found)
+		list_del(&found->link);
+	pthread_mutex_unlock(&folders->lock);
+	if (!found)
+		found = calloc(1, sizeof(*found));
+	if (found)
+		cid_copy(&found->cid, cid);
+	return found;
+}
+
+/* Puts @check into the list, or frees it if a later check does not need it. */
+static void put_back(struct folders *folders, struct check *check)
+{
+	if (!check->was_late && check->result >= 0) {
+		check_free(check);
+		return;
+	}
+	pthread_mutex_lock(&folders->lock);
+	check->used_ms = clock_mono_ms();
+	list_add_tail(&folders->safe->checks, &check->link);
+	pthread_mutex_unlock(&folders->lock);
+}
+
+/* ---- checking ---- */
+
+/* Starts a query unless one is running, and updates check->result unless the query is late. */
+static void ask_holders(struct folders *folders, struct check *check)
+{
+	struct cluster_replies *replies = NULL;
+
+	if (!check->query) {
+		const int r = blocking_post(folders, cluster_query_pin(&check->cid, false),
+					    &check->query, &check->error);
+
+		if (r < 0) {
+			check->result = r;
+			return;
+		}
+		check->late_ms = clock_mono_ms() + WAIT_MS;
+	}
+	if (!blocking_wait(folders, check->query, check->late_ms)) {
+		check->was_late = true;
+		return;
+	}
+	check->result = blocking_result(check->query, &replies, &check->error);
+	if (check->result == 0)
+		check->result = is_held(folders, &check->cid, replies, &check->error);
+	cluster_replies_free(replies);
+	blocking_release(check->query);
+	check->query = NULL;
+}
+
+int safe_check(struct folders *folders, const struct cid *cid, struct err *e)
+{
+	struct check *check;
+	int r = is_held(folders, cid, NULL, e);
+
+	if (r != 0)
+		return r;
+	check = take(folders, cid);
+	if (!check)
+		return err_sys(e, -ENOMEM, "cannot ask the peer");
+	ask_holders(folders, check);
+	r = check->result;
+	*e = check->error;
+	put_back(folders, check);
+	return r;
+}
+
+/* ---- loop's thread ---- */
+
+/* Frees the checks that were last used before @time_ms. */
+static void forget_before(struct folders *folders, int64_t time_ms)
+{
+	pthread_mutex_lock(&folders->lock);
+	list_each_entry_safe (struct check, check, &folders->safe->checks, link) {
+		if (check->used_ms >= time_ms)
+			break;
+		list_del(&check->link);
+		check_free(check);
+	}
+	pthread_mutex_unlock(&folders->lock);
+}
+
+void safe_tick(struct folders *folders)
+{
+	forget_before(folders, clock_mono_ms() - FORGET_MS);
+}
+
+int safe_new(struct folders *folders)
+{
+	folders->safe = malloc(sizeof(*folders->safe));
+	if (!folders->safe)
+		return -ENOMEM;
+	list_init(&folders->safe->checks);
+	return 0;
+}
+
+void safe_free(struct folders *folders)
+{
+	if (folders->safe)
+		forget_before(folders, INT64_MAX);
+	free(folders->safe);
+}
