@@ -190,7 +190,7 @@ struct cluster_request {
 	struct buf answer;
 	struct err error; /* The reason of a failure, for a person. */
 
-	/* ---- private to cluster/ ---- */
+	/* ---- private to cluster/ and folders/ ---- */
 
 	/* The callbacks of the enclosing structure, or NULL for a plain request. */
 	const struct request_kind *kind;
@@ -244,7 +244,7 @@ void cluster_post(struct cluster *cluster, struct cluster_request *rq);
  *    returns true, but the request finishes normally. */
 bool cluster_request_cancel(struct cluster_request *rq);
 
-/* ---- private to cluster/ ---- */
+/* ---- private to cluster/ and folders/ ---- */
 
 /* Initialises @rq with @n_items empty items. @rq is the first member of a larger structure, which
  * the caller has allocated with calloc. If memory is short, it frees the structure and returns
@@ -256,7 +256,7 @@ bool request_init(struct cluster_request *rq, enum cluster_verb verb, size_t n_i
  * repeatedly. Returns 0, or -EINTR if the request was cancelled first. */
 int request_begin(struct cluster_request *rq, struct err *e);
 
-/* ---- private to cluster/, and only for the loop's thread ---- */
+/* ---- private to cluster/ and folders/, and only for the loop's thread ---- */
 
 /* Starts a request that this peer makes by itself. It starts at once, even if a posted request
  * would have to wait, for example for the end of an import. */

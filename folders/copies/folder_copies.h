@@ -46,8 +46,8 @@ int32_t folder_copies_default(struct folders *folders);
  * pin. Uses the number of copies that a user has set for the folder's name, or else the default for
  * new folders. If neither is set, the function does nothing.
  *
- * Call it from the callback that adds the items to @rq (change_plan.fill in pins/change.h). Returns
- * 0, -ENOSPC if no peer can hold a copy, or -ENOMEM.
+ * Call it from the callback that adds the items to @rq (change_plan.fill in cluster/pins/change.h).
+ * Returns 0, -ENOSPC if no peer can hold a copy, or -ENOMEM.
  */
 int folder_copies_apply(struct folders *folders, struct cluster_request *rq,
 			struct cluster_item *item, struct err *e);

@@ -1,13 +1,12 @@
 /*
  * Finds splits: the folders of files/ that have several current versions, for example after two
- * peers have edited a folder at once. If one version has all edits of another, the module turns the
- * other one into an earlier version. Otherwise the versions have to be merged, and the module
- * decides when this peer does that. mergers.h takes the merges that are due. The module also
- * implements folders_conflicts and folders_conflict_paths.
+ * peers have edited a folder at once. If one version has all edits of another, the module
+ * supersedes the other one. Otherwise the versions have to be merged, and the module decides when
+ * this peer does that. mergers.h takes the merges that are due. The module also implements
+ * folders_conflicts and folders_conflict_paths.
  *
- * Private to folders/. The functions run on the loop's thread unless stated otherwise. The cluster
- * owns the module's state.
- * Source: docs/merging.md.
+ * Private to folders/. The functions run on the loop's thread unless stated otherwise. struct
+ * folders owns the module's state. Source: docs/merging.md.
  */
 #pragma once
 

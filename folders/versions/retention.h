@@ -175,7 +175,8 @@ int retention_apply(struct pin *pin, enum retention_action action,
  *   - For any other pin, the result is always true.
  *
  * A version with a period of an hour has to wait a day, but this function need not check that.
- * While a member is cut off, the caller (pins/expiry.h) already delays every expiry by a day.
+ * While a member is cut off, the caller (cluster/pins/expiry.h) already delays every expiry by a
+ * day.
  */
 bool retention_is_overdue(const struct pin *pin, int64_t now);
 

@@ -18,9 +18,9 @@
 struct buf;
 struct folders;
 
-/* Allocates folders.sweep, the state of this module. Also makes the expiry module (pins/expiry.h)
- * keep earlier versions longer while this peer has no contact with the other members. Returns 0 or
- * -ENOMEM. */
+/* Allocates folders.sweep, the state of this module. Also makes the expiry module
+ * (cluster/pins/expiry.h) keep earlier versions longer while this peer has no contact with the
+ * other members. Returns 0 or -ENOMEM. */
 int sweep_new(struct folders *folders);
 
 /* Frees folders.sweep, which may be NULL. */

@@ -20,8 +20,8 @@ struct cluster_request *versions_removal_new(const struct cid *cid);
 
 /*
  * Counts one removal towards the mass-removal limit, which refuses to remove many pins in a short
- * time (safety/removal_limit.h). Call it when a user removes the top-level name in files/ that
- * shows the pin @cid. Returns:
+ * time (cluster/safety/removal_limit.h). Call it when a user removes the top-level name in files/
+ * that shows the pin @cid. Returns:
  * - 1 if the removal was counted.
  * - 0 if the limit does not apply to the pin. That is so if @cid is not pinned, if the pin is an
  *   earlier version, or if the pin was made by writing to files/.

@@ -4,7 +4,7 @@
  * The rules are those of the product: retention.h, history.h, version_info.h and clocks.h. What
  * connects them to stores, Kubo and the network is modelled here:
  *   vsim_pinset.c: a replica of the pinset for each member, and replication
- *   vsim_files.c: what users do, as in folders/versions/versions.c and import_folders.c
+ *   vsim_files.c: what users do, as in folders/versions/new_version.c and import_folders.c
  *   vsim_member.c: what members do as time passes, as in sweep.c, last_copy.c and expiry.c
  *   vsim_oracle.c: the promises of the manual, by true time and without the rules of the product
  * Times are Unix seconds. They are true unless they are said to come from a clock.

@@ -1,5 +1,5 @@
 /* What users do, and the changes of the pinset that follow. The steps are those of
- * folders/versions/versions.c and folders/import/import_folders.c. */
+ * folders/versions/new_version.c and folders/import/import_folders.c. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

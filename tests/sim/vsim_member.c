@@ -1,5 +1,5 @@
 /* What a member and its Kubo do as time passes. The steps are those of cluster/pins/expiry.c, and
- * of sweep.c and last_copy.c in cluster/versions/. */
+ * of sweep.c and last_copy.c in folders/. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
