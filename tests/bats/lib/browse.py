@@ -33,16 +33,21 @@ Commands on standard input, one per line:
   tree            prints all elements: their role, name and, if there is one, description
 
 An exception that the page does not catch is a failure.
+
+$JOURNEY_BROWSER names the program. The default is Chromium's headless shell if it is installed: it has the same engine,
+and starts with a fifth of the CPU time.
 """
 import base64
 import json
 import os
+import shutil
 import subprocess
 import sys
 import time
 
 KEYS = {'Tab': (9, ''), 'Enter': (13, '\r'), 'Escape': (27, ''), 'Space': (32, ' '), 'Backspace': (8, ''), 'ArrowLeft': (37, ''),
         'ArrowUp': (38, ''), 'ArrowRight': (39, ''), 'ArrowDown': (40, ''), 'End': (35, ''), 'Home': (36, '')}
+PROGRAM = os.environ.get('JOURNEY_BROWSER') or shutil.which('chromium-headless-shell') or 'chromium'
 PATIENCE_S = 10 * float(os.environ.get('PINFS_SLOW', 1))
 
 
@@ -56,12 +61,14 @@ class Browser:
                  '--no-sandbox', '--window-size=1280,1000', f'--user-data-dir={profile}', '--force-renderer-accessibility', 'about:blank']
         self.log = f'{profile}.log'
         self.process = subprocess.Popen(
-            ['bash', '-c', f'exec 3<&{to_browser} 4>&{from_browser}; exec chromium "$@"', 'chromium', *flags],
+            ['bash', '-c', f'exec 3<&{to_browser} 4>&{from_browser}; exec "$0" "$@"', PROGRAM, *flags],
             pass_fds=(to_browser, from_browser), stdout=subprocess.DEVNULL, stderr=open(self.log, 'wb'))
         os.close(to_browser)
         os.close(from_browser)
         self.url, self.last, self.session, self.rest, self.console = url, 0, None, b'', []
         self.exceptions, self.target = [], {'x': 200, 'y': 200}
+        # The whole browser allows this by default.
+        self.ask('Browser.setPermission', permission={'name': 'clipboard-write'}, setting='granted')
         target = next(t for t in self.ask('Target.getTargets')['targetInfos'] if t['type'] == 'page')
         self.session = self.ask('Target.attachToTarget', targetId=target['targetId'], flatten=True)['sessionId']
         self.ask('Page.enable')
@@ -229,11 +236,18 @@ class Browser:
         self.ask('Page.reload')
         self.until(lambda: self.evaluate('!window.isOld'), 'the page')
 
+    def go(self, steps):
+        try:
+            self.evaluate(f'history.go({steps})')
+        except RuntimeError as error: # the next page can replace this one before it has answered
+            if 'navigated' not in str(error):
+                raise
+
     def back(self, _):
-        self.evaluate('history.back()')
+        self.go(-1)
 
     def forward(self, _):
-        self.evaluate('history.forward()')
+        self.go(1)
 
     def address(self, _):
         print(self.evaluate('location.hash'), flush=True)
