@@ -32,6 +32,15 @@ project_scripts() {
 	} | sort -u
 }
 
+# lint_cache CHECK: prints the folder in which that check keeps an empty file for each input that was clean. All clones
+# share it. Files that are older than a month are removed.
+lint_cache() {
+	local folder=${XDG_CACHE_HOME:-$HOME/.cache}/pinfs/lint/$1
+	mkdir -p "$folder"
+	find "$folder" -mindepth 1 -mtime +30 -empty -delete 2>/dev/null || true # another run may remove them, too
+	echo "$folder"
+}
+
 # need PROGRAM: ends the check as skipped (status 77 for meson) if PROGRAM is not installed.
 need() {
 	command -v "$1" >/dev/null || {

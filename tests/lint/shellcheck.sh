@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Checks every shell script and bats file with shellcheck. With BUILD_ROOT, skips files that were clean and
-# have not changed since, nor any file that others source.
+# Checks every shell script and bats file with shellcheck. With BUILD_ROOT, skips files that were clean, in any
+# clone, and have not changed since, nor any file that others source.
 set -euo pipefail
 . tests/lib/files.sh
 need shellcheck
@@ -10,6 +10,7 @@ unseen() {
 	local common sum file
 	common=$({
 		shellcheck --version
+		project_files '*.shellcheckrc' | xargs -r -d '\n' cat
 		project_files '*.sh' '*.bash' | xargs -r -d '\n' cat
 	} | sha256sum | cut -c 1-64)
 	mkdir -p "$1/$common"
@@ -23,5 +24,5 @@ if [ -z "${BUILD_ROOT:-}" ]; then
 	exit
 fi
 # shellcheck disable=SC2016 # it is expanded there
-project_scripts | unseen "$BUILD_ROOT/shellcheck" |
+project_scripts | unseen "$(lint_cache shellcheck)" |
 	xargs -r -d '\n' -n 1 -P 2 bash -c 'shellcheck -x "${1#* }" && touch "${1%% *}"' _
