@@ -73,7 +73,11 @@ if [ "${1:-}" != --inside ]; then
 	fi
 	accounts=$(mktemp -d "${TMPDIR:-/tmp}/journey.XXXXXX")
 	chmod 755 "$accounts"
-	export PINFS JOURNEY_ACCOUNTS
+	# A failed test can keep files there. Unlike a clone that CI has made, this folder outlasts the run.
+	JOURNEY_FAILURES=${XDG_CACHE_HOME:-~/.cache}/pinfs/failures
+	# The system's programs come first: the wrapper of a version manager, such as pyenv, makes each start slow.
+	PATH=/usr/bin:$PATH
+	export PINFS JOURNEY_ACCOUNTS JOURNEY_FAILURES
 	# The files of the tests are removed when the namespaces have ended, so that no process writes there.
 	as_root=()
 	[ "$(id -u)" -eq 0 ] || as_root=(unshare --user --map-root-user)

@@ -3,7 +3,8 @@
 # Random faults in a cluster of five pinfs in raft mode, while many clients change pins on all mounts:
 # peers are killed, disconnected, suspended, and get full disks, slow disks and jumping clocks. The
 # results that the clients saw must be linearizable (tests/linear), every acknowledged pin must be in the
-# final pinset, and all peers must have the same dump.
+# final pinset, and all peers must have the same dump. After a failure, the histories of all rounds, the faults and
+# the logs are kept in a folder that the output names; `tests/peers/bin/linear -history FILE` checks one again.
 #
 #   PINFS_SEED=N           the first seed; each round has the next one (default: 1)
 #   PINFS_CHAOS_ROUNDS=N   rounds, one after the other on the same cluster (default: 4)
@@ -56,11 +57,16 @@ have_linear() {
 }
 
 teardown() {
-	[ -n "${BATS_TEST_COMPLETED:-}" ] || {
-		cat "${trace:-/dev/null}"
-		echo "repeat with PINFS_SEED=${seed:-} PINFS_CHAOS_ROUNDS=1"
-	}
+	local folder
 	journey_log
+	[ -z "${BATS_TEST_COMPLETED:-}" ] && [ -n "${seed:-}" ] || return 0
+	# The verdict comes last, because ./test shows only the end of the output.
+	cat "$trace" "$BATS_TEST_TMPDIR/saw.$seed" || true
+	mkdir -p "$JOURNEY_FAILURES"
+	folder=$(mktemp -d "$JOURNEY_FAILURES/raft_chaos.XXXXXX")
+	cp "$BATS_TEST_TMPDIR"/* "$BATS_FILE_TMPDIR"/*.log "$folder"
+	echo "kept in $folder: histories, faults and logs"
+	echo "repeat with PINFS_SEED=$seed PINFS_CHAOS_ROUNDS=1"
 }
 
 # halt N SECONDS: suspends the process for that time.
@@ -86,7 +92,7 @@ one_fault() {
 		n=$leading
 	fi
 	pick kill kill unplug apart halt full slow jump
-	say "$picked $n"
+	say "$picked $n at $(date -u +%T.%3N)"
 	case $picked in
 	kill)
 		pinfs_kill9 "$(mnt "$n")"
@@ -153,17 +159,14 @@ a_round() {
 	for n in "${members[@]}"; do
 		mounts+=("$(mnt "$n")")
 	done
-	"$peers_bin/linear" -seconds "$SECONDS_OF_A_ROUND" -seed "$1" -kept "$kept" "${mounts[@]}" \
-		>"$BATS_TEST_TMPDIR/saw.$1" 2>&1 3>&- &
+	"$peers_bin/linear" -seconds "$SECONDS_OF_A_ROUND" -seed "$1" -kept "$kept" \
+		-history "$BATS_TEST_TMPDIR/history.$1" "${mounts[@]}" >"$BATS_TEST_TMPDIR/saw.$1" 2>&1 3>&- &
 	clients=$!
 	until=$((SECONDS + SECONDS_OF_A_ROUND))
 	while [ "$SECONDS" -lt "$until" ]; do
 		one_fault
 	done
-	wait "$clients" || {
-		cat "$BATS_TEST_TMPDIR/saw.$1"
-		return 1
-	}
+	wait "$clients"
 	echo "# seed $1: $(cat "$BATS_TEST_TMPDIR/saw.$1"); $(wc -l <"$kept") pins are kept;" \
 		"$(cut -d' ' -f1 "$trace" | sort | uniq -c | tr -s ' \n' ' ')" >&3
 	wait_for 30 leader "${members[@]}"
