@@ -1,8 +1,7 @@
 #!/usr/bin/env bats
 # Programs that do not know stamps read and change folders that have them. Hosts 1 and 2 run this build, host 3 runs
 # ipfs-cluster-service, and host 4 the release 8444df97. Each has a real Kubo.
-#
-#   PINFS_8444DF97=PROGRAM   a build of that commit. Without it, there is no host 4, and its tests are skipped
+# If tests/peers/build.sh has not built that release, there is no host 4, and its tests are skipped.
 # shellcheck disable=SC2154 # what the libraries set
 # bats file_tags=root
 load ../bats/lib/common
@@ -11,7 +10,7 @@ load lib/merge
 
 # shellcheck disable=SC2034 # for lib/merge
 members=(1 2)
-release=${PINFS_8444DF97:-}
+release=$(release_program 8444df97)
 
 setup_file() {
 	journey_begin
@@ -38,10 +37,6 @@ setup() {
 	host_plug 1
 	wait_for 60 are_connected 1 2 ${release:+4}
 	wait_for 60 kubo_meets 3
-}
-
-skip_without_release() {
-	[ -n "$release" ] || skip "it needs a build of 8444df97 in PINFS_8444DF97"
 }
 
 # stamped_folder NAME: makes a folder in which two members have changed the root, a small and a sharded subfolder. Leaves
@@ -89,7 +84,7 @@ gateway() {
 }
 
 @test "8444df97 reads a folder with stamps, also where it is sharded" {
-	skip_without_release
+	skip_without_release 8444df97
 	stamped_folder shared
 	wait_for 60 diff -r --no-dereference "$D/expected" "$(files 4)/shared"
 }
@@ -125,7 +120,7 @@ both_stay() {
 }
 
 @test "if 8444df97 and a member that merges change a folder, both versions stay, and health/problems says so" {
-	skip_without_release
+	skip_without_release 8444df97
 	share older text:old
 	wait_for 60 holds "$(files 4)/older" text:old
 	host_unplug 1
@@ -136,7 +131,7 @@ both_stay() {
 }
 
 @test "8444df97 and members that merge can take turns in a folder" {
-	skip_without_release
+	skip_without_release 8444df97
 	share turns a:1
 	wait_for 60 holds "$(files 4)/turns" a:1
 	change 4 turns b:4

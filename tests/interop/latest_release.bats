@@ -1,0 +1,76 @@
+#!/usr/bin/env bats
+# A cluster in the middle of an upgrade: host 1 runs this build, and host 2 the release that tests/peers/latest-release
+# names. Each has a real Kubo.
+# shellcheck disable=SC2154 # what the libraries set
+# bats file_tags=root
+load ../bats/lib/common
+load lib/hosts
+load lib/merge
+load lib/raft
+
+# shellcheck disable=SC2034 # for lib/merge
+members=(1 2)
+commit=$(<"$project/tests/peers/latest-release")
+release=$(release_program "$commit")
+
+setup_file() {
+	journey_begin
+	have_kubo && [ -n "$release" ] || return 0
+	kubo_hosts 1 2
+}
+
+setup() {
+	skip_without_kubo
+	skip_without_release "$commit"
+	host_plug 2
+	peers_remove 1 2
+}
+
+# pins_reach_both: a pin that one host adds reaches the other one, which removes it.
+pins_reach_both() {
+	local n cid
+	for n in 1 2; do
+		cid=$(kubo_add "$n" "$BATS_TEST_NAME $n")
+		echo "{\"name\":\"from $n\"}" >"$(mnt "$n")/pins/$cid.json"
+		wait_for 60 status_is "$cid" pinned "$(mnt $((3 - n)))"
+		wait_for 30 agree 1 2
+		rm "$(mnt $((3 - n)))/pins/$cid.json"
+		wait_for 30 fails ours_has "$n" "$cid"
+	done
+}
+
+@test "this build and the latest release share pins and merge a folder, which stays after the upgrade" {
+	ours_init 1 "$connect_soon"
+	PINFS=$release ours_init 2 "$connect_soon"
+	peers_know 2 1
+	ours_start 1
+	PINFS=$release ours_start 2
+	wait_for 60 are_connected 1 2
+	share team plan:old
+	pins_reach_both
+
+	stage "both hosts change the folder while they are apart"
+	host_unplug 2
+	change 1 team plan:new
+	change 2 team notes:2
+	host_plug 2
+	becomes team plan:new notes:2
+
+	stage "host 2 is upgraded"
+	pinfs_stop "$(mnt 2)"
+	ours_start 2
+	becomes team plan:new notes:2
+	change 2 team notes:upgraded
+	becomes team plan:new notes:upgraded
+}
+
+@test "the latest release joins a raft cluster of this build, and both change pins" {
+	skip_without_raft
+	raft_init 1 "$connect_soon"
+	raft_found 1
+	PINFS=$release raft_init 2 "$connect_soon"
+	PINFS=$release raft_join 2 1
+	wait_for 30 are_ready 1 2
+	wait_for 60 are_connected 1 2
+	pins_reach_both
+}
