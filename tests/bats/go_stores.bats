@@ -81,6 +81,7 @@ crdt_archives() {
 	done
 }
 
+# bats test_tags=extended
 @test "a start on the folder of a crdt peer has its pins and says so, and leaves the store unchanged" {
 	local name before
 	for name in $(crdt_archives); do
@@ -135,6 +136,7 @@ crdt_archives() {
 	wait_for 10 pins_are 0
 }
 
+# bats test_tags=extended
 @test "every store has the right pins for both programs, whichever opened it last" {
 	skip_without_go
 	local name

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Restoring dumps: all or nothing, with a clear error if nothing.
-# bats file_tags=brief,tsan
+# bats file_tags=brief,tsan-release
 load lib/common
 
 setup_file() {

@@ -2,11 +2,12 @@
 # Runs one bats file in mount, network and process namespaces of its own: loopback only, no mount is
 # seen outside, and no process outlives it. TAP on standard output.
 #
-#   PINFS=path/to/pinfs [JOURNEY_AS=user|root] [BATS_DEADLINE=seconds] \
+#   PINFS=path/to/pinfs [JOURNEY_AS=user|root] [JOURNEY_WITHOUT=tag] [BATS_DEADLINE=seconds] \
 #       tests/bats/run-file.sh FILE [bats options]
 #
 # The tests run as an ordinary user with a home folder of its own; those with the tag "root" follow as
 # root, in new namespaces. JOURNEY_AS=user runs the first alone, JOURNEY_AS=root runs all as root.
+# JOURNEY_WITHOUT leaves out the tests with that tag.
 # If the caller is not root, there is only one user ID, and all tests run as root of a user namespace.
 set -euo pipefail
 
@@ -29,15 +30,15 @@ tagged() {
 }
 
 run_parts() {
-	local as=${JOURNEY_AS:-}
+	local as=${JOURNEY_AS:-} without=${JOURNEY_WITHOUT:+!$JOURNEY_WITHOUT}
 	[ "$(id -u)" -eq 0 ] || as=root
 	if [ "$as" = root ]; then
-		part root "$@"
+		part root "$@" ${without:+--filter-tags "$without"}
 		return
 	fi
-	tagged file "$1" || part user "$@" --filter-tags '!root'
+	tagged file "$1" || part user "$@" --filter-tags "!root${without:+,$without}"
 	[ "$as" != user ] || return 0
-	! tagged '(file|test)' "$1" || part root "$@" --filter-tags root
+	! tagged '(file|test)' "$1" || part root "$@" --filter-tags "root${without:+,$without}"
 }
 
 # show_project: if the users cannot read the project folder, mounts its content at another path, from

@@ -75,7 +75,7 @@ exports_the_same() {
 	each_store kept
 }
 
-# bats test_tags=root
+# bats test_tags=root,extended
 @test "root can open a folder of an earlier version too" {
 	each_store exports_the_same
 }

@@ -168,6 +168,7 @@ one_cluster() {
 	[ "$(info 1 lineage)" = "$(info 2 lineage)" ] && [ "$(info 1 lineage)" = "$(info 3 lineage)" ]
 }
 
+# bats test_tags=extended
 @test "whichever peer is killed while they take over, they become one cluster" {
 	local round n victim
 	for round in 1 2 3 4 5 6; do

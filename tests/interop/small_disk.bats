@@ -123,6 +123,7 @@ two_of_three_are_pinned() {
 		grep 'pinning has stopped for 1 pin' "$(mnt 2)/health/problems"
 }
 
+# bats test_tags=extended
 @test "in raft mode, of folders that only together are too large, those that fit are pinned" {
 	has_raft || skip "pinfs was built without libraft"
 	raft_init 1
@@ -158,6 +159,7 @@ two_of_three_are_pinned() {
 	why_says "free space there" "$(mnt 2)"
 }
 
+# bats test_tags=extended
 @test "a member without copies takes an upload of the web page that is larger than its disk" {
 	start_crdt '.fuse.on_demand = true'
 	head -c 70M /dev/urandom >"$BATS_TEST_TMPDIR/film"

@@ -57,6 +57,7 @@ teardown_file() {
 # journey_begin: prepares the environment; the first line of every setup_file.
 journey_begin() {
 	export LC_ALL=C.UTF-8 TZ=UTC
+	export GOGC=400 # Kubo and the Go peers spend less time on garbage collection
 	unset IPFS_CLUSTER_PATH IPFS_PATH
 	if [ "$(id -u)" -eq 0 ]; then
 		export HOME=$BATS_FILE_TMPDIR/home
@@ -165,8 +166,9 @@ wait_for() {
 # poll SECONDS CMD...: the same without a report, for a condition that need not come true. The interval grows to
 # 0.4 s, since most conditions start processes, and other journeys run at the same time.
 poll() {
-	local end=$((SECONDS + $1 * PINFS_SLOW)) interval=5
+	local - end=$((SECONDS + $1 * PINFS_SLOW)) interval=5
 	shift
+	set +T # bats does not record a stack trace for each command of CMD, which takes longer than most commands
 	until "$@" >/dev/null 2>&1; do
 		[ "$SECONDS" -lt "$end" ] || return 1
 		sleep "0.$((interval / 10))$((interval % 10))"
@@ -434,6 +436,7 @@ daemon_fresh() {
 # cid_of TEXT: prints the CIDv1 of TEXT as one raw block, as `ipfs add --raw-leaves` does.
 cid_of() {
 	local digits=abcdefghijklmnopqrstuvwxyz234567 cid=b hex i
+	[ "$BASH_SUBSHELL" -eq 0 ] || trap - DEBUG # the stack traces of bats would take three quarters of the time
 	hex=$(printf %s "$1" | sha256sum)
 	hex=01551220${hex%% *}000         # 36 bytes, and zeros up to a multiple of 20 bits
 	for ((i = 0; i < 72; i += 5)); do # 5 digits in base 16 are 4 in base 32
