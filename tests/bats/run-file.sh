@@ -2,11 +2,12 @@
 # Runs one bats file in mount, network and process namespaces of its own: loopback only, no mount is
 # seen outside, and no process outlives it. TAP on standard output.
 #
-#   PINFS=path/to/pinfs [JOURNEY_AS=user|root] [BATS_DEADLINE=seconds] \
+#   PINFS=path/to/pinfs [JOURNEY_AS=user|root] [JOURNEY_WITHOUT=tag] [BATS_DEADLINE=seconds] \
 #       tests/bats/run-file.sh FILE [bats options]
 #
 # The tests run as an ordinary user with a home folder of its own; those with the tag "root" follow as
 # root, in new namespaces. JOURNEY_AS=user runs the first alone, JOURNEY_AS=root runs all as root.
+# JOURNEY_WITHOUT leaves out the tests with that tag.
 # If the caller is not root, there is only one user ID, and all tests run as root of a user namespace.
 set -euo pipefail
 
@@ -29,15 +30,15 @@ tagged() {
 }
 
 run_parts() {
-	local as=${JOURNEY_AS:-}
+	local as=${JOURNEY_AS:-} without=${JOURNEY_WITHOUT:+!$JOURNEY_WITHOUT}
 	[ "$(id -u)" -eq 0 ] || as=root
 	if [ "$as" = root ]; then
-		part root "$@"
+		part root "$@" ${without:+--filter-tags "$without"}
 		return
 	fi
-	tagged file "$1" || part user "$@" --filter-tags '!root'
+	tagged file "$1" || part user "$@" --filter-tags "!root${without:+,$without}"
 	[ "$as" != user ] || return 0
-	! tagged '(file|test)' "$1" || part root "$@" --filter-tags root
+	! tagged '(file|test)' "$1" || part root "$@" --filter-tags "root${without:+,$without}"
 }
 
 # show_project: if the users cannot read the project folder, mounts its content at another path, from
@@ -73,7 +74,11 @@ if [ "${1:-}" != --inside ]; then
 	fi
 	accounts=$(mktemp -d "${TMPDIR:-/tmp}/journey.XXXXXX")
 	chmod 755 "$accounts"
-	export PINFS JOURNEY_ACCOUNTS
+	# A failed test can keep files there. Unlike a clone that CI has made, this folder outlasts the run.
+	JOURNEY_FAILURES=${XDG_CACHE_HOME:-~/.cache}/pinfs/failures
+	# The system's programs come first: the wrapper of a version manager, such as pyenv, makes each start slow.
+	PATH=/usr/bin:$PATH
+	export PINFS JOURNEY_ACCOUNTS JOURNEY_FAILURES
 	# The files of the tests are removed when the namespaces have ended, so that no process writes there.
 	as_root=()
 	[ "$(id -u)" -eq 0 ] || as_root=(unshare --user --map-root-user)
