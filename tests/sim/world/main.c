@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "tests/sim/world/details.h"
 #include "tests/sim/world/random_run.h"
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/steps.h"
@@ -211,6 +212,6 @@ int main(int argc, char **argv)
 	if (is_test || is_search)
 		return test_seeds(argv[0], scenario, is_test);
 	if (shows_logs)
-		story_show_logs();
+		details_show();
 	return run(scenario, strtoull(argv[2], NULL, 10));
 }

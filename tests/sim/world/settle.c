@@ -1,10 +1,10 @@
 #include "tests/sim/world/settle.h"
 
 #include <errno.h>
-#include <jansson.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "tests/sim/world/details.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/kubo/node.h"
 #include "tests/sim/world/peer.h"
@@ -129,29 +129,6 @@ static void tell_tree(const struct buf *tree)
 	}
 }
 
-/* This is for a reader who looks for the cause of a fault. No check depends on it. */
-static void tell_pins(struct machine *machine)
-{
-	static struct buf dump;
-	json_error_t parsed = { .position = 0 };
-
-	files_export(machine, &dump);
-	for (size_t at = 0; at + 1 < dump.len; at += (size_t)parsed.position) {
-		json_t *pin = json_loadb((char *)dump.data + at, dump.len - at,
-					 JSON_DISABLE_EOF_CHECK, &parsed);
-		const char *cid, *name, *expiry, *author = "nobody", *end = "present";
-
-		need(json_unpack(pin, "{s:s,s:s,s:s,s:{s?s,s?s}}", "cid", &cid, "name", &name,
-				 "expire_at", &expiry, "metadata", "pinfs.host", &author,
-				 "pinfs.end", &end) == 0);
-		tell_detail("%s has the pin %s: %s by %s, %s, expiry %s", machine->name, cid, name,
-			    author, end, expiry);
-		json_decref(pin);
-	}
-	list_each_entry (struct node_pin, pin, &node_of(machine)->repository.pins, item)
-		tell_detail("the Kubo of %s pins %s", machine->name, cid_text(&pin->cid).s);
-}
-
 static _Noreturn void give_up(const char *expectation)
 {
 	const struct err reason = obstacle;
@@ -163,12 +140,12 @@ static _Noreturn void give_up(const char *expectation)
 		tell("%s shows:", machine->name);
 		compare_tree(machine, true);
 		tell_tree(&agreed_tree);
-		tell_pins(machine);
 		files_check_health(machine, &problems);
 		if (problems.len > 0)
 			tell("health/problems of %s says:\n%s", machine->name,
 			     (char *)problems.data);
 	}
+	details_of_kubos();
 	wrong("%s: %s", expectation, reason.msg);
 }
 
@@ -201,7 +178,6 @@ void settle(void)
 	} while (time_running() < quiet_since + QUIET_TIME || compare_trees() < 0);
 	tell("all machines agree");
 	tell_tree(&agreed_tree);
-	tell_pins(alice);
 	judge_agreement(&agreed_tree, any_member());
 }
 

@@ -3,23 +3,15 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "tests/sim/world/system/chance.h"
 #include "tests/sim/world/system/clocks.h"
-#include "tests/sim/world/system/replace.h"
 #include "tests/sim/world/system/scheduler.h"
 #include "util/container.h"
-#include "util/log.h"
 
 #define START_OF_DAY (9 * HOUR)
-
-static bool shows_logs;
-
-void story_show_logs(void)
-{
-	shows_logs = true;
-}
 
 static void print_time(void)
 {
@@ -84,19 +76,4 @@ struct duration_text duration_text(long long duration)
 		i++;
 	snprintf(text.s, sizeof(text.s), "%lld %s", duration / units[i].length, units[i].name);
 	return text;
-}
-
-__attribute__((format(printf, 3, 4)))
-WRAP("log_write",
-     void wrapped_log_write(enum log_level level, const char *area, const char *format, ...))
-{
-	va_list values;
-
-	if (!shows_logs || !log_enabled(level))
-		return;
-	print_time();
-	printf("    [%s] ", fiber_machine() ? fiber_machine()->name : area);
-	va_start(values, format);
-	print_line(format, values);
-	va_end(values);
 }

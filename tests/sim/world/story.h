@@ -4,8 +4,6 @@
  */
 #pragma once
 
-#include "util/log.h"
-
 /* The exit code of a run in which the judge has found a fault. A crash ends with another one. */
 #define EXIT_FAULT 3
 
@@ -13,14 +11,8 @@
 #define STORY_FAULT "WRONG: "
 #define STORY_TRACE "right; trace "
 
-/* Also prints what the peers log. */
-void story_show_logs(void);
-
 /* Adds a line, with the time. */
 void tell(const char *format, ...) __attribute__((format(printf, 1, 2)));
-
-/* The same for a line that is shown only together with the logs. */
-#define tell_detail(...) log_write(LOG_LEVEL_INFO, "simulation", __VA_ARGS__)
 
 /* Ends the run with a fault. */
 _Noreturn void wrong(const char *format, ...) __attribute__((format(printf, 1, 2)));
