@@ -140,6 +140,11 @@ void sync_at_once(struct store *store, bool yes)
 	mdb_env_set_flags(store->env, MDB_NOMETASYNC, !yes && store->external_wal);
 }
 
+int store_sync(struct store *store)
+{
+	return store->external_wal ? lmdb_errno(mdb_env_sync(store->env, 1)) : 0;
+}
+
 static int mark_running(struct store *store)
 {
 	struct store_txn *txn;

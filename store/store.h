@@ -280,6 +280,10 @@ int store_write(struct store *store, struct store_txn **ret);
 /* Commits a write transaction, and frees it even on failure. Returns 0 or -errno. */
 int store_commit(struct store_txn *txn);
 
+/* Makes the last transaction durable, which it is not yet with store_options.external_wal. Only
+ * jobs on the writer thread may call it. Returns 0 or -errno. */
+int store_sync(struct store *store);
+
 /* Rolls back and frees a write transaction. */
 void store_abort(struct store_txn *txn);
 

@@ -230,9 +230,10 @@ static void uploads_start(struct mbox_msg *msg)
 	tracker_submit(batch->cluster->tracker, &batch->write);
 }
 
-static int write_nothing(struct store_txn *txn, struct store_batch *batch)
+/* Runs on the writer's thread. No log of raft has the uploads, so the store must have them. */
+static int sync_uploads(struct store_txn *none, struct store_batch *batch)
 {
-	return 0;
+	return store_sync(container_of(batch, struct cluster_request, batch)->cluster->opt.store);
 }
 
 static void end_await(struct store_batch *batch, int status)
@@ -240,12 +241,12 @@ static void end_await(struct store_batch *batch, int status)
 	request_end(container_of(batch, struct cluster_request, batch), status);
 }
 
-/* The store commits batches in the order of their submission. */
+/* The job runs after the commit of all batches that were submitted before it. */
 void uploads_await_start(struct cluster_request *rq)
 {
-	rq->batch.fn = write_nothing;
+	rq->batch.fn = sync_uploads;
 	rq->batch.done = end_await;
-	store_submit(rq->cluster->opt.store, &rq->batch);
+	store_submit_job(rq->cluster->opt.store, &rq->batch);
 }
 
 /* ---- any thread ---- */

@@ -19,5 +19,5 @@ if raft.found()
   test('raft', executable('test_raft_sim', 'rsim_disk.c', 'rsim_io.c', 'rsim_members.c', 'rsim_net.c', 'rsim_oracle.c',
     'rsim_server.c', 'sim_clock.c', 'test_raft_sim.c', dependencies: [consensus_dep, cmocka]),
     suite: 'sim', protocol: 'tap', env: test_env, timeout: 120)
+  subdir('world')
 endif
-subdir('world')

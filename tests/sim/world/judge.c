@@ -22,16 +22,19 @@ struct write {
 	/* Rule 1. */
 	bool is_acknowledged;
 	bool is_removed; /* A user who saw it has tried to remove it. */
+	/* When its folder was removed on a machine that may not have been able to fetch it, as
+	 * time_passed gives that; otherwise 0. */
+	int64_t folder_removed;
 
 	/* Rule 2. */
 	int64_t hidden[MACHINES_MAX]; /* when the user of a machine got rid of it, or 0 */
 	bool is_gone;                 /* All machines have agreed that it is gone. */
 	bool may_return;              /* The manual allows that it comes back in this period. */
 
-	/* Rule 5. These are the first and the last of a series of agreements that had it, as
-	 * time_passed gives them. They are equal to 0 if none had. */
-	int64_t first_agreed, last_agreed;
-	bool is_present; /* The tree of the last agreement has it. */
+	/* Rule 5. The times are as time_passed gives them. */
+	bool is_present;        /* The tree of the last agreement has it. */
+	int64_t present_since;  /* the first of a series of agreements that had it */
+	int64_t promised_until; /* Until then, it must be in the tree or in an earlier version. */
 };
 
 struct machine_facts {
@@ -107,12 +110,18 @@ void judge_attempt_move(const struct machine *machine, int write, const char *pa
 	places_add(machine, write, path);
 }
 
-/* If another user changes the folder, it stays as that user had it. If it is made again, that
- * counts as writing every file. */
+/* If another user changes the folder, it stays as that user had it, unless the machine knows of
+ * that version but cannot fetch it. If the folder is made again, that counts as writing every
+ * file. */
 void judge_attempt_folder_removal(const char *name)
 {
-	each_item (struct write, write, &writes)
-		write->may_return |= places_had_in_folder(number_of(write), name);
+	each_item (struct write, write, &writes) {
+		if (!places_had_in_folder(number_of(write), name))
+			continue;
+		write->may_return = true;
+		if (has_trouble)
+			write->folder_removed = time_passed();
+	}
 	places_exempt(name);
 	folders_changed_period = period;
 }
@@ -221,6 +230,16 @@ static bool is_accounted_for(const struct write *write)
 	return false;
 }
 
+static void check_survival(struct write *write)
+{
+	if (!write->is_acknowledged || is_accounted_for(write))
+		return;
+	if (write->folder_removed == 0)
+		wrong("write %d, which %s saved as %s, is lost", number_of(write),
+		      write->author->name, write->path);
+	write->promised_until = write->folder_removed + PROMISE_LASTS;
+}
+
 /* ---- rule 4 ---- */
 
 static bool follows(int later, int earlier)
@@ -243,31 +262,23 @@ static unsigned count_in(const struct buf *tree, const struct write *write)
 	return n;
 }
 
-static bool is_promised(const struct write *write)
-{
-	return !write->is_present && write->last_agreed - write->first_agreed >= PROMISE_AFTER &&
-	       time_passed() < write->last_agreed + PROMISE_LASTS;
-}
-
 static void check_versions(struct machine *reader)
 {
 	struct buf found = BUF_INIT(0);
 	bool has_read = false;
 
 	each_item (const struct write, write, &writes) {
-		if (!is_promised(write))
+		if (write->is_present || time_passed() >= write->promised_until)
 			continue;
 		buf_each_text (name, places_ever_used())
 			if (!has_read)
 				files_read_versions(reader, name, &found);
 		has_read = true;
 		if (count_in(&found, write) == 0)
-			wrong(
-			    "write %d was in %s for %s until %s ago, but %s finds it in no earlier "
-			    "version",
-			    number_of(write), write->path,
-			    duration_text(write->last_agreed - write->first_agreed).s,
-			    duration_text(time_passed() - write->last_agreed).s, reader->name);
+			wrong("write %d of %s should stay for %s more, but %s finds it in no "
+			      "earlier version",
+			      number_of(write), write->path,
+			      duration_text(write->promised_until - time_passed()).s, reader->name);
 	}
 	buf_deinit(&found);
 }
@@ -279,14 +290,14 @@ static void carry_over(struct write *write, const struct buf *tree)
 {
 	const bool was_present = write->period < period && !write->is_gone;
 
-	if (write->is_present) {
-		if (!was_present || write->is_removed || write->may_return)
-			write->first_agreed = time_passed();
-		write->last_agreed = time_passed();
-	}
+	if (!was_present || write->is_removed || write->may_return)
+		write->present_since = time_passed();
+	if (write->is_present && time_passed() >= write->present_since + PROMISE_AFTER)
+		write->promised_until = time_passed() + PROMISE_LASTS;
 	write->is_gone = !write->is_present;
 	write->is_acknowledged = write->is_present;
 	write->is_removed = false;
+	write->folder_removed = 0;
 	write->may_return = count_in(tree, write) > 1; /* A user can remove one of its two names. */
 	write->replaced = NO_WRITE;
 	memset(write->hidden, 0, sizeof(write->hidden));
@@ -304,15 +315,15 @@ void judge_agreement(const struct buf *tree, struct machine *reader)
 	}
 	each_item (struct write, write, &writes)
 		write->is_present = count_in(tree, write) > 0;
-	each_item (const struct write, write, &writes)
-		if (write->is_acknowledged && !is_accounted_for(write))
-			wrong("write %d, which %s saved as %s, is lost", number_of(write),
-			      write->author->name, write->path);
+	each_item (struct write, write, &writes)
+		check_survival(write);
 	places_check(tree, follows);
 	each_item (struct write, write, &writes)
 		carry_over(write, tree);
-	each_machine (machine)
+	each_machine (machine) {
 		judge_done_sync(machine);
+		has_trouble |= machine->clock_error_ns != 0;
+	}
 	period++;
 	check_versions(reader);
 }

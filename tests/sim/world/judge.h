@@ -50,7 +50,7 @@ void judge_done_sync(const struct machine *machine);
 
 void judge_note_power_failure(const struct machine *machine);
 
-/* Something keeps machines from fetching each other's content, until the end of the period. */
+/* Machines may take each other for down, or fail to fetch content, until the end of the period. */
 void judge_note_trouble(void);
 
 /* A backup of the machine is taken, or that of @source is put on @machine. */

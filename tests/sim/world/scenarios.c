@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 
+#include "tests/sim/world/peer.h"
 #include "tests/sim/world/settle.h"
 
 #define STORE_TIME (10 * SECOND) /* A change is stored by then. */
@@ -186,18 +187,29 @@ static void a_machine_without_copies_keeps_its_changes_until_a_holder_has_them(v
 	expect_versions_to_end(8 * DAY);
 }
 
-/* The kill hits each sync of storing a version in turn. */
-static void a_kill_leaves_no_temporary_pin_in_kubo(void)
+/* The @crash hits each sync of storing a version in turn. */
+static void crash_in_each_sync(void (*crash)(struct machine *machine))
 {
 	share_a_folder(2);
 	for (unsigned syncs = 1; syncs <= 8; syncs++) {
 		save(alice, "trip/plan.txt");
 		alice->syncs_until_freeze = syncs;
 		wait_for(STORE_TIME);
-		kill_pinfs(alice);
+		crash(alice);
 		settle();
 	}
 	expect_versions_to_end(8 * DAY);
+}
+
+static void a_kill_loses_nothing_and_leaves_no_temporary_pin_in_kubo(void)
+{
+	crash_in_each_sync(kill_pinfs);
+}
+
+static void in_raft_mode_a_power_failure_loses_nothing_and_leaves_no_temporary_pin(void)
+{
+	peers_use_raft();
+	crash_in_each_sync(cut_power);
 }
 
 static void a_vanished_machine_does_not_delay_the_storing_of_other_folders(void)
@@ -254,6 +266,20 @@ static void a_version_that_is_replaced_offline_gets_its_week_from_the_cluster(vo
 	sleep_for(6 * DAY);
 	settle();
 	expect_versions_to_end(2 * DAY);
+}
+
+static void a_version_that_is_removed_before_it_could_be_fetched_is_an_earlier_version(void)
+{
+	share_a_folder(2);
+	block_kubo(bob);
+	save(bob, "trip/hotel.txt");
+	wait_for(STORE_TIME);
+	stop(bob);
+	wait_for(MINUTE);
+	remove_folder(alice, "trip");
+	wait_for(STORE_TIME);
+	settle();
+	expect_file("trip", NO_WRITE);
 }
 
 /* ---- known faults ---- */
@@ -394,11 +420,13 @@ const struct scenario scenarios[] = {
 	SCENARIO(the_folder_of_a_newcomer_gets_its_name_if_the_cluster_has_such_a_folder),
 	SCENARIO(what_is_written_while_kubo_is_down_is_stored_when_it_is_back),
 	SCENARIO(a_machine_without_copies_keeps_its_changes_until_a_holder_has_them),
-	SCENARIO(a_kill_leaves_no_temporary_pin_in_kubo),
+	SCENARIO(a_kill_loses_nothing_and_leaves_no_temporary_pin_in_kubo),
+	SCENARIO(in_raft_mode_a_power_failure_loses_nothing_and_leaves_no_temporary_pin),
 	SCENARIO(a_vanished_machine_does_not_delay_the_storing_of_other_folders),
 	SCENARIO(a_holder_shows_its_last_complete_version_while_it_cannot_fetch_the_present_one),
 	SCENARIO(what_was_in_a_folder_for_an_hour_stays_for_a_week_and_then_ends),
 	SCENARIO(a_version_that_is_replaced_offline_gets_its_week_from_the_cluster),
+	SCENARIO(a_version_that_is_removed_before_it_could_be_fetched_is_an_earlier_version),
 	KNOWN_FAULT(a_folder_from_before_the_second_machine_can_be_renamed, "has its old name"),
 	KNOWN_FAULT(a_busy_folder_gets_the_changes_of_other_machines, "alice does not see"),
 	KNOWN_FAULT(a_machine_that_leaves_during_a_merge_shows_its_own_edits, "after replacing"),

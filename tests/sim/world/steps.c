@@ -380,6 +380,7 @@ void set_clock_error(struct machine *machine, int64_t error)
 {
 	tell("the clock of %s is %s %s", machine->name, duration_text(llabs(error)).s,
 	     error > 0 ? "ahead" : "behind");
+	judge_note_trouble();
 	machine->clock_error_ns = error;
 }
 
