@@ -149,8 +149,11 @@ void proposals_skipped(struct proposals *proposals, uint64_t number)
 {
 	struct proposal *proposal;
 
+	/* The clock was set back. The log can have further entries of earlier processes, whose
+	 * results must not count for new proposals with the same numbers. So the numbers continue
+	 * far ahead, at a distance that depends on the time at which this process started. */
 	if (proposals->next <= number)
-		proposals->next = number + 1;
+		proposals->next = number + SKIP_FIRST + proposals->next % SKIP_FIRST;
 	while ((proposal = first_up_to(proposals, number)))
 		propose_end(proposals, proposal, PROPOSAL_UNKNOWN, NULL);
 }

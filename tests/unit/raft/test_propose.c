@@ -295,6 +295,31 @@ TEST_WITH(fate_of_what_a_snapshot_may_have_is_unknown, setup, teardown)
 	assert_true(add(l, 2)->number > b->number + 1000);
 }
 
+/* Starts a process whose clock is behind the number @applied in its snapshot, and returns the
+ * number of its first proposal. */
+static uint64_t first_number_after(struct leader *l, size_t entry, uint64_t clock_ns,
+				   uint64_t applied)
+{
+	proposals_end(&l->ps);
+	proposals_init(&l->ps, ORIGIN, AGAIN_MS, take, l);
+	l->ps.next = clock_ns;
+	proposals_skipped(&l->ps, applied);
+	return add(l, entry)->number;
+}
+
+/* The log can have further entries of earlier processes. With the same number, the result of such
+ * an entry would count as that of the new one, which is never applied. */
+TEST_WITH(a_restart_with_an_earlier_clock_repeats_no_number, setup, teardown)
+{
+	struct leader *l = *state;
+	const uint64_t second_ns = 1000000000, applied = 86400 * second_ns, many = 1000000;
+	const uint64_t first = first_number_after(l, 0, 60 * second_ns, applied);
+	const uint64_t second = first_number_after(l, 1, 61 * second_ns, applied);
+
+	assert_true(first > applied + many && second > applied + many);
+	assert_true(second > first + many || first > second + many);
+}
+
 TEST_WITH(only_so_many_are_under_way, setup, teardown)
 {
 	struct sent *many = calloc(PROPOSALS_MAX, sizeof(*many));
