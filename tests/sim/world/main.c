@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "tests/sim/world/raft_run.h"
 #include "tests/sim/world/random_run.h"
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/steps.h"
@@ -30,16 +31,20 @@ static const char usage[] =
     "       world --test RUN          tests several seeds, each twice, and prints TAP\n"
     "       world --search RUN        the same, but each seed once\n"
     "       world --scenarios         tests all scenarios, and prints TAP\n"
-    "RUN is `random` or the name of a scenario. PINFS_SIM_FIRST and PINFS_SIM_SEEDS choose the "
+    "RUN is `random`, `raft` or the name of a scenario. PINFS_SIM_FIRST and PINFS_SIM_SEEDS choose "
+    "the "
     "seeds.\n";
 
 static const struct scenario random_scenario = { "random", random_run };
+static const struct scenario raft_scenario = { "raft", raft_run };
 
 static const struct scenario *find_scenario(const char *name)
 {
 	for (const struct scenario *scenario = scenarios; scenario->name; scenario++)
 		if (strcmp(scenario->name, name) == 0)
 			return scenario;
+	if (strcmp(name, raft_scenario.name) == 0)
+		return &raft_scenario;
 	return strcmp(name, random_scenario.name) == 0 ? &random_scenario : NULL;
 }
 

@@ -10,7 +10,11 @@ world = executable('world',
   'system/scheduler.c', 'system/threads.c',
   'kubo/commands.c', 'kubo/node.c', 'kubo/transport.c',
   'files.c', 'judge.c', 'main.c', 'peer.c', 'places.c', 'random_run.c', 'scenarios.c', 'settle.c', 'steps.c', 'story.c',
+  'linearizable.c', 'pin_clients.c', 'pin_history.c', 'raft_run.c',
   dependencies: peer_dep, link_args: world_wraps, export_dynamic: true)
 
 test('world_scenarios', world, args: '--scenarios', suite: 'sim', protocol: 'tap', timeout: 300)
 test('world_random', world, args: ['--test', 'random'], suite: 'sim', protocol: 'tap', timeout: 300)
+if raft.found()
+  test('world_raft', world, args: ['--test', 'raft'], suite: 'sim', protocol: 'tap', timeout: 300)
+endif

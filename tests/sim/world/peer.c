@@ -44,6 +44,7 @@ struct peer {
 
 static struct peer peers[MACHINES_MAX];
 static bool uses_raft;
+static json_t *further_settings;
 
 void peers_use_raft(void)
 {
@@ -53,6 +54,11 @@ void peers_use_raft(void)
 bool peers_have_raft(void)
 {
 	return uses_raft;
+}
+
+void peers_configure(json_t *settings)
+{
+	further_settings = settings;
 }
 
 bool peer_is_on_demand(const struct machine *machine)
@@ -119,6 +125,7 @@ static void edit_configuration(const struct peer *peer, const char *file)
 		      "on_demand", peer->is_on_demand, "datastore", "lmdb", "map_size", MAP_BYTES);
 
 	need(json_object_update_recursive(service, changes) == 0);
+	need(!further_settings || json_object_update_recursive(service, further_settings) == 0);
 	json_object_del(service, "api");
 	need(json_dump_file(service, file, 0) == 0);
 	json_decref(service);

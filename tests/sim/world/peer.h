@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include <jansson.h>
 #include <stdbool.h>
 
 #include "cluster/context/request.h"
@@ -14,6 +15,9 @@ struct daemon;
 /* Makes the peers that are created from now on use raft in place of crdt. */
 void peers_use_raft(void);
 bool peers_have_raft(void);
+
+/* Merges @settings into the service.json of the peers that are created from now on. */
+void peers_configure(json_t *settings);
 
 /* Creates the configuration of a new peer, or gives a copied folder an identity of its own. All
  * peers have the same secret. */
