@@ -363,6 +363,7 @@ static void text_files_are_no_database_because_of_their_names(void)
 	settle();
 	unplug(bob);
 	save(bob, "notes/travel");
+	wait_for(STORE_TIME);
 	save(alice, "notes/travel-journal");
 	wait_for(STORE_TIME);
 	settle();
