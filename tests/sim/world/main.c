@@ -22,6 +22,7 @@
 #include "tests/sim/world/system/replace.h"
 
 #define USUAL_SEEDS 4
+#define SEEDS_REPEATED 20
 #define CPU_SECONDS_MAX 300 /* of one run; only an endless loop needs more */
 #define STORY_BYTES_MAX ((size_t)64 << 20)
 #define LINES_SHOWN 25 /* of a story that has ended badly */
@@ -29,8 +30,7 @@
 static const char usage[] =
     "Usage:\n"
     "  world RUN SEED [--logs]  prints the story of one run, and with --logs its details\n"
-    "  world --test RUN         tests several seeds, each twice, and prints TAP\n"
-    "  world --search RUN       does the same, but runs each seed once\n"
+    "  world --test RUN         tests several seeds, the first 20 twice, and prints TAP\n"
     "  world --scenarios        tests all scenarios, and prints TAP\n"
     "RUN is `random`, `raft`, or the name of a scenario.\n"
     "PINFS_SIM_FIRST is the first seed, and PINFS_SIM_SEEDS the number of seeds.\n";
@@ -158,6 +158,7 @@ static bool test(char *program, const struct scenario *scenario, uint64_t seed, 
 	printf("%s %u - %s, seed %" PRIu64 "%s\n", failure ? "not ok" : "ok", ++n_tests,
 	       scenario->name, seed, scenario->known_fault ? " (a known fault)" : "");
 	if (failure) {
+		printf("# seed %" PRIu64 "\n", seed); /* ./test looks for this line. */
 		print_comment(last_lines(&first, LINES_SHOWN));
 		printf("# %s. The whole story: %s %s %" PRIu64 "\n", failure, program,
 		       scenario->name, seed);
@@ -175,14 +176,14 @@ static uint64_t setting(const char *variable, uint64_t usual)
 	return text ? strtoull(text, NULL, 10) : usual;
 }
 
-static int test_seeds(char *program, const struct scenario *scenario, bool repeats)
+static int test_seeds(char *program, const struct scenario *scenario)
 {
 	const uint64_t first = setting("PINFS_SIM_FIRST", 1);
 	const uint64_t n = setting("PINFS_SIM_SEEDS", USUAL_SEEDS);
 	bool have_passed = true;
 
 	for (uint64_t seed = first; seed < first + n; seed++)
-		have_passed &= test(program, scenario, seed, repeats);
+		have_passed &= test(program, scenario, seed, seed < first + SEEDS_REPEATED);
 	printf("1..%" PRIu64 "\n", n);
 	return have_passed ? EXIT_SUCCESS : EXIT_FAILURE;
 }
@@ -201,20 +202,19 @@ static int test_scenarios(char *program)
 int main(int argc, char **argv)
 {
 	const bool is_test = argc == 3 && strcmp(argv[1], "--test") == 0;
-	const bool is_search = argc == 3 && strcmp(argv[1], "--search") == 0;
 	const bool shows_logs = argc == 4 && strcmp(argv[3], "--logs") == 0;
 	const struct scenario *scenario = NULL;
 
 	if (argc == 2 && strcmp(argv[1], "--scenarios") == 0)
 		return test_scenarios(argv[0]);
 	if (argc == 3 || shows_logs)
-		scenario = find_scenario(argv[is_test || is_search ? 2 : 1]);
+		scenario = find_scenario(argv[is_test ? 2 : 1]);
 	if (!scenario) {
 		fputs(usage, stderr);
 		return 2;
 	}
-	if (is_test || is_search)
-		return test_seeds(argv[0], scenario, is_test);
+	if (is_test)
+		return test_seeds(argv[0], scenario);
 	if (shows_logs)
 		details_show();
 	return run(scenario, strtoull(argv[2], NULL, 10));
