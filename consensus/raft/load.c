@@ -159,8 +159,9 @@ static int decide_import(void *arg, struct err *e)
 		r = importing->load->allow(importing->load->arg, &importing->load->counts, e);
 	if (r < 0)
 		return r;
-	/* without pins there is nothing to merge, and an empty pinset stays empty */
-	return (importing->merge ? importing->merge : &importing->loader->spool)->parts > 1;
+	/* There is nothing to do only if the import has no pins, and removes none. */
+	return (importing->merge ? importing->merge : &importing->loader->spool)->parts > 1 ||
+	       importing->load->counts.removed > 0;
 }
 
 static int merge_pinset(struct loader *loader, struct consensus_load *load, struct err *e)

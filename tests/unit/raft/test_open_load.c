@@ -92,6 +92,21 @@ TEST_WITH(a_refused_import_leaves_nothing_behind, members_setup, members_teardow
 	member_pin(&f->a, 102);
 }
 
+/* An import leaves out the pins that were removed while its dump was written, which may be all. */
+TEST_WITH(an_import_without_pins_removes_the_present_ones, members_setup, members_teardown)
+{
+	struct members *f = *state;
+	struct import im;
+
+	be_two(f);
+	member_import(&f->b, 0, &im);
+	import_end(f, &im);
+	assert_int_equal(0, im.status);
+	assert_int_equal(0, member_pins(&f->b));
+	until_pins(&f->a, 0);
+	member_pin(&f->a, 101);
+}
+
 TEST_WITH(only_one_member_imports_at_a_time, members_setup, members_teardown)
 {
 	struct members *f = *state;
