@@ -23,6 +23,7 @@
 #define ROUNDS 3
 #define FAULTS_MAX 3 /* in one round */
 #define POLL_TIME (250 * MILLISECOND)
+#define PEERSTORE_TIME (10 * SECOND) /* until a peer has saved the addresses of the others */
 #define READMISSION_TIME_MAX (20 * SECOND)
 #define RECOVERY_TIME_MAX (5 * MINUTE)
 
@@ -368,14 +369,19 @@ void raft_run(void)
 {
 	/* An import on a peer that is being removed would start a second cluster. */
 	const bool has_imports = choose(3) == 0;
+	int64_t founded;
 
 	if (has_imports)
 		clients_allow_imports();
 	begin();
+	founded = time_running();
 	for (unsigned round = 0; round < ROUNDS; round++) {
 		/* The cluster needs all other voters to get over the loss of one. */
 		if (choose(4) == 0) {
 			expect_whole_cluster();
+			/* Until then, a restarted peer finds the others only through alice. */
+			while (time_running() < founded + PEERSTORE_TIME)
+				wait_for(POLL_TIME);
 			hurry();
 			if (has_imports || choose(2) == 0)
 				lose_the_disk(choose_victim());
