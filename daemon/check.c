@@ -10,12 +10,12 @@
 
 #include "cluster/safety/rights.h"
 #include "daemon/daemon.h"
-#include "daemon/folders.h"
 #include "daemon/go_raft.h"
 #include "daemon/go_store.h"
 #include "daemon/go_take.h"
 #include "daemon/lockfile.h"
 #include "daemon/mountpoint.h"
+#include "daemon/ownership.h"
 #include "daemon/probe.h"
 #include "daemon/unstored.h"
 #include "daemon/warnings.h"
@@ -125,7 +125,7 @@ static int check_data(const struct options *options, const struct config *config
 		      const char *raft, struct err *e)
 {
 	const struct path store = path_in(data, "data.mdb");
-	int r = options->read_only ? 0 : folders_check(config->folder, data, raft, e);
+	int r = options->read_only ? 0 : ownership_check(config->folder, data, raft, e);
 
 #ifdef WITHOUT_RAFT
 	if (r == 0 && config->consensus == CONFIG_RAFT)
@@ -235,7 +235,7 @@ static int check_mountpoint(const char *path, const struct config *config, const
 
 	if (stat(path, &st) < 0 && errno == ENOENT) {
 		r = mountpoint_resolve(path, absolute, e);
-		return r < 0 ? r : folders_check_apart(absolute, config->folder, data, raft, e);
+		return r < 0 ? r : ownership_check_apart(absolute, config->folder, data, raft, e);
 	}
 	r = fs_check_mountpoint(path, e);
 	if (r != 0 || !realpath(path, absolute))
@@ -245,7 +245,7 @@ static int check_mountpoint(const char *path, const struct config *config, const
 	/* fusermount3 requires write permission, which a start gives to the owner */
 	if (access(path, W_OK) < 0 && (errno != EACCES || st.st_uid != geteuid()))
 		return err_sys(e, -errno, "%s", path);
-	return folders_check_apart(absolute, config->folder, data, raft, e);
+	return ownership_check_apart(absolute, config->folder, data, raft, e);
 }
 
 static bool check_where(const struct options *options, const struct config *config,

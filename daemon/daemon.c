@@ -25,13 +25,13 @@
 #include "daemon/brought.h"
 #include "daemon/daemon_internal.h"
 #include "daemon/first_start.h"
-#include "daemon/folders.h"
 #include "daemon/go_raft.h"
 #include "daemon/go_store.h"
 #include "daemon/invite.h"
 #include "daemon/lockfile.h"
 #include "daemon/mountpoint.h"
 #include "daemon/network.h"
+#include "daemon/ownership.h"
 #include "daemon/process.h"
 #include "daemon/spare.h"
 #include "daemon/unstored.h"
@@ -159,9 +159,9 @@ static int load_config(struct daemon *daemon, struct err *e)
 		return err_sys(e, -ENOMEM, "starting");
 	if (daemon->opt->read_only)
 		return 0;
-	r = folders_check(daemon->config->folder, daemon->data_folder, daemon->raft_folder, e);
+	r = ownership_check(daemon->config->folder, daemon->data_folder, daemon->raft_folder, e);
 	if (r == 0)
-		folders_borrow(daemon->config->folder, daemon->data_folder, daemon->raft_folder);
+		ownership_borrow(daemon->config->folder, daemon->data_folder, daemon->raft_folder);
 	return r;
 }
 
@@ -500,7 +500,7 @@ static int open_loop(struct daemon *daemon, struct err *e)
 }
 
 /* Installs the signal handlers. Before the mount exists, it is safe to kill the process at any
- * point, so signals end it at once, unless folders_borrow has blocked them. */
+ * point, so signals end it at once, unless ownership_borrow has blocked them. */
 static void catch_signals(struct daemon *daemon)
 {
 	static const int numbers[] = { SIGINT, SIGTERM, SIGHUP };
@@ -548,8 +548,8 @@ static int build(struct daemon *daemon, struct err *e)
 	if (r < 0)
 		return r;
 	if (daemon->mountpoint.path) {
-		r = folders_check_apart(daemon->mountpoint.path, daemon->config->folder,
-					daemon->data_folder, daemon->raft_folder, e);
+		r = ownership_check_apart(daemon->mountpoint.path, daemon->config->folder,
+					  daemon->data_folder, daemon->raft_folder, e);
 		if (r < 0)
 			return r;
 	}

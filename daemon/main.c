@@ -12,10 +12,10 @@
 #include "daemon/daemon.h"
 #include "daemon/env.h"
 #include "daemon/first_start.h"
-#include "daemon/folders.h"
 #include "daemon/init.h"
 #include "daemon/join.h"
 #include "daemon/mountpoint.h"
+#include "daemon/ownership.h"
 #include "daemon/process.h"
 #include "daemon/secret.h"
 #include "fs/fs.h"
@@ -134,7 +134,7 @@ static int run_in_background(const struct options *options)
 		log_warn("cannot change to the folder /, so the working directory stays in use: %s",
 			 strerror(errno));
 	code = daemon_run(options, report_ready, &ends[1], &e);
-	folders_return();
+	ownership_return();
 	if (e.code)
 		quote_print(stderr, "pinfs: %s", e.msg);
 	return code;
@@ -152,7 +152,7 @@ static int command_mount(struct options *options, struct err *e)
 	if (!options->foreground)
 		return run_in_background(options);
 	code = daemon_run(options, NULL, NULL, e);
-	folders_return();
+	ownership_return();
 	return code;
 }
 

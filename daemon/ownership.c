@@ -1,4 +1,4 @@
-#include "daemon/folders.h"
+#include "daemon/ownership.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -166,7 +166,7 @@ static int check_one(const char *path, uid_t config_owner, struct err *e)
 	return check_links(path, config_owner, e);
 }
 
-int folders_check(const char *config, const char *data, const char *raft, struct err *e)
+int ownership_check(const char *config, const char *data, const char *raft, struct err *e)
 {
 	struct stat st;
 	uid_t owner = stat(config, &st) == 0 ? st.st_uid : geteuid();
@@ -184,8 +184,8 @@ static bool lies_in(const char *path, const char *folder)
 	return strncmp(path, folder, n) == 0 && (path[n] == '/' || path[n] == '\0');
 }
 
-int folders_check_apart(const char *mountpoint, const char *config, const char *data,
-			const char *raft, struct err *e)
+int ownership_check_apart(const char *mountpoint, const char *config, const char *data,
+			  const char *raft, struct err *e)
 {
 	const char *folders[] = { config, data, raft };
 	char path[PATH_MAX];
@@ -233,7 +233,7 @@ static void borrow(const char *path)
 		close(fd);
 }
 
-void folders_borrow(const char *config, const char *data, const char *raft)
+void ownership_borrow(const char *config, const char *data, const char *raft)
 {
 	struct stat st;
 	sigset_t ends;
@@ -254,7 +254,7 @@ void folders_borrow(const char *config, const char *data, const char *raft)
 	pthread_sigmask(SIG_BLOCK, &ends, NULL);
 }
 
-void folders_return(void)
+void ownership_return(void)
 {
 	char here[] = ".", *const paths[] = { here, NULL };
 	const FTSENT *x;

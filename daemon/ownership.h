@@ -21,27 +21,27 @@
  *
  * Returns 0, -EINVAL if a folder is unsafe, -ENOENT if a folder is a dangling link, or -ENOTDIR.
  */
-int folders_check(const char *config, const char *data, const char *raft, struct err *e);
+int ownership_check(const char *config, const char *data, const char *raft, struct err *e);
 
 /* Checks that @mountpoint is neither inside nor above one of the three folders, where the process
  * would access its own mount and deadlock. All paths must be absolute. Returns 0 or -EINVAL. */
-int folders_check_apart(const char *mountpoint, const char *config, const char *data,
-			const char *raft, struct err *e);
+int ownership_check_apart(const char *mountpoint, const char *config, const char *data,
+			  const char *raft, struct err *e);
 
 /*
  * Prepares for root to run another user's peer, as with sudo. The files that the process creates
- * will belong to root. Call folders_return before the process exits, to give those files to the
+ * will belong to root. Call ownership_return before the process exits, to give those files to the
  * other user.
  *
  * Does nothing unless the process runs as root and the folder @config belongs to another user. In
  * that case, the function takes these steps:
  * 1. If @data is missing and lies outside @config, it creates @data for the owner of @config.
- * 2. It remembers the three folders for folders_return.
+ * 2. It remembers the three folders for ownership_return.
  * 3. It blocks SIGINT, SIGTERM and SIGHUP, so that they cannot end the process before
- *    folders_return has run. The daemon unblocks the signals when it can handle them.
+ *    ownership_return has run. The daemon unblocks the signals when it can handle them.
  */
-void folders_borrow(const char *config, const char *data, const char *raft);
+void ownership_borrow(const char *config, const char *data, const char *raft);
 
-/* Searches the folders that folders_borrow has remembered, and transfers the files that root owns
+/* Searches the folders that ownership_borrow has remembered, and transfers the files that root owns
  * to the owner of the configuration folder. As a side effect, changes the working directory. */
-void folders_return(void);
+void ownership_return(void);
