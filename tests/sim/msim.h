@@ -329,7 +329,7 @@ bool msim_covers(const struct msim_version *a, const struct msim_version *b);
 void msim_receive(struct msim_member *member, const struct msim_set *deltas);
 /* One change pins @adds and unpins @removes. Both are lists of struct msim_pin. */
 void msim_write(struct msim_member *member, struct msim_list adds, struct msim_list removes);
-struct msim_pin *msim_retired(const struct msim_member *member, const struct msim_pin *pin);
+struct msim_pin *msim_superseded(const struct msim_member *member, const struct msim_pin *pin);
 bool msim_is_in_step(const struct msim_member *member);
 /* Marks exactly the blocks that the member can fetch as MSIM_READABLE. */
 void msim_mark_available(const struct msim_member *member);

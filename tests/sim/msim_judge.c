@@ -476,7 +476,7 @@ void msim_judge_merge(const struct msim_list *results, const struct msim_list *i
 /* ---- the end ---- */
 
 /* Whether another member has written the restored pin without knowing of the restore. An old member
- * never knows: it retires the base of an edit by its CID. */
+ * never knows: it supersedes the base of an edit by its CID. */
 static bool was_raced(const struct event *event)
 {
 	const struct msim_delta *restore = event->restored ? msim.deltas.v[event->delta] : NULL;

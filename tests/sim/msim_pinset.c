@@ -171,7 +171,7 @@ void msim_write(struct msim_member *member, struct msim_list adds, struct msim_l
 			msim_set_add(&element->removed_by, id);
 	for (MSIM_EACH(struct msim_pin, pin, adds)) {
 		add_element(pin, id);
-		msim_say(member, "%s %s", pin->expires ? "retires" : "pins",
+		msim_say(member, "%s %s", pin->expires ? "supersedes" : "pins",
 			 msim_label(pin->version));
 	}
 	for (MSIM_EACH(struct msim_pin, pin, removes))
@@ -181,12 +181,12 @@ void msim_write(struct msim_member *member, struct msim_list adds, struct msim_l
 	msim_receive(member, &only);
 }
 
-struct msim_pin *msim_retired(const struct msim_member *member, const struct msim_pin *pin)
+struct msim_pin *msim_superseded(const struct msim_member *member, const struct msim_pin *pin)
 {
-	struct msim_pin *retired = msim_clone(pin, sizeof(*pin));
+	struct msim_pin *superseded = msim_clone(pin, sizeof(*pin));
 
-	retired->expires = msim_clock(member) + (sim_chance(50) ? HOUR : 7 * DAY);
-	return retired;
+	superseded->expires = msim_clock(member) + (sim_chance(50) ? HOUR : 7 * DAY);
+	return superseded;
 }
 
 bool msim_is_in_step(const struct msim_member *member)

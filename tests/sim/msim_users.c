@@ -391,7 +391,7 @@ void msim_remove(struct msim_member *member)
 {
 	const struct msim_pin *head = any_resting_head(member);
 	const struct msim_list present = msim_present(member);
-	struct msim_list retired = { 0 };
+	struct msim_list superseded = { 0 };
 
 	if (!head)
 		return;
@@ -402,8 +402,8 @@ void msim_remove(struct msim_member *member)
 		if (pin == head || (strcmp(pin->version->name, head->version->name) == 0 &&
 				    heads_removal_supersedes(msim_stamps(head->version),
 							     msim_stamps(pin->version))))
-			msim_push(&retired, msim_retired(member, pin));
-	msim_write(member, retired, (struct msim_list){ 0 });
+			msim_push(&superseded, msim_superseded(member, pin));
+	msim_write(member, superseded, (struct msim_list){ 0 });
 }
 
 void msim_bring_back(struct msim_member *member)

@@ -263,7 +263,7 @@ static void pin_edit(struct msim_member *member, struct msim_copy *copy)
 		if (member->is_old ? pin == origin
 				   : heads_version_supersedes(&new->version->lineage,
 							      msim_stamps(pin->version), base))
-			msim_push(&adds, msim_retired(member, pin));
+			msim_push(&adds, msim_superseded(member, pin));
 	}
 	msim_write(member, adds, (struct msim_list){ 0 });
 	copy->origin = new->version->root;
@@ -378,7 +378,7 @@ static void pin_merge(struct msim_member *member)
 	for (MSIM_EACH(struct msim_pin, pin, present))
 		if (heads_version_supersedes(&merge->lineage, msim_stamps(pin->version),
 					     HEADS_OTHER))
-			msim_push(&adds, msim_retired(member, pin));
+			msim_push(&adds, msim_superseded(member, pin));
 	msim_write(member, adds, (struct msim_list){ 0 });
 }
 
@@ -409,7 +409,7 @@ static bool merge_folder(struct msim_member *member, const struct table *table, 
 /* Any holder can do this at any time. The order of the holders in the product only saves work. */
 void msim_merge(struct msim_member *member)
 {
-	struct msim_list retired = { 0 };
+	struct msim_list superseded = { 0 };
 	struct table table;
 
 	if (member->is_old || member->stored_copy || member->merge_results.n > 0)
@@ -417,10 +417,10 @@ void msim_merge(struct msim_member *member)
 	table = table_of(&member->pins, msim_is_in_step(member));
 	for (size_t i = 0; i < table.pins.n; i++)
 		if (heads_is_covered(table.heads, i))
-			msim_push(&retired, msim_retired(member, table.pins.v[i]));
-	msim_counts.superseded += (unsigned)retired.n;
-	if (retired.n > 0)
-		msim_write(member, retired, (struct msim_list){ 0 });
+			msim_push(&superseded, msim_superseded(member, table.pins.v[i]));
+	msim_counts.superseded += (unsigned)superseded.n;
+	if (superseded.n > 0)
+		msim_write(member, superseded, (struct msim_list){ 0 });
 	for (size_t i = 0; i < table.pins.n; i++)
 		if (!heads_is_covered(table.heads, i) && msim_holds(member, table.pins.v[i]) &&
 		    merge_folder(member, &table, i))

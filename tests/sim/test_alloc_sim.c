@@ -1,8 +1,8 @@
 /*
- * A year of a cluster whose hosts are added, retired and lost, with the rule that allocates pins
- * (cluster/pins/alloc.h). Some hosts cannot pin anything. No pin with two or more copies is lost as
- * long as hosts are lost one at a time, each of the others receives its share of the lost copies,
- * and the disks fill evenly. PINFS_SIM_FIRST and PINFS_SIM_SEEDS choose the seeds.
+ * A year of a cluster whose hosts are added, decommissioned and lost, with the rule that allocates
+ * pins (cluster/pins/alloc.h). Some hosts cannot pin anything. No pin with two or more copies is
+ * lost as long as hosts are lost one at a time, each of the others receives its share of the lost
+ * copies, and the disks fill evenly. PINFS_SIM_FIRST and PINFS_SIM_SEEDS choose the seeds.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -37,7 +37,7 @@
 #define RECEIVED_DAILY (2000 * GB) /* by one host */
 
 struct host {
-	bool up, retired;
+	bool up, decommissioned;
 	bool broken; /* it cannot pin anything */
 	double total, used;
 	double busy_until; /* days; when it has received what was allocated to it */
@@ -55,7 +55,8 @@ struct sim_pin {
 	int64_t changes;
 	struct copy v[COPIES_MAX]; /* the allocations */
 	unsigned n;
-	struct copy kept; /* by a retired host, until the new copy exists; host HOSTS_MAX: none */
+	/* Kept by a decommissioned host until the new copy exists; host HOSTS_MAX: none. */
+	struct copy kept;
 };
 
 static struct cluster_sim {
@@ -101,7 +102,7 @@ static void look(void)
 			const struct host *h = &s.hosts[i];
 			double free = h->total - h->used;
 
-			if (!h->up || (h->retired || free <= 0) != full)
+			if (!h->up || (h->decommissioned || free <= 0) != full)
 				continue;
 			s.members[v->n_members] = id_of(i);
 			s.peers[v->n_members++] = (struct alloc_peer){
@@ -185,7 +186,7 @@ static unsigned moves_beyond_chance(void)
 	for (unsigned i = 0; i < s.n_hosts; i++) {
 		const struct host *host = &s.hosts[i];
 
-		if (!host->up || host->retired)
+		if (!host->up || host->decommissioned)
 			continue;
 		free_space += host->total - host->used;
 		if (host->broken)
@@ -262,7 +263,8 @@ static void check_shares(const double before[HOSTS_MAX], double bytes, double la
 	double free = 0;
 
 	for (unsigned i = 0; i < s.n_hosts; i++)
-		free += s.hosts[i].up && !s.hosts[i].retired ? s.hosts[i].total - before[i] : 0;
+		free +=
+		    s.hosts[i].up && !s.hosts[i].decommissioned ? s.hosts[i].total - before[i] : 0;
 	for (unsigned i = 0; i < s.n_hosts; i++) {
 		double share = bytes / free * (s.hosts[i].total - before[i]);
 		double got = s.hosts[i].used - before[i];
@@ -273,7 +275,7 @@ static void check_shares(const double before[HOSTS_MAX], double bytes, double la
 	}
 }
 
-/* Replaces the copies of a host, which is gone or retired. */
+/* Replaces the copies of a host, which is gone or decommissioned. */
 static void replace_copies(unsigned gone)
 {
 	double bytes = 0, largest = 0, before[HOSTS_MAX];
@@ -309,11 +311,11 @@ static unsigned any_host(void)
 
 	do
 		i = sim_roll(s.n_hosts);
-	while (!s.hosts[i].up || s.hosts[i].retired);
+	while (!s.hosts[i].up || s.hosts[i].decommissioned);
 	return i;
 }
 
-/* All copies exist: each pin has its minimum, and a retired host can be switched off. */
+/* All copies exist: each pin has its minimum, and a decommissioned host can be switched off. */
 static void check_rest(void)
 {
 	for (unsigned i = 0; i < s.n_pins; i++) {
@@ -321,7 +323,7 @@ static void check_rest(void)
 		assert_true((int32_t)count_copies(&s.pins[i]) >= s.pins[i].min);
 	}
 	for (unsigned i = 0; i < s.n_hosts; i++)
-		s.hosts[i].up &= !s.hosts[i].retired;
+		s.hosts[i].up &= !s.hosts[i].decommissioned;
 }
 
 static void disturb(void)
@@ -336,7 +338,7 @@ static void disturb(void)
 	if (sim_roll(2))
 		s.hosts[host].up = false;
 	else
-		s.hosts[host].retired = true;
+		s.hosts[host].decommissioned = true;
 	look();
 	replace_copies(host);
 }
@@ -362,7 +364,8 @@ static double spread_pins(void)
 		allocate(s.n_pins++, HOSTS_MAX, true);
 	}
 	for (unsigned i = 0; i < s.n_hosts; i++)
-		free += s.hosts[i].up && !s.hosts[i].retired ? s.hosts[i].total - before[i] : 0;
+		free +=
+		    s.hosts[i].up && !s.hosts[i].decommissioned ? s.hosts[i].total - before[i] : 0;
 	for (unsigned i = 0; i < s.n_hosts; i++) {
 		double share = bytes / free * (s.hosts[i].total - before[i]);
 
