@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "content/actors.h"
 #include "content/base.h"
 #include "content/block_cache.h"
 #include "content/blocks.h"
@@ -23,7 +24,6 @@
 #include "content/threads.h"
 #include "content/tree.h"
 #include "content/unstored.h"
-#include "content/writers.h"
 #include "util/clock.h"
 #include "util/container.h"
 #include "util/timer.h"
@@ -164,7 +164,7 @@ static void free_parts(struct content *content)
 	leases_deinit(&content->leases);
 	overlay_deinit(&content->overlay);
 	segments_close(&content->segments);
-	writers_deinit(&content->writers);
+	actors_deinit(&content->actors);
 	buf_deinit(&content->log.damaged);
 	blocks_deinit(content);
 	uv_loop_close(&content->loop);
@@ -189,7 +189,7 @@ int content_new(const struct content_options *opt, struct content **ret, struct 
 	content->config = opt->kubo;
 	content->data_folder = opt->data_folder;
 	content->cluster = opt->cluster;
-	writers_init(&content->writers, content->data_folder, content->cluster.host);
+	actors_init(&content->actors, content->data_folder, content->cluster.host);
 	content->load.fn = on_load;
 	content->wake.fn = on_wake;
 	content->end.fn = on_end;

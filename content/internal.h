@@ -6,6 +6,7 @@
  */
 #pragma once
 
+#include "content/actors.h"
 #include "content/block_cache.h"
 #include "content/content.h"
 #include "content/durable.h"
@@ -20,7 +21,6 @@
 #include "content/readahead.h"
 #include "content/segments.h"
 #include "content/tree.h"
-#include "content/writers.h"
 
 _Static_assert(CONTENT_WAIT == OVERLAY_WAIT && CONTENT_ROOT == OVERLAY_ROOT &&
 		   CONTENT_NODE_BITS == OVERLAY_NUMBER_BITS,
@@ -60,7 +60,7 @@ struct content {
 	/* The number of queued tasks that close a written file. While it is not 0, all new tasks
 	 * are queued too, so that they find the file closed. */
 	atomic_uint closing;
-	struct writers writers;
+	struct actors actors;
 
 	/* Protects all fields below. content_post never waits for this lock. */
 	pthread_mutex_t lock;

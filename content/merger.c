@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "content/actors.h"
 #include "content/blocking_kubo.h"
 #include "content/blocks.h"
 #include "content/content.h"
@@ -10,7 +11,6 @@
 #include "content/overlay/stamping.h"
 #include "content/publish.h"
 #include "content/threads.h"
-#include "content/writers.h"
 #include "util/clock.h"
 
 struct content_merge {
@@ -48,7 +48,7 @@ static int refuse_at_limit(struct err *e, int result)
 		return err_set(e, result,
 			       "together they have more than %d writers, which are runs "
 			       "of pinfs that have changed the folder",
-			       STAMP_WRITERS_MAX);
+			       STAMP_ACTORS_MAX);
 	if (result == -EFBIG && e->code != result)
 		return err_set(e, -E2BIG, "their merge needs more than %zu GiB of memory",
 			       BUILD_MEMORY_MAX >> 30);
@@ -63,13 +63,13 @@ static int refuse_at_limit(struct err *e, int result)
 static int send_blocks(struct content_merge *merge, struct hold *ret)
 {
 	const struct version_io *io = &merge->io;
-	struct stamping stamping = { &merge->build, .host = io->writers->host };
-	int r = merge_next_stamp(merge->heads, merge->n_heads, clock_now_s(), io->writers,
+	struct stamping stamping = { &merge->build, .host = io->actors->host };
+	int r = merge_next_stamp(merge->heads, merge->n_heads, clock_now_s(), io->actors,
 				 &stamping.stamp);
 
 	merge->stamp = stamping.stamp;
 	if (r == 0)
-		r = merge_versions(&stamping, merge->heads, merge->n_heads, io->writers,
+		r = merge_versions(&stamping, merge->heads, merge->n_heads, io->actors,
 				   &merge->results);
 	r = refuse_at_limit(io->error, r);
 	for (size_t i = 0; r == 0 && i < count_results(merge); i++)
@@ -96,13 +96,13 @@ static int pin_in_kubo(struct content_merge *merge)
 	return r;
 }
 
-/* Returns the latest stamp that the heads have from the writer of the merge. */
+/* Returns the latest stamp that the heads have from the actor of the merge. */
 static struct stamp stamp_before(const struct content_merge *merge)
 {
-	struct stamp last = { .writer = merge->stamp.writer };
+	struct stamp last = { .actor = merge->stamp.actor };
 
 	for (size_t i = 0; i < merge->n_heads; i++) {
-		const struct seen_writer *seen = lineage_find(&merge->heads[i], last.writer);
+		const struct seen_actor *seen = lineage_find(&merge->heads[i], last.actor);
 
 		if (seen)
 			last = stamp_later(last, seen->last);
@@ -136,7 +136,7 @@ static int prepare(struct content_merge *merge)
 	if (r < 0)
 		return r;
 	merge->is_in_kubo = true;
-	return writers_record(&content->writers, merge->stamp, stamp_before(merge).number, e);
+	return actors_record(&content->actors, merge->stamp, stamp_before(merge).number, e);
 }
 
 /* Creates the Kubo clients of @merge, and its empty build. Returns 0 or -errno. */
@@ -199,7 +199,7 @@ void content_merge_end(struct content_merge *merge, bool is_cancelled)
 	struct content *content = merge->publisher.content;
 
 	if (is_cancelled)
-		writers_record(&content->writers, stamp_before(merge), merge->stamp.number, NULL);
+		actors_record(&content->actors, stamp_before(merge), merge->stamp.number, NULL);
 	if (merge->is_held) {
 		for (size_t i = 0; i < count_results(merge); i++)
 			content->cluster.release(content->cluster.arg,

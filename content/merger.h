@@ -42,5 +42,5 @@ int content_merge(struct content *content, const struct lineage *heads, size_t n
 const struct merged *content_merge_results(const struct content_merge *merge, size_t *ret_n);
 
 /* Releases the results, and frees @merge. Set @is_cancelled only if the pinset has certainly not
- * received them. The stamp of the merge is then rolled back, so that its writer can continue. */
+ * received them. The stamp of the merge is then rolled back, so that its actor can continue. */
 void content_merge_end(struct content_merge *merge, bool is_cancelled);

@@ -126,9 +126,9 @@ static int each_earlier(const struct store_txn *txn, uint64_t number, name_each 
 	return r;
 }
 
-static int last_own_edit(void *writers, const struct lineage *lineage, uint64_t *ret)
+static int last_own_edit(void *actors, const struct lineage *lineage, uint64_t *ret)
 {
-	return writers_last_edit(writers, lineage, ret);
+	return actors_last_edit(actors, lineage, ret);
 }
 
 /* Calls @each for the heads of the name @folder. The head that has the name is called @shown, and
@@ -136,7 +136,7 @@ static int last_own_edit(void *writers, const struct lineage *lineage, uint64_t 
 static int each_head(struct content *content, const struct store_txn *txn, const char *folder,
 		     const char *shown, name_each each, void *arg)
 {
-	const struct history_viewer viewer = { last_own_edit, &content->writers };
+	const struct history_viewer viewer = { last_own_edit, &content->actors };
 	char name[NAME_MAX + MARK_LEN + 2];
 	struct named_pin pin = { .incomplete = 0 };
 	struct resolved resolved = { 0 };
@@ -274,7 +274,7 @@ static int find_same(void *arg, const char *name, const struct named_pin *pin)
 }
 
 /* Searches the store for the present pin of @name, which may have a mark. A marked name gets no
- * ret->writer, so that it never falls back to another version. */
+ * ret->author, so that it never falls back to another version. */
 static int search_present(struct content *content, const struct store_txn *txn, const char *name,
 			  struct cached_name *ret)
 {
@@ -293,11 +293,11 @@ static int search_present(struct content *content, const struct store_txn *txn, 
 	}
 	if (r != 1)
 		return r == 0 ? -ENOENT : r;
-	ret->writer.len = 0;
+	ret->author.len = 0;
 	pin_init(&pin);
 	if (has_name_alone && pinset_find(txn, &ret->pin.cid, &row) == 0 && is_name(&row, &pin)) {
 		version_info_read(&pin, &info);
-		ret->writer = info.writer;
+		ret->author = info.author;
 		ret->serial = row.serial;
 	}
 	pin_deinit(&pin);
@@ -366,20 +366,20 @@ static void fall_back(const struct store_txn *txn, const char *shown, struct nam
 }
 
 /* Marks the present version @ret as incomplete if the local Kubo has not pinned it. Then falls back
- * to the last complete version if a block has stalled or the writer is down. A peer to which the
- * pin is not allocated ignores whether the writer is down, because it reads from the holders. */
+ * to the last complete version if a block has stalled or the author is down. A peer to which the
+ * pin is not allocated ignores whether the author is down, because it reads from the holders. */
 static void choose_version(struct content *content, const struct store_txn *txn, const char *name,
 			   const struct cached_name *present, struct named_pin *ret)
 {
 	struct status_row status;
 
-	if (present->writer.len == 0 || status_get(txn, present->serial, &status) < 0 ||
+	if (present->author.len == 0 || status_get(txn, present->serial, &status) < 0 ||
 	    status.status == STATUS_PINNED)
 		return;
 	ret->incomplete = hash_short(ret->cid.bytes, ret->cid.len) | 1;
 	if (has_stalled(content, ret->incomplete) ||
 	    (status.status != STATUS_REMOTE &&
-	     !content->cluster.is_up(content->cluster.arg, &present->writer)))
+	     !content->cluster.is_up(content->cluster.arg, &present->author)))
 		fall_back(txn, name, ret);
 }
 
@@ -414,7 +414,7 @@ bool name_is_own_pin(struct content *content, const struct cid *cid)
 		version_info_read(&pin, &info);
 	pin_deinit(&pin);
 	store_read_end(txn);
-	return version_is_made(&info) && peerid_equal(&info.writer, &content->cluster.self);
+	return version_is_made(&info) && peerid_equal(&info.author, &content->cluster.self);
 }
 
 bool name_is_pinned_here(struct content *content, const struct cid *cid)

@@ -50,7 +50,7 @@ struct names {
 		char name[NAME_MAX + 1];
 		uint64_t revision; /* the pinset revision of this result; 0 if the slot is empty */
 		uint64_t serial;   /* the pin's row number in the store */
-		struct peerid writer; /* the peer that wrote the version; empty if unknown */
+		struct peerid author; /* the peer that wrote the version; empty if unknown */
 		struct named_pin pin;
 	} cached[NAMES_CACHED];
 	/* A ring buffer of the versions that lookups avoid, because the fetch of one of their

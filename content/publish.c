@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "content/actors.h"
 #include "content/block_cache.h"
 #include "content/blocking_kubo.h"
 #include "content/blocks.h"
@@ -17,7 +18,6 @@
 #include "content/scheduler.h"
 #include "content/threads.h"
 #include "content/upload.h"
-#include "content/writers.h"
 #include "ipfs/sync_failure.h"
 #include "types/name.h"
 #include "util/clock.h"
@@ -256,7 +256,7 @@ static int record_stamp(void *arg, struct stamp stamp, uint64_t last)
 {
 	struct publisher *publisher = arg;
 
-	return writers_record(&publisher->content->writers, stamp, last, &publisher->error);
+	return actors_record(&publisher->content->actors, stamp, last, &publisher->error);
 }
 
 static int has_safe_successor(void *arg, const struct lineage *lineage)
@@ -324,7 +324,7 @@ struct version_io publisher_io(struct publisher *publisher)
 {
 	return (struct version_io){ .arg = publisher,
 				    .error = &publisher->error,
-				    .writers = &publisher->content->writers.own,
+				    .actors = &publisher->content->actors.own,
 				    .unlock = unlock,
 				    .lock = lock,
 				    .get_block = get_block,

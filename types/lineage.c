@@ -37,8 +37,8 @@ int lineage_of_origin(const struct cid *cid, const char *name, size_t n, struct 
 
 	memcpy(text, cid->bytes, cid->len);
 	hash_sha256(hash, text, cid->len + name_folder(name, n, text + cid->len));
-	memcpy(&stamp.writer, hash, sizeof(stamp.writer));
-	stamp.writer = writer_of(WRITER_ORIGIN, le64toh(stamp.writer));
+	memcpy(&stamp.actor, hash, sizeof(stamp.actor));
+	stamp.actor = actor_of(ACTOR_ORIGIN, le64toh(stamp.actor));
 	lineage_deinit(ret);
 	ret->root = entry_born_at(stamp);
 	ret->named = stamp;
@@ -50,34 +50,34 @@ int lineage_of_origin(const struct cid *cid, const char *name, size_t n, struct 
 
 /* ---- questions ---- */
 
-static size_t count_writers(const struct lineage *lineage, enum writer_kind kind)
+static size_t count_actors(const struct lineage *lineage, enum actor_kind kind)
 {
 	size_t n = 0;
 
 	for (size_t i = 0; i < lineage->n_seen; i++)
-		n += writer_kind(lineage->seen[i].last.writer) == kind;
+		n += actor_kind(lineage->seen[i].last.actor) == kind;
 	return n;
 }
 
 bool lineage_is_stamped(const struct lineage *lineage)
 {
-	return count_writers(lineage, WRITER_EDIT) > 0;
+	return count_actors(lineage, ACTOR_EDIT) > 0;
 }
 
 bool lineage_has_origin(const struct lineage *lineage)
 {
-	return count_writers(lineage, WRITER_ORIGIN) > 0;
+	return count_actors(lineage, ACTOR_ORIGIN) > 0;
 }
 
-/* The index of the first writer that is not below @writer. */
-static size_t index_of(const struct lineage *lineage, uint64_t writer)
+/* The index of the first actor that is not below @actor. */
+static size_t index_of(const struct lineage *lineage, uint64_t actor)
 {
 	size_t low = 0, high = lineage->n_seen;
 
 	while (low < high) {
 		const size_t middle = low + (high - low) / 2;
 
-		if (lineage->seen[middle].last.writer < writer)
+		if (lineage->seen[middle].last.actor < actor)
 			low = middle + 1;
 		else
 			high = middle;
@@ -85,17 +85,17 @@ static size_t index_of(const struct lineage *lineage, uint64_t writer)
 	return low;
 }
 
-const struct seen_writer *lineage_find(const struct lineage *lineage, uint64_t writer)
+const struct seen_actor *lineage_find(const struct lineage *lineage, uint64_t actor)
 {
-	const size_t i = index_of(lineage, writer);
+	const size_t i = index_of(lineage, actor);
 
-	return i < lineage->n_seen && lineage->seen[i].last.writer == writer ? &lineage->seen[i]
-									     : NULL;
+	return i < lineage->n_seen && lineage->seen[i].last.actor == actor ? &lineage->seen[i]
+									   : NULL;
 }
 
 bool lineage_has(const struct lineage *lineage, struct stamp stamp)
 {
-	const struct seen_writer *seen = lineage_find(lineage, stamp.writer);
+	const struct seen_actor *seen = lineage_find(lineage, stamp.actor);
 
 	return seen && seen->last.number >= stamp.number;
 }
@@ -112,7 +112,7 @@ struct stamp lineage_stamp(const struct lineage *lineage)
 bool lineage_related(const struct lineage *a, const struct lineage *b)
 {
 	for (size_t i = 0; i < b->n_seen; i++)
-		if (lineage_find(a, b->seen[i].last.writer))
+		if (lineage_find(a, b->seen[i].last.actor))
 			return true;
 	return false;
 }
@@ -121,7 +121,7 @@ bool lineage_covers(const struct lineage *a, const struct lineage *b)
 {
 	assert(!lineage_is_empty(a) && !lineage_is_empty(b));
 	for (size_t i = 0; i < b->n_seen; i++)
-		if (writer_kind(b->seen[i].last.writer) != WRITER_MERGE &&
+		if (actor_kind(b->seen[i].last.actor) != ACTOR_MERGE &&
 		    !lineage_has(a, b->seen[i].last))
 			return false;
 	return true;
@@ -135,14 +135,14 @@ bool lineage_supersedes(const struct lineage *a, const struct lineage *b)
 
 /* ---- making a version ---- */
 
-static const struct seen_writer *find_own(const struct lineage *lineage, enum writer_kind kind,
-					  const struct own_writers *own)
+static const struct seen_actor *find_own(const struct lineage *lineage, enum actor_kind kind,
+					 const struct own_actors *own)
 {
 	for (size_t i = 0; i < lineage->n_seen; i++) {
 		const struct stamp last = lineage->seen[i].last;
 
-		if (writer_kind(last.writer) == kind &&
-		    own->last(own->arg, last.writer) == last.number)
+		if (actor_kind(last.actor) == kind &&
+		    own->last(own->arg, last.actor) == last.number)
 			return &lineage->seen[i];
 	}
 	return NULL;
@@ -158,9 +158,9 @@ int lineage_last_own_edit(const struct lineage *lineage, lineage_recorded_fn rec
 		uint64_t number;
 		int r;
 
-		if (writer_kind(last.writer) != WRITER_EDIT || last.number <= latest)
+		if (actor_kind(last.actor) != ACTOR_EDIT || last.number <= latest)
 			continue;
-		r = recorded(arg, last.writer, &number);
+		r = recorded(arg, last.actor, &number);
 		if (r < 0)
 			return r;
 		/* A number beyond the recorded one comes from another copy of this peer. */
@@ -171,23 +171,23 @@ int lineage_last_own_edit(const struct lineage *lineage, lineage_recorded_fn rec
 	return 0;
 }
 
-int lineage_next_stamp(const struct lineage *base, enum writer_kind kind, int64_t now_s,
-		       const struct own_writers *own, struct stamp *ret)
+int lineage_next_stamp(const struct lineage *base, enum actor_kind kind, int64_t now_s,
+		       const struct own_actors *own, struct stamp *ret)
 {
-	const struct seen_writer *mine = find_own(base, kind, own);
+	const struct seen_actor *mine = find_own(base, kind, own);
 
 	ret->number = lineage_stamp(base).number + 1;
 	if (now_s > (int64_t)ret->number)
 		ret->number = (uint64_t)now_s;
-	ret->writer = mine ? mine->last.writer : writer_of(kind, own->random(own->arg));
-	if (ret->number > STAMP_NUMBER_MAX || (!mine && base->n_seen == STAMP_WRITERS_MAX))
+	ret->actor = mine ? mine->last.actor : actor_of(kind, own->random(own->arg));
+	if (ret->number > STAMP_NUMBER_MAX || (!mine && base->n_seen == STAMP_ACTORS_MAX))
 		return -E2BIG;
 	return 0;
 }
 
 /* A host becomes a part of file names, also on other systems. So only letters, digits, "-", "_" and
  * whole characters beyond ASCII stay. */
-static void set_host(struct seen_writer *seen, const char *host)
+static void set_host(struct seen_actor *seen, const char *host)
 {
 	const size_t n = utf8_cut(host, strlen(host), LINEAGE_HOST_MAX);
 
@@ -203,10 +203,10 @@ static void set_host(struct seen_writer *seen, const char *host)
 
 static void forget_oldest_merger(struct lineage *lineage)
 {
-	struct seen_writer *oldest = NULL, *end = lineage->seen + lineage->n_seen;
+	struct seen_actor *oldest = NULL, *end = lineage->seen + lineage->n_seen;
 
-	for (struct seen_writer *seen = lineage->seen; seen < end; seen++)
-		if (writer_kind(seen->last.writer) == WRITER_MERGE &&
+	for (struct seen_actor *seen = lineage->seen; seen < end; seen++)
+		if (actor_kind(seen->last.actor) == ACTOR_MERGE &&
 		    (!oldest || stamp_compare(seen->last, oldest->last) < 0))
 			oldest = seen;
 	assert(oldest);
@@ -216,14 +216,14 @@ static void forget_oldest_merger(struct lineage *lineage)
 
 int lineage_see(struct lineage *lineage, struct stamp stamp, const char *host)
 {
-	const size_t i = index_of(lineage, stamp.writer);
-	struct seen_writer *seen = lineage->seen;
+	const size_t i = index_of(lineage, stamp.actor);
+	struct seen_actor *seen = lineage->seen;
 
 	assert(stamp.number > 0);
 	if (lineage_has(lineage, stamp))
 		return 0;
-	if (!lineage_find(lineage, stamp.writer)) {
-		if (lineage->n_seen == STAMP_WRITERS_MAX)
+	if (!lineage_find(lineage, stamp.actor)) {
+		if (lineage->n_seen == STAMP_ACTORS_MAX)
 			return -E2BIG;
 		seen = reallocarray(seen, lineage->n_seen + 1, sizeof(*seen));
 		if (!seen)
@@ -233,8 +233,8 @@ int lineage_see(struct lineage *lineage, struct stamp stamp, const char *host)
 	}
 	seen[i].last = stamp;
 	set_host(&seen[i], host);
-	if (writer_kind(stamp.writer) == WRITER_MERGE &&
-	    count_writers(lineage, WRITER_MERGE) > LINEAGE_MERGERS_MAX)
+	if (actor_kind(stamp.actor) == ACTOR_MERGE &&
+	    count_actors(lineage, ACTOR_MERGE) > LINEAGE_MERGERS_MAX)
 		forget_oldest_merger(lineage);
 	return 0;
 }

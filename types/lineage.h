@@ -3,22 +3,22 @@
  * lineage records the history of one version, so that versions from different peers can be merged.
  * The lineage is stored in the metadata of the version's pin, and repeats that pin's CID and name.
  *
- * - A *writer* is a random ID under which one process makes a series of versions (types/stamp.h).
- * - A *stamp* identifies a version. A stamp consists of a writer and an increasing number. Each
+ * - An *actor* is a random ID under which one process makes a series of versions (types/stamp.h).
+ * - A *stamp* identifies a version. A stamp consists of an actor and an increasing number. Each
  *   file and subfolder carries the stamps of the versions that created it and last changed it.
  * - An *edit* is a version with changes by users. A *merge* combines concurrent versions into one.
  * - A folder can begin as a pin without stamps, such as a pin that another program has made. That
  *   pin is the folder's *origin*.
- * - Each writer has one of three kinds. A WRITER_EDIT writer makes edits, and a WRITER_MERGE writer
- *   makes merges. A WRITER_ORIGIN writer belongs to no peer: its ID is computed from an origin's
+ * - Each actor has one of three kinds. An ACTOR_EDIT actor makes edits, and an ACTOR_MERGE actor
+ *   makes merges. An ACTOR_ORIGIN actor belongs to no peer: its ID is computed from an origin's
  *   CID and name, in order to give the origin a stamp.
  * - A version *includes* itself and all versions from which it was made by edits and merges.
- * - The *version vector* lists, for each writer, the latest stamp that the version includes.
+ * - The *version vector* lists, for each actor, the latest stamp that the version includes.
  * - If two versions have conflicting files or subfolders at one path, a merge keeps both. One of
  *   them gets a new name, and is called a *conflict copy*.
  * - A pin is *stamped* if its metadata contains a lineage that includes an edit, and that has the
  *   same CID and name as the pin.
- * - Two versions are *related*, that is, versions of one folder, if some writer occurs in both
+ * - Two versions are *related*, that is, versions of one folder, if some actor occurs in both
  *   version vectors.
  * - Version A *covers* version B if A includes all edits of B.
  *
@@ -37,27 +37,27 @@
 #define LINEAGE_CONFLICTS_MAX 20        /* maximum number of listed conflict copies */
 #define LINEAGE_CONFLICT_BYTES_MAX 8192 /* maximum bytes of all paths of conflict copies */
 /*
- * Maximum number of WRITER_MERGE writers in a version vector. Adding one more evicts the
- * WRITER_MERGE writer with the oldest stamp.
+ * Maximum number of ACTOR_MERGE actors in a version vector. Adding one more evicts the
+ * ACTOR_MERGE actor with the oldest stamp.
  *
  * Eviction loses no changes by users, because the stamps of all edits stay in the vector. It has
- * one side effect. Suppose that version A has evicted a writer, and a file in version B still
- * carries a stamp of that writer. A merge of A and B does not find the stamp in A's vector. So the
+ * one side effect. Suppose that version A has evicted an actor, and a file in version B still
+ * carries a stamp of that actor. A merge of A and B does not find the stamp in A's vector. So the
  * merge treats the file as a change that is new to A, even if A was made from that change.
  */
 #define LINEAGE_MERGERS_MAX 32
 
 /* One entry of a version vector. */
-struct seen_writer {
-	struct stamp last; /* the writer's latest stamp that the version includes */
-	/* The name of the writer's peer, sanitised for use in file names; "" if it is unknown. */
+struct seen_actor {
+	struct stamp last; /* the actor's latest stamp that the version includes */
+	/* The name of the actor's peer, sanitised for use in file names; "" if it is unknown. */
 	char host[LINEAGE_HOST_MAX + 1];
 };
 
 /* A zeroed struct is the empty lineage, for a folder that has no version yet. Any other lineage has
- * at least one writer of the kind WRITER_EDIT or WRITER_ORIGIN. */
+ * at least one actor of the kind ACTOR_EDIT or ACTOR_ORIGIN. */
 struct lineage {
-	struct seen_writer *seen; /* the version vector, sorted by writer ID */
+	struct seen_actor *seen; /* the version vector, sorted by actor ID */
 	size_t n_seen;
 	/* The stamps of the versions that created the top-level folder and last changed it. */
 	struct entry_stamps root;
@@ -98,18 +98,18 @@ static inline bool lineage_is_empty(const struct lineage *lineage)
 }
 
 /*
- * Returns whether the lineage includes an edit, that is, a stamp of a WRITER_EDIT writer. The
+ * Returns whether the lineage includes an edit, that is, a stamp of an ACTOR_EDIT actor. The
  * result is true for the lineage of a stamped pin. It is false for the empty lineage, and for a
  * lineage that lineage_of_origin has derived.
  */
 bool lineage_is_stamped(const struct lineage *lineage);
 
 /* Returns whether the folder began as a pin without stamps, such as one that another program has
- * made. The version vector then has a writer of the kind WRITER_ORIGIN. */
+ * made. The version vector then has an actor of the kind ACTOR_ORIGIN. */
 bool lineage_has_origin(const struct lineage *lineage);
 
-/* Returns the entry of @writer in the version vector, or NULL if there is none. */
-const struct seen_writer *lineage_find(const struct lineage *lineage, uint64_t writer);
+/* Returns the entry of @actor in the version vector, or NULL if there is none. */
+const struct seen_actor *lineage_find(const struct lineage *lineage, uint64_t actor);
 
 /* Returns whether the lineage includes the version that @stamp identifies. */
 bool lineage_has(const struct lineage *lineage, struct stamp stamp);
@@ -117,10 +117,10 @@ bool lineage_has(const struct lineage *lineage, struct stamp stamp);
 /* Returns the stamp of the version itself, which is the latest stamp in its version vector. */
 struct stamp lineage_stamp(const struct lineage *lineage);
 
-/* Returns whether @a and @b share a writer, which makes them versions of the same folder. */
+/* Returns whether @a and @b share an actor, which makes them versions of the same folder. */
 bool lineage_related(const struct lineage *a, const struct lineage *b);
 
-/* Returns whether @a includes all edits of @b. Ignores the WRITER_MERGE stamps of @b, because a
+/* Returns whether @a includes all edits of @b. Ignores the ACTOR_MERGE stamps of @b, because a
  * merge only combines edits that have their own stamps. Neither lineage may be empty. */
 bool lineage_covers(const struct lineage *a, const struct lineage *b);
 
@@ -130,58 +130,58 @@ bool lineage_supersedes(const struct lineage *a, const struct lineage *b);
 
 /* ---- making a version ---- */
 
-/* Gives access to the writer IDs that this process has begun. Those of earlier processes must not
+/* Gives access to the actor IDs that this process has begun. Those of earlier processes must not
  * be among them: the data of a peer can be restored or cloned, and another copy of the peer may
  * have continued them. */
-struct own_writers {
-	/* Returns the last stamp number that this process has used with @writer, or 0 if it has
+struct own_actors {
+	/* Returns the last stamp number that this process has used with @actor, or 0 if it has
 	 * used none. */
-	uint64_t (*last)(void *arg, uint64_t writer);
-	uint64_t (*random)(void *arg); /* returns 64 random bits for a new writer ID */
+	uint64_t (*last)(void *arg, uint64_t actor);
+	uint64_t (*random)(void *arg); /* returns 64 random bits for a new actor ID */
 	void *arg;                     /* passed to both callbacks */
 	const char *host;              /* the name of this peer */
 };
 
 /*
  * Chooses the stamp for a new version that is made from @base.
- * - Writer: each version of a writer must include all earlier versions of that writer. So the
- *   function reuses a writer of @own with this @kind only if @base includes that writer's
- *   latest version. If there is no such writer, the function creates a new writer ID.
+ * - Actor: each version of an actor must include all earlier versions of that actor. So the
+ *   function reuses an actor of @own with this @kind only if @base includes that actor's
+ *   latest version. If there is no such actor, the function creates a new actor ID.
  * - Number: the highest stamp number in @base plus 1, or the Unix time @now_s, whichever is higher.
  *
  * Before pinning the version, the caller must record the stamp, so that @own->last returns its
  * number.
  *
- * Returns 0, or -E2BIG if the folder would have more than STAMP_WRITERS_MAX writers, or the number
+ * Returns 0, or -E2BIG if the folder would have more than STAMP_ACTORS_MAX actors, or the number
  * would exceed STAMP_NUMBER_MAX.
  */
-int lineage_next_stamp(const struct lineage *base, enum writer_kind kind, int64_t now_s,
-		       const struct own_writers *own, struct stamp *ret);
+int lineage_next_stamp(const struct lineage *base, enum actor_kind kind, int64_t now_s,
+		       const struct own_actors *own, struct stamp *ret);
 
-/* Sets @ret to the last number that this peer has recorded for @writer, in any process, or to 0 if
- * the writer belongs to another peer. Returns 0 or -errno. */
-typedef int (*lineage_recorded_fn)(void *arg, uint64_t writer, uint64_t *ret);
+/* Sets @ret to the last number that this peer has recorded for @actor, in any process, or to 0 if
+ * the actor belongs to another peer. Returns 0 or -errno. */
+typedef int (*lineage_recorded_fn)(void *arg, uint64_t actor, uint64_t *ret);
 
 /*
  * Sets @ret to the number of this peer's latest edit that @lineage includes, or to 0 if it includes
  * none. Returns 0, or the first error of @recorded.
  *
  * When a folder has concurrent versions, files/ shows the one with the highest result, so that
- * users see their own changes. The other versions often include earlier writers of this peer.
+ * users see their own changes. The other versions often include earlier actors of this peer.
  */
 int lineage_last_own_edit(const struct lineage *lineage, lineage_recorded_fn recorded, void *arg,
 			  uint64_t *ret);
 
-/* Adds @stamp to the version vector. @host is the name of the writer's peer. It may be any text,
+/* Adds @stamp to the version vector. @host is the name of the actor's peer. It may be any text,
  * because this function shortens it and sanitises it for file names. Returns 0, -ENOMEM, or -E2BIG
- * if there are too many writers. */
+ * if there are too many actors. */
 int lineage_see(struct lineage *lineage, struct stamp stamp, const char *host);
 
 /*
  * Merges the version vector and the list of conflict copies of @other into @lineage. The more
  * recent folder name wins: if @other->named is a later stamp than @lineage->named, the function
  * also copies the fields "name" and "named" from @other. Returns 0, -ENOMEM, or -E2BIG if there are
- * too many writers.
+ * too many actors.
  */
 int lineage_join(struct lineage *lineage, const struct lineage *other);
 

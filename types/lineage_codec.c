@@ -23,7 +23,7 @@ enum {
 
 enum {
 	STAMP_NUMBER = 1,
-	STAMP_WRITER,
+	STAMP_ACTOR,
 	STAMP_HOST,
 	STAMP_FIELDS,
 };
@@ -38,7 +38,7 @@ static void put_stamp(struct pb_writer *writer, unsigned field, struct stamp sta
 	if (stamp.number == 0)
 		return;
 	pb_put_uint(writer, STAMP_NUMBER, stamp.number);
-	pb_put_uint(writer, STAMP_WRITER, stamp.writer);
+	pb_put_uint(writer, STAMP_ACTOR, stamp.actor);
 	if (*host)
 		pb_put_bytes(writer, STAMP_HOST, host, strlen(host));
 	pb_embed(writer, field, from);
@@ -100,36 +100,36 @@ static bool get_text(const struct pb_field *field, size_t max, char *ret)
 	return true;
 }
 
-static bool get_writer(const struct pb_field *field, struct seen_writer *ret)
+static bool get_actor(const struct pb_field *field, struct seen_actor *ret)
 {
 	struct pb_field fields[STAMP_FIELDS] = { 0 };
 
 	if (pb_last(field->p, field->n, fields, STAMP_FIELDS) < 0)
 		return false;
-	ret->last = (struct stamp){ fields[STAMP_NUMBER].value, fields[STAMP_WRITER].value };
+	ret->last = (struct stamp){ fields[STAMP_NUMBER].value, fields[STAMP_ACTOR].value };
 	return ret->last.number > 0 && ret->last.number <= STAMP_NUMBER_MAX &&
-	       writer_kind(ret->last.writer) <= WRITER_ORIGIN &&
+	       actor_kind(ret->last.actor) <= ACTOR_ORIGIN &&
 	       get_text(&fields[STAMP_HOST], LINEAGE_HOST_MAX, ret->host);
 }
 
 static bool get_stamp(const struct pb_field *field, struct stamp *ret)
 {
-	struct seen_writer writer;
+	struct seen_actor actor;
 
-	if (!get_writer(field, &writer))
+	if (!get_actor(field, &actor))
 		return false;
-	*ret = writer.last;
+	*ret = actor.last;
 	return true;
 }
 
 static int get_repeated(const struct pb_field *field, struct lineage *ret)
 {
 	char path[LINEAGE_CONFLICT_BYTES_MAX + 1];
-	struct seen_writer writer;
+	struct seen_actor actor;
 
 	if (field->number == FIELD_SEEN)
-		return get_writer(field, &writer) ? lineage_see(ret, writer.last, writer.host)
-						  : -EBADMSG;
+		return get_actor(field, &actor) ? lineage_see(ret, actor.last, actor.host)
+						: -EBADMSG;
 	if (field->number == FIELD_CONFLICT)
 		return get_text(field, LINEAGE_CONFLICT_BYTES_MAX, path)
 			   ? lineage_add_conflict(ret, path)

@@ -184,15 +184,15 @@ static int set_list(const struct mp_field *field, void *ret, const void *list, s
 
 /* ---- writing ---- */
 
-struct writer {
+struct encoder {
 	struct buf *out;
 	int error; /* the first error, after which nothing is written */
 };
 
-static void put(struct writer *writer, const void *data, size_t n)
+static void put(struct encoder *encoder, const void *data, size_t n)
 {
-	if (writer->error == 0)
-		writer->error = buf_append(writer->out, data, n);
+	if (encoder->error == 0)
+		encoder->error = buf_append(encoder->out, data, n);
 }
 
 /* Stores @value in @n big-endian bytes. */
@@ -203,59 +203,59 @@ static void store(uint8_t *data, size_t n, uint64_t value)
 }
 
 /* Writes the first byte of an object, followed by @value in @width bytes. */
-static void put_head(struct writer *writer, int first, size_t width, uint64_t value)
+static void put_head(struct encoder *encoder, int first, size_t width, uint64_t value)
 {
 	uint8_t bytes[9] = { (uint8_t)first };
 
 	store(bytes + 1, width, value);
-	put(writer, bytes, 1 + width);
+	put(encoder, bytes, 1 + width);
 }
 
 /* Signed numbers have formats of their own, even if they are positive. */
-static void put_number(struct writer *writer, uint64_t value, bool is_signed)
+static void put_number(struct encoder *encoder, uint64_t value, bool is_signed)
 {
 	const bool negative = is_signed && value >> 63;
 	int first = is_signed ? INT_8 : UINT_8;
 	unsigned width = 1;
 
 	if (negative ? value >= (uint64_t)-32 : value <= INT8_MAX) {
-		put_head(writer, (int)value, 0, 0);
+		put_head(encoder, (int)value, 0, 0);
 		return;
 	}
 	for (; width < 8 && (negative ? ~value : value) >> (8 * width - is_signed) != 0; width *= 2)
 		first++;
-	put_head(writer, first, width, value);
+	put_head(encoder, first, width, value);
 }
 
 /* Writes a header with the length of data or the number of entries. */
-static void put_size(struct writer *writer, int fix, size_t fix_max, int first16, size_t n)
+static void put_size(struct encoder *encoder, int fix, size_t fix_max, int first16, size_t n)
 {
 	if (n <= fix_max)
-		put_head(writer, fix + (int)n, 0, 0);
+		put_head(encoder, fix + (int)n, 0, 0);
 	else if (n <= UINT16_MAX)
-		put_head(writer, first16, 2, n);
+		put_head(encoder, first16, 2, n);
 	else if (n <= UINT32_MAX)
-		put_head(writer, first16 + 1, 4, n);
+		put_head(encoder, first16 + 1, 4, n);
 	else
-		writer->error = writer->error < 0 ? writer->error : -EFBIG;
+		encoder->error = encoder->error < 0 ? encoder->error : -EFBIG;
 }
 
-static void put_raw(struct writer *writer, const void *data, size_t n)
+static void put_raw(struct encoder *encoder, const void *data, size_t n)
 {
-	put_size(writer, FIXRAW, 31, RAW_16, n);
-	put(writer, data, n);
+	put_size(encoder, FIXRAW, 31, RAW_16, n);
+	put(encoder, data, n);
 }
 
-static void put_identifier(struct writer *writer, const void *data, size_t n)
+static void put_identifier(struct encoder *encoder, const void *data, size_t n)
 {
 	if (n > 0)
-		put_raw(writer, data, n);
+		put_raw(encoder, data, n);
 	else
-		put_head(writer, MSGPACK_NIL, 0, 0);
+		put_head(encoder, MSGPACK_NIL, 0, 0);
 }
 
 /* Writes @time in the shortest of the three timestamp formats. */
-static void put_time(struct writer *writer, const struct rpc_time *time)
+static void put_time(struct encoder *encoder, const struct rpc_time *time)
 {
 	const uint64_t seconds = (uint64_t)time->s;
 	uint8_t bytes[12];
@@ -271,39 +271,39 @@ static void put_time(struct writer *writer, const struct rpc_time *time)
 	} else {
 		store(bytes, 4, seconds);
 	}
-	put_identifier(writer, bytes, time->set ? n : 0);
+	put_identifier(encoder, bytes, time->set ? n : 0);
 }
 
-static void put_value(struct writer *writer, const struct mp_field *field, const void *from);
+static void put_value(struct encoder *encoder, const struct mp_field *field, const void *from);
 
-static void put_entries(struct writer *writer, const struct mp_field *field, const char *list,
+static void put_entries(struct encoder *encoder, const struct mp_field *field, const char *list,
 			size_t n)
 {
 	const struct entry entry = entry_of(field);
 
 	if (field->kind == MP_PAIRS)
-		put_size(writer, FIXMAP, 15, MAP_16, n);
+		put_size(encoder, FIXMAP, 15, MAP_16, n);
 	else
-		put_size(writer, FIXARRAY, 15, ARRAY_16, n);
+		put_size(encoder, FIXARRAY, 15, ARRAY_16, n);
 	for (size_t i = 0; i < n; i++)
 		for (unsigned k = 0; k < entry.n; k++)
-			put_value(writer, &entry.values[k], list + i * entry.size);
+			put_value(encoder, &entry.values[k], list + i * entry.size);
 }
 
-static void put_list(struct writer *writer, const struct mp_field *field, const void *from)
+static void put_list(struct encoder *encoder, const struct mp_field *field, const void *from)
 {
 	size_t n;
 	const void *list = list_of(field, from, &n);
 
 	if (!list) {
-		put_head(writer, MSGPACK_NIL, 0, 0);
+		put_head(encoder, MSGPACK_NIL, 0, 0);
 	} else if (field->kind == MP_BYTES || field->kind == MP_TEXT) {
-		put_raw(writer, list, n);
+		put_raw(encoder, list, n);
 	} else if (field->kind == MP_ENCODED) {
-		put_size(writer, FIXARRAY, 15, ARRAY_16, n);
-		put(writer, ((const struct buf *)list)->data, ((const struct buf *)list)->len);
+		put_size(encoder, FIXARRAY, 15, ARRAY_16, n);
+		put(encoder, ((const struct buf *)list)->data, ((const struct buf *)list)->len);
 	} else {
-		put_entries(writer, field, list, n);
+		put_entries(encoder, field, list, n);
 	}
 }
 
@@ -314,97 +314,97 @@ static bool is_zero(const struct mp_field *field, const uint8_t *data, size_t n)
 			  (field->kind == MP_STRUCT && data[0] == FIXMAP));
 }
 
-static void put_fields(struct writer *writer, const struct mp_field *field, const void *from)
+static void put_fields(struct encoder *encoder, const struct mp_field *field, const void *from)
 {
-	const size_t head = writer->out->len;
+	const size_t head = encoder->out->len;
 	uint8_t n = 0;
 
-	put_head(writer, FIXMAP, 0, 0);
+	put_head(encoder, FIXMAP, 0, 0);
 	for (; field->name; field++) {
-		const size_t before = writer->out->len, value = before + 1 + strlen(field->name);
+		const size_t before = encoder->out->len, value = before + 1 + strlen(field->name);
 
-		put_raw(writer, field->name, strlen(field->name));
-		put_value(writer, field, from);
-		if (writer->error < 0)
+		put_raw(encoder, field->name, strlen(field->name));
+		put_value(encoder, field, from);
+		if (encoder->error < 0)
 			return;
 		if (!field->always &&
-		    is_zero(field, writer->out->data + value, writer->out->len - value))
-			writer->out->len = before;
+		    is_zero(field, encoder->out->data + value, encoder->out->len - value))
+			encoder->out->len = before;
 		else
 			n++;
 	}
-	if (writer->error == 0)
-		writer->out->data[head] |= n;
+	if (encoder->error == 0)
+		encoder->out->data[head] |= n;
 }
 
-static void put_value(struct writer *writer, const struct mp_field *field, const void *from)
+static void put_value(struct encoder *encoder, const struct mp_field *field, const void *from)
 {
 	const void *value = (const char *)from + field->at;
 
 	switch (field->kind) {
 	case MP_IGNORED:
-		put_head(writer, MSGPACK_NIL, 0, 0);
+		put_head(encoder, MSGPACK_NIL, 0, 0);
 		break;
 	case MP_INT:
-		put_number(writer, *(const int64_t *)value, true);
+		put_number(encoder, *(const int64_t *)value, true);
 		break;
 	case MP_INT32:
-		put_number(writer, *(const int32_t *)value, true);
+		put_number(encoder, *(const int32_t *)value, true);
 		break;
 	case MP_UINT:
-		put_number(writer, *(const uint64_t *)value, false);
+		put_number(encoder, *(const uint64_t *)value, false);
 		break;
 	case MP_UINT32:
-		put_number(writer, *(const uint32_t *)value, true);
+		put_number(encoder, *(const uint32_t *)value, true);
 		break;
 	case MP_BOOL:
-		put_head(writer, *(const bool *)value ? TRUE : FALSE, 0, 0);
+		put_head(encoder, *(const bool *)value ? TRUE : FALSE, 0, 0);
 		break;
 	case MP_STATUS:
-		put_number(writer, status_bit(*(const enum status *)value), true);
+		put_number(encoder, status_bit(*(const enum status *)value), true);
 		break;
 	case MP_PIN_TYPE:
-		put_number(writer, UINT64_C(1) << *(const enum pin_type *)value, false);
+		put_number(encoder, UINT64_C(1) << *(const enum pin_type *)value, false);
 		break;
 	case MP_TIME:
-		put_time(writer, value);
+		put_time(encoder, value);
 		break;
 	case MP_SECONDS:
-		put_time(writer, &(struct rpc_time){ *(const int64_t *)value != 0,
-						     *(const int64_t *)value, 0 });
+		put_time(encoder, &(struct rpc_time){ *(const int64_t *)value != 0,
+						      *(const int64_t *)value, 0 });
 		break;
 	case MP_CID:
-		put_identifier(writer, ((const struct cid *)value)->bytes,
+		put_identifier(encoder, ((const struct cid *)value)->bytes,
 			       ((const struct cid *)value)->len);
 		break;
 	case MP_PEER:
-		put_identifier(writer, ((const struct peerid *)value)->bytes,
+		put_identifier(encoder, ((const struct peerid *)value)->bytes,
 			       ((const struct peerid *)value)->len);
 		break;
 	case MP_ADDRESS:
-		put_identifier(writer, ((const struct multiaddr *)value)->bytes,
+		put_identifier(encoder, ((const struct multiaddr *)value)->bytes,
 			       ((const struct multiaddr *)value)->len);
 		break;
 	case MP_STRING:
-		put_raw(writer, value, strlen(value));
+		put_raw(encoder, value, strlen(value));
 		break;
 	case MP_STRUCT:
-		put_fields(writer, field->fields, value);
+		put_fields(encoder, field->fields, value);
 		break;
 	default:
-		put_list(writer, field, from);
+		put_list(encoder, field, from);
 	}
 }
 
 int mp_write(const struct mp_field *field, const void *from, struct buf *out)
 {
 	const size_t before = out->len;
-	struct writer writer = { .out = out };
+	struct encoder encoder = { .out = out };
 
-	put_value(&writer, field, from);
-	if (writer.error < 0)
+	put_value(&encoder, field, from);
+	if (encoder.error < 0)
 		out->len = before;
-	return writer.error;
+	return encoder.error;
 }
 
 /* ---- reading ---- */

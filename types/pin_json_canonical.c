@@ -1,6 +1,6 @@
 /*
  * Fast decoder for lines exactly as pin_json_line writes them. Checks that every token has the form
- * that the writer would choose for its value: so each accepted line would be written back as the
+ * that the encoder would choose for its value: so each accepted line would be written back as the
  * same bytes, and the general decoder gives the same result.
  */
 #include <string.h>
@@ -56,8 +56,8 @@ static bool take_int32(struct cursor *cursor, int32_t *ret)
 	return true;
 }
 
-/* Returns the length of the text at the cursor that the writer would copy without escapes. The
- * writer escapes U+2028 and U+2029. */
+/* Returns the length of the text at the cursor that the encoder would copy without escapes. The
+ * encoder escapes U+2028 and U+2029. */
 static size_t copied_len(const struct cursor *cursor)
 {
 	const uint8_t *at = (const uint8_t *)cursor->p, *end = (const uint8_t *)cursor->end;
@@ -144,7 +144,7 @@ static bool take_time(struct cursor *cursor, int64_t *ret)
 	    rfc3339_parse(text, RFC3339_LEN, ret) < 0)
 		return false;
 	cursor->p += RFC3339_LEN + 2;
-	/* The epoch means "not set", which the writer shows as the year 1. */
+	/* The epoch means "not set", which the encoder shows as the year 1. */
 	return *ret != PIN_TIME_UNSET;
 }
 

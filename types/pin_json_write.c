@@ -1,5 +1,5 @@
 /* Encodes pins as JSON. Single writes need no bounds check: before each value of variable length,
- * the writer reserves room for that value and for all fixed parts. */
+ * the encoder reserves room for that value and for all fixed parts. */
 #include "types/pin_json.h"
 
 #include <assert.h>
@@ -20,7 +20,7 @@
 #define FIXED_MAX (PIN_FIELDS_MAX * (PIN_FIELD_KEY_MAX + RFC3339_LEN + 4))
 #define PEER_MAX (PEERID_TEXT_MAX + 3) /* text, quotes and comma */
 
-struct writer {
+struct encoder {
 	struct buf *out;
 	struct peer_texts *texts;
 	int error;
@@ -41,36 +41,36 @@ static char *put_name(char *to, const char *name)
 }
 
 /* Reserves @n bytes besides the fixed parts. Returns the write position, or NULL on failure. */
-static char *make_room(struct writer *writer, char *to, size_t n)
+static char *make_room(struct encoder *encoder, char *to, size_t n)
 {
-	writer->out->len = (size_t)(to - (char *)writer->out->data);
-	if (writer->out->cap - writer->out->len >= FIXED_MAX + n)
+	encoder->out->len = (size_t)(to - (char *)encoder->out->data);
+	if (encoder->out->cap - encoder->out->len >= FIXED_MAX + n)
 		return to;
-	writer->error = buf_reserve(writer->out, FIXED_MAX + n);
-	return writer->error < 0 ? NULL : (char *)writer->out->data + writer->out->len;
+	encoder->error = buf_reserve(encoder->out, FIXED_MAX + n);
+	return encoder->error < 0 ? NULL : (char *)encoder->out->data + encoder->out->len;
 }
 
 /* Resumes writing after an append to the buffer, whose result was @error. Returns the write
  * position, or NULL on failure. */
-static char *go_on(struct writer *writer, int error)
+static char *go_on(struct encoder *encoder, int error)
 {
-	writer->error = error;
+	encoder->error = error;
 	return error < 0 ? NULL
-			 : make_room(writer, (char *)writer->out->data + writer->out->len, 0);
+			 : make_room(encoder, (char *)encoder->out->data + encoder->out->len, 0);
 }
 
-static char *put_time(struct writer *writer, char *to, int64_t seconds)
+static char *put_time(struct encoder *encoder, char *to, int64_t seconds)
 {
 	if (seconds == PIN_TIME_UNSET)
 		return PUT(to, TIME_UNSET_TEXT);
 	*to++ = '"';
-	writer->error = rfc3339_format(seconds, to);
-	return writer->error < 0 ? NULL : PUT(to + RFC3339_LEN, "\"");
+	encoder->error = rfc3339_format(seconds, to);
+	return encoder->error < 0 ? NULL : PUT(to + RFC3339_LEN, "\"");
 }
 
-static char *put_cid(struct writer *writer, char *to, const struct cid *cid)
+static char *put_cid(struct encoder *encoder, char *to, const struct cid *cid)
 {
-	to = make_room(writer, to, CID_TEXT_MAX);
+	to = make_room(encoder, to, CID_TEXT_MAX);
 	if (!to)
 		return NULL;
 	*to++ = '"';
@@ -78,15 +78,15 @@ static char *put_cid(struct writer *writer, char *to, const struct cid *cid)
 	return PUT(to, "\"");
 }
 
-static char *put_peers(struct writer *writer, char *to, const struct peerid *peers, size_t n)
+static char *put_peers(struct encoder *encoder, char *to, const struct peerid *peers, size_t n)
 {
-	to = n ? make_room(writer, to, n * PEER_MAX) : PUT(to, "[");
+	to = n ? make_room(encoder, to, n * PEER_MAX) : PUT(to, "[");
 	for (size_t i = 0; to && i < n; i++) {
 		*to++ = i ? ',' : '[';
 		*to++ = '"';
-		if (writer->texts) {
+		if (encoder->texts) {
 			size_t len;
-			const char *text = peer_texts_get(writer->texts, &peers[i], &len);
+			const char *text = peer_texts_get(encoder->texts, &peers[i], &len);
 
 			to = pin_json_write_put(to, text, len);
 		} else {
@@ -97,11 +97,11 @@ static char *put_peers(struct writer *writer, char *to, const struct peerid *pee
 	return to ? PUT(to, "]") : NULL;
 }
 
-static char *put_metadata(struct writer *writer, char *to, const struct pin_meta *metadata,
+static char *put_metadata(struct encoder *encoder, char *to, const struct pin_meta *metadata,
 			  size_t n)
 {
 	for (size_t i = 0; to && i < n; i++) {
-		to = make_room(writer, to,
+		to = make_room(encoder, to,
 			       JSON_STRING_MAX(metadata[i].key.n) +
 				   JSON_STRING_MAX(metadata[i].value.n));
 		if (!to)
@@ -115,7 +115,7 @@ static char *put_metadata(struct writer *writer, char *to, const struct pin_meta
 }
 
 /* Writes the value of @field. Returns the end of the text, or NULL on failure. */
-static PIN_INLINE char *put_value(struct writer *writer, char *to, const struct pin *pin,
+static PIN_INLINE char *put_value(struct encoder *encoder, char *to, const struct pin *pin,
 				  const struct pin_field *field)
 {
 	const void *at = (const char *)pin + field->value.at;
@@ -129,46 +129,46 @@ static PIN_INLINE char *put_value(struct writer *writer, char *to, const struct 
 	case MP_UINT:
 		return json_put_uint(to, n);
 	case MP_SECONDS:
-		return put_time(writer, to, (int64_t)n);
+		return put_time(encoder, to, (int64_t)n);
 	case MP_PIN_TYPE:
 		return put_name(to, pin_type_name(pin->type));
 	case MP_CID:
-		return n ? put_cid(writer, to, at) : PUT(to, "null");
+		return n ? put_cid(encoder, to, at) : PUT(to, "null");
 	case MP_TEXT:
-		to = make_room(writer, to, JSON_STRING_MAX(n));
+		to = make_room(encoder, to, JSON_STRING_MAX(n));
 		return to ? json_put_string(to, pin_list(pin, field), n) : NULL;
 	case MP_PEERS:
-		return field->number ? put_peers(writer, to, pin_list(pin, field), n)
+		return field->number ? put_peers(encoder, to, pin_list(pin, field), n)
 				     : PUT(to, "null");
 	case MP_ADDRESSES: /* appended to the buffer, because their texts can have any length */
 		if (n == 0)
 			return PUT(to, "[]");
-		writer->out->len = (size_t)(to - (char *)writer->out->data);
-		return go_on(writer,
-			     global_pin_json_addresses(pin_list(pin, field), n, writer->out));
+		encoder->out->len = (size_t)(to - (char *)encoder->out->data);
+		return go_on(encoder,
+			     global_pin_json_addresses(pin_list(pin, field), n, encoder->out));
 	default:
-		return n ? put_metadata(writer, to, pin_list(pin, field), n) : PUT(to, "null");
+		return n ? put_metadata(encoder, to, pin_list(pin, field), n) : PUT(to, "null");
 	}
 }
 
 int pin_json_line_with(const struct pin *pin, struct peer_texts *texts, struct buf *out)
 {
-	struct writer writer = { .out = out, .texts = texts };
+	struct encoder encoder = { .out = out, .texts = texts };
 	const size_t start = out->len;
-	char *to = go_on(&writer, 0);
+	char *to = go_on(&encoder, 0);
 
 #pragma GCC unroll 32
 	for (const struct pin_field *field = pin_fields; field < pin_fields_end; field++)
 		if (to && pin_has_key(pin, field)) {
 			memcpy(to, field->key, field->key_len);
-			to = put_value(&writer, to + field->key_len, pin, field);
+			to = put_value(&encoder, to + field->key_len, pin, field);
 		}
 	if (to) {
 		*to++ = '}';
 		out->data[start] = '{'; /* in place of the comma */
 	}
 	out->len = to ? (size_t)(to - (char *)out->data) : start;
-	return writer.error;
+	return encoder.error;
 }
 
 int pin_json_line(const struct pin *pin, struct buf *out)

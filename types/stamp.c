@@ -5,7 +5,7 @@
 
 #include "util/varint.h"
 
-#define WRITER_BYTES 8
+#define ACTOR_BYTES 8
 
 enum {
 	HAS_CHANGED = 1 << 0, /* otherwise it is equal to born */
@@ -24,8 +24,8 @@ bool entry_stamps_equal(const struct entry_stamps *a, const struct entry_stamps 
 
 /* After an error, further calls do nothing. */
 struct encoder {
-	uint64_t writers[STAMP_WRITERS_MAX]; /* little-endian */
-	size_t n_writers;
+	uint64_t actors[STAMP_ACTORS_MAX]; /* little-endian */
+	size_t n_actors;
 	struct buf body;
 	int status;
 };
@@ -45,12 +45,12 @@ static void put_stamp(struct encoder *encoder, struct stamp stamp)
 	put_number(encoder, &encoder->body, stamp.number);
 	if (stamp.number == 0)
 		return;
-	while (index < encoder->n_writers && encoder->writers[index] != htole64(stamp.writer))
+	while (index < encoder->n_actors && encoder->actors[index] != htole64(stamp.actor))
 		index++;
-	if (index == STAMP_WRITERS_MAX)
+	if (index == STAMP_ACTORS_MAX)
 		encoder->status = -E2BIG;
-	else if (index == encoder->n_writers)
-		encoder->writers[encoder->n_writers++] = htole64(stamp.writer);
+	else if (index == encoder->n_actors)
+		encoder->actors[encoder->n_actors++] = htole64(stamp.actor);
 	put_number(encoder, &encoder->body, index);
 }
 
@@ -71,7 +71,7 @@ static void put_entry(struct encoder *encoder, const struct entry_stamps *entry)
 int block_stamps_encode(const struct block_stamps *block, const struct entry_stamps *const *links,
 			size_t n, struct buf *out)
 {
-	struct encoder encoder = { .n_writers = 0 };
+	struct encoder encoder = { .n_actors = 0 };
 	size_t next = 0;
 
 	put_stamp(&encoder, block->born);
@@ -83,9 +83,9 @@ int block_stamps_encode(const struct block_stamps *block, const struct entry_sta
 		put_entry(&encoder, links[i]);
 		next = i + 1;
 	}
-	put_number(&encoder, out, encoder.n_writers);
+	put_number(&encoder, out, encoder.n_actors);
 	if (encoder.status == 0)
-		encoder.status = buf_append(out, encoder.writers, encoder.n_writers * WRITER_BYTES);
+		encoder.status = buf_append(out, encoder.actors, encoder.n_actors * ACTOR_BYTES);
 	if (encoder.status == 0)
 		encoder.status = buf_append(out, encoder.body.data, encoder.body.len);
 	buf_deinit(&encoder.body);
@@ -108,15 +108,15 @@ static bool get_stamp(struct stamps_reader *reader, bool is_required, struct sta
 {
 	uint64_t index;
 
-	ret->writer = 0;
+	ret->actor = 0;
 	if (!get_number(reader, STAMP_NUMBER_MAX, &ret->number))
 		return false;
 	if (ret->number == 0)
 		return !is_required;
-	if (!get_number(reader, STAMP_WRITERS_MAX, &index) || index >= reader->n_writers)
+	if (!get_number(reader, STAMP_ACTORS_MAX, &index) || index >= reader->n_actors)
 		return false;
-	memcpy(&ret->writer, reader->writers + index * WRITER_BYTES, WRITER_BYTES);
-	ret->writer = le64toh(ret->writer);
+	memcpy(&ret->actor, reader->actors + index * ACTOR_BYTES, ACTOR_BYTES);
+	ret->actor = le64toh(ret->actor);
 	return true;
 }
 
@@ -143,14 +143,14 @@ static bool get_entry(struct stamps_reader *reader, struct entry_stamps *ret)
 
 static bool get_head(struct stamps_reader *reader)
 {
-	uint64_t n_writers;
+	uint64_t n_actors;
 
-	if (!get_number(reader, STAMP_WRITERS_MAX, &n_writers) ||
-	    n_writers * WRITER_BYTES > (size_t)(reader->end - reader->p))
+	if (!get_number(reader, STAMP_ACTORS_MAX, &n_actors) ||
+	    n_actors * ACTOR_BYTES > (size_t)(reader->end - reader->p))
 		return false;
-	reader->n_writers = (size_t)n_writers;
-	reader->writers = reader->p;
-	reader->p += n_writers * WRITER_BYTES;
+	reader->n_actors = (size_t)n_actors;
+	reader->actors = reader->p;
+	reader->p += n_actors * ACTOR_BYTES;
 	return get_stamp(reader, true, &reader->block.born) &&
 	       get_stamp(reader, false, &reader->block.rest) && get_skip(reader);
 }

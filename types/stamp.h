@@ -5,8 +5,8 @@
  * subfolder or symbolic link).
  *
  * A *stamp* identifies a version. It has two parts:
- * - The *writer* is a random 64-bit ID of the version's author. A peer normally uses the same
- *   writer for successive versions that it makes of one folder.
+ * - The *actor* is a random 64-bit ID. A peer normally uses the same actor for successive
+ *   versions that it makes of one folder.
  * - The *number* is a logical time, as in a Lamport clock.
  *
  * The stamps of an entry are stored in the block of its parent folder. Pure functions.
@@ -22,28 +22,28 @@
 #include "util/buf.h"
 
 #define STAMP_NUMBER_MAX ((uint64_t)1 << 56)
-/* Maximum number of writers in the history of a top-level folder, or in one block's stamps. */
-#define STAMP_WRITERS_MAX 500
+/* Maximum number of actors in the history of a top-level folder, or in one block's stamps. */
+#define STAMP_ACTORS_MAX 500
 
-/* What kind of versions a writer makes. The kind is stored in the two lowest bits of its ID. */
-enum writer_kind {
-	WRITER_EDIT,  /* versions with the changes that users have made on one peer */
-	WRITER_MERGE, /* versions that a peer makes by merging other versions */
+/* What kind of versions an actor makes. The kind is stored in the two lowest bits of its ID. */
+enum actor_kind {
+	ACTOR_EDIT,  /* versions with the changes that users have made on one peer */
+	ACTOR_MERGE, /* versions that a peer makes by merging other versions */
 	/*
-	 * A folder can begin as a pin without stamps, such as a pin made by another program. A
-	 * writer of this kind stands for that initial content, and belongs to no peer.
+	 * A folder can begin as a pin without stamps, such as a pin made by another program. An
+	 * actor of this kind stands for that initial content, and belongs to no peer.
 	 */
-	WRITER_ORIGIN,
+	ACTOR_ORIGIN,
 };
 
-/* Returns the kind that is encoded in a writer ID. */
-static inline enum writer_kind writer_kind(uint64_t writer)
+/* Returns the kind that is encoded in an actor ID. */
+static inline enum actor_kind actor_kind(uint64_t actor)
 {
-	return (enum writer_kind)(writer & 3);
+	return (enum actor_kind)(actor & 3);
 }
 
-/* Builds a writer ID of this @kind from 64 random bits. */
-static inline uint64_t writer_of(enum writer_kind kind, uint64_t random_bits)
+/* Builds an actor ID of this @kind from 64 random bits. */
+static inline uint64_t actor_of(enum actor_kind kind, uint64_t random_bits)
 {
 	return (random_bits & ~(uint64_t)3) | kind;
 }
@@ -52,15 +52,15 @@ static inline uint64_t writer_of(enum writer_kind kind, uint64_t random_bits)
  * edits and merges. */
 struct stamp {
 	uint64_t number; /* the logical time of the version; 0 means no stamp */
-	uint64_t writer; /* the ID of the writer that made the version */
+	uint64_t actor;  /* the ID of the actor that made the version */
 };
 
-/* Orders two stamps by number, then by writer. Returns -1, 0 or 1. */
+/* Orders two stamps by number, then by actor. Returns -1, 0 or 1. */
 static inline int stamp_compare(struct stamp a, struct stamp b)
 {
 	if (a.number != b.number)
 		return a.number < b.number ? -1 : 1;
-	return (a.writer > b.writer) - (a.writer < b.writer);
+	return (a.actor > b.actor) - (a.actor < b.actor);
 }
 
 /* Returns whether two stamps identify the same version. */
@@ -148,8 +148,8 @@ struct block_stamps {
  * value of UNIXFS_STAMPS, a protobuf field that pinfs adds to the block.
  *
  * @block has the stamps of the whole block. @links[i] has the stamps of link i, or is NULL to store
- * none for that link. Returns 0, -ENOMEM, or -E2BIG if the stamps have more than STAMP_WRITERS_MAX
- * writers.
+ * none for that link. Returns 0, -ENOMEM, or -E2BIG if the stamps have more than STAMP_ACTORS_MAX
+ * actors.
  */
 int block_stamps_encode(const struct block_stamps *block, const struct entry_stamps *const *links,
 			size_t n, struct buf *out);
@@ -158,9 +158,9 @@ int block_stamps_encode(const struct block_stamps *block, const struct entry_sta
  * bytes. */
 struct stamps_reader {
 	struct block_stamps block;
-	/* @writers is the encoded table of writer IDs. The bytes from @p to @end are unread. */
-	const uint8_t *writers, *p, *end;
-	size_t n_writers;
+	/* @actors is the encoded table of actor IDs. The bytes from @p to @end are unread. */
+	const uint8_t *actors, *p, *end;
+	size_t n_actors;
 	uint64_t skip; /* number of links before the next one with stamps; UINT64_MAX at the end */
 };
 

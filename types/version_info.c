@@ -13,7 +13,7 @@
 #define KEY_CID PREFIX "cid"
 #define KEY_SUFFIX PREFIX "suffix"
 #define KEY_STORED PREFIX "stored"
-#define KEY_WRITER PREFIX "writer"
+#define KEY_AUTHOR PREFIX "writer"
 #define KEY_HOST PREFIX "host"
 #define KEY_COPIES PREFIX "copies"
 #define KEY_SINCE PREFIX "since"
@@ -83,13 +83,13 @@ static bool is_marked(const struct pin *pin)
 	return entry && cid_defined(&pin->cid) && text_is(&entry->value, cid_text(&pin->cid).s);
 }
 
-static void read_writer(const struct pin *pin, struct version_info *ret)
+static void read_author(const struct pin *pin, struct version_info *ret)
 {
-	const struct pin_meta *entry = pin_find_metadata(pin, KEY_WRITER);
+	const struct pin_meta *entry = pin_find_metadata(pin, KEY_AUTHOR);
 
 	if (!entry || entry->value.n == 0 ||
-	    peerid_parse(entry->value.p, entry->value.n, &ret->writer, NULL) < 0) {
-		ret->writer.len = 0;
+	    peerid_parse(entry->value.p, entry->value.n, &ret->author, NULL) < 0) {
+		ret->author.len = 0;
 		return;
 	}
 	ret->since = read_time(pin, KEY_SINCE);
@@ -133,7 +133,7 @@ void version_info_read(const struct pin *pin, struct version_info *ret)
 	if (ret->marked) {
 		ret->suffixed = pin_find_metadata(pin, KEY_SUFFIX) != NULL;
 		ret->stored = read_time(pin, KEY_STORED);
-		read_writer(pin, ret);
+		read_author(pin, ret);
 	}
 	if (ret->stored == 0)
 		ret->stored = pin->timestamp;
@@ -234,7 +234,7 @@ int version_info_write(struct pin *pin, const struct version_info *info)
 	set_text(&editor, KEY_CID, cid_text(&pin->cid).s);
 	set_flag(&editor, KEY_SUFFIX, info->suffixed);
 	set_time(&editor, KEY_STORED, made || earlier ? info->stored : 0);
-	set_text(&editor, KEY_WRITER, made ? peerid_text(&info->writer).s : NULL);
+	set_text(&editor, KEY_AUTHOR, made ? peerid_text(&info->author).s : NULL);
 	/* These decide for how long the version stays when it is replaced. */
 	set_time(&editor, KEY_SINCE, earlier ? 0 : info->since);
 	set_number(&editor, KEY_CLOCK, earlier ? 0 : info->clock);

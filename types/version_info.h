@@ -62,14 +62,14 @@ struct version_info {
 
 	/* The peer that stored the version through files/. If another program made the pin, the ID
 	 * is empty, and the fields from @since to @untimed are zero. */
-	struct peerid writer;
+	struct peerid author;
 	/*
 	 * A version collects the edits made since the previous version. This is the time of the
 	 * first of these edits; 0 if unknown.
 	 */
 	int64_t since;
 	/*
-	 * The ID of the clock from which @writer read the time @since. Each peer has its own clock
+	 * The ID of the clock from which @author read the time @since. Each peer has its own clock
 	 * ID, and gets a new one when, for example, it restarts or its clock is set.
 	 *
 	 * The ID helps to decide the retention period, which is normally an hour for a
@@ -139,7 +139,7 @@ struct version_info {
 /* Returns whether the pin was made by writing to files/, and not by another program. */
 static inline bool version_is_made(const struct version_info *info)
 {
-	return info->writer.len > 0;
+	return info->author.len > 0;
 }
 
 /* Returns whether the pin is an earlier version: one that was replaced, removed, moved or displaced

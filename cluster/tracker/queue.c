@@ -104,7 +104,7 @@ static bool start_pin(struct tracker *tracker, const struct pin_row *row,
 	if (want == WANT_RECURSIVE)
 		cid_copy(&op->update, &tracker->pin.pin_update);
 	version_info_read(&tracker->pin, &version);
-	op->is_made_here = peerid_equal(&version.writer, &tracker->opt.self);
+	op->is_made_here = peerid_equal(&version.author, &tracker->opt.self);
 	op->lane = lane;
 	op->is_retry = status->status == STATUS_PIN_ERROR;
 	op->attempts = status->attempts;

@@ -94,7 +94,7 @@ int build_other_root(struct build *build, int64_t untimed_ns)
 
 int build_stamp_root(struct build *build, struct stamp stamp, struct link *root)
 {
-	const uint64_t field[] = { htole64(stamp.number), htole64(stamp.writer) };
+	const uint64_t field[] = { htole64(stamp.number), htole64(stamp.actor) };
 	struct buf old = BUF_INIT(0), new = BUF_INIT(0);
 	const uint8_t *stamps = NULL;
 	struct unixfs block;

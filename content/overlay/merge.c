@@ -80,8 +80,8 @@ static bool other_has_seen(const struct merge *merge, size_t side, struct stamp 
 }
 
 /* Returns the side whose entry includes all changes of the other side's entry, given their
- * entry_stamps.changed, or SIDES if the changes are concurrent. Both sides dominate only if a
- * writer has been continued twice, as after a snapshot of a running machine was resumed. */
+ * entry_stamps.changed, or SIDES if the changes are concurrent. Both sides dominate only if an
+ * actor has been continued twice, as after a snapshot of a running machine was resumed. */
 static size_t dominant_side(const struct merge *merge, struct stamp left, struct stamp right)
 {
 	const bool left_is_known = other_has_seen(merge, 0, left) && left.number > 0;
@@ -645,15 +645,15 @@ static bool has_version_named(const struct buf *versions, struct entry_name name
 
 /* The conflict copy of a root is a new folder. If another pin has its name, a further merge
  * decides. */
-static int add_root_copy(const struct stamping *stamping, const struct own_writers *own,
+static int add_root_copy(const struct stamping *stamping, const struct own_actors *own,
 			 const struct loser *loser, struct buf *ret)
 {
 	const struct lineage *merged = &((struct merged *)(void *)ret->data)->lineage;
-	const struct seen_writer *author = lineage_find(merged, unit_born(&loser->unit).writer);
+	const struct seen_actor *actor = lineage_find(merged, unit_born(&loser->unit).actor);
 	const struct stamping first = { stamping->build,
 					{ stamping->stamp.number,
-					  writer_of(WRITER_EDIT, own->random(own->arg)) },
-					author ? author->host : "" };
+					  actor_of(ACTOR_EDIT, own->random(own->arg)) },
+					actor ? actor->host : "" };
 	const struct stamped_entry root = { loser->unit.files[0].link, entry_born_at(first.stamp) };
 	const struct entry_name stem = { merged->name, strlen(merged->name) };
 	struct lineage lineage = { .named = first.stamp };
@@ -682,7 +682,7 @@ static int compare_latest_first(const void *a, const void *b)
 
 /* Makes one copy for each content that differs from @root. Peers that merge the same heads, in
  * any order, give a content the same name. So their copies are merged without further copies. */
-static int add_root_copies(const struct stamping *stamping, const struct own_writers *own,
+static int add_root_copies(const struct stamping *stamping, const struct own_actors *own,
 			   const struct stamped_entry *root, struct buf *list, struct buf *ret)
 {
 	struct loser *losers = (struct loser *)(void *)list->data;
@@ -707,7 +707,7 @@ static int add_root_copies(const struct stamping *stamping, const struct own_wri
 }
 
 int merge_versions(const struct stamping *stamping, const struct lineage *heads, size_t n,
-		   const struct own_writers *own, struct buf *ret)
+		   const struct own_actors *own, struct buf *ret)
 {
 	struct stamped_entry root = { .stamps = heads[0].root };
 	struct lineage lineage = { .n_seen = 0 };
@@ -739,7 +739,7 @@ out:
 }
 
 int merge_next_stamp(const struct lineage *heads, size_t n, int64_t now_s,
-		     const struct own_writers *own, struct stamp *ret)
+		     const struct own_actors *own, struct stamp *ret)
 {
 	struct lineage all = { .n_seen = 0 };
 	int r = 0;
@@ -747,7 +747,7 @@ int merge_next_stamp(const struct lineage *heads, size_t n, int64_t now_s,
 	for (size_t i = 0; r == 0 && i < n; i++)
 		r = lineage_join(&all, &heads[i]);
 	if (r == 0)
-		r = lineage_next_stamp(&all, WRITER_MERGE, now_s, own, ret);
+		r = lineage_next_stamp(&all, ACTOR_MERGE, now_s, own, ret);
 	lineage_deinit(&all);
 	return r;
 }

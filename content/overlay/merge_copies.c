@@ -66,7 +66,7 @@ static int read_time(struct build *build, const struct unit *unit, int64_t *ret_
 static int write_mark(struct build *build, const struct lineage *seen, const struct unit *unit,
 		      unsigned attempt, char ret[MARK_MAX])
 {
-	const struct seen_writer *writer = lineage_find(seen, unit_born(unit).writer);
+	const struct seen_actor *actor = lineage_find(seen, unit_born(unit).actor);
 	int64_t time_s;
 	struct tm tm;
 	size_t n;
@@ -75,7 +75,7 @@ static int write_mark(struct build *build, const struct lineage *seen, const str
 	if (r < 0 || !gmtime_r(&time_s, &tm))
 		return r < 0 ? r : -EOVERFLOW;
 	n = (size_t)snprintf(ret, MARK_MAX, CONFLICT_MARK "%s-",
-			     writer && *writer->host ? writer->host : "unknown");
+			     actor && *actor->host ? actor->host : "unknown");
 	n += strftime(ret + n, MARK_MAX - n, "%Y-%m-%dT%H-%M-%SZ", &tm);
 	if (attempt > 1)
 		snprintf(ret + n, MARK_MAX - n, "-%u", attempt);

@@ -111,7 +111,7 @@ const char *merge_check_invariants(const struct stamping *stamping, const struct
 	for (size_t i = 0; i < result->n_seen; i++) {
 		const struct stamp stamp = result->seen[i].last;
 
-		if (writer_kind(stamp.writer) != WRITER_MERGE && !any_head_has(heads, n, stamp))
+		if (actor_kind(stamp.actor) != ACTOR_MERGE && !any_head_has(heads, n, stamp))
 			return "2: the result has an edit that no head has";
 	}
 	if (!stamp_equal(lineage_stamp(result), stamping->stamp))

@@ -216,9 +216,9 @@ static int add_to_key(struct buf *key, const struct stamped_entry *entry)
 {
 	const struct entry_stamps *stamps = &entry->stamps;
 	const uint64_t numbers[] = { entry->link.cid_len,    entry->link.blocks,
-				     stamps->born.number,    stamps->born.writer,
-				     stamps->changed.number, stamps->changed.writer,
-				     stamps->touched.number, stamps->touched.writer,
+				     stamps->born.number,    stamps->born.actor,
+				     stamps->changed.number, stamps->changed.actor,
+				     stamps->touched.number, stamps->touched.actor,
 				     stamps->edited };
 	const int r = buf_append(key, numbers, sizeof(numbers));
 

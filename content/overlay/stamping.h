@@ -63,7 +63,7 @@ struct edit {
  *   -errno  after an error.
  *
  * If the comparison reaches the limit of repeated work (build.h), or a block would name more than
- * STAMP_WRITERS_MAX writers, every file counts as newly written, as with @edit->is_anew.
+ * STAMP_ACTORS_MAX actors, every file counts as newly written, as with @edit->is_anew.
  */
 int stamp_edit(const struct stamping *stamping, const struct edit *edit, struct link *ret_root,
 	       struct lineage *ret);
@@ -78,25 +78,25 @@ struct merged {
 
 /*
  * Merges the @n stamped versions @heads; @n is at least 2. @stamping->stamp must come from
- * merge_next_stamp. @own provides this peer's *writer IDs*, the random IDs under which it stamps
- * versions. Fills the empty buffer @ret with an array of struct merged:
+ * merge_next_stamp. @own provides this peer's actors. Fills the empty buffer @ret with an array of
+ * struct merged:
  *
  *   - The first element is the merged version.
  *   - Each further element is a conflict copy of the root itself, as when two peers have changed a
- *     file directly in files/. Such a copy needs its own pin, and is stamped with a new writer ID
+ *     file directly in files/. Such a copy needs its own pin, and is stamped with a new actor ID
  *     from @own.
  *
- * Returns 0 or -errno; -E2BIG at the limit of repeated work (build.h) or of writers. The caller
+ * Returns 0 or -errno; -E2BIG at the limit of repeated work (build.h) or of actors. The caller
  * calls merged_free_all even after a failure.
  */
 int merge_versions(const struct stamping *stamping, const struct lineage *heads, size_t n,
-		   const struct own_writers *own, struct buf *ret);
+		   const struct own_actors *own, struct buf *ret);
 
-/* Chooses the stamp for a merge of @heads. A stamp consists of a writer ID, which is taken from
+/* Chooses the stamp for a merge of @heads. A stamp consists of an actor ID, which is taken from
  * @own, and a number. The new stamp is later than the stamp of each head. @now_s is the Unix time.
- * Returns 0, -ENOMEM, or -E2BIG if the folder has reached its limit of writers or stamp numbers. */
+ * Returns 0, -ENOMEM, or -E2BIG if the folder has reached its limit of actors or stamp numbers. */
 int merge_next_stamp(const struct lineage *heads, size_t n, int64_t now_s,
-		     const struct own_writers *own, struct stamp *ret);
+		     const struct own_actors *own, struct stamp *ret);
 
 /* Frees an array of struct merged with its lineages. */
 void merged_free_all(struct buf *merged);

@@ -80,7 +80,7 @@ struct version_io {
 	struct err *error; /* receives the reason of a failure */
 	/* The random IDs under which this peer stamps versions (types/stamp.h). They may be read
 	 * without the lock. */
-	const struct own_writers *writers;
+	const struct own_actors *actors;
 
 	/* Releases the lock of the overlay. */
 	void (*unlock)(void *arg);
@@ -134,8 +134,8 @@ struct version_io {
 	 * files, so the merged version can become safe. */
 	int (*has_safe_successor)(void *arg, const struct lineage *lineage);
 
-	/* Records durably that this peer has used @stamp. A stamp is a writer ID and a number.
-	 * @last is the number that the caller expects to be recorded for that writer ID so far.
+	/* Records durably that this peer has used @stamp.
+	 * @last is the number that the caller expects to be recorded for that actor ID so far.
 	 * Returns -EBUSY if the recorded number differs, because another version has used the ID
 	 * meanwhile. */
 	int (*record_stamp)(void *arg, struct stamp stamp, uint64_t last);

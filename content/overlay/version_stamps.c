@@ -143,12 +143,12 @@ static int can_be_stamped(struct job *job)
 	return r < 0 ? r : !first->summary.opaque;
 }
 
-/* Chooses the stamp of the version. A folder that has reached the limit of writers begins a new
+/* Chooses the stamp of the version. A folder that has reached the limit of actors begins a new
  * lineage. */
 static int choose_stamp(struct job *job, struct stamping *stamping)
 {
-	const struct own_writers *own = job->build.io->writers;
-	const int r = lineage_next_stamp(&job->before, WRITER_EDIT, job->state.frozen_s, own,
+	const struct own_actors *own = job->build.io->actors;
+	const int r = lineage_next_stamp(&job->before, ACTOR_EDIT, job->state.frozen_s, own,
 					 &stamping->stamp);
 
 	stamping->host = own->host;
@@ -156,9 +156,9 @@ static int choose_stamp(struct job *job, struct stamping *stamping)
 		return r;
 	log_warn("files/%s has reached the limit of %d writers, and continues with a new history. "
 		 "If a peer changes it before it has this version, see health/problems there",
-		 job->change->name, STAMP_WRITERS_MAX);
+		 job->change->name, STAMP_ACTORS_MAX);
 	lineage_deinit(&job->before);
-	return lineage_next_stamp(&job->before, WRITER_EDIT, job->state.frozen_s, own,
+	return lineage_next_stamp(&job->before, ACTOR_EDIT, job->state.frozen_s, own,
 				  &stamping->stamp);
 }
 
@@ -207,7 +207,7 @@ int job_stamp(struct job *job)
 
 int job_record_stamp(struct job *job)
 {
-	const struct seen_writer *seen = lineage_find(&job->before, job->stamp.writer);
+	const struct seen_actor *seen = lineage_find(&job->before, job->stamp.actor);
 	const struct version_io *io = job->build.io;
 
 	if (job->stamp.number == 0)
@@ -215,7 +215,7 @@ int job_record_stamp(struct job *job)
 	return io->record_stamp(io->arg, job->stamp, seen ? seen->last.number : 0);
 }
 
-/* Without the lineage of the lost version, the next version gets another writer, and does not claim
+/* Without the lineage of the lost version, the next version gets another actor, and does not claim
  * to include the lost one. So it merges correctly with any version that another peer has based on
  * the lost one. */
 int job_abandon_before(struct job *job)

@@ -35,7 +35,7 @@ static const struct lineage *find_twin(const struct restore *restore)
 	return NULL;
 }
 
-static uint64_t no_own_writer(void *arg, uint64_t writer)
+static uint64_t no_own_actor(void *arg, uint64_t actor)
 {
 	return 0;
 }
@@ -46,15 +46,15 @@ static uint64_t given_bits(void *arg)
 }
 
 /* Turns @seen, which includes the pin and all undone versions, into the lineage of the restore. The
- * restore has a new writer, which therefore needs no record on disk. */
+ * restore has a new actor, which therefore needs no record on disk. */
 static int stamp_restore(const struct restore *restore, struct lineage *seen)
 {
 	uint64_t bits = restore->random_bits;
-	const struct own_writers own = {
-		.last = no_own_writer, .random = given_bits, .arg = &bits, .host = restore->host
+	const struct own_actors own = {
+		.last = no_own_actor, .random = given_bits, .arg = &bits, .host = restore->host
 	};
 	struct stamp stamp;
-	int r = lineage_next_stamp(seen, WRITER_EDIT, restore->now_s, &own, &stamp);
+	int r = lineage_next_stamp(seen, ACTOR_EDIT, restore->now_s, &own, &stamp);
 
 	/* The restored content lacks the conflict copies of the undone versions. */
 	buf_reset(&seen->conflicts);

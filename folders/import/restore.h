@@ -29,8 +29,8 @@ struct restore {
 	const struct lineage *pin;
 	struct restore_versions dumped, stored; /* the versions in the dump, and in the pinset */
 	int64_t now_s;                          /* the current Unix time */
-	/* Random bits for the ID of a new writer. The new lineage records the rollback under that
-	 * writer. */
+	/* Random bits for the ID of a new actor. The new lineage records the rollback under that
+	 * actor. */
 	uint64_t random_bits;
 	const char *host; /* the name of this peer */
 };

@@ -9,9 +9,9 @@ struct record_head {
 	bool is_present;
 };
 
-struct writer_key {
-	uint64_t writer; /* comes first, for uint64_compare */
-	uint64_t at;     /* the offset of the record */
+struct actor_key {
+	uint64_t actor; /* comes first, for uint64_compare */
+	uint64_t at;    /* the offset of the record */
 };
 
 void stamped_set_deinit(struct stamped_set *set)
@@ -29,7 +29,7 @@ static int add_record(struct stamped_set *set, const struct lineage *lineage, bo
 	if (r == 0)
 		r = lineage_encode(lineage, &set->records);
 	for (size_t i = 0; r == 0 && i < lineage->n_seen; i++) {
-		const struct writer_key key = { lineage->seen[i].last.writer, at };
+		const struct actor_key key = { lineage->seen[i].last.actor, at };
 
 		r = buf_append(&set->keys, &key, sizeof(key));
 	}
@@ -93,10 +93,10 @@ int stamped_set_next_present(const struct stamped_set *set, size_t *at, struct c
 	return 0;
 }
 
-/* Appends the places of the records that have @writer, each as a uint64_t. */
-static int find_writer(const struct stamped_set *set, uint64_t writer, struct buf *places)
+/* Appends the places of the records that have @actor, each as a uint64_t. */
+static int find_actor(const struct stamped_set *set, uint64_t actor, struct buf *places)
 {
-	const struct writer_key *keys = (const void *)set->keys.data;
+	const struct actor_key *keys = (const void *)set->keys.data;
 	const size_t n = set->keys.len / sizeof(*keys);
 	size_t low = 0, high = n;
 	int r = 0;
@@ -104,12 +104,12 @@ static int find_writer(const struct stamped_set *set, uint64_t writer, struct bu
 	while (low < high) {
 		const size_t middle = low + (high - low) / 2;
 
-		if (keys[middle].writer < writer)
+		if (keys[middle].actor < actor)
 			low = middle + 1;
 		else
 			high = middle;
 	}
-	for (; r == 0 && low < n && keys[low].writer == writer; low++)
+	for (; r == 0 && low < n && keys[low].actor == actor; low++)
 		r = buf_append(places, &keys[low].at, sizeof(keys[low].at));
 	return r;
 }
@@ -123,11 +123,11 @@ int stamped_set_find(struct stamped_set *set, const struct lineage *lineage,
 	int r = 0;
 
 	if (!set->is_sorted && set->keys.len > 0)
-		qsort(set->keys.data, set->keys.len / sizeof(struct writer_key),
-		      sizeof(struct writer_key), uint64_compare);
+		qsort(set->keys.data, set->keys.len / sizeof(struct actor_key),
+		      sizeof(struct actor_key), uint64_compare);
 	set->is_sorted = true;
 	for (size_t i = 0; r == 0 && i < lineage->n_seen; i++)
-		r = find_writer(set, lineage->seen[i].last.writer, &found);
+		r = find_actor(set, lineage->seen[i].last.actor, &found);
 	places = (void *)found.data;
 	n = found.len / sizeof(*places);
 	if (n > 1)

@@ -1,5 +1,5 @@
 /*
- * A set of stamped pins. Versions of one folder have writers in common, so the set uses the writers
+ * A set of stamped pins. Versions of one folder have actors in common, so the set uses the actors
  * as its index to find the other versions of a folder.
  *
  * For each pin, the set stores only a copy of the lineage and
@@ -14,8 +14,8 @@
 /* A zeroed struct is an empty set. */
 struct stamped_set {
 	struct buf records; /* for each pin, a header and its encoded lineage */
-	struct buf keys;    /* the index: one entry for each writer of each record */
-	bool is_sorted;     /* @keys is sorted by writer. */
+	struct buf keys;    /* the index: one entry for each actor of each record */
+	bool is_sorted;     /* @keys is sorted by actor. */
 	/* True if a folder in the set began as an ordinary pin, which a user then edited in files/.
 	 * That pin is the folder's oldest state, but has no lineage. So if this flag is set,
 	 * importing a pin without a lineage can also roll a folder back. */
@@ -39,7 +39,7 @@ int stamped_set_add(struct stamped_set *set, const struct pin *pin);
  * next version, 0 at the end, or -ENOMEM. */
 int stamped_set_next_present(const struct stamped_set *set, size_t *at, struct cid *ret);
 
-/* Fills @ret with the versions that have a writer in common with @lineage. @ret must be empty
+/* Fills @ret with the versions that have an actor in common with @lineage. @ret must be empty
  * before the call. Returns 0 or -ENOMEM. In both cases, the caller frees @ret with
  * stamped_set_free_found. */
 int stamped_set_find(struct stamped_set *set, const struct lineage *lineage,

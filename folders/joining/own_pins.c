@@ -42,7 +42,7 @@ static bool is_written_here(const struct own_view *view, const uint8_t *value, s
 	if (pin_pb_decode(value, n, &pin, NULL) == 0)
 		version_info_read(&pin, &info);
 	pin_deinit(&pin);
-	return peerid_equal(&info.writer, &view->cluster->opt.self) &&
+	return peerid_equal(&info.author, &view->cluster->opt.self) &&
 	       info.stored >= view->limits.time_s;
 }
 

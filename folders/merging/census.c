@@ -15,11 +15,11 @@
 
 /* ---- questions ---- */
 
-uint64_t census_writer_of(const struct lineage *lineage)
+uint64_t census_actor_of(const struct lineage *lineage)
 {
 	for (size_t i = 0; i < lineage->n_seen; i++)
-		if (writer_kind(lineage->seen[i].last.writer) != WRITER_MERGE)
-			return lineage->seen[i].last.writer;
+		if (actor_kind(lineage->seen[i].last.actor) != ACTOR_MERGE)
+			return lineage->seen[i].last.actor;
 	return 0;
 }
 
@@ -32,9 +32,9 @@ struct census_pin *census_find_pin(const struct census *census, uint64_t serial)
 				  : NULL;
 }
 
-struct split *census_find_split(const struct census *census, uint64_t writer)
+struct split *census_find_split(const struct census *census, uint64_t actor)
 {
-	for (const struct present_key *key = present_find(&census->index, PRESENT_WRITER, writer);
+	for (const struct present_key *key = present_find(&census->index, PRESENT_ACTOR, actor);
 	     key; key = present_next(&census->index, key)) {
 		const struct census_pin *pin = census_find_pin(census, key->serial);
 
@@ -195,7 +195,7 @@ static int compare_preferred(const void *a, const void *b)
 static void describe_heads(struct split *split)
 {
 	qsort(split->pins, split->n_pins, sizeof(struct census_pin *), compare_preferred);
-	split->writer = UINT64_MAX;
+	split->actor = UINT64_MAX;
 	for (size_t i = 0; i < split->n_pins && !split->pins[i]->successor; i++) {
 		const struct lineage *head = &split->pins[i]->lineage;
 		const struct stamp stamp = lineage_stamp(head);
@@ -203,26 +203,26 @@ static void describe_heads(struct split *split)
 		split->n_heads++;
 		split->heads_hash += hash_short(&stamp, sizeof(stamp));
 		split->state += hash_short(&stamp, sizeof(stamp)) + split->pins[i]->is_complete;
-		if (census_writer_of(head) < split->writer)
-			split->writer = census_writer_of(head);
+		if (census_actor_of(head) < split->actor)
+			split->actor = census_actor_of(head);
 		for (size_t k = 0; k < head->n_seen; k++)
-			if (writer_kind(head->seen[k].last.writer) == WRITER_MERGE)
+			if (actor_kind(head->seen[k].last.actor) == ACTOR_MERGE)
 				split->last_merge =
 				    stamp_later(split->last_merge, head->seen[k].last);
 	}
 }
 
 /* Sets split->rank. The holders of the heads are ordered as responsible.h orders members for a CID.
- * That CID is made of the folder's writer, so all members compute the same order. */
+ * That CID is made of the folder's actor, so all members compute the same order. */
 static int rank_holders(struct split *split, struct reading *reading)
 {
-	struct cid key = { 12, { 1, CODEC_RAW, MULTIHASH_IDENTITY, sizeof(split->writer) } };
+	struct cid key = { 12, { 1, CODEC_RAW, MULTIHASH_IDENTITY, sizeof(split->actor) } };
 	const size_t n = reading->members->n_members;
 	struct candidates_view holders = { .members = calloc(n + 1, sizeof(struct peerid)) };
 	int r = holders.members ? 0 : -ENOMEM;
 
-	for (size_t i = 0; i < sizeof(split->writer); i++)
-		key.bytes[4 + i] = (uint8_t)(split->writer >> 8 * i);
+	for (size_t i = 0; i < sizeof(split->actor); i++)
+		key.bytes[4 + i] = (uint8_t)(split->actor >> 8 * i);
 	for (size_t i = 0; r >= 0 && i < split->n_heads && holders.n_members < n; i++) {
 		r = read_pin(reading, split->pins[i]->serial);
 		for (size_t k = 0; r == 1 && k < n; k++) {

@@ -13,7 +13,7 @@
 struct candidates_view;
 struct cluster;
 
-/* A present pin that shares its name or a writer with another pin, or that lists conflict
+/* A present pin that shares its name or an actor with another pin, or that lists conflict
  * copies. */
 struct census_pin {
 	uint64_t serial;
@@ -70,8 +70,8 @@ struct split {
 	 * this peer would base a merge. */
 	struct census_pin **pins;
 	size_t n_heads, n_pins;
-	/* The ID of the folder: the smallest result of census_writer_of for any of the heads. */
-	uint64_t writer;
+	/* The ID of the folder: the smallest result of census_actor_of for any of the heads. */
+	uint64_t actor;
 	/* The logical timestamp of the latest merge that any head includes. */
 	struct stamp last_merge;
 	uint64_t heads_hash; /* a hash that changes when the heads change */
@@ -99,8 +99,8 @@ struct census {
  * present_update, and zero the other fields. @members is a snapshot of the cluster's members, from
  * which the function computes split.rank.
  *
- * Heads belong to the same split if their lineages share a writer. If @is_in_step is true, heads
- * without a common writer also form a split if they have the same name (heads_find lists the
+ * Heads belong to the same split if their lineages share an actor. If @is_in_step is true, heads
+ * without a common actor also form a split if they have the same name (heads_find lists the
  * exceptions). The caller passes true if this peer has received all changes of the pinset that
  * other peers have announced.
  *
@@ -115,14 +115,14 @@ void census_deinit(struct census *census);
 /* Returns the pin with this @serial, or NULL if the census does not contain it. */
 struct census_pin *census_find_pin(const struct census *census, uint64_t serial);
 
-/* Returns the split in which a pin has @writer in its lineage, or NULL if there is none. */
-struct split *census_find_split(const struct census *census, uint64_t writer);
+/* Returns the split in which a pin has @actor in its lineage, or NULL if there is none. */
+struct split *census_find_split(const struct census *census, uint64_t actor);
 
 /*
- * Returns the ID of a folder: the smallest writer in its @lineage, or 0 if there is none. Peers
- * make merges under separate writers, of the kind WRITER_MERGE; the function ignores those.
+ * Returns the ID of a folder: the smallest actor in its @lineage, or 0 if there is none. Peers
+ * make merges under separate actors, of the kind ACTOR_MERGE; the function ignores those.
  *
- * The ID can change when the folder is merged with another folder, which may have a smaller writer.
- * The old ID is then still one of the writers in the merged lineage.
+ * The ID can change when the folder is merged with another folder, which may have a smaller actor.
+ * The old ID is then still one of the actors in the merged lineage.
  */
-uint64_t census_writer_of(const struct lineage *lineage);
+uint64_t census_actor_of(const struct lineage *lineage);

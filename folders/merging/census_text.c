@@ -123,8 +123,8 @@ int census_list_conflicts(const struct census *census, struct buf *out)
 
 /* ---- events ---- */
 
-/* A conflict copy is identified by its path and either the name or the writer of its folder: a
- * rename changes the name, and a merge of namesakes changes the writer. */
+/* A conflict copy is identified by its path and either the name or the actor of its folder: a
+ * rename changes the name, and a merge of namesakes changes the actor. */
 struct copy_id {
 	uint64_t hashes[2];
 };
@@ -133,10 +133,10 @@ static struct copy_id id_of(const struct lineage *lineage, const char *copy)
 {
 	const uint64_t path = hash_short(copy, strlen(copy));
 	const uint64_t by_name[] = { path, hash_short(lineage->name, strlen(lineage->name)) };
-	const uint64_t by_writer[] = { path, census_writer_of(lineage) };
+	const uint64_t by_actor[] = { path, census_actor_of(lineage) };
 
 	return (struct copy_id){ { hash_short(by_name, sizeof(by_name)),
-				   hash_short(by_writer, sizeof(by_writer)) } };
+				   hash_short(by_actor, sizeof(by_actor)) } };
 }
 
 static bool is_among(const struct buf *sorted, const struct copy_id *id)

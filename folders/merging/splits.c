@@ -49,7 +49,7 @@ struct pass {
 
 /* A merge between splits_take_merge and splits_end_merge. */
 struct attempt {
-	uint64_t writer;            /* census_writer_of this peer's head */
+	uint64_t actor;             /* census_actor_of this peer's head */
 	uint64_t state, heads_hash; /* as in struct split */
 };
 
@@ -122,7 +122,7 @@ static bool is_being_merged(const struct splits *splits, const struct split *spl
 {
 	for (size_t i = 0; i < splits->n_attempts; i++)
 		for (size_t k = 0; k < split->n_heads; k++)
-			if (lineage_find(&split->pins[k]->lineage, splits->attempts[i].writer))
+			if (lineage_find(&split->pins[k]->lineage, splits->attempts[i].actor))
 				return true;
 	return false;
 }
@@ -257,7 +257,7 @@ static void carry_over(const struct census *old, struct census *census)
 	}
 	for (size_t i = 0; i < old->n_splits; i++) {
 		const struct split *was = &old->splits[i];
-		struct split *split = census_find_split(census, was->writer);
+		struct split *split = census_find_split(census, was->actor);
 
 		if (!split || (was->n_heads == 1 && split->n_heads > 1))
 			continue;
@@ -427,7 +427,7 @@ bool splits_take_merge(struct folders *folders, struct lineage **ret, size_t *re
 	if (is_taken) {
 		*ret_n = split->n_heads;
 		splits->attempts[splits->n_attempts++] =
-		    (struct attempt){ census_writer_of(&split->pins[0]->lineage), split->state,
+		    (struct attempt){ census_actor_of(&split->pins[0]->lineage), split->state,
 				      split->heads_hash };
 	}
 	pthread_mutex_unlock(&splits->lock);
@@ -438,7 +438,7 @@ bool splits_take_merge(struct folders *folders, struct lineage **ret, size_t *re
  * the same heads: carry_over ends it when they change. */
 static void note_result(struct splits *splits, const struct attempt *attempt, const struct err *e)
 {
-	struct split *split = census_find_split(&splits->census, attempt->writer);
+	struct split *split = census_find_split(&splits->census, attempt->actor);
 	const bool has_failed = e && e->code != -ECANCELED;
 	const int64_t least_ms = has_failed ? RETRY_MS : UNCHANGED_MS;
 	struct split_progress *progress;
@@ -464,7 +464,7 @@ void splits_end_merge(struct folders *folders, const struct lineage *own, const 
 
 	pthread_mutex_lock(&splits->lock);
 	for (size_t i = 0; i < splits->n_attempts; i++) {
-		if (splits->attempts[i].writer != census_writer_of(own))
+		if (splits->attempts[i].actor != census_actor_of(own))
 			continue;
 		note_result(splits, &splits->attempts[i], e);
 		splits->attempts[i] = splits->attempts[--splits->n_attempts];
@@ -504,7 +504,7 @@ bool splits_have_relative(struct folders *folders, const struct lineage *lineage
 	found = splits->census_pass == 0;
 	for (size_t i = 0; i < lineage->n_seen; i++)
 		for (const struct present_key *key =
-			 present_find(index, PRESENT_WRITER, lineage->seen[i].last.writer);
+			 present_find(index, PRESENT_ACTOR, lineage->seen[i].last.actor);
 		     !found && key; key = present_next(index, key))
 			found = buf_append(&serials, &key->serial, sizeof(key->serial)) < 0;
 	pthread_mutex_unlock(&splits->lock);

@@ -63,7 +63,7 @@ bool splits_take_merge(struct folders *folders, struct lineage **ret, size_t *re
  */
 void splits_end_merge(struct folders *folders, const struct lineage *own, const struct err *e);
 
-/* Returns whether a present pin, under any name, shares a writer with @lineage. The function uses
+/* Returns whether a present pin, under any name, shares an actor with @lineage. The function uses
  * an index that is updated in the background, so it can overlook a pin that has just been added to
  * the pinset. Until the index is first built after the start, the result is always true. */
 bool splits_have_relative(struct folders *folders, const struct lineage *lineage);

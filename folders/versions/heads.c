@@ -6,14 +6,14 @@
 
 /* ---- the index ---- */
 
-/* One entry of a lineage: the pin with the index @pin includes the versions of a writer up to the
+/* One entry of a lineage: the pin with the index @pin includes the versions of an actor up to the
  * stamp @last. */
 struct sighting {
 	struct stamp last;
 	size_t pin;
 };
 
-/* The entries of all lineages, sorted by writer, and then by descending number. */
+/* The entries of all lineages, sorted by actor, and then by descending number. */
 struct index {
 	struct sighting *v;
 	size_t n;
@@ -23,8 +23,8 @@ static int compare_sightings(const void *a, const void *b)
 {
 	const struct sighting *x = a, *y = b;
 
-	if (x->last.writer != y->last.writer)
-		return x->last.writer < y->last.writer ? -1 : 1;
+	if (x->last.actor != y->last.actor)
+		return x->last.actor < y->last.actor ? -1 : 1;
 	if (x->last.number != y->last.number)
 		return x->last.number > y->last.number ? -1 : 1;
 	return (x->pin > y->pin) - (x->pin < y->pin);
@@ -46,14 +46,14 @@ static int make_index(const struct head *pins, size_t n, struct index *ret)
 	return 0;
 }
 
-static size_t first_sighting(const struct index *index, uint64_t writer)
+static size_t first_sighting(const struct index *index, uint64_t actor)
 {
 	size_t low = 0, high = index->n;
 
 	while (low < high) {
 		const size_t middle = low + (high - low) / 2;
 
-		if (index->v[middle].last.writer < writer)
+		if (index->v[middle].last.actor < actor)
 			low = middle + 1;
 		else
 			high = middle;
@@ -68,7 +68,7 @@ static struct stamp last_edit(const struct lineage *lineage)
 	struct stamp last = { 0 };
 
 	for (size_t i = 0; i < lineage->n_seen; i++)
-		if (writer_kind(lineage->seen[i].last.writer) == WRITER_EDIT)
+		if (actor_kind(lineage->seen[i].last.actor) == ACTOR_EDIT)
 			last = stamp_later(last, lineage->seen[i].last);
 	return last;
 }
@@ -79,10 +79,10 @@ static size_t find_successor(const struct head *pins, const struct index *index,
 {
 	const struct stamp edit = last_edit(pins[pin].lineage);
 
-	for (size_t i = first_sighting(index, edit.writer); i < index->n; i++) {
+	for (size_t i = first_sighting(index, edit.actor); i < index->n; i++) {
 		const struct sighting *other = &index->v[i];
 
-		if (other->last.writer != edit.writer || other->last.number < edit.number)
+		if (other->last.actor != edit.actor || other->last.number < edit.number)
 			break;
 		if (other->pin != pin &&
 		    lineage_supersedes(pins[other->pin].lineage, pins[pin].lineage))
@@ -129,7 +129,7 @@ static void join_related(struct head *pins, const struct index *index)
 	for (const struct sighting *x = index->v; x < index->v + index->n; x++) {
 		if (heads_is_covered(pins, x->pin))
 			continue;
-		if (before && before->last.writer == x->last.writer)
+		if (before && before->last.actor == x->last.actor)
 			join(pins, before->pin, x->pin);
 		before = x;
 	}

@@ -29,7 +29,7 @@ struct head {
 
 /*
  * Sets head.successor and head.folder in each of the @n @pins. Heads belong to one folder if they
- * share a writer, directly or through other heads.
+ * share an actor, directly or through other heads.
  *
  * @is_in_step says that this peer has received all changes that other peers have announced. In that
  * case, unrelated heads with the same name also belong to one folder. But the following heads are

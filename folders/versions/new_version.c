@@ -314,7 +314,7 @@ static int add_removal(struct version_build *build)
 
 /* Supersedes the pins that a stamped version covers under its name, and under the names of its base
  * and its source. splits.c finds the covered pins with other names, because the store has no index
- * of writers. */
+ * of actors. */
 static int supersede_covered(struct version_build *build)
 {
 	const struct pin_text name = text_of(build->change->name);

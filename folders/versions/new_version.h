@@ -52,7 +52,7 @@ struct version_change {
  * If the name has new content, the request pins the new version with the options of the base. It
  * also supersedes the following pins, and leaves any other version of the name present:
  * - The stamped pins that the new version covers. They normally include the base.
- * - The base, if @replaces is set and the base shares no writer with the new version. That is
+ * - The base, if @replaces is set and the base shares no actor with the new version. That is
  *   always so if one of them has no stamps.
  * - The base, if @abandons is set.
  *

@@ -181,7 +181,7 @@ static int read_changed(struct update *update, const struct store_txn *txn, uint
 	if (r == 0)
 		r = lineage_read(&update->pin, &update->lineage);
 	for (size_t i = 0; r >= 0 && i < update->lineage.n_seen; i++)
-		r = add_key(update, PRESENT_WRITER, update->lineage.seen[i].last.writer, serial);
+		r = add_key(update, PRESENT_ACTOR, update->lineage.seen[i].last.actor, serial);
 	if (r >= 0 && (update->lineage.conflicts.len > 0 || update->lineage.has_more_conflicts))
 		r = add_key(update, PRESENT_CONFLICTS, 0, serial);
 	return r < 0 ? r : 0;

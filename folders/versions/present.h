@@ -1,9 +1,9 @@
 /*
- * An in-memory index of the present versions of the folders in files/, by writer and by name.
- * Versions that share a writer belong to the same folder.
+ * An in-memory index of the present versions of the folders in files/, by actor and by name.
+ * Versions that share an actor belong to the same folder.
  *
  * The index stores only a few numbers for each pin, not the pin itself. With the index, a change
- * needs no scan of the whole pinset. Only the changed pins, and the pins that share a writer or a
+ * needs no scan of the whole pinset. Only the changed pins, and the pins that share an actor or a
  * name with them, have to be read from the store.
  *
  * Private to folders/. An index is immutable, so any thread may read it. The caller owns
@@ -26,7 +26,7 @@
 
 /* What the value of an index key means. */
 enum present_kind {
-	PRESENT_WRITER, /* The value is a writer in the pin's lineage. */
+	PRESENT_ACTOR, /* The value is an actor in the pin's lineage. */
 	/*
 	 * The value is the number by which the store identifies the pin's name. A pin has no key of
 	 * this kind in two cases:
@@ -43,7 +43,7 @@ enum present_kind {
 /* An entry of the index, which maps a kind and a value to the pin with @serial. */
 struct present_key {
 	enum present_kind kind;
-	uint64_t value; /* a writer, or the number of a name */
+	uint64_t value; /* an actor, or the number of a name */
 	uint64_t serial;
 };
 
@@ -79,6 +79,6 @@ const struct present_key *present_find(const struct present_index *index, enum p
 const struct present_key *present_next(const struct present_index *index,
 				       const struct present_key *key);
 
-/* Fills the empty @ret with the sorted serials (uint64_t) of the pins that share a writer or their
+/* Fills the empty @ret with the sorted serials (uint64_t) of the pins that share an actor or their
  * name with another pin, or that list conflict copies. Returns 0 or -ENOMEM. */
 int present_notable(const struct present_index *index, struct buf *ret);

@@ -96,7 +96,7 @@ int retention_describe(struct pin *pin, const struct version_info *before,
 	/* Changes are stored after a delay. Changes made before a full hour were already in the
 	 * folder at that hour, so their version counts as present then. */
 	struct version_info info = { .stored = pin->timestamp,
-				     .writer = clock->self,
+				     .author = clock->self,
 				     .since = edit->returns ? 0 : clock->now - edit->age_s,
 				     .clock = clock_id(clock),
 				     .size = edit->size,

@@ -96,7 +96,7 @@ int supersede_pin(struct superseding *superseding, const struct found *pin, enum
  * version has none. For a removal, @renamed is empty.
  *
  * No item is added if the second newest pin is an unmerged version of the same folder. That is so
- * if its lineage shares a writer with the lineage of the newest pin, or with @renamed. Returns 0 or
+ * if its lineage shares an actor with the lineage of the newest pin, or with @renamed. Returns 0 or
  * a negative errno.
  */
 int supersede_keep_suffix(struct superseding *superseding, const struct pin_text *name,

@@ -26,16 +26,16 @@ static void check_limits(const struct lineage *a)
 {
 	size_t mergers = 0, conflicts = 0;
 
-	check(a->n_seen <= STAMP_WRITERS_MAX && (lineage_is_stamped(a) || lineage_has_origin(a)));
+	check(a->n_seen <= STAMP_ACTORS_MAX && (lineage_is_stamped(a) || lineage_has_origin(a)));
 	for (size_t i = 0; i < a->n_seen; i++) {
-		const struct seen_writer *seen = &a->seen[i];
+		const struct seen_actor *seen = &a->seen[i];
 
-		check(i == 0 || a->seen[i - 1].last.writer < seen->last.writer);
+		check(i == 0 || a->seen[i - 1].last.actor < seen->last.actor);
 		check(seen->last.number > 0 && seen->last.number <= STAMP_NUMBER_MAX);
-		check(lineage_find(a, seen->last.writer) == seen && lineage_has(a, seen->last));
+		check(lineage_find(a, seen->last.actor) == seen && lineage_has(a, seen->last));
 		check(stamp_compare(seen->last, lineage_stamp(a)) <= 0);
 		check(strlen(seen->host) <= LINEAGE_HOST_MAX && !strpbrk(seen->host, "/\\.: \n"));
-		mergers += writer_kind(seen->last.writer) == WRITER_MERGE;
+		mergers += actor_kind(seen->last.actor) == ACTOR_MERGE;
 	}
 	lineage_each_conflict (path, a)
 		conflicts++;
@@ -84,17 +84,17 @@ static void check_round_trips(const struct lineage *a)
 	buf_deinit(&bytes);
 }
 
-static uint64_t no_own_writer(void *arg, uint64_t writer)
+static uint64_t no_own_actor(void *arg, uint64_t actor)
 {
 	return 0;
 }
 
-/* The bits of a writer that the lineage @arg does not have. */
+/* The bits of an actor that the lineage @arg does not have. */
 static uint64_t unused_bits(void *arg)
 {
 	uint64_t bits = 0;
 
-	while (lineage_find(arg, writer_of(WRITER_EDIT, bits)))
+	while (lineage_find(arg, actor_of(ACTOR_EDIT, bits)))
 		bits += 4;
 	return bits;
 }
@@ -102,7 +102,7 @@ static uint64_t unused_bits(void *arg)
 static void check_pair(const struct lineage *a, const struct lineage *b)
 {
 	struct lineage both = { .n_seen = 0 };
-	const struct own_writers own = { no_own_writer, unused_bits, &both, "host" };
+	const struct own_actors own = { no_own_actor, unused_bits, &both, "host" };
 	struct stamp stamp;
 	int r;
 
@@ -115,7 +115,7 @@ static void check_pair(const struct lineage *a, const struct lineage *b)
 		check(lineage_covers(&both, a) && lineage_covers(&both, b));
 		check(lineage_covers(a, &both) == lineage_covers(a, b));
 		check_round_trips(&both);
-		r = lineage_next_stamp(&both, WRITER_EDIT, 1, &own, &stamp);
+		r = lineage_next_stamp(&both, ACTOR_EDIT, 1, &own, &stamp);
 	}
 	if (r == 0) {
 		check(lineage_restore(&both, &b->cid, b->name, stamp, own.host) == 0);

@@ -23,7 +23,7 @@ static void check(bool holds)
 static void check_stamp(struct stamp stamp, bool is_required)
 {
 	check(stamp.number <= STAMP_NUMBER_MAX);
-	check(stamp.number > 0 || (!is_required && stamp.writer == 0));
+	check(stamp.number > 0 || (!is_required && stamp.actor == 0));
 }
 
 static bool read_links(const uint8_t *p, size_t n, struct links *ret)
@@ -32,7 +32,7 @@ static bool read_links(const uint8_t *p, size_t n, struct links *ret)
 	const bool is_valid = stamps_reader_init(&reader, p, n) == 0;
 
 	ret->block = reader.block;
-	check(reader.n_writers <= STAMP_WRITERS_MAX);
+	check(reader.n_actors <= STAMP_ACTORS_MAX);
 	check_stamp(reader.block.born, is_valid && n > 0);
 	check_stamp(reader.block.rest, false);
 	for (size_t i = 0; i < LINKS_MAX; i++) {

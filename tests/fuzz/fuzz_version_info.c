@@ -102,7 +102,7 @@ static void check_write(const struct pin *pin, const struct version_info *v, str
 	check(pin_copy(a, pin) == 0 && version_info_write(a, v) == 0);
 	again = info_of(a);
 	check(again.marked && again.suffixed == v->suffixed && again.end == v->end);
-	check(peerid_equal(&again.writer, &v->writer) && again.size == v->size);
+	check(peerid_equal(&again.author, &v->author) && again.size == v->size);
 	check(again.pending_s == v->pending_s && again.dated == v->dated);
 	check(v->replaced == 0 || again.replaced == v->replaced);
 	check(!(version_is_made(v) || version_is_earlier(v)) || again.stored == v->stored);
@@ -131,7 +131,7 @@ static void check_keep(const struct pin *pin, const struct version_info *v, stru
 	if (!version_is_made(v))
 		return;
 	check(pin_text_compare(&name, &document->name) == 0);
-	check(peerid_equal(&kept.writer, &v->writer) && kept.since == v->since &&
+	check(peerid_equal(&kept.author, &v->author) && kept.since == v->since &&
 	      kept.size == v->size);
 }
 

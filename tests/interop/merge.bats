@@ -355,24 +355,24 @@ keep_apart() {
 	wait_for 20 fails reports_limit shards merged
 }
 
-# fill_writers NAME: adds writers to the lineage of a folder that has one, as 499 further starts with edits would.
-fill_writers() {
+# fill_actors NAME: adds actors to the lineage of a folder that has one, as 499 further starts with edits would.
+fill_actors() {
 	local pin lineage
 	pin=$(present 1 "$1")
 	lineage=$(jq -r '.metadata["pinfs.version"]' <<<"$pin" | python3 -c '
 import base64, sys
-more = b"".join(b"\x1a\x05\x08\x01\x10" + bytes([128 | writer & 127, writer >> 7]) for writer in range(128, 128 + 4 * 499, 4))
+more = b"".join(b"\x1a\x05\x08\x01\x10" + bytes([128 | actor & 127, actor >> 7]) for actor in range(128, 128 + 4 * 499, 4))
 print(base64.b64encode(base64.b64decode(sys.stdin.read()) + more).decode())')
 	jq -c --arg lineage "$lineage" '{import: {method: "merge"}}, (.metadata["pinfs.version"] = $lineage)' <<<"$pin" >"$D/dump"
 	cp "$D/dump" "$(mnt 1)/state/import"
 	wait_for 30 grep -qF "$lineage" "$(mnt 2)/state/export"
 }
 
-@test "a folder at the limit of writers continues, and a concurrent version stays with a remedy" {
+@test "a folder at the limit of actors continues, and a concurrent version stays with a remedy" {
 	share full old:0
-	fill_writers full
+	fill_actors full
 	host_unplug 2
-	change 1 full one:1 # with the writer that the folder has
+	change 1 full one:1 # with the actor that the folder has
 	change 2 full two:2
 	host_plug 2
 	wait_for 60 reports_limit full 'more than 500 writers'

@@ -22,7 +22,7 @@ cid_of_version() {
 	printf '\x01\x55\x00\x01%s' "$1" | base32 | tr -d = | tr '[:upper:]' '[:lower:]' | sed 's/^/b/'
 }
 
-# version NUMBER NAME: prints a stamped pin whose only writer, 4, has this number.
+# version NUMBER NAME: prints a stamped pin whose only actor, 4, has this number.
 version() {
 	local stamp="\\x04\\x08\\x0$1\\x10\\x04" lineage
 	lineage=$(printf %b "\\x0a\\x05\\x01\\x55\\x00\\x01$1\\x12\\x0${#2}$2" \
@@ -31,7 +31,7 @@ version() {
 		'{$cid, $name, metadata: {"pinfs.cid": $cid, "pinfs.version": $lineage}}'
 }
 
-# has_seen N VERSION NUMBER: whether the pin of VERSION on host N has seen this number of the writer.
+# has_seen N VERSION NUMBER: whether the pin of VERSION on host N has seen this number of the actor.
 has_seen() {
 	jq -r '.metadata["pinfs.version"]' "$(mnt "$1")/pins/$(cid_of_version "$2").json" | base64 -d |
 		od -An -v -tx1 -w4096 | grep -F "1a 04 08 0$3 10 04"

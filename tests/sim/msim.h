@@ -160,7 +160,7 @@ struct msim_pin {
 struct msim_delta {
 	unsigned height;
 	bool is_by_old_member;
-	struct msim_set before; /* the deltas that its writer had */
+	struct msim_set before; /* the deltas that its author had */
 	struct msim_list adds;  /* struct msim_pin */
 };
 
@@ -197,8 +197,8 @@ struct msim_member {
 	struct msim_list holds;
 
 	struct msim_list copies;
-	/* struct stamp: the last one of each own writer. @recorded is on disk, and @begun has the
-	 * writers of the running process. */
+	/* struct stamp: the last one of each own actor. @recorded is on disk, and @begun has the
+	 * actors of the running process. */
 	struct msim_list recorded, begun;
 	struct msim_list dump; /* struct msim_pin */
 
@@ -360,7 +360,7 @@ void msim_restore(struct msim_member *member);
 
 /* ---- msim_versions.c ---- */
 
-struct own_writers msim_writers(struct msim_member *member);
+struct own_actors msim_actors(struct msim_member *member);
 void msim_record_stamp(struct msim_member *member, struct stamp stamp);
 /* Returns the present pins among @pins that no other one supersedes. */
 struct msim_list msim_heads(const struct msim_list *pins);

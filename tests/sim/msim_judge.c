@@ -214,7 +214,7 @@ static bool has_equal_copy(const struct msim_list *parts, const struct msim_part
 }
 
 /* Equal files are one: a write ends when a user deletes its equal, or an equal copy. An equal that
- * the writer had seen does not count, except of a copy, which several merges can have made. */
+ * the author had seen does not count, except of a copy, which several merges can have made. */
 static bool has_ended_as_twin(const struct merge *merge, const struct fact *fact)
 {
 	const bool was_there = !has_equal_copy(&merge->before, fact->part) &&

@@ -484,7 +484,7 @@ static struct msim_pin *mark_restore(struct msim_member *member, struct msim_pin
 					 .dumped = stamped_among(&member->dump),
 					 .stored = stamped_among(&member->pins),
 					 .now_s = msim_clock(member),
-					 .random_bits = msim_writers(member).random(member),
+					 .random_bits = msim_actors(member).random(member),
 					 .host = member->host };
 	struct lineage lineage = { 0 };
 	const int r = restore_decide(&restore, &lineage);

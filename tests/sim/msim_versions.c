@@ -10,26 +10,26 @@
 
 #include "tests/sim/msim.h"
 
-/* ---- writers ---- */
+/* ---- actors ---- */
 
-static struct stamp *find_last(const struct msim_list *stamps, uint64_t writer)
+static struct stamp *find_last(const struct msim_list *stamps, uint64_t actor)
 {
 	for (MSIM_EACH(struct stamp, last, *stamps))
-		if (last->writer == writer)
+		if (last->actor == actor)
 			return last;
 	return NULL;
 }
 
-static uint64_t last_number(void *arg, uint64_t writer)
+static uint64_t last_number(void *arg, uint64_t actor)
 {
-	const struct stamp *last = find_last(&((struct msim_member *)arg)->begun, writer);
+	const struct stamp *last = find_last(&((struct msim_member *)arg)->begun, actor);
 
 	return last ? last->number : 0;
 }
 
-static int recorded_number(void *arg, uint64_t writer, uint64_t *ret)
+static int recorded_number(void *arg, uint64_t actor, uint64_t *ret)
 {
-	const struct stamp *last = find_last(&((struct msim_member *)arg)->recorded, writer);
+	const struct stamp *last = find_last(&((struct msim_member *)arg)->recorded, actor);
 
 	*ret = last ? last->number : 0;
 	return 0;
@@ -42,14 +42,14 @@ static uint64_t random_bits(void *arg)
 	return high << 32 | sim_roll(UINT32_MAX);
 }
 
-struct own_writers msim_writers(struct msim_member *member)
+struct own_actors msim_actors(struct msim_member *member)
 {
-	return (struct own_writers){ last_number, random_bits, member, member->host };
+	return (struct own_actors){ last_number, random_bits, member, member->host };
 }
 
 static void set_last(struct msim_list *stamps, struct stamp stamp)
 {
-	struct stamp *last = find_last(stamps, stamp.writer);
+	struct stamp *last = find_last(stamps, stamp.actor);
 
 	if (last)
 		*last = stamp;
@@ -160,7 +160,7 @@ static struct msim_version *build_stamped(struct msim_member *member, struct msi
 {
 	static const struct lineage empty;
 	const struct msim_version *base = copy->base ? copy->base->version : NULL;
-	const struct own_writers own = msim_writers(member);
+	const struct own_actors own = msim_actors(member);
 	const bool is_from_scratch = sim_chance(10);
 	struct stamping stamping = { .build = &build->build, .host = member->host };
 	struct edit edit = { .base = base ? &base->lineage : &empty,
@@ -178,7 +178,7 @@ static struct msim_version *build_stamped(struct msim_member *member, struct msi
 	    base && !copy->is_anew && !is_from_scratch && copy->tree->base != base->root;
 	edit.root =
 	    msim_build_tree(build, is_from_scratch ? msim_without_bases(copy->tree) : copy->tree);
-	assert_int_equal(0, lineage_next_stamp(edit.base, WRITER_EDIT, msim_clock(member), &own,
+	assert_int_equal(0, lineage_next_stamp(edit.base, ACTOR_EDIT, msim_clock(member), &own,
 					       &stamping.stamp));
 	r = stamp_edit(&stamping, &edit, &root, &lineage);
 	assert_in_range(r, 0, 1);
@@ -297,7 +297,7 @@ static struct msim_list build_merge(struct msim_member *member, const struct msi
 {
 	struct stamping stamping = { .build = &build->build, .host = member->host };
 	struct lineage *heads = msim_alloc(inputs->n * sizeof(*heads));
-	const struct own_writers own = msim_writers(member);
+	const struct own_actors own = msim_actors(member);
 	struct msim_list results = { 0 };
 	struct buf merged = BUF_INIT(0);
 	const char *violation;

@@ -8,7 +8,7 @@
  *   osim_cluster.c   blocks, holds, pins and attempts
  *   osim_peers.c     the start and the clock of a peer
  *   osim_early.c     leaves that are built before their version
- *   osim_stamps.c    the writers of stamped versions
+ *   osim_stamps.c    the actors of stamped versions
  *   osim_model.c     the model, and its comparison with the overlay and with versions
  *   osim_programs.c  the calls of programs, and of another member
  */
@@ -29,7 +29,7 @@
 #define OSIM_BYTES 700 /* maximum file size; a leaf has 32 bytes */
 #define OSIM_NAMES 12
 #define OSIM_NAME_MAX 8
-#define OSIM_WRITERS 2048
+#define OSIM_ACTORS 2048
 #define OSIM_SEGMENTS 4096
 #define OSIM_SEGMENT_BYTES 16384
 
@@ -99,8 +99,8 @@ struct osim_disk {
 struct osim_peer {
 	struct overlay overlay;
 	struct osim_disk disk;
-	struct stamp writers[OSIM_WRITERS];
-	size_t n_writers;
+	struct stamp actors[OSIM_ACTORS];
+	size_t n_actors;
 };
 
 struct osim {
@@ -167,7 +167,7 @@ void osim_settle(struct osim_peer *peer); /* stores all changes, and sets osim.c
 
 /* ---- osim_stamps.c ---- */
 
-struct own_writers osim_writers(struct osim_peer *peer);
+struct own_actors osim_actors(struct osim_peer *peer);
 int osim_record_stamp(struct osim_peer *peer, struct stamp stamp, uint64_t last);
 
 /* ---- osim_model.c ---- */

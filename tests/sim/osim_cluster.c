@@ -41,7 +41,7 @@ struct attempt {
 	struct osim_peer *peer;
 	struct change *change;
 	struct version_io io;
-	struct own_writers writers;
+	struct own_actors actors;
 	struct err error;
 	uint64_t frozen;
 	uint64_t noted;    /* the log has its pin from this batch on; 0: it has pinned nothing */
@@ -226,7 +226,7 @@ void osim_cluster_clear(void)
 	sweep(true);
 	for (size_t i = 0; i < n_pins; i++)
 		lineage_deinit(&pins[i].lineage);
-	osim.here.n_writers = osim.there.n_writers = 0;
+	osim.here.n_actors = osim.there.n_actors = 0;
 	n_pins = n_expected = 0;
 	n_got = n_put = n_pinned = 0;
 }
@@ -707,7 +707,7 @@ static int has_safe_successor(void *arg, const struct lineage *version)
 
 bool osim_attempt(struct osim_peer *peer)
 {
-	struct attempt attempt = { .peer = peer, .writers = osim_writers(peer), .outer = running };
+	struct attempt attempt = { .peer = peer, .actors = osim_actors(peer), .outer = running };
 	int64_t due;
 
 	osim_set_time(&peer->overlay);
@@ -731,7 +731,7 @@ bool osim_attempt(struct osim_peer *peer)
 					  .release_hold = release_hold,
 					  .name_use = name_use,
 					  .is_own_pin = is_own_pin,
-					  .writers = &attempt.writers,
+					  .actors = &attempt.actors,
 					  .wants_stamps = wants_stamps,
 					  .removed_lineage = removed_lineage,
 					  .record_stamp = record_stamp,

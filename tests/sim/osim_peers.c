@@ -25,7 +25,7 @@ void osim_start(struct osim_peer *peer)
 	struct buf damaged = BUF_INIT(0);
 	struct err e = { 0 };
 
-	peer->n_writers = 0;
+	peer->n_actors = 0;
 	overlay_init(overlay, &limits, &osim_base_ops, peer, &osim_disk_ops, &peer->disk,
 		     OSIM_SEGMENT_BYTES);
 	osim_set_time(overlay);

@@ -1,7 +1,7 @@
 /*
  * A hundred days of files/ in a cluster of three to five members. They are switched off or work
  * offline, some clocks are wrong, Kubo collects garbage and runs short of space, and users edit,
- * move and remove folders and import old dumps. A name has one writer at a time. vsim_oracle.c
+ * move and remove folders and import old dumps. A name has one author at a time. vsim_oracle.c
  * checks what the manual promises about versions. PINFS_SIM_FIRST and PINFS_SIM_SEEDS choose the
  * seeds, and PINFS_SIM_TRACE prints the events.
  */
@@ -30,7 +30,7 @@ static struct plan {
 	bool lacks_space, has_subsets;
 	int64_t next_action, next_shortage;
 	/* A session is a number of actions of one member, mostly in one folder. */
-	unsigned actions, writer, name;
+	unsigned actions, author, name;
 	struct vsim_content *recent[VSIM_NAMES][RECENT];
 	struct vsim_dump dumps[DUMPS];
 	unsigned n_dumps, runs;
@@ -122,7 +122,7 @@ static void disturb(void)
 
 /* ---- users ---- */
 
-/* A name has one writer at a time: a member changes it only if it knows its last change. */
+/* A name has one author at a time: a member changes it only if it knows its last change. */
 static bool may_write(const struct vsim_member *member, unsigned name)
 {
 	return member->presence != VSIM_OFF && member->seen[name] == vsim.names[name].last_change;
@@ -203,12 +203,12 @@ static void use(void)
 	if (plan.actions == 0) {
 		plan.actions = 1 + sim_roll(sim_chance(50) ? 3 : 14);
 		plan.name = sim_roll(VSIM_NAMES);
-		plan.writer = sim_roll(vsim.n_members);
+		plan.author = sim_roll(vsim.n_members);
 		for (unsigned i = 0;
-		     i < vsim.n_members && !may_write(&vsim.members[plan.writer], plan.name); i++)
-			plan.writer = (plan.writer + 1) % vsim.n_members;
+		     i < vsim.n_members && !may_write(&vsim.members[plan.author], plan.name); i++)
+			plan.author = (plan.author + 1) % vsim.n_members;
 	}
-	member = &vsim.members[plan.writer];
+	member = &vsim.members[plan.author];
 	if (may_write(member, plan.name) && vsim.n_contents < VSIM_CONTENTS_MAX - CONTENTS_SPARE)
 		act(member, plan.name);
 	if (--plan.actions > 0) {

@@ -117,7 +117,7 @@ struct vsim_member {
 struct vsim_name {
 	unsigned last_change, life, holders;
 	int64_t changed, last_timestamp;
-	/* These belong to the oracle. They are hours by the writer's clock. */
+	/* These belong to the oracle. They are hours by the author's clock. */
 	int64_t shrink_hour, brief_shrink_hour;
 };
 
@@ -186,7 +186,7 @@ static inline bool vsim_holds(const struct vsim_member *member, const struct vsi
 	return content->holders & 1u << member->index;
 }
 
-/* A pin has one writer at a time, as the manual asks of folders: of two concurrent values, one is
+/* A pin has one author at a time, as the manual asks of folders: of two concurrent values, one is
  * lost. So a member leaves a pin alone while it lacks a newer value. A removal is no such value,
  * since it loses against any other. */
 static inline bool vsim_avoids_change(const struct vsim_member *member,
@@ -259,7 +259,7 @@ void vsim_tick(struct vsim_member *member);
 void vsim_oracle_written(struct vsim_content *content, const struct vsim_value *value,
 			 uint64_t stamp);
 void vsim_oracle_entered(struct vsim_content *content, int64_t age_s);
-void vsim_oracle_replaced(const struct vsim_member *writer, const struct vsim_value *base,
+void vsim_oracle_replaced(const struct vsim_member *author, const struct vsim_value *base,
 			  const struct vsim_content *next, int64_t age_s);
 /* The name did not exist, and now has content. */
 void vsim_oracle_began(unsigned name);

@@ -60,14 +60,14 @@ void vsim_oracle_entered(struct vsim_content *content, int64_t age_s)
 	content->deadline = 0;
 }
 
-void vsim_oracle_replaced(const struct vsim_member *writer, const struct vsim_value *base,
+void vsim_oracle_replaced(const struct vsim_member *author, const struct vsim_value *base,
 			  const struct vsim_content *next, int64_t age_s)
 {
 	struct vsim_content *content = base->content;
 	struct vsim_name *name = &vsim.names[base->truth.name];
-	const int64_t hour = (vsim.now + writer->offset) / HOUR;
+	const int64_t hour = (vsim.now + author->offset) / HOUR;
 	const bool shrinks = next->size * 10 < content->size * 9;
-	const bool is_brief = content->fresh && content->run == writer->run &&
+	const bool is_brief = content->fresh && content->run == author->run &&
 			      content->since / HOUR == vsim.now / HOUR;
 
 	promise(content, HOUR);
@@ -88,7 +88,7 @@ void vsim_oracle_replaced(const struct vsim_member *writer, const struct vsim_va
 		name->brief_shrink_hour = 0;
 	else if (shrinks)
 		name->brief_shrink_hour = hour;
-	if (writer->presence != VSIM_CONNECTED)
+	if (author->presence != VSIM_CONNECTED)
 		vsim_disturb(vsim.now);
 }
 

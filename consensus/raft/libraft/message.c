@@ -19,20 +19,20 @@
 
 /* ---- numbers ---- */
 
-struct writer {
+struct encoder {
 	uint8_t bytes[HEAD_BYTES];
 	size_t n;
 };
 
-static void put(struct writer *writer, uint64_t value, size_t width)
+static void put(struct encoder *encoder, uint64_t value, size_t width)
 {
 	for (size_t i = 0; i < width; i++)
-		writer->bytes[writer->n++] = (uint8_t)(value >> (8 * i));
+		encoder->bytes[encoder->n++] = (uint8_t)(value >> (8 * i));
 }
 
-static void put_u64(struct writer *writer, uint64_t value)
+static void put_u64(struct encoder *encoder, uint64_t value)
 {
-	put(writer, value, 8);
+	put(encoder, value, 8);
 }
 
 struct reader {
@@ -70,19 +70,19 @@ static uint64_t get_up_to(struct reader *reader, size_t width, uint64_t max)
 int message_put_configuration(const struct raft_configuration *configuration, struct buf *out)
 {
 	static const uint8_t zero[CONFIGURATION_ALIGN];
-	struct writer writer = { .n = 0 };
+	struct encoder encoder = { .n = 0 };
 	size_t start = out->len;
 	int r;
 
-	put(&writer, CONFIGURATION_FORMAT, 1);
-	put_u64(&writer, configuration->n);
-	r = buf_append(out, writer.bytes, writer.n);
+	put(&encoder, CONFIGURATION_FORMAT, 1);
+	put_u64(&encoder, configuration->n);
+	r = buf_append(out, encoder.bytes, encoder.n);
 	for (unsigned i = 0; r == 0 && i < configuration->n; i++) {
 		const struct raft_server *server = &configuration->servers[i];
 
-		writer.n = 0;
-		put_u64(&writer, server->id);
-		r = buf_append(out, writer.bytes, writer.n);
+		encoder.n = 0;
+		put_u64(&encoder, server->id);
+		r = buf_append(out, encoder.bytes, encoder.n);
 		if (r == 0)
 			r = buf_append(out, server->address, strlen(server->address) + 1);
 		if (r == 0)
@@ -161,14 +161,14 @@ static int put_entries(const struct raft_entry *entries, unsigned n, struct buf 
 	int r = 0;
 
 	for (unsigned i = 0; r == 0 && i < n; i++) {
-		struct writer writer = { .n = 0 };
+		struct encoder encoder = { .n = 0 };
 
 		if (entries[i].buf.len > DISK_ENTRY_MAX)
 			return -E2BIG;
-		put_u64(&writer, entries[i].term);
-		put(&writer, entries[i].type, 1);
-		put(&writer, entries[i].buf.len, 4);
-		r = buf_append(out, writer.bytes, writer.n);
+		put_u64(&encoder, entries[i].term);
+		put(&encoder, entries[i].type, 1);
+		put(&encoder, entries[i].buf.len, 4);
+		r = buf_append(out, encoder.bytes, encoder.n);
 	}
 	for (unsigned i = 0; r == 0 && i < n; i++)
 		r = buf_append(out, entries[i].buf.base, entries[i].buf.len);
@@ -298,16 +298,16 @@ static bool is_known(unsigned type)
 	return type < ARRAY_LEN(messages) && messages[type][0].kind != NO_FIELD;
 }
 
-static void put_fields(struct writer *writer, const struct raft_message *message)
+static void put_fields(struct encoder *encoder, const struct raft_message *message)
 {
 	for (const struct field *field = messages[message->type]; field->kind != NO_FIELD;
 	     field++) {
 		const void *value = (const char *)message + field->at;
 
 		if (field->kind == FLAG)
-			put(writer, *(const bool *)value, 1);
+			put(encoder, *(const bool *)value, 1);
 		else
-			put_u64(writer, *(const raft_index *)value);
+			put_u64(encoder, *(const raft_index *)value);
 	}
 }
 
@@ -328,23 +328,23 @@ static void get_fields(struct reader *reader, struct raft_message *message)
 
 int message_encode(const struct raft_message *message, struct buf *out, unsigned *ret_entries)
 {
-	struct writer writer = { .n = 0 };
+	struct encoder encoder = { .n = 0 };
 	size_t start = out->len;
 	unsigned entries = 0;
 	int r;
 
 	if (!is_known(message->type))
 		return -EINVAL;
-	put(&writer, FORMAT, 1);
-	put(&writer, message->type, 1);
-	put_fields(&writer, message);
+	put(&encoder, FORMAT, 1);
+	put(&encoder, message->type, 1);
+	put_fields(&encoder, message);
 	if (message->type == RAFT_IO_APPEND_ENTRIES)
-		put(&writer, entries = entries_that_fit(&message->append_entries), 4);
+		put(&encoder, entries = entries_that_fit(&message->append_entries), 4);
 	else if (message->type == RAFT_IO_REQUEST_VOTE_RESULT)
-		put(&writer, libraft_vote_kind(&message->request_vote_result), 1);
+		put(&encoder, libraft_vote_kind(&message->request_vote_result), 1);
 	else if (message->type == RAFT_IO_INSTALL_SNAPSHOT)
-		put_u64(&writer, message->install_snapshot.data.len);
-	r = buf_append(out, writer.bytes, writer.n);
+		put_u64(&encoder, message->install_snapshot.data.len);
+	r = buf_append(out, encoder.bytes, encoder.n);
 	if (r == 0 && message->type == RAFT_IO_APPEND_ENTRIES)
 		r = put_entries(message->append_entries.entries, entries, out);
 	if (r == 0 && message->type == RAFT_IO_INSTALL_SNAPSHOT)

@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "content/writers.h"
+#include "content/actors.h"
 #include "daemon/daemon.h"
 #include "daemon/daemon_internal.h"
 #include "daemon/init.h"
@@ -38,7 +38,7 @@ struct peer {
 	uv_signal_cb on_terminate;
 	struct mbox_msg signal;
 
-	struct writers *writers;
+	struct actors *actors;
 	struct buf stamps, saved_stamps; /* struct recorded: of this run, and of the snapshot */
 };
 
@@ -276,29 +276,29 @@ int peer_request(struct daemon *daemon, struct cluster_request *rq)
 
 /* ---- snapshots of the memory ---- */
 
-ORIGINAL("writers_init",
-	 void original_writers_init(struct writers *writers, const char *folder, const char *host));
-ORIGINAL("writers_record", int original_writers_record(struct writers *writers, struct stamp stamp,
-						       uint64_t last, struct err *e));
+ORIGINAL("actors_init",
+	 void original_actors_init(struct actors *actors, const char *folder, const char *host));
+ORIGINAL("actors_record", int original_actors_record(struct actors *actors, struct stamp stamp,
+						     uint64_t last, struct err *e));
 
-WRAP("writers_init",
-     void wrapped_writers_init(struct writers *writers, const char *folder, const char *host))
+WRAP("actors_init",
+     void wrapped_actors_init(struct actors *actors, const char *folder, const char *host))
 {
-	running_peer()->writers = writers;
-	original_writers_init(writers, folder, host);
+	running_peer()->actors = actors;
+	original_actors_init(actors, folder, host);
 }
 
-/* One call of writers_record. */
+/* One call of actors_record. */
 struct recorded {
 	struct stamp stamp;
 	uint64_t last;
 };
 
-WRAP("writers_record", int wrapped_writers_record(struct writers *writers, struct stamp stamp,
-						  uint64_t last, struct err *e))
+WRAP("actors_record", int wrapped_actors_record(struct actors *actors, struct stamp stamp,
+						uint64_t last, struct err *e))
 {
 	const struct recorded recorded = { stamp, last };
-	const int r = original_writers_record(writers, stamp, last, e);
+	const int r = original_actors_record(actors, stamp, last, e);
 
 	if (r == 0)
 		need(buf_append(&running_peer()->stamps, &recorded, sizeof(recorded)) == 0);
@@ -319,8 +319,7 @@ static int record_again(struct daemon *daemon, void *arg)
 	struct err e;
 
 	each_item (const struct recorded, recorded, &peer->saved_stamps)
-		need(wrapped_writers_record(peer->writers, recorded->stamp, recorded->last, &e) ==
-		     0);
+		need(wrapped_actors_record(peer->actors, recorded->stamp, recorded->last, &e) == 0);
 	return 0;
 }
 

@@ -45,7 +45,7 @@ int peer_request(struct daemon *daemon, struct cluster_request *rq);
 /*
  * A snapshot of a machine with its memory. Peers share one heap, so the simulation cannot set the
  * memory of one back. It restarts the peer instead, and gives it back the only memory that decides
- * about data: which stamps it has used (content/writers.h).
+ * about data: which stamps it has used (content/actors.h).
  */
 void peer_save_memory(const struct machine *machine);
 void peer_restore_memory(struct machine *machine);

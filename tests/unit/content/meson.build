@@ -13,7 +13,7 @@ test('changes', executable('test_changes', 'test_changes.c', content_fake,
 test('build_file', executable('test_build_file', 'test_build_file.c', dependencies: [overlay_dep, unit]),
   suite: one_thread, protocol: 'tap', env: test_env)
 
-test('writers', executable('test_writers', 'test_writers.c',
+test('actors', executable('test_actors', 'test_actors.c',
   link_args: '-Wl,--wrap=fdatasync', dependencies: [content_dep, threads, unit]),
   suite: 'unit', protocol: 'tap', env: test_env)
 

@@ -135,7 +135,7 @@ static void (*break_merge)(struct stamping *stamping, struct lineage *heads, str
 /* Merges the two present pins. The lineages of the result are freed. */
 static struct heads merge_heads(void)
 {
-	const struct own_writers own = osim_writers(&osim.there);
+	const struct own_actors own = osim_actors(&osim.there);
 	const struct cid none = { .len = 0 };
 	struct heads heads = { .n = 0 };
 	struct err e = { 0 };
@@ -193,8 +193,8 @@ static long violated_invariant(const struct stamping *stamping, const struct lin
 static void break_each_invariant(struct stamping *stamping, struct lineage *heads,
 				 struct buf *results)
 {
-	const struct stamp unknown_edit = { 1, writer_of(WRITER_EDIT, 400) };
-	const struct stamp lost_edit = { 1, writer_of(WRITER_EDIT, 800) };
+	const struct stamp unknown_edit = { 1, actor_of(ACTOR_EDIT, 400) };
+	const struct stamp lost_edit = { 1, actor_of(ACTOR_EDIT, 800) };
 	struct merged copy = { 0 };
 	struct lineage *result;
 
@@ -516,9 +516,9 @@ MERGE_TEST(a_conflict_is_listed_with_the_names_that_programs_see)
 	free_heads(&merged);
 }
 
-/* ---- the limit of writers ---- */
+/* ---- the limit of actors ---- */
 
-MERGE_TEST(a_folder_at_the_limit_of_writers_keeps_its_files_and_a_concurrent_version)
+MERGE_TEST(a_folder_at_the_limit_of_actors_keeps_its_files_and_a_concurrent_version)
 {
 	const struct cid none = { .len = 0 };
 	struct heads full = { .n = 0 }, apart = { .n = 0 };
@@ -526,14 +526,14 @@ MERGE_TEST(a_folder_at_the_limit_of_writers_keeps_its_files_and_a_concurrent_ver
 
 	store_site(1);
 	osim_each_pin(add_head, &full);
-	for (uint64_t i = 1; i < STAMP_WRITERS_MAX - 1; i++)
+	for (uint64_t i = 1; i < STAMP_ACTORS_MAX - 1; i++)
 		assert_int_equal(0, lineage_see(lineage, (struct stamp){ 1, i << 32 }, ""));
 	osim_change_pins(&(struct version_pin){
 	    .name = "site", .cid = &lineage->cid, .base = &none, .lineage = lineage });
 	write_file(there, top(there, "site"), "theirs", "there");
-	osim_settle(&osim.there); /* with the last writer that fits */
+	osim_settle(&osim.there); /* with the last actor that fits */
 	write_file(there, top(there, "site"), "more", "there");
-	osim.here.n_writers = 0; /* as after a restart */
+	osim.here.n_actors = 0; /* as after a restart */
 	write_file(here, top(here, "site"), "ours", "here");
 	peer_store();
 	osim_each_pin(add_head, &apart);
@@ -563,7 +563,7 @@ static void pin_unsafe_version(void)
 	assert_true(change_is_pinned(change_find(here, "site")));
 }
 
-MERGE_TEST(a_version_whose_blocks_are_lost_is_replaced_by_one_with_a_new_writer)
+MERGE_TEST(a_version_whose_blocks_are_lost_is_replaced_by_one_with_a_new_actor)
 {
 	struct heads lost = { .n = 0 }, next = { .n = 0 };
 

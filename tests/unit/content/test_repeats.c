@@ -158,12 +158,12 @@ static struct stored add_lattice(const char *text, unsigned turn)
 
 /* ---- versions ---- */
 
-/* Stamps @tree as an edit of heads[@side], which it replaces. Each side has one writer. */
+/* Stamps @tree as an edit of heads[@side], which it replaces. Each side has one actor. */
 static void edit(unsigned side, const char *name, struct stored tree)
 {
 	const struct stamping stamping = { &build,
 					   { lineage_stamp(&heads[side]).number + 1,
-					     writer_of(WRITER_EDIT, (uint64_t)4 << side) },
+					     actor_of(ACTOR_EDIT, (uint64_t)4 << side) },
 					   "host" };
 	struct edit change = { .base = &heads[side], .name = name };
 	struct lineage next = { .n_seen = 0 };
@@ -185,7 +185,7 @@ static const struct lineage *merged(void)
 
 static int merge_heads(void)
 {
-	const struct own_writers own = osim_writers(&osim.here);
+	const struct own_actors own = osim_actors(&osim.here);
 	struct stamping stamping = { &build, .host = own.host };
 	int r;
 

@@ -6,20 +6,20 @@
 
 #include "types/lineage.h"
 
-/* @seen is like "a2 b1 M3 _1": a letter is a writer of edits, a capital one of merges, and "_" an
+/* @seen is like "a2 b1 M3 _1": a letter is an actor of edits, a capital one of merges, and "_" an
  * origin. The last stamp has given the name. The caller frees the result. */
 static inline struct lineage lineage_from(const char *name, const char *seen)
 {
 	struct lineage lineage = { 0 };
 
 	while (*seen) {
-		enum writer_kind kind = isupper(*seen) ? WRITER_MERGE : WRITER_EDIT;
+		enum actor_kind kind = isupper(*seen) ? ACTOR_MERGE : ACTOR_EDIT;
 		char *end;
 
 		if (*seen == '_')
-			kind = WRITER_ORIGIN;
+			kind = ACTOR_ORIGIN;
 		lineage.named = (struct stamp){ .number = strtoull(seen + 1, &end, 10),
-						.writer = writer_of(kind, (uint64_t)*seen << 2) };
+						.actor = actor_of(kind, (uint64_t)*seen << 2) };
 		assert_int_equal(0, lineage_see(&lineage, lineage.named, "host"));
 		seen = end + (*end == ' ');
 	}

@@ -101,7 +101,7 @@ TEST(many_unrelated_folders_are_all_heads)
 
 	assert_true(lineages && heads);
 	for (size_t i = 0; i < n; i++) {
-		const struct stamp stamp = { 1, writer_of(WRITER_EDIT, i << 2) };
+		const struct stamp stamp = { 1, actor_of(ACTOR_EDIT, i << 2) };
 
 		assert_int_equal(0, lineage_see(&lineages[i], stamp, ""));
 		snprintf(lineages[i].name, sizeof(lineages[i].name), "%zu", i);

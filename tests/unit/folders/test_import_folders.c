@@ -171,7 +171,7 @@ VERSIONS_TEST(a_folder_without_room_for_more_metadata_stays_as_it_is)
 {
 	static struct pin_meta entries[PIN_LIST_MAX];
 	static char keys[PIN_LIST_MAX][8];
-	const struct version_info made = { .writer = peer(1), .stored = NOON };
+	const struct version_info made = { .author = peer(1), .stored = NOON };
 	const struct version_change removal = { .name = "site",
 						.base = version_cid(1),
 						.replaces = true };
@@ -234,7 +234,7 @@ VERSIONS_TEST(an_import_that_undoes_mv_names_the_folder_that_disappears)
 static void put_stamped(struct fix *f, unsigned number, unsigned origin, const char *stamps,
 			enum version_end end)
 {
-	const struct version_info made = { .writer = peer(1), .stored = NOON };
+	const struct version_info made = { .author = peer(1), .stored = NOON };
 	const struct retention_clock clock = versions_clock(folders);
 	const struct cid origin_cid = version_cid(origin);
 	struct lineage lineage = { .name = "site" };

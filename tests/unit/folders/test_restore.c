@@ -25,7 +25,7 @@ static void start(struct scene *s)
 	*s = (struct scene){ .x = { .dumped.v = s->dumped,
 				    .stored.v = s->stored,
 				    .now_s = NOW,
-				    .random_bits = writer_named('z'),
+				    .random_bits = actor_named('z'),
 				    .host = "here" } };
 }
 
@@ -68,12 +68,12 @@ SCENE_TEST(a_restored_pin_has_seen_what_it_undoes_and_counts_as_writing_everythi
 	assert_true(lineage_supersedes(&s->result, renamed));
 	assert_true(lineage_has(&s->result, stamp_of('M', 4)));
 	assert_true(lineage_has(&s->result, stamp_of('c', 2)));
-	assert_null(lineage_find(&s->result, writer_named('d')));
+	assert_null(lineage_find(&s->result, actor_named('d')));
 	assert_true(entry_stamps_equal(&whole, &s->result.root));
 	assert_true(stamp_equal(whole.born, s->result.named));
 	assert_string_equal("site", s->result.name);
 	assert_true(cid_equal(&pin->cid, &s->result.cid));
-	assert_string_equal("here", lineage_find(&s->result, writer_named('z'))->host);
+	assert_string_equal("here", lineage_find(&s->result, actor_named('z'))->host);
 }
 
 SCENE_TEST(a_restore_is_later_than_versions_of_a_clock_that_is_ahead)
@@ -148,12 +148,12 @@ SCENE_TEST(a_pin_that_is_restored_already_keeps_its_mark_until_there_is_more_to_
 
 	strcpy(twin->name, "www");
 	assert_int_equal(1, decide(s, pin));
-	assert_non_null(lineage_find(&s->result, writer_named('z')));
+	assert_non_null(lineage_find(&s->result, actor_named('z')));
 	strcpy(twin->name, "site");
 
 	s->stored[0].is_present = false;
 	assert_int_equal(1, decide(s, pin));
-	assert_non_null(lineage_find(&s->result, writer_named('z')));
+	assert_non_null(lineage_find(&s->result, actor_named('z')));
 	s->stored[0].is_present = true;
 
 	see_all(other, "b4");
@@ -161,11 +161,11 @@ SCENE_TEST(a_pin_that_is_restored_already_keeps_its_mark_until_there_is_more_to_
 	assert_true(lineage_supersedes(&s->result, twin) && lineage_supersedes(&s->result, other));
 }
 
-SCENE_TEST(a_folder_at_its_limit_of_writers_cannot_be_marked)
+SCENE_TEST(a_folder_at_its_limit_of_actors_cannot_be_marked)
 {
 	struct lineage *full = add(&s->x.stored, "a2", PRESENT);
 
-	for (uint64_t i = 1; i < STAMP_WRITERS_MAX; i++)
+	for (uint64_t i = 1; i < STAMP_ACTORS_MAX; i++)
 		assert_int_equal(0, lineage_see(full, (struct stamp){ 1, i << 32 }, ""));
 	assert_int_equal(-E2BIG, decide(s, add(&s->x.dumped, "a1", PRESENT)));
 	assert_true(lineage_is_empty(&s->result));

@@ -400,7 +400,7 @@ VERSIONS_TEST(a_holder_waits_five_seconds_for_each_live_holder_before_it)
 	const struct peerid self = peer(1), other = peer(3);
 	char own[] = "a2", theirs[] = "a1 z2";
 
-	/* Finds a writer for which the other member comes first. */
+	/* Finds an actor for which the other member comes first. */
 	for (;; theirs[0] = ++own[0]) {
 		key.bytes[4] = (uint8_t)(own[0] << 2);
 		key.bytes[5] = (uint8_t)(own[0] >> 6);

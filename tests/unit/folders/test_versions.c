@@ -24,7 +24,7 @@ VERSIONS_TEST(a_version_that_was_present_at_a_full_hour_stays_for_versions_days)
 	edit(f, "site", 2, 3);
 	expect_earlier(f, 2, VERSION_REPLACED, now_s + WEEK);
 	expect_present(f, 3, "site");
-	assert_int_not_equal(0, version(f, 3).info.writer.len);
+	assert_int_not_equal(0, version(f, 3).info.author.len);
 }
 
 VERSIONS_TEST(the_last_state_of_a_removed_name_stays_for_versions_days)
@@ -84,7 +84,7 @@ VERSIONS_TEST(after_rm_an_older_pin_with_the_same_name_keeps_its_suffix)
 	edit(f, "site", 2, NONE);
 	expect_present(f, 1, "site");
 	assert_true(version(f, 1).info.suffixed);
-	assert_int_equal(0, version(f, 1).info.writer.len);
+	assert_int_equal(0, version(f, 1).info.author.len);
 }
 
 static struct pin old_pin(void)

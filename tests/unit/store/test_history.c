@@ -37,7 +37,7 @@ static void make_pin(struct pin *p, unsigned i, const char *name, enum kind kind
 	if (kind == ORDINARY || kind == FIRST_RELEASE)
 		return;
 	if (kind != FOREIGN_REPLACED)
-		peerid_from_ed25519(key, &v.writer);
+		peerid_from_ed25519(key, &v.author);
 	if (kind != FOLDER)
 		v.end = kind == REMOVED ? VERSION_REMOVED : VERSION_REPLACED;
 	assert_int_equal(0, version_info_write(p, &v));
@@ -476,7 +476,7 @@ STORE_TEST(a_peer_that_is_no_holder_any_more_hands_its_version_over)
 
 static void put_stamped(struct store_fix *f, unsigned i)
 {
-	const struct stamp stamp = { STORED + i, writer_of(WRITER_EDIT, 4) };
+	const struct stamp stamp = { STORED + i, actor_of(ACTOR_EDIT, 4) };
 	struct lineage lineage = { 0 };
 	struct pin p;
 
@@ -521,8 +521,8 @@ STORE_TEST(a_kept_version_keeps_its_lineage)
 
 /* ---- which pin has the name ---- */
 
-#define ALICE writer_of(WRITER_EDIT, 4)
-#define BOB writer_of(WRITER_EDIT, 8)
+#define ALICE actor_of(ACTOR_EDIT, 4)
+#define BOB actor_of(ACTOR_EDIT, 8)
 
 /* A present pin of "photos". It has stamps if it includes an edit of Alice or Bob. */
 struct present {
@@ -557,7 +557,7 @@ static void put_present(struct store_fix *f, unsigned i, struct present present)
 
 static int last_edit_of_alice(void *arg, const struct lineage *lineage, uint64_t *ret)
 {
-	const struct seen_writer *seen = lineage_find(lineage, ALICE);
+	const struct seen_actor *seen = lineage_find(lineage, ALICE);
 
 	*ret = seen ? seen->last.number : 0;
 	return 0;

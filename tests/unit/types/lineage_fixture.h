@@ -5,19 +5,19 @@
 
 #include "types/lineage.h"
 
-/* A small letter is a writer of edits, and a capital one a writer of merges. */
-static inline uint64_t writer_named(char letter)
+/* A small letter is an actor of edits, and a capital one an actor of merges. */
+static inline uint64_t actor_named(char letter)
 {
-	return writer_of(letter >= 'a' ? WRITER_EDIT : WRITER_MERGE, (uint64_t)letter << 8);
+	return actor_of(letter >= 'a' ? ACTOR_EDIT : ACTOR_MERGE, (uint64_t)letter << 8);
 }
 
 static inline struct stamp stamp_of(char letter, uint64_t number)
 {
-	return (struct stamp){ number, writer_named(letter) };
+	return (struct stamp){ number, actor_named(letter) };
 }
 
 /* Adds stamps such as "a1 b2 M3". The last one is that of the version, which has written its root.
- * The host of a writer is its letter. */
+ * The host of an actor is its letter. */
 static inline void see_all(struct lineage *lineage, const char *stamps)
 {
 	for (char *end; *stamps; stamps = end + (*end == ' ')) {

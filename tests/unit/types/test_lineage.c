@@ -39,7 +39,7 @@ static size_t count_conflicts(const struct lineage *lineage)
 
 /* ---- questions ---- */
 
-TEST(versions_are_related_if_they_share_a_writer)
+TEST(versions_are_related_if_they_share_an_actor)
 {
 	assert_true(ask(lineage_related, "a1 b2", "b9 c10"));
 	assert_true(ask(lineage_related, "a1 M2", "b1 M3"));
@@ -66,13 +66,13 @@ TEST(of_two_merges_of_the_same_edits_the_later_one_supersedes_the_other)
 	assert_false(ask(lineage_supersedes, "a9", "a1 b2"));
 }
 
-PAIR_TEST(a_lineage_has_the_highest_number_of_each_writer)
+PAIR_TEST(a_lineage_has_the_highest_number_of_each_actor)
 {
 	p->a = lineage_from("c3 a7 b1 a5");
 	assert_int_equal(3, p->a.n_seen);
 	assert_true(lineage_has(&p->a, stamp_of('a', 7)) && lineage_has(&p->a, stamp_of('a', 1)));
 	assert_false(lineage_has(&p->a, stamp_of('a', 8)) || lineage_has(&p->a, stamp_of('d', 1)));
-	assert_string_equal("b", lineage_find(&p->a, writer_named('b'))->host);
+	assert_string_equal("b", lineage_find(&p->a, actor_named('b'))->host);
 	assert_true(stamp_equal(stamp_of('a', 7), lineage_stamp(&p->a)));
 	assert_true(lineage_is_stamped(&p->a) && !lineage_has_origin(&p->a));
 }
@@ -111,59 +111,59 @@ PAIR_TEST(an_origin_leaves_out_a_name_that_is_too_long)
 
 /* ---- making a version ---- */
 
-/* This member has given the number 5 to the writers a and M. Its next writer is z or Z. */
-static uint64_t last_number(void *arg, uint64_t writer)
+/* This member has given the number 5 to the actors a and M. Its next actor is z or Z. */
+static uint64_t last_number(void *arg, uint64_t actor)
 {
-	return writer == writer_named('a') || writer == writer_named('M') ? 5 : 0;
+	return actor == actor_named('a') || actor == actor_named('M') ? 5 : 0;
 }
 
 static uint64_t next_bits(void *arg)
 {
-	return writer_named('z') | 3;
+	return actor_named('z') | 3;
 }
 
-static const struct own_writers own = { .last = last_number, .random = next_bits };
+static const struct own_actors own = { .last = last_number, .random = next_bits };
 
-static void expect_next(const char *base, enum writer_kind kind, int64_t now_s, struct stamp want)
+static void expect_next(const char *base, enum actor_kind kind, int64_t now_s, struct stamp want)
 {
 	struct lineage lineage = lineage_from(base);
 	struct stamp stamp;
 
 	assert_int_equal(0, lineage_next_stamp(&lineage, kind, now_s, &own, &stamp));
 	assert_int_equal(want.number, stamp.number);
-	assert_int_equal(want.writer, stamp.writer);
+	assert_int_equal(want.actor, stamp.actor);
 	lineage_deinit(&lineage);
 }
 
 TEST(the_next_number_is_the_time_unless_the_base_is_later)
 {
-	expect_next("", WRITER_EDIT, 100, stamp_of('z', 100));
-	expect_next("b100", WRITER_EDIT, 100, stamp_of('z', 101));
-	expect_next("b1 N500", WRITER_EDIT, 100, stamp_of('z', 501));
-	expect_next("", WRITER_EDIT, -100, stamp_of('z', 1));
+	expect_next("", ACTOR_EDIT, 100, stamp_of('z', 100));
+	expect_next("b100", ACTOR_EDIT, 100, stamp_of('z', 101));
+	expect_next("b1 N500", ACTOR_EDIT, 100, stamp_of('z', 501));
+	expect_next("", ACTOR_EDIT, -100, stamp_of('z', 1));
 }
 
-TEST(a_writer_continues_only_from_its_last_number)
+TEST(an_actor_continues_only_from_its_last_number)
 {
-	const struct stamp new_merger = { 9, writer_of(WRITER_MERGE, writer_named('z')) };
+	const struct stamp new_merger = { 9, actor_of(ACTOR_MERGE, actor_named('z')) };
 
-	expect_next("a5 b6", WRITER_EDIT, 9, stamp_of('a', 9));
-	expect_next("a4 M5", WRITER_EDIT, 9, stamp_of('z', 9));
-	expect_next("a6", WRITER_EDIT, 9, stamp_of('z', 9));
-	expect_next("a4 M5", WRITER_MERGE, 9, stamp_of('M', 9));
-	expect_next("a5", WRITER_MERGE, 9, new_merger);
+	expect_next("a5 b6", ACTOR_EDIT, 9, stamp_of('a', 9));
+	expect_next("a4 M5", ACTOR_EDIT, 9, stamp_of('z', 9));
+	expect_next("a6", ACTOR_EDIT, 9, stamp_of('z', 9));
+	expect_next("a4 M5", ACTOR_MERGE, 9, stamp_of('M', 9));
+	expect_next("a5", ACTOR_MERGE, 9, new_merger);
 }
 
-/* This member has recorded the stamps a5, c8 and M9, and cannot read the record of the writer e. */
-static int recorded_number(void *arg, uint64_t writer, uint64_t *ret)
+/* This member has recorded the stamps a5, c8 and M9, and cannot read the record of the actor e. */
+static int recorded_number(void *arg, uint64_t actor, uint64_t *ret)
 {
 	const struct stamp recorded[] = { stamp_of('a', 5), stamp_of('c', 8), stamp_of('M', 9) };
 
 	*ret = 0;
 	for (size_t i = 0; i < sizeof(recorded) / sizeof(*recorded); i++)
-		if (recorded[i].writer == writer)
+		if (recorded[i].actor == actor)
 			*ret = recorded[i].number;
-	return writer == writer_named('e') ? -EIO : 0;
+	return actor == actor_named('e') ? -EIO : 0;
 }
 
 static int64_t last_own_edit(const char *text)
@@ -176,13 +176,13 @@ static int64_t last_own_edit(const char *text)
 	return r < 0 ? r : (int64_t)number;
 }
 
-TEST(the_last_own_edit_is_the_latest_of_all_own_writers)
+TEST(the_last_own_edit_is_the_latest_of_all_own_actors)
 {
 	assert_int_equal(0, last_own_edit("b6 M9"));
 	assert_int_equal(4, last_own_edit("a4 b6"));
 	assert_int_equal(5, last_own_edit("a5 b20"));
 	assert_int_equal(8, last_own_edit("a5 c8"));
-	assert_int_equal(8, last_own_edit("a30 c8")); /* a clone has continued the writer a */
+	assert_int_equal(8, last_own_edit("a30 c8")); /* a clone has continued the actor a */
 	assert_int_equal(-EIO, last_own_edit("a5 e6"));
 }
 
@@ -191,31 +191,31 @@ PAIR_TEST(numbers_have_a_limit)
 	struct stamp stamp;
 
 	assert_int_equal(0, lineage_see(&p->a, stamp_of('b', STAMP_NUMBER_MAX - 1), ""));
-	assert_int_equal(0, lineage_next_stamp(&p->a, WRITER_EDIT, 1, &own, &stamp));
+	assert_int_equal(0, lineage_next_stamp(&p->a, ACTOR_EDIT, 1, &own, &stamp));
 	assert_int_equal(0, lineage_see(&p->a, stamp, ""));
-	assert_int_equal(-E2BIG, lineage_next_stamp(&p->a, WRITER_EDIT, 1, &own, &stamp));
+	assert_int_equal(-E2BIG, lineage_next_stamp(&p->a, ACTOR_EDIT, 1, &own, &stamp));
 }
 
-PAIR_TEST(at_the_limit_of_writers_only_a_known_one_can_write)
+PAIR_TEST(at_the_limit_of_actors_only_a_known_one_can_write)
 {
 	struct stamp stamp;
 
 	p->a = lineage_from("a5");
 	p->b = lineage_from("b1");
-	for (uint64_t i = 1; i < STAMP_WRITERS_MAX; i++)
+	for (uint64_t i = 1; i < STAMP_ACTORS_MAX; i++)
 		assert_int_equal(0, lineage_see(&p->a, (struct stamp){ 1, i << 32 }, ""));
 	assert_int_equal(-E2BIG, lineage_join(&p->a, &p->b));
-	assert_int_equal(0, lineage_next_stamp(&p->a, WRITER_EDIT, 9, &own, &stamp));
+	assert_int_equal(0, lineage_next_stamp(&p->a, ACTOR_EDIT, 9, &own, &stamp));
 	assert_int_equal(0, lineage_see(&p->a, stamp, ""));
-	assert_int_equal(-E2BIG, lineage_next_stamp(&p->a, WRITER_EDIT, 9, &own, &stamp));
-	assert_int_equal(STAMP_WRITERS_MAX, p->a.n_seen);
+	assert_int_equal(-E2BIG, lineage_next_stamp(&p->a, ACTOR_EDIT, 9, &own, &stamp));
+	assert_int_equal(STAMP_ACTORS_MAX, p->a.n_seen);
 }
 
-PAIR_TEST(only_the_latest_writers_of_merges_are_kept)
+PAIR_TEST(only_the_latest_actors_of_merges_are_kept)
 {
 	p->a = lineage_from("a1 M2 N3");
 	for (uint64_t i = 1; i < LINEAGE_MERGERS_MAX; i++) {
-		const struct stamp merge = { 10 + i, writer_of(WRITER_MERGE, i << 32) };
+		const struct stamp merge = { 10 + i, actor_of(ACTOR_MERGE, i << 32) };
 
 		assert_int_equal(0, lineage_see(&p->a, merge, ""));
 	}
@@ -231,7 +231,7 @@ static void expect_host(const char *given, const char *want)
 	struct lineage lineage = { .n_seen = 0 };
 
 	assert_int_equal(0, lineage_see(&lineage, stamp_of('a', 1), given));
-	assert_string_equal(want, lineage_find(&lineage, writer_named('a'))->host);
+	assert_string_equal(want, lineage_find(&lineage, actor_named('a'))->host);
 	lineage_deinit(&lineage);
 }
 

@@ -10,7 +10,7 @@
 
 #define BYTES(text) (const uint8_t *)(text), sizeof(text) - 1
 
-/* The fields of a version with the writer 4, of the host "h", and with the number 7. */
+/* The fields of a version with the actor 4, of the host "h", and with the number 7. */
 #define CID "\x0a\x05\x01\x55\x00\x01\x31"
 #define NAME "\x12\x01n"
 #define SEEN "\x1a\x07\x08\x07\x10\x04\x1a\x01h"
@@ -106,12 +106,12 @@ CODEC_TEST(a_lineage_that_lacks_a_part_is_rejected)
 	assert_int_equal(-EBADMSG, decode(c, BYTES(CID NAME NAMED BORN CHANGED)));
 	assert_int_equal(-EBADMSG, decode(c, BYTES(CID NAME SEEN BORN CHANGED)));
 	assert_int_equal(-EBADMSG, decode(c, BYTES(CID NAME SEEN NAMED CHANGED)));
-	/* Its only writer is one of merges. */
+	/* Its only actor is one of merges. */
 	assert_int_equal(-EBADMSG,
 			 decode(c, BYTES(CID NAME "\x1a\x04\x08\x07\x10\x05" NAMED BORN CHANGED)));
 }
 
-CODEC_TEST(invalid_writers_are_rejected)
+CODEC_TEST(invalid_actors_are_rejected)
 {
 	/* The numbers 2^56, one more, and 0; and an unknown kind. */
 	assert_int_equal(
@@ -122,7 +122,7 @@ CODEC_TEST(invalid_writers_are_rejected)
 	assert_int_equal(-EBADMSG, decode_with(c, FIELD_SEEN, BYTES("\x08\x01\x10\x03")));
 }
 
-CODEC_TEST(writers_can_come_in_any_order_and_their_hosts_are_made_fit_for_file_names)
+CODEC_TEST(actors_can_come_in_any_order_and_their_hosts_are_made_fit_for_file_names)
 {
 	assert_int_equal(0, decode_with(c, FIELD_SEEN, BYTES("\x08\x01\x10\x00\x1a\x03../")));
 	assert_string_equal("---", lineage_find(&c->read, 0)->host);
@@ -133,7 +133,7 @@ CODEC_TEST(writers_can_come_in_any_order_and_their_hosts_are_made_fit_for_file_n
 
 CODEC_TEST(texts_have_limits_and_no_zero_bytes)
 {
-	char writer[4 + LINEAGE_HOST_MAX + 1] = "\x08\x01\x1a";
+	char actor[4 + LINEAGE_HOST_MAX + 1] = "\x08\x01\x1a";
 
 	assert_int_equal(0, decode_with(c, FIELD_NAME, letters(), LINEAGE_NAME_MAX));
 	assert_int_equal(-EBADMSG, decode_with(c, FIELD_NAME, letters(), LINEAGE_NAME_MAX + 1));
@@ -143,11 +143,11 @@ CODEC_TEST(texts_have_limits_and_no_zero_bytes)
 	assert_int_equal(-EBADMSG,
 			 decode_with(c, FIELD_CONFLICT, letters(), LINEAGE_CONFLICT_BYTES_MAX + 1));
 	assert_int_equal(-EBADMSG, decode_with(c, FIELD_CONFLICT, BYTES("a\0b")));
-	memcpy(writer + 4, letters(), LINEAGE_HOST_MAX + 1);
-	writer[3] = LINEAGE_HOST_MAX;
-	assert_int_equal(0, decode_with(c, FIELD_SEEN, writer, sizeof(writer) - 1));
-	writer[3]++;
-	assert_int_equal(-EBADMSG, decode_with(c, FIELD_SEEN, writer, sizeof(writer)));
+	memcpy(actor + 4, letters(), LINEAGE_HOST_MAX + 1);
+	actor[3] = LINEAGE_HOST_MAX;
+	assert_int_equal(0, decode_with(c, FIELD_SEEN, actor, sizeof(actor) - 1));
+	actor[3]++;
+	assert_int_equal(-EBADMSG, decode_with(c, FIELD_SEEN, actor, sizeof(actor)));
 }
 
 CODEC_TEST(unknown_fields_are_skipped_up_to_the_limit_of_bytes)
@@ -159,7 +159,7 @@ CODEC_TEST(unknown_fields_are_skipped_up_to_the_limit_of_bytes)
 	assert_int_equal(-EBADMSG, decode_with(c, FIELD_UNKNOWN, letters(), room + 1));
 }
 
-CODEC_TEST(the_largest_lineage_fits_into_a_pin_and_one_more_writer_is_rejected)
+CODEC_TEST(the_largest_lineage_fits_into_a_pin_and_one_more_actor_is_rejected)
 {
 	char text[LINEAGE_CONFLICT_BYTES_MAX / LINEAGE_CONFLICTS_MAX] = "";
 	struct stamp last = { .number = STAMP_NUMBER_MAX };
@@ -167,8 +167,8 @@ CODEC_TEST(the_largest_lineage_fits_into_a_pin_and_one_more_writer_is_rejected)
 
 	lineage_deinit(largest);
 	memset(text, 'x', sizeof(text) - 1);
-	for (uint64_t i = 0; i < STAMP_WRITERS_MAX; i++) {
-		last.writer = writer_of(WRITER_EDIT, UINT64_MAX - 4 * i);
+	for (uint64_t i = 0; i < STAMP_ACTORS_MAX; i++) {
+		last.actor = actor_of(ACTOR_EDIT, UINT64_MAX - 4 * i);
 		assert_int_equal(0, lineage_see(largest, last, text));
 	}
 	for (unsigned i = 0; i <= LINEAGE_CONFLICTS_MAX; i++) {

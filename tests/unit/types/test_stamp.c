@@ -11,7 +11,7 @@
 #define B 0x1817161514131211
 #define A_BYTES "\x00\x02\x03\x04\x05\x06\x07\x08"
 #define B_BYTES "\x11\x12\x13\x14\x15\x16\x17\x18"
-#define HEAD "\x01" A_BYTES "\x05\x00\x00" /* one writer; born with 5; no stamp for the rest */
+#define HEAD "\x01" A_BYTES "\x05\x00\x00" /* one actor; born with 5; no stamp for the rest */
 #define BYTES(text) (const uint8_t *)(text), sizeof(text) - 1
 
 static const struct block_stamps block = { .born = { 5, A }, .rest = { 6, B } };
@@ -29,7 +29,7 @@ static int read_field(const uint8_t *p, size_t n)
 	return stamps_reader_init(&reader, p, n);
 }
 
-TEST(stamps_are_ordered_by_number_and_then_by_writer)
+TEST(stamps_are_ordered_by_number_and_then_by_actor)
 {
 	const struct stamp first = { 1, UINT64_MAX }, second = { 2, A }, third = { 2, B };
 
@@ -39,11 +39,11 @@ TEST(stamps_are_ordered_by_number_and_then_by_writer)
 	assert_true(stamp_equal(third, stamp_later(third, second)));
 }
 
-TEST(a_writer_has_its_kind_whatever_its_random_bits_are)
+TEST(an_actor_has_its_kind_whatever_its_random_bits_are)
 {
-	for (enum writer_kind kind = WRITER_EDIT; kind <= WRITER_ORIGIN; kind++) {
-		assert_int_equal(kind, writer_kind(writer_of(kind, UINT64_MAX)));
-		assert_int_equal(kind, writer_kind(writer_of(kind, 0)));
+	for (enum actor_kind kind = ACTOR_EDIT; kind <= ACTOR_ORIGIN; kind++) {
+		assert_int_equal(kind, actor_kind(actor_of(kind, UINT64_MAX)));
+		assert_int_equal(kind, actor_kind(actor_of(kind, 0)));
 	}
 }
 
@@ -52,7 +52,7 @@ TEST(entries_differ_by_each_of_their_fields)
 	struct entry_stamps others[] = { full, full, full, full };
 
 	others[0].born.number++;
-	others[1].changed.writer = B;
+	others[1].changed.actor = B;
 	others[2].touched = (struct stamp){ 0 };
 	others[3].edited = false;
 	assert_true(entry_stamps_equal(&full, &full));
@@ -114,7 +114,7 @@ TEST(a_field_that_ends_within_its_head_or_an_entry_is_rejected_whole)
 TEST(malformed_entries_are_rejected)
 {
 	assert_int_equal(0, read_field(BYTES(HEAD "\x00\x00\x07\x00")));
-	/* An unknown flag, and an unknown writer. */
+	/* An unknown flag, and an unknown actor. */
 	assert_int_equal(-EBADMSG, read_field(BYTES(HEAD "\x00\x08\x07\x00")));
 	assert_int_equal(-EBADMSG, read_field(BYTES(HEAD "\x00\x00\x07\x01")));
 	/* The number 0 as born, changed and touched, and for the block. */
@@ -139,28 +139,28 @@ TEST(numbers_have_a_limit)
 	}
 }
 
-TEST(writers_have_a_limit)
+TEST(actors_have_a_limit)
 {
-	static struct entry_stamps entries[STAMP_WRITERS_MAX];
-	static const struct entry_stamps *all[STAMP_WRITERS_MAX];
+	static struct entry_stamps entries[STAMP_ACTORS_MAX];
+	static const struct entry_stamps *all[STAMP_ACTORS_MAX];
 	const struct block_stamps own = { .born = { 1, A } };
 	struct buf out = BUF_INIT(0), more = BUF_INIT(0);
 	struct stamps_reader reader;
 	struct entry_stamps entry;
 
-	for (size_t i = 0; i < STAMP_WRITERS_MAX; i++) {
+	for (size_t i = 0; i < STAMP_ACTORS_MAX; i++) {
 		entries[i] = entry_born_at((struct stamp){ 2, 4 * i });
 		all[i] = &entries[i];
 	}
-	assert_int_equal(-E2BIG, block_stamps_encode(&own, all, STAMP_WRITERS_MAX, &out));
+	assert_int_equal(-E2BIG, block_stamps_encode(&own, all, STAMP_ACTORS_MAX, &out));
 	assert_int_equal(0, out.len);
-	assert_int_equal(0, block_stamps_encode(&own, all, STAMP_WRITERS_MAX - 1, &out));
+	assert_int_equal(0, block_stamps_encode(&own, all, STAMP_ACTORS_MAX - 1, &out));
 	assert_int_equal(0, stamps_reader_init(&reader, out.data, out.len));
-	for (size_t i = 0; i < STAMP_WRITERS_MAX - 1; i++)
+	for (size_t i = 0; i < STAMP_ACTORS_MAX - 1; i++)
 		assert_true(stamps_reader_next(&reader, &entry) &&
 			    entry_stamps_equal(&entries[i], &entry));
 
-	/* The same field with one more writer, which no stamp uses. */
+	/* The same field with one more actor, which no stamp uses. */
 	assert_int_equal(0, buf_append(&more, out.data, 2));
 	more.data[0]++;
 	assert_int_equal(0, buf_append(&more, BYTES(B_BYTES)));

@@ -80,7 +80,7 @@ static void assert_info(const struct version_info *want, const struct pin *pin)
 	assert_int_equal(want->marked, got.marked);
 	assert_int_equal(want->suffixed, got.suffixed);
 	assert_int_equal(want->stored, got.stored);
-	assert_true(peerid_equal(&want->writer, &got.writer));
+	assert_true(peerid_equal(&want->author, &got.author));
 	assert_int_equal(want->since, got.since);
 	assert_int_equal(want->clock, got.clock);
 	assert_int_equal(want->size, got.size);
@@ -103,7 +103,7 @@ static struct version_info present(void)
 				  .size = 5000000000,
 				  .shrunk = true };
 
-	peerid_from_ed25519(key, &v.writer);
+	peerid_from_ed25519(key, &v.author);
 	return v;
 }
 
@@ -111,7 +111,7 @@ static struct version_info earlier(enum version_end end)
 {
 	return (struct version_info){ .marked = true,
 				      .stored = TEN - 900,
-				      .writer = present().writer,
+				      .author = present().author,
 				      .size = 1234,
 				      .end = end,
 				      .replaced = TEN };
@@ -183,7 +183,7 @@ PINS_TEST(writing_removes_the_values_that_a_version_has_no_more)
 {
 	const struct version_info bare = { .marked = true,
 					   .stored = TEN,
-					   .writer = present().writer };
+					   .author = present().author };
 	struct version_info v = present();
 
 	v.suffixed = true;
@@ -288,7 +288,7 @@ PINS_TEST(values_that_cannot_be_read_count_as_missing)
 }
 
 /* Such a pin is treated with the care for pins of other programs. */
-PINS_TEST(a_pin_without_a_readable_writer_was_not_made_by_files)
+PINS_TEST(a_pin_without_a_readable_author_was_not_made_by_files)
 {
 	const struct version_info want = { .marked = true, .stored = present().stored };
 
