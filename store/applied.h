@@ -30,9 +30,8 @@ struct store_applied {
 	/* ID of the raft log to which @index refers (consensus/raft/storage/folder.h). A peer
 	 * starts a log with a new ID in two cases:
 	 * - It creates a cluster.
-	 * - It imports a pinset in offline mode, which recreates the cluster.
-	 * The field has nothing to do with struct lineage in types/lineage.h. */
-	uint8_t lineage[16];
+	 * - It imports a pinset in offline mode, which recreates the cluster. */
+	uint8_t epoch[16];
 	/* ID of the current load, whose parts are being staged or applied; 0 if there is none. */
 	uint64_t load;
 	/* After a log entry has committed @load, applying the load can take several transactions.

@@ -4,12 +4,12 @@
  * A cluster starts from a snapshot of the store with the configuration of its members. That holds
  * for an empty cluster, for an imported pinset, and for a cluster that a survivor restarts.
  *
- * Normal path: bootstrap_prepare records the new lineage as `founding` in peer.json; the store gets
- * its pins and the same lineage in one transaction; bootstrap_finish writes libraft's folder and
- * makes the lineage the peer's cluster.
+ * Normal path: bootstrap_prepare records the new epoch as `founding` in peer.json; the store gets
+ * its pins and the same epoch in one transaction; bootstrap_finish writes libraft's folder and
+ * makes the epoch the peer's cluster.
  *
  * Failures:
- * - Before the store has the new lineage: bootstrap_resume discards the attempt, or repeats it for
+ * - Before the store has the new epoch: bootstrap_resume discards the attempt, or repeats it for
  *   a peer that is to start a cluster. RAFT_NEW_CLUSTER is deleted only when the peer has one.
  * - After that: bootstrap_resume completes it, also after a crash.
  * - The disk is full: the peer starts without a cluster and retries later.
@@ -135,10 +135,10 @@ int bootstrap_prepare(struct raft_node *node, const struct buf *members,
 	applied->index += applied->index == 0;
 	applied->term += applied->term == 0;
 	status =
-	    folder_make_lineage(others ? identity.cluster : NULL, applied->term, identity.founding);
+	    folder_make_epoch(others ? identity.cluster : NULL, applied->term, identity.founding);
 	if (status < 0)
 		return err_set(e, status, "no random numbers available");
-	memcpy(applied->lineage, identity.founding, sizeof(applied->lineage));
+	memcpy(applied->epoch, identity.founding, sizeof(applied->epoch));
 	status = write_members(node, members, e);
 	return status < 0 ? status : node_identity_write(node, &identity, e);
 }
@@ -320,7 +320,7 @@ static bool has_lost_log(const struct raft_node *node, const struct store_applie
 	if (applied->index == 0)
 		return pins == 0 && node_is_founder(node) && !has_others(node) &&
 		       !node_may_found(node);
-	folder_read_archived(node->opt.folder, applied->lineage, &former);
+	folder_read_archived(node->opt.folder, applied->epoch, &former);
 	return !former.begins;
 }
 
@@ -334,7 +334,7 @@ int bootstrap_resume(struct raft_node *node, void *none, struct err *e)
 
 	if (status < 0)
 		return err_sys(e, status, "reading the state");
-	if (founding && folder_same_lineage(identity.founding, applied.lineage))
+	if (founding && folder_same_epoch(identity.founding, applied.epoch))
 		return bootstrap_finish(node, e);
 	if (blank && (node_may_found(node) || (begins && applied.index == 0)))
 		return bootstrap_cluster(node, e);
@@ -364,7 +364,7 @@ static int forget_attempt(struct raft_node *node, const struct store_applied *ap
 			  struct err *e)
 {
 	if (!node->opt.former || *is_new ||
-	    folder_same_lineage(node->stored.founding, applied->lineage))
+	    folder_same_epoch(node->stored.founding, applied->epoch))
 		return 0;
 	node->stored = (struct folder_peer){ 0 };
 	*is_new = true;
@@ -406,7 +406,7 @@ static void drop_unusable_log(struct raft_node *node, const struct store_applied
 	int status;
 
 	if (*is_new || folder_is_blank(&node->stored) || !folder_is_none(node->stored.founding) ||
-	    !folder_same_cluster(node->stored.cluster, applied->lineage))
+	    !folder_same_cluster(node->stored.cluster, applied->epoch))
 		return;
 	status = raft_node_open_log(node, &e);
 	disk_close(node->disk);

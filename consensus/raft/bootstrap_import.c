@@ -35,12 +35,12 @@ struct beginning {
 
 /* ---- the former cluster ---- */
 
-/* The lineage must differ from that of any other import, and be later than the last one that this
+/* The epoch must differ from that of any other import, and be later than the last one that this
  * peer has seen. */
 static int choose_term(struct beginning *beginning, uint64_t last, struct err *e)
 {
 	const uint8_t *was = beginning->node->stored.cluster;
-	uint8_t lineage[16];
+	uint8_t epoch[16];
 	uint16_t chance;
 
 	if (getrandom(&chance, sizeof(chance), 0) != sizeof(chance))
@@ -48,8 +48,8 @@ static int choose_term(struct beginning *beginning, uint64_t last, struct err *e
 	beginning->applied.term = last + chance;
 	do {
 		beginning->applied.term += TERM_GAP;
-		folder_make_lineage(was, beginning->applied.term, lineage);
-	} while (!folder_is_later(lineage, was));
+		folder_make_epoch(was, beginning->applied.term, epoch);
+	} while (!folder_is_later(epoch, was));
 	beginning->applied.index = beginning->applied.term * INDEXES_OF_A_TERM;
 	return 0;
 }
@@ -235,15 +235,15 @@ static void on_followed(struct raft_node *node, int status)
 }
 
 void bootstrap_import_follow(struct raft_node *node, const struct peerid *from,
-			     const uint8_t lineage[16])
+			     const uint8_t epoch[16])
 {
-	if (!folder_is_later(lineage, node->peer.cluster) || !node->core || node->peerset.busy ||
+	if (!folder_is_later(epoch, node->peer.cluster) || !node->core || node->peerset.busy ||
 	    node->stopping || clock_mono_ms() < node->follow_ms)
 		return;
 	if (!peerset_find_address(node, peerid_text(from).s) && !peerset_is_contact(node, from))
 		return;
 	node->follow_ms = clock_mono_ms() + RETRY_MS;
-	memcpy(node->peerset.to_write.cluster, lineage, sizeof(node->peerset.to_write.cluster));
+	memcpy(node->peerset.to_write.cluster, epoch, sizeof(node->peerset.to_write.cluster));
 	raft_node_run_stopped(node, follow_import, "adopt the pinset imported on another peer",
 			      on_followed);
 }

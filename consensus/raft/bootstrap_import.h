@@ -47,14 +47,12 @@ void bootstrap_import_retry(struct raft_node *node);
 
 /* Checks whether the member @from has bootstrapped the cluster again from an imported pinset, and
  * if so, prepares this peer to receive that pinset. Call it on the loop thread for each received
- * frame (a message between peers), with the sender's @lineage.
+ * frame (a message between peers), with the sender's @epoch.
  *
- * A lineage consists of the cluster's ID and the raft term in which the cluster was last
- * bootstrapped (storage/folder.h). If @lineage shows a later bootstrap than this peer's own
- * lineage, this peer does the following:
+ * If @epoch shows a later bootstrap than this peer's own epoch, this peer does the following:
  * 1. It dumps its own pins to a file as a backup, because the imported pinset will replace them.
- * 2. It makes @lineage its own lineage.
+ * 2. It makes @epoch its own epoch.
  * 3. It does not stand for election until it has received the imported pinset. As a leader that
  *    still has the old pins, it would undo the import. */
 void bootstrap_import_follow(struct raft_node *node, const struct peerid *from,
-			     const uint8_t lineage[16]);
+			     const uint8_t epoch[16]);

@@ -75,7 +75,7 @@ bool peerset_is_member(const struct raft_node *node, const struct peerid *peer,
 	const struct raft_server *server = peerset_find(node, hello->id);
 
 	return server && strcmp(server->address, peerid_text(peer).s) == 0 &&
-	       folder_same_lineage(hello->cluster, node->peer.cluster);
+	       folder_same_epoch(hello->cluster, node->peer.cluster);
 }
 
 bool peerset_is_join_target(const struct raft_node *node, const struct peerid *peer)

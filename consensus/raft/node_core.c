@@ -87,7 +87,7 @@ static void on_loaded(void *arg, bool changed)
 		for (uint32_t i = 0; i < applied.n_origins; i++)
 			if (applied.origins[i].origin == node->peer.id)
 				proposals_skipped(&node->proposals, applied.origins[i].number);
-		node->awaits_import = folder_is_later(node->peer.cluster, applied.lineage);
+		node->awaits_import = folder_is_later(node->peer.cluster, applied.epoch);
 	}
 	if (node->core)
 		core_forbid_candidacy(node->core, node->awaits_import);
@@ -178,7 +178,7 @@ int raft_node_open_log(struct raft_node *node, struct err *e)
 	status = store_applied_read(node->opt.store, &applied);
 	if (status < 0)
 		return err_sys(e, status, "reading the applied index");
-	node->awaits_import = folder_is_later(node->peer.cluster, applied.lineage);
+	node->awaits_import = folder_is_later(node->peer.cluster, applied.epoch);
 	node->applied_at_start = applied.index;
 	if (applied.logged <= disk_last(node->disk))
 		return 0;

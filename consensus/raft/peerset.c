@@ -74,7 +74,7 @@ static void receive_removed(struct raft_node *node, const struct transport_hello
 {
 	uint64_t id;
 
-	if (n != sizeof(id) || !folder_same_lineage(hello->cluster, node->peer.cluster))
+	if (n != sizeof(id) || !folder_same_epoch(hello->cluster, node->peer.cluster))
 		return;
 	memcpy(&id, body, sizeof(id));
 	if (id == node->peer.id)
@@ -90,7 +90,7 @@ bool peerset_accepts_frame(const struct raft_node *node, const struct peerid *fr
 	case FRAME_LOG_END:
 		return transport_is_unaffiliated(hello);
 	case FRAME_STATE:
-		return folder_same_lineage(hello->cluster, node->peer.cluster);
+		return folder_same_epoch(hello->cluster, node->peer.cluster);
 	case FRAME_ANSWER:
 	case FRAME_ACCEPTED:
 		return peerset_is_member(node, from, hello) || peerset_is_contact(node, from);
@@ -103,7 +103,7 @@ bool peerset_accepts_frame(const struct raft_node *node, const struct peerid *fr
 /* The peer's term dates from before the import that the cluster restarted from, and the peer is not
  * a member: members send it nothing, and this state is the only frame that it sends. A peer that is
  * being added has a later term, even if a new leader does not know it yet. */
-static bool is_from_previous_lineage(const struct raft_node *node, const uint8_t *body, size_t n)
+static bool is_from_previous_epoch(const struct raft_node *node, const uint8_t *body, size_t n)
 {
 	struct peer_state state;
 	uint8_t then[16];
@@ -111,7 +111,7 @@ static bool is_from_previous_lineage(const struct raft_node *node, const uint8_t
 	if (n != sizeof(state))
 		return false;
 	memcpy(&state, body, n);
-	return folder_make_lineage(node->peer.cluster, state.term, then) == 0 &&
+	return folder_make_epoch(node->peer.cluster, state.term, then) == 0 &&
 	       folder_is_later(node->peer.cluster, then);
 }
 
@@ -141,7 +141,7 @@ void peerset_handle_frame(struct raft_node *node, const struct peerid *from,
 			peerset_handle_state(node, from, body, n);
 		/* Only the leader knows which peers are joining. */
 		else if (node->core && core_leads(node->core) &&
-			 is_from_previous_lineage(node, body, n))
+			 is_from_previous_epoch(node, body, n))
 			peerset_check_nonmember(node, from, hello->id);
 		break;
 	case FRAME_LIBRAFT:

@@ -175,7 +175,7 @@ static int receive_libraft(struct raft_node *node, const struct peerid *from,
 
 	peerset_ask_readmission(node, from);
 	if (!node->core || node->core_stopping ||
-	    !folder_same_lineage(hello->cluster, node->peer.cluster)) {
+	    !folder_same_epoch(hello->cluster, node->peer.cluster)) {
 		raft_free(data);
 		return 0;
 	}

@@ -8,10 +8,9 @@
  * - A server ID identifies a member in libraft. A peer gets a new one whenever it loses its log.
  * - To bootstrap means to create a cluster, or to recreate it from an imported pinset. The option
  *   --bootstrap, however, names the peers of a cluster to join.
- * - A lineage is a cluster's ID and the term of the cluster's latest bootstrap (storage/folder.h).
  * - A frame is a message on a stream between two peers. A hello is the first frame of a stream,
- *   with the sender's server ID and lineage.
- * - The identity of a peer is its server ID and lineage, which it stores in the file peer.json.
+ *   with the sender's server ID and epoch.
+ * - The identity of a peer is its server ID and epoch, which it stores in the file peer.json.
  * - A load is an imported pinset, or a large batch of pins and unpins. It is replicated as a series
  *   of log entries, called parts (entries/entry.h).
  * - A reset moves the peer's pins, log and identity to a backup, and leaves the peer without a
@@ -75,7 +74,7 @@ enum frame {
 	FRAME_REMOVE,
 	FRAME_ANSWER, /* Answers FRAME_JOIN or FRAME_REMOVE with a struct answer. */
 	/* Tells a joining peer that the leader has begun to add it. The payload is the cluster's
-	 * lineage (16 bytes). */
+	 * epoch (16 bytes). */
 	FRAME_ACCEPTED,
 	/* Tells a peer that it was removed. The payload is its server ID (u64). */
 	FRAME_REMOVED = 9,
@@ -231,7 +230,7 @@ struct node_view {
 	enum phase phase;
 	struct core_state core;
 	uint64_t id;                  /* This peer's server ID. */
-	uint8_t cluster[16];          /* The lineage of this peer's cluster. */
+	uint8_t cluster[16];          /* The epoch of this peer's cluster. */
 	char leader[PEERID_TEXT_MAX]; /* The leader's peer ID, or empty if no leader is known. */
 	/* This peer is a voter, and has caught up with the leader at some time since libraft
 	 * started. The field is a copy of raft_node.complete. */
@@ -326,7 +325,7 @@ struct raft_node {
 	 * not stand for election until it has received that pinset. */
 	bool awaits_import;
 	/* If another member bootstraps the cluster again, bootstrap_import_follow makes this peer
-	 * adopt the new lineage. If that fails, @follow_ms is the earliest time for the next
+	 * adopt the new epoch. If that fails, @follow_ms is the earliest time for the next
 	 * attempt. */
 	int64_t follow_ms;
 
@@ -369,7 +368,7 @@ void raft_node_run_task(struct raft_node *node, int (*fn)(struct raft_node *node
 /* Stores the leader's peer ID in *ret. Returns false if no leader is known. */
 bool raft_node_leader(const struct raft_node *node, struct peerid *ret);
 
-/* Returns this peer's hello: its server ID and the lineage of its cluster. */
+/* Returns this peer's hello: its server ID and the epoch of its cluster. */
 struct transport_hello raft_node_hello(const struct raft_node *node);
 
 /* Sends this peer's hello to the other peers. Call it whenever this peer's identity has changed. */
@@ -408,7 +407,7 @@ bool node_is_founder(const struct raft_node *node);
  * worker thread may call this function too. */
 bool node_may_found(const struct raft_node *node);
 
-/* Returns whether @peer is a known member of this cluster, with the server ID and lineage that its
+/* Returns whether @peer is a known member of this cluster, with the server ID and epoch that its
  * @hello states. */
 bool peerset_is_member(const struct raft_node *node, const struct peerid *peer,
 		       const struct transport_hello *hello);
@@ -506,7 +505,7 @@ void peerset_update(struct raft_node *node);
 /* Returns whether @from is allowed to send a frame of this @kind. The allowed senders are:
  * - FRAME_LOST: members.
  * - FRAME_LOG_END: peers without a cluster.
- * - FRAME_STATE: peers with the same lineage as this peer.
+ * - FRAME_STATE: peers with the same epoch as this peer.
  * - FRAME_ANSWER and FRAME_ACCEPTED: members, and peers for which peerset_is_contact is true.
  * For other kinds, returns true. See "Raft between peers" in docs/formats.md. */
 bool peerset_accepts_frame(const struct raft_node *node, const struct peerid *from,
@@ -550,7 +549,7 @@ void peerset_join_update(struct raft_node *node);
  * struct answer. */
 void peerset_handle_answer(struct raft_node *node, uint64_t request, int status, const char *text);
 
-/* Handles FRAME_ACCEPTED on a joining peer: stores the lineage @cluster in peer.json, and then
+/* Handles FRAME_ACCEPTED on a joining peer: stores the epoch @cluster in peer.json, and then
  * starts libraft. */
 void peerset_handle_accepted(struct raft_node *node, const uint8_t cluster[16]);
 
@@ -634,12 +633,12 @@ void load_abort_orphans(struct raft_node *node);
  * become the cluster's pinset. Returns 0 or -errno. */
 int bootstrap_cluster(struct raft_node *node, struct err *e);
 
-/* Begins a bootstrap: creates a new lineage, and records it in peer.json. Returns 0 or -errno.
+/* Begins a bootstrap: creates a new epoch, and records it in peer.json. Returns 0 or -errno.
  *
  * @members lists the new cluster's members, encoded by message_put_configuration. If @members is
  * NULL or empty, this peer is the only member.
  *
- * *applied is the store's record of how far the log was applied. This function puts the new lineage
+ * *applied is the store's record of how far the log was applied. This function puts the new epoch
  * into it. The caller then stores *applied and any new pins in one transaction, and calls
  * bootstrap_finish. */
 int bootstrap_prepare(struct raft_node *node, const struct buf *members,
@@ -698,7 +697,7 @@ int reset_archive_log(const struct raft_node *node, struct err *e);
 int reset_archive(struct raft_node *node, bool begins, struct err *e);
 
 /* Removes the pins of another cluster from the store. The store records which cluster its pins are
- * from. If that is not the cluster with the lineage @cluster, the function dumps the pins to
+ * from. If that is not the cluster with the epoch @cluster, the function dumps the pins to
  * pinset.json in the raft folder and empties the store. The node calls it when the peer starts, and
  * before the peer joins a cluster. Returns 0 or -errno. */
 int reset_foreign_pinset(struct raft_node *node, const uint8_t cluster[16], struct err *e);
@@ -716,7 +715,7 @@ int reset_if_empty(struct raft_node *node, void *none, struct err *e);
  * it. */
 int reset_refuse_join(struct err *e);
 
-/* Prepares a peer without a cluster for joining the cluster with the lineage @cluster: backs up and
+/* Prepares a peer without a cluster for joining the cluster with the epoch @cluster: backs up and
  * removes any old log, and any pins of another cluster. Returns 0 or -errno. */
 int reset_for_join(struct raft_node *node, const uint8_t cluster[16], struct err *e);
 

@@ -273,7 +273,7 @@ int reset_foreign_pinset(struct raft_node *node, const uint8_t cluster[16], stru
 
 	if (status < 0)
 		return err_sys(e, status, "reading the state");
-	if (folder_same_cluster(applied.lineage, cluster) || (applied.index == 0 && pins == 0))
+	if (folder_same_cluster(applied.epoch, cluster) || (applied.index == 0 && pins == 0))
 		return 0;
 	log_warn("the stored pinset does not belong to the cluster in %s: restoring it from the "
 		 "log or from other peers",

@@ -121,8 +121,7 @@ static int image_job(struct store_txn *none, struct store_batch *batch)
 	if (r < 0)
 		return err_set(&apply->error, r, "the snapshot is damaged");
 	if (store_applied_read(apply->store, &mine) == 0 &&
-	    memcmp(mine.lineage, head.lineage, sizeof(mine.lineage)) == 0 &&
-	    mine.index >= head.index)
+	    memcmp(mine.epoch, head.epoch, sizeof(mine.epoch)) == 0 && mine.index >= head.index)
 		return 0; /* the store has all entries of the snapshot already */
 	item->changed = true;
 	return image_load(apply->store, item->image, item->n, &apply->abort, &apply->error);

@@ -17,7 +17,7 @@ struct image_front {
 	char magic[8];
 	uint64_t pins;
 	uint64_t index, term;
-	uint8_t lineage[16];
+	uint8_t epoch[16];
 	uint64_t load, done;
 	uint32_t parts, n_origins;
 };
@@ -102,7 +102,7 @@ static int put_front(struct renderer *renderer, const struct store_applied *appl
 	if (r < 0)
 		return r;
 	memcpy(front.magic, IMAGE_MAGIC, sizeof(front.magic));
-	memcpy(front.lineage, applied->lineage, sizeof(front.lineage));
+	memcpy(front.epoch, applied->epoch, sizeof(front.epoch));
 	memcpy(out, &front, sizeof(front));
 	memcpy(out + sizeof(front), applied->origins, origins);
 	renderer->sum = add_words(renderer->sum, out, sizeof(front) + origins);
@@ -195,7 +195,7 @@ static int read_front(const uint8_t *data, size_t n, struct store_applied *ret, 
 				       .done = front.done,
 				       .parts = front.parts,
 				       .n_origins = front.n_origins };
-	memcpy(ret->lineage, front.lineage, sizeof(front.lineage));
+	memcpy(ret->epoch, front.epoch, sizeof(front.epoch));
 	memcpy(ret->origins, data + sizeof(front), origins);
 	*ret_pins = front.pins;
 	reader->p = data + sizeof(front) + origins;

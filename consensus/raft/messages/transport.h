@@ -50,9 +50,8 @@ struct transport;
 struct transport_hello {
 	/* The number that identifies the sender in libraft (its server ID). */
 	uint64_t id;
-	/* The lineage of the sender's cluster (storage/folder.h): the cluster's ID, and the term in
-	 * which the cluster was created or last recreated from an imported pinset. All zeroes if
-	 * the sender belongs to no cluster. */
+	/* The epoch of the sender's cluster (storage/folder.h). All zeroes if the sender belongs to
+	 * no cluster. */
 	uint8_t cluster[16];
 };
 

@@ -17,7 +17,7 @@
 #define PEER_BYTES_MAX 4096
 #define FORMAT 1
 #define HEX16 32         /* hex digits of 16 bytes */
-#define CLUSTER_BYTES 12 /* the bytes of a lineage that identify the cluster */
+#define CLUSTER_BYTES 12 /* the bytes of an epoch that identify the cluster */
 
 /* ---- peer.json ---- */
 
@@ -116,11 +116,11 @@ void folder_peer_new(const struct peerid *self, struct folder_peer *ret)
 	} while (ret->id == 0);
 }
 
-bool folder_is_none(const uint8_t lineage[16])
+bool folder_is_none(const uint8_t epoch[16])
 {
 	static const uint8_t none[16];
 
-	return memcmp(lineage, none, sizeof(none)) == 0;
+	return memcmp(epoch, none, sizeof(none)) == 0;
 }
 
 bool folder_is_blank(const struct folder_peer *identity)
@@ -128,7 +128,7 @@ bool folder_is_blank(const struct folder_peer *identity)
 	return folder_is_none(identity->cluster);
 }
 
-bool folder_same_lineage(const uint8_t a[16], const uint8_t b[16])
+bool folder_same_epoch(const uint8_t a[16], const uint8_t b[16])
 {
 	return memcmp(a, b, 16) == 0;
 }
@@ -138,11 +138,11 @@ bool folder_same_cluster(const uint8_t a[16], const uint8_t b[16])
 	return memcmp(a, b, CLUSTER_BYTES) == 0;
 }
 
-uint32_t folder_first_term(const uint8_t lineage[16])
+uint32_t folder_first_term(const uint8_t epoch[16])
 {
 	uint32_t term;
 
-	memcpy(&term, lineage + CLUSTER_BYTES, sizeof(term));
+	memcpy(&term, epoch + CLUSTER_BYTES, sizeof(term));
 	return be32toh(term);
 }
 
@@ -153,7 +153,7 @@ bool folder_is_later(const uint8_t a[16], const uint8_t b[16])
 	       (int32_t)(folder_first_term(a) - folder_first_term(b)) > 0;
 }
 
-int folder_make_lineage(const uint8_t *previous, uint64_t term, uint8_t ret[16])
+int folder_make_epoch(const uint8_t *previous, uint64_t term, uint8_t ret[16])
 {
 	uint32_t last = htobe32((uint32_t)term);
 
@@ -185,7 +185,7 @@ static int find_path(const char *path)
 	return path_error_is_absence(-errno) ? 0 : -errno;
 }
 
-int folder_read_archived(const char *folder, const uint8_t lineage[16], struct folder_peer *ret)
+int folder_read_archived(const char *folder, const uint8_t epoch[16], struct folder_peer *ret)
 {
 	struct folder_peer identity;
 
@@ -196,7 +196,7 @@ int folder_read_archived(const char *folder, const uint8_t lineage[16], struct f
 		if (found <= 0)
 			return found < 0 ? found : -ENOENT;
 		if (folder_read(old.s, &identity, NULL) == 0 &&
-		    folder_same_lineage(identity.cluster, lineage))
+		    folder_same_epoch(identity.cluster, epoch))
 			break;
 	}
 	*ret = identity;

@@ -106,11 +106,11 @@ TEST(a_cluster_that_goes_on_with_other_pins_is_the_same_and_later)
 {
 	uint8_t a[16], b[16], c[16];
 
-	assert_int_equal(0, folder_make_lineage(NULL, UINT32_MAX - 7, a));
-	assert_int_equal(0, folder_make_lineage(a, UINT32_MAX + UINT64_C(65536), b));
-	assert_int_equal(0, folder_make_lineage(NULL, 1, c));
+	assert_int_equal(0, folder_make_epoch(NULL, UINT32_MAX - 7, a));
+	assert_int_equal(0, folder_make_epoch(a, UINT32_MAX + UINT64_C(65536), b));
+	assert_int_equal(0, folder_make_epoch(NULL, 1, c));
 	assert_true(folder_same_cluster(a, b));
-	assert_false(folder_same_lineage(a, b));
+	assert_false(folder_same_epoch(a, b));
 	assert_true(folder_is_later(b, a));
 	assert_false(folder_is_later(a, b));
 	assert_false(folder_is_later(a, a));

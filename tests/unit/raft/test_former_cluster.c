@@ -191,7 +191,7 @@ TAKEOVER_TEST(a_crash_before_the_pins_are_stored_changes_nothing)
 	struct folder_peer p;
 
 	folder_peer_new(&t->ids[2], &p);
-	assert_int_equal(0, folder_make_lineage(NULL, 1, p.founding));
+	assert_int_equal(0, folder_make_epoch(NULL, 1, p.founding));
 	assert_int_equal(0, folder_write(t->v[2].m->raft, &p, NULL));
 	run(t, 2, NULL);
 	pass(t, 3000);

@@ -113,7 +113,7 @@ TEST_WITH(the_same_entries_make_the_same_image, begin, end)
 	struct pin pin;
 	struct store_txn *t = store_fix_write(&p->b);
 
-	/* Numbers that are local to this peer, and a former lineage. */
+	/* Numbers that are local to this peer, and a former epoch. */
 	pin_init(&pin);
 	store_fix_pin(&pin, 3, "before");
 	store_fix_set(t, &pin, 0);

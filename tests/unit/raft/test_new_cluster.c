@@ -113,7 +113,7 @@ TEST_WITH(a_first_start_that_was_killed_is_repeated, members_setup, members_tear
 	struct folder_peer p;
 
 	folder_peer_new(node_id(f->a.node), &p);
-	assert_int_equal(0, folder_make_lineage(NULL, 1, p.founding));
+	assert_int_equal(0, folder_make_epoch(NULL, 1, p.founding));
 	assert_int_equal(0, folder_write(f->a.raft, &p, NULL));
 	member_found(&f->a);
 	assert_false(is_allowed(&f->a));

@@ -22,7 +22,7 @@ TEST_WITH(applied_state_is_read_as_written, begin, store_fix_end)
 {
 	struct store_applied a = { .index = 9,
 				   .term = 2,
-				   .lineage = { 3 },
+				   .epoch = { 3 },
 				   .origins = { { 4, 5 }, { 6, 7 } },
 				   .n_origins = 2,
 				   .parts = 8,
