@@ -110,17 +110,17 @@ static int recorded_number(void *arg, uint64_t actor, uint64_t *ret)
 	return r;
 }
 
-int actors_last_edit(struct actors *actors, const struct lineage *lineage, uint64_t *ret)
+int actors_last_edit(struct actors *actors, const struct version_vector *vector, uint64_t *ret)
 {
 	int r;
 
 	pthread_mutex_lock(&actors->lock);
-	r = lineage_last_own_edit(lineage, recorded_number, actors, ret);
+	r = version_vector_last_own_edit(vector, recorded_number, actors, ret);
 	if (r < 0 && !actors->is_read_error_logged)
 		log_warn(
 		    "cannot choose which version of files/%s to show, because %s/" ACTORS_FILE
 		    " cannot be read: %s. Check the disk, or remove that file and restart pinfs",
-		    lineage->name, actors->data_folder, strerror(-r));
+		    vector->name, actors->data_folder, strerror(-r));
 	actors->is_read_error_logged |= r < 0;
 	pthread_mutex_unlock(&actors->lock);
 	return r;

@@ -17,11 +17,11 @@
 
 #include <pthread.h>
 
-#include "types/lineage.h"
+#include "types/version_vector.h"
 #include "util/err.h"
 
 struct actors {
-	struct own_actors own; /* the actors of this process, for lineage_next_stamp */
+	struct own_actors own; /* the actors of this process, for version_vector_next_stamp */
 	/* The folder that contains files/writers. It is NULL if files/ is read-only, because the
 	 * peer then makes no versions and needs no actor IDs. */
 	const char *data_folder;
@@ -51,6 +51,6 @@ void actors_deinit(struct actors *actors);
  */
 int actors_record(struct actors *actors, struct stamp stamp, uint64_t last, struct err *e);
 
-/* Sets @ret to the number of the latest edit in @lineage that this peer has made, in any process,
+/* Sets @ret to the number of the latest edit in @vector that this peer has made, in any process,
  * or to 0 if there is none. Returns 0, or -errno if the file exists but cannot be read. */
-int actors_last_edit(struct actors *actors, const struct lineage *lineage, uint64_t *ret);
+int actors_last_edit(struct actors *actors, const struct version_vector *vector, uint64_t *ret);

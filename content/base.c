@@ -149,9 +149,9 @@ static int check_empty(void *arg, const struct place *place)
 
 /* ---- changes ---- */
 
-static int lineage(void *arg, const char *name, const struct cid *cid, struct lineage *ret)
+static int vector(void *arg, const char *name, const struct cid *cid, struct version_vector *ret)
 {
-	return heads_read_lineage(arg, name, cid, ret);
+	return heads_read_vector(arg, name, cid, ret);
 }
 
 static int may_change(void *arg, const char *name, bool exists)
@@ -239,7 +239,7 @@ static void changed(void *arg, struct change *change, bool is_first)
 const struct overlay_base base_ops = { .find = find,
 				       .attr = attr,
 				       .check_empty = check_empty,
-				       .lineage = lineage,
+				       .vector = vector,
 				       .may_change = may_change,
 				       .may_remove = may_remove,
 				       .changed = changed };

@@ -118,10 +118,10 @@ struct content_cluster {
 	/* Returns whether storing versions is suspended, as while this peer joins a cluster. The
 	 * callback may be NULL. */
 	bool (*is_paused)(void *arg);
-	/* Returns whether a folder still exists, even under another name. @lineage is the version
-	 * vector (types/lineage.h) of one version of the folder. Returns false if only earlier
-	 * versions of the folder are left. */
-	bool (*has_relative)(void *arg, const struct lineage *lineage);
+	/* Returns whether a folder still exists, even under another name. @vector is the version
+	 * vector (types/version_vector.h) of one version of the folder. Returns false if only
+	 * earlier versions of the folder are left. */
+	bool (*has_relative)(void *arg, const struct version_vector *vector);
 
 	struct peerid self; /* the ID of this peer */
 	const char *host;   /* the name of this peer */

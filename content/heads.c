@@ -10,14 +10,15 @@
 #include "types/name.h"
 #include "types/version_info.h"
 
-typedef int (*stamped_each)(void *arg, const struct version_info *info, struct lineage *lineage);
+typedef int (*stamped_each)(void *arg, const struct version_info *info,
+			    struct version_vector *vector);
 
 /* Calls @each for the pins with this @name that have a stamp. Stops at the first result other than
  * 0. */
 static int each_stamped(struct content *content, const char *name, stamped_each each, void *arg)
 {
 	char folder[NAME_FOLDER_MAX + 1];
-	struct lineage lineage = { .n_seen = 0 };
+	struct version_vector vector = { .n_seen = 0 };
 	uint64_t number, serial = 0;
 	struct version_info info;
 	struct store_txn *txn;
@@ -34,32 +35,32 @@ static int each_stamped(struct content *content, const char *name, stamped_each 
 		if (pinset_row(txn, serial, &row) < 0 || pinset_decode(&row, &pin, NULL) < 0)
 			continue;
 		version_info_read(&pin, &info);
-		r = lineage_read(&pin, &lineage);
+		r = version_vector_read(&pin, &vector);
 		if (r == 1)
-			r = each(arg, &info, &lineage);
+			r = each(arg, &info, &vector);
 	}
-	lineage_deinit(&lineage);
+	version_vector_deinit(&vector);
 	pin_deinit(&pin);
 	store_read_end(txn);
 	return r == -ENOENT ? 0 : r;
 }
 
-/* Reads the lineage of a version that has left the pinset, which a name can still show as its last
- * complete version. If the store has no note of it, the version counts as an origin. */
+/* Reads the version vector of a version that has left the pinset, which a name can still show as
+ * its last complete version. If the store has no note of it, the version counts as an origin. */
 static int read_kept(const struct store_txn *txn, const char *shown, const struct cid *cid,
-		     struct lineage *ret)
+		     struct version_vector *ret)
 {
 	char name[NAME_MAX + 1], folder[NAME_FOLDER_MAX + 1];
 	const size_t n = name_of_shown(shown, name);
 	int r;
 
 	name_folder(name, n, folder);
-	r = notes_read_lineage(txn, folder, cid, ret);
-	return r == 0 || r == -ENOMEM ? r : lineage_of_origin(cid, name, n, ret);
+	r = notes_read_vector(txn, folder, cid, ret);
+	return r == 0 || r == -ENOMEM ? r : version_vector_of_origin(cid, name, n, ret);
 }
 
-int heads_read_lineage(struct content *content, const char *shown, const struct cid *cid,
-		       struct lineage *ret)
+int heads_read_vector(struct content *content, const char *shown, const struct cid *cid,
+		      struct version_vector *ret)
 {
 	char name[NAME_MAX + 1];
 	struct store_txn *txn;
@@ -74,7 +75,7 @@ int heads_read_lineage(struct content *content, const char *shown, const struct 
 	pin_init(&pin);
 	r = pinset_read(txn, cid, &pin, NULL);
 	if (r == 0)
-		r = lineage_of_pin(&pin, ret);
+		r = version_vector_of_pin(&pin, ret);
 	else if (r != -ENOMEM)
 		r = read_kept(txn, shown, cid, ret);
 	pin_deinit(&pin);
@@ -86,21 +87,21 @@ int heads_read_lineage(struct content *content, const char *shown, const struct 
 
 /* The version with the highest stamp that keep_last has seen, and how that version ended. */
 struct last_version {
-	struct lineage *lineage;
+	struct version_vector *vector;
 	enum version_end end;
 };
 
-static int keep_last(void *arg, const struct version_info *info, struct lineage *lineage)
+static int keep_last(void *arg, const struct version_info *info, struct version_vector *vector)
 {
 	struct last_version *last = arg;
 
-	if (stamp_compare(lineage_stamp(lineage), lineage_stamp(last->lineage)) <= 0)
+	if (stamp_compare(version_vector_stamp(vector), version_vector_stamp(last->vector)) <= 0)
 		return 0;
 	last->end = info->end;
-	return lineage_copy(last->lineage, lineage);
+	return version_vector_copy(last->vector, vector);
 }
 
-int heads_find_removed(struct content *content, const char *shown, struct lineage *ret)
+int heads_find_removed(struct content *content, const char *shown, struct version_vector *ret)
 {
 	struct last_version last = { ret, VERSION_PRESENT };
 	char name[NAME_MAX + 1];
@@ -110,28 +111,30 @@ int heads_find_removed(struct content *content, const char *shown, struct lineag
 	r = each_stamped(content, name, keep_last, &last);
 	if (r < 0 || (last.end != VERSION_REMOVED && last.end != VERSION_DISPLACED) ||
 	    content->cluster.has_relative(content->cluster.arg, ret))
-		lineage_deinit(ret);
+		version_vector_deinit(ret);
 	return r;
 }
 
 /* ---- a version that was merged ---- */
 
 struct successor_search {
-	const struct lineage *version;
+	const struct version_vector *version;
 	struct cid *ret;
 };
 
-static int match_successor(void *arg, const struct version_info *info, struct lineage *lineage)
+static int match_successor(void *arg, const struct version_info *info,
+			   struct version_vector *vector)
 {
 	const struct successor_search *search = arg;
 
-	if (version_is_earlier(info) || !lineage_supersedes(lineage, search->version))
+	if (version_is_earlier(info) || !version_vector_supersedes(vector, search->version))
 		return 0;
-	cid_copy(search->ret, &lineage->cid);
+	cid_copy(search->ret, &vector->cid);
 	return 1;
 }
 
-int heads_find_successor(struct content *content, const struct lineage *version, struct cid *ret)
+int heads_find_successor(struct content *content, const struct version_vector *version,
+			 struct cid *ret)
 {
 	return each_stamped(content, version->name, match_successor,
 			    &(struct successor_search){ version, ret });

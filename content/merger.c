@@ -18,7 +18,7 @@ struct content_merge {
 	struct kubo_config config; /* a copy with a shorter timeout for missing content */
 	struct version_io io;
 	struct build build;
-	const struct lineage *heads;
+	const struct version_vector *heads;
 	size_t n_heads;
 	struct stamp stamp;
 	/* struct merged: the new version, and conflict copies that are pins */
@@ -87,8 +87,7 @@ static int pin_in_kubo(struct content_merge *merge)
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < count_results(merge); i++)
-		r = blocking_kubo_pin(kubo, &merge->heads[0].cid,
-				      &result_at(merge, i)->lineage.cid);
+		r = blocking_kubo_pin(kubo, &merge->heads[0].cid, &result_at(merge, i)->vector.cid);
 	if (r == 0)
 		r = blocking_kubo_sync(kubo);
 	if (r < 0)
@@ -102,7 +101,7 @@ static struct stamp stamp_before(const struct content_merge *merge)
 	struct stamp last = { .actor = merge->stamp.actor };
 
 	for (size_t i = 0; i < merge->n_heads; i++) {
-		const struct seen_actor *seen = lineage_find(&merge->heads[i], last.actor);
+		const struct seen_actor *seen = version_vector_find(&merge->heads[i], last.actor);
 
 		if (seen)
 			last = stamp_later(last, seen->last);
@@ -130,7 +129,7 @@ static int prepare(struct content_merge *merge)
 		return r;
 	merge->is_held = true;
 	for (size_t i = 0; i < count_results(merge); i++)
-		cluster->hold(cluster->arg, &result_at(merge, i)->lineage.cid);
+		cluster->hold(cluster->arg, &result_at(merge, i)->vector.cid);
 	cluster->await_holds(cluster->arg);
 	r = pin_in_kubo(merge);
 	if (r < 0)
@@ -159,7 +158,7 @@ static int begin(struct content_merge *merge, struct content *content)
 	return r < 0 ? err_sys(&publisher->error, r, "cannot ask Kubo") : 0;
 }
 
-int content_merge(struct content *content, const struct lineage *heads, size_t n_heads,
+int content_merge(struct content *content, const struct version_vector *heads, size_t n_heads,
 		  struct content_merge **ret, struct err *e)
 {
 	struct content_merge *merge = calloc(1, sizeof(*merge));
@@ -203,7 +202,7 @@ void content_merge_end(struct content_merge *merge, bool is_cancelled)
 	if (merge->is_held) {
 		for (size_t i = 0; i < count_results(merge); i++)
 			content->cluster.release(content->cluster.arg,
-						 &result_at(merge, i)->lineage.cid);
+						 &result_at(merge, i)->vector.cid);
 		merge->io.release_hold(merge->io.arg, &merge->hold);
 	}
 	merged_free_all(&merge->results);

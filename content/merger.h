@@ -17,7 +17,7 @@
 struct content;
 struct content_merge;
 struct err;
-struct lineage;
+struct version_vector;
 struct merged;
 
 /*
@@ -28,7 +28,7 @@ struct merged;
  * - -E2BIG if the heads exceed a limit, so that another attempt would fail too.
  * - Another -errno, such as -ETIMEDOUT if content is missing.
  */
-int content_merge(struct content *content, const struct lineage *heads, size_t n_heads,
+int content_merge(struct content *content, const struct version_vector *heads, size_t n_heads,
 		  struct content_merge **ret, struct err *e);
 
 /*

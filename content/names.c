@@ -126,9 +126,9 @@ static int each_earlier(const struct store_txn *txn, uint64_t number, name_each 
 	return r;
 }
 
-static int last_own_edit(void *actors, const struct lineage *lineage, uint64_t *ret)
+static int last_own_edit(void *actors, const struct version_vector *vector, uint64_t *ret)
 {
-	return actors_last_edit(actors, lineage, ret);
+	return actors_last_edit(actors, vector, ret);
 }
 
 /* Calls @each for the heads of the name @folder. The head that has the name is called @shown, and

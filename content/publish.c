@@ -247,7 +247,7 @@ static bool wants_stamps(void *arg)
 	return cluster->wants_stamps(cluster->arg);
 }
 
-static int removed_lineage(void *arg, const char *name, struct lineage *ret)
+static int removed_vector(void *arg, const char *name, struct version_vector *ret)
 {
 	return heads_find_removed(((struct publisher *)arg)->content, name, ret);
 }
@@ -259,13 +259,13 @@ static int record_stamp(void *arg, struct stamp stamp, uint64_t last)
 	return actors_record(&publisher->content->actors, stamp, last, &publisher->error);
 }
 
-static int has_safe_successor(void *arg, const struct lineage *lineage)
+static int has_safe_successor(void *arg, const struct version_vector *vector)
 {
 	struct content *content = ((struct publisher *)arg)->content;
 	struct cid successor;
 	struct err unsafe;
 
-	return heads_find_successor(content, lineage, &successor) == 1 &&
+	return heads_find_successor(content, vector, &successor) == 1 &&
 	       content->cluster.is_safe(content->cluster.arg, &successor, &unsafe) == 1;
 }
 
@@ -342,7 +342,7 @@ struct version_io publisher_io(struct publisher *publisher)
 				    .name_use = use_of_name,
 				    .is_own_pin = is_own_pin,
 				    .wants_stamps = wants_stamps,
-				    .removed_lineage = removed_lineage };
+				    .removed_vector = removed_vector };
 }
 
 /* ---- the threads ---- */

@@ -58,7 +58,7 @@ static int pin(void *arg, const struct version_pin *version, struct err *e)
 					 .age_s = version->age_s,
 					 .borrows = version->borrows,
 					 .anew = version->anew,
-					 .lineage = version->lineage,
+					 .vector = version->vector,
 					 .abandons = version->abandons };
 	struct err unsafe;
 
@@ -193,9 +193,9 @@ static bool is_paused(void *arg)
 	return newcomer_pauses_files(arg);
 }
 
-static bool has_relative(void *arg, const struct lineage *lineage)
+static bool has_relative(void *arg, const struct version_vector *vector)
 {
-	return splits_have_relative(arg, lineage);
+	return splits_have_relative(arg, vector);
 }
 
 struct content_cluster callbacks_for_content(struct folders *folders)

@@ -293,9 +293,10 @@ static int list_present(struct resolved *resolved)
 	return 0;
 }
 
-/* Reads the lineages of the first @n present pins. That of a pin without stamps stays empty. */
-static int read_lineages(const struct store_txn *txn, const struct resolved *resolved, size_t n,
-			 struct lineage *ret)
+/* Reads the version vectors of the first @n present pins. That of a pin without stamps stays
+ * empty. */
+static int read_vectors(const struct store_txn *txn, const struct resolved *resolved, size_t n,
+			struct version_vector *ret)
 {
 	struct pin_row row;
 	struct pin pin;
@@ -306,23 +307,25 @@ static int read_lineages(const struct store_txn *txn, const struct resolved *res
 		pin_reset(&pin);
 		if (pinset_row(txn, resolved->present[i]->serial, &row) == 0 &&
 		    pinset_decode(&row, &pin, NULL) == 0)
-			r = lineage_read(&pin, &ret[i]);
+			r = version_vector_read(&pin, &ret[i]);
 	}
 	pin_deinit(&pin);
 	return r < 0 ? r : 0;
 }
 
-/* Returns whether one of the @n @lineages supersedes @version. */
-static bool is_superseded(const struct lineage *lineages, size_t n, const struct lineage *version)
+/* Returns whether one of the @n @vectors supersedes @version. */
+static bool is_superseded(const struct version_vector *vectors, size_t n,
+			  const struct version_vector *version)
 {
-	for (size_t i = 0; !lineage_is_empty(version) && i < n; i++)
-		if (!lineage_is_empty(&lineages[i]) && lineage_supersedes(&lineages[i], version))
+	for (size_t i = 0; !version_vector_is_empty(version) && i < n; i++)
+		if (!version_vector_is_empty(&vectors[i]) &&
+		    version_vector_supersedes(&vectors[i], version))
 			return true;
 	return false;
 }
 
-/* Fills @resolved->heads. @lineages belong to the first @n present pins. */
-static int list_heads(struct resolved *resolved, const struct lineage *lineages, size_t n,
+/* Fills @resolved->heads. @vectors belong to the first @n present pins. */
+static int list_heads(struct resolved *resolved, const struct version_vector *vectors, size_t n,
 		      const struct history_viewer *viewer)
 {
 	const struct history_entry **heads = resolved->heads;
@@ -334,13 +337,13 @@ static int list_heads(struct resolved *resolved, const struct lineage *lineages,
 		uint64_t edit = 0;
 		int r = 0;
 
-		if (i < n && is_superseded(lineages, n, &lineages[i]))
+		if (i < n && is_superseded(vectors, n, &vectors[i]))
 			continue;
-		if (i >= n || (resolved->n_heads == 0 && lineage_is_empty(&lineages[i])))
+		if (i >= n || (resolved->n_heads == 0 && version_vector_is_empty(&vectors[i])))
 			prefers_own = false;
 		heads[resolved->n_heads++] = entry;
 		if (prefers_own && !entry->suffixed)
-			r = viewer->last_edit(viewer->arg, &lineages[i], &edit);
+			r = viewer->last_edit(viewer->arg, &vectors[i], &edit);
 		if (r < 0)
 			return r;
 		if (edit > latest_edit) {
@@ -358,20 +361,20 @@ static int find_heads(const struct store_txn *txn, const struct history_viewer *
 {
 	const size_t n =
 	    resolved->n_present < HISTORY_COMPARED_MAX ? resolved->n_present : HISTORY_COMPARED_MAX;
-	struct lineage *lineages;
+	struct version_vector *vectors;
 	int r;
 
-	if (n < 2) /* A single pin is a head, whatever its lineage is. */
+	if (n < 2) /* A single pin is a head, whatever its version vector is. */
 		return list_heads(resolved, NULL, 0, NULL);
-	lineages = calloc(n, sizeof(*lineages));
-	if (!lineages)
+	vectors = calloc(n, sizeof(*vectors));
+	if (!vectors)
 		return -ENOMEM;
-	r = read_lineages(txn, resolved, n, lineages);
+	r = read_vectors(txn, resolved, n, vectors);
 	if (r == 0)
-		r = list_heads(resolved, lineages, n, viewer);
+		r = list_heads(resolved, vectors, n, viewer);
 	for (size_t i = 0; i < n; i++)
-		lineage_deinit(&lineages[i]);
-	free(lineages);
+		version_vector_deinit(&vectors[i]);
+	free(vectors);
 	return r;
 }
 

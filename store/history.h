@@ -28,17 +28,17 @@
 #include <stdint.h>
 
 #include "store/status.h"
-#include "types/lineage.h"
 #include "types/pin.h"
 #include "types/version_info.h"
+#include "types/version_vector.h"
 
 /* Maximum number of pins that history_read reads for one name. It ignores further pins. */
 #define HISTORY_PINS_MAX 100000
 /* Maximum number of present pins that history_resolve reads for a viewer. It ignores further pins.
  */
 #define HISTORY_VIEWED_MAX 10000
-/* Only this many of the newest present pins have their lineages compared. An older pin counts as a
- * head even if another one supersedes it. */
+/* Only this many of the newest present pins have their version vectors compared. An older pin
+ * counts as a head even if another one supersedes it. */
 #define HISTORY_COMPARED_MAX 64
 
 /* Whether the local Kubo has the content of a version. */
@@ -140,9 +140,9 @@ enum history_copy history_copy_of(const struct pin *pin, const struct status_row
 
 /* The peer whose files/ shows a name. */
 struct history_viewer {
-	/* Sets @ret to the number of the peer's latest edit that @lineage includes, or to 0 if it
+	/* Sets @ret to the number of the peer's latest edit that @vector includes, or to 0 if it
 	 * includes none. Returns 0 or -errno. */
-	int (*last_edit)(void *arg, const struct lineage *lineage, uint64_t *ret);
+	int (*last_edit)(void *arg, const struct version_vector *vector, uint64_t *ret);
 	void *arg;
 };
 

@@ -19,19 +19,19 @@
 
 _Static_assert(NAME_END + HASH_BYTES == NOTE_KEY_BYTES, "the parts fill the key");
 
-/* Precedes the name, the CID and the lineage. */
+/* Precedes the name, the CID and the version vector. */
 struct note_head {
 	int64_t stored;
 	uint16_t folder_len, cid_len;
 	uint8_t verified, removed;
-	uint16_t lineage_len;
+	uint16_t vector_len;
 };
 
-_Static_assert(LINEAGE_BYTES_MAX <= UINT16_MAX, "the length of a lineage fits");
+_Static_assert(VERSION_VECTOR_BYTES_MAX <= UINT16_MAX, "the length of a version vector fits");
 
 static size_t value_len(const struct note_head *head)
 {
-	return sizeof(*head) + head->folder_len + head->cid_len + head->lineage_len;
+	return sizeof(*head) + head->folder_len + head->cid_len + head->vector_len;
 }
 
 /* Writes the start that the keys of all notes with this kind and name have. Returns its length. */
@@ -97,8 +97,8 @@ int notes_next(const struct store_txn *txn, enum note_kind kind, const char *fol
 	return parse(kind, &val, ret);
 }
 
-int notes_read_lineage(const struct store_txn *txn, const char *folder, const struct cid *cid,
-		       struct lineage *ret)
+int notes_read_vector(const struct store_txn *txn, const char *folder, const struct cid *cid,
+		      struct version_vector *ret)
 {
 	struct note note = { .kind = NOTE_KEPT };
 	uint8_t bytes[NOTE_KEY_BYTES];
@@ -115,21 +115,21 @@ int notes_read_lineage(const struct store_txn *txn, const char *folder, const st
 	if (r < 0)
 		return r;
 	memcpy(&head, val.mv_data, sizeof(head));
-	if (head.lineage_len == 0)
+	if (head.vector_len == 0)
 		return -ENOENT;
-	return lineage_decode((const uint8_t *)val.mv_data + val.mv_size - head.lineage_len,
-			      head.lineage_len, ret);
+	return version_vector_decode((const uint8_t *)val.mv_data + val.mv_size - head.vector_len,
+				     head.vector_len, ret);
 }
 
 /* Appends the value of a note. */
-static int format(const struct note *note, const struct buf *lineage, struct buf *out)
+static int format(const struct note *note, const struct buf *vector, struct buf *out)
 {
 	const struct note_head head = { .stored = note->stored,
 					.folder_len = (uint16_t)strlen(note->folder),
 					.cid_len = note->cid.len,
 					.verified = note->verified,
 					.removed = note->removed,
-					.lineage_len = (uint16_t)lineage->len };
+					.vector_len = (uint16_t)vector->len };
 	const int r = buf_reserve(out, value_len(&head));
 
 	if (r < 0)
@@ -137,7 +137,7 @@ static int format(const struct note *note, const struct buf *lineage, struct buf
 	buf_append(out, &head, sizeof(head));
 	buf_append(out, note->folder, head.folder_len);
 	buf_append(out, note->cid.bytes, head.cid_len);
-	return buf_append(out, lineage->data, lineage->len);
+	return buf_append(out, vector->data, vector->len);
 }
 
 static int put_value(struct store_txn *txn, const struct note *note, MDB_val val)
@@ -211,18 +211,18 @@ static int format_kept(const struct pin *pin, const struct version_info *version
 			     .stored = version->stored,
 			     .verified = copy == HISTORY_COMPLETE,
 			     .removed = version->end == VERSION_REMOVED };
-	struct lineage lineage = { .n_seen = 0 };
+	struct version_vector vector = { .n_seen = 0 };
 	struct buf encoded = BUF_INIT(0);
-	int r = lineage_read(pin, &lineage);
+	int r = version_vector_read(pin, &vector);
 
 	name_folder(pin->name.p, pin->name.n, note.folder);
 	cid_copy(&note.cid, &pin->cid);
 	if (r == 1)
-		r = lineage_encode(&lineage, &encoded);
+		r = version_vector_encode(&vector, &encoded);
 	if (r == 0)
 		r = format(&note, &encoded, out);
 	buf_deinit(&encoded);
-	lineage_deinit(&lineage);
+	version_vector_deinit(&vector);
 	return r < 0 ? r : 1;
 }
 

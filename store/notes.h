@@ -12,8 +12,8 @@
 #include <stdint.h>
 
 #include "store/pinset.h"
-#include "types/lineage.h"
 #include "types/name.h"
+#include "types/version_vector.h"
 
 enum note_kind {
 	/* The version has left the pinset, but stays pinned in Kubo, because it may be this peer's
@@ -55,15 +55,14 @@ int notes_next(const struct store_txn *txn, enum note_kind kind, const char *fol
 	       struct note_place *place, struct note *ret);
 
 /*
- * Reads the lineage of the version @cid of @folder into *ret. A lineage (types/lineage.h) records
- * the earlier versions from which a version was made. A peer needs the lineage to merge changes
- * that were made on top of the version @cid.
+ * Reads the version vector of the version @cid of @folder into *ret. A peer needs it to merge
+ * changes that were made on top of that version.
  *
- * The lineage is stored with the version's NOTE_KEPT, although struct note has no field for it.
- * Returns 0, or -ENOENT if there is no such note or the version had no lineage.
+ * The vector is stored with the version's NOTE_KEPT, although struct note has no field for it.
+ * Returns 0, or -ENOENT if there is no such note or the version had no vector.
  */
-int notes_read_lineage(const struct store_txn *txn, const char *folder, const struct cid *cid,
-		       struct lineage *ret);
+int notes_read_vector(const struct store_txn *txn, const char *folder, const struct cid *cid,
+		      struct version_vector *ret);
 
 /* Stores @note, replacing any note with the same kind, name and CID. Returns 0 or -errno. */
 int notes_put(struct store_txn *txn, const struct note *note);

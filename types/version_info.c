@@ -250,7 +250,7 @@ int version_info_write(struct pin *pin, const struct version_info *info)
 	return edit_end(&editor);
 }
 
-int version_info_set_lineage(struct pin *pin, const char *text)
+int version_info_set_vector(struct pin *pin, const char *text)
 {
 	struct version_info info;
 	struct editor editor;
@@ -259,7 +259,7 @@ int version_info_set_lineage(struct pin *pin, const char *text)
 	if (!info.marked && version_info_write(pin, &info) < 0)
 		return -ENOMEM;
 	editor = edit_begin(pin, 1);
-	set_text(&editor, VERSION_LINEAGE_KEY, text);
+	set_text(&editor, VERSION_VECTOR_KEY, text);
 	return edit_end(&editor);
 }
 
@@ -322,7 +322,7 @@ int version_info_keep(const struct pin *stored, struct pin *document)
 	drop(&editor, NULL);
 	/* A pin of another program loses the keys together with the reason for them. */
 	if (!version_is_made(&info) && !stays_earlier && !stays_suffixed &&
-	    !pin_find_metadata(stored, VERSION_LINEAGE_KEY))
+	    !pin_find_metadata(stored, VERSION_VECTOR_KEY))
 		return edit_end(&editor);
 	for (size_t i = 0; i < stored->n_metadata; i++) {
 		const struct pin_meta *entry = &stored->metadata[i];

@@ -26,9 +26,8 @@
 
 /* The metadata key for the time when a version was replaced. */
 #define VERSION_REPLACED_KEY "replaced"
-/* The metadata key for the lineage, which records the versions from which this one was made
- * (types/lineage.h). */
-#define VERSION_LINEAGE_KEY "pinfs.version"
+/* The metadata key for the version vector (types/version_vector.h). */
+#define VERSION_VECTOR_KEY "pinfs.version"
 
 /* Why a pin is no longer the current version of its name. */
 enum version_end {
@@ -195,10 +194,10 @@ bool version_info_may_be_in(const uint8_t *value, size_t n);
 int version_info_write(struct pin *pin, const struct version_info *info);
 
 /*
- * Stores @text, the version's lineage in base64, under VERSION_LINEAGE_KEY. If @pin is not marked
+ * Stores @text, the version's vector in base64, under VERSION_VECTOR_KEY. If @pin is not marked
  * yet, the function also marks it, as version_info_write does. Returns 0 or -ENOMEM.
  */
-int version_info_set_lineage(struct pin *pin, const char *text);
+int version_info_set_vector(struct pin *pin, const char *text);
 
 /*
  * Records in @pin which peer stored the version. @host is that peer's name (the setting

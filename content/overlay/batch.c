@@ -39,7 +39,7 @@ uint32_t segment_format(const uint8_t *file, size_t n)
 
 static bool has_name(enum item_kind kind)
 {
-	return kind == ITEM_ENTRY || kind == ITEM_NAME || kind == ITEM_LINEAGE;
+	return kind == ITEM_ENTRY || kind == ITEM_NAME || kind == ITEM_VECTOR;
 }
 
 static uint8_t *put_bytes(uint8_t *to, const void *data, size_t n)
@@ -115,7 +115,7 @@ int record_next(struct pb_reader *records, struct record *ret)
 	if (head == records->end)
 		return 0;
 	if ((size_t)(records->end - head) < RECORD_HEAD_BYTES || head[0] < RECORD_PUT ||
-	    head[0] > RECORD_DROP || head[1] < ITEM_INODE || head[1] > ITEM_LINEAGE)
+	    head[0] > RECORD_DROP || head[1] < ITEM_INODE || head[1] > ITEM_VECTOR)
 		return -EBADMSG;
 	ret->op = head[0];
 	ret->key = (struct key){ .kind = head[1], .name = ret->name };

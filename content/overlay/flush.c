@@ -165,8 +165,8 @@ static int flush_name(struct overlay *overlay, struct change *change, const stru
 	if (!change_is_dirty(change) && (!top || drop_entry(overlay, top, state.stored, NULL))) {
 		name_delete(overlay, change->name);
 	} else {
-		name_move_lineage(overlay, change->name, LINEAGE_OF_VERSION, change->name,
-				  LINEAGE_OF_ORIGIN);
+		name_move_vector(overlay, change->name, VECTOR_OF_VERSION, change->name,
+				 VECTOR_OF_ORIGIN);
 		redo_put_name(&overlay->log, change->name, &state);
 	}
 	r = commit_step(overlay, io, true);

@@ -2,9 +2,9 @@
  * The functions that the files of content/overlay/ share, and the order of these files. The caller
  * holds the lock of the overlay. The *open batch* is the atomic change of the redo log that
  * redo_begin has begun. A name is *dirty* if it has changed since its last version. A *draft* is a
- * file that is being written from scratch. A *lineage* is a version vector. A *base* is the pinned
- * content that changes apply to, and a *whiteout* is a folder entry that hides a name of the base.
- * overlay.h defines the other terms.
+ * file that is being written from scratch. A *base* is the pinned content that changes apply to,
+ * and a *whiteout* is a folder entry that hides a name of the base. overlay.h defines the other
+ * terms.
  *
  * Each file calls only files that are listed before it, and no file calls into content/ except
  * through struct redo_disk, struct overlay_base and struct version_io.
@@ -31,7 +31,7 @@
  * Top-level names
  *   publish_state.c     the states of a pending version, and their transitions
  *   commit.c            space checks, common records, and the commit of a batch
- *   lineages.c          the lineages of names in the log
+ *   version_vectors.c   the version vectors of names in the log
  *   change.c            the table of changed names
  *   schedule.c          when a name is stored
  *   rebase.c            moving an idle name to the version of another peer
@@ -46,7 +46,7 @@
  *   invariants.c        the invariants of the overlay
  * Storing a version
  *   flush.c             dropping the items that a safe version includes
- *   version_stamps.c    the lineage and the stamp of a version
+ *   version_stamps.c    the vector and the stamp of a version
  *   version.c           the steps of an attempt
  */
 #pragma once
@@ -87,36 +87,37 @@ void inode_delete(struct overlay *overlay, const struct inode *inode);
 void entry_set(struct overlay *overlay, uint64_t folder, const char *name, uint64_t child,
 	       bool in_base);
 
-/* ---- lineages.c ---- */
+/* ---- version_vectors.c ---- */
 
-/* Returns whether the overlay has the lineage @which for the top-level name @name. A name can have
- * two: that of the pin that its changes are based on, and that of its last built version. */
-bool name_has_lineage(const struct overlay *overlay, const char *name, enum lineage_of which);
+/* Returns whether the overlay has the version vector @which for the top-level name @name. A name
+ * can have two: that of the pin that its changes are based on, and that of its last built
+ * version. */
+bool name_has_vector(const struct overlay *overlay, const char *name, enum vector_of which);
 
-/* Replaces @ret by the lineage @which of a top-level name, or empties @ret if there is none.
+/* Replaces @ret by the version vector @which of a top-level name, or empties @ret if there is none.
  * Returns 0 or -ENOMEM. */
-int name_read_lineage(const struct overlay *overlay, const char *name, enum lineage_of which,
-		      struct lineage *ret);
+int name_read_vector(const struct overlay *overlay, const char *name, enum vector_of which,
+		     struct version_vector *ret);
 
-/* Adds a record to the open batch that sets a lineage of @name, or deletes it if @lineage is NULL
- * or empty. */
-void name_put_lineage(struct overlay *overlay, const char *name, enum lineage_of which,
-		      const struct lineage *lineage);
+/* Adds a record to the open batch that sets a version vector of @name, or deletes it if @vector is
+ * NULL or empty. */
+void name_put_vector(struct overlay *overlay, const char *name, enum vector_of which,
+		     const struct version_vector *vector);
 
-/* Adds records to the open batch that move a lineage from the slot @from_which of the name @from to
- * the slot @to_which of the name @to. Does nothing if @from lacks the lineage. */
-void name_move_lineage(struct overlay *overlay, const char *from, enum lineage_of from_which,
-		       const char *to, enum lineage_of to_which);
+/* Adds records to the open batch that move a version vector from the slot @from_which of the name
+ * @from to the slot @to_which of the name @to. Does nothing if @from lacks the vector. */
+void name_move_vector(struct overlay *overlay, const char *from, enum vector_of from_which,
+		      const char *to, enum vector_of to_which);
 
-/* Adds records to the open batch that delete both lineages of @name. */
-void name_drop_lineages(struct overlay *overlay, const char *name);
+/* Adds records to the open batch that delete both version vectors of @name. */
+void name_drop_vectors(struct overlay *overlay, const char *name);
 
-/* Adds records to the open batch that delete the lineages and the ITEM_NAME of @name. The ITEM_NAME
- * is the item that holds the name's struct name_state. */
+/* Adds records to the open batch that delete the version vectors and the ITEM_NAME of @name. The
+ * ITEM_NAME is the item that holds the name's struct name_state. */
 void name_delete(struct overlay *overlay, const char *name);
 
-/* Adds records to the open batch that make the lineage of @pin the only lineage of @name. If @pin
- * is undefined, the name gets none. Returns 0, or the error of reading the lineage. */
+/* Adds records to the open batch that make the version vector of @pin the only vector of @name. If
+ * @pin is undefined, the name gets none. Returns 0, or the error of reading the vector. */
 int name_put_origin(struct overlay *overlay, const char *name, const struct cid *pin);
 
 /* ---- change.c ---- */

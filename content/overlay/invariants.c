@@ -33,12 +33,12 @@ static const char *check_name(const struct overlay *overlay, const struct item *
 	return NULL;
 }
 
-static const char *check_lineage(const struct overlay *overlay, const struct item *item)
+static const char *check_vector(const struct overlay *overlay, const struct item *item)
 {
 	struct name_state state;
 
 	if (!name_state_find(overlay->log.map, item->name, &state))
-		return "3: a lineage has no ITEM_NAME";
+		return "3: a version vector has no ITEM_NAME";
 	return NULL;
 }
 
@@ -103,8 +103,8 @@ const char *overlay_check_invariants(const struct overlay *overlay)
 		enum item_kind kind;
 		const char *(*check)(const struct overlay *overlay, const struct item *item);
 	} checks[] = {
-		{ ITEM_ENTRY, check_entry },     { ITEM_NAME, check_name },
-		{ ITEM_LINEAGE, check_lineage }, { ITEM_INODE, check_inode },
+		{ ITEM_ENTRY, check_entry },   { ITEM_NAME, check_name },
+		{ ITEM_VECTOR, check_vector }, { ITEM_INODE, check_inode },
 		{ ITEM_DRAFT, check_draft },
 	};
 

@@ -228,12 +228,12 @@ static bool is_name_state(const uint8_t *value, size_t size)
 	       is_cid(&fields[NAME_SOURCE]);
 }
 
-static bool is_lineage(const uint8_t *value, size_t size)
+static bool is_vector(const uint8_t *value, size_t size)
 {
-	struct lineage lineage = { .n_seen = 0 };
-	const int r = lineage_decode(value, size, &lineage);
+	struct version_vector vector = { .n_seen = 0 };
+	const int r = version_vector_decode(value, size, &vector);
 
-	lineage_deinit(&lineage);
+	version_vector_deinit(&vector);
 	return r != -EBADMSG;
 }
 
@@ -253,9 +253,9 @@ bool item_is_valid(const struct key *key, const uint8_t *value, size_t size)
 		       (!value || is_extent(key->end, value, size));
 	case ITEM_NAME:
 		return has_name && key->id == 0 && (!value || is_name_state(value, size));
-	case ITEM_LINEAGE:
-		return has_name && key->id <= LINEAGE_OF_VERSION &&
-		       (!value || is_lineage(value, size));
+	case ITEM_VECTOR:
+		return has_name && key->id <= VECTOR_OF_VERSION &&
+		       (!value || is_vector(value, size));
 	}
 	return false;
 }

@@ -20,7 +20,7 @@
 
 #include "content/overlay/map.h"
 #include "types/cid.h"
-#include "types/lineage.h"
+#include "types/version_vector.h"
 #include "util/buf.h"
 
 /* The inode number of files/ itself, which has entries but no ITEM_INODE. */
@@ -33,7 +33,7 @@
 #define OVERLAY_FILE_MAX ((uint64_t)1 << 50)
 
 /* The maximum size of an encoded value, in bytes. */
-#define ITEM_VALUE_MAX LINEAGE_BYTES_MAX
+#define ITEM_VALUE_MAX VERSION_VECTOR_BYTES_MAX
 
 /* The content of a file, folder or symbolic link in IPFS. */
 struct base {
@@ -139,12 +139,12 @@ struct name_state {
 	 * a version that includes the removal. */
 	uint64_t ended;
 	/*
-	 * The sequence number at which the name lost the lineage (version vector) of @base, or 0.
-	 * For example, a rename moves the lineage to the new name.
+	 * The sequence number at which the name lost the version vector of @base,
+	 * or 0. For example, a rename moves the vector to the new name.
 	 *
-	 * Normally the cluster compares the lineages of a new version and of @base, and may keep
+	 * Normally the cluster compares the vectors of a new version and of @base, and may keep
 	 * both pins in order to merge them. If this field is not 0, the next version replaces @base
-	 * whatever the lineages say.
+	 * whatever the vectors say.
 	 */
 	uint64_t abandoned;
 
@@ -176,8 +176,8 @@ struct name_state {
 
 	/* After `mv old new` directly in files/, this field of "old" is the number of the moved
 	 * inode. The overlay uses that inode to find the name "new", and then transfers the
-	 * lineages of "old" to "new". The field is 0 if the name was never moved, or was removed
-	 * since. */
+	 * version vectors of "old" to "new". The field is 0 if the name was never moved, or was
+	 * removed since. */
 	uint64_t moved_root;
 	bool moved; /* the name last disappeared through a rename, not a removal */
 	/* Content was possibly moved or linked into this name from other top-level names. */
@@ -190,11 +190,11 @@ struct name_state {
 	uid_t uid; /* the last user who changed the name */
 };
 
-/* Selects one of the two lineages (version vectors) of a top-level name. Each is a struct lineage
- * in an ITEM_LINEAGE, whose key has one of these constants as its id. */
-enum lineage_of {
-	LINEAGE_OF_ORIGIN,  /* the lineage of the pin that the changes are based on */
-	LINEAGE_OF_VERSION, /* the lineage of the last built version, until that is flushed */
+/* Selects one of the two version vectors of a top-level name. Each is a struct
+ * version_vector in an ITEM_VECTOR, whose key has one of these constants as its id. */
+enum vector_of {
+	VECTOR_OF_ORIGIN,  /* the version vector of the pin that the changes are based on */
+	VECTOR_OF_VERSION, /* the version vector of the last built version, until that is flushed */
 };
 
 /* Appends the value of an ITEM_INODE or ITEM_DRAFT to @out. Returns 0 or -ENOMEM. */

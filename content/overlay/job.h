@@ -3,9 +3,6 @@
  * owns the job, and version_stamps.c, which has the functions below. Only the thread that runs
  * version_attempt uses a job. That thread holds the lock of the overlay unless a function says
  * otherwise.
- *
- * A *stamp* is the logical timestamp of a version, and a *lineage* is its version vector. Merging
- * needs both (stamping.h).
  */
 #pragma once
 
@@ -20,7 +17,7 @@ struct job {
 	struct name_state state; /* the state of the name at the snapshot */
 	/* The name of the pin. It is the top-level name with its escapes decoded, such as "a/b" for
 	 * "a%2Fb". */
-	char pin_name[LINEAGE_NAME_MAX + 1];
+	char pin_name[VERSION_VECTOR_NAME_MAX + 1];
 	struct cid root;   /* root of the new version; undefined if the version removes the name */
 	struct cid source; /* the pin that the content was moved or restored from, or undefined */
 	uint64_t blocks;   /* total size of the version's blocks, in bytes; 0: unknown */
@@ -38,9 +35,10 @@ struct job {
 	bool has_hold; /* blocks were uploaded, and the temporary Kubo pin @hold protects them */
 	struct hold hold;
 
-	/* The lineage of the *previous version*, which is the one that the user has edited. */
-	struct lineage before;
-	struct lineage lineage; /* the lineage of the new version */
+	/* The version vector of the *previous version*, which is the one that the user has
+	 * edited. */
+	struct version_vector before;
+	struct version_vector vector; /* the version vector of the new version */
 	/* The user has created the name again after a folder with this name was removed. The last
 	 * version of the removed folder serves as the previous version. */
 	bool follows_removed;
@@ -58,17 +56,17 @@ static inline struct built *job_root(const struct job *job)
 	return (struct built *)(void *)job->build.results.data;
 }
 
-/* After `mv old new` directly in files/, moves the lineages of "old" to "new". @change may be
- * either name. Call it before taking the snapshot. Returns 0 or -errno. */
+/* After `mv old new` directly in files/, moves the version vectors of "old" to "new". @change may
+ * be either name. Call it before taking the snapshot. Returns 0 or -errno. */
 int change_follow_rename(struct overlay *overlay, struct change *change);
 
 /* Sets @job->before, and decides whether the new version may get stamps (@job->build.stamps). Call
  * it just before taking the snapshot. Returns 0 or -errno. */
-int job_read_lineage(struct job *job);
+int job_read_vector(struct job *job);
 
-/* Stamps the results of the build, and sets @job->lineage. Call it without the lock. Returns 1 on
+/* Stamps the results of the build, and sets @job->vector. Call it without the lock. Returns 1 on
  * success, 0 if this version is stored without stamps, or -errno. A version gets no stamps if, for
- * example, its content is not UnixFS. The caller then derives @job->lineage from the version's CID
+ * example, its content is not UnixFS. The caller then derives @job->vector from the version's CID
  * and name. */
 int job_stamp(struct job *job);
 
@@ -76,7 +74,7 @@ int job_stamp(struct job *job);
  * Returns 0 or -errno. */
 int job_record_stamp(struct job *job);
 
-/* Drops the lineage of the previous version, whose blocks are lost (@job->has_lost_before).
+/* Drops the version vector of the previous version, whose blocks are lost (@job->has_lost_before).
  * Schedules a new build, which starts from the last version that the cluster has stored completely.
  * Returns 0 or -errno. */
 int job_abandon_before(struct job *job);

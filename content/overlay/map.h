@@ -20,7 +20,7 @@ enum item_kind {
 	ITEM_EXTENT,    /* key: the file's id (inode.content), and the end of a byte range */
 	ITEM_DRAFT,     /* key: the inode number */
 	ITEM_NAME,      /* key: a top-level name */
-	ITEM_LINEAGE,   /* key: an enum lineage_of, and a top-level name */
+	ITEM_VECTOR,    /* key: an enum vector_of, and a top-level name */
 };
 
 /* The key of an item. Items are sorted by these fields, in this order. Fields that a kind does not

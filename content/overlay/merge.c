@@ -19,8 +19,8 @@
 struct merge {
 	const struct stamping *stamping;
 	struct build *build;
-	const struct lineage *sides[SIDES];
-	const struct lineage *result; /* includes both sides */
+	const struct version_vector *sides[SIDES];
+	const struct version_vector *result; /* includes both sides */
 	struct copies *copies;
 	struct buf path; /* path of the current folder, with a trailing slash */
 	unsigned depth;
@@ -76,7 +76,7 @@ static int merge_folders(struct merge *merge, struct entry_name name,
 
 static bool other_has_seen(const struct merge *merge, size_t side, struct stamp stamp)
 {
-	return lineage_has(merge->sides[1 - side], stamp);
+	return version_vector_has(merge->sides[1 - side], stamp);
 }
 
 /* Returns the side whose entry includes all changes of the other side's entry, given their
@@ -561,27 +561,27 @@ static int merge_folders(struct merge *merge, struct entry_name name,
 
 /* ---- versions ---- */
 
-/* Merges @other into the version with @lineage and @root. Appends a struct loser if one of the two
+/* Merges @other into the version with @vector and @root. Appends a struct loser if one of the two
  * roots becomes a conflict copy. */
-static int merge_two(const struct stamping *stamping, struct lineage *lineage,
-		     struct stamped_entry *root, const struct lineage *other, struct buf *losers,
-		     struct copies *copies)
+static int merge_two(const struct stamping *stamping, struct version_vector *vector,
+		     struct stamped_entry *root, const struct version_vector *other,
+		     struct buf *losers, struct copies *copies)
 {
-	struct lineage before = { .n_seen = 0 };
-	struct merge merge = { stamping, stamping->build, { &before, other }, lineage, copies };
+	struct version_vector before = { .n_seen = 0 };
+	struct merge merge = { stamping, stamping->build, { &before, other }, vector, copies };
 	struct unit_merge unit_merge = { .before[0] = { *root, { .stamps = other->root } } };
-	int r = lineage_copy(&before, lineage);
+	int r = version_vector_copy(&before, vector);
 
 	if (r < 0)
 		goto out;
-	r = lineage_join(lineage, other);
+	r = version_vector_join(vector, other);
 	if (r < 0)
 		goto out;
 	r = build_link(merge.build, &other->cid, 0, &unit_merge.before[0][1].link);
 	if (r < 0)
 		goto out;
 	unit_merge.stem = unit_merge.names[0] =
-	    (struct entry_name){ lineage->name, strlen(lineage->name) };
+	    (struct entry_name){ vector->name, strlen(vector->name) };
 	r = merge_unit(&merge, &unit_merge, 1, losers);
 	if (r < 0)
 		goto out;
@@ -594,40 +594,39 @@ static int merge_two(const struct stamping *stamping, struct lineage *lineage,
 out:
 	memo_deinit(&merge.merged);
 	buf_deinit(&merge.path);
-	lineage_deinit(&before);
+	version_vector_deinit(&before);
 	return r;
 }
 
 /* Lists the new @copies, which it takes, and then those of the heads. The limit of the list applies
  * only later, so that copies which the merge has deleted take no place in it. */
-static int list_all_copies(const struct lineage *heads, size_t n, struct copies *copies,
-			   struct lineage *lineage)
+static int list_all_copies(const struct version_vector *heads, size_t n, struct copies *copies,
+			   struct version_vector *vector)
 {
 	int r = 0;
 
-	buf_deinit(&lineage->conflicts);
-	lineage->conflicts = copies->paths;
+	buf_deinit(&vector->conflicts);
+	vector->conflicts = copies->paths;
 	copies->paths = (struct buf)BUF_INIT(0);
-	lineage->has_more_conflicts = copies->has_more;
+	vector->has_more_conflicts = copies->has_more;
 	for (size_t i = 0; r == 0 && i < n; i++) {
-		lineage->has_more_conflicts |= heads[i].has_more_conflicts;
-		r = buf_append(&lineage->conflicts, heads[i].conflicts.data,
-			       heads[i].conflicts.len);
+		vector->has_more_conflicts |= heads[i].has_more_conflicts;
+		r = buf_append(&vector->conflicts, heads[i].conflicts.data, heads[i].conflicts.len);
 	}
 	return r;
 }
 
 static int add_version(const struct stamping *stamping, const struct stamped_entry *root,
-		       struct lineage *lineage, struct buf *ret)
+		       struct version_vector *vector, struct buf *ret)
 {
 	struct merged merged;
-	int r = stamped_finish(stamping, root, lineage, &merged.root);
+	int r = stamped_finish(stamping, root, vector, &merged.root);
 
-	merged.lineage = *lineage;
+	merged.vector = *vector;
 	if (r == 0)
 		r = buf_append(ret, &merged, sizeof(merged));
 	if (r == 0)
-		*lineage = (struct lineage){ .n_seen = 0 };
+		*vector = (struct version_vector){ .n_seen = 0 };
 	return r;
 }
 
@@ -635,7 +634,7 @@ static bool has_version_named(const struct buf *versions, struct entry_name name
 {
 	for (size_t i = 0; i < versions->len / sizeof(struct merged); i++) {
 		const char *other =
-		    ((const struct merged *)(const void *)versions->data)[i].lineage.name;
+		    ((const struct merged *)(const void *)versions->data)[i].vector.name;
 
 		if (strlen(other) == name.n && memcmp(other, name.p, name.n) == 0)
 			return true;
@@ -648,15 +647,15 @@ static bool has_version_named(const struct buf *versions, struct entry_name name
 static int add_root_copy(const struct stamping *stamping, const struct own_actors *own,
 			 const struct loser *loser, struct buf *ret)
 {
-	const struct lineage *merged = &((struct merged *)(void *)ret->data)->lineage;
-	const struct seen_actor *actor = lineage_find(merged, unit_born(&loser->unit).actor);
+	const struct version_vector *merged = &((struct merged *)(void *)ret->data)->vector;
+	const struct seen_actor *actor = version_vector_find(merged, unit_born(&loser->unit).actor);
 	const struct stamping first = { stamping->build,
 					{ stamping->stamp.number,
 					  actor_of(ACTOR_EDIT, own->random(own->arg)) },
 					actor ? actor->host : "" };
 	const struct stamped_entry root = { loser->unit.files[0].link, entry_born_at(first.stamp) };
 	const struct entry_name stem = { merged->name, strlen(merged->name) };
-	struct lineage lineage = { .named = first.stamp };
+	struct version_vector vector = { .named = first.stamp };
 	struct entry_name name = stem;
 	int r = 0;
 
@@ -664,12 +663,12 @@ static int add_root_copy(const struct stamping *stamping, const struct own_actor
 		r = conflict_stem(first.build, merged, &loser->unit, stem, attempt, NAME_FOLDER_MAX,
 				  &name);
 	if (r == 0) {
-		memcpy(lineage.name, name.p, name.n);
-		r = lineage_add_conflict(&lineage, "");
+		memcpy(vector.name, name.p, name.n);
+		r = version_vector_add_conflict(&vector, "");
 	}
 	if (r == 0)
-		r = add_version(&first, &root, &lineage, ret);
-	lineage_deinit(&lineage);
+		r = add_version(&first, &root, &vector, ret);
+	version_vector_deinit(&vector);
 	return r;
 }
 
@@ -692,7 +691,7 @@ static int add_root_copies(const struct stamping *stamping, const struct own_act
 	if (n > 1)
 		qsort(losers, n, sizeof(*losers), compare_latest_first);
 	for (size_t i = 0; r >= 0 && i < n; i++) {
-		const char *text = ((struct merged *)(void *)ret->data)->lineage.name;
+		const char *text = ((struct merged *)(void *)ret->data)->vector.name;
 		const struct entry_name name = { text, strlen(text) };
 		const struct stamped_entry *file = &losers[i].unit.files[0];
 
@@ -706,14 +705,14 @@ static int add_root_copies(const struct stamping *stamping, const struct own_act
 	return r < 0 ? r : 0;
 }
 
-int merge_versions(const struct stamping *stamping, const struct lineage *heads, size_t n,
+int merge_versions(const struct stamping *stamping, const struct version_vector *heads, size_t n,
 		   const struct own_actors *own, struct buf *ret)
 {
 	struct stamped_entry root = { .stamps = heads[0].root };
-	struct lineage lineage = { .n_seen = 0 };
+	struct version_vector vector = { .n_seen = 0 };
 	struct buf losers = BUF_INIT(0);
 	struct copies copies = { .paths = BUF_INIT(0) };
-	int r = lineage_copy(&lineage, &heads[0]);
+	int r = version_vector_copy(&vector, &heads[0]);
 
 	assert(n >= 2 && ret->len == 0);
 	build_begin_pass(stamping->build);
@@ -721,40 +720,40 @@ int merge_versions(const struct stamping *stamping, const struct lineage *heads,
 		goto out;
 	r = build_link(stamping->build, &heads[0].cid, 0, &root.link);
 	for (size_t i = 1; r == 0 && i < n; i++)
-		r = merge_two(stamping, &lineage, &root, &heads[i], &losers, &copies);
+		r = merge_two(stamping, &vector, &root, &heads[i], &losers, &copies);
 	if (r < 0)
 		goto out;
-	r = list_all_copies(heads, n, &copies, &lineage);
+	r = list_all_copies(heads, n, &copies, &vector);
 	if (r < 0)
 		goto out;
-	r = add_version(stamping, &root, &lineage, ret);
+	r = add_version(stamping, &root, &vector, ret);
 	if (r < 0)
 		goto out;
 	r = add_root_copies(stamping, own, &root, &losers, ret);
 out:
 	buf_deinit(&losers);
 	buf_deinit(&copies.paths);
-	lineage_deinit(&lineage);
+	version_vector_deinit(&vector);
 	return r;
 }
 
-int merge_next_stamp(const struct lineage *heads, size_t n, int64_t now_s,
+int merge_next_stamp(const struct version_vector *heads, size_t n, int64_t now_s,
 		     const struct own_actors *own, struct stamp *ret)
 {
-	struct lineage all = { .n_seen = 0 };
+	struct version_vector all = { .n_seen = 0 };
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < n; i++)
-		r = lineage_join(&all, &heads[i]);
+		r = version_vector_join(&all, &heads[i]);
 	if (r == 0)
-		r = lineage_next_stamp(&all, ACTOR_MERGE, now_s, own, ret);
-	lineage_deinit(&all);
+		r = version_vector_next_stamp(&all, ACTOR_MERGE, now_s, own, ret);
+	version_vector_deinit(&all);
 	return r;
 }
 
 void merged_free_all(struct buf *merged)
 {
 	for (size_t i = 0; i < merged->len / sizeof(struct merged); i++)
-		lineage_deinit(&((struct merged *)(void *)merged->data)[i].lineage);
+		version_vector_deinit(&((struct merged *)(void *)merged->data)[i].vector);
 	buf_deinit(merged);
 }

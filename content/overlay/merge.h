@@ -46,7 +46,7 @@ int units_are_equal(struct build *build, const struct entry_name names[UNIT_FILE
  *     number follows TIME, as in "a.conflict-HOST-TIME-2.txt".
  *   - The stem is shortened so that each file name of the copy has at most @name_max bytes.
  */
-int conflict_stem(struct build *build, const struct lineage *seen, const struct unit *unit,
+int conflict_stem(struct build *build, const struct version_vector *seen, const struct unit *unit,
 		  struct entry_name true_stem, unsigned attempt, size_t name_max,
 		  struct entry_name *ret);
 

@@ -11,9 +11,9 @@
 #include "util/utf8.h"
 
 #define SUFFIX_MAX (sizeof("-journal") - 1) /* the longest of unit_suffixes */
-#define MARK_MAX (LINEAGE_HOST_MAX + 64)
-/* New conflict copies are listed up to this size. That is far more than a lineage keeps, because
- * the merge with a further head can delete some. */
+#define MARK_MAX (VERSION_VECTOR_HOST_MAX + 64)
+/* New conflict copies are listed up to this size. That is far more than a version vector keeps,
+ * because the merge with a further head can delete some. */
 #define COPIES_BYTES_MAX ((size_t)256 << 10)
 
 struct stamp unit_born(const struct unit *unit)
@@ -63,10 +63,10 @@ static int read_time(struct build *build, const struct unit *unit, int64_t *ret_
 }
 
 /* Writes ".conflict-laptop-2026-12-26T09-30-00Z". */
-static int write_mark(struct build *build, const struct lineage *seen, const struct unit *unit,
-		      unsigned attempt, char ret[MARK_MAX])
+static int write_mark(struct build *build, const struct version_vector *seen,
+		      const struct unit *unit, unsigned attempt, char ret[MARK_MAX])
 {
-	const struct seen_actor *actor = lineage_find(seen, unit_born(unit).actor);
+	const struct seen_actor *actor = version_vector_find(seen, unit_born(unit).actor);
 	int64_t time_s;
 	struct tm tm;
 	size_t n;
@@ -82,7 +82,7 @@ static int write_mark(struct build *build, const struct lineage *seen, const str
 	return 0;
 }
 
-int conflict_stem(struct build *build, const struct lineage *seen, const struct unit *unit,
+int conflict_stem(struct build *build, const struct version_vector *seen, const struct unit *unit,
 		  struct entry_name true_stem, unsigned attempt, size_t name_max,
 		  struct entry_name *ret)
 {

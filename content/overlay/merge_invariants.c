@@ -17,19 +17,19 @@ enum {
 /* ---- entries ---- */
 
 /* Returns whether the result is the entry of a head that has seen the other head's entry. */
-static bool is_from_dominant_head(const struct lineage *heads,
+static bool is_from_dominant_head(const struct version_vector *heads,
 				  const struct stamped_entry entries[VERSIONS])
 {
 	for (size_t side = LEFT; side <= RIGHT; side++)
 		if (has_same_link(&entries[side], &entries[RESULT]) &&
-		    lineage_has(&heads[side], entries[1 - side].stamps.changed))
+		    version_vector_has(&heads[side], entries[1 - side].stamps.changed))
 			return true;
 	return false;
 }
 
 /* Checks invariant 4 in and below a folder that the merge has written. Returns 1 if it is violated,
  * 0 if it holds, or -errno. The recursion is no deeper than that of the merge. */
-static int find_stale_stamp(const struct stamping *stamping, const struct lineage *heads,
+static int find_stale_stamp(const struct stamping *stamping, const struct version_vector *heads,
 			    const struct stamped_entry entries[VERSIONS], struct memo *checked)
 {
 	const struct entry_stamps *stamps = &entries[RESULT].stamps;
@@ -72,13 +72,13 @@ out:
 
 /* ---- versions ---- */
 
-static struct stamped_entry root_of(const struct lineage *version)
+static struct stamped_entry root_of(const struct version_vector *version)
 {
 	return (struct stamped_entry){ { version->cid.bytes, version->cid.len }, version->root };
 }
 
-static bool has_stale_stamp(const struct stamping *stamping, const struct lineage *heads,
-			    const struct lineage *result)
+static bool has_stale_stamp(const struct stamping *stamping, const struct version_vector *heads,
+			    const struct version_vector *result)
 {
 	const struct stamped_entry roots[VERSIONS] = { root_of(&heads[LEFT]),
 						       root_of(&heads[RIGHT]), root_of(result) };
@@ -91,22 +91,23 @@ static bool has_stale_stamp(const struct stamping *stamping, const struct lineag
 	return r == 1;
 }
 
-static bool any_head_has(const struct lineage *heads, size_t n, struct stamp stamp)
+static bool any_head_has(const struct version_vector *heads, size_t n, struct stamp stamp)
 {
 	for (size_t i = 0; i < n; i++)
-		if (lineage_has(&heads[i], stamp))
+		if (version_vector_has(&heads[i], stamp))
 			return true;
 	return false;
 }
 
-const char *merge_check_invariants(const struct stamping *stamping, const struct lineage *heads,
-				   size_t n, const struct buf *results)
+const char *merge_check_invariants(const struct stamping *stamping,
+				   const struct version_vector *heads, size_t n,
+				   const struct buf *results)
 {
 	const struct merged *versions = (const void *)results->data;
-	const struct lineage *result = &versions[0].lineage;
+	const struct version_vector *result = &versions[0].vector;
 
 	for (size_t i = 0; i < n; i++)
-		if (!lineage_covers(result, &heads[i]))
+		if (!version_vector_covers(result, &heads[i]))
 			return "1: the result lacks an edit of a head";
 	for (size_t i = 0; i < result->n_seen; i++) {
 		const struct stamp stamp = result->seen[i].last;
@@ -114,17 +115,17 @@ const char *merge_check_invariants(const struct stamping *stamping, const struct
 		if (actor_kind(stamp.actor) != ACTOR_MERGE && !any_head_has(heads, n, stamp))
 			return "2: the result has an edit that no head has";
 	}
-	if (!stamp_equal(lineage_stamp(result), stamping->stamp))
+	if (!stamp_equal(version_vector_stamp(result), stamping->stamp))
 		return "3: the result does not have the stamp of the merge";
 	for (size_t i = 0; i < n; i++)
-		if (lineage_stamp(&heads[i]).number >= stamping->stamp.number)
+		if (version_vector_stamp(&heads[i]).number >= stamping->stamp.number)
 			return "3: the merge is not later than a head";
 	if (n == 2 && has_stale_stamp(stamping, heads, result))
 		return "4: an entry that the merge has decided on keeps its old stamp";
 	for (size_t i = 1; i < results->len / sizeof(*versions); i++) {
-		const struct lineage *copy = &versions[i].lineage;
+		const struct version_vector *copy = &versions[i].vector;
 
-		if (strcmp(copy->name, result->name) == 0 || lineage_related(copy, result))
+		if (strcmp(copy->name, result->name) == 0 || version_vector_related(copy, result))
 			return "5: a conflict copy of the root is not a folder of its own";
 	}
 	return NULL;

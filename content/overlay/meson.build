@@ -1,6 +1,6 @@
 overlay_lib = static_library('overlay',
   'batch.c', 'build.c', 'build_blocks.c', 'build_file.c', 'build_folder.c', 'change.c', 'commit.c', 'drafts.c',
-  'entries.c', 'files.c', 'flush.c', 'import.c', 'invariants.c', 'items.c', 'leaves.c', 'lineages.c', 'map.c',
+  'entries.c', 'files.c', 'flush.c', 'import.c', 'invariants.c', 'items.c', 'leaves.c', 'version_vectors.c', 'map.c',
   'merge.c', 'merge_copies.c', 'merge_invariants.c', 'nodes.c', 'overlay.c', 'publish_state.c', 'rebase.c',
   'recover.c', 'redo.c', 'redo_clean.c', 'redo_replay.c', 'relabel.c', 'schedule.c', 'stamp_edit.c', 'stamped.c',
   'version.c', 'version_stamps.c',

@@ -22,8 +22,6 @@
  *                    new file. The open file that began a draft is its *owner*, and the draft is
  *                    complete at the owner's last close. A draft without an owner is *unfinished*.
  *   first block      the root of the tree of blocks of a file or folder; it has the attributes
- *   stamp            the logical timestamp of a version, which merging needs (types/stamp.h)
- *   lineage          the version vector of a version: the edits it includes (types/lineage.h)
  *   rebase           to make another peer's version the base of a name whose changes are safe
  *
  * This folder has no FUSE, threads, clock or system calls. The caller owns the struct overlay,
@@ -38,9 +36,9 @@
  *      the inode's name and number. Each entry other than a whiteout leads to an inode whose parent
  *      is the entry's folder.
  *   2. The folder of each entry is the root or an inode of the overlay.
- *   3. Each entry of the root and each lineage belongs to a top-level name that has an ITEM_NAME,
- *      the item that stores the name's state in the log. Each such name also has a struct change,
- *      which is its state in memory.
+ *   3. Each entry of the root and each version vector belongs to a top-level name that has an
+ *      ITEM_NAME, the item that stores the name's state in the log. Each such name also has a
+ *      struct change, which is its state in memory.
  *   4. The struct change and the ITEM_NAME of a name agree on whether a version is pending, and on
  *      whether that version is pinned.
  *   5. An inode is a draft if and only if it has an ITEM_DRAFT. If versions contain the draft
@@ -112,16 +110,17 @@ struct overlay_base {
 	int (*check_empty)(void *arg, const struct place *place);
 
 	/*
-	 * Reads the lineage of the pin @cid into @ret. @name is the top-level name under which
-	 * files/ shows the pin. There are two special cases:
+	 * Reads the version vector of the pin @cid into @ret. @name is the top-level name under
+	 * which files/ shows the pin. There are two special cases:
 	 *
-	 *   - If the pin has no stamps, the callback derives the lineage from the CID and the name,
-	 *     with lineage_of_origin.
+	 *   - If the pin has no stamps, the callback derives the vector from the CID and the name,
+	 *     with version_vector_of_origin.
 	 *   - If several pins have the same name, files/ shows all but one as NAME~abcd1234, where
 	 *     the suffix is the end of the CID. If @name has such a suffix, the callback leaves
 	 *     @ret empty.
 	 */
-	int (*lineage)(void *arg, const char *name, const struct cid *cid, struct lineage *ret);
+	int (*vector)(void *arg, const char *name, const struct cid *cid,
+		      struct version_vector *ret);
 
 	/* Decides whether a top-level name may enter the overlay, and returns -errno to refuse.
 	 * @exists says that the name has a pin. */

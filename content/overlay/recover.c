@@ -216,7 +216,7 @@ static int repair_draft(struct overlay *overlay, const struct item *item)
 	return overlay_commit(overlay, NULL, 0);
 }
 
-static int repair_lineage(struct overlay *overlay, const struct item *item)
+static int repair_vector(struct overlay *overlay, const struct item *item)
 {
 	if (map_get(overlay->log.map, &(struct key){ ITEM_NAME, 0, 0, item->name }))
 		return 0;
@@ -242,8 +242,8 @@ static int repair_kind(struct recovery *recovery, enum item_kind kind)
 			r = repair_name(overlay, item);
 		else if (kind == ITEM_DRAFT)
 			r = repair_draft(overlay, item);
-		else if (kind == ITEM_LINEAGE)
-			r = repair_lineage(overlay, item);
+		else if (kind == ITEM_VECTOR)
+			r = repair_vector(overlay, item);
 		else if (inode_find(overlay->log.map, ITEM_INODE, item->id, &inode) && inode.parent)
 			r = repair_inode(recovery, &inode);
 	}
@@ -359,7 +359,7 @@ static int mark_names_dirty(struct overlay *overlay)
 static int restore_invariants(struct recovery *recovery)
 {
 	static const enum item_kind order[] = { ITEM_ENTRY, ITEM_INODE, ITEM_DRAFT, ITEM_NAME,
-						ITEM_LINEAGE };
+						ITEM_VECTOR };
 	struct overlay *overlay = recovery->overlay;
 	const uint64_t *suspects;
 	int r;

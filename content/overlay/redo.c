@@ -286,9 +286,9 @@ void redo_put_name(struct redo *log, const char *name, const struct name_state *
 		name_state_encode(state, new_value(log)));
 }
 
-void redo_put_lineage(struct redo *log, struct key key, const struct lineage *lineage)
+void redo_put_vector(struct redo *log, struct key key, const struct version_vector *vector)
 {
-	add_put(log, key, 0, lineage_encode(lineage, new_value(log)));
+	add_put(log, key, 0, version_vector_encode(vector, new_value(log)));
 }
 
 void redo_put_extent(struct redo *log, uint64_t content, struct extent extent, uint64_t seq)

@@ -173,9 +173,8 @@ void redo_put_entry(struct redo *log, uint64_t folder, const char *name, struct 
 /* Adds a record that stores the state of a top-level name, which is an entry directly in files/. */
 void redo_put_name(struct redo *log, const char *name, const struct name_state *state);
 
-/* Adds a record that stores @lineage, which says what edits a version includes (types/lineage.h).
- * The lineage must not be empty. */
-void redo_put_lineage(struct redo *log, struct key key, const struct lineage *lineage);
+/* Adds a record that stores @vector, which must not be empty. */
+void redo_put_vector(struct redo *log, struct key key, const struct version_vector *vector);
 
 /* Adds a record that stores an extent of a file. @content is the ID that all extents of the file
  * have in their keys (inode.content). The item gets the sequence number @seq, or that of the batch

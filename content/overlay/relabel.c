@@ -10,24 +10,24 @@
 #include "content/overlay/internal.h"
 #include "types/name.h"
 
-/* Copies a lineage to the name @to. All peers derive the lineage of a pin without stamps from its
- * CID and name, so such a lineage is derived again. */
-static int move_lineage(struct overlay *overlay, const char *from, const char *to,
-			enum lineage_of which)
+/* Copies a version vector to the name @to. All peers derive the vector of a pin without stamps from
+ * its CID and name, so such a vector is derived again. */
+static int move_vector(struct overlay *overlay, const char *from, const char *to,
+		       enum vector_of which)
 {
-	struct lineage lineage = { .n_seen = 0 };
+	struct version_vector vector = { .n_seen = 0 };
 	char name[NAME_MAX + 1];
 	const size_t n = name_of_shown(to, name);
 	struct cid cid;
-	int r = name_read_lineage(overlay, from, which, &lineage);
+	int r = name_read_vector(overlay, from, which, &vector);
 
-	cid_copy(&cid, &lineage.cid);
-	if (r == 0 && lineage_is_stamped(&lineage))
-		strcpy(lineage.name, name);
-	else if (r == 0 && !lineage_is_empty(&lineage))
-		r = lineage_of_origin(&cid, name, n, &lineage);
-	name_put_lineage(overlay, to, which, &lineage);
-	lineage_deinit(&lineage);
+	cid_copy(&cid, &vector.cid);
+	if (r == 0 && version_vector_is_stamped(&vector))
+		strcpy(vector.name, name);
+	else if (r == 0 && !version_vector_is_empty(&vector))
+		r = version_vector_of_origin(&cid, name, n, &vector);
+	name_put_vector(overlay, to, which, &vector);
+	version_vector_deinit(&vector);
 	return r;
 }
 
@@ -50,9 +50,9 @@ static int move_items(struct overlay *overlay, const char *from, const char *to)
 		redo_put_inode(&overlay->log, ITEM_INODE, &root);
 	}
 	redo_put_name(&overlay->log, to, &state);
-	r = move_lineage(overlay, from, to, LINEAGE_OF_ORIGIN);
+	r = move_vector(overlay, from, to, VECTOR_OF_ORIGIN);
 	if (r == 0)
-		r = move_lineage(overlay, from, to, LINEAGE_OF_VERSION);
+		r = move_vector(overlay, from, to, VECTOR_OF_VERSION);
 	name_delete(overlay, from);
 	return r < 0 ? r : overlay_commit(overlay, NULL, 0);
 }

@@ -317,15 +317,16 @@ static int stamp_root(const struct stamping *stamping, struct pair *root)
 }
 
 int stamp_edit(const struct stamping *stamping, const struct edit *edit, struct link *ret_root,
-	       struct lineage *ret)
+	       struct version_vector *ret)
 {
-	const struct lineage *base = edit->base;
+	const struct version_vector *base = edit->base;
 	struct pair root = { .name = { edit->name, strlen(edit->name) },
 			     .old.stamps = base->root,
 			     .new.link = edit->root };
 	const bool is_renamed = strcmp(base->name, edit->name) != 0;
 	const bool is_base = link_equal(&edit->root, base->cid.bytes, base->cid.len);
-	int r = root.name.n <= LINEAGE_NAME_MAX ? lineage_copy(ret, base) : -ENAMETOOLONG;
+	int r =
+	    root.name.n <= VERSION_VECTOR_NAME_MAX ? version_vector_copy(ret, base) : -ENAMETOOLONG;
 
 	if (r < 0)
 		return r;

@@ -567,39 +567,39 @@ static int has_path(struct build *build, const struct stamped_entry *root, const
 /* An unreadable block must not delay the version, so the remaining conflict copies then stay
  * listed. */
 static int drop_resolved_conflicts(struct build *build, const struct stamped_entry *root,
-				   struct lineage *lineage)
+				   struct version_vector *vector)
 {
-	struct lineage kept = { .n_seen = 0 };
+	struct version_vector kept = { .n_seen = 0 };
 	int exists = 1, r = 0;
 
-	lineage_each_conflict (path, lineage) {
+	version_vector_each_conflict (path, vector) {
 		if (r < 0 || kept.has_more_conflicts)
 			break;
 		build_begin_pass(build); /* A path is no walk, and all begin at the same block. */
 		if (exists >= 0)
 			exists = *path ? has_path(build, root, path)
-				       : strstr(lineage->name, CONFLICT_MARK) != NULL;
+				       : strstr(vector->name, CONFLICT_MARK) != NULL;
 		if (exists != 0)
-			r = lineage_add_conflict(&kept, path);
+			r = version_vector_add_conflict(&kept, path);
 	}
-	buf_deinit(&lineage->conflicts);
-	lineage->conflicts = kept.conflicts;
-	lineage->has_more_conflicts &= kept.conflicts.len > 0;
-	lineage->has_more_conflicts |= kept.has_more_conflicts;
+	buf_deinit(&vector->conflicts);
+	vector->conflicts = kept.conflicts;
+	vector->has_more_conflicts &= kept.conflicts.len > 0;
+	vector->has_more_conflicts |= kept.has_more_conflicts;
 	return r;
 }
 
 int stamped_finish(const struct stamping *stamping, const struct stamped_entry *root,
-		   struct lineage *lineage, struct link *ret_root)
+		   struct version_vector *vector, struct link *ret_root)
 {
-	int r = lineage_see(lineage, stamping->stamp, stamping->host);
+	int r = version_vector_see(vector, stamping->stamp, stamping->host);
 
 	*ret_root = root->link;
 	if (r == 0)
-		r = drop_resolved_conflicts(stamping->build, root, lineage);
+		r = drop_resolved_conflicts(stamping->build, root, vector);
 	if (r == 0)
 		r = build_stamp_root(stamping->build, stamping->stamp, ret_root);
-	lineage->root = root->stamps;
-	link_cid(ret_root, &lineage->cid);
+	vector->root = root->stamps;
+	link_cid(ret_root, &vector->cid);
 	return r;
 }

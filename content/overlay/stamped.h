@@ -156,19 +156,19 @@ int stamped_edit_of(struct build *build, const struct block_stamps *folder, stru
 		    const struct stamped_entry *entry, struct folder_edit *ret);
 
 /*
- * Completes a new version with the content @root. @lineage describes the new version
- * (types/lineage.h). The caller has filled it with the pin's name, and with the versions that the
- * new version includes. The function:
+ * Completes a new version with the content @root. @vector describes the new version
+ * (types/version_vector.h). The caller has filled it with the pin's name, and with the versions
+ * that the new version includes. The function:
  *
- *   1. adds @stamping->stamp to @lineage;
- *   2. removes the conflict copies that no longer exist from @lineage->conflicts, and cuts that
+ *   1. adds @stamping->stamp to @vector;
+ *   2. removes the conflict copies that no longer exist from @vector->conflicts, and cuts that
  *      list to its maximum length;
  *   3. adds the stamp to the root block, and sets @ret_root to the resulting block.
  *
  * Returns 0 or -errno.
  */
 int stamped_finish(const struct stamping *stamping, const struct stamped_entry *root,
-		   struct lineage *lineage, struct link *ret_root);
+		   struct version_vector *vector, struct link *ret_root);
 
 /* ---- merge_copies.c ---- */
 

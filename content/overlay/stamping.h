@@ -1,9 +1,6 @@
 /*
- * Stamps the versions of a folder, and merges concurrent versions. A *stamp* identifies a version,
- * and each entry of a folder has the stamps of the versions that wrote the entry (types/stamp.h).
- * The *lineage* of a version is its version vector (types/lineage.h). A *head* is a version whose
- * edits no other version includes. A *conflict copy* keeps the losing side of two conflicting edits
- * under a new name. docs/merging.md has the rules.
+ * Stamps the versions of a folder, and merges concurrent versions. Each entry of a folder has the
+ * stamps of the versions that wrote the entry (types/stamp.h). docs/merging.md has the rules.
  *
  * The functions read and write blocks only through a struct build (build.h). The caller sets its
  * size limits (build.limits), its callbacks (build.io) and its memory budget (build.memory.left),
@@ -16,7 +13,7 @@
  *   3. The result has the stamp of the merge, which is later than the stamp of each head.
  *   4. Each entry has the stamp of its last change (entry_stamps.changed).
  *      If the heads A and B differ in an entry, the merged entry gets one of these stamps:
- *        - the stamp of A's entry, only if the merged entry comes from A and A's lineage includes
+ *        - the stamp of A's entry, only if the merged entry comes from A and A's vector includes
  *          the last change of B's entry (and the same with A and B swapped);
  *        - otherwise the stamp of the merge, even if the content is unchanged.
  *      If the merged entry kept A's stamp in the second case, it would look like A's entry. A later
@@ -24,18 +21,18 @@
  *      B. Files that B has deleted would come back.
  *   5. A conflict can concern the root of a version, as when two peers have changed a file directly
  *      in files/. The conflict copy is then a separate version. It has another name than the
- *      result, and an unrelated lineage.
+ *      result, and an unrelated vector.
  * tests/sim/test_merge_sim.c also checks that no write is lost and no deleted file comes back.
  */
 #pragma once
 
 #include "content/overlay/build.h"
-#include "types/lineage.h"
+#include "types/version_vector.h"
 
 /* The identity of a new version, and the build that writes its blocks. */
 struct stamping {
 	struct build *build;
-	struct stamp stamp; /* the version's stamp, from lineage_next_stamp or merge_next_stamp */
+	struct stamp stamp; /* from version_vector_next_stamp or merge_next_stamp */
 	const char *host;   /* this peer's name, for the names of conflict copies */
 };
 
@@ -43,9 +40,9 @@ struct stamping {
 
 /* The input of stamp_edit: a version, and the content that a user has turned it into. */
 struct edit {
-	const struct lineage *base; /* the version that the user saw; empty for a new folder */
-	struct link root;           /* the new content; any stamps in it are ignored */
-	const char *name;           /* the name of the new version's pin */
+	const struct version_vector *base; /* what the user saw; empty for a new folder */
+	struct link root;                  /* the new content; any stamps in it are ignored */
+	const char *name;                  /* the name of the new version's pin */
 	/* Every file counts as newly written, even if @base has the same file. This is for a folder
 	 * that was removed, and then created again or restored. */
 	bool is_anew;
@@ -55,7 +52,7 @@ struct edit {
 /*
  * Compares @edit->root with @edit->base, reading only blocks that differ, and stamps the changed
  * entries. Sets @ret_root to a stamped tree with the same files as @edit->root, and @ret to the
- * lineage of the new version. Returns:
+ * version vector of the new version. Returns:
  *
  *   0       if the function has made a new version;
  *   1       if the content and the name equal those of the base, and @edit->is_forced is false.
@@ -66,14 +63,14 @@ struct edit {
  * STAMP_ACTORS_MAX actors, every file counts as newly written, as with @edit->is_anew.
  */
 int stamp_edit(const struct stamping *stamping, const struct edit *edit, struct link *ret_root,
-	       struct lineage *ret);
+	       struct version_vector *ret);
 
 /* ---- merge.c ---- */
 
 /* A version that a merge has made. */
 struct merged {
 	struct link root;
-	struct lineage lineage;
+	struct version_vector vector;
 };
 
 /*
@@ -89,16 +86,16 @@ struct merged {
  * Returns 0 or -errno; -E2BIG at the limit of repeated work (build.h) or of actors. The caller
  * calls merged_free_all even after a failure.
  */
-int merge_versions(const struct stamping *stamping, const struct lineage *heads, size_t n,
+int merge_versions(const struct stamping *stamping, const struct version_vector *heads, size_t n,
 		   const struct own_actors *own, struct buf *ret);
 
 /* Chooses the stamp for a merge of @heads. A stamp consists of an actor ID, which is taken from
  * @own, and a number. The new stamp is later than the stamp of each head. @now_s is the Unix time.
  * Returns 0, -ENOMEM, or -E2BIG if the folder has reached its limit of actors or stamp numbers. */
-int merge_next_stamp(const struct lineage *heads, size_t n, int64_t now_s,
+int merge_next_stamp(const struct version_vector *heads, size_t n, int64_t now_s,
 		     const struct own_actors *own, struct stamp *ret);
 
-/* Frees an array of struct merged with its lineages. */
+/* Frees an array of struct merged with its version vectors. */
 void merged_free_all(struct buf *merged);
 
 /* ---- merge_invariants.c ---- */
@@ -107,5 +104,6 @@ void merged_free_all(struct buf *merged);
  * file. @stamping, @heads and @n must be the arguments of that merge. Invariant 4 is checked only
  * for merges of two heads, as far as their blocks can be read. Returns NULL, or a static text that
  * describes the first violation. */
-const char *merge_check_invariants(const struct stamping *stamping, const struct lineage *heads,
-				   size_t n, const struct buf *results);
+const char *merge_check_invariants(const struct stamping *stamping,
+				   const struct version_vector *heads, size_t n,
+				   const struct buf *results);

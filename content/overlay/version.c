@@ -72,7 +72,7 @@ static int freeze(struct job *job)
 	if (change_has_blocks(change) && change->held_versions < HELD_VERSIONS_MAX)
 		job->build.trusted = change->covered;
 	change_read_state(overlay, change, &job->state);
-	r = job_read_lineage(job);
+	r = job_read_vector(job);
 	if (r < 0)
 		return r;
 	job->state.frozen_s = overlay->now_ns / NS_PER_S;
@@ -115,7 +115,8 @@ static int choose_plain_root(struct job *job)
 	}
 	if (r < 0 || job->state.partial)
 		return r;
-	return lineage_of_origin(&job->root, job->pin_name, strlen(job->pin_name), &job->lineage);
+	return version_vector_of_origin(&job->root, job->pin_name, strlen(job->pin_name),
+					&job->vector);
 }
 
 static int choose_root(struct job *job)
@@ -225,11 +226,11 @@ static int note_version(struct job *job)
 	    cid_defined(&job->root) && io->name_use(io->arg, change->name, &job->root) == NAME_HAD;
 	cid_copy(&state.source, &job->source);
 	redo_begin(&job->overlay->log);
-	if (!lineage_is_empty(&job->lineage)) {
-		name_put_lineage(job->overlay, change->name, LINEAGE_OF_VERSION, &job->lineage);
+	if (!version_vector_is_empty(&job->vector)) {
+		name_put_vector(job->overlay, change->name, VECTOR_OF_VERSION, &job->vector);
 	} else if (!cid_defined(&job->root)) {
 		/* From now on, the pinset says what a new folder with this name follows. */
-		name_drop_lineages(job->overlay, change->name);
+		name_drop_vectors(job->overlay, change->name);
 		state.abandoned = state.pinned ? 0 : state.version_seq;
 	}
 	r = change_end_batch(job->overlay, change, &state);
@@ -297,8 +298,8 @@ static int build_version(struct overlay *overlay, struct change *change,
 		r = job_abandon_before(&job);
 	release_holds(&job.build.early_holds, job.build.early_holds.len, io);
 	build_deinit(&job.build);
-	lineage_deinit(&job.before);
-	lineage_deinit(&job.lineage);
+	version_vector_deinit(&job.before);
+	version_vector_deinit(&job.vector);
 	return r;
 }
 
@@ -349,21 +350,21 @@ static int resolve_uncertain_pin(struct overlay *overlay, struct change *change,
 	return 0;
 }
 
-/* Reads the lineage of the pending version. @ret is empty if that version has no stamps. */
+/* Reads the version vector of the pending version. @ret is empty if that version has no stamps. */
 static int read_stamps(const struct overlay *overlay, const struct change *change,
-		       const struct name_state *state, struct lineage *ret)
+		       const struct name_state *state, struct version_vector *ret)
 {
-	const int r = name_read_lineage(overlay, change->name, LINEAGE_OF_VERSION, ret);
+	const int r = name_read_vector(overlay, change->name, VECTOR_OF_VERSION, ret);
 
-	if (!lineage_is_stamped(ret) || !cid_equal(&ret->cid, &state->version))
-		lineage_deinit(ret);
+	if (!version_vector_is_stamped(ret) || !cid_equal(&ret->cid, &state->version))
+		version_vector_deinit(ret);
 	return r;
 }
 
 static int pin_version(struct overlay *overlay, struct change *change, const struct version_io *io)
 {
 	struct version_pin pin = { .name = change->name, .caller = change->caller };
-	struct lineage lineage = { .n_seen = 0 };
+	struct version_vector vector = { .n_seen = 0 };
 	struct name_state state;
 	int r = io->sync_log(io->arg); /* a pinned version must be durable in the log */
 
@@ -375,10 +376,10 @@ static int pin_version(struct overlay *overlay, struct change *change, const str
 		publish_state_move(PUBLISH_PIN_LOST, &change->publish);
 		return 0;
 	}
-	r = read_stamps(overlay, change, &state, &lineage);
+	r = read_stamps(overlay, change, &state, &vector);
 	if (r < 0)
 		return r;
-	pin.lineage = lineage_is_empty(&lineage) ? NULL : &lineage;
+	pin.vector = version_vector_is_empty(&vector) ? NULL : &vector;
 	pin.abandons = state.abandoned != 0;
 	pin.source = &state.source;
 	pin.cid = &state.version;
@@ -398,7 +399,7 @@ static int pin_version(struct overlay *overlay, struct change *change, const str
 	r = io->pin(io->arg, &pin);
 	io->lock(io->arg);
 	overlay->pinning = false;
-	lineage_deinit(&lineage);
+	version_vector_deinit(&vector);
 	return r < 0 ? r : note_pinned(overlay, change, io);
 }
 
@@ -423,15 +424,15 @@ static int flush_and_release(struct overlay *overlay, struct change *change,
 static bool is_safely_merged(struct overlay *overlay, struct change *change,
 			     const struct version_io *io, const struct name_state *state)
 {
-	struct lineage lineage = { .n_seen = 0 };
-	int r = change_is_dirty(change) ? 0 : read_stamps(overlay, change, state, &lineage);
+	struct version_vector vector = { .n_seen = 0 };
+	int r = change_is_dirty(change) ? 0 : read_stamps(overlay, change, state, &vector);
 
-	if (r == 0 && !lineage_is_empty(&lineage)) {
+	if (r == 0 && !version_vector_is_empty(&vector)) {
 		io->unlock(io->arg);
-		r = io->has_safe_successor(io->arg, &lineage);
+		r = io->has_safe_successor(io->arg, &vector);
 		io->lock(io->arg);
 	}
-	lineage_deinit(&lineage);
+	version_vector_deinit(&vector);
 	return r == 1 && !change_is_dirty(change);
 }
 

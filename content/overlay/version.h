@@ -54,11 +54,11 @@ struct version_pin {
 	/* The pin that the content was moved or restored from, or undefined. */
 	const struct cid *source;
 	/* The version vector for merging; NULL if the version has no stamps. */
-	const struct lineage *lineage;
+	const struct version_vector *vector;
 	/* Makes the version replace @base regardless of their version vectors. Normally, a version
-	 * whose @lineage lacks some edits of @base has to be merged with @base instead. The flag is
+	 * whose @vector lacks some edits of @base has to be merged with @base instead. The flag is
 	 * set if the overlay no longer has the version vector of @base under this name, so that
-	 * @lineage could not be derived from it. For example, a rename moves that vector to the new
+	 * @vector could not be derived from it. For example, a rename moves that vector to the new
 	 * name. */
 	bool abandons;
 };
@@ -127,12 +127,12 @@ struct version_io {
 	 */
 	int (*is_safe)(void *arg, const struct cid *cid);
 
-	/* Returns 1 if a current version in the pinset includes all edits of @lineage and is safe,
-	 * and otherwise 0. This is needed because the version that @lineage describes may never
+	/* Returns 1 if a current version in the pinset includes all edits of @vector and is safe,
+	 * and otherwise 0. This is needed because the version that @vector describes may never
 	 * become safe itself. It can still contain files that other peers deleted long ago, and
 	 * whose blocks no peer has any more. A merge with the versions of those peers drops these
 	 * files, so the merged version can become safe. */
-	int (*has_safe_successor)(void *arg, const struct lineage *lineage);
+	int (*has_safe_successor)(void *arg, const struct version_vector *vector);
 
 	/* Records durably that this peer has used @stamp.
 	 * @last is the number that the caller expects to be recorded for that actor ID so far.
@@ -156,11 +156,11 @@ struct version_io {
 	 * folder that already has stamps gets them regardless of the result. */
 	bool (*wants_stamps)(void *arg);
 
-	/* Sets @ret to the lineage (version vector) of the last version of the removed folder
-	 * @name. A new folder with the same name continues that lineage. @ret is left empty if no
-	 * such version with stamps exists, or if the folder was only renamed, and so still
+	/* Sets @ret to the version vector of the last version of the removed
+	 * folder @name. A new folder with the same name continues that vector. @ret is left empty
+	 * if no such version with stamps exists, or if the folder was only renamed, and so still
 	 * exists. */
-	int (*removed_lineage)(void *arg, const char *name, struct lineage *ret);
+	int (*removed_vector)(void *arg, const char *name, struct version_vector *ret);
 };
 
 /* Runs the steps that are due for one top-level name. @change is the state of that name, and comes

@@ -1,4 +1,4 @@
-/* Decides which lineage the next version of a name continues, and whether it gets stamps. */
+/* Decides which version vector the next version of a name continues, and whether it gets stamps. */
 #include <errno.h>
 
 #include "content/overlay/internal.h"
@@ -10,15 +10,15 @@
 
 /* ---- renames ---- */
 
-static bool has_any_lineage(const struct overlay *overlay, const char *name)
+static bool has_any_vector(const struct overlay *overlay, const char *name)
 {
-	return name_has_lineage(overlay, name, LINEAGE_OF_ORIGIN) ||
-	       name_has_lineage(overlay, name, LINEAGE_OF_VERSION);
+	return name_has_vector(overlay, name, VECTOR_OF_ORIGIN) ||
+	       name_has_vector(overlay, name, VECTOR_OF_VERSION);
 }
 
 /* Returns the new name of @from if mv has renamed it: @from is still gone, and the new name has no
- * lineage or version of its own. Otherwise returns NULL, and both names count as edited, as when an
- * editor saves a file. */
+ * version vector or version of its own. Otherwise returns NULL, and both names count as edited, as
+ * when an editor saves a file. */
 static struct change *find_rename_target(const struct overlay *overlay, const struct change *from)
 {
 	const struct item *left = entry_find(overlay->log.map, OVERLAY_ROOT, from->name);
@@ -30,19 +30,19 @@ static struct change *find_rename_target(const struct overlay *overlay, const st
 	    root.parent != OVERLAY_ROOT)
 		return NULL;
 	to = change_find(overlay, root.name);
-	return to && !change_has_version(to) && !has_any_lineage(overlay, to->name) ? to : NULL;
+	return to && !change_has_version(to) && !has_any_vector(overlay, to->name) ? to : NULL;
 }
 
 /* The first version of @to can supersede the pin of @from. So @from needs a new pin if it is
  * recreated. */
-static int transfer_lineages(struct overlay *overlay, struct change *from, const struct change *to)
+static int transfer_vectors(struct overlay *overlay, struct change *from, const struct change *to)
 {
 	struct name_state state;
 
 	change_read_state(overlay, from, &state);
 	redo_begin(&overlay->log);
-	name_move_lineage(overlay, from->name, LINEAGE_OF_ORIGIN, to->name, LINEAGE_OF_ORIGIN);
-	name_move_lineage(overlay, from->name, LINEAGE_OF_VERSION, to->name, LINEAGE_OF_VERSION);
+	name_move_vector(overlay, from->name, VECTOR_OF_ORIGIN, to->name, VECTOR_OF_ORIGIN);
+	name_move_vector(overlay, from->name, VECTOR_OF_VERSION, to->name, VECTOR_OF_VERSION);
 	state.abandoned = redo_next(&overlay->log);
 	return change_end_batch(overlay, from, &state);
 }
@@ -56,11 +56,11 @@ int change_follow_rename(struct overlay *overlay, struct change *change)
 		struct change *to;
 
 		if (!from->moved_root || (from != change && from->moved_root != root) ||
-		    !has_any_lineage(overlay, from->name))
+		    !has_any_vector(overlay, from->name))
 			continue;
 		to = find_rename_target(overlay, from);
 		if (to && !(from == change ? to : from)->busy)
-			return transfer_lineages(overlay, from, to);
+			return transfer_vectors(overlay, from, to);
 	}
 	return 0;
 }
@@ -70,17 +70,17 @@ int change_follow_rename(struct overlay *overlay, struct change *change)
 /* Returns 1 if the pin has stamps. */
 static int is_stamped(struct job *job, const struct cid *pin)
 {
-	struct lineage lineage = { .n_seen = 0 };
-	int r = cid_defined(pin) ? job->overlay->base->lineage(job->overlay->arg, "", pin, &lineage)
-				 : 0;
+	struct version_vector vector = { .n_seen = 0 };
+	int r =
+	    cid_defined(pin) ? job->overlay->base->vector(job->overlay->arg, "", pin, &vector) : 0;
 
 	if (r == 0)
-		r = lineage_is_stamped(&lineage);
-	lineage_deinit(&lineage);
+		r = version_vector_is_stamped(&vector);
+	version_vector_deinit(&vector);
 	return r;
 }
 
-int job_read_lineage(struct job *job)
+int job_read_vector(struct job *job)
 {
 	const struct version_io *io = job->build.io;
 	const char *name = job->change->name;
@@ -89,17 +89,18 @@ int job_read_lineage(struct job *job)
 	name_of_shown(name, job->pin_name);
 	if (job->state.partial)
 		return 0;
-	job->follows_unsafe = name_has_lineage(job->overlay, name, LINEAGE_OF_VERSION);
-	r = name_read_lineage(job->overlay, name,
-			      job->follows_unsafe ? LINEAGE_OF_VERSION : LINEAGE_OF_ORIGIN,
-			      &job->before);
-	if (r == 0 && lineage_is_empty(&job->before) && !cid_defined(&job->state.base)) {
-		r = io->removed_lineage(io->arg, name, &job->before);
-		job->follows_removed = !lineage_is_empty(&job->before);
+	job->follows_unsafe = name_has_vector(job->overlay, name, VECTOR_OF_VERSION);
+	r = name_read_vector(job->overlay, name,
+			     job->follows_unsafe ? VECTOR_OF_VERSION : VECTOR_OF_ORIGIN,
+			     &job->before);
+	if (r == 0 && version_vector_is_empty(&job->before) && !cid_defined(&job->state.base)) {
+		r = io->removed_vector(io->arg, name, &job->before);
+		job->follows_removed = !version_vector_is_empty(&job->before);
 	}
 	if (r == 0)
 		r = job->state.abandoned ? is_stamped(job, &job->state.base) : 0;
-	job->build.stamps = r == 1 || lineage_is_stamped(&job->before) || io->wants_stamps(io->arg);
+	job->build.stamps =
+	    r == 1 || version_vector_is_stamped(&job->before) || io->wants_stamps(io->arg);
 	job->build.resends = job->follows_unsafe && !job->build.trusted;
 	return r < 0 ? r : 0;
 }
@@ -114,11 +115,11 @@ static bool needs_stamps(struct job *job, struct edit *edit)
 
 	io->lock(io->arg);
 	use = io->name_use(io->arg, name, &job->root);
-	if (!lineage_is_empty(&job->before))
+	if (!version_vector_is_empty(&job->before))
 		edit->is_forced |= io->name_use(io->arg, name, &job->before.cid) == NAME_TAKEN;
 	io->unlock(io->arg);
-	return lineage_is_stamped(&job->before) || job->state.abandoned || use == NAME_LACKS ||
-	       use == NAME_TAKEN;
+	return version_vector_is_stamped(&job->before) || job->state.abandoned ||
+	       use == NAME_LACKS || use == NAME_TAKEN;
 }
 
 /* Returns whether the name was removed and created again. A folder that was moved away and back
@@ -144,12 +145,12 @@ static int can_be_stamped(struct job *job)
 }
 
 /* Chooses the stamp of the version. A folder that has reached the limit of actors begins a new
- * lineage. */
+ * version vector. */
 static int choose_stamp(struct job *job, struct stamping *stamping)
 {
 	const struct own_actors *own = job->build.io->actors;
-	const int r = lineage_next_stamp(&job->before, ACTOR_EDIT, job->state.frozen_s, own,
-					 &stamping->stamp);
+	const int r = version_vector_next_stamp(&job->before, ACTOR_EDIT, job->state.frozen_s, own,
+						&stamping->stamp);
 
 	stamping->host = own->host;
 	if (r != -E2BIG)
@@ -157,9 +158,9 @@ static int choose_stamp(struct job *job, struct stamping *stamping)
 	log_warn("files/%s has reached the limit of %d writers, and continues with a new history. "
 		 "If a peer changes it before it has this version, see health/problems there",
 		 job->change->name, STAMP_ACTORS_MAX);
-	lineage_deinit(&job->before);
-	return lineage_next_stamp(&job->before, ACTOR_EDIT, job->state.frozen_s, own,
-				  &stamping->stamp);
+	version_vector_deinit(&job->before);
+	return version_vector_next_stamp(&job->before, ACTOR_EDIT, job->state.frozen_s, own,
+					 &stamping->stamp);
 }
 
 /* Replaces the folders in the build results by their stamped copies, which become the inodes'
@@ -195,7 +196,7 @@ int job_stamp(struct job *job)
 		return r;
 	r = choose_stamp(job, &stamping);
 	if (r == 0)
-		r = stamp_edit(&stamping, &edit, &root, &job->lineage);
+		r = stamp_edit(&stamping, &edit, &root, &job->vector);
 	job->has_lost_before = job->follows_unsafe && block_is_missing(r);
 	if (r < 0)
 		return r;
@@ -207,7 +208,7 @@ int job_stamp(struct job *job)
 
 int job_record_stamp(struct job *job)
 {
-	const struct seen_actor *seen = lineage_find(&job->before, job->stamp.actor);
+	const struct seen_actor *seen = version_vector_find(&job->before, job->stamp.actor);
 	const struct version_io *io = job->build.io;
 
 	if (job->stamp.number == 0)
@@ -215,9 +216,9 @@ int job_record_stamp(struct job *job)
 	return io->record_stamp(io->arg, job->stamp, seen ? seen->last.number : 0);
 }
 
-/* Without the lineage of the lost version, the next version gets another actor, and does not claim
- * to include the lost one. So it merges correctly with any version that another peer has based on
- * the lost one. */
+/* Without the version vector of the lost version, the next version gets another actor, and does not
+ * claim to include the lost one. So it merges correctly with any version that another peer has
+ * based on the lost one. */
 int job_abandon_before(struct job *job)
 {
 	struct name_state state;
@@ -225,7 +226,7 @@ int job_abandon_before(struct job *job)
 	change_read_state(job->overlay, job->change, &state);
 	redo_begin(&job->overlay->log);
 	state.abandoned = redo_next(&job->overlay->log);
-	name_put_lineage(job->overlay, job->change->name, LINEAGE_OF_VERSION, NULL);
+	name_put_vector(job->overlay, job->change->name, VECTOR_OF_VERSION, NULL);
 	publish_state_move(PUBLISH_PREVIOUS_LOST, &job->change->publish);
 	return change_end_batch(job->overlay, job->change, &state);
 }

@@ -18,7 +18,7 @@ int import_folders_new(void *folders, struct import *import);
 /* Frees the struct import_folders of @import. */
 void import_folders_free(void *folders, struct import *import);
 
-/* Records the lineage of @pin, a pin of the dump, if it has one. Returns 0 or -ENOMEM. */
+/* Records the version vector of @pin, a pin of the dump, if it has one. Returns 0 or -ENOMEM. */
 int import_folders_note_pin(void *folders, struct import *import, const struct pin *pin);
 
 /* Takes the time at which the import makes earlier versions. Runs on the loop's thread. */
@@ -29,7 +29,7 @@ void import_folders_start(void *folders, struct import *import);
  * overwrite, and records them in import->preserved. A repeated call skips the recorded versions.
  * With @adds, the function also adds two kinds of pins to the loader:
  * - those versions, so that the import preserves them;
- * - the dump's pins that roll a folder back, with their new lineages (restore.h).
+ * - the dump's pins that roll a folder back, with their new version vectors (restore.h).
  *
  * Returns 0 or -errno.
  */

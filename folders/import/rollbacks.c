@@ -51,19 +51,19 @@ static int keep_restored(struct rollbacks *rollbacks, const struct pin *pin)
 	return r < 0 ? r : buf_append(&rollbacks->pins, value->data, value->len);
 }
 
-/* Returns the result of restore_decide for the lineage of a pin. */
-static int decide_lineage(struct rollbacks *rollbacks, const struct lineage *lineage,
-			  struct lineage *ret)
+/* Returns the result of restore_decide for the version vector of a pin. */
+static int decide_vector(struct rollbacks *rollbacks, const struct version_vector *vector,
+			 struct version_vector *ret)
 {
 	const char *host = rollbacks->import->cluster->opt.config->peername;
-	struct restore restore = { .pin = lineage,
+	struct restore restore = { .pin = vector,
 				   .now_s = import_folders_of(rollbacks->import)->clock.now,
 				   .host = host ? host : "" };
-	int r = stamped_set_find(&rollbacks->stored, lineage, &restore.stored);
+	int r = stamped_set_find(&rollbacks->stored, vector, &restore.stored);
 
 	if (r != 0 || restore.stored.n == 0)
 		goto out;
-	r = stamped_set_find(&import_folders_of(rollbacks->import)->dumped, lineage,
+	r = stamped_set_find(&import_folders_of(rollbacks->import)->dumped, vector,
 			     &restore.dumped);
 	if (r != 0)
 		goto out;
@@ -77,41 +77,41 @@ out:
 	return r;
 }
 
-static bool has_lineage_key(const struct pin *pin)
+static bool has_vector_key(const struct pin *pin)
 {
-	return pin_find_metadata(pin, VERSION_LINEAGE_KEY) != NULL;
+	return pin_find_metadata(pin, VERSION_VECTOR_KEY) != NULL;
 }
 
 /* Returns whether @pin will be a current version, and can be related to stored versions. */
 static bool may_restore(const struct rollbacks *rollbacks, const struct pin *pin)
 {
-	return (rollbacks->stored.has_origins || has_lineage_key(pin)) && pin->name.n > 0 &&
-	       pin->name.n <= LINEAGE_NAME_MAX && !memchr(pin->name.p, '\0', pin->name.n) &&
+	return (rollbacks->stored.has_origins || has_vector_key(pin)) && pin->name.n > 0 &&
+	       pin->name.n <= VERSION_VECTOR_NAME_MAX && !memchr(pin->name.p, '\0', pin->name.n) &&
 	       !version_pin_is_earlier(pin) &&
 	       (pin->expire_at == PIN_TIME_UNSET ||
 		pin->expire_at > import_folders_of(rollbacks->import)->clock.now) &&
 	       !cid_set_has(&rollbacks->import->preserved.cids, &pin->cid);
 }
 
-/* Gives @pin the lineage of a restore if it rolls a folder back. A lineage that is too large does
- * not fail the import. */
+/* Gives @pin the version vector of a restore if it rolls a folder back. A vector that is too large
+ * does not fail the import. */
 static int restamp_if_needed(struct rollbacks *rollbacks, struct pin *pin)
 {
-	struct lineage lineage = { .n_seen = 0 }, restored = { .n_seen = 0 };
+	struct version_vector vector = { .n_seen = 0 }, restored = { .n_seen = 0 };
 	int r;
 
 	if (!may_restore(rollbacks, pin))
 		return 0;
-	r = lineage_of_pin(pin, &lineage);
+	r = version_vector_of_pin(pin, &vector);
 	if (r >= 0)
-		r = decide_lineage(rollbacks, &lineage, &restored);
+		r = decide_vector(rollbacks, &vector, &restored);
 	if (r == 1) {
-		r = lineage_write(pin, &restored);
+		r = version_vector_write(pin, &restored);
 		if (r == 0)
 			r = pin_json_check(pin, NULL) < 0 ? -E2BIG : keep_restored(rollbacks, pin);
 	}
-	lineage_deinit(&lineage);
-	lineage_deinit(&restored);
+	version_vector_deinit(&vector);
+	version_vector_deinit(&restored);
 	if (r == -E2BIG && !rollbacks->import->check)
 		log_warn("pin %s cannot be marked as restored, because it has too many writers or "
 			 "too much metadata: if a later version of its folder returns, import the "
@@ -125,7 +125,7 @@ int rollbacks_note_difference(struct rollbacks *rollbacks, const struct pin *sto
 {
 	if (stamped_set_is_empty(&rollbacks->stored))
 		return 0;
-	if (stored && has_lineage_key(stored) &&
+	if (stored && has_vector_key(stored) &&
 	    cid_set_add(&rollbacks->differing, &stored->cid) < 0)
 		return -ENOMEM;
 	return dumped ? restamp_if_needed(rollbacks, dumped) : 0;
@@ -150,7 +150,7 @@ static int restamp_unchanged(struct rollbacks *rollbacks, struct pin *pin)
 		    !cid_set_has(&rollbacks->differing, &cid)) {
 			pin_reset(pin);
 			r = pinset_decode(&row, pin, NULL);
-			if (r == 0 && has_lineage_key(pin))
+			if (r == 0 && has_vector_key(pin))
 				r = restamp_if_needed(rollbacks, pin);
 		}
 		r = r == -ENOENT ? 0 : r;

@@ -1,7 +1,7 @@
 /*
- * Finds the pins of a dump that roll a folder back, and gives each of them the lineage of a restore
- * (restore.h), so that no later merge undoes the rollback. The changed pins are added to the dump,
- * so they are committed and replicated with it.
+ * Finds the pins of a dump that roll a folder back, and gives each of them the version vector of a
+ * restore (restore.h), so that no later merge undoes the rollback. The changed pins are added to
+ * the dump, so they are committed and replicated with it.
  *
  * The thread that compares the dump with the pinset calls these functions, and owns the struct.
  */
@@ -35,7 +35,7 @@ int rollbacks_note_stored(struct rollbacks *rollbacks, const struct pin_row *row
 			  const struct pin *pin);
 
 /* Records a pin that differs between the pinset (@stored) and the dump (@dumped), and gives @dumped
- * a new lineage if it rolls a folder back. The side that lacks the pin is NULL. Returns 0 or
+ * a new version vector if it rolls a folder back. The side that lacks the pin is NULL. Returns 0 or
  * -errno. */
 int rollbacks_note_difference(struct rollbacks *rollbacks, const struct pin *stored,
 			      struct pin *dumped);

@@ -5,7 +5,7 @@
 #include "util/order.h"
 
 struct record_head {
-	uint32_t len; /* the length of the lineage that follows */
+	uint32_t len; /* the length of the version vector that follows */
 	bool is_present;
 };
 
@@ -20,16 +20,16 @@ void stamped_set_deinit(struct stamped_set *set)
 	buf_deinit(&set->keys);
 }
 
-static int add_record(struct stamped_set *set, const struct lineage *lineage, bool is_present)
+static int add_record(struct stamped_set *set, const struct version_vector *vector, bool is_present)
 {
 	const size_t at = set->records.len, keys_len = set->keys.len;
 	struct record_head head = { .is_present = is_present };
 	int r = buf_append(&set->records, &head, sizeof(head));
 
 	if (r == 0)
-		r = lineage_encode(lineage, &set->records);
-	for (size_t i = 0; r == 0 && i < lineage->n_seen; i++) {
-		const struct actor_key key = { lineage->seen[i].last.actor, at };
+		r = version_vector_encode(vector, &set->records);
+	for (size_t i = 0; r == 0 && i < vector->n_seen; i++) {
+		const struct actor_key key = { vector->seen[i].last.actor, at };
 
 		r = buf_append(&set->keys, &key, sizeof(key));
 	}
@@ -41,18 +41,18 @@ static int add_record(struct stamped_set *set, const struct lineage *lineage, bo
 	head.len = (uint32_t)(set->records.len - at - sizeof(head));
 	memcpy(set->records.data + at, &head, sizeof(head));
 	set->is_sorted = false;
-	set->has_origins |= lineage_has_origin(lineage);
+	set->has_origins |= version_vector_has_origin(vector);
 	return 0;
 }
 
 int stamped_set_add(struct stamped_set *set, const struct pin *pin)
 {
-	struct lineage lineage = { .n_seen = 0 };
-	int r = lineage_read(pin, &lineage);
+	struct version_vector vector = { .n_seen = 0 };
+	int r = version_vector_read(pin, &vector);
 
 	if (r == 1)
-		r = add_record(set, &lineage, !version_pin_is_earlier(pin));
-	lineage_deinit(&lineage);
+		r = add_record(set, &vector, !version_pin_is_earlier(pin));
+	version_vector_deinit(&vector);
 	return r;
 }
 
@@ -69,7 +69,7 @@ static int read_record(const struct stamped_set *set, size_t at, struct restore_
 	const struct record_head head = head_at(set, at);
 
 	*ret = (struct restore_version){ .is_present = head.is_present };
-	return lineage_decode(set->records.data + at + sizeof(head), head.len, &ret->lineage);
+	return version_vector_decode(set->records.data + at + sizeof(head), head.len, &ret->vector);
 }
 
 int stamped_set_next_present(const struct stamped_set *set, size_t *at, struct cid *ret)
@@ -86,8 +86,8 @@ int stamped_set_next_present(const struct stamped_set *set, size_t *at, struct c
 		r = read_record(set, start, &version);
 		if (r < 0)
 			return r;
-		cid_copy(ret, &version.lineage.cid);
-		lineage_deinit(&version.lineage);
+		cid_copy(ret, &version.vector.cid);
+		version_vector_deinit(&version.vector);
 		return 1;
 	}
 	return 0;
@@ -114,7 +114,7 @@ static int find_actor(const struct stamped_set *set, uint64_t actor, struct buf 
 	return r;
 }
 
-int stamped_set_find(struct stamped_set *set, const struct lineage *lineage,
+int stamped_set_find(struct stamped_set *set, const struct version_vector *vector,
 		     struct restore_versions *ret)
 {
 	struct buf found = BUF_INIT(0);
@@ -126,8 +126,8 @@ int stamped_set_find(struct stamped_set *set, const struct lineage *lineage,
 		qsort(set->keys.data, set->keys.len / sizeof(struct actor_key),
 		      sizeof(struct actor_key), uint64_compare);
 	set->is_sorted = true;
-	for (size_t i = 0; r == 0 && i < lineage->n_seen; i++)
-		r = find_actor(set, lineage->seen[i].last.actor, &found);
+	for (size_t i = 0; r == 0 && i < vector->n_seen; i++)
+		r = find_actor(set, vector->seen[i].last.actor, &found);
 	places = (void *)found.data;
 	n = found.len / sizeof(*places);
 	if (n > 1)
@@ -147,6 +147,6 @@ int stamped_set_find(struct stamped_set *set, const struct lineage *lineage,
 void stamped_set_free_found(struct restore_versions *found)
 {
 	for (size_t i = 0; i < found->n; i++)
-		lineage_deinit(&found->v[i].lineage);
+		version_vector_deinit(&found->v[i].vector);
 	free(found->v);
 }

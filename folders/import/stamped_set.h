@@ -2,7 +2,7 @@
  * A set of stamped pins. Versions of one folder have actors in common, so the set uses the actors
  * as its index to find the other versions of a folder.
  *
- * For each pin, the set stores only a copy of the lineage and
+ * For each pin, the set stores only a copy of the version vector and
  * whether the version is current.
  *
  * One thread at a time uses a set.
@@ -13,12 +13,12 @@
 
 /* A zeroed struct is an empty set. */
 struct stamped_set {
-	struct buf records; /* for each pin, a header and its encoded lineage */
+	struct buf records; /* for each pin, a header and its encoded version vector */
 	struct buf keys;    /* the index: one entry for each actor of each record */
 	bool is_sorted;     /* @keys is sorted by actor. */
 	/* True if a folder in the set began as an ordinary pin, which a user then edited in files/.
-	 * That pin is the folder's oldest state, but has no lineage. So if this flag is set,
-	 * importing a pin without a lineage can also roll a folder back. */
+	 * That pin is the folder's oldest state, but has no version vector. So if this flag is set,
+	 * importing a pin without a vector can also roll a folder back. */
 	bool has_origins;
 };
 
@@ -31,7 +31,7 @@ static inline bool stamped_set_is_empty(const struct stamped_set *set)
 /* Frees the contents of @set. */
 void stamped_set_deinit(struct stamped_set *set);
 
-/* Adds @pin if it has a lineage, and ignores it otherwise. Returns 0 or -ENOMEM. */
+/* Adds @pin if it has a version vector, and ignores it otherwise. Returns 0 or -ENOMEM. */
 int stamped_set_add(struct stamped_set *set, const struct pin *pin);
 
 /* Iterates over the current versions in @set. The caller sets the cursor *@at to 0 before the first
@@ -39,10 +39,10 @@ int stamped_set_add(struct stamped_set *set, const struct pin *pin);
  * next version, 0 at the end, or -ENOMEM. */
 int stamped_set_next_present(const struct stamped_set *set, size_t *at, struct cid *ret);
 
-/* Fills @ret with the versions that have an actor in common with @lineage. @ret must be empty
+/* Fills @ret with the versions that have an actor in common with @vector. @ret must be empty
  * before the call. Returns 0 or -ENOMEM. In both cases, the caller frees @ret with
  * stamped_set_free_found. */
-int stamped_set_find(struct stamped_set *set, const struct lineage *lineage,
+int stamped_set_find(struct stamped_set *set, const struct version_vector *vector,
 		     struct restore_versions *ret);
 
 /* Frees the result of stamped_set_find. */

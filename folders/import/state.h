@@ -10,9 +10,9 @@ struct import_folders {
 	/* Hashes of the names in result.set_back and result.expired, so that no name is listed
 	 * twice. */
 	struct cid_set set_back, expired;
-	struct stamped_set dumped; /* the pins of the dump that have a lineage */
-	/* The pins that roll a folder back. Each was given a new lineage, so that no merge undoes
-	 * the rollback (restore.h). */
+	struct stamped_set dumped; /* the pins of the dump that have a version vector */
+	/* The pins that roll a folder back. Each was given a new version vector, so that no merge
+	 * undoes the rollback (restore.h). */
 	struct cid_set restored;
 };
 

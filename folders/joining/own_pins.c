@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "cluster/context/context.h"
-#include "types/lineage.h"
 #include "types/pin_pb.h"
 #include "types/version_info.h"
+#include "types/version_vector.h"
 #include "util/order.h"
 #include "util/utf8.h"
 
@@ -138,18 +138,19 @@ void own_pins_shown_name(const struct pin *pin, char ret[NAME_FOLDER_MAX + 1])
 	name_shown(folder, name_folder(pin->name.p, pin->name.n, folder), ret);
 }
 
-/* Adds @pin to @side. @lineage receives the lineage of the side's first present stamped pin. */
-static int add_to_name(const struct pin *pin, struct name_side *side, struct lineage *lineage)
+/* Adds @pin to @side. @vector receives the version vector of the side's first present stamped
+ * pin. */
+static int add_to_name(const struct pin *pin, struct name_side *side, struct version_vector *vector)
 {
 	name_side_add(side, pin);
-	if (version_pin_is_earlier(pin) || !lineage_is_empty(lineage))
+	if (version_pin_is_earlier(pin) || !version_vector_is_empty(vector))
 		return 0;
-	return lineage_read(pin, lineage) < 0 ? -ENOMEM : 0;
+	return version_vector_read(pin, vector) < 0 ? -ENOMEM : 0;
 }
 
 int own_pins_of_name(const struct own_view *view, const char *shown, struct name_sides *ret)
 {
-	struct lineage own = { 0 }, theirs = { 0 };
+	struct version_vector own = { 0 }, theirs = { 0 };
 	uint64_t number, serial = 0;
 	struct pin_sides sides;
 	struct pin_row row;
@@ -174,9 +175,9 @@ int own_pins_of_name(const struct own_view *view, const char *shown, struct name
 			cid_copy(&ret->sample, &pin->cid);
 		r = add_to_name(pin, &ret->own, &own);
 	}
-	ret->are_related = lineage_related(&own, &theirs);
-	lineage_deinit(&own);
-	lineage_deinit(&theirs);
+	ret->are_related = version_vector_related(&own, &theirs);
+	version_vector_deinit(&own);
+	version_vector_deinit(&theirs);
 	pin_sides_deinit(&sides);
 	return r == -ENOENT ? 0 : r;
 }
@@ -197,14 +198,14 @@ bool own_pins_clash(const struct name_sides *sides)
 
 int own_pins_rename(struct pin *pin, const char *shown)
 {
-	struct lineage lineage = { 0 };
-	const int stamped = lineage_read(pin, &lineage);
-	const size_t n = name_of_shown(shown, lineage.name);
-	int r = stamped < 0 ? stamped : pin_copy_text(pin, &pin->name, lineage.name, n);
+	struct version_vector vector = { 0 };
+	const int stamped = version_vector_read(pin, &vector);
+	const size_t n = name_of_shown(shown, vector.name);
+	int r = stamped < 0 ? stamped : pin_copy_text(pin, &pin->name, vector.name, n);
 
 	if (r == 0 && stamped)
-		r = lineage_write(pin, &lineage);
-	lineage_deinit(&lineage);
+		r = version_vector_write(pin, &vector);
+	version_vector_deinit(&vector);
 	return r;
 }
 

@@ -15,11 +15,11 @@
 
 /* ---- questions ---- */
 
-uint64_t census_actor_of(const struct lineage *lineage)
+uint64_t census_actor_of(const struct version_vector *vector)
 {
-	for (size_t i = 0; i < lineage->n_seen; i++)
-		if (actor_kind(lineage->seen[i].last.actor) != ACTOR_MERGE)
-			return lineage->seen[i].last.actor;
+	for (size_t i = 0; i < vector->n_seen; i++)
+		if (actor_kind(vector->seen[i].last.actor) != ACTOR_MERGE)
+			return vector->seen[i].last.actor;
 	return 0;
 }
 
@@ -47,7 +47,7 @@ struct split *census_find_split(const struct census *census, uint64_t actor)
 void census_deinit(struct census *census)
 {
 	for (size_t i = 0; i < census->n_pins; i++)
-		lineage_deinit(&census->pins[i].lineage);
+		version_vector_deinit(&census->pins[i].vector);
 	present_deinit(&census->index);
 	free(census->pins);
 	free(census->splits);
@@ -89,7 +89,7 @@ static int add_pin(struct census *census, struct reading *reading, uint64_t seri
 	if (r <= 0)
 		return r;
 	version_info_read(pin, &info);
-	if (version_is_earlier(&info) || pin->name.n == 0 || pin->name.n > LINEAGE_NAME_MAX)
+	if (version_is_earlier(&info) || pin->name.n == 0 || pin->name.n > VERSION_VECTOR_NAME_MAX)
 		return 0;
 	*ret = (struct census_pin){
 		.serial = serial,
@@ -104,10 +104,10 @@ static int add_pin(struct census *census, struct reading *reading, uint64_t seri
 			       status.status == STATUS_PINNED,
 	};
 	census->n_pins++;
-	r = lineage_read(pin, &ret->lineage);
+	r = version_vector_read(pin, &ret->vector);
 	if (r == 0) {
-		cid_copy(&ret->lineage.cid, &pin->cid);
-		memcpy(ret->lineage.name, pin->name.p, pin->name.n);
+		cid_copy(&ret->vector.cid, &pin->cid);
+		memcpy(ret->vector.name, pin->name.p, pin->name.n);
 	}
 	return r < 0 ? r : 0;
 }
@@ -161,9 +161,9 @@ static int find_splits(struct census *census, bool is_in_step)
 	for (size_t i = 0; i < census->n_pins; i++) {
 		struct census_pin *pin = &census->pins[i];
 
-		if (lineage_is_empty(&pin->lineage))
+		if (version_vector_is_empty(&pin->vector))
 			continue;
-		heads[n] = (struct head){ .lineage = &pin->lineage, .suffixed = pin->suffixed };
+		heads[n] = (struct head){ .vector = &pin->vector, .suffixed = pin->suffixed };
 		stamped[n++] = pin;
 	}
 	r = heads_find(heads, n, is_in_step);
@@ -189,7 +189,7 @@ static int compare_preferred(const void *a, const void *b)
 		return preference(y) - preference(x);
 	if (x->timestamp != y->timestamp)
 		return x->timestamp > y->timestamp ? -1 : 1;
-	return stamp_compare(lineage_stamp(&y->lineage), lineage_stamp(&x->lineage));
+	return stamp_compare(version_vector_stamp(&y->vector), version_vector_stamp(&x->vector));
 }
 
 static void describe_heads(struct split *split)
@@ -197,8 +197,8 @@ static void describe_heads(struct split *split)
 	qsort(split->pins, split->n_pins, sizeof(struct census_pin *), compare_preferred);
 	split->actor = UINT64_MAX;
 	for (size_t i = 0; i < split->n_pins && !split->pins[i]->successor; i++) {
-		const struct lineage *head = &split->pins[i]->lineage;
-		const struct stamp stamp = lineage_stamp(head);
+		const struct version_vector *head = &split->pins[i]->vector;
+		const struct stamp stamp = version_vector_stamp(head);
 
 		split->n_heads++;
 		split->heads_hash += hash_short(&stamp, sizeof(stamp));

@@ -18,14 +18,14 @@ struct cluster;
 struct census_pin {
 	uint64_t serial;
 	/* The pin's CID, name and version vector. The vector is empty if the pin is not stamped. */
-	struct lineage lineage;
+	struct version_vector vector;
 	int64_t timestamp;
 	/* Some files and folders have no mtime in their blocks. files/ shows this Unix time as
 	 * their mtime, or @timestamp if this field is 0. A new version inherits the time that
 	 * files/ showed for the previous version, so an edit does not change the mtime of untouched
 	 * files. */
 	int64_t untimed;
-	/* The pin was made by writing to files/, or an import has given it a lineage. */
+	/* The pin was made by writing to files/, or an import has given it a version vector. */
 	bool is_version;
 	/* The pin has the option pin_update. ipfs-cluster-service and earlier releases of pinfs set
 	 * it on a pin that is a new version of another one. */
@@ -99,8 +99,8 @@ struct census {
  * present_update, and zero the other fields. @members is a snapshot of the cluster's members, from
  * which the function computes split.rank.
  *
- * Heads belong to the same split if their lineages share an actor. If @is_in_step is true, heads
- * without a common actor also form a split if they have the same name (heads_find lists the
+ * Heads belong to the same split if their version vectors share an actor. If @is_in_step is true,
+ * heads without a common actor also form a split if they have the same name (heads_find lists the
  * exceptions). The caller passes true if this peer has received all changes of the pinset that
  * other peers have announced.
  *
@@ -115,14 +115,14 @@ void census_deinit(struct census *census);
 /* Returns the pin with this @serial, or NULL if the census does not contain it. */
 struct census_pin *census_find_pin(const struct census *census, uint64_t serial);
 
-/* Returns the split in which a pin has @actor in its lineage, or NULL if there is none. */
+/* Returns the split in which a pin has @actor in its version vector, or NULL if there is none. */
 struct split *census_find_split(const struct census *census, uint64_t actor);
 
 /*
- * Returns the ID of a folder: the smallest actor in its @lineage, or 0 if there is none. Peers
+ * Returns the ID of a folder: the smallest actor in its @vector, or 0 if there is none. Peers
  * make merges under separate actors, of the kind ACTOR_MERGE; the function ignores those.
  *
  * The ID can change when the folder is merged with another folder, which may have a smaller actor.
- * The old ID is then still one of the actors in the merged lineage.
+ * The old ID is then still one of the actors in the merged version vector.
  */
-uint64_t census_actor_of(const struct lineage *lineage);
+uint64_t census_actor_of(const struct version_vector *vector);

@@ -29,11 +29,11 @@ struct top_path {
 static struct top_path path_of(const struct census_pin *pin, bool has_suffix)
 {
 	char folder[NAME_FOLDER_MAX + 1], name[NAME_FOLDER_MAX + 1], cid[CID_TEXT_MAX + 1];
-	const size_t n = cid_format(&pin->lineage.cid, cid);
+	const size_t n = cid_format(&pin->vector.cid, cid);
 	const char *suffix = cid + (n > SUFFIX_LEN ? n - SUFFIX_LEN : 0);
 	struct top_path path;
 
-	name_shown(folder, name_folder(pin->lineage.name, strlen(pin->lineage.name), folder), name);
+	name_shown(folder, name_folder(pin->vector.name, strlen(pin->vector.name), folder), name);
 	snprintf(path.s, sizeof(path.s), "files/%s%s%.*s", name, has_suffix ? "~" : "",
 		 has_suffix ? SUFFIX_LEN : 0, suffix);
 	return path;
@@ -76,7 +76,7 @@ static int add_copies(struct lines *lines, const struct census_pin *pin)
 	struct buf line = BUF_INIT(0);
 	int r = 0;
 
-	lineage_each_conflict (copy, &pin->lineage) {
+	version_vector_each_conflict (copy, &pin->vector) {
 		r = path_of_copy(pin, copy, &line);
 		if (r < 0)
 			goto out;
@@ -84,7 +84,7 @@ static int add_copies(struct lines *lines, const struct census_pin *pin)
 		if (r < 0)
 			goto out;
 	}
-	if (pin->lineage.has_more_conflicts) {
+	if (pin->vector.has_more_conflicts) {
 		buf_reset(&line);
 		r = buf_printf(&line, "more conflict copies: find %s -name '*.conflict-*'",
 			       quote_shell(path_of(pin, pin->suffixed).s, word, sizeof(word)));
@@ -129,11 +129,11 @@ struct copy_id {
 	uint64_t hashes[2];
 };
 
-static struct copy_id id_of(const struct lineage *lineage, const char *copy)
+static struct copy_id id_of(const struct version_vector *vector, const char *copy)
 {
 	const uint64_t path = hash_short(copy, strlen(copy));
-	const uint64_t by_name[] = { path, hash_short(lineage->name, strlen(lineage->name)) };
-	const uint64_t by_actor[] = { path, census_actor_of(lineage) };
+	const uint64_t by_name[] = { path, hash_short(vector->name, strlen(vector->name)) };
+	const uint64_t by_actor[] = { path, census_actor_of(vector) };
 
 	return (struct copy_id){ { hash_short(by_name, sizeof(by_name)),
 				   hash_short(by_actor, sizeof(by_actor)) } };
@@ -151,8 +151,8 @@ static bool is_among(const struct buf *sorted, const struct copy_id *id)
 static int list_ids(const struct census *census, struct buf *ret)
 {
 	for (size_t i = 0; i < census->n_pins; i++)
-		lineage_each_conflict (copy, &census->pins[i].lineage) {
-			const struct copy_id id = id_of(&census->pins[i].lineage, copy);
+		version_vector_each_conflict (copy, &census->pins[i].vector) {
+			const struct copy_id id = id_of(&census->pins[i].vector, copy);
 
 			if (buf_append(ret, id.hashes, sizeof(id.hashes)) < 0)
 				return -ENOMEM;
@@ -166,7 +166,7 @@ static int list_ids(const struct census *census, struct buf *ret)
 static bool is_listed_before(const struct census_pin *pin, const char *copy)
 {
 	for (size_t i = 0; pin->split && pin->split->pins[i] != pin; i++)
-		lineage_each_conflict (other, &pin->split->pins[i]->lineage)
+		version_vector_each_conflict (other, &pin->split->pins[i]->vector)
 			if (strcmp(other, copy) == 0)
 				return true;
 	return false;
@@ -184,8 +184,8 @@ int census_conflict_paths(const struct census *census, struct buf *out)
 
 		if (pin->successor)
 			continue;
-		has_more |= pin->lineage.has_more_conflicts;
-		lineage_each_conflict (copy, &pin->lineage) {
+		has_more |= pin->vector.has_more_conflicts;
+		version_vector_each_conflict (copy, &pin->vector) {
 			if (r < 0 || is_listed_before(pin, copy))
 				continue;
 			r = path_of_copy(pin, copy, &path);
@@ -208,13 +208,13 @@ void census_announce_conflicts(struct cluster *cluster, const struct census *old
 
 		if (pin->successor || pin->serial < first_serial)
 			continue;
-		lineage_each_conflict (copy, &pin->lineage) {
-			const struct copy_id id = id_of(&pin->lineage, copy);
+		version_vector_each_conflict (copy, &pin->vector) {
+			const struct copy_id id = id_of(&pin->vector, copy);
 
 			if (!is_among(&known, &id) && !is_listed_before(pin, copy) &&
 			    path_of_copy(pin, copy, &path) == 0)
 				event_line(cluster, "conflict", "\"cid\":%s,\"path\":%s",
-					   cid_text(&pin->lineage.cid).s, (const char *)path.data);
+					   cid_text(&pin->vector.cid).s, (const char *)path.data);
 		}
 	}
 	buf_deinit(&known);
@@ -267,7 +267,7 @@ static int add_problem(struct problem_report *report, const struct census_pin *o
 	if (r < 0)
 		goto out;
 	if (may_lack_blocks) /* rm -r would have to read missing blocks, or to visit every path */
-		r = buf_printf(&line, "rm pins/%s.json", cid_text(&odd->lineage.cid).s);
+		r = buf_printf(&line, "rm pins/%s.json", cid_text(&odd->vector.cid).s);
 	else
 		r = buf_printf(&line, "rm -r %s", from);
 	if (r < 0)
@@ -307,8 +307,8 @@ static bool is_older(const struct census_pin *a, const struct census_pin *b)
 {
 	if (a->timestamp != b->timestamp)
 		return a->timestamp < b->timestamp;
-	return bytes_compare(a->lineage.cid.bytes, a->lineage.cid.len, b->lineage.cid.bytes,
-			     b->lineage.cid.len) > 0;
+	return bytes_compare(a->vector.cid.bytes, a->vector.cid.len, b->vector.cid.bytes,
+			     b->vector.cid.len) > 0;
 }
 
 /* Returns the head that the user is advised to rename or remove. After a failure, that is the head
@@ -344,7 +344,7 @@ static bool represents_folder(const struct census_pin *pin)
 	const struct census_pin *named = pin->split ? pin->split->pins[0] : pin;
 
 	for (size_t i = 0; pin->split && i < pin->split->n_heads; i++)
-		if (stamp_compare(pin->split->pins[i]->lineage.named, named->lineage.named) > 0)
+		if (stamp_compare(pin->split->pins[i]->vector.named, named->vector.named) > 0)
 			named = pin->split->pins[i];
 	return named == pin;
 }
@@ -353,9 +353,9 @@ static bool represents_folder(const struct census_pin *pin)
 static bool joins_namesakes(const struct census_pin *pin)
 {
 	for (size_t i = 0; pin->split && i < pin->split->n_heads; i++)
-		if (lineage_has_origin(&pin->split->pins[i]->lineage))
+		if (version_vector_has_origin(&pin->split->pins[i]->vector))
 			return false;
-	return !lineage_is_empty(&pin->lineage) && !lineage_has_origin(&pin->lineage);
+	return !version_vector_is_empty(&pin->vector) && !version_vector_has_origin(&pin->vector);
 }
 
 /* Pins that were made by hand can share a name, as nightly builds do. If a user has edited the
@@ -395,7 +395,7 @@ static int explain_name(struct problem_report *report, const struct census *cens
 		folders++;
 		joining += joins_namesakes(pin);
 		versions += pin->is_version;
-		stamped += !lineage_is_empty(&pin->lineage);
+		stamped += !version_vector_is_empty(&pin->vector);
 		if (!oldest || is_older(pin, oldest))
 			oldest = pin;
 	}

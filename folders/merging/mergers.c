@@ -20,7 +20,7 @@
 /* A thread and its job. The loop's thread does not touch the job while the thread runs. */
 struct merger {
 	struct folders *folders;
-	struct lineage *heads; /* the versions to merge, with this peer's version first */
+	struct version_vector *heads; /* the versions to merge, with this peer's version first */
 	size_t n_heads;
 	uv_thread_t thread;
 	bool has_thread;       /* @thread was started, and has not been joined. */
@@ -36,7 +36,7 @@ struct mergers {
 /* Commits the results of @merge to the pinset. Returns 0, -ECANCELED if the merge is no longer
  * needed, or another -errno. */
 static int pin_results(struct folders *folders, const struct content_merge *merge,
-		       const struct lineage *heads, size_t n_heads, struct err *e)
+		       const struct version_vector *heads, size_t n_heads, struct err *e)
 {
 	size_t n;
 	const struct merged *results = content_merge_results(merge, &n);
@@ -47,14 +47,15 @@ static int pin_results(struct folders *folders, const struct content_merge *merg
 		return 0;
 	pins = calloc(n, sizeof(*pins));
 	for (size_t i = 0; pins && i < n; i++)
-		pins[i] = (struct merge_result){ &results[i].lineage, results[i].root.blocks };
+		pins[i] = (struct merge_result){ &results[i].vector, results[i].root.blocks };
 	rq = pins ? new_version_of_merge(folders, pins, n, heads, n_heads) : NULL;
 	free(pins);
 	return blocking_request(folders, rq, e);
 }
 
 /* Makes one attempt to merge @n heads and to pin the result. Returns 0 or -errno. */
-static int attempt(struct folders *folders, const struct lineage *heads, size_t n, struct err *e)
+static int attempt(struct folders *folders, const struct version_vector *heads, size_t n,
+		   struct err *e)
 {
 	struct content_merge *merge;
 	int r = content_merge(folders->content, heads, n, &merge, e);
@@ -77,7 +78,7 @@ static int merge_heads(const struct merger *merger, struct err *e)
 	if (r == 0 || r == -ECANCELED || merger->n_heads == 2)
 		return r;
 	for (size_t i = 1; i < merger->n_heads && !atomic_load(&folders->is_drained); i++) {
-		const struct lineage pair[] = { merger->heads[0], merger->heads[i] };
+		const struct version_vector pair[] = { merger->heads[0], merger->heads[i] };
 		struct err reason = { 0 };
 		const int pair_result = attempt(folders, pair, 2, &reason);
 
@@ -99,7 +100,7 @@ static void end_job(struct merger *merger, int result, const struct err *e)
 			 result == -E2BIG ? "" : " yet", e->msg);
 	splits_end_merge(merger->folders, &merger->heads[0], result < 0 ? e : NULL);
 	for (size_t i = 0; i < merger->n_heads; i++)
-		lineage_deinit(&merger->heads[i]);
+		version_vector_deinit(&merger->heads[i]);
 	free(merger->heads);
 }
 

@@ -122,7 +122,7 @@ static bool is_being_merged(const struct splits *splits, const struct split *spl
 {
 	for (size_t i = 0; i < splits->n_attempts; i++)
 		for (size_t k = 0; k < split->n_heads; k++)
-			if (lineage_find(&split->pins[k]->lineage, splits->attempts[i].actor))
+			if (version_vector_find(&split->pins[k]->vector, splits->attempts[i].actor))
 				return true;
 	return false;
 }
@@ -190,8 +190,8 @@ static size_t list_covered(struct splits *splits, struct covered_pin ret[SUPERSE
 		if (turn_of(split) > now_ms)
 			continue;
 		for (size_t k = split->n_heads; k < split->n_pins && n < SUPERSEDE_PINS_MAX; k++) {
-			cid_copy(&ret[n].cid, &split->pins[k]->lineage.cid);
-			cid_copy(&ret[n++].successor, &split->pins[k]->successor->lineage.cid);
+			cid_copy(&ret[n].cid, &split->pins[k]->vector.cid);
+			cid_copy(&ret[n++].successor, &split->pins[k]->successor->vector.cid);
 		}
 	}
 	return n;
@@ -393,24 +393,24 @@ int splits_note_pin(struct folders *folders, uint64_t serial, bool may_be_versio
 
 /* ---- any thread ---- */
 
-static int copy_heads(const struct split *split, struct lineage **ret)
+static int copy_heads(const struct split *split, struct version_vector **ret)
 {
-	struct lineage *heads = calloc(split->n_heads, sizeof(*heads));
+	struct version_vector *heads = calloc(split->n_heads, sizeof(*heads));
 	int r = heads ? 0 : -ENOMEM;
 
 	for (size_t i = 0; r == 0 && i < split->n_heads; i++)
-		r = lineage_copy(&heads[i], &split->pins[i]->lineage);
+		r = version_vector_copy(&heads[i], &split->pins[i]->vector);
 	if (r == 0) {
 		*ret = heads;
 		return 0;
 	}
 	for (size_t i = 0; heads && i < split->n_heads; i++)
-		lineage_deinit(&heads[i]);
+		version_vector_deinit(&heads[i]);
 	free(heads);
 	return r;
 }
 
-bool splits_take_merge(struct folders *folders, struct lineage **ret, size_t *ret_n)
+bool splits_take_merge(struct folders *folders, struct version_vector **ret, size_t *ret_n)
 {
 	struct splits *splits = folders->splits;
 	const int64_t now_ms = clock_mono_ms();
@@ -427,7 +427,7 @@ bool splits_take_merge(struct folders *folders, struct lineage **ret, size_t *re
 	if (is_taken) {
 		*ret_n = split->n_heads;
 		splits->attempts[splits->n_attempts++] =
-		    (struct attempt){ census_actor_of(&split->pins[0]->lineage), split->state,
+		    (struct attempt){ census_actor_of(&split->pins[0]->vector), split->state,
 				      split->heads_hash };
 	}
 	pthread_mutex_unlock(&splits->lock);
@@ -458,7 +458,8 @@ static void note_result(struct splits *splits, const struct attempt *attempt, co
 	progress->retry_ms = clock_mono_ms() + progress->pause_ms;
 }
 
-void splits_end_merge(struct folders *folders, const struct lineage *own, const struct err *e)
+void splits_end_merge(struct folders *folders, const struct version_vector *own,
+		      const struct err *e)
 {
 	struct splits *splits = folders->splits;
 
@@ -493,7 +494,7 @@ static bool is_still_present(struct store *store, uint64_t serial)
 	return is_present;
 }
 
-bool splits_have_relative(struct folders *folders, const struct lineage *lineage)
+bool splits_have_relative(struct folders *folders, const struct version_vector *vector)
 {
 	struct splits *splits = folders->splits;
 	const struct present_index *index = &splits->census.index;
@@ -502,9 +503,9 @@ bool splits_have_relative(struct folders *folders, const struct lineage *lineage
 
 	pthread_mutex_lock(&splits->lock);
 	found = splits->census_pass == 0;
-	for (size_t i = 0; i < lineage->n_seen; i++)
+	for (size_t i = 0; i < vector->n_seen; i++)
 		for (const struct present_key *key =
-			 present_find(index, PRESENT_ACTOR, lineage->seen[i].last.actor);
+			 present_find(index, PRESENT_ACTOR, vector->seen[i].last.actor);
 		     !found && key; key = present_next(index, key))
 			found = buf_append(&serials, &key->serial, sizeof(key->serial)) < 0;
 	pthread_mutex_unlock(&splits->lock);

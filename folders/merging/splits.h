@@ -17,7 +17,7 @@
 struct buf;
 struct err;
 struct folders;
-struct lineage;
+struct version_vector;
 
 /* Allocates folders.splits, the state of this module. Returns 0 or -ENOMEM. */
 int splits_new(struct folders *folders);
@@ -46,24 +46,25 @@ int splits_note_pin(struct folders *folders, uint64_t serial, bool may_be_versio
 int splits_problems(struct folders *folders, struct buf *out);
 
 /* Claims a folder that this peer is to merge now. Returns false if no merge is due. Otherwise *ret
- * gets an array with the lineages of at least two heads. The first of these heads is allocated to
- * this peer. The caller frees each lineage and the array. The folder is not returned again before
- * splits_end_merge. */
-bool splits_take_merge(struct folders *folders, struct lineage **ret, size_t *ret_n);
+ * gets an array with the version vectors of at least two heads. The first of these heads is
+ * allocated to this peer. The caller frees each vector and the array. The folder is not returned
+ * again before splits_end_merge. */
+bool splits_take_merge(struct folders *folders, struct version_vector **ret, size_t *ret_n);
 
 /*
  * Ends a merge from splits_take_merge. If the folder still has several heads afterwards,
  * splits_take_merge returns it again. While the heads stay the same, each attempt comes after a
  * longer delay.
  *
- * @own is the first of the lineages that splits_take_merge has returned. @e says why not all
+ * @own is the first of the version vectors that splits_take_merge has returned. @e says why not all
  * heads were merged, or is NULL. The code -ECANCELED does not count as a failure: it means that the
  * merge was no longer needed, or that the peer is stopping. The code -E2BIG is a refusal: the heads
  * exceed a limit, which is reported at once, and they are not returned again until they change.
  */
-void splits_end_merge(struct folders *folders, const struct lineage *own, const struct err *e);
+void splits_end_merge(struct folders *folders, const struct version_vector *own,
+		      const struct err *e);
 
-/* Returns whether a present pin, under any name, shares an actor with @lineage. The function uses
+/* Returns whether a present pin, under any name, shares an actor with @vector. The function uses
  * an index that is updated in the background, so it can overlook a pin that has just been added to
  * the pinset. Until the index is first built after the start, the result is always true. */
-bool splits_have_relative(struct folders *folders, const struct lineage *lineage);
+bool splits_have_relative(struct folders *folders, const struct version_vector *vector);

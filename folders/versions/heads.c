@@ -6,14 +6,14 @@
 
 /* ---- the index ---- */
 
-/* One entry of a lineage: the pin with the index @pin includes the versions of an actor up to the
- * stamp @last. */
+/* One entry of a version vector: the pin with the index @pin includes the versions of an actor up
+ * to the stamp @last. */
 struct sighting {
 	struct stamp last;
 	size_t pin;
 };
 
-/* The entries of all lineages, sorted by actor, and then by descending number. */
+/* The entries of all version vectors, sorted by actor, and then by descending number. */
 struct index {
 	struct sighting *v;
 	size_t n;
@@ -35,13 +35,13 @@ static int make_index(const struct head *pins, size_t n, struct index *ret)
 	size_t total = 0;
 
 	for (size_t i = 0; i < n; i++)
-		total += pins[i].lineage->n_seen;
+		total += pins[i].vector->n_seen;
 	*ret = (struct index){ .v = calloc(total + 1, sizeof(*ret->v)) };
 	if (!ret->v)
 		return -ENOMEM;
 	for (size_t i = 0; i < n; i++)
-		for (size_t k = 0; k < pins[i].lineage->n_seen; k++)
-			ret->v[ret->n++] = (struct sighting){ pins[i].lineage->seen[k].last, i };
+		for (size_t k = 0; k < pins[i].vector->n_seen; k++)
+			ret->v[ret->n++] = (struct sighting){ pins[i].vector->seen[k].last, i };
 	qsort(ret->v, ret->n, sizeof(*ret->v), compare_sightings);
 	return 0;
 }
@@ -63,13 +63,13 @@ static size_t first_sighting(const struct index *index, uint64_t actor)
 
 /* ---- covered pins ---- */
 
-static struct stamp last_edit(const struct lineage *lineage)
+static struct stamp last_edit(const struct version_vector *vector)
 {
 	struct stamp last = { 0 };
 
-	for (size_t i = 0; i < lineage->n_seen; i++)
-		if (actor_kind(lineage->seen[i].last.actor) == ACTOR_EDIT)
-			last = stamp_later(last, lineage->seen[i].last);
+	for (size_t i = 0; i < vector->n_seen; i++)
+		if (actor_kind(vector->seen[i].last.actor) == ACTOR_EDIT)
+			last = stamp_later(last, vector->seen[i].last);
 	return last;
 }
 
@@ -77,7 +77,7 @@ static struct stamp last_edit(const struct lineage *lineage)
  * be compared with it. */
 static size_t find_successor(const struct head *pins, const struct index *index, size_t pin)
 {
-	const struct stamp edit = last_edit(pins[pin].lineage);
+	const struct stamp edit = last_edit(pins[pin].vector);
 
 	for (size_t i = first_sighting(index, edit.actor); i < index->n; i++) {
 		const struct sighting *other = &index->v[i];
@@ -85,13 +85,13 @@ static size_t find_successor(const struct head *pins, const struct index *index,
 		if (other->last.actor != edit.actor || other->last.number < edit.number)
 			break;
 		if (other->pin != pin &&
-		    lineage_supersedes(pins[other->pin].lineage, pins[pin].lineage))
+		    version_vector_supersedes(pins[other->pin].vector, pins[pin].vector))
 			return other->pin;
 	}
 	return pin;
 }
 
-/* lineage_supersedes is a strict order, so each chain of successors ends at a head. */
+/* version_vector_supersedes is a strict order, so each chain of successors ends at a head. */
 static void find_covered(struct head *pins, size_t n, const struct index *index)
 {
 	for (size_t i = 0; i < n; i++)
@@ -160,8 +160,8 @@ static int join_namesakes(struct head *pins, size_t n)
 		if (first != i)
 			namesakes[first].name = NULL;
 		else if (!heads_is_covered(pins, i) && !pins[i].suffixed &&
-			 !lineage_has_origin(pins[i].lineage))
-			namesakes[i] = (struct namesake){ pins[i].lineage->name, i };
+			 !version_vector_has_origin(pins[i].vector))
+			namesakes[i] = (struct namesake){ pins[i].vector->name, i };
 	}
 	for (size_t i = 0; i < n; i++)
 		if (namesakes[i].name)
@@ -194,30 +194,31 @@ int heads_find(struct head *pins, size_t n, bool is_in_step)
 
 /* ---- changes ---- */
 
-static bool covers(const struct lineage *a, const struct lineage *b)
+static bool covers(const struct version_vector *a, const struct version_vector *b)
 {
-	return !lineage_is_empty(a) && !lineage_is_empty(b) && lineage_covers(a, b);
+	return !version_vector_is_empty(a) && !version_vector_is_empty(b) &&
+	       version_vector_covers(a, b);
 }
 
 /* A base can be related to the version without being covered, if an import has given the base a new
- * lineage. Such a base stays present, and is merged. */
-bool heads_version_supersedes(const struct lineage *version, const struct lineage *pin,
-			      enum heads_base base)
+ * version vector. Such a base stays present, and is merged. */
+bool heads_version_supersedes(const struct version_vector *version,
+			      const struct version_vector *pin, enum heads_base base)
 {
 	return base == HEADS_ABANDONED || covers(version, pin) ||
-	       (base == HEADS_REPLACED && !lineage_related(version, pin));
+	       (base == HEADS_REPLACED && !version_vector_related(version, pin));
 }
 
 /* The pins that the removed base covers would otherwise become heads, and the name would return
  * with older content. */
-bool heads_removal_supersedes(const struct lineage *base, const struct lineage *pin)
+bool heads_removal_supersedes(const struct version_vector *base, const struct version_vector *pin)
 {
 	return covers(base, pin);
 }
 
-void heads_check_merge(struct merge_check *check, const struct lineage *merge,
-		       const struct lineage *pin)
+void heads_check_merge(struct merge_check *check, const struct version_vector *merge,
+		       const struct version_vector *pin)
 {
-	check->has_relative |= lineage_related(merge, pin);
+	check->has_relative |= version_vector_related(merge, pin);
 	check->is_covered |= covers(pin, merge);
 }

@@ -10,11 +10,11 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "types/lineage.h"
+#include "types/version_vector.h"
 
 /* The input and the result of heads_find for one present stamped pin. */
 struct head {
-	const struct lineage *lineage;
+	const struct version_vector *vector;
 	/* files/ lists this pin only as NAME~CID, because a newer pin called NAME was removed. Such
 	 * a pin is not grouped with other heads by its name. */
 	bool suffixed;
@@ -34,12 +34,13 @@ struct head {
  * @is_in_step says that this peer has received all changes that other peers have announced. In that
  * case, unrelated heads with the same name also belong to one folder. But the following heads are
  * never grouped by name:
- *   - A head whose folder began as a pin without a lineage, such as a pin made by another program.
+ *   - A head whose folder began as a pin without a version vector, such as a pin made by another
+ *     program.
  *   - A head that is related to another head. The two have to be merged first, and that merge can
  *     give the folder another name.
  *   - A head with head.suffixed.
  *
- * The running time is O(w log w), where w is the total number of entries in all lineages. It is
+ * The running time is O(w log w), where w is the total number of entries in all vectors. It is
  * longer if many pins have the same last edit. Returns 0 or -ENOMEM.
  */
 int heads_find(struct head *pins, size_t n, bool is_in_step);
@@ -52,7 +53,8 @@ static inline bool heads_is_covered(const struct head *pins, size_t i)
 
 /* ---- changes ---- */
 
-/* For a pin or version that is not stamped, pass an empty lineage to the following functions. */
+/* For a pin or version that is not stamped, pass an empty version vector to the following
+ * functions. */
 
 /* Whether a present pin is the base of a new version. The base is the version that the user has
  * edited to make the new one. */
@@ -65,8 +67,8 @@ enum heads_base {
 	 * superseded, with one exception: the two are related, but the new version lacks some edits
 	 * of the base. The base then remains present, to be merged. */
 	HEADS_REPLACED,
-	/* The pin is the base, but the new version does not continue its lineage, for example
-	 * because the blocks of the base are lost. The base is always superseded. */
+	/* The pin is the base, but the new version does not continue its version vector, for
+	 * example because the blocks of the base are lost. The base is always superseded. */
 	HEADS_ABANDONED,
 };
 
@@ -78,13 +80,13 @@ enum heads_base {
  *   - @base is HEADS_ABANDONED.
  * For a merge, @base is always HEADS_OTHER.
  */
-bool heads_version_supersedes(const struct lineage *version, const struct lineage *pin,
-			      enum heads_base base);
+bool heads_version_supersedes(const struct version_vector *version,
+			      const struct version_vector *pin, enum heads_base base);
 
 /* Returns whether removing the version @base also supersedes @pin, another present pin with the
  * same name. It does if @base has all edits of @pin, because the name would otherwise reappear with
  * older content. */
-bool heads_removal_supersedes(const struct lineage *base, const struct lineage *pin);
+bool heads_removal_supersedes(const struct version_vector *base, const struct version_vector *pin);
 
 /* The pinset can change while a peer computes a merge. This struct collects the facts that decide
  * whether the finished merge may still be published, that is, added to the pinset. Start with a
@@ -97,8 +99,8 @@ struct merge_check {
 
 /* Compares @pin with @merge, and updates @check. Call it for each present pin that may be related
  * to the merge. */
-void heads_check_merge(struct merge_check *check, const struct lineage *merge,
-		       const struct lineage *pin);
+void heads_check_merge(struct merge_check *check, const struct version_vector *merge,
+		       const struct version_vector *pin);
 
 /* Returns whether the merge is still needed: its folder exists, and no present version includes all
  * edits of the merge. */

@@ -25,7 +25,7 @@ struct version_build {
 	struct folders *folders;
 	struct superseding superseding;
 	const struct version_change *change;
-	const struct lineage *lineage; /* empty: the version has no stamps */
+	const struct version_vector *vector; /* empty: the version has no stamps */
 	struct found base, source;
 	struct found same; /* the pin that has the new CID already, as after mv */
 	/* A related present pin with this name. It is read only if @base, @source and @same are all
@@ -34,7 +34,7 @@ struct version_build {
 	struct retention_edit edit;
 };
 
-static const struct lineage no_lineage;
+static const struct version_vector no_vector;
 
 static struct pin_text text_of(const char *name)
 {
@@ -112,7 +112,7 @@ static int write_keys(const struct version_build *build, struct pin *pin)
 	const int64_t copies_time = version_info_copies_time(pin);
 	int r = 0;
 
-	if (!found_is_present(same) || same->info.marked || !lineage_is_empty(&same->lineage))
+	if (!found_is_present(same) || same->info.marked || !version_vector_is_empty(&same->vector))
 		r = version_info_clear(pin);
 	if (r == 0 && (!found_exists(same) || version_is_made(&same->info))) {
 		r = retention_describe(pin, found_exists(&build->base) ? &build->base.info : NULL,
@@ -122,7 +122,9 @@ static int write_keys(const struct version_build *build, struct pin *pin)
 		if (r == 0)
 			r = version_info_set_copies_time(pin, copies_time);
 	}
-	return r < 0 || lineage_is_empty(build->lineage) ? r : lineage_write(pin, build->lineage);
+	return r < 0 || version_vector_is_empty(build->vector)
+		   ? r
+		   : version_vector_write(pin, build->vector);
 }
 
 static int add_present(const struct version_build *build)
@@ -165,7 +167,7 @@ static int take_relative(void *arg, const struct found *pin)
 {
 	struct version_build *build = arg;
 
-	if (found_exists(&build->relative) || !lineage_related(build->lineage, &pin->lineage))
+	if (found_exists(&build->relative) || !version_vector_related(build->vector, &pin->vector))
 		return 0;
 	return found_read(build->superseding.txn, &pin->pin.cid, &build->relative,
 			  build->superseding.e);
@@ -179,11 +181,10 @@ static int build_init(struct version_build *build, struct folders *folders,
 	const struct store_txn *txn = superseding->txn;
 	int r;
 
-	*build =
-	    (struct version_build){ .folders = folders,
-				    .superseding = *superseding,
-				    .change = change,
-				    .lineage = change->lineage ? change->lineage : &no_lineage };
+	*build = (struct version_build){ .folders = folders,
+					 .superseding = *superseding,
+					 .change = change,
+					 .vector = change->vector ? change->vector : &no_vector };
 	found_init(&build->base);
 	found_init(&build->source);
 	found_init(&build->same);
@@ -194,7 +195,7 @@ static int build_init(struct version_build *build, struct folders *folders,
 	if (r == 0)
 		r = found_read(txn, &change->cid, &build->same, superseding->e);
 	/* The base can expire while a member is offline, but the folder keeps its options. */
-	if (r == 0 && change->lineage && !found_exists(options_of(build)))
+	if (r == 0 && change->vector && !found_exists(options_of(build)))
 		r = found_each_present(txn, &name, take_relative, build, superseding->e);
 	build->edit = (struct retention_edit){
 		.size = change->size > 0 ? change->size : build->same.info.size,
@@ -230,9 +231,9 @@ static bool is_superseded(const struct version_build *build, const struct found 
 			base = HEADS_REPLACED;
 	}
 	if (cid_defined(&change->cid))
-		return heads_version_supersedes(build->lineage, &pin->lineage, base);
+		return heads_version_supersedes(build->vector, &pin->vector, base);
 	return base != HEADS_OTHER ||
-	       (change->replaces && heads_removal_supersedes(&build->base.lineage, &pin->lineage));
+	       (change->replaces && heads_removal_supersedes(&build->base.vector, &pin->vector));
 }
 
 static int supersede_if_due(void *arg, const struct found *pin)
@@ -250,7 +251,7 @@ static int supersede_if_due(void *arg, const struct found *pin)
 	if (!cid_defined(&change->cid))
 		return supersede_pin(&build->superseding, pin,
 				     change->moved ? VERSION_MOVED : VERSION_REMOVED, NULL);
-	if (change->lineage && has_other_name(build, pin))
+	if (change->vector && has_other_name(build, pin))
 		return supersede_pin(&build->superseding, pin, VERSION_MOVED, NULL);
 	return supersede_pin(&build->superseding, pin, VERSION_REPLACED, &build->edit);
 }
@@ -277,33 +278,34 @@ static int keep_suffixes(struct version_build *build, size_t first)
 		if ((cid_defined(&build->change->cid) && pin_text_compare(name, &own) == 0) ||
 		    (done && pin_text_compare(name, done) == 0))
 			continue;
-		r = supersede_keep_suffix(&build->superseding, name, build->lineage);
+		r = supersede_keep_suffix(&build->superseding, name, build->vector);
 		done = name;
 	}
 	if (r == 0 && found_is_present(&build->same) && build->same.pin.name.n > 0 &&
 	    has_other_name(build, &build->same))
 		r = supersede_keep_suffix(&build->superseding, &build->same.pin.name,
-					  build->lineage);
+					  build->vector);
 	return r;
 }
 
 /* ---- an edit or a removal ---- */
 
-/* A request frees its plan as one block. So the lineages are encoded, and follow the struct. */
+/* A request frees its plan as one block. So the version vectors are encoded, and follow the
+ * struct. */
 struct new_version {
 	struct change_plan plan;
 	struct folders *folders;
-	struct version_change change; /* without its lineage */
+	struct version_change change; /* without its version vector */
 	struct retention_clock clock;
-	size_t lineage_len;
-	uint8_t rest[]; /* the lineage, and then the name */
+	size_t vector_len;
+	uint8_t rest[]; /* the version vector, and then the name */
 };
 
 static int add_removal(struct version_build *build)
 {
 	int r = supersede_if_due(build, &build->base);
 
-	if (r == 0 && !lineage_is_empty(&build->base.lineage))
+	if (r == 0 && !version_vector_is_empty(&build->base.vector))
 		r = supersede_in_name(build, &build->base.pin.name);
 	if (r == 0 && build->superseding.has_left_out)
 		return err_set(build->superseding.e, -EBUSY,
@@ -344,7 +346,7 @@ static int add_edit(struct version_build *build)
 	r = supersede_if_due(build, &build->base);
 	if (r < 0)
 		return r;
-	if (build->change->lineage) {
+	if (build->change->vector) {
 		r = supersede_covered(build);
 		if (r < 0)
 			return r;
@@ -360,13 +362,13 @@ static int version_fill(struct change_plan *plan, struct cluster_request *rq,
 		.rq = rq, .txn = txn, .clock = &version->clock, .e = e
 	};
 	struct version_change change = version->change;
-	struct lineage lineage = { 0 };
+	struct version_vector vector = { 0 };
 	struct version_build build;
 	int r = 0;
 
-	if (version->lineage_len > 0) {
-		r = lineage_decode(version->rest, version->lineage_len, &lineage);
-		change.lineage = &lineage;
+	if (version->vector_len > 0) {
+		r = version_vector_decode(version->rest, version->vector_len, &vector);
+		change.vector = &vector;
 	}
 	if (r < 0)
 		return r;
@@ -374,7 +376,7 @@ static int version_fill(struct change_plan *plan, struct cluster_request *rq,
 	if (r == 0)
 		r = cid_defined(&change.cid) ? add_edit(&build) : add_removal(&build);
 	build_deinit(&build);
-	lineage_deinit(&lineage);
+	version_vector_deinit(&vector);
 	return r;
 }
 
@@ -405,11 +407,11 @@ struct cluster_request *new_version_of_change(struct folders *folders,
 	struct buf rest = BUF_INIT(0);
 	struct new_version *version = NULL;
 	int r = 0;
-	size_t lineage_len;
+	size_t vector_len;
 
-	if (change->lineage && cid_defined(&change->cid))
-		r = lineage_encode(change->lineage, &rest);
-	lineage_len = rest.len;
+	if (change->vector && cid_defined(&change->cid))
+		r = version_vector_encode(change->vector, &rest);
+	vector_len = rest.len;
 	if (r == 0 && buf_append(&rest, change->name, strlen(change->name) + 1) == 0)
 		version = calloc(1, sizeof(*version) + rest.len);
 	if (version)
@@ -424,9 +426,9 @@ struct cluster_request *new_version_of_change(struct folders *folders,
 					      .committed = version_committed };
 	version->folders = folders;
 	version->change = *change;
-	version->change.name = (const char *)version->rest + lineage_len;
-	version->change.lineage = NULL;
-	version->lineage_len = lineage_len;
+	version->change.name = (const char *)version->rest + vector_len;
+	version->change.vector = NULL;
+	version->vector_len = vector_len;
 	return cluster_change_planned(&version->plan);
 }
 
@@ -435,10 +437,10 @@ struct cluster_request *new_version_of_change(struct folders *folders,
 /* A result or an input of a merge. */
 struct merge_part {
 	struct cid cid;
-	char name[LINEAGE_NAME_MAX + 1];
+	char name[VERSION_VECTOR_NAME_MAX + 1];
 	/* Only a result has the following members. */
 	uint64_t size;
-	size_t lineage_at, lineage_len; /* a range of the bytes that follow the parts */
+	size_t vector_at, vector_len; /* a range of the bytes that follow the parts */
 };
 
 struct new_merge {
@@ -477,7 +479,7 @@ static int each_concerned(const struct new_merge *merge, const struct supersedin
 }
 
 struct checking {
-	const struct lineage *merge;
+	const struct version_vector *merge;
 	struct merge_check check;
 };
 
@@ -485,7 +487,7 @@ static int check_pin(void *arg, const struct found *pin)
 {
 	struct checking *checking = arg;
 
-	heads_check_merge(&checking->check, checking->merge, &pin->lineage);
+	heads_check_merge(&checking->check, checking->merge, &pin->vector);
 	return 0;
 }
 
@@ -498,31 +500,31 @@ static bool is_complete_here(const struct store_txn *txn, const struct cid *cid)
 	       status.status == STATUS_PINNED;
 }
 
-/* Describes the result @i as an edit of the first input. The caller frees @ret_lineage. */
+/* Describes the result @i as an edit of the first input. The caller frees @ret_vector. */
 static int read_result(const struct new_merge *merge, size_t i, const struct store_txn *txn,
-		       struct version_change *ret, struct lineage *ret_lineage)
+		       struct version_change *ret, struct version_vector *ret_vector)
 {
 	const struct merge_part *result = &merge->parts[i], *own = &merge->parts[merge->n_results];
-	const uint8_t *lineages = (const uint8_t *)(merge->parts + merge->n_parts);
+	const uint8_t *vectors = (const uint8_t *)(merge->parts + merge->n_parts);
 
 	*ret = (struct version_change){ .name = result->name,
 					.base_is_safe = is_complete_here(txn, &own->cid),
 					.size = result->size,
-					.lineage = ret_lineage };
+					.vector = ret_vector };
 	cid_copy(&ret->cid, &result->cid);
 	cid_copy(i == 0 ? &ret->base : &ret->source, &own->cid);
 	for (size_t k = merge->n_results; k < merge->n_parts; k++)
 		ret->borrows |= strcmp(merge->parts[k].name, result->name) != 0;
-	return lineage_decode(lineages + result->lineage_at, result->lineage_len, ret_lineage);
+	return version_vector_decode(vectors + result->vector_at, result->vector_len, ret_vector);
 }
 
 static int add_conflict_copy(const struct new_merge *merge, size_t i,
 			     const struct superseding *superseding)
 {
-	struct lineage lineage = { 0 };
+	struct version_vector vector = { 0 };
 	struct version_change change;
 	struct version_build build;
-	int r = read_result(merge, i, superseding->txn, &change, &lineage);
+	int r = read_result(merge, i, superseding->txn, &change, &vector);
 
 	if (r < 0)
 		return r;
@@ -530,13 +532,13 @@ static int add_conflict_copy(const struct new_merge *merge, size_t i,
 	if (r == 0)
 		r = add_present(&build);
 	build_deinit(&build);
-	lineage_deinit(&lineage);
+	version_vector_deinit(&vector);
 	return r;
 }
 
 static int add_merge(const struct new_merge *merge, struct version_build *build)
 {
-	struct checking checking = { .merge = build->lineage };
+	struct checking checking = { .merge = build->vector };
 	int r = each_concerned(merge, &build->superseding, check_pin, &checking);
 
 	if (r < 0)
@@ -565,10 +567,10 @@ static int merge_fill(struct change_plan *plan, struct cluster_request *rq,
 	const struct superseding superseding = {
 		.rq = rq, .txn = txn, .clock = &merge->clock, .e = e
 	};
-	struct lineage lineage = { 0 };
+	struct version_vector vector = { 0 };
 	struct version_change change;
 	struct version_build build;
-	int r = read_result(merge, 0, txn, &change, &lineage);
+	int r = read_result(merge, 0, txn, &change, &vector);
 
 	if (r < 0)
 		return r;
@@ -576,7 +578,7 @@ static int merge_fill(struct change_plan *plan, struct cluster_request *rq,
 	if (r == 0)
 		r = add_merge(merge, &build);
 	build_deinit(&build);
-	lineage_deinit(&lineage);
+	version_vector_deinit(&vector);
 	return r;
 }
 
@@ -596,39 +598,39 @@ static void merge_committed(struct change_plan *plan, struct cluster_request *rq
 		note_stored(merge->folders, &merge->parts[i].cid);
 }
 
-static void set_part(struct merge_part *part, const struct lineage *lineage)
+static void set_part(struct merge_part *part, const struct version_vector *vector)
 {
-	cid_copy(&part->cid, &lineage->cid);
-	strcpy(part->name, lineage->name);
+	cid_copy(&part->cid, &vector->cid);
+	strcpy(part->name, vector->name);
 }
 
 struct cluster_request *new_version_of_merge(struct folders *folders,
 					     const struct merge_result *results, size_t n_results,
-					     const struct lineage *inputs, size_t n_inputs)
+					     const struct version_vector *inputs, size_t n_inputs)
 {
 	const size_t n_parts = n_results + n_inputs;
 	const size_t size = sizeof(struct new_merge) + n_parts * sizeof(struct merge_part);
 	struct new_merge *parts_only = calloc(1, size), *merge = NULL;
-	struct buf lineages = BUF_INIT(0);
+	struct buf vectors = BUF_INIT(0);
 	int r = parts_only ? 0 : -ENOMEM;
 
 	assert(n_results > 0 && n_inputs > 0);
 	for (size_t i = 0; r == 0 && i < n_results; i++) {
 		struct merge_part *part = &parts_only->parts[i];
 
-		set_part(part, results[i].lineage);
+		set_part(part, results[i].vector);
 		part->size = results[i].size;
-		part->lineage_at = lineages.len;
-		r = lineage_encode(results[i].lineage, &lineages);
-		part->lineage_len = lineages.len - part->lineage_at;
+		part->vector_at = vectors.len;
+		r = version_vector_encode(results[i].vector, &vectors);
+		part->vector_len = vectors.len - part->vector_at;
 	}
 	if (r == 0)
-		merge = realloc(parts_only, size + lineages.len);
+		merge = realloc(parts_only, size + vectors.len);
 	if (merge)
-		memcpy(merge->parts + n_parts, lineages.data, lineages.len);
+		memcpy(merge->parts + n_parts, vectors.data, vectors.len);
 	else
 		free(parts_only);
-	buf_deinit(&lineages);
+	buf_deinit(&vectors);
 	if (!merge)
 		return NULL;
 	for (size_t i = 0; i < n_inputs; i++)

@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 #include "cluster/context/request.h"
-#include "types/lineage.h"
+#include "types/version_vector.h"
 
 struct folders;
 
@@ -40,7 +40,7 @@ struct version_change {
 	 * this pin. */
 	struct cid source;
 	/* The version vector of the new version, or NULL if it has no stamps. */
-	const struct lineage *lineage;
+	const struct version_vector *vector;
 	/* The new version does not claim to include the edits of @base, for example because the
 	 * blocks of @base are lost. @base is to be superseded anyway. */
 	bool abandons;
@@ -63,9 +63,9 @@ struct version_change {
 struct cluster_request *new_version_of_change(struct folders *folders,
 					      const struct version_change *change);
 
-/* A pin that a merge has produced. Its CID and name are in @lineage. */
+/* A pin that a merge has produced. Its CID and name are in @vector. */
 struct merge_result {
-	const struct lineage *lineage;
+	const struct version_vector *vector;
 	uint64_t size; /* total bytes of the pin's blocks; 0 if unknown */
 };
 
@@ -76,4 +76,4 @@ struct merge_result {
  * -ECANCELED if the folder no longer exists, or if a present version covers the merge. */
 struct cluster_request *new_version_of_merge(struct folders *folders,
 					     const struct merge_result *results, size_t n_results,
-					     const struct lineage *inputs, size_t n_inputs);
+					     const struct version_vector *inputs, size_t n_inputs);

@@ -105,7 +105,7 @@ int present_notable(const struct present_index *index, struct buf *ret)
 bool present_is_version(const struct pin *pin, const struct version_info *info)
 {
 	return version_is_made(info) ||
-	       (info->marked && pin_find_metadata(pin, VERSION_LINEAGE_KEY));
+	       (info->marked && pin_find_metadata(pin, VERSION_VECTOR_KEY));
 }
 
 void present_deinit(struct present_index *index)
@@ -121,7 +121,7 @@ struct update {
 	struct present_index added; /* the new keys, not sorted yet */
 	struct buf names;           /* uint64_t: the names whose pins are read again */
 	struct pin pin;
-	struct lineage lineage;
+	struct version_vector vector;
 };
 
 static int add_key(struct update *update, enum present_kind kind, uint64_t value, uint64_t serial)
@@ -179,10 +179,10 @@ static int read_changed(struct update *update, const struct store_txn *txn, uint
 		return r < 0 ? r : 0;
 	r = add_name(update, txn, &row, false);
 	if (r == 0)
-		r = lineage_read(&update->pin, &update->lineage);
-	for (size_t i = 0; r >= 0 && i < update->lineage.n_seen; i++)
-		r = add_key(update, PRESENT_ACTOR, update->lineage.seen[i].last.actor, serial);
-	if (r >= 0 && (update->lineage.conflicts.len > 0 || update->lineage.has_more_conflicts))
+		r = version_vector_read(&update->pin, &update->vector);
+	for (size_t i = 0; r >= 0 && i < update->vector.n_seen; i++)
+		r = add_key(update, PRESENT_ACTOR, update->vector.seen[i].last.actor, serial);
+	if (r >= 0 && (update->vector.conflicts.len > 0 || update->vector.has_more_conflicts))
 		r = add_key(update, PRESENT_CONFLICTS, 0, serial);
 	return r < 0 ? r : 0;
 }
@@ -279,7 +279,7 @@ int present_update(const struct present_index *old, struct buf *changed, bool re
 	if (r == 0)
 		r = merge_keys(&update, changed, ret);
 	pin_deinit(&update.pin);
-	lineage_deinit(&update.lineage);
+	version_vector_deinit(&update.vector);
 	buf_deinit(&update.names);
 	present_deinit(&update.added);
 	return r;

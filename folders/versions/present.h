@@ -16,8 +16,8 @@
 #include <stdint.h>
 
 #include "store/store.h"
-#include "types/lineage.h"
 #include "types/version_info.h"
+#include "types/version_vector.h"
 #include "util/buf.h"
 
 /* A pin that is not a version is indexed too if it has the same name as a version. At most this
@@ -26,7 +26,7 @@
 
 /* What the value of an index key means. */
 enum present_kind {
-	PRESENT_ACTOR, /* The value is an actor in the pin's lineage. */
+	PRESENT_ACTOR, /* The value is an actor in the pin's version vector. */
 	/*
 	 * The value is the number by which the store identifies the pin's name. A pin has no key of
 	 * this kind in two cases:
@@ -57,7 +57,7 @@ struct present_index {
 };
 
 /* Returns whether this index treats @pin as a version. It does if @pin was made by writing to
- * files/, or if @pin has a lineage. A pin made by another program can have a lineage too, for
+ * files/, or if @pin has a version vector. A pin made by another program can have a vector too, for
  * example because an import of a pinset has added one. @info is the version_info of @pin. */
 bool present_is_version(const struct pin *pin, const struct version_info *info);
 

@@ -20,7 +20,7 @@ void found_init(struct found *found)
 void found_deinit(struct found *found)
 {
 	pin_deinit(&found->pin);
-	lineage_deinit(&found->lineage);
+	version_vector_deinit(&found->vector);
 }
 
 int found_read(const struct store_txn *txn, const struct cid *cid, struct found *ret, struct err *e)
@@ -33,7 +33,7 @@ int found_read(const struct store_txn *txn, const struct cid *cid, struct found 
 	if (r < 0)
 		return r == -ENOENT ? 0 : r;
 	version_info_read(&ret->pin, &ret->info);
-	r = lineage_read(&ret->pin, &ret->lineage);
+	r = version_vector_read(&ret->pin, &ret->vector);
 	return r < 0 ? r : 0;
 }
 
@@ -74,7 +74,7 @@ static const struct pin *find_item(const struct cluster_request *rq, const struc
 int supersede_pin(struct superseding *superseding, const struct found *pin, enum version_end end,
 		  const struct retention_edit *edit)
 {
-	const struct pin_meta *lineage = pin_find_metadata(&pin->pin, VERSION_LINEAGE_KEY);
+	const struct pin_meta *vector = pin_find_metadata(&pin->pin, VERSION_VECTOR_KEY);
 	struct cluster_item *item;
 	int r;
 
@@ -85,7 +85,7 @@ int supersede_pin(struct superseding *superseding, const struct found *pin, enum
 		return 0;
 	}
 	superseding->pins++;
-	superseding->bytes += lineage ? lineage->value.n : 0;
+	superseding->bytes += vector ? vector->value.n : 0;
 	item = &superseding->rq->items[superseding->rq->n_items++];
 	item->as_it_was = true;
 	r = pin_copy(&item->pin, &pin->pin);
@@ -120,22 +120,22 @@ static const struct history_entry *find_next_in_name(const struct cluster_reques
 /* Adds an item that makes the pin @cid keep its suffix, unless that pin is related to the pin
  * @leaving or to the version @renamed. */
 static int suffix_if_unrelated(struct superseding *superseding, const struct cid *cid,
-			       const struct pin *leaving, const struct lineage *renamed)
+			       const struct pin *leaving, const struct version_vector *renamed)
 {
-	struct lineage leaving_lineage = { 0 };
+	struct version_vector leaving_vector = { 0 };
 	struct cluster_item *item;
 	struct found next;
 	int r;
 
 	found_init(&next);
-	r = lineage_read(leaving, &leaving_lineage);
+	r = version_vector_read(leaving, &leaving_vector);
 	if (r < 0)
 		goto out;
 	r = found_read(superseding->txn, cid, &next, superseding->e);
 	if (r < 0 || !found_exists(&next))
 		goto out;
-	if (lineage_related(renamed, &next.lineage) ||
-	    lineage_related(&leaving_lineage, &next.lineage))
+	if (version_vector_related(renamed, &next.vector) ||
+	    version_vector_related(&leaving_vector, &next.vector))
 		goto out;
 	item = &superseding->rq->items[superseding->rq->n_items++];
 	item->as_it_was = true;
@@ -145,12 +145,12 @@ static int suffix_if_unrelated(struct superseding *superseding, const struct cid
 		r = version_info_write(&item->pin, &next.info);
 out:
 	found_deinit(&next);
-	lineage_deinit(&leaving_lineage);
+	version_vector_deinit(&leaving_vector);
 	return r;
 }
 
 int supersede_keep_suffix(struct superseding *superseding, const struct pin_text *name,
-			  const struct lineage *renamed)
+			  const struct version_vector *renamed)
 {
 	const struct history_entry *next = NULL;
 	const struct pin *leaving = NULL;
@@ -180,7 +180,7 @@ struct covered_pins {
 
 static bool is_present_and_stamped(const struct found *found)
 {
-	return found_is_present(found) && !lineage_is_empty(&found->lineage);
+	return found_is_present(found) && !version_vector_is_empty(&found->vector);
 }
 
 /* Supersedes @pin if it and @successor are still present, and @successor still covers it. */
@@ -192,13 +192,13 @@ static int supersede_if_covered(struct superseding *superseding, const struct fo
 	int r;
 
 	if (!is_present_and_stamped(pin) || !is_present_and_stamped(successor) ||
-	    !lineage_supersedes(&successor->lineage, &pin->lineage))
+	    !version_vector_supersedes(&successor->vector, &pin->vector))
 		return 0;
-	if (found_has_name(pin, successor->lineage.name))
+	if (found_has_name(pin, successor->vector.name))
 		return supersede_pin(superseding, pin, VERSION_REPLACED, &edit);
 	r = supersede_pin(superseding, pin, VERSION_MOVED, NULL);
 	if (r == 0 && superseding->pins > before)
-		r = supersede_keep_suffix(superseding, &pin->pin.name, &successor->lineage);
+		r = supersede_keep_suffix(superseding, &pin->pin.name, &successor->vector);
 	return r;
 }
 

@@ -11,11 +11,11 @@
 
 #include "cluster/context/request.h"
 #include "folders/versions/retention.h"
-#include "types/lineage.h"
+#include "types/version_vector.h"
 
 /* A request stops superseding pins when it has reached this number of pins, or this total size of
- * their lineages in bytes. If a pin is left out although a newer version includes all of its edits,
- * splits.c supersedes it later. */
+ * their version vectors in bytes. If a pin is left out although a newer version includes all of its
+ * edits, splits.c supersedes it later. */
 #define SUPERSEDE_PINS_MAX 64
 #define SUPERSEDE_BYTES_MAX (256 << 10)
 /* Maximum number of items that superseding adds to a request. Each superseded pin needs one item.
@@ -29,13 +29,13 @@ struct found {
 	struct pin pin;
 	struct version_info info;
 	/* The version vector of the pin; empty if it has none. */
-	struct lineage lineage;
+	struct version_vector vector;
 };
 
 /* Initialises @found as a result without a pin. */
 void found_init(struct found *found);
 
-/* Frees the memory of the pin and of its lineage. */
+/* Frees the memory of the pin and of its version vector. */
 void found_deinit(struct found *found);
 
 /* Looks up @cid, and replaces the content of the initialised @ret. Returns 0, even if @cid is
@@ -73,7 +73,7 @@ struct superseding {
 	const struct store_txn *txn;
 	const struct retention_clock *clock;
 	struct err *e;
-	/* The number of pins superseded so far, and the total size of their lineages. */
+	/* The number of pins superseded so far, and the total size of their version vectors. */
 	size_t pins, bytes;
 	/* A pin was not superseded because of SUPERSEDE_PINS_MAX or SUPERSEDE_BYTES_MAX. */
 	bool has_left_out;
@@ -92,15 +92,15 @@ int supersede_pin(struct superseding *superseding, const struct found *pin, enum
  * removes or renames the newest pin, the second newest would appear as NAME. This function adds an
  * item that keeps the second newest pin listed as NAME~CID.
  *
- * For a rename, @renamed is the lineage of the version that has the new name, and is empty if that
- * version has none. For a removal, @renamed is empty.
+ * For a rename, @renamed is the version vector of the version that has the new name, and is empty
+ * if that version has none. For a removal, @renamed is empty.
  *
  * No item is added if the second newest pin is an unmerged version of the same folder. That is so
- * if its lineage shares an actor with the lineage of the newest pin, or with @renamed. Returns 0 or
+ * if its vector shares an actor with the vector of the newest pin, or with @renamed. Returns 0 or
  * a negative errno.
  */
 int supersede_keep_suffix(struct superseding *superseding, const struct pin_text *name,
-			  const struct lineage *renamed);
+			  const struct version_vector *renamed);
 
 /* A covered pin: the present version @successor includes all edits of the pin @cid. */
 struct covered_pin {

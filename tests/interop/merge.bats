@@ -355,17 +355,17 @@ keep_apart() {
 	wait_for 20 fails reports_limit shards merged
 }
 
-# fill_actors NAME: adds actors to the lineage of a folder that has one, as 499 further starts with edits would.
+# fill_actors NAME: adds actors to the version vector of a folder that has one, as 499 further starts with edits would.
 fill_actors() {
-	local pin lineage
+	local pin vector
 	pin=$(present 1 "$1")
-	lineage=$(jq -r '.metadata["pinfs.version"]' <<<"$pin" | python3 -c '
+	vector=$(jq -r '.metadata["pinfs.version"]' <<<"$pin" | python3 -c '
 import base64, sys
 more = b"".join(b"\x1a\x05\x08\x01\x10" + bytes([128 | actor & 127, actor >> 7]) for actor in range(128, 128 + 4 * 499, 4))
 print(base64.b64encode(base64.b64decode(sys.stdin.read()) + more).decode())')
-	jq -c --arg lineage "$lineage" '{import: {method: "merge"}}, (.metadata["pinfs.version"] = $lineage)' <<<"$pin" >"$D/dump"
+	jq -c --arg vector "$vector" '{import: {method: "merge"}}, (.metadata["pinfs.version"] = $vector)' <<<"$pin" >"$D/dump"
 	cp "$D/dump" "$(mnt 1)/state/import"
-	wait_for 30 grep -qF "$lineage" "$(mnt 2)/state/export"
+	wait_for 30 grep -qF "$vector" "$(mnt 2)/state/export"
 }
 
 @test "a folder at the limit of actors continues, and a concurrent version stays with a remedy" {

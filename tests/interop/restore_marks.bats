@@ -24,11 +24,11 @@ cid_of_version() {
 
 # version NUMBER NAME: prints a stamped pin whose only actor, 4, has this number.
 version() {
-	local stamp="\\x04\\x08\\x0$1\\x10\\x04" lineage
-	lineage=$(printf %b "\\x0a\\x05\\x01\\x55\\x00\\x01$1\\x12\\x0${#2}$2" \
+	local stamp="\\x04\\x08\\x0$1\\x10\\x04" vector
+	vector=$(printf %b "\\x0a\\x05\\x01\\x55\\x00\\x01$1\\x12\\x0${#2}$2" \
 		"\\x1a$stamp\\x22$stamp\\x2a$stamp\\x32$stamp" | base64 -w 0)
-	jq -nc --arg cid "$(cid_of_version "$1")" --arg name "$2" --arg lineage "$lineage" \
-		'{$cid, $name, metadata: {"pinfs.cid": $cid, "pinfs.version": $lineage}}'
+	jq -nc --arg cid "$(cid_of_version "$1")" --arg name "$2" --arg vector "$vector" \
+		'{$cid, $name, metadata: {"pinfs.cid": $cid, "pinfs.version": $vector}}'
 }
 
 # has_seen N VERSION NUMBER: whether the pin of VERSION on host N has seen this number of the actor.

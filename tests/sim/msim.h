@@ -2,8 +2,8 @@
  * A simulated cluster whose members change the same folders of files/, and merge their versions.
  * Include after cmocka.h. One thread.
  *
- * The rules are those of the product, on real blocks: lineage.h, stamping.h, heads.h and restore.h.
- * What connects them to stores, Kubo and the network is modelled here:
+ * The rules are those of the product, on real blocks: version_vector.h, stamping.h, heads.h and
+ * restore.h. What connects them to stores, Kubo and the network is modelled here:
  *   msim_blocks.c: blocks, the trees of files that they stand for, and the io of a build
  *   msim_pinset.c: a crdt pinset and a Kubo for each member
  *   msim_users.c: what users do to local copies, to names and to the pinset
@@ -138,8 +138,8 @@ struct msim_version {
 	struct msim_block *root;
 	const char *name;
 	size_t id;
-	struct pin pin;         /* has only the CID, the name and the metadata */
-	struct lineage lineage; /* as read from @pin */
+	struct pin pin;               /* has only the CID, the name and the metadata */
+	struct version_vector vector; /* as read from @pin */
 	bool is_stamped;
 
 	/* The judge (msim_judge.c) sets the following fields. */
@@ -314,16 +314,17 @@ struct msim_block *msim_build_send(struct msim_build *build, const struct link *
 
 /* ---- msim_pinset.c ---- */
 
-/* Creates a version, and passes @lineage through the metadata of its pin. If @lineage is NULL, the
+/* Creates a version, and passes @vector through the metadata of its pin. If @vector is NULL, the
  * pin gets the metadata of @like, if that is set. */
 struct msim_version *msim_version_new(struct msim_block *root, const char *name,
-				      const struct lineage *lineage,
+				      const struct version_vector *vector,
 				      const struct msim_version *like);
 const char *msim_label(const struct msim_version *version); /* for messages */
 unsigned msim_any_holders(void);
 struct msim_list msim_present(const struct msim_member *member);
 struct msim_pin *msim_pin_of(const struct msim_list *pins, const struct msim_block *root);
-const struct lineage *msim_stamps(const struct msim_version *version); /* empty if it has none */
+/* The result is empty if @version has no stamps. */
+const struct version_vector *msim_stamps(const struct msim_version *version);
 /* Returns whether both versions are stamped, and @a has all edits of @b. */
 bool msim_covers(const struct msim_version *a, const struct msim_version *b);
 void msim_receive(struct msim_member *member, const struct msim_set *deltas);

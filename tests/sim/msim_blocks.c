@@ -302,7 +302,7 @@ void msim_print(const struct msim_version *version)
 	if (!sim_trace)
 		return;
 	print_node(msim_read(version->root), version->name, 0);
-	lineage_each_conflict (path, &version->lineage)
+	version_vector_each_conflict (path, &version->vector)
 		print_message("#     lists '%s'\n", path);
 }
 

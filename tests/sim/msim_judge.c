@@ -56,7 +56,7 @@ static bool has_text(const struct msim_list *texts, const char *text)
 
 static bool lists_copy(const struct msim_version *version, const char *unit)
 {
-	lineage_each_conflict (path, &version->lineage)
+	version_vector_each_conflict (path, &version->vector)
 		if (msim_unit_len(path) == strlen(unit) && strncmp(path, unit, strlen(unit)) == 0)
 			return true;
 	return false;
@@ -66,9 +66,9 @@ static bool has_full_list(const struct msim_version *version)
 {
 	size_t n = 0;
 
-	lineage_each_conflict (path, &version->lineage)
+	version_vector_each_conflict (path, &version->vector)
 		n++;
-	return n == LINEAGE_CONFLICTS_MAX && version->lineage.has_more_conflicts;
+	return n == VERSION_VECTOR_CONFLICTS_MAX && version->vector.has_more_conflicts;
 }
 
 /* @version->copies has the copies that the version itself has made. */
@@ -88,12 +88,12 @@ static void check_list(struct msim_version *version, const struct msim_list *inp
 		if (!lists_copy(version, path) && !has_full_list(version))
 			fail_msg("UNLISTED: %s does not list the conflict copy '%s'",
 				 msim_label(version), path);
-	lineage_each_conflict (path, &version->lineage)
+	version_vector_each_conflict (path, &version->vector)
 		if (!msim_find(root, path) || !strstr(*path ? path : version->name, MSIM_CONFLICT))
 			fail_msg("MISLISTED: %s lists '%s', which is no conflict copy in it",
 				 msim_label(version), path);
 	for (MSIM_EACH(const struct msim_version, input, *inputs))
-		lineage_each_conflict (path, &input->lineage)
+		version_vector_each_conflict (path, &input->vector)
 			msim_counts.copies_unlisted += !msim_find(root, path);
 }
 
@@ -409,7 +409,7 @@ static void check_new_copy(const struct merge *merge, const struct msim_part *co
 static void add_pinned_copy(struct merge *merge, struct msim_version *copy)
 {
 	if (!strstr(copy->name, MSIM_CONFLICT) ||
-	    lineage_related(&copy->lineage, &merge->version->lineage))
+	    version_vector_related(&copy->vector, &merge->version->vector))
 		fail_msg("ALTERED: %s is no conflict copy", msim_label(copy));
 	msim_add_root(&merge->parts, MSIM_CONFLICT, copy);
 	add_event(copy, &(struct msim_list){ 0 }, false);
@@ -561,10 +561,10 @@ static void check_blocks(const struct msim_list *present)
 
 static bool is_one(const struct msim_version *a, const struct msim_version *b)
 {
-	return lineage_related(&a->lineage, &b->lineage) ||
+	return version_vector_related(&a->vector, &b->vector) ||
 	       (!msim.is_mixed && msim_set_meets(&a->past, &b->past)) ||
-	       (strcmp(a->name, b->name) == 0 && !lineage_has_origin(&a->lineage) &&
-		!lineage_has_origin(&b->lineage));
+	       (strcmp(a->name, b->name) == 0 && !version_vector_has_origin(&a->vector) &&
+		!version_vector_has_origin(&b->vector));
 }
 
 static void check_converged(const struct msim_list *present)

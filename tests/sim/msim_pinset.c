@@ -27,7 +27,7 @@ static struct msim_list elements;
 /* ---- versions ---- */
 
 struct msim_version *msim_version_new(struct msim_block *root, const char *name,
-				      const struct lineage *lineage,
+				      const struct version_vector *vector,
 				      const struct msim_version *like)
 {
 	struct msim_version *version = msim_alloc(sizeof(*version));
@@ -38,16 +38,16 @@ struct msim_version *msim_version_new(struct msim_block *root, const char *name,
 	version->id = msim.versions.n;
 	msim_push(&msim.versions, version);
 	pin_init(pin);
-	if (!lineage && like)
+	if (!vector && like)
 		assert_int_equal(0, pin_copy(pin, &like->pin));
 	msim_cid(root, &pin->cid);
 	pin->name = (struct pin_text){ version->name, strlen(name) };
-	if (lineage)
-		assert_int_equal(0, lineage_write(pin, lineage));
-	r = lineage_of_pin(pin, &version->lineage);
+	if (vector)
+		assert_int_equal(0, version_vector_write(pin, vector));
+	r = version_vector_of_pin(pin, &version->vector);
 	assert_true(r >= 0);
-	version->is_stamped = lineage_is_stamped(&version->lineage);
-	assert_int_equal(version->is_stamped, lineage != NULL);
+	version->is_stamped = version_vector_is_stamped(&version->vector);
+	assert_int_equal(version->is_stamped, vector != NULL);
 	return version;
 }
 
@@ -56,22 +56,22 @@ const char *msim_label(const struct msim_version *version)
 	return msim_text("%s@%zu", version->name, version->id);
 }
 
-const struct lineage *msim_stamps(const struct msim_version *version)
+const struct version_vector *msim_stamps(const struct msim_version *version)
 {
-	static const struct lineage empty;
+	static const struct version_vector empty;
 
-	return version->is_stamped ? &version->lineage : &empty;
+	return version->is_stamped ? &version->vector : &empty;
 }
 
 bool msim_covers(const struct msim_version *a, const struct msim_version *b)
 {
-	return a->is_stamped && b->is_stamped && lineage_covers(&a->lineage, &b->lineage);
+	return a->is_stamped && b->is_stamped && version_vector_covers(&a->vector, &b->vector);
 }
 
 void msim_pinset_free(void)
 {
 	for (MSIM_EACH(struct msim_version, version, msim.versions)) {
-		lineage_deinit(&version->lineage);
+		version_vector_deinit(&version->vector);
 		pin_deinit(&version->pin);
 	}
 	elements = (struct msim_list){ 0 };
@@ -288,7 +288,7 @@ bool msim_is_safe(const struct msim_member *member, const struct msim_pin *pin)
 static void add_covered(struct msim_list *roots, const struct msim_version *later)
 {
 	for (MSIM_EACH(const struct msim_version, version, msim.versions))
-		if (lineage_covers(&later->lineage, &version->lineage))
+		if (version_vector_covers(&later->vector, &version->vector))
 			msim_push(roots, version->root);
 }
 
@@ -318,7 +318,8 @@ static void unpin_needless(struct msim_member *member)
 static bool is_covered_safely(const struct msim_member *member, const struct msim_version *version)
 {
 	for (MSIM_EACH(struct msim_pin, pin, member->pins))
-		if (!pin->expires && lineage_covers(&pin->version->lineage, &version->lineage) &&
+		if (!pin->expires &&
+		    version_vector_covers(&pin->version->vector, &version->vector) &&
 		    msim_is_safe(member, pin))
 			return true;
 	return false;

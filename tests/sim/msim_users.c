@@ -210,8 +210,8 @@ static struct msim_copy *find_copy(const struct msim_member *member, const char 
 
 static bool is_later(const struct msim_pin *a, const struct msim_pin *b)
 {
-	return stamp_compare(lineage_stamp(&a->version->lineage),
-			     lineage_stamp(&b->version->lineage)) > 0;
+	return stamp_compare(version_vector_stamp(&a->version->vector),
+			     version_vector_stamp(&b->version->vector)) > 0;
 }
 
 /* The last version of a removed folder with this name; NULL: there is none. */
@@ -223,9 +223,10 @@ static struct msim_pin *find_removed(const struct msim_member *member, const cha
 		bool has_ended = pin->version->is_stamped && strcmp(pin->version->name, name) == 0;
 
 		for (MSIM_EACH(struct msim_pin, other, member->pins))
-			has_ended = has_ended && !(lineage_related(&pin->version->lineage,
-								   &other->version->lineage) &&
-						   (!other->expires || is_later(other, pin)));
+			has_ended =
+			    has_ended && !(version_vector_related(&pin->version->vector,
+								  &other->version->vector) &&
+					   (!other->expires || is_later(other, pin)));
 		if (has_ended && (!last || is_later(pin, last)))
 			last = pin;
 	}
@@ -445,7 +446,7 @@ static struct msim_list find_undone(const struct msim_member *member,
 
 	for (MSIM_EACH(struct msim_pin, pin, member->pins)) {
 		bool is_undone = pin->version->is_stamped &&
-				 lineage_related(&pin->version->lineage, &dumped->lineage);
+				 version_vector_related(&pin->version->vector, &dumped->vector);
 
 		for (MSIM_EACH(struct msim_pin, other, member->dump))
 			is_undone = is_undone && !msim_covers(other->version, pin->version);
@@ -458,7 +459,8 @@ static struct msim_list find_undone(const struct msim_member *member,
 static bool is_superseded(const struct msim_version *version, const struct msim_list *pins)
 {
 	for (MSIM_EACH(struct msim_pin, pin, *pins))
-		if (!pin->expires && lineage_supersedes(&pin->version->lineage, &version->lineage))
+		if (!pin->expires &&
+		    version_vector_supersedes(&pin->version->vector, &version->vector))
 			return true;
 	return false;
 }
@@ -470,7 +472,7 @@ static struct restore_versions stamped_among(const struct msim_list *pins)
 	for (MSIM_EACH(struct msim_pin, pin, *pins))
 		if (pin->version->is_stamped)
 			versions.v[versions.n++] =
-			    (struct restore_version){ pin->version->lineage, !pin->expires };
+			    (struct restore_version){ pin->version->vector, !pin->expires };
 	return versions;
 }
 
@@ -480,32 +482,33 @@ static struct msim_pin *mark_restore(struct msim_member *member, struct msim_pin
 	const struct msim_version *old = dumped->version;
 	const struct msim_list undone = find_undone(member, old);
 	struct msim_pin *pin = msim_pin_of(&member->pins, old->root);
-	const struct restore restore = { .pin = &old->lineage,
+	const struct restore restore = { .pin = &old->vector,
 					 .dumped = stamped_among(&member->dump),
 					 .stored = stamped_among(&member->pins),
 					 .now_s = msim_clock(member),
 					 .random_bits = msim_actors(member).random(member),
 					 .host = member->host };
-	struct lineage lineage = { 0 };
-	const int r = restore_decide(&restore, &lineage);
+	struct version_vector vector = { 0 };
+	const int r = restore_decide(&restore, &vector);
 
 	assert_in_range(r, 0, 1);
 	if (r == 0 && (undone.n == 0 || is_superseded(old, &member->dump)))
 		return dumped;
 	/* The judge decides whether a restore without a mark is undone. */
 	if (r == 0)
-		assert_int_equal(0, lineage_copy(&lineage, msim_stamps(old)));
+		assert_int_equal(0, version_vector_copy(&vector, msim_stamps(old)));
 	/* The pin can have its mark from an earlier import. */
 	if (r == 0 || !pin ||
-	    !stamp_equal(lineage_stamp(&pin->version->lineage), lineage_stamp(&lineage))) {
+	    !stamp_equal(version_vector_stamp(&pin->version->vector),
+			 version_vector_stamp(&vector))) {
 		pin = msim_clone(dumped, sizeof(*pin));
-		pin->version = msim_version_new(old->root, old->name,
-						lineage_is_empty(&lineage) ? NULL : &lineage, NULL);
+		pin->version = msim_version_new(
+		    old->root, old->name, version_vector_is_empty(&vector) ? NULL : &vector, NULL);
 		msim_say(member, "restores %s as %s", msim_label(old), msim_label(pin->version));
 		msim_counts.restores++;
 		msim_judge_restore(pin->version, old, &undone);
 	}
-	lineage_deinit(&lineage);
+	version_vector_deinit(&vector);
 	return pin;
 }
 

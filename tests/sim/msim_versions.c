@@ -77,7 +77,7 @@ static struct table table_of(const struct msim_list *pins, bool is_in_step)
 	for (MSIM_EACH(struct msim_pin, pin, *pins)) {
 		if (pin->expires || !pin->version->is_stamped)
 			continue;
-		table.heads[table.pins.n].lineage = &pin->version->lineage;
+		table.heads[table.pins.n].vector = &pin->version->vector;
 		msim_push(&table.pins, pin);
 	}
 	assert_int_equal(0, heads_find(table.heads, table.pins.n, is_in_step));
@@ -111,8 +111,8 @@ struct msim_pin *msim_shown(struct msim_member *member, const char *name)
 		if (strcmp(pin->version->name, name) != 0)
 			continue;
 		msim_push(&named, pin);
-		assert_int_equal(0, lineage_last_own_edit(&pin->version->lineage, recorded_number,
-							  member, &own_edit));
+		assert_int_equal(0, version_vector_last_own_edit(
+					&pin->version->vector, recorded_number, member, &own_edit));
 		if (!shown || own_edit > shown_edit ||
 		    (own_edit == shown_edit && pin->time > shown->time)) {
 			shown = pin;
@@ -158,17 +158,17 @@ static struct msim_version *build_unstamped(struct msim_copy *copy, struct msim_
 static struct msim_version *build_stamped(struct msim_member *member, struct msim_copy *copy,
 					  struct msim_build *build)
 {
-	static const struct lineage empty;
+	static const struct version_vector empty;
 	const struct msim_version *base = copy->base ? copy->base->version : NULL;
 	const struct own_actors own = msim_actors(member);
 	const bool is_from_scratch = sim_chance(10);
 	struct stamping stamping = { .build = &build->build, .host = member->host };
-	struct edit edit = { .base = base ? &base->lineage : &empty,
+	struct edit edit = { .base = base ? &base->vector : &empty,
 			     .name = copy->name,
 			     .is_anew = copy->is_anew,
 			     .is_forced = copy->is_unpinned || copy->is_anew };
 	struct msim_version *version = NULL;
-	struct lineage lineage = { 0 };
+	struct version_vector vector = { 0 };
 	struct link root;
 	int r;
 
@@ -178,20 +178,20 @@ static struct msim_version *build_stamped(struct msim_member *member, struct msi
 	    base && !copy->is_anew && !is_from_scratch && copy->tree->base != base->root;
 	edit.root =
 	    msim_build_tree(build, is_from_scratch ? msim_without_bases(copy->tree) : copy->tree);
-	assert_int_equal(0, lineage_next_stamp(edit.base, ACTOR_EDIT, msim_clock(member), &own,
-					       &stamping.stamp));
-	r = stamp_edit(&stamping, &edit, &root, &lineage);
+	assert_int_equal(0, version_vector_next_stamp(edit.base, ACTOR_EDIT, msim_clock(member),
+						      &own, &stamping.stamp));
+	r = stamp_edit(&stamping, &edit, &root, &vector);
 	assert_in_range(r, 0, 1);
 	if (r == 0) {
 		version =
-		    msim_version_new(msim_build_send(build, &root), copy->name, &lineage, NULL);
+		    msim_version_new(msim_build_send(build, &root), copy->name, &vector, NULL);
 		msim_record_stamp(member, stamping.stamp);
 	} else if (!base || copy->is_anew || copy->is_unpinned ||
 		   strcmp(base->name, copy->name) != 0 ||
 		   !msim_same_files(copy->tree, msim_read(base->root))) {
 		fail_msg("LOST: a change of %s makes no version", copy->name);
 	}
-	lineage_deinit(&lineage);
+	version_vector_deinit(&vector);
 	return version;
 }
 
@@ -261,7 +261,7 @@ static void pin_edit(struct msim_member *member, struct msim_copy *copy)
 		const enum heads_base base = pin == origin ? HEADS_REPLACED : HEADS_OTHER;
 
 		if (member->is_old ? pin == origin
-				   : heads_version_supersedes(&new->version->lineage,
+				   : heads_version_supersedes(&new->version->vector,
 							      msim_stamps(pin->version), base))
 			msim_push(&adds, msim_superseded(member, pin));
 	}
@@ -283,8 +283,8 @@ static struct msim_pin *pin_of_merged(struct msim_member *member, const struct m
 	struct msim_pin *pin = msim_clone(inputs->v[0], sizeof(*pin));
 
 	pin->update = pin->version->root;
-	pin->version = msim_version_new(msim_build_send(build, &merged->root), merged->lineage.name,
-					&merged->lineage, NULL);
+	pin->version = msim_version_new(msim_build_send(build, &merged->root), merged->vector.name,
+					&merged->vector, NULL);
 	pin->time = msim_clock(member);
 	for (MSIM_EACH(struct msim_pin, input, *inputs))
 		pin->time = time_after(pin->time, input);
@@ -296,7 +296,7 @@ static struct msim_list build_merge(struct msim_member *member, const struct msi
 				    struct msim_build *build)
 {
 	struct stamping stamping = { .build = &build->build, .host = member->host };
-	struct lineage *heads = msim_alloc(inputs->n * sizeof(*heads));
+	struct version_vector *heads = msim_alloc(inputs->n * sizeof(*heads));
 	const struct own_actors own = msim_actors(member);
 	struct msim_list results = { 0 };
 	struct buf merged = BUF_INIT(0);
@@ -304,7 +304,7 @@ static struct msim_list build_merge(struct msim_member *member, const struct msi
 	int r;
 
 	for (size_t i = 0; i < inputs->n; i++)
-		heads[i] = ((struct msim_pin *)inputs->v[i])->version->lineage;
+		heads[i] = ((struct msim_pin *)inputs->v[i])->version->vector;
 	assert_int_equal(
 	    0, merge_next_stamp(heads, inputs->n, msim_clock(member), &own, &stamping.stamp));
 	r = merge_versions(&stamping, heads, inputs->n, &own, &merged);
@@ -317,7 +317,7 @@ static struct msim_list build_merge(struct msim_member *member, const struct msi
 		const struct merged *result = (struct merged *)(void *)merged.data + i;
 
 		msim_push(&results, pin_of_merged(member, inputs, build, result));
-		msim_record_stamp(member, lineage_stamp(&result->lineage));
+		msim_record_stamp(member, version_vector_stamp(&result->vector));
 	}
 	merged_free_all(&merged);
 	return results;
@@ -369,14 +369,14 @@ static void pin_merge(struct msim_member *member)
 
 	member->merge_results = (struct msim_list){ 0 };
 	for (MSIM_EACH(struct msim_pin, pin, present))
-		heads_check_merge(&check, &merge->lineage, msim_stamps(pin->version));
+		heads_check_merge(&check, &merge->vector, msim_stamps(pin->version));
 	if (!heads_may_publish(&check)) {
 		msim_counts.merges_cancelled++;
 		return;
 	}
 	msim_judge_merge(&adds, &member->merge_inputs);
 	for (MSIM_EACH(struct msim_pin, pin, present))
-		if (heads_version_supersedes(&merge->lineage, msim_stamps(pin->version),
+		if (heads_version_supersedes(&merge->vector, msim_stamps(pin->version),
 					     HEADS_OTHER))
 			msim_push(&adds, msim_superseded(member, pin));
 	msim_write(member, adds, (struct msim_list){ 0 });

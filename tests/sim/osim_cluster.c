@@ -32,8 +32,8 @@ struct sim_pin {
 	bool is_complete;
 	int64_t replaced_s; /* 0: it is a present pin */
 	bool is_removed;
-	struct lineage lineage; /* it is empty if the pin has no stamps */
-	bool is_foreign;        /* The pin was added without an overlay. */
+	struct version_vector vector; /* it is empty if the pin has no stamps */
+	bool is_foreign;              /* The pin was added without an overlay. */
 };
 
 /* One attempt, with its upload. */
@@ -195,7 +195,7 @@ void osim_collect_garbage(void)
 		block->is_marked = false;
 	for (size_t i = 0; i < n_pins; i++) {
 		if (pins[i].replaced_s && pins[i].replaced_s < needed_since) {
-			lineage_deinit(&pins[i].lineage);
+			version_vector_deinit(&pins[i].vector);
 			continue;
 		}
 		if (pins[i].is_complete)
@@ -225,7 +225,7 @@ void osim_cluster_clear(void)
 	osim_forget_early();
 	sweep(true);
 	for (size_t i = 0; i < n_pins; i++)
-		lineage_deinit(&pins[i].lineage);
+		version_vector_deinit(&pins[i].vector);
 	osim.here.n_actors = osim.there.n_actors = 0;
 	n_pins = n_expected = 0;
 	n_got = n_put = n_pinned = 0;
@@ -279,7 +279,7 @@ void osim_add_pin(const char *name, const struct cid *cid)
 	pin->replaced_s = 0;
 	pin->is_removed = false;
 	pin->is_foreign = true;
-	lineage_deinit(&pin->lineage);
+	version_vector_deinit(&pin->vector);
 }
 
 void osim_each_pin(void (*each)(void *arg, const struct unixfs_entry *entry), void *arg)
@@ -292,7 +292,7 @@ void osim_each_pin(void (*each)(void *arg, const struct unixfs_entry *entry), vo
 
 static bool is_head(const struct sim_pin *pin)
 {
-	return !pin->replaced_s && !lineage_is_empty(&pin->lineage);
+	return !pin->replaced_s && !version_vector_is_empty(&pin->vector);
 }
 
 void osim_check_heads(void)
@@ -300,7 +300,7 @@ void osim_check_heads(void)
 	for (size_t i = 0; i < n_pins; i++)
 		for (size_t k = 0; is_head(&pins[i]) && k < i; k++)
 			if (is_head(&pins[k]) &&
-			    lineage_related(&pins[i].lineage, &pins[k].lineage))
+			    version_vector_related(&pins[i].vector, &pins[k].vector))
 				fail_msg("%s and %s are one folder", pins[i].name, pins[k].name);
 }
 
@@ -389,13 +389,13 @@ static int check_empty(void *arg, const struct place *place)
 	return check.result;
 }
 
-static int lineage(void *arg, const char *name, const struct cid *cid, struct lineage *ret)
+static int vector(void *arg, const char *name, const struct cid *cid, struct version_vector *ret)
 {
 	const struct sim_pin *pin = pin_of(cid);
 
-	if (pin && !lineage_is_empty(&pin->lineage))
-		return lineage_copy(ret, &pin->lineage);
-	return lineage_of_origin(cid, name, strlen(name), ret);
+	if (pin && !version_vector_is_empty(&pin->vector))
+		return version_vector_copy(ret, &pin->vector);
+	return version_vector_of_origin(cid, name, strlen(name), ret);
 }
 
 static int may_change(void *arg, const char *name, bool exists)
@@ -412,7 +412,7 @@ static void changed(void *arg, struct change *change, bool is_first)
 {
 }
 
-const struct overlay_base osim_base_ops = { find,       attr,       check_empty, lineage,
+const struct overlay_base osim_base_ops = { find,       attr,       check_empty, vector,
 					    may_change, may_remove, changed };
 
 static void append_bytes(const uint8_t *cid, size_t cid_len, struct buf *out)
@@ -579,8 +579,8 @@ static enum heads_base role_of(const struct sim_pin *pin, const struct version_p
 
 void osim_change_pins(const struct version_pin *version)
 {
-	static const struct lineage none;
-	const struct lineage *stamps = version->lineage ? version->lineage : &none;
+	static const struct version_vector none;
+	const struct version_vector *stamps = version->vector ? version->vector : &none;
 	const bool removes = !cid_defined(version->cid);
 
 	for (struct sim_pin *pin = pins; pin < pins + n_pins; pin++) {
@@ -588,7 +588,7 @@ void osim_change_pins(const struct version_pin *version)
 
 		if (pin->replaced_s ||
 		    !(removes ? role != HEADS_OTHER
-			      : heads_version_supersedes(stamps, &pin->lineage, role)))
+			      : heads_version_supersedes(stamps, &pin->vector, role)))
 			continue;
 		pin->replaced_s = osim.now_ms / 1000;
 		pin->is_removed = removes && !version->moved;
@@ -598,11 +598,11 @@ void osim_change_pins(const struct version_pin *version)
 		return;
 	osim_add_pin(version->name, version->cid);
 	pin_of(version->cid)->is_foreign = false;
-	if (!version->lineage)
+	if (!version->vector)
 		return;
 	assert_true(cid_equal(&stamps->cid, version->cid));
 	assert_string_equal(stamps->name, version->name);
-	assert_int_equal(0, lineage_copy(&pin_of(version->cid)->lineage, stamps));
+	assert_int_equal(0, version_vector_copy(&pin_of(version->cid)->vector, stamps));
 	osim_counts.stamped++;
 	osim_counts.abandoned += version->abandons;
 }
@@ -672,21 +672,21 @@ static bool wants_stamps(void *arg)
 	return osim.wants_stamps;
 }
 
-static int removed_lineage(void *arg, const char *name, struct lineage *ret)
+static int removed_vector(void *arg, const char *name, struct version_vector *ret)
 {
 	const struct sim_pin *last = NULL;
 
 	for (const struct sim_pin *pin = pins; pin < pins + n_pins; pin++)
-		if (strcmp(pin->name, name) == 0 && !lineage_is_empty(&pin->lineage) &&
-		    (!last || stamp_compare(lineage_stamp(&pin->lineage),
-					    lineage_stamp(&last->lineage)) > 0))
+		if (strcmp(pin->name, name) == 0 && !version_vector_is_empty(&pin->vector) &&
+		    (!last || stamp_compare(version_vector_stamp(&pin->vector),
+					    version_vector_stamp(&last->vector)) > 0))
 			last = pin;
 	if (!last || !last->is_removed)
 		return 0;
 	for (const struct sim_pin *pin = pins; pin < pins + n_pins; pin++)
-		if (is_head(pin) && lineage_related(&pin->lineage, &last->lineage))
+		if (is_head(pin) && version_vector_related(&pin->vector, &last->vector))
 			return 0;
-	return lineage_copy(ret, &last->lineage);
+	return version_vector_copy(ret, &last->vector);
 }
 
 static int record_stamp(void *arg, struct stamp stamp, uint64_t last)
@@ -697,11 +697,11 @@ static int record_stamp(void *arg, struct stamp stamp, uint64_t last)
 	return r < 0 ? r : osim_record_stamp(attempt->peer, stamp, last);
 }
 
-static int has_safe_successor(void *arg, const struct lineage *version)
+static int has_safe_successor(void *arg, const struct version_vector *version)
 {
 	for (const struct sim_pin *pin = pins; pin < pins + n_pins; pin++)
-		if (is_head(pin) && lineage_supersedes(&pin->lineage, version))
-			return is_safe(arg, &pin->lineage.cid) == 1;
+		if (is_head(pin) && version_vector_supersedes(&pin->vector, version))
+			return is_safe(arg, &pin->vector.cid) == 1;
 	return 0;
 }
 
@@ -733,7 +733,7 @@ bool osim_attempt(struct osim_peer *peer)
 					  .is_own_pin = is_own_pin,
 					  .actors = &attempt.actors,
 					  .wants_stamps = wants_stamps,
-					  .removed_lineage = removed_lineage,
+					  .removed_vector = removed_vector,
 					  .record_stamp = record_stamp,
 					  .has_safe_successor = has_safe_successor };
 	osim_counts.nested_attempts += running != NULL;

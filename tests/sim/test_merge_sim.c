@@ -269,13 +269,13 @@ static void copies_that_are_pins_come_to_rest(void)
 static void deleted_copies_leave_room_in_the_list(void)
 {
 	for (enum host host = A; host <= B; host++) {
-		for (unsigned i = 0; i < LINEAGE_CONFLICTS_MAX; i++)
+		for (unsigned i = 0; i < VERSION_VECTOR_CONFLICTS_MAX; i++)
 			msim_set_file(&msim.members[host], "site", msim_text("f%u", i), 900 + host);
 		store(host);
 	}
 	merge_with(B, A);
 	hear(C, B);
-	for (unsigned i = 0; i < LINEAGE_CONFLICTS_MAX; i++)
+	for (unsigned i = 0; i < VERSION_VECTOR_CONFLICTS_MAX; i++)
 		msim_set_file(&msim.members[C], "site", msim_text("f%u" MARK_OF_A, i), 0);
 	save(C, "site", "f", 902);
 	save(B, "site", "f", 904);

@@ -11,7 +11,7 @@
 
 static struct store_fix fix;
 static struct actors actors;
-static struct lineage lineage;
+static struct version_vector vector;
 static bool sync_fails;
 
 int __real_fdatasync(int fd);
@@ -35,7 +35,7 @@ static int begin(void **state)
 static int end(void **state)
 {
 	sync_fails = false;
-	lineage_deinit(&lineage);
+	version_vector_deinit(&vector);
 	actors_deinit(&actors);
 	store_fix_teardown(&fix);
 	return 0;
@@ -49,20 +49,20 @@ static void restart(void)
 	actors_init(&actors, fix.folder, "laptop");
 }
 
-/* Adds a version to the lineage, and returns its stamp. */
+/* Adds a version to the version vector, and returns its stamp. */
 static struct stamp add_version(enum actor_kind kind)
 {
 	const struct seen_actor *seen;
 	struct stamp stamp;
 
-	assert_int_equal(0, lineage_next_stamp(&lineage, kind, 1, &actors.own, &stamp));
-	seen = lineage_find(&lineage, stamp.actor);
+	assert_int_equal(0, version_vector_next_stamp(&vector, kind, 1, &actors.own, &stamp));
+	seen = version_vector_find(&vector, stamp.actor);
 	assert_int_equal(0, actors_record(&actors, stamp, seen ? seen->last.number : 0, NULL));
-	assert_int_equal(0, lineage_see(&lineage, stamp, "laptop"));
+	assert_int_equal(0, version_vector_see(&vector, stamp, "laptop"));
 	return stamp;
 }
 
-static int64_t last_edit(const struct lineage *version)
+static int64_t last_edit(const struct version_vector *version)
 {
 	uint64_t number = 0;
 	const int r = actors_last_edit(&actors, version, &number);
@@ -97,21 +97,21 @@ ACTORS_TEST(a_number_is_continued_once_and_an_actor_with_the_same_slot_ends_the_
 
 ACTORS_TEST(after_restarts_a_peer_still_knows_which_version_has_its_last_edit)
 {
-	struct lineage other = { .n_seen = 0 };
+	struct version_vector other = { .n_seen = 0 };
 	struct stamp first, last;
 
-	assert_int_equal(0, lineage_see(&lineage, (struct stamp){ 1, 4 }, "server"));
-	assert_int_equal(0, last_edit(&lineage));
+	assert_int_equal(0, version_vector_see(&vector, (struct stamp){ 1, 4 }, "server"));
+	assert_int_equal(0, last_edit(&vector));
 	assert_false(path_has(fix.folder, "files")); /* a peer that only reads has no such folder */
 	first = add_version(ACTOR_EDIT);
-	assert_int_equal(0, lineage_copy(&other, &lineage));
-	assert_int_equal(0, lineage_see(&other, (struct stamp){ 50, 4 }, "server"));
+	assert_int_equal(0, version_vector_copy(&other, &vector));
+	assert_int_equal(0, version_vector_see(&other, (struct stamp){ 50, 4 }, "server"));
 	restart();
 	last = add_version(ACTOR_EDIT);
 	restart();
 	assert_int_equal(first.number, last_edit(&other));
-	assert_int_equal(last.number, last_edit(&lineage));
-	lineage_deinit(&other);
+	assert_int_equal(last.number, last_edit(&vector));
+	version_vector_deinit(&other);
 }
 
 ACTORS_TEST(an_unreadable_file_does_not_count_as_empty)
@@ -121,14 +121,14 @@ ACTORS_TEST(an_unreadable_file_does_not_count_as_empty)
 	add_version(ACTOR_EDIT);
 	close(actors.fd);
 	actors.fd = open(path.s, O_WRONLY | O_CLOEXEC); /* so that reads fail */
-	assert_int_equal(-EBADF, last_edit(&lineage));
+	assert_int_equal(-EBADF, last_edit(&vector));
 
 	restart();
 	assert_int_equal(0, unlink(path.s));
 	assert_int_equal(0, path_mkdirs(path.s, 0700, NULL)); /* so that opens fail */
-	assert_int_equal(-EISDIR, last_edit(&lineage));
+	assert_int_equal(-EISDIR, last_edit(&vector));
 	assert_int_equal(0, rmdir(path.s));
-	assert_int_equal(0, last_edit(&lineage));
+	assert_int_equal(0, last_edit(&vector));
 }
 
 ACTORS_TEST(a_failed_sync_fails_the_version_and_its_retry_keeps_the_actor)

@@ -89,7 +89,7 @@ static void store_site(unsigned files)
 /* ---- merging ---- */
 
 struct heads {
-	struct lineage v[HEADS_MAX];
+	struct version_vector v[HEADS_MAX];
 	size_t n;
 	unsigned folders_read, files_read;
 };
@@ -101,13 +101,13 @@ static void add_head(void *arg, const struct unixfs_entry *pin)
 
 	assert_true(heads->n < HEADS_MAX);
 	assert_int_equal(0, cid_from_bytes(pin->cid, pin->cid_len, &cid, NULL));
-	assert_int_equal(0, osim_base_ops.lineage(NULL, pin->name, &cid, &heads->v[heads->n++]));
+	assert_int_equal(0, osim_base_ops.vector(NULL, pin->name, &cid, &heads->v[heads->n++]));
 }
 
 static void free_heads(struct heads *heads)
 {
 	for (size_t i = 0; i < heads->n; i++)
-		lineage_deinit(&heads->v[i]);
+		version_vector_deinit(&heads->v[i]);
 }
 
 static int get_block(void *arg, const struct cid *cid, struct buf *ret)
@@ -130,9 +130,10 @@ static int put_block(void *arg, const struct cid *cid, const void *p, size_t n)
 }
 
 /* If a test sets this function, it gets the inputs and results of the next merge to break them. */
-static void (*break_merge)(struct stamping *stamping, struct lineage *heads, struct buf *results);
+static void (*break_merge)(struct stamping *stamping, struct version_vector *heads,
+			   struct buf *results);
 
-/* Merges the two present pins. The lineages of the result are freed. */
+/* Merges the two present pins. The version vectors of the result are freed. */
 static struct heads merge_heads(void)
 {
 	const struct own_actors own = osim_actors(&osim.there);
@@ -149,7 +150,7 @@ static struct heads merge_heads(void)
 
 	osim_each_pin(add_head, &heads);
 	assert_int_equal(2, heads.n);
-	assert_true(lineage_related(&heads.v[0], &heads.v[1]));
+	assert_true(version_vector_related(&heads.v[0], &heads.v[1]));
 	assert_int_equal(0, merge_next_stamp(heads.v, 2, 0, &own, &stamping.stamp));
 	assert_int_equal(0, merge_versions(&stamping, heads.v, 2, &own, &results));
 	assert_null(merge_check_invariants(&stamping, heads.v, 2, &results));
@@ -157,10 +158,10 @@ static struct heads merge_heads(void)
 	assert_int_equal(0, build_send(&build, &merged->root));
 	assert_int_equal(merged->root.blocks,
 			 peer_check_links(merged->root.cid, merged->root.cid_len));
-	osim_change_pins(&(struct version_pin){ .name = merged->lineage.name,
-						.cid = &merged->lineage.cid,
+	osim_change_pins(&(struct version_pin){ .name = merged->vector.name,
+						.cid = &merged->vector.cid,
 						.base = &none,
-						.lineage = &merged->lineage });
+						.vector = &merged->vector });
 	if (break_merge)
 		break_merge(&stamping, heads.v, &results);
 	break_merge = NULL;
@@ -180,7 +181,7 @@ static struct heads store_both_and_merge(void)
 
 /* ---- invariants ---- */
 
-static long violated_invariant(const struct stamping *stamping, const struct lineage *heads,
+static long violated_invariant(const struct stamping *stamping, const struct version_vector *heads,
 			       const struct buf *results)
 {
 	const char *violation = merge_check_invariants(stamping, heads, 2, results);
@@ -190,29 +191,29 @@ static long violated_invariant(const struct stamping *stamping, const struct lin
 
 /* The check reports the first violation, so the invariants are broken from the last to the first.
  */
-static void break_each_invariant(struct stamping *stamping, struct lineage *heads,
+static void break_each_invariant(struct stamping *stamping, struct version_vector *heads,
 				 struct buf *results)
 {
 	const struct stamp unknown_edit = { 1, actor_of(ACTOR_EDIT, 400) };
 	const struct stamp lost_edit = { 1, actor_of(ACTOR_EDIT, 800) };
 	struct merged copy = { 0 };
-	struct lineage *result;
+	struct version_vector *result;
 
-	assert_int_equal(0, lineage_copy(&copy.lineage, &heads[0]));
+	assert_int_equal(0, version_vector_copy(&copy.vector, &heads[0]));
 	assert_int_equal(0, buf_append(results, &copy, sizeof(copy)));
 	assert_int_equal(5, violated_invariant(stamping, heads, results));
 
-	result = &((struct merged *)(void *)results->data)->lineage;
+	result = &((struct merged *)(void *)results->data)->vector;
 	cid_copy(&result->cid, &heads[0].cid); /* its new file has the stamp of the edit */
 	assert_int_equal(4, violated_invariant(stamping, heads, results));
 
 	stamping->stamp.number++;
 	assert_int_equal(3, violated_invariant(stamping, heads, results));
 
-	assert_int_equal(0, lineage_see(result, unknown_edit, ""));
+	assert_int_equal(0, version_vector_see(result, unknown_edit, ""));
 	assert_int_equal(2, violated_invariant(stamping, heads, results));
 
-	assert_int_equal(0, lineage_see(&heads[0], lost_edit, ""));
+	assert_int_equal(0, version_vector_see(&heads[0], lost_edit, ""));
 	assert_int_equal(1, violated_invariant(stamping, heads, results));
 }
 
@@ -358,7 +359,7 @@ MERGE_TEST(the_backup_that_an_editor_moves_aside_is_no_rename)
 	peer_store();
 	osim_each_pin(add_head, &heads);
 	assert_int_equal(2, heads.n);
-	assert_false(lineage_related(&heads.v[0], &heads.v[1]));
+	assert_false(version_vector_related(&heads.v[0], &heads.v[1]));
 	free_heads(&heads);
 }
 
@@ -522,14 +523,14 @@ MERGE_TEST(a_folder_at_the_limit_of_actors_keeps_its_files_and_a_concurrent_vers
 {
 	const struct cid none = { .len = 0 };
 	struct heads full = { .n = 0 }, apart = { .n = 0 };
-	struct lineage *lineage = &full.v[0];
+	struct version_vector *vector = &full.v[0];
 
 	store_site(1);
 	osim_each_pin(add_head, &full);
 	for (uint64_t i = 1; i < STAMP_ACTORS_MAX - 1; i++)
-		assert_int_equal(0, lineage_see(lineage, (struct stamp){ 1, i << 32 }, ""));
+		assert_int_equal(0, version_vector_see(vector, (struct stamp){ 1, i << 32 }, ""));
 	osim_change_pins(&(struct version_pin){
-	    .name = "site", .cid = &lineage->cid, .base = &none, .lineage = lineage });
+	    .name = "site", .cid = &vector->cid, .base = &none, .vector = vector });
 	write_file(there, top(there, "site"), "theirs", "there");
 	osim_settle(&osim.there); /* with the last actor that fits */
 	write_file(there, top(there, "site"), "more", "there");
@@ -548,7 +549,7 @@ MERGE_TEST(a_folder_at_the_limit_of_actors_keeps_its_files_and_a_concurrent_vers
 	osim_settle(&osim.there);
 	osim_each_pin(add_head, &apart);
 	assert_int_equal(2, apart.n);
-	assert_int_equal(-E2BIG, lineage_join(&apart.v[0], &apart.v[1]));
+	assert_int_equal(-E2BIG, version_vector_join(&apart.v[0], &apart.v[1]));
 	free_heads(&apart);
 	free_heads(&full);
 }
@@ -576,8 +577,8 @@ MERGE_TEST(a_version_whose_blocks_are_lost_is_replaced_by_one_with_a_new_actor)
 	peer_store();
 	osim_each_pin(add_head, &next);
 	assert_int_equal(1, next.n);
-	assert_true(lineage_related(&next.v[0], &lost.v[0]));
-	assert_false(lineage_covers(&next.v[0], &lost.v[0]));
+	assert_true(version_vector_related(&next.v[0], &lost.v[0]));
+	assert_false(version_vector_covers(&next.v[0], &lost.v[0]));
 	osim_collect_garbage();
 	assert_file(top(here, "site"), "new", "here");
 	free_heads(&lost);

@@ -13,7 +13,7 @@
 
 static struct err error;
 static struct build build;
-static struct lineage heads[2];
+static struct version_vector heads[2];
 static struct buf results; /* struct merged */
 static unsigned blocks_put;
 
@@ -56,8 +56,8 @@ static int begin(void **state)
 static int end(void **state)
 {
 	merged_free_all(&results);
-	lineage_deinit(&heads[0]);
-	lineage_deinit(&heads[1]);
+	version_vector_deinit(&heads[0]);
+	version_vector_deinit(&heads[1]);
 	build_deinit(&build);
 	build = (struct build){ 0 };
 	peer_stop();
@@ -162,11 +162,11 @@ static struct stored add_lattice(const char *text, unsigned turn)
 static void edit(unsigned side, const char *name, struct stored tree)
 {
 	const struct stamping stamping = { &build,
-					   { lineage_stamp(&heads[side]).number + 1,
+					   { version_vector_stamp(&heads[side]).number + 1,
 					     actor_of(ACTOR_EDIT, (uint64_t)4 << side) },
 					   "host" };
 	struct edit change = { .base = &heads[side], .name = name };
-	struct lineage next = { .n_seen = 0 };
+	struct version_vector next = { .n_seen = 0 };
 	struct link root;
 
 	begin_build();
@@ -174,13 +174,13 @@ static void edit(unsigned side, const char *name, struct stored tree)
 	assert_int_equal(0, stamp_edit(&stamping, &change, &root, &next));
 	assert_int_equal(0, build_send(&build, &root));
 	assert_int_equal(0, error.code);
-	lineage_deinit(&heads[side]);
+	version_vector_deinit(&heads[side]);
 	heads[side] = next;
 }
 
-static const struct lineage *merged(void)
+static const struct version_vector *merged(void)
 {
-	return &((const struct merged *)(void *)results.data)->lineage;
+	return &((const struct merged *)(void *)results.data)->vector;
 }
 
 static int merge_heads(void)
@@ -205,11 +205,11 @@ static int merge_new_folders(const char *name, struct stored left, struct stored
 	return merge_heads();
 }
 
-static unsigned count_conflicts(const struct lineage *lineage)
+static unsigned count_conflicts(const struct version_vector *vector)
 {
 	unsigned n = 0;
 
-	lineage_each_conflict (path, lineage)
+	version_vector_each_conflict (path, vector)
 		n++;
 	return n;
 }
@@ -221,7 +221,7 @@ REPEATS_TEST(each_pair_of_folders_is_merged_once)
 	assert_int_equal(0, merge_new_folders("site", add_levels(add_file("a", 0), 12, 10, 0),
 					      add_levels(add_file("b", 0), 12, 10, 0)));
 	assert_int_equal(12, blocks_put);
-	assert_int_equal(LINEAGE_CONFLICTS_MAX, count_conflicts(merged()));
+	assert_int_equal(VERSION_VECTOR_CONFLICTS_MAX, count_conflicts(merged()));
 	assert_true(merged()->has_more_conflicts);
 }
 
@@ -234,7 +234,7 @@ REPEATS_TEST(a_conflict_in_a_repeated_folder_is_listed_at_each_path)
 
 	assert_int_equal(
 	    0, merge_new_folders("site", add_levels(left, 2, 3, 0), add_levels(right, 2, 3, 0)));
-	lineage_each_conflict (path, merged()) {
+	version_vector_each_conflict (path, merged()) {
 		snprintf(start, sizeof(start), "%02u/%02u/00.conflict-", i / 3, i % 3);
 		assert_memory_equal(start, path, strlen(start));
 		i++;
@@ -249,7 +249,7 @@ REPEATS_TEST(each_pair_of_folders_is_stamped_once_and_the_result_is_merged_with_
 
 	edit(0, "site", add_levels(add_file("a", 0), 200, 2, 0));
 	born = heads[0].root.born;
-	assert_int_equal(0, lineage_copy(&heads[1], &heads[0]));
+	assert_int_equal(0, version_vector_copy(&heads[1], &heads[0]));
 	edit(0, "site", add_levels(add_file("b", 0), 200, 2, 0));
 	assert_int_equal(200, blocks_put);
 	assert_true(stamp_equal(born, heads[0].root.born));
@@ -309,11 +309,11 @@ REPEATS_TEST(an_edit_beyond_the_limit_is_stored_as_if_it_had_written_every_file)
 	struct stamp first;
 
 	edit(0, "site", add_folder(old, 2, "", 0, 0));
-	first = lineage_stamp(&heads[0]);
-	assert_int_equal(0, lineage_copy(&heads[1], &heads[0]));
+	first = version_vector_stamp(&heads[0]);
+	assert_int_equal(0, version_vector_copy(&heads[1], &heads[0]));
 	edit(0, "site", add_folder(new, 2, "", 0, 0));
 	assert_true(heads[0].root.born.number > first.number);
-	assert_true(lineage_supersedes(&heads[0], &heads[1]));
+	assert_true(version_vector_supersedes(&heads[0], &heads[1]));
 	/* No inode may get the stamped block of the first attempt, which was not uploaded. */
 	known = build_find(&build, &link);
 	assert_true(!known || !known->replacement.cid);

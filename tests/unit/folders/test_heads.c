@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "folders/versions/heads.h"
-#include "tests/unit/folders/lineage_fixture.h"
+#include "tests/unit/folders/version_vector_fixture.h"
 #include "util/container.h"
 
 #define PINS_MAX 8
@@ -20,18 +20,18 @@ static void expect_heads(const struct described *pins, bool is_in_step, const ch
 {
 	char found_successors[PINS_MAX + 1] = "", found_folders[PINS_MAX + 1] = "";
 	const size_t n = strlen(successors);
-	struct lineage lineages[PINS_MAX];
+	struct version_vector vectors[PINS_MAX];
 	struct head heads[PINS_MAX];
 
 	for (size_t i = 0; i < n; i++) {
-		lineages[i] = lineage_from(pins[i].name, pins[i].seen);
-		heads[i] = (struct head){ .lineage = &lineages[i], .suffixed = pins[i].suffixed };
+		vectors[i] = vector_from(pins[i].name, pins[i].seen);
+		heads[i] = (struct head){ .vector = &vectors[i], .suffixed = pins[i].suffixed };
 	}
 	assert_int_equal(0, heads_find(heads, n, is_in_step));
 	for (size_t i = 0; i < n; i++) {
 		found_successors[i] = (char)('0' + heads[i].successor);
 		found_folders[i] = (char)('0' + heads[i].folder);
-		lineage_deinit(&lineages[i]);
+		version_vector_deinit(&vectors[i]);
 	}
 	assert_string_equal(successors, found_successors);
 	assert_string_equal(folders, found_folders);
@@ -96,23 +96,23 @@ TEST(a_covered_pin_neither_joins_nor_separates_namesakes)
 TEST(many_unrelated_folders_are_all_heads)
 {
 	const size_t n = 100000;
-	struct lineage *lineages = calloc(n, sizeof(*lineages));
+	struct version_vector *vectors = calloc(n, sizeof(*vectors));
 	struct head *heads = calloc(n, sizeof(*heads));
 
-	assert_true(lineages && heads);
+	assert_true(vectors && heads);
 	for (size_t i = 0; i < n; i++) {
 		const struct stamp stamp = { 1, actor_of(ACTOR_EDIT, i << 2) };
 
-		assert_int_equal(0, lineage_see(&lineages[i], stamp, ""));
-		snprintf(lineages[i].name, sizeof(lineages[i].name), "%zu", i);
-		heads[i].lineage = &lineages[i];
+		assert_int_equal(0, version_vector_see(&vectors[i], stamp, ""));
+		snprintf(vectors[i].name, sizeof(vectors[i].name), "%zu", i);
+		heads[i].vector = &vectors[i];
 	}
 	assert_int_equal(0, heads_find(heads, n, true));
 	for (size_t i = 0; i < n; i++) {
 		assert_true(heads[i].successor == i && heads[i].folder == i);
-		lineage_deinit(&lineages[i]);
+		version_vector_deinit(&vectors[i]);
 	}
-	free(lineages);
+	free(vectors);
 	free(heads);
 }
 
@@ -131,24 +131,25 @@ TEST(a_version_supersedes_what_it_covers_and_a_base_that_cannot_be_merged)
 	};
 
 	for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-		struct lineage version = lineage_from("site", cases[i].version);
-		struct lineage pin = lineage_from("site", cases[i].pin);
+		struct version_vector version = vector_from("site", cases[i].version);
+		struct version_vector pin = vector_from("site", cases[i].pin);
 
 		assert_int_equal(cases[i].supersedes,
 				 heads_version_supersedes(&version, &pin, cases[i].base));
-		lineage_deinit(&version);
-		lineage_deinit(&pin);
+		version_vector_deinit(&version);
+		version_vector_deinit(&pin);
 	}
 }
 
 static bool may_publish(const char *merged, const char *present)
 {
-	struct lineage merge = lineage_from("site", merged), pin = lineage_from("site", present);
+	struct version_vector merge = vector_from("site", merged),
+			      pin = vector_from("site", present);
 	struct merge_check check = { 0 };
 
 	heads_check_merge(&check, &merge, &pin);
-	lineage_deinit(&merge);
-	lineage_deinit(&pin);
+	version_vector_deinit(&merge);
+	version_vector_deinit(&pin);
 	return heads_may_publish(&check);
 }
 

@@ -9,7 +9,7 @@
 #include "folders/versions/versions.h"
 #include "store/export.h"
 #include "tests/unit/folders/versions_fixture.h"
-#include "tests/unit/types/lineage_fixture.h"
+#include "tests/unit/types/version_vector_fixture.h"
 
 static struct buf dump_of(struct fix *f)
 {
@@ -237,25 +237,25 @@ static void put_stamped(struct fix *f, unsigned number, unsigned origin, const c
 	const struct version_info made = { .author = peer(1), .stored = NOON };
 	const struct retention_clock clock = versions_clock(folders);
 	const struct cid origin_cid = version_cid(origin);
-	struct lineage lineage = { .name = "site" };
+	struct version_vector vector = { .name = "site" };
 	struct pin pin;
 
 	if (origin != NONE)
-		assert_int_equal(0, lineage_of_origin(&origin_cid, "site", 4, &lineage));
-	see_all(&lineage, stamps);
+		assert_int_equal(0, version_vector_of_origin(&origin_cid, "site", 4, &vector));
+	see_all(&vector, stamps);
 	pin_init(&pin);
 	store_fix_pin(&pin, number, "site");
-	pin.cid = lineage.cid = version_cid(number);
+	pin.cid = vector.cid = version_cid(number);
 	assert_int_equal(0, version_info_write(&pin, &made));
-	assert_int_equal(0, lineage_write(&pin, &lineage));
+	assert_int_equal(0, version_vector_write(&pin, &vector));
 	if (end != VERSION_PRESENT)
 		assert_int_equal(0, retention_supersede(&pin, end, NULL, &clock));
 	put_directly(f, &pin);
 	pin_deinit(&pin);
-	lineage_deinit(&lineage);
+	version_vector_deinit(&vector);
 }
 
-static void read_lineage(struct fix *f, unsigned number, struct lineage *ret)
+static void read_vector(struct fix *f, unsigned number, struct version_vector *ret)
 {
 	struct store_txn *t = store_fix_read(&f->store);
 	const struct cid cid = version_cid(number);
@@ -263,21 +263,21 @@ static void read_lineage(struct fix *f, unsigned number, struct lineage *ret)
 
 	pin_init(&pin);
 	assert_int_equal(0, pinset_read(t, &cid, &pin, NULL));
-	assert_in_range(lineage_of_pin(&pin, ret), 0, 1);
+	assert_in_range(version_vector_of_pin(&pin, ret), 0, 1);
 	pin_deinit(&pin);
 	store_read_end(t);
 }
 
 static bool supersedes(struct fix *f, unsigned first, unsigned second)
 {
-	struct lineage a = { .n_seen = 0 }, b = { .n_seen = 0 };
+	struct version_vector a = { .n_seen = 0 }, b = { .n_seen = 0 };
 	bool result;
 
-	read_lineage(f, first, &a);
-	read_lineage(f, second, &b);
-	result = lineage_supersedes(&a, &b);
-	lineage_deinit(&a);
-	lineage_deinit(&b);
+	read_vector(f, first, &a);
+	read_vector(f, second, &b);
+	result = version_vector_supersedes(&a, &b);
+	version_vector_deinit(&a);
+	version_vector_deinit(&b);
 	return result;
 }
 

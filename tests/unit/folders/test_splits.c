@@ -6,7 +6,7 @@
 #include "folders/merging/splits.h"
 #include "folders/versions/supersede.h"
 #include "folders/versions/versions.h"
-#include "tests/unit/folders/lineage_fixture.h"
+#include "tests/unit/folders/version_vector_fixture.h"
 #include "tests/unit/folders/versions_fixture.h"
 
 #define MINUTE_MS 60000
@@ -50,26 +50,26 @@ static void start(struct fix *f)
 	wait_ms(f, 0);
 }
 
-static struct lineage stamped(unsigned number, const char *name, const char *seen)
+static struct version_vector stamped(unsigned number, const char *name, const char *seen)
 {
-	struct lineage lineage = lineage_from(name, seen);
+	struct version_vector vector = vector_from(name, seen);
 
-	lineage.cid = version_cid(number);
-	return lineage;
+	vector.cid = version_cid(number);
+	return vector;
 }
 
 /* Stores a stamped version. @change has what else it needs. */
 static void store_as(struct fix *f, struct version_change change, unsigned number, const char *name,
 		     const char *seen)
 {
-	struct lineage lineage = stamped(number, name, seen);
+	struct version_vector vector = stamped(number, name, seen);
 	struct cluster_request *rq;
 
 	change.name = name;
-	change.cid = lineage.cid;
-	change.lineage = &lineage;
+	change.cid = vector.cid;
+	change.vector = &vector;
 	rq = new_version_of_change(folders, &change);
-	lineage_deinit(&lineage);
+	version_vector_deinit(&vector);
 	assert_int_equal(0, run(f, rq));
 }
 
@@ -85,7 +85,7 @@ static void store(struct fix *f, unsigned base, unsigned number, const char *nam
 static void arrive(struct fix *f, unsigned number, const char *name, const char *seen, unsigned on)
 {
 	struct cluster_request *rq = foreign_pin(name, number);
-	struct lineage lineage = stamped(number, name, seen);
+	struct version_vector vector = stamped(number, name, seen);
 	struct pin *pin = &rq->items[0].pin;
 	struct peerid holder = peer(on);
 
@@ -94,21 +94,22 @@ static void arrive(struct fix *f, unsigned number, const char *name, const char 
 	pin->replication_min = pin->replication_max = on ? 1 : -1;
 	pin->allocations = &holder;
 	pin->n_allocations = on != 0;
-	assert_int_equal(0, lineage_write(pin, &lineage));
-	lineage_deinit(&lineage);
+	assert_int_equal(0, version_vector_write(pin, &vector));
+	version_vector_deinit(&vector);
 	assert_int_equal(0, run(f, rq));
 }
 
 /* Frees @results and @inputs. */
-static int publish(struct fix *f, struct lineage *results, size_t n, struct lineage inputs[2])
+static int publish(struct fix *f, struct version_vector *results, size_t n,
+		   struct version_vector inputs[2])
 {
 	const struct merge_result merged[] = { { &results[0] }, { &results[n - 1] } };
 	struct cluster_request *rq = new_version_of_merge(folders, merged, n, inputs, 2);
 
 	for (size_t i = 0; i < n; i++)
-		lineage_deinit(&results[i]);
-	lineage_deinit(&inputs[0]);
-	lineage_deinit(&inputs[1]);
+		version_vector_deinit(&results[i]);
+	version_vector_deinit(&inputs[0]);
+	version_vector_deinit(&inputs[1]);
 	return run(f, rq);
 }
 
@@ -123,11 +124,11 @@ static void split(struct fix *f)
 /* Merges them into version 4. @copy: the path of a conflict copy, or NULL. */
 static int merge(struct fix *f, const char *copy)
 {
-	struct lineage inputs[] = { stamped(2, "site", "a2"), stamped(3, "site", "a1 b2") };
-	struct lineage result = stamped(4, "site", "a2 b2 M3");
+	struct version_vector inputs[] = { stamped(2, "site", "a2"), stamped(3, "site", "a1 b2") };
+	struct version_vector result = stamped(4, "site", "a2 b2 M3");
 
 	if (copy)
-		assert_int_equal(0, lineage_add_conflict(&result, copy));
+		assert_int_equal(0, version_vector_add_conflict(&result, copy));
 	return publish(f, &result, 1, inputs);
 }
 
@@ -158,17 +159,17 @@ static enum version_end end_of(struct fix *f, unsigned number)
 
 /* ---- requests ---- */
 
-VERSIONS_TEST(a_version_has_its_lineage_and_host_and_passes_on_neither)
+VERSIONS_TEST(a_version_has_its_vector_and_host_and_passes_on_neither)
 {
 	start(f);
 	store(f, NONE, 1, "site", "a1");
-	assert_true(has_key(f, 1, VERSION_LINEAGE_KEY, NULL));
+	assert_true(has_key(f, 1, VERSION_VECTOR_KEY, NULL));
 	f->config.peername = NULL;
 	edit(f, "site", 1, 2);
 	assert_int_equal(VERSION_REPLACED, end_of(f, 1));
 	assert_true(has_key(f, 1, "pinfs.host", "laptop"));
 	assert_false(has_key(f, 2, "pinfs.host", NULL));
-	assert_false(has_key(f, 2, VERSION_LINEAGE_KEY, NULL));
+	assert_false(has_key(f, 2, VERSION_VECTOR_KEY, NULL));
 }
 
 VERSIONS_TEST(a_related_base_that_is_not_covered_stays_unless_it_is_abandoned)
@@ -268,8 +269,9 @@ VERSIONS_TEST(a_merge_does_not_bring_back_a_removed_folder)
 
 VERSIONS_TEST(a_merge_of_two_names_gives_the_own_options_to_its_conflict_copy_too)
 {
-	struct lineage inputs[] = { stamped(1, "old", "a2"), stamped(2, "new", "a1 b2") };
-	struct lineage results[] = { stamped(3, "new", "a2 b2 M3"), stamped(4, "copy", "c1") };
+	struct version_vector inputs[] = { stamped(1, "old", "a2"), stamped(2, "new", "a1 b2") };
+	struct version_vector results[] = { stamped(3, "new", "a2 b2 M3"),
+					    stamped(4, "copy", "c1") };
 
 	start(f);
 	arrive(f, 1, "old", "a2", 1);
@@ -311,16 +313,16 @@ VERSIONS_TEST(covered_pins_beyond_the_limit_of_a_request_are_superseded_later)
 /* ---- who merges, and when ---- */
 
 /* Takes a merge of two heads, if one is due. The caller frees @ret_own. */
-static bool take(struct fix *f, struct lineage *ret_own)
+static bool take(struct fix *f, struct version_vector *ret_own)
 {
-	struct lineage *heads;
+	struct version_vector *heads;
 	size_t n;
 
 	if (!splits_take_merge(folders, &heads, &n))
 		return false;
 	assert_int_equal(2, n);
 	*ret_own = heads[0];
-	lineage_deinit(&heads[1]);
+	version_vector_deinit(&heads[1]);
 	free(heads);
 	return true;
 }
@@ -328,7 +330,7 @@ static bool take(struct fix *f, struct lineage *ret_own)
 /* Whether a merge is due after @ms. It then fails. */
 static bool is_due_after(struct fix *f, int64_t ms)
 {
-	struct lineage own;
+	struct version_vector own;
 	struct err e;
 
 	wait_ms(f, ms);
@@ -336,13 +338,13 @@ static bool is_due_after(struct fix *f, int64_t ms)
 		return false;
 	err_set(&e, -EIO, "a block is missing");
 	splits_end_merge(folders, &own, &e);
-	lineage_deinit(&own);
+	version_vector_deinit(&own);
 	return true;
 }
 
 VERSIONS_TEST(a_split_is_offered_once_and_not_again_after_its_merge)
 {
-	struct lineage own, again;
+	struct version_vector own, again;
 
 	start(f);
 	split(f);
@@ -355,7 +357,7 @@ VERSIONS_TEST(a_split_is_offered_once_and_not_again_after_its_merge)
 	mono_ms += MINUTE_MS;
 	assert_false(take(f, &again));
 	assert_false(is_due_after(f, MINUTE_MS));
-	lineage_deinit(&own);
+	version_vector_deinit(&own);
 }
 
 VERSIONS_TEST(a_failed_merge_waits_ever_longer_unless_the_heads_change)
@@ -376,7 +378,7 @@ VERSIONS_TEST(a_failed_merge_waits_ever_longer_unless_the_heads_change)
 VERSIONS_TEST(only_a_holder_merges_and_its_own_head_comes_first)
 {
 	const struct cid held = version_cid(3);
-	struct lineage own;
+	struct version_vector own;
 
 	start(f);
 	arrive(f, 1, "far", "c2", 3);
@@ -391,7 +393,7 @@ VERSIONS_TEST(only_a_holder_merges_and_its_own_head_comes_first)
 	wait_ms(f, 0);
 	assert_true(take(f, &own));
 	assert_true(cid_equal(&held, &own.cid));
-	lineage_deinit(&own);
+	version_vector_deinit(&own);
 }
 
 VERSIONS_TEST(a_holder_waits_five_seconds_for_each_live_holder_before_it)
@@ -428,7 +430,7 @@ VERSIONS_TEST(namesakes_are_merged_when_the_peer_is_in_step)
 
 VERSIONS_TEST(a_relative_is_known_under_any_name_while_it_is_present)
 {
-	struct lineage first = stamped(1, "site", "a1");
+	struct version_vector first = stamped(1, "site", "a1");
 
 	start(f);
 	assert_false(splits_have_relative(folders, &first));
@@ -438,7 +440,7 @@ VERSIONS_TEST(a_relative_is_known_under_any_name_while_it_is_present)
 	edit(f, "www", 2, NONE);
 	settle(f);
 	assert_false(splits_have_relative(folders, &first));
-	lineage_deinit(&first);
+	version_vector_deinit(&first);
 }
 
 /* ---- reports ---- */
@@ -476,7 +478,7 @@ VERSIONS_TEST(heads_that_stay_apart_for_five_minutes_are_a_problem)
 VERSIONS_TEST(a_refused_merge_is_reported_at_once_and_waits_until_the_heads_change)
 {
 	const struct cid older = version_cid(2);
-	struct lineage own;
+	struct version_vector own;
 	struct err e;
 
 	start(f);
@@ -485,7 +487,7 @@ VERSIONS_TEST(a_refused_merge_is_reported_at_once_and_waits_until_the_heads_chan
 	assert_true(take(f, &own));
 	err_set(&e, -E2BIG, "they exceed a limit");
 	splits_end_merge(folders, &own, &e);
-	lineage_deinit(&own);
+	version_vector_deinit(&own);
 	assert_int_equal(1, count_in(f, folders_problems,
 				     "have not been merged: they exceed a limit. To keep one"));
 	assert_int_equal(1, count_in(f, folders_problems, cid_text(&older).s));
@@ -554,19 +556,19 @@ static int read_events(struct folders *layer, struct buf *out)
 
 VERSIONS_TEST(a_conflict_copy_is_announced_once_and_listed_while_a_head_has_it)
 {
-	struct lineage renamed = stamped(5, "www", "a4 b2 M3");
+	struct version_vector renamed = stamped(5, "www", "a4 b2 M3");
 	const struct version_change change = {
-		.name = "www", .cid = renamed.cid, .source = version_cid(4), .lineage = &renamed
+		.name = "www", .cid = renamed.cid, .source = version_cid(4), .vector = &renamed
 	};
 
 	start(f);
 	split(f);
 	assert_int_equal(0, merge(f, "d/two\nlines"));
 	assert_int_equal(1, count_in(f, folders_conflicts, "files/site/d/two\\nlines\n"));
-	assert_int_equal(0, lineage_add_conflict(&renamed, "d/two\nlines"));
+	assert_int_equal(0, version_vector_add_conflict(&renamed, "d/two\nlines"));
 	renamed.has_more_conflicts = true;
 	assert_int_equal(0, run(f, new_version_of_change(folders, &change)));
-	lineage_deinit(&renamed);
+	version_vector_deinit(&renamed);
 	assert_int_equal(1,
 			 count_in(f, folders_conflicts,
 				  "files/www/d/two\\nlines\n"

@@ -477,13 +477,13 @@ STORE_TEST(a_peer_that_is_no_holder_any_more_hands_its_version_over)
 static void put_stamped(struct store_fix *f, unsigned i)
 {
 	const struct stamp stamp = { STORED + i, actor_of(ACTOR_EDIT, 4) };
-	struct lineage lineage = { 0 };
+	struct version_vector vector = { 0 };
 	struct pin p;
 
 	make_pin(&p, i, "photos", REPLACED);
-	assert_int_equal(0, lineage_restore(&lineage, &p.cid, "photos", stamp, "laptop"));
-	assert_int_equal(0, lineage_write(&p, &lineage));
-	lineage_deinit(&lineage);
+	assert_int_equal(0, version_vector_restore(&vector, &p.cid, "photos", stamp, "laptop"));
+	assert_int_equal(0, version_vector_write(&p, &vector));
+	version_vector_deinit(&vector);
 	put_pin(f, &p, STATUS_PINNED);
 }
 
@@ -491,20 +491,20 @@ static void put_stamped(struct store_fix *f, unsigned i)
 static int64_t kept_stamp(struct store_fix *f, unsigned i)
 {
 	struct store_txn *t = store_fix_read(f);
-	struct lineage lineage = { 0 };
+	struct version_vector vector = { 0 };
 	struct cid cid;
 	int64_t r;
 
 	store_fix_cid(i, &cid);
-	r = notes_read_lineage(t, "photos", &cid, &lineage);
+	r = notes_read_vector(t, "photos", &cid, &vector);
 	if (r == 0)
-		r = (int64_t)lineage_stamp(&lineage).number;
-	lineage_deinit(&lineage);
+		r = (int64_t)version_vector_stamp(&vector).number;
+	version_vector_deinit(&vector);
 	store_read_end(t);
 	return r;
 }
 
-STORE_TEST(a_kept_version_keeps_its_lineage)
+STORE_TEST(a_kept_version_keeps_its_vector)
 {
 	put_stamped(*state, 1);
 	put(*state, 2, "photos", REPLACED, STATUS_PINNED);
@@ -533,7 +533,7 @@ struct present {
 
 static void put_present(struct store_fix *f, unsigned i, struct present present)
 {
-	struct lineage lineage = { 0 };
+	struct version_vector vector = { 0 };
 	struct version_info info;
 	struct pin p;
 
@@ -545,19 +545,19 @@ static void put_present(struct store_fix *f, unsigned i, struct present present)
 	if (present.alice || present.bob) {
 		const struct stamp alice = { present.alice, ALICE }, bob = { present.bob, BOB };
 
-		assert_int_equal(0, lineage_restore(&lineage, &p.cid, "photos",
-						    present.alice ? alice : bob, "laptop"));
+		assert_int_equal(0, version_vector_restore(&vector, &p.cid, "photos",
+							   present.alice ? alice : bob, "laptop"));
 		if (present.bob)
-			assert_int_equal(0, lineage_see(&lineage, bob, "desktop"));
-		assert_int_equal(0, lineage_write(&p, &lineage));
+			assert_int_equal(0, version_vector_see(&vector, bob, "desktop"));
+		assert_int_equal(0, version_vector_write(&p, &vector));
 	}
-	lineage_deinit(&lineage);
+	version_vector_deinit(&vector);
 	put_pin(f, &p, STATUS_PIN_ERROR);
 }
 
-static int last_edit_of_alice(void *arg, const struct lineage *lineage, uint64_t *ret)
+static int last_edit_of_alice(void *arg, const struct version_vector *vector, uint64_t *ret)
 {
-	const struct seen_actor *seen = lineage_find(lineage, ALICE);
+	const struct seen_actor *seen = version_vector_find(vector, ALICE);
 
 	*ret = seen ? seen->last.number : 0;
 	return 0;
@@ -672,7 +672,7 @@ STORE_TEST(only_the_newest_pins_are_compared)
 	resolved_deinit(&resolved);
 }
 
-static int fail_to_read(void *arg, const struct lineage *lineage, uint64_t *ret)
+static int fail_to_read(void *arg, const struct version_vector *vector, uint64_t *ret)
 {
 	return -EIO;
 }

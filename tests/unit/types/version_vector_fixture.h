@@ -1,9 +1,9 @@
-/* Lineages from short texts. Include after cmocka.h. */
+/* Version vectors from short texts. Include after cmocka.h. */
 #pragma once
 
 #include <stdlib.h>
 
-#include "types/lineage.h"
+#include "types/version_vector.h"
 
 /* A small letter is an actor of edits, and a capital one an actor of merges. */
 static inline uint64_t actor_named(char letter)
@@ -18,30 +18,31 @@ static inline struct stamp stamp_of(char letter, uint64_t number)
 
 /* Adds stamps such as "a1 b2 M3". The last one is that of the version, which has written its root.
  * The host of an actor is its letter. */
-static inline void see_all(struct lineage *lineage, const char *stamps)
+static inline void see_all(struct version_vector *vector, const char *stamps)
 {
 	for (char *end; *stamps; stamps = end + (*end == ' ')) {
 		const struct stamp stamp = stamp_of(*stamps, strtoull(stamps + 1, &end, 10));
 		const char host[] = { *stamps, '\0' };
 
-		assert_int_equal(0, lineage_see(lineage, stamp, host));
-		lineage->root = entry_born_at(stamp);
-		if (lineage->named.number == 0)
-			lineage->named = stamp;
+		assert_int_equal(0, version_vector_see(vector, stamp, host));
+		vector->root = entry_born_at(stamp);
+		if (vector->named.number == 0)
+			vector->named = stamp;
 	}
 }
 
 /* A version of the folder "site", whose CID follows from @stamps. */
-static inline struct lineage lineage_from(const char *stamps)
+static inline struct version_vector vector_from(const char *stamps)
 {
-	struct lineage lineage = { .name = "site" };
+	struct version_vector vector = { .name = "site" };
 
-	cid_of_block(CODEC_DAG_PB, stamps, strlen(stamps), &lineage.cid);
-	see_all(&lineage, stamps);
-	return lineage;
+	cid_of_block(CODEC_DAG_PB, stamps, strlen(stamps), &vector.cid);
+	see_all(&vector, stamps);
+	return vector;
 }
 
-static inline void assert_same_lineage(const struct lineage *a, const struct lineage *b)
+static inline void assert_same_vector(const struct version_vector *a,
+				      const struct version_vector *b)
 {
 	assert_int_equal(a->n_seen, b->n_seen);
 	for (size_t i = 0; i < a->n_seen && i < b->n_seen; i++) {

@@ -1,10 +1,10 @@
-/* Encodes and decodes a lineage as a protobuf message, and as the metadata of a pin. */
+/* Encodes and decodes a version vector as a protobuf message, and as the metadata of a pin. */
 #include <errno.h>
 #include <stdlib.h>
 
-#include "types/lineage.h"
 #include "types/pb_wire.h"
 #include "types/version_info.h"
+#include "types/version_vector.h"
 #include "util/base_enc.h"
 
 enum {
@@ -44,34 +44,34 @@ static void put_stamp(struct pb_writer *writer, unsigned field, struct stamp sta
 	pb_embed(writer, field, from);
 }
 
-int lineage_encode(const struct lineage *lineage, struct buf *out)
+int version_vector_encode(const struct version_vector *vector, struct buf *out)
 {
-	const struct entry_stamps *root = &lineage->root;
+	const struct entry_stamps *root = &vector->root;
 	struct pb_writer writer = pb_writer_of(out);
 
-	pb_put_bytes(&writer, FIELD_CID, lineage->cid.bytes, lineage->cid.len);
-	pb_put_bytes(&writer, FIELD_NAME, lineage->name, strlen(lineage->name));
-	for (size_t i = 0; i < lineage->n_seen; i++)
-		put_stamp(&writer, FIELD_SEEN, lineage->seen[i].last, lineage->seen[i].host);
-	put_stamp(&writer, FIELD_NAMED, lineage->named, "");
+	pb_put_bytes(&writer, FIELD_CID, vector->cid.bytes, vector->cid.len);
+	pb_put_bytes(&writer, FIELD_NAME, vector->name, strlen(vector->name));
+	for (size_t i = 0; i < vector->n_seen; i++)
+		put_stamp(&writer, FIELD_SEEN, vector->seen[i].last, vector->seen[i].host);
+	put_stamp(&writer, FIELD_NAMED, vector->named, "");
 	put_stamp(&writer, FIELD_BORN, root->born, "");
 	put_stamp(&writer, FIELD_CHANGED, root->changed, "");
 	put_stamp(&writer, FIELD_TOUCHED, root->touched, "");
 	if (root->edited)
 		pb_put_uint(&writer, FIELD_EDITED, 1);
-	lineage_each_conflict (path, lineage)
+	version_vector_each_conflict (path, vector)
 		pb_put_bytes(&writer, FIELD_CONFLICT, path, strlen(path));
-	if (lineage->has_more_conflicts)
+	if (vector->has_more_conflicts)
 		pb_put_uint(&writer, FIELD_MORE_CONFLICTS, 1);
 	return pb_end(&writer);
 }
 
-int lineage_write(struct pin *pin, const struct lineage *lineage)
+int version_vector_write(struct pin *pin, const struct version_vector *vector)
 {
 	struct buf bytes = BUF_INIT(0), text = BUF_INIT(0);
 	int r;
 
-	r = lineage_encode(lineage, &bytes);
+	r = version_vector_encode(vector, &bytes);
 	if (r < 0)
 		goto out;
 	r = base64_encode(&text, bytes.data, bytes.len);
@@ -80,7 +80,7 @@ int lineage_write(struct pin *pin, const struct lineage *lineage)
 	r = buf_terminate(&text);
 	if (r < 0)
 		goto out;
-	r = version_info_set_lineage(pin, (const char *)text.data);
+	r = version_info_set_vector(pin, (const char *)text.data);
 out:
 	buf_deinit(&bytes);
 	buf_deinit(&text);
@@ -109,7 +109,7 @@ static bool get_actor(const struct pb_field *field, struct seen_actor *ret)
 	ret->last = (struct stamp){ fields[STAMP_NUMBER].value, fields[STAMP_ACTOR].value };
 	return ret->last.number > 0 && ret->last.number <= STAMP_NUMBER_MAX &&
 	       actor_kind(ret->last.actor) <= ACTOR_ORIGIN &&
-	       get_text(&fields[STAMP_HOST], LINEAGE_HOST_MAX, ret->host);
+	       get_text(&fields[STAMP_HOST], VERSION_VECTOR_HOST_MAX, ret->host);
 }
 
 static bool get_stamp(const struct pb_field *field, struct stamp *ret)
@@ -122,31 +122,31 @@ static bool get_stamp(const struct pb_field *field, struct stamp *ret)
 	return true;
 }
 
-static int get_repeated(const struct pb_field *field, struct lineage *ret)
+static int get_repeated(const struct pb_field *field, struct version_vector *ret)
 {
-	char path[LINEAGE_CONFLICT_BYTES_MAX + 1];
+	char path[VERSION_VECTOR_CONFLICT_BYTES_MAX + 1];
 	struct seen_actor actor;
 
 	if (field->number == FIELD_SEEN)
-		return get_actor(field, &actor) ? lineage_see(ret, actor.last, actor.host)
+		return get_actor(field, &actor) ? version_vector_see(ret, actor.last, actor.host)
 						: -EBADMSG;
 	if (field->number == FIELD_CONFLICT)
-		return get_text(field, LINEAGE_CONFLICT_BYTES_MAX, path)
-			   ? lineage_add_conflict(ret, path)
+		return get_text(field, VERSION_VECTOR_CONFLICT_BYTES_MAX, path)
+			   ? version_vector_add_conflict(ret, path)
 			   : -EBADMSG;
 	return 0;
 }
 
-static int get_fields(const uint8_t *data, size_t n, struct lineage *ret)
+static int get_fields(const uint8_t *data, size_t n, struct version_vector *ret)
 {
 	struct pb_reader reader = pb_reader_of(data, n);
 	struct pb_field fields[FIELDS] = { 0 }, field;
 	int r = 0;
 
-	if (n > LINEAGE_BYTES_MAX || pb_last(data, n, fields, FIELDS) < 0 ||
+	if (n > VERSION_VECTOR_BYTES_MAX || pb_last(data, n, fields, FIELDS) < 0 ||
 	    fields[FIELD_CID].n == 0 ||
 	    cid_from_bytes(fields[FIELD_CID].p, fields[FIELD_CID].n, &ret->cid, NULL) < 0 ||
-	    !get_text(&fields[FIELD_NAME], LINEAGE_NAME_MAX, ret->name) ||
+	    !get_text(&fields[FIELD_NAME], VERSION_VECTOR_NAME_MAX, ret->name) ||
 	    !get_stamp(&fields[FIELD_NAMED], &ret->named) ||
 	    !get_stamp(&fields[FIELD_BORN], &ret->root.born) ||
 	    !get_stamp(&fields[FIELD_CHANGED], &ret->root.changed) ||
@@ -157,55 +157,56 @@ static int get_fields(const uint8_t *data, size_t n, struct lineage *ret)
 	while (r == 0 && pb_next(&reader, &field) == 1)
 		if (field.wire == PB_BYTES)
 			r = get_repeated(&field, ret);
-	if (r == -E2BIG || (r == 0 && !lineage_is_stamped(ret) && !lineage_has_origin(ret)))
+	if (r == -E2BIG ||
+	    (r == 0 && !version_vector_is_stamped(ret) && !version_vector_has_origin(ret)))
 		return -EBADMSG;
 	return r;
 }
 
-int lineage_decode(const uint8_t *data, size_t n, struct lineage *ret)
+int version_vector_decode(const uint8_t *data, size_t n, struct version_vector *ret)
 {
 	int r;
 
-	lineage_deinit(ret);
+	version_vector_deinit(ret);
 	r = get_fields(data, n, ret);
 	if (r < 0)
-		lineage_deinit(ret);
+		version_vector_deinit(ret);
 	return r;
 }
 
-static bool is_of_pin(const struct lineage *lineage, const struct pin *pin)
+static bool is_of_pin(const struct version_vector *vector, const struct pin *pin)
 {
-	const struct pin_text name = { lineage->name, strlen(lineage->name) };
+	const struct pin_text name = { vector->name, strlen(vector->name) };
 
-	return lineage_is_stamped(lineage) && cid_equal(&lineage->cid, &pin->cid) && name.n > 0 &&
-	       pin_text_compare(&name, &pin->name) == 0;
+	return version_vector_is_stamped(vector) && cid_equal(&vector->cid, &pin->cid) &&
+	       name.n > 0 && pin_text_compare(&name, &pin->name) == 0;
 }
 
-int lineage_read(const struct pin *pin, struct lineage *ret)
+int version_vector_read(const struct pin *pin, struct version_vector *ret)
 {
-	const struct pin_meta *entry = pin_find_metadata(pin, VERSION_LINEAGE_KEY);
+	const struct pin_meta *entry = pin_find_metadata(pin, VERSION_VECTOR_KEY);
 	uint8_t *bytes;
 	int r;
 
-	lineage_deinit(ret);
-	if (!entry || entry->value.n == 0 || entry->value.n > LINEAGE_BYTES_MAX / 3 * 4)
+	version_vector_deinit(ret);
+	if (!entry || entry->value.n == 0 || entry->value.n > VERSION_VECTOR_BYTES_MAX / 3 * 4)
 		return 0;
 	bytes = malloc(entry->value.n);
 	if (!bytes)
 		return -ENOMEM;
 	r = base64_decode(entry->value.p, entry->value.n, bytes, entry->value.n);
 	if (r >= 0)
-		r = lineage_decode(bytes, (size_t)r, ret);
+		r = version_vector_decode(bytes, (size_t)r, ret);
 	free(bytes);
 	if (r == 0 && is_of_pin(ret, pin))
 		return 1;
-	lineage_deinit(ret);
+	version_vector_deinit(ret);
 	return r == -ENOMEM ? r : 0;
 }
 
-int lineage_of_pin(const struct pin *pin, struct lineage *ret)
+int version_vector_of_pin(const struct pin *pin, struct version_vector *ret)
 {
-	const int r = lineage_read(pin, ret);
+	const int r = version_vector_read(pin, ret);
 
-	return r != 0 ? r : lineage_of_origin(&pin->cid, pin->name.p, pin->name.n, ret);
+	return r != 0 ? r : version_vector_of_origin(&pin->cid, pin->name.p, pin->name.n, ret);
 }

@@ -1,0 +1,285 @@
+#include "types/version_vector.h"
+
+#include <assert.h>
+#include <endian.h>
+#include <errno.h>
+#include <stdlib.h>
+
+#include "types/hash.h"
+#include "types/name.h"
+#include "util/utf8.h"
+
+void version_vector_deinit(struct version_vector *vector)
+{
+	free(vector->seen);
+	buf_deinit(&vector->conflicts);
+	*vector = (struct version_vector){ .n_seen = 0 };
+}
+
+int version_vector_copy(struct version_vector *ret, const struct version_vector *from)
+{
+	int r;
+
+	version_vector_deinit(ret);
+	ret->root = from->root;
+	cid_copy(&ret->cid, &from->cid);
+	r = version_vector_join(ret, from);
+	if (r < 0)
+		version_vector_deinit(ret);
+	return r;
+}
+
+int version_vector_of_origin(const struct cid *cid, const char *name, size_t n,
+			     struct version_vector *ret)
+{
+	char text[CID_BYTES_MAX + NAME_FOLDER_MAX + 1];
+	uint8_t hash[HASH_SHA256_BYTES];
+	struct stamp stamp = { .number = 1 };
+
+	memcpy(text, cid->bytes, cid->len);
+	hash_sha256(hash, text, cid->len + name_folder(name, n, text + cid->len));
+	memcpy(&stamp.actor, hash, sizeof(stamp.actor));
+	stamp.actor = actor_of(ACTOR_ORIGIN, le64toh(stamp.actor));
+	version_vector_deinit(ret);
+	ret->root = entry_born_at(stamp);
+	ret->named = stamp;
+	if (n > 0 && n <= VERSION_VECTOR_NAME_MAX)
+		memcpy(ret->name, name, n);
+	cid_copy(&ret->cid, cid);
+	return version_vector_see(ret, stamp, "");
+}
+
+/* ---- questions ---- */
+
+static size_t count_actors(const struct version_vector *vector, enum actor_kind kind)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < vector->n_seen; i++)
+		n += actor_kind(vector->seen[i].last.actor) == kind;
+	return n;
+}
+
+bool version_vector_is_stamped(const struct version_vector *vector)
+{
+	return count_actors(vector, ACTOR_EDIT) > 0;
+}
+
+bool version_vector_has_origin(const struct version_vector *vector)
+{
+	return count_actors(vector, ACTOR_ORIGIN) > 0;
+}
+
+/* The index of the first actor that is not below @actor. */
+static size_t index_of(const struct version_vector *vector, uint64_t actor)
+{
+	size_t low = 0, high = vector->n_seen;
+
+	while (low < high) {
+		const size_t middle = low + (high - low) / 2;
+
+		if (vector->seen[middle].last.actor < actor)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+const struct seen_actor *version_vector_find(const struct version_vector *vector, uint64_t actor)
+{
+	const size_t i = index_of(vector, actor);
+
+	return i < vector->n_seen && vector->seen[i].last.actor == actor ? &vector->seen[i] : NULL;
+}
+
+bool version_vector_has(const struct version_vector *vector, struct stamp stamp)
+{
+	const struct seen_actor *seen = version_vector_find(vector, stamp.actor);
+
+	return seen && seen->last.number >= stamp.number;
+}
+
+struct stamp version_vector_stamp(const struct version_vector *vector)
+{
+	struct stamp latest = { 0 };
+
+	for (size_t i = 0; i < vector->n_seen; i++)
+		latest = stamp_later(latest, vector->seen[i].last);
+	return latest;
+}
+
+bool version_vector_related(const struct version_vector *a, const struct version_vector *b)
+{
+	for (size_t i = 0; i < b->n_seen; i++)
+		if (version_vector_find(a, b->seen[i].last.actor))
+			return true;
+	return false;
+}
+
+bool version_vector_covers(const struct version_vector *a, const struct version_vector *b)
+{
+	assert(!version_vector_is_empty(a) && !version_vector_is_empty(b));
+	for (size_t i = 0; i < b->n_seen; i++)
+		if (actor_kind(b->seen[i].last.actor) != ACTOR_MERGE &&
+		    !version_vector_has(a, b->seen[i].last))
+			return false;
+	return true;
+}
+
+bool version_vector_supersedes(const struct version_vector *a, const struct version_vector *b)
+{
+	return version_vector_covers(a, b) &&
+	       (!version_vector_covers(b, a) ||
+		stamp_compare(version_vector_stamp(a), version_vector_stamp(b)) > 0);
+}
+
+/* ---- making a version ---- */
+
+static const struct seen_actor *find_own(const struct version_vector *vector, enum actor_kind kind,
+					 const struct own_actors *own)
+{
+	for (size_t i = 0; i < vector->n_seen; i++) {
+		const struct stamp last = vector->seen[i].last;
+
+		if (actor_kind(last.actor) == kind &&
+		    own->last(own->arg, last.actor) == last.number)
+			return &vector->seen[i];
+	}
+	return NULL;
+}
+
+int version_vector_last_own_edit(const struct version_vector *vector,
+				 version_vector_recorded_fn recorded, void *arg, uint64_t *ret)
+{
+	uint64_t latest = 0;
+
+	for (size_t i = 0; i < vector->n_seen; i++) {
+		const struct stamp last = vector->seen[i].last;
+		uint64_t number;
+		int r;
+
+		if (actor_kind(last.actor) != ACTOR_EDIT || last.number <= latest)
+			continue;
+		r = recorded(arg, last.actor, &number);
+		if (r < 0)
+			return r;
+		/* A number beyond the recorded one comes from another copy of this peer. */
+		if (number > latest)
+			latest = number < last.number ? number : last.number;
+	}
+	*ret = latest;
+	return 0;
+}
+
+int version_vector_next_stamp(const struct version_vector *base, enum actor_kind kind,
+			      int64_t now_s, const struct own_actors *own, struct stamp *ret)
+{
+	const struct seen_actor *mine = find_own(base, kind, own);
+
+	ret->number = version_vector_stamp(base).number + 1;
+	if (now_s > (int64_t)ret->number)
+		ret->number = (uint64_t)now_s;
+	ret->actor = mine ? mine->last.actor : actor_of(kind, own->random(own->arg));
+	if (ret->number > STAMP_NUMBER_MAX || (!mine && base->n_seen == STAMP_ACTORS_MAX))
+		return -E2BIG;
+	return 0;
+}
+
+/* A host becomes a part of file names, also on other systems. So only letters, digits, "-", "_" and
+ * whole characters beyond ASCII stay. */
+static void set_host(struct seen_actor *seen, const char *host)
+{
+	const size_t n = utf8_cut(host, strlen(host), VERSION_VECTOR_HOST_MAX);
+
+	for (size_t i = 0; i < n; i++) {
+		const char byte = host[i];
+		const bool stays = (byte >= '0' && byte <= '9') || (byte >= 'a' && byte <= 'z') ||
+				   (byte >= 'A' && byte <= 'Z') || byte == '_' || (byte & 0x80);
+
+		seen->host[i] = (char)(stays ? byte : '-');
+	}
+	seen->host[n] = '\0';
+}
+
+static void forget_oldest_merger(struct version_vector *vector)
+{
+	struct seen_actor *oldest = NULL, *end = vector->seen + vector->n_seen;
+
+	for (struct seen_actor *seen = vector->seen; seen < end; seen++)
+		if (actor_kind(seen->last.actor) == ACTOR_MERGE &&
+		    (!oldest || stamp_compare(seen->last, oldest->last) < 0))
+			oldest = seen;
+	assert(oldest);
+	memmove(oldest, oldest + 1, (size_t)(end - oldest - 1) * sizeof(*oldest));
+	vector->n_seen--;
+}
+
+int version_vector_see(struct version_vector *vector, struct stamp stamp, const char *host)
+{
+	const size_t i = index_of(vector, stamp.actor);
+	struct seen_actor *seen = vector->seen;
+
+	assert(stamp.number > 0);
+	if (version_vector_has(vector, stamp))
+		return 0;
+	if (!version_vector_find(vector, stamp.actor)) {
+		if (vector->n_seen == STAMP_ACTORS_MAX)
+			return -E2BIG;
+		seen = reallocarray(seen, vector->n_seen + 1, sizeof(*seen));
+		if (!seen)
+			return -ENOMEM;
+		memmove(seen + i + 1, seen + i, (vector->n_seen++ - i) * sizeof(*seen));
+		vector->seen = seen;
+	}
+	seen[i].last = stamp;
+	set_host(&seen[i], host);
+	if (actor_kind(stamp.actor) == ACTOR_MERGE &&
+	    count_actors(vector, ACTOR_MERGE) > VERSION_VECTOR_MERGERS_MAX)
+		forget_oldest_merger(vector);
+	return 0;
+}
+
+int version_vector_add_conflict(struct version_vector *vector, const char *path)
+{
+	size_t n = 0;
+
+	version_vector_each_conflict (listed, vector) {
+		if (strcmp(listed, path) == 0)
+			return 0;
+		n++;
+	}
+	if (n < VERSION_VECTOR_CONFLICTS_MAX &&
+	    vector->conflicts.len + strlen(path) < VERSION_VECTOR_CONFLICT_BYTES_MAX)
+		return buf_append(&vector->conflicts, path, strlen(path) + 1);
+	vector->has_more_conflicts = true;
+	return 0;
+}
+
+int version_vector_join(struct version_vector *vector, const struct version_vector *other)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < other->n_seen; i++)
+		r = version_vector_see(vector, other->seen[i].last, other->seen[i].host);
+	version_vector_each_conflict (path, other)
+		if (r == 0)
+			r = version_vector_add_conflict(vector, path);
+	vector->has_more_conflicts |= other->has_more_conflicts;
+	if (stamp_compare(other->named, vector->named) > 0) {
+		vector->named = other->named;
+		strcpy(vector->name, other->name);
+	}
+	return r;
+}
+
+int version_vector_restore(struct version_vector *vector, const struct cid *cid, const char *name,
+			   struct stamp stamp, const char *host)
+{
+	assert(strlen(name) <= VERSION_VECTOR_NAME_MAX);
+	vector->root = entry_born_at(stamp);
+	vector->named = stamp;
+	memmove(vector->name, name, strlen(name) + 1);
+	cid_copy(&vector->cid, cid);
+	return version_vector_see(vector, stamp, host);
+}
