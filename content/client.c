@@ -23,14 +23,14 @@ static struct node *node_of(const struct content_task *task)
 
 /* ---- references ---- */
 
-size_t client_mark(const struct client *client)
+size_t client_savepoint(const struct client *client)
 {
 	return client->held.len;
 }
 
 struct release_args {
 	struct buf *held;
-	size_t mark;
+	size_t savepoint;
 };
 
 static int forget_nodes(struct content_task *task, void *arg)
@@ -39,7 +39,7 @@ static int forget_nodes(struct content_task *task, void *arg)
 	struct buf *held = args->held;
 	uint64_t number;
 
-	while (held->len > args->mark) {
+	while (held->len > args->savepoint) {
 		held->len -= sizeof(number);
 		memcpy(&number, held->data + held->len, sizeof(number));
 		content_forget(task->content, number, 1);
@@ -47,12 +47,12 @@ static int forget_nodes(struct content_task *task, void *arg)
 	return 0;
 }
 
-void client_release(struct client *client, size_t mark)
+void client_release(struct client *client, size_t savepoint)
 {
-	struct release_args args = { .held = &client->held, .mark = mark };
+	struct release_args args = { .held = &client->held, .savepoint = savepoint };
 	struct client_call call = { .work = forget_nodes, .arg = &args };
 
-	if (client->held.len > mark)
+	if (client->held.len > savepoint)
 		client_run(client, &call);
 }
 

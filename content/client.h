@@ -72,10 +72,11 @@ enum client_wait {
 
 /* Returns the current position in the client's stack of node references, for client_release. Each
  * successful lookup pushes one reference. */
-size_t client_mark(const struct client *client);
+size_t client_savepoint(const struct client *client);
 
-/* Drops the references that were added since client_mark returned @mark. The mark 0 drops all. */
-void client_release(struct client *client, size_t mark);
+/* Drops the references that were added since client_savepoint returned @savepoint. The savepoint 0
+ * drops all. */
+void client_release(struct client *client, size_t savepoint);
 
 /* Drops all references, and frees the client's memory. */
 void client_deinit(struct client *client);

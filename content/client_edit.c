@@ -163,7 +163,7 @@ static int empty_overlay(struct client *client, const struct client_entry *folde
 
 int client_remove(struct client *client, const struct client_entry *folder, const char *name)
 {
-	const size_t mark = client_mark(client);
+	const size_t savepoint = client_savepoint(client);
 	struct client_entry entry;
 	int r = find_changeable(client, folder, name, &entry);
 
@@ -179,7 +179,7 @@ int client_remove(struct client *client, const struct client_entry *folder, cons
 	}
 	r = remove_one(client, folder->node, name, entry.mode);
 out:
-	client_release(client, mark);
+	client_release(client, savepoint);
 	return r;
 }
 

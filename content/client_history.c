@@ -107,12 +107,12 @@ static int undo_end(struct client *client, struct undo *undo, int result, struct
 static int note_deletion(struct client *client, struct undo *undo, const char *folder_path,
 			 const struct client_entry *folder, const char *name)
 {
-	const size_t mark = client_mark(client);
+	const size_t savepoint = client_savepoint(client);
 	struct buf path = BUF_INIT(0);
 	struct client_entry entry;
 	int r = client_lookup(client, folder, name, CLIENT_GUESS, &entry);
 
-	client_release(client, mark);
+	client_release(client, savepoint);
 	if (r < 0)
 		return r == -ENOENT ? 0 : r;
 	r = buf_printf(&path, "%s%s%s%c", folder_path, *folder_path ? "/" : "", name, 0);
@@ -242,13 +242,13 @@ out:
 int client_original_of(const char *copy, struct buf *ret, char ret_machine[NAME_MAX + 1])
 {
 	const char *name = basename(copy);
-	struct conflict_mark mark;
+	struct conflict_tag tag;
 	int r;
 
-	if (strlen(name) > NAME_MAX || !conflict_mark_find(name, &mark))
+	if (strlen(name) > NAME_MAX || !conflict_tag_find(name, &tag))
 		return -EINVAL;
-	snprintf(ret_machine, NAME_MAX + 1, "%.*s", (int)mark.host_len, mark.host);
-	r = buf_printf(ret, "%.*s%s", (int)(mark.start - copy), copy, mark.end);
+	snprintf(ret_machine, NAME_MAX + 1, "%.*s", (int)tag.host_len, tag.host);
+	r = buf_printf(ret, "%.*s%s", (int)(tag.start - copy), copy, tag.end);
 	return r < 0 ? r : buf_terminate(ret);
 }
 

@@ -12,7 +12,7 @@ struct level {
 	struct client_entry folder;
 	struct buf names; /* the NUL-terminated names of the folder's entries */
 	size_t next;      /* offset of the next name in @names */
-	size_t mark;      /* the client_mark that keeps the folder and its parents referenced */
+	size_t savepoint; /* keeps the folder and its parents referenced */
 	size_t path_len;  /* length of the folder's path */
 };
 
@@ -31,7 +31,7 @@ int client_walk_enter(struct client *client, struct client_walk *walk,
 		      const struct client_entry *folder)
 {
 	struct level level = { .folder = *folder,
-			       .mark = client_mark(client),
+			       .savepoint = client_savepoint(client),
 			       .path_len = walk->path.len };
 	int r = walk->only_overlay ? client_list_overlay(client, folder, &level.names)
 				   : client_list(client, folder, &level.names);
@@ -60,7 +60,7 @@ int client_walk_next(struct client *client, struct client_walk *walk)
 {
 	struct level *level = last_level(walk);
 
-	client_release(client, level->mark);
+	client_release(client, level->savepoint);
 	walk->path.len = level->path_len;
 	while (level->next < level->names.len) {
 		const char *name = (const char *)level->names.data + level->next;
@@ -88,7 +88,7 @@ int client_walk_next(struct client *client, struct client_walk *walk)
 void client_walk_end(struct client *client, struct client_walk *walk)
 {
 	while (walk->levels.len > 0) {
-		client_release(client, last_level(walk)->mark);
+		client_release(client, last_level(walk)->savepoint);
 		drop_level(walk);
 	}
 	buf_deinit(&walk->levels);

@@ -67,7 +67,7 @@ int heads_read_vector(struct content *content, const char *shown, const struct c
 	struct pin pin;
 	int r;
 
-	if (name_without_mark(shown, cid, name))
+	if (name_without_suffix(shown, cid, name))
 		return 0;
 	r = store_read(content->store, &txn);
 	if (r < 0)

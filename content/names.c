@@ -15,8 +15,8 @@
 #include "util/clock.h"
 #include "util/order.h"
 
-/* The number of characters of a CID in the mark of "NAME~k3q7xyza". */
-#define MARK_LEN 8
+/* The number of characters of a CID in the suffix of "NAME~k3q7xyza". */
+#define SUFFIX_LEN 8
 #define PAGE_NAMES 4096
 #define EARLIER_MAX 10000          /* Further earlier versions of a name are not shown. */
 #define STALLED_MS (5 * 60 * 1000) /* A stalled version is retried after this time. */
@@ -88,20 +88,20 @@ static int list_earlier(const struct store_txn *txn, uint64_t name, struct buf *
 }
 
 /* Appends "~" and the end of @cid to @name, which must have room for them. Returns @name. */
-static char *add_mark(char *name, const struct cid *cid)
+static char *add_suffix(char *name, const struct cid *cid)
 {
 	char text[CID_TEXT_MAX + 1];
 	size_t n = cid_format(cid, text);
 
-	return strcat(strcat(name, "~"), text + (n > MARK_LEN ? n - MARK_LEN : 0));
+	return strcat(strcat(name, "~"), text + (n > SUFFIX_LEN ? n - SUFFIX_LEN : 0));
 }
 
 /* Calls @each for the earlier versions of the name with this @number, which are named by their
- * times. Duplicate names get a mark. Stops at the first result other than 0, and returns it. */
+ * times. Duplicate names get a suffix. Stops at the first result other than 0, and returns it. */
 static int each_earlier(const struct store_txn *txn, uint64_t number, name_each each, void *arg)
 {
 	struct buf all = BUF_INIT(0);
-	char name[NAME_MAX + MARK_LEN + 2];
+	char name[NAME_MAX + SUFFIX_LEN + 2];
 	int r = list_earlier(txn, number, &all);
 	int64_t last = INT64_MAX;
 	struct named_pin pin = { .incomplete = 0 };
@@ -118,7 +118,7 @@ static int each_earlier(const struct store_txn *txn, uint64_t number, name_each 
 		pin.replaced = dated->replaced;
 		strftime(name, sizeof(name), "%Y-%m-%dT%H-%M-%SZ", &tm);
 		if (dated->timestamp == last)
-			add_mark(name, &pin.cid);
+			add_suffix(name, &pin.cid);
 		last = dated->timestamp;
 		r = each(arg, name, &pin);
 	}
@@ -132,12 +132,12 @@ static int last_own_edit(void *actors, const struct version_vector *vector, uint
 }
 
 /* Calls @each for the heads of the name @folder. The head that has the name is called @shown, and
- * the others also get a mark. Stops at the first result other than 0, and returns it. */
+ * the others also get a suffix. Stops at the first result other than 0, and returns it. */
 static int each_head(struct content *content, const struct store_txn *txn, const char *folder,
 		     const char *shown, name_each each, void *arg)
 {
 	const struct history_viewer viewer = { last_own_edit, &content->actors };
-	char name[NAME_MAX + MARK_LEN + 2];
+	char name[NAME_MAX + SUFFIX_LEN + 2];
 	struct named_pin pin = { .incomplete = 0 };
 	struct resolved resolved = { 0 };
 	struct tm tm;
@@ -152,7 +152,7 @@ static int each_head(struct content *content, const struct store_txn *txn, const
 		pin.time_ns = clock_ns_of(head->untimed ? head->untimed : head->timestamp, 0);
 		snprintf(name, sizeof(name), "%s", shown);
 		if (head != resolved.shown)
-			add_mark(name, &pin.cid);
+			add_suffix(name, &pin.cid);
 		r = each(arg, name, &pin);
 	}
 	resolved_deinit(&resolved);
@@ -223,11 +223,11 @@ bool name_of_stored(const char *file, char ret[NAME_MAX + 1])
 	return strcmp(file, STORED) == 0 || without_suffix(file, STORED, ret);
 }
 
-bool name_without_mark(const char *shown, const struct cid *cid, char ret[NAME_MAX + 1])
+bool name_without_suffix(const char *shown, const struct cid *cid, char ret[NAME_MAX + 1])
 {
-	char mark[MARK_LEN + 2] = "";
+	char suffix[SUFFIX_LEN + 2] = "";
 
-	return without_suffix(shown, add_mark(mark, cid), ret);
+	return without_suffix(shown, add_suffix(suffix, cid), ret);
 }
 
 int name_versions(struct content *content, const char *folder, name_each each, void *arg)
@@ -261,19 +261,19 @@ struct search {
 /* Copies @pin to the struct search @arg and returns 1, if it has the wanted name. */
 static int find_same(void *arg, const char *name, const struct named_pin *pin)
 {
-	char marked[NAME_MAX + 2 * (MARK_LEN + 1) + 1];
+	char suffixed[NAME_MAX + 2 * (SUFFIX_LEN + 1) + 1];
 	const struct search *search = arg;
 
-	/* Accept the marked name of the newest pin too, because it may have been listed that way
+	/* Accept the suffixed name of the newest pin too, because it may have been listed that way
 	 * before it became the newest. */
 	if (strcmp(name, search->name) != 0 &&
-	    strcmp(add_mark(strcpy(marked, name), &pin->cid), search->name) != 0)
+	    strcmp(add_suffix(strcpy(suffixed, name), &pin->cid), search->name) != 0)
 		return 0;
 	*search->ret = *pin;
 	return 1;
 }
 
-/* Searches the store for the present pin of @name, which may have a mark. A marked name gets no
+/* Searches the store for the present pin of @name, which may have a suffix. A suffixed name gets no
  * ret->author, so that it never falls back to another version. */
 static int search_present(struct content *content, const struct store_txn *txn, const char *name,
 			  struct cached_name *ret)
@@ -287,8 +287,8 @@ static int search_present(struct content *content, const struct store_txn *txn, 
 	int r = each_shown(content, txn, name, false, find_same, &search);
 	const bool has_name_alone = r == 1;
 
-	if (r == -ENOENT && n > MARK_LEN + 1) {
-		snprintf(other, sizeof(other), "%.*s", (int)(n - MARK_LEN - 1), name);
+	if (r == -ENOENT && n > SUFFIX_LEN + 1) {
+		snprintf(other, sizeof(other), "%.*s", (int)(n - SUFFIX_LEN - 1), name);
 		r = each_shown(content, txn, other, false, find_same, &search);
 	}
 	if (r != 1)
@@ -453,7 +453,7 @@ int name_find(struct content *content, const char *versions, const char *name,
 
 enum name_use name_use(struct content *content, const char *name, const struct cid *cid)
 {
-	char its[NAME_MAX + 1], marked[NAME_MAX + MARK_LEN + 2];
+	char its[NAME_MAX + 1], suffixed[NAME_MAX + SUFFIX_LEN + 2];
 	enum name_use ret = NAME_LACKS;
 	struct store_txn *txn;
 	struct pin_row row;
@@ -470,12 +470,12 @@ enum name_use name_use(struct content *content, const char *name, const struct c
 		const bool is_earlier = is_name(&row, &pin) && version_pin_is_earlier(&pin);
 
 		name_shown(folder, n, its);
-		add_mark(strcpy(marked, its), cid);
-		if (strcmp(its, name) == 0 || strcmp(marked, name) == 0)
+		add_suffix(strcpy(suffixed, its), cid);
+		if (strcmp(its, name) == 0 || strcmp(suffixed, name) == 0)
 			ret = is_earlier ? NAME_HAD : NAME_SHOWS;
 		else
 			ret = is_earlier || change_has_removed(&content->overlay, its, cid) ||
-				      change_has_removed(&content->overlay, marked, cid)
+				      change_has_removed(&content->overlay, suffixed, cid)
 				  ? NAME_CAN_GET
 				  : NAME_TAKEN;
 	}

@@ -1,19 +1,16 @@
 /*
  * Maps the top-level names of files/ to pins.
  *
- * Each stored state of a name is a pin, called a "version". A version is "present" until it is
- * replaced or removed, and "earlier" from then on.
- *
  * If several present pins have the name "site", the newest one appears as "site". The others appear
- * with a "mark", which is the end of their CID: "site~k3q7xyza". A present version does not appear
- * at all if another present version of that name includes all its edits.
+ * with a suffix, which is the end of their CID: "site~k3q7xyza". A present version does not
+ * appear at all if another present version of that name includes all its edits.
  *
  * Earlier versions appear in the folder "site~versions", where each is named by the time at which
  * it was stored. A program can open that folder by name, but a listing of files/ omits it.
  *
  * A name shows the same version on all peers, with two exceptions:
  *
- *   - If a folder has concurrent versions that are not merged yet, each peer gives the unmarked
+ *   - If a folder has concurrent versions that are not merged yet, each peer gives the plain
  *     name to the version that contains the last edit made on that peer.
  *   - If a peer cannot fetch the present version, it "falls back": it shows the last version of
  *     which it stores all blocks. This can happen if the peer that wrote the present version is
@@ -112,9 +109,9 @@ bool name_has_versions(struct content *content, const char *folder);
 
 /* ---- parsing ---- */
 
-/* Extracts NAME if @shown has the form "NAME~MARK", and MARK is the end of @cid. Otherwise returns
- * false. */
-bool name_without_mark(const char *shown, const struct cid *cid, char ret[NAME_MAX + 1]);
+/* Extracts NAME if @shown has the form "NAME~SUFFIX", and SUFFIX is the end of @cid. Otherwise
+ * returns false. */
+bool name_without_suffix(const char *shown, const struct cid *cid, char ret[NAME_MAX + 1]);
 
 /* Extracts NAME from "NAME~versions". Returns false if @folder has another form. */
 bool name_of_versions(const char *folder, char ret[NAME_MAX + 1]);

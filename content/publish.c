@@ -209,7 +209,7 @@ static int pin(void *arg, const struct version_pin *version)
 	 * be replaced. */
 	pthread_mutex_lock(&content->lock);
 	if (version->replaces && version->moved &&
-	    name_without_mark(version->name, version->base, present_name) &&
+	    name_without_suffix(version->name, version->base, present_name) &&
 	    name_present(content, present_name, &present) == 0 &&
 	    cid_equal(&present.cid, version->base))
 		request.replaces = false;

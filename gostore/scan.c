@@ -24,7 +24,7 @@
 #define WARNINGS_MAX 20
 
 /* An entry of the first pass. */
-struct mark {
+struct occurrence {
 	uint32_t key[3]; /* the hash of the key */
 	uint32_t place;  /* number of the entry, then its flags */
 	uint64_t version;
@@ -33,8 +33,8 @@ struct mark {
 struct scan {
 	const struct scan_query *query;
 	bool second; /* this is the second pass */
-	struct mark *marks;
-	size_t n_marks;
+	struct occurrence *occurrences;
+	size_t n_occurrences;
 	uint8_t *live;    /* a bit for each entry */
 	uint32_t entries; /* the number of entries so far in this pass */
 	uint32_t n_live;  /* the number of bits in @live: the entries of the first pass */
@@ -161,16 +161,16 @@ int scan_list(struct scan *scan, const char *name, path_entry_fn fn, void *arg, 
 
 static int remember(struct scan *scan, struct span key, uint64_t version, unsigned flags)
 {
-	struct mark *mark;
+	struct occurrence *occurrence;
 	uint8_t hash[16];
 
-	if (array_room(scan->marks, scan->n_marks) < 0)
+	if (array_room(scan->occurrences, scan->n_occurrences) < 0)
 		return -ENOMEM;
-	mark = &scan->marks[scan->n_marks++];
-	mark->version = version;
-	mark->place = scan->entries << FLAG_BITS | flags;
+	occurrence = &scan->occurrences[scan->n_occurrences++];
+	occurrence->version = version;
+	occurrence->place = scan->entries << FLAG_BITS | flags;
 	hash_blake2b(hash, sizeof(hash), key.p, key.n);
-	memcpy(mark->key, hash, sizeof(mark->key));
+	memcpy(occurrence->key, hash, sizeof(occurrence->key));
 	return 0;
 }
 
@@ -222,10 +222,10 @@ int scan_value(struct scan *scan, struct span value)
 
 /* ---- choosing the live entries ---- */
 
-/* Orders marks by key, with the newest version first. */
-static int compare_marks(const void *a, const void *b)
+/* Orders occurrences by key, with the newest version first. */
+static int compare_occurrences(const void *a, const void *b)
 {
-	const struct mark *x = a, *y = b;
+	const struct occurrence *x = a, *y = b;
 	int r = memcmp(x->key, y->key, sizeof(x->key));
 
 	if (r == 0)
@@ -233,23 +233,24 @@ static int compare_marks(const void *a, const void *b)
 	return r ? r : (x->place < y->place) - (x->place > y->place);
 }
 
-static void set_live(struct scan *scan, const struct mark *mark)
+static void set_live(struct scan *scan, const struct occurrence *occurrence)
 {
-	uint32_t i = mark->place >> FLAG_BITS;
+	uint32_t i = occurrence->place >> FLAG_BITS;
 
 	scan->live[i / 8] |= (uint8_t)(1 << i % 8);
 }
 
 /* Chooses the newest readable version in salvage mode, unless the key was removed later. */
-static bool choose_any(struct scan *scan, const struct mark *mark, const struct mark *end)
+static bool choose_any(struct scan *scan, const struct occurrence *occurrence,
+		       const struct occurrence *end)
 {
-	for (; mark < end; mark++) {
-		unsigned flags = mark->place & (SCAN_DELETED | SCAN_COPY | SCAN_UNREADABLE);
+	for (; occurrence < end; occurrence++) {
+		unsigned flags = occurrence->place & (SCAN_DELETED | SCAN_COPY | SCAN_UNREADABLE);
 
 		if (flags == SCAN_DELETED && !scan->query->constant)
 			return false;
 		if (!(flags & (SCAN_DELETED | SCAN_UNREADABLE))) {
-			set_live(scan, mark);
+			set_live(scan, occurrence);
 			return true;
 		}
 	}
@@ -257,30 +258,31 @@ static bool choose_any(struct scan *scan, const struct mark *mark, const struct 
 }
 
 /* Chooses a readable occurrence of the key's newest version. */
-static void choose(struct scan *scan, const struct mark *mark, const struct mark *end)
+static void choose(struct scan *scan, const struct occurrence *occurrence,
+		   const struct occurrence *end)
 {
-	const struct mark *newest = mark, *lost = NULL;
+	const struct occurrence *newest = occurrence, *lost = NULL;
 
-	if (scan->query->salvage && scan->query->constant && choose_any(scan, mark, end))
+	if (scan->query->salvage && scan->query->constant && choose_any(scan, occurrence, end))
 		return;
 	while (newest < end && newest->place & SCAN_COPY)
 		newest++;
 	if (newest == end || newest->place & SCAN_DELETED)
 		return;
-	while (mark->version != newest->version)
-		mark++; /* advances to the first occurrence, which may be a copy */
-	for (; mark < end && mark->version == newest->version; mark++) {
-		if (!(mark->place & (SCAN_UNREADABLE | SCAN_DELETED))) {
-			set_live(scan, mark);
+	while (occurrence->version != newest->version)
+		occurrence++; /* advances to the first occurrence, which may be a copy */
+	for (; occurrence < end && occurrence->version == newest->version; occurrence++) {
+		if (!(occurrence->place & (SCAN_UNREADABLE | SCAN_DELETED))) {
+			set_live(scan, occurrence);
 			return;
 		}
-		if (!lost && mark->place & SCAN_UNREADABLE)
-			lost = mark;
+		if (!lost && occurrence->place & SCAN_UNREADABLE)
+			lost = occurrence;
 	}
 	set_live(scan, lost ? lost : newest);
 	scan->lost++;
 	if (scan->query->salvage)
-		choose_any(scan, mark, end);
+		choose_any(scan, occurrence, end);
 }
 
 static int choose_live(struct scan *scan)
@@ -289,16 +291,18 @@ static int choose_live(struct scan *scan)
 	if (!scan->live)
 		return -ENOMEM;
 	scan->n_live = scan->entries;
-	if (scan->n_marks > 0)
-		qsort(scan->marks, scan->n_marks, sizeof(*scan->marks), compare_marks);
-	for (size_t from = 0, to = 1; from < scan->n_marks; from = to++) {
-		while (to < scan->n_marks && memcmp(scan->marks[from].key, scan->marks[to].key,
-						    sizeof(scan->marks->key)) == 0)
+	if (scan->n_occurrences > 0)
+		qsort(scan->occurrences, scan->n_occurrences, sizeof(*scan->occurrences),
+		      compare_occurrences);
+	for (size_t from = 0, to = 1; from < scan->n_occurrences; from = to++) {
+		while (to < scan->n_occurrences &&
+		       memcmp(scan->occurrences[from].key, scan->occurrences[to].key,
+			      sizeof(scan->occurrences->key)) == 0)
 			to++;
-		choose(scan, scan->marks + from, scan->marks + to);
+		choose(scan, scan->occurrences + from, scan->occurrences + to);
 	}
-	free(scan->marks);
-	scan->marks = NULL;
+	free(scan->occurrences);
+	scan->occurrences = NULL;
 	return 0;
 }
 
@@ -342,7 +346,7 @@ int scan_run(const struct scan_query *query, scan_reader read, uint64_t *ret_dam
 	struct scan scan = { .query = query };
 	int r = run_both_passes(&scan, read, e);
 
-	free(scan.marks);
+	free(scan.occurrences);
 	free(scan.live);
 	if (r < 0 && (!e || e->code == 0))
 		return err_sys(e, r, "reading %s", query->folder);

@@ -7,7 +7,7 @@
 
 #include "store/internal.h"
 
-#define MARK "applied"
+#define META_KEY "applied"
 #define STAGED_KEY 12              /* key of a part: number of the load, number of the part */
 #define SWEEP_STEP_BYTES (2 << 20) /* see generation.c */
 
@@ -22,7 +22,7 @@ static size_t record_size(const struct store_applied *applied)
 int store_applied_get(const struct store_txn *txn, struct store_applied *ret)
 {
 	MDB_val val;
-	int r = meta_get(txn, MARK, &val);
+	int r = meta_get(txn, META_KEY, &val);
 
 	*ret = (struct store_applied){ 0 };
 	if (r < 0)
@@ -47,7 +47,7 @@ int store_applied_read(struct store *store, struct store_applied *ret)
 
 int store_applied_set(struct store_txn *txn, const struct store_applied *applied)
 {
-	return meta_put(txn, MARK, applied, record_size(applied));
+	return meta_put(txn, META_KEY, applied, record_size(applied));
 }
 
 int store_applied_write(struct store *store, const struct store_applied *applied)
@@ -65,7 +65,7 @@ int store_applied_write(struct store *store, const struct store_applied *applied
 
 int applied_clear(struct store_txn *txn)
 {
-	return meta_del(txn, MARK);
+	return meta_del(txn, META_KEY);
 }
 
 static MDB_val staged_key(uint8_t out[STAGED_KEY], uint64_t load, uint32_t part)

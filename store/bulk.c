@@ -8,7 +8,7 @@
 #include "store/sortkey.h"
 #include "types/pin.h"
 
-#define MARK "import"
+#define META_KEY "import"
 
 int bulk_new(const char *folder, struct bulk **ret)
 {
@@ -115,10 +115,10 @@ void bulk_view(const struct bulk *bulk, uint64_t offset, struct bulk_view *ret)
 	ret->folder = (const char *)ret->value + ret->rec.value_len;
 }
 
-int bulk_mark_get(const struct store_txn *txn, struct bulk_mark *ret)
+int bulk_progress_get(const struct store_txn *txn, struct bulk_progress *ret)
 {
 	MDB_val val;
-	int r = meta_get(txn, MARK, &val);
+	int r = meta_get(txn, META_KEY, &val);
 
 	if (r < 0)
 		return r;
@@ -128,12 +128,12 @@ int bulk_mark_get(const struct store_txn *txn, struct bulk_mark *ret)
 	return 0;
 }
 
-int bulk_mark_set(struct store_txn *txn, const struct bulk_mark *mark)
+int bulk_progress_set(struct store_txn *txn, const struct bulk_progress *progress)
 {
-	return meta_put(txn, MARK, mark, sizeof(*mark));
+	return meta_put(txn, META_KEY, progress, sizeof(*progress));
 }
 
-int bulk_mark_clear(struct store_txn *txn)
+int bulk_progress_clear(struct store_txn *txn)
 {
-	return meta_del(txn, MARK);
+	return meta_del(txn, META_KEY);
 }

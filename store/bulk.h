@@ -135,25 +135,25 @@ int bulk_diff(struct store *store, struct bulk *bulk, const atomic_bool *abort,
 	      struct bulk_counts *ret);
 
 /*
- * The progress mark of an import that does not use bulk_load. In crdt mode, a user can choose the
+ * The progress record of an import that does not use bulk_load. In crdt mode, a user can choose the
  * import method "update" or "merge". Such an import applies its differences to the current pinset
- * as pins and unpins, in several transactions. The mark records how far it has got.
+ * as pins and unpins, in several transactions. The record says how far it has got.
  *
- * While the mark is in the store, the import cannot be undone and has to be completed. The
- * exception is a later bulk_load: it replaces the whole pinset, which makes the remaining changes
- * obsolete, and therefore deletes the mark.
+ * While the progress record is in the store, the import cannot be undone and has to be completed.
+ * The exception is a later bulk_load: it replaces the whole pinset, which makes the remaining
+ * changes obsolete, and therefore deletes the progress record.
  */
-struct bulk_mark {
+struct bulk_progress {
 	/* The import's pins and unpins are listed in a file of @end bytes. The first @offset bytes
 	 * have been applied. */
 	uint64_t offset, end;
 };
 
-/* Reads the progress mark. Returns 0, or -ENOENT if no import is unfinished. */
-int bulk_mark_get(const struct store_txn *txn, struct bulk_mark *ret);
+/* Reads the progress record. Returns 0, or -ENOENT if no import is unfinished. */
+int bulk_progress_get(const struct store_txn *txn, struct bulk_progress *ret);
 
-/* Stores the progress mark of an import. Returns 0 or -errno. */
-int bulk_mark_set(struct store_txn *txn, const struct bulk_mark *mark);
+/* Stores the progress record of an import. Returns 0 or -errno. */
+int bulk_progress_set(struct store_txn *txn, const struct bulk_progress *progress);
 
-/* Deletes the progress mark of an import, if there is one. Returns 0 or -errno. */
-int bulk_mark_clear(struct store_txn *txn);
+/* Deletes the progress record of an import, if there is one. Returns 0 or -errno. */
+int bulk_progress_clear(struct store_txn *txn);

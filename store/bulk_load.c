@@ -375,7 +375,7 @@ static int make_current(struct filler *filler, struct bulk_counts *ret)
 	info->dirty = info->pending = info->names_after = 0;
 	store_touch(txn);
 	plan->counts.revision_after = info->revision;
-	r = bulk_mark_clear(txn);
+	r = bulk_progress_clear(txn);
 	if (r == 0)
 		r = notes_put_kept(txn, plan->kept.data, plan->kept.len);
 	txn->gen = filler->gen;

@@ -25,7 +25,7 @@ static int make_current(struct store *store, const struct generation *fresh)
 	r = notes_clear(txn);
 	if (r < 0)
 		goto out_abort;
-	r = bulk_mark_clear(txn); /* cancels an unfinished import, too */
+	r = bulk_progress_clear(txn); /* cancels an unfinished import, too */
 	if (r < 0)
 		goto out_abort;
 	r = applied_clear(txn);

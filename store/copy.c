@@ -67,15 +67,15 @@ static int check_space(struct store *store, const char *folder)
 /* Returns true if the store is writable and has an unfinished import or large batch. */
 static bool is_changing(struct store *store)
 {
-	struct bulk_mark mark;
+	struct bulk_progress progress;
 	struct store_txn *txn;
-	bool marked;
+	bool has_progress;
 
 	if (store->read_only || store_read(store, &txn) < 0)
 		return false;
-	marked = bulk_mark_get(txn, &mark) == 0;
+	has_progress = bulk_progress_get(txn, &progress) == 0;
 	store_read_end(txn);
-	return marked;
+	return has_progress;
 }
 
 int store_copy(struct store *store, const char *folder, struct err *e)

@@ -88,7 +88,7 @@ static int commit_nothing(struct store *store)
 	struct store_txn *txn;
 	int r = store_write(store, &txn);
 
-	return r < 0 ? r : store_write_end(txn, meta_put(txn, MARK_RUNNING, "\1", 1));
+	return r < 0 ? r : store_write_end(txn, meta_put(txn, META_RUNNING, "\1", 1));
 }
 
 /* The number of pages that the change of a pin writes: one per level of each table. */

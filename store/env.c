@@ -114,7 +114,7 @@ static int open_tables(struct store *store, struct err *e)
 	if (r < 0)
 		goto out_explain;
 	if (write) {
-		store->killed = meta_get(&txn, MARK_RUNNING, &val) == 0;
+		store->killed = meta_get(&txn, META_RUNNING, &val) == 0;
 		atomic_store(&store->marked, store->killed);
 		r = lmdb_errno(mdb_dbi_open(txn.txn, NULL, 0, &main_dbi));
 		if (r < 0)
@@ -281,7 +281,7 @@ int store_open(const struct store_options *opt, struct mbox *loop, struct store 
 static int forget_running(struct store *store)
 {
 	struct store_txn txn = { .store = store, .write = true };
-	MDB_val key = val_of(MARK_RUNNING, strlen(MARK_RUNNING));
+	MDB_val key = val_of(META_RUNNING, strlen(META_RUNNING));
 	int r = lmdb_errno(mdb_txn_begin(store->env, NULL, 0, &txn.txn));
 
 	if (r < 0)
@@ -298,7 +298,7 @@ void store_close(struct store *store)
 	if (store->started)
 		writer_stop(store);
 	map_watch(store, false);
-	/* Remove MARK_RUNNING only if this process has set it. */
+	/* Remove META_RUNNING only if this process has set it. */
 	if (store->started || (store->marked && !store->killed)) {
 		if (!store->read_only && disk_check_file(store) == 0 && forget_running(store) < 0)
 			log_warn("could not record the clean shutdown; the next start will report "

@@ -32,8 +32,8 @@ struct export
 	struct buf text; /* the line before it, or empty */
 	struct pin pin;
 	struct peer_texts peers;
-	struct checkpoint *marks; /* ascending */
-	size_t n_marks;
+	struct checkpoint *checkpoints; /* ascending */
+	size_t n_checkpoints;
 };
 
 int export_new(const struct store_txn *txn, struct export **ret)
@@ -62,20 +62,21 @@ void export_free(struct export *export)
 	close_cursor(export);
 	buf_deinit(&export->text);
 	pin_deinit(&export->pin);
-	free(export->marks);
+	free(export->checkpoints);
 	free(export);
 }
 
 /* Adds a checkpoint for the row, if the last one is far enough back. */
-static int store_export_mark(struct export *export, uint64_t serial)
+static int add_checkpoint(struct export *export, uint64_t serial)
 {
-	uint64_t last = export->n_marks ? export->marks[export->n_marks - 1].offset : 0;
+	uint64_t last =
+	    export->n_checkpoints ? export->checkpoints[export->n_checkpoints - 1].offset : 0;
 
 	if (export->next < last + CHECKPOINT_BYTES)
 		return 0;
-	if (array_room(export->marks, export->n_marks) < 0)
+	if (array_room(export->checkpoints, export->n_checkpoints) < 0)
 		return -ENOMEM;
-	export->marks[export->n_marks++] = (struct checkpoint){ export->next, serial };
+	export->checkpoints[export->n_checkpoints++] = (struct checkpoint){ export->next, serial };
 	return 0;
 }
 
@@ -89,7 +90,7 @@ static int next_row(struct export *export, struct pin_row *row)
 		export->ended = true;
 	if (r < 0)
 		return r == -ENOENT ? 0 : r;
-	r = store_export_mark(export, row->serial);
+	r = add_checkpoint(export, row->serial);
 	return r < 0 ? r : 1;
 }
 
@@ -97,17 +98,17 @@ static int next_row(struct export *export, struct pin_row *row)
 static const struct checkpoint *nearest(const struct export *export, uint64_t offset)
 {
 	static const struct checkpoint beginning;
-	size_t low = 0, high = export->n_marks;
+	size_t low = 0, high = export->n_checkpoints;
 
 	while (low < high) {
 		size_t mid = low + (high - low) / 2;
 
-		if (export->marks[mid].offset <= offset)
+		if (export->checkpoints[mid].offset <= offset)
 			low = mid + 1;
 		else
 			high = mid;
 	}
-	return low ? &export->marks[low - 1] : &beginning;
+	return low ? &export->checkpoints[low - 1] : &beginning;
 }
 
 static int open_cursor(struct export *export, const struct checkpoint *from)

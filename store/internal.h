@@ -36,7 +36,7 @@
 
 /* Key in the table "meta" that exists while a process has the store open for writing. Finding it at
  * the start reveals an unclean shutdown. */
-#define MARK_RUNNING "running"
+#define META_RUNNING "running"
 
 /* Work that is split into several transactions may dirty this many bytes of pages in each. The
  * limit is needed because LMDB never frees the heap memory of dirty pages. */
@@ -117,7 +117,7 @@ enum store_foreign {
 
 struct store {
 	MDB_env *env;
-	/* @meta is the table with struct store_info, markers such as MARK_RUNNING, and the records
+	/* @meta is the table with struct store_info, markers such as META_RUNNING, and the records
 	 * of notes.h. @unpins is the unpin queue. All generations share both tables. */
 	MDB_dbi meta, unpins;
 	/* The index of @unpins by CID, or 0 if that table does not exist. A store from pinfs 0.1.0
@@ -133,10 +133,10 @@ struct store {
 	char *folder;
 	atomic_size_t last_commit; /* LMDB's transaction ID of the last commit */
 	atomic_int foreign;        /* a value of enum store_foreign */
-	/* True if MARK_RUNNING existed at the start, so the last shutdown was unclean. */
+	/* True if META_RUNNING existed at the start, so the last shutdown was unclean. */
 	bool killed;
-	/* True once MARK_RUNNING is on disk. While this field is false, each write transaction
-	 * stores MARK_RUNNING. store_commit sets the field after the commit, when LMDB's write lock
+	/* True once META_RUNNING is on disk. While this field is false, each write transaction
+	 * stores META_RUNNING. store_commit sets the field after the commit, when LMDB's write lock
 	 * is no longer held. So no lock guards the field, and it has to be atomic. */
 	atomic_bool marked;
 	/* True if TABLE_GONE may contain CIDs that an import has removed, and that bulk_settle

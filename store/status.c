@@ -5,7 +5,7 @@
 
 #include "store/rows.h"
 
-#define MARK_LOST "statuses_lost"
+#define META_LOST "statuses_lost"
 
 static int head_get(const struct store_txn *txn, uint64_t serial, struct status_head *ret,
 		    MDB_val *val)
@@ -168,10 +168,10 @@ bool status_history_is_lost(const struct store_txn *txn)
 {
 	MDB_val val;
 
-	return meta_get(txn, MARK_LOST, &val) != -ENOENT;
+	return meta_get(txn, META_LOST, &val) != -ENOENT;
 }
 
 int status_set_history_lost(struct store_txn *txn, bool is_lost)
 {
-	return is_lost ? meta_put(txn, MARK_LOST, "\1", 1) : meta_del(txn, MARK_LOST);
+	return is_lost ? meta_put(txn, META_LOST, "\1", 1) : meta_del(txn, META_LOST);
 }

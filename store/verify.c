@@ -130,7 +130,7 @@ static int verify_blocks(const struct store_txn *txn, const atomic_bool *end)
 int store_verify_here(const struct store_options *opt, const atomic_bool *end)
 {
 	struct store_options reading = *opt;
-	struct bulk_mark mark;
+	struct bulk_progress progress;
 	struct err e = { 0 };
 	struct store_txn *txn;
 	struct store *store;
@@ -144,7 +144,7 @@ int store_verify_here(const struct store_options *opt, const atomic_bool *end)
 	r = store_read(store, &txn);
 	if (r < 0)
 		goto out_store;
-	if (!end && meta_get(txn, MARK_RUNNING, &val) == -ENOENT)
+	if (!end && meta_get(txn, META_RUNNING, &val) == -ENOENT)
 		goto out_txn; /* the file was closed cleanly */
 	r = verify_tables(txn, end);
 	if (r < 0)
@@ -155,7 +155,7 @@ int store_verify_here(const struct store_options *opt, const atomic_bool *end)
 	r = verify_blocks(txn, end);
 	if (r < 0)
 		goto out_txn;
-	if (end && bulk_mark_get(txn, &mark) == 0)
+	if (end && bulk_progress_get(txn, &progress) == 0)
 		r = -EINPROGRESS;
 
 out_txn:

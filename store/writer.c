@@ -50,7 +50,7 @@ int store_write(struct store *store, struct store_txn **ret)
 	r = txn->gen ? 0 : -EBADMSG;
 	/* So that no change becomes durable without the mark. */
 	if (r == 0 && !atomic_load(&store->marked))
-		r = meta_put(txn, MARK_RUNNING, "\1", 1);
+		r = meta_put(txn, META_RUNNING, "\1", 1);
 	if (r < 0)
 		goto out_abort;
 	*ret = txn;

@@ -12,9 +12,9 @@
 
 #define EXTENSION_MAX 16 /* with its dot; a longer end is no extension */
 #define HASH_DIGITS 16
-#define MARK_LEN (1 + HASH_DIGITS + 2) /* "~HASH~1" */
+#define TAG_LEN (1 + HASH_DIGITS + 2) /* "~HASH~1" */
 
-_Static_assert(EXTENSION_MAX < MARK_LEN, "a dot before a mark does not begin an extension");
+_Static_assert(EXTENSION_MAX < TAG_LEN, "a dot before a mark does not begin an extension");
 
 /* ---- names ---- */
 
@@ -44,7 +44,7 @@ size_t unixfs_name_extension(const char *name, size_t n)
 size_t unixfs_name_shorten(const char *name, size_t n, char ret[UNIXFS_SHORT_MAX])
 {
 	const uint64_t hash = unixfs_hash(name, n);
-	char mark[MARK_LEN + 1];
+	char tag[TAG_LEN + 1];
 	size_t extension, kept;
 
 	if (n == 0) { /* a shell would expand a name that begins with "~" */
@@ -54,52 +54,52 @@ size_t unixfs_name_shorten(const char *name, size_t n, char ret[UNIXFS_SHORT_MAX
 	extension = is_reserved(name, n) ? 0 : unixfs_name_extension(name, n);
 	if (has_forbidden_byte(name + n - extension, extension))
 		extension = 0;
-	kept = utf8_cut(name, n - extension, UNIXFS_SHORT_MAX - MARK_LEN - extension);
-	snprintf(mark, sizeof(mark), "~%0*" PRIx64 "~1", HASH_DIGITS, hash);
+	kept = utf8_cut(name, n - extension, UNIXFS_SHORT_MAX - TAG_LEN - extension);
+	snprintf(tag, sizeof(tag), "~%0*" PRIx64 "~1", HASH_DIGITS, hash);
 	memcpy(ret, name, kept);
-	memcpy(ret + kept, mark, MARK_LEN);
-	memcpy(ret + kept + MARK_LEN, name + n - extension, extension);
+	memcpy(ret + kept, tag, TAG_LEN);
+	memcpy(ret + kept + TAG_LEN, name + n - extension, extension);
 	for (size_t i = 0; i < kept && ret[i] == '.'; i++) /* ls would hide the name */
 		ret[i] = '_';
 	for (size_t i = 0; i < kept; i++)
 		if (has_forbidden_byte(ret + i, 1))
 			ret[i] = '_';
-	return kept + MARK_LEN + extension;
+	return kept + TAG_LEN + extension;
 }
 
-/* Returns the offset of the mark in a short form, or -1 for another name. A name has no
+/* Returns the offset of the tag in a short form, or -1 for another name. A name has no
  * terminator, so the digits are copied before they are parsed. @hash may be NULL. */
-static ptrdiff_t find_mark(const char *name, size_t n, uint64_t *hash)
+static ptrdiff_t find_tag(const char *name, size_t n, uint64_t *hash)
 {
 	const size_t end = n - unixfs_name_extension(name, n);
 	char digits[HASH_DIGITS + 1] = "";
-	const char *mark;
+	const char *tag;
 
-	if (end < MARK_LEN || n > UNIXFS_SHORT_MAX)
+	if (end < TAG_LEN || n > UNIXFS_SHORT_MAX)
 		return -1;
-	mark = name + end - MARK_LEN;
-	memcpy(digits, mark + 1, HASH_DIGITS);
-	if (mark[0] != '~' || mark[MARK_LEN - 2] != '~' || mark[MARK_LEN - 1] < '1' ||
-	    mark[MARK_LEN - 1] > '9' || strspn(digits, "0123456789abcdef") != HASH_DIGITS)
+	tag = name + end - TAG_LEN;
+	memcpy(digits, tag + 1, HASH_DIGITS);
+	if (tag[0] != '~' || tag[TAG_LEN - 2] != '~' || tag[TAG_LEN - 1] < '1' ||
+	    tag[TAG_LEN - 1] > '9' || strspn(digits, "0123456789abcdef") != HASH_DIGITS)
 		return -1;
 	if (hash)
 		*hash = strtoull(digits, NULL, 16);
-	return mark - name;
+	return tag - name;
 }
 
 bool unixfs_name_looks_short(const char *name, size_t n)
 {
-	return find_mark(name, n, NULL) >= 0;
+	return find_tag(name, n, NULL) >= 0;
 }
 
 bool unixfs_name_advance(char *shown, size_t n)
 {
-	const ptrdiff_t mark = find_mark(shown, n, NULL);
+	const ptrdiff_t tag = find_tag(shown, n, NULL);
 
-	assert(mark >= 0);
-	if (shown[mark + MARK_LEN - 1] == '9')
+	assert(tag >= 0);
+	if (shown[tag + TAG_LEN - 1] == '9')
 		return false;
-	shown[mark + MARK_LEN - 1]++;
+	shown[tag + TAG_LEN - 1]++;
 	return true;
 }
 
@@ -155,7 +155,7 @@ int unixfs_lookup(const struct unixfs_folder *folder, const char *shown, size_t 
 	int r = find_entry(folder, unixfs_hash(shown, n), shown, n, ret);
 	uint64_t hash;
 
-	if (r != -ENOENT || find_mark(shown, n, &hash) < 0)
+	if (r != -ENOENT || find_tag(shown, n, &hash) < 0)
 		return r;
 	r = find_entry(folder, hash, NULL, 0, ret);
 	return r != 0 ? r : check_form(folder, &ret->entry, shown, n);

@@ -76,7 +76,7 @@ static int64_t read_number(const struct pin *pin, const char *key)
 	return number;
 }
 
-static bool is_marked(const struct pin *pin)
+static bool has_own_keys(const struct pin *pin)
 {
 	const struct pin_meta *entry = pin_find_metadata(pin, KEY_CID);
 
@@ -105,12 +105,12 @@ bool version_pin_is_earlier(const struct pin *pin)
 {
 	return pin_find_metadata(pin, VERSION_REPLACED_KEY) &&
 	       (pin->expire_at != PIN_TIME_UNSET ||
-		(pin_find_metadata(pin, KEY_END) && is_marked(pin)));
+		(pin_find_metadata(pin, KEY_END) && has_own_keys(pin)));
 }
 
 static void read_end(const struct pin *pin, struct version_info *ret)
 {
-	const struct pin_meta *end = ret->marked ? pin_find_metadata(pin, KEY_END) : NULL;
+	const struct pin_meta *end = ret->has_own_keys ? pin_find_metadata(pin, KEY_END) : NULL;
 
 	if (!version_pin_is_earlier(pin))
 		return;
@@ -129,8 +129,8 @@ static void read_end(const struct pin *pin, struct version_info *ret)
 
 void version_info_read(const struct pin *pin, struct version_info *ret)
 {
-	*ret = (struct version_info){ .marked = is_marked(pin) };
-	if (ret->marked) {
+	*ret = (struct version_info){ .has_own_keys = has_own_keys(pin) };
+	if (ret->has_own_keys) {
 		ret->suffixed = pin_find_metadata(pin, KEY_SUFFIX) != NULL;
 		ret->stored = read_time(pin, KEY_STORED);
 		read_author(pin, ret);
@@ -226,7 +226,7 @@ static void set_number(struct editor *editor, const char *key, uint64_t number)
 int version_info_write(struct pin *pin, const struct version_info *info)
 {
 	const bool made = version_is_made(info), earlier = version_is_earlier(info);
-	const bool has_stale_keys = !is_marked(pin);
+	const bool has_stale_keys = !has_own_keys(pin);
 	struct editor editor = edit_begin(pin, KEYS_MAX);
 
 	if (has_stale_keys)
@@ -256,7 +256,7 @@ int version_info_set_vector(struct pin *pin, const char *text)
 	struct editor editor;
 
 	version_info_read(pin, &info);
-	if (!info.marked && version_info_write(pin, &info) < 0)
+	if (!info.has_own_keys && version_info_write(pin, &info) < 0)
 		return -ENOMEM;
 	editor = edit_begin(pin, 1);
 	set_text(&editor, VERSION_VECTOR_KEY, text);
@@ -265,7 +265,7 @@ int version_info_set_vector(struct pin *pin, const char *text)
 
 void version_info_host(const struct pin *pin, char *out, size_t cap)
 {
-	const struct pin_meta *host = is_marked(pin) ? pin_find_metadata(pin, KEY_HOST) : NULL;
+	const struct pin_meta *host = has_own_keys(pin) ? pin_find_metadata(pin, KEY_HOST) : NULL;
 
 	out[host ? utf8_clean(host->value.p, host->value.n, out, cap - 1) : 0] = '\0';
 }
@@ -310,7 +310,7 @@ int version_info_keep(const struct pin *stored, struct pin *document)
 	bool keeps_name, stays_earlier, stays_suffixed;
 
 	version_info_read(stored, &info);
-	if (!info.marked)
+	if (!info.has_own_keys)
 		return 0;
 	keeps_name = document->name.n == 0 && (version_is_made(&info) || version_is_earlier(&info));
 	stays_earlier = version_is_earlier(&info) &&

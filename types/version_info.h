@@ -5,8 +5,8 @@
  *
  * The keys begin with "pinfs.". The command `pin update` and older pinfs releases copy a pin's
  * metadata to a pin with another CID, for which the keys are then wrong. To detect such copies, the
- * key "pinfs.cid" holds the CID that the keys were written for. A pin is *marked* if this key holds
- * the pin's own CID. pinfs ignores the "pinfs." keys of an unmarked pin.
+ * key "pinfs.cid" holds the CID that the keys were written for. A pin *has its own keys* if this
+ * key holds the pin's own CID. pinfs ignores the "pinfs." keys of other pins.
  *
  * An *earlier version* is one that was replaced or removed. Its pin remains in the pinset for a
  * *retention period*, and has the additional key "replaced". That key lacks the prefix "pinfs." for
@@ -41,7 +41,7 @@ enum version_end {
 
 /* The version metadata of a pin, decoded. All times are Unix seconds. */
 struct version_info {
-	bool marked; /* true if "pinfs.cid" equals the pin's CID, so its "pinfs." keys are valid */
+	bool has_own_keys; /* "pinfs.cid" equals the pin's CID, so its "pinfs." keys are valid */
 	/*
 	 * True if files/ must list this pin as NAME~CID, never as NAME. Of several pins with the
 	 * same name, files/ lists the newest as NAME and the rest as NAME~CID.
@@ -183,9 +183,9 @@ bool version_pin_is_earlier(const struct pin *pin);
 bool version_info_may_be_in(const uint8_t *value, size_t n);
 
 /*
- * Writes @info to the metadata of @pin, and marks the pin by setting "pinfs.cid" to its CID.
- * - If the pin was already marked, keeps unknown "pinfs." keys, which a newer release may have
- *   written. Otherwise removes all old "pinfs." keys.
+ * Writes @info to the metadata of @pin, and sets "pinfs.cid" to its CID.
+ * - If the pin already had its own keys, keeps unknown "pinfs." keys, which a newer release may
+ *   have written. Otherwise removes all old "pinfs." keys.
  * - If @info describes an earlier version, sets the key "replaced". Otherwise leaves that key
  *   unchanged.
  *
@@ -194,15 +194,15 @@ bool version_info_may_be_in(const uint8_t *value, size_t n);
 int version_info_write(struct pin *pin, const struct version_info *info);
 
 /*
- * Stores @text, the version's vector in base64, under VERSION_VECTOR_KEY. If @pin is not marked
- * yet, the function also marks it, as version_info_write does. Returns 0 or -ENOMEM.
+ * Stores @text, the version's vector in base64, under VERSION_VECTOR_KEY. If @pin does not have its
+ * own keys yet, the function also writes them, as version_info_write does. Returns 0 or -ENOMEM.
  */
 int version_info_set_vector(struct pin *pin, const char *text);
 
 /*
  * Records in @pin which peer stored the version. @host is that peer's name (the setting
- * "peername"), or NULL to remove the record. Call the function only for a marked pin. A later
- * version_info_write keeps the record. Returns 0 or -ENOMEM.
+ * "peername"), or NULL to remove the record. Call the function only for a pin with its own keys. A
+ * later version_info_write keeps the record. Returns 0 or -ENOMEM.
  */
 int version_info_set_host(struct pin *pin, const char *host);
 
@@ -213,7 +213,7 @@ void version_info_host(const struct pin *pin, char *out, size_t cap);
 /*
  * Returns when a user last set the number of copies (the replication factors) of the name to which
  * @pin belongs, by writing to the mount's file status/copies. The result is in Unix seconds, or 0
- * if never. The function reads the time even from an unmarked pin.
+ * if never. The function reads the time even from a pin without its own keys.
  *
  * Each version carries its own such time, which it inherits from the version before it. So if
  * another peer stores a version without having seen a new number of copies, that version has an
@@ -225,7 +225,7 @@ int64_t version_info_copies_time(const struct pin *pin);
  * Stores @time, in Unix seconds, as the time that version_info_copies_time returns for @pin.
  * Returns 0 or -ENOMEM. The effect depends on the pin's key "pinfs.cid":
  * - If the key is missing, the function does nothing.
- * - If the key has the pin's own CID (the pin is marked), the function stores the time, and a later
+ * - If the key has the pin's own CID, the function stores the time, and a later
  *   version_info_write keeps it.
  * - If the key has another value, the function stores the time, but a later version_info_write
  *   removes it.
@@ -238,9 +238,9 @@ int version_info_clear(struct pin *pin);
 
 /*
  * Preserves the version metadata when a user overwrites a pin, as by writing pins/CID.json. @stored
- * is the existing pin, and @document is the new pin as the user wrote it. If @stored is not marked,
- * the function does nothing. Otherwise it replaces the "pinfs." keys of @document by those of
- * @stored.
+ * is the existing pin, and @document is the new pin as the user wrote it. If @stored does not have
+ * its own keys, the function does nothing. Otherwise it replaces the "pinfs." keys of @document by
+ * those of @stored.
  *
  * If the user gave no name, and @stored was made through files/ or is an earlier version, @document
  * also inherits the name of @stored.

@@ -13,66 +13,66 @@
 #include "util/path.h"
 
 #define DUMP_FILE "import.json"
-#define MARK_FILE "import.state"
-#define MARK_BYTES_MAX 64
+#define RECORD_FILE "import.state"
+#define RECORD_BYTES_MAX 64
 #define PIECE_BYTES (1u << 30) /* bytes that one system call copies */
 
-/* ---- the mark ---- */
+/* ---- the record ---- */
 
-static int write_mark(struct cluster *cluster, const struct import_mark *mark)
+static int write_record(struct cluster *cluster, const struct import_record *record)
 {
-	char text[MARK_BYTES_MAX];
-	int n = snprintf(text, sizeof(text), "%" PRIu64 " %" PRId64 "\n", mark->revision,
-			 mark->changed_ns);
-	int r = path_write_atomic(path_in(cluster->opt.data_folder, MARK_FILE).s, text, (size_t)n,
+	char text[RECORD_BYTES_MAX];
+	int n = snprintf(text, sizeof(text), "%" PRIu64 " %" PRId64 "\n", record->revision,
+			 record->changed_ns);
+	int r = path_write_atomic(path_in(cluster->opt.data_folder, RECORD_FILE).s, text, (size_t)n,
 				  0600, NULL);
 
 	pthread_mutex_lock(&cluster->lock);
-	cluster->imports->mark = r == 0 ? *mark : (struct import_mark){ .known = true };
+	cluster->imports->record = r == 0 ? *record : (struct import_record){ .known = true };
 	pthread_mutex_unlock(&cluster->lock);
 	return r;
 }
 
-static struct import_mark read_mark(struct cluster *cluster)
+static struct import_record read_record(struct cluster *cluster)
 {
-	struct import_mark mark = { .known = true };
+	struct import_record record = { .known = true };
 	struct buf text = BUF_INIT(0);
 
-	if (path_read(path_in(cluster->opt.data_folder, MARK_FILE).s, MARK_BYTES_MAX, &text,
+	if (path_read(path_in(cluster->opt.data_folder, RECORD_FILE).s, RECORD_BYTES_MAX, &text,
 		      NULL) == 0 &&
 	    buf_terminate(&text) == 0 &&
-	    sscanf((const char *)text.data, "%" SCNu64 " %" SCNd64, &mark.revision,
-		   &mark.changed_ns) != 2)
-		mark.changed_ns = 0;
+	    sscanf((const char *)text.data, "%" SCNu64 " %" SCNd64, &record.revision,
+		   &record.changed_ns) != 2)
+		record.changed_ns = 0;
 	buf_deinit(&text);
-	return mark;
+	return record;
 }
 
 bool cluster_import_is_state(struct cluster *cluster, const struct store_info *info)
 {
-	struct import_mark mark;
+	struct import_record record;
 
 	pthread_mutex_lock(&cluster->lock);
-	if (!cluster->imports->mark.known)
-		cluster->imports->mark = read_mark(cluster);
-	mark = cluster->imports->mark;
+	if (!cluster->imports->record.known)
+		cluster->imports->record = read_record(cluster);
+	record = cluster->imports->record;
 	pthread_mutex_unlock(&cluster->lock);
-	return mark.changed_ns != 0 && mark.changed_ns == info->changed_ns &&
-	       mark.revision == info->revision;
+	return record.changed_ns != 0 && record.changed_ns == info->changed_ns &&
+	       record.revision == info->revision;
 }
 
-/* Returns an unset mark if the pinset is not equal to the dump, or has changed since. */
-static struct import_mark mark_of(const struct import *import)
+/* Returns an unset record if the pinset is not equal to the dump, or has changed since. */
+static struct import_record record_of(const struct import *import)
 {
-	struct import_mark mark = { .known = true };
+	struct import_record record = { .known = true };
 	struct store_info info;
 
 	if (import->is_state && store_info_read(import->cluster->opt.store, &info) == 0 &&
 	    info.revision == import->load.counts.revision_after) {
-		mark.revision = info.revision;
-		mark.changed_ns = info.changed_ns;
+		record.revision = info.revision;
+		record.changed_ns = info.changed_ns;
 	}
-	return mark;
+	return record;
 }
 
 /* ---- the dump ---- */
@@ -105,7 +105,7 @@ int import_save_dump(struct import *import)
 	const char *folder = import->cluster->opt.data_folder;
 	const struct path file = path_in(folder, DUMP_FILE),
 			  temp = path_in(folder, DUMP_FILE ".new");
-	struct import_mark mark = mark_of(import);
+	struct import_record record = record_of(import);
 	int r;
 
 	if (fsync(import->fd) < 0)
@@ -113,10 +113,10 @@ int import_save_dump(struct import *import)
 	r = name_dump(import->fd, temp.s);
 	if (r < 0)
 		return r;
-	/* After a crash between these steps, the old mark matches no pinset. */
+	/* After a crash between these steps, the old record matches no pinset. */
 	if (rename(temp.s, file.s) < 0)
 		return -errno;
 	if (import->mtime_ns)
 		cluster_import_set_time(import->cluster, import->mtime_ns);
-	return write_mark(import->cluster, &mark);
+	return write_record(import->cluster, &record);
 }

@@ -118,9 +118,9 @@ static int group_delta(struct store_txn *txn, struct crdt *crdt)
 /* An unfinished import has to be completed first, or its rest would undo this change. */
 static bool refuse_group(struct store_txn *txn, struct crdt *crdt)
 {
-	struct bulk_mark mark;
+	struct bulk_progress progress;
 
-	if (bulk_mark_get(txn, &mark) < 0)
+	if (bulk_progress_get(txn, &progress) < 0)
 		return false;
 	for (struct consensus_op *op = crdt->group; op; op = op->next)
 		op->status = err_set(&op->error, -EBUSY,
@@ -451,7 +451,7 @@ int crdt_new(struct store *store, uv_loop_t *loop, const struct crdt_config *cfg
 	     const struct consensus_events *events, struct consensus **ret, struct err *e)
 {
 	struct crdt *crdt = calloc(1, sizeof(*crdt));
-	struct bulk_mark mark;
+	struct bulk_progress progress;
 	struct store_txn *txn;
 	int r;
 
@@ -475,7 +475,7 @@ int crdt_new(struct store *store, uv_loop_t *loop, const struct crdt_config *cfg
 	crdt->open_timers = 3;
 	/* Pending operations of the last run are due now. */
 	crdt->cut_due = store_info(txn)->pending > 0;
-	crdt->resume_due = bulk_mark_get(txn, &mark) == 0;
+	crdt->resume_due = bulk_progress_get(txn, &progress) == 0;
 	store_read_end(txn);
 	*ret = &crdt->base;
 	crdt_step(crdt);

@@ -14,7 +14,7 @@
  *
  * The last two methods, and large batches, extend the existing history in three steps:
  * 1. Write the changes to a file.
- * 2. Create a progress record (struct bulk_mark) in the store.
+ * 2. Create a progress record (struct bulk_progress) in the store.
  * 3. Apply the changes in the file as ordinary deltas (the contents of blocks, see delta.h), in
  *    transactions of bounded size. Each transaction updates the progress record.
  *

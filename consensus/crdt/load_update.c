@@ -180,10 +180,10 @@ static int apply_op(struct local_delta *local, const uint8_t *record, size_t n,
 	return r < 0 ? r : (int)len;
 }
 
-/* Applies the operations of one transaction and advances the mark. */
-static int apply_some(struct store_txn *txn, const uint8_t *ops, struct bulk_mark *mark)
+/* Applies the operations of one transaction and advances the progress record. */
+static int apply_some(struct store_txn *txn, const uint8_t *ops, struct bulk_progress *progress)
 {
-	struct bulk_mark next = *mark;
+	struct bulk_progress next = *progress;
 	struct page_budget pages;
 	struct local_delta local;
 	struct cid head;
@@ -203,35 +203,36 @@ static int apply_some(struct store_txn *txn, const uint8_t *ops, struct bulk_mar
 	}
 	r = local_finish(&local, &head);
 	if (r == 0)
-		r = next.offset < next.end ? bulk_mark_set(txn, &next) : bulk_mark_clear(txn);
+		r = next.offset < next.end ? bulk_progress_set(txn, &next)
+					   : bulk_progress_clear(txn);
 	if (r == 0)
-		*mark = next;
+		*progress = next;
 out_clear:
 	local_clear(&local);
 	return r;
 }
 
-static int apply_all(struct store *store, const uint8_t *ops, struct bulk_mark *mark)
+static int apply_all(struct store *store, const uint8_t *ops, struct bulk_progress *progress)
 {
 	int r = 0;
 
-	while (r == 0 && mark->offset < mark->end) {
+	while (r == 0 && progress->offset < progress->end) {
 		struct store_txn *txn;
 
 		r = store_write(store, &txn);
 		if (r < 0)
 			return r;
 		names_later(txn);
-		r = store_write_end(txn, apply_some(txn, ops, mark));
+		r = store_write_end(txn, apply_some(txn, ops, progress));
 	}
 	while (r == 0 && names_step(store))
 		;
 	return r;
 }
 
-/* The list is missing, incomplete or another one: drop the mark, since it would block all changes
- * for ever. */
-static int forget_mark(struct store *store, const struct bulk_mark *mark)
+/* The list is missing, incomplete or another one: drop the progress record, since it would block
+ * all changes for ever. */
+static int forget_progress(struct store *store, const struct bulk_progress *progress)
 {
 	struct store_txn *txn;
 	int r = store_write(store, &txn);
@@ -240,48 +241,48 @@ static int forget_mark(struct store *store, const struct bulk_mark *mark)
 		return r;
 	log_err("the list of changes of an import or a large batch is lost (%s/" OPS_FILE
 		"): only %llu of %llu bytes were applied; the previous pinset is in backups/",
-		store_folder(store), (unsigned long long)mark->offset,
-		(unsigned long long)mark->end);
-	return store_write_end(txn, bulk_mark_clear(txn));
+		store_folder(store), (unsigned long long)progress->offset,
+		(unsigned long long)progress->end);
+	return store_write_end(txn, bulk_progress_clear(txn));
 }
 
-static int apply_file(struct store *store, const char *path, struct bulk_mark *mark)
+static int apply_file(struct store *store, const char *path, struct bulk_progress *progress)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC), r;
 	off_t size;
 	void *record;
 
 	if (fd < 0)
-		return errno == ENOENT ? forget_mark(store, mark) : -errno;
+		return errno == ENOENT ? forget_progress(store, progress) : -errno;
 	size = lseek(fd, 0, SEEK_END);
-	if (size < 0 || (uint64_t)size != mark->end) {
-		r = size < 0 ? -errno : forget_mark(store, mark);
+	if (size < 0 || (uint64_t)size != progress->end) {
+		r = size < 0 ? -errno : forget_progress(store, progress);
 		close(fd);
 		return r;
 	}
-	record = mmap(NULL, mark->end, PROT_READ, MAP_PRIVATE, fd, 0);
+	record = mmap(NULL, progress->end, PROT_READ, MAP_PRIVATE, fd, 0);
 	r = record == MAP_FAILED ? -errno : 0;
 	close(fd);
 	if (r < 0)
 		return r;
-	r = apply_all(store, record, mark);
-	munmap(record, mark->end);
+	r = apply_all(store, record, progress);
+	munmap(record, progress->end);
 	return r;
 }
 
 int crdt_load_resume(struct store *store)
 {
 	const struct path path = path_in(store_folder(store), OPS_FILE);
-	struct bulk_mark mark;
+	struct bulk_progress progress;
 	struct store_txn *txn;
 	int r = store_read(store, &txn);
 
 	if (r == 0) {
-		r = bulk_mark_get(txn, &mark);
+		r = bulk_progress_get(txn, &progress);
 		store_read_end(txn);
 	}
 	if (r == 0)
-		r = apply_file(store, path.s, &mark);
+		r = apply_file(store, path.s, &progress);
 	else if (r == -ENOENT)
 		r = 0;
 	if (r == 0)
@@ -310,17 +311,17 @@ static int begin(struct store *store, struct writing *writing, struct err *e)
 	return writing->fd < 0 ? err_sys(e, writing->fd, "writing the list of changes") : 0;
 }
 
-/* Sets the mark and applies the list of @size bytes, unless @r is an error. From the mark on, the
- * change will be completed, and a failure only delays it. */
+/* Sets the progress record and applies the list of @size bytes, unless @r is an error. From then
+ * on, the change will be completed, and a failure only delays it. */
 static int carry_out(struct store *store, int r, uint64_t size, const char *what, struct err *e)
 {
-	const struct bulk_mark mark = { .end = size };
+	const struct bulk_progress progress = { .end = size };
 	struct store_txn *txn;
 
 	if (r == 0 && size > 0) {
 		r = store_write(store, &txn);
 		if (r == 0)
-			r = store_write_end(txn, bulk_mark_set(txn, &mark));
+			r = store_write_end(txn, bulk_progress_set(txn, &progress));
 		if (r < 0)
 			err_sys(e, r, "%s", what);
 	}

@@ -11,7 +11,7 @@
 #include "util/utf8.h"
 
 #define SUFFIX_MAX (sizeof("-journal") - 1) /* the longest of unit_suffixes */
-#define MARK_MAX (VERSION_VECTOR_HOST_MAX + 64)
+#define TAG_MAX (VERSION_VECTOR_HOST_MAX + 64)
 /* New conflict copies are listed up to this size. That is far more than a version vector keeps,
  * because the merge with a further head can delete some. */
 #define COPIES_BYTES_MAX ((size_t)256 << 10)
@@ -63,8 +63,8 @@ static int read_time(struct build *build, const struct unit *unit, int64_t *ret_
 }
 
 /* Writes ".conflict-laptop-2026-12-26T09-30-00Z". */
-static int write_mark(struct build *build, const struct version_vector *seen,
-		      const struct unit *unit, unsigned attempt, char ret[MARK_MAX])
+static int write_tag(struct build *build, const struct version_vector *seen,
+		     const struct unit *unit, unsigned attempt, char ret[TAG_MAX])
 {
 	const struct seen_actor *actor = version_vector_find(seen, unit_born(unit).actor);
 	int64_t time_s;
@@ -74,11 +74,11 @@ static int write_mark(struct build *build, const struct version_vector *seen,
 
 	if (r < 0 || !gmtime_r(&time_s, &tm))
 		return r < 0 ? r : -EOVERFLOW;
-	n = (size_t)snprintf(ret, MARK_MAX, CONFLICT_MARK "%s-",
+	n = (size_t)snprintf(ret, TAG_MAX, CONFLICT_TAG "%s-",
 			     actor && *actor->host ? actor->host : "unknown");
-	n += strftime(ret + n, MARK_MAX - n, "%Y-%m-%dT%H-%M-%SZ", &tm);
+	n += strftime(ret + n, TAG_MAX - n, "%Y-%m-%dT%H-%M-%SZ", &tm);
 	if (attempt > 1)
-		snprintf(ret + n, MARK_MAX - n, "-%u", attempt);
+		snprintf(ret + n, TAG_MAX - n, "-%u", attempt);
 	return 0;
 }
 
@@ -90,21 +90,21 @@ int conflict_stem(struct build *build, const struct version_vector *seen, const 
 	const struct entry_name stem = shown_name(true_stem, short_form);
 	const size_t extension = unixfs_name_extension(stem.p, stem.n);
 	size_t kept, room = name_max - extension;
-	char mark[MARK_MAX], *name;
-	const int r = write_mark(build, seen, unit, attempt, mark);
+	char tag[TAG_MAX], *name;
+	const int r = write_tag(build, seen, unit, attempt, tag);
 
 	if (r < 0)
 		return r;
 	for (size_t i = 1; i < UNIT_FILES; i++)
 		if (is_present(&unit->files[i]))
 			room = name_max - extension - SUFFIX_MAX;
-	kept = utf8_cut(stem.p, stem.n - extension, room - strlen(mark));
-	ret->n = kept + strlen(mark) + extension;
+	kept = utf8_cut(stem.p, stem.n - extension, room - strlen(tag));
+	ret->n = kept + strlen(tag) + extension;
 	ret->p = name = bump_alloc(&build->memory, ret->n + 1);
 	if (!name)
 		return build->memory.err;
 	memcpy(name, stem.p, kept);
-	memcpy(stpcpy(name + kept, mark), stem.p + stem.n - extension, extension);
+	memcpy(stpcpy(name + kept, tag), stem.p + stem.n - extension, extension);
 	return 0;
 }
 
@@ -157,15 +157,15 @@ static const char *skip_time(const char *text)
 	return text;
 }
 
-bool conflict_mark_find(const char *name, struct conflict_mark *ret)
+bool conflict_tag_find(const char *name, struct conflict_tag *ret)
 {
 	const char *start = NULL, *end = NULL, *host, *time;
 
-	for (const char *at = name; *at && (at = strstr(at + 1, CONFLICT_MARK));)
+	for (const char *at = name; *at && (at = strstr(at + 1, CONFLICT_TAG));)
 		start = at;
 	if (!start)
 		return false;
-	host = start + strlen(CONFLICT_MARK);
+	host = start + strlen(CONFLICT_TAG);
 	for (time = host; *time && !(end = skip_time(time));)
 		time++;
 	if (!end)
@@ -173,6 +173,6 @@ bool conflict_mark_find(const char *name, struct conflict_mark *ret)
 	/* The number of the attempt can follow. */
 	if (end[0] == '-' && isdigit((unsigned char)end[1]))
 		end += 1 + strspn(end + 1, "0123456789");
-	*ret = (struct conflict_mark){ start, end, host, (size_t)(time - host) };
+	*ret = (struct conflict_tag){ start, end, host, (size_t)(time - host) };
 	return true;
 }

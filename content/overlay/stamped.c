@@ -514,7 +514,7 @@ struct entry_name shown_name(struct entry_name name, char room[UNIXFS_SHORT_MAX]
 
 bool is_repository(struct entry_name name)
 {
-	static const char copy[] = ".git" CONFLICT_MARK;
+	static const char copy[] = ".git" CONFLICT_TAG;
 
 	return ends_with(name, ".git") ||
 	       (name.n >= strlen(copy) && memcmp(name.p, copy, strlen(copy)) == 0);
@@ -578,7 +578,7 @@ static int drop_resolved_conflicts(struct build *build, const struct stamped_ent
 		build_begin_pass(build); /* A path is no walk, and all begin at the same block. */
 		if (exists >= 0)
 			exists = *path ? has_path(build, root, path)
-				       : strstr(vector->name, CONFLICT_MARK) != NULL;
+				       : strstr(vector->name, CONFLICT_TAG) != NULL;
 		if (exists != 0)
 			r = version_vector_add_conflict(&kept, path);
 	}

@@ -173,15 +173,15 @@ int stamped_finish(const struct stamping *stamping, const struct stamped_entry *
 /* ---- merge_copies.c ---- */
 
 /* The text with which the inserted part of a conflict copy's name begins. */
-#define CONFLICT_MARK ".conflict-"
+#define CONFLICT_TAG ".conflict-"
 
 /* The position of ".conflict-HOST-TIME" in the name of a conflict copy. The pointers point into
  * that name. */
-struct conflict_mark {
+struct conflict_tag {
 	const char *start, *end;
 	const char *host; /* the name of the peer that wrote the copy's content */
 	size_t host_len;
 };
 
 /* Finds the last ".conflict-HOST-TIME" in @name. Returns false if there is none. */
-bool conflict_mark_find(const char *name, struct conflict_mark *ret);
+bool conflict_tag_find(const char *name, struct conflict_tag *ret);

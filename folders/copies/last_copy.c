@@ -81,9 +81,9 @@ static int read_fate(const struct store_txn *txn, const struct note *note, struc
 /* While an import is applied, or names are being indexed, a name can seem to be gone. */
 static bool has_all_names(const struct store_txn *txn)
 {
-	struct bulk_mark mark;
+	struct bulk_progress progress;
 
-	return store_info(txn)->names_after == 0 && bulk_mark_get(txn, &mark) == -ENOENT;
+	return store_info(txn)->names_after == 0 && bulk_progress_get(txn, &progress) == -ENOENT;
 }
 
 /* ---- writer's thread ---- */

@@ -119,9 +119,9 @@ static int note_audit_line(struct folder_scan *scan, const char *line, size_t n)
 	if (!pin_json_decode_canonical(pin, (size_t)(line + n - 1 - pin), &scan->stored))
 		return 0;
 	version_info_read(&scan->stored, &version);
-	if (version.replaced > 0 && !version.marked)
+	if (version.replaced > 0 && !version.has_own_keys)
 		r = add_name(&scan->names, &scan->stored.name);
-	else if (is_own && !version.marked)
+	else if (is_own && !version.has_own_keys)
 		r = cid_set_add(&scan->wanted, &scan->stored.cid);
 	return r < 0 ? r : 0;
 }

@@ -112,7 +112,8 @@ static int write_keys(const struct version_build *build, struct pin *pin)
 	const int64_t copies_time = version_info_copies_time(pin);
 	int r = 0;
 
-	if (!found_is_present(same) || same->info.marked || !version_vector_is_empty(&same->vector))
+	if (!found_is_present(same) || same->info.has_own_keys ||
+	    !version_vector_is_empty(&same->vector))
 		r = version_info_clear(pin);
 	if (r == 0 && (!found_exists(same) || version_is_made(&same->info))) {
 		r = retention_describe(pin, found_exists(&build->base) ? &build->base.info : NULL,

@@ -105,7 +105,7 @@ int present_notable(const struct present_index *index, struct buf *ret)
 bool present_is_version(const struct pin *pin, const struct version_info *info)
 {
 	return version_is_made(info) ||
-	       (info->marked && pin_find_metadata(pin, VERSION_VECTOR_KEY));
+	       (info->has_own_keys && pin_find_metadata(pin, VERSION_VECTOR_KEY));
 }
 
 void present_deinit(struct present_index *index)

@@ -243,7 +243,8 @@ enum retention_import retention_import(const struct pin *stored, const struct pi
 		version_info_read(dumped, &dumped_info);
 		/* A dump that only lists CIDs asks to keep the content. It must not take the name
 		 * or the metadata from a version. */
-		if (dumped->name.n == 0 || (version_is_made(&stored_info) && !dumped_info.marked))
+		if (dumped->name.n == 0 ||
+		    (version_is_made(&stored_info) && !dumped_info.has_own_keys))
 			return RETENTION_AS_STORED;
 		if (!expired && !version_is_earlier(&dumped_info))
 			return RETENTION_AS_DUMPED;

@@ -52,7 +52,7 @@ static int removal_fill(struct change_plan *plan, struct cluster_request *rq,
 		/* The mass-removal limit does not apply to the versions that files/ has made,
 		 * because a folder has more than a hundred of them after a week. */
 		rq->items[0].unlimited = version_is_made(&version.info) ||
-					 (!version.info.marked && version.info.dated > 0);
+					 (!version.info.has_own_keys && version.info.dated > 0);
 		cid_copy(&rq->items[rq->n_items++].pin.cid, &removal->cid);
 	}
 	found_deinit(&version);

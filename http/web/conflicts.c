@@ -12,18 +12,18 @@
 /* Sets *ret to the description of @path, or to NULL if it does not exist for this user. */
 static int describe_path(struct job *job, const char *path, json_t **ret)
 {
-	const size_t mark = client_mark(&job->client);
+	const size_t savepoint = client_savepoint(&job->client);
 	struct client_entry entry;
 	const int r = client_find(&job->client, NULL, path, CLIENT_GUESS, &entry);
 
 	*ret = NULL;
 	if (r == -ENOENT || r == -ENOTDIR || r == -EACCES || r == -EINTR) {
-		client_release(&job->client, mark);
+		client_release(&job->client, savepoint);
 		return r == -EINTR ? r : 0;
 	}
 	*ret = r == 0 ? files_describe(job, &entry)
 		      : json_pack("{ss,sb}", "type", "file", "unavailable", true);
-	client_release(&job->client, mark);
+	client_release(&job->client, savepoint);
 	if (json_object_set_new(*ret, "path", files_escape(path)) < 0 ||
 	    json_object_set_new(*ret, "name", files_escape(basename(path))) < 0)
 		return -ENOMEM;

@@ -152,7 +152,7 @@ static int reply_entries(struct job *job)
 	struct tops tops = { .objects = json_array() };
 	json_t *list = json_array();
 	struct client_entry folder;
-	size_t mark;
+	size_t savepoint;
 	int r = files_read_path(job, "path", &path);
 
 	if (r < 0)
@@ -163,10 +163,10 @@ static int reply_entries(struct job *job)
 	r = client_find(&job->client, NULL, (const char *)path.data, CLIENT_EXACT, &folder);
 	if (r < 0)
 		goto out;
-	mark = client_mark(&job->client);
+	savepoint = client_savepoint(&job->client);
 	buf_each_text (name, &names) {
 		r = add_entry(job, &folder, name, list, &tops);
-		client_release(&job->client, mark);
+		client_release(&job->client, savepoint);
 		if (r < 0)
 			goto out;
 	}

@@ -102,7 +102,7 @@ static int add_earlier(struct job *job, struct history *history, const char *pat
 static int add_versions(struct job *job, struct history *history, const char *top, const char *rest)
 {
 	const int64_t until_ms = clock_mono_ms() + SEARCH_MS;
-	const size_t mark = client_mark(&job->client);
+	const size_t savepoint = client_savepoint(&job->client);
 	struct buf list = BUF_INIT(0), path = BUF_INIT(0);
 	int has_more = client_list_versions(&job->client, top, VERSIONS_MAX, &list);
 	const struct client_version *versions = (const void *)list.data;
@@ -121,7 +121,7 @@ static int add_versions(struct job *job, struct history *history, const char *to
 		r = buf_printf(&path, "%s%s%c", versions[i].path, rest, 0);
 		if (r == 0)
 			r = add_earlier(job, history, (const char *)path.data, !*rest, &version);
-		client_release(&job->client, mark);
+		client_release(&job->client, savepoint);
 	}
 	buf_deinit(&path);
 	buf_deinit(&list);
@@ -192,7 +192,7 @@ static int note_ending(void *arg, const struct pin_row *row)
 		return 0;
 	version_info_read(pin, &info);
 	if (!version_is_earlier(&info) || !version_is_of_files(&info) ||
-	    (info.marked && info.end == VERSION_REPLACED))
+	    (info.has_own_keys && info.end == VERSION_REPLACED))
 		return 0;
 	ending.time = info.replaced;
 	name_shown(folder, name_folder(pin->name.p, pin->name.n, folder), ending.name);

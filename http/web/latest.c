@@ -238,7 +238,7 @@ static int add_pin(struct latest *latest, const char *text, size_t n, const stru
 		return 0;
 	if (is_pinned)
 		version_info_read(&latest->after, &version);
-	latest->whole |= version.marked || version_is_earlier(&version);
+	latest->whole |= version.has_own_keys || version_is_earlier(&version);
 	if (latest->undo)
 		return add_undo(latest, cid, was_pinned ? &latest->before : NULL,
 				is_pinned ? &latest->after : NULL);

@@ -237,10 +237,10 @@ static void crashes_leave_the_old_or_the_new_set(void **state)
 /* Leaves a closed store whose import is recorded but not applied. */
 static void setup_marked(struct store_fix *f)
 {
-	struct bulk_mark mark;
-	bool marked = false;
+	struct bulk_progress progress;
+	bool has_progress = false;
 
-	for (long n = 0; !marked; n++) {
+	for (long n = 0; !has_progress; n++) {
 		struct store_txn *t;
 
 		setup_old(f);
@@ -248,9 +248,9 @@ static void setup_marked(struct store_fix *f)
 		assert_true(crash_at(f, CONSENSUS_UPDATE, PINS / 2, PINS + PINS / 2, n));
 		store_fix_open(f);
 		t = store_fix_read(f);
-		marked = bulk_mark_get(t, &mark) == 0;
+		has_progress = bulk_progress_get(t, &progress) == 0;
 		store_read_end(t);
-		if (marked)
+		if (has_progress)
 			store_close(f->store);
 		else
 			store_fix_teardown(f);

@@ -131,7 +131,7 @@ static bool crash_at(struct peer *p, long n)
 
 static bool is_marked(struct peer *p)
 {
-	struct bulk_mark mark;
+	struct bulk_progress progress;
 	struct store_fix f = { .mbox = p->mbox };
 	struct store_txn *t;
 	int r;
@@ -139,7 +139,7 @@ static bool is_marked(struct peer *p)
 	memcpy(f.folder, p->folder, sizeof(f.folder));
 	store_fix_open(&f);
 	t = store_fix_read(&f);
-	r = bulk_mark_get(t, &mark);
+	r = bulk_progress_get(t, &progress);
 	store_read_end(t);
 	store_close(f.store);
 	assert_true(r == 0 || r == -ENOENT);
@@ -149,14 +149,14 @@ static bool is_marked(struct peer *p)
 /* Leaves a closed peer whose batch is recorded but not applied. */
 static void setup_marked(struct peer *p)
 {
-	bool marked = false;
+	bool has_progress = false;
 
-	for (long n = 0; !marked; n++) {
+	for (long n = 0; !has_progress; n++) {
 		setup(p);
 		peer_close(p);
 		assert_true(crash_at(p, n));
-		marked = is_marked(p);
-		if (!marked)
+		has_progress = is_marked(p);
+		if (!has_progress)
 			peer_remove(p);
 	}
 }

@@ -79,7 +79,7 @@ static struct version_info info_of(const struct pin *pin)
 
 	version_info_read(pin, &v);
 	check(version_is_earlier(&v) == version_pin_is_earlier(pin));
-	check(v.marked || !(version_is_made(&v) || v.suffixed || v.pending_s > 0));
+	check(v.has_own_keys || !(version_is_made(&v) || v.suffixed || v.pending_s > 0));
 	check(v.since >= 0 && v.replaced >= 0 && v.pending_s >= 0 && v.dated >= 0);
 	check(v.dated == 0 || pin->expire_at != PIN_TIME_UNSET);
 	return v;
@@ -89,7 +89,7 @@ static void check_search(const struct pin *pin, const struct version_info *v)
 {
 	struct buf value = BUF_INIT(0);
 
-	if ((v->marked || version_is_earlier(v)) && pin_pb_encode(pin, &value) == 0)
+	if ((v->has_own_keys || version_is_earlier(v)) && pin_pb_encode(pin, &value) == 0)
 		check(version_info_may_be_in(value.data, value.len));
 	buf_deinit(&value);
 }
@@ -101,7 +101,7 @@ static void check_write(const struct pin *pin, const struct version_info *v, str
 
 	check(pin_copy(a, pin) == 0 && version_info_write(a, v) == 0);
 	again = info_of(a);
-	check(again.marked && again.suffixed == v->suffixed && again.end == v->end);
+	check(again.has_own_keys && again.suffixed == v->suffixed && again.end == v->end);
 	check(peerid_equal(&again.author, &v->author) && again.size == v->size);
 	check(again.pending_s == v->pending_s && again.dated == v->dated);
 	check(v->replaced == 0 || again.replaced == v->replaced);
@@ -118,7 +118,7 @@ static void check_clear(const struct pin *pin, struct pin *copy)
 
 	check(pin_copy(copy, pin) == 0 && version_info_clear(copy) == 0);
 	v = info_of(copy);
-	check(!v.marked && !version_is_earlier(&v));
+	check(!v.has_own_keys && !version_is_earlier(&v));
 }
 
 static void check_keep(const struct pin *pin, const struct version_info *v, struct pin *document)

@@ -83,7 +83,7 @@ static struct vsim_value *make_present(const struct vsim_member *member, unsigne
 		value->pin.expire_at = PIN_TIME_UNSET;
 	set_name(value, name, next_timestamp(member, name, base, &clock),
 		 same && same->truth.foreign);
-	if (!same || same->info.marked || version_is_earlier(&same->info))
+	if (!same || same->info.has_own_keys || version_is_earlier(&same->info))
 		assert_int_equal(0, version_info_clear(&value->pin));
 	if (!same || version_is_made(&same->info))
 		assert_int_equal(

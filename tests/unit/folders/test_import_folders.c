@@ -130,7 +130,7 @@ VERSIONS_TEST(the_expiry_in_an_old_dump_does_not_end_a_version_that_was_brought_
 	expect_earlier(f, 1, VERSION_DISPLACED, now_s + WEEK);
 }
 
-VERSIONS_TEST(an_unmarked_folder_is_recognised_by_its_earlier_versions)
+VERSIONS_TEST(a_folder_without_keys_is_recognised_by_its_earlier_versions)
 {
 	static struct pin_meta replaced = { { "replaced", 8 }, { "2025-12-18T12:00:00Z", 20 } };
 	struct cluster_request *rq = foreign_pin("site", 1);
@@ -175,7 +175,7 @@ VERSIONS_TEST(a_folder_without_room_for_more_metadata_stays_as_it_is)
 	const struct version_change removal = { .name = "site",
 						.base = version_cid(1),
 						.replaces = true };
-	const size_t marks = 3; /* pinfs.cid, pinfs.stored and pinfs.writer */
+	const size_t n_keys = 3; /* pinfs.cid, pinfs.stored and pinfs.writer */
 	struct buf dump;
 	struct pin full;
 
@@ -185,9 +185,9 @@ VERSIONS_TEST(a_folder_without_room_for_more_metadata_stays_as_it_is)
 	pin_init(&full);
 	store_fix_pin(&full, 1, "site");
 	full.cid = version_cid(1);
-	for (size_t i = 0; i < PIN_LIST_MAX - marks; i++)
+	for (size_t i = 0; i < PIN_LIST_MAX - n_keys; i++)
 		entries[i].key = (struct pin_text){ keys[i], (size_t)sprintf(keys[i], "%zu", i) };
-	assert_int_equal(0, pin_set_metadata(&full, entries, PIN_LIST_MAX - marks));
+	assert_int_equal(0, pin_set_metadata(&full, entries, PIN_LIST_MAX - n_keys));
 	assert_int_equal(0, version_info_write(&full, &made));
 	put_directly(f, &full);
 	pin_deinit(&full);
@@ -228,7 +228,7 @@ VERSIONS_TEST(an_import_that_undoes_mv_names_the_folder_that_disappears)
 	expect_result(f, false, "folders_set_back", "[\"after\"]");
 }
 
-/* ---- the mark of a restore ---- */
+/* ---- the version vector of a restore ---- */
 
 /* Writes a stamped version of "site". @origin: the pin without stamps that it descends from. */
 static void put_stamped(struct fix *f, unsigned number, unsigned origin, const char *stamps,
@@ -363,7 +363,7 @@ VERSIONS_TEST(a_restored_pin_without_stamps_is_marked_and_other_pins_are_not)
 	assert_int_equal(0, import_dump(f, with_method("update", &dump), false));
 	expect_present(f, 1, "site");
 	assert_true(supersedes(f, 1, 2));
-	assert_false(version(f, 9).info.marked);
+	assert_false(version(f, 9).info.has_own_keys);
 	restored = dump_of(f);
 	assert_int_equal(0, import_dump(f, dump, false));
 	expect_pinset(f, restored);

@@ -1,4 +1,4 @@
-/* Which pins of a dump get the mark of a restore, and what it says. */
+/* Which pins of a dump get the version vector of a restore, and what it says. */
 #include "tests/lib/unit.h"
 
 #include <errno.h>

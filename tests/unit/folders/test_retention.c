@@ -221,7 +221,7 @@ FOLDER_TEST(rm_keeps_a_pin_of_another_program_for_versions_days)
 {
 	pin_foreign(f);
 	assert_int_equal(WEEK, supersede(f, VERSION_REMOVED, NULL));
-	/* An import displaces the unmarked folders of the first release. */
+	/* An import displaces the first release's folders, which have no keys. */
 	assert_int_equal(WEEK, supersede(f, VERSION_DISPLACED, NULL));
 }
 

@@ -54,7 +54,7 @@ VERSIONS_TEST(an_edit_gives_no_expiry_to_a_pin_of_another_program_however_often_
 		expect_earlier(f, 1, VERSION_REPLACED, PIN_TIME_UNSET);
 		edit(f, "site", 2, 1);
 		expect_present(f, 1, "site");
-		assert_false(version(f, 1).info.marked);
+		assert_false(version(f, 1).info.has_own_keys);
 	}
 }
 

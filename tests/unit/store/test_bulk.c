@@ -483,15 +483,15 @@ STORE_TEST(diff_names_what_differs_and_changes_nothing)
 
 STORE_TEST(a_cleanup_forgets_an_import_that_was_under_way)
 {
-	struct bulk_mark mark = { .offset = 1, .end = 2 };
+	struct bulk_progress progress = { .offset = 1, .end = 2 };
 	struct store_fix *f = *state;
 	struct store_txn *t = store_fix_write(f);
 
-	assert_int_equal(0, bulk_mark_set(t, &mark));
+	assert_int_equal(0, bulk_progress_set(t, &progress));
 	assert_int_equal(0, store_commit(t));
 	assert_int_equal(0, store_clean(f->store));
 	t = store_fix_read(f);
-	assert_int_equal(-ENOENT, bulk_mark_get(t, &mark));
+	assert_int_equal(-ENOENT, bulk_progress_get(t, &progress));
 	store_read_end(t);
 }
 

@@ -37,7 +37,7 @@ static uint64_t pins_of_copy(const char *folder)
 STORE_TEST(a_copy_never_has_a_part_of_an_import)
 {
 	struct store_fix *f = *state;
-	const struct bulk_mark half = { .offset = 1, .end = 2 };
+	const struct bulk_progress half = { .offset = 1, .end = 2 };
 	const struct path folder = path_in(f->folder, "copy"), other = path_in(f->folder, "other");
 	struct err e = { 0 };
 	struct store_txn *t;
@@ -45,7 +45,7 @@ STORE_TEST(a_copy_never_has_a_part_of_an_import)
 	put(f, 1);
 	assert_int_equal(0, store_copy(f->store, folder.s, &e));
 	t = store_fix_write(f);
-	assert_int_equal(0, bulk_mark_set(t, &half));
+	assert_int_equal(0, bulk_progress_set(t, &half));
 	assert_int_equal(0, store_commit(t));
 	put(f, 2);
 	assert_int_equal(-EINPROGRESS, store_copy(f->store, folder.s, &e));
@@ -53,7 +53,7 @@ STORE_TEST(a_copy_never_has_a_part_of_an_import)
 	assert_int_equal(-EINPROGRESS, store_copy(f->store, other.s, &e));
 	assert_int_equal(-1, access(other.s, F_OK)); /* refused before anything is written */
 	t = store_fix_write(f);
-	assert_int_equal(0, bulk_mark_clear(t));
+	assert_int_equal(0, bulk_progress_clear(t));
 	assert_int_equal(0, store_commit(t));
 	assert_int_equal(0, store_copy(f->store, folder.s, &e));
 	assert_int_equal(2, pins_of_copy(folder.s));

@@ -77,7 +77,7 @@ static void assert_info(const struct version_info *want, const struct pin *pin)
 {
 	const struct version_info got = info_of(pin);
 
-	assert_int_equal(want->marked, got.marked);
+	assert_int_equal(want->has_own_keys, got.has_own_keys);
 	assert_int_equal(want->suffixed, got.suffixed);
 	assert_int_equal(want->stored, got.stored);
 	assert_true(peerid_equal(&want->author, &got.author));
@@ -96,7 +96,7 @@ static const struct version_info ordinary = { .stored = TIMESTAMP };
 static struct version_info present(void)
 {
 	static const uint8_t key[32] = { 7 };
-	struct version_info v = { .marked = true,
+	struct version_info v = { .has_own_keys = true,
 				  .stored = TEN - 900,
 				  .since = TEN - 930,
 				  .clock = 4711,
@@ -109,7 +109,7 @@ static struct version_info present(void)
 
 static struct version_info earlier(enum version_end end)
 {
-	return (struct version_info){ .marked = true,
+	return (struct version_info){ .has_own_keys = true,
 				      .stored = TEN - 900,
 				      .author = present().author,
 				      .size = 1234,
@@ -119,7 +119,7 @@ static struct version_info earlier(enum version_end end)
 
 /* A pin of another program that an edit has replaced. */
 static const struct version_info foreign = {
-	.marked = true, .stored = TEN - 900, .end = VERSION_REPLACED, .replaced = TEN
+	.has_own_keys = true, .stored = TEN - 900, .end = VERSION_REPLACED, .replaced = TEN
 };
 
 static struct version_info mark(struct pin *pin, struct version_info v)
@@ -181,7 +181,7 @@ PINS_TEST(the_mark_contains_the_cid_and_leaves_other_metadata_alone)
 
 PINS_TEST(writing_removes_the_values_that_a_version_has_no_more)
 {
-	const struct version_info bare = { .marked = true,
+	const struct version_info bare = { .has_own_keys = true,
 					   .stored = TEN,
 					   .author = present().author };
 	struct version_info v = present();
@@ -208,7 +208,7 @@ PINS_TEST(keys_that_pin_update_has_copied_to_another_cid_do_not_count)
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
 		mark(&p->stored, cases[i]);
 		assert_int_equal(0, pin_copy(&p->document, &p->stored));
-		assert_true(info_of(&p->document).marked);
+		assert_true(info_of(&p->document).has_own_keys);
 		cid_of_block(CODEC_RAW, "2", 1, &p->document.cid);
 		assert_info(&ordinary, &p->document);
 	}
@@ -235,7 +235,7 @@ PINS_TEST(an_earlier_version_of_the_first_release_has_only_replaced_and_an_expir
 	assert_info(&want, &p->stored);
 }
 
-PINS_TEST(a_member_with_the_first_release_can_replace_a_marked_version)
+PINS_TEST(a_member_with_the_first_release_can_replace_a_version_with_keys)
 {
 	struct version_info want = mark(&p->stored, present());
 
@@ -290,7 +290,7 @@ PINS_TEST(values_that_cannot_be_read_count_as_missing)
 /* Such a pin is treated with the care for pins of other programs. */
 PINS_TEST(a_pin_without_a_readable_author_was_not_made_by_files)
 {
-	const struct version_info want = { .marked = true, .stored = present().stored };
+	const struct version_info want = { .has_own_keys = true, .stored = present().stored };
 
 	mark(&p->stored, present());
 	set(&p->stored, "pinfs.writer", "12D3Koo");
@@ -461,7 +461,7 @@ PINS_TEST(a_pin_of_another_program_that_is_brought_back_is_ordinary_again)
 PINS_TEST(a_document_that_is_written_back_unchanged_changes_nothing)
 {
 	struct version_info pending = earlier(VERSION_DISPLACED);
-	const struct version_info suffixed = { .marked = true, .suffixed = true };
+	const struct version_info suffixed = { .has_own_keys = true, .suffixed = true };
 
 	pending.pending_s = 3600;
 	for (unsigned i = 0; i < 4; i++) {
@@ -487,7 +487,7 @@ PINS_TEST(the_expiry_of_a_document_takes_the_place_of_a_pending_one)
 	assert_info(&v, &p->document);
 }
 
-PINS_TEST(a_marked_pin_that_the_first_release_has_replaced_remains_an_earlier_version)
+PINS_TEST(a_pin_with_keys_that_the_first_release_has_replaced_remains_an_earlier_version)
 {
 	struct pin_meta entries[16] = { { { "replaced", 8 }, { "2026-01-01T00:00:00Z", 20 } } };
 

@@ -207,7 +207,7 @@ CODEC_TEST(a_pin_is_stamped_only_with_the_cid_and_the_name_of_its_vector)
 	expect_origin(c);
 	assert_int_equal(0, version_vector_write(&c->pin, &c->given));
 	version_info_read(&c->pin, &info);
-	assert_true(info.marked);
+	assert_true(info.has_own_keys);
 	assert_int_equal(1, version_vector_of_pin(&c->pin, &c->read));
 	assert_same_vector(&c->given, &c->read);
 	c->pin.name.n--;
