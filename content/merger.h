@@ -17,7 +17,7 @@
 struct content;
 struct content_merge;
 struct err;
-struct lineage;
+struct version_vector;
 struct merged;
 
 /*
@@ -28,7 +28,7 @@ struct merged;
  * - -E2BIG if the heads exceed a limit, so that another attempt would fail too.
  * - Another -errno, such as -ETIMEDOUT if content is missing.
  */
-int content_merge(struct content *content, const struct lineage *heads, size_t n_heads,
+int content_merge(struct content *content, const struct version_vector *heads, size_t n_heads,
 		  struct content_merge **ret, struct err *e);
 
 /*
@@ -42,5 +42,5 @@ int content_merge(struct content *content, const struct lineage *heads, size_t n
 const struct merged *content_merge_results(const struct content_merge *merge, size_t *ret_n);
 
 /* Releases the results, and frees @merge. Set @is_cancelled only if the pinset has certainly not
- * received them. The stamp of the merge is then rolled back, so that its writer can continue. */
+ * received them. The stamp of the merge is then rolled back, so that its actor can continue. */
 void content_merge_end(struct content_merge *merge, bool is_cancelled);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "content/actors.h"
 #include "content/block_cache.h"
 #include "content/blocking_kubo.h"
 #include "content/blocks.h"
@@ -17,7 +18,6 @@
 #include "content/scheduler.h"
 #include "content/threads.h"
 #include "content/upload.h"
-#include "content/writers.h"
 #include "ipfs/sync_failure.h"
 #include "types/name.h"
 #include "util/clock.h"
@@ -209,7 +209,7 @@ static int pin(void *arg, const struct version_pin *version)
 	 * be replaced. */
 	pthread_mutex_lock(&content->lock);
 	if (version->replaces && version->moved &&
-	    name_without_mark(version->name, version->base, present_name) &&
+	    name_without_suffix(version->name, version->base, present_name) &&
 	    name_present(content, present_name, &present) == 0 &&
 	    cid_equal(&present.cid, version->base))
 		request.replaces = false;
@@ -247,7 +247,7 @@ static bool wants_stamps(void *arg)
 	return cluster->wants_stamps(cluster->arg);
 }
 
-static int removed_lineage(void *arg, const char *name, struct lineage *ret)
+static int removed_vector(void *arg, const char *name, struct version_vector *ret)
 {
 	return heads_find_removed(((struct publisher *)arg)->content, name, ret);
 }
@@ -256,16 +256,16 @@ static int record_stamp(void *arg, struct stamp stamp, uint64_t last)
 {
 	struct publisher *publisher = arg;
 
-	return writers_record(&publisher->content->writers, stamp, last, &publisher->error);
+	return actors_record(&publisher->content->actors, stamp, last, &publisher->error);
 }
 
-static int has_safe_successor(void *arg, const struct lineage *lineage)
+static int has_safe_successor(void *arg, const struct version_vector *vector)
 {
 	struct content *content = ((struct publisher *)arg)->content;
 	struct cid successor;
 	struct err unsafe;
 
-	return heads_find_successor(content, lineage, &successor) == 1 &&
+	return heads_find_successor(content, vector, &successor) == 1 &&
 	       content->cluster.is_safe(content->cluster.arg, &successor, &unsafe) == 1;
 }
 
@@ -324,7 +324,7 @@ struct version_io publisher_io(struct publisher *publisher)
 {
 	return (struct version_io){ .arg = publisher,
 				    .error = &publisher->error,
-				    .writers = &publisher->content->writers.own,
+				    .actors = &publisher->content->actors.own,
 				    .unlock = unlock,
 				    .lock = lock,
 				    .get_block = get_block,
@@ -342,7 +342,7 @@ struct version_io publisher_io(struct publisher *publisher)
 				    .name_use = use_of_name,
 				    .is_own_pin = is_own_pin,
 				    .wants_stamps = wants_stamps,
-				    .removed_lineage = removed_lineage };
+				    .removed_vector = removed_vector };
 }
 
 /* ---- the threads ---- */

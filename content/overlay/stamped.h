@@ -156,32 +156,32 @@ int stamped_edit_of(struct build *build, const struct block_stamps *folder, stru
 		    const struct stamped_entry *entry, struct folder_edit *ret);
 
 /*
- * Completes a new version with the content @root. @lineage describes the new version
- * (types/lineage.h). The caller has filled it with the pin's name, and with the versions that the
- * new version includes. The function:
+ * Completes a new version with the content @root. @vector describes the new version
+ * (types/version_vector.h). The caller has filled it with the pin's name, and with the versions
+ * that the new version includes. The function:
  *
- *   1. adds @stamping->stamp to @lineage;
- *   2. removes the conflict copies that no longer exist from @lineage->conflicts, and cuts that
+ *   1. adds @stamping->stamp to @vector;
+ *   2. removes the conflict copies that no longer exist from @vector->conflicts, and cuts that
  *      list to its maximum length;
  *   3. adds the stamp to the root block, and sets @ret_root to the resulting block.
  *
  * Returns 0 or -errno.
  */
 int stamped_finish(const struct stamping *stamping, const struct stamped_entry *root,
-		   struct lineage *lineage, struct link *ret_root);
+		   struct version_vector *vector, struct link *ret_root);
 
 /* ---- merge_copies.c ---- */
 
 /* The text with which the inserted part of a conflict copy's name begins. */
-#define CONFLICT_MARK ".conflict-"
+#define CONFLICT_TAG ".conflict-"
 
 /* The position of ".conflict-HOST-TIME" in the name of a conflict copy. The pointers point into
  * that name. */
-struct conflict_mark {
+struct conflict_tag {
 	const char *start, *end;
 	const char *host; /* the name of the peer that wrote the copy's content */
 	size_t host_len;
 };
 
 /* Finds the last ".conflict-HOST-TIME" in @name. Returns false if there is none. */
-bool conflict_mark_find(const char *name, struct conflict_mark *ret);
+bool conflict_tag_find(const char *name, struct conflict_tag *ret);

@@ -9,7 +9,7 @@
 #include "folders/versions/versions.h"
 #include "store/export.h"
 #include "tests/unit/folders/versions_fixture.h"
-#include "tests/unit/types/lineage_fixture.h"
+#include "tests/unit/types/version_vector_fixture.h"
 
 static struct buf dump_of(struct fix *f)
 {
@@ -130,7 +130,7 @@ VERSIONS_TEST(the_expiry_in_an_old_dump_does_not_end_a_version_that_was_brought_
 	expect_earlier(f, 1, VERSION_DISPLACED, now_s + WEEK);
 }
 
-VERSIONS_TEST(an_unmarked_folder_is_recognised_by_its_earlier_versions)
+VERSIONS_TEST(a_folder_without_keys_is_recognised_by_its_earlier_versions)
 {
 	static struct pin_meta replaced = { { "replaced", 8 }, { "2025-12-18T12:00:00Z", 20 } };
 	struct cluster_request *rq = foreign_pin("site", 1);
@@ -171,11 +171,11 @@ VERSIONS_TEST(a_folder_without_room_for_more_metadata_stays_as_it_is)
 {
 	static struct pin_meta entries[PIN_LIST_MAX];
 	static char keys[PIN_LIST_MAX][8];
-	const struct version_info made = { .writer = peer(1), .stored = NOON };
+	const struct version_info made = { .author = peer(1), .stored = NOON };
 	const struct version_change removal = { .name = "site",
 						.base = version_cid(1),
 						.replaces = true };
-	const size_t marks = 3; /* pinfs.cid, pinfs.stored and pinfs.writer */
+	const size_t n_keys = 3; /* pinfs.cid, pinfs.stored and pinfs.writer */
 	struct buf dump;
 	struct pin full;
 
@@ -185,9 +185,9 @@ VERSIONS_TEST(a_folder_without_room_for_more_metadata_stays_as_it_is)
 	pin_init(&full);
 	store_fix_pin(&full, 1, "site");
 	full.cid = version_cid(1);
-	for (size_t i = 0; i < PIN_LIST_MAX - marks; i++)
+	for (size_t i = 0; i < PIN_LIST_MAX - n_keys; i++)
 		entries[i].key = (struct pin_text){ keys[i], (size_t)sprintf(keys[i], "%zu", i) };
-	assert_int_equal(0, pin_set_metadata(&full, entries, PIN_LIST_MAX - marks));
+	assert_int_equal(0, pin_set_metadata(&full, entries, PIN_LIST_MAX - n_keys));
 	assert_int_equal(0, version_info_write(&full, &made));
 	put_directly(f, &full);
 	pin_deinit(&full);
@@ -228,34 +228,34 @@ VERSIONS_TEST(an_import_that_undoes_mv_names_the_folder_that_disappears)
 	expect_result(f, false, "folders_set_back", "[\"after\"]");
 }
 
-/* ---- the mark of a restore ---- */
+/* ---- the version vector of a restore ---- */
 
 /* Writes a stamped version of "site". @origin: the pin without stamps that it descends from. */
 static void put_stamped(struct fix *f, unsigned number, unsigned origin, const char *stamps,
 			enum version_end end)
 {
-	const struct version_info made = { .writer = peer(1), .stored = NOON };
+	const struct version_info made = { .author = peer(1), .stored = NOON };
 	const struct retention_clock clock = versions_clock(folders);
 	const struct cid origin_cid = version_cid(origin);
-	struct lineage lineage = { .name = "site" };
+	struct version_vector vector = { .name = "site" };
 	struct pin pin;
 
 	if (origin != NONE)
-		assert_int_equal(0, lineage_of_origin(&origin_cid, "site", 4, &lineage));
-	see_all(&lineage, stamps);
+		assert_int_equal(0, version_vector_of_origin(&origin_cid, "site", 4, &vector));
+	see_all(&vector, stamps);
 	pin_init(&pin);
 	store_fix_pin(&pin, number, "site");
-	pin.cid = lineage.cid = version_cid(number);
+	pin.cid = vector.cid = version_cid(number);
 	assert_int_equal(0, version_info_write(&pin, &made));
-	assert_int_equal(0, lineage_write(&pin, &lineage));
+	assert_int_equal(0, version_vector_write(&pin, &vector));
 	if (end != VERSION_PRESENT)
 		assert_int_equal(0, retention_supersede(&pin, end, NULL, &clock));
 	put_directly(f, &pin);
 	pin_deinit(&pin);
-	lineage_deinit(&lineage);
+	version_vector_deinit(&vector);
 }
 
-static void read_lineage(struct fix *f, unsigned number, struct lineage *ret)
+static void read_vector(struct fix *f, unsigned number, struct version_vector *ret)
 {
 	struct store_txn *t = store_fix_read(&f->store);
 	const struct cid cid = version_cid(number);
@@ -263,21 +263,21 @@ static void read_lineage(struct fix *f, unsigned number, struct lineage *ret)
 
 	pin_init(&pin);
 	assert_int_equal(0, pinset_read(t, &cid, &pin, NULL));
-	assert_in_range(lineage_of_pin(&pin, ret), 0, 1);
+	assert_in_range(version_vector_of_pin(&pin, ret), 0, 1);
 	pin_deinit(&pin);
 	store_read_end(t);
 }
 
 static bool supersedes(struct fix *f, unsigned first, unsigned second)
 {
-	struct lineage a = { .n_seen = 0 }, b = { .n_seen = 0 };
+	struct version_vector a = { .n_seen = 0 }, b = { .n_seen = 0 };
 	bool result;
 
-	read_lineage(f, first, &a);
-	read_lineage(f, second, &b);
-	result = lineage_supersedes(&a, &b);
-	lineage_deinit(&a);
-	lineage_deinit(&b);
+	read_vector(f, first, &a);
+	read_vector(f, second, &b);
+	result = version_vector_supersedes(&a, &b);
+	version_vector_deinit(&a);
+	version_vector_deinit(&b);
 	return result;
 }
 
@@ -363,7 +363,7 @@ VERSIONS_TEST(a_restored_pin_without_stamps_is_marked_and_other_pins_are_not)
 	assert_int_equal(0, import_dump(f, with_method("update", &dump), false));
 	expect_present(f, 1, "site");
 	assert_true(supersedes(f, 1, 2));
-	assert_false(version(f, 9).info.marked);
+	assert_false(version(f, 9).info.has_own_keys);
 	restored = dump_of(f);
 	assert_int_equal(0, import_dump(f, dump, false));
 	expect_pinset(f, restored);
