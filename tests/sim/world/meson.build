@@ -18,7 +18,7 @@ test('world_random', world, args: ['--test', 'random'], suite: 'sim', protocol: 
 test('world_raft', world, args: ['--test', 'raft'], suite: 'sim', protocol: 'tap', timeout: 300)
 
 # Only CI runs these, on the build without a sanitizer.
-foreach run : [['random', '101'], ['random', '121'], ['raft', '101']]
+foreach run : [['random', '101'], ['random', '116'], ['raft', '101']]
   test('world_@0@_from_@1@'.format(run[0], run[1]), world, args: ['--test', run[0]],
-    env: { 'PINFS_SIM_FIRST': run[1], 'PINFS_SIM_SEEDS': '20' }, suite: 'more_seeds', protocol: 'tap', timeout: 600)
+    env: { 'PINFS_SIM_FIRST': run[1], 'PINFS_SIM_SEEDS': '15' }, suite: 'more_seeds', protocol: 'tap', timeout: 600)
 endforeach

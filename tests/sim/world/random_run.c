@@ -19,7 +19,8 @@
 #define RAFT_ONE_IN 6
 
 static unsigned n_members, n_folders;
-static bool has_backup[MACHINES_MAX], has_dump, had_wrong_clock;
+static struct machine *backed_up; /* whose backup is not restored yet, or NULL */
+static bool has_dump, had_wrong_clock;
 
 static uint64_t choose(uint64_t n)
 {
@@ -270,24 +271,38 @@ static void expect_quick_arrival(struct machine *machine)
 
 /* ---- backups, dumps and new machines ---- */
 
+/* The snapshot is taken in the middle of work on one folder. */
+static void take_a_backup(struct machine *machine)
+{
+	const struct name folder = any_folder(machine);
+
+	backed_up = machine;
+	save(machine, any_file_in(&folder).s);
+	wait_for(choose_duration(SECOND, 16 * SECOND));
+	if (choose(2))
+		save(machine, any_file_in(&folder).s);
+	back_up(machine);
+	save(machine, any_file_in(&folder).s);
+}
+
 /* A step that destroys the state of a machine begins with an agreement. Otherwise it could destroy
  * the only copy of a write. */
 static void back_up_or_restore(struct machine *machine)
 {
-	struct machine *revived = machine;
+	struct machine *revived = backed_up;
 
-	if (!has_backup[machine->index]) {
-		has_backup[machine->index] = true;
-		back_up(machine);
+	if (!backed_up) {
+		take_a_backup(machine);
 		return;
 	}
 	settle();
 	if (n_members < MEMBERS_MAX && choose(3) == 0) {
 		revived = &machines[n_members++];
-		clone_backup(revived, machine);
+		clone_backup(revived, backed_up);
 	} else {
-		restore(machine);
+		restore(revived);
 	}
+	backed_up = NULL;
 	if (choose(2))
 		unplug(revived);
 	start(revived);
@@ -366,8 +381,8 @@ static const struct step {
 	{ fill_the_disk, 15, OPTIONAL },
 	{ change_the_clock, 20, OPTIONAL | ANY_STATE },
 	{ pause_a_while, 25, ANY_STATE },
-	{ let_hours_pass, 20, OPTIONAL | ANY_STATE },
-	{ stay_away, 8, OPTIONAL | ANY_STATE },
+	{ let_hours_pass, 16, OPTIONAL | ANY_STATE },
+	{ stay_away, 6, OPTIONAL | ANY_STATE },
 	{ expect_quick_arrival, 8, ANY_STATE },
 	{ back_up_or_restore, 40, OPTIONAL | CRDT_ONLY },
 	{ export_or_import, 25, OPTIONAL },

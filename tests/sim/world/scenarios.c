@@ -127,6 +127,8 @@ static void a_merge_does_not_undo_an_import(void)
 static void a_machine_that_is_restored_with_an_unstored_change_keeps_its_later_files(void)
 {
 	share_a_folder(2);
+	save(bob, "trip/plan.txt");
+	settle();
 	save(bob, "trip/hotel.txt");
 	back_up(bob);
 	save(bob, "trip/ticket.txt");
@@ -223,14 +225,14 @@ static void a_vanished_machine_does_not_delay_the_storing_of_other_folders(void)
 
 static void a_holder_shows_its_last_complete_version_while_it_cannot_fetch_the_present_one(void)
 {
-	const int plan = share_a_folder(2);
+	const int plan = share_a_folder(3);
 
 	block_kubo(alice);
 	save(alice, "trip/plan.txt");
 	wait_for(STORE_TIME);
-	sleep_for(10 * DAY);
 	cut_power(alice);
-	wait_for(MINUTE);
+	sleep_for(10 * DAY);
+	collect_garbage(carol);
 	collect_garbage(bob);
 	stop(bob);
 	start(bob);

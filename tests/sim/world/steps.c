@@ -16,7 +16,8 @@
 #include "tests/sim/world/system/network.h"
 #include "types/hash.h"
 
-#define AWAKE_TIME (20 * SECOND) /* after a suspension; enough for a ping of each peer */
+/* After a suspension, peers wait for 10 minutes or more before they remove expired pins. */
+#define AWAKE_TIME (15 * MINUTE)
 
 struct machine *const alice = &machines[0], *const bob = &machines[1], *const carol = &machines[2],
 		      *const dave = &machines[3];

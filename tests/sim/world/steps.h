@@ -38,7 +38,7 @@ bool is_member(const struct machine *machine);
 
 void wait_for(int64_t duration);
 
-/* Suspends all machines for @duration, and then lets them run for a moment. */
+/* Suspends all machines for @duration, and then lets them run until expired pins are removed. */
 void sleep_for(int64_t duration);
 
 /* ---- users. A user reads a file before replacing or removing it ---- */

@@ -4,10 +4,13 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "tests/sim/world/system/chance.h"
 #include "tests/sim/world/system/clocks.h"
+#include "tests/sim/world/system/disk.h"
+#include "tests/sim/world/system/replace.h"
 #include "tests/sim/world/system/scheduler.h"
 #include "util/container.h"
 
@@ -22,11 +25,19 @@ static void print_time(void)
 	       (int)(time % SECOND / MILLISECOND));
 }
 
+/* Messages can contain the folder of the disks, whose name differs from run to run. */
 __attribute__((format(printf, 1, 0))) static void print_line(const char *format, va_list values)
 {
-	vprintf(format, values);
-	putchar('\n');
+	const struct path disks = disk_folder("");
+	const char *rest, *found;
+	char *line;
+
+	need(vasprintf(&line, format, values) >= 0);
+	for (rest = line; (found = strstr(rest, disks.s)); rest = found + strlen(disks.s))
+		printf("%.*s", (int)(found - rest), rest);
+	puts(rest);
 	fflush(stdout);
+	free(line);
 }
 
 void tell(const char *format, ...)
