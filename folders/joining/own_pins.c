@@ -29,9 +29,11 @@ void pin_sides_deinit(struct pin_sides *sides)
 	pin_deinit(&sides->theirs);
 }
 
-/* Returns whether this peer has made the pin in files/ since it began to join. Older pins with this
- * peer's ID belong to the cluster: the peer may have lost its data, and be joining again. */
-static bool is_written_here(const struct own_view *view, const uint8_t *value, size_t n)
+/* Returns whether files/ of this peer has written @value since the peer began to join. A version
+ * that was being stored at that moment writes its own pin, and supersedes one that is @known from
+ * before. Other pins with this peer's ID belong to the cluster: the peer may have lost its data,
+ * and be joining again. */
+static bool is_written_here(const struct own_view *view, const uint8_t *value, size_t n, bool known)
 {
 	struct version_info info = { 0 };
 	struct pin pin;
@@ -43,7 +45,8 @@ static bool is_written_here(const struct own_view *view, const uint8_t *value, s
 		version_info_read(&pin, &info);
 	pin_deinit(&pin);
 	return peerid_equal(&info.author, &view->cluster->opt.self) &&
-	       info.stored >= view->limits.time_s;
+	       (info.stored >= view->limits.time_s ||
+		(known && info.replaced >= view->limits.time_s));
 }
 
 struct best_values {
@@ -55,7 +58,7 @@ static int offer_value(void *arg, const struct consensus_value *value)
 {
 	struct best_values *values = arg;
 	const bool is_own = value->block < values->view->limits.block ||
-			    is_written_here(values->view, value->p, value->n);
+			    is_written_here(values->view, value->p, value->n, true);
 	struct consensus_value *best = is_own ? &values->own : &values->theirs;
 
 	if (!best->p || value->priority > best->priority ||
@@ -86,7 +89,7 @@ int own_pins_read(const struct own_view *view, const struct pin_row *row, struct
 	int r = 0;
 
 	if (row->serial >= view->limits.serial) {
-		if (is_written_here(view, row->value, row->value_len))
+		if (is_written_here(view, row->value, row->value_len, false))
 			values.own = stored;
 		else
 			values.theirs = stored;
