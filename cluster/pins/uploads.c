@@ -28,7 +28,8 @@
 struct uploads {
 	/* A struct running_upload for each CID. One client can upload thousands of CIDs. */
 	struct hash_table running;
-	atomic_int delays; /* the number of requests to postpone the unpins */
+	struct list failed; /* struct upload_batch: the ends that could not be recorded yet */
+	atomic_int delays;  /* the number of requests to postpone the unpins */
 };
 
 /* The CIDs of one call, on their way to the loop and then to the writer. */
@@ -36,6 +37,8 @@ struct upload_batch {
 	struct cluster *cluster;
 	struct mbox_msg msg;
 	struct tracker_batch write;
+	struct list link; /* in uploads.failed */
+	bool is_retried;
 	bool ends;     /* the uploads end; otherwise they begin */
 	bool unpinned; /* Kubo no longer pins the CIDs */
 	size_t n;
@@ -173,7 +176,10 @@ bool uploads_is_running(const struct cluster *cluster, const struct cid *cid)
 int uploads_new(struct cluster *cluster)
 {
 	cluster->uploads = calloc(1, sizeof(*cluster->uploads));
-	return cluster->uploads ? 0 : -ENOMEM;
+	if (!cluster->uploads)
+		return -ENOMEM;
+	list_init(&cluster->uploads->failed);
+	return 0;
 }
 
 void uploads_free(struct cluster *cluster)
@@ -183,6 +189,8 @@ void uploads_free(struct cluster *cluster)
 	hash_table_each (struct running_upload, upload, &cluster->uploads->running, link)
 		free(upload);
 	hash_table_deinit(&cluster->uploads->running);
+	list_each_entry_safe (struct upload_batch, batch, &cluster->uploads->failed, link)
+		free(batch);
 	free(cluster->uploads);
 }
 
@@ -202,24 +210,25 @@ static void uploads_count(struct upload_batch *batch)
 	batch->n = n;
 }
 
+/* The end of an upload also records a start that has failed, so only ends are retried. */
 static void uploads_done(struct tracker_batch *write, int status)
 {
 	struct upload_batch *batch = container_of(write, struct upload_batch, write);
 	struct cluster *cluster = batch->cluster;
 
-	if (status < 0)
+	if (status < 0 && !batch->is_retried)
 		log_warn("could not record %zu pins that Kubo made for a client, so they may "
 			 "remain in Kubo: %s",
 			 batch->n, strerror(-status));
-	free(batch);
+	if (status < 0 && batch->ends)
+		list_add_tail(&cluster->uploads->failed, &batch->link);
+	else
+		free(batch);
 	work_end(cluster);
 }
 
-static void uploads_start(struct mbox_msg *msg)
+static void uploads_submit(struct upload_batch *batch)
 {
-	struct upload_batch *batch = container_of(msg, struct upload_batch, msg);
-
-	uploads_count(batch);
 	if (!batch->cluster->tracker || batch->cluster->closing || batch->n == 0) {
 		free(batch);
 		return;
@@ -228,6 +237,30 @@ static void uploads_start(struct mbox_msg *msg)
 	batch->write.fn = uploads_write;
 	batch->write.done = uploads_done;
 	tracker_submit(batch->cluster->tracker, &batch->write);
+}
+
+static void uploads_start(struct mbox_msg *msg)
+{
+	struct upload_batch *batch = container_of(msg, struct upload_batch, msg);
+
+	uploads_count(batch);
+	uploads_submit(batch);
+}
+
+/* A CID that is being uploaded again is left to the end of that upload. */
+void uploads_tick(struct cluster *cluster)
+{
+	list_each_entry_safe (struct upload_batch, batch, &cluster->uploads->failed, link) {
+		size_t n = 0;
+
+		for (size_t i = 0; i < batch->n; i++)
+			if (!find_running(cluster, &batch->cids[i]))
+				batch->cids[n++] = batch->cids[i];
+		batch->n = n;
+		batch->is_retried = true;
+		list_del(&batch->link);
+		uploads_submit(batch);
+	}
 }
 
 /* Runs on the writer's thread. No log of raft has the uploads, so the store must have them. */

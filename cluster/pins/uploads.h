@@ -80,5 +80,9 @@ bool uploads_are_awaited(const struct cluster *cluster);
 /* Allocates cluster.uploads, the table of running uploads. Returns 0 or -ENOMEM. */
 int uploads_new(struct cluster *cluster);
 
+/* Records the ends of uploads that the store has refused before, as on a full disk. Called each
+ * second. */
+void uploads_tick(struct cluster *cluster);
+
 /* Frees cluster.uploads, which may be NULL. */
 void uploads_free(struct cluster *cluster);

@@ -164,6 +164,24 @@ static void the_folder_of_a_newcomer_gets_its_name_if_the_cluster_has_such_a_fol
 	expect_file("trip.bob/hotel.txt", unstored);
 }
 
+/* Each machine is killed in another step of storing a version, and goes on with that when it
+ * starts to join. */
+static void a_version_that_is_stored_while_its_machine_joins_stays_in_its_folder(void)
+{
+	share_a_folder(1);
+	for (unsigned i = 1; i < MACHINES_MAX; i++) {
+		set_up(&machines[i], HOLDER);
+		save(&machines[i], "trip/plan.txt");
+		wait_for(STORE_TIME);
+		save(&machines[i], "trip/plan.txt");
+		machines[i].syncs_until_freeze = i + 1;
+		wait_for(STORE_TIME);
+		kill_pinfs(&machines[i]);
+		join(&machines[i]);
+		settle();
+	}
+}
+
 /* ---- storing and copies ---- */
 
 static void what_is_written_while_kubo_is_down_is_stored_when_it_is_back(void)
@@ -212,6 +230,22 @@ static void in_raft_mode_a_power_failure_loses_nothing_and_leaves_no_temporary_p
 {
 	peers_use_raft();
 	crash_in_each_sync(cut_power);
+}
+
+static void a_full_disk_leaves_no_temporary_pin_in_kubo(void)
+{
+	share_a_folder(1);
+	add_member(bob, ON_DEMAND);
+	settle();
+	block_kubo(bob);
+	save(bob, "photos/1.jpg");
+	wait_for(STORE_TIME);
+	bob->copies_on_write = true;
+	set_disk_full(bob, true);
+	plug_in(bob);
+	wait_for(MINUTE);
+	settle();
+	expect_versions_to_end(8 * DAY);
 }
 
 static void a_vanished_machine_does_not_delay_the_storing_of_other_folders(void)
@@ -421,10 +455,12 @@ const struct scenario scenarios[] = {
 	SCENARIO(a_machine_that_is_restored_with_an_unstored_change_keeps_its_later_files),
 	SCENARIO(a_peer_fetches_all_folders_again_after_a_reset),
 	SCENARIO(the_folder_of_a_newcomer_gets_its_name_if_the_cluster_has_such_a_folder),
+	SCENARIO(a_version_that_is_stored_while_its_machine_joins_stays_in_its_folder),
 	SCENARIO(what_is_written_while_kubo_is_down_is_stored_when_it_is_back),
 	SCENARIO(a_machine_without_copies_keeps_its_changes_until_a_holder_has_them),
 	SCENARIO(a_kill_loses_nothing_and_leaves_no_temporary_pin_in_kubo),
 	SCENARIO(in_raft_mode_a_power_failure_loses_nothing_and_leaves_no_temporary_pin),
+	SCENARIO(a_full_disk_leaves_no_temporary_pin_in_kubo),
 	SCENARIO(a_vanished_machine_does_not_delay_the_storing_of_other_folders),
 	SCENARIO(a_holder_shows_its_last_complete_version_while_it_cannot_fetch_the_present_one),
 	SCENARIO(what_was_in_a_folder_for_an_hour_stays_for_a_week_and_then_ends),

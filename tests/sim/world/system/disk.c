@@ -180,7 +180,9 @@ static bool lacks_space(const struct file *file, const struct stat *status, off_
 {
 	const off_t allocated = (status->st_size + BLOCK_BYTES - 1) / BLOCK_BYTES * BLOCK_BYTES;
 
-	return file->machine->is_disk_full && end > allocated && end > file->reserved;
+	if (!file->machine->is_disk_full || end <= file->reserved)
+		return false;
+	return end > allocated || (file->machine->copies_on_write && end <= status->st_size);
 }
 
 static ssize_t write_really(int fd, const struct iovec *parts, int n_parts, off_t offset)

@@ -16,6 +16,7 @@ struct machine {
 	bool is_on;             /* A machine without power answers no packet. */
 	bool is_frozen;         /* Its threads do not run, as after SIGSTOP. */
 	bool is_disk_full;      /* Another program has taken all free space. */
+	bool copies_on_write;   /* Its file system needs free space even to overwrite. */
 	int64_t clock_error_ns; /* how far its wall clock is ahead */
 
 	/* If this is not 0, the machine freezes in its disk sync with this number, counted from
