@@ -40,7 +40,6 @@ struct write {
 struct machine_facts {
 	int64_t synced;         /* the time of its user's last fsync */
 	unsigned backup_period; /* when its backup was taken */
-	bool is_behind;         /* It has been restored in this period. */
 };
 
 static struct buf writes;
@@ -48,6 +47,8 @@ static struct machine_facts facts[MACHINES_MAX];
 static unsigned period = 1;
 static unsigned folders_changed_period; /* the last period in which a folder left its name */
 static bool has_trouble, tolerates_known_faults;
+/* A machine has been restored in this period. Any machine can show its version until the merge. */
+static bool has_restore;
 
 static struct write *write_of(int number)
 {
@@ -169,7 +170,7 @@ void judge_note_backup(const struct machine *machine)
 
 /* The unstored changes in the backup are stored again. A change on the restored machine also
  * brings back a whole folder that has been removed since. */
-void judge_note_restore(const struct machine *machine, const struct machine *source)
+void judge_note_restore(const struct machine *source)
 {
 	const unsigned backup_period = facts[source->index].backup_period;
 
@@ -177,7 +178,7 @@ void judge_note_restore(const struct machine *machine, const struct machine *sou
 		write->may_return |=
 		    write->period <= backup_period &&
 		    (write->author == source || folders_changed_period >= backup_period);
-	facts[machine->index].is_behind = true;
+	has_restore = true;
 	places_exempt(NULL);
 }
 
@@ -204,7 +205,7 @@ void judge_sight(const struct machine *machine, const char *path, int number)
 
 	if (write->may_return || place.is_copy || place.is_unmerged)
 		return;
-	if (write->is_gone && !facts[machine->index].is_behind)
+	if (write->is_gone && !has_restore)
 		wrong("%s sees write %d in %s, although all machines had agreed that it is gone",
 		      machine->name, number, path);
 	if (write->hidden[machine->index] == 0)
@@ -305,9 +306,7 @@ static void carry_over(struct write *write, const struct buf *tree)
 
 void judge_agreement(const struct buf *tree, struct machine *reader)
 {
-	has_trouble = false;
-	each_machine (machine)
-		facts[machine->index].is_behind = false;
+	has_trouble = has_restore = false;
 	each_item (const struct shown, entry, tree) {
 		each_machine (machine)
 			if (entry->write != ENTRY_FOLDER)

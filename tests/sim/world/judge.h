@@ -53,9 +53,9 @@ void judge_note_power_failure(const struct machine *machine);
 /* Machines may take each other for down, or fail to fetch content, until the end of the period. */
 void judge_note_trouble(void);
 
-/* A backup of the machine is taken, or that of @source is put on @machine. */
+/* A backup of the machine is taken, or that of @source is put on any machine. */
 void judge_note_backup(const struct machine *machine);
-void judge_note_restore(const struct machine *machine, const struct machine *source);
+void judge_note_restore(const struct machine *source);
 
 /* A dump is imported, which sets all folders back. */
 void judge_note_import(void);

@@ -431,7 +431,7 @@ static void copy_backup(struct machine *machine, const struct machine *source)
 	switch_off(machine);
 	disk_copy(backup_of(source).s, machine->name);
 	node_restore(node_of(machine), node_of(source));
-	judge_note_restore(machine, source);
+	judge_note_restore(source);
 }
 
 void restore(struct machine *machine)
