@@ -140,7 +140,7 @@ void sync_at_once(struct store *store, bool yes)
 	mdb_env_set_flags(store->env, MDB_NOMETASYNC, !yes && store->external_wal);
 }
 
-int store_sync(struct store *store)
+int store_make_durable(struct store *store)
 {
 	return store->external_wal ? lmdb_errno(mdb_env_sync(store->env, 1)) : 0;
 }

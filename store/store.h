@@ -282,7 +282,7 @@ int store_commit(struct store_txn *txn);
 
 /* Makes the last transaction durable, which it is not yet with store_options.external_wal. Only
  * jobs on the writer thread may call it. Returns 0 or -errno. */
-int store_sync(struct store *store);
+int store_make_durable(struct store *store);
 
 /* Rolls back and frees a write transaction. */
 void store_abort(struct store_txn *txn);

@@ -266,7 +266,8 @@ void uploads_tick(struct cluster *cluster)
 /* Runs on the writer's thread. No log of raft has the uploads, so the store must have them. */
 static int sync_uploads(struct store_txn *none, struct store_batch *batch)
 {
-	return store_sync(container_of(batch, struct cluster_request, batch)->cluster->opt.store);
+	return store_make_durable(
+	    container_of(batch, struct cluster_request, batch)->cluster->opt.store);
 }
 
 static void end_await(struct store_batch *batch, int status)
