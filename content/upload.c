@@ -135,13 +135,11 @@ static int add_root_folder(struct upload *upload, int64_t time_ns, struct cid *r
 				put_in_car, upload, ret, &size);
 	if (r == 0)
 		r = put_car(upload, ret);
-	if (r == 0)
-		r = buf_printf(&upload->out, "\r\n--%s--\r\n", boundary(upload));
 	return r < 0 ? r : 1;
 }
 
-/* Returns when Kubo has pinned the folder of all blocks. It does so only at the end of the request,
- * so it stores the blocks while the hold is being recorded. */
+/* Returns when Kubo has pinned the folder of all blocks. Kubo does so at the closing delimiter of
+ * the form, so it stores the blocks while the hold is being recorded. */
 static int finish_request(struct upload *upload, const struct content_cluster *cluster)
 {
 	int r = send_out(upload);
@@ -149,6 +147,11 @@ static int finish_request(struct upload *upload, const struct content_cluster *c
 	if (r < 0)
 		return r;
 	cluster->await_holds(cluster->arg);
+	r = buf_printf(&upload->out, "\r\n--%s--\r\n", boundary(upload));
+	if (r == 0)
+		r = send_out(upload);
+	if (r < 0)
+		return r;
 	upload->is_running = false;
 	return blocking_kubo_import_end(&upload->kubo, false);
 }

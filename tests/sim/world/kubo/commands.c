@@ -391,10 +391,22 @@ static const struct {
 
 int64_t command_step(struct command *command)
 {
+	if (command->is_done)
+		return COMMAND_DONE;
 	for (size_t i = 0; i < ARRAY_LEN(handlers); i++)
 		if (strcmp(handlers[i].name, command->name) == 0)
 			return handlers[i].step(command);
 	need_failed(command->name, __FILE__, __LINE__);
+}
+
+void command_note_upload(struct command *command)
+{
+	static const char end[] = "--\r\n";
+	const struct buf *form = &command->upload;
+
+	if (form->len >= strlen(end) &&
+	    memcmp(form->data + form->len - strlen(end), end, strlen(end)) == 0)
+		command->is_done = command_step(command) == COMMAND_DONE;
 }
 
 /* The arguments stay percent-encoded, which changes no CID and no peer ID. */

@@ -17,7 +17,8 @@ struct command {
 	struct buf upload; /* the body of the request */
 
 	struct buf output; /* the bytes of the response that have not been sent yet */
-	bool has_failed;   /* @output is then an error message in JSON. */
+	bool is_done;
+	bool has_failed; /* @output is then an error message in JSON. */
 
 	/* Its entry in the list of diag/cmds. */
 	struct list item;
@@ -31,6 +32,10 @@ struct command *command_begin(struct node *node, const char *url);
 
 /* Does what the command can do now. Returns after which time it can do more, or COMMAND_DONE. */
 int64_t command_step(struct command *command);
+
+/* Reports that the upload has grown. Kubo acts at the closing delimiter of a form, without waiting
+ * for the end of the request. */
+void command_note_upload(struct command *command);
 
 /* Gives up the command. The node frees it when it no longer lists it. */
 void command_end(struct command *command);

@@ -110,15 +110,20 @@ static int64_t step(struct http_req *req)
 {
 	struct command *command = req->command;
 	ssize_t r = upload(req);
-	int64_t next = NEVER;
+	int64_t next;
 
-	if (r == 0)
-		next = command_step(command);
+	if (r == -EAGAIN)
+		command_note_upload(command);
+	else if (r < 0)
+		finish(req, (int)r);
+	if (r < 0)
+		return NEVER;
+	next = command_step(command);
 	if (command->output.len > 0)
 		r = req->ops->body(req->arg, command->has_failed ? 500 : 200, command->output.data,
 				   command->output.len, &req->error);
 	buf_reset(&command->output);
-	if (r < 0 && r != -EAGAIN)
+	if (r < 0)
 		finish(req, (int)r);
 	return next;
 }
