@@ -19,6 +19,7 @@
 struct check {
 	struct list link;
 	struct cid cid;
+	uint64_t serial; /* of its pin: a result says nothing about a later pin of the same CID */
 	int64_t used_ms;
 	struct blocking_answer *query; /* the query whose result was not taken yet, or NULL */
 	int64_t late_ms;               /* the time from which @query is late */
@@ -89,23 +90,41 @@ static void check_free(struct check *check)
 	free(check);
 }
 
+/* Returns 0 if the pinset lacks @cid. */
+static uint64_t serial_of(struct folders *folders, const struct cid *cid)
+{
+	struct store_txn *txn;
+	struct pin_row row;
+	uint64_t serial = 0;
+
+	if (store_read(folders->cluster->opt.store, &txn) < 0)
+		return 0;
+	if (pinset_find(txn, cid, &row) == 0)
+		serial = row.serial;
+	store_read_end(txn);
+	return serial;
+}
+
 /* Removes the check of @cid from the list and returns it, or else returns a new one. Returns NULL
  * if out of memory. */
 static struct check *take(struct folders *folders, const struct cid *cid)
 {
+	const uint64_t serial = serial_of(folders, cid);
 	struct check *found = NULL;
 
 	pthread_mutex_lock(&folders->lock);
 	list_each_entry (struct check, check, &folders->safe->checks, link)
-		if (cid_equal(&check->cid, cid))
+		if (cid_equal(&check->cid, cid) && check->serial == serial)
 			found = check;
 	if (found)
 		list_del(&found->link);
 	pthread_mutex_unlock(&folders->lock);
 	if (!found)
 		found = calloc(1, sizeof(*found));
-	if (found)
+	if (found) {
 		cid_copy(&found->cid, cid);
+		found->serial = serial;
+	}
 	return found;
 }
 

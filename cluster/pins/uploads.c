@@ -239,24 +239,33 @@ static void uploads_submit(struct upload_batch *batch)
 	tracker_submit(batch->cluster->tracker, &batch->write);
 }
 
-static void uploads_start(struct mbox_msg *msg)
+/* A CID that is being uploaded again is left to the end of that upload. So this must run before
+ * such an upload ends, and before a retry. */
+static void drop_outdated_ends(struct cluster *cluster)
 {
-	struct upload_batch *batch = container_of(msg, struct upload_batch, msg);
-
-	uploads_count(batch);
-	uploads_submit(batch);
-}
-
-/* A CID that is being uploaded again is left to the end of that upload. */
-void uploads_tick(struct cluster *cluster)
-{
-	list_each_entry_safe (struct upload_batch, batch, &cluster->uploads->failed, link) {
+	list_each_entry (struct upload_batch, batch, &cluster->uploads->failed, link) {
 		size_t n = 0;
 
 		for (size_t i = 0; i < batch->n; i++)
 			if (!find_running(cluster, &batch->cids[i]))
 				batch->cids[n++] = batch->cids[i];
 		batch->n = n;
+	}
+}
+
+static void uploads_start(struct mbox_msg *msg)
+{
+	struct upload_batch *batch = container_of(msg, struct upload_batch, msg);
+
+	drop_outdated_ends(batch->cluster);
+	uploads_count(batch);
+	uploads_submit(batch);
+}
+
+void uploads_tick(struct cluster *cluster)
+{
+	drop_outdated_ends(cluster);
+	list_each_entry_safe (struct upload_batch, batch, &cluster->uploads->failed, link) {
 		batch->is_retried = true;
 		list_del(&batch->link);
 		uploads_submit(batch);
