@@ -29,11 +29,11 @@ static const char *end_of(const char *cid)
 
 void details_of_kubos(void)
 {
+	if (!are_shown)
+		return;
 	each_machine (machine)
 		list_each_entry (struct node_pin, pin, &node_of(machine)->repository.pins, item)
-			if (are_shown)
-				tell("    [%s] Kubo pins %s", machine->name,
-				     end_of(cid_text(&pin->cid).s));
+			tell("    [%s] Kubo pins %s", machine->name, end_of(cid_text(&pin->cid).s));
 }
 
 __attribute__((format(printf, 3, 4)))

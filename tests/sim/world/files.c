@@ -13,6 +13,7 @@
 #include "store/export.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/peer.h"
+#include "tests/sim/world/story.h"
 
 /* Every so many writes, a file is large enough for several blocks. */
 #define LARGE_EVERY 23
@@ -61,6 +62,8 @@ static int call(struct machine *machine, int (*work)(struct daemon *daemon, void
 
 	last_error = (struct err){ 0 };
 	r = peer_call(machine, work, arg);
+	if (r == -EILSEQ)
+		wrong("%s reads bytes that nobody wrote: %s", machine->name, last_error.msg);
 	if (r < 0 && last_error.code != r)
 		err_set(&last_error, r, "%s", strerror(-r));
 	return r;
@@ -137,7 +140,7 @@ static int read_tree(struct client *client, const struct action *action)
 		if (r >= 0)
 			item_add(action->ret, &entry);
 		else if (r == -EILSEQ)
-			err_set(&client->error, r, "%s has bytes that nobody wrote", entry.path);
+			err_set(&client->error, r, "%s", entry.path);
 	}
 	client_walk_end(client, &walk);
 	sort_by_name(action->ret, sizeof(struct shown));
@@ -158,10 +161,12 @@ static int read_versions(struct client *client, const struct action *action)
 
 	if (r >= 0)
 		r = (int)item_count(struct client_version, &versions);
-	each_item (struct client_version, version, &versions)
-		if (action->ret)
-			read_tree(client,
-				  &(struct action){ .path = version->path, .ret = action->ret });
+	each_item (struct client_version, version, &versions) {
+		const struct action reading = { .path = version->path, .ret = action->ret };
+
+		if (action->ret && r >= 0 && read_tree(client, &reading) == -EILSEQ)
+			r = -EILSEQ;
+	}
 	buf_deinit(&versions);
 	return r == -ENOENT ? 0 : r;
 }

@@ -33,7 +33,7 @@ struct top {
 
 const char *files_error(void);
 
-/* Returns the write that the file has. The result is -EILSEQ if nobody has written these bytes. */
+/* Returns the write that the file has. Here and below, bytes that nobody wrote end the run. */
 int files_read(struct machine *machine, const char *path);
 
 /* Appends a struct shown to @ret for everything below the folder @path, or below files/ for "". The

@@ -22,14 +22,15 @@ struct write {
 	/* Rule 1. */
 	bool is_acknowledged;
 	bool is_removed; /* A user who saw it has tried to remove it. */
-	/* When its folder was removed on a machine that may not have been able to fetch it, as
-	 * time_passed gives that; otherwise 0. */
+	/* The time_passed at which its folder was removed by a user who may not have been able to
+	 * fetch it, or 0. It may then survive only in an earlier version. */
 	int64_t folder_removed;
 
 	/* Rule 2. */
-	int64_t hidden[MACHINES_MAX]; /* when the user of a machine got rid of it, or 0 */
-	bool is_gone;                 /* All machines have agreed that it is gone. */
-	bool may_return;              /* The manual allows that it comes back in this period. */
+	int64_t hidden[MACHINES_MAX];         /* when the user of a machine got rid of it, or 0 */
+	bool is_gone;                         /* All machines have agreed that it is gone. */
+	const struct machine *folder_remover; /* who has removed its folder, or NULL */
+	bool may_return; /* The manual allows that it comes back in this period. */
 
 	/* Rule 5. The times are as time_passed gives them. */
 	bool is_present;        /* The tree of the last agreement has it. */
@@ -39,6 +40,7 @@ struct write {
 
 struct machine_facts {
 	int64_t synced;         /* the time of its user's last fsync */
+	int64_t offline_since;  /* since when it has had no link at all, or 0 */
 	unsigned backup_period; /* when its backup was taken */
 };
 
@@ -60,6 +62,19 @@ static struct write *write_of(int number)
 static int number_of(const struct write *write)
 {
 	return (int)(write - item_at(struct write, &writes, 0)) + 1;
+}
+
+static bool was_offline_at(const struct machine *machine, int64_t time)
+{
+	return facts[machine->index].offline_since != 0 &&
+	       facts[machine->index].offline_since <= time;
+}
+
+/* Returns false if no news of @write can have reached @machine. */
+static bool may_know(const struct machine *machine, const struct write *write)
+{
+	return machine == write->author || !(was_offline_at(machine, write->time) ||
+					     was_offline_at(write->author, write->time));
 }
 
 void judge_tolerate_known_faults(void)
@@ -94,7 +109,7 @@ void judge_done_write(int number)
 void judge_attempt_removal(const struct machine *machine, const char *path, int write)
 {
 	write_of(write)->is_removed = true;
-	places_add(machine, write, path);
+	places_add_removal(machine, path);
 }
 
 /* Two merges can make the same conflict copy, so the removal of a copy promises nothing. */
@@ -105,22 +120,26 @@ void judge_done_removal(const struct machine *machine, const char *path, int wri
 }
 
 /* A moved file is a new one, which stays if another user replaces the old one. */
-void judge_attempt_move(const struct machine *machine, int write, const char *path)
+void judge_attempt_move(const struct machine *machine, int write, const char *to)
 {
 	write_of(write)->may_return = true;
-	places_add(machine, write, path);
+	places_add(machine, write, to);
 }
 
-/* If another user changes the folder, it stays as that user had it, unless the machine knows of
- * that version but cannot fetch it. If the folder is made again, that counts as writing every
- * file. */
-void judge_attempt_folder_removal(const char *name)
+void judge_done_move(const struct machine *machine, int write, const char *from)
+{
+	places_leave(machine, write, from);
+}
+
+/* A machine that cannot fetch the present version removes it unseen, which leaves an earlier
+ * version. If the folder is made again, that counts as writing every file. */
+void judge_attempt_folder_removal(const struct machine *machine, const char *name)
 {
 	each_item (struct write, write, &writes) {
 		if (!places_had_in_folder(number_of(write), name))
 			continue;
-		write->may_return = true;
-		if (has_trouble)
+		write->folder_remover = machine;
+		if (has_trouble && may_know(machine, write))
 			write->folder_removed = time_passed();
 	}
 	places_exempt(name);
@@ -155,7 +174,19 @@ void judge_note_power_failure(const struct machine *machine)
 		if (write->hidden[machine->index] > synced)
 			write->hidden[machine->index] = 0;
 	}
-	places_doubt_renames(machine, synced);
+	places_doubt_moves(machine, synced);
+}
+
+void judge_note_offline(const struct machine *machine)
+{
+	if (facts[machine->index].offline_since == 0)
+		facts[machine->index].offline_since = time_running();
+}
+
+void judge_note_mended_link(void)
+{
+	each_machine (machine)
+		facts[machine->index].offline_since = 0;
 }
 
 void judge_note_trouble(void)
@@ -182,11 +213,13 @@ void judge_note_restore(const struct machine *source)
 	places_exempt(NULL);
 }
 
-/* The user wants the folders as they were, in place of all that is in them now. */
-void judge_note_import(void)
+/* The user wants the folders as they were, in place of all that the machine has of them now. */
+void judge_note_import(const struct machine *machine)
 {
-	each_item (struct write, write, &writes)
-		write->is_removed = write->may_return = true;
+	each_item (struct write, write, &writes) {
+		write->is_removed |= may_know(machine, write);
+		write->may_return = true;
+	}
 	places_exempt(NULL);
 	folders_changed_period = period;
 }
@@ -203,7 +236,14 @@ void judge_sight(const struct machine *machine, const char *path, int number)
 	const struct write *write = write_of(number);
 	const struct place place = place_of(path);
 
-	if (write->may_return || place.is_copy || place.is_unmerged)
+	if (write->may_return)
+		return;
+	/* Heads are merged in pairs, so a conflict copy can have bytes that a further head has
+	 * replaced. An unmerged version is not the folder itself. */
+	if (place.is_copy || place.is_unmerged)
+		return;
+	/* If another user has changed a removed folder, it stays as that user had it. */
+	if (write->folder_remover && places_changed_elsewhere(write->folder_remover, place.top))
 		return;
 	if (write->is_gone && !has_restore)
 		wrong("%s sees write %d in %s, although all machines had agreed that it is gone",
@@ -243,6 +283,7 @@ static void check_survival(struct write *write)
 
 /* ---- rule 4 ---- */
 
+/* A write that has come back is a new one, which anything can be in conflict with. */
 static bool follows(int later, int earlier)
 {
 	if (write_of(later)->may_return || write_of(earlier)->may_return)
@@ -263,18 +304,21 @@ static unsigned count_in(const struct buf *tree, const struct write *write)
 	return n;
 }
 
+static void read_all_versions(struct machine *reader, struct buf *ret)
+{
+	buf_each_text (name, places_ever_used())
+		files_read_versions(reader, name, ret);
+}
+
 static void check_versions(struct machine *reader)
 {
 	struct buf found = BUF_INIT(0);
-	bool has_read = false;
 
 	each_item (const struct write, write, &writes) {
 		if (write->is_present || time_passed() >= write->promised_until)
 			continue;
-		buf_each_text (name, places_ever_used())
-			if (!has_read)
-				files_read_versions(reader, name, &found);
-		has_read = true;
+		if (found.len == 0)
+			read_all_versions(reader, &found);
 		if (count_in(&found, write) == 0)
 			wrong("write %d of %s should stay for %s more, but %s finds it in no "
 			      "earlier version",
@@ -299,6 +343,7 @@ static void carry_over(struct write *write, const struct buf *tree)
 	write->is_acknowledged = write->is_present;
 	write->is_removed = false;
 	write->folder_removed = 0;
+	write->folder_remover = NULL;
 	write->may_return = count_in(tree, write) > 1; /* A user can remove one of its two names. */
 	write->replaced = NO_WRITE;
 	memset(write->hidden, 0, sizeof(write->hidden));

@@ -1,14 +1,6 @@
 /*
- * The judge knows only what users did and saw. It reads no pins and no stamps. Its rules are:
- *
- * 1. An acknowledged write survives, perhaps as a conflict copy, unless somebody who saw it has
- *    replaced or removed it.
- * 2. A machine never shows bytes again that its own user has replaced or removed. Once all machines
- *    have agreed that they are gone, no machine does.
- * 3. Connected machines show each other's writes within a bound, end with equal trees, and stop
- *    making versions. settle.c checks this rule, since it needs no memory.
- * 4. Names change only as the manual says, and each conflict copy has two concurrent writes.
- * 5. What was in a folder for an hour stays in its earlier versions for a week.
+ * The judge knows only what users did and saw. It reads no pins and no stamps. docs/simulation.md
+ * states its five rules. settle.c checks rule 3, which needs no history of the writes.
  *
  * A *period* lasts from one agreement of all machines (settle.h) to the next. The exceptions that
  * the manual makes hold until the end of the period in which their cause has occurred.
@@ -33,11 +25,12 @@ void judge_done_write(int write);
 void judge_attempt_removal(const struct machine *machine, const char *path, int write);
 void judge_done_removal(const struct machine *machine, const char *path, int write);
 
-/* The user moves the file that has @write to @path. */
-void judge_attempt_move(const struct machine *machine, int write, const char *path);
+/* The user moves the file that has @write from the path @from to the path @to. */
+void judge_attempt_move(const struct machine *machine, int write, const char *to);
+void judge_done_move(const struct machine *machine, int write, const char *from);
 
 /* The user removes the top-level folder @name. Its files are reported one by one. */
-void judge_attempt_folder_removal(const char *name);
+void judge_attempt_folder_removal(const struct machine *machine, const char *name);
 
 /* The user renames a top-level folder. */
 void judge_attempt_folder_rename(const struct machine *machine, const char *from, const char *to);
@@ -50,15 +43,21 @@ void judge_done_sync(const struct machine *machine);
 
 void judge_note_power_failure(const struct machine *machine);
 
+/* The machine has lost all its links, or some link of any machine has been mended. */
+void judge_note_offline(const struct machine *machine);
+void judge_note_mended_link(void);
+
 /* Machines may take each other for down, or fail to fetch content, until the end of the period. */
 void judge_note_trouble(void);
 
-/* A backup of the machine is taken, or that of @source is put on any machine. */
+/* A backup of the machine is taken. */
 void judge_note_backup(const struct machine *machine);
+
+/* The backup of @source is restored or cloned. */
 void judge_note_restore(const struct machine *source);
 
-/* A dump is imported, which sets all folders back. */
-void judge_note_import(void);
+/* A dump may have been imported on the machine, which sets all folders back. */
+void judge_note_import(const struct machine *machine);
 
 /* @machine, which has run alone, joins the cluster. The folders that have the name of one of the
  * cluster's get a suffix. */

@@ -24,7 +24,8 @@ struct state {
 struct search {
 	const struct access *history;
 	size_t n;
-	int *effects; /* for each access: what it leaves, or ANY_PIN for a name that nobody read */
+	int *effects; /* The value that each access writes. Names that nobody reads become ANY_PIN.
+		       */
 	struct state *state;
 	struct byte_map visited;
 	const struct access *furthest; /* the latest answer that the search has had to explain */

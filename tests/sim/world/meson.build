@@ -22,3 +22,6 @@ foreach run : [['random', '101'], ['random', '116'], ['raft', '101']]
   test('world_@0@_from_@1@'.format(run[0], run[1]), world, args: ['--test', run[0]],
     env: { 'PINFS_SIM_FIRST': run[1], 'PINFS_SIM_SEEDS': '15' }, suite: 'more_seeds', protocol: 'tap', timeout: 600)
 endforeach
+
+test('world_linearizable', executable('test_linearizable', 'test_linearizable.c', 'linearizable.c', 'system/chance.c', 'system/replace.c',
+  dependencies: [types_dep, unit]), suite: 'sim', protocol: 'tap', env: test_env)

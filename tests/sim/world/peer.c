@@ -12,6 +12,7 @@
 #include "daemon/init.h"
 #include "store/verify.h"
 #include "tests/sim/world/items.h"
+#include "tests/sim/world/kubo/node.h"
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/descriptors.h"
 #include "tests/sim/world/system/disk.h"
@@ -180,6 +181,8 @@ static void *run_daemon(void *arg)
 	if ((code != EXIT_OK || !peer->is_stopping) && !peer->machine->is_disk_full)
 		wrong("the pinfs of %s ends with the exit code %d: %s", peer->machine->name, code,
 		      e.msg);
+	if (code != EXIT_OK)
+		tell("the pinfs of %s ends: %s", peer->machine->name, e.msg);
 	fibers_wake(peer);
 	return NULL;
 }
@@ -189,6 +192,7 @@ bool peer_start(struct machine *machine, const struct machine *bootstrap)
 	struct peer *peer = &peers[machine->index];
 
 	need(!peer->daemon && machine->is_on);
+	peer_kill(machine); /* The previous process may have ended by itself. */
 	peer->bootstrap = bootstrap;
 	peer->is_ready = peer->is_stopping = false;
 	buf_reset(&peer->stamps);
@@ -224,6 +228,7 @@ void peer_kill(struct machine *machine)
 {
 	fibers_kill(machine);
 	descriptors_close(machine);
+	node_end_commands(node_of(machine));
 	disk_close_files(machine);
 	peers[machine->index].daemon = NULL;
 	machine->is_frozen = false;

@@ -7,12 +7,15 @@
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/scheduler.h"
 
+#define REMOVAL 0
+
 /* A name that a write has had in this period. */
 struct naming {
-	int write;
-	char path[NAME_BYTES];
+	int write; /* or REMOVAL, which only records that a user has changed the folder */
 	struct place place;
 	const struct machine *machine; /* who gave the name; NULL if it is older than the period */
+	const struct machine *mover;   /* who has moved the write away from this name, or NULL */
+	int64_t moved;
 };
 
 struct rename {
@@ -71,11 +74,32 @@ const struct buf *places_ever_used(void)
 
 void places_add(const struct machine *machine, int write, const char *path)
 {
-	struct naming naming = { .write = write, .place = place_of(path), .machine = machine };
+	const struct naming naming = { .write = write,
+				       .place = place_of(path),
+				       .machine = machine };
 
-	snprintf(naming.path, sizeof(naming.path), "%s", path);
 	item_add(&namings, &naming);
 	include(&used_names, naming.place.top);
+}
+
+void places_add_removal(const struct machine *machine, const char *path)
+{
+	places_add(machine, REMOVAL, path);
+}
+
+void places_leave(const struct machine *machine, int write, const char *path)
+{
+	const struct place left = place_of(path);
+
+	each_item (struct naming, naming, &namings) {
+		if (naming->write == write && strcmp(naming->place.top, left.top) == 0 &&
+		    strcmp(naming->place.rest, left.rest) == 0 &&
+		    naming->place.is_copy == left.is_copy) {
+			naming->mover = machine;
+			naming->moved = time_running();
+		}
+	}
+	places_add_removal(machine, path);
 }
 
 void places_add_rename(const struct machine *machine, const char *from, const char *to)
@@ -94,8 +118,11 @@ void places_confirm_rename(void)
 	    true;
 }
 
-void places_doubt_renames(const struct machine *machine, int64_t synced)
+void places_doubt_moves(const struct machine *machine, int64_t synced)
 {
+	each_item (struct naming, naming, &namings)
+		if (naming->mover == machine && naming->moved > synced)
+			naming->mover = NULL;
 	each_item (struct rename, rename, &renames)
 		if (rename->machine == machine && rename->time > synced)
 			rename->is_certain = false;
@@ -192,8 +219,9 @@ static bool has_concurrent_write(int write, const struct place *place,
 				 bool (*follows)(int later, int earlier))
 {
 	each_item (const struct naming, other, &namings)
-		if (other->machine && other->write != write && leads_to(other, place) &&
-		    !follows(other->write, write) && !follows(write, other->write))
+		if (other->machine && other->write != REMOVAL && other->write != write &&
+		    leads_to(other, place) && !follows(other->write, write) &&
+		    !follows(write, other->write))
 			return true;
 	return false;
 }
@@ -205,6 +233,9 @@ static void check_file(const struct shown *file, bool (*follows)(int later, int 
 
 	each_item (const struct naming, naming, &namings) {
 		if (naming->write != file->write || !leads_to(naming, &place))
+			continue;
+		/* Only a concurrent change can keep a moved file under its old name. */
+		if (naming->mover && !places_changed_elsewhere(naming->mover, place.top))
 			continue;
 		if (naming->place.is_copy == place.is_copy)
 			return;

@@ -19,12 +19,18 @@ struct place place_of(const char *path);
 /* Records that the user of @machine gives @write the name @path. */
 void places_add(const struct machine *machine, int write, const char *path);
 
+/* Records that the user of @machine removes the file @path. */
+void places_add_removal(const struct machine *machine, const char *path);
+
+/* Records that the user of @machine has moved @write away from @path. */
+void places_leave(const struct machine *machine, int write, const char *path);
+
 /* Records the attempt to rename a folder, and its success. */
 void places_add_rename(const struct machine *machine, const char *from, const char *to);
 void places_confirm_rename(void);
 
-/* Records that the renames of @machine since the time @synced may be lost. */
-void places_doubt_renames(const struct machine *machine, int64_t synced);
+/* Records that the moves and renames of @machine since the time @synced may be lost. */
+void places_doubt_moves(const struct machine *machine, int64_t synced);
 
 /* Gives the folders of @machine a suffix where the cluster has their names. */
 void places_note_join(const struct machine *machine);

@@ -151,7 +151,7 @@ static void fill_the_disk(struct machine *machine)
 	set_disk_full(machine, true);
 }
 
-/* The error outlasts the round, because a peer numbers its entries from the time of its start. */
+/* The clock stays wrong after the round, so that a later start numbers its entries by it. */
 static void change_the_clock(struct machine *machine)
 {
 	static const int64_t errors[] = { -DAY, -MINUTE, -2 * SECOND, 0, 2 * SECOND, MINUTE, DAY };
@@ -376,7 +376,7 @@ void raft_run(void)
 	begin();
 	founded = time_running();
 	for (unsigned round = 0; round < ROUNDS; round++) {
-		/* The cluster needs all other voters to get over the loss of one. */
+		/* The cluster survives the loss of a disk or a member only if all peers vote. */
 		if (choose(4) == 0) {
 			expect_whole_cluster();
 			/* Until then, a restarted peer finds the others only through alice. */

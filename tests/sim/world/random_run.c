@@ -39,11 +39,6 @@ static int64_t choose_duration(int64_t shortest, int64_t longest)
 	return roll_between(DICE_PLAN, low, 2 * low);
 }
 
-static struct machine *any_member(void)
-{
-	return &machines[choose(n_members)];
-}
-
 /* ---- what users choose ---- */
 
 struct name {
@@ -219,10 +214,13 @@ static void fill_the_disk(struct machine *machine)
 /* The time of the cluster is that of most machines, so only one clock is wrong at a time. */
 static void change_the_clock(struct machine *machine)
 {
+	int64_t error;
+
 	set_clocks_right();
 	if (choose(3) == 0)
 		return;
-	set_clock_error(machine, (choose(2) ? 1 : -1) * choose_duration(MINUTE, CLOCK_ERROR_MAX));
+	error = choose_duration(MINUTE, CLOCK_ERROR_MAX);
+	set_clock_error(machine, choose(2) ? error : -error);
 	had_wrong_clock = true;
 }
 
@@ -257,6 +255,7 @@ static void stay_away(struct machine *machine)
 static void expect_quick_arrival(struct machine *machine)
 {
 	struct name path;
+	int64_t deadline;
 	int write;
 
 	settle();
@@ -264,9 +263,10 @@ static void expect_quick_arrival(struct machine *machine)
 	write = save(machine, path.s);
 	if (write < 0)
 		wrong("%s cannot write %s, although nothing is broken", machine->name, path.s);
+	deadline = time_running() + ARRIVAL_TIME_MAX;
 	each_machine (other)
 		if (is_member(other))
-			expect_within(ARRIVAL_TIME_MAX, other, path.s, write);
+			expect_within(deadline - time_running(), other, path.s, write);
 }
 
 /* ---- backups, dumps and new machines ---- */
@@ -437,14 +437,13 @@ static void begin(void)
 
 static void finish(void)
 {
-	struct machine *machine = any_member();
-
 	set_clocks_right();
 	settle();
 	if (choose(3) == 0)
 		expect_versions_to_end(8 * DAY + (had_wrong_clock ? 2 * CLOCK_ERROR_MAX : 0));
-	if (!peer_is_on_demand(machine))
-		expect_own_copy(machine);
+	each_machine (machine)
+		if (is_member(machine) && !peer_is_on_demand(machine))
+			expect_own_copy(machine);
 }
 
 void random_run(void)
@@ -452,6 +451,7 @@ void random_run(void)
 	unsigned weights[ARRAY_LEN(steps)];
 
 	judge_tolerate_known_faults();
+	allow_failed_steps();
 	begin();
 	choose_weights(weights);
 	for (unsigned i = 0; i < STEPS; i++) {

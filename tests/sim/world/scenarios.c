@@ -189,7 +189,7 @@ static void what_is_written_while_kubo_is_down_is_stored_when_it_is_back(void)
 	share_a_folder(2);
 	stop_kubo(alice);
 	save(alice, "photos/1.jpg");
-	wait_for(MINUTE);
+	wait_for(STORE_TIME);
 	cut_power(alice);
 	settle();
 }

@@ -10,7 +10,6 @@
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/places.h"
 #include "tests/sim/world/story.h"
-#include "tests/sim/world/system/chance.h"
 
 #define POLL_TIME (2 * SECOND)
 #define QUIET_TIME (12 * SECOND) /* longer than a holder waits for its turn to merge */
@@ -149,16 +148,6 @@ static _Noreturn void give_up(const char *expectation)
 	wrong("%s: %s", expectation, reason.msg);
 }
 
-static struct machine *any_member(void)
-{
-	struct machine *machine;
-
-	do
-		machine = &machines[roll(DICE_PLAN, MACHINES_MAX)];
-	while (!is_member(machine));
-	return machine;
-}
-
 void settle(void)
 {
 	int64_t began, quiet_since;
@@ -186,15 +175,18 @@ void settle(void)
 void expect_within(int64_t bound, struct machine *machine, const char *path, int write)
 {
 	const int64_t deadline = time_running() + bound;
-	int seen;
 
-	while ((seen = files_read(machine, path)) != write) {
+	for (;;) {
+		const int seen = files_read(machine, path);
+
 		if (seen > 0)
 			judge_sight(machine, path, seen);
-		if (time_running() > deadline)
+		if (time_running() > deadline + POLL_TIME / 2)
 			wrong("%s does not see write %d in %s within %s", machine->name, write,
 			      path, duration_text(bound).s);
-		wait_for(SECOND);
+		if (seen == write)
+			break;
+		wait_for(POLL_TIME / 2);
 	}
 	tell("%s sees write %d in %s", machine->name, write, path);
 }

@@ -3,11 +3,11 @@
 
 #include "tests/sim/world/steps.h"
 
-/* Ends all faults, and waits until the members agree: they show the same tree, each holder has
- * all of it, and nobody makes further versions. Then the judge checks that tree. */
+/* Ends all faults, and waits until the members agree: they show the same tree, each holder pins
+ * it, and nobody makes further versions. Then the judge checks that tree. */
 void settle(void);
 
-/* Waits until @machine shows @write at @path, for at most @bound. */
+/* Waits until @machine shows @write at @path, for at most @bound and one more second. */
 void expect_within(int64_t bound, struct machine *machine, const char *path, int write);
 
 /* Expects that the tree of the last agreement has @write at @path, or no such path for NO_WRITE. */

@@ -25,6 +25,7 @@ struct machine *const alice = &machines[0], *const bob = &machines[1], *const ca
 static bool members[MACHINES_MAX];
 static struct machine *first_member;
 static struct buf dump;
+static bool are_failures_allowed;
 
 void world_begin(uint64_t seed, const char *folder)
 {
@@ -34,7 +35,7 @@ void world_begin(uint64_t seed, const char *folder)
 	chance_seed(seed);
 	json_object_seed(1);
 	need(clearenv() == 0 && setenv("TZ", "UTC", 1) == 0 && hash_init() == 0);
-	/* A start tries out this many threads. system/threads.c ignores the number. */
+	/* process_start_pool creates this many threads as a test. The jobs get their own. */
 	need(setenv("UV_THREADPOOL_SIZE", "2", 1) == 0);
 	disks_init(folder);
 	for (unsigned i = 0; i < MACHINES_MAX; i++)
@@ -49,6 +50,16 @@ void world_begin(uint64_t seed, const char *folder)
 bool is_member(const struct machine *machine)
 {
 	return members[machine->index];
+}
+
+struct machine *any_member(void)
+{
+	struct machine *machine;
+
+	do
+		machine = &machines[roll(DICE_PLAN, MACHINES_MAX)];
+	while (!is_member(machine));
+	return machine;
 }
 
 static void boot(struct machine *machine)
@@ -118,13 +129,18 @@ void sleep_for(int64_t duration)
 
 /* ---- users ---- */
 
+void allow_failed_steps(void)
+{
+	are_failures_allowed = true;
+}
+
 /* Returns whether @r is a success, and tells the reason if not. */
 static bool succeeds(int r)
 {
-	if (r == -EILSEQ)
-		wrong("a file has bytes that nobody wrote (%s)", files_error());
 	if (r < 0)
 		tell("  that fails: %s", files_error());
+	if (r < 0 && !are_failures_allowed)
+		wrong("the last step should have succeeded");
 	return r >= 0;
 }
 
@@ -134,7 +150,9 @@ static int read_twice(struct machine *machine, const char *path)
 {
 	int write = files_read(machine, path);
 
-	if (write >= 0 || write == -ENOENT)
+	if (write > 0)
+		judge_sight(machine, path, write);
+	if (write > 0 || write == -ENOENT)
 		write = files_read(machine, path);
 	if (write > 0)
 		judge_sight(machine, path, write);
@@ -211,7 +229,8 @@ void move_file(struct machine *machine, const char *from, const char *to)
 		return;
 	tell("%s moves %s (write %d) to %s", machine->name, from, seen, to);
 	judge_attempt_move(machine, seen, to);
-	succeeds(files_move(machine, from, to));
+	if (succeeds(files_move(machine, from, to)))
+		judge_done_move(machine, seen, from);
 }
 
 void remove_folder(struct machine *machine, const char *name)
@@ -232,8 +251,12 @@ void remove_folder(struct machine *machine, const char *name)
 			judge_attempt_removal(machine, entry->path, entry->write);
 		}
 		tell("%s removes the folder %s", machine->name, name);
-		judge_attempt_folder_removal(name);
-		succeeds(files_remove(machine, name));
+		judge_attempt_folder_removal(machine, name);
+		r = files_remove(machine, name);
+		if (succeeds(r))
+			each_item (const struct shown, entry, &seen)
+				if (entry->write != ENTRY_FOLDER)
+					judge_done_removal(machine, entry->path, entry->write);
 	}
 	buf_deinit(&seen);
 }
@@ -254,9 +277,12 @@ void export_pins(struct machine *machine)
 
 void import_pins(struct machine *machine)
 {
+	int r;
+
 	tell("%s copies the dump to state/import", machine->name);
-	judge_note_import();
-	succeeds(files_import(machine, &dump));
+	r = files_import(machine, &dump);
+	if (succeeds(r) || r == -ETIMEDOUT) /* All other errors leave the pinset as it was. */
+		judge_note_import(machine);
 }
 
 void reset_state(struct machine *machine)
@@ -278,6 +304,7 @@ void unplug(struct machine *machine)
 {
 	tell("%s goes offline", machine->name);
 	judge_note_trouble();
+	judge_note_offline(machine);
 	set_links(machine, false);
 }
 
@@ -285,6 +312,7 @@ void plug_in(struct machine *machine)
 {
 	tell("%s can reach all others again", machine->name);
 	node_of(machine)->is_blocked = false;
+	judge_note_mended_link();
 	set_links(machine, true);
 }
 

@@ -1,7 +1,6 @@
 /*
  * The vocabulary of scenarios and random runs. Each step acts, tells the story, and informs the
- * judge. A step of a user can fail, for example while content cannot be fetched; the story then has
- * the reason, and the run goes on. Only the director takes steps.
+ * judge. Only the director takes steps.
  */
 #pragma once
 
@@ -34,6 +33,9 @@ void set_up_cluster(unsigned n);
 
 bool is_member(const struct machine *machine);
 
+/* Returns the member that the seed chooses. */
+struct machine *any_member(void);
+
 /* ---- time ---- */
 
 void wait_for(int64_t duration);
@@ -42,6 +44,10 @@ void wait_for(int64_t duration);
 void sleep_for(int64_t duration);
 
 /* ---- users. A user reads a file before replacing or removing it ---- */
+
+/* A step of a user can fail, for example while content cannot be fetched. That ends the run, unless
+ * this function was called. The story has the reason in either case. */
+void allow_failed_steps(void);
 
 /* Returns the write that the user sees at @path, or -errno. */
 int look(struct machine *machine, const char *path);

@@ -56,7 +56,7 @@ void wrong(const char *format, ...)
 	va_list values;
 
 	tell("the run ends");
-	fputs(STORY_FAULT, stdout);
+	fputs("WRONG: ", stdout);
 	va_start(values, format);
 	print_line(format, values);
 	va_end(values);
@@ -65,7 +65,7 @@ void wrong(const char *format, ...)
 
 void story_end(void)
 {
-	printf(STORY_TRACE "%016" PRIx64 "\n", trace_value());
+	printf("right; trace %016" PRIx64 "\n", trace_value());
 	fflush(stdout);
 	_exit(EXIT_SUCCESS);
 }

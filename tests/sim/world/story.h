@@ -7,10 +7,6 @@
 /* The exit code of a run in which the judge has found a fault. A crash ends with another one. */
 #define EXIT_FAULT 3
 
-/* The start of the last line of the story, which has the fault or the trace. */
-#define STORY_FAULT "WRONG: "
-#define STORY_TRACE "right; trace "
-
 /* Adds a line, with the time. */
 void tell(const char *format, ...) __attribute__((format(printf, 1, 2)));
 

@@ -80,7 +80,8 @@ static bool obtain(struct command *command, const struct cid *cid, bool is_recur
 	case FETCH_COMPLETE:
 		return true;
 	case FETCH_PROGRESS:
-		*ret_step = 2 * network_delay() + roll_between(DICE_SYSTEM, 0, transfer_time);
+		*ret_step = 2 * network_delay();
+		*ret_step += roll_between(DICE_SYSTEM, 0, transfer_time);
 		break;
 	case FETCH_STALLED:
 		*ret_step = RETRY_TIME;
@@ -355,7 +356,9 @@ static int64_t import_blocks(struct command *command)
 			return refuse(command, NO_SPACE);
 		cid_copy(&root, &block.cid);
 	}
-	need(cid_defined(&root) && node_walk(command->node, &root, true, NULL, NULL));
+	need(cid_defined(&root));
+	if (!node_walk(command->node, &root, true, NULL, NULL))
+		return refuse(command, NOT_LOCAL);
 	node_pin(command->node, &root, true);
 	return reply(command, json_pack("{s{s{ss}}}", "Root", "Cid", "/", cid_text(&root).s));
 }

@@ -73,6 +73,12 @@ void node_stop(struct node *node)
 		list_del(&command->item);
 }
 
+void node_end_commands(struct node *node)
+{
+	list_each_entry (struct command, command, &node->commands, item)
+		command->is_running = false;
+}
+
 /* ---- connections ---- */
 
 static bool reaches(const struct node *node, const struct node *other)

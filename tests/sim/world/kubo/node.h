@@ -61,6 +61,9 @@ struct node *node_named_in(const char *address);
 void node_start(struct node *node);
 void node_stop(struct node *node);
 
+/* Ends the running commands, because their client has died. */
+void node_end_commands(struct node *node);
+
 /* ---- connections ---- */
 
 /* Returns false if @other cannot be reached. */

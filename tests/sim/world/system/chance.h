@@ -8,8 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Each purpose has a stream of its own. A change of the product that alters the schedule then
- * leaves the plan of the users as it was, as far as they see the same files. */
+/* Each purpose has a stream of its own, so that a change of one disturbs the others less. */
 enum dice {
 	DICE_SYSTEM, /* the schedule, and the delays of disks and networks */
 	DICE_BYTES,  /* the random bytes that programs ask for */

@@ -68,7 +68,7 @@ static struct file *file_of(int fd, struct stat *ret_status)
 	    !S_ISREG(ret_status->st_mode))
 		return NULL;
 	list_each_entry (struct file, known, &files, item)
-		if (known->inode == ret_status->st_ino)
+		if (known->inode == ret_status->st_ino && known->machine == fiber_machine())
 			return known;
 	file = allocate(sizeof(*file));
 	*file =

@@ -2,8 +2,9 @@
  * The disks of the machines. Their files are real, in a temporary folder. The simulation records
  * how to undo each write that no sync has covered, so that a power failure can lose it.
  *
- * Changes of names, of sizes by ftruncate, and of mapped memory count as durable at once. The
- * journeys with real file systems cover those.
+ * A file loses only its last writes, each as a whole. Changes of names and of mapped memory count
+ * as durable at once, and ftruncate and a write with O_DSYNC sync the whole file. The journeys with
+ * real file systems cover the rest.
  */
 #pragma once
 
@@ -37,8 +38,8 @@ void disk_close_files(const struct machine *machine);
 /* Undoes, in each file of @machine, the writes since some moment after its last sync. */
 void disk_lose_power(const struct machine *machine);
 
-/* Replaces the folder @to by a copy of @from, which no running peer may use. Both are names for
- * disk_folder. */
+/* Replaces the folder @to by a copy of @from. Both are names for disk_folder. No running peer may
+ * use @to. */
 void disk_copy(const char *from, const char *to);
 
 /* Removes @path with all that it contains, if it exists. */

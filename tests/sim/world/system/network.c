@@ -227,13 +227,22 @@ static int64_t tcp_ready_at(const struct descriptor *descriptor, uint32_t events
 	return packet ? arrival(tcp, packet) : NEVER;
 }
 
-/* Ends the connection of @tcp, and frees it. A machine without power sends no last packet. */
+static void drop_packets_under_way(struct tcp *to)
+{
+	list_each_entry_safe (struct packet, packet, &to->inbox, item)
+		if (arrival(to, packet) > time_running())
+			drop(packet);
+}
+
+/* Ends the connection of @tcp, and frees it. A machine without power sends nothing more. */
 static void free_connection(struct tcp *tcp, enum packet_kind last_packet)
 {
 	if (tcp->far_end) {
 		tcp->far_end->far_end = NULL;
 		if (tcp->descriptor.machine->is_on)
 			deliver(tcp->far_end, tcp->descriptor.machine, last_packet, 0);
+		else
+			drop_packets_under_way(tcp->far_end);
 	}
 	list_each_entry_safe (struct packet, packet, &tcp->inbox, item)
 		drop(packet);
