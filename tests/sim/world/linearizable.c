@@ -28,6 +28,7 @@ struct search {
 		       */
 	struct state *state;
 	struct byte_map visited;
+	struct bump keys;              /* the memory of the visited states */
 	const struct access *furthest; /* the latest answer that the search has had to explain */
 };
 
@@ -78,7 +79,9 @@ static bool visit(struct search *search)
 
 	if (byte_map_get(&search->visited, search->state, size))
 		return false;
-	copy = memcpy(allocate(size), search->state, size);
+	copy = bump_alloc(&search->keys, size);
+	need(copy);
+	memcpy(copy, search->state, size);
 	need(byte_map_put(&search->visited, copy, size, copy) == 0);
 	return true;
 }
@@ -142,6 +145,7 @@ const struct access *linearizable_find_violation(const struct access *history, s
 {
 	struct search search = { .history = history,
 				 .n = n,
+				 .keys.left = SIZE_MAX,
 				 .effects = allocate((n + 1) * sizeof(int)),
 				 .state = allocate(sizeof(struct state) + n) };
 	bool is_linearizable;
@@ -150,6 +154,7 @@ const struct access *linearizable_find_violation(const struct access *history, s
 		search.effects[i] = effect_of(&search, &history[i]);
 	is_linearizable = can_finish(&search);
 	byte_map_deinit(&search.visited);
+	bump_free_all(search.keys.chunks);
 	free(search.state);
 	free(search.effects);
 	return is_linearizable ? NULL : search.furthest;
