@@ -248,13 +248,16 @@ static void a_full_disk_leaves_no_temporary_pin_in_kubo(void)
 	expect_versions_to_end(8 * DAY);
 }
 
+/* A machine without copies has to ask the holders whether a version is safe. */
 static void a_vanished_machine_does_not_delay_the_storing_of_other_folders(void)
 {
-	share_a_folder(3);
-	cut_power(carol);
-	save(alice, "trip/plan.txt");
+	share_a_folder(2);
+	add_member(carol, ON_DEMAND);
+	settle();
+	cut_power(bob);
+	save(carol, "trip/plan.txt");
 	wait_for(SECOND / 2);
-	expect_within(3 * SECOND, bob, "photos/1.jpg", save(alice, "photos/1.jpg"));
+	expect_within(3 * SECOND, alice, "photos/1.jpg", save(carol, "photos/1.jpg"));
 }
 
 static void a_holder_shows_its_last_complete_version_while_it_cannot_fetch_the_present_one(void)
