@@ -33,11 +33,6 @@ static int64_t packet_time;
 #define each_member(each)                                                                          \
 	for (struct machine *each = machines; (each) < machines + n_members; (each)++)
 
-static uint64_t choose(uint64_t n)
-{
-	return roll(DICE_PLAN, n);
-}
-
 static struct machine *any_member_but(const struct machine *machine)
 {
 	return &machines[(machine->index + 1 + choose(n_members - 1)) % n_members];
@@ -144,11 +139,6 @@ static void isolate_a_pair(struct machine *machine)
 		if (!is_bridge)
 			cut_link(partner, other);
 	}
-}
-
-static void fill_the_disk(struct machine *machine)
-{
-	set_disk_full(machine, true);
 }
 
 /* The clock stays wrong after the round, so that a later start numbers its entries by it. */

@@ -22,11 +22,6 @@ static unsigned n_members, n_folders;
 static struct machine *backed_up; /* whose backup is not restored yet, or NULL */
 static bool has_dump, had_wrong_clock;
 
-static uint64_t choose(uint64_t n)
-{
-	return roll(DICE_PLAN, n);
-}
-
 /* Returns a duration from @shortest to @longest. Each doubling is equally likely. */
 static int64_t choose_duration(int64_t shortest, int64_t longest)
 {
@@ -204,11 +199,6 @@ static void lose_kubo(struct machine *machine)
 		stop_kubo(machine);
 	else
 		block_kubo(machine);
-}
-
-static void fill_the_disk(struct machine *machine)
-{
-	set_disk_full(machine, true);
 }
 
 /* The time of the cluster is that of most machines, so only one clock is wrong at a time. */

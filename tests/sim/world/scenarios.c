@@ -241,7 +241,7 @@ static void a_full_disk_leaves_no_temporary_pin_in_kubo(void)
 	save(bob, "photos/1.jpg");
 	wait_for(STORE_TIME);
 	bob->copies_on_write = true;
-	set_disk_full(bob, true);
+	fill_the_disk(bob);
 	plug_in(bob);
 	wait_for(MINUTE);
 	settle();

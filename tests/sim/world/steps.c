@@ -405,6 +405,11 @@ void set_disk_full(struct machine *machine, bool is_full)
 	machine->is_disk_full = is_full;
 }
 
+void fill_the_disk(struct machine *machine)
+{
+	set_disk_full(machine, true);
+}
+
 void set_clock_error(struct machine *machine, int64_t error)
 {
 	tell("the clock of %s is %s %s", machine->name, duration_text(llabs(error)).s,

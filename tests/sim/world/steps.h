@@ -96,6 +96,7 @@ void exchange_blocks(struct machine *a, struct machine *b);
 void collect_garbage(struct machine *machine);
 void set_kubo_limit(struct machine *machine, uint64_t bytes);
 void set_disk_full(struct machine *machine, bool is_full);
+void fill_the_disk(struct machine *machine);
 void set_clock_error(struct machine *machine, int64_t error);
 void set_clocks_right(void);
 

@@ -21,6 +21,12 @@ void chance_seed(uint64_t seed);
 /* Returns a number from 0 to @n - 1. */
 uint64_t roll(enum dice dice, uint64_t n);
 
+/* Makes a choice of the plan: returns a number from 0 to @n - 1. */
+static inline uint64_t choose(uint64_t n)
+{
+	return roll(DICE_PLAN, n);
+}
+
 /* Returns a number from @low to @high. */
 int64_t roll_between(enum dice dice, int64_t low, int64_t high);
 
