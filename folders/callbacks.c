@@ -40,7 +40,7 @@ static int run_change(struct folders *folders, struct cluster_request *rq,
 	return blocking_request(folders, rq, e);
 }
 
-/* After a failure, the only risk is a pin that stays in Kubo, so the upload goes on. */
+/* The upload continues after a failure, because the only risk is a pin that stays in Kubo. */
 static void await_holds(void *arg)
 {
 	struct err ignored;

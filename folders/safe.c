@@ -19,7 +19,8 @@
 struct check {
 	struct list link;
 	struct cid cid;
-	uint64_t serial; /* of its pin: a result says nothing about a later pin of the same CID */
+	/* The number of the pin. A result does not apply to a later pin of the same CID. */
+	uint64_t serial;
 	int64_t used_ms;
 	struct blocking_answer *query; /* the query whose result was not taken yet, or NULL */
 	int64_t late_ms;               /* the time from which @query is late */

@@ -33,7 +33,8 @@ struct top {
 
 const char *files_error(void);
 
-/* Returns the write that the file has. Here and below, bytes that nobody wrote end the run. */
+/* Returns the write that the file has. Each function that reads a file ends the run if the content
+ * matches no write. */
 int files_read(struct machine *machine, const char *path);
 
 /* Appends a struct shown to @ret for everything below the folder @path, or below files/ for "". The

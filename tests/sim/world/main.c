@@ -23,9 +23,9 @@
 
 #define USUAL_SEEDS 4
 #define SEEDS_REPEATED 20
-#define CPU_SECONDS_MAX 300 /* of one run; only an endless loop needs more */
+#define CPU_SECONDS_MAX 300 /* Only an endless loop makes a run take longer. */
 #define STORY_BYTES_MAX ((size_t)64 << 20)
-#define LINES_SHOWN 25 /* of a story that has ended badly */
+#define LINES_SHOWN 25 /* A failed test prints this many lines of its story. */
 
 static const char usage[] =
     "Usage:\n"

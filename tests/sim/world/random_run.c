@@ -14,7 +14,7 @@
 
 #define STEPS 70
 #define MEMBERS_MAX 4
-#define ARRIVAL_TIME_MAX (30 * SECOND) /* of a write, among connected machines */
+#define ARRIVAL_TIME_MAX (30 * SECOND) /* Connected machines show a write within this time. */
 #define CLOCK_ERROR_MAX (400 * DAY)
 #define RAFT_ONE_IN 6
 

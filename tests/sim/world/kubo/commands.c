@@ -11,7 +11,7 @@
 #include "tests/sim/world/system/scheduler.h"
 #include "types/car.h"
 
-#define RETRY_TIME (250 * MILLISECOND) /* between two looks for a block that nobody has */
+#define RETRY_TIME (250 * MILLISECOND) /* A stalled fetch is retried after this time. */
 #define FINISHED_LISTED 10
 #define NO_SPACE "write blocks/.temp: no space left on device"
 #define NOT_LOCAL "block was not found locally (offline)"
