@@ -8,7 +8,7 @@
 
 /* ---- the state machine ---- */
 
-#define CONDITIONS_MAX 3
+#define CONDITIONS_MAX 4
 
 #define ON(event) COMPLETE_ON_##event
 #define IN(state) (1u << COMPLETE_##state)
@@ -32,6 +32,12 @@ static const struct transition {
 	 * has just joined, and keeps waiting for their pins. */
 	{ ON(REPLACED), ~IN(NEW), TO(UNRECORDED), { IF(RAFT), NOT(HAS_PINS) } },
 	{ ON(REPLACED), IN(NEW), TO(UNRECORDED), { IF(RAFT), NOT(HAS_PINS), NOT(KNOWS_OTHERS) } },
+
+	/* A raft member that has applied the log has nothing to wait for, not even for a moment. */
+	{ ON(PEER_CHECK),
+	  IN(UNRECORDED),
+	  TO(RECORDED),
+	  { IF(WRITABLE), IF(RAFT), IF(KNOWS_OTHERS), IF(CAUGHT_UP) } },
 
 	/* The wait for the pins of other peers begins. */
 	{ ON(PINS_LACKING), IN(UNRECORDED) | IN(RECORDED), TO(NEW), { IF(WRITABLE) } },

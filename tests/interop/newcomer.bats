@@ -5,6 +5,7 @@
 load ../bats/lib/common
 load lib/hosts
 load lib/merge
+load lib/raft
 
 # shellcheck disable=SC2034 # for lib/merge
 members=(1 2)
@@ -194,6 +195,15 @@ store_copy() {
 	wait_for 30 has_joined 2
 	cat "$(mnt 2)/state/export"
 	share site index:1
+	run ! grep "this peer has its pinset" "$(mnt 1).log"
+}
+
+@test "in raft mode too, a founder without pins never counts as new" {
+	peers_remove 1 2
+	raft_found 1
+	raft_join 2 1
+	wait_for 30 grep -qv '^0* ' "$(cfg 1)/store-id"
+	pinfs_stop "$(mnt 1)"
 	run ! grep "this peer has its pinset" "$(mnt 1).log"
 }
 

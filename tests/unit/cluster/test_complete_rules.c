@@ -61,10 +61,16 @@ TEST(a_peer_that_is_known_to_lack_pins_waits)
 		    IS(WRITABLE) && (IN(UNRECORDED) || IN(RECORDED)));
 }
 
-TEST(a_peer_that_never_had_pins_waits_when_it_knows_others)
+TEST(a_peer_that_never_had_pins_waits_when_it_knows_others_unless_it_has_the_raft_log)
 {
-	ASSERT_RULE(COMPLETE_ON_PEER_CHECK, COMPLETE_NEW,
-		    IS(WRITABLE) && IN(UNRECORDED) && !IS(HAS_PINS) && IS(KNOWS_OTHERS));
+	for (unsigned situation = 0; situation < SITUATIONS; situation++) {
+		const bool has_log = IS(RAFT) && IS(CAUGHT_UP);
+
+		assert_transition(situation, COMPLETE_ON_PEER_CHECK,
+				  has_log ? COMPLETE_RECORDED : COMPLETE_NEW,
+				  IS(WRITABLE) && IN(UNRECORDED) && IS(KNOWS_OTHERS) &&
+				      (has_log || !IS(HAS_PINS)));
+	}
 }
 
 static bool has_pinset_at_tick(unsigned situation)
