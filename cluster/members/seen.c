@@ -9,6 +9,7 @@
 #include "cluster/members/monitor.h"
 #include "cluster/members/no_copies.h"
 #include "util/clock.h"
+#include "util/path.h"
 
 #define SEEN_PEERS_MAX 1024 /* a further one replaces the one that was heard least recently */
 #define SEEN_S (SEEN_DAYS * 24 * 3600LL)
@@ -17,7 +18,7 @@
 struct seen {
 	struct buf list;  /* struct peer_entry; the loop's thread changes it under cluster.lock */
 	uint64_t version; /* monitor_version at the last tick */
-	atomic_bool had_member; /* the list is not empty */
+	atomic_bool had_member; /* this peer has ever noted a member */
 };
 
 int seen_new(struct cluster *cluster)
@@ -29,7 +30,8 @@ int seen_new(struct cluster *cluster)
 		return -ENOMEM;
 	buf_init(&cluster->seen->list, SEEN_PEERS_MAX * sizeof(struct peer_entry));
 	r = peer_list_load(cluster, SEEN_FILE, &cluster->seen->list);
-	atomic_init(&cluster->seen->had_member, cluster->seen->list.len > 0);
+	/* A power failure can leave the file empty, but only a member makes this peer write it. */
+	atomic_init(&cluster->seen->had_member, path_has(cluster->opt.data_folder, SEEN_FILE));
 	return r;
 }
 
