@@ -233,7 +233,10 @@ static int load_root(struct content_task *task, struct folder_listing *listing)
 	int r = task_may_wait(task);
 
 	if (r == 0)
-		r = names_page(task->content, &listing->names_at, add_pin, listing);
+		r = overlay_rebase_all(&task->content->overlay);
+	if (r != 0)
+		return r;
+	r = names_page(task->content, &listing->names_at, add_pin, listing);
 	return r == 1 ? task_yield(task) : r;
 }
 

@@ -246,6 +246,11 @@ int overlay_attr(struct overlay *overlay, struct node *node);
  * guess and return 0. */
 int overlay_confirm_size(struct overlay *overlay, struct node *node, bool strict);
 
+/* Lets each top-level name without unstored changes follow its pin, as a lookup of the name does.
+ * Call it before listing files/, which would otherwise show names that other peers have removed.
+ * Returns 0, OVERLAY_WAIT, -EINTR or -ESHUTDOWN. */
+int overlay_rebase_all(struct overlay *overlay);
+
 /* Returns whether the overlay has an entry or a whiteout for @name in the folder @place. Either one
  * hides @name in the base. */
 bool overlay_hides(const struct overlay *overlay, const struct place *place, const char *name);

@@ -153,6 +153,12 @@ static int rebase(struct overlay *overlay, const char *name, struct name_state *
 	return r;
 }
 
+/* Returns whether the result @r says that the call has to wait or to end, whatever the name. */
+static bool is_for_caller(int r)
+{
+	return r == OVERLAY_WAIT || r == -EINTR || r == -ESHUTDOWN;
+}
+
 int overlay_rebase(struct overlay *overlay, const char *name)
 {
 	struct place shown = { .kind = PLACE_ROOT, .number = OVERLAY_ROOT };
@@ -173,8 +179,19 @@ int overlay_rebase(struct overlay *overlay, const char *name)
 	r = prune(overlay, name);
 	if (r == 0 && entry_find(overlay->log.map, OVERLAY_ROOT, name))
 		r = rebase(overlay, name, &state, &shown);
-	if (r >= 0 || r == -EINTR || r == -ESHUTDOWN)
+	if (r == 0 || is_for_caller(r))
 		return r;
 	change->follow_ms = overlay->now_ms + RETRY_MS;
+	return 0;
+}
+
+int overlay_rebase_all(struct overlay *overlay)
+{
+	list_each_entry (const struct change, change, &overlay->changes.all, link) {
+		const int r = overlay_rebase(overlay, change->name);
+
+		if (is_for_caller(r))
+			return r;
+	}
 	return 0;
 }
