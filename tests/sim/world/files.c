@@ -177,14 +177,24 @@ int files_read_versions(struct machine *machine, const char *name, struct buf *r
 		    &(struct action){ .work = read_versions, .path = name, .ret = ret });
 }
 
+static int list_names(struct client *client, const struct action *action)
+{
+	struct client_entry root;
+	const int r = client_find(client, NULL, "", CLIENT_EXACT, &root);
+
+	return r < 0 ? r : client_list(client, &root, action->ret);
+}
+
+int files_list_names(struct machine *machine, struct buf *ret)
+{
+	return call(machine, run_action, &(struct action){ .work = list_names, .ret = ret });
+}
+
 static int list_tops(struct client *client, const struct action *action)
 {
 	struct buf names = BUF_INIT(0);
-	struct client_entry root;
-	int r = client_find(client, NULL, "", CLIENT_EXACT, &root);
+	int r = list_names(client, &(struct action){ .ret = &names });
 
-	if (r == 0)
-		r = client_list(client, &root, &names);
 	buf_each_text (name, &names) {
 		struct client_top described;
 		struct top top = { .name = "" };

@@ -45,6 +45,9 @@ int files_read_tree(struct machine *machine, const char *path, struct buf *ret);
  * NULL, and the content is not read then. */
 int files_read_versions(struct machine *machine, const char *name, struct buf *ret);
 
+/* Appends the names in files/ to @ret, each with a zero. Like a plain `ls`, it looks up none. */
+int files_list_names(struct machine *machine, struct buf *ret);
+
 /* Appends a struct top to @ret for each name in files/, in the order of the names. */
 int files_list_tops(struct machine *machine, struct buf *ret);
 

@@ -49,8 +49,9 @@ static struct machine_facts facts[MACHINES_MAX];
 static unsigned period = 1;
 static unsigned folders_changed_period; /* the last period in which a folder left its name */
 static bool has_trouble, tolerates_known_faults;
-/* A machine has been restored in this period. Any machine can show its version until the merge. */
-static bool has_restore;
+/* The machine whose backup has been restored in this period, or NULL. Any machine can show the
+ * restored version until the merge. */
+static const struct machine *restored;
 
 static struct write *write_of(int number)
 {
@@ -75,6 +76,26 @@ static bool may_know(const struct machine *machine, const struct write *write)
 {
 	return machine == write->author || !(was_offline_at(machine, write->time) ||
 					     was_offline_at(write->author, write->time));
+}
+
+/* The unstored changes in a restored backup are stored again. A change on the restored machine also
+ * brings back a whole folder that has been removed since the backup. */
+static void allow_restored_writes(void)
+{
+	const unsigned backup_period = facts[restored->index].backup_period;
+
+	each_item (struct write, write, &writes)
+		write->may_return |=
+		    write->period <= backup_period &&
+		    (write->author == restored || folders_changed_period >= backup_period);
+}
+
+/* A folder leaves its name. */
+static void note_folder_change(void)
+{
+	folders_changed_period = period;
+	if (restored)
+		allow_restored_writes();
 }
 
 void judge_tolerate_known_faults(void)
@@ -143,13 +164,13 @@ void judge_attempt_folder_removal(const struct machine *machine, const char *nam
 			write->folder_removed = time_passed();
 	}
 	places_exempt(name);
-	folders_changed_period = period;
+	note_folder_change();
 }
 
 void judge_attempt_folder_rename(const struct machine *machine, const char *from, const char *to)
 {
 	places_add_rename(machine, from, to);
-	folders_changed_period = period;
+	note_folder_change();
 }
 
 void judge_done_folder_rename(void)
@@ -199,17 +220,10 @@ void judge_note_backup(const struct machine *machine)
 	facts[machine->index].backup_period = period;
 }
 
-/* The unstored changes in the backup are stored again. A change on the restored machine also
- * brings back a whole folder that has been removed since. */
 void judge_note_restore(const struct machine *source)
 {
-	const unsigned backup_period = facts[source->index].backup_period;
-
-	each_item (struct write, write, &writes)
-		write->may_return |=
-		    write->period <= backup_period &&
-		    (write->author == source || folders_changed_period >= backup_period);
-	has_restore = true;
+	restored = source;
+	allow_restored_writes();
 	places_exempt(NULL);
 }
 
@@ -221,7 +235,7 @@ void judge_note_import(const struct machine *machine)
 		write->may_return = true;
 	}
 	places_exempt(NULL);
-	folders_changed_period = period;
+	note_folder_change();
 }
 
 void judge_note_join(const struct machine *machine)
@@ -245,7 +259,7 @@ void judge_sight(const struct machine *machine, const char *path, int number)
 	/* If another user has changed a removed folder, it stays as that user had it. */
 	if (write->folder_remover && places_changed_elsewhere(write->folder_remover, place.top))
 		return;
-	if (write->is_gone && !has_restore)
+	if (write->is_gone && !restored)
 		wrong("%s sees write %d in %s, although all machines had agreed that it is gone",
 		      machine->name, number, path);
 	if (write->hidden[machine->index] == 0)
@@ -351,7 +365,8 @@ static void carry_over(struct write *write, const struct buf *tree)
 
 void judge_agreement(const struct buf *tree, struct machine *reader)
 {
-	has_trouble = has_restore = false;
+	has_trouble = false;
+	restored = NULL;
 	each_item (const struct shown, entry, tree) {
 		each_machine (machine)
 			if (entry->write != ENTRY_FOLDER)

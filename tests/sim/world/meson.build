@@ -1,7 +1,7 @@
 # The functions that the files here define with WRAP (system/replace.h).
 world_wraps = []
 foreach symbol : ['actors_init', 'actors_record', 'getpid', 'journal_append', 'kubo_sync', 'lockfile_take', 'log_write',
-                  'process_return_memory', 'store_verify', 'uv_cancel', 'uv_queue_work', 'uv_signal_start']
+                  'newcomer_transition', 'process_return_memory', 'store_verify', 'uv_cancel', 'uv_queue_work', 'uv_signal_start']
   world_wraps += '-Wl,--wrap=' + symbol
 endforeach
 

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cluster/members/newcomer_transitions.h"
 #include "content/actors.h"
 #include "daemon/daemon.h"
 #include "daemon/daemon_internal.h"
@@ -338,4 +339,32 @@ static int record_again(struct daemon *daemon, void *arg)
 void peer_restore_memory(struct machine *machine)
 {
 	peer_call(machine, record_again, &peers[machine->index]);
+}
+
+/* ---- joining ---- */
+
+void peer_create_joining_file(const struct machine *machine)
+{
+	const struct path path = path_in(disk_folder(machine->name).s, NEWCOMER_FILE);
+
+	need(path_write_atomic(path.s, "", 0, 0600, NULL) == 0);
+}
+
+static bool rows_taken[NEWCOMER_TRANSITION_ROWS];
+
+ORIGINAL("newcomer_transition", enum newcomer_state original_transition(enum newcomer_event event,
+									enum newcomer_state state));
+
+WRAP("newcomer_transition",
+     enum newcomer_state wrapped_transition(enum newcomer_event event, enum newcomer_state state))
+{
+	const enum newcomer_state next = original_transition(event, state);
+
+	rows_taken[newcomer_transition_row(event, state)] = true;
+	return next;
+}
+
+bool peers_took_transition(int row)
+{
+	return rows_taken[row];
 }

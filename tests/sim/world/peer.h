@@ -53,3 +53,9 @@ int peer_request(struct daemon *daemon, struct cluster_request *rq);
  */
 void peer_save_memory(const struct machine *machine);
 void peer_restore_memory(struct machine *machine);
+
+/* Creates the file `joining`, as `pinfs --join` does. It is removed when the peer has joined. */
+void peer_create_joining_file(const struct machine *machine);
+
+/* Returns whether any peer has taken this row of cluster/members/newcomer_transitions.c. */
+bool peers_took_transition(int row);

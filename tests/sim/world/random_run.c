@@ -275,8 +275,16 @@ static void take_a_backup(struct machine *machine)
 	save(machine, any_file_in(&folder).s);
 }
 
-/* A step that destroys the state of a machine begins with an agreement. Otherwise it could destroy
- * the only copy of a write. */
+static bool has_other_holder(const struct machine *machine)
+{
+	each_machine (other)
+		if (other != machine && is_member(other) && !peer_is_on_demand(other))
+			return true;
+	return false;
+}
+
+/* A step that destroys the state of a machine begins with an agreement, and spares the only holder.
+ * Otherwise it could destroy the only copy of a write. */
 static void back_up_or_restore(struct machine *machine)
 {
 	struct machine *revived = backed_up;
@@ -289,8 +297,10 @@ static void back_up_or_restore(struct machine *machine)
 	if (n_members < MEMBERS_MAX && choose(3) == 0) {
 		revived = &machines[n_members++];
 		clone_backup(revived, backed_up);
-	} else {
+	} else if (has_other_holder(revived)) {
 		restore(revived);
+	} else {
+		return;
 	}
 	backed_up = NULL;
 	if (choose(2))
@@ -441,6 +451,7 @@ void random_run(void)
 	unsigned weights[ARRAY_LEN(steps)];
 
 	judge_tolerate_known_faults();
+	avoid_old_names();
 	allow_failed_steps();
 	begin();
 	choose_weights(weights);

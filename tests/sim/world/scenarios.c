@@ -4,8 +4,10 @@
 
 #include <stdio.h>
 
+#include "cluster/members/newcomer_transitions.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/settle.h"
+#include "tests/sim/world/story.h"
 
 #define STORE_TIME (10 * SECOND) /* A change is stored by then. */
 
@@ -90,6 +92,29 @@ static void two_new_folders_with_the_same_name_become_one(void)
 	settle();
 	expect_file("trip/plan.txt", plan);
 	expect_file("trip/hotel.txt", hotel);
+}
+
+static void two_new_folders_become_one_after_a_power_failure_too(void)
+{
+	set_up_cluster(2);
+	unplug(bob);
+	cut_power(bob);
+	start(bob);
+	save(alice, "trip/plan.txt");
+	save(bob, "trip/hotel.txt");
+	wait_for(STORE_TIME);
+	settle();
+}
+
+static void a_temporary_file_does_not_keep_the_old_name_of_a_renamed_folder(void)
+{
+	share_a_folder(2);
+	save(alice, "trip/.plan.txt.swp");
+	remove_file(alice, "trip/.plan.txt.swp");
+	wait_for(STORE_TIME);
+	rename_folder(bob, "trip", "summer");
+	wait_for(STORE_TIME);
+	expect_not_listed(alice, "trip");
 }
 
 static void a_machine_that_was_away_for_months_brings_no_removed_file_back(void)
@@ -180,6 +205,35 @@ static void a_version_that_is_stored_while_its_machine_joins_stays_in_its_folder
 		join(&machines[i]);
 		settle();
 	}
+}
+
+/* This scenario also takes each transition of joining. */
+static void a_join_goes_on_after_a_lost_connection_and_a_restart(void)
+{
+	int own;
+
+	share_a_folder(1);
+	set_up(bob, HOLDER);
+	own = save(bob, "trip/plan.txt");
+	unplug(bob);
+	join(bob);
+	plug_in(bob);
+	while (!peers_took_transition(
+	    newcomer_transition_row(NEWCOMER_DECIDES_TO_JOIN, NEWCOMER_ALONE)))
+		wait_for(MILLISECOND);
+	kill_pinfs(alice);
+	wait_for(5 * SECOND);
+	stop(bob);
+	start(bob);
+	settle();
+	stop(alice);
+	stop(bob);
+	peer_create_joining_file(bob); /* as if bob had ended before it could remove the file */
+	settle();
+	expect_file("trip.bob/plan.txt", own);
+	for (int row = 0; row < NEWCOMER_TRANSITION_ROWS; row++)
+		if (!peers_took_transition(row))
+			wrong("no peer has taken row %d of the table of joining", row);
 }
 
 /* ---- storing and copies ---- */
@@ -453,12 +507,15 @@ const struct scenario scenarios[] = {
 	SCENARIO(a_folder_that_is_renamed_while_another_machine_changes_it_has_the_new_name),
 	SCENARIO(a_folder_that_is_removed_while_another_machine_changes_it_stays_whole),
 	SCENARIO(two_new_folders_with_the_same_name_become_one),
+	SCENARIO(two_new_folders_become_one_after_a_power_failure_too),
+	SCENARIO(a_temporary_file_does_not_keep_the_old_name_of_a_renamed_folder),
 	SCENARIO(a_machine_that_was_away_for_months_brings_no_removed_file_back),
 	SCENARIO(a_merge_does_not_undo_an_import),
 	SCENARIO(a_machine_that_is_restored_with_an_unstored_change_keeps_its_later_files),
 	SCENARIO(a_peer_fetches_all_folders_again_after_a_reset),
 	SCENARIO(the_folder_of_a_newcomer_gets_its_name_if_the_cluster_has_such_a_folder),
 	SCENARIO(a_version_that_is_stored_while_its_machine_joins_stays_in_its_folder),
+	SCENARIO(a_join_goes_on_after_a_lost_connection_and_a_restart),
 	SCENARIO(what_is_written_while_kubo_is_down_is_stored_when_it_is_back),
 	SCENARIO(a_machine_without_copies_keeps_its_changes_until_a_holder_has_them),
 	SCENARIO(a_kill_loses_nothing_and_leaves_no_temporary_pin_in_kubo),

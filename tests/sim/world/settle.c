@@ -191,6 +191,17 @@ void expect_within(int64_t bound, struct machine *machine, const char *path, int
 	tell("%s sees write %d in %s", machine->name, write, path);
 }
 
+void expect_not_listed(struct machine *machine, const char *name)
+{
+	struct buf names = BUF_INIT(0);
+
+	need(files_list_names(machine, &names) == 0);
+	buf_each_text (listed, &names)
+		if (strcmp(listed, name) == 0)
+			wrong("%s still lists %s", machine->name, name);
+	buf_deinit(&names);
+}
+
 void expect_file(const char *path, int write)
 {
 	bool exists = false, has_write = false;

@@ -25,7 +25,8 @@ struct machine *const alice = &machines[0], *const bob = &machines[1], *const ca
 static bool members[MACHINES_MAX];
 static struct machine *first_member;
 static struct buf dump;
-static bool are_failures_allowed;
+static bool are_failures_allowed, avoids_old_names;
+static struct buf old_names; /* the names that renamed folders had, each with a zero */
 
 void world_begin(uint64_t seed, const char *folder)
 {
@@ -134,6 +135,22 @@ void allow_failed_steps(void)
 	are_failures_allowed = true;
 }
 
+void avoid_old_names(void)
+{
+	avoids_old_names = true;
+}
+
+/* Returns whether a file at @path would make a renamed folder again, and should be avoided. */
+static bool reuses_old_name(struct machine *machine, const char *path)
+{
+	const size_t length = strcspn(path, "/");
+
+	buf_each_text (name, &old_names)
+		if (avoids_old_names && strlen(name) == length && strncmp(name, path, length) == 0)
+			return files_read(machine, name) == -ENOENT;
+	return false;
+}
+
 /* Returns whether @r is a success, and tells the reason if not. */
 static bool succeeds(int r)
 {
@@ -181,6 +198,8 @@ int write_file(struct machine *machine, const char *path)
 
 	if (seen < 0 && seen != -ENOENT)
 		return seen;
+	if (reuses_old_name(machine, path))
+		return -ENOENT;
 	write = judge_attempt_write(machine, path, seen > 0 ? seen : NO_WRITE);
 	if (seen > 0)
 		tell("%s writes %s (write %d, over write %d)", machine->name, path, write, seen);
@@ -265,6 +284,7 @@ void rename_folder(struct machine *machine, const char *from, const char *to)
 {
 	tell("%s renames the folder %s to %s", machine->name, from, to);
 	judge_attempt_folder_rename(machine, from, to);
+	need(buf_append(&old_names, from, strlen(from) + 1) == 0);
 	if (succeeds(files_move(machine, from, to)))
 		judge_done_folder_rename();
 }

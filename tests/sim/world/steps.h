@@ -49,6 +49,10 @@ void sleep_for(int64_t duration);
  * this function was called. The story has the reason in either case. */
 void allow_failed_steps(void);
 
+/* After this call, users give up a step if its folder has just been renamed. They would otherwise
+ * meet the known fault of a_new_folder_keeps_the_name_that_a_renamed_folder_had. */
+void avoid_old_names(void);
+
 /* Returns the write that the user sees at @path, or -errno. */
 int look(struct machine *machine, const char *path);
 
