@@ -41,6 +41,14 @@ lint_cache() {
 	echo "$folder"
 }
 
+# lint_record START ENTRY...: adds these entries to the cache, unless a file of the project has changed since the Unix
+# time START. The entries would then stand for other content than the check has read.
+lint_record() {
+	local latest
+	latest=$(project_files '*' | xargs -r -d '\n' stat -c %Z | sort -n | tail -n 1)
+	[ "$latest" -ge "$1" ] || touch "${@:2}"
+}
+
 # need PROGRAM: ends the check as skipped (status 77 for meson) if PROGRAM is not installed.
 need() {
 	command -v "$1" >/dev/null || {

@@ -23,6 +23,8 @@ if [ -z "${BUILD_ROOT:-}" ]; then
 	project_scripts | xargs -r -d '\n' -n 8 -P 2 shellcheck -x
 	exit
 fi
+export start=$EPOCHSECONDS
+export -f lint_record project_files
 # shellcheck disable=SC2016 # it is expanded there
 project_scripts | unseen "$(lint_cache shellcheck)" |
-	xargs -r -d '\n' -n 1 -P 2 bash -c 'shellcheck -x "${1#* }" && touch "${1%% *}"' _
+	xargs -r -d '\n' -n 1 -P 2 bash -c 'shellcheck -x "${1#* }" && lint_record "$start" "${1%% *}"' _

@@ -20,12 +20,14 @@ check() {
 		shift 2
 	done
 	# Removes gcc's own warning options from the compile commands.
-	clang-tidy -p "$BUILD_ROOT" --quiet --extra-arg=-Wno-unknown-warning-option "${files[@]}" && touch "${keys[@]}"
+	clang-tidy -p "$BUILD_ROOT" --quiet --extra-arg=-Wno-unknown-warning-option "${files[@]}" &&
+		lint_record "$start" "${keys[@]}"
 }
 
 cache=$(lint_cache tidy)
-export cache
-export -f check
+start=$EPOCHSECONDS
+export cache start
+export -f check lint_record project_files
 keyed=$(project_files '*.c' | grep -vxFf tests/lint/tidy-exempt |
 	python3 tests/lint/tidy-keys.py "$BUILD_ROOT" "$(settings | sha256sum)")
 findings=$(
