@@ -174,7 +174,7 @@ static void on_superseded(struct cluster_request *rq, int status)
 	splits->superseding = false;
 	splits->supersede_again_ms = status < 0 ? clock_mono_ms() + RETRY_MS : 0;
 	if (status < 0 && status != splits->failure && !splits->folders->cluster->closing)
-		log_warn("could not retire outdated versions: %s; retrying", rq->error.msg);
+		log_warn("could not supersede outdated versions: %s; retrying", rq->error.msg);
 	splits->failure = status < 0 ? status : 0;
 	cluster_request_free(rq);
 }

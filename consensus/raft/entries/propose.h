@@ -123,7 +123,8 @@ void proposals_applied(struct proposals *proposals, const struct fsm_report *rep
 
 /* Completes the proposals up to @number with PROPOSAL_UNKNOWN. Call it when this peer has received
  * a snapshot in place of their entries, because a snapshot does not show the result of each
- * entry. */
+ * entry. Call it even if no proposal is pending, because it also moves the next sequence number
+ * above @number. */
 void proposals_skipped(struct proposals *proposals, uint64_t number);
 
 /* Completes all proposals: with PROPOSAL_UNKNOWN if a leader may have accepted the entry, and
