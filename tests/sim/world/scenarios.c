@@ -39,6 +39,21 @@ static void changes_of_different_files_are_merged(void)
 	expect_conflicts(0);
 }
 
+static void two_machines_that_keep_adding_files_get_one_folder_with_all_of_them(void)
+{
+	share_a_folder(2);
+	for (int i = 0; i < 16; i++) {
+		char path[NAME_BYTES];
+
+		snprintf(path, sizeof(path), "trip/%d.jpg", i);
+		save(i % 2 ? bob : alice, path);
+		if (i % 2)
+			wait_for(2 * SECOND + i * SECOND / 10);
+	}
+	settle();
+	expect_conflicts(0);
+}
+
 static void the_later_of_two_writes_keeps_the_name_and_the_other_is_a_conflict_copy(void)
 {
 	int later;
@@ -80,6 +95,12 @@ static void a_folder_that_is_removed_while_another_machine_changes_it_stays_whol
 	expect_file("trip/plan.txt", plan);
 }
 
+static void without_merging_too_a_removal_does_not_undo_a_concurrent_change(void)
+{
+	peers_configure(json_pack("{s{sb}}", "fuse", "merge", false));
+	a_folder_that_is_removed_while_another_machine_changes_it_stays_whole();
+}
+
 static void two_new_folders_with_the_same_name_become_one(void)
 {
 	int plan, hotel;
@@ -114,7 +135,8 @@ static void a_temporary_file_does_not_keep_the_old_name_of_a_renamed_folder(void
 	wait_for(STORE_TIME);
 	rename_folder(bob, "trip", "summer");
 	wait_for(STORE_TIME);
-	expect_not_listed(alice, "trip");
+	if (is_listed(alice, "trip"))
+		wrong("alice still lists trip");
 }
 
 static void a_machine_that_was_away_for_months_brings_no_removed_file_back(void)
@@ -134,11 +156,14 @@ static void a_machine_that_was_away_for_months_brings_no_removed_file_back(void)
 
 static void a_merge_does_not_undo_an_import(void)
 {
-	const int plan = share_a_folder(2);
+	const int plan = share_a_folder(2), ticket = save(alice, "trip/ticket.txt");
 	int hotel;
 
+	settle();
 	export_pins(alice);
 	save(alice, "trip/plan.txt");
+	save(alice, "trip/junk.txt");
+	remove_file(alice, "trip/ticket.txt");
 	settle();
 	unplug(bob);
 	import_pins(alice);
@@ -146,7 +171,25 @@ static void a_merge_does_not_undo_an_import(void)
 	wait_for(STORE_TIME);
 	settle();
 	expect_file("trip/plan.txt", plan);
+	expect_file("trip/ticket.txt", ticket);
+	expect_file("trip/junk.txt", NO_WRITE);
 	expect_file("trip/hotel.txt", hotel);
+}
+
+static void what_an_import_sets_back_is_an_earlier_version_for_a_week(void)
+{
+	const int plan = share_a_folder(2);
+	int newer;
+
+	export_pins(alice);
+	newer = save(bob, "trip/plan.txt");
+	settle();
+	import_pins(alice);
+	settle();
+	expect_file("trip/plan.txt", plan);
+	sleep_for(7 * DAY - HOUR);
+	expect_earlier_version("trip", newer);
+	expect_versions_to_end(2 * HOUR);
 }
 
 static void a_machine_that_is_restored_with_an_unstored_change_keeps_its_later_files(void)
@@ -157,9 +200,15 @@ static void a_machine_that_is_restored_with_an_unstored_change_keeps_its_later_f
 	save(bob, "trip/hotel.txt");
 	back_up(bob);
 	save(bob, "trip/ticket.txt");
+	save(bob, "trip/plan.txt");
 	settle();
 	restore(bob);
+	unplug(bob);
+	start(bob);
+	save(bob, "trip/notes.txt");
+	wait_for(STORE_TIME);
 	settle();
+	expect_conflicts(0);
 }
 
 static void a_peer_fetches_all_folders_again_after_a_reset(void)
@@ -246,6 +295,35 @@ static void what_is_written_while_kubo_is_down_is_stored_when_it_is_back(void)
 	wait_for(STORE_TIME);
 	cut_power(alice);
 	settle();
+}
+
+static void unstored_changes_survive_a_stop_and_a_kill(void)
+{
+	int hotel, photo;
+
+	share_a_folder(2);
+	stop_kubo(alice);
+	hotel = write_file(alice, "trip/hotel.txt");
+	stop(alice);
+	start(alice);
+	stop_kubo(alice);
+	photo = write_file(alice, "photos/1.jpg");
+	kill_pinfs(alice);
+	start(alice);
+	expect_within(0, alice, "trip/hotel.txt", hotel);
+	expect_within(0, alice, "photos/1.jpg", photo);
+	settle();
+}
+
+static void a_stop_waits_until_another_machine_has_what_was_just_written(void)
+{
+	int photo;
+
+	share_a_folder(2);
+	photo = write_file(bob, "photos/1.jpg");
+	stop(bob);
+	stop_kubo(bob);
+	expect_within(0, alice, "photos/1.jpg", photo);
 }
 
 static void a_machine_without_copies_keeps_its_changes_until_a_holder_has_them(void)
@@ -335,6 +413,8 @@ static void a_holder_shows_its_last_complete_version_while_it_cannot_fetch_the_p
 static void what_was_in_a_folder_for_an_hour_stays_for_a_week_and_then_ends(void)
 {
 	share_a_folder(2);
+	save(alice, "trip/hotel.txt");
+	settle();
 	sleep_for(2 * HOUR);
 	settle();
 	save(bob, "trip/plan.txt");
@@ -342,6 +422,8 @@ static void what_was_in_a_folder_for_an_hour_stays_for_a_week_and_then_ends(void
 	sleep_for(6 * DAY);
 	settle();
 	expect_versions_to_end(2 * DAY);
+	expect_own_copy(alice);
+	expect_own_copy(bob);
 }
 
 static void a_version_that_is_replaced_offline_gets_its_week_from_the_cluster(void)
@@ -503,20 +585,25 @@ static void a_busy_file_does_not_end_the_promised_versions_of_other_folders(void
 
 const struct scenario scenarios[] = {
 	SCENARIO(changes_of_different_files_are_merged),
+	SCENARIO(two_machines_that_keep_adding_files_get_one_folder_with_all_of_them),
 	SCENARIO(the_later_of_two_writes_keeps_the_name_and_the_other_is_a_conflict_copy),
 	SCENARIO(a_folder_that_is_renamed_while_another_machine_changes_it_has_the_new_name),
 	SCENARIO(a_folder_that_is_removed_while_another_machine_changes_it_stays_whole),
+	SCENARIO(without_merging_too_a_removal_does_not_undo_a_concurrent_change),
 	SCENARIO(two_new_folders_with_the_same_name_become_one),
 	SCENARIO(two_new_folders_become_one_after_a_power_failure_too),
 	SCENARIO(a_temporary_file_does_not_keep_the_old_name_of_a_renamed_folder),
 	SCENARIO(a_machine_that_was_away_for_months_brings_no_removed_file_back),
 	SCENARIO(a_merge_does_not_undo_an_import),
+	SCENARIO(what_an_import_sets_back_is_an_earlier_version_for_a_week),
 	SCENARIO(a_machine_that_is_restored_with_an_unstored_change_keeps_its_later_files),
 	SCENARIO(a_peer_fetches_all_folders_again_after_a_reset),
 	SCENARIO(the_folder_of_a_newcomer_gets_its_name_if_the_cluster_has_such_a_folder),
 	SCENARIO(a_version_that_is_stored_while_its_machine_joins_stays_in_its_folder),
 	SCENARIO(a_join_goes_on_after_a_lost_connection_and_a_restart),
 	SCENARIO(what_is_written_while_kubo_is_down_is_stored_when_it_is_back),
+	SCENARIO(unstored_changes_survive_a_stop_and_a_kill),
+	SCENARIO(a_stop_waits_until_another_machine_has_what_was_just_written),
 	SCENARIO(a_machine_without_copies_keeps_its_changes_until_a_holder_has_them),
 	SCENARIO(a_kill_loses_nothing_and_leaves_no_temporary_pin_in_kubo),
 	SCENARIO(in_raft_mode_a_power_failure_loses_nothing_and_leaves_no_temporary_pin),

@@ -191,15 +191,21 @@ void expect_within(int64_t bound, struct machine *machine, const char *path, int
 	tell("%s sees write %d in %s", machine->name, write, path);
 }
 
-void expect_not_listed(struct machine *machine, const char *name)
+void expect_earlier_version(const char *name, int write)
 {
-	struct buf names = BUF_INIT(0);
+	each_machine (machine) {
+		struct buf found = BUF_INIT(0);
+		bool has_write = !is_member(machine);
 
-	need(files_list_names(machine, &names) == 0);
-	buf_each_text (listed, &names)
-		if (strcmp(listed, name) == 0)
-			wrong("%s still lists %s", machine->name, name);
-	buf_deinit(&names);
+		if (is_member(machine))
+			files_read_versions(machine, name, &found);
+		each_item (const struct shown, entry, &found)
+			has_write |= entry->write == write;
+		if (!has_write)
+			wrong("%s finds write %d in no earlier version of %s", machine->name, write,
+			      name);
+		buf_deinit(&found);
+	}
 }
 
 void expect_file(const char *path, int write)

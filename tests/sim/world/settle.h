@@ -16,8 +16,8 @@ void expect_file(const char *path, int write);
 /* Expects that this tree has so many conflict copies. */
 void expect_conflicts(unsigned n);
 
-/* Expects that a listing of files/ on @machine lacks @name. */
-void expect_not_listed(struct machine *machine, const char *name);
+/* Expects that each member finds @write in an earlier version of the folder @name. */
+void expect_earlier_version(const char *name, int write);
 
 /* Expects that a holder can read this tree without a network, also after a garbage collection. */
 void expect_own_copy(struct machine *machine);

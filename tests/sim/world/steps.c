@@ -135,6 +135,18 @@ void allow_failed_steps(void)
 	are_failures_allowed = true;
 }
 
+bool is_listed(struct machine *machine, const char *name)
+{
+	struct buf names = BUF_INIT(0);
+	bool is_found = false;
+
+	files_list_names(machine, &names);
+	buf_each_text (listed, &names)
+		is_found |= strcmp(listed, name) == 0;
+	buf_deinit(&names);
+	return is_found;
+}
+
 void avoid_old_names(void)
 {
 	avoids_old_names = true;
@@ -147,7 +159,7 @@ static bool reuses_old_name(struct machine *machine, const char *path)
 
 	buf_each_text (name, &old_names)
 		if (avoids_old_names && strlen(name) == length && strncmp(name, path, length) == 0)
-			return files_read(machine, name) == -ENOENT;
+			return !is_listed(machine, name);
 	return false;
 }
 

@@ -53,6 +53,9 @@ void allow_failed_steps(void);
  * meet the known fault of a_new_folder_keeps_the_name_that_a_renamed_folder_had. */
 void avoid_old_names(void);
 
+/* Returns whether a listing of files/ has @name. */
+bool is_listed(struct machine *machine, const char *name);
+
 /* Returns the write that the user sees at @path, or -errno. */
 int look(struct machine *machine, const char *path);
 
