@@ -76,15 +76,12 @@ static int freeze(struct job *job)
 	if (r < 0)
 		return r;
 	job->state.frozen_s = overlay->now_ns / NS_PER_S;
-	/* The inodes will get the CIDs of the new version, even if it equals the previous one. So
-	 * the log marks the name as changed, and a restart does not flush the previous version. */
-	job->state.changed = redo_next(&overlay->log);
 	/* This batch also gives each snapshot a sequence number of its own. */
 	r = change_commit(overlay, change, &job->state);
 	if (r < 0)
 		return r;
 	redo_take_snapshot(&overlay->log, &job->snapshot);
-	change->changed = change->frozen = job->snapshot.seq;
+	change->frozen = job->snapshot.seq;
 	change->bytes = change->count = 0;
 	job->build.map = job->snapshot.map;
 	return 0;
@@ -245,6 +242,22 @@ static int note_version(struct job *job)
 	       !job->has_hold;
 }
 
+/* The inodes get the CIDs of the new version, even if it equals the previous one. So the name
+ * counts as changed from now on, and not even a restart flushes the previous version. */
+static int begin_noting(struct job *job)
+{
+	struct change *change = job->change;
+	struct name_state state;
+
+	publish_state_move(PUBLISH_NOTING, &change->publish);
+	if (change_is_dirty(change))
+		return 0;
+	change->changed = job->snapshot.seq;
+	change_read_state(job->overlay, change, &state);
+	state.changed = job->snapshot.seq;
+	return change_commit(job->overlay, change, &state);
+}
+
 static int note(struct job *job)
 {
 	struct change *change = job->change;
@@ -261,8 +274,10 @@ static int note(struct job *job)
 		return r;
 	buf_reset(early);
 	change->held_versions += job->has_hold;
-	publish_state_move(PUBLISH_NOTING, &change->publish);
-	r = flush_note(job->overlay, change, &job->build, job->snapshot.seq, job->has_times);
+	r = begin_noting(job);
+	if (r == 0)
+		r = flush_note(job->overlay, change, &job->build, job->snapshot.seq,
+			       job->has_times);
 	if (r == 0)
 		r = note_version(job);
 	if (r >= 0 && !job->build.trusted) {
@@ -470,6 +485,29 @@ static int check_version(struct overlay *overlay, struct change *change,
 	return safe < 0 ? safe : 0;
 }
 
+/* Returns whether a version that could not be built again is safe after all. A rebuild fails for
+ * good if it needs blocks of a base that has expired, but a holder can still have merged the
+ * version. */
+static bool can_skip_rebuild(struct overlay *overlay, struct change *change,
+			     const struct version_io *io)
+{
+	struct name_state state;
+	enum name_use use;
+	int safe;
+
+	change_read_state(overlay, change, &state);
+	if (change->status == 0 || !change_is_pinned(change) || change_is_dirty(change) ||
+	    !cid_defined(&state.version) || state.abandoned)
+		return false;
+	io->unlock(io->arg);
+	safe = io->is_safe(io->arg, &state.version);
+	io->lock(io->arg);
+	use = io->name_use(io->arg, change->name, &state.version);
+	if (safe == 1)
+		return use != NAME_TAKEN && !change_is_dirty(change);
+	return use == NAME_HAD && is_safely_merged(overlay, change, io, &state);
+}
+
 /* ---- an attempt ---- */
 
 static int take_steps(struct overlay *overlay, struct change *change, const struct version_io *io)
@@ -481,6 +519,8 @@ static int take_steps(struct overlay *overlay, struct change *change, const stru
 		if (r < 0)
 			return r;
 	}
+	if (change_needs_rebuild(change) && can_skip_rebuild(overlay, change, io))
+		return flush_and_release(overlay, change, io);
 	if (change_has_version(change) && !change_needs_rebuild(change))
 		checked = change_is_pinned(change) ? check_version(overlay, change, io)
 						   : check_next_hold(change, io);

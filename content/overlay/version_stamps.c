@@ -226,6 +226,9 @@ int job_abandon_before(struct job *job)
 	change_read_state(job->overlay, job->change, &state);
 	redo_begin(&job->overlay->log);
 	state.abandoned = redo_next(&job->overlay->log);
+	/* The lost version must never be flushed, so the name counts as changed. */
+	if (!change_is_dirty(job->change))
+		state.changed = job->change->changed = job->snapshot.seq;
 	name_put_vector(job->overlay, job->change->name, VECTOR_OF_VERSION, NULL);
 	publish_state_move(PUBLISH_PREVIOUS_LOST, &job->change->publish);
 	return change_end_batch(job->overlay, job->change, &state);

@@ -339,6 +339,28 @@ static void a_machine_without_copies_keeps_its_changes_until_a_holder_has_them(v
 	expect_versions_to_end(8 * DAY);
 }
 
+/* After the restart, carol has to build the version again, but no machine has its base any more. */
+static void a_change_that_is_merged_after_its_base_has_expired_counts_as_stored(void)
+{
+	share_a_folder(2);
+	add_member(carol, ON_DEMAND);
+	save(alice, "trip/old/ticket.txt");
+	settle();
+	collect_garbage(carol);
+	save(carol, "trip/hotel.txt");
+	unplug(carol);
+	save(alice, "trip/old/ticket.txt");
+	wait_for(STORE_TIME);
+	sleep_for(40 * DAY);
+	collect_garbage(alice);
+	collect_garbage(bob);
+	collect_garbage(carol);
+	kill_pinfs(carol);
+	start(carol);
+	wait_for(MINUTE);
+	settle();
+}
+
 /* The @crash hits each sync of storing a version in turn. */
 static void crash_in_each_sync(void (*crash)(struct machine *machine))
 {
@@ -605,6 +627,7 @@ const struct scenario scenarios[] = {
 	SCENARIO(unstored_changes_survive_a_stop_and_a_kill),
 	SCENARIO(a_stop_waits_until_another_machine_has_what_was_just_written),
 	SCENARIO(a_machine_without_copies_keeps_its_changes_until_a_holder_has_them),
+	SCENARIO(a_change_that_is_merged_after_its_base_has_expired_counts_as_stored),
 	SCENARIO(a_kill_loses_nothing_and_leaves_no_temporary_pin_in_kubo),
 	SCENARIO(in_raft_mode_a_power_failure_loses_nothing_and_leaves_no_temporary_pin),
 	SCENARIO(a_full_disk_leaves_no_temporary_pin_in_kubo),
