@@ -42,6 +42,7 @@ struct machine_facts {
 	int64_t synced;         /* the time of its user's last fsync */
 	int64_t offline_since;  /* since when it has had no link at all, or 0 */
 	unsigned backup_period; /* when its backup was taken */
+	bool is_backup_behind;  /* That was just after a restore, so it can have any older state. */
 };
 
 static struct buf writes;
@@ -82,12 +83,13 @@ static bool may_know(const struct machine *machine, const struct write *write)
  * brings back a whole folder that has been removed since the backup. */
 static void allow_restored_writes(void)
 {
-	const unsigned backup_period = facts[restored->index].backup_period;
+	const struct machine_facts *source = &facts[restored->index];
+	const bool is_any =
+	    source->is_backup_behind || folders_changed_period >= source->backup_period;
 
 	each_item (struct write, write, &writes)
 		write->may_return |=
-		    write->period <= backup_period &&
-		    (write->author == restored || folders_changed_period >= backup_period);
+		    write->period <= source->backup_period && (is_any || write->author == restored);
 }
 
 /* A folder leaves its name. */
@@ -218,6 +220,7 @@ void judge_note_trouble(void)
 void judge_note_backup(const struct machine *machine)
 {
 	facts[machine->index].backup_period = period;
+	facts[machine->index].is_backup_behind = restored != NULL;
 }
 
 void judge_note_restore(const struct machine *source)
