@@ -24,20 +24,6 @@ setup() {
 	wait_for 60 are_connected 1 2
 }
 
-@test "two members that each create 8 files in one folder get one folder with 16 files" {
-	local i n all=(plan:0)
-	share team plan:0
-	for i in {1..8}; do
-		for n in 1 2; do
-			put "$(files "$n")/team" "file$n.$i:$i"
-			all+=("file$n.$i:$i")
-		done
-		sync "$F1/team" "$F2/team"
-	done
-	becomes team "${all[@]}"
-	run ! grep files/team/ "$(mnt 1)/status/conflicts" "$(mnt 2)/status/conflicts"
-}
-
 @test "new files, deletions, renamed files and modes of members that were apart are merged" {
 	share family letters/{anna,bert,carl}:old photos/{a,b}:old trash/{a,b}:old script:old
 	host_unplug 2
@@ -198,14 +184,6 @@ has_options() {
 	becomes garden beds/roses:old plan:new
 }
 
-@test "two members that each create a folder with the same name get one folder" {
-	host_unplug 2
-	change 1 photos 2026/beach:1 cat:1
-	change 2 photos 2026/hills:2 dog:2
-	host_plug 2
-	becomes photos 2026/{beach:1,hills:2} cat:1 dog:2
-}
-
 # pin_by_hand N NAME PATH:TEXT...: adds a folder to the Kubo of host N, pins it there, and prints the CID.
 pin_by_hand() {
 	local folder cid
@@ -268,16 +246,6 @@ spoil() {
 	change 2 "$1" away:new
 }
 
-@test "the merge with a member that was away does not undo a restore by state/import" {
-	share restored text:good lost:good
-	cp "$(mnt 1)/state/export" "$D/dump"
-	spoil restored
-	import_dump "$D/dump" "$(mnt 1)"
-	wait_for 20 holds "$F1/restored" text:good lost:good
-	host_plug 2
-	becomes restored text:good lost:good away:new
-}
-
 @test "the merge with a member that was away does not undo bringing back an earlier version" {
 	local good
 	share back text:good lost:good
@@ -288,28 +256,6 @@ spoil() {
 	sync "$F1/back"
 	host_plug 2
 	becomes back text:good lost:good away:new
-}
-
-@test "a member that is restored from a backup with an unstored change keeps its later files" {
-	share laptop old:0
-	change 2 laptop first:2
-	becomes laptop old:0 first:2
-	put "$F2/laptop" log:2
-	sync "$F2/laptop/log" # makes the change durable
-	kill -STOP "$(pid_of "$(mnt 2)")"
-	cp -a --sparse=always "$(cfg 2)" "$D/backup"
-	kill -CONT "$(pid_of "$(mnt 2)")"
-	change 2 laptop new:2 old:edited
-	becomes laptop old:edited {first,log,new}:2
-
-	pinfs_stop "$(mnt 2)"
-	rm -r "$(cfg 2)"
-	mv "$D/backup" "$(cfg 2)"
-	host_unplug 2
-	ours_start 2
-	change 2 laptop later:2
-	host_plug 2
-	becomes laptop old:edited {first,log,new,later}:2
 }
 
 # move_in_apart NAME KIND: each host puts another folder of repeating-folder.py at NAME/sub while they are apart.

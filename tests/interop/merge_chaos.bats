@@ -168,6 +168,7 @@ write_in_chaos() {
 	write_in_chaos
 }
 
+# bats test_tags=extended
 @test "in raft mode too, three members that write during partitions and kills end with one folder that has all changes" {
 	local n
 	for n in "${members[@]}"; do

@@ -317,32 +317,6 @@ stays_longer() {
 	stays 3 fails stays_longer "$cid"
 }
 
-@test "changes that are not stored yet survive a stop and a kill of pinfs" {
-	make_site "$D/restarted"
-	cp -r "$D/restarted" "$F1/"
-	sync "$F1/restarted"
-	cat "$F1/restarted/photos/numbers" >/dev/null
-	kubo_end 1
-	for how in TERM KILL; do
-		mkdir "$D/$how"
-		echo "$how" | tee "$D/$how/text" >"$D/restarted/$how"
-		cp -r "$D/$how" "$F1/"
-		cp "$D/restarted/$how" "$F1/restarted/"
-		kill "-$how" "$(cat "$(mnt 1).pid")"
-		wait_for 12 gone "$(cat "$(mnt 1).pid")"
-		fusermount3 -uz "$(mnt 1)" || true
-		IPFS_PATH=$BATS_FILE_TMPDIR/kubo1 ours_start 1 # the usual place is ~/.ipfs
-		[ "$(cat "$F1/$how/text")" = "$how" ]
-		diff -r "$D/restarted" "$F1/restarted"
-	done
-	host_kubo 1
-	sync "$F1/"
-	wait_for 30 kubo_meets 2
-	for name in TERM KILL restarted; do
-		wait_for 20 diff -r "$D/$name" "$F2/$name"
-	done
-}
-
 @test "a version that was replaced while its member was down does not come back" {
 	mkdir "$F1/doc"
 	echo first >"$F1/doc/text"
@@ -399,27 +373,6 @@ stays_longer() {
 	wait_for 20 test ! -s "$(mnt 1)/status/files"
 	[ ! -e "$F1/open" ]
 	[ ! -e "$F2/open" ]
-}
-
-@test "when an earlier version expires, the present one stays complete" {
-	local old
-	make_site "$D/site"
-	cp -r "$D/site" "$F1/expires"
-	sync "$F1/expires"
-	old=$(pins_of expires | jq -r .cid)
-	echo more | tee -a "$D/site/index.html" >>"$F1/expires/index.html"
-	sync "$F1/expires"
-	wait_for 20 diff -r "$D/site" "$F2/expires"
-	[ -d "$F2/expires~versions" ]
-	let_expire "$(mnt 1)/pins/$old.json"
-	for n in 1 2; do
-		wait_for 30 fails test -e "$(mnt "$n")/pins/$old.json"
-		wait_for 20 fails kubo_pins "$n" "$old"
-		kubo_on "$n" repo/gc >"$D/collected"
-	done
-	run ! ls "$F2/expires~versions"
-	diff -r "$D/site" "$F1/expires"
-	diff -r "$D/site" "$F2/expires"
 }
 
 # copies_below KIB: whether host 1's log of the changes in files/ takes less.

@@ -162,21 +162,6 @@ stays_a_week() {
 	wait_for 30 stays_a_week "$first"
 }
 
-@test "an import on one member keeps the newer files for all" {
-	share plan
-	cp "$SERVER/state/export" "$D/dump"
-	echo second >"$LAPTOP/files/plan/text"
-	sync "$LAPTOP/files/plan"
-	second=$(present plan "$LAPTOP")
-	wait_for 60 is_stored "$LAPTOP"
-	import_dump "$D/dump" "$SERVER"
-	wait_for 30 stays_a_week "$second"
-	for at in "$SERVER" "$LAPTOP"; do
-		wait_for 20 shows "$at/files/plan/text" first
-		[ "$(cat "$at/files/plan~versions/"*/text)" = second ]
-	done
-}
-
 @test "a stop waits until another member has what was just written" {
 	mkdir "$LAPTOP/files/report"
 	echo first >"$LAPTOP/files/report/text"

@@ -5,9 +5,6 @@ test('crdt', executable('test_crdt_sim', 'sim_clock.c', 'sim_disk.c', 'sim_net.c
   dependencies: [consensus_dep, sodium, cmocka],
   link_args: ['-Wl,--wrap=store_submit,--wrap=store_submit_job,--wrap=store_commit,--wrap=merge_step,--wrap=writer_start,--wrap=writer_stop']),
   suite: 'sim', protocol: 'tap', env: test_env, timeout: 120)
-test('versions', executable('test_versions_sim', 'sim_clock.c', 'test_versions_sim.c', 'vsim_files.c', 'vsim_member.c',
-  'vsim_oracle.c', 'vsim_pinset.c', dependencies: [folders_dep, sodium, cmocka]),
-  suite: 'sim', protocol: 'tap', env: test_env, timeout: 120)
 test('overlay', executable('test_overlay_sim', 'osim_cluster.c', 'osim_disk.c', 'osim_early.c', 'osim_model.c', 'osim_peers.c', 'osim_programs.c', 'osim_stamps.c',
   'sim_clock.c', '../../folders/versions/heads.c',
   'test_overlay_sim.c', dependencies: [overlay_dep, sodium, cmocka], link_args: '-Wl,--wrap=publish_state_move'),

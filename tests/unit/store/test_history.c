@@ -430,6 +430,13 @@ HISTORY_TEST(a_kept_version_goes_only_for_a_later_one_that_is_known_to_be_comple
 	assert_int_equal(HISTORY_UNPIN, history_fate(h, &h->entries[0]));
 }
 
+HISTORY_TEST(a_kept_version_goes_if_an_older_one_is_present_again_and_complete)
+{
+	add(h, 2, HISTORY_KEPT, HISTORY_COMPLETE);
+	add(h, 1, HISTORY_PRESENT, HISTORY_COMPLETE);
+	assert_int_equal(HISTORY_UNPIN, history_fate(h, &h->entries[0]));
+}
+
 HISTORY_TEST(one_of_two_kept_versions_of_the_same_second_stays_and_is_shown)
 {
 	add(h, 1, HISTORY_KEPT, HISTORY_COMPLETE);
