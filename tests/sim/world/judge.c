@@ -267,6 +267,9 @@ void judge_sight(const struct machine *machine, const char *path, int number)
 		      machine->name, number, path);
 	if (write->hidden[machine->index] == 0)
 		return;
+	/* Until the merge, the old name of a renamed folder shows the version of another user. */
+	if (places_is_old_name(place.top) && places_changed_elsewhere(machine, place.top))
+		return;
 	if (tolerates_known_faults && has_trouble && places_changed_elsewhere(machine, place.top))
 		tell("(a known fault: %s sees write %d in %s again)", machine->name, number, path);
 	else

@@ -178,6 +178,14 @@ static bool is_same_folder(const char *a, const char *b)
 	return is_same;
 }
 
+bool places_is_old_name(const char *name)
+{
+	each_item (const struct rename, rename, &renames)
+		if (strcmp(rename->from, name) == 0)
+			return true;
+	return false;
+}
+
 bool places_had_in_folder(int write, const char *name)
 {
 	each_item (const struct naming, naming, &namings)

@@ -1,6 +1,6 @@
 /*
  * The part of the judge that checks rule 4: where a write may be at the end of a period, and
- * whether a conflict copy has a cause. Private to judge.c.
+ * whether a conflict copy has a cause. Only judge.c records and checks; others may ask.
  */
 #pragma once
 
@@ -37,6 +37,9 @@ void places_note_join(const struct machine *machine);
 
 /* Exempts the folder @name from the rule for this period, or all folders if @name is NULL. */
 void places_exempt(const char *name);
+
+/* Returns whether a user has renamed a folder from @name in this period. */
+bool places_is_old_name(const char *name);
 
 /* Returns whether @write was in the folder @name during this period, under any of its names. */
 bool places_had_in_folder(int write, const char *name);

@@ -8,6 +8,7 @@
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/kubo/node.h"
 #include "tests/sim/world/peer.h"
+#include "tests/sim/world/places.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/chance.h"
@@ -26,7 +27,6 @@ static bool members[MACHINES_MAX];
 static struct machine *first_member;
 static struct buf dump;
 static bool are_failures_allowed, avoids_old_names;
-static struct buf old_names; /* the names that renamed folders had, each with a zero */
 
 void world_begin(uint64_t seed, const char *folder)
 {
@@ -155,12 +155,9 @@ void avoid_old_names(void)
 /* Returns whether a file at @path would make a renamed folder again, and should be avoided. */
 static bool reuses_old_name(struct machine *machine, const char *path)
 {
-	const size_t length = strcspn(path, "/");
+	const struct place place = place_of(path);
 
-	buf_each_text (name, &old_names)
-		if (avoids_old_names && strlen(name) == length && strncmp(name, path, length) == 0)
-			return !is_listed(machine, name);
-	return false;
+	return avoids_old_names && places_is_old_name(place.top) && !is_listed(machine, place.top);
 }
 
 /* Returns whether @r is a success, and tells the reason if not. */
@@ -296,7 +293,6 @@ void rename_folder(struct machine *machine, const char *from, const char *to)
 {
 	tell("%s renames the folder %s to %s", machine->name, from, to);
 	judge_attempt_folder_rename(machine, from, to);
-	need(buf_append(&old_names, from, strlen(from) + 1) == 0);
 	if (succeeds(files_move(machine, from, to)))
 		judge_done_folder_rename();
 }
