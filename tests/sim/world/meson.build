@@ -1,6 +1,6 @@
 # The functions that the files here define with WRAP (system/replace.h).
 world_wraps = []
-foreach symbol : ['actors_init', 'actors_record', 'getpid', 'journal_append', 'kubo_sync', 'lockfile_take', 'log_write',
+foreach symbol : ['actors_init', 'actors_record', 'getpid', 'heap_begin', 'journal_append', 'kubo_sync', 'lockfile_take', 'log_write',
                   'newcomer_transition', 'process_return_memory', 'store_verify', 'uv_cancel', 'uv_queue_work', 'uv_signal_start']
   world_wraps += '-Wl,--wrap=' + symbol
 endforeach

@@ -101,6 +101,12 @@ WRAP("process_return_memory", void wrapped_return_memory(void))
 {
 }
 
+/* The original gives libraft one heap in the folder of the first peer. Whether that heap takes its
+ * lock depends on addresses, so the schedule would differ between builds. */
+WRAP("heap_begin", void wrapped_heap_begin(const char *folder))
+{
+}
+
 /* A real signal would reach all peers. The handle also reveals the daemon. */
 WRAP("uv_signal_start",
      int wrapped_signal_start(uv_signal_t *handle, uv_signal_cb handler, int number))

@@ -9,6 +9,7 @@
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/chance.h"
+#include "tests/sim/world/system/clocks.h"
 #include "tests/sim/world/system/network.h"
 #include "util/container.h"
 
@@ -16,11 +17,13 @@
 #define MEMBERS_MAX 4
 #define ARRIVAL_TIME_MAX (30 * SECOND) /* Connected machines show a write within this time. */
 #define CLOCK_ERROR_MAX (400 * DAY)
+#define DUMP_AGE_MAX (45 * MINUTE) /* No version expires sooner. */
 #define RAFT_ONE_IN 6
 
 static unsigned n_members, n_folders;
 static struct machine *backed_up; /* whose backup is not restored yet, or NULL */
-static bool has_dump, had_wrong_clock;
+static int64_t dump_time;         /* the time_passed of a dump that is not imported yet, or 0 */
+static bool had_wrong_clock, may_collect_garbage;
 
 /* Returns a duration from @shortest to @longest. Each doubling is equally likely. */
 static int64_t choose_duration(int64_t shortest, int64_t longest)
@@ -309,13 +312,16 @@ static void back_up_or_restore(struct machine *machine)
 	edit(revived);
 }
 
+/* The content of an old dump can be gone, and the manual says what an import leaves then. */
 static void export_or_import(struct machine *machine)
 {
-	if (!has_dump)
+	if (dump_time == 0 || (may_collect_garbage && time_passed() > dump_time + DUMP_AGE_MAX)) {
 		export_pins(machine);
-	else
+		dump_time = time_passed();
+	} else {
 		import_pins(machine);
-	has_dump = !has_dump;
+		dump_time = 0;
+	}
 }
 
 static void reset(struct machine *machine)
@@ -357,6 +363,7 @@ enum step_flags {
 	    1 << 0, /* Each run has only some of these, so that rare pairs meet more often. */
 	ANY_STATE = 1 << 1, /* The pinfs of the machine need not run. */
 	CRDT_ONLY = 1 << 2,
+	COLLECTS = 1 << 3, /* A Kubo collects garbage. */
 };
 
 static const struct step {
@@ -377,12 +384,12 @@ static const struct step {
 	{ crash_while_storing, 30, OPTIONAL },
 	{ restart, 20, OPTIONAL },
 	{ lose_kubo, 20, OPTIONAL },
-	{ collect_garbage, 60, OPTIONAL | ANY_STATE },
+	{ collect_garbage, 60, OPTIONAL | ANY_STATE | COLLECTS },
 	{ fill_the_disk, 15, OPTIONAL },
 	{ change_the_clock, 20, OPTIONAL | ANY_STATE },
 	{ pause_a_while, 25, ANY_STATE },
 	{ let_hours_pass, 16, OPTIONAL | ANY_STATE },
-	{ stay_away, 6, OPTIONAL | ANY_STATE },
+	{ stay_away, 6, OPTIONAL | ANY_STATE | COLLECTS },
 	{ expect_quick_arrival, 8, ANY_STATE },
 	{ back_up_or_restore, 40, OPTIONAL | CRDT_ONLY },
 	{ export_or_import, 25, OPTIONAL },
@@ -398,6 +405,7 @@ static void choose_weights(unsigned ret[ARRAY_LEN(steps)])
 		ret[i] = is_left_out || ((steps[i].flags & CRDT_ONLY) && peers_have_raft())
 			     ? 0
 			     : steps[i].weight;
+		may_collect_garbage |= ret[i] > 0 && (steps[i].flags & COLLECTS);
 	}
 }
 
