@@ -409,22 +409,16 @@ void block_clear(struct block *block)
 
 /* ---- one key ---- */
 
-/* The last key and the last value of an entry count, as in every protobuf decoder. */
 static int element_value(const struct pb_field *element, const char *key, size_t key_len,
 			 block_value_fn fn, void *arg)
 {
-	struct pb_reader reader = { element->p, element->p + element->n };
-	struct pb_field field, found = { 0 }, value = { 0 };
+	struct pb_field part[ELEMENT_VALUE + 1] = { 0 };
+	const struct pb_field *found = &part[ELEMENT_KEY], *value = &part[ELEMENT_VALUE];
 
-	while (pb_next(&reader, &field) > 0) {
-		if (field.number == ELEMENT_KEY)
-			found = field;
-		else if (field.number == ELEMENT_VALUE)
-			value = field;
-	}
-	if (found.n != key_len || (key_len > 0 && memcmp(found.p, key, key_len) != 0))
+	pb_last(element->p, element->n, part, ELEMENT_VALUE + 1);
+	if (found->n != key_len || (key_len > 0 && memcmp(found->p, key, key_len) != 0))
 		return 0;
-	return fn(arg, value.p, value.n);
+	return fn(arg, value->p, value->n);
 }
 
 int block_values(const uint8_t *bytes, size_t n, const char *key, size_t key_len, block_value_fn fn,
