@@ -96,8 +96,9 @@ static bool has_name(const char *list, const char *name)
 {
 	while (!is_first_name(list, name)) {
 		list = strchr(list, '|');
-		if (!list++)
+		if (!list)
 			return false;
+		list++;
 	}
 	return true;
 }

@@ -54,9 +54,8 @@ static char *make_room(struct encoder *encoder, char *to, size_t n)
  * position, or NULL on failure. */
 static char *go_on(struct encoder *encoder, int error)
 {
-	encoder->error = error;
-	return error < 0 ? NULL
-			 : make_room(encoder, (char *)encoder->out->data + encoder->out->len, 0);
+	encoder->error = error < 0 ? error : buf_reserve(encoder->out, FIXED_MAX);
+	return encoder->error < 0 ? NULL : (char *)encoder->out->data + encoder->out->len;
 }
 
 static char *put_time(struct encoder *encoder, char *to, int64_t seconds)

@@ -31,7 +31,7 @@ size_t utf8_span(const void *data, size_t n)
 	const uint8_t *bytes = data;
 	size_t i = 0, len = 1;
 
-	while (len > 0 && (i += skip_ascii(bytes + i, n - i)) < n)
+	while (i < n && len > 0 && (i += skip_ascii(bytes + i, n - i)) < n)
 		i += len = utf8_len(bytes + i, n - i);
 	return i;
 }
