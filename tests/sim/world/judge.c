@@ -22,6 +22,8 @@ struct write {
 	/* Rule 1. */
 	bool is_acknowledged;
 	bool is_removed; /* A user who saw it has tried to remove it. */
+	bool
+	    was_dropped_on[MACHINES_MAX]; /* That user has replaced or removed it, in any period. */
 	/* The time_passed at which its folder was removed by a user who may not have been able to
 	 * fetch it, or 0. It may then survive only in an earlier version. */
 	int64_t folder_removed;
@@ -79,17 +81,21 @@ static bool may_know(const struct machine *machine, const struct write *write)
 					     was_offline_at(write->author, write->time));
 }
 
-/* The unstored changes in a restored backup are stored again. A change on the restored machine also
- * brings back a whole folder that has been removed since the backup. */
+/* The unstored changes in a restored backup are stored again, also if an import has undone them. A
+ * change on the restored machine also brings back a whole folder that has been removed since the
+ * backup. */
 static void allow_restored_writes(void)
 {
 	const struct machine_facts *source = &facts[restored->index];
 	const bool is_any =
 	    source->is_backup_behind || folders_changed_period >= source->backup_period;
 
-	each_item (struct write, write, &writes)
-		write->may_return |=
-		    write->period <= source->backup_period && (is_any || write->author == restored);
+	each_item (struct write, write, &writes) {
+		if (write->period > source->backup_period)
+			continue;
+		write->may_return |= is_any || write->author == restored;
+		write->is_removed |= write->was_dropped_on[restored->index];
+	}
 }
 
 /* A folder leaves its name. */
@@ -116,6 +122,8 @@ int judge_attempt_write(const struct machine *machine, const char *path, int rep
 
 	snprintf(write.path, sizeof(write.path), "%s", path);
 	item_add(&writes, &write);
+	if (replaced != NO_WRITE)
+		write_of(replaced)->was_dropped_on[machine->index] = true;
 	places_add(machine, number, path);
 	return number;
 }
@@ -132,6 +140,7 @@ void judge_done_write(int number)
 void judge_attempt_removal(const struct machine *machine, const char *path, int write)
 {
 	write_of(write)->is_removed = true;
+	write_of(write)->was_dropped_on[machine->index] = true;
 	places_add_removal(machine, path);
 }
 

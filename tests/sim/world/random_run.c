@@ -23,6 +23,7 @@
 static unsigned n_members, n_folders;
 static struct machine *backed_up; /* whose backup is not restored yet, or NULL */
 static int64_t dump_time;         /* the time_passed of a dump that is not imported yet, or 0 */
+static struct buf made_twice;     /* the names that two users have given to new folders */
 static bool had_wrong_clock, may_collect_garbage;
 
 /* Returns a duration from @shortest to @longest. Each doubling is equally likely. */
@@ -133,8 +134,28 @@ static void make_a_folder(struct machine *machine)
 	struct machine *other = any_member();
 
 	save(machine, any_file_in(&folder).s);
-	if (peer_of(other) && choose(3) == 0)
+	if (peer_of(other) && choose(3) == 0) {
 		save(other, any_file_in(&folder).s);
+		need(buf_append(&made_twice, folder.s, strlen(folder.s) + 1) == 0);
+	}
+}
+
+/* Returns whether @name can be one of two new folders that are not merged yet. If a user renames or
+ * removes that one, the other one keeps its suffix, as docs/merging.md says. */
+static bool has_unmerged_namesake(struct machine *machine, const char *name)
+{
+	struct buf names = BUF_INIT(0);
+	bool is_made_twice = false, has_suffixed = false;
+
+	buf_each_text (made, &made_twice)
+		is_made_twice |= strcmp(made, name) == 0;
+	if (is_made_twice)
+		files_list_names(machine, &names);
+	buf_each_text (listed, &names)
+		has_suffixed |=
+		    strncmp(listed, name, strlen(name)) == 0 && listed[strlen(name)] == '~';
+	buf_deinit(&names);
+	return has_suffixed;
 }
 
 /* The folders of newcomers, whose names have a dot, stay as they are. Renaming them is the known
@@ -143,13 +164,16 @@ static void rename_a_folder(struct machine *machine)
 {
 	const struct name from = any_folder(machine), to = new_folder();
 
-	if (!strchr(from.s, '.'))
+	if (!strchr(from.s, '.') && !has_unmerged_namesake(machine, from.s))
 		rename_folder(machine, from.s, to.s);
 }
 
 static void remove_a_folder(struct machine *machine)
 {
-	remove_folder(machine, any_folder(machine).s);
+	const struct name folder = any_folder(machine);
+
+	if (!has_unmerged_namesake(machine, folder.s))
+		remove_folder(machine, folder.s);
 }
 
 /* ---- faults ---- */
