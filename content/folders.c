@@ -233,7 +233,7 @@ static int load_root(struct content_task *task, struct folder_listing *listing)
 	int r = task_may_wait(task);
 
 	if (r == 0)
-		r = overlay_rebase_all(&task->content->overlay);
+		r = overlay_drop_removed(&task->content->overlay);
 	if (r != 0)
 		return r;
 	r = names_page(task->content, &listing->names_at, add_pin, listing);

@@ -74,6 +74,10 @@ int job_stamp(struct job *job);
  * Returns 0 or -errno. */
 int job_record_stamp(struct job *job);
 
+/* Marks the name as changed since the previous version, so that not even a restart flushes that
+ * version. Returns 0 or -errno. */
+int job_disown_previous(struct job *job);
+
 /* Drops the version vector of the previous version, whose blocks are lost (@job->has_lost_before).
  * Schedules a new build, which starts from the last version that the cluster has stored completely.
  * Returns 0 or -errno. */

@@ -246,10 +246,10 @@ int overlay_attr(struct overlay *overlay, struct node *node);
  * guess and return 0. */
 int overlay_confirm_size(struct overlay *overlay, struct node *node, bool strict);
 
-/* Lets each top-level name without unstored changes follow its pin, as a lookup of the name does.
- * Call it before listing files/, which would otherwise show names that other peers have removed.
- * Returns 0, OVERLAY_WAIT, -EINTR or -ESHUTDOWN. */
-int overlay_rebase_all(struct overlay *overlay);
+/* Drops each top-level name that has no unstored change and has lost its pin, as a lookup of the
+ * name does. Call it before listing files/, which would otherwise show names that other peers have
+ * removed. Returns 0, OVERLAY_WAIT, -EINTR or -ESHUTDOWN. */
+int overlay_drop_removed(struct overlay *overlay);
 
 /* Returns whether the overlay has an entry or a whiteout for @name in the folder @place. Either one
  * hides @name in the base. */

@@ -185,11 +185,16 @@ int overlay_rebase(struct overlay *overlay, const char *name)
 	return 0;
 }
 
-int overlay_rebase_all(struct overlay *overlay)
+int overlay_drop_removed(struct overlay *overlay)
 {
 	list_each_entry (const struct change, change, &overlay->changes.all, link) {
-		const int r = overlay_rebase(overlay, change->name);
+		struct place shown = { .kind = PLACE_ROOT, .number = OVERLAY_ROOT };
+		int r = change_is_idle(change)
+			    ? overlay->base->find(overlay->arg, &shown, NULL, change->name)
+			    : 0;
 
+		if (r == -ENOENT) /* Without a pin, a rebase reads no blocks. */
+			r = overlay_rebase(overlay, change->name);
 		if (is_for_caller(r))
 			return r;
 	}

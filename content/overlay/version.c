@@ -242,22 +242,6 @@ static int note_version(struct job *job)
 	       !job->has_hold;
 }
 
-/* The inodes get the CIDs of the new version, even if it equals the previous one. So the name
- * counts as changed from now on, and not even a restart flushes the previous version. */
-static int begin_noting(struct job *job)
-{
-	struct change *change = job->change;
-	struct name_state state;
-
-	publish_state_move(PUBLISH_NOTING, &change->publish);
-	if (change_is_dirty(change))
-		return 0;
-	change->changed = job->snapshot.seq;
-	change_read_state(job->overlay, change, &state);
-	state.changed = job->snapshot.seq;
-	return change_commit(job->overlay, change, &state);
-}
-
 static int note(struct job *job)
 {
 	struct change *change = job->change;
@@ -274,7 +258,9 @@ static int note(struct job *job)
 		return r;
 	buf_reset(early);
 	change->held_versions += job->has_hold;
-	r = begin_noting(job);
+	publish_state_move(PUBLISH_NOTING, &change->publish);
+	/* The inodes get the CIDs of the new version, even if it equals the previous one. */
+	r = job_disown_previous(job);
 	if (r == 0)
 		r = flush_note(job->overlay, change, &job->build, job->snapshot.seq,
 			       job->has_times);
@@ -503,9 +489,11 @@ static bool can_skip_rebuild(struct overlay *overlay, struct change *change,
 	safe = io->is_safe(io->arg, &state.version);
 	io->lock(io->arg);
 	use = io->name_use(io->arg, change->name, &state.version);
-	if (safe == 1)
-		return use != NAME_TAKEN && !change_is_dirty(change);
-	return use == NAME_HAD && is_safely_merged(overlay, change, io, &state);
+	/* Only a pin with this name counts, because another name may have taken the CID. */
+	if (safe == 1 && (use == NAME_SHOWS || use == NAME_HAD))
+		return !change_is_dirty(change);
+	return (use == NAME_HAD || use == NAME_LACKS) &&
+	       is_safely_merged(overlay, change, io, &state);
 }
 
 /* ---- an attempt ---- */

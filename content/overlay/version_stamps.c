@@ -216,19 +216,33 @@ int job_record_stamp(struct job *job)
 	return io->record_stamp(io->arg, job->stamp, seen ? seen->last.number : 0);
 }
 
+int job_disown_previous(struct job *job)
+{
+	struct change *change = job->change;
+	struct name_state state;
+
+	if (change->changed < job->snapshot.seq)
+		change->changed = job->snapshot.seq;
+	change_read_state(job->overlay, change, &state);
+	if (state.changed > state.version_seq && state.changed > state.stored)
+		return 0;
+	state.changed = job->snapshot.seq;
+	return change_commit(job->overlay, change, &state);
+}
+
 /* Without the version vector of the lost version, the next version gets another actor, and does not
  * claim to include the lost one. So it merges correctly with any version that another peer has
  * based on the lost one. */
 int job_abandon_before(struct job *job)
 {
 	struct name_state state;
+	const int r = job_disown_previous(job);
 
+	if (r < 0)
+		return r;
 	change_read_state(job->overlay, job->change, &state);
 	redo_begin(&job->overlay->log);
 	state.abandoned = redo_next(&job->overlay->log);
-	/* The lost version must never be flushed, so the name counts as changed. */
-	if (!change_is_dirty(job->change))
-		state.changed = job->change->changed = job->snapshot.seq;
 	name_put_vector(job->overlay, job->change->name, VECTOR_OF_VERSION, NULL);
 	publish_state_move(PUBLISH_PREVIOUS_LOST, &job->change->publish);
 	return change_end_batch(job->overlay, job->change, &state);
