@@ -135,7 +135,7 @@ static int find_membership(struct join *join, struct err *e)
 			     has_same_cluster(join->config, invitation);
 	struct buf list = BUF_INIT(0);
 	int r = seen_read(join->data_folder, &list);
-	const bool has_met_member = list.len > 0;
+	const bool has_met_member = path_has(join->data_folder, SEEN_FILE);
 	const struct peerid *others;
 	size_t n;
 
@@ -143,7 +143,7 @@ static int find_membership(struct join *join, struct err *e)
 		buf_deinit(&list);
 		return err_sys(e, r, "cannot tell which cluster this peer belongs to");
 	}
-	if (!has_met_member)
+	if (list.len == 0)
 		add_stored_peers(join->config, &list);
 	others = (const void *)list.data;
 	n = list.len / sizeof(*others);

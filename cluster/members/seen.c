@@ -30,7 +30,8 @@ int seen_new(struct cluster *cluster)
 		return -ENOMEM;
 	buf_init(&cluster->seen->list, SEEN_PEERS_MAX * sizeof(struct peer_entry));
 	r = peer_list_load(cluster, SEEN_FILE, &cluster->seen->list);
-	/* A power failure can leave the file empty, but only a member makes this peer write it. */
+	/* This peer writes the file only after it has met a member. So the file counts even if a
+	 * power failure has left it empty. */
 	atomic_init(&cluster->seen->had_member, path_has(cluster->opt.data_folder, SEEN_FILE));
 	return r;
 }
