@@ -135,6 +135,11 @@ int content_read(struct content_task *task, struct content_open *open, uint64_t 
  * index of the first entry that the caller wants; 0 reloads the folder, as rewinddir(3) needs. */
 int content_list(struct content_task *task, struct content_open *open, uint64_t first);
 
+/* Does the same for readdir(3), which can fail after some entries. If the stored part of a changed
+ * folder cannot be fetched, the entries that were changed here come first, and then the error. So
+ * users can find what only this peer has. */
+int content_list_to_error(struct content_task *task, struct content_open *open, uint64_t first);
+
 /* Gets the name and the type (S_IFMT bits, or 0 if unknown) of an entry that content_list has
  * loaded. The indexes 0 and 1 are "." and "..". Returns false if @index is past the end. */
 bool content_entry(const struct content_open *open, uint64_t index, char name[NAME_MAX + 1],

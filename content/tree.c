@@ -378,6 +378,7 @@ int content_list(struct content_task *task, struct content_open *open, uint64_t 
 	if (first == 0 && !task->progress.has_listed && open->is_listed) {
 		listing_deinit(&open->listing);
 		open->is_listed = false;
+		open->listing_error.code = 0;
 		open->prefetched = open->requested = 0;
 	}
 	task->progress.has_listed = true;
@@ -400,6 +401,28 @@ int content_list(struct content_task *task, struct content_open *open, uint64_t 
 	if (folder && place.kind == PLACE_BASE)
 		folder->bulk_after = bulk_after(&open->listing);
 	return 0;
+}
+
+int content_list_to_error(struct content_task *task, struct content_open *open, uint64_t first)
+{
+	const int r = content_list(task, open, first);
+	struct place place;
+
+	if (r == 0 && open->listing_error.code < 0 &&
+	    first >= 2 + open->listing.entries.len / sizeof(struct listing_entry)) {
+		task->error = open->listing_error;
+		return open->listing_error.code;
+	}
+	if ((r != -ETIMEDOUT && r != -ENETDOWN) ||
+	    overlay_resolve(&task->content->overlay, open->node, &place) != 0 ||
+	    place.kind != PLACE_OVERLAY)
+		return r;
+	open->listing_error = task->error;
+	open->listing_error.code = r;
+	place.cid.len = 0;
+	listing_deinit(&open->listing);
+	open->is_listed = folder_list(task, &open->listing, &place, "") == 0;
+	return open->is_listed ? 0 : r;
 }
 
 static int entry_cid(const struct content_open *open, const struct listing_entry *entry,

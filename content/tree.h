@@ -39,7 +39,8 @@ struct content_open {
 	/* ---- for folders ---- */
 
 	struct folder_listing listing;
-	bool is_listed; /* @listing has all entries. */
+	bool is_listed; /* @listing has all entries, or all that precede @listing_error. */
+	struct err listing_error; /* see content_list_to_error; its code is 0 without an error */
 	/* True if rm has opened this folder, and the folder is an earlier version: a replaced or
 	 * removed pin, shown in NAME~versions. Such a version can only be removed as a whole. So
 	 * pinfs lists the folder as empty, and rm removes it with one rmdir (earlier.h). */

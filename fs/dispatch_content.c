@@ -427,7 +427,7 @@ static int serve_readdir(struct content_request *request)
 {
 	const uint64_t first = request->args.readdir.first_entry;
 	struct buf *reply = &request->reply;
-	int r = content_list(&request->task, request->open, first);
+	int r = content_list_to_error(&request->task, request->open, first);
 
 	if (r != 0)
 		return r;

@@ -85,6 +85,15 @@ shows_all() {
 	[ "$(cat "$F/notes/list")" = $'second\nunstored' ]
 }
 
+@test "a folder that cannot be fetched lists its unstored changes, and then fails" {
+	grep -rlF removed "$D/.ipfs/blocks" | xargs rm
+	IPFS_PATH=$D/.ipfs pinfs_start "$M" "$C" -o offline
+	run ! --separate-stderr ls "$F/notes"
+	[ "$output" = list ]
+	why_says "is not in $D/.ipfs"
+	refused "Network is down" cp -r "$F/notes" "$D/copy"
+}
+
 @test "an offline peer reports damage in the log of the changes" {
 	grep -lx 54321 "$C"/lmdb/files/log/*.data | xargs sed -i 's/^54321$/12345/'
 	pinfs_start "$M" "$C" -o offline
