@@ -21,9 +21,8 @@ struct write {
 
 	/* Rule 1. */
 	bool is_acknowledged;
-	bool is_removed; /* A user who saw it has tried to remove it. */
-	bool
-	    was_dropped_on[MACHINES_MAX]; /* That user has replaced or removed it, in any period. */
+	bool is_removed;  /* A user who saw it has tried to remove it. */
+	bool was_dropped; /* In any period, a user has tried to replace or remove it. */
 	/* The time_passed at which its folder was removed by a user who may not have been able to
 	 * fetch it, or 0. It may then survive only in an earlier version. */
 	int64_t folder_removed;
@@ -43,6 +42,7 @@ struct write {
 struct machine_facts {
 	int64_t synced;         /* the time of its user's last fsync */
 	int64_t offline_since;  /* since when it has had no link at all, or 0 */
+	bool was_reset;         /* It has lost its pinset in this period, and fetches it again. */
 	unsigned backup_period; /* when its backup was taken */
 	bool is_backup_behind;  /* That was just after a restore, so it can have any older state. */
 };
@@ -81,8 +81,8 @@ static bool may_know(const struct machine *machine, const struct write *write)
 					     was_offline_at(write->author, write->time));
 }
 
-/* The unstored changes in a restored backup are stored again, also if an import has undone them. A
- * change on the restored machine also brings back a whole folder that has been removed since the
+/* The changes in a restored backup count again, also if they have been undone since. A change on
+ * the restored machine also brings back a whole folder that has been removed since the
  * backup. */
 static void allow_restored_writes(void)
 {
@@ -94,7 +94,7 @@ static void allow_restored_writes(void)
 		if (write->period > source->backup_period)
 			continue;
 		write->may_return |= is_any || write->author == restored;
-		write->is_removed |= write->was_dropped_on[restored->index];
+		write->is_removed |= write->was_dropped;
 	}
 }
 
@@ -123,7 +123,7 @@ int judge_attempt_write(const struct machine *machine, const char *path, int rep
 	snprintf(write.path, sizeof(write.path), "%s", path);
 	item_add(&writes, &write);
 	if (replaced != NO_WRITE)
-		write_of(replaced)->was_dropped_on[machine->index] = true;
+		write_of(replaced)->was_dropped = true;
 	places_add(machine, number, path);
 	return number;
 }
@@ -140,7 +140,7 @@ void judge_done_write(int number)
 void judge_attempt_removal(const struct machine *machine, const char *path, int write)
 {
 	write_of(write)->is_removed = true;
-	write_of(write)->was_dropped_on[machine->index] = true;
+	write_of(write)->was_dropped = true;
 	places_add_removal(machine, path);
 }
 
@@ -250,6 +250,11 @@ void judge_note_import(const struct machine *machine)
 	note_folder_change();
 }
 
+void judge_note_reset(const struct machine *machine)
+{
+	facts[machine->index].was_reset = true;
+}
+
 void judge_note_join(const struct machine *machine)
 {
 	places_note_join(machine);
@@ -271,6 +276,12 @@ void judge_sight(const struct machine *machine, const char *path, int number)
 	/* If another user has changed a removed folder, it stays as that user had it. */
 	if (write->folder_remover && places_changed_elsewhere(write->folder_remover, place.top))
 		return;
+	/* While the history arrives, the machine can show an old version, and its user can change
+	 * it. */
+	if (write->is_gone && facts[machine->index].was_reset) {
+		places_exempt(NULL);
+		return;
+	}
 	if (write->is_gone && !restored)
 		wrong("%s sees write %d in %s, although all machines had agreed that it is gone",
 		      machine->name, number, path);
@@ -382,6 +393,8 @@ void judge_agreement(const struct buf *tree, struct machine *reader)
 {
 	has_trouble = false;
 	restored = NULL;
+	each_machine (machine)
+		facts[machine->index].was_reset = false;
 	each_item (const struct shown, entry, tree) {
 		each_machine (machine)
 			if (entry->write != ENTRY_FOLDER)

@@ -59,6 +59,9 @@ void judge_note_restore(const struct machine *source);
 /* A dump may have been imported on the machine, which sets all folders back. */
 void judge_note_import(const struct machine *machine);
 
+/* The user of the machine has run `rm -r state`. */
+void judge_note_reset(const struct machine *machine);
+
 /* @machine, which has run alone, joins the cluster. The folders that have the name of one of the
  * cluster's get a suffix. */
 void judge_note_join(const struct machine *machine);

@@ -24,7 +24,7 @@ static unsigned n_members, n_folders;
 static struct machine *backed_up; /* whose backup is not restored yet, or NULL */
 static int64_t dump_time;         /* the time_passed of a dump that is not imported yet, or 0 */
 static struct buf made_twice;     /* the names that two users have given to new folders */
-static bool had_wrong_clock, may_collect_garbage;
+static bool had_wrong_clock, may_collect_garbage, has_long_absences;
 
 /* Returns a duration from @shortest to @longest. Each doubling is equally likely. */
 static int64_t choose_duration(int64_t shortest, int64_t longest)
@@ -36,6 +36,13 @@ static int64_t choose_duration(int64_t shortest, int64_t longest)
 		doublings++;
 	low = shortest << choose(doublings);
 	return roll_between(DICE_PLAN, low, 2 * low);
+}
+
+/* After a long absence, a machine without copies may be unable to store a change, because its base
+ * has expired. docs/recovery.md describes that limit. */
+static enum role choose_role(unsigned on_demand_one_in)
+{
+	return !has_long_absences && choose(on_demand_one_in) == 0 ? ON_DEMAND : HOLDER;
 }
 
 /* ---- what users choose ---- */
@@ -365,7 +372,7 @@ static void add_a_machine(struct machine *member)
 	shared = any_folder(member);
 	snprintf(own.s, sizeof(own.s), "own.%s", newcomer->name);
 	n_members++;
-	set_up(newcomer, choose(3) ? HOLDER : ON_DEMAND);
+	set_up(newcomer, choose_role(3));
 	for (int i = 0; i < 3; i++) {
 		save(newcomer, any_file_in(choose(2) ? &shared : &own).s);
 		wait_for(choose_duration(100 * MILLISECOND, 8 * SECOND));
@@ -429,6 +436,7 @@ static void choose_weights(unsigned ret[ARRAY_LEN(steps)])
 		ret[i] = is_left_out || ((steps[i].flags & CRDT_ONLY) && peers_have_raft())
 			     ? 0
 			     : steps[i].weight;
+		has_long_absences |= ret[i] > 0 && steps[i].take == stay_away;
 		may_collect_garbage |= ret[i] > 0 && (steps[i].flags & COLLECTS);
 	}
 }
@@ -452,8 +460,6 @@ static void begin(void)
 	const int64_t delay = choose_duration(500 * MICROSECOND, 128 * MILLISECOND);
 	const int64_t transfer = choose_duration(MILLISECOND, 2 * SECOND);
 
-	if (choose(RAFT_ONE_IN) == 0)
-		peers_use_raft();
 	n_members = peers_have_raft() ? 3 : 2 + (unsigned)choose(2);
 	tell("the cluster uses %s; a packet takes up to %s, and a block %s more",
 	     peers_have_raft() ? "raft" : "crdt", duration_text(delay).s,
@@ -462,7 +468,7 @@ static void begin(void)
 	commands_set_transfer_time(transfer);
 	set_up(alice, HOLDER);
 	for (unsigned i = 1; i < n_members; i++)
-		add_member(&machines[i], choose(5) == 0 ? ON_DEMAND : HOLDER);
+		add_member(&machines[i], choose_role(5));
 	settle();
 	make_a_folder(alice);
 }
@@ -485,8 +491,10 @@ void random_run(void)
 	judge_tolerate_known_faults();
 	avoid_old_names();
 	allow_failed_steps();
-	begin();
+	if (choose(RAFT_ONE_IN) == 0)
+		peers_use_raft();
 	choose_weights(weights);
+	begin();
 	for (unsigned i = 0; i < STEPS; i++) {
 		const struct step *step = choose_step(weights);
 		struct machine *machine = any_member();

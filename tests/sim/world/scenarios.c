@@ -339,15 +339,10 @@ static void a_machine_without_copies_keeps_its_changes_until_a_holder_has_them(v
 	expect_versions_to_end(8 * DAY);
 }
 
-/* After the restart, carol has to build the version again, but no machine has its base any more. */
-static void a_change_that_is_merged_after_its_base_has_expired_counts_as_stored(void)
+/* While carol is away, the others replace the version on which its change is based, and no machine
+ * keeps the blocks of that version. */
+static void let_the_base_of_carol_expire(void)
 {
-	share_a_folder(2);
-	add_member(carol, ON_DEMAND);
-	save(alice, "trip/old/ticket.txt");
-	settle();
-	collect_garbage(carol);
-	save(carol, "trip/hotel.txt");
 	unplug(carol);
 	save(alice, "trip/old/ticket.txt");
 	wait_for(STORE_TIME);
@@ -355,10 +350,43 @@ static void a_change_that_is_merged_after_its_base_has_expired_counts_as_stored(
 	collect_garbage(alice);
 	collect_garbage(bob);
 	collect_garbage(carol);
+}
+
+static int change_without_a_copy(void)
+{
+	share_a_folder(2);
+	add_member(carol, ON_DEMAND);
+	save(alice, "trip/old/ticket.txt");
+	settle();
+	collect_garbage(carol);
+	return save(carol, "trip/hotel.txt");
+}
+
+/* After the restart, carol tries to build the version again. */
+static void a_change_that_is_merged_after_its_base_has_expired_counts_as_stored(void)
+{
+	change_without_a_copy();
+	let_the_base_of_carol_expire();
 	kill_pinfs(carol);
 	start(carol);
 	wait_for(MINUTE);
 	settle();
+}
+
+/* docs/recovery.md has this limit and its remedy. */
+static void a_change_that_cannot_be_stored_after_its_base_has_expired_can_be_rescued(void)
+{
+	const int hotel = change_without_a_copy();
+
+	kill_pinfs(carol);
+	let_the_base_of_carol_expire();
+	mend(carol);
+	wait_for(5 * MINUTE);
+	expect_within(0, carol, "trip/hotel.txt", hotel);
+	move_file(carol, "trip/hotel.txt", "hotel.txt");
+	discard_folder(carol, "trip");
+	settle();
+	expect_file("hotel.txt", hotel);
 }
 
 /* The @crash hits each sync of storing a version in turn. */
@@ -628,6 +656,7 @@ const struct scenario scenarios[] = {
 	SCENARIO(a_stop_waits_until_another_machine_has_what_was_just_written),
 	SCENARIO(a_machine_without_copies_keeps_its_changes_until_a_holder_has_them),
 	SCENARIO(a_change_that_is_merged_after_its_base_has_expired_counts_as_stored),
+	SCENARIO(a_change_that_cannot_be_stored_after_its_base_has_expired_can_be_rescued),
 	SCENARIO(a_kill_loses_nothing_and_leaves_no_temporary_pin_in_kubo),
 	SCENARIO(in_raft_mode_a_power_failure_loses_nothing_and_leaves_no_temporary_pin),
 	SCENARIO(a_full_disk_leaves_no_temporary_pin_in_kubo),

@@ -289,6 +289,12 @@ void remove_folder(struct machine *machine, const char *name)
 	buf_deinit(&seen);
 }
 
+void discard_folder(struct machine *machine, const char *name)
+{
+	tell("%s removes the folder %s unread", machine->name, name);
+	succeeds(files_remove(machine, name));
+}
+
 void rename_folder(struct machine *machine, const char *from, const char *to)
 {
 	tell("%s renames the folder %s to %s", machine->name, from, to);
@@ -316,6 +322,7 @@ void import_pins(struct machine *machine)
 void reset_state(struct machine *machine)
 {
 	tell("%s runs rm -r state", machine->name);
+	judge_note_reset(machine);
 	succeeds(files_reset(machine));
 }
 

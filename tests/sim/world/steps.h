@@ -69,6 +69,10 @@ void sync_files(struct machine *machine);
 void remove_file(struct machine *machine, const char *path);
 void move_file(struct machine *machine, const char *from, const char *to);
 void remove_folder(struct machine *machine, const char *name);
+
+/* Removes a folder that the user cannot read. The judge expects that this loses nothing. */
+void discard_folder(struct machine *machine, const char *name);
+
 void rename_folder(struct machine *machine, const char *from, const char *to);
 
 /* There is one dump, which the next export replaces. */
