@@ -57,8 +57,8 @@ teardown_file() {
 # journey_begin: prepares the environment; the first line of every setup_file.
 journey_begin() {
 	export LC_ALL=C.UTF-8 TZ=UTC
-	export GOGC=400 # Kubo and the Go peers spend less time on garbage collection
-	unset IPFS_CLUSTER_PATH IPFS_PATH
+	export GOGC=400                                  # Kubo and the Go peers spend less time on garbage collection
+	unset IPFS_CLUSTER_PATH IPFS_PATH XDG_CACHE_HOME # A journey has a home folder of its own.
 	if [ "$(id -u)" -eq 0 ]; then
 		export HOME=$BATS_FILE_TMPDIR/home
 		mkdir -p "$HOME"

@@ -82,8 +82,7 @@ static bool may_know(const struct machine *machine, const struct write *write)
 }
 
 /* The changes in a restored backup count again, also if they have been undone since. A change on
- * the restored machine also brings back a whole folder that has been removed since the
- * backup. */
+ * the restored machine also brings back a whole folder that has been removed since the backup. */
 static void allow_restored_writes(void)
 {
 	const struct machine_facts *source = &facts[restored->index];
