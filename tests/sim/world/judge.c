@@ -31,6 +31,7 @@ struct write {
 	int64_t hidden[MACHINES_MAX];         /* when the user of a machine got rid of it, or 0 */
 	bool is_gone;                         /* All machines have agreed that it is gone. */
 	const struct machine *folder_remover; /* who has removed its folder, or NULL */
+	bool was_moved;                       /* In any period, a user has tried to move it. */
 	bool may_return; /* The manual allows that it comes back in this period. */
 
 	/* Rule 5. The times are as time_passed gives them. */
@@ -92,7 +93,7 @@ static void allow_restored_writes(void)
 	each_item (struct write, write, &writes) {
 		if (write->period > source->backup_period)
 			continue;
-		write->may_return |= is_any || write->author == restored;
+		write->may_return |= is_any || write->author == restored || write->was_moved;
 		write->is_removed |= write->was_dropped;
 	}
 }
@@ -153,7 +154,7 @@ void judge_done_removal(const struct machine *machine, const char *path, int wri
 /* A moved file is a new one, which stays if another user replaces the old one. */
 void judge_attempt_move(const struct machine *machine, int write, const char *to)
 {
-	write_of(write)->may_return = true;
+	write_of(write)->may_return = write_of(write)->was_moved = true;
 	places_add(machine, write, to);
 }
 
@@ -167,10 +168,13 @@ void judge_done_move(const struct machine *machine, int write, const char *from)
 void judge_attempt_folder_removal(const struct machine *machine, const char *name)
 {
 	each_item (struct write, write, &writes) {
-		if (!places_had_in_folder(number_of(write), name))
-			continue;
-		write->folder_remover = machine;
-		if (has_trouble && may_know(machine, write))
+		const bool was_there = places_had_in_folder(number_of(write), name);
+
+		/* A restored machine can have made the write under any former name of the folder.
+		 */
+		if (was_there || (write->author == restored && write->period == period))
+			write->folder_remover = machine;
+		if (was_there && has_trouble && may_know(machine, write))
 			write->folder_removed = time_passed();
 	}
 	places_exempt(name);
