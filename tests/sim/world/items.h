@@ -1,6 +1,9 @@
 /* A struct buf as a growing array of structures. Adding an item can move the others. */
 #pragma once
 
+#include <stdbool.h>
+#include <string.h>
+
 #include "tests/sim/world/system/replace.h"
 #include "util/buf.h"
 
@@ -14,3 +17,12 @@
 #define each_item(type, item, items)                                                               \
 	for (type *item = (type *)(void *)(items)->data;                                           \
 	     (item) && (const uint8_t *)(item) < (items)->data + (items)->len; (item)++)
+
+/* Returns whether @names, which has a zero after each name, contains @name. */
+static inline bool names_contain(const struct buf *names, const char *name)
+{
+	buf_each_text (listed, names)
+		if (strcmp(listed, name) == 0)
+			return true;
+	return false;
+}

@@ -51,17 +51,9 @@ struct place place_of(const char *path)
 	return place;
 }
 
-static bool contains(const struct buf *names, const char *name)
-{
-	buf_each_text (listed, names)
-		if (strcmp(listed, name) == 0)
-			return true;
-	return false;
-}
-
 static void include(struct buf *names, const char *name)
 {
-	if (!contains(names, name))
+	if (!names_contain(names, name))
 		need(buf_append(names, name, strlen(name) + 1) == 0);
 }
 
@@ -133,7 +125,7 @@ void places_note_join(const struct machine *machine)
 	each_item (struct naming, naming, &namings) {
 		char *top = naming->place.top;
 
-		if (naming->machine != machine || !contains(&agreed_names, top))
+		if (naming->machine != machine || !names_contain(&agreed_names, top))
 			continue;
 		snprintf(top + strlen(top), NAME_BYTES - strlen(top), ".%s", machine->name);
 		include(&used_names, top);
@@ -159,7 +151,7 @@ static void find_aliases(const char *name, struct buf *ret)
 	while (ret->len > length_before) {
 		length_before = ret->len;
 		each_item (const struct rename, rename, &renames) {
-			if (contains(ret, rename->from) || contains(ret, rename->to)) {
+			if (names_contain(ret, rename->from) || names_contain(ret, rename->to)) {
 				include(ret, rename->from);
 				include(ret, rename->to);
 			}
@@ -173,7 +165,7 @@ static bool is_same_folder(const char *a, const char *b)
 	bool is_same;
 
 	find_aliases(a, &aliases);
-	is_same = contains(&aliases, b);
+	is_same = names_contain(&aliases, b);
 	buf_deinit(&aliases);
 	return is_same;
 }
@@ -263,7 +255,7 @@ static void check_folder(const char *name)
 {
 	each_item (const struct rename, rename, &renames)
 		if (rename->is_certain && strcmp(rename->from, name) == 0 &&
-		    contains(&agreed_names, name))
+		    names_contain(&agreed_names, name))
 			wrong("%s has renamed %s to %s, but the folder has its old name",
 			      rename->machine->name, rename->from, rename->to);
 }

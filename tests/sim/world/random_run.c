@@ -152,12 +152,11 @@ static void make_a_folder(struct machine *machine)
 static bool has_unmerged_namesake(struct machine *machine, const char *name)
 {
 	struct buf names = BUF_INIT(0);
-	bool is_made_twice = false, has_suffixed = false;
+	bool has_suffixed = false;
 
-	buf_each_text (made, &made_twice)
-		is_made_twice |= strcmp(made, name) == 0;
-	if (is_made_twice)
-		files_list_names(machine, &names);
+	if (!names_contain(&made_twice, name))
+		return false;
+	files_list_names(machine, &names);
 	buf_each_text (listed, &names)
 		has_suffixed |=
 		    strncmp(listed, name, strlen(name)) == 0 && listed[strlen(name)] == '~';

@@ -195,10 +195,11 @@ void expect_earlier_version(const char *name, int write)
 {
 	each_machine (machine) {
 		struct buf found = BUF_INIT(0);
-		bool has_write = !is_member(machine);
+		bool has_write = false;
 
-		if (is_member(machine))
-			files_read_versions(machine, name, &found);
+		if (!is_member(machine))
+			continue;
+		files_read_versions(machine, name, &found);
 		each_item (const struct shown, entry, &found)
 			has_write |= entry->write == write;
 		if (!has_write)

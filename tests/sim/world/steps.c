@@ -138,11 +138,10 @@ void allow_failed_steps(void)
 bool is_listed(struct machine *machine, const char *name)
 {
 	struct buf names = BUF_INIT(0);
-	bool is_found = false;
+	bool is_found;
 
 	files_list_names(machine, &names);
-	buf_each_text (listed, &names)
-		is_found |= strcmp(listed, name) == 0;
+	is_found = names_contain(&names, name);
 	buf_deinit(&names);
 	return is_found;
 }
