@@ -153,7 +153,8 @@ static int rebase(struct overlay *overlay, const char *name, struct name_state *
 	return r;
 }
 
-/* Returns whether the result @r says that the call has to wait or to end, whatever the name. */
+/* Returns whether the caller must get the result @r: the call has to wait for a block, the program
+ * was interrupted, or the peer is shutting down. */
 static bool is_for_caller(int r)
 {
 	return r == OVERLAY_WAIT || r == -EINTR || r == -ESHUTDOWN;

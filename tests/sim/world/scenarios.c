@@ -339,8 +339,8 @@ static void a_machine_without_copies_keeps_its_changes_until_a_holder_has_them(v
 	expect_versions_to_end(8 * DAY);
 }
 
-/* While carol is away, the others replace the version on which its change is based, and no machine
- * keeps the blocks of that version. */
+/* carol goes offline with a change, and alice replaces the version that carol has edited. That
+ * version then expires, and each Kubo deletes its blocks. */
 static void let_the_base_of_carol_expire(void)
 {
 	unplug(carol);
