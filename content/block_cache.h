@@ -55,8 +55,9 @@ struct block {
 	/* True once a task has waited for other nodes to send the block. False for a block that was
 	 * only requested in advance (read-ahead). */
 	bool is_needed;
-	bool is_read_ahead;   /* The block is in the queue blocks.read_ahead. */
-	int status;           /* result of the last fetch: 0 or -errno */
+	bool is_reported;   /* The peer has been told that this search found damage, or stalled. */
+	bool is_read_ahead; /* The block is in the queue blocks.read_ahead. */
+	int status;         /* result of the last fetch: 0 or -errno */
 	int64_t requested_ms; /* when the search began, or advanced to other nodes */
 	int64_t failed_ms;    /* when a fetch last failed */
 	int64_t missing_ms;   /* when other nodes last failed to send the block */

@@ -4,13 +4,16 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "util/clock.h"
 #include "util/container.h"
 
 #define TICK_MS 100                    /* interval of the checks in on_tick */
 #define TICK_BYTES ((uint64_t)8 << 20) /* bytes that a fast network delivers in one tick */
 #define TIMEOUT_MS 60000
+#define BUSY_MS 500 /* A Kubo that cannot change pins for this time is collecting garbage. */
 
-/* Cancels the running request at shutdown, or if Kubo runs out of disk space while it pins. */
+/* Cancels the running request at shutdown, at its deadline, or if Kubo runs out of disk space
+ * during a walk. */
 static void on_tick(uv_timer_t *timer)
 {
 	struct blocking_kubo *kubo = container_of(timer, struct blocking_kubo, tick);
@@ -18,7 +21,8 @@ static void on_tick(uv_timer_t *timer)
 	if (!kubo->call || kubo->ended)
 		return;
 	if (atomic_load(kubo->stop) ||
-	    (kubo->is_pinning && kubo->check_room &&
+	    (kubo->deadline_ms && clock_mono_ms() >= kubo->deadline_ms) ||
+	    (kubo->is_walking && kubo->check_room &&
 	     kubo->check_room(kubo->room_arg, TICK_BYTES, &kubo->no_room) < 0))
 		kubo_cancel(kubo->call);
 }
@@ -98,27 +102,62 @@ int blocking_kubo_get_block(struct blocking_kubo *kubo, const struct cid *cid, s
 					     on_block, kubo, &kubo->call));
 }
 
-/* Falls back to a plain pin if the update fails. An update reports no progress, so a large one can
- * time out. */
-int blocking_kubo_pin(struct blocking_kubo *kubo, const struct cid *similar, const struct cid *cid)
+int blocking_kubo_put_block(struct blocking_kubo *kubo, const struct cid *cid, const void *data,
+			    size_t n)
 {
+	return wait_for(kubo,
+			kubo_block_put(kubo->client, cid, data, n, on_done, kubo, &kubo->call));
+}
+
+static void on_walked(void *arg, int status, struct kubo_walk_result *result, const struct err *e)
+{
+	on_done(arg, status, e);
+}
+
+int blocking_kubo_walk(struct blocking_kubo *kubo, enum kubo_walk_purpose purpose,
+		       const struct cid *cid, const struct cid *base, int64_t patience_ms)
+{
+	struct kubo_walk_options opt = { .purpose = purpose,
+					 .tree = { .root = cid, .base = base },
+					 .patience_ms = patience_ms };
+	struct path repository;
 	int r;
 
+	if (kubo_disk_find(kubo->config, &repository) == KUBO_DISK_RUNNING)
+		opt.repository = &repository;
 	uv_update_time(&kubo->loop);
-	kubo->is_pinning = true;
+	kubo->is_walking = true;
 	kubo->no_room.code = 0;
-	r = wait_for(kubo,
-		     kubo_fetch_diff(kubo->client, similar, cid, NULL, on_done, kubo, &kubo->call));
-	if (r == 0)
-		r = wait_for(
-		    kubo, kubo_pin_update(kubo->client, similar, cid, on_done, kubo, &kubo->call));
-	if (r < 0 && r != -ECANCELED)
-		r = wait_for(kubo, kubo_pin_add(kubo->client, cid, -1, false, NULL, NULL, on_done,
-						kubo, &kubo->call));
-	kubo->is_pinning = false;
+	r = wait_for(kubo, kubo_walk(kubo->client, &opt, on_walked, kubo, &kubo->call));
+	kubo->is_walking = false;
 	return r < 0 && kubo->no_room.code < 0
 		   ? err_set(&kubo->error, -ENOSPC, "%s", kubo->no_room.msg)
 		   : r;
+}
+
+int blocking_kubo_pin(struct blocking_kubo *kubo, const struct cid *cid)
+{
+	return wait_for(kubo, kubo_pin_root(kubo->client, cid, 0, on_done, kubo, &kubo->call));
+}
+
+static void on_pin_kind(void *arg, int status, enum kubo_pin_kind kind, const struct err *e)
+{
+	on_done(arg, status < 0 ? status : kind == KUBO_RECURSIVE, e);
+}
+
+int blocking_kubo_pin_unless_busy(struct blocking_kubo *kubo, const struct cid *cid)
+{
+	int r = wait_for(kubo, kubo_pin_ls_one(kubo->client, cid, KUBO_RECURSIVE, on_pin_kind, kubo,
+					       &kubo->call));
+
+	if (r != 0)
+		return r < 0 ? r : 0;
+	kubo->deadline_ms = clock_mono_ms() + BUSY_MS;
+	r = wait_for(kubo, kubo_pin_lock(kubo->client, on_done, kubo, &kubo->call));
+	kubo->deadline_ms = 0;
+	if (r == -ECANCELED && !atomic_load(kubo->stop))
+		return 0;
+	return r < 0 ? r : blocking_kubo_pin(kubo, cid);
 }
 
 /* Supplies up to @n bytes of the import's request body. Returns their number, 0 at the end, or
@@ -148,7 +187,7 @@ static int on_root(void *arg, const struct kubo_added *added)
 int blocking_kubo_import_begin(struct blocking_kubo *kubo, const char *type)
 {
 	static const struct kubo_add_ops ops = { on_read, on_root, on_done };
-	const struct kubo_add_options opt = { .type = type, .car = true, .pin = true };
+	const struct kubo_add_options opt = { .type = type, .car = true };
 	int r;
 
 	kubo->n_unsent = 0;

@@ -11,14 +11,15 @@
 
 #include "ipfs/kubo_add.h"
 #include "ipfs/kubo_sync.h"
+#include "ipfs/kubo_walk.h"
 
 struct blocking_kubo {
 	/* ---- the caller may set these after blocking_kubo_init ---- */
 
 	int64_t block_timeout_ms; /* timeout of blocking_kubo_get_block */
 	/* An optional callback that returns 0 if Kubo has disk space for @bytes more, and otherwise
-	 * -errno. Every 100 ms while Kubo is pinning, blocking_kubo_pin calls @check_room to ask
-	 * for another 8 MiB. If @check_room returns an error, blocking_kubo_pin fails with
+	 * -errno. Every 100 ms, blocking_kubo_walk calls @check_room to ask
+	 * for another 8 MiB. If @check_room returns an error, blocking_kubo_walk fails with
 	 * -ENOSPC. */
 	int (*check_room)(void *arg, uint64_t bytes, struct err *e);
 	void *room_arg; /* the first argument of @check_room */
@@ -32,8 +33,9 @@ struct blocking_kubo {
 	/* ---- private ---- */
 
 	const atomic_bool *stop;
-	bool is_pinning;    /* blocking_kubo_pin is running. */
-	struct err no_room; /* the last error of @check_room */
+	bool is_walking;     /* blocking_kubo_walk is running. */
+	int64_t deadline_ms; /* The monotonic time at which the request is cancelled, or 0. */
+	struct err no_room;  /* the last error of @check_room */
 	uv_loop_t loop;
 	uv_timer_t tick;        /* polls @stop and @check_room */
 	struct kubo_call *call; /* the running request, or NULL */
@@ -57,7 +59,7 @@ void blocking_kubo_deinit(struct blocking_kubo *kubo);
  * @ret is NULL, only checks that Kubo has the block locally, and returns -ENOENT if not. */
 int blocking_kubo_get_block(struct blocking_kubo *kubo, const struct cid *cid, struct buf *ret);
 
-/* Begins a request that imports CAR files and pins their roots. The body is a multipart form with
+/* Begins a request that imports CAR files, and pins nothing. The body is a multipart form with
  * the content type @type. After a success, the caller must call blocking_kubo_import_end. */
 int blocking_kubo_import_begin(struct blocking_kubo *kubo, const char *type);
 
@@ -67,10 +69,21 @@ int blocking_kubo_import_send(struct blocking_kubo *kubo, const void *data, size
 /* Completes the import, or aborts it if @cancels is set, and waits for its result. */
 int blocking_kubo_import_end(struct blocking_kubo *kubo, bool cancels);
 
-/* Pins @cid recursively. @similar is a tree that shares blocks with @cid. If @similar is pinned
- * already, Kubo reads only the blocks that differ. If that shortcut fails, @cid is pinned in the
- * ordinary way. */
-int blocking_kubo_pin(struct blocking_kubo *kubo, const struct cid *similar, const struct cid *cid);
+/* Stores the block @cid with its @n bytes, without pinning it. */
+int blocking_kubo_put_block(struct blocking_kubo *kubo, const struct cid *cid, const void *data,
+			    size_t n);
+
+/* Walks the tree @cid against @base, which may be NULL (ipfs/kubo_walk.h). With @patience_ms, Kubo
+ * fetches the blocks that it lacks. */
+int blocking_kubo_walk(struct blocking_kubo *kubo, enum kubo_walk_purpose purpose,
+		       const struct cid *cid, const struct cid *base, int64_t patience_ms);
+
+/* Pins @cid recursively, without reading its tree. It waits for a garbage collection. */
+int blocking_kubo_pin(struct blocking_kubo *kubo, const struct cid *cid);
+
+/* Does the same, unless Kubo has pinned @cid already, or is collecting garbage. Returns 0 in all
+ * three cases. */
+int blocking_kubo_pin_unless_busy(struct blocking_kubo *kubo, const struct cid *cid);
 
 /* Syncs Kubo's repository to disk (ipfs/kubo_sync.h). Does nothing and returns 0 if Kubo runs on
  * another machine. */

@@ -237,7 +237,7 @@ static void read_from_disk(struct content *content)
 		if (cid_from_bytes(slot->block->cid, slot->block->cid_len, &cid, &slot->error) < 0)
 			continue;
 		if (content->config)
-			kubo_disk_read(&repository, &cid, &slot->data, &slot->n, NULL);
+			kubo_disk_read_or_discard(&repository, &cid, &slot->data, &slot->n);
 		else
 			offline_read_block(&content->offline, &cid, &slot->data, &slot->n,
 					   &slot->error);
@@ -306,7 +306,7 @@ static void begin_search(struct content *content, struct block *block, enum bloc
 {
 	block->state = BLOCK_FETCHING;
 	block->requested_ms = clock_mono_ms();
-	block->in_kubo = block->remote = block->is_needed = false;
+	block->in_kubo = block->remote = block->is_needed = block->is_reported = false;
 	block->reach = reach;
 	search_on_disk(content, block, is_read_ahead);
 }
@@ -333,6 +333,10 @@ static int explain(struct content_task *task, const struct block *block, const s
 		    &task->error, -ETIMEDOUT,
 		    "Kubo does not answer the request for the block %.100s: check whether it hangs",
 		    cid_text(cid).s);
+	/* The block was damaged, and no node has sent a good copy. */
+	if (block->state == BLOCK_FAILED && block->reach == BLOCK_ANYWHERE &&
+	    (is_late || block->status == -ENOENT) && kubo_damage_find(cid, &task->error) < 0)
+		return task->error.code;
 	if (is_late)
 		return err_set(&task->error, -ETIMEDOUT,
 			       "no reachable IPFS node has the block %.100s, or all are too slow",
@@ -362,6 +366,33 @@ static bool is_stalled(const struct content_task *task, const struct block *bloc
 		return clock_mono_ms() - block->requested_ms >= STALLED_MS;
 	return is_answer(task, block, BLOCK_ANYWHERE) &&
 	       (block->status == -ENOENT || block->status == -ETIMEDOUT);
+}
+
+/* Lets the peer check its copy of the pin that the task reads, if the block is damaged or stalled.
+ */
+static void report_if_bad(struct content_task *task, struct block *block, const struct cid *cid)
+{
+	const struct nodes *nodes = &task->content->overlay.nodes;
+	const char *top = task->name, *below = "";
+	bool is_shown = task->node == CONTENT_ROOT;
+
+	if (block->is_reported || !task->content->kubo ||
+	    !(is_stalled(task, block) || (block->state == BLOCK_FAILED && block->status == -EIO)))
+		return;
+	block->is_reported = true;
+	/* Find the top-level name, and the name below it. */
+	for (const struct node *node = node_find(nodes, task->node);
+	     node && node->number != CONTENT_ROOT; node = node_find(nodes, node->parent)) {
+		below = top;
+		top = node->name;
+		is_shown = node->parent == CONTENT_ROOT;
+	}
+	if (!is_shown)
+		return;
+	if (name_has_versions(task->content, top))
+		name_report_damage(task->content, top, below, cid);
+	else
+		name_report_damage(task->content, NULL, top, cid);
 }
 
 static bool is_overdue(const struct block *block, int64_t wait_ms)
@@ -425,6 +456,7 @@ int block_get(struct content_task *task, const struct cid *cid, enum block_reach
 		return err_sys(&task->error, block->status, "reading a block");
 	if (block->state == BLOCK_CACHED)
 		return decode_once(task, block, cid, ret);
+	report_if_bad(task, block, cid);
 	/* In the task's next run, the top-level name can fall back to a version that the local Kubo
 	 * has completely. */
 	if (task->this_run.incomplete_version && is_stalled(task, block) &&

@@ -86,6 +86,11 @@ struct content_cluster {
 	/* Makes the peer postpone all unpins in the local Kubo, or with false ends one such
 	 * request. No unpin waits for more than 10 minutes. */
 	void (*delay_unpins)(void *arg, bool delays);
+	/* Makes the peer postpone its automatic garbage collections, or with false ends one such
+	 * request. */
+	void (*delay_gc)(void *arg, bool delays);
+	/* Reports that @block of the pin @cid is damaged, or that no node has sent it. */
+	void (*report_damage)(void *arg, const struct cid *cid, const struct cid *block);
 	/*
 	 * Counts the removal of the pin @cid towards the mass-removal limit, which guards against
 	 * removing too many pins in a short time. Returns:

@@ -33,8 +33,7 @@
 #define FREE_BYTES_MIN ((uint64_t)1 << 30)
 #define FREE_COPIES 4
 #define PAUSE_MS 10000 /* how long early uploads pause after a failure */
-/* How long a version waits for a batch. The timeout prevents a deadlock: if Kubo wants to collect
- * garbage, the batch may be waiting for the version's own request. */
+/* How long a version waits for a batch, before it builds the blocks itself. */
 #define WAIT_MS 3000
 #define SWEEP_MS 1000
 /* A batch expires after this time, within which a version would have claimed its leaves. */
@@ -202,7 +201,7 @@ static void send_batch(struct content *content, struct upload *upload, struct ea
 	if (r == 0)
 		r = send_leaves(content, upload, batch);
 	if (r == 0)
-		r = upload_commit(upload, &content->cluster, false, &batch->hold);
+		r = upload_commit(upload, false, &batch->hold);
 	upload_reset(upload);
 	pthread_mutex_lock(&content->lock);
 	batch->is_sent = r == 1;
@@ -227,7 +226,7 @@ static void run_sender(void *arg)
 {
 	struct content *content = arg;
 	struct early *early = &content->early;
-	struct upload upload = { .is_running = false };
+	struct upload upload = { .cluster = &content->cluster };
 
 	pthread_setname_np(pthread_self(), "sender");
 	pthread_mutex_lock(&content->lock);

@@ -8,6 +8,7 @@
 #include "content/blocks.h"
 #include "content/content.h"
 #include "content/internal.h"
+#include "content/names.h"
 #include "content/overlay/stamping.h"
 #include "content/publish.h"
 #include "content/threads.h"
@@ -15,7 +16,6 @@
 
 struct content_merge {
 	struct publisher publisher;
-	struct kubo_config config; /* a copy with a shorter timeout for missing content */
 	struct version_io io;
 	struct build build;
 	const struct version_vector *heads;
@@ -80,14 +80,44 @@ static int send_blocks(struct content_merge *merge, struct hold *ret)
 	return r;
 }
 
-/* Has the local Kubo fetch and pin all content of the results, and syncs its repository. */
+/* Makes Kubo fetch the blocks of @cid that @base lacks. Clears a @base that is not intact. */
+static int fetch(struct blocking_kubo *kubo, const struct cid *cid, struct cid *base)
+{
+	const int r = blocking_kubo_walk(kubo, KUBO_WALK_FIND, cid, base, CONTENT_TIMEOUT_MS);
+
+	if (r != -ESTALE)
+		return r;
+	base->len = 0;
+	return blocking_kubo_walk(kubo, KUBO_WALK_FIND, cid, NULL, CONTENT_TIMEOUT_MS);
+}
+
+/* Has the local Kubo fetch and pin all content of the results, and syncs its repository. The
+ * tracker checks them once they are in the pinset. */
 static int pin_in_kubo(struct content_merge *merge)
 {
+	struct content *content = merge->publisher.content;
 	struct blocking_kubo *kubo = &merge->publisher.kubo;
+	bool has_base = false;
+	struct cid base;
 	int r = 0;
 
-	for (size_t i = 0; r == 0 && i < count_results(merge); i++)
-		r = blocking_kubo_pin(kubo, &merge->heads[0].cid, &result_at(merge, i)->vector.cid);
+	for (size_t i = 0; !has_base && i < merge->n_heads; i++)
+		has_base = name_find_base(content, &merge->heads[i].cid, &base);
+	if (!has_base)
+		base.len = 0;
+	content->cluster.delay_gc(content->cluster.arg, true);
+	for (size_t i = 0; r == 0 && i < count_results(merge); i++) {
+		const struct cid *cid = &result_at(merge, i)->vector.cid;
+
+		r = fetch(kubo, cid, &base);
+		if (r == 0)
+			r = blocking_kubo_pin(kubo, cid);
+		/* A collection may have deleted blocks before the pin, and no log has the new ones.
+		 */
+		if (r == 0)
+			r = fetch(kubo, cid, &base);
+	}
+	content->cluster.delay_gc(content->cluster.arg, false);
 	if (r == 0)
 		r = blocking_kubo_sync(kubo);
 	if (r < 0)
@@ -144,9 +174,7 @@ static int begin(struct content_merge *merge, struct content *content)
 	struct publisher *publisher = &merge->publisher;
 	int r;
 
-	merge->config = *content->config;
-	merge->config.pin_timeout_ms = CONTENT_TIMEOUT_MS;
-	r = publisher_begin(publisher, content, &merge->config);
+	r = publisher_begin(publisher, content, content->config);
 	publisher->kubo.block_timeout_ms = CONTENT_TIMEOUT_MS;
 	publisher->kubo.check_room = content->cluster.request_room;
 	publisher->kubo.room_arg = content->cluster.arg;

@@ -483,3 +483,35 @@ enum name_use name_use(struct content *content, const char *name, const struct c
 	store_read_end(txn);
 	return ret;
 }
+
+bool name_find_base(struct content *content, const struct cid *cid, struct cid *ret)
+{
+	struct store_txn *txn;
+	struct pin pin;
+
+	cid_copy(ret, cid);
+	if (name_is_pinned_here(content, cid))
+		return true;
+	if (store_read(content->store, &txn) < 0)
+		return false;
+	pin_init(&pin);
+	ret->len = 0;
+	if (pinset_read(txn, cid, &pin, NULL) == 0)
+		cid_copy(ret, &pin.pin_update);
+	pin_deinit(&pin);
+	store_read_end(txn);
+	return cid_defined(ret) && name_is_pinned_here(content, ret);
+}
+
+void name_report_damage(struct content *content, const char *versions, const char *name,
+			const struct cid *block)
+{
+	struct named_pin pin, present;
+
+	if (name_find(content, versions, name, &pin) < 0)
+		return;
+	/* While a name falls back, the block can be from either version. */
+	if (versions ||
+	    (name_present(content, name, &present) == 0 && cid_equal(&present.cid, &pin.cid)))
+		content->cluster.report_damage(content->cluster.arg, &pin.cid, block);
+}

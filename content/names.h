@@ -86,6 +86,15 @@ bool name_is_own_pin(struct content *content, const struct cid *cid);
 /* Returns whether the stored status of the pin @cid says that the local Kubo has pinned it. */
 bool name_is_pinned_here(struct content *content, const struct cid *cid);
 
+/* Finds a tree that the local Kubo has pinned, and that shares most blocks with the pin @cid: that
+ * pin itself, or the one that it updates. Returns false if there is none. */
+bool name_find_base(struct content *content, const struct cid *cid, struct cid *ret);
+
+/* Reports that @block is damaged, or that no node has sent it. @versions and @name select its pin,
+ * as for name_find. */
+void name_report_damage(struct content *content, const char *versions, const char *name,
+			const struct cid *block);
+
 /* Records that a block of a version cannot be fetched, so that name_find avoids that version for
  * five minutes. @incomplete is the version's named_pin.incomplete. Returns false if the version is
  * already being avoided. */

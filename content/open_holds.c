@@ -6,6 +6,7 @@
 
 #include "content/content.h"
 #include "content/internal.h"
+#include "ipfs/kubo_walk.h"
 #include "types/unixfs_write.h"
 #include "util/clock.h"
 #include "util/container.h"
@@ -169,7 +170,7 @@ static int start_pin(struct open_hold *hold)
 	return kubo_pin_add(content->kubo, &hold->pin, -1, true, NULL, NULL, on_pinned, hold, NULL);
 }
 
-static void on_found(void *arg, int status, const struct err *e)
+static void on_found(void *arg, int status, struct kubo_walk_result *result, const struct err *e)
 {
 	struct content *content = ((struct open_hold *)arg)->content;
 
@@ -179,10 +180,6 @@ static void on_found(void *arg, int status, const struct err *e)
 	if (status < 0)
 		end_running(arg, status);
 	pthread_mutex_unlock(&content->lock);
-}
-
-static void ignore_progress(void *arg, uint64_t blocks)
-{
 }
 
 /* Kubo's pin/add would fetch missing blocks, so a check for them comes first. */
@@ -203,8 +200,9 @@ static void on_start(struct mbox_msg *message)
 		hold->state = HOLD_RUNNING;
 		hold->began_ms = clock_mono_ms();
 		holds->n_running++;
-		r = kubo_dag_find(content->kubo, &hold->file, ignore_progress, on_found, hold,
-				  NULL);
+		r = kubo_walk(content->kubo,
+			      &(struct kubo_walk_options){ .tree.root = &hold->file }, on_found,
+			      hold, NULL);
 		if (r < 0)
 			end_running(hold, r);
 	}

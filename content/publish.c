@@ -18,6 +18,7 @@
 #include "content/scheduler.h"
 #include "content/threads.h"
 #include "content/upload.h"
+#include "ipfs/kubo_damage.h"
 #include "ipfs/sync_failure.h"
 #include "types/name.h"
 #include "util/clock.h"
@@ -28,6 +29,10 @@
 #define ROOM_MS 50 /* interval of the checks for disk space while Kubo collects garbage */
 #define REST_MS (5 * 60 * 1000) /* the longest sleep of an idle publisher */
 #define PAUSE_CHECK_MS 100
+/* The blocks of a hold are first hashed when its version has not been safe for HOLD_CHECK_MS. */
+#define HOLD_CHECK_MS 1500
+#define HOLD_REST_FACTOR 10
+#define HOLD_REST_MAX_MS 60000
 /* The first blocks of a version are cached up to this total size, so that a restart of Kubo
  * disturbs readers less. Blocks that are smaller than a full leaf are always cached. */
 #define CACHED_BYTES ((size_t)8 << 20)
@@ -67,16 +72,23 @@ static int get_block(void *arg, const struct cid *cid, struct buf *ret)
 	if (is_cached)
 		return 0;
 	if (kubo_disk_find(content->config, &repository) != KUBO_DISK_NONE)
-		kubo_disk_read(&repository, cid, &data, &n, NULL);
+		kubo_disk_read_or_discard(&repository, cid, &data, &n);
 	r = data ? buf_append(ret, data, n) : blocking_kubo_get_block(&publisher->kubo, cid, ret);
 	free(data);
+	if (r == -ETIMEDOUT && kubo_damage_find(cid, &publisher->kubo.error) < 0)
+		r = -EIO;
+	if ((r == -EIO || r == -ETIMEDOUT) && publisher->change) {
+		pthread_mutex_lock(&content->lock);
+		name_report_damage(content, NULL, publisher->change->name, cid);
+		pthread_mutex_unlock(&content->lock);
+	}
 	return result_of(publisher, &publisher->kubo, r);
 }
 
 /*
  * Checks that Kubo has disk space for the next block of @n bytes. Returns 0 or -ENOSPC.
  *
- * A running upload blocks Kubo's garbage collection, so this function waits for one only before the
+ * A running upload postpones the garbage collection, so this function waits for one only before the
  * request starts. The retry of an upload that did not fit fails while its blocks are still
  * buffered, unless there is room for publisher->needed or the version has become small.
  */
@@ -153,9 +165,8 @@ static void cancel_upload(void *arg)
 static int end_upload(void *arg, struct hold *ret)
 {
 	struct publisher *publisher = arg;
-	const int r =
-	    result_of(publisher, &publisher->upload.kubo,
-		      upload_commit(&publisher->upload, &publisher->content->cluster, true, ret));
+	const int r = result_of(publisher, &publisher->upload.kubo,
+				upload_commit(&publisher->upload, true, ret));
 
 	upload_reset(&publisher->upload);
 	return r;
@@ -175,15 +186,48 @@ static bool take_leaf(void *arg, const struct leaf *leaf, struct buf *holds, str
 	return is_held;
 }
 
-/* Checks that the local Kubo still has the root block of @hold. */
+/* Hashes the blocks of the next hold of the name, if that is due. Most versions are safe before
+ * that. The pauses keep the cost low, and grow with the age of the version once all holds were
+ * checked. */
+static int hash_next_hold(struct publisher *publisher)
+{
+	struct change *change = publisher->change;
+	const struct hold *holds = (const void *)change->holds.data;
+	const size_t n_holds = change->holds.len / sizeof(*holds);
+	const int64_t began_ms = clock_mono_ms(), age_ms = began_ms - change->pinned_ms;
+	int r;
+
+	if (age_ms < HOLD_CHECK_MS ||
+	    (began_ms < change->hold_due_ms && change->hold_checked_ms >= change->pinned_ms))
+		return 0;
+	/* The newest holds of a new version go first. */
+	if (change->hold_checked_ms < change->pinned_ms || change->holds_left == 0 ||
+	    change->holds_left > n_holds)
+		change->holds_left = n_holds;
+	r = upload_check_hold(&publisher->kubo, &holds[--change->holds_left]);
+	change->hold_checked_ms = clock_mono_ms();
+	change->hold_due_ms =
+	    change->hold_checked_ms + HOLD_REST_FACTOR * (change->hold_checked_ms - began_ms);
+	if (change->holds_left == 0)
+		change->hold_due_ms +=
+		    age_ms / 4 < HOLD_REST_MAX_MS ? age_ms / 4 : HOLD_REST_MAX_MS;
+	return r;
+}
+
+/* Checks that the local Kubo still has the root block of @hold, and from time to time that the
+ * holds of the name are whole. */
 static int check_hold(void *arg, const struct hold *hold)
 {
 	struct publisher *publisher = arg;
 	struct cid cid;
+	int r;
 
 	hold_cid(hold, &cid);
-	return result_of(publisher, &publisher->kubo,
-			 blocking_kubo_get_block(&publisher->kubo, &cid, NULL));
+	r = blocking_kubo_get_block(&publisher->kubo, &cid, NULL);
+	if (r == 0)
+		r = hash_next_hold(publisher);
+	publisher->probes |= r == -ENOENT || r == -EIO;
+	return result_of(publisher, &publisher->kubo, r == -EIO ? -ENOENT : r);
 }
 
 static void release_hold(void *arg, const struct hold *hold)
@@ -435,6 +479,7 @@ int publisher_begin(struct publisher *publisher, struct content *content,
 			  : blocking_kubo_init(&publisher->kubo, config, &content->stopping);
 
 	publisher->content = content;
+	publisher->upload.cluster = &content->cluster;
 	return r < 0 || publisher->upload.kubo.client
 		   ? r
 		   : blocking_kubo_init(&publisher->upload.kubo, config, &content->stopping);

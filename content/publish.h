@@ -29,7 +29,7 @@ struct publisher {
 	struct blocking_kubo kubo;
 	struct upload upload;
 	struct err error;            /* why the current attempt has failed */
-	const struct change *change; /* the top-level name that is being stored, or NULL */
+	struct change *change;       /* the top-level name that is being stored, or NULL */
 	_Atomic int64_t progress_ms; /* monotonic time at which the attempt last made progress */
 	size_t cached;               /* bytes that the attempt has put into the block cache */
 	uint64_t expected;           /* estimated size of the upload in bytes */
@@ -44,8 +44,8 @@ struct publisher {
 	 * is set, the attempt waits for the batch; otherwise it builds the block again. Each
 	 * attempt starts with the flag set, and clears it when such a wait times out. */
 	bool awaits_batches;
-	/* The previous attempt has failed in a way that suggests lost blocks. So Kubo has to look
-	 * for each block before the block is sent. */
+	/* A hold or the previous attempt has failed in a way that suggests lost blocks. So Kubo has
+	 * to look for each block before the block is sent. */
 	bool probes;
 };
 

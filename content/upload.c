@@ -24,24 +24,12 @@ static const char *boundary(const struct upload *upload)
 	return upload->type + strlen(FORM_TYPE);
 }
 
-/* Begins a part of the form with the header of a CAR file. The first file has the blocks but no
- * @root, which is known only at the end. The second file names the root. */
-static int put_car(struct upload *upload, const struct cid *root)
-{
-	const int r =
-	    buf_printf(&upload->out,
-		       "%s--%s\r\nContent-Disposition: form-data; name=\"file\"; "
-		       "filename=\"car\"\r\nContent-Type: application/octet-stream\r\n\r\n",
-		       cid_defined(root) ? "\r\n" : "", boundary(upload));
-
-	return r == 0 ? car_put_head(&upload->out, root) : r;
-}
-
 static int begin(struct upload *upload)
 {
 	static const struct cid none = { .len = 0 };
 	/* The boundary is random, so that no file contains it. */
 	unsigned long long random[2];
+	int r;
 
 	if (getrandom(random, sizeof(random), 0) != sizeof(random))
 		return -EIO;
@@ -50,7 +38,18 @@ static int begin(struct upload *upload)
 	upload->memory.left = MEMORY_MAX;
 	upload->has_repository =
 	    kubo_disk_find(upload->kubo.config, &upload->repository) == KUBO_DISK_RUNNING;
-	return put_car(upload, &none);
+	r = buf_printf(&upload->out,
+		       "--%s\r\nContent-Disposition: form-data; name=\"file\"; "
+		       "filename=\"car\"\r\nContent-Type: application/octet-stream\r\n\r\n",
+		       boundary(upload));
+	return r < 0 ? r : car_put_head(&upload->out, &none);
+}
+
+static void delay_gc(struct upload *upload, bool delays)
+{
+	if (upload->delays_gc != delays)
+		upload->cluster->delay_gc(upload->cluster->arg, delays);
+	upload->delays_gc = delays;
 }
 
 /* Sends the buffered bytes, and first starts the request if it is not running. */
@@ -58,6 +57,7 @@ static int send_out(struct upload *upload)
 {
 	int r = upload->is_running ? 0 : blocking_kubo_import_begin(&upload->kubo, upload->type);
 
+	delay_gc(upload, true);
 	upload->is_running = r == 0;
 	if (r == 0)
 		r = blocking_kubo_import_send(&upload->kubo, upload->out.data, upload->out.len);
@@ -96,25 +96,47 @@ static int add_entry(struct upload *upload, const struct cid *cid, size_t n)
 	return buf_append(&upload->entries, &entry, sizeof(entry));
 }
 
-/* Returns whether Kubo has a damaged copy of the block. A power failure during an upload leaves
- * such copies. */
-static bool has_damaged_copy(const struct upload *upload, const struct cid *cid, const void *data,
-			     size_t n)
+/* Gives Kubo the right bytes of a block. Kubo does not write a block that its cache lists as
+ * present. A read that fails corrects the cache, but one that finds wrong bytes fills it.
+ * @is_in_place says that Kubo is known to have such bytes. */
+static int heal_block(struct upload *upload, const struct cid *cid, const void *data, size_t n,
+		      bool is_in_place)
 {
-	if (upload->has_repository)
-		return kubo_disk_compare(&upload->repository, cid, data, n) == -EIO;
-	return kubo_damage_find(cid, NULL) < 0;
+	struct blocking_kubo kubo; /* The client of the upload may be busy with its request. */
+	int r = blocking_kubo_init(&kubo, upload->kubo.config, upload->kubo.stop);
+
+	if (r < 0)
+		return err_sys(&upload->kubo.error, r, "cannot ask Kubo");
+	if (!is_in_place)
+		blocking_kubo_get_block(&kubo, cid, NULL);
+	r = blocking_kubo_put_block(&kubo, cid, data, n);
+	if (r == 0)
+		r = blocking_kubo_get_block(&kubo, cid, NULL);
+	if (r < 0)
+		upload->kubo.error = kubo.error;
+	blocking_kubo_deinit(&kubo);
+	return r;
+}
+
+/* Heals the block if a read or a check has found it bad, or if its file has other bytes, as after a
+ * power failure during an upload. */
+static int heal_if_damaged(struct upload *upload, const struct cid *cid, const void *data, size_t n)
+{
+	const struct path *repository = &upload->repository;
+
+	if (upload->has_repository && kubo_disk_compare(repository, cid, data, n) == -EIO)
+		return heal_block(upload, cid, data, n, !kubo_disk_discard(repository, cid));
+	return kubo_damage_find(cid, NULL) < 0 ? heal_block(upload, cid, data, n, false) : 0;
 }
 
 int upload_block(struct upload *upload, const struct cid *cid, const void *data, size_t n)
 {
-	const size_t index = upload->entries.len / sizeof(struct unixfs_entry);
 	int r = sync_failure_check(&upload->kubo.error);
 
 	if (r == 0 && upload->entries.len == 0)
 		r = begin(upload);
-	if (r == 0 && has_damaged_copy(upload, cid, data, n))
-		r = buf_append(&upload->damaged, &index, sizeof(index));
+	if (r == 0)
+		r = heal_if_damaged(upload, cid, data, n);
 	if (r == 0)
 		r = add_entry(upload, cid, n);
 	return r < 0 ? r : put_in_car(upload, cid, data, n);
@@ -133,51 +155,26 @@ static int add_root_folder(struct upload *upload, int64_t time_ns, struct cid *r
 	r = unixfs_write_folder((const struct unixfs_entry *)(void *)upload->entries.data,
 				upload->entries.len / sizeof(struct unixfs_entry), &attr,
 				put_in_car, upload, ret, &size);
-	if (r == 0)
-		r = put_car(upload, ret);
 	return r < 0 ? r : 1;
 }
 
-/* Returns when Kubo has pinned the folder of all blocks. Kubo does so at the closing delimiter of
- * the form, so it stores the blocks while the hold is being recorded. */
-static int finish_request(struct upload *upload, const struct content_cluster *cluster)
+/* Returns when Kubo has stored all blocks, which it does while the hold is being recorded. */
+static int finish_request(struct upload *upload)
 {
-	int r = send_out(upload);
+	int r = buf_printf(&upload->out, "\r\n--%s--\r\n", boundary(upload));
 
-	if (r < 0)
-		return r;
-	cluster->await_holds(cluster->arg);
-	r = buf_printf(&upload->out, "\r\n--%s--\r\n", boundary(upload));
 	if (r == 0)
 		r = send_out(upload);
 	if (r < 0)
 		return r;
+	upload->cluster->await_holds(upload->cluster->arg);
 	upload->is_running = false;
 	return blocking_kubo_import_end(&upload->kubo, false);
 }
 
-/* Kubo replaces a damaged copy only if it has not used that block since its start. It reports
- * success in either case. */
-static int check_replaced(struct upload *upload)
+int upload_commit(struct upload *upload, bool syncs, struct hold *ret)
 {
-	const struct unixfs_entry *entries = (const void *)upload->entries.data;
-	const size_t *indexes = (const void *)upload->damaged.data;
-	int r = 0;
-
-	for (size_t i = 0; r == 0 && i < upload->damaged.len / sizeof(*indexes); i++) {
-		const struct unixfs_entry *entry = &entries[indexes[i]];
-		struct cid cid;
-
-		r = cid_from_bytes(entry->cid, entry->cid_len, &cid, &upload->kubo.error);
-		if (r == 0)
-			r = blocking_kubo_get_block(&upload->kubo, &cid, NULL);
-	}
-	return r;
-}
-
-int upload_commit(struct upload *upload, const struct content_cluster *cluster, bool syncs,
-		  struct hold *ret)
-{
+	const struct content_cluster *cluster = upload->cluster;
 	struct cid held;
 	int r = add_root_folder(upload, clock_now_ns(), &held);
 
@@ -185,14 +182,28 @@ int upload_commit(struct upload *upload, const struct content_cluster *cluster, 
 		return r;
 	cluster->hold(cluster->arg, &held);
 	memcpy(ret->cid, held.bytes, sizeof(ret->cid));
-	r = finish_request(upload, cluster);
+	r = finish_request(upload);
 	if (r == 0)
-		r = check_replaced(upload);
+		r = blocking_kubo_pin_unless_busy(&upload->kubo, &held);
+	if (r == -ENOENT) /* A collection has taken the hold, which upload_check_hold reports. */
+		r = 0;
 	if (r == 0 && syncs)
 		r = blocking_kubo_sync(&upload->kubo);
 	if (r < 0)
 		cluster->release(cluster->arg, &held);
 	return r < 0 ? r : 1;
+}
+
+int upload_check_hold(struct blocking_kubo *kubo, const struct hold *hold)
+{
+	struct cid cid;
+	int r;
+
+	hold_cid(hold, &cid);
+	r = blocking_kubo_pin_unless_busy(kubo, &cid);
+	if (r == 0)
+		r = blocking_kubo_walk(kubo, KUBO_WALK_CHECK_UNTIL_BAD, &cid, NULL, 0);
+	return r == -EIO ? -ENOENT : r;
 }
 
 void upload_reset(struct upload *upload)
@@ -203,7 +214,7 @@ void upload_reset(struct upload *upload)
 	upload->kubo.error.code = 0;
 	buf_deinit(&upload->out);
 	buf_deinit(&upload->entries);
-	buf_deinit(&upload->damaged);
+	delay_gc(upload, false);
 	bump_free_all(upload->memory.chunks);
 	upload->memory = (struct bump){ 0 };
 }

@@ -1,11 +1,15 @@
 /*
  * Streams the new blocks of a version of a file or folder to Kubo in a single request. The request
- * ends with an extra folder that links to every uploaded block, and Kubo pins the extra folder.
- * This temporary pin is called a hold. With separate requests, Kubo's garbage collection could
- * delete blocks before they are pinned.
+ * ends with an extra folder that links to every uploaded block, and Kubo then pins the extra
+ * folder. This temporary pin is called a hold.
+ *
+ * An upload never waits for a garbage collection. pinfs starts none by itself during an upload. If
+ * somebody else does, the hold may lack blocks, or stay unpinned. So the redo log keeps the content
+ * until a checked copy exists, and upload_check_hold tells when it has to be sent again.
  *
  * Threads: one thread uses an upload, without content.lock.
- * Ownership: the caller zeroes the struct, and initializes and closes upload.kubo.
+ * Ownership: the caller zeroes the struct, sets upload.cluster, and initializes and closes
+ * upload.kubo.
  */
 #pragma once
 
@@ -21,35 +25,40 @@
 
 struct upload {
 	struct blocking_kubo kubo; /* Its field `error` explains a failure of Kubo. */
-	bool is_running;           /* The request to Kubo has started. */
-	char type[80];             /* content type of the request, with the multipart boundary */
-	struct buf out;            /* buffered bytes of the request body */
+	const struct content_cluster *cluster;
+	bool delays_gc;  /* The upload postpones the automatic garbage collections. */
+	bool is_running; /* The request to Kubo has started. */
+	char type[80];   /* content type of the request, with the multipart boundary */
+	struct buf out;  /* buffered bytes of the request body */
 	/* The entries of the extra folder: one struct unixfs_entry for each uploaded block. */
 	struct buf entries;
 	struct bump memory;  /* storage for the CIDs and names of @entries */
 	bool has_repository; /* Kubo runs with @repository, whose files pinfs can read. */
 	struct path repository;
-	/* The indexes (size_t) in @entries of the blocks of which Kubo had a damaged copy. */
-	struct buf damaged;
 };
 
 /* Adds the block @cid with its @n bytes to the upload. The block may stay in a buffer until
- * upload_commit. Returns 0, -EIO after a failed sync of Kubo's disk, or another -errno. */
+ * upload_commit. But if Kubo's copy of it is known to be damaged or lost, that is healed at once.
+ * Returns 0, -EIO after a failed sync of Kubo's disk or if Kubo keeps a damaged copy, or another
+ * -errno. */
 int upload_block(struct upload *upload, const struct cid *cid, const void *data, size_t n);
 
 /*
- * Completes the upload, and waits until Kubo has pinned its blocks. With @syncs, also waits until
+ * Completes the upload, and waits until Kubo has its blocks. With @syncs, also waits until
  * they are on Kubo's disk, unless Kubo runs on another machine, whose disk cannot be synced.
  *
  * Returns:
  * - 1 on success. @ret is then the hold, the temporary pin of the blocks. When the caller no longer
  *   needs that pin, it must pass the hold's CID to cluster->release.
  * - 0 if the upload has no blocks.
- * - -EIO if the sync has failed, or if Kubo has kept a damaged copy of a block.
+ * - -EIO if the sync has failed.
  * - Another negative errno after other failures.
  */
-int upload_commit(struct upload *upload, const struct content_cluster *cluster, bool syncs,
-		  struct hold *ret);
+int upload_commit(struct upload *upload, bool syncs, struct hold *ret);
+
+/* Pins @hold if that has not been possible yet, and hashes its blocks. Returns 0, -ENOENT if Kubo
+ * lacks one or has a damaged copy, or another -errno. */
+int upload_check_hold(struct blocking_kubo *kubo, const struct hold *hold);
 
 /* Aborts the request if it is running, and frees the buffers. The upload can then be used again. */
 void upload_reset(struct upload *upload);

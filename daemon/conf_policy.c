@@ -23,6 +23,8 @@ static const struct conf_key ipfshttp_keys[] = {
 	FIELD("informer_trigger_interval", CONF_INT32, 0, kubo_config, informer_trigger_interval,
 	      .range = &conf_not_negative),
 	FIELD("unpin_disable", CONF_BOOL, CONF_OPTIONAL, kubo_config, unpin_disable),
+	FIELD("heal_with_repo_verify", CONF_BOOL, CONF_OPTIONAL, kubo_config,
+	      heal_with_repo_verify),
 	NO_MORE_KEYS,
 };
 
@@ -38,6 +40,8 @@ static const struct conf_key stateless_keys[] = {
 	      .range = &conf_positive, .def = "\"24h0m0s\""),
 	FIELD("priority_pin_max_retries", CONF_INT32, CONF_ZERO_DEFAULT, tracker_config,
 	      priority_pin_max_retries, .range = &conf_positive, .def = "5"),
+	FIELD("scrub_interval", CONF_DURATION, CONF_OPTIONAL, tracker_config, scrub_interval_ms,
+	      .range = &conf_not_negative, .def = "\"720h0m0s\""),
 	NO_MORE_KEYS,
 };
 

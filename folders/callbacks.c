@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "cluster/context/options.h"
@@ -19,6 +20,8 @@
 #include "folders/versions/sweep.h"
 #include "folders/versions/versions.h"
 #include "store/pinset.h"
+#include "util/container.h"
+#include "util/mbox.h"
 
 /* ---- callbacks that block ---- */
 
@@ -148,6 +151,43 @@ static struct tracker *tracker_of(void *arg)
 								 : cluster_tracker(cluster_of(arg));
 }
 
+static void delay_gc(void *arg, bool delays)
+{
+	struct tracker *tracker = tracker_of(arg);
+
+	if (tracker)
+		tracker_delay_gc(tracker, delays);
+}
+
+struct damage_report {
+	struct mbox_msg msg;
+	struct cluster *cluster;
+	struct cid cid, block;
+};
+
+/* Runs on the loop's thread. */
+static void pass_damage(struct mbox_msg *msg)
+{
+	struct damage_report *report = container_of(msg, struct damage_report, msg);
+
+	if (report->cluster->tracker && !report->cluster->closing)
+		tracker_report_damage(report->cluster->tracker, &report->cid, &report->block);
+	free(report);
+}
+
+static void report_damage(void *arg, const struct cid *cid, const struct cid *block)
+{
+	struct damage_report *report = tracker_of(arg) ? malloc(sizeof(*report)) : NULL;
+
+	if (!report)
+		return; /* The next read or scrub finds the damage again. */
+	report->msg.fn = pass_damage;
+	report->cluster = cluster_of(arg);
+	cid_copy(&report->cid, cid);
+	cid_copy(&report->block, block);
+	mbox_post(report->cluster->opt.mbox, &report->msg);
+}
+
 static int request_room(void *arg, uint64_t bytes, struct err *e)
 {
 	struct tracker *tracker = tracker_of(arg);
@@ -211,6 +251,8 @@ struct content_cluster callbacks_for_content(struct folders *folders)
 					 .await_holds = await_holds,
 					 .release = release,
 					 .delay_unpins = delay_unpins,
+					 .delay_gc = delay_gc,
+					 .report_damage = report_damage,
 					 .count_removal = count_removal,
 					 .check_removal = check_removal,
 					 .uncount_removal = uncount_removal,

@@ -46,6 +46,8 @@ int kubo_new(uv_loop_t *loop, const struct kubo_config *cfg, struct kubo **ret, 
 	if (!kubo)
 		return err_set(e, -ENOMEM, "out of memory");
 	kubo->cfg = *cfg;
+	kubo->loop = loop;
+	list_init(&kubo->walks);
 	r = kubo_address_parse(&cfg->node_multiaddress, &at, e);
 	if (r == 0 && cfg->auth_secret && *cfg->auth_secret)
 		r = write_authorization(cfg->auth_secret, &authorization, e);
@@ -70,23 +72,47 @@ out_free:
 	return r;
 }
 
-static void on_http_closed(void *arg)
+static void free_if_closed(struct kubo *kubo)
 {
-	struct kubo *kubo = arg;
 	void (*closed)(void *arg) = kubo->closed;
 	void *closed_arg = kubo->closed_arg;
 
+	if (!kubo->is_closed || !list_empty(&kubo->walks))
+		return;
 	free(kubo->base);
 	free(kubo);
 	if (closed)
 		closed(closed_arg);
 }
 
+static void on_http_closed(void *arg)
+{
+	struct kubo *kubo = arg;
+
+	kubo->is_closed = true;
+	free_if_closed(kubo);
+}
+
 void kubo_close(struct kubo *kubo, void (*closed)(void *arg), void *arg)
 {
 	kubo->closed = closed;
 	kubo->closed_arg = arg;
+	list_each_entry (struct kubo_group, group, &kubo->walks, link)
+		kubo_cancel(&group->call);
 	http_close(kubo->http, on_http_closed, kubo);
+}
+
+void kubo_group_begin(struct kubo *kubo, struct kubo_group *group, const struct kubo_call_ops *ops,
+		      void *arg)
+{
+	group->call = (struct kubo_call){ .kubo = kubo, .ops = ops, .arg = arg };
+	list_add_tail(&kubo->walks, &group->link);
+}
+
+void kubo_group_end(struct kubo_group *group)
+{
+	list_del(&group->link);
+	free_if_closed(group->call.kubo);
 }
 
 void kubo_cancel(struct kubo_call *call)

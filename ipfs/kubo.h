@@ -49,6 +49,8 @@ struct kubo_config {
 	 * extra publishing. */
 	int32_t informer_trigger_interval;
 	bool unpin_disable; /* makes kubo_pin_rm fail */
+	/* pinfs may call kubo_repo_verify to heal a repository whose files it does not touch. */
+	bool heal_with_repo_verify;
 };
 
 /*
@@ -83,7 +85,7 @@ void kubo_cancel(struct kubo_call *call);
 
 /* Statistics since the client was created. */
 struct kubo_counts {
-	uint64_t pins_asked, pins_failed; /* started and failed calls of pin/add and pin/update */
+	uint64_t pins_asked, pins_failed; /* started and failed calls that pin */
 	/* The started, failed and successful calls of block/put. */
 	uint64_t blocks_asked, blocks_failed, blocks_put;
 	uint64_t block_bytes; /* bytes stored by successful calls of block/put */
@@ -131,8 +133,13 @@ typedef void (*kubo_path_done)(void *arg, int status, const char *path, const st
  * the RPC call diag/sys, because repo/stat reports the path only after counting all blocks. */
 int kubo_ipfs_path(struct kubo *kubo, kubo_path_done done, void *arg, struct kubo_call **ret_call);
 
-/* Receives the number of blocks that a call has fetched or read so far. */
-typedef void (*kubo_progress)(void *arg, uint64_t nodes);
+/* What a call has fetched or read so far. A number that is unknown is 0. */
+struct kubo_progress_report {
+	uint64_t blocks, bytes;
+	uint64_t fetched;    /* the blocks that Kubo was asked to get from other nodes */
+	uint64_t bytes_left; /* at most this many follow */
+};
+typedef void (*kubo_progress)(void *arg, const struct kubo_progress_report *report);
 
 /*
  * Pins @cid (pin/add). The call times out if it makes no progress for kubo_config.pin_timeout_ms.
@@ -144,26 +151,6 @@ typedef void (*kubo_progress)(void *arg, uint64_t nodes);
 int kubo_pin_add(struct kubo *kubo, const struct cid *cid, int32_t depth, bool local,
 		 const char *name, kubo_progress progress, kubo_done done, void *arg,
 		 struct kubo_call **ret_call);
-
-/* Pins @to by fetching only what differs from @from (pin/update with unpin=false). @from must be
- * pinned recursively, and remains pinned afterwards. Kubo reports no progress, so pin_timeout_ms
- * limits the whole call. */
-int kubo_pin_update(struct kubo *kubo, const struct cid *from, const struct cid *to, kubo_done done,
-		    void *arg, struct kubo_call **ret_call);
-
-/*
- * Makes Kubo fetch the blocks of @to that differ from those of @from, without pinning them. Use it
- * before kubo_pin_update to save time: this call requests the blocks in parallel, whereas
- * pin/update would fetch them one by one, at 40 ms each.
- *  - The call follows only the links of files and folders (UnixFS).
- *  - The call keeps track of the blocks that it has visited or has yet to fetch. The memory for
- *    that is limited, and the call ends with -EFBIG if it needs more. It also ends with -EFBIG
- *    if many links lead to the same changed blocks, because pin/update would follow each path.
- *  - kubo_config.pin_timeout_ms limits the time for each block.
- *  - @progress can be NULL.
- */
-int kubo_fetch_diff(struct kubo *kubo, const struct cid *from, const struct cid *to,
-		    kubo_progress progress, kubo_done done, void *arg, struct kubo_call **ret_call);
 
 /* Unpins @cid (pin/rm). Returns -EPERM if kubo_config.unpin_disable is set. */
 int kubo_pin_rm(struct kubo *kubo, const struct cid *cid, kubo_done done, void *arg,
@@ -277,16 +264,16 @@ uint64_t kubo_calls(const struct kubo *kubo);
 int kubo_block_find(struct kubo *kubo, const struct cid *cid, kubo_done done, void *arg,
 		    struct kubo_call **ret_call);
 
-/* Tests whether Kubo has all blocks below @cid locally (dag/stat). The call ends with 0, or with
- * -ENOENT if a block is missing. @progress must not be NULL. */
-int kubo_dag_find(struct kubo *kubo, const struct cid *cid, kubo_progress progress, kubo_done done,
-		  void *arg, struct kubo_call **ret_call);
-
 /* Stores a block without pinning it (block/put), with the codec and hash function of @cid. @data
  * must stay valid until @done. Returns -EOPNOTSUPP if pinfs cannot translate the hash function to a
  * name that Kubo accepts. If the bytes do not match @cid, Kubo stores them under their true CID,
  * and the call ends with -EBADMSG. */
 int kubo_block_put(struct kubo *kubo, const struct cid *cid, const void *data, size_t n,
+		   kubo_done done, void *arg, struct kubo_call **ret_call);
+
+/* Like kubo_block_put, for a block with sha2-256, but also pins @cid recursively. Kubo does not
+ * look at the blocks below it. */
+int kubo_block_pin(struct kubo *kubo, const struct cid *cid, const void *data, size_t n,
 		   kubo_done done, void *arg, struct kubo_call **ret_call);
 
 typedef void (*kubo_resolve_done)(void *arg, int status, const struct cid *cid,
@@ -303,6 +290,9 @@ typedef void (*kubo_gc_each)(void *arg, const char *key, const char *error);
 /* Runs Kubo's garbage collection (repo/gc), and calls @each for each removed block or error. */
 int kubo_repo_gc(struct kubo *kubo, kubo_gc_each each, kubo_done done, void *arg,
 		 struct kubo_call **ret_call);
+
+/* Makes Kubo hash all its blocks, and delete the damaged ones (repo/verify with drop=true). */
+int kubo_repo_verify(struct kubo *kubo, kubo_done done, void *arg, struct kubo_call **ret_call);
 
 /* ---- proxying ---- */
 
@@ -328,15 +318,18 @@ unsigned kubo_port(const struct kubo *kubo);
 typedef void (*kubo_data_done)(void *arg, int status, struct buf *data, const struct err *e);
 
 /* Reads the block @cid (block/get), and checks its hash. The call ends with -EIO if the block is
- * damaged (kubo_damage.h). With @local, Kubo does not ask other nodes for it. */
+ * damaged (kubo_damage.h), and @data then has the wrong bytes. With @local, Kubo does not ask other
+ * nodes for it. */
 int kubo_block_get(struct kubo *kubo, const struct cid *cid, bool local, int64_t timeout_ms,
 		   kubo_data_done done, void *arg, struct kubo_call **ret_call);
 
-/* Makes Kubo fetch the block @cid from other nodes and store it. The function uses the RPC call
- * block/stat for that, so @done gets only Kubo's short description of the block, not the block's
- * data. */
-int kubo_block_fetch(struct kubo *kubo, const struct cid *cid, int64_t timeout_ms,
-		     kubo_data_done done, void *arg, struct kubo_call **ret_call);
+/* Like kubo_block_get, but @done gets only Kubo's short description of the block (block/stat). */
+int kubo_block_stat(struct kubo *kubo, const struct cid *cid, bool local, int64_t timeout_ms,
+		    kubo_data_done done, void *arg, struct kubo_call **ret_call);
+
+/* Reads the local block @cid, converted from its own codec to dag-cbor (dag/get). */
+int kubo_block_get_as_cbor(struct kubo *kubo, const struct cid *cid, kubo_data_done done, void *arg,
+			   struct kubo_call **ret_call);
 
 /* Receives the next bytes of a response. A negative result ends the call with that error. */
 typedef int (*kubo_part)(void *arg, const void *data, size_t n);

@@ -1,4 +1,4 @@
-/* Calls that read content: block/get and dag/export, whose responses are not JSON, and dag/stat. */
+/* Calls that read content: block/get, dag/get and dag/export, whose responses are not JSON. */
 #include <errno.h>
 
 #include "ipfs/kubo_call.h"
@@ -33,7 +33,6 @@ static void block_done(struct kubo_call *call, int status, const struct err *e)
 			      &damage) < 0) {
 		status = damage.code;
 		e = &damage;
-		buf_reset(&block_call->data);
 	}
 	block_call->done(call->arg, status, &block_call->data, e);
 	buf_deinit(&block_call->data);
@@ -68,12 +67,24 @@ int kubo_block_get(struct kubo *kubo, const struct cid *cid, bool local, int64_t
 	return kubo_call_start(&block_call->call, timeout_ms, 0, ret_call);
 }
 
-int kubo_block_fetch(struct kubo *kubo, const struct cid *cid, int64_t timeout_ms,
-		     kubo_data_done done, void *arg, struct kubo_call **ret_call)
+int kubo_block_stat(struct kubo *kubo, const struct cid *cid, bool local, int64_t timeout_ms,
+		    kubo_data_done done, void *arg, struct kubo_call **ret_call)
 {
-	struct block_call *block_call = block_call_new(kubo, "block/stat?arg=", cid, done, arg);
+	struct block_call *block_call = block_call_new(
+	    kubo, local ? "block/stat?offline=true&arg=" : "block/stat?arg=", cid, done, arg);
 
 	return block_call ? kubo_call_start(&block_call->call, timeout_ms, 0, ret_call) : -ENOMEM;
+}
+
+int kubo_block_get_as_cbor(struct kubo *kubo, const struct cid *cid, kubo_data_done done, void *arg,
+			   struct kubo_call **ret_call)
+{
+	struct block_call *block_call =
+	    block_call_new(kubo, "dag/get?offline=true&output-codec=dag-cbor&arg=", cid, done, arg);
+
+	if (!block_call)
+		return -ENOMEM;
+	return kubo_call_start(&block_call->call, kubo->cfg.ipfs_request_timeout_ms, 0, ret_call);
 }
 
 int kubo_dag_export(struct kubo *kubo, const struct cid *cid, int64_t idle_ms, kubo_part part,
@@ -90,35 +101,4 @@ int kubo_dag_export(struct kubo *kubo, const struct cid *cid, int64_t idle_ms, k
 	kubo_call_path_cid(&block_call->call, cid);
 	kubo_call_path_raw(&block_call->call, "&offline=true");
 	return kubo_call_start(&block_call->call, 0, idle_ms, NULL);
-}
-
-struct dag_call {
-	struct kubo_call call;
-	kubo_progress progress;
-	uint64_t blocks;
-};
-
-/* The response has a value for each block. */
-static int on_block_read(struct kubo_call *call, json_t *value, struct err *e)
-{
-	struct dag_call *dag = container_of(call, struct dag_call, call);
-
-	http_touch(call->req);
-	dag->progress(call->arg, ++dag->blocks);
-	return 0;
-}
-
-int kubo_dag_find(struct kubo *kubo, const struct cid *cid, kubo_progress progress, kubo_done done,
-		  void *arg, struct kubo_call **ret_call)
-{
-	static const struct kubo_call_ops ops = { .stream = true, .value = on_block_read };
-	struct dag_call *dag = kubo_call_new(kubo, sizeof(*dag), &ops,
-					     "dag/stat?offline=true&progress=true&arg=", arg);
-
-	if (!dag)
-		return -ENOMEM;
-	dag->call.done = done;
-	dag->progress = progress;
-	kubo_call_path_cid(&dag->call, cid);
-	return kubo_call_start(&dag->call, 0, kubo->cfg.pin_timeout_ms, ret_call);
 }

@@ -18,6 +18,7 @@
 #include "ipfs/kubo.h"
 #include "ipfs/stream.h"
 #include "util/buf.h"
+#include "util/list.h"
 
 /* The size limit in bytes for the large JSON responses of the RPC calls "id" and diag/cmds. It is
  * enough even if Kubo lists many addresses in "id". */
@@ -50,13 +51,12 @@ struct kubo {
 	struct kubo_config cfg;
 	char *base; /* the base URL: "http://host:port/api/v0/" */
 	atomic_uint_fast64_t counts[KUBO_COUNTS];
-	/* The load that all kubo_fetch_diff calls together put on Kubo. One such call sends many
-	 * block requests. @diff_requests counts the running requests, and @diff_bytes is the
-	 * expected size of their responses. kubo_diff.c has a limit for each number. While either
-	 * limit is reached, each call starts a new request only if it has none running. So every
-	 * call still makes progress, with one request at a time. */
-	unsigned diff_requests;
-	uint64_t diff_bytes;
+	uv_loop_t *loop;
+	/* The running walks, as struct kubo_group, and the load of all of them together: their
+	 * requests for blocks of other nodes, and their jobs in libuv's pool. */
+	struct list walks;
+	unsigned n_remote_requests, n_jobs;
+	bool is_closed; /* @http is closed, and the client waits for @walks to end. */
 	void (*closed)(void *arg);
 	void *closed_arg;
 };
@@ -82,7 +82,7 @@ struct kubo_call_ops {
 	 * end, -EAGAIN to pause, or another -errno. NULL if the call streams no request body. */
 	ssize_t (*read)(struct kubo_call *call, void *to, size_t n);
 	/* Cancels a call that consists of other calls and has no HTTP request of its own, such as
-	 * kubo_fetch_diff. NULL for other calls. */
+	 * kubo_walk. NULL for other calls. */
 	void (*cancel)(struct kubo_call *call);
 };
 
@@ -104,6 +104,20 @@ struct kubo_call {
 	/* The error that Kubo has reported: as a JSON value, in a trailer, or in @error_body. */
 	struct err error;
 };
+
+/* A call that can outlast the HTTP requests of its client. kubo_close cancels it, and waits for
+ * it. */
+struct kubo_group {
+	struct kubo_call call;
+	struct list link; /* in kubo.walks */
+};
+
+/* Registers a zeroed @group, whose @ops have the function cancel. */
+void kubo_group_begin(struct kubo *kubo, struct kubo_group *group, const struct kubo_call_ops *ops,
+		      void *arg);
+
+/* Unregisters @group. That can free a client that is closing. */
+void kubo_group_end(struct kubo_group *group);
 
 /* Adds @n to a counter. */
 static inline void kubo_count(struct kubo *kubo, enum kubo_count which, uint64_t n)

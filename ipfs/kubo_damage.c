@@ -5,123 +5,158 @@
 #include <string.h>
 
 #include "types/cid_block.h"
+#include "util/clock.h"
 
 #define LOG_AREA "kubo"
 #include "util/log.h"
 
-#define LISTED_CID_MAX 160 /* enough for the longest digest that Kubo accepts */
-#define HELP "check Kubo's disk, and run `ipfs repo verify --heal`"
-
-struct listed_cid {
-	uint16_t len;
-	uint8_t bytes[LISTED_CID_MAX];
-};
+#define WRONG_HELP "check Kubo's disk, and run `" KUBO_DAMAGE_COMMAND "`"
+#define MISSING_HELP "start a peer that has a copy, or write the file again from a backup"
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static struct listed_cid damaged[KUBO_DAMAGE_MAX];
-static size_t n_damaged;
 
-static void copy_entry(size_t index, struct cid *ret)
+__attribute__((weak)) struct kubo_damage_list *kubo_damage_list(void)
 {
-	ret->len = damaged[index].len;
-	memcpy(ret->bytes, damaged[index].bytes, ret->len);
+	static struct kubo_damage_list list;
+
+	return &list;
 }
 
-/* Returns the index of @cid, or n_damaged. Kubo stores a block under its multihash alone. */
-static size_t find_entry(const struct cid *cid)
+void kubo_damage_cid(const struct kubo_damage *damage, struct cid *ret)
 {
-	size_t len, listed_len, i;
+	ret->len = damage->cid_len;
+	memcpy(ret->bytes, damage->cid, ret->len);
+}
+
+/* Returns the entry of @cid, or NULL. Kubo stores a block under its multihash alone, which is the
+ * end of a CID. The caller holds the lock. */
+static struct kubo_damage *find_entry(struct kubo_damage_list *list, const struct cid *cid)
+{
+	size_t len;
 	const uint8_t *hash = cid_multihash(cid, &len);
-	struct cid listed;
 
-	for (i = 0; i < n_damaged; i++) {
-		const uint8_t *listed_hash;
-
-		copy_entry(i, &listed);
-		listed_hash = cid_multihash(&listed, &listed_len);
-		if (listed_len == len && memcmp(listed_hash, hash, len) == 0)
-			break;
-	}
-	return i;
+	for (struct kubo_damage *entry = list->entries; entry < list->entries + list->n; entry++)
+		if (entry->cid_len >= len &&
+		    memcmp(entry->cid + entry->cid_len - len, hash, len) == 0)
+			return entry;
+	return NULL;
 }
 
-static int explain(const struct cid *cid, struct err *e)
+static int explain(const struct cid *cid, enum kubo_damage_kind kind, struct err *e)
 {
-	return err_set(e, -EIO, "Kubo's copy of the block %.160s is damaged: " HELP,
+	if (kind == KUBO_DAMAGE_WRONG)
+		return err_set(e, -EIO, "Kubo's copy of the block %.160s is damaged: " WRONG_HELP,
+			       cid_text(cid).s);
+	return err_set(e, -EIO,
+		       "Kubo's copy of the block %.160s is damaged or lost, and no other peer has "
+		       "sent it: " MISSING_HELP,
 		       cid_text(cid).s);
 }
 
-int kubo_damage_add(const struct cid *cid, struct err *e)
+int kubo_damage_add(const struct cid *cid, enum kubo_damage_kind kind, struct err *e)
 {
+	struct kubo_damage_list *list = kubo_damage_list();
+	struct kubo_damage *entry;
 	bool is_new;
 
 	pthread_mutex_lock(&lock);
-	is_new = n_damaged < KUBO_DAMAGE_MAX && cid->len <= LISTED_CID_MAX &&
-		 find_entry(cid) == n_damaged;
+	entry = find_entry(list, cid);
+	is_new = !entry && list->n < KUBO_DAMAGE_MAX && cid->len <= KUBO_DAMAGE_CID_MAX;
 	if (is_new) {
-		damaged[n_damaged].len = cid->len;
-		memcpy(damaged[n_damaged++].bytes, cid->bytes, cid->len);
+		entry = &list->entries[list->n++];
+		entry->cid_len = cid->len;
+		memcpy(entry->cid, cid->bytes, cid->len);
+	}
+	if (entry) {
+		entry->kind = kind;
+		entry->found_ms = clock_mono_ms();
 	}
 	pthread_mutex_unlock(&lock);
-	if (is_new)
-		log_err("the block %s is damaged: " HELP, cid_text(cid).s);
-	return explain(cid, e);
+	if (is_new && kind == KUBO_DAMAGE_WRONG)
+		log_err("the block %s is damaged: check Kubo's disk", cid_text(cid).s);
+	return explain(cid, kind, e);
 }
 
-void kubo_damage_remove(const struct cid *cid)
+static void remove_entry(const struct cid *cid, bool is_healed)
 {
-	size_t index;
+	struct kubo_damage_list *list = kubo_damage_list();
+	struct kubo_damage *entry;
 
 	pthread_mutex_lock(&lock);
-	index = find_entry(cid);
-	if (index < n_damaged)
-		damaged[index] = damaged[--n_damaged];
+	entry = find_entry(list, cid);
+	if (entry) {
+		*entry = list->entries[--list->n];
+		list->n_healed += is_healed;
+	}
 	pthread_mutex_unlock(&lock);
+}
+
+void kubo_damage_forget(const struct cid *cid)
+{
+	remove_entry(cid, false);
 }
 
 int kubo_damage_check(const struct cid *cid, const void *data, size_t n, struct err *e)
 {
 	if (cid_block_is_damaged(cid, data, n))
-		return kubo_damage_add(cid, e);
-	kubo_damage_remove(cid);
+		return kubo_damage_add(cid, KUBO_DAMAGE_WRONG, e);
+	remove_entry(cid, true);
 	return 0;
 }
 
 int kubo_damage_find(const struct cid *cid, struct err *e)
 {
-	bool is_listed;
+	const struct kubo_damage *entry;
+	int r;
 
 	pthread_mutex_lock(&lock);
-	is_listed = find_entry(cid) < n_damaged;
+	entry = find_entry(kubo_damage_list(), cid);
+	r = entry ? explain(cid, entry->kind, e) : 0;
 	pthread_mutex_unlock(&lock);
-	return is_listed ? explain(cid, e) : 0;
+	return r;
 }
 
-bool kubo_damage_at(size_t index, struct cid *ret)
+bool kubo_damage_at(size_t index, struct kubo_damage *ret)
 {
+	const struct kubo_damage_list *list = kubo_damage_list();
 	bool exists;
 
 	pthread_mutex_lock(&lock);
-	exists = index < n_damaged;
+	exists = index < list->n;
 	if (exists)
-		copy_entry(index, ret);
+		*ret = list->entries[index];
 	pthread_mutex_unlock(&lock);
 	return exists;
 }
 
-int kubo_damage_problems(struct buf *out)
+struct kubo_damage_counts kubo_damage_counts(void)
 {
-	struct cid first;
-	size_t n;
+	const struct kubo_damage_list *list = kubo_damage_list();
+	struct kubo_damage_counts counts = { 0 };
 
 	pthread_mutex_lock(&lock);
-	n = n_damaged;
-	copy_entry(0, &first);
+	for (size_t i = 0; i < list->n; i++)
+		counts.wrong += list->entries[i].kind == KUBO_DAMAGE_WRONG;
+	counts.missing = list->n - counts.wrong;
+	counts.healed = list->n_healed;
 	pthread_mutex_unlock(&lock);
-	if (n == 0)
+	return counts;
+}
+
+int kubo_damage_problems(struct buf *out)
+{
+	const struct kubo_damage_counts counts = kubo_damage_counts();
+	const size_t n = counts.wrong + counts.missing;
+	struct kubo_damage first;
+	struct cid cid;
+
+	if (n == 0 || !kubo_damage_at(0, &first))
 		return 0;
+	kubo_damage_cid(&first, &cid);
 	return buf_printf(out,
 			  "damaged blocks in Kubo, whose files cannot be read on this peer: %zu%s, "
-			  "such as %s; " HELP ", which fetches them from the other peers\n",
-			  n, n == KUBO_DAMAGE_MAX ? " or more" : "", cid_text(&first).s);
+			  "such as %s; status/damaged has the paths; %s\n",
+			  n, n == KUBO_DAMAGE_MAX ? " or more" : "", cid_text(&cid).s,
+			  counts.wrong > 0 ? WRONG_HELP ", which fetches them from the other peers"
+					   : MISSING_HELP);
 }

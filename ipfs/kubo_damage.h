@@ -1,32 +1,72 @@
 /*
  * Compares the blocks that pinfs gets from Kubo with their CIDs, and remembers those that are
- * damaged. Kubo does not check the blocks that it reads from its disk. Each function of ipfs/ that
- * returns a block has checked it, so its callers do not.
+ * damaged or lost. Kubo does not check the blocks that it reads from its disk. Each function of
+ * ipfs/ that returns a block has checked it, so its callers do not. A block leaves the list when it
+ * is read intact, and then counts as healed.
  *
- * A process has one Kubo, so it has one list of damaged blocks. The list is only in memory, and has
- * at most KUBO_DAMAGE_MAX entries. Any thread may call the functions.
+ * A process has one Kubo, so it has one list. The list is only in memory, and has at most
+ * KUBO_DAMAGE_MAX entries. Any thread may call the functions.
  */
 #pragma once
 
 #include "types/cid.h"
 
 #define KUBO_DAMAGE_MAX 1024
+#define KUBO_DAMAGE_CID_MAX 160 /* enough for the longest digest that Kubo accepts */
+/* The command that replaces damaged blocks in a repository whose files pinfs does not touch. */
+#define KUBO_DAMAGE_COMMAND "ipfs repo verify --heal"
+
+enum kubo_damage_kind {
+	/* Kubo has wrong bytes, and so does not fetch the right ones. A garbage collection can take
+	 * the block for one without links, and delete all that is below it. */
+	KUBO_DAMAGE_WRONG,
+	/* Kubo lacks a block that it should have, and can fetch it. */
+	KUBO_DAMAGE_MISSING,
+};
+
+struct kubo_damage {
+	enum kubo_damage_kind kind;
+	int64_t found_ms; /* the monotonic time at which the block was last found to be bad */
+	uint16_t cid_len;
+	uint8_t cid[KUBO_DAMAGE_CID_MAX];
+};
+
+struct kubo_damage_counts {
+	size_t wrong, missing; /* the listed blocks of each kind */
+	uint64_t healed;       /* since the start of the process */
+};
+
+/* The list. Its fields are private. */
+struct kubo_damage_list {
+	struct kubo_damage entries[KUBO_DAMAGE_MAX];
+	size_t n;
+	uint64_t n_healed;
+};
+
+/* Returns the list of this process. A program with several peers defines this function itself. */
+struct kubo_damage_list *kubo_damage_list(void);
 
 /* Hashes the @n bytes at @data, and adds @cid to the list or removes it. Returns 0, or -EIO if the
  * block is damaged (cid_block_is_damaged). */
 int kubo_damage_check(const struct cid *cid, const void *data, size_t n, struct err *e);
 
-/* Adds @cid to the list, and returns -EIO with the message for a damaged block. */
-int kubo_damage_add(const struct cid *cid, struct err *e);
+/* Adds @cid to the list, or changes its kind. Returns -EIO with the message for such a block. */
+int kubo_damage_add(const struct cid *cid, enum kubo_damage_kind kind, struct err *e);
 
-/* Removes @cid from the list. */
-void kubo_damage_remove(const struct cid *cid);
+/* Removes @cid from the list, although it was not healed. */
+void kubo_damage_forget(const struct cid *cid);
 
-/* Returns -EIO with the message for a damaged block if @cid is in the list, and otherwise 0. */
+/* Returns -EIO with the message for the block if @cid is in the list, and otherwise 0. */
 int kubo_damage_find(const struct cid *cid, struct err *e);
 
 /* Copies the entry @index of the list to @ret. Returns false if the list is shorter. */
-bool kubo_damage_at(size_t index, struct cid *ret);
+bool kubo_damage_at(size_t index, struct kubo_damage *ret);
+
+/* Copies the CID of @damage to @ret. */
+void kubo_damage_cid(const struct kubo_damage *damage, struct cid *ret);
+
+/* Counts the listed and the healed blocks. */
+struct kubo_damage_counts kubo_damage_counts(void);
 
 /* Appends a line for health/problems, unless the list is empty. Returns 0 or -errno. */
 int kubo_damage_problems(struct buf *out);

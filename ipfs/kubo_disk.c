@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +12,9 @@
 #include "ipfs/kubo_damage.h"
 #include "types/cid_block.h"
 #include "util/base_enc.h"
+
+#define LOG_AREA "kubo"
+#include "util/log.h"
 
 #define API_MAX 1024            /* bytes of the file with Kubo's address */
 #define DOCUMENT_MAX (1 << 20)  /* bytes of the files config and datastore_spec */
@@ -152,8 +156,9 @@ int kubo_disk_read(const struct path *repository, const struct cid *cid, uint8_t
 
 	if (r == 0)
 		r = read_file(file.s, KUBO_BLOCK_MAX, false, &data, &n);
-	if (r == -EIO)
-		return kubo_damage_add(cid, e);
+	/* File systems report a wrong checksum of their own as EBADMSG. */
+	if (r == -EIO || r == -EBADMSG || (r == -EFBIG && kubo_disk_read_back_file(&file) == 1))
+		return kubo_damage_add(cid, KUBO_DAMAGE_WRONG, e);
 	if (r < 0)
 		return err_sys(e, r, "cannot read a block in %s", repository->s);
 	r = kubo_damage_check(cid, data, n, e);
@@ -180,6 +185,88 @@ int kubo_disk_compare(const struct path *repository, const struct cid *cid, cons
 		r = -EIO;
 	free(stored);
 	return r;
+}
+
+void kubo_disk_reload(const struct path *repository, const struct cid *cid)
+{
+	struct path file;
+	const int fd = find_block_file(repository, cid, &file) == 0
+			   ? open(file.s, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
+			   : -1;
+
+	if (fd < 0)
+		return;
+	posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+	posix_fadvise(fd, 0, KUBO_BLOCK_MAX, POSIX_FADV_WILLNEED);
+	close(fd);
+}
+
+int64_t kubo_disk_size(const struct path *repository, const struct cid *cid)
+{
+	struct path file;
+	struct stat st;
+	const int r = find_block_file(repository, cid, &file);
+
+	if (r < 0)
+		return r;
+	return stat(file.s, &st) < 0 ? -errno : st.st_size;
+}
+
+/* ---- the quarantine ---- */
+
+/* Moves a damaged @file away. An empty one has nothing worth keeping. Returns 0 or -errno. */
+static int move_to_quarantine(const struct path *repository, const struct path *file)
+{
+	const struct path folder = path_in(repository->s, KUBO_DISK_QUARANTINE);
+	struct stat st;
+
+	if (stat(file->s, &st) == 0 && st.st_size == 0)
+		return unlink(file->s) < 0 ? -errno : 0;
+	if (mkdir(folder.s, 0700) < 0 && errno != EEXIST)
+		return -errno;
+	return rename(file->s, path_in(folder.s, strrchr(file->s, '/') + 1).s) < 0 ? -errno : 0;
+}
+
+/* The file is read again under a lock, because another thread may have healed the block. */
+static bool discard_file(const struct path *repository, const struct path *file)
+{
+	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+	bool is_gone;
+	int r = 0;
+
+	if (!kubo_disk_is_own(repository))
+		return false;
+	pthread_mutex_lock(&lock);
+	if (kubo_disk_read_back_file(file) == 1)
+		r = move_to_quarantine(repository, file);
+	is_gone = access(file->s, F_OK) < 0 && errno == ENOENT;
+	pthread_mutex_unlock(&lock);
+	if (r < 0)
+		log_dbg("cannot move the damaged file %s away: %s", file->s, strerror(-r));
+	return is_gone;
+}
+
+bool kubo_disk_discard(const struct path *repository, const struct cid *cid)
+{
+	struct path file;
+
+	if (find_block_file(repository, cid, &file) < 0 || !discard_file(repository, &file))
+		return false;
+	kubo_damage_add(cid, KUBO_DAMAGE_MISSING, NULL);
+	return true;
+}
+
+int kubo_disk_read_or_discard(const struct path *repository, const struct cid *cid, uint8_t **ret,
+			      size_t *ret_n)
+{
+	const int r = kubo_disk_read(repository, cid, ret, ret_n, NULL);
+
+	if (r != -EIO)
+		return r;
+	/* A file that stays may have been replaced by an intact one. */
+	return kubo_disk_discard(repository, cid)
+		   ? -ENOENT
+		   : kubo_disk_read(repository, cid, ret, ret_n, NULL);
 }
 
 /* ---- reading blocks back ---- */
@@ -257,6 +344,8 @@ static int visit_file(const struct path *file, const atomic_bool *stop,
 {
 	const int r = kubo_disk_read_back_file(file);
 
+	if (r == 1 && read_back->discards_in && discard_file(read_back->discards_in, file))
+		return 0;
 	if (r == 1 && read_back->n_damaged++ == 0)
 		read_back->first_damaged = *file;
 	return r < 0 ? r : 0;

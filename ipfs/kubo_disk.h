@@ -4,6 +4,9 @@
  * (docs/decisions/0024-blocks-are-read-from-the-files-of-kubo.md), and also works while Kubo is
  * stopped. After any failure, callers fall back to the RPC.
  *
+ * Kubo fetches a block only if it has no file for it. So a damaged file is moved to the folder
+ * KUBO_DISK_QUARANTINE, but only in a repository that pinfs has created. Nothing else is changed.
+ *
  * Any thread may call the functions, which wait for the disk.
  */
 #pragma once
@@ -13,6 +16,9 @@
 
 #include "ipfs/kubo.h"
 #include "util/path.h"
+
+/* The folder for damaged files, below the repository. Kubo ignores names that begin with a dot. */
+#define KUBO_DISK_QUARANTINE "blocks/.damaged"
 
 /* Whether a local repository belongs to the Kubo at the configured address. */
 enum kubo_disk {
@@ -48,6 +54,22 @@ int kubo_disk_load(const char *repository, const char *name, json_t **ret);
 int kubo_disk_read(const struct path *repository, const struct cid *cid, uint8_t **ret,
 		   size_t *ret_n, struct err *e);
 
+/* Moves the file of the block @cid to the quarantine if it is damaged, and pinfs has created the
+ * repository. Returns whether the file is gone. */
+bool kubo_disk_discard(const struct path *repository, const struct cid *cid);
+
+/* Does the same as kubo_disk_read, but discards a damaged file if it may, and then returns
+ * -ENOENT. */
+int kubo_disk_read_or_discard(const struct path *repository, const struct cid *cid, uint8_t **ret,
+			      size_t *ret_n);
+
+/* Drops the file of the block @cid from the page cache, and lets the kernel begin to read it from
+ * the disk. The cache can show bytes that the disk has lost. Only a synced file is dropped. */
+void kubo_disk_reload(const struct path *repository, const struct cid *cid);
+
+/* Returns the size of the file of the block @cid, or -errno. */
+int64_t kubo_disk_size(const struct path *repository, const struct cid *cid);
+
 /* Compares the file of the block @cid with the @n bytes that it must have. Returns 0 if they are
  * equal, -EIO if not, -ENOENT if there is no such file, or another -errno. */
 int kubo_disk_compare(const struct path *repository, const struct cid *cid, const void *data,
@@ -56,6 +78,8 @@ int kubo_disk_compare(const struct path *repository, const struct cid *cid, cons
 /* The range and the result of kubo_disk_read_back. */
 struct kubo_read_back {
 	int64_t since_s; /* Files that have not changed since this Unix time are skipped. */
+	/* The repository in which damaged files are discarded, or NULL to count them. */
+	const struct path *discards_in;
 	uint64_t n_damaged;
 	struct path first_damaged;
 };

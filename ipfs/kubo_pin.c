@@ -6,7 +6,7 @@
 #include "ipfs/kubo_call.h"
 #include "util/container.h"
 
-/* --- pin/add, pin/update, pin/rm --- */
+/* --- pin/add, pin/rm --- */
 
 struct pin_call {
 	struct kubo_call call;
@@ -20,6 +20,7 @@ static int pin_value(struct kubo_call *call, json_t *value, struct err *e)
 {
 	struct pin_call *pin_call = container_of(call, struct pin_call, call);
 	json_t *n = json_object_get(value, "Progress");
+	const json_int_t bytes = json_integer_value(json_object_get(value, "Bytes"));
 
 	if (json_is_array(json_object_get(value, "Pins"))) {
 		call->answered = true;
@@ -34,7 +35,10 @@ static int pin_value(struct kubo_call *call, json_t *value, struct err *e)
 	pin_call->nodes = (uint64_t)json_integer_value(n);
 	http_touch(call->req);
 	if (pin_call->progress)
-		pin_call->progress(pin_call->call.arg, pin_call->nodes);
+		pin_call->progress(
+		    pin_call->call.arg,
+		    &(struct kubo_progress_report){ .blocks = pin_call->nodes,
+						    .bytes = bytes > 0 ? (uint64_t)bytes : 0 });
 	return 0;
 }
 
@@ -70,21 +74,12 @@ static const struct kubo_call_ops pin_add_ops = { .stream = true,
 
 static const struct kubo_call_ops pin_rm_ops = { .value = pin_value, .done = pin_done };
 
-static int start_add(struct pin_call *pin_call, struct kubo_call **ret_call)
-{
-	struct kubo *kubo = pin_call->call.kubo;
-	int r = kubo_call_start(&pin_call->call, 0, kubo->cfg.pin_timeout_ms, ret_call);
-
-	if (r == 0)
-		kubo_count(kubo, KUBO_PINS_ASKED, 1);
-	return r;
-}
-
 int kubo_pin_add(struct kubo *kubo, const struct cid *cid, int32_t depth, bool local,
 		 const char *name, kubo_progress progress, kubo_done done, void *arg,
 		 struct kubo_call **ret_call)
 {
 	struct pin_call *pin_call;
+	int r;
 
 	if (depth > 0) /* Kubo has no pins of other depths */
 		return -EINVAL;
@@ -101,23 +96,10 @@ int kubo_pin_add(struct kubo *kubo, const struct cid *cid, int32_t depth, bool l
 		kubo_call_path_raw(&pin_call->call, "&name=");
 		kubo_call_path_text(&pin_call->call, name);
 	}
-	return start_add(pin_call, ret_call);
-}
-
-int kubo_pin_update(struct kubo *kubo, const struct cid *from, const struct cid *to, kubo_done done,
-		    void *arg, struct kubo_call **ret_call)
-{
-	struct pin_call *pin_call =
-	    kubo_call_new(kubo, sizeof(*pin_call), &pin_add_ops, "pin/update?arg=", arg);
-
-	if (!pin_call)
-		return -ENOMEM;
-	pin_call->call.done = done;
-	kubo_call_path_cid(&pin_call->call, from);
-	kubo_call_path_raw(&pin_call->call, "&arg=");
-	kubo_call_path_cid(&pin_call->call, to);
-	kubo_call_path_raw(&pin_call->call, "&unpin=false");
-	return start_add(pin_call, ret_call);
+	r = kubo_call_start(&pin_call->call, 0, kubo->cfg.pin_timeout_ms, ret_call);
+	if (r == 0)
+		kubo_count(kubo, KUBO_PINS_ASKED, 1);
+	return r;
 }
 
 int kubo_pin_rm(struct kubo *kubo, const struct cid *cid, kubo_done done, void *arg,

@@ -140,6 +140,27 @@ int kubo_repo_gc(struct kubo *kubo, kubo_gc_each each, kubo_done done, void *arg
 	return kubo_call_start(&gc_call->call, kubo->cfg.repogc_timeout_ms, 0, ret_call);
 }
 
+/* --- repo/verify --- */
+
+/* Kubo reports each block that it has hashed. */
+static int verify_value(struct kubo_call *call, json_t *value, struct err *e)
+{
+	http_touch(call->req);
+	return 0;
+}
+
+int kubo_repo_verify(struct kubo *kubo, kubo_done done, void *arg, struct kubo_call **ret_call)
+{
+	static const struct kubo_call_ops ops = { .stream = true, .value = verify_value };
+	struct kubo_call *call =
+	    kubo_call_new(kubo, sizeof(*call), &ops, "repo/verify?drop=true", arg);
+
+	if (!call)
+		return -ENOMEM;
+	call->done = done;
+	return kubo_call_start(call, 0, kubo->cfg.repogc_timeout_ms, ret_call);
+}
+
 /* --- block/put, block/stat --- */
 
 struct block_call {
@@ -199,11 +220,25 @@ static void put_done(struct kubo_call *call, int status, const struct err *e)
 
 static const struct kubo_call_ops put_ops = { .value = block_value, .done = put_done };
 
+/* Starts a block/put with the given @path. */
+static int start_put(struct kubo *kubo, const char *path, const struct kubo_call_ops *ops,
+		     const struct cid *cid, struct http_file block, kubo_done done, void *arg,
+		     struct kubo_call **ret_call)
+{
+	struct block_call *block_call = kubo_call_new(kubo, sizeof(*block_call), ops, path, arg);
+
+	if (!block_call)
+		return -ENOMEM;
+	cid_copy(&block_call->cid, cid);
+	block_call->call.done = done;
+	block_call->call.file = (struct http_file){ block.n ? block.p : "", block.n };
+	return kubo_call_start(&block_call->call, kubo->cfg.ipfs_request_timeout_ms, 0, ret_call);
+}
+
 int kubo_block_put(struct kubo *kubo, const struct cid *cid, const void *data, size_t n,
 		   kubo_done done, void *arg, struct kubo_call **ret_call)
 {
 	const uint8_t *hash;
-	struct block_call *block_call;
 	uint64_t code, len;
 	size_t n_hash;
 	int r, n_len;
@@ -217,15 +252,34 @@ int kubo_block_put(struct kubo *kubo, const struct cid *cid, const void *data, s
 	snprintf(path, sizeof(path),
 		 "block/put?cid-codec=%" PRIu64 "&mhtype=%s&mhlen=%" PRIu64 "&allow-big-block=true",
 		 cid_codec(cid), hash_name(code), len);
-	block_call = kubo_call_new(kubo, sizeof(*block_call), &put_ops, path, arg);
-	if (!block_call)
-		return -ENOMEM;
-	cid_copy(&block_call->cid, cid);
-	block_call->call.done = done;
-	block_call->call.file = (struct http_file){ n ? data : "", n };
-	r = kubo_call_start(&block_call->call, kubo->cfg.ipfs_request_timeout_ms, 0, ret_call);
+	r = start_put(kubo, path, &put_ops, cid, (struct http_file){ data, n }, done, arg,
+		      ret_call);
 	if (r == 0)
 		kubo_count(kubo, KUBO_BLOCKS_ASKED, 1);
+	return r;
+}
+
+static void pin_done(struct kubo_call *call, int status, const struct err *e)
+{
+	kubo_count(call->kubo, KUBO_PINS_FAILED, status < 0);
+	call->done(call->arg, status, e);
+}
+
+/* Kubo pins the CID that it builds from the options, and only format=v0 builds a CIDv0. */
+int kubo_block_pin(struct kubo *kubo, const struct cid *cid, const void *data, size_t n,
+		   kubo_done done, void *arg, struct kubo_call **ret_call)
+{
+	static const struct kubo_call_ops ops = { .value = block_value, .done = pin_done };
+	char format[32] = "format=v0", path[128];
+	int r;
+
+	if (cid_version(cid) > 0)
+		snprintf(format, sizeof(format), "cid-codec=%" PRIu64, cid_codec(cid));
+	snprintf(path, sizeof(path),
+		 "block/put?%s&mhtype=sha2-256&mhlen=32&allow-big-block=true&pin=true", format);
+	r = start_put(kubo, path, &ops, cid, (struct http_file){ data, n }, done, arg, ret_call);
+	if (r == 0)
+		kubo_count(kubo, KUBO_PINS_ASKED, 1);
 	return r;
 }
 

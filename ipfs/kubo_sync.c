@@ -401,7 +401,9 @@ static int check_new_blocks(struct kubo_sync *kubo, const atomic_bool *stop,
 	if (read_back->n_damaged == 0 || kubo_disk_read_back_file(&read_back->first_damaged) != 1) {
 		err_set(e, -EIO, "pinfs is reading the new blocks back from the disk");
 		sync_failure_explain(e);
+		read_back->discards_in = &repository;
 		r = kubo_disk_read_back(&blocks, stop, read_back);
+		read_back->discards_in = NULL;
 		if (r < 0) {
 			read_back->n_damaged = 0;
 			return err_set(e, r,

@@ -16,21 +16,14 @@
 #include "util/log.h"
 
 /* The file of an open failure has the value of @since_s. If it has no number, all blocks are read
- * back. The second file exists in both phases, so that removing the first one skips no check. */
+ * back. */
 #define OPEN_FILE "kubo-sync-failed"
-#define CHECKING_FILE "kubo-pins-unchecked"
 #define SLACK_S 60 /* allows for coarse times of files, and for small steps of the clock */
 
-enum phase {
-	PHASE_NONE,
-	PHASE_OPEN,
-	PHASE_CHECKING,
-};
-
-static _Atomic enum phase phase;
+static atomic_bool is_open;
 static _Atomic uint64_t epoch;
 
-/* The lock protects the changes of @phase, the files, and the next three variables. */
+/* The lock protects the changes of @is_open, the file, and the next three variables. */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct path folder;
 static int64_t since_s; /* Blocks that were written before this Unix time are on the disk. */
@@ -69,29 +62,19 @@ void sync_failure_load(const char *data_folder)
 	pthread_mutex_lock(&lock);
 	snprintf(folder.s, sizeof(folder.s), "%s", data_folder);
 	is_saved = may_exist(OPEN_FILE);
-	if (is_saved) {
-		since_s = read_since();
-		phase = PHASE_OPEN;
-	} else {
-		/* A sync reports no failure from before the start of the machine. */
-		since_s = clock_now_s() - uptime.tv_sec - SLACK_S;
-		phase = may_exist(CHECKING_FILE) ? PHASE_CHECKING : PHASE_NONE;
-	}
+	is_open = is_saved;
+	/* A sync reports no failure from before the start of the machine. */
+	since_s = is_saved ? read_since() : clock_now_s() - uptime.tv_sec - SLACK_S;
 	pthread_mutex_unlock(&lock);
 }
 
 int sync_failure_check(struct err *e)
 {
-	if (phase != PHASE_OPEN)
+	if (!is_open)
 		return 0;
 	return err_set(e, -EIO,
 		       "the disk of Kubo has failed to write, and may have lost blocks: see "
 		       "health/problems");
-}
-
-bool sync_failure_exists(void)
-{
-	return phase != PHASE_NONE;
 }
 
 uint64_t sync_failure_epoch(void)
@@ -102,7 +85,7 @@ uint64_t sync_failure_epoch(void)
 void sync_failure_note_success(int64_t time_s)
 {
 	pthread_mutex_lock(&lock);
-	if (phase != PHASE_OPEN)
+	if (!is_open)
 		since_s = time_s - SLACK_S;
 	pthread_mutex_unlock(&lock);
 }
@@ -124,9 +107,8 @@ static void save(void)
 		return;
 	n = snprintf(text, sizeof(text), "%lld\n", (long long)since_s);
 	is_saved =
-	    (path_write_atomic(path_in(folder.s, OPEN_FILE).s, text, (size_t)n, 0600, NULL) == 0 ||
-	     create_empty(OPEN_FILE)) &&
-	    create_empty(CHECKING_FILE);
+	    path_write_atomic(path_in(folder.s, OPEN_FILE).s, text, (size_t)n, 0600, NULL) == 0 ||
+	    create_empty(OPEN_FILE);
 	if (!is_saved)
 		log_err("cannot record the failure of Kubo's disk in %s, and retries", folder.s);
 }
@@ -135,9 +117,9 @@ void sync_failure_open(const struct err *reason)
 {
 	sync_failure_explain(reason);
 	pthread_mutex_lock(&lock);
-	if (phase != PHASE_OPEN) {
+	if (!is_open) {
 		log_err("%s", reason->msg);
-		phase = PHASE_OPEN;
+		is_open = true;
 		epoch++;
 		/* After the clock was set back, new files have earlier times than @since_s. */
 		if (since_s > clock_now_s() - SLACK_S)
@@ -152,7 +134,7 @@ int64_t sync_failure_since(void)
 	int64_t time_s;
 
 	pthread_mutex_lock(&lock);
-	if (phase == PHASE_OPEN)
+	if (is_open)
 		save();
 	time_s = since_s;
 	pthread_mutex_unlock(&lock);
@@ -190,23 +172,13 @@ void sync_failure_explain(const struct err *reason)
 void sync_failure_close(void)
 {
 	pthread_mutex_lock(&lock);
-	if (folder.s[0] && create_empty(CHECKING_FILE))
+	if (folder.s[0])
 		unlink(path_in(folder.s, OPEN_FILE).s);
 	is_saved = false;
 	epoch++;
-	phase = PHASE_CHECKING;
+	is_open = false;
 	pthread_mutex_unlock(&lock);
 	log_info("the disk of Kubo works again, and content is stored there again");
-}
-
-void sync_failure_forget(void)
-{
-	pthread_mutex_lock(&lock);
-	if (phase == PHASE_CHECKING) {
-		unlink(path_in(folder.s, CHECKING_FILE).s);
-		phase = PHASE_NONE;
-	}
-	pthread_mutex_unlock(&lock);
 }
 
 int sync_failure_problems(struct buf *out)
@@ -214,7 +186,7 @@ int sync_failure_problems(struct buf *out)
 	struct err reason;
 	int r;
 
-	if (phase != PHASE_OPEN)
+	if (!is_open)
 		return 0;
 	pthread_mutex_lock(&explanation_lock);
 	reason = explanation;

@@ -4,15 +4,12 @@
  * Linux reports a failed write once, to whichever sync comes next, and then drops the data. A
  * second sync succeeds, and the page cache still shows the lost bytes. Kubo does not write a block
  * again while a file with its name exists. So a failure concerns all blocks that were written since
- * the last successful sync, whoever wrote them, and no retry repairs it. It has two phases:
+ * the last successful sync, whoever wrote them, and no retry repairs it. While a failure is *open*,
+ * every sync fails. It closes when all these blocks have been read back from the disk with the
+ * right hash, or have been removed (kubo_sync_read_back).
  *
- *   open      Every sync fails. The phase ends when all these blocks have been read back from the
- *             disk with the right hash, or have been removed (kubo_sync_read_back).
- *   checking  Syncs work again. But Kubo may list pins whose blocks were removed, so the tracker
- *             checks that a pin is complete before it counts as pinned.
- *
- * Each phase has a file in the data folder, so that it survives a restart. A process has one Kubo,
- * so it has one such state. Any thread may call the functions.
+ * An open failure has a file in the data folder, so that it survives a restart. A process has one
+ * Kubo, so it has one such state. Any thread may call the functions.
  */
 #pragma once
 
@@ -28,9 +25,6 @@ void sync_failure_load(const char *data_folder);
 
 /* Returns -EIO with a message while a failure is open, and otherwise 0. */
 int sync_failure_check(struct err *e);
-
-/* Returns whether there is a failure in either phase. */
-bool sync_failure_exists(void);
 
 /* Returns a number that changes whenever a failure opens or closes. */
 uint64_t sync_failure_epoch(void);
@@ -54,11 +48,8 @@ bool sync_failure_is_dismissed(void);
 /* Sets the text that says why the failure is still open, and what to do. */
 void sync_failure_explain(const struct err *reason);
 
-/* Moves the open failure to the phase "checking". */
+/* Closes the open failure. */
 void sync_failure_close(void);
-
-/* Ends the phase "checking". Does nothing in another phase. */
-void sync_failure_forget(void);
 
 /* Appends a line for health/problems while a failure is open. Returns 0 or -errno. */
 int sync_failure_problems(struct buf *out);

@@ -115,6 +115,7 @@ static int open_tables(struct store *store, struct err *e)
 		goto out_explain;
 	if (write) {
 		store->killed = meta_get(&txn, META_RUNNING, &val) == 0;
+		checks_load_limits(&txn, store->killed);
 		atomic_store(&store->marked, store->killed);
 		r = lmdb_errno(mdb_dbi_open(txn.txn, NULL, 0, &main_dbi));
 		if (r < 0)

@@ -44,8 +44,8 @@ enum history_copy history_copy_of(const struct pin *pin, const struct status_row
 		return HISTORY_NO_COPY;
 	if (status->status == STATUS_PINNED)
 		return HISTORY_COMPLETE;
-	if (status->held &&
-	    (status->status == STATUS_PIN_QUEUED || status->status == STATUS_REMOTE))
+	if (status->held && (status->status == STATUS_PIN_QUEUED ||
+			     status->status == STATUS_REMOTE || status->status == STATUS_PIN_ERROR))
 		return HISTORY_HELD;
 	return HISTORY_NO_COPY;
 }

@@ -47,7 +47,8 @@ enum history_copy {
 	HISTORY_NO_COPY,
 	/* Kubo probably has the content. Kubo had pinned all of it, but then the pin was changed,
 	 * for example renamed. Since that change, the pin either waits for this peer to pin it in
-	 * Kubo again, or is allocated only to other peers. */
+	 * Kubo again, or is allocated only to other peers. A copy that has failed a check has this
+	 * value too while Kubo pins it, since most of it is intact. */
 	HISTORY_HELD,
 	/* Kubo has pinned all of the content. */
 	HISTORY_COMPLETE,

@@ -21,6 +21,7 @@
 #include <stdatomic.h>
 
 #include "store/changed.h"
+#include "store/checks.h"
 #include "store/names_later.h"
 #include "store/store.h"
 #include "util/list.h"
@@ -118,7 +119,8 @@ enum store_foreign {
 struct store {
 	MDB_env *env;
 	/* @meta is the table with struct store_info, markers such as META_RUNNING, and the records
-	 * of notes.h. @unpins is the unpin queue. All generations share both tables. */
+	 * of notes.h and checks.h. @unpins is the unpin queue. All generations share both tables.
+	 */
 	MDB_dbi meta, unpins;
 	/* The index of @unpins by CID, or 0 if that table does not exist. A store from pinfs 0.1.0
 	 * lacks it until unpins_index has succeeded. */
@@ -135,6 +137,7 @@ struct store {
 	atomic_int foreign;        /* a value of enum store_foreign */
 	/* True if META_RUNNING existed at the start, so the last shutdown was unclean. */
 	bool killed;
+	struct check_limits check_limits;
 	/* True once META_RUNNING is on disk. While this field is false, each write transaction
 	 * stores META_RUNNING. store_commit sets the field after the commit, when LMDB's write lock
 	 * is no longer held. So no lock guards the field, and it has to be atomic. */

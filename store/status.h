@@ -54,6 +54,12 @@ static inline bool status_was_pinned(const struct status_row *row)
 	       row->status == STATUS_UNEXPECTEDLY_UNPINNED;
 }
 
+/* The beginning of the error text of a pin whose copy has bad blocks. */
+#define STATUS_DAMAGED "damaged: "
+
+/* Returns whether the pin has failed because its copy has bad blocks. */
+bool status_is_damaged(const struct status_row *row);
+
 /* A cursor among the pins with one status. A zeroed cursor is before the first pin. */
 struct status_place {
 	uint8_t rank;

@@ -51,6 +51,8 @@ int store_write(struct store *store, struct store_txn **ret)
 	/* So that no change becomes durable without the mark. */
 	if (r == 0 && !atomic_load(&store->marked))
 		r = meta_put(txn, META_RUNNING, "\1", 1);
+	if (r == 0)
+		r = checks_save_limits(txn);
 	if (r < 0)
 		goto out_abort;
 	*ret = txn;

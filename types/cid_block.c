@@ -124,6 +124,17 @@ bool cid_block_is_damaged(const struct cid *cid, const void *data, size_t n)
 	       (digest_len > computed_len || memcmp(computed, digest, digest_len) != 0);
 }
 
+bool cid_block_can_check(const struct cid *cid)
+{
+	uint8_t digest[HASH_DIGEST_MAX];
+	uint64_t function;
+	size_t n;
+
+	read_multihash(cid, &function);
+	return function == MULTIHASH_SHA2_256 || cid_block(cid, &n) ||
+	       hash_digest(function, "", 0, digest) > 0;
+}
+
 bool cid_of_empty_block(const struct cid *like, struct cid *ret)
 {
 	uint8_t empty[DIGEST_MAX];

@@ -18,6 +18,9 @@ const uint8_t *cid_block(const struct cid *cid, size_t *ret_n);
  * failure leaves. */
 bool cid_block_is_damaged(const struct cid *cid, const void *data, size_t n);
 
+/* Returns whether cid_block_is_damaged notices any change of the block @cid. */
+bool cid_block_can_check(const struct cid *cid);
+
 /* Builds the CID of the empty raw block, with the hash function and digest length of the CID @like.
  * Returns false if pinfs does not know the digest of empty input for that function and length. */
 bool cid_of_empty_block(const struct cid *like, struct cid *ret);

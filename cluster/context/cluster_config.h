@@ -86,6 +86,7 @@ struct tracker_config {
 	 * tracker retries failed pins with priority before failed pins without priority. */
 	int64_t priority_pin_max_age_ms;
 	int32_t priority_pin_max_retries;
+	int64_t scrub_interval_ms; /* How often all copies are hashed; 0 means only on request. */
 };
 
 /* The section "allocator.balanced" of service.json. */

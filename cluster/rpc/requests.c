@@ -379,7 +379,8 @@ void gc_ask_start(struct cluster_request *rq)
 		    (struct tracker_gc_watch){ .each = gc_on_own_key, .done = gc_on_own_done };
 		gc_begin_peer(collection, &cluster->opt.self,
 			      &(struct pin_text){ name, strlen(name) });
-		r = cluster->tracker ? tracker_gc(cluster->tracker, &collection->watch) : -EROFS;
+		r = cluster->tracker ? tracker_gc(cluster->tracker, &collection->watch, &rq->error)
+				     : -EROFS;
 		audit_line(cluster, &rq->who, "gc", NULL, r, NULL);
 	}
 	if (r < 0) {

@@ -228,6 +228,7 @@ void rpc_cluster_repo_gc_local(void *arg, struct gorpc_call *call, const uint8_t
 	const struct cluster_who who = { .peer = *gorpc_call_peer(call) };
 	struct rpc_server *server = arg;
 	struct gc *collection = rpc_new(call, sizeof(*collection));
+	struct err e = { 0 };
 	int r;
 
 	if (!collection)
@@ -236,11 +237,11 @@ void rpc_cluster_repo_gc_local(void *arg, struct gorpc_call *call, const uint8_t
 	collection->watch = (struct tracker_gc_watch){ .each = on_key, .done = on_collected };
 	buf_init(&collection->keys, RPC_REPLY_MAX);
 	rpc_wait_begin(&collection->wait, call, NULL);
-	r = server->cluster->tracker ? tracker_gc(server->cluster->tracker, &collection->watch)
+	r = server->cluster->tracker ? tracker_gc(server->cluster->tracker, &collection->watch, &e)
 				     : -EROFS;
 	audit_line(server->cluster, &who, "gc", NULL, r, NULL);
 	if (r == 0)
 		return;
 	free(collection);
-	rpc_fail(call, "garbage collection: %s", strerror(-r));
+	rpc_fail(call, "garbage collection: %s", r == -EIO ? e.msg : strerror(-r));
 }

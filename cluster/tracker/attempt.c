@@ -9,15 +9,15 @@
 #include "cluster/tracker/tracker_internal.h"
 #include "ipfs/sync_failure.h"
 #include "types/cid_block.h"
-#include "types/version_info.h"
 #include "util/clock.h"
 #include "util/program.h"
 
 /* Without space, only this many attempts check whether Kubo has all of the content, since the check
  * reads the content. */
 #define LOCAL_ATTEMPTS 3
-#define ORIGINS_MAX 10       /* The number of nodes that Kubo is connected to for one pin. */
-#define WAITING_MS 4000      /* A pin without progress for this time waits for content. */
+#define ORIGINS_MAX 10  /* The number of nodes that Kubo is connected to for one pin. */
+#define WAITING_MS 4000 /* A pin without progress for this time waits for content. */
+#define SIZE_TIMEOUT_MS 2000
 #define EMPTY_BLOCK_MS 15000 /* The empty block is sent again, since a collection deletes it. */
 
 /* ---- connections to origins; cluster/members/links.h connects Kubo to members ---- */
@@ -150,17 +150,7 @@ void attempt_supply_empty_block(struct tracker *tracker)
 /* Returns whether the public network could have the content. That of files/ comes from members. */
 static bool may_be_outside(const struct op *op)
 {
-	struct tracker *tracker = op->tracker;
-	struct version_info version = { 0 };
-	struct store_txn *txn;
-	struct pin_row row;
-
-	if (op->kind != OP_PIN || store_read(tracker->opt.store, &txn) < 0)
-		return false;
-	if (pinset_row(txn, op->serial, &row) == 0 && pinset_decode(&row, &tracker->pin, NULL) == 0)
-		version_info_read(&tracker->pin, &version);
-	store_read_end(txn);
-	return !version_is_made(&version);
+	return op->kind == OP_PIN && op->folder == 0;
 }
 
 bool tracker_pins_wait(struct tracker *tracker)
@@ -198,10 +188,13 @@ static void explain_timeout(const struct op *op, struct err *e)
 static void end_attempt(struct op *op, enum status result, const char *error)
 {
 	struct tracker *tracker = op->tracker;
-	bool was_pinning = op->state == OP_PINNING;
+	bool was_pinning = op->has_tried_pin;
 
 	if (result == STATUS_PINNED)
 		round_note_pinned(tracker, op->want, &op->cid);
+	/* No result will record that the fetch was interrupted. */
+	if (tracker->closing && op->has_tried_pin)
+		verified_doubt_soon(tracker, &op->cid);
 	runtime_ref(tracker);
 	op_finish(op, result, error);
 	if (was_pinning)
@@ -213,7 +206,7 @@ static void end_attempt(struct op *op, enum status result, const char *error)
 static void end_unanswered(struct op *op, const struct err *why)
 {
 	struct tracker *tracker = op->tracker;
-	bool was_pinning = op->state == OP_PINNING;
+	bool was_pinning = op->has_tried_pin;
 
 	runtime_ref(tracker);
 	snprintf(op->error, sizeof(op->error), "%s", why->msg);
@@ -235,7 +228,8 @@ static void fail_attempt(struct op *op, int status, const struct err *e)
 		why = *e;
 	else
 		err_sys(&why, status, "could not call Kubo");
-	op->not_found = why.code == -ETIMEDOUT || why.code == -ENOENT;
+	op->not_found =
+	    op->state != OP_VERIFYING && (why.code == -ETIMEDOUT || why.code == -ENOENT);
 	/* The timeout of a fetch means missing content, not that Kubo is slow. */
 	if (!op->is_obsolete && op->state != OP_PINNING)
 		ops_adapt_slots(op->tracker, status);
@@ -247,8 +241,8 @@ static void fail_attempt(struct op *op, int status, const struct err *e)
 		end_attempt(op, op_failure_status(op), why.msg);
 }
 
-/* Fails with the error text that repo_space.c has written into the operation. */
-static void fail_for_room(struct op *op)
+/* Fails with the error text that is in the operation already. */
+static void fail_with_text(struct op *op)
 {
 	char error[STATUS_ERROR_MAX];
 
@@ -256,7 +250,7 @@ static void fail_for_room(struct op *op)
 	end_attempt(op, STATUS_PIN_ERROR, error);
 }
 
-/* ---- the calls, from the last to the first ---- */
+/* ---- the last steps: pinning, checking and unpinning ---- */
 
 /* Fails the attempt if @r, the return value of a function that starts a call, is an error. */
 static void check_started(struct op *op, int r)
@@ -271,9 +265,9 @@ static bool end_if_cancelled(struct op *op, int status, const struct err *e)
 {
 	op->call = NULL;
 	if (op->is_obsolete || op->tracker->closing) {
-		end_attempt(op, op->state == OP_PINNING ? STATUS_PINNED : STATUS_UNDEFINED, NULL);
+		end_attempt(op, op->may_have_pinned ? STATUS_PINNED : STATUS_UNDEFINED, NULL);
 	} else if (status < 0 && op->room.limit == FETCH_STOPPED) {
-		fail_for_room(op);
+		fail_with_text(op);
 	} else if (status < 0 && op->interrupt == INTERRUPT_RESTART) {
 		end_attempt(
 		    op, op->progress == PROGRESS_FETCHING ? STATUS_PIN_QUEUED : STATUS_UNDEFINED,
@@ -292,185 +286,369 @@ static bool is_direct(const struct op *op)
 	return op->want == WANT_DIRECT || op->is_direct_copy;
 }
 
-/* Asks whether Kubo has all blocks of the pin. The call ends with -ENOENT if it has not. */
-static void find_blocks(struct op *op, kubo_progress progress, kubo_done done)
+/* Returns how long a fetch may go without a block. */
+static int64_t patience_of(const struct op *op)
 {
-	struct kubo *kubo = op->tracker->opt.kubo;
+	const int64_t timeout_ms = op->tracker->opt.kubo_config->pin_timeout_ms;
 
-	check_started(op, is_direct(op)
-			      ? kubo_block_find(kubo, &op->cid, done, op, &op->call)
-			      : kubo_dag_find(kubo, &op->cid, progress, done, op, &op->call));
+	if (op->is_local)
+		return 0;
+	return timeout_ms > 0 ? timeout_ms : INT32_MAX;
 }
 
-static void start_pinning(struct op *op);
-
-static void on_block_found(void *arg, uint64_t blocks)
-{
-	((struct op *)arg)->progress_ms = clock_mono_ms();
-}
-
-static void on_confirmed(void *arg, int status, const struct err *e)
+/* A pin that stays is checked by the next attempt. */
+static void on_pin_withdrawn(void *arg, int status, const struct err *e)
 {
 	struct op *op = arg;
 
+	op->may_have_pinned = op->owns_pin = status < 0;
+	op->is_unpinned = status == 0;
+	if (!end_if_cancelled(op, 0, NULL))
+		fail_with_text(op);
+}
+
+/* Fails an attempt whose walk has left bad blocks in op->check.result, or had no room to heal them.
+ */
+static void fail_incomplete(struct op *op, const struct err *e)
+{
+	copy_check_error(&op->check, e, op->error);
+	op->check.result.has_marks &= !op->owns_pin;
+	if (op->check.result.n_bad > 0)
+		damage_add(op->tracker, &op->cid, op->check.checked_ns, &op->check.result);
+	if (!op->owns_pin ||
+	    kubo_pin_rm(op->tracker->opt.kubo, &op->cid, on_pin_withdrawn, op, &op->call) < 0)
+		fail_with_text(op);
+}
+
+/* Ends an attempt whose base has turned out not to be there, so that the next one gets another. */
+static void end_without_base(struct op *op)
+{
+	damage_remove(op->tracker, &op->check.base.cid);
+	op->has_lost_base = cid_defined(&op->check.base.cid);
+	end_attempt(op, STATUS_PIN_QUEUED, NULL);
+}
+
+static void end_for_bad_base(struct op *op, const struct err *e)
+{
+	recheck_report_base(op->tracker, &op->check.base, e);
+	end_without_base(op);
+}
+
+static void on_checked(struct copy_check *check, int status, const struct err *e)
+{
+	struct op *op = container_of(check, struct op, check);
+
 	if (end_if_cancelled(op, status, e))
 		return;
-	if (status == 0) {
+	op->is_unsynced = check->has_failed_sync;
+	op->is_verified = status == 0;
+	if (status == 0)
 		end_attempt(op, STATUS_PINNED, NULL);
-	} else if (status == -ENOENT && op->state == OP_QUERYING) {
-		op->update.len = 0; /* Only pin/add fetches the blocks of a pin that Kubo lists. */
-		start_pinning(op);
-	} else {
+	else if (status == -ESTALE)
+		end_for_bad_base(op, e);
+	else if ((status == -EIO && check->result.n_bad > 0) || status == -ENOSPC)
+		fail_incomplete(op, e);
+	else
 		fail_attempt(op, status, e);
-	}
 }
 
-/* Ends an attempt whose CID Kubo has pinned. After a failure of Kubo's disk, blocks of the pin may
- * have been lost or removed (ipfs/sync_failure.h). */
-static void confirm_pinned(struct op *op)
+static void on_check_progress(void *check, const struct kubo_progress_report *report)
 {
-	struct err failure;
-
-	if (op->kind == OP_CHECK || !sync_failure_exists()) {
-		end_attempt(op, STATUS_PINNED, NULL);
-	} else if (sync_failure_check(&failure) < 0) {
-		op->is_unsynced = true;
-		end_attempt(op, STATUS_PIN_ERROR, failure.msg);
-	} else {
-		op_reset_stall_clock(op);
-		find_blocks(op, on_block_found, on_confirmed);
-	}
+	op_note_transfer(container_of((struct copy_check *)check, struct op, check), report);
 }
 
-/* Handles the answer to pin/add, pin/update or pin/rm. */
-static void on_changed(void *arg, int status, const struct err *e)
+static void start_check(struct op *op)
+{
+	op_move(op, OP_VERIFYING);
+	op->check.cid = &op->cid;
+	op->check.is_direct = is_direct(op);
+	op->check.progress = on_check_progress;
+	op->check.done = on_checked;
+	copy_check_start(op->tracker, &op->check);
+}
+
+/* Records that Kubo's pin will prove nothing, before Kubo can make it. */
+static void require_check(struct op *op)
+{
+	if (op->proof != PROOF_NONE)
+		verified_doubt_soon(op->tracker, &op->cid);
+	op->proof = PROOF_NONE;
+}
+
+static void on_pinned(void *arg, int status, const struct err *e)
 {
 	struct op *op = arg;
-	bool unpins = op->kind == OP_UNPIN;
 
 	if (end_if_cancelled(op, status, e))
 		return;
-	if (status < 0 && !(unpins && status == -ENOENT)) {
+	if (status < 0) {
+		fail_attempt(op, status, e);
+		return;
+	}
+	op->owns_pin = true;
+	op->is_unpinned = false;
+	ops_adapt_slots(op->tracker, 0);
+	repo_space_note_pinned(op);
+	/* A failure of Kubo's disk during the fetch may have destroyed blocks. */
+	if (op->disk_epoch != sync_failure_epoch())
+		require_check(op);
+	if (op->proof == PROOF_NONE)
+		start_check(op);
+	else
+		end_attempt(op, STATUS_PINNED, NULL);
+}
+
+static void on_unpinned(void *arg, int status, const struct err *e)
+{
+	struct op *op = arg;
+
+	if (end_if_cancelled(op, status, e))
+		return;
+	if (status < 0 && status != -ENOENT) {
 		fail_attempt(op, status, e);
 		return;
 	}
 	ops_adapt_slots(op->tracker, 0);
-	if (unpins) {
-		repo_space_note_unpinned(op->tracker);
-		end_attempt(op, STATUS_UNPINNED, NULL);
-	} else {
-		repo_space_note_pinned(op);
-		confirm_pinned(op);
-	}
-}
-
-static void pin_add(struct op *op)
-{
-	op_reset_stall_clock(op);
-	check_started(op, kubo_pin_add(op->tracker->opt.kubo, &op->cid,
-				       is_direct(op) ? PIN_DEPTH_DIRECT : PIN_DEPTH_RECURSIVE,
-				       op->kind == OP_KEEP, NULL, op_on_progress, on_changed, op,
-				       &op->call));
+	repo_space_note_unpinned(op->tracker);
+	end_attempt(op, STATUS_UNPINNED, NULL);
 }
 
 static void pin_rm(struct op *op)
 {
 	op_move(op, OP_UNPINNING);
 	op_reset_stall_clock(op);
-	check_started(op, kubo_pin_rm(op->tracker->opt.kubo, &op->cid, on_changed, op, &op->call));
+	check_started(op, kubo_pin_rm(op->tracker->opt.kubo, &op->cid, on_unpinned, op, &op->call));
 }
 
-/* pin/update shows no progress, so it can time out while data still arrives. pin/add shows
- * progress, and continues with the blocks that the update has fetched. */
-static void on_updated(void *arg, int status, const struct err *e)
+/* ---- fetching with pin/add ---- */
+
+/* A request for the root block of a pin, whose links tell the size of the content. */
+struct size_request {
+	struct tracker *tracker;
+	uint64_t serial;
+};
+
+static void on_root_block(void *arg, int status, struct buf *data, const struct err *e)
+{
+	struct size_request *request = arg;
+	struct op *op = ops_find(request->tracker, false, request->serial);
+	struct dag_links links;
+	struct dag_link link;
+
+	if (op && status == 0 &&
+	    dag_links_begin(&links, cid_codec(&op->cid), data->data, data->len) == 0)
+		for (op->total_bytes = data->len; dag_links_next(&links, &link) == 1;)
+			op->total_bytes += link.size < KUBO_NO_LIMIT ? link.size : 0;
+	runtime_unref(request->tracker);
+	free(request);
+}
+
+static void ask_size(struct op *op)
+{
+	struct size_request *request = malloc(sizeof(*request));
+
+	if (!request)
+		return;
+	*request = (struct size_request){ op->tracker, op->serial };
+	if (kubo_block_get(op->tracker->opt.kubo, &op->cid, true, SIZE_TIMEOUT_MS, on_root_block,
+			   request, NULL) == 0)
+		runtime_ref(op->tracker);
+	else
+		free(request);
+}
+
+static void on_add_progress(void *arg, const struct kubo_progress_report *report)
 {
 	struct op *op = arg;
 
-	if (status != -ETIMEDOUT)
-		on_changed(op, status, e);
-	else if (!end_if_cancelled(op, status, e))
-		pin_add(op);
+	if (op->transfer.bytes == 0 && report->bytes > 0)
+		ask_size(op);
+	op_note_transfer(op, report);
+	op_note_fetching(op);
 }
 
-static void pin_update(struct op *op)
+static void on_searched(void *arg, int status, struct kubo_walk_result *result, const struct err *e)
 {
+	struct op *op = arg;
+
+	if (end_if_cancelled(op, status, e))
+		return;
+	if (result->n_listed > 0)
+		damage_error(result->listed[0].path, result->listed[0].cid, op->error);
+	fail_with_text(op);
+}
+
+/* Kubo cannot read past a damaged block that an interrupted fetch has left. So after an error of
+ * Kubo, a walk of the local blocks discards such a block for the next attempt, or else names it. It
+ * ends at the first block that is missing, so several attempts can be needed. */
+static void on_added(void *arg, int status, const struct err *e)
+{
+	struct op *op = arg;
+	struct kubo_walk_options opt = copy_check_walk_options(op->tracker, &op->cid, NULL);
+
+	if (status != -EREMOTEIO || op->proof != PROOF_NONE) {
+		on_pinned(op, status, e);
+		return;
+	}
+	if (end_if_cancelled(op, status, e))
+		return;
+	snprintf(op->error, sizeof(op->error), "%s", e->msg);
+	opt.is_direct = is_direct(op);
+	if (kubo_walk(op->tracker->opt.kubo, &opt, on_searched, op, &op->call) < 0)
+		fail_with_text(op);
+}
+
+static void pin_add(struct op *op)
+{
+	op->may_have_pinned = true;
 	op_reset_stall_clock(op);
-	check_started(op, kubo_pin_update(op->tracker->opt.kubo, &op->update, &op->cid, on_updated,
-					  op, &op->call));
+	check_started(op, kubo_pin_add(op->tracker->opt.kubo, &op->cid,
+				       is_direct(op) ? PIN_DEPTH_DIRECT : PIN_DEPTH_RECURSIVE,
+				       op->kind == OP_KEEP, NULL, on_add_progress, on_added, op,
+				       &op->call));
 }
 
-/* What was fetched only saves time, so pin/update follows also after an error. */
-static void on_fetched(void *arg, int status, const struct err *e)
+/* ---- fetching with a walk ---- */
+
+static void find_base(struct op *op, struct walk_base *ret)
+{
+	struct tracker *tracker = op->tracker;
+	struct store_txn *txn;
+	struct pin_row row;
+
+	ret->cid.len = 0;
+	if (store_read(tracker->opt.store, &txn) < 0)
+		return;
+	if (pinset_row(txn, op->serial, &row) == 0 && pinset_decode(&row, &tracker->pin, NULL) == 0)
+		verified_find_base(tracker, txn, &tracker->pin, 0, ret);
+	store_read_end(txn);
+}
+
+/* Returns whether another version of the folder is, or is about to be, a better base than none.
+ * Versions get that far together if all were stalled. */
+static bool can_get_base(struct op *op)
+{
+	struct walk_base base;
+
+	if (op->folder == 0 || cid_defined(&op->check.base.cid))
+		return false;
+	find_base(op, &base);
+	return cid_defined(&base.cid) || ops_folder_is_busy(op, true);
+}
+
+static void on_fetched(void *arg, int status, struct kubo_walk_result *result, const struct err *e)
 {
 	struct op *op = arg;
 
 	if (end_if_cancelled(op, status, e))
 		return;
-	if (status < 0 && kubo_monitor_is_connection_error(status))
+	if (status == -EIO && result->n_bad > 0) {
+		op->check.result = *result;
+		*result = (struct kubo_walk_result){ .bytes = 0 };
+		fail_incomplete(op, e);
+	} else if (status == -ESTALE) {
+		end_for_bad_base(op, e);
+	} else if (status == -ENOENT && op->room.limit == FETCH_REFUSED) {
+		fail_with_text(op);
+	} else if (status < 0) {
 		fail_attempt(op, status, e);
-	else if (status == -ETIMEDOUT || status == -EFBIG)
+	} else if (can_get_base(op)) {
+		end_attempt(op, STATUS_UNDEFINED, NULL);
+	} else if (is_direct(op)) {
 		pin_add(op);
-	else
-		pin_update(op);
+	} else {
+		op->may_have_pinned = true;
+		op_reset_stall_clock(op);
+		check_started(op, kubo_pin_root(op->tracker->opt.kubo, &op->cid, patience_of(op),
+						on_pinned, op, &op->call));
+	}
 }
 
-static void on_update_kind(void *arg, int status, enum kubo_pin_kind kind, const struct err *e)
+static void on_walk_progress(void *arg, const struct kubo_progress_report *report)
 {
-	struct op *op = arg;
-
-	if (end_if_cancelled(op, status, e))
-		return;
-	if (status < 0 && kubo_monitor_is_connection_error(status))
-		fail_attempt(op, status, e);
-	else if (status < 0 || kind != KUBO_RECURSIVE)
-		pin_add(op);
-	else if (op->is_made_here)
-		pin_update(op);
-	else
-		check_started(op, kubo_fetch_diff(op->tracker->opt.kubo, &op->update, &op->cid,
-						  op_on_progress, on_fetched, op, &op->call));
+	op_note_transfer(arg, report);
+	if (report->fetched > 0)
+		op_note_fetching(arg);
 }
 
-/* Pins the content only if Kubo has all of it. pin/add would fetch the missing parts, even with
- * offline=true. */
-static void on_complete(void *arg, int status, const struct err *e)
+static void start_walk(struct op *op)
 {
-	struct op *op = arg;
+	struct kubo_walk_options opt =
+	    copy_check_walk_options(op->tracker, &op->cid, &op->check.base);
 
-	if (end_if_cancelled(op, status, e))
-		return;
-	if (status == -ENOENT && op->kind == OP_PIN)
-		fail_for_room(op);
-	else if (status < 0)
-		fail_attempt(op, status, e);
-	else
-		pin_add(op);
+	opt.is_direct = is_direct(op);
+	opt.patience_ms = patience_of(op);
+	opt.progress = on_walk_progress;
+	check_started(op, kubo_walk(op->tracker->opt.kubo, &opt, on_fetched, op, &op->call));
 }
+
+/* ---- the first steps ---- */
 
 static void start_pinning(struct op *op)
 {
 	const enum admission admission = op->kind == OP_PIN ? repo_space_admit(op) : ADMIT_FETCH;
+	bool walks;
 
 	if (admission == ADMIT_LATER) {
 		end_attempt(op, STATUS_UNDEFINED, NULL);
 		return;
 	}
 	if (admission == ADMIT_LOCAL && op->is_retry && op->attempts >= LOCAL_ATTEMPTS) {
-		fail_for_room(op);
+		fail_with_text(op);
 		return;
 	}
+	/* pin/add fetches missing blocks even with offline=true, so only a walk can stay local. */
+	op->is_local = admission == ADMIT_LOCAL ||
+		       (op->kind == OP_KEEP && atomic_load(&op->tracker->no_copies));
+	walks = op->is_local || op->folder != 0 || cid_defined(&op->check.base.cid);
+	if (walks || op->proof == PROOF_COPY)
+		require_check(op);
 	op_move(op, OP_PINNING);
 	op_reset_stall_clock(op);
 	runtime_publish_activity(op->tracker);
 	connect_origins(op->tracker, op->serial);
-	if (admission == ADMIT_LOCAL ||
-	    (op->kind == OP_KEEP && atomic_load(&op->tracker->no_copies)))
-		find_blocks(op, op_on_progress, on_complete);
-	else if (cid_defined(&op->update))
-		check_started(op, kubo_pin_ls_one(op->tracker->opt.kubo, &op->update,
-						  KUBO_RECURSIVE, on_update_kind, op, &op->call));
+	if (walks)
+		start_walk(op);
 	else
 		pin_add(op);
+}
+
+static void start_with_base(struct op *op)
+{
+	if (op->was_listed)
+		start_check(op);
+	else
+		start_pinning(op);
+}
+
+/* A version whose base is gone starts again, so that it gets the next best one. */
+static void on_base_kind(void *arg, int status, enum kubo_pin_kind kind, const struct err *e)
+{
+	struct op *op = arg;
+
+	if (end_if_cancelled(op, status, e))
+		return;
+	if (status < 0) {
+		fail_attempt(op, status, e);
+		return;
+	}
+	if (kind != KUBO_RECURSIVE && op->folder != 0 && cid_defined(&op->check.base.cid)) {
+		end_without_base(op);
+		return;
+	}
+	if (kind != KUBO_RECURSIVE)
+		op->check.base.cid.len = 0;
+	start_with_base(op);
+}
+
+static void choose_base(struct op *op)
+{
+	find_base(op, &op->check.base);
+	if (cid_defined(&op->check.base.cid))
+		check_started(op, kubo_pin_ls_one(op->tracker->opt.kubo, &op->check.base.cid,
+						  KUBO_RECURSIVE, on_base_kind, op, &op->call));
+	else
+		start_with_base(op);
 }
 
 static void on_kind(void *arg, int status, enum kubo_pin_kind kind, const struct err *e)
@@ -485,19 +663,25 @@ static void on_kind(void *arg, int status, enum kubo_pin_kind kind, const struct
 		return;
 	}
 	ops_note_latency(op->tracker, clock_mono_ms() - op->progress_ms);
-	if (op->kind == OP_UNPIN && kind != KUBO_UNPINNED) {
+	op->was_listed = kind != KUBO_UNPINNED;
+	op->is_unpinned = !op->was_listed;
+	op->owns_pin &= op->was_listed;
+	if (op->kind == OP_UNPIN && op->was_listed) {
 		pin_rm(op);
 	} else if (op->kind == OP_UNPIN) {
 		op->requeues_pin = false;
 		end_attempt(op, STATUS_UNPINNED, NULL);
-	} else if (kind != KUBO_UNPINNED) {
-		confirm_pinned(op);
+	} else if (op->kind == OP_CHECK && op->was_listed) {
+		end_attempt(op, STATUS_PINNED, NULL);
 	} else if (op->kind == OP_CHECK) {
 		end_attempt(op, STATUS_UNEXPECTEDLY_UNPINNED, TRACKER_MISSING);
 	} else if (sync_failure_check(&disk_failure) < 0) {
+		op->is_unsynced = op->was_listed;
 		end_attempt(op, STATUS_PIN_ERROR, disk_failure.msg);
+	} else if (op->was_listed && op->proof != PROOF_NONE) {
+		end_attempt(op, STATUS_PINNED, NULL);
 	} else {
-		start_pinning(op);
+		choose_base(op);
 	}
 }
 

@@ -6,10 +6,11 @@
  * Normal path of a pin:
  *   1. The operation asks Kubo whether the CID is pinned (pin/ls). If so, it skips to step 4.
  *   2. It connects Kubo to the pin's origins, the IPFS nodes that the pin lists as sources.
- *   3. It calls pin/add. But if the pin's option pin_update names a CID that Kubo has pinned
- *      recursively, the operation instead fetches only the blocks that differ, and calls
- *      pin/update.
- *   4. results.c commits the result.
+ *   3. An ordinary pin without a base is left to pin/add. For any other pin, a walk fetches the
+ *      blocks that the base lacks (ipfs/kubo_walk.h), and then Kubo pins the root.
+ *   4. The copy is checked (copy_check.h) if a walk has fetched it, or if Kubo's pin proves nothing
+ *      (verified.h).
+ *   5. results.c commits the result.
  *
  * An unpin calls pin/rm. There is one special case: a recursive pin was removed from the pinset,
  * and its CID was then added again as a direct pin, which covers only the root block. The unpin
@@ -27,6 +28,8 @@
  *     (ops.h). If this was the first attempt, the pin is queued again. Otherwise the attempt has
  *     failed.
  *   - Kubo returns an error, or has no space (repo_space.h): the attempt has failed.
+ *   - The check leaves bad blocks: the attempt has failed. If it has made Kubo's pin itself, it
+ *     removes that pin, since an incomplete pin prevents all garbage collections.
  *   - The operation becomes obsolete, since the pinset changed: its result is dropped. But Kubo may
  *     have pinned the CID by then. So if the CID is still in the pinset, results.c sets the flag
  *     `held` in the pin's stored status. The flag tells the tracker that Kubo may have a pin to

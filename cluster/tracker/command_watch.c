@@ -77,7 +77,7 @@ static void check_unpinned(struct tracker *tracker)
 		else if (status.status == STATUS_PINNED)
 			tracker_recover(tracker, &watch->unpinned[i]);
 		else if (status.status == STATUS_REMOTE && status.held)
-			queue_check_kept(tracker, &row, 0);
+			queue_check_kept(tracker, txn, &row, &status);
 	}
 	store_read_end(txn);
 }

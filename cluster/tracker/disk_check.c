@@ -1,6 +1,8 @@
 #include "cluster/tracker/disk_check.h"
 
 #include <errno.h>
+#include <string.h>
+#include <unistd.h>
 
 #include "cluster/tracker/tracker_internal.h"
 #include "ipfs/kubo_damage.h"
@@ -8,59 +10,156 @@
 #include "util/clock.h"
 #include "util/timer.h"
 
+#define LOG_AREA "tracker"
+#include "util/log.h"
+
 #define CHECK_MS timer_ms("disk_check", 3000)
+#define FETCH_MS timer_ms("heal", 30000)
+/* A lost block that no pin needs stays in the list for this time, for the reads that wait for it.
+ */
+#define UNWANTED_MS timer_ms("unwanted_block", 120000)
 
 /* ---- damaged blocks ---- */
 
-static void read_next_block(struct tracker *tracker);
+static bool is_wanted(const struct tracker *tracker, const struct cid *block)
+{
+	list_each_entry (const struct damaged_copy, copy, &tracker->damage.copies, link)
+		if (damage_has_block(copy, block))
+			return true;
+	return false;
+}
 
-/* kubo_block_get has removed an intact block from the list. A block that is still damaged ends this
- * check, and the next check begins after it. */
+static bool has_healed_block(const struct damaged_copy *copy)
+{
+	struct cid block;
+
+	for (size_t i = 0; i < copy->result.n_listed; i++) {
+		const char *text = copy->result.listed[i].cid;
+
+		if (cid_parse(text, strlen(text), &block, NULL) == 0 &&
+		    kubo_damage_find(&block, NULL) == 0)
+			return true;
+	}
+	return false;
+}
+
+static void retry_healed_pins(struct tracker *tracker)
+{
+	const uint64_t n_healed = kubo_damage_counts().healed;
+	bool is_due = false;
+
+	if (n_healed == tracker->disk_check.n_healed)
+		return;
+	/* An attempt that is running may have passed the block already. */
+	list_each_entry (const struct op, op, &tracker->ops.all, item)
+		if (damage_find(tracker, &op->cid))
+			return;
+	tracker->disk_check.n_healed = n_healed;
+	list_each_entry (const struct damaged_copy, copy, &tracker->damage.copies, link)
+		is_due = is_due || has_healed_block(copy);
+	if (!is_due)
+		return;
+	list_each_entry_safe (struct damaged_copy, copy, &tracker->damage.copies, link) {
+		struct cid cid;
+
+		cid_copy(&cid, &copy->cid);
+		tracker_recover(tracker, &cid);
+		if (!copy->result.has_marks && has_healed_block(copy))
+			damage_remove(tracker, &cid);
+	}
+}
+
+static void on_verified(void *arg, int status, const struct err *e)
+{
+	struct tracker *tracker = arg;
+
+	tracker->disk_check.call = NULL;
+	if (status < 0 && !tracker->closing)
+		log_warn("Kubo could not verify its repository: %s", e->msg);
+	runtime_unref(tracker);
+}
+
+static int save_wrong_block(const struct tracker *tracker, const struct buf *data, struct err *e)
+{
+	const struct path folder = path_in(store_folder(tracker->opt.store), DISK_CHECK_SAVED);
+	const struct path file = path_in(folder.s, cid_text(&tracker->disk_check.block).s);
+	int r;
+
+	if (data->len == 0 || access(file.s, F_OK) == 0)
+		return 0;
+	r = path_mkdirs(folder.s, 0700, e);
+	return r < 0 ? r : path_write_atomic(file.s, data->data, data->len, 0600, e);
+}
+
+static void visit_next_block(struct tracker *tracker);
+
+/* An intact block has left the list. A block that is still missing ends this check, and the next
+ * check begins after it. */
 static void on_block(void *arg, int status, struct buf *data, const struct err *e)
 {
 	struct tracker *tracker = arg;
 	struct disk_check *check = &tracker->disk_check;
+	bool goes_on = status == 0;
+	struct err failure;
 
 	check->call = NULL;
-	if (status == -ENOENT)
-		kubo_damage_remove(&check->block);
-	if (status < 0 && status != -ENOENT)
+	if (status == -ENOENT && !check->is_fetching) {
+		kubo_damage_add(&check->block, KUBO_DAMAGE_MISSING, NULL);
+		goes_on = true;
+	} else if (status == -EIO && tracker->space.state.guarded) {
+		goes_on = kubo_disk_discard(&tracker->space.repository, &check->block);
+	} else if (status == -EIO && tracker->opt.kubo_config->heal_with_repo_verify) {
+		goes_on = save_wrong_block(tracker, data, &failure) == 0;
+		check->n_saved += goes_on;
+		check->next_block += goes_on;
+		if (!goes_on)
+			log_warn("%s", failure.msg);
+	}
+	if (!goes_on)
 		check->next_block++;
 	else if (!tracker->closing)
-		read_next_block(tracker);
+		visit_next_block(tracker);
 	runtime_unref(tracker);
 }
 
-static void read_next_block(struct tracker *tracker)
+/* Lets Kubo drop the wrong blocks, if the pass over the list has saved the bytes of all. */
+static int end_pass(struct tracker *tracker)
 {
 	struct disk_check *check = &tracker->disk_check;
+	const bool has_saved_all =
+	    check->n_saved > 0 && check->n_saved >= kubo_damage_counts().wrong;
 
-	if (!kubo_damage_at(check->next_block, &check->block))
-		check->next_block = 0;
-	if (kubo_damage_at(check->next_block, &check->block) &&
-	    kubo_block_get(tracker->opt.kubo, &check->block, true,
-			   tracker->opt.kubo_config->ipfs_request_timeout_ms, on_block, tracker,
-			   &check->call) == 0)
+	check->next_block = check->n_saved = 0;
+	if (!has_saved_all || !scrub_claim_repo_verify(tracker))
+		return -ENOENT;
+	log_info("Kubo reads its whole repository, to drop the damaged blocks");
+	return kubo_repo_verify(tracker->opt.kubo, on_verified, tracker, &check->call);
+}
+
+static void visit_next_block(struct tracker *tracker)
+{
+	struct disk_check *check = &tracker->disk_check;
+	struct kubo_damage damage;
+	int r;
+
+	while (kubo_damage_at(check->next_block, &damage)) {
+		kubo_damage_cid(&damage, &check->block);
+		check->is_fetching = damage.kind == KUBO_DAMAGE_MISSING;
+		if (!check->is_fetching || clock_mono_ms() < damage.found_ms + UNWANTED_MS ||
+		    is_wanted(tracker, &check->block))
+			break;
+		kubo_damage_forget(&check->block);
+	}
+	if (kubo_damage_at(check->next_block, &damage))
+		r = kubo_block_get(tracker->opt.kubo, &check->block, !check->is_fetching, FETCH_MS,
+				   on_block, tracker, &check->call);
+	else
+		r = end_pass(tracker);
+	if (r == 0)
 		runtime_ref(tracker);
 }
 
 /* ---- a failed sync ---- */
-
-/* Returns whether a pin or a kept copy can still count as complete because Kubo lists it. */
-static bool has_unchecked_pins(struct tracker *tracker)
-{
-	struct store_txn *txn;
-	uint64_t serial;
-	bool ret;
-
-	if (store_read(tracker->opt.store, &txn) < 0)
-		return true;
-	ret = store_info(txn)->by_status[STATUS_PIN_QUEUED] ||
-	      store_info(txn)->by_status[STATUS_PIN_ERROR] ||
-	      pin_state_next_unchecked(txn, 0, &serial) != -ENOENT;
-	store_read_end(txn);
-	return ret;
-}
 
 static void work_on_failure(uv_work_t *work)
 {
@@ -69,38 +168,34 @@ static void work_on_failure(uv_work_t *work)
 	check->has_closed = kubo_sync_read_back(&check->target, &check->stop, &check->read_back);
 }
 
-static void forget_failure(uv_work_t *work)
-{
-	container_of(work, struct disk_check, work)->has_closed = false;
-	sync_failure_forget();
-}
-
 static void on_worked(uv_work_t *work, int cancelled)
 {
 	struct tracker *tracker = container_of(work, struct tracker, disk_check.work);
 	struct disk_check *check = &tracker->disk_check;
 
 	check->is_working = false;
-	if (check->has_closed && !tracker->closing)
-		check->on_closed(tracker);
+	if (check->has_closed && !tracker->closing) {
+		scrub_note_disk_failure(tracker, true);
+		tracker_round(tracker); /* It retries the failed pins. */
+	}
 	runtime_unref(tracker);
 }
 
-static void start_work(struct tracker *tracker, uv_work_cb work)
+static void start_work(struct tracker *tracker)
 {
 	struct disk_check *check = &tracker->disk_check;
 
+	scrub_note_disk_failure(tracker, false);
 	results_describe_kubo(tracker, &check->target);
 	check->is_working = true;
 	runtime_ref(tracker);
-	uv_queue_work(tracker->opt.loop, &check->work, work, on_worked);
+	uv_queue_work(tracker->opt.loop, &check->work, work_on_failure, on_worked);
 }
 
 /* ---- the part of the tracker ---- */
 
-void disk_check_init(struct tracker *tracker, void (*on_closed)(struct tracker *tracker))
+void disk_check_init(struct tracker *tracker)
 {
-	tracker->disk_check.on_closed = on_closed;
 	sync_failure_load(store_folder(tracker->opt.store));
 }
 
@@ -121,17 +216,16 @@ void disk_check_tick(struct tracker *tracker)
 		kubo_sync_unwatch();
 		return;
 	}
-	if (tracker->closing || tracker->monitor.path_call || clock_mono_ms() < check->due_ms)
+	if (tracker->closing || tracker->monitor.path_call)
+		return;
+	retry_healed_pins(tracker);
+	if (clock_mono_ms() < check->due_ms)
 		return;
 	check->due_ms = clock_mono_ms() + CHECK_MS;
 	if (!check->call)
-		read_next_block(tracker);
-	if (check->is_working || !sync_failure_exists())
-		return;
-	if (sync_failure_check(NULL) < 0)
-		start_work(tracker, work_on_failure);
-	else if (!has_unchecked_pins(tracker))
-		start_work(tracker, forget_failure);
+		visit_next_block(tracker);
+	if (!check->is_working && sync_failure_check(NULL) < 0)
+		start_work(tracker);
 }
 
 void disk_check_stop(struct tracker *tracker)

@@ -1,7 +1,13 @@
 /*
- * Finds out when a reported fault of Kubo's disk is over. Every few seconds, it reads the damaged
- * blocks again (ipfs/kubo_damage.h), and works on a failed sync (ipfs/sync_failure.h). It does
- * nothing while there is no fault, and it repairs nothing.
+ * Works on the reported faults of Kubo's disk, every few seconds, and does nothing while there is
+ * none.
+ *
+ *   - It tries to heal each damaged or lost block (ipfs/kubo_damage.h), whoever has found it. When
+ * a block is intact again, the damaged pins that have it are retried at once.
+ *   - Kubo has to drop wrong blocks itself if pinfs has not created its repository. With the
+ * setting heal_with_repo_verify, this module saves their bytes in the data folder, and asks for
+ * that.
+ *   - It reads the blocks back after a failed sync (ipfs/sync_failure.h).
  *
  * Call the functions on the loop's thread.
  */
@@ -12,12 +18,18 @@
 #include "cluster/tracker/tracker.h"
 #include "ipfs/kubo_sync.h"
 
+/* The folder in the data folder for the bytes of blocks that Kubo is asked to drop. */
+#define DISK_CHECK_SAVED "damaged-blocks"
+
 struct disk_check {
 	int64_t due_ms; /* The monotonic time of the next check. */
 
-	struct kubo_call *call; /* The running request for @block, or NULL. */
+	struct kubo_call *call; /* The running call, or NULL. */
 	struct cid block;
+	bool is_fetching;  /* The call may ask other nodes for @block. */
+	size_t n_saved;    /* The wrong blocks whose bytes this pass over the list has saved. */
 	size_t next_block; /* The index of the next block in the list of damaged blocks. */
+	uint64_t n_healed; /* kubo_damage_counts.healed at the last retry of the damaged pins. */
 
 	/* Reads blocks back after a failed sync, on a thread of libuv's pool. While @is_working is
 	 * set, only that thread uses the next three fields. */
@@ -27,12 +39,10 @@ struct disk_check {
 	bool has_closed; /* The work has closed the failure. */
 	bool is_working;
 	atomic_bool stop; /* Ends the work early. */
-	/* Called after the failure has closed, so that the failed pins are retried. */
-	void (*on_closed)(struct tracker *tracker);
 };
 
 /* Loads a failure that an earlier process has saved. */
-void disk_check_init(struct tracker *tracker, void (*on_closed)(struct tracker *tracker));
+void disk_check_init(struct tracker *tracker);
 
 /* Watches the file systems of Kubo's repository (kubo_sync_watch), until Kubo is unavailable. */
 void disk_check_watch(struct tracker *tracker);

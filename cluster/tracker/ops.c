@@ -13,6 +13,7 @@
 #define TURN_MS 1900     /* Slightly less than two seconds, since it is checked each second. */
 #define STALL_MS 900     /* A call without progress for this time is stalled. */
 #define STALL_FETCHING_MS 10000 /* Replaces STALL_MS once content arrives, for slow sources. */
+#define RATE_MS 5000            /* The rate of a transfer is an average over about this time. */
 #define SLOW_MS 1000            /* A pin/ls that takes longer can mean that Kubo is overloaded. */
 
 void ops_init(struct tracker *tracker)
@@ -45,8 +46,9 @@ void ops_deinit(struct tracker *tracker)
 static const unsigned transitions[OP_STATE_NR] = {
 	[OP_NEW] = TO(PROBING) | TO(QUERYING) | TO(UNPINNING) | TO(FINISHED) | TO(DONE),
 	[OP_PROBING] = TO(QUERYING) | CALL_ENDS,
-	[OP_QUERYING] = TO(PINNING) | TO(UNPINNING) | CALL_ENDS,
-	[OP_PINNING] = CALL_ENDS,
+	[OP_QUERYING] = TO(PINNING) | TO(VERIFYING) | TO(UNPINNING) | CALL_ENDS,
+	[OP_PINNING] = TO(VERIFYING) | CALL_ENDS,
+	[OP_VERIFYING] = CALL_ENDS,
 	[OP_UNPINNING] = CALL_ENDS,
 	[OP_UNANSWERED] = TO(FINISHED) | TO(DONE),
 	[OP_FINISHED] = TO(COMMITTING) | TO(DONE), /* A closing tracker drops results. */
@@ -62,6 +64,18 @@ bool op_is_running(const struct op *op)
 static bool is_uncommitted(const struct op *op)
 {
 	return op->state == OP_FINISHED || op->state == OP_COMMITTING;
+}
+
+/* Each state begins its progress anew. */
+static void show_transfer(struct op *op)
+{
+	pthread_mutex_lock(&op->tracker->lock);
+	op->is_transferring = op->state == OP_PINNING || op->state == OP_VERIFYING;
+	op->transfer =
+	    (struct tracker_transfer){ .step = op->state == OP_VERIFYING ? TRANSFER_CHECKING
+									 : TRANSFER_FETCHING };
+	op->measured_ms = clock_mono_ms();
+	pthread_mutex_unlock(&op->tracker->lock);
 }
 
 void op_move(struct op *op, enum op_state to)
@@ -81,6 +95,7 @@ void op_move(struct op *op, enum op_state to)
 		runtime_ref(tracker);
 		list_add_tail(&ops->running, &op->link);
 	}
+	show_transfer(op);
 	switch (to) {
 	case OP_QUERYING:
 	case OP_UNPINNING:
@@ -132,6 +147,7 @@ void op_free(struct op *op)
 {
 	if (op->state != OP_DONE)
 		op_move(op, OP_DONE);
+	kubo_walk_result_deinit(&op->check.result);
 	free(op);
 }
 
@@ -140,6 +156,7 @@ void op_cancel(struct op *op)
 	op->is_obsolete = true;
 	if (op->call)
 		kubo_cancel(op->call);
+	copy_check_cancel(&op->check);
 }
 
 void op_finish(struct op *op, enum status result, const char *error)
@@ -222,6 +239,49 @@ int tracker_next_pinning(struct tracker *tracker, uint64_t after, uint64_t *ret_
 	return r;
 }
 
+/* The rate fades while no report arrives. The caller holds tracker.lock. */
+static struct tracker_transfer transfer_of(const struct op *op)
+{
+	const int64_t silent_ms = clock_mono_ms() - op->measured_ms;
+	struct tracker_transfer transfer = op->transfer;
+
+	if (silent_ms > RATE_MS)
+		transfer.rate =
+		    silent_ms < 6 * RATE_MS ? transfer.rate * RATE_MS / (uint64_t)silent_ms : 0;
+	return transfer;
+}
+
+bool tracker_transfer(struct tracker *tracker, uint64_t serial, struct tracker_transfer *ret)
+{
+	bool found = false;
+
+	pthread_mutex_lock(&tracker->lock);
+	list_each_entry (const struct op, op, &tracker->ops.all, item) {
+		if (op->is_transferring && op->serial == serial) {
+			*ret = transfer_of(op);
+			found = true;
+		}
+	}
+	pthread_mutex_unlock(&tracker->lock);
+	return found;
+}
+
+void tracker_transfer_total(struct tracker *tracker, struct tracker_transfer *ret)
+{
+	*ret = (struct tracker_transfer){ .step = TRANSFER_FETCHING };
+	pthread_mutex_lock(&tracker->lock);
+	list_each_entry (const struct op, op, &tracker->ops.all, item) {
+		const struct tracker_transfer transfer = transfer_of(op);
+
+		if (!op->is_transferring || transfer.step != TRANSFER_FETCHING)
+			continue;
+		ret->bytes += transfer.bytes;
+		ret->bytes_left += transfer.bytes_left;
+		ret->rate += transfer.rate;
+	}
+	pthread_mutex_unlock(&tracker->lock);
+}
+
 /* ---- progress ---- */
 
 void op_reset_stall_clock(struct op *op)
@@ -233,6 +293,8 @@ void op_reset_stall_clock(struct op *op)
  * time, and so does a pin/ls or pin/rm while Kubo answers all of these slowly. */
 static bool is_stalled_for(const struct op *op, int64_t ms)
 {
+	if (op->state == OP_VERIFYING)
+		return false;
 	if (op->progress == PROGRESS_FETCHING && ms < STALL_FETCHING_MS)
 		ms = STALL_FETCHING_MS;
 	if (op->state != OP_PINNING && ms < 4 * op->tracker->ops.usual_ms)
@@ -261,12 +323,32 @@ static void interrupt_call(struct op *op, enum op_interrupt reason)
 	kubo_cancel(op->call);
 }
 
-void op_on_progress(void *arg, uint64_t nodes)
+void op_note_transfer(struct op *op, const struct kubo_progress_report *report)
 {
-	struct op *op = arg;
+	struct tracker_transfer *transfer = &op->transfer;
+	const int64_t now = clock_mono_ms();
+	const uint64_t passed_ms = now > op->measured_ms ? (uint64_t)(now - op->measured_ms) : 1;
+	/* The first report can be about blocks that Kubo had before. */
+	const uint64_t grown = transfer->bytes > 0 && report->bytes > transfer->bytes
+				   ? report->bytes - transfer->bytes
+				   : 0;
+	const uint64_t past_ms = transfer->rate > 0 ? RATE_MS : 0;
+
+	op->progress_ms = now;
+	pthread_mutex_lock(&op->tracker->lock);
+	transfer->rate = (transfer->rate * past_ms + grown * 1000) / (past_ms + passed_ms);
+	transfer->bytes = report->bytes;
+	transfer->bytes_left = op->state == OP_PINNING && op->total_bytes > report->bytes
+				   ? op->total_bytes - report->bytes
+				   : report->bytes_left;
+	op->measured_ms = now;
+	pthread_mutex_unlock(&op->tracker->lock);
+}
+
+void op_note_fetching(struct op *op)
+{
 	const enum op_progress before = op->progress;
 
-	op->progress_ms = clock_mono_ms();
 	op->progress = before == PROGRESS_NONE ? PROGRESS_REPORTED : PROGRESS_FETCHING;
 	if (op->progress != PROGRESS_FETCHING || op->interrupt != INTERRUPT_NONE)
 		return;
@@ -294,9 +376,43 @@ bool ops_have_stalled_pin(const struct tracker *tracker)
 bool ops_wait_for_content(const struct tracker *tracker)
 {
 	list_each_entry (const struct op, op, &tracker->ops.running, link)
-		if (op->state == OP_PINNING &&
-		    (op->progress == PROGRESS_FETCHING || op_is_stalled(op)))
+		if (op->state == OP_VERIFYING ||
+		    (op->state == OP_PINNING &&
+		     (op->progress == PROGRESS_FETCHING || op_is_stalled(op))))
 			return true;
+	return false;
+}
+
+/* ---- bases ---- */
+
+bool op_relies_on(const struct op *op, const struct cid *cid)
+{
+	return (op->state == OP_QUERYING || op->state == OP_PINNING) &&
+	       cid_equal(&op->check.base.cid, cid);
+}
+
+void ops_drop_base(struct tracker *tracker, const struct cid *cid)
+{
+	list_each_entry (struct op, op, &tracker->ops.running, link) {
+		if (!op_relies_on(op, cid))
+			continue;
+		op->check.base.cid.len = 0; /* in case the call succeeds all the same */
+		if (op->interrupt == INTERRUPT_NONE && !op->is_obsolete)
+			interrupt_call(op, INTERRUPT_RESTART);
+	}
+}
+
+bool ops_folder_is_busy(const struct op *op, bool only_checks)
+{
+	list_each_entry (const struct op, other, &op->tracker->ops.all, item) {
+		if (other == op || op->folder == 0 || other->folder != op->folder ||
+		    other->is_obsolete || (op->is_present && !other->is_present) ||
+		    (other->proof != PROOF_NONE && !other->has_tried_pin))
+			continue;
+		if (other->state == OP_VERIFYING || other->is_verified ||
+		    (!only_checks && op_is_running(other) && !op_is_stalled(other)))
+			return true;
+	}
 	return false;
 }
 
@@ -375,9 +491,9 @@ void ops_end_turns(struct tracker *tracker)
 	}
 }
 
-void ops_restart_stalled(struct tracker *tracker)
+void ops_restart_fetches(struct tracker *tracker)
 {
 	list_each_entry (struct op, op, &tracker->ops.running, link)
-		if (op_is_stalled_pin(op))
+		if (op->state == OP_PINNING && op->call && op->interrupt == INTERRUPT_NONE)
 			interrupt_call(op, INTERRUPT_RESTART);
 }

@@ -37,12 +37,12 @@
  *
  * The number of slots starts at the setting concurrent_pins. It is halved when a pin/ls or pin/rm
  * times out, or when a pin/ls takes over a second and four times as long as usual. This happens at
- * most once a second, since concurrent calls fail for the same reason. Each successful pin/add,
- * pin/update or pin/rm adds one slot, up to concurrent_pins.
+ * most once a second, since concurrent calls fail for the same reason. Each successful pin or
+ * unpin adds one slot, up to concurrent_pins.
  */
 #pragma once
 
-#include "cluster/tracker/pin_state.h"
+#include "cluster/tracker/copy_check.h"
 #include "util/list.h"
 
 enum op_kind {
@@ -59,13 +59,14 @@ enum op_kind {
 	OP_UNPIN
 };
 
-/* The life cycle of an operation; ops.c has the table of transitions. In the four *running* states,
+/* The life cycle of an operation; ops.c has the table of transitions. In the five *running* states,
  * from OP_PROBING to OP_UNPINNING, the operation waits for a call to Kubo. */
 enum op_state {
 	OP_NEW,        /* The operation has not started. */
 	OP_PROBING,    /* Kubo is asked whether it has the root block. */
 	OP_QUERYING,   /* Kubo is asked whether it has pinned the CID. */
 	OP_PINNING,    /* Kubo fetches and pins the content. */
+	OP_VERIFYING,  /* Kubo has pinned the content, and pinfs checks the copy. */
 	OP_UNPINNING,  /* Kubo removes its pin. */
 	OP_UNANSWERED, /* A call got no answer; the result depends on whether Kubo is available. */
 	/* The result waits for the next batch of writes to the store. */
@@ -131,15 +132,14 @@ struct op {
 	struct cid cid;
 	/* What the pinset required of this peer's Kubo for @cid when the operation was created. */
 	enum want want;
-	/* The CID of older content whose blocks this pin may reuse, from the pin's option
-	 * pin_update. The field is empty (cid_defined is false) unless the pin is recursive and has
-	 * that option. */
-	struct cid update;
-	uint32_t attempts; /* The number of failed attempts, for OP_PIN and OP_KEEP. */
-	bool is_retry;     /* The stored status is pin_error, and stays so during the attempt. */
-	/* The pin's content was written to files/ through this peer. So this peer's Kubo already
-	 * has the blocks. */
-	bool is_made_here;
+	enum proof proof; /* What Kubo's pin would prove, for OP_PIN and OP_KEEP. */
+	/* For a version of files/: a hash of its name, and whether it is present. Otherwise 0. */
+	uint64_t folder;
+	bool is_present;
+	int64_t damaged_ns;  /* check_record.damaged_ns when the operation was created. */
+	uint64_t disk_epoch; /* sync_failure_epoch at that time. */
+	uint32_t attempts;   /* The number of failed attempts, for OP_PIN and OP_KEEP. */
+	bool is_retry;       /* The stored status is pin_error, and stays so during the attempt. */
 	/* The copy that an OP_KEEP checks is a direct pin, not a recursive one. */
 	bool is_direct_copy;
 	/* For OP_UNPIN: the CID is in the pinset again, and its pin is to be queued after the
@@ -154,8 +154,17 @@ struct op {
 	/* The operation has reached OP_QUERYING or OP_UNPINNING, so users see it as in progress.
 	 * tracker.lock protects this field. */
 	bool is_visible;
-	/* The operation has reached OP_PINNING, so Kubo may have pinned the CID. */
-	bool has_tried_pin;
+	bool has_tried_pin;   /* The operation has reached OP_PINNING. */
+	bool may_have_pinned; /* The operation has asked Kubo to pin the CID. */
+	bool was_listed;      /* Kubo had pinned the CID before the operation. */
+	bool is_unpinned;     /* The operation has seen that Kubo does not pin the CID. */
+	/* This or an earlier attempt has made Kubo's pin, and the copy has not counted since. */
+	bool owns_pin;
+	bool is_local;      /* The operation may fetch nothing before it pins. */
+	bool has_lost_base; /* Kubo does not pin the base that the store has suggested. */
+	bool is_verified;   /* A check has found the copy whole. */
+	/* The check of the copy. Its base is that of the fetch too. */
+	struct copy_check check;
 	/* The pin was changed or removed, or the tracker is closing, so the result is
 	 * not needed. */
 	bool is_obsolete;
@@ -167,6 +176,12 @@ struct op {
 	/* The monotonic time of the last progress, or of the start of the current call. */
 	int64_t progress_ms;
 	struct op_room room;
+	/* The progress that users see, and when its rate was measured. tracker.lock protects these.
+	 */
+	struct tracker_transfer transfer;
+	bool is_transferring;
+	int64_t measured_ms;
+	uint64_t total_bytes; /* The size of the content, if pin/add fetches it; 0 if unknown. */
 
 	/* The status to store. A successful OP_UNPIN has STATUS_UNPINNED. */
 	enum status result;
@@ -223,6 +238,18 @@ bool op_is_running(const struct op *op);
 /* Marks @op as obsolete and cancels its call. The call's callback ends the operation later. */
 void op_cancel(struct op *op);
 
+/* Returns whether @op has yet to pin its CID, and skips the blocks of the base @cid. */
+bool op_relies_on(const struct op *op, const struct cid *cid);
+
+/* Makes the operations that rely on the base @cid start again, since it is about to be unpinned. */
+void ops_drop_base(struct tracker *tracker, const struct cid *cid);
+
+/* Returns whether another operation is at work on a version of the same folder as @op, so that it
+ * can become the base of @op. One that is stalled does not count, nor does one on an earlier
+ * version if
+ * @op is on a present one. With @only_checks, neither does one that is still fetching. */
+bool ops_folder_is_busy(const struct op *op, bool only_checks);
+
 /* Sets the result of @op, and schedules its commit; @error may be NULL. If @result is
  * STATUS_UNDEFINED or the tracker is closing, frees @op instead, and writes nothing to the
  * store. */
@@ -250,8 +277,11 @@ void ops_end_unanswered(struct tracker *tracker, bool available);
 /* Restarts the clock that measures for how long @op has made no progress. */
 void op_reset_stall_clock(struct op *op);
 
+/* Updates the progress that users see, and restarts the stall clock. */
+void op_note_transfer(struct op *op, const struct kubo_progress_report *report);
+
 /*
- * Records a progress report of Kubo for the operation @arg; @nodes is ignored. When content begins
+ * Records that Kubo has reported progress of the fetch of @op. When content begins
  * to arrive, the operation moves to the first lane. At that moment, the function cancels the call
  * in two cases. The pin then goes back into the queue, and starts again without counting as failed:
  *   - The operation is a retry. Queuing the pin again clears its status pin_error, so users no
@@ -261,11 +291,12 @@ void op_reset_stall_clock(struct op *op);
  * Neither case applies to an operation that is not allowed to fetch for lack of space
  * (FETCH_REFUSED).
  */
-void op_on_progress(void *arg, uint64_t nodes);
+void op_note_fetching(struct op *op);
 
 /* Returns whether the call of @op is stalled, as defined at the top of this file. In states other
  * than OP_PINNING, the call must also have lasted four times as long as a usual pin/ls. This allows
- * for a Kubo that answers all calls slowly. */
+ * for a Kubo that answers all calls slowly. A check is never stalled, since it waits for no node
+ * for long. */
 bool op_is_stalled(const struct op *op);
 
 /* Returns whether @op is stalled in the state OP_PINNING, and is not being interrupted. */
@@ -274,8 +305,9 @@ bool op_is_stalled_pin(const struct op *op);
 /* Returns whether op_is_stalled_pin is true for any operation. */
 bool ops_have_stalled_pin(const struct tracker *tracker);
 
-/* Returns whether an operation in OP_PINNING is fetching or stalled, which indicates that it needs
- * blocks that Kubo does not have. */
+/* Returns whether an operation may keep its slot for long: it is checking a copy, or it is in
+ * OP_PINNING and fetching or stalled, which indicates that it needs blocks that Kubo does not have.
+ */
 bool ops_wait_for_content(const struct tracker *tracker);
 
 /* ---- lanes ---- */
@@ -297,5 +329,6 @@ void ops_note_latency(struct tracker *tracker, int64_t ms);
  * Call it each second. */
 void ops_end_turns(struct tracker *tracker);
 
-/* Cancels the calls of all stalled pins, which start again later without counting as failed. */
-void ops_restart_stalled(struct tracker *tracker);
+/* Cancels the calls of all operations in OP_PINNING, which start again later without counting as
+ * failed. */
+void ops_restart_fetches(struct tracker *tracker);

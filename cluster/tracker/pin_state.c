@@ -26,8 +26,9 @@ static const unsigned transitions[PIN_STATE_NR] = {
 	[PIN_STATE_QUEUED] = ALWAYS | TO(REMOTE) | TO(UNCHECKED) | TO(FAILED),
 	[PIN_STATE_FAILED] = ALWAYS | TO(REMOTE) | TO(UNCHECKED) | TO(RETRYING),
 	[PIN_STATE_RETRYING] = ALWAYS | TO(REMOTE) | TO(UNCHECKED) | TO(FAILED),
-	/* Pinned content that moves to other peers always becomes a kept copy. */
-	[PIN_STATE_PINNED] = ALWAYS | TO(UNCHECKED) | TO(MISSING),
+	/* Pinned content that moves to other peers always becomes a kept copy. A damaged copy is
+	 * retried at once. */
+	[PIN_STATE_PINNED] = ALWAYS | TO(UNCHECKED) | TO(MISSING) | TO(RETRYING),
 	[PIN_STATE_MISSING] = ALWAYS | TO(REMOTE) | TO(UNCHECKED),
 	[PIN_STATE_SHARDED] = ALWAYS | TO(REMOTE) | TO(UNCHECKED),
 	/* Older releases stored some kept copies as remote pins with the flag `held`. */
@@ -236,10 +237,13 @@ int pin_state_set_elsewhere(struct store_txn *txn, uint64_t serial, const struct
 			    enum want want, const struct status_row *old)
 {
 	struct status_row row = { .since_ns = clock_now_ns() };
-	bool held = status_was_pinned(old);
+	struct check_record record;
 	struct unpin_row unpin;
+	bool held;
 	int r;
 
+	checks_get(txn, cid, &record);
+	held = status_was_pinned(old) || record.is_provisional;
 	if (want == WANT_SHARDED) {
 		row.status = STATUS_SHARDED;
 		r = held ? unpin_add(txn, cid->bytes, cid->len, clock_now_ns()) : 0;
@@ -298,7 +302,9 @@ int tracker_release(struct store_txn *txn, uint64_t serial, const struct cid *ci
 	if (r < 0 || !pin_state_is_kept(&row))
 		return r == -ENOENT ? 0 : r;
 	r = put_rank(txn, serial, &row, RANK_RELEASED);
-	return r < 0 || !unpin ? r : unpin_add(txn, cid->bytes, cid->len, clock_now_ns());
+	if (r < 0)
+		return r;
+	return unpin ? unpin_add(txn, cid->bytes, cid->len, clock_now_ns()) : checks_del(txn, cid);
 }
 
 int tracker_reclaim(struct store_txn *txn, uint64_t serial)

@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "cluster/tracker/tracker_internal.h"
+#include "ipfs/sync_failure.h"
+#include "store/history.h"
 #include "types/hash.h"
 #include "types/version_info.h"
 #include "util/clock.h"
@@ -78,38 +80,111 @@ static void finish_without_call(struct tracker *tracker, const struct pin_row *r
 		op_finish(op, want == WANT_SHARDED ? STATUS_SHARDED : STATUS_REMOTE, NULL);
 }
 
-/* Starts or skips a queued pin. Returns false if neither it nor the pins after it can start. */
-static bool start_pin(struct tracker *tracker, const struct pin_row *row,
-		      const struct status_row *status, enum lane lane)
+/* Creates the operation on the pin in @row, which must be decoded in tracker->pin. Returns NULL if
+ * memory is short. */
+static struct op *op_of_pin(struct tracker *tracker, const struct store_txn *txn, enum op_kind kind,
+			    const struct pin_row *row, const struct status_row *status)
 {
-	enum want want = pin_state_want(tracker, row, &tracker->pin);
+	struct op *op = op_new(tracker, kind, row->serial, row->cid, row->cid_len);
+	const struct pin *pin = &tracker->pin;
+	struct check_record record;
 	struct version_info version;
-	struct op *op;
 
+	if (!op)
+		return NULL;
+	version_info_read(pin, &version);
+	if (version_is_made(&version))
+		op->folder = hash_short(pin->name.p, pin->name.n) | 1;
+	op->is_present = !version_is_earlier(&version);
+	op->proof = verified_proof(tracker, txn, row->serial, pin, status);
+	checks_get(txn, &op->cid, &record);
+	op->damaged_ns = record.damaged_ns;
+	op->owns_pin = record.is_provisional;
+	op->disk_epoch = sync_failure_epoch();
+	op->attempts = status->attempts;
+	return op;
+}
+
+static bool is_newer(const struct history_entry *a, const struct history_entry *b)
+{
+	if (a->state != b->state)
+		return a->state == HISTORY_PRESENT;
+	return a->stored > b->stored || (a->stored == b->stored && a->serial > b->serial);
+}
+
+/* Returns whether a pin waits for its first attempt, or for the first one after damage was found.
+ */
+static bool is_fresh(const struct status_row *status)
+{
+	if (pin_state_of(status) == PIN_STATE_RETRYING)
+		return status->held && status->attempts == 1;
+	return status->status == STATUS_PIN_QUEUED && status->attempts == 0;
+}
+
+/* Returns the serial of the version that is to be taken first, among that of @op, whose pin is in
+ * tracker->pin, and those of its folder that wait for their first attempt. */
+static uint64_t find_newest_version(struct tracker *tracker, const struct store_txn *txn,
+				    const struct op *op)
+{
+	const struct history_entry *newest = NULL;
+	struct history history = { .n = 0 };
+	struct status_row status;
+	uint64_t serial;
+
+	if (history_read_name(txn, tracker->pin.name.p, tracker->pin.name.n, &history) < 0)
+		history.n = 0;
+	for (size_t i = 0; i < history.n; i++) {
+		const struct history_entry *entry = &history.entries[i];
+
+		if (newest && !is_newer(entry, newest))
+			continue;
+		if (entry->serial == op->serial ||
+		    (entry->made && status_get(txn, entry->serial, &status) == 0 &&
+		     is_fresh(&status) && !ops_find(tracker, false, entry->serial)))
+			newest = entry;
+	}
+	serial = newest ? newest->serial : op->serial;
+	history_deinit(&history);
+	return serial;
+}
+
+/* Starts or skips a queued pin. Returns false if neither it nor the pins after it can start. The
+ * versions of a folder are taken one at a time, from the newest to the oldest, so that each is the
+ * base of the next. So with @ret_first, a version can leave its turn to another one, whose serial
+ * is then stored there. */
+static bool start_pin(struct tracker *tracker, const struct store_txn *txn, uint64_t serial,
+		      enum lane lane, uint64_t *ret_first)
+{
+	struct status_row status;
+	struct pin_row row;
+	enum want want;
+	struct op *op;
+	bool waits;
+
+	if (pin_state_read(txn, serial, &row, &status) < 0)
+		return true;
+	want = pin_state_want(tracker, &row, &tracker->pin);
 	if (!want_is_here(want)) {
-		finish_without_call(tracker, row, want);
+		finish_without_call(tracker, &row, want);
 		return true;
 	}
-	if (!tracker->monitor.known.up || (status->rank > 0 && !round_has_surveyed(tracker)))
+	if (!tracker->monitor.known.up || (status.rank > 0 && !round_has_surveyed(tracker)))
 		return false;
-	op = op_new(tracker, OP_PIN, row->serial, row->cid, row->cid_len);
+	op = op_of_pin(tracker, txn, OP_PIN, &row, &status);
 	if (!op)
 		return false;
-	if (has_running_call(tracker, &op->cid)) {
-		/* the CID is being unpinned, and the end of the unpin schedules the pin */
-		op_free(op);
-		return true;
-	}
 	op->want = want;
-	if (want == WANT_RECURSIVE)
-		cid_copy(&op->update, &tracker->pin.pin_update);
-	version_info_read(&tracker->pin, &version);
-	op->is_made_here = peerid_equal(&version.author, &tracker->opt.self);
 	op->lane = lane;
-	op->is_retry = status->status == STATUS_PIN_ERROR;
-	op->attempts = status->attempts;
+	op->is_retry = status.status == STATUS_PIN_ERROR;
 	repo_space_describe(op, &tracker->pin);
-	if (repo_space_must_wait(op))
+	/* If the CID is being unpinned, the end of the unpin schedules the pin. */
+	waits = has_running_call(tracker, &op->cid) || repo_space_must_wait(op) ||
+		(op->proof == PROOF_NONE && ops_folder_is_busy(op, false));
+	if (!waits && ret_first && op->folder != 0 && op->proof == PROOF_NONE && !op->is_present) {
+		*ret_first = find_newest_version(tracker, txn, op);
+		waits = *ret_first != serial;
+	}
+	if (waits)
 		op_free(op);
 	else
 		attempt_start(op);
@@ -120,12 +195,14 @@ static bool start_serial(struct tracker *tracker, const struct store_txn *txn, e
 			 uint64_t serial, enum lane lane)
 {
 	struct status_row status;
-	struct pin_row row;
+	uint64_t first = serial;
 
-	if (ops_find(tracker, false, serial) || pin_state_read(txn, serial, &row, &status) < 0 ||
+	if (ops_find(tracker, false, serial) || status_get(txn, serial, &status) < 0 ||
 	    status.status != list)
 		return true;
-	return start_pin(tracker, &row, &status, lane);
+	if (!start_pin(tracker, txn, serial, lane, lane == LANE_FIRST ? &first : NULL))
+		return false;
+	return first == serial || start_pin(tracker, txn, first, lane, NULL);
 }
 
 /* Starts first attempts from both ends of the queue in turns, so that the newest pin does not wait
@@ -202,19 +279,23 @@ out:
 
 /* ---- checks of kept copies ---- */
 
-void queue_check_kept(struct tracker *tracker, const struct pin_row *row, uint32_t attempts)
+void queue_check_kept(struct tracker *tracker, const struct store_txn *txn,
+		      const struct pin_row *row, const struct status_row *status)
 {
-	struct op *op = ops_find(tracker, false, row->serial)
+	const enum want want = pin_state_want(tracker, row, &tracker->pin);
+	struct op *op = want == WANT_NOTHING || ops_find(tracker, false, row->serial)
 			    ? NULL
-			    : op_new(tracker, OP_KEEP, row->serial, row->cid, row->cid_len);
+			    : op_of_pin(tracker, txn, OP_KEEP, row, status);
 
 	if (!op)
 		return; /* if memory is short, the next round finds the copy */
-	op->want = pin_state_want(tracker, row, &tracker->pin);
-	op->is_direct_copy = pin_state_is_direct(row, &tracker->pin);
-	op->attempts = attempts;
-	op->lane = attempts > 0 ? LANE_LATER : LANE_LOCAL;
-	attempt_start(op);
+	op->want = want;
+	op->is_direct_copy = tracker->pin.max_depth == PIN_DEPTH_DIRECT;
+	op->lane = op->attempts > 0 ? LANE_LATER : LANE_LOCAL;
+	if (op->proof == PROOF_NONE && ops_folder_is_busy(op, false))
+		op_free(op);
+	else
+		attempt_start(op);
 }
 
 /* Starts the check of a copy if it is due. Returns false if its lane has no slot. */
@@ -232,7 +313,7 @@ static bool begin_check(struct tracker *tracker, const struct store_txn *txn, ui
 		return true;
 	if (!can_start(tracker, status.attempts > 0 ? LANE_LATER : LANE_LOCAL))
 		return false;
-	queue_check_kept(tracker, &row, status.attempts);
+	queue_check_kept(tracker, txn, &row, &status);
 	return true;
 }
 
@@ -358,6 +439,8 @@ static void start_unpin(struct tracker *tracker, const struct store_txn *txn,
 	}
 	/* The CID was pinned again, as a direct pin: Kubo refuses it beside the recursive one. */
 	op->requeues_pin = op->want == WANT_DIRECT;
+	ops_drop_base(tracker, &op->cid);
+	recheck_cancel(tracker, &op->cid);
 	runtime_publish(tracker, &op->cid, 0, STATUS_UNPINNING, NULL);
 	attempt_start(op);
 }

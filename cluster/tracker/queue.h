@@ -8,7 +8,7 @@
  *   - First attempts of pins, alternating between the newest and the oldest. Pins that were
  *     requested on this peer (rank 0) precede pins from an import or another member (rank 1). Kubo
  *     may already have most pins of rank 1, so they wait until the whole pinset has been compared
- *     with Kubo (round.h).
+ *     with Kubo (round.h). The versions of one folder are taken one at a time, the newest first.
  *   - New pins whose root block Kubo has already, oldest first. The queue looks for them only while
  *     a running pin waits for content.
  *   - Retries: first those of rank 2, then those of rank 3. Within a rank, the queue visits the
@@ -88,9 +88,10 @@ void queue_start_next(struct tracker *tracker);
  * this function each second. */
 void queue_tick(struct tracker *tracker);
 
-/* Starts a check of the kept copy in @row, unless the pin has an operation already. @attempts is
- * the number of its checks that have failed. */
-void queue_check_kept(struct tracker *tracker, const struct pin_row *row, uint32_t attempts);
+/* Starts a check of the kept copy in @row, which has @status, unless the pin has an operation
+ * already. */
+void queue_check_kept(struct tracker *tracker, const struct store_txn *txn,
+		      const struct pin_row *row, const struct status_row *status);
 
 /* Returns whether @unpin must wait because a queued or failed pin names, or might name, the CID of
  * @unpin in its option pin_update. Advances the scan (struct update_scan). Only a scan that began

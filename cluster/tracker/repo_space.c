@@ -7,6 +7,7 @@
 #include <sys/statvfs.h>
 
 #include "cluster/tracker/tracker_internal.h"
+#include "ipfs/kubo_damage.h"
 #include "ipfs/kubo_disk.h"
 #include "types/hash.h"
 #include "types/version_info.h"
@@ -31,6 +32,7 @@
 #define WAKE_SHARE 20
 #define ERRORS_SEARCHED 5000   /* The number of failed pins that health/problems looks at. */
 #define GC_KEYS_MAX (4u << 20) /* The size limit of a result; further keys are omitted. */
+#define GC_NOTICED_MS 3000     /* A collection that delays pins is a problem after this time. */
 #define NO_ROOM "not enough space"
 
 void repo_space_init(struct tracker *tracker)
@@ -93,6 +95,8 @@ void repo_space_locate(struct tracker *tracker)
 	found = kubo_sync_find(&kubo, &repository) && kubo_disk_blocks(&repository, &blocks);
 	pthread_mutex_lock(&tracker->lock);
 	tracker->space.blocks = blocks;
+	if (found)
+		tracker->space.repository = repository;
 	tracker->space.state.guarded = found && kubo_disk_is_own(&repository);
 	tracker->space.shares_disk = found && stat(blocks.s, &theirs) == 0 &&
 				     stat(store_folder(tracker->opt.store), &own) == 0 &&
@@ -128,8 +132,68 @@ void repo_space_note_unpinned(struct tracker *tracker)
 	pthread_mutex_unlock(&tracker->lock);
 }
 
+static void publish_collecting(struct tracker *tracker)
+{
+	struct repo_gc *gc = &tracker->space.gc;
+
+	pthread_mutex_lock(&tracker->lock);
+	if (!repo_space_is_collecting(tracker))
+		gc->since_ms = 0;
+	else if (gc->since_ms == 0)
+		gc->since_ms = clock_mono_ms();
+	pthread_mutex_unlock(&tracker->lock);
+}
+
+bool tracker_is_collecting(struct tracker *tracker)
+{
+	bool is_collecting;
+
+	pthread_mutex_lock(&tracker->lock);
+	is_collecting = tracker->space.gc.since_ms != 0;
+	pthread_mutex_unlock(&tracker->lock);
+	return is_collecting;
+}
+
+void tracker_delay_gc(struct tracker *tracker, bool delays)
+{
+	atomic_fetch_add(&tracker->space.gc.n_delays, delays ? 1 : -1);
+}
+
+int tracker_gc_problems(struct tracker *tracker, struct buf *out)
+{
+	struct store_info info;
+	struct err failure;
+	int64_t since_ms;
+	int r = 0;
+
+	pthread_mutex_lock(&tracker->lock);
+	failure = tracker->space.gc.failure;
+	since_ms = tracker->space.gc.since_ms;
+	pthread_mutex_unlock(&tracker->lock);
+	if (since_ms != 0 && clock_mono_ms() >= since_ms + GC_NOTICED_MS &&
+	    store_info_read(tracker->opt.store, &info) == 0 &&
+	    info.by_status[STATUS_PIN_QUEUED] > 0)
+		r = buf_printf(
+		    out,
+		    "Kubo has been collecting garbage for %lld s, and pins nothing until it "
+		    "has finished; pins that wait: %llu\n",
+		    (long long)(clock_mono_ms() - since_ms) / 1000,
+		    (unsigned long long)info.by_status[STATUS_PIN_QUEUED]);
+	if (r < 0 || failure.code == 0)
+		return r;
+	r = buf_str(out, "the last garbage collection has failed, so space was not freed: ");
+	if (r == 0)
+		r = quote_append(out, failure.msg);
+	return r < 0
+		   ? r
+		   : buf_str(out, "; heal or remove the pins in status/damaged, if there are any, "
+				  "and write to ipfs/gc\n");
+}
+
 static void note_gc_start(struct tracker *tracker)
 {
+	ops_restart_fetches(tracker);
+	publish_collecting(tracker);
 	tracker->space.gc.began_ms = clock_mono_ms();
 	pthread_mutex_lock(&tracker->lock);
 	tracker->space.is_collecting = true;
@@ -145,6 +209,7 @@ static void note_gc_end(struct tracker *tracker)
 	space->state.collected_ms = clock_mono_ms();
 	space->state.took_ms = space->state.collected_ms - space->gc.began_ms;
 	pthread_mutex_unlock(&tracker->lock);
+	publish_collecting(tracker);
 	space->was_wanted = false;
 	if (space->state.guarded)
 		await_size(tracker);
@@ -170,6 +235,8 @@ static void on_gc_entry(void *arg, const char *key, const char *error)
 	pthread_mutex_lock(&tracker->lock);
 	if (write_gc_entry(&space->gc.keys, key, error) < 0)
 		space->gc.keys.len = before;
+	if (error && space->gc.failure.code == 0)
+		err_set(&space->gc.failure, -EREMOTEIO, "%s", error);
 	pthread_mutex_unlock(&tracker->lock);
 	list_each_entry (struct tracker_gc_watch, watch, &space->gc.watches, item)
 		watch->each(watch, key, error);
@@ -186,12 +253,13 @@ static void end_watches(struct list *watches, int status, const struct err *e)
 	}
 }
 
-static int start_gc(struct tracker *tracker);
+static int start_gc(struct tracker *tracker, struct err *e);
 
 static void on_gc_done(void *arg, int status, const struct err *e)
 {
 	struct tracker *tracker = arg;
 	struct repo_space *space = &tracker->space;
+	struct err failed = { 0 };
 	struct list ended;
 	int r = 0;
 
@@ -201,34 +269,37 @@ static void on_gc_done(void *arg, int status, const struct err *e)
 	space->gc.call = NULL;
 	if (status < 0 && e)
 		space->gc.error = *e;
+	if (status < 0 && status != -ECANCELED && e && space->gc.failure.code == 0)
+		space->gc.failure = *e;
 	pthread_mutex_unlock(&tracker->lock);
 	note_gc_end(tracker);
 	if (!list_empty(&space->gc.waiting)) {
 		list_move_all(&space->gc.waiting, &space->gc.watches);
-		r = start_gc(tracker);
+		r = start_gc(tracker, &failed);
 	}
 	end_watches(&ended, status, e);
-	if (r < 0) {
-		struct err failed = { 0 };
-
-		err_sys(&failed, r, "starting garbage collection");
+	if (r < 0)
 		end_watches(&space->gc.watches, r, &failed);
-	}
 	runtime_publish_activity(tracker);
 	runtime_unref(tracker);
 }
 
-static int start_gc(struct tracker *tracker)
+static int start_gc(struct tracker *tracker, struct err *e)
 {
 	struct repo_space *space = &tracker->space;
 	int r;
 
 	if (tracker->closing)
-		return -ECANCELED;
+		return err_sys(e, -ECANCELED, "starting garbage collection");
+	if (kubo_damage_counts().wrong > 0)
+		return err_set(
+		    e, -EIO,
+		    "Kubo has damaged blocks, so a garbage collection could delete the intact "
+		    "ones below them: run `" KUBO_DAMAGE_COMMAND "` first");
 	pthread_mutex_lock(&tracker->lock);
 	space->gc.keys.max = GC_KEYS_MAX;
 	buf_reset(&space->gc.keys);
-	space->gc.error = (struct err){ 0 };
+	space->gc.error = space->gc.failure = (struct err){ 0 };
 	pthread_mutex_unlock(&tracker->lock);
 	runtime_ref(tracker);
 	r = kubo_repo_gc(tracker->opt.kubo, on_gc_entry, on_gc_done, tracker, &space->gc.call);
@@ -236,10 +307,10 @@ static int start_gc(struct tracker *tracker)
 		runtime_unref(tracker);
 	else
 		note_gc_start(tracker);
-	return r;
+	return r < 0 ? err_sys(e, r, "starting garbage collection") : 0;
 }
 
-int tracker_gc(struct tracker *tracker, struct tracker_gc_watch *watch)
+int tracker_gc(struct tracker *tracker, struct tracker_gc_watch *watch, struct err *e)
 {
 	int r;
 
@@ -248,7 +319,7 @@ int tracker_gc(struct tracker *tracker, struct tracker_gc_watch *watch)
 			list_add_tail(&tracker->space.gc.waiting, &watch->item);
 		return watch ? 0 : -EBUSY;
 	}
-	r = start_gc(tracker);
+	r = start_gc(tracker, e);
 	if (r == 0 && watch)
 		list_add_tail(&tracker->space.gc.watches, &watch->item);
 	return r;
@@ -292,15 +363,39 @@ int tracker_gc_result(struct tracker *tracker, struct buf *out)
 	return r < 0 ? r : buf_str(out, "}}}\n");
 }
 
+static bool is_watched(const struct op *op)
+{
+	return op->room.limit == FETCH_WATCHED && op->state == OP_PINNING && op->call &&
+	       !op->is_obsolete;
+}
+
+/* A pin whose content is not found has taken no room. */
+static bool has_fetched(const struct op *op)
+{
+	return is_watched(op) && (op->progress == PROGRESS_FETCHING || !op_is_stalled(op));
+}
+
+/* Returns whether a collection would delete blocks that are about to be pinned. It waits for an
+ * upload, and for a fetch unless the room of the pins or of a user has run out. */
+static bool would_lose_work(const struct tracker *tracker, const struct room *room)
+{
+	list_each_entry (const struct op, op, &tracker->ops.running, link)
+		if (has_fetched(op) && !op_is_stalled(op) && room_for_pins(room) > 0 &&
+		    !tracker->space.user_lacks_room)
+			return true;
+	return atomic_load(&tracker->space.gc.n_delays) > 0;
+}
+
 static void collect_if_due(struct tracker *tracker, const struct room *room, bool is_wanted)
 {
 	if (!tracker->monitor.known.up || !tracker->monitor.known.repo_known ||
 	    tracker->space.awaits_size || tracker->space.gc.call ||
-	    room_collect_ms(room, is_wanted) > clock_mono_ms())
+	    room_collect_ms(room, is_wanted) > clock_mono_ms() || kubo_damage_counts().wrong > 0 ||
+	    would_lose_work(tracker, room))
 		return;
 	log_info("Kubo has %lld MB left for pins: collecting garbage",
 		 megabytes(room_for_pins(room)));
-	tracker_gc(tracker, NULL); /* after a failure, the next measurement tries again */
+	tracker_gc(tracker, NULL, NULL); /* after a failure, the next measurement tries again */
 }
 
 /* ---- pins that did not fit ---- */
@@ -412,10 +507,10 @@ enum admission repo_space_admit(struct op *op)
 	verdict = room_admit(&room, op->room.size, miss && !is_requested ? &miss->known : &none);
 	if (verdict == ROOM_FREE)
 		return ADMIT_FETCH;
-	/* A collection during the pin would have to wait for it, or take its blocks. */
+	/* A collection during the pin would take its blocks. */
 	if (!is_requested &&
 	    (verdict == ROOM_NONE ||
-	     (!cid_defined(&op->update) && (int64_t)op->room.size > room_for_pins(&room))))
+	     (!cid_defined(&op->check.base.cid) && (int64_t)op->room.size > room_for_pins(&room))))
 		collect_if_due(tracker, &room, true);
 	if (room.guarded && (space->gc.call || repo_space_is_unknown(tracker)))
 		return ADMIT_LATER;
@@ -433,18 +528,6 @@ enum admission repo_space_admit(struct op *op)
 	if (!uv_is_active((uv_handle_t *)&space->timer))
 		repo_space_enforce(tracker);
 	return ADMIT_FETCH;
-}
-
-static bool is_watched(const struct op *op)
-{
-	return op->room.limit == FETCH_WATCHED && op->call && !op->is_obsolete;
-}
-
-/* A pin whose content is not found has taken no room. */
-static bool has_fetched(const struct op *op)
-{
-	return is_watched(op) && (op->progress == PROGRESS_FETCHING || !op_is_stalled(op) ||
-				  cid_defined(&op->update));
 }
 
 static void stop_pins(struct tracker *tracker, const struct room *room)
@@ -524,8 +607,9 @@ void repo_space_enforce(struct tracker *tracker)
 	struct room room;
 	int64_t next_ms;
 
+	publish_collecting(tracker);
 	list_each_entry (const struct op, op, &tracker->ops.running, link) {
-		has_watched |= op->room.limit == FETCH_WATCHED;
+		has_watched |= op->room.limit == FETCH_WATCHED && op->state != OP_VERIFYING;
 		has_fetching |= has_fetched(op);
 	}
 	if (tracker->closing || !(space->state.guarded || has_watched || space->has_refused) ||
@@ -533,10 +617,9 @@ void repo_space_enforce(struct tracker *tracker)
 		return;
 	if (has_watched && room_for_pins(&room) <= 0)
 		stop_pins(tracker, &room);
-	space->was_wanted |= atomic_exchange(&space->is_wanted, false);
-	/* A collection would wait for the running pins, and everything else for the collection. */
-	if (space->was_wanted || !has_fetching)
-		collect_if_due(tracker, &room, space->was_wanted);
+	space->user_lacks_room = atomic_exchange(&space->is_wanted, false);
+	space->was_wanted |= space->user_lacks_room;
+	collect_if_due(tracker, &room, space->was_wanted);
 	if (!space->awaits_size && room_collect_ms(&room, true) == INT64_MAX)
 		space->was_wanted = false;
 	wake_pins(tracker, &room);

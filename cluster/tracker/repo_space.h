@@ -62,6 +62,10 @@ struct repo_gc {
 	 * JSON array without its brackets, and the error if the collection failed. */
 	struct buf keys;
 	struct err error;
+	/* The next two fields are for health/problems, and are protected by tracker.lock too. */
+	struct err failure;  /* Why the last collection has failed, or has removed nothing. */
+	int64_t since_ms;    /* The monotonic time from which anybody's collection runs, or 0. */
+	atomic_int n_delays; /* The number of requests to postpone automatic collections. */
 };
 
 struct repo_space {
@@ -80,8 +84,10 @@ struct repo_space {
 	_Atomic int64_t asked_ms;       /* The monotonic time at which a user last asked. */
 	atomic_bool is_wanted;          /* A user has lacked space since the last measurement. */
 
-	uv_timer_t timer; /* Starts the next measurement of the disk. */
-	bool was_wanted;  /* A pin or a user has lacked space since the last collection. */
+	struct path repository; /* The repository of @blocks, if that is known. */
+	uv_timer_t timer;       /* Starts the next measurement of the disk. */
+	bool was_wanted;        /* A pin or a user has lacked space since the last collection. */
+	bool user_lacks_room;   /* A user has lacked space just before the last measurement. */
 	bool awaits_size; /* The repository's size has changed, and Kubo is being asked for it. */
 	bool size_is_old; /* The running request for the size began before the size changed. */
 	/* The earliest monotonic time of the next periodic request for the repository's size. */

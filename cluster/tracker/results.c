@@ -39,7 +39,7 @@ static int put_state(struct store_txn *txn, struct op *op, const struct status_r
 static int save_error(struct store_txn *txn, struct op *op, const struct status_row *old)
 {
 	struct status_row row = { .status = STATUS_PIN_ERROR,
-				  .held = old->held || op->is_unsynced,
+				  .held = (old->held && !op->is_unpinned) || op->is_unsynced,
 				  .attempts = old->attempts + 1,
 				  .error = op->error,
 				  .error_len = strlen(op->error) };
@@ -120,6 +120,37 @@ static int save_held(struct store_txn *txn, const struct cid *cid)
 	return pin_state_move(txn, row.serial, from, &status);
 }
 
+/* Updates the record of the copy (verified.h). A check that was overtaken by new damage proves
+ * nothing, so its pin is queued again. */
+static int save_record(struct store_txn *txn, struct op *op)
+{
+	struct check_record record;
+	const int r = op->has_lost_base ? verified_doubt(txn, &op->check.base.cid) : 0;
+
+	if (r < 0 || op->result == STATUS_REMOTE || op->result == STATUS_SHARDED)
+		return r;
+	checks_get(txn, &op->cid, &record);
+	if (op->result == STATUS_PINNED && !op->is_obsolete && record.damaged_ns != op->damaged_ns)
+		op->result = STATUS_PIN_QUEUED;
+	if (op->result != STATUS_PINNED || op->is_obsolete) {
+		if (!op->has_tried_pin && !op->is_unsynced && record.is_provisional == op->owns_pin)
+			return 0;
+		record.is_doubted = true;
+		record.is_provisional = op->owns_pin;
+	} else if (op->is_verified) {
+		record = (struct check_record){
+			.checked_ns = op->check.checked_ns,
+			.is_transient =
+			    op->kind == OP_KEEP && (record.is_transient || record.checked_ns == 0),
+		};
+	} else if (op->kind == OP_PIN && record.is_transient) {
+		record.is_transient = false;
+	} else {
+		return 0;
+	}
+	return checks_put(txn, &op->cid, &record);
+}
+
 static int save_pin(struct store_txn *txn, struct op *op, struct pin *pin)
 {
 	struct status_row old;
@@ -164,8 +195,12 @@ static int requeue_pin(struct store_txn *txn, struct op *op, struct pin *pin)
 static int save_unpin(struct store_txn *txn, struct op *op, struct pin *pin)
 {
 	struct unpin_row row;
-	int r = unpin_next(txn, op->serial - 1, &row);
+	int r = op->result == STATUS_UNPINNED && !want_is_here(op->want) ? checks_del(txn, &op->cid)
+									 : 0;
 
+	if (r < 0)
+		return r;
+	r = unpin_next(txn, op->serial - 1, &row);
 	/* If the CID was pinned and unpinned again meanwhile, a newer entry covers that. */
 	if (r == -ENOENT || (r == 0 && row.sequence != op->serial))
 		return op->result == STATUS_UNPIN_ERROR ? 0 : requeue_pin(txn, op, pin);
@@ -193,6 +228,9 @@ static int save_group(struct store_txn *txn, struct store_batch *batch)
 	pin_init(&pin);
 	list_each_entry (struct op, op, &group->ops, link) {
 		op->is_stored = false;
+		r = op->kind == OP_PIN || op->kind == OP_KEEP ? save_record(txn, op) : 0;
+		if (r < 0)
+			break;
 		if (op->kind == OP_KEEP)
 			r = save_kept(txn, op);
 		else if (op->kind == OP_UNPIN)
@@ -239,33 +277,41 @@ static void on_stored(struct store_batch *batch, int status)
 	pinned->done(batch, status);
 }
 
-/* Turns the results `pinned` into errors, if they have waited for the sync that has just failed. */
-static void fail_unsynced(struct tracker *tracker)
+/* Turns the results `pinned` into errors, because the sync that they have waited for has failed. */
+static void fail_unsynced(struct result_group *group)
 {
-	struct result_group *group = &tracker->results.pinned;
-
-	list_each_entry (const struct pinned_batch, pinned, &tracker->results.syncing, link) {
-		if (pinned != &group->save)
-			continue;
-		list_each_entry (struct op, op, &group->ops, link) {
-			op->result = STATUS_PIN_ERROR;
-			op->is_unsynced = true;
-			op->not_found = false;
-			snprintf(op->error, sizeof(op->error), "%s", pinned->sync_error.msg);
-		}
+	list_each_entry (struct op, op, &group->ops, link) {
+		op->result = STATUS_PIN_ERROR;
+		op->is_unsynced = true;
+		op->not_found = false;
+		snprintf(op->error, sizeof(op->error), "%s", group->save.sync_error.msg);
 	}
+}
+
+static void on_batch_synced(struct sync_waiter *waiter, const struct err *result)
+{
+	struct pinned_batch *pinned = container_of(waiter, struct pinned_batch, sync);
+	struct tracker_results *results = &pinned->tracker->results;
+
+	pinned->sync_error = *result;
+	if (result->code < 0 && pinned == &results->pinned.save)
+		fail_unsynced(&results->pinned);
+	list_add_tail(&results->synced, &pinned->link);
+	store_synced(pinned->tracker);
 }
 
 static void on_synced(uv_work_t *work, int cancelled)
 {
 	struct tracker *tracker = container_of(work, struct tracker, results.sync);
+	const struct err result = tracker->results.sync_error;
+	struct list ended;
 
-	list_each_entry (struct pinned_batch, pinned, &tracker->results.syncing, link)
-		pinned->sync_error = tracker->results.sync_error;
-	if (tracker->results.sync_error.code < 0)
-		fail_unsynced(tracker);
-	list_move_all(&tracker->results.syncing, &tracker->results.synced);
-	store_synced(tracker);
+	list_init(&ended);
+	list_move_all(&tracker->results.syncing, &ended);
+	list_each_entry_safe (struct sync_waiter, waiter, &ended, link) {
+		list_del(&waiter->link);
+		waiter->done(waiter, &result);
+	}
 	results_start_sync(tracker);
 	runtime_unref(tracker);
 }
@@ -293,13 +339,19 @@ void results_start_sync(struct tracker *tracker)
 	uv_queue_work(tracker->opt.loop, &results->sync, sync_kubo, on_synced);
 }
 
+void results_await_sync(struct tracker *tracker, struct sync_waiter *waiter)
+{
+	list_add_tail(&tracker->results.unsynced, &waiter->link);
+	results_start_sync(tracker);
+}
+
 void results_submit_pinned(struct tracker *tracker, struct pinned_batch *pinned)
 {
 	pinned->tracker = tracker;
 	pinned->done = pinned->batch.done;
 	pinned->batch.done = on_stored;
-	list_add_tail(&tracker->results.unsynced, &pinned->link);
-	results_start_sync(tracker);
+	pinned->sync.done = on_batch_synced;
+	results_await_sync(tracker, &pinned->sync);
 }
 
 void results_reset_sync_target(struct tracker *tracker)
@@ -325,6 +377,9 @@ static void on_committed(struct store_batch *batch, int status)
 	list_each_entry_safe (struct op, op, &group->ops, link) {
 		bool unpin = op->kind == OP_UNPIN;
 
+		if (op->result == STATUS_PINNED || op->result == STATUS_UNPINNED ||
+		    (op->result == STATUS_REMOTE && !op->is_obsolete))
+			damage_remove(tracker, &op->cid);
 		op_move(op, OP_DONE); /* The event's callback must not see it as in progress. */
 		/* The state of a CID that is in the pinset again is that of its pin. */
 		if (op->is_stored && !tracker->closing &&
@@ -354,8 +409,9 @@ void results_commit(struct tracker *tracker)
 	struct tracker_results *results = &tracker->results;
 
 	list_each_entry_safe (struct op, op, &tracker->ops.finished, link) {
-		struct result_group *group =
-		    op->result == STATUS_PINNED ? &results->pinned : &results->others;
+		struct result_group *group = op->result == STATUS_PINNED && !op->is_verified
+						 ? &results->pinned
+						 : &results->others;
 
 		if (group->busy)
 			continue;

@@ -1,7 +1,7 @@
 /*
  * Commits the results of finished operations (attempts to pin, check or unpin) to the store, and
- * reports the new statuses. Results that say `pinned` share one batch of writes, which waits until
- * Kubo's content is synced to disk; all other results share a second batch.
+ * reports the new statuses. Results that say `pinned` without a check share one batch of writes,
+ * which waits until Kubo's content is synced to disk; all other results share a second batch.
  *
  * A pin can be removed or replaced while its result waits for the commit. So the batch reads the
  * pin again inside its transaction, and only then decides what to store.
@@ -14,6 +14,13 @@
 #include "ipfs/kubo_sync.h"
 #include "util/list.h"
 
+/* Something that waits for a sync of Kubo's disk. The caller embeds it, and keeps it valid until
+ * @done is called with the result of the sync. */
+struct sync_waiter {
+	void (*done)(struct sync_waiter *waiter, const struct err *result);
+	struct list link; /* private */
+};
+
 /* A batch that stores the status `pinned`, and so must wait for a sync of Kubo's disk. The caller
  * embeds it, sets the callbacks of @batch before each submission, and keeps it valid until
  * batch.done is called. */
@@ -24,6 +31,7 @@ struct pinned_batch {
 	struct err sync_error;
 
 	/* private */
+	struct sync_waiter sync;
 	struct list link;
 	struct tracker *tracker;
 	void (*done)(struct store_batch *batch, int status);
@@ -43,9 +51,11 @@ struct tracker_results {
 	/* The operations with the result `pinned`, and those with any other result. */
 	struct result_group pinned, others;
 
-	/* Lists of struct pinned_batch. A batch waits in @unsynced for the next sync to start, in
-	 * @syncing for that sync to end, and in @synced for its submission to the store. */
-	struct list unsynced, syncing, synced;
+	/* A struct sync_waiter waits in @unsynced for the next sync to start, and in @syncing for
+	 * that sync to end. */
+	struct list unsynced, syncing;
+	struct list
+	    synced; /* Each struct pinned_batch that waits for its submission to the store. */
 	unsigned n_storing; /* The number of synced batches that the store is working on. */
 	uv_work_t sync;     /* Syncs Kubo's disk on a thread of libuv's pool. */
 	/* Identifies the repository to sync. While a sync runs, only its thread uses this field. */
@@ -64,10 +74,13 @@ void results_init(struct tracker *tracker);
  * call of this function. */
 void results_commit(struct tracker *tracker);
 
+/* Calls waiter->done after a sync of all that Kubo has written so far. Waiters share syncs. */
+void results_await_sync(struct tracker *tracker, struct sync_waiter *waiter);
+
 /* Submits @pinned to the store after a sync of all that Kubo has written so far. */
 void results_submit_pinned(struct tracker *tracker, struct pinned_batch *pinned);
 
-/* Starts a sync of Kubo's disk if batches wait for one. Does nothing while a sync is running, or
+/* Starts a sync of Kubo's disk if anything waits for one. Does nothing while a sync is running, or
  * while Kubo is being asked for the path of its repository. */
 void results_start_sync(struct tracker *tracker);
 

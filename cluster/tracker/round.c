@@ -8,7 +8,8 @@
  *      queued if their state does not fit that. Then queued pins that require nothing of Kubo
  *      become remote or sharded.
  *   3. pin/ls lists all recursive, then all direct pins. Queued pins among them become pinned, so
- *      that an import of pins that Kubo has makes no call per pin.
+ *      that an import of pins that Kubo has makes no call per pin. Copies that need a
+ *      check (verified.h) stay queued.
  *   4. Pinned CIDs that pin/ls did not list become unexpectedly_unpinned, and are pinned again.
  *      So are kept copies (pin_state.h).
  *   5. Once after a start: older releases stored kept copies of pins without allocations like other
@@ -33,7 +34,6 @@
 
 #include "cluster/tracker/bloom.h"
 #include "cluster/tracker/tracker_internal.h"
-#include "ipfs/sync_failure.h"
 #include "util/clock.h"
 
 #define LOG_AREA "tracker"
@@ -330,7 +330,8 @@ static size_t bytes_of(const struct page *page)
 	return sizeof(*page) + page->cids.cap;
 }
 
-/* Stores the status pinned for a listed CID whose pin is queued, failed or missing. */
+/* Stores the status pinned for a listed CID whose pin is queued, failed or missing, unless its copy
+ * needs a check. */
 static int match_one(struct store_txn *txn, struct page *page, const struct cid *cid)
 {
 	struct status_row status, pinned = { .status = STATUS_PINNED, .since_ns = clock_now_ns() };
@@ -346,7 +347,9 @@ static int match_one(struct store_txn *txn, struct page *page, const struct cid 
 		return 0;
 	if (is_newer(&status, page->ls_ns)) /* perhaps Kubo has unpinned it meanwhile */
 		return 0;
-	if (pin_state_want(page->round->tracker, &row, &page->round->pin) != page->want)
+	if (pin_state_want(page->round->tracker, &row, &page->round->pin) != page->want ||
+	    verified_proof(page->round->tracker, txn, row.serial, &page->round->pin, &status) ==
+		PROOF_NONE)
 		return 0;
 	assert(page->n_changed < TRACKER_PAGE);
 	page->changed[page->n_changed++] = row.serial;
@@ -360,9 +363,7 @@ static int match_page(struct store_txn *txn, struct store_batch *batch)
 	int r = 0;
 
 	page->n_changed = 0;
-	/* After a failure of its disk, Kubo can list pins that lack blocks. attempt.c checks them.
-	 */
-	if (page->save.sync_error.code < 0 || sync_failure_exists())
+	if (page->save.sync_error.code < 0)
 		return 0;
 	for (size_t at = 0; r == 0 && at < page->cids.len; at += sizeof(cid.len) + cid.len) {
 		memcpy(&cid.len, page->cids.data + at, sizeof(cid.len));

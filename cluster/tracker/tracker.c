@@ -22,9 +22,9 @@ static void interrupt_stalled_pins(struct tracker *tracker)
 {
 	if (tracker->closing || tracker->monitor.is_suspect)
 		return;
-	/* A garbage collection waits for all pins that Kubo is fetching. */
+	/* A garbage collection waits for each pin/add, and deletes what a walk fetches. */
 	if (repo_space_is_collecting(tracker))
-		ops_restart_stalled(tracker);
+		ops_restart_fetches(tracker);
 	else
 		ops_end_turns(tracker);
 }
@@ -37,6 +37,8 @@ void tracker_tick(struct tracker *tracker)
 	interrupt_stalled_pins(tracker);
 	command_watch_poll(tracker);
 	disk_check_tick(tracker);
+	recheck_tick(tracker);
+	scrub_tick(tracker);
 	queue_tick(tracker);
 	runtime_schedule(tracker);
 }
@@ -132,6 +134,7 @@ static void on_last_reference(struct tracker *tracker)
 	void *arg = tracker->closed_arg;
 
 	ops_deinit(tracker);
+	damage_deinit(tracker);
 	round_deinit(tracker);
 	repo_space_deinit(tracker);
 	queue_deinit(tracker);
@@ -159,9 +162,12 @@ int tracker_new(const struct tracker_options *opt, struct tracker **ret, struct 
 	runtime_init(tracker, on_work, repo_space_forget_miss, on_last_reference);
 	ops_init(tracker);
 	results_init(tracker);
-	disk_check_init(tracker, tracker_round);
+	damage_init(tracker);
+	disk_check_init(tracker);
 	round_init(tracker, info.generation);
 	repo_space_init(tracker);
+	recheck_init(tracker);
+	scrub_init(tracker);
 	attempt_init(tracker);
 	queue_init(tracker, info.next_serial);
 
@@ -183,6 +189,8 @@ void tracker_close(struct tracker *tracker, void (*closed)(void *arg), void *arg
 	tracker->closed = closed;
 	tracker->closed_arg = arg;
 	attempt_stop_all(tracker);
+	scrub_stop(tracker);
+	recheck_cancel(tracker, NULL);
 	round_stop(tracker);
 	kubo_monitor_stop(tracker);
 	command_watch_stop(tracker);
@@ -232,6 +240,14 @@ static bool races_with_unpin(const struct op *op)
 	return false;
 }
 
+static bool loses_base(const struct op *op)
+{
+	list_each_entry (const struct op, other, &op->tracker->ops.running, link)
+		if (other->kind == OP_UNPIN && op_relies_on(op, &other->cid))
+			return true;
+	return false;
+}
+
 /* Returns whether a pin with @status has no retry. A store that cannot be read proves nothing. */
 static bool lacks_retry(const struct tracker *tracker, enum status status)
 {
@@ -254,12 +270,17 @@ const char *tracker_check_invariants(const struct tracker *tracker)
 	if (!lists_match_states(tracker))
 		return "1: each operation is in the list of its state, and results are counted";
 	list_each_entry (const struct op, op, &tracker->ops.all, item) {
-		if (op_is_running(op) != (op->call != NULL))
+		if (op->state != OP_VERIFYING && op_is_running(op) != (op->call != NULL))
 			return "2: an operation has a call if and only if it is running";
 		if (!op->is_obsolete && ops_find(tracker, op->kind == OP_UNPIN, op->serial) != op)
 			return "3: a pin or unpin has at most one operation that is not obsolete";
 		if (races_with_unpin(op))
 			return "4: a CID is never pinned and unpinned at the same time";
+		if (op->result == STATUS_PINNED && !op->is_obsolete && op->kind != OP_CHECK &&
+		    op->proof == PROOF_NONE && !op->is_verified)
+			return "9: a copy without a proof becomes pinned only by a check";
+		if (loses_base(op))
+			return "10: a base is not unpinned while a fetch relies on it";
 	}
 	if (!list_empty(&tracker->ops.unanswered) && !tracker->monitor.is_suspect &&
 	    !tracker->closing)
@@ -268,7 +289,7 @@ const char *tracker_check_invariants(const struct tracker *tracker)
 	    tracker->ops.slots > (unsigned)tracker->opt.config->concurrent_pins)
 		return "6: a lane has between 1 and concurrent_pins slots";
 	list_each_entry (const struct op, op, &tracker->results.others.ops, link)
-		if (op->result == STATUS_PINNED)
+		if (op->result == STATUS_PINNED && !op->is_verified)
 			return "7: the result pinned waits for a sync of Kubo's disk";
 	if (lacks_retry(tracker, STATUS_PIN_ERROR) ||
 	    lacks_retry(tracker, STATUS_UNEXPECTEDLY_UNPINNED))

@@ -10,12 +10,17 @@
  *   pin_state.c      the stored states of a pin, and their transitions
  *   ops.c            the operations in progress: their states, and how many may run
  *   kubo_monitor.c   whether Kubo is available, and what it reports about itself
- *   results.c        commits the results of operations to the store
- *   disk_check.c     finds out when a fault of Kubo's disk is over
+ *   damage.c         the copies that have bad blocks
+ *   verified.c       which copies count without a check, and which can be the base of a walk
+ *   results.c        syncs Kubo's disk, and commits the results of operations to the store
  *   round.c          compares the whole pinset with Kubo
  *   repo_space.c     keeps Kubo from filling the disk, and collects garbage
+ *   copy_check.c     hashes and heals one copy
+ *   recheck.c        checks copies that count already
+ *   scrub.c          checks all copies, again and again
  *   attempt.c        makes the calls to Kubo for one operation
  *   queue.c          chooses the next operations, and queues retries
+ *   disk_check.c     heals single blocks, and finds out when a failed sync is over
  *   command_watch.c  notices pins that other programs remove from Kubo
  *   tracker.c        starts and closes these parts, and passes events to them
  * bloom.c, room.c and kubo_self.c are independent of these files. To follow a pin, read queue.c,
@@ -33,12 +38,16 @@
  *   uploading  Kubo pins the CID for a client that adds content (POST /add). The tracker does not
  *              unpin the CID during the upload. Afterwards, the CID stays pinned here only if its
  *              pin is allocated to this peer, or as a kept copy
+ *   check      hashing the blocks of a copy. For a kept copy, and as OP_CHECK, the word also means
+ *              asking Kubo whether it has the pin
+ *   base       a complete copy, whose blocks a fetch or a check of a similar one skips
  *   origins    the addresses, listed in a pin, of IPFS nodes that have its content
  *
  * Invariants, which hold between two callbacks of the loop:
  *   1. Each operation is in the list that belongs to its state, and each uncommitted result is
  *      counted in tracker_ops.n_uncommitted.
- *   2. An operation has a call to Kubo if and only if it is in a running state.
+ *   2. An operation has a call to Kubo only in a running state, and always in those other than
+ *      OP_VERIFYING.
  *   3. A pin, or an entry of the list of unpins, has at most one operation that is not obsolete
  *      (op.is_obsolete).
  *   4. An operation that pins a CID never runs together with one that unpins the same CID.
@@ -46,9 +55,11 @@
  *      checking whether Kubo is available.
  *   6. Each lane has between 1 and concurrent_pins slots. A lane is a group of operations, and its
  *      number of slots limits how many of them run at once (ops.h).
- *   7. The result `pinned` is committed only by a batch that follows a successful sync of
- *      Kubo's disk.
+ *   7. The result `pinned` is committed only after a successful sync of Kubo's disk.
  *   8. Each pin that has failed, or that Kubo has lost, has a retry that is planned or due.
+ *   9. A copy that is in doubt, or a version without a record, becomes `pinned` only by a check
+ *      (verified.h).
+ *  10. No operation that has yet to pin its CID has a base that is being unpinned.
  */
 #pragma once
 
@@ -204,6 +215,91 @@ bool tracker_pins_wait(struct tracker *tracker);
 /* Returns NULL if this peer may unpin in Kubo. With the setting unpin_disable, returns the error
  * text that each unpin shows with its status unpin_error. Any thread may call it. */
 const char *tracker_unpin_refusal(const struct tracker *tracker);
+
+/* What an attempt to pin is doing. */
+enum transfer_step {
+	TRANSFER_FETCHING,
+	TRANSFER_CHECKING, /* Kubo has pinned the content, and pinfs hashes it. */
+};
+
+/* The progress of an attempt's present step. A number that is unknown is 0. */
+struct tracker_transfer {
+	enum transfer_step step;
+	uint64_t bytes;      /* done; that includes blocks which Kubo had already */
+	uint64_t bytes_left; /* At most this many follow, as far as the links tell. */
+	uint64_t rate;       /* in bytes per second, during the last seconds */
+};
+
+/* Describes the running attempt to pin @serial. Returns false if there is none that fetches or
+ * checks content. Any thread may call it. */
+bool tracker_transfer(struct tracker *tracker, uint64_t serial, struct tracker_transfer *ret);
+
+/* Sets @ret to the sums over all running attempts that fetch content. Any thread may call it. */
+void tracker_transfer_total(struct tracker *tracker, struct tracker_transfer *ret);
+
+/* ---- checks of copies; store/checks.h has the time of each copy's last check ---- */
+
+/* A request for a check. The caller embeds it, and keeps it valid until @done is called, or until
+ * it has called tracker_check_leave. */
+struct tracker_check {
+	/* Reports whether the copy is whole. It never runs inside tracker_check_copy. */
+	void (*done)(struct tracker_check *check, bool is_whole);
+	struct list link; /* private */
+};
+
+/*
+ * Makes sure that each block of the copy of @cid was hashed at the Unix time @since_ns or later.
+ * With 0, any copy that counts suffices. Returns:
+ *   - 1 if that is so already;
+ *   - 0 if a check is running or queued, which calls check->done;
+ *   - -ENOENT if the pin does not have the status `pinned`;
+ *   - -EAGAIN if Kubo is unavailable, or too many checks wait; or an error of the store.
+ */
+int tracker_check_copy(struct tracker *tracker, const struct cid *cid, int64_t since_ns,
+		       struct tracker_check *check);
+
+/* Stops waiting for a check, which continues. Does nothing if @check no longer waits. */
+void tracker_check_leave(struct tracker_check *check);
+
+/* Reports that a read of the pin @cid has failed, because @block is damaged, or no node has it. If
+ * this peer has a copy of the pin, that copy stops counting until a check has found it whole. */
+void tracker_report_damage(struct tracker *tracker, const struct cid *cid, const struct cid *block);
+
+/* Receives the CID of a bad @block as text, and its @path in the pin @cid. The path can be empty,
+ * and can have any bytes. A result other than 0 ends the listing. */
+typedef int (*tracker_damage_fn)(void *arg, const struct cid *cid, const char *block,
+				 const char *path);
+
+/* Calls @each for the bad blocks of all damaged copies, and returns its last result. Any thread may
+ * call it. The tracker is locked meanwhile, so @each must not call it. */
+int tracker_each_damage(struct tracker *tracker, tracker_damage_fn each, void *arg);
+
+/* The state of the scrub. Times are Unix times, and 0 means never. */
+struct tracker_scrub {
+	bool is_running, is_fast;
+	int64_t began_ns; /* the start of the running or the last scrub */
+	int64_t ended_ns; /* the end of the last complete scrub */
+	int64_t next_ns;  /* when the next one is due */
+	/* The start of the last complete scrub. Each copy that counts was hashed since then, except
+	 * for the ordinary pins that have arrived since. */
+	int64_t all_checked_ns;
+	/* What the running or the last scrub has done: the pins and bytes that it has checked, the
+	 * blocks that it has healed, the pins that it has left damaged, and the blocks that it
+	 * could only find, since their hash function is unknown. */
+	uint64_t n_pins, bytes, n_healed, n_damaged, n_unhashed;
+	uint64_t total_bytes; /* what all checks of this process have hashed, also outside scrubs */
+};
+
+/* Copies the state of the scrub to @ret. Any thread may call it. */
+void tracker_scrub_state(struct tracker *tracker, struct tracker_scrub *ret);
+
+/* Starts a scrub, in place of a running one. With @is_fast, it does not rest. Returns 0, or
+ * -ECANCELED if the tracker is closing. */
+int tracker_scrub(struct tracker *tracker, bool is_fast);
+
+/* Appends a line for health/problems if the scrub is overdue. Returns 0 or an error of @out. Any
+ * thread may call it. */
+int tracker_scrub_problems(struct tracker *tracker, struct buf *out);
 
 /* ---- retries ---- */
 
@@ -363,13 +459,15 @@ struct tracker_gc_watch {
 };
 
 /*
- * Starts a garbage collection in Kubo, which @watch observes unless it is NULL. Returns 0 or
- * -errno. If a collection is running already, the effect depends on @watch:
+ * Starts a garbage collection in Kubo, which @watch observes unless it is NULL. It interrupts the
+ * running fetches. Returns 0, -EIO with the reason in @e while Kubo has a damaged block that could
+ * make it delete intact ones, or another -errno. If a collection is running already, the effect
+ * depends on @watch:
  *   - Without @watch, the function returns -EBUSY.
  *   - With @watch, it schedules a second collection, which removes what has become garbage
  *     meanwhile. @watch observes only that second collection.
  */
-int tracker_gc(struct tracker *tracker, struct tracker_gc_watch *watch);
+int tracker_gc(struct tracker *tracker, struct tracker_gc_watch *watch, struct err *e);
 
 /* Cancels the running garbage collection, and the one that waits to follow it. */
 void tracker_gc_cancel(struct tracker *tracker);
@@ -377,3 +475,15 @@ void tracker_gc_cancel(struct tracker *tracker);
 /* Appends the result of the last garbage collection as JSON, or the partial result of the running
  * one. Returns 0 or an error of @out. Any thread may call it. */
 int tracker_gc_result(struct tracker *tracker, struct buf *out);
+
+/* Postpones the automatic collections, because Kubo is getting blocks that are not pinned yet. Each
+ * call with @delays needs one without. Any thread may call it. */
+void tracker_delay_gc(struct tracker *tracker, bool delays);
+
+/* Returns whether Kubo is collecting garbage, whoever has asked for that. Any thread may call it.
+ */
+bool tracker_is_collecting(struct tracker *tracker);
+
+/* Appends the lines of health/problems about a collection that delays pins, or that has failed.
+ * Returns 0 or an error of @out. Any thread may call it. */
+int tracker_gc_problems(struct tracker *tracker, struct buf *out);

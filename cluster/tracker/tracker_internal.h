@@ -14,6 +14,7 @@
 
 #include "cluster/tracker/attempt.h"
 #include "cluster/tracker/command_watch.h"
+#include "cluster/tracker/damage.h"
 #include "cluster/tracker/disk_check.h"
 #include "cluster/tracker/kubo_monitor.h"
 #include "cluster/tracker/ops.h"
@@ -22,6 +23,7 @@
 #include "cluster/tracker/results.h"
 #include "cluster/tracker/round.h"
 #include "cluster/tracker/runtime.h"
+#include "cluster/tracker/scrub.h"
 #include "cluster/tracker/tracker.h"
 
 struct tracker {
@@ -37,16 +39,24 @@ struct tracker {
 	pthread_mutex_t lock;
 	/* A scratch buffer into which any part decodes pins on the loop's thread. */
 	struct pin pin;
+	/* The bytes that all checks have hashed. Any thread may read it. */
+	_Atomic uint64_t checked_bytes;
+	/* Kubo's disk has failed to write, and no scrub has followed, so Kubo may pin trees that
+	 * lack blocks. scrub.c sets it, and any thread may read it. */
+	atomic_bool doubts_disk;
 
 	struct tracker_runtime runtime;
 	struct tracker_ops ops;
 	struct kubo_monitor monitor;
+	struct tracker_damage damage;
 	struct tracker_results results;
-	struct disk_check disk_check;
 	struct tracker_rounds rounds;
 	struct repo_space space;
+	struct tracker_rechecks rechecks;
+	struct scrub scrub;
 	struct tracker_attempts attempts;
 	struct tracker_queue queue;
+	struct disk_check disk_check;
 	struct command_watch watch;
 
 	/* The remaining fields belong to tracker.c. */

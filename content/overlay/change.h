@@ -76,6 +76,10 @@ struct change {
 	/* Attempts check that Kubo still has the @holds, one hold at a time. This counter selects
 	 * the next one. */
 	size_t next_hold;
+	/* When the blocks of a hold were last hashed, when that is due again, and how many holds
+	 * wait for it. Only the running attempt uses these three fields. */
+	int64_t hold_checked_ms, hold_due_ms;
+	size_t holds_left;
 	struct buf built; /* inode numbers of the pending version, children before parents */
 	/* The number of consecutive versions that were replaced before they were safe. The higher
 	 * it is, the longer the next version is delayed. */

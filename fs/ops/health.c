@@ -94,7 +94,12 @@ static int kubo_problems(struct fs *fs, const struct store_info *info, struct bu
 
 static int block_problems(struct fs *fs, const struct store_info *info, struct buf *out)
 {
-	return tracker_disk_problems(out);
+	struct tracker *tracker = cluster_tracker(fs->cluster);
+	int r = tracker_disk_problems(out);
+
+	if (r == 0 && tracker)
+		r = tracker_scrub_problems(tracker, out);
+	return r == 0 && tracker ? tracker_gc_problems(tracker, out) : r;
 }
 
 static int disk_problems(struct fs *fs, const struct store_info *info, struct buf *out)

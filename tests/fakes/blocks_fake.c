@@ -8,6 +8,7 @@
 #include "ipfs/kubo_add.h"
 #include "ipfs/kubo_damage.h"
 #include "ipfs/kubo_sync.h"
+#include "ipfs/kubo_walk.h"
 #include "util/container.h"
 #include "util/list.h"
 #include "util/varint.h"
@@ -331,17 +332,42 @@ int kubo_dag_export(struct kubo *k, const struct cid *cid, int64_t idle_ms, kubo
 	return begin(cid, (struct kubo_call){ .part = part, .ended = done, .arg = arg }, NULL);
 }
 
-/* Only the holds of open files make this call, which a journey tests with a real Kubo. */
-int kubo_dag_find(struct kubo *k, const struct cid *cid, kubo_progress progress, kubo_done done,
+/* Journeys and the simulation test the calls that heal, check and pin. Here every hold counts as
+ * pinned. */
+int kubo_walk(struct kubo *k, const struct kubo_walk_options *opt, kubo_walk_done done, void *arg,
+	      struct kubo_call **ret_call)
+{
+	return -ENOSYS;
+}
+
+int kubo_pin_root(struct kubo *k, const struct cid *cid, int64_t patience_ms, kubo_done done,
 		  void *arg, struct kubo_call **ret_call)
 {
 	return -ENOSYS;
 }
 
-int kubo_fetch_diff(struct kubo *k, const struct cid *from, const struct cid *to,
-		    kubo_progress progress, kubo_done done, void *arg, struct kubo_call **ret_call)
+int kubo_block_put(struct kubo *k, const struct cid *cid, const void *data, size_t n,
+		   kubo_done done, void *arg, struct kubo_call **ret_call)
 {
-	return -ENOSYS; /* Only merges need it. */
+	return -ENOSYS;
+}
+
+int kubo_pin_ls_one(struct kubo *k, const struct cid *cid, enum kubo_pin_kind kind,
+		    kubo_pin_kind_done done, void *arg, struct kubo_call **ret_call)
+{
+	done(arg, 0, kind, NULL);
+	return 0;
+}
+
+int kubo_pin_lock(struct kubo *k, kubo_done done, void *arg, struct kubo_call **ret_call)
+{
+	return -ENOSYS;
+}
+
+int kubo_pin_add(struct kubo *k, const struct cid *cid, int32_t depth, bool local, const char *name,
+		 kubo_progress progress, kubo_done done, void *arg, struct kubo_call **ret_call)
+{
+	return -ENOSYS;
 }
 
 /* Each thread has at most one upload. */

@@ -354,6 +354,14 @@ static inline void cluster_await_holds(void *arg)
 {
 }
 
+static inline void cluster_delay_gc(void *arg, bool delays)
+{
+}
+
+static inline void cluster_report_damage(void *arg, const struct cid *cid, const struct cid *block)
+{
+}
+
 static inline int setup(void **state)
 {
 	static struct fix f;
@@ -364,6 +372,8 @@ static inline int setup(void **state)
 						    .keep = cluster_keep,
 						    .hold = cluster_note,
 						    .await_holds = cluster_await_holds,
+						    .delay_gc = cluster_delay_gc,
+						    .report_damage = cluster_report_damage,
 						    .release = cluster_note,
 						    .count_removal = cluster_allow_removal,
 						    .check_removal = cluster_allow_removal,

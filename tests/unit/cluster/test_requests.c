@@ -104,7 +104,7 @@ void tracker_kubo(struct tracker *t, struct tracker_kubo *ret)
 
 static struct tracker_gc_watch *collecting;
 
-int tracker_gc(struct tracker *t, struct tracker_gc_watch *watch)
+int tracker_gc(struct tracker *t, struct tracker_gc_watch *watch, struct err *e)
 {
 	collecting = watch;
 	return 0;

@@ -428,7 +428,7 @@ TEST_WITH(beginning_and_end_of_each_pin_is_told, fix_setup, fix_teardown)
 	fix_after(f, 3);
 	assert_int_equal(1, kubo_fake_calls(f->kubo, KUBO_FAKE_RM));
 	assert_int_equal(4, f->worked);
-	assert_int_equal(0, tracker_gc(f->t, NULL));
+	assert_int_equal(0, tracker_gc(f->t, NULL, NULL));
 	fix_settle(f, 0);
 	assert_int_equal(5, f->worked);
 }
@@ -506,56 +506,16 @@ TEST_WITH(an_update_is_used_when_its_source_is_pinned, fix_setup, fix_teardown)
 	store_fix_cid(1, &f->pin.pin_update);
 	fix_put(f);
 	fix_settle(f, 0);
-	assert_int_equal(1, kubo_fake_calls(f->kubo, KUBO_FAKE_UPDATE));
+	assert_int_equal(1, kubo_fake_calls(f->kubo, KUBO_FAKE_PIN_ROOT));
 	assert_int_equal(0, kubo_fake_calls(f->kubo, KUBO_FAKE_ADD));
 	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
 	fix_pin(f, 3);
 	store_fix_cid(9, &f->pin.pin_update);
 	fix_put(f);
 	fix_settle(f, 0);
-	assert_int_equal(1, kubo_fake_calls(f->kubo, KUBO_FAKE_UPDATE));
+	assert_int_equal(1, kubo_fake_calls(f->kubo, KUBO_FAKE_PIN_ROOT));
 	assert_int_equal(1, kubo_fake_calls(f->kubo, KUBO_FAKE_ADD));
 	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 3));
-}
-
-TEST_WITH(an_update_that_takes_long_goes_on_as_a_pin_with_progress, fix_setup, fix_teardown)
-{
-	struct fix *f = *state;
-	uint64_t serial;
-
-	fix_run(f);
-	fix_set_kubo(f, 1, KUBO_RECURSIVE);
-	kubo_fake_fail(f->kubo, KUBO_FAKE_UPDATE, -ETIMEDOUT, "context canceled");
-	fix_pin(f, 2);
-	store_fix_cid(1, &f->pin.pin_update);
-	serial = fix_put(f);
-	fix_settle(f, 0);
-	assert_int_equal(1, kubo_fake_calls(f->kubo, KUBO_FAKE_UPDATE));
-	assert_int_equal(1, kubo_fake_calls(f->kubo, KUBO_FAKE_ADD));
-	assert_int_equal(STATUS_PINNED, fix_status(f, serial).status);
-}
-
-TEST_WITH(an_update_first_fetches_what_differs_and_goes_on_if_that_fails, fix_setup, fix_teardown)
-{
-	static const struct {
-		int status;
-		unsigned updates, adds;
-	} cases[] = { { 0, 1, 0 }, { -EREMOTEIO, 2, 0 }, { -ETIMEDOUT, 2, 1 }, { -EFBIG, 2, 2 } };
-	struct fix *f = *state;
-
-	fix_run(f);
-	fix_set_kubo(f, 1, KUBO_RECURSIVE);
-	for (unsigned i = 0; i < ARRAY_LEN(cases); i++) {
-		kubo_fake_fail(f->kubo, KUBO_FAKE_DIFF, cases[i].status, "failed");
-		fix_pin(f, 2 + i);
-		store_fix_cid(1, &f->pin.pin_update);
-		fix_put(f);
-		fix_settle(f, 0);
-		assert_int_equal(i + 1, kubo_fake_calls(f->kubo, KUBO_FAKE_DIFF));
-		assert_int_equal(cases[i].updates, kubo_fake_calls(f->kubo, KUBO_FAKE_UPDATE));
-		assert_int_equal(cases[i].adds, kubo_fake_calls(f->kubo, KUBO_FAKE_ADD));
-		assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 2 + i));
-	}
 }
 
 TEST_WITH(calls_are_limited_and_fewer_after_timeouts, fix_setup, fix_teardown)
@@ -601,7 +561,7 @@ TEST_WITH(what_is_under_way_at_the_end_stays_queued, fix_setup, fix_teardown)
 	kubo_fake_hold(f->kubo, KUBO_FAKE_ADD, true);
 	serial = fix_add(f, 1);
 	fix_settle(f, 1);
-	assert_int_equal(0, tracker_gc(f->t, NULL));
+	assert_int_equal(0, tracker_gc(f->t, NULL, NULL));
 	fix_close(f);
 	assert_int_equal(0, kubo_fake_open(f->kubo));
 	assert_int_equal(STATUS_PIN_QUEUED, fix_status(f, serial).status);
@@ -623,13 +583,13 @@ TEST_WITH(garbage_collection_tells_what_went, fix_setup, fix_teardown)
 	struct fix *f = *state;
 
 	fix_run(f);
-	assert_int_equal(0, tracker_gc(f->t, NULL));
-	assert_int_equal(-EBUSY, tracker_gc(f->t, NULL));
+	assert_int_equal(0, tracker_gc(f->t, NULL, NULL));
+	assert_int_equal(-EBUSY, tracker_gc(f->t, NULL, NULL));
 	fix_settle(f, 0);
 	assert_gc_result_ends(f, "\"keys\":[{\"key\":\"bafkgone\"},"
 				 "{\"error\":\"one \\\"bad\\\" block\"}]}}}\n");
 	kubo_fake_fail(f->kubo, KUBO_FAKE_GC, -EREMOTEIO, "no repo");
-	assert_int_equal(0, tracker_gc(f->t, NULL));
+	assert_int_equal(0, tracker_gc(f->t, NULL, NULL));
 	fix_settle(f, 0);
 	assert_gc_result_ends(f, "\"keys\":[],\"error\":\"no repo\"}}}\n");
 }

@@ -26,7 +26,8 @@ static void settle(struct fix *f)
 		uv_run(&f->s.loop, UV_RUN_NOWAIT);
 		fix_check(f);
 		if (t->ops.n_uncommitted || t->rounds.current || t->queue.due_busy ||
-		    t->results.pinned.busy || t->results.others.busy || t->monitor.is_suspect ||
+		    t->results.pinned.busy || t->results.others.busy ||
+		    !list_empty(&t->results.syncing) || t->monitor.is_suspect ||
 		    uv_is_active((const uv_handle_t *)&t->runtime.work))
 			quiet = 0;
 	}
@@ -319,7 +320,7 @@ TEST_WITH(a_search_for_an_update_ends_for_others, fix_setup, fix_teardown)
 	for (unsigned i = 2; i < 52; i++)
 		fix_add(f, i);
 	assert_int_equal(STATUS_PIN_QUEUED, first_attempt(f, serial).status);
-	assert_true(kubo_fake_calls(f->kubo, KUBO_FAKE_UPDATE) > 0);
+	assert_true(kubo_fake_calls(f->kubo, KUBO_FAKE_FETCH) > 0);
 }
 
 TEST_WITH(a_search_for_an_update_ends_for_a_garbage_collection, fix_setup, fix_teardown)

@@ -315,8 +315,8 @@ TEST_WITH(who_waits_for_garbage_collection_is_told, fix_setup, fix_teardown)
 
 	fix_start(f);
 	fix_settle(f, 0);
-	assert_int_equal(0, tracker_gc(f->t, &a.w));
-	assert_int_equal(-EBUSY, tracker_gc(f->t, NULL));
+	assert_int_equal(0, tracker_gc(f->t, &a.w, NULL));
+	assert_int_equal(-EBUSY, tracker_gc(f->t, NULL, NULL));
 	assert_int_equal(0, a.dones);
 	fix_settle(f, 0);
 	assert_int_equal(1, a.dones);
@@ -324,11 +324,11 @@ TEST_WITH(who_waits_for_garbage_collection_is_told, fix_setup, fix_teardown)
 	assert_int_equal(1, a.keys);
 	assert_int_equal(1, a.errors);
 	kubo_fake_fail(f->kubo, KUBO_FAKE_GC, -EREMOTEIO, "no repo");
-	assert_int_equal(0, tracker_gc(f->t, &b.w));
+	assert_int_equal(0, tracker_gc(f->t, &b.w, NULL));
 	fix_settle(f, 0);
 	assert_int_equal(-EREMOTEIO, b.status);
 	kubo_fake_hold(f->kubo, KUBO_FAKE_GC, true);
-	assert_int_equal(0, tracker_gc(f->t, &b.w));
+	assert_int_equal(0, tracker_gc(f->t, &b.w, NULL));
 	fix_close(f);
 	assert_int_equal(2, b.dones);
 	assert_int_equal(-ECANCELED, b.status);
@@ -343,9 +343,9 @@ TEST_WITH(garbage_is_collected_again_for_those_who_ask_meanwhile, fix_setup, fix
 	fix_start(f);
 	fix_settle(f, 0);
 	kubo_fake_hold(f->kubo, KUBO_FAKE_GC, true);
-	assert_int_equal(0, tracker_gc(f->t, &a.w));
-	assert_int_equal(0, tracker_gc(f->t, &b.w));
-	assert_int_equal(0, tracker_gc(f->t, &c.w));
+	assert_int_equal(0, tracker_gc(f->t, &a.w, NULL));
+	assert_int_equal(0, tracker_gc(f->t, &b.w, NULL));
+	assert_int_equal(0, tracker_gc(f->t, &c.w, NULL));
 	kubo_fake_hold(f->kubo, KUBO_FAKE_GC, false);
 	while (c.dones == 0) {
 		assert_int_equal(0, b.dones);
@@ -356,8 +356,8 @@ TEST_WITH(garbage_is_collected_again_for_those_who_ask_meanwhile, fix_setup, fix
 	assert_int_equal(1, b.dones);
 	assert_int_equal(a.keys, c.keys);
 	kubo_fake_hold(f->kubo, KUBO_FAKE_GC, true);
-	assert_int_equal(0, tracker_gc(f->t, &a.w));
-	assert_int_equal(0, tracker_gc(f->t, &b.w));
+	assert_int_equal(0, tracker_gc(f->t, &a.w, NULL));
+	assert_int_equal(0, tracker_gc(f->t, &b.w, NULL));
 	tracker_gc_cancel(f->t);
 	fix_settle(f, 0);
 	assert_int_equal(-ECANCELED, a.status);

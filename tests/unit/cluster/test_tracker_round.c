@@ -270,7 +270,7 @@ TEST_WITH(pins_are_not_compared_again_at_once_while_the_disk_is_full, fix_setup,
 	uint64_t serial;
 
 	fix_run(f);
-	kubo_fake_fail(f->kubo, KUBO_FAKE_ADD, -EREMOTEIO, "no");
+	kubo_fake_fail(f->kubo, KUBO_FAKE_LS_ONE, -EREMOTEIO, "no");
 	serial = fix_pinned(f, 1);
 	assert_int_equal(STATUS_PIN_ERROR, fix_status(f, serial).status);
 	fix_set_kubo(f, 1, KUBO_RECURSIVE);

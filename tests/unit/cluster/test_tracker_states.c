@@ -74,6 +74,9 @@ TEST_WITH(misplaced_results_violate_invariants, fix_setup, fix_teardown)
 	assert_int_equal(5, violated(f));
 
 	op_finish(op, STATUS_PINNED, NULL);
+	assert_int_equal(9, violated(f));
+
+	op->proof = PROOF_NEW;
 	op_move(op, OP_COMMITTING);
 	list_add_tail(&f->t->results.others.ops, &op->link);
 	assert_int_equal(7, violated(f));

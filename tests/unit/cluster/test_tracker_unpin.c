@@ -36,16 +36,16 @@ TEST_WITH(what_another_pin_replaces_stays_until_that_is_pinned, fix_setup, fix_t
 
 	fix_run(f);
 	fix_pinned(f, 1);
-	kubo_fake_hold(f->kubo, KUBO_FAKE_UPDATE, true);
+	kubo_fake_hold(f->kubo, KUBO_FAKE_PIN_ROOT, true);
 	fix_pin(f, 2);
 	store_fix_cid(1, &f->pin.pin_update);
 	fix_put(f);
 	fix_del(f, 1);
-	fix_until_call(f, KUBO_FAKE_UPDATE);
+	fix_until_call(f, KUBO_FAKE_PIN_ROOT);
 	fix_pass(f, 60);
 	fix_settle(f, 1);
 	assert_int_equal(0, kubo_fake_calls(f->kubo, KUBO_FAKE_RM));
-	kubo_fake_hold(f->kubo, KUBO_FAKE_UPDATE, false);
+	kubo_fake_hold(f->kubo, KUBO_FAKE_PIN_ROOT, false);
 	fix_settle(f, 0);
 	fix_after(f, 2);
 	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 2));

@@ -220,14 +220,10 @@ static int64_t add_pin(struct command *command)
 	return fetch_and_pin(command, &cid, has_option(command, "recursive=true"));
 }
 
-static int64_t update_pin(struct command *command)
+/* A peer calls pin/update only to wait for the lock of the pins. */
+static int64_t probe_lock(struct command *command)
 {
-	const struct cid from = cid_argument(command, 0), to = cid_argument(command, 1);
-	const struct node_pin *pin = node_find_pin(command->node, &from);
-
-	if (!pin || !pin->is_recursive)
-		return refuse(command, "'from' cid was not recursively pinned already");
-	return fetch_and_pin(command, &to, true);
+	return refuse(command, "'from' cid was not recursively pinned already");
 }
 
 static int64_t remove_pin(struct command *command)
@@ -287,30 +283,19 @@ static int64_t describe_block(struct command *command)
 	return reply(command, json_pack("{ss}", "Key", cid_text(&cid).s));
 }
 
-/* A peer stores only the empty block in this way, which is raw. */
+/* Stores a raw block or a dag-pb block. Its pin does not look at the blocks below it. */
 static int64_t put_block(struct command *command)
 {
+	const struct buf *bytes = &command->upload;
 	struct cid cid;
 
-	need(command->upload.len == 0);
-	cid_of_block(CODEC_RAW, "", 0, &cid);
-	if (!node_store(command->node, &cid, "", 0))
+	cid_of_block(has_option(command, "cid-codec=85") ? CODEC_RAW : CODEC_DAG_PB,
+		     bytes->len > 0 ? bytes->data : (const uint8_t *)"", bytes->len, &cid);
+	if (!node_store(command->node, &cid, bytes->data, bytes->len))
 		return refuse(command, NO_SPACE);
+	if (has_option(command, "pin=true"))
+		node_pin(command->node, &cid, true);
 	return reply(command, json_pack("{ss}", "Key", cid_text(&cid).s));
-}
-
-static void report_block(void *command, const struct cid *cid, const struct buf *bytes)
-{
-	reply(command, json_object());
-}
-
-static int64_t check_tree(struct command *command)
-{
-	const struct cid cid = cid_argument(command, 0);
-
-	if (!node_walk(command->node, &cid, true, report_block, command))
-		return refuse(command, NOT_LOCAL);
-	return COMMAND_DONE;
 }
 
 static void export_block(void *output, const struct cid *cid, const struct buf *bytes)
@@ -344,23 +329,17 @@ static struct pb_reader first_file(const struct buf *form)
 	return pb_reader_of(start, (size_t)(next_boundary - strlen("\r\n") - start));
 }
 
-/* content/upload.c sends all blocks in the first file, and the root that is to be pinned last. */
+/* content/upload.c sends all blocks in one file, and pins nothing. */
 static int64_t import_blocks(struct command *command)
 {
 	struct pb_reader car = first_file(&command->upload);
 	struct car_block block;
-	struct cid root = { .len = 0 };
 
-	while (car_next(&car, &block) == 1) {
+	need(has_option(command, "pin-roots=false"));
+	while (car_next(&car, &block) == 1)
 		if (!node_store(command->node, &block.cid, block.p, block.n))
 			return refuse(command, NO_SPACE);
-		cid_copy(&root, &block.cid);
-	}
-	need(cid_defined(&root));
-	if (!node_walk(command->node, &root, true, NULL, NULL))
-		return refuse(command, NOT_LOCAL);
-	node_pin(command->node, &root, true);
-	return reply(command, json_pack("{s{s{ss}}}", "Root", "Cid", "/", cid_text(&root).s));
+	return COMMAND_DONE;
 }
 
 /* ---- the life of a command ---- */
@@ -376,14 +355,13 @@ static const struct {
 	{ "config", show_defaults },
 	{ "dag/export", export_tree },
 	{ "dag/import", import_blocks },
-	{ "dag/stat", check_tree },
 	{ "diag/cmds", list_commands },
 	{ "diag/sys", show_defaults },
 	{ "id", show_id },
 	{ "pin/add", add_pin },
 	{ "pin/ls", list_pins },
 	{ "pin/rm", remove_pin },
-	{ "pin/update", update_pin },
+	{ "pin/update", probe_lock },
 	{ "ping", show_connection },
 	{ "repo/gc", collect },
 	{ "repo/stat", show_repository },
@@ -407,7 +385,7 @@ void command_note_upload(struct command *command)
 	static const char end[] = "--\r\n";
 	const struct buf *form = &command->upload;
 
-	if (form->len >= strlen(end) &&
+	if (strcmp(command->name, "dag/import") == 0 && form->len >= strlen(end) &&
 	    memcmp(form->data + form->len - strlen(end), end, strlen(end)) == 0)
 		command->is_done = command_step(command) == COMMAND_DONE;
 }

@@ -1,0 +1,133 @@
+#include "cluster/tracker/copy_check.h"
+
+#include <errno.h>
+#include <stdio.h>
+
+#include "cluster/tracker/tracker_internal.h"
+#include "util/clock.h"
+
+#define LOG_AREA "tracker"
+#include "util/log.h"
+
+/* A block is bad if no other node sends it within this time. */
+#define PATIENCE_MS timer_ms("heal", 10000)
+#define WALKS_MAX 5 /* A disk that loses what was just healed, again and again, has failed. */
+#define ROOM_BYTES ((uint64_t)16 << 20) /* A check that fetches needs this much free space. */
+
+struct kubo_walk_options copy_check_walk_options(const struct tracker *tracker,
+						 const struct cid *cid,
+						 const struct walk_base *base)
+{
+	const struct damaged_copy *damaged =
+	    base && base->is_damaged ? damage_find(tracker, &base->cid) : NULL;
+	struct kubo_walk_options opt = { .tree.root = cid };
+
+	if (tracker->space.blocks.s[0])
+		opt.repository = &tracker->space.repository;
+	/* The entry of a damaged base may have gone since the base was chosen. */
+	if (damaged && damaged->result.has_marks)
+		opt.tree.marks = &damaged->result.marks;
+	if (base && (!base->is_damaged || opt.tree.marks))
+		opt.tree.base = &base->cid;
+	return opt;
+}
+
+void copy_check_error(const struct copy_check *check, const struct err *e,
+		      char ret[STATUS_ERROR_MAX])
+{
+	if (check->result.n_listed > 0)
+		damage_error(check->result.listed[0].path, check->result.listed[0].cid, ret);
+	else
+		snprintf(ret, STATUS_ERROR_MAX, "%.*s", STATUS_ERROR_MAX - 1, e->msg);
+}
+
+static void on_progress(void *arg, const struct kubo_progress_report *report)
+{
+	struct copy_check *check = arg;
+
+	/* Healing may use the space that users may, so that a peer that is full of pins heals too.
+	 */
+	if (report->fetched != check->n_fetched &&
+	    tracker_room_ask(check->tracker, ROOM_BYTES, &check->no_room) < 0)
+		kubo_cancel(check->call);
+	check->n_fetched = report->fetched;
+	if (check->progress)
+		check->progress(check, report);
+}
+
+static void on_walked(void *arg, int status, struct kubo_walk_result *result, const struct err *e)
+{
+	struct copy_check *check = arg;
+	struct err reason;
+
+	check->call = NULL;
+	check->bytes += result->bytes;
+	check->n_healed += result->n_healed;
+	check->n_unhashed += check->n_walks == 1 ? result->n_unhashed : 0;
+	atomic_fetch_add(&check->tracker->checked_bytes, result->bytes);
+	kubo_walk_result_deinit(&check->result);
+	check->result = *result;
+	*result = (struct kubo_walk_result){ .bytes = 0 };
+	if (check->result.n_healed > 0)
+		log_info("fetched %llu damaged or lost blocks of %s again",
+			 (unsigned long long)check->result.n_healed, cid_text(check->cid).s);
+	if (status == -ECANCELED && check->no_room.code < 0 && !check->is_cancelled)
+		check->done(check, err_set(&reason, -ENOSPC, "%s", check->no_room.msg), &reason);
+	else if (status < 0 || check->result.n_healed == 0)
+		check->done(check, status, e);
+	else if (check->n_walks < WALKS_MAX)
+		results_await_sync(check->tracker, &check->sync);
+	else
+		check->done(check,
+			    err_set(&reason, -EIO,
+				    "Kubo keeps losing the blocks that it fetches: check its disk"),
+			    &reason);
+}
+
+static int start_walk(struct copy_check *check)
+{
+	struct kubo_walk_options opt =
+	    copy_check_walk_options(check->tracker, check->cid, &check->base);
+
+	opt.purpose = check->is_scrub ? KUBO_WALK_CHECK_UNTIL_BAD : KUBO_WALK_CHECK;
+	opt.is_direct = check->is_direct;
+	opt.patience_ms = PATIENCE_MS;
+	opt.progress = on_progress;
+	opt.tree.resume = &check->resume;
+	if (check->result.has_marks) { /* Only what was healed is read again. */
+		opt.tree.base = check->cid;
+		opt.tree.marks = &check->result.marks;
+	} else if (opt.tree.base && cid_defined(opt.tree.base) &&
+		   check->base.checked_ns < check->checked_ns) {
+		check->checked_ns = check->base.checked_ns;
+	}
+	check->n_walks++;
+	check->n_fetched = 0;
+	return kubo_walk(check->tracker->opt.kubo, &opt, on_walked, check, &check->call);
+}
+
+static void on_synced(struct sync_waiter *waiter, const struct err *sync_error)
+{
+	struct copy_check *check = container_of(waiter, struct copy_check, sync);
+	struct err e;
+	int r;
+
+	check->has_failed_sync = sync_error->code < 0;
+	if (check->has_failed_sync) {
+		check->done(check, -EIO, sync_error);
+		return;
+	}
+	r = check->is_cancelled ? -ECANCELED : start_walk(check);
+	if (r < 0)
+		check->done(check, err_sys(&e, r, "could not check the copy"), &e);
+}
+
+void copy_check_start(struct tracker *tracker, struct copy_check *check)
+{
+	check->tracker = tracker;
+	check->sync.done = on_synced;
+	if (check->checked_ns == 0)
+		check->checked_ns = clock_now_ns();
+	if (!check->is_scrub || start_walk(check) < 0)
+		results_await_sync(tracker, &check->sync);
+}

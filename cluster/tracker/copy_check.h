@@ -1,0 +1,68 @@
+/*
+ * Checks one copy, and heals it: syncs Kubo's disk, and then hashes the blocks that the base lacks
+ * (ipfs/kubo_walk.h). If blocks had to be fetched, it syncs and hashes these again. So a check that
+ * succeeds has read each of its blocks back from the disk. Attempts to pin and scrubs both use it.
+ *
+ * Call the functions on the loop's thread. The owner embeds the struct, zeroes it before each
+ * check, and keeps it valid until @done is called.
+ */
+#pragma once
+
+#include "cluster/tracker/results.h"
+#include "cluster/tracker/verified.h"
+#include "ipfs/kubo_walk.h"
+
+struct copy_check {
+	/* ---- set by the owner ---- */
+
+	const struct cid *cid;
+	bool is_direct;
+	/* The copy counts, so it needs no first sync, and the first bad block ends the check. */
+	bool is_scrub;
+	struct walk_base base;
+	struct walk_position resume;
+	kubo_progress progress; /* It gets this struct as its argument, and may be NULL. */
+	/* Reports the end, never inside copy_check_start. @status is 0, -EIO if @result has bad
+	 * blocks or @has_failed_sync is set, -ENOSPC, or an error of a call to Kubo. */
+	void (*done)(struct copy_check *check, int status, const struct err *e);
+
+	/* ---- results ---- */
+
+	/* All blocks that are not bad were hashed at this Unix time or later; 0 if the base was
+	 * never hashed. To resume a check, the owner sets this to its start. */
+	int64_t checked_ns;
+	uint64_t bytes, n_healed, n_unhashed;
+	bool has_failed_sync;
+	struct kubo_walk_result result; /* of the last walk; the owner frees it */
+
+	/* ---- private, but the owner may pause and describe @call ---- */
+
+	struct kubo_call *call; /* The running walk, or NULL during a sync. */
+	struct tracker *tracker;
+	struct sync_waiter sync;
+	unsigned n_walks;
+	bool is_cancelled;
+	uint64_t n_fetched;
+	struct err no_room;
+};
+
+/* Starts the check. */
+void copy_check_start(struct tracker *tracker, struct copy_check *check);
+
+/* Makes a running check end soon, with -ECANCELED. */
+static inline void copy_check_cancel(struct copy_check *check)
+{
+	check->is_cancelled = true;
+	if (check->call)
+		kubo_cancel(check->call);
+}
+
+/* Writes the error text for a pin whose check has ended with the reason @e. */
+void copy_check_error(const struct copy_check *check, const struct err *e,
+		      char ret[STATUS_ERROR_MAX]);
+
+/* Returns the options for any walk of @cid in this Kubo against @base, which may be NULL. They
+ * point into the tracker and the arguments. */
+struct kubo_walk_options copy_check_walk_options(const struct tracker *tracker,
+						 const struct cid *cid,
+						 const struct walk_base *base);

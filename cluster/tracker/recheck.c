@@ -1,0 +1,431 @@
+#include "cluster/tracker/recheck.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/tracker/tracker_internal.h"
+#include "ipfs/kubo_damage.h"
+#include "types/hash.h"
+#include "util/clock.h"
+
+#define LOG_AREA "tracker"
+#include "util/log.h"
+
+#define REPORTED_MS (10 * 60 * 1000) /* A report of damage is not repeated within this time. */
+#define FETCHING_MAX_S 20 /* A copy that needs longer to heal stops counting meanwhile. */
+
+/* A copy that tracker_check_copy has been asked about. */
+struct check_request {
+	struct list link;
+	struct list waiters; /* struct tracker_check */
+	int64_t since_ns;
+	struct cid cid;
+};
+
+/* ---- storing results ---- */
+
+struct outcome {
+	struct store_batch batch;
+	struct tracker *tracker;
+	struct recheck *waiting; /* The check whose owner waits for the commit, or NULL. */
+	struct cid cid;
+	int64_t checked_ns;
+	char error[STATUS_ERROR_MAX]; /* It is empty if the copy is whole. */
+	struct buf changed;           /* the serials of the pins whose status has changed */
+};
+
+/* A copy that has stopped counting meanwhile is left to the attempt that checks it. A kept version
+ * gets no attempts. */
+static int write_whole(struct store_txn *txn, const struct outcome *outcome)
+{
+	struct check_record record;
+	struct status_row status;
+	struct note note;
+	struct pin_row row;
+	const bool is_in_pinset = pinset_find(txn, &outcome->cid, &row) == 0;
+
+	checks_get(txn, &outcome->cid, &record);
+	if (!is_in_pinset && !verified_find_kept(txn, &outcome->cid, &note))
+		return 0;
+	if (is_in_pinset &&
+	    (status_get(txn, row.serial, &status) < 0 || !status_was_pinned(&status)))
+		return 0;
+	if (record.is_doubted && (is_in_pinset || record.damaged_ns > outcome->checked_ns))
+		return 0;
+	record = (struct check_record){ .checked_ns = outcome->checked_ns,
+					.is_transient = record.is_transient };
+	return checks_put(txn, &outcome->cid, &record);
+}
+
+static int write_outcome(struct store_txn *txn, struct store_batch *batch)
+{
+	struct outcome *outcome = container_of(batch, struct outcome, batch);
+
+	buf_reset(&outcome->changed);
+	if (!outcome->error[0])
+		return write_whole(txn, outcome);
+	return verified_record_damage(txn, outcome->tracker, &outcome->cid, outcome->error,
+				      &outcome->changed);
+}
+
+static void end_recheck(struct recheck *recheck, enum recheck_result result)
+{
+	struct tracker *tracker = recheck->check.tracker;
+
+	list_del(&recheck->link);
+	kubo_walk_result_deinit(&recheck->check.result);
+	recheck->is_running = false;
+	recheck->done(recheck, result);
+	runtime_unref(tracker);
+}
+
+static void on_outcome_written(struct store_batch *batch, int status)
+{
+	struct outcome *outcome = container_of(batch, struct outcome, batch);
+	struct tracker *tracker = outcome->tracker;
+	enum recheck_result result = outcome->error[0] ? RECHECK_DAMAGED : RECHECK_WHOLE;
+
+	if (status < 0) {
+		log_warn("could not save the result of a check of %s: %s",
+			 cid_text(&outcome->cid).s, strerror(-status));
+		tracker->rechecks.n_reported = 0;
+		result = RECHECK_ABORTED;
+	} else {
+		results_publish(tracker, (const void *)outcome->changed.data,
+				(unsigned)(outcome->changed.len / sizeof(uint64_t)));
+	}
+	if (outcome->error[0])
+		runtime_schedule(tracker);
+	if (outcome->waiting)
+		end_recheck(outcome->waiting, result);
+	buf_deinit(&outcome->changed);
+	free(outcome);
+	runtime_unref(tracker);
+}
+
+static struct outcome *outcome_new(struct tracker *tracker, const struct cid *cid)
+{
+	struct outcome *outcome = calloc(1, sizeof(*outcome));
+
+	if (!outcome)
+		return NULL;
+	outcome->tracker = tracker;
+	cid_copy(&outcome->cid, cid);
+	outcome->batch.fn = write_outcome;
+	outcome->batch.done = on_outcome_written;
+	return outcome;
+}
+
+static void submit_outcome(struct outcome *outcome)
+{
+	if (outcome->error[0])
+		log_err("the copy of %s does not count until it is healed: %s",
+			cid_text(&outcome->cid).s, outcome->error);
+	runtime_ref(outcome->tracker);
+	store_submit(outcome->tracker->opt.store, &outcome->batch);
+}
+
+void recheck_report(struct tracker *tracker, const struct cid *cid, const char *error)
+{
+	struct outcome *outcome = outcome_new(tracker, cid);
+
+	if (!outcome)
+		return; /* The next read or scrub finds the damage again. */
+	snprintf(outcome->error, sizeof(outcome->error), "%s", error);
+	submit_outcome(outcome);
+}
+
+void recheck_report_base(struct tracker *tracker, const struct walk_base *base, const struct err *e)
+{
+	char error[STATUS_ERROR_MAX];
+
+	snprintf(error, sizeof(error), STATUS_DAMAGED "%.400s", e->msg);
+	if (cid_defined(&base->cid))
+		recheck_report(tracker, &base->cid, error);
+}
+
+/* ---- one check ---- */
+
+/* Returns whether the check says nothing about the copy. */
+static bool is_inconclusive(const struct recheck *recheck, int status)
+{
+	if (status == -ECANCELED)
+		return recheck->fetching_s < FETCHING_MAX_S;
+	return status == -ESTALE || kubo_monitor_is_connection_error(status) ||
+	       status == -ETIMEDOUT || status == -ENOMEM;
+}
+
+static void on_checked(struct copy_check *check, int status, const struct err *e)
+{
+	struct recheck *recheck = container_of(check, struct recheck, check);
+	struct tracker *tracker = check->tracker;
+	struct outcome *outcome =
+	    is_inconclusive(recheck, status) ? NULL : outcome_new(tracker, &recheck->cid);
+	struct err slow;
+
+	if (kubo_monitor_is_connection_error(status))
+		kubo_monitor_suspect(tracker);
+	if (status == -ESTALE)
+		recheck_report_base(tracker, &check->base, e);
+	if (!outcome) {
+		end_recheck(recheck, RECHECK_ABORTED);
+		return;
+	}
+	err_set(&slow, -EIO,
+		STATUS_DAMAGED "blocks are wrong or lost, and are being fetched again");
+	if (status < 0)
+		copy_check_error(check, status == -ECANCELED ? &slow : e, outcome->error);
+	if (check->result.n_bad > 0)
+		damage_add(tracker, &recheck->cid, 0, &check->result);
+	else if (status == 0 && damage_find(tracker, &recheck->cid))
+		damage_remove(tracker, &recheck->cid);
+	outcome->checked_ns = check->checked_ns;
+	outcome->waiting = recheck->is_version || status < 0 ? recheck : NULL;
+	submit_outcome(outcome);
+	if (!outcome->waiting)
+		end_recheck(recheck, RECHECK_WHOLE);
+}
+
+void recheck_prepare(struct tracker *tracker, const struct store_txn *txn, struct recheck *recheck,
+		     const struct pin *pin, int64_t since_ns)
+{
+	cid_copy(&recheck->cid, &pin->cid);
+	recheck->is_version = verified_is_version(pin);
+	recheck->fetching_s = 0;
+	recheck->check = (struct copy_check){ .cid = &recheck->cid,
+					      .is_direct = pin->max_depth == PIN_DEPTH_DIRECT,
+					      .is_scrub = true,
+					      .done = on_checked };
+	verified_find_base(tracker, txn, pin, since_ns, &recheck->check.base);
+}
+
+void recheck_start(struct tracker *tracker, struct recheck *recheck)
+{
+	recheck->is_running = true;
+	list_add_tail(&tracker->rechecks.running, &recheck->link);
+	runtime_ref(tracker);
+	copy_check_start(tracker, &recheck->check);
+}
+
+void recheck_cancel(struct tracker *tracker, const struct cid *cid)
+{
+	list_each_entry (struct recheck, recheck, &tracker->rechecks.running, link)
+		if (!cid || cid_equal(&recheck->cid, cid))
+			copy_check_cancel(&recheck->check);
+}
+
+void recheck_tick(struct tracker *tracker)
+{
+	struct kubo_walk_state state;
+
+	list_each_entry (struct recheck, recheck, &tracker->rechecks.running, link) {
+		if (!recheck->check.call || recheck->check.is_cancelled)
+			continue;
+		kubo_walk_state(recheck->check.call, &state);
+		recheck->fetching_s = state.is_fetching ? recheck->fetching_s + 1 : 0;
+		if (recheck->fetching_s == FETCHING_MAX_S)
+			copy_check_cancel(&recheck->check);
+	}
+}
+
+/* ---- checks on request ---- */
+
+/* Returns 1 if the copy of @cid counts and was checked at @since_ns or later, 0 if it counts but
+ * was not, or else -ENOENT. Leaves the pin in tracker->pin. */
+static int judge_copy(struct tracker *tracker, const struct store_txn *txn, const struct cid *cid,
+		      int64_t since_ns)
+{
+	struct check_record record;
+	struct status_row status;
+	struct pin_row row;
+
+	if (pinset_find(txn, cid, &row) < 0 || status_get(txn, row.serial, &status) < 0 ||
+	    status.status != STATUS_PINNED || pinset_decode(&row, &tracker->pin, NULL) < 0)
+		return -ENOENT;
+	checks_get(txn, cid, &record);
+	return verified_since(&record, since_ns);
+}
+
+static void end_request(struct tracker *tracker, bool is_whole)
+{
+	struct check_request *request =
+	    container_of(tracker->rechecks.requests.next, struct check_request, link);
+
+	list_del(&request->link);
+	tracker->rechecks.n_requests--;
+	while (!list_empty(&request->waiters)) {
+		struct tracker_check *waiter =
+		    container_of(request->waiters.next, struct tracker_check, link);
+
+		list_del(&waiter->link);
+		waiter->done(waiter, is_whole);
+	}
+	free(request);
+}
+
+/* Starts the check of the first request and returns 0, or returns what judge_copy says. */
+static int start_request(struct tracker *tracker)
+{
+	const struct check_request *request =
+	    container_of(tracker->rechecks.requests.next, struct check_request, link);
+	struct store_txn *txn;
+	int r = tracker->closing ? -ECANCELED : store_read(tracker->opt.store, &txn);
+
+	if (r < 0)
+		return r;
+	r = judge_copy(tracker, txn, &request->cid, request->since_ns);
+	if (r == 0)
+		recheck_prepare(tracker, txn, &tracker->rechecks.requested, &tracker->pin,
+				request->since_ns);
+	store_read_end(txn);
+	if (r == 0)
+		recheck_start(tracker, &tracker->rechecks.requested);
+	return r;
+}
+
+static void on_requested_done(struct recheck *recheck, enum recheck_result result)
+{
+	struct tracker *tracker = container_of(recheck, struct tracker, rechecks.requested);
+	struct tracker_rechecks *rechecks = &tracker->rechecks;
+
+	end_request(tracker, result == RECHECK_WHOLE);
+	while (!rechecks->requested.is_running && !list_empty(&rechecks->requests)) {
+		const int r = start_request(tracker);
+
+		if (r != 0)
+			end_request(tracker, r == 1);
+	}
+}
+
+/* Returns a request whose result will satisfy @since_ns, or NULL if there is no room for one. */
+static struct check_request *find_or_add_request(struct tracker *tracker, const struct cid *cid,
+						 int64_t since_ns)
+{
+	struct tracker_rechecks *rechecks = &tracker->rechecks;
+	struct check_request *request;
+
+	list_each_entry (struct check_request, other, &rechecks->requests, link) {
+		const bool has_begun = &other->link == rechecks->requests.next;
+
+		if (!cid_equal(&other->cid, cid) ||
+		    (has_begun && rechecks->requested.check.checked_ns < since_ns))
+			continue;
+		other->since_ns = other->since_ns > since_ns ? other->since_ns : since_ns;
+		return other;
+	}
+	request = rechecks->n_requests < RECHECK_REQUESTS_MAX ? malloc(sizeof(*request)) : NULL;
+	if (!request)
+		return NULL;
+	cid_copy(&request->cid, cid);
+	request->since_ns = since_ns;
+	list_init(&request->waiters);
+	list_add_tail(&rechecks->requests, &request->link);
+	rechecks->n_requests++;
+	return request;
+}
+
+int tracker_check_copy(struct tracker *tracker, const struct cid *cid, int64_t since_ns,
+		       struct tracker_check *waiter)
+{
+	struct check_request *request;
+	struct store_txn *txn;
+	int r = tracker->closing || !tracker->monitor.known.up
+		    ? -EAGAIN
+		    : store_read(tracker->opt.store, &txn);
+
+	list_init(&waiter->link);
+	if (r < 0)
+		return r;
+	r = judge_copy(tracker, txn, cid, since_ns);
+	store_read_end(txn);
+	if (r != 0)
+		return r;
+	request = find_or_add_request(tracker, cid, since_ns);
+	if (!request)
+		return -EAGAIN;
+	r = tracker->rechecks.n_requests == 1 && !tracker->rechecks.requested.is_running
+		? start_request(tracker)
+		: 0;
+	if (r == 0)
+		list_add_tail(&request->waiters, &waiter->link);
+	else
+		end_request(tracker, r == 1);
+	return r;
+}
+
+void tracker_check_leave(struct tracker_check *waiter)
+{
+	list_del(&waiter->link);
+}
+
+/* ---- damage that a read has met ---- */
+
+/* Returns whether a report about @cid and @block was handled lately, and remembers it. */
+static bool is_repeated(struct tracker_rechecks *rechecks, const struct cid *cid,
+			const struct cid *block)
+{
+	const uint64_t hash = hash_short(cid->bytes, cid->len) +
+			      (block ? hash_short(block->bytes, block->len) : 0) +
+			      (uint64_t)clock_mono_ms() / REPORTED_MS;
+	const uint64_t n_healed = kubo_damage_counts().healed;
+
+	if (n_healed != rechecks->n_healed)
+		rechecks->n_reported = 0;
+	rechecks->n_healed = n_healed;
+	for (size_t i = 0; i < rechecks->n_reported && i < ARRAY_LEN(rechecks->reported); i++)
+		if (rechecks->reported[i] == hash)
+			return true;
+	rechecks->reported[rechecks->n_reported++ % ARRAY_LEN(rechecks->reported)] = hash;
+	return false;
+}
+
+/* Returns whether the copy of @cid counts, or is known to be intact except for other blocks. */
+static bool is_news(struct tracker *tracker, const struct cid *cid, const struct cid *block)
+{
+	const struct damaged_copy *damaged = damage_find(tracker, cid);
+	struct check_record record;
+	struct status_row status;
+	struct store_txn *txn;
+	struct pin_row row;
+	bool counts;
+
+	if (damaged)
+		return damaged->result.n_bad == damaged->result.n_listed &&
+		       !damage_has_block(damaged, block);
+	if (store_read(tracker->opt.store, &txn) < 0)
+		return false;
+	checks_get(txn, cid, &record);
+	counts = pinset_find(txn, cid, &row) == 0 && status_get(txn, row.serial, &status) == 0 &&
+		 !pin_state_is_direct(&row, &tracker->pin) &&
+		 (status.status == STATUS_PINNED || (status.held && !record.is_doubted));
+	store_read_end(txn);
+	return counts;
+}
+
+/* A block that is only missing may belong to another tree, such as that of a file that is still
+ * open. So the copy keeps its status while it is checked. */
+void tracker_report_damage(struct tracker *tracker, const struct cid *cid, const struct cid *block)
+{
+	const bool is_certain = kubo_damage_find(block, NULL) < 0;
+	char error[STATUS_ERROR_MAX];
+	struct tracker_check check;
+
+	if (tracker->closing || !is_news(tracker, cid, block) ||
+	    is_repeated(&tracker->rechecks, cid, is_certain ? block : NULL))
+		return;
+	if (is_certain) {
+		damage_error("", cid_text(block).s, error);
+		recheck_report(tracker, cid, error);
+	} else if (tracker_check_copy(tracker, cid, clock_now_ns(), &check) == 0) {
+		tracker_check_leave(&check);
+	}
+}
+
+void recheck_init(struct tracker *tracker)
+{
+	list_init(&tracker->rechecks.running);
+	list_init(&tracker->rechecks.requests);
+	tracker->rechecks.requested.done = on_requested_done;
+}

@@ -1,0 +1,576 @@
+#include "cluster/tracker/scrub.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/tracker/tracker_internal.h"
+#include "store/history.h"
+#include "types/hash.h"
+#include "util/clock.h"
+
+#define LOG_AREA "tracker"
+#include "util/log.h"
+
+#define TURN_MS 100   /* The scrub works for this time before it rests. */
+#define REST_FACTOR 4 /* It rests this many times as long as it has worked. */
+#define SAVE_MS timer_ms("scrub_save", 60000)
+#define ROWS_AT_ONCE 1000 /* The pins that one search passes, so that other work can run. */
+#define ABORTS_MAX 3      /* After this many failed checks, a copy counts as damaged. */
+#define DAY_S (24 * 60 * 60)
+#define INTERVAL_MAX_MS (INT64_MAX / 4 / NS_PER_MS) /* It keeps the sums of times in range. */
+
+_Static_assert(SCRUB_POSITION_MAX == WALK_POSITION_MAX, "the store has room for a position");
+
+static bool is_running(const struct scrub_record *state)
+{
+	return state->began_ns != state->ended_began_ns;
+}
+
+/* ---- the schedule: any thread ---- */
+
+static int64_t interval_ns(const struct tracker *tracker)
+{
+	const int64_t ms = tracker->opt.config->scrub_interval_ms;
+
+	return (ms < INTERVAL_MAX_MS ? ms : INTERVAL_MAX_MS) * NS_PER_MS;
+}
+
+/* Returns the Unix time of the next scrub, or 0 if there is none. The peer's ID shifts it, so that
+ * the peers of a cluster scrub on different days. The first scrub comes early, since it finds the
+ * copies that were never hashed. */
+static int64_t due_ns(const struct tracker *tracker, const struct scrub_record *state)
+{
+	const int64_t interval = interval_ns(tracker), now = clock_now_ns();
+	const struct peerid *self = &tracker->opt.self;
+	const int64_t shift =
+	    interval / 10000 * (int64_t)(hash_keyed(0, self->bytes, self->len) % 1000);
+	const int64_t from_ns =
+	    state->began_ns ? state->began_ns : checks_limits(tracker->opt.store)->since_ns;
+
+	if (interval == 0)
+		return 0;
+	if (from_ns > now + interval) /* The clock was far ahead. */
+		return now;
+	return from_ns + (state->began_ns ? interval - shift : interval / 30 + 2 * shift);
+}
+
+void tracker_scrub_state(struct tracker *tracker, struct tracker_scrub *ret)
+{
+	struct scrub_record state;
+	uint64_t pin_bytes;
+
+	pthread_mutex_lock(&tracker->lock);
+	state = tracker->scrub.state;
+	pin_bytes = tracker->scrub.pin_bytes;
+	pthread_mutex_unlock(&tracker->lock);
+	*ret = (struct tracker_scrub){
+		.is_running = is_running(&state),
+		.is_fast = is_running(&state) && state.is_fast,
+		.began_ns = state.began_ns,
+		.ended_ns = state.ended_ns,
+		.next_ns = due_ns(tracker, &state),
+		.all_checked_ns = state.ended_began_ns,
+		.n_pins = state.n_pins,
+		.bytes = state.bytes + pin_bytes,
+		.n_healed = state.n_healed,
+		.n_damaged = state.n_damaged,
+		.n_unhashed = state.n_unhashed,
+		.total_bytes = atomic_load(&tracker->checked_bytes),
+	};
+}
+
+int tracker_scrub_problems(struct tracker *tracker, struct buf *out)
+{
+	struct tracker_scrub scrub;
+
+	tracker_scrub_state(tracker, &scrub);
+	/* A scrub that is due begins at once, so only a running one can be late. */
+	if (!scrub.is_running || scrub.next_ns == 0 ||
+	    clock_now_ns() < scrub.began_ns + interval_ns(tracker) ||
+	    clock_now_ns() < scrub.began_ns + DAY_S * NS_PER_S)
+		return 0;
+	return buf_printf(
+	    out,
+	    "the scrub is overdue, so damage may go unnoticed: it began %lld days ago, "
+	    "and has not ended. Leave this machine and its Kubo running, or write "
+	    "\"fast\" to ipfs/scrub\n",
+	    (long long)((clock_now_ns() - scrub.began_ns) / NS_PER_S / DAY_S));
+}
+
+/* ---- saving the state ---- */
+
+struct state_batch {
+	struct store_batch batch;
+	struct tracker *tracker;
+	struct scrub_record state;
+};
+
+static int write_state(struct store_txn *txn, struct store_batch *batch)
+{
+	return checks_put_scrub(txn, &container_of(batch, struct state_batch, batch)->state);
+}
+
+static void on_state_written(struct store_batch *batch, int status)
+{
+	struct state_batch *saved = container_of(batch, struct state_batch, batch);
+
+	if (status < 0)
+		log_warn("could not save the progress of the scrub: %s", strerror(-status));
+	runtime_unref(saved->tracker);
+	free(saved);
+}
+
+static void hash_cid(const struct cid *cid, uint8_t ret[16])
+{
+	hash_blake2b(ret, 16, cid->bytes, cid->len);
+}
+
+/* Publishes the progress of the running check, and copies its position into the state. */
+static void note_position(struct tracker *tracker)
+{
+	struct scrub *scrub = &tracker->scrub;
+	const struct copy_check *check = &scrub->recheck.check;
+	struct kubo_walk_state walk;
+
+	if (!scrub->recheck.is_running || !check->call)
+		return;
+	kubo_walk_state(check->call, &walk);
+	pthread_mutex_lock(&tracker->lock);
+	scrub->pin_bytes = check->bytes + walk.bytes;
+	if (walk.has_position && check->n_healed == 0) {
+		hash_cid(check->cid, scrub->state.cid_hash);
+		scrub->state.pin_began_ns = check->checked_ns;
+		scrub->state.depth = walk.position.n;
+		memcpy(scrub->state.indexes, walk.position.indexes,
+		       walk.position.n * sizeof(*walk.position.indexes));
+	}
+	pthread_mutex_unlock(&tracker->lock);
+}
+
+/* A state that is not saved only makes a later run repeat some work. */
+static void save_state(struct tracker *tracker)
+{
+	struct state_batch *saved = calloc(1, sizeof(*saved));
+
+	tracker->scrub.saved_ms = clock_mono_ms();
+	if (!saved)
+		return;
+	saved->tracker = tracker;
+	saved->state = tracker->scrub.state;
+	saved->state.bytes += tracker->scrub.pin_bytes;
+	saved->batch.fn = write_state;
+	saved->batch.done = on_state_written;
+	runtime_ref(tracker);
+	store_submit(tracker->opt.store, &saved->batch);
+}
+
+bool scrub_claim_repo_verify(struct tracker *tracker)
+{
+	struct scrub_record *state = &tracker->scrub.state;
+	const int64_t now = clock_now_ns();
+
+	if (state->repo_verify_ns <= now && now < state->repo_verify_ns + DAY_S * NS_PER_S)
+		return false;
+	pthread_mutex_lock(&tracker->lock);
+	state->repo_verify_ns = now;
+	pthread_mutex_unlock(&tracker->lock);
+	save_state(tracker);
+	return true;
+}
+
+/* ---- choosing the next copy ---- */
+
+enum search {
+	SEARCH_GOES_ON,
+	SEARCH_FOUND, /* scrub.recheck is prepared. */
+	SEARCH_WAITS, /* The next pin is changing its status, or the store cannot be read. */
+	SEARCH_ENDED, /* The stage has ended. */
+};
+
+static bool is_done(const struct tracker *tracker, const struct check_record *record)
+{
+	return verified_since(record, tracker->scrub.state.began_ns);
+}
+
+/* Reading a whole folder can take longer than a version of a busy folder stays pinned. So this
+ * function replaces the version in tracker->pin by the one that stays longest. A present version is
+ * assumed to stay for a day. */
+static void choose_lasting(struct tracker *tracker, const struct store_txn *txn)
+{
+	struct history history = { .n = 0 };
+	struct pin *pin = &tracker->pin;
+	int64_t longest_s = INT64_MIN;
+	struct pin_row row, best;
+
+	pinset_find(txn, &pin->cid, &best);
+	if (history_read_name(txn, pin->name.p, pin->name.n, &history) < 0)
+		history.n = 0;
+	for (size_t i = 0; i < history.n; i++) {
+		const struct history_entry *entry = &history.entries[i];
+		struct check_record record;
+		uint8_t hash[16];
+		int64_t until_s;
+
+		if (!entry->made || entry->copy != HISTORY_COMPLETE ||
+		    pinset_row(txn, entry->serial, &row) < 0 || pinset_decode(&row, pin, NULL) < 0)
+			continue;
+		checks_get(txn, &pin->cid, &record);
+		hash_cid(&pin->cid, hash);
+		until_s = pin->expire_at == PIN_TIME_UNSET ? clock_now_s() + DAY_S : pin->expire_at;
+		if (memcmp(hash, tracker->scrub.state.cid_hash, sizeof(hash)) == 0)
+			until_s = INT64_MAX; /* Its check has begun. */
+		if (until_s > longest_s && !record.is_doubted && !is_done(tracker, &record)) {
+			longest_s = until_s;
+			best = row;
+		}
+	}
+	pinset_decode(&best, pin, NULL);
+	history_deinit(&history);
+}
+
+static enum search consider_pin(struct tracker *tracker, const struct store_txn *txn,
+				const struct pin_row *row)
+{
+	struct scrub *scrub = &tracker->scrub;
+	struct pin *pin = &tracker->pin;
+	struct check_record record;
+	struct status_row status;
+	struct cid cid;
+
+	if (status_get(txn, row->serial, &status) < 0 || !status_was_pinned(&status) ||
+	    pinset_decode(row, pin, NULL) < 0)
+		return SEARCH_GOES_ON;
+	checks_get(txn, &pin->cid, &record);
+	if (is_done(tracker, &record) || (record.is_doubted && status.status != STATUS_PINNED) ||
+	    (scrub->state.stage == SCRUB_UNHASHED && record.checked_ns != 0) ||
+	    (row->serial >= scrub->first_new && !verified_is_version(pin)))
+		return SEARCH_GOES_ON;
+	if (status.status == STATUS_PIN_QUEUED && status.attempts == 0)
+		return SEARCH_WAITS;
+	if (status.status != STATUS_PINNED && !pin_state_is_kept(&status))
+		return SEARCH_GOES_ON;
+	cid_copy(&cid, &pin->cid);
+	recheck_prepare(tracker, txn, &scrub->recheck, pin, scrub->state.began_ns);
+	if (verified_is_version(pin) && pin->name.n > 0 &&
+	    !cid_defined(&scrub->recheck.check.base.cid)) {
+		choose_lasting(tracker, txn);
+		recheck_prepare(tracker, txn, &scrub->recheck, pin, scrub->state.began_ns);
+	}
+	scrub->serial = cid_equal(&cid, &pin->cid) ? row->serial : row->serial - 1;
+	return SEARCH_FOUND;
+}
+
+static enum search search_pins(struct tracker *tracker, const struct store_txn *txn)
+{
+	struct scrub_record *state = &tracker->scrub.state;
+	enum search result = SEARCH_GOES_ON;
+	uint64_t after = state->after;
+	struct pinset_iter iter;
+	struct pin_row row;
+
+	if (pinset_iter_serials(txn, after, &iter) < 0)
+		return SEARCH_WAITS;
+	for (int i = 0; result == SEARCH_GOES_ON && i < ROWS_AT_ONCE; i++) {
+		const int r = pinset_next(&iter, &row);
+
+		if (r < 0)
+			result = r == -ENOENT ? SEARCH_ENDED : SEARCH_WAITS;
+		else
+			result = consider_pin(tracker, txn, &row);
+		if (result == SEARCH_GOES_ON)
+			after = row.serial;
+	}
+	pinset_iter_end(&iter);
+	pthread_mutex_lock(&tracker->lock);
+	state->after = after;
+	pthread_mutex_unlock(&tracker->lock);
+	return result;
+}
+
+static enum search search_kept(struct tracker *tracker, const struct store_txn *txn)
+{
+	struct scrub *scrub = &tracker->scrub;
+	struct check_record record;
+	struct note note;
+	struct pin pin;
+	int r;
+
+	scrub->passed = scrub->note;
+	r = notes_next(txn, NOTE_KEPT, NULL, &scrub->passed, &note);
+	if (r < 0)
+		return SEARCH_ENDED;
+	checks_get(txn, &note.cid, &record);
+	if (is_done(tracker, &record)) {
+		scrub->note = scrub->passed;
+		return SEARCH_GOES_ON;
+	}
+	pin_init(&pin);
+	cid_copy(&pin.cid, &note.cid);
+	pin.max_depth = PIN_DEPTH_RECURSIVE;
+	recheck_prepare(tracker, txn, &scrub->recheck, &pin, scrub->state.began_ns);
+	pin_deinit(&pin);
+	return SEARCH_FOUND;
+}
+
+/* ---- working ---- */
+
+static void start_check(struct tracker *tracker)
+{
+	const struct scrub_record *state = &tracker->scrub.state;
+	struct copy_check *check = &tracker->scrub.recheck.check;
+	uint8_t hash[sizeof(state->cid_hash)];
+
+	hash_cid(check->cid, hash);
+	if (memcmp(hash, state->cid_hash, sizeof(hash)) == 0 && state->depth <= WALK_POSITION_MAX &&
+	    state->pin_began_ns >= state->began_ns && state->pin_began_ns <= clock_now_ns()) {
+		check->checked_ns = state->pin_began_ns;
+		check->resume.n = state->depth;
+		memcpy(check->resume.indexes, state->indexes, sizeof(state->indexes));
+	}
+	recheck_start(tracker, &tracker->scrub.recheck);
+}
+
+static void publish_disk_doubt(struct tracker *tracker)
+{
+	const struct scrub_record *state = &tracker->scrub.state;
+
+	atomic_store(&tracker->doubts_disk, state->disk_failed_ns > state->ended_began_ns);
+}
+
+static void end_stage(struct tracker *tracker)
+{
+	struct scrub_record *state = &tracker->scrub.state;
+
+	pthread_mutex_lock(&tracker->lock);
+	state->after = 0;
+	if (state->stage++ >= SCRUB_KEPT) {
+		state->ended_ns = clock_now_ns();
+		state->ended_began_ns = state->began_ns;
+	}
+	pthread_mutex_unlock(&tracker->lock);
+	if (is_running(state))
+		return;
+	publish_disk_doubt(tracker);
+	log_info(
+	    "the scrub has checked %llu pins with %llu MB, has healed %llu blocks, and has left "
+	    "%llu pins damaged",
+	    (unsigned long long)state->n_pins, (unsigned long long)state->bytes / 1000000,
+	    (unsigned long long)state->n_healed, (unsigned long long)state->n_damaged);
+	save_state(tracker);
+}
+
+static void on_timer(uv_timer_t *timer);
+
+/* Starts the next check, unless one is running or the scrub has to wait. */
+static void work(struct tracker *tracker)
+{
+	struct scrub *scrub = &tracker->scrub;
+	struct store_txn *txn;
+	enum search result;
+
+	if (!is_running(&scrub->state) || scrub->recheck.is_running || scrub->is_resting ||
+	    tracker->closing || !tracker->monitor.known.compared || tracker->monitor.path_call ||
+	    tracker->monitor.is_suspect || store_read(tracker->opt.store, &txn) < 0)
+		return;
+	result = scrub->state.stage >= SCRUB_KEPT ? search_kept(tracker, txn)
+						  : search_pins(tracker, txn);
+	store_read_end(txn);
+	scrub->active_ms = clock_mono_ms();
+	if (result == SEARCH_WAITS)
+		return; /* The next tick tries again. */
+	if (result == SEARCH_FOUND)
+		start_check(tracker);
+	else if (result == SEARCH_ENDED)
+		end_stage(tracker);
+	if (result != SEARCH_FOUND) {
+		uv_timer_start(&scrub->timer, on_timer, 1, 0);
+	} else if (!uv_is_active((uv_handle_t *)&scrub->timer) && !scrub->state.is_fast) {
+		scrub->turn_ms = clock_mono_ms();
+		uv_timer_start(&scrub->timer, on_timer, TURN_MS, 0);
+	}
+}
+
+/* Returns how much longer the scrub has to rest. The reads that had begun before the rest count as
+ * work. */
+static int64_t rest_left_ms(struct scrub *scrub)
+{
+	struct kubo_walk_state walk;
+
+	if (scrub->recheck.is_running && scrub->recheck.check.call) {
+		kubo_walk_state(scrub->recheck.check.call, &walk);
+		if (!walk.is_fetching)
+			scrub->active_ms = walk.active_ms;
+	}
+	if (scrub->state.is_fast || scrub->turn_ms == 0)
+		return 0;
+	return scrub->active_ms + REST_FACTOR * (scrub->active_ms - scrub->turn_ms) -
+	       clock_mono_ms();
+}
+
+/* Begins or continues a rest, or begins the next turn of work. */
+static void on_timer(uv_timer_t *timer)
+{
+	struct tracker *tracker = timer->data;
+	struct scrub *scrub = &tracker->scrub;
+	const int64_t left_ms = rest_left_ms(scrub);
+
+	scrub->is_resting = left_ms > 0;
+	if (scrub->recheck.is_running && scrub->recheck.check.call)
+		kubo_walk_pause(scrub->recheck.check.call, scrub->is_resting);
+	if (scrub->is_resting) {
+		uv_timer_start(timer, on_timer, (uint64_t)left_ms, 0);
+		return;
+	}
+	scrub->turn_ms = scrub->recheck.is_running ? clock_mono_ms() : 0;
+	if (scrub->recheck.is_running && !scrub->state.is_fast)
+		uv_timer_start(timer, on_timer, TURN_MS, 0);
+	work(tracker);
+}
+
+/* Returns whether the checks of one copy keep failing although Kubo stays available. */
+static bool gives_up(struct tracker *tracker, enum recheck_result result)
+{
+	struct scrub *scrub = &tracker->scrub;
+
+	if (result != RECHECK_ABORTED || scrub->recheck.check.is_cancelled ||
+	    scrub->kubo_changes != tracker->monitor.n_changes)
+		scrub->n_aborted = 0;
+	else
+		scrub->n_aborted++;
+	scrub->kubo_changes = tracker->monitor.n_changes;
+	return scrub->n_aborted > 0 && scrub->n_aborted % ABORTS_MAX == 0;
+}
+
+static void on_checked(struct recheck *recheck, enum recheck_result result)
+{
+	struct tracker *tracker = container_of(recheck, struct tracker, scrub.recheck);
+	struct scrub *scrub = &tracker->scrub;
+	struct scrub_record *state = &scrub->state;
+	bool counts;
+
+	if (gives_up(tracker, result)) {
+		recheck_report(
+		    tracker, &recheck->cid,
+		    "Kubo does not deliver all blocks of the copy for its check; see Kubo's log");
+		result = RECHECK_DAMAGED;
+	}
+	/* A check from before a new start does not count for the new scrub. */
+	counts = result != RECHECK_ABORTED && !scrub->is_restarted;
+	pthread_mutex_lock(&tracker->lock);
+	scrub->pin_bytes = 0;
+	state->bytes += scrub->is_restarted ? 0 : recheck->check.bytes;
+	state->n_healed += recheck->check.n_healed;
+	if (counts) {
+		state->n_pins++;
+		state->n_damaged += result == RECHECK_DAMAGED;
+		state->n_unhashed += recheck->check.n_unhashed;
+		state->after = scrub->serial;
+		memset(state->cid_hash, 0, sizeof(state->cid_hash));
+	}
+	pthread_mutex_unlock(&tracker->lock);
+	if (counts && state->stage >= SCRUB_KEPT)
+		scrub->note = scrub->passed;
+	scrub->active_ms = clock_mono_ms();
+	if (!counts && !scrub->is_restarted)
+		return; /* The next tick tries again. */
+	scrub->is_restarted = false;
+	work(tracker);
+}
+
+/* ---- the part of the tracker ---- */
+
+static void begin(struct tracker *tracker, bool is_fast)
+{
+	struct scrub *scrub = &tracker->scrub;
+	struct store_info info;
+
+	scrub->is_restarted = scrub->recheck.is_running;
+	if (scrub->is_restarted)
+		copy_check_cancel(&scrub->recheck.check);
+	scrub->first_new =
+	    store_info_read(tracker->opt.store, &info) == 0 ? info.next_serial : UINT64_MAX;
+	scrub->note = (struct note_place){ .key = { 0 } };
+	pthread_mutex_lock(&tracker->lock);
+	scrub->state = (struct scrub_record){ .began_ns = clock_now_ns(),
+					      .ended_ns = scrub->state.ended_ns,
+					      .ended_began_ns = scrub->state.ended_began_ns,
+					      .repo_verify_ns = scrub->state.repo_verify_ns,
+					      .disk_failed_ns = scrub->state.disk_failed_ns,
+					      .is_fast = is_fast };
+	scrub->state.began_ns += !is_running(&scrub->state);
+	pthread_mutex_unlock(&tracker->lock);
+	log_info("the scrub begins to check all copies of this peer");
+	save_state(tracker);
+	uv_timer_start(&scrub->timer, on_timer, 0, 0);
+}
+
+int tracker_scrub(struct tracker *tracker, bool is_fast)
+{
+	if (tracker->closing)
+		return -ECANCELED;
+	begin(tracker, is_fast);
+	return 0;
+}
+
+void scrub_note_disk_failure(struct tracker *tracker, bool is_over)
+{
+	if (!is_over && atomic_load(&tracker->doubts_disk))
+		return;
+	pthread_mutex_lock(&tracker->lock);
+	tracker->scrub.state.disk_failed_ns = clock_now_ns();
+	pthread_mutex_unlock(&tracker->lock);
+	atomic_store(&tracker->doubts_disk, true);
+	if (is_over && interval_ns(tracker) != 0)
+		begin(tracker, false);
+	else
+		save_state(tracker);
+}
+
+void scrub_tick(struct tracker *tracker)
+{
+	struct scrub *scrub = &tracker->scrub;
+	const int64_t now = clock_now_ns();
+
+	if (tracker->closing)
+		return;
+	if (!is_running(&scrub->state)) {
+		const int64_t next_ns = due_ns(tracker, &scrub->state);
+
+		if (next_ns != 0 && next_ns <= now)
+			begin(tracker, false);
+		return;
+	}
+	/* After the clock was set back, no check would count as recent enough. */
+	if (scrub->state.began_ns > now + NS_PER_S)
+		begin(tracker, scrub->state.is_fast);
+	note_position(tracker);
+	if (clock_mono_ms() >= scrub->saved_ms + SAVE_MS && scrub->active_ms > scrub->saved_ms)
+		save_state(tracker);
+	work(tracker);
+}
+
+void scrub_init(struct tracker *tracker)
+{
+	struct scrub *scrub = &tracker->scrub;
+	struct store_txn *txn;
+
+	runtime_open_timer(tracker, &scrub->timer);
+	scrub->recheck.done = on_checked;
+	scrub->saved_ms = clock_mono_ms();
+	scrub->first_new = UINT64_MAX;
+	if (store_read(tracker->opt.store, &txn) < 0)
+		return;
+	checks_get_scrub(txn, &scrub->state);
+	scrub->first_new = store_info(txn)->next_serial;
+	store_read_end(txn);
+	publish_disk_doubt(tracker);
+}
+
+void scrub_stop(struct tracker *tracker)
+{
+	note_position(tracker);
+	if (is_running(&tracker->scrub.state))
+		save_state(tracker);
+	runtime_close_timer(&tracker->scrub.timer);
+}

@@ -1,0 +1,64 @@
+/*
+ * The scrub hashes all copies of this peer, one at a time (recheck.h), every scrub_interval and on
+ * request. It passes over the pinset twice: first for the copies that were never hashed, and then
+ * for the others. The kept versions come last.
+ *
+ * A copy is done once it was checked after the start of the scrub. Such a version is the base for
+ * the other versions of its folder, so their shared blocks are read once.
+ *
+ * Unless a user asks for a fast scrub, it rests four times as long as it works. Its state is saved
+ * every minute, with its place inside a large pin, so that it continues after a restart. Call the
+ * functions on the loop's thread.
+ */
+#pragma once
+
+#include "cluster/tracker/recheck.h"
+#include "store/notes.h"
+
+/* The values of scrub_record.stage. */
+enum scrub_stage {
+	SCRUB_UNHASHED, /* The copies that were never hashed. */
+	SCRUB_HASHED,   /* The other copies in the pinset. */
+	SCRUB_KEPT,     /* The versions that have left the pinset (NOTE_KEPT). */
+};
+
+struct scrub {
+	/* Other threads read the next two fields under tracker.lock. */
+	struct scrub_record state;
+	uint64_t pin_bytes; /* What the running check has read. */
+
+	struct recheck recheck;
+	uint64_t serial;    /* The stage has passed this pin once the running check has ended. */
+	uint64_t first_new; /* Ordinary pins from this serial on wait for the next scrub. */
+	struct note_place note;   /* The cursor of SCRUB_KEPT. */
+	struct note_place passed; /* Like @serial, for @note. */
+
+	/* The checks in a row that have failed without a result, while kubo_monitor.n_changes had
+	 * the value @kubo_changes. */
+	unsigned n_aborted;
+	uint64_t kubo_changes;
+	bool is_restarted; /* The running check belongs to an earlier scrub. */
+
+	uv_timer_t timer; /* Ends a turn of work, or a rest. */
+	bool is_resting;
+	int64_t turn_ms;   /* The monotonic time at which the last turn of work began. */
+	int64_t active_ms; /* The monotonic time at which the scrub last did something. */
+	int64_t saved_ms;  /* The monotonic time at which @state was last saved. */
+};
+
+/* Loads the state of the scrub. */
+void scrub_init(struct tracker *tracker);
+
+/* Saves the state, and closes the timer. Call it before its check is cancelled. */
+void scrub_stop(struct tracker *tracker);
+
+/* Starts a scrub that is due, continues one that had to wait, and saves its state. Call it each
+ * second. */
+void scrub_tick(struct tracker *tracker);
+
+/* Records that Kubo's disk has failed to write. Until a later scrub has ended, ordinary pins are
+ * checked too before they count. With @is_over, that scrub begins, unless scrubs are turned off. */
+void scrub_note_disk_failure(struct tracker *tracker, bool is_over);
+
+/* Returns true at most once a day, also across restarts: Kubo may verify its repository now. */
+bool scrub_claim_repo_verify(struct tracker *tracker);

@@ -1,0 +1,311 @@
+#include "cluster/tracker/verified.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/tracker/tracker_internal.h"
+#include "store/history.h"
+#include "util/clock.h"
+
+#define LOG_AREA "tracker"
+#include "util/log.h"
+
+/* ---- what counts ---- */
+
+bool verified_is_version(const struct pin *pin)
+{
+	struct version_info version;
+
+	version_info_read(pin, &version);
+	return version_is_made(&version);
+}
+
+bool verified_since(const struct check_record *record, int64_t since_ns)
+{
+	return !record->is_doubted && (since_ns == 0 || (record->checked_ns >= since_ns &&
+							 record->checked_ns <= clock_now_ns()));
+}
+
+/* Returns whether a copy without a record counts. @is_held says that Kubo has probably pinned it.
+ */
+static bool counts_unrecorded(const struct tracker *tracker, uint64_t serial, bool is_version,
+			      bool is_held)
+{
+	return is_held &&
+	       (!is_version || serial < checks_limits(tracker->opt.store)->unrecorded_below);
+}
+
+enum proof verified_proof(const struct tracker *tracker, const struct store_txn *txn,
+			  uint64_t serial, const struct pin *pin, const struct status_row *status)
+{
+	struct check_record record;
+	const int r = checks_get(txn, &pin->cid, &record);
+	bool is_version;
+
+	if (r != -ENOENT)
+		return r == 0 && !record.is_doubted ? PROOF_COPY : PROOF_NONE;
+	is_version = verified_is_version(pin);
+	if (status->status != STATUS_PINNED && !is_version && atomic_load(&tracker->doubts_disk))
+		return PROOF_NONE;
+	if (status->status == STATUS_PINNED ||
+	    counts_unrecorded(tracker, serial, is_version, status_was_pinned(status)))
+		return PROOF_COPY;
+	if (is_version || serial < checks_limits(tracker->opt.store)->interrupted_below)
+		return PROOF_NONE;
+	return PROOF_NEW;
+}
+
+/* ---- doubts ---- */
+
+int verified_doubt(struct store_txn *txn, const struct cid *cid)
+{
+	struct check_record record;
+
+	checks_get(txn, cid, &record);
+	if (record.is_doubted)
+		return 0;
+	record.is_doubted = true;
+	return checks_put(txn, cid, &record);
+}
+
+struct doubt_batch {
+	struct store_batch batch;
+	struct tracker *tracker;
+	struct cid cid;
+};
+
+static int write_doubt(struct store_txn *txn, struct store_batch *batch)
+{
+	return verified_doubt(txn, &container_of(batch, struct doubt_batch, batch)->cid);
+}
+
+static void on_doubt_written(struct store_batch *batch, int status)
+{
+	struct doubt_batch *doubt = container_of(batch, struct doubt_batch, batch);
+
+	if (status < 0)
+		log_warn("could not record that the copy of %s needs a check: %s",
+			 cid_text(&doubt->cid).s, strerror(-status));
+	runtime_unref(doubt->tracker);
+	free(doubt);
+}
+
+void verified_doubt_soon(struct tracker *tracker, const struct cid *cid)
+{
+	struct doubt_batch *doubt = calloc(1, sizeof(*doubt));
+
+	if (!doubt)
+		return; /* The next scrub checks the copy. */
+	doubt->tracker = tracker;
+	cid_copy(&doubt->cid, cid);
+	doubt->batch.fn = write_doubt;
+	doubt->batch.done = on_doubt_written;
+	runtime_ref(tracker);
+	store_submit(tracker->opt.store, &doubt->batch);
+}
+
+/* ---- damage ---- */
+
+static int fail_pin(struct store_txn *txn, uint64_t serial, const char *error)
+{
+	const struct status_row row = { .status = STATUS_PIN_ERROR,
+					.rank = RANK_FAILED,
+					.held = true,
+					.attempts = 1,
+					.since_ns = clock_now_ns(),
+					.error = error,
+					.error_len = strlen(error) };
+
+	return pin_state_move(txn, serial, PIN_STATE_PINNED, &row);
+}
+
+/* Makes one copy stop counting. With @error, its pin fails; otherwise it is queued. */
+static int suspend_copy(struct store_txn *txn, struct tracker *tracker, const struct cid *cid,
+			const char *error, struct buf *changed)
+{
+	struct check_record record;
+	struct status_row status;
+	struct pin_row row;
+	uint64_t serial;
+	int r = pinset_find(txn, cid, &row);
+
+	serial = r == 0 ? row.serial : 0;
+	if (r == 0)
+		r = status_get(txn, serial, &status);
+	if (r < 0 && r != -ENOENT)
+		return r;
+	if (r == 0 && status.status == STATUS_REMOTE && !status.held)
+		return 0;
+	checks_get(txn, cid, &record);
+	record.is_doubted = true;
+	record.damaged_ns = clock_now_ns();
+	if (r < 0) /* It is a kept version. */
+		return checks_put(txn, cid, &record);
+	r = checks_put(txn, cid, &record);
+	if (r < 0 || status.status != STATUS_PINNED)
+		return r < 0 ? r : pin_state_mark_unchecked(txn, serial);
+	r = error ? fail_pin(txn, serial, error) : pin_state_requeue(txn, tracker, serial, false);
+	return r < 0 ? r : buf_append(changed, &serial, sizeof(serial));
+}
+
+static bool has_versions(const struct history *history)
+{
+	for (size_t i = 0; i < history->n; i++)
+		if (history->entries[i].made)
+			return true;
+	return false;
+}
+
+bool verified_find_kept(const struct store_txn *txn, const struct cid *cid, struct note *ret)
+{
+	struct note_place place = { .key = { 0 } };
+
+	while (notes_next(txn, NOTE_KEPT, NULL, &place, ret) == 0)
+		if (cid_equal(&ret->cid, cid))
+			return true;
+	return false;
+}
+
+/* If the history cannot be read, the other versions are left to the scrub. */
+int verified_record_damage(struct store_txn *txn, struct tracker *tracker, const struct cid *cid,
+			   const char *error, struct buf *changed)
+{
+	struct history history = { .n = 0 };
+	bool is_kept;
+	struct note note;
+	struct pin pin;
+	int r;
+
+	pin_init(&pin);
+	r = pinset_read(txn, cid, &pin, NULL);
+	is_kept = r == -ENOENT && verified_find_kept(txn, cid, &note);
+	if (is_kept)
+		history_read(txn, note.folder, &history);
+	else if (r == 0 && pin.name.n > 0)
+		history_read_name(txn, pin.name.p, pin.name.n, &history);
+	if (r == 0 || is_kept)
+		r = suspend_copy(txn, tracker, cid, error, changed);
+	if (!is_kept && !has_versions(&history))
+		history.n = 0;
+	for (size_t i = 0; r == 0 && i < history.n; i++) {
+		struct cid other;
+
+		history_cid(&history, &history.entries[i], &other);
+		if (!cid_equal(&other, cid))
+			r = suspend_copy(txn, tracker, &other, NULL, changed);
+	}
+	history_deinit(&history);
+	pin_deinit(&pin);
+	return r == -ENOENT ? 0 : r;
+}
+
+/* ---- bases ---- */
+
+static bool is_being_unpinned(const struct tracker *tracker, const struct cid *cid)
+{
+	list_each_entry (const struct op, op, &tracker->ops.all, item)
+		if (op->kind == OP_UNPIN && cid_equal(&op->cid, cid))
+			return true;
+	return false;
+}
+
+/* Makes @cid the base and returns true, if its copy qualifies. @counts says whether it would count
+ * without a record. */
+static bool try_base(struct tracker *tracker, const struct store_txn *txn, const struct cid *cid,
+		     bool counts, int64_t since_ns, struct walk_base *ret)
+{
+	const struct damaged_copy *damaged = damage_find(tracker, cid);
+	struct check_record record;
+	const int r = checks_get(txn, cid, &record);
+
+	if (damaged)
+		record = (struct check_record){ .checked_ns = damaged->checked_ns,
+						.is_doubted = !damaged->result.has_marks };
+	else if (r < 0 && (r != -ENOENT || !counts))
+		return false;
+	if (!verified_since(&record, since_ns) || is_being_unpinned(tracker, cid))
+		return false;
+	cid_copy(&ret->cid, cid);
+	ret->checked_ns = record.checked_ns;
+	ret->is_damaged = damaged != NULL;
+	return true;
+}
+
+/* An ordinary pin may update any CID that Kubo pins, unless this peer is still taking that copy. */
+static bool update_counts(const struct store_txn *txn, const struct pin *pin)
+{
+	struct status_row status;
+	struct pin_row row;
+
+	if (pinset_find(txn, &pin->pin_update, &row) < 0)
+		return !verified_is_version(pin);
+	return status_get(txn, row.serial, &status) == 0 &&
+	       (status.status == STATUS_PINNED || (status.held && !verified_is_version(pin)));
+}
+
+/* Raises @since_ns to the latest time at which damage was found in a copy that is still in doubt.
+ */
+static void note_damage(const struct store_txn *txn, const struct cid *cid, int64_t *since_ns)
+{
+	struct check_record record;
+
+	if (checks_get(txn, cid, &record) == 0 && record.damaged_ns > *since_ns)
+		*since_ns = record.damaged_ns;
+}
+
+static void find_nearest(struct tracker *tracker, const struct store_txn *txn,
+			 const struct pin *pin, const struct history *history, int64_t since_ns,
+			 struct walk_base *ret)
+{
+	struct version_info version;
+	uint64_t nearest = UINT64_MAX;
+	struct cid cid;
+
+	version_info_read(pin, &version);
+	for (const struct history_entry *entry = history->entries;
+	     entry < history->entries + history->n; entry++) {
+		const uint64_t distance = entry->stored > version.stored
+					      ? (uint64_t)entry->stored - (uint64_t)version.stored
+					      : (uint64_t)version.stored - (uint64_t)entry->stored;
+		const bool counts = entry->copy == HISTORY_COMPLETE ||
+				    counts_unrecorded(tracker, entry->serial, entry->made,
+						      entry->copy == HISTORY_HELD);
+
+		if (distance >= nearest)
+			continue;
+		history_cid(history, entry, &cid);
+		if (!cid_equal(&cid, &pin->cid) &&
+		    try_base(tracker, txn, &cid, counts, since_ns, ret))
+			nearest = distance;
+	}
+}
+
+void verified_find_base(struct tracker *tracker, const struct store_txn *txn, const struct pin *pin,
+			int64_t since_ns, struct walk_base *ret)
+{
+	struct history history = { .n = 0 };
+	struct cid cid;
+
+	ret->cid.len = 0;
+	ret->checked_ns = 0;
+	ret->is_damaged = false;
+	if (pin->max_depth == PIN_DEPTH_DIRECT ||
+	    (pin->name.n > 0 && verified_is_version(pin) &&
+	     history_read_name(txn, pin->name.p, pin->name.n, &history) < 0))
+		goto out;
+	note_damage(txn, &pin->cid, &since_ns);
+	for (size_t i = 0; i < history.n; i++) {
+		history_cid(&history, &history.entries[i], &cid);
+		note_damage(txn, &cid, &since_ns);
+	}
+	if (damage_find(tracker, &pin->cid) &&
+	    try_base(tracker, txn, &pin->cid, false, since_ns, ret))
+		goto out;
+	if (cid_defined(&pin->pin_update) && !cid_equal(&pin->pin_update, &pin->cid) &&
+	    try_base(tracker, txn, &pin->pin_update, update_counts(txn, pin), since_ns, ret))
+		goto out;
+	find_nearest(tracker, txn, pin, &history, since_ns, ret);
+out:
+	history_deinit(&history);
+}

@@ -1,0 +1,72 @@
+/*
+ * Decides from the store which copies count without a check, and which copy can be the base of a
+ * walk (ipfs/walk.h). Kubo's pin alone does not prove that a copy is whole, so store/checks.h has a
+ * record for each copy that was checked, or is in doubt.
+ *
+ *   - A version of files/ counts only if it has a record that is not in doubt.
+ *   - An ordinary pin also counts without a record, unless a crash may have interrupted its fetch,
+ * or Kubo's disk has failed to write since the last scrub.
+ *   - A copy from a release without records counts as it did there.
+ *   - An attempt that may have changed Kubo and does not succeed puts the copy in doubt.
+ *   - Damage puts all versions of a folder in doubt, since they share most blocks. Until they have
+ *     been checked again, a base must have been checked after the damage was found.
+ *
+ * The module keeps nothing in memory. Functions that take a writable transaction run on the
+ * writer's thread, and return 0 or an error of the store. The others run on the loop's thread.
+ */
+#pragma once
+
+#include "cluster/tracker/pin_state.h"
+#include "store/checks.h"
+#include "store/notes.h"
+
+/* What Kubo's pin of a CID would prove. */
+enum proof {
+	PROOF_NONE, /* The copy has to be checked. */
+	/* The pin is ordinary, and no attempt is known. It needs no check, even after a fetch. */
+	PROOF_NEW,
+	/* This peer has had a good copy. It still counts, unless Kubo has lost the pin. */
+	PROOF_COPY,
+};
+
+/* Returns what Kubo's pin would prove about @pin, which has the row @serial and @status. Any thread
+ * may call it. */
+enum proof verified_proof(const struct tracker *tracker, const struct store_txn *txn,
+			  uint64_t serial, const struct pin *pin, const struct status_row *status);
+
+/* Returns whether @pin is a version of a folder in files/. Any thread may call it. */
+bool verified_is_version(const struct pin *pin);
+
+/* Returns whether a copy with @record was checked at the Unix time @since_ns or later, and is not
+ * in doubt. A time in the future comes from a wrong clock, and counts as never. */
+bool verified_since(const struct check_record *record, int64_t since_ns);
+
+/* Puts the copy of @cid in doubt. */
+int verified_doubt(struct store_txn *txn, const struct cid *cid);
+
+/* Calls verified_doubt in a batch of its own, which the store commits before any later one. */
+void verified_doubt_soon(struct tracker *tracker, const struct cid *cid);
+
+/* Records that the copy of @cid is damaged. If it has counted, its pin gets the status pin_error
+ * with the text @error, and is retried at once. The other versions of its folder are queued, to be
+ * checked again. Appends the serial of each changed pin to @changed. */
+int verified_record_damage(struct store_txn *txn, struct tracker *tracker, const struct cid *cid,
+			   const char *error, struct buf *changed);
+
+/* Finds the note of the kept version @cid. Returns false if there is none. Any thread may call it.
+ */
+bool verified_find_kept(const struct store_txn *txn, const struct cid *cid, struct note *ret);
+
+/* The base of a walk. */
+struct walk_base {
+	struct cid cid;     /* It is undefined if there is no base. */
+	int64_t checked_ns; /* see check_record.checked_ns */
+	bool is_damaged;    /* It is a damaged copy, whose marks are in damage.h. */
+};
+
+/* Finds the best base for @pin among the copies that were checked at @since_ns or later, or among
+ * all that count if @since_ns is 0. The choices are, in this order: the pin itself if it is
+ * damaged; the CID in pin_update; and the nearest version with the same name. Kubo may have lost
+ * the result. */
+void verified_find_base(struct tracker *tracker, const struct store_txn *txn, const struct pin *pin,
+			int64_t since_ns, struct walk_base *ret);

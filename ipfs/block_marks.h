@@ -1,0 +1,40 @@
+/*
+ * Flags for many blocks, in little memory. The table stores a fingerprint in place of each CID. A
+ * fingerprint has 120 bits of a cryptographic hash, so two CIDs never share one in practice.
+ *
+ * One thread at a time may use a table. The caller owns it.
+ */
+#pragma once
+
+#include <stddef.h>
+#include <stdint.h>
+
+/* The largest number of blocks in a table, which then takes 128 MiB. */
+#define BLOCK_MARKS_MAX ((size_t)6 << 20)
+
+struct block_key {
+	uint8_t bytes[15];
+};
+
+/* A zeroed struct is an empty table. Callers read only @n. */
+struct block_marks {
+	size_t n;
+	size_t n_slots;
+	struct marked_block *slots;
+};
+
+/* Returns the fingerprint of the binary CID of @n bytes. */
+struct block_key block_key_of(const uint8_t *cid, size_t n);
+
+/* Returns the flags of a block, or 0 if it has none. */
+uint8_t block_marks_get(const struct block_marks *marks, const struct block_key *key);
+
+/* Adds @flags, which must not be 0, to those of a block. Returns 0, -ENOMEM, or -EFBIG if the table
+ * is full. */
+int block_marks_add(struct block_marks *marks, const struct block_key *key, uint8_t flags);
+
+/* Adds all flags of @from to @to. Returns 0 or an error of block_marks_add. */
+int block_marks_copy(struct block_marks *to, const struct block_marks *from);
+
+/* Frees the memory, and leaves an empty table. */
+void block_marks_deinit(struct block_marks *marks);

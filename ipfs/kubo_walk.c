@@ -1,0 +1,697 @@
+#include "ipfs/kubo_walk.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "ipfs/kubo_call.h"
+#include "ipfs/kubo_damage.h"
+#include "ipfs/kubo_disk.h"
+#include "ipfs/window.h"
+#include "types/cid_block.h"
+#include "util/array.h"
+#include "util/clock.h"
+#include "util/container.h"
+
+#define STEPS_MAX 256 /* The blocks that one walk has taken at a time. */
+/* All walks of a client together have this many jobs in libuv's pool, which others need too. */
+#define JOBS_MAX 2
+#define JOB_BLOCKS 64
+#define JOB_BYTES ((uint64_t)4 << 20)
+#define LOCAL_REQUESTS_MAX 8
+/* All walks of a client together have this many requests for other nodes. But each can have one. */
+#define REMOTE_REQUESTS_MAX 128
+/* After this many blocks in a row were given up, a check fetches nothing for a while. So it ends
+ * soon if the other copies are unreachable. */
+#define FAILURES_MAX 8
+#define FAILURES_PAUSE_MS 60000
+#define REPORT_MS 500 /* pin/add reports its progress equally often. */
+
+/* Where a block is looked for. */
+enum source {
+	SOURCE_FILE,
+	SOURCE_LOCAL,
+	SOURCE_REMOTE,
+	SOURCE_NR
+};
+
+/* A block that was taken from the walk. */
+struct step {
+	struct list link;
+	struct walk_call *owner;
+	struct walk_block *block;
+	enum source source;
+	struct kubo_call *request;
+	unsigned n_requests;       /* for other nodes */
+	int64_t first_ms, last_ms; /* the monotonic times of the first and the last of these */
+	/* The result of a job. @data is NULL if the job has only found the file. */
+	int status;
+	uint8_t *data;
+	size_t n;
+};
+
+/* Steps whose files a thread reads. It uses nothing else but the options of the walk. */
+struct job {
+	uv_work_t work;
+	struct list steps;
+	bool is_running;
+	struct walk_call *owner;
+};
+
+struct walk_call {
+	struct kubo_group group;
+	kubo_walk_done done;
+	struct kubo_walk_options opt;
+	struct path repository;
+	struct walk walk;
+
+	struct list queued[SOURCE_NR], requested; /* struct step */
+	unsigned n_steps, n_local, n_remote;
+	struct job jobs[JOBS_MAX];
+	bool is_paused;
+
+	struct window window;
+	int64_t arrived_ms; /* the monotonic time at which another node last sent a block */
+	unsigned n_failures;
+	int64_t failed_ms;
+
+	struct kubo_progress_report progress;
+	uint64_t reported_blocks;
+	int64_t reported_ms, active_ms;
+	int status;
+	struct kubo_walk_result result;
+};
+
+static bool is_check(const struct walk_call *call)
+{
+	return call->opt.purpose != KUBO_WALK_FIND;
+}
+
+/* Returns whether it is enough to know that Kubo has the block. */
+static bool needs_no_bytes(const struct step *step)
+{
+	return !is_check(step->owner) && !step->block->is_of_base &&
+	       (step->block->is_leaf || step->owner->opt.is_direct);
+}
+
+/* The first failure ends all requests. @e can be NULL. */
+static void fail(struct walk_call *call, int status, const struct err *e)
+{
+	if (call->status < 0)
+		return;
+	call->status = status;
+	if (e)
+		call->group.call.error = *e;
+	else
+		err_sys(&call->group.call.error, status, "cannot read the blocks of a pin");
+	list_each_entry (struct step, step, &call->requested, link)
+		kubo_cancel(step->request);
+}
+
+/* ---- the ends of steps ---- */
+
+static void free_step(struct step *step)
+{
+	step->owner->n_steps--;
+	list_del(&step->link);
+	free(step->data);
+	free(step);
+}
+
+static void queue_step(struct step *step, enum source source)
+{
+	step->source = source;
+	list_del(&step->link);
+	/* A repeated request keeps its place, so that it can be given up in time. */
+	if (step->n_requests > 0)
+		list_add(&step->owner->queued[source], &step->link);
+	else
+		list_add_tail(&step->owner->queued[source], &step->link);
+}
+
+/* Ends a step whose block has the links of the @n bytes at @data, read with @codec. */
+static void end_with_links(struct step *step, uint64_t codec, const uint8_t *data, size_t n)
+{
+	struct walk_call *call = step->owner;
+	const bool is_of_base = step->block->is_of_base;
+	struct dag_links links;
+	struct cid cid;
+	struct err e;
+	int r = dag_links_begin(&links, codec, data, n);
+
+	walk_block_cid(step->block, &cid);
+	if (r == 0 || is_of_base)
+		r = walk_end_block(&call->walk, step->block, r == 0 ? &links : NULL, n);
+	if (r == -EBADMSG)
+		fail(call,
+		     err_set(&e, -EILSEQ, "the block %.200s is not valid for its codec",
+			     cid_text(&cid).s),
+		     &e);
+	else if (r < 0)
+		fail(call, r, NULL);
+	free_step(step);
+}
+
+static void end_without_links(struct step *step)
+{
+	end_with_links(step, CODEC_RAW, NULL, 0);
+}
+
+static int list_bad_block(struct kubo_walk_result *result, const struct walk_block *block)
+{
+	struct buf path = BUF_INIT(0);
+	struct cid cid;
+	char *text;
+
+	walk_block_cid(block, &cid);
+	text = strdup(cid_text(&cid).s);
+	if (!text || walk_block_path(block, &path) < 0 || buf_terminate(&path) < 0 ||
+	    array_room(result->listed, result->n_listed) < 0) {
+		free(text);
+		buf_deinit(&path);
+		return -ENOMEM;
+	}
+	result->listed[result->n_listed++] = (struct kubo_bad_block){ text, (char *)path.data };
+	return 0;
+}
+
+/* Ends a step whose block is damaged (-EIO), or could not be got. @e may be NULL in a check. */
+static void give_up(struct step *step, int status, const struct err *e)
+{
+	struct walk_call *call = step->owner;
+	struct err *reason = &call->group.call.error;
+	struct cid cid;
+
+	walk_block_cid(step->block, &cid);
+	if (step->block->is_of_base) {
+		struct err stale;
+
+		if (status == -EIO || status == -ENOENT)
+			fail(call,
+			     err_set(&stale, -ESTALE,
+				     "the block %.200s is wrong or lost on this peer",
+				     cid_text(&cid).s),
+			     &stale);
+		end_without_links(step);
+		return;
+	}
+	if (is_check(call) || status == -EIO) {
+		kubo_damage_add(&cid, status == -EIO ? KUBO_DAMAGE_WRONG : KUBO_DAMAGE_MISSING,
+				call->result.n_bad++ == 0 ? reason : NULL);
+		walk_mark(&call->walk, step->block, true);
+		if (call->result.n_listed < KUBO_WALK_LISTED_MAX &&
+		    list_bad_block(&call->result, step->block) < 0)
+			fail(call, -ENOMEM, NULL);
+	}
+	if (call->opt.purpose != KUBO_WALK_CHECK)
+		fail(call, is_check(call) ? -EIO : status, call->result.n_bad > 0 ? reason : e);
+	end_without_links(step);
+}
+
+static void advance(struct walk_call *call);
+
+/* Takes the step of a request that has ended. Returns false if the walk has failed. */
+static bool end_request(struct step *step)
+{
+	struct walk_call *call = step->owner;
+
+	list_del(&step->link);
+	step->request = NULL;
+	if (step->source == SOURCE_REMOTE) {
+		call->n_remote--;
+		call->group.call.kubo->n_remote_requests--;
+		window_remove(&call->window, step->block->size);
+	} else {
+		call->n_local--;
+	}
+	if (call->status < 0)
+		free_step(step);
+	return call->status == 0;
+}
+
+/* Moves a step among the running requests if @r, the result of starting its request, is 0. */
+static void note_request(struct step *step, int r)
+{
+	struct walk_call *call = step->owner;
+
+	if (r < 0) {
+		free_step(step);
+		fail(call, r, NULL);
+		return;
+	}
+	list_del(&step->link);
+	list_add_tail(&call->requested, &step->link);
+	if (step->source == SOURCE_REMOTE) {
+		call->n_remote++;
+		call->group.call.kubo->n_remote_requests++;
+		window_add(&call->window, step->block->size);
+	} else {
+		call->n_local++;
+	}
+}
+
+static void on_converted(void *arg, int status, struct buf *data, const struct err *e)
+{
+	struct step *step = arg;
+	struct walk_call *call = step->owner;
+
+	if (status < 0)
+		fail(call, status, e);
+	if (end_request(step))
+		end_with_links(step, CODEC_DAG_CBOR, data->data, data->len);
+	advance(call);
+}
+
+/* Continues a step whose block has @n bytes. They are at @data, unless the step needs none. */
+static void take_block(struct step *step, bool has_bytes, const uint8_t *data, size_t n)
+{
+	struct walk_call *call = step->owner;
+	struct kubo *kubo = call->group.call.kubo;
+	struct cid cid;
+
+	walk_block_cid(step->block, &cid);
+	if (!step->block->is_of_base) {
+		call->progress.blocks++;
+		call->result.bytes += n;
+		call->result.n_unhashed +=
+		    is_check(call) && !(has_bytes && cid_block_can_check(&cid));
+	}
+	if (!has_bytes || call->opt.is_direct) {
+		end_without_links(step);
+	} else if (dag_links_knows(cid_codec(&cid)) || step->block->is_of_base) {
+		end_with_links(step, cid_codec(&cid), data, n);
+	} else {
+		step->source = SOURCE_LOCAL;
+		note_request(
+		    step, kubo_block_get_as_cbor(kubo, &cid, on_converted, step, &step->request));
+	}
+}
+
+/* ---- requests ---- */
+
+static bool may_fetch(const struct walk_call *call)
+{
+	return call->opt.patience_ms > 0 &&
+	       (call->n_failures < FAILURES_MAX ||
+		clock_mono_ms() >= call->failed_ms + FAILURES_PAUSE_MS);
+}
+
+/* Returns how long a step may still wait for other nodes. */
+static int64_t patience_left(const struct step *step)
+{
+	const struct walk_call *call = step->owner;
+	const int64_t since_ms =
+	    step->first_ms > call->arrived_ms ? step->first_ms : call->arrived_ms;
+
+	return call->opt.patience_ms - (clock_mono_ms() - since_ms);
+}
+
+static void note_arrival(struct step *step)
+{
+	struct walk_call *call = step->owner;
+
+	call->arrived_ms = clock_mono_ms();
+	call->n_failures = 0;
+	call->progress.fetched++;
+	window_note_arrival(&call->window, step->block->size, call->arrived_ms - step->last_ms);
+	if (is_check(call)) {
+		call->result.n_healed++;
+		walk_mark(&call->walk, step->block, false);
+	}
+}
+
+static void take_failure(struct step *step, int status, const struct err *e)
+{
+	struct walk_call *call = step->owner;
+	const bool is_remote = step->source == SOURCE_REMOTE;
+	const bool is_late = is_remote && status == -ETIMEDOUT;
+
+	if (is_late)
+		window_note_timeout(&call->window);
+	if (is_late && patience_left(step) > 0) {
+		queue_step(step, SOURCE_REMOTE);
+	} else if (status == -ENOENT && !is_remote && !step->block->is_of_base && may_fetch(call)) {
+		queue_step(step, SOURCE_REMOTE);
+	} else if (is_late || status == -ENOENT || status == -EIO || step->block->is_of_base) {
+		call->n_failures += is_late;
+		call->failed_ms = is_late ? clock_mono_ms() : call->failed_ms;
+		give_up(step, status, e);
+	} else if (status == -EFBIG && is_check(call)) {
+		take_block(step, false, NULL, 0);
+	} else {
+		free_step(step);
+		fail(call, status, e);
+	}
+}
+
+static void on_answer(void *arg, int status, struct buf *data, const struct err *e)
+{
+	struct step *step = arg;
+	struct walk_call *call = step->owner;
+
+	if (!end_request(step)) {
+		advance(call);
+		return;
+	}
+	if (status == 0 && step->source == SOURCE_REMOTE)
+		note_arrival(step);
+	if (status < 0)
+		take_failure(step, status, e);
+	else if (needs_no_bytes(step))
+		take_block(step, false, NULL, step->block->size);
+	else
+		take_block(step, true, data->data, data->len);
+	advance(call);
+}
+
+static void on_supplied(void *arg, int status, const struct err *e)
+{
+	struct buf nothing = BUF_INIT(0);
+	struct cid cid;
+
+	walk_block_cid(((struct step *)arg)->block, &cid);
+	if (status == 0)
+		kubo_damage_check(&cid, "", 0, NULL);
+	on_answer(arg, status, &nothing, e);
+}
+
+static void request_block(struct step *step, bool is_local, int64_t timeout_ms)
+{
+	struct kubo *kubo = step->owner->group.call.kubo;
+	struct cid cid;
+	size_t n;
+	int r;
+
+	walk_block_cid(step->block, &cid);
+	/* Nodes do not send the empty block to each other. */
+	if (!is_local && cid_block(&cid, &n) && n == 0)
+		r = kubo_block_put(kubo, &cid, "", 0, on_supplied, step, &step->request);
+	else if (needs_no_bytes(step))
+		r = kubo_block_stat(kubo, &cid, is_local, timeout_ms, on_answer, step,
+				    &step->request);
+	else
+		r = kubo_block_get(kubo, &cid, is_local, timeout_ms, on_answer, step,
+				   &step->request);
+	note_request(step, r);
+}
+
+static void request_remote(struct step *step)
+{
+	struct walk_call *call = step->owner;
+	const int64_t timeout_ms = window_timeout_ms(&call->window, step->n_requests);
+	int64_t left_ms;
+	struct cid cid;
+
+	if (!may_fetch(call)) {
+		give_up(step, -ENOENT, NULL);
+		return;
+	}
+	step->last_ms = clock_mono_ms();
+	if (step->n_requests++ == 0)
+		step->first_ms = step->last_ms;
+	walk_block_cid(step->block, &cid);
+	if (is_check(call))
+		kubo_damage_add(&cid, KUBO_DAMAGE_MISSING, NULL);
+	left_ms = patience_left(step) > 0 ? patience_left(step) : 1;
+	request_block(step, false, timeout_ms < left_ms ? timeout_ms : left_ms);
+}
+
+static struct step *first_queued(const struct walk_call *call, enum source source)
+{
+	return list_empty(&call->queued[source]) || call->status < 0
+		   ? NULL
+		   : container_of(call->queued[source].next, struct step, link);
+}
+
+static void start_requests(struct walk_call *call)
+{
+	const struct kubo *kubo = call->group.call.kubo;
+	struct step *step;
+
+	while (call->n_local < LOCAL_REQUESTS_MAX && (step = first_queued(call, SOURCE_LOCAL)))
+		request_block(step, true, kubo->cfg.ipfs_request_timeout_ms);
+	while ((step = first_queued(call, SOURCE_REMOTE)) &&
+	       (call->n_remote == 0 ||
+		(kubo->n_remote_requests < REMOTE_REQUESTS_MAX && !window_is_full(&call->window))))
+		request_remote(step);
+}
+
+/* Returns where a block is looked for if no file has it. Kubo looks at its own blocks before it
+ * asks other nodes, so only a check has to tell the two apart. */
+static enum source source_after_files(const struct step *step)
+{
+	const struct walk_call *call = step->owner;
+
+	return step->block->is_of_base || is_check(call) || !may_fetch(call) ? SOURCE_LOCAL
+									     : SOURCE_REMOTE;
+}
+
+/* ---- files ---- */
+
+/* A file that is as large as its whole subtree has no links. */
+static void read_file(struct step *step, const struct path *repository)
+{
+	const struct walk_block *block = step->block;
+	struct cid cid;
+
+	walk_block_cid(block, &cid);
+	if (!is_check(step->owner) && !block->is_of_base && block->size > 0 &&
+	    kubo_disk_size(repository, &cid) == (int64_t)block->size) {
+		step->status = 0;
+		step->n = block->size;
+		return;
+	}
+	step->status = kubo_disk_read_or_discard(repository, &cid, &step->data, &step->n);
+}
+
+/* Runs on a thread of the pool. */
+static void run_job(uv_work_t *work)
+{
+	struct job *job = container_of(work, struct job, work);
+	const struct walk_call *call = job->owner;
+	struct cid cid;
+
+	list_each_entry (const struct step, step, &job->steps, link) {
+		walk_block_cid(step->block, &cid);
+		if (is_check(call) && !step->block->is_of_base)
+			kubo_disk_reload(&call->repository, &cid);
+	}
+	list_each_entry (struct step, step, &job->steps, link)
+		read_file(step, &call->repository);
+}
+
+static void on_job_done(uv_work_t *work, int cancelled)
+{
+	struct job *job = container_of(work, struct job, work);
+	struct walk_call *call = job->owner;
+	struct kubo *kubo = call->group.call.kubo;
+
+	job->is_running = false;
+	kubo->n_jobs--;
+	list_each_entry_safe (struct step, step, &job->steps, link) {
+		if (call->status < 0)
+			free_step(step);
+		else if (step->status == 0)
+			take_block(step, step->data != NULL, step->data, step->n);
+		else if (step->status == -EIO)
+			give_up(step, -EIO, NULL);
+		else
+			queue_step(step, source_after_files(step));
+	}
+	/* The walks that wait for a job go first, and this one moves to the end. */
+	list_del(&call->group.link);
+	list_each_entry_safe (struct walk_call, other, &kubo->walks, group.link)
+		if (kubo->n_jobs < JOBS_MAX && !other->is_paused &&
+		    first_queued(other, SOURCE_FILE))
+			advance(other);
+	list_add_tail(&kubo->walks, &call->group.link);
+	advance(call);
+}
+
+/* Starts a job with the next queued steps, of which there may be none. */
+static void start_job(struct walk_call *call, struct job *job)
+{
+	struct kubo *kubo = call->group.call.kubo;
+	uint64_t bytes = 0;
+	struct step *step;
+
+	for (unsigned i = 0;
+	     i < JOB_BLOCKS && bytes < JOB_BYTES && (step = first_queued(call, SOURCE_FILE)); i++) {
+		bytes += window_block_bytes(step->block->size);
+		list_del(&step->link);
+		list_add_tail(&job->steps, &step->link);
+	}
+	job->is_running = true;
+	kubo->n_jobs++;
+	uv_queue_work(kubo->loop, &job->work, run_job, on_job_done);
+}
+
+/* ---- the walk ---- */
+
+static bool is_busy(const struct walk_call *call)
+{
+	for (const struct job *job = call->jobs; job < call->jobs + JOBS_MAX; job++)
+		if (job->is_running)
+			return true;
+	return !list_empty(&call->requested);
+}
+
+static void take_steps(struct walk_call *call)
+{
+	struct walk_block *block;
+
+	while (call->status == 0 && call->n_steps < STEPS_MAX && (block = walk_next(&call->walk))) {
+		struct step *step = calloc(1, sizeof(*step));
+
+		if (!step) {
+			fail(call, -ENOMEM, NULL);
+			return;
+		}
+		step->owner = call;
+		step->block = block;
+		list_init(&step->link);
+		call->n_steps++;
+		queue_step(step, call->opt.repository ? SOURCE_FILE : source_after_files(step));
+	}
+}
+
+/* Starts all the work that the limits allow. */
+static void start_work(struct walk_call *call)
+{
+	unsigned n_steps;
+
+	/* A step that is given up at once makes room for another one. */
+	do {
+		take_steps(call);
+		n_steps = call->n_steps;
+		start_requests(call);
+	} while (call->n_steps < n_steps);
+	for (struct job *job = call->jobs; job < call->jobs + JOBS_MAX; job++)
+		if (!job->is_running && call->group.call.kubo->n_jobs < JOBS_MAX &&
+		    first_queued(call, SOURCE_FILE))
+			start_job(call, job);
+}
+
+static void free_call(struct walk_call *call)
+{
+	for (unsigned i = 0; i < SOURCE_NR; i++)
+		list_each_entry_safe (struct step, step, &call->queued[i], link)
+			free_step(step);
+	assert(call->n_steps == 0);
+	walk_deinit(&call->walk);
+	kubo_walk_result_deinit(&call->result);
+	kubo_group_end(&call->group);
+	free(call);
+}
+
+static void finish(struct walk_call *call)
+{
+	struct kubo_walk_result *result = &call->result;
+
+	if (call->status == 0 && result->n_bad + result->n_healed > 0)
+		result->has_marks = walk_export_marks(&call->walk, &result->marks) == 0;
+	if (call->status == 0 && result->n_bad > 0)
+		call->status = -EIO;
+	call->done(call->group.call.arg, call->status, result,
+		   call->status < 0 ? &call->group.call.error : NULL);
+	free_call(call);
+}
+
+static void report_progress(struct walk_call *call)
+{
+	if (!call->opt.progress || call->status < 0 || call->n_steps == 0 ||
+	    call->active_ms < call->reported_ms + REPORT_MS ||
+	    call->progress.blocks == call->reported_blocks)
+		return;
+	call->reported_ms = call->active_ms;
+	call->reported_blocks = call->progress.blocks;
+	call->progress.bytes = call->result.bytes;
+	call->progress.bytes_left = call->walk.bytes_left;
+	call->opt.progress(call->group.call.arg, &call->progress);
+}
+
+/* Continues the walk after a request or a job has ended. This can free @call. */
+static void advance(struct walk_call *call)
+{
+	call->active_ms = clock_mono_ms();
+	if (call->is_paused)
+		take_steps(call);
+	else
+		start_work(call);
+	report_progress(call);
+	if (!is_busy(call) && (call->status < 0 || call->n_steps == 0))
+		finish(call);
+}
+
+/* Makes sure that a callback ends a walk that has nothing left to do. */
+static void end_later(struct walk_call *call)
+{
+	if (!is_busy(call) && (call->status < 0 || call->n_steps == 0))
+		start_job(call, &call->jobs[0]);
+}
+
+static void cancel(struct kubo_call *any)
+{
+	struct walk_call *call = container_of(any, struct walk_call, group.call);
+
+	fail(call, -ECANCELED, NULL);
+	end_later(call);
+}
+
+int kubo_walk(struct kubo *kubo, const struct kubo_walk_options *opt, kubo_walk_done done,
+	      void *arg, struct kubo_call **ret_call)
+{
+	static const struct kubo_call_ops ops = { .cancel = cancel };
+	struct walk_call *call = calloc(1, sizeof(*call));
+
+	if (!call)
+		return -ENOMEM;
+	kubo_group_begin(kubo, &call->group, &ops, arg);
+	call->done = done;
+	call->opt = *opt;
+	if (opt->repository) {
+		call->repository = *opt->repository;
+		call->opt.repository = &call->repository;
+	}
+	for (unsigned i = 0; i < SOURCE_NR; i++)
+		list_init(&call->queued[i]);
+	list_init(&call->requested);
+	for (struct job *job = call->jobs; job < call->jobs + JOBS_MAX; job++) {
+		job->owner = call;
+		list_init(&job->steps);
+	}
+	window_init(&call->window);
+	call->active_ms = call->reported_ms = clock_mono_ms();
+	if (walk_init(&call->walk, &opt->tree) < 0) {
+		free_call(call);
+		return -ENOMEM;
+	}
+	start_work(call);
+	end_later(call);
+	if (ret_call)
+		*ret_call = &call->group.call;
+	return 0;
+}
+
+void kubo_walk_pause(struct kubo_call *any, bool pauses)
+{
+	struct walk_call *call = container_of(any, struct walk_call, group.call);
+
+	call->is_paused = pauses;
+	if (pauses)
+		return;
+	start_work(call);
+	end_later(call);
+}
+
+void kubo_walk_state(const struct kubo_call *any, struct kubo_walk_state *ret)
+{
+	const struct walk_call *call = (const struct walk_call *)any;
+
+	ret->bytes = call->result.bytes;
+	ret->active_ms = is_busy(call) ? clock_mono_ms() : call->active_ms;
+	ret->is_fetching = call->n_remote > 0 || !list_empty(&call->queued[SOURCE_REMOTE]);
+	ret->has_position = call->status == 0 && call->result.n_bad + call->result.n_healed == 0 &&
+			    walk_position(&call->walk, &ret->position);
+}

@@ -1,0 +1,118 @@
+/*
+ * Walks a tree in Kubo (walk.h), as one call that consists of many. The same walk fetches, checks,
+ * scrubs and heals. Use it on the loop's thread, like the calls of kubo.h.
+ *
+ * Each block comes from the first of these that has it:
+ *   1. its file, if pinfs can read the repository. Threads of libuv's pool read and hash the files.
+ *      A damaged file is moved away if pinfs has created the repository (kubo_disk.h);
+ *   2. Kubo's RPC, without the network;
+ *   3. other nodes. Kubo stores what arrives.
+ *
+ * The requests to other nodes fill a *window* of bytes. It grows while blocks arrive quickly, and
+ * shrinks while they queue up, so that a slow link stays usable for other transfers. A request
+ * without an answer is repeated with doubling timeouts, because Kubo does not end it if the block
+ * is imported meanwhile.
+ *
+ * A walk takes no lock of Kubo. So it delays no garbage collection, but a collection can delete
+ * what it has fetched until the tree is pinned.
+ */
+#pragma once
+
+#include <stdlib.h>
+
+#include "ipfs/kubo.h"
+#include "ipfs/walk.h"
+#include "util/path.h"
+
+/* The largest number of bad blocks that a result lists. */
+#define KUBO_WALK_LISTED_MAX 1000
+
+enum kubo_walk_purpose {
+	/* Makes sure that Kubo has each block. Leaves are not read. The first block that is missing
+	 * or damaged ends the walk, with -ENOENT, -ETIMEDOUT or -EIO. */
+	KUBO_WALK_FIND,
+	/* Hashes each block, and bypasses the page cache where it can. A block that is missing or
+	 * damaged, and cannot be fetched, is *bad*. The walk continues, and then ends with -EIO. */
+	KUBO_WALK_CHECK,
+	/* Like KUBO_WALK_CHECK, but the first bad block ends the walk. */
+	KUBO_WALK_CHECK_UNTIL_BAD,
+};
+
+struct kubo_walk_options {
+	enum kubo_walk_purpose purpose;
+	struct walk_options tree;
+	bool is_direct;                /* Only the root counts. */
+	const struct path *repository; /* NULL if pinfs cannot read Kubo's files */
+	/* A block is given up when no block has arrived from other nodes for this time. With 0,
+	 * nothing is fetched. */
+	int64_t patience_ms;
+	/* It is called at most twice a second while blocks end, and may be NULL. */
+	kubo_progress progress;
+};
+
+struct kubo_bad_block {
+	char *cid;  /* as text */
+	char *path; /* below the root; it can be empty, and can have any bytes */
+};
+
+/* It owns its memory. A zeroed struct is an empty result. */
+struct kubo_walk_result {
+	uint64_t bytes;      /* of the blocks of the tree that were read or found */
+	uint64_t n_healed;   /* the blocks that a check had to fetch */
+	uint64_t n_unhashed; /* the blocks that a check could not hash */
+	uint64_t n_bad;
+	struct kubo_bad_block *listed; /* the first of the bad blocks */
+	size_t n_listed;
+	/* If @has_marks is set, a check has reached its end with healed or bad blocks. The tree can
+	 * then be the base of another walk, with these @marks. */
+	bool has_marks;
+	struct block_marks marks;
+};
+
+/* @result is freed after the callback. To keep it, the callback copies the struct and zeroes the
+ * original. */
+typedef void (*kubo_walk_done)(void *arg, int status, struct kubo_walk_result *result,
+			       const struct err *e);
+
+/* Starts a walk, which keeps no pointer to the options. It ends with -EILSEQ if a block has the
+ * right hash, but is not valid for its codec. It ends with -ESTALE if a block of the base is wrong
+ * or missing, since nothing may be skipped then. Returns 0 or -ENOMEM. */
+int kubo_walk(struct kubo *kubo, const struct kubo_walk_options *opt, kubo_walk_done done,
+	      void *arg, struct kubo_call **ret_call);
+
+/* Frees the memory of @result, and leaves an empty one. */
+static inline void kubo_walk_result_deinit(struct kubo_walk_result *result)
+{
+	for (size_t i = 0; i < result->n_listed; i++) {
+		free(result->listed[i].cid);
+		free(result->listed[i].path);
+	}
+	free(result->listed);
+	block_marks_deinit(&result->marks);
+	*result = (struct kubo_walk_result){ .bytes = 0 };
+}
+
+/* Makes a running walk start no further reads, or continue. */
+void kubo_walk_pause(struct kubo_call *call, bool pauses);
+
+/* What a running walk is doing. */
+struct kubo_walk_state {
+	uint64_t bytes;    /* see kubo_walk_result.bytes */
+	int64_t active_ms; /* the monotonic time at which it was last busy, which can be now */
+	bool is_fetching;  /* It waits for other nodes. */
+	/* A later walk may resume at @position: all blocks before it were intact at once. */
+	bool has_position;
+	struct walk_position position;
+};
+
+/* Describes a running walk. */
+void kubo_walk_state(const struct kubo_call *call, struct kubo_walk_state *ret);
+
+/* Pins @cid recursively without reading its tree, which the caller has fetched. The call first
+ * waits for a garbage collection. If that has deleted the root, Kubo fetches it within
+ * @patience_ms.
+ *
+ * It stores the root again with block/put, whose option `pin` does not traverse the tree. For a
+ * hash function other than sha2-256, it uses pin/add, which is only slower. */
+int kubo_pin_root(struct kubo *kubo, const struct cid *cid, int64_t patience_ms, kubo_done done,
+		  void *arg, struct kubo_call **ret_call);

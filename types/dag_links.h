@@ -1,0 +1,42 @@
+/*
+ * Lists the links of a block, which name the blocks directly below it. The module knows the codecs
+ * raw, dag-pb and dag-cbor. Kubo can convert a block of any other codec to dag-cbor.
+ *
+ * Pure functions. Results point into the bytes of the block, which the caller owns.
+ * Source: the specifications of dag-pb and dag-cbor at ipld.io; RFC 8949.
+ */
+#pragma once
+
+#include "types/unixfs.h"
+
+#define CODEC_DAG_CBOR 0x71
+
+struct dag_link {
+	const uint8_t *cid; /* a valid binary CID */
+	size_t cid_len;
+	/* The name of a folder's entry, which is not terminated. It is empty for other links. */
+	const char *name;
+	size_t name_len;
+	/* The bytes of the linked block and of all blocks below it, as the parent claims them. It
+	 * is 0 if the parent does not say. */
+	uint64_t size;
+	/* The codec or the sizes say that the linked block has no links. Sizes can be wrong. */
+	bool is_leaf;
+};
+
+/* A cursor over the links of one block. The fields are private. */
+struct dag_links {
+	uint64_t codec;
+	struct pb_reader rest;
+	struct unixfs node; /* It is opaque unless the block is valid UnixFS. */
+};
+
+/* Returns whether dag_links_begin can read blocks with @codec. */
+bool dag_links_knows(uint64_t codec);
+
+/* Begins to read the @n bytes at @data as a block with @codec. Returns 0, or -EBADMSG if the block
+ * is malformed or the codec is unknown. */
+int dag_links_begin(struct dag_links *links, uint64_t codec, const uint8_t *data, size_t n);
+
+/* Reads the next link. Returns 1 for a link, 0 at the end, or -EBADMSG. */
+int dag_links_next(struct dag_links *links, struct dag_link *ret);
