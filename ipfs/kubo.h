@@ -208,6 +208,15 @@ int kubo_swarm_disconnect(struct kubo *kubo, const struct peerid *node, kubo_don
 int kubo_has_received(struct kubo *kubo, const struct peerid *node, kubo_done done, void *arg,
 		      struct kubo_call **ret_call);
 
+/* Receives a number of @bytes, which is 0 after a failure. */
+typedef void (*kubo_bytes_done)(void *arg, int status, uint64_t bytes, const struct err *e);
+
+/* Asks how many bytes Kubo has received from @node since Kubo started. The count covers all
+ * protocols, and includes blocks that are still incomplete. The call fails if Kubo has the setting
+ * Swarm.DisableBandwidthMetrics. */
+int kubo_bytes_from(struct kubo *kubo, const struct peerid *node, kubo_bytes_done done, void *arg,
+		    struct kubo_call **ret_call);
+
 /* Makes Kubo send one ping to @node. The status does not tell whether it was answered. */
 int kubo_ping(struct kubo *kubo, const struct peerid *node, kubo_done done, void *arg,
 	      struct kubo_call **ret_call);

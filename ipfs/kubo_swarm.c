@@ -91,6 +91,49 @@ int kubo_has_received(struct kubo *kubo, const struct peerid *node, kubo_done do
 			       kubo->cfg.ipfs_request_timeout_ms, done, arg, ret_call);
 }
 
+/* --- stats/bw --- */
+
+struct bytes_call {
+	struct kubo_call call;
+	uint64_t bytes;
+	kubo_bytes_done done;
+};
+
+/* {"TotalIn":4636,"TotalOut":4781,"RateIn":0,"RateOut":0} */
+static int bytes_value(struct kubo_call *call, json_t *value, struct err *e)
+{
+	const json_t *total = json_object_get(value, "TotalIn");
+	const double bytes = json_number_value(total);
+
+	if (!json_is_number(total) || bytes < 0 || bytes > (double)INT64_MAX)
+		return err_set(e, -EBADMSG, "Kubo's response has no valid \"TotalIn\"");
+	container_of(call, struct bytes_call, call)->bytes = (uint64_t)bytes;
+	call->answered = true;
+	return 0;
+}
+
+static void bytes_done(struct kubo_call *call, int status, const struct err *e)
+{
+	const struct bytes_call *bytes_call = container_of(call, struct bytes_call, call);
+
+	bytes_call->done(call->arg, status, status < 0 ? 0 : bytes_call->bytes, e);
+}
+
+static const struct kubo_call_ops bytes_ops = { .value = bytes_value, .done = bytes_done };
+
+int kubo_bytes_from(struct kubo *kubo, const struct peerid *node, kubo_bytes_done done, void *arg,
+		    struct kubo_call **ret_call)
+{
+	struct bytes_call *bytes_call =
+	    kubo_call_new(kubo, sizeof(*bytes_call), &bytes_ops, "stats/bw?peer=", arg);
+
+	if (!bytes_call)
+		return -ENOMEM;
+	bytes_call->done = done;
+	kubo_call_path_text(&bytes_call->call, peerid_text(node).s);
+	return kubo_call_start(&bytes_call->call, kubo->cfg.ipfs_request_timeout_ms, 0, ret_call);
+}
+
 /* --- ping --- */
 
 /* Kubo waits for 10 s, and sleeps for a second after the answer. */

@@ -185,6 +185,14 @@ static void on_commands(void *arg, int status, uint64_t last, const struct err *
 	end(arg, status, e);
 }
 
+static void on_bytes(void *arg, int status, uint64_t bytes, const struct err *e)
+{
+	struct result *r = arg;
+
+	r->number += bytes;
+	end(arg, status, e);
+}
+
 static int start(struct kubo *k, uint8_t call, struct result *r)
 {
 	static const struct cid cid = { .len = 6, .bytes = { 1, 0x55, 0, 2, 'h', 'i' } };
@@ -213,6 +221,8 @@ static int start(struct kubo *k, uint8_t call, struct result *r)
 	case 9:
 		return kubo_commands(k, on_command, on_commands, r, NULL);
 	default:
+		if (call % 2)
+			return kubo_bytes_from(k, &node, on_bytes, r, NULL);
 		return kubo_has_received(k, &node, on_done, r, NULL);
 	}
 }

@@ -102,6 +102,49 @@ TEST_WITH(the_ledger_tells_whether_a_block_has_arrived_from_a_node, fix_setup, f
 	assert_int_equal(broken.status, -EBADMSG);
 }
 
+struct got_bytes {
+	struct got got;
+	uint64_t bytes;
+};
+
+static void on_bytes(void *arg, int status, uint64_t bytes, const struct err *e)
+{
+	struct got_bytes *result = arg;
+
+	result->bytes = bytes;
+	got_done(&result->got, status, e);
+}
+
+TEST_WITH(the_bytes_from_a_node_are_read_and_an_invalid_count_is_an_error, fix_setup, fix_teardown)
+{
+	static const char *const invalid[] = { "{\"TotalOut\":5}\n", "{\"TotalIn\":-1}\n",
+					       "{\"TotalIn\":1e30}\n" };
+	struct http_fake_step steps[] = {
+		{ FAKE_HEAD, .n = 200 },
+		{ FAKE_CHUNK, "{\"TotalIn\":4636,\"TotalOut\":4781,\"RateIn\":0,\"RateOut\":0}\n" },
+		{ FAKE_END },
+	};
+	struct fix *f = *state;
+	struct got_bytes result = { .got.f = f };
+	struct peerid node;
+
+	http_fake_route(f->fake, "/api/v0/stats/bw", steps);
+	fix_open(f);
+	assert_int_equal(peerid_parse(PEER_A, strlen(PEER_A), &node, NULL), 0);
+	assert_int_equal(kubo_bytes_from(f->kubo, &node, on_bytes, &result, NULL), 0);
+	wants_ok(&result.got);
+	wants_request(f, "stats/bw?peer=" PEER_A);
+	assert_int_equal(result.bytes, 4636);
+
+	for (size_t i = 0; i < ARRAY_LEN(invalid); i++) {
+		result = (struct got_bytes){ .got.f = f };
+		steps[1] = (struct http_fake_step){ FAKE_CHUNK, invalid[i] };
+		assert_int_equal(kubo_bytes_from(f->kubo, &node, on_bytes, &result, NULL), 0);
+		fix_wait(f, &result.got.done);
+		assert_int_equal(result.got.status, -EBADMSG);
+	}
+}
+
 #define PEER(id)                                                                                   \
 	"{\"Addr\":\"/ip4/10.0.0.1/tcp/4001\",\"Peer\":\"" id "\",\"Identify\":{\"ID\":\"\"}}"
 
