@@ -103,6 +103,7 @@ static int ask(struct confirm *question)
 	struct cluster *cluster = question->all->cluster;
 	int r = rpc_cid_encode(&question->cid, &call.argument);
 
+	call.asks_unresponsive = question->all->asks_unresponsive;
 	for (size_t i = 0; r == 0 && i < question->n_holders; i++)
 		if (!peerid_equal(&question->holders[i], &cluster->opt.self))
 			r = buf_append(&call.peers, &question->holders[i],

@@ -54,6 +54,7 @@ struct confirm {
 struct confirms {
 	struct confirm v[CONFIRMS_MAX];
 	size_t n;
+	bool asks_unresponsive; /* holders that have timed out lately are asked too (survey.h) */
 
 	/* The remaining fields are private to confirm.c. */
 	struct cluster *cluster;

@@ -48,7 +48,7 @@ static void make_room(struct links *links)
 	forget(links, container_of(links->all.next, struct member_link, item));
 }
 
-static struct member_link *find(const struct links *links, const struct peerid *peer)
+struct member_link *links_find(const struct links *links, const struct peerid *peer)
 {
 	list_each_entry (struct member_link, link, &links->all, item)
 		if (peerid_equal(&link->peer, peer))
@@ -58,7 +58,7 @@ static struct member_link *find(const struct links *links, const struct peerid *
 
 bool links_is_kubo_connected(const struct cluster *cluster, const struct peerid *peer)
 {
-	const struct member_link *link = find(cluster->links, peer);
+	const struct member_link *link = links_find(cluster->links, peer);
 
 	return link && link->is_connected;
 }
@@ -66,7 +66,7 @@ bool links_is_kubo_connected(const struct cluster *cluster, const struct peerid 
 /* Returns the link of a peer that was just heard. NULL: there is no memory. */
 static struct member_link *note_heard(struct cluster *cluster, const struct peerid *peer)
 {
-	struct member_link *link = find(cluster->links, peer);
+	struct member_link *link = links_find(cluster->links, peer);
 
 	if (link) {
 		list_del(&link->item);
@@ -107,7 +107,8 @@ static void set_node(struct cluster *cluster, struct member_link *link, const st
 		return;
 	links_cancel(link);
 	link->node = *node;
-	link->is_connected = link->is_early = false;
+	link->is_connected = link->is_early = link->is_stalled = false;
+	link->stall = (struct stall_watch){ 0 };
 	buf_reset(&link->of_ping);
 	buf_reset(&link->of_id);
 	outage_set(&link->outages[LINK_KUBO], false, 0);
@@ -290,7 +291,7 @@ struct reporting {
 static bool report_member(void *arg, const struct member *member)
 {
 	const struct reporting *reporting = arg;
-	const struct member_link *link = find(reporting->cluster->links, &member->peer);
+	const struct member_link *link = links_find(reporting->cluster->links, &member->peer);
 	struct link_gap gap = { .peer = member->peer };
 
 	if (!member->alive || (link ? rank_of(link) : RANK_OTHER) != reporting->rank)
@@ -409,6 +410,7 @@ void links_tick(struct cluster *cluster)
 			forget(links, link);
 		else if (watch_member(cluster, link, now))
 			wants_signs = true;
+	links_check_stalls(cluster);
 	links_call_kubo(cluster);
 	if (links->is_ping_due || (quiet_ms >= (int64_t)links->n * PING_PACE_MS &&
 				   ((wants_signs && quiet_ms >= SIGN_MS) || has_changed(cluster))))

@@ -1,13 +1,15 @@
 /*
  * The state of the watch over the connections to other members and to their Kubo nodes, shared by
- * links.c (the members and the link report) and links_kubo.c (the calls to Kubo). A link report is
- * the list of missing connections that a peer sends in its pings (heartbeats). Only the loop's
- * thread uses this state. Times are values of clock_mono_ms.
+ * links.c (the members and the link report), links_kubo.c (the calls to Kubo) and links_stall.c
+ * (connections that deliver no content). A link report is the list of missing connections that a
+ * peer sends in its pings (heartbeats). Only the loop's thread uses this state. Times are values of
+ * clock_mono_ms.
  */
 #pragma once
 
 #include "cluster/context/context.h"
 #include "cluster/members/link_report.h"
+#include "cluster/members/links_stall.h"
 #include "util/list.h"
 
 /* Maximum number of watched members. To make room for a further member, the module forgets the
@@ -50,6 +52,10 @@ struct member_link {
 	 * Bitswap, its protocol for fetching blocks. Bitswap requests no blocks over such a
 	 * connection, so it may have to be closed and dialled again. */
 	bool is_early;
+	/* True if the connection to the member's Kubo delivers no content, and is to be closed and
+	 * dialled again. */
+	bool is_stalled;
+	struct stall_watch stall;
 	/* The member's Kubo has started, or changed its address, since the last dial began. */
 	bool has_news;
 	bool is_doubted;    /* the member reports the Kubo connection as missing */
@@ -89,6 +95,7 @@ struct links {
 	/* The addresses that this peer's Kubo had at the last tick. They are kept to detect
 	 * changes. */
 	struct buf addresses;
+	struct stall_check check;
 
 	/* The link report in this peer's last ping, which was sent at @published_ms. */
 	struct link_report published;
@@ -96,6 +103,16 @@ struct links {
 	/* Kubo's availability or addresses have changed since the last ping. */
 	bool is_ping_due;
 };
+
+/* Returns the state of the member @peer, or NULL if that member is not watched. */
+struct member_link *links_find(const struct links *links, const struct peerid *peer);
+
+/* Returns whether work that is planned for @time_ms is due at @now. Ticks are not exactly a second
+ * apart, so the work may be slightly early. */
+static inline bool links_has_come(int64_t time_ms, int64_t now)
+{
+	return now + LINK_PAUSE_MIN_MS / 10 >= time_ms;
+}
 
 /* Returns whether this peer should keep its Kubo connected to the Kubo of the member @link. Returns
  * true if both of these hold:

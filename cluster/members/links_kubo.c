@@ -5,7 +5,8 @@
  *
  * Kubo accepts connections before its Bitswap has started, and never asks for blocks over those
  * (ipfs/boxo#1201). So a connection is "early" if Kubo has it already when it begins to answer. An
- * early connection is closed and dialled again, unless a block has arrived over it.
+ * early connection is closed and dialled again, unless a block has arrived over it. A stalled
+ * connection (links_stall.h) is also closed and dialled again.
  */
 #include <assert.h>
 #include <errno.h>
@@ -53,7 +54,7 @@ static void set_connected(struct links *links, struct member_link *link, bool is
 	if (is_connected && link->is_trusted && link->failing_ms > 0)
 		link->peer_dials = PEER_DIALS;
 	link->is_connected = is_connected;
-	link->is_doubted = false;
+	link->is_doubted = link->is_stalled = false;
 	link->failing_ms = link->again_ms = 0;
 }
 
@@ -156,7 +157,7 @@ static int start_dial(struct link_call *call)
 	return r;
 }
 
-/* Dials the node, or tests the connection to it. */
+/* Dials the node, or tests or closes the connection to it. */
 static void start_call(struct cluster *cluster, struct member_link *link, int64_t now)
 {
 	struct link_call *call = calloc(1, sizeof(*call));
@@ -169,7 +170,11 @@ static void start_call(struct cluster *cluster, struct member_link *link, int64_
 	if (!call)
 		return;
 	*call = (struct link_call){ .cluster = cluster, .link = link };
-	if (needs_early_check(link)) {
+	if (link->is_stalled) {
+		link->is_stalled = link->is_early = false;
+		r = kubo_swarm_disconnect(cluster->opt.kubo, &link->node, on_tested, call,
+					  &call->kubo.call);
+	} else if (needs_early_check(link)) {
 		link->is_early = false;
 		r = kubo_has_received(cluster->opt.kubo, &link->node, on_early_checked, call,
 				      &call->kubo.call);
@@ -188,22 +193,16 @@ static void start_call(struct cluster *cluster, struct member_link *link, int64_
 	work_begin(cluster);
 }
 
-/* Ticks are a second apart, but not exactly. */
-static bool has_come(int64_t time_ms, int64_t now)
-{
-	return now + LINK_PAUSE_MIN_MS / 10 >= time_ms;
-}
-
 /* News replace a running dial, which may wait for a timeout at an old address. */
 static bool is_due(const struct member_link *link, int64_t now)
 {
-	if (needs_early_check(link))
+	if (link->is_stalled || needs_early_check(link))
 		return !link->call;
-	if (link->called_ms > 0 && !has_come(link->called_ms + LINK_PAUSE_MIN_MS, now))
+	if (link->called_ms > 0 && !links_has_come(link->called_ms + LINK_PAUSE_MIN_MS, now))
 		return false;
 	if (link->is_connected)
 		return link->is_doubted && !link->call;
-	return link->has_news || (!link->call && has_come(link->again_ms, now));
+	return link->has_news || (!link->call && links_has_come(link->again_ms, now));
 }
 
 /* Returns the link that has been due for the longest time and has a place, or NULL. */
@@ -264,7 +263,7 @@ static void poll_if_due(struct cluster *cluster, int64_t now)
 
 	list_each_entry (const struct member_link, link, &links->all, item)
 		is_needed = is_needed || links_is_dialled(cluster, link);
-	if (!is_needed || links->poll.call || !has_come(links->poll_ms, now) ||
+	if (!is_needed || links->poll.call || !links_has_come(links->poll_ms, now) ||
 	    kubo_swarm_peers(cluster->opt.kubo, on_peers, cluster, &links->poll.call) < 0)
 		return;
 	links->poll_ms = now;

@@ -113,7 +113,7 @@ static void survey_ask(struct survey_peer *peer, const struct buf *argument)
 	struct surveys *all = peer->survey->all;
 	int r = -ENOTCONN;
 
-	if (is_unresponsive(all, &peer->peer)) {
+	if (!call->asks_unresponsive && is_unresponsive(all, &peer->peer)) {
 		survey_fail(peer, SURVEY_FAILED,
 			    "timed out less than 30 s ago; not asked again yet");
 		return;

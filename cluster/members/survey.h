@@ -8,6 +8,7 @@
  */
 #pragma once
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -51,9 +52,10 @@ struct survey_peer {
 /* The RPC call of a survey, its recipients, and the callbacks for the results. */
 struct survey_call {
 	const char *service, *method;
-	uint64_t ms;         /* timeout for each answer; 0 means SURVEY_MS */
-	struct buf argument; /* the argument of the method, as msgpack */
-	struct buf peers;    /* the members to ask, as an array of struct peerid */
+	uint64_t ms;            /* timeout for each answer; 0 means SURVEY_MS */
+	struct buf argument;    /* the argument of the method, as msgpack */
+	struct buf peers;       /* the members to ask, as an array of struct peerid */
+	bool asks_unresponsive; /* members that have timed out lately are not skipped */
 	/* Receives the @n results when all members have answered or failed, possibly before
 	 * survey_start returns. The module frees the array of results when this callback
 	 * returns. */

@@ -497,3 +497,20 @@ void ops_restart_fetches(struct tracker *tracker)
 		if (op->state == OP_PINNING && op->call && op->interrupt == INTERRUPT_NONE)
 			interrupt_call(op, INTERRUPT_RESTART);
 }
+
+size_t tracker_stalled_pins(const struct tracker *tracker, int64_t ms, size_t skip, struct cid *ret,
+			    size_t max)
+{
+	const int64_t now = clock_mono_ms();
+	size_t n = 0;
+
+	list_each_entry (const struct op, op, &tracker->ops.running, link) {
+		if (op->state != OP_PINNING || now - op->progress_ms < ms)
+			continue;
+		if (skip > 0)
+			skip--;
+		else if (n < max)
+			cid_copy(&ret[n++], &op->cid);
+	}
+	return n;
+}

@@ -205,6 +205,11 @@ int tracker_next_pinning(struct tracker *tracker, uint64_t after, uint64_t *ret_
  * were made by writing to files/, because their content comes from members of the cluster. */
 bool tracker_pins_wait(struct tracker *tracker);
 
+/* Lists the pins that Kubo is fetching and that have made no progress for @ms. Skips the first
+ * @skip of them, copies the CIDs of at most @max to @ret, and returns the number of those CIDs. */
+size_t tracker_stalled_pins(const struct tracker *tracker, int64_t ms, size_t skip, struct cid *ret,
+			    size_t max);
+
 /* The advice at the end of messages about pins whose content is not found in a private network. It
  * is a printf format. For its %s, pass the result of program_public_command: the command that
  * connects Kubo to the public network. */

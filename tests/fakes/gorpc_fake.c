@@ -11,6 +11,15 @@
 struct gorpc {
 	const struct gorpc_config *cfg;
 	struct list calls;
+	const char *reached;  /* the method of other peers that can be called, or NULL */
+	struct list requests; /* the outgoing calls, the oldest first */
+};
+
+struct gorpc_request {
+	struct list link;
+	struct gorpc_handler handler;
+	size_t n;
+	uint8_t argument[];
 };
 
 struct value {
@@ -52,6 +61,7 @@ int gorpc_new(struct host *h, const struct gorpc_config *cfg, struct gorpc **ret
 	must(g != NULL);
 	g->cfg = cfg;
 	list_init(&g->calls);
+	list_init(&g->requests);
 	*ret = g;
 	return 0;
 }
@@ -64,6 +74,7 @@ void gorpc_close(struct gorpc *g)
 
 void gorpc_free(struct gorpc *g)
 {
+	must(list_empty(&g->requests));
 	free(g);
 }
 
@@ -291,10 +302,51 @@ int gorpc_call(struct gorpc *g, const struct peerid *peer, const char *service, 
 	       bool streaming, const void *argument, size_t n, uint64_t timeout_ms,
 	       const struct gorpc_handler *handler, struct gorpc_request **ret)
 {
-	return -ENOTCONN;
+	struct gorpc_request *r;
+
+	if (!g->reached || strcmp(method, g->reached) != 0)
+		return -ENOTCONN;
+	r = malloc(sizeof(*r) + n);
+	must(r != NULL);
+	r->handler = *handler;
+	r->n = n;
+	memcpy(r->argument, argument, n);
+	list_add_tail(&g->requests, &r->link);
+	*ret = r;
+	return 0;
 }
 
 void gorpc_cancel(struct gorpc_request *r)
 {
-	abort();
+	list_del(&r->link);
+	free(r);
+}
+
+void gorpc_fake_reach(struct gorpc *g, const char *method)
+{
+	g->reached = method;
+}
+
+const uint8_t *gorpc_fake_request(const struct gorpc *g, size_t *ret_n)
+{
+	const struct gorpc_request *r;
+
+	if (list_empty(&g->requests))
+		return NULL;
+	r = container_of(g->requests.next, struct gorpc_request, link);
+	*ret_n = r->n;
+	return r->argument;
+}
+
+void gorpc_fake_reply(struct gorpc *g, const void *p, size_t n)
+{
+	struct gorpc_request *r;
+	struct gorpc_handler handler;
+
+	must(!list_empty(&g->requests));
+	r = container_of(g->requests.next, struct gorpc_request, link);
+	handler = r->handler;
+	gorpc_cancel(r);
+	handler.value(handler.arg, p, n);
+	handler.done(handler.arg, &(struct gorpc_result){ .text = "" });
 }

@@ -1,7 +1,8 @@
 /*
  * The functions of net/rpc/gorpc.h without a network: the test calls the registered methods.
- * Methods can call no other peer. Linked in place of the real ones. Misuse of the real interface
- * (two answers, an answer after the end) aborts, as do allocation failures.
+ * Calls to other peers fail, unless gorpc_fake_reach allows them. Linked in place of the real ones.
+ * Misuse of the real interface (two answers, an answer after the end) aborts, as do allocation
+ * failures.
  */
 #pragma once
 
@@ -25,6 +26,13 @@ void gorpc_fake_free(struct gorpc_call *c);
 /* Lets the caller accept @n more values and then be full; SIZE_MAX: no limit. Resumes the method if
  * it was full. */
 void gorpc_fake_room(struct gorpc_call *c, size_t n);
+
+/* Makes outgoing calls of @method, which is borrowed, wait for gorpc_fake_reply. */
+void gorpc_fake_reach(struct gorpc *g, const char *method);
+/* Returns the argument of the oldest outgoing call that waits, or NULL if there is none. */
+const uint8_t *gorpc_fake_request(const struct gorpc *g, size_t *ret_n);
+/* Ends that call with the value @p of @n bytes. */
+void gorpc_fake_reply(struct gorpc *g, const void *p, size_t n);
 
 enum gorpc_fake_state gorpc_fake_state(const struct gorpc_call *c);
 enum gorpc_error gorpc_fake_error(const struct gorpc_call *c); /* error text of a failed call */

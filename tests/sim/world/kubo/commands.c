@@ -189,6 +189,12 @@ static int64_t show_connection(struct command *command)
 	return reply(command, json_pack("{sbsi}", "Success", is_connected, "Recv", is_connected));
 }
 
+/* Answers stats/bw. No bytes are counted, so a pin that waits long causes a new connection. */
+static int64_t show_bandwidth(struct command *command)
+{
+	return reply(command, json_pack("{si}", "TotalIn", 0));
+}
+
 /* ---- pins ---- */
 
 static void count_block(void *count, const struct cid *cid, const struct buf *bytes)
@@ -365,6 +371,7 @@ static const struct {
 	{ "ping", show_connection },
 	{ "repo/gc", collect },
 	{ "repo/stat", show_repository },
+	{ "stats/bw", show_bandwidth },
 	{ "swarm/connect", connect_node },
 	{ "swarm/disconnect", disconnect_node },
 	{ "swarm/peers", list_nodes },
