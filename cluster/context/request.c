@@ -182,6 +182,7 @@ static void free_arguments(struct cluster_request *rq)
 	case CLUSTER_IMPORT:
 	case CLUSTER_ALLOW:
 	case CLUSTER_GC:
+	case CLUSTER_SCRUB:
 	case CLUSTER_REPIN:
 	case CLUSTER_RECOVER_ALL:
 	case CLUSTER_GC_ALL:

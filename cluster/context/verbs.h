@@ -33,6 +33,9 @@ enum cluster_verb {
 	CLUSTER_ALLOW,
 	/* Starts a garbage collection in the Kubo of this peer, and does not wait for its end. */
 	CLUSTER_GC,
+	/* Starts a scrub of this peer's copies, in place of a running one, and does not wait for
+	 * its end. */
+	CLUSTER_SCRUB,
 	/* Connects to another peer and stays connected. In raft mode, this peer also joins the
 	 * other peer's cluster, unless this peer already belongs to a cluster. */
 	CLUSTER_PEER_ADD,
@@ -108,6 +111,11 @@ struct backup_args {
 struct allow_args {
 	uint64_t removals; /* The number of pins that may be removed in the next ten minutes. */
 	struct backup_args backup; /* Private: the backup that is written first. */
+};
+
+/* The arguments of CLUSTER_SCRUB. */
+struct scrub_args {
+	bool is_fast; /* The scrub does not rest. */
 };
 
 /* The arguments of CLUSTER_PEER_ADD and CLUSTER_PEER_INVITE. */

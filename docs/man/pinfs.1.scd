@@ -188,7 +188,7 @@ A file that is replaced is kept with the time in its name, such as _service.json
 
 *-o write=*_GROUP_
 	Let this group change pins and peers. That covers _pins/_, _files/_, _status/_, _batch_, _ipfs/gc_, _ipfs/release_,
-	_peers/add_, _peers/remove_, _peers/repin_, _peers/balance_ and _peers/maintenance_.
+	_ipfs/scrub_, _peers/add_, _peers/remove_, _peers/repin_, _peers/balance_ and _peers/maintenance_.
 
 *-o backup=*_GROUP_
 	Let this group read and write _state/_ and _backups/_, and read _audit_.

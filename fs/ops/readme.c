@@ -50,6 +50,7 @@ static const char readme[] =
     "  add a machine      cat peers/invite\n"
     "  other peers        cat peers/list; echo MULTIADDRESS > peers/add\n"
     "  is it healthy      cat health/ready health/problems\n"
+    "  check all copies   echo 1 > ipfs/scrub; cat ipfs/scrub status/damaged\n"
     "  Kubo               cat ipfs/repo.json; echo 1 > ipfs/gc\n";
 
 static int render_readme(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)

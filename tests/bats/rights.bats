@@ -128,6 +128,7 @@ http() { verdict "$(request "$who" "$@")"; }
 	row "$writers" 'removing a member by REST' http POST restapi "/peers/remove/$gone"
 	row "$writers" 'garbage collection in the mount' file sh -c ": >>'$M/ipfs/gc'"
 	row "$writers" 'garbage collection by REST' http POST restapi /ipfs/gc
+	row "$writers" 'a scrub in the mount' file sh -c ": >>'$M/ipfs/scrub'"
 
 	row "$keepers" 'a dump in the mount' file cat "$M/state/export"
 	row "$keepers" 'a dump by HTTP' http GET restapi /web/backup
