@@ -106,6 +106,8 @@ struct state_batch {
 	struct scrub_record state;
 };
 
+static void work(struct tracker *tracker);
+
 static int write_state(struct store_txn *txn, struct store_batch *batch)
 {
 	return checks_put_scrub(txn, &container_of(batch, struct state_batch, batch)->state);
@@ -117,6 +119,8 @@ static void on_state_written(struct store_batch *batch, int status)
 
 	if (status < 0)
 		log_warn("could not save the progress of the scrub: %s", strerror(-status));
+	saved->tracker->scrub.n_saving--;
+	work(saved->tracker);
 	runtime_unref(saved->tracker);
 	free(saved);
 }
@@ -161,6 +165,7 @@ static void save_state(struct tracker *tracker)
 	saved->state.bytes += tracker->scrub.pin_bytes;
 	saved->batch.fn = write_state;
 	saved->batch.done = on_state_written;
+	tracker->scrub.n_saving++;
 	runtime_ref(tracker);
 	store_submit(tracker->opt.store, &saved->batch);
 }
@@ -349,6 +354,8 @@ static void end_stage(struct tracker *tracker)
 		state->ended_began_ns = state->began_ns;
 	}
 	pthread_mutex_unlock(&tracker->lock);
+	/* The next stage waits for this batch, and so finds the results of all earlier checks. */
+	save_state(tracker);
 	if (is_running(state))
 		return;
 	publish_disk_doubt(tracker);
@@ -357,7 +364,6 @@ static void end_stage(struct tracker *tracker)
 	    "%llu pins damaged",
 	    (unsigned long long)state->n_pins, (unsigned long long)state->bytes / 1000000,
 	    (unsigned long long)state->n_healed, (unsigned long long)state->n_damaged);
-	save_state(tracker);
 }
 
 static void on_timer(uv_timer_t *timer);
@@ -370,8 +376,9 @@ static void work(struct tracker *tracker)
 	enum search result;
 
 	if (!is_running(&scrub->state) || scrub->recheck.is_running || scrub->is_resting ||
-	    tracker->closing || !tracker->monitor.known.compared || tracker->monitor.path_call ||
-	    tracker->monitor.is_suspect || store_read(tracker->opt.store, &txn) < 0)
+	    scrub->n_saving > 0 || tracker->closing || !tracker->monitor.known.compared ||
+	    tracker->monitor.path_call || tracker->monitor.is_suspect ||
+	    store_read(tracker->opt.store, &txn) < 0)
 		return;
 	result = scrub->state.stage >= SCRUB_KEPT ? search_kept(tracker, txn)
 						  : search_pins(tracker, txn);

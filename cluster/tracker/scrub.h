@@ -44,6 +44,7 @@ struct scrub {
 	int64_t turn_ms;   /* The monotonic time at which the last turn of work began. */
 	int64_t active_ms; /* The monotonic time at which the scrub last did something. */
 	int64_t saved_ms;  /* The monotonic time at which @state was last saved. */
+	unsigned n_saving; /* the batches with the state that are not committed yet */
 };
 
 /* Loads the state of the scrub. */

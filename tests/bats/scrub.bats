@@ -69,7 +69,7 @@ scrub() {
 	ended=$(json_value ended "$M/ipfs/scrub")
 	pinfs_stop "$M"
 	pinfs_start "$M" "$C" -o offline
-	scrub_says ".ended == \"$ended\" and .pins > 0 and .next == \"\" and .error == \"offline\""
+	scrub_says ".ended == \"$ended\" and .pins == 1 and .next == \"\" and .error == \"offline\""
 	refused "Read-only file system" bash -c "echo 1 >'$M/ipfs/scrub'"
 	why_says "runs offline"
 }
