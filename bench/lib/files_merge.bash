@@ -91,8 +91,9 @@ row_merge() {
 	before=$(pair_read)
 	pair_merges "$many" >/dev/null
 	megabytes=$(calc "($(pair_read) - $before) / 1000000")
-	table_row "... read by both pinfs, if each change is a file of 20 MB" - "$(short "$megabytes") MB" - "< 2 MB" \
-		"$megabytes < 2"
+	# Each member hashes the change of the other one, and then the merge against one of the two versions.
+	table_row "... read by both pinfs, if each change is a file of 20 MB" - "$(short "$megabytes") MB" - "< 85 MB" \
+		"$megabytes < 85"
 }
 
 row_merge_online() {

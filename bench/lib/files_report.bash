@@ -186,7 +186,7 @@ report_growth() {
 # report_own_rows LABEL
 report_own_rows() {
 	[ -e "$work/table-$1" ] || return 0
-	printf '\n%s\n\n' "Changes and merges of stored content:"
+	printf '\n%s\n\n' "Changes, merges and copies of stored content:"
 	print_head work against "$1" ratio target
 	cat "$work/table-$1"
 }

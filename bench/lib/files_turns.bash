@@ -134,7 +134,7 @@ part_run() {
 	done <"$work/turn"
 }
 
-# own_row ROW: runs a row in which pinfs has no competitor, and which has its own rounds.
+# own_row ROW: runs a row that has its own rounds, and its own lines in the table.
 own_row() {
 	table_begin
 	"row_${1//-/_}"
@@ -143,10 +143,10 @@ own_row() {
 
 own_rows_run() {
 	local row label host_count kind=pinfs size=$scale
-	for row in change-file change-folder merge merge-online; do
+	for row in change-file change-folder merge merge-online ${copies_rows//,/ }; do
 		row_is_chosen "$row" || continue
 		host_count=1
-		[[ $row != merge* ]] || host_count=2
+		[[ $row == change-* ]] || host_count=2
 		for label in "${builds[@]}"; do
 			say "$row, $label"
 			turn_run $((300 + $(scaled 3600))) "$host_count" own_row "$row"
