@@ -234,6 +234,7 @@ int cluster_status_line(struct cluster *cluster, const struct cid *cid,
 	r = store_read(cluster->opt.store, &txn);
 	if (r == 0) {
 		r = rpc_status_of(&statuses->walk.status, txn, cid, &info);
+		cluster_describe_copy(cluster, txn, cid, &info.copy);
 		if (r == 0)
 			r = statuses_write(statuses, &info, out);
 		store_read_end(txn);

@@ -142,6 +142,35 @@ int global_pin_json_peer(const struct rpc_pin_info *info, struct peer_texts *tex
 	return global_pin_json_addresses(info->ipfs_addresses, info->n_ipfs_addresses, out);
 }
 
+/* The links of a block can claim any size, but many JSON parsers refuse larger integers. */
+static long long signed_of(uint64_t n)
+{
+	return n < INT64_MAX ? (long long)n : INT64_MAX;
+}
+
+/* Appends the keys that only pinfs has, as far as their values are known. */
+static int write_copy(const struct rpc_copy *copy, struct buf *out)
+{
+	static const char *const steps[COPY_STEP_NR] = { [COPY_STEP_FETCHING] = "fetching",
+							 [COPY_STEP_CHECKING] = "checking",
+							 [COPY_STEP_COLLECTING] = "collecting" };
+	char checked[RFC3339_LEN];
+	int r = 0;
+
+	if (copy->checked_s > 0 && rfc3339_format(copy->checked_s, checked) == 0)
+		r = buf_printf(out, ",\"checked\":\"%.*s\"", RFC3339_LEN, checked);
+	if (r < 0 || copy->step >= COPY_STEP_NR || !steps[copy->step])
+		return r;
+	r = buf_printf(out, ",\"transfer\":{\"step\":\"%s\",\"bytes\":%lld,\"rate\":%lld",
+		       steps[copy->step], signed_of(copy->bytes), signed_of(copy->rate));
+	if (r == 0 && copy->bytes_left > 0)
+		r = buf_printf(out, ",\"bytes_left\":%lld", signed_of(copy->bytes_left));
+	if (r == 0 && copy->bytes_left > 0 && copy->rate > 0)
+		r = buf_printf(out, ",\"seconds_left\":%lld",
+			       signed_of(copy->bytes_left / copy->rate));
+	return r < 0 ? r : buf_byte(out, '}');
+}
+
 int global_pin_json_status(const struct rpc_pin_info *info, struct buf *out)
 {
 	int r = json_print(out, ",\"status\":\"%r\",\"timestamp\":", status_name(info->status));
@@ -151,9 +180,11 @@ int global_pin_json_status(const struct rpc_pin_info *info, struct buf *out)
 	r = write_time(&info->since, out);
 	if (r < 0)
 		return r;
-	return json_print(out, ",\"error\":%t,\"attempt_count\":%u,\"priority_pin\":%r}",
-			  info->error.p, info->error.n, info->attempts,
-			  info->priority ? "true" : "false");
+	r = json_print(out, ",\"error\":%t,\"attempt_count\":%u,\"priority_pin\":%r", info->error.p,
+		       info->error.n, info->attempts, info->priority ? "true" : "false");
+	if (r == 0)
+		r = write_copy(&info->copy, out);
+	return r < 0 ? r : buf_byte(out, '}');
 }
 
 int global_pin_json_end(struct buf *out)

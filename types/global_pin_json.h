@@ -1,6 +1,7 @@
 /*
  * Writes the status of a pin on all peers (GlobalPinInfo) as compact JSON. The bytes are those that
- * ipfs-cluster-service writes, except that times are in UTC.
+ * ipfs-cluster-service writes, except that times are in UTC, and that a peer's entry has the keys
+ * "checked" and "transfer" if rpc_pin_info.copy has values for them.
  *
  * The caller writes one status object in three steps:
  * - First, call global_pin_json_begin.

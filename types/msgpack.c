@@ -195,6 +195,8 @@ static void put(struct encoder *encoder, const void *data, size_t n)
 		encoder->error = buf_append(encoder->out, data, n);
 }
 
+#define FIXMAP_MAX 15 /* the entries of a map whose head is one byte */
+
 /* Stores @value in @n big-endian bytes. */
 static void store(uint8_t *data, size_t n, uint64_t value)
 {
@@ -282,7 +284,7 @@ static void put_entries(struct encoder *encoder, const struct mp_field *field, c
 	const struct entry entry = entry_of(field);
 
 	if (field->kind == MP_PAIRS)
-		put_size(encoder, FIXMAP, 15, MAP_16, n);
+		put_size(encoder, FIXMAP, FIXMAP_MAX, MAP_16, n);
 	else
 		put_size(encoder, FIXARRAY, 15, ARRAY_16, n);
 	for (size_t i = 0; i < n; i++)
@@ -317,7 +319,7 @@ static bool is_zero(const struct mp_field *field, const uint8_t *data, size_t n)
 static void put_fields(struct encoder *encoder, const struct mp_field *field, const void *from)
 {
 	const size_t head = encoder->out->len;
-	uint8_t n = 0;
+	uint8_t n = 0, *map;
 
 	put_head(encoder, FIXMAP, 0, 0);
 	for (; field->name; field++) {
@@ -333,8 +335,16 @@ static void put_fields(struct encoder *encoder, const struct mp_field *field, co
 		else
 			n++;
 	}
-	if (encoder->error == 0)
-		encoder->out->data[head] |= n;
+	if (n > FIXMAP_MAX)
+		put_head(encoder, 0, 1, 0); /* The larger head needs two more bytes. */
+	if (encoder->error < 0)
+		return;
+	map = encoder->out->data + head;
+	map[0] = n > FIXMAP_MAX ? MAP_16 : (uint8_t)(FIXMAP | n);
+	if (n > FIXMAP_MAX) {
+		memmove(map + 3, map + 1, encoder->out->len - head - 3);
+		store(map + 1, 2, n);
+	}
 }
 
 static void put_value(struct encoder *encoder, const struct mp_field *field, const void *from)

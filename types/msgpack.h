@@ -97,8 +97,8 @@ struct rpc_time {
  * Describes one member of a C struct. An array of mp_field describes a whole struct; the array ends
  * with an element whose @name is NULL.
  *
- * mp_write encodes a struct as a msgpack map, omits zero values, and supports at most 15 fields per
- * struct. mp_read accepts a msgpack array as well as a map, and then assigns the values in the
+ * mp_write encodes a struct as a msgpack map, omits zero values, and supports at most 255 fields
+ * per struct. mp_read accepts a msgpack array as well as a map, and then assigns the values in the
  * order of the mp_field array.
  */
 struct mp_field {

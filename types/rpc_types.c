@@ -37,6 +37,21 @@ static const struct mp_field id_fields[] = {
 };
 const struct mp_field rpc_id_type = STRUCT_TYPE("peer ID record", id_fields, struct rpc_id);
 
+/* The reference and earlier releases skip the key "pinfs", which has these fields. */
+static const struct mp_field copy_fields[] = {
+	MP_VALUE("c", struct rpc_copy, checked_s, MP_INT),
+	MP_VALUE("s", struct rpc_copy, step, MP_UINT32),
+	MP_VALUE("b", struct rpc_copy, bytes, MP_UINT),
+	MP_VALUE("l", struct rpc_copy, bytes_left, MP_UINT),
+	MP_VALUE("r", struct rpc_copy, rate, MP_UINT),
+	{ 0 },
+};
+
+#define INFO_COPY                                                                                  \
+	{                                                                                          \
+		.name = "pinfs", .kind = MP_STRUCT, .at = offsetof(struct rpc_pin_info, copy),     \
+		.fields = copy_fields                                                              \
+	}
 #define INFO_CID                                                                                   \
 	{                                                                                          \
 		.name = "c", .kind = MP_CID, .at = offsetof(struct rpc_pin_info, cid),             \
@@ -47,7 +62,7 @@ const struct mp_field rpc_id_type = STRUCT_TYPE("peer ID record", id_fields, str
 	    MP_VALUE("ts", struct rpc_pin_info, since, MP_TIME),                                   \
 	    MP_LIST("e", struct rpc_pin_info, error.p, error.n, MP_TEXT),                          \
 	    MP_VALUE("a", struct rpc_pin_info, attempts, MP_UINT32),                               \
-	    MP_VALUE("y", struct rpc_pin_info, priority, MP_BOOL)
+	    MP_VALUE("y", struct rpc_pin_info, priority, MP_BOOL), INFO_COPY
 
 static const struct mp_field info_fields[] = {
 	INFO_CID,

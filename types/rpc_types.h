@@ -64,6 +64,23 @@ struct rpc_id {
 	struct rpc_ipfs_id ipfs;
 };
 
+/* What a peer is doing to get its copy. The numbers are sent to other peers. */
+enum copy_step {
+	COPY_STEP_NONE,
+	COPY_STEP_FETCHING,
+	COPY_STEP_CHECKING,
+	COPY_STEP_COLLECTING, /* The pin waits for a garbage collection. */
+	COPY_STEP_NR
+};
+
+/* What only pinfs reports about its copy of a pin. A value that is unknown is 0. */
+struct rpc_copy {
+	int64_t checked_s; /* Each block was hashed at this Unix time or later. */
+	uint32_t step;     /* an enum copy_step, or a number that only a later release knows */
+	/* The progress of @step: bytes done, at most how many follow, and bytes per second. */
+	uint64_t bytes, bytes_left, rate;
+};
+
 /* The status of one pin on one peer. */
 struct rpc_pin_info {
 	struct cid cid;
@@ -84,6 +101,7 @@ struct rpc_pin_info {
 	 * True if the pin is queued with priority, because it is recent and has had few attempts.
 	 */
 	bool priority;
+	struct rpc_copy copy; /* It is set only in the answer about a single CID. */
 };
 
 /* A block that Kubo's garbage collection has removed, or an error that it has reported. */
@@ -161,8 +179,8 @@ static inline int rpc_pin_info_decode(const uint8_t *data, size_t n, struct bump
 	return mp_read(&rpc_pin_info_type, data, n, bump, ret, e);
 }
 
-/* Decodes only the fields cid, status, since, error, attempts and priority of a pin's status, and
- * leaves the others empty. Returns 0 or -errno. */
+/* Decodes only the fields cid, status, since, error, attempts, priority and copy of a pin's status,
+ * and leaves the others empty. Returns 0 or -errno. */
 static inline int rpc_pin_info_decode_state(const uint8_t *data, size_t n, struct bump *bump,
 					    struct rpc_pin_info *ret, struct err *e)
 {

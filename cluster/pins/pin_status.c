@@ -5,7 +5,11 @@
 #include "cluster/context/context.h"
 #include "cluster/pins/pin_status.h"
 #include "cluster/tracker/tracker.h"
+#include "store/checks.h"
+#include "store/pinset.h"
 #include "store/status.h"
+#include "types/rpc_types.h"
+#include "util/clock.h"
 
 int cluster_pin_status(const struct cluster *cluster, const struct store_txn *txn, uint64_t serial,
 		       struct status_row *row)
@@ -58,6 +62,38 @@ bool cluster_confirms_pinned(const struct cluster *cluster)
 		return true;
 	tracker_kubo(cluster->tracker, &kubo);
 	return kubo.compared;
+}
+
+void cluster_describe_copy(const struct cluster *cluster, const struct store_txn *txn,
+			   const struct cid *cid, struct rpc_copy *ret)
+{
+	struct tracker_transfer transfer;
+	struct check_record record;
+	struct status_row status;
+	struct pin_row row;
+
+	*ret = (struct rpc_copy){ .step = COPY_STEP_NONE };
+	if (pinset_find(txn, cid, &row) < 0 || status_get(txn, row.serial, &status) < 0)
+		return;
+	if (status.status == STATUS_PINNED) {
+		/* A time in the future comes from a wrong clock. */
+		if (checks_get(txn, cid, &record) == 0 && !record.is_doubted &&
+		    record.checked_ns <= clock_now_ns())
+			ret->checked_s = record.checked_ns / NS_PER_S;
+		return;
+	}
+	if (!cluster->tracker)
+		return;
+	if (tracker_transfer(cluster->tracker, row.serial, &transfer))
+		*ret = (struct rpc_copy){ .step = transfer.step == TRANSFER_CHECKING
+						      ? COPY_STEP_CHECKING
+						      : COPY_STEP_FETCHING,
+					  .bytes = transfer.bytes,
+					  .bytes_left = transfer.bytes_left,
+					  .rate = transfer.rate };
+	if (status.status == STATUS_PIN_QUEUED && ret->step != COPY_STEP_CHECKING &&
+	    ret->rate == 0 && tracker_is_collecting(cluster->tracker))
+		ret->step = COPY_STEP_COLLECTING;
 }
 
 enum status cluster_unpin_status(const struct cluster *cluster, const struct unpin_row *row,

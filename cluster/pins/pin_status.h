@@ -12,6 +12,7 @@
 #include "types/status.h"
 
 struct cluster;
+struct rpc_copy;
 
 /* Reads the status of a pin into @row. @serial is the pin's number in the store. A queued pin that
  * Kubo is working on is reported as STATUS_PINNING. The error text in @row is valid as long as
@@ -33,6 +34,11 @@ bool cluster_pin_waits(const struct cluster *cluster, enum status status,
  * unavailable. When Kubo is back, the result remains false until Kubo's pins have been compared
  * with the pinset. */
 bool cluster_confirms_pinned(const struct cluster *cluster);
+
+/* Describes this peer's copy of @cid: when it was checked if it counts, and otherwise how far it
+ * has come. Zeroes @ret if neither is known. */
+void cluster_describe_copy(const struct cluster *cluster, const struct store_txn *txn,
+			   const struct cid *cid, struct rpc_copy *ret);
 
 /* Returns the status of @row, an entry in the store's queue of CIDs that Kubo is to unpin. Sets
  * *ret_error to the error text of the unpin, or to "" if there is no error. The text is valid as

@@ -10,6 +10,7 @@
 
 /* The statuses that the other members have reported, by CID. */
 struct cluster_replies;
+struct rpc_pin_info;
 
 /* A request with the verb CLUSTER_STATUSES or CLUSTER_RECOVER_ALL. */
 struct cluster_query {
@@ -48,6 +49,11 @@ struct cluster_replies *cluster_query_take(struct cluster_request *rq);
 
 /* Frees @replies, which may be NULL. */
 void cluster_replies_free(struct cluster_replies *replies);
+
+/* Finds the member that has done the most bytes among those that report a step (rpc_copy.step) for
+ * @cid. Returns false if there is none. @ret points into @replies. */
+bool cluster_replies_progress(struct cluster_replies *replies, const struct cid *cid,
+			      struct rpc_pin_info *ret);
 
 /* Returns false if the call to any member has failed. Members that refuse to answer because they do
  * not trust this peer are ignored. */

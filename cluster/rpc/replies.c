@@ -20,7 +20,7 @@ struct reply {
 	uint32_t attempts;
 	uint16_t peer;
 	uint8_t status;
-	bool priority : 1, used : 1;
+	bool priority : 1, used : 1, has_copy : 1;
 };
 
 struct reply_peer {
@@ -37,8 +37,10 @@ struct reply_peer {
 struct cluster_replies {
 	struct reply_peer *peers;
 	size_t n_peers, self;
-	struct spool rows;  /* struct reply */
-	struct spool texts; /* per CID: its length, the CID, the length of the error, the error */
+	struct spool rows; /* struct reply */
+	/* Per row with a text: the CID, the error, and with has_copy a struct rpc_copy. Each of
+	 * them follows its length. */
+	struct spool texts;
 	bool cids, sorted;
 	/* The range of rows that replies_find has found last. */
 	uint64_t key;
@@ -191,16 +193,20 @@ static int add_row(struct cluster_replies *replies, const struct reply_peer *ent
 			     .text = NO_TEXT,
 			     .attempts = info->attempts,
 			     .status = (uint8_t)info->status,
-			     .priority = info->priority };
+			     .priority = info->priority,
+			     .has_copy =
+				 info->copy.checked_s != 0 || info->copy.step != COPY_STEP_NONE };
 	int e = 0;
 
 	if (replies->rows.len >= REPLIES_MAX * sizeof(row))
 		return -EFBIG;
-	if (replies->cids || info->error.n > 0) {
+	if (replies->cids || info->error.n > 0 || row.has_copy) {
 		row.text = (uint32_t)replies->texts.len;
 		e = keep_text(replies, info->cid.bytes, replies->cids ? info->cid.len : 0);
 		if (e == 0)
 			e = keep_text(replies, info->error.p, info->error.n);
+		if (e == 0 && row.has_copy)
+			e = keep_text(replies, &info->copy, sizeof(info->copy));
 	}
 	if (e < 0)
 		return e;
@@ -335,6 +341,8 @@ static void replies_fill(const struct cluster_replies *replies, const struct rep
 		return;
 	replies_text(replies, row->text, &at);
 	ret->error = replies_text(replies, at, &at);
+	if (row->has_copy)
+		memcpy(&ret->copy, replies_text(replies, at, &at).p, sizeof(ret->copy));
 }
 
 static bool of_peer(struct cluster_replies *replies, size_t peer, struct rpc_pin_info *ret)
@@ -411,6 +419,22 @@ void replies_of_holders(struct cluster_replies *replies, const struct pin *pin,
 		if (explains(&info) > explains(&ret->failed))
 			ret->failed = info;
 	}
+}
+
+bool cluster_replies_progress(struct cluster_replies *replies, const struct cid *cid,
+			      struct rpc_pin_info *ret)
+{
+	struct rpc_pin_info info;
+	bool found = false;
+
+	for (size_t at = 0; replies_next(replies, cid, NULL, &at, &info);) {
+		if (info.copy.step == COPY_STEP_NONE ||
+		    (found && info.copy.bytes <= ret->copy.bytes))
+			continue;
+		*ret = info;
+		found = true;
+	}
+	return found;
 }
 
 bool cluster_replies_complete(const struct cluster_replies *replies)

@@ -29,6 +29,8 @@ static int encode_status(struct rpc_server *server, const struct cid *cid, struc
 	r = rpc_status_init(&st, server->cluster);
 	if (r == 0)
 		r = rpc_status_of(&st, txn, cid, &info);
+	if (r == 0)
+		cluster_describe_copy(server->cluster, txn, cid, &info.copy);
 	if (r == 0 && info.status == STATUS_PINNED && !cluster_confirms_pinned(server->cluster))
 		info.error = rpc_text(UNCONFIRMED);
 	if (r == 0)

@@ -4,6 +4,7 @@
 
 #include "tests/lib/rpc_caller.h"
 #include "tests/lib/vectors.h"
+#include "types/global_pin_json.h"
 #include "types/pin_json.h"
 #include "types/pin_pb.h"
 #include "types/rpc_types.h"
@@ -653,4 +654,74 @@ TEST(a_decoded_pin_needs_its_input_no_more)
 	assert_true(p.n_metadata == 1 && is_text(&p.metadata[0].key, "k") &&
 		    is_text(&p.metadata[0].value, "v"));
 	pin_deinit(&p);
+}
+
+TEST(a_status_with_all_16_fields_keeps_what_pinfs_says_about_its_copy)
+{
+	const struct pin_meta meta = { rpc_text("k"), rpc_text("v") };
+	const struct multiaddr nowhere = { .len = 0 };
+	struct rpc_pin_info got, info = {
+		.name = rpc_text("name"),
+		.error = rpc_text("error"),
+		.peername = rpc_text("peer"),
+		.allocations = &info.peer,
+		.n_allocations = 1,
+		.origins = &nowhere,
+		.ipfs_addresses = &nowhere,
+		.metadata = &meta,
+		.n_metadata = 1,
+		.created = { .set = true, .s = 1 },
+		.since = { .set = true, .s = 2 },
+		.status = STATUS_PINNING,
+		.attempts = 1,
+		.priority = true,
+		.copy = { .checked_s = 3,
+			  .step = COPY_STEP_CHECKING,
+			  .bytes = 4,
+			  .bytes_left = 5,
+			  .rate = 6 },
+	};
+	struct buf out = BUF_INIT(0);
+
+	assert_int_equal(0, cid_from_bytes(input, bytes_of(CID_HEX), &info.cid, NULL));
+	assert_int_equal(0, peerid_from_bytes(input, bytes_of(PEER_HEX), &info.peer, NULL));
+	info.ipfs_peer = info.peer;
+	assert_int_equal(0, rpc_pin_info_encode(&info, &out));
+	assert_memory_equal("\xde\x00\x10", out.data, 3);
+	assert_int_equal(0, rpc_pin_info_decode(out.data, out.len, &memory, &got, NULL));
+	assert_true(cid_equal(&info.cid, &got.cid) && got.priority && got.copy.checked_s == 3);
+	assert_int_equal(0, rpc_pin_info_decode_state(out.data, out.len, &memory, &got, NULL));
+	assert_true(got.copy.step == COPY_STEP_CHECKING && got.copy.bytes == 4 &&
+		    got.copy.bytes_left == 5 && got.copy.rate == 6);
+	buf_deinit(&out);
+}
+
+TEST(the_json_of_a_status_has_only_the_known_values_of_the_copy)
+{
+	static const struct {
+		struct rpc_copy copy;
+		const char *end;
+	} cases[] = {
+		{ { .step = COPY_STEP_NONE }, "}" },
+		{ { .checked_s = INT64_MAX, .step = COPY_STEP_NR }, "}" },
+		{ { .checked_s = 60 }, ",\"checked\":\"1970-01-01T00:01:00Z\"}" },
+		{ { .step = COPY_STEP_FETCHING, .bytes = 1, .bytes_left = 70, .rate = 10 },
+		  ",\"transfer\":{\"step\":\"fetching\",\"bytes\":1,\"rate\":10,\"bytes_left\":70,"
+		  "\"seconds_left\":7}}" },
+		{ { .step = COPY_STEP_CHECKING, .bytes_left = UINT64_MAX },
+		  ",\"transfer\":{\"step\":\"checking\",\"bytes\":0,\"rate\":0,\"bytes_left\":"
+		  "9223372036854775807}}" },
+	};
+	static const char last[] = "\"priority_pin\":false";
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		const struct rpc_pin_info info = { .copy = cases[i].copy };
+		struct buf out = BUF_INIT(0);
+
+		assert_int_equal(0, global_pin_json_status(&info, &out));
+		assert_int_equal(0, buf_terminate(&out));
+		assert_string_equal(cases[i].end,
+				    strstr((const char *)out.data, last) + strlen(last));
+		buf_deinit(&out);
+	}
 }
