@@ -116,6 +116,10 @@ struct content_cluster {
 	uint64_t (*disk_floor)(void *arg);
 	/* Returns -ENOSPC if pinning @cid has failed on this peer for lack of space, or else 0. */
 	int (*check_room_of)(void *arg, const struct cid *cid, struct err *e);
+	/* Appends to a line of status/files what the version @cid is waiting for, if that is known.
+	 * With NULL, the version is not pinned yet. Returns 0 or an error of @out. The callback may
+	 * be NULL. */
+	int (*explain_wait)(void *arg, const struct cid *cid, struct buf *out);
 	/* Returns whether the peer @member is online. */
 	bool (*is_up)(void *arg, const struct peerid *member);
 	/* Returns whether new versions are to get stamps, the metadata that merging needs. */

@@ -183,6 +183,22 @@ static int add_left_out(const struct overlay *overlay, const struct change *chan
 					   : r;
 }
 
+/* Appends to @line what @change is waiting for, unless the line has an error. */
+static int add_cause(struct content *content, const struct change *change, struct buf *line)
+{
+	const struct content_cluster *cluster = &content->cluster;
+	struct name_state state;
+
+	if (!cluster->explain_wait || change_is_safe(change) || change->status < 0)
+		return 0;
+	if (!change_is_pinned(change))
+		return change->busy ? cluster->explain_wait(cluster->arg, NULL, line) : 0;
+	if (!name_state_find(content->overlay.log.map, change->name, &state) ||
+	    !cid_defined(&state.version))
+		return 0;
+	return cluster->explain_wait(cluster->arg, &state.version, line);
+}
+
 /* Appends the line of @change to @out, if there is something to report. */
 static int add_name_line(struct content *content, const struct change *change,
 			 const struct buf *drafts, struct buf *out)
@@ -197,6 +213,8 @@ static int add_name_line(struct content *content, const struct change *change,
 	r = buf_printf(&line, "%s: %s", change->name, state);
 	if (r == 0)
 		r = add_left_out(&content->overlay, change, drafts, &line);
+	if (r == 0)
+		r = add_cause(content, change, &line);
 	if (r == 0)
 		r = buf_terminate(&line);
 	if (r == 0)

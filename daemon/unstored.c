@@ -44,7 +44,7 @@ static void each_change(const char *data_folder, const struct listener *to)
 	to->say(to->arg, sentence);
 }
 
-static int say_unshared(void *arg, const char *folder)
+static int say_unshared(void *arg, const char *folder, const struct cid *cid)
 {
 	char name[NAME_FOLDER_MAX + 1], sentence[SENTENCE_MAX];
 	const struct listener *to = arg;

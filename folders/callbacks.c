@@ -218,6 +218,11 @@ static int check_room_of(void *arg, const struct cid *cid, struct err *e)
 	return r;
 }
 
+static int explain_wait(void *arg, const struct cid *cid, struct buf *out)
+{
+	return folders_explain_wait(arg, cid, out);
+}
+
 static bool is_up(void *arg, const struct peerid *member)
 {
 	return seen_is_up(cluster_of(arg), member);
@@ -259,6 +264,7 @@ struct content_cluster callbacks_for_content(struct folders *folders)
 					 .request_room = request_room,
 					 .disk_floor = disk_floor,
 					 .check_room_of = check_room_of,
+					 .explain_wait = explain_wait,
 					 .is_up = is_up,
 					 .wants_stamps = wants_stamps,
 					 .is_paused = is_paused,

@@ -17,6 +17,7 @@
 #include "folders/merging/splits.h"
 #include "folders/safe.h"
 #include "folders/versions/sweep.h"
+#include "folders/waits.h"
 #include "util/clock.h"
 #include "util/container.h"
 
@@ -81,6 +82,7 @@ static const struct module {
 	{ sweep_new, sweep_tick, sweep_abort, sweep_free },
 	{ folder_copies_new, folder_copies_tick, NULL, folder_copies_free },
 	{ splits_new, splits_tick, NULL, splits_free },
+	{ waits_new, NULL, NULL, waits_free },
 	{ unshared_new, unshared_tick, NULL, unshared_free },
 	{ safe_new, safe_tick, NULL, safe_free },
 	{ NULL, tree_tick, NULL, NULL },

@@ -21,6 +21,7 @@
 #include <stdint.h>
 
 struct buf;
+struct cid;
 struct cluster;
 struct content;
 struct err;
@@ -90,12 +91,18 @@ int folders_problems(struct folders *folders, struct buf *out);
  * @txn. */
 bool folders_are_in(struct folders *folders, const struct store_txn *txn);
 
+/* Receives the version @cid. @folder is its name, as the mount lists it in by-name/. */
+typedef int (*folders_unshared_fn)(void *arg, const char *folder, const struct cid *cid);
+
 /* Calls @each for every present version that is unshared: this peer has stored it, and it should
- * have several copies, but no other member has it yet. @folder is the version's name, as the mount
- * lists it in by-name/. Stops at the first result that is not 0, and returns it. Reads only the
- * store, so the peer need not be running. */
-int folders_each_unshared(const struct store_txn *txn, int (*each)(void *arg, const char *folder),
-			  void *arg);
+ * have several copies, but no other member has it yet. Stops at the first result that is not 0, and
+ * returns it. Reads only the store, so the peer need not be running. */
+int folders_each_unshared(const struct store_txn *txn, folders_unshared_fn each, void *arg);
+
+/* Appends "; ", and what the version @cid is waiting for, with the progress. Appends nothing if
+ * that is unknown. With NULL, the version is not pinned yet. The text is not escaped. Returns 0 or
+ * an error of @out. */
+int folders_explain_wait(struct folders *folders, const struct cid *cid, struct buf *out);
 
 /* Appends the text of status/conflicts: a line for each conflict copy. Returns 0 or a negative
  * errno. */

@@ -29,6 +29,7 @@ struct folders {
 	struct splits *splits;
 	struct sweep *sweep;
 	struct unshared *unshared;
+	struct waits *waits;
 
 	/* ---- only for the loop's thread ---- */
 

@@ -8,6 +8,7 @@
 #include "cluster/shown.h"
 #include "folders/blocking.h"
 #include "folders/internal.h"
+#include "folders/waits.h"
 #include "store/pinset.h"
 #include "util/clock.h"
 #include "util/list.h"
@@ -166,6 +167,8 @@ static void ask_holders(struct folders *folders, struct check *check)
 	check->result = blocking_result(check->query, &replies, &check->error);
 	if (check->result == 0)
 		check->result = is_held(folders, &check->cid, replies, &check->error);
+	if (check->result == 0 && replies)
+		waits_note(folders, &check->cid, replies);
 	cluster_replies_free(replies);
 	blocking_release(check->query);
 	check->query = NULL;

@@ -14,6 +14,7 @@
 #include "cluster/pins/change.h"
 #include "cluster/tracker/tracker.h"
 #include "folders/internal.h"
+#include "folders/waits.h"
 #include "store/notes.h"
 #include "types/version_info.h"
 #include "util/clock.h"
@@ -56,8 +57,7 @@ static int read_pin(const struct store_txn *txn, const struct note *note, struct
 
 /* ---- any thread ---- */
 
-int folders_each_unshared(const struct store_txn *txn, int (*each)(void *arg, const char *folder),
-			  void *arg)
+int folders_each_unshared(const struct store_txn *txn, folders_unshared_fn each, void *arg)
 {
 	struct note_place place = { 0 };
 	struct note note;
@@ -67,12 +67,12 @@ int folders_each_unshared(const struct store_txn *txn, int (*each)(void *arg, co
 	pin_init(&pin);
 	while (r == 0 && notes_next(txn, NOTE_UNSHARED, NULL, &place, &note) == 0)
 		if (read_pin(txn, &note, &pin) == 0)
-			r = each(arg, note.folder);
+			r = each(arg, note.folder, &note.cid);
 	pin_deinit(&pin);
 	return r;
 }
 
-static int count_one(void *arg, const char *folder)
+static int count_one(void *arg, const char *folder, const struct cid *cid)
 {
 	++*(uint64_t *)arg;
 	return 0;
@@ -195,6 +195,8 @@ static void on_answered(void *arg)
 		if (question->pinned > question->shared)
 			buf_append(&unshared->ended, &unshared->asked[i],
 				   sizeof(unshared->asked[i]));
+		else if (question->pinned == 0 && !unshared->folders->is_frozen)
+			waits_ask(unshared->folders, &unshared->asked[i].cid);
 	}
 	confirms_clear(&unshared->questions);
 	if (unshared->ended.len == 0 || unshared->folders->cluster->closing) {

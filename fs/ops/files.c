@@ -71,6 +71,7 @@ const struct node_ops ops_files = { .attr = attr_files };
 /* ---- status/files ---- */
 
 struct unshared_lines {
+	struct folders *folders;
 	struct buf *out;
 	size_t changes_len; /* @out begins with this many bytes about unstored changes */
 };
@@ -87,7 +88,21 @@ static bool has_line(const uint8_t *text, size_t n, const struct buf *start)
 	return false;
 }
 
-static int add_unshared(void *arg, const char *folder)
+/* Appends what the version @cid is waiting for, and ends the line. */
+static int end_line(const struct unshared_lines *lines, const struct cid *cid)
+{
+	struct buf cause = BUF_INIT(0);
+	int r = folders_explain_wait(lines->folders, cid, &cause);
+
+	if (r == 0)
+		r = buf_terminate(&cause);
+	if (r == 0)
+		r = quote_append(lines->out, (const char *)cause.data);
+	buf_deinit(&cause);
+	return r < 0 ? r : buf_byte(lines->out, '\n');
+}
+
+static int add_unshared(void *arg, const char *folder, const struct cid *cid)
 {
 	const struct unshared_lines *lines = arg;
 	char name[NAME_FOLDER_MAX + 1];
@@ -98,10 +113,12 @@ static int add_unshared(void *arg, const char *folder)
 	r = quote_append(&start, name);
 	if (r == 0)
 		r = buf_str(&start, ": ");
-	if (r == 0 && !has_line(lines->out->data, lines->changes_len, &start))
-		r = buf_printf(lines->out,
-			       "%.*sstored on this peer, but no other peer has it yet\n",
+	if (r == 0 && !has_line(lines->out->data, lines->changes_len, &start)) {
+		r = buf_printf(lines->out, "%.*sstored on this peer, but no other peer has it yet",
 			       (int)start.len, (const char *)start.data);
+		if (r == 0)
+			r = end_line(lines, cid);
+	}
 	buf_deinit(&start);
 	return r;
 }
@@ -110,7 +127,7 @@ static int add_unshared(void *arg, const char *folder)
  * read after the overlay, so that no name is missed. */
 int files_status(struct fs *fs, struct buf *out)
 {
-	struct unshared_lines lines = { .out = out };
+	struct unshared_lines lines = { .folders = fs->folders, .out = out };
 	struct store_txn *txn;
 	int r = content_progress(folders_content(fs->folders), out);
 
