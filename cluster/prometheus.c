@@ -13,6 +13,8 @@
 #include "cluster/shown.h"
 #include "cluster/tracker/tracker.h"
 #include "ipfs/kubo.h"
+#include "ipfs/kubo_damage.h"
+#include "store/checks.h"
 #include "util/clock.h"
 
 static int gauge(struct buf *out, const char *name, const char *help, int64_t value)
@@ -131,6 +133,45 @@ static int write_ours(struct cluster *cluster, struct store_txn *txn, bool up, s
 		{ "pinfs_store_free_bytes", "Free bytes on the disk of the store", free_bytes },
 	};
 	return r < 0 ? r : write_rows(out, rows, sizeof(rows) / sizeof(*rows), false);
+}
+
+static int write_checks(struct cluster *cluster, struct buf *out)
+{
+	const struct kubo_damage_counts damage = kubo_damage_counts();
+	struct tracker *tracker = cluster_tracker(cluster);
+	struct tracker_transfer transfer;
+	struct tracker_scrub scrub;
+	int64_t age_ns;
+	int r;
+
+	if (!tracker)
+		return 0;
+	tracker_scrub_state(tracker, &scrub);
+	tracker_transfer_total(tracker, &transfer);
+	age_ns = clock_now_ns() - (scrub.all_checked_ns
+				       ? scrub.all_checked_ns
+				       : checks_limits(cluster_store(cluster))->since_ns);
+	const struct row now[] = {
+		{ "pinfs_damaged_blocks", "Blocks that are known to be wrong or lost on this peer",
+		  damage.wrong + damage.missing },
+		{ "pinfs_oldest_check_age_seconds",
+		  "Time since the start of the last complete scrub",
+		  age_ns > 0 ? (uint64_t)(age_ns / NS_PER_S) : 0 },
+		{ "pinfs_transfer_done_bytes", "Bytes that the running fetches have done",
+		  transfer.bytes },
+		{ "pinfs_transfer_left_bytes",
+		  "Estimate of the bytes that the running fetches have left",
+		  transfer.bytes_left < INT64_MAX ? transfer.bytes_left : INT64_MAX },
+		{ "pinfs_transfer_bytes_per_second", "Rate of the running fetches", transfer.rate },
+	};
+	const struct row since[] = {
+		{ "pinfs_checked_bytes_total", "Bytes hashed by checks of copies",
+		  scrub.total_bytes },
+		{ "pinfs_healed_blocks_total", "Wrong or lost blocks that are intact again",
+		  damage.healed },
+	};
+	r = write_rows(out, now, sizeof(now) / sizeof(*now), false);
+	return r < 0 ? r : write_rows(out, since, sizeof(since) / sizeof(*since), true);
 }
 
 static bool count_alive(void *arg, const struct member *member)
@@ -280,6 +321,9 @@ int cluster_write_prometheus(struct cluster *cluster, struct store_txn *txn, boo
 	if (r < 0)
 		return r;
 	r = write_ours(cluster, txn, kubo.up, out);
+	if (r < 0)
+		return r;
+	r = write_checks(cluster, out);
 	if (r < 0)
 		return r;
 	r = write_network(cluster, out);

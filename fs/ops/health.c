@@ -11,6 +11,7 @@
 #include "cluster/members/peer_names.h"
 #include "cluster/members/privacy.h"
 #include "cluster/members/space.h"
+#include "cluster/pins/damaged.h"
 #include "cluster/pins/expiry.h"
 #include "cluster/replicas/handover.h"
 #include "cluster/replicas/no_copies_self.h"
@@ -97,6 +98,8 @@ static int block_problems(struct fs *fs, const struct store_info *info, struct b
 	struct tracker *tracker = cluster_tracker(fs->cluster);
 	int r = tracker_disk_problems(out);
 
+	if (r == 0)
+		r = damaged_problems(fs->store, out);
 	if (r == 0 && tracker)
 		r = tracker_scrub_problems(tracker, out);
 	return r == 0 && tracker ? tracker_gc_problems(tracker, out) : r;

@@ -80,6 +80,7 @@ cluster/members/seen.h
 cluster/members/space.h
 cluster/pins/added.h
 cluster/pins/change.h
+cluster/pins/damaged.h
 cluster/pins/expiry.h
 cluster/pins/pin_status.h
 cluster/pins/uploads.h

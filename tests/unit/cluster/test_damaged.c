@@ -1,0 +1,44 @@
+/* The lines of status/damaged that come from the error texts of pins. */
+#include "tests/lib/unit.h"
+
+#include "cluster/pins/damaged.h"
+#include "cluster/tracker/damage.h"
+
+#define PIN "bafkqaaa"
+
+static void check_line(const char *error, const char *line)
+{
+	struct buf out = BUF_INIT(0);
+	struct cid cid;
+
+	assert_int_equal(0, cid_parse(PIN, strlen(PIN), &cid, NULL));
+	assert_int_equal(0, damaged_write_stored(&cid, error, strlen(error), &out));
+	assert_int_equal(0, buf_terminate(&out));
+	assert_string_equal(line, (const char *)out.data);
+	buf_deinit(&out);
+}
+
+TEST(the_error_text_gives_back_the_block_and_the_path)
+{
+	static const char *const cases[][2] = {
+		{ "", PIN " bafkb .\n" },
+		{ "a", PIN " bafkb a\n" },
+		{ "two\nlines", PIN " bafkb two\\nlines\n" },
+		{ "a: the block x is wrong or lost",
+		  PIN " bafkb a: the block x is wrong or lost\n" },
+	};
+	char error[STATUS_ERROR_MAX];
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		damage_error(cases[i][0], "bafkb", error);
+		check_line(error, cases[i][1]);
+	}
+}
+
+TEST(an_error_text_that_names_no_damaged_block_gives_no_line)
+{
+	check_line("", "");
+	check_line("the block bafkb is wrong or lost", "");
+	check_line(STATUS_DAMAGED "blocks are wrong or lost, and are being fetched again", "");
+	check_line(STATUS_DAMAGED "the block is wrong or lost", "");
+}
