@@ -18,6 +18,9 @@ const REMEDIES = [
 		() => ({ text: 'Free space in Kubo', method: 'POST', path: 'ipfs/gc' })],
 	[/rm peers\/(\w+)\.json/, 'remove it from the cluster',
 		([, id]) => ({ text: 'Remove this peer', method: 'DELETE', path: `peers/${id}` })],
+	[/; status\/damaged has the paths/, '', PLACES.failed],
+	[/the pins in status\/damaged/, 'the damaged pins'],
+	[/, or write "fast" to ipfs\/scrub/, ''],
 	[/; see status\/errors/, '', PLACES.failed],
 	[/; see ipfs\/kept.*|, or check ipfs\/kept.*/, '', PLACES.peers],
 	[/; see peers\/list| in peers\/list/, '', PLACES.peers],
@@ -60,9 +63,16 @@ const WORDS = [
 /** Parts of a text that only help on the machine of the peer. */
 const COMMANDS = /(?<![\w./~-])(?:(?:status|state|peers|health|ipfs|backups)\/|(?:echo|rm|cp) )/;
 
+/** The error of a damaged copy. Its path is a user's text, which no other rule may change. */
+const DAMAGED = /^damaged: (?:(.*): )?the block \w+ is wrong or lost on this peer; /s;
+
 /** Returns the text for a person, and if there is one, a link or an action { text, method, path } that helps. */
 export function advice(text) {
+	const damaged = text.match(DAMAGED);
 	const help = {};
+
+	if (damaged)
+		return { text: `The copy${damaged[1] ? ` of ${damaged[1]}` : ''} is damaged. The overview of that peer says how to repair it.` };
 
 	for (const [pattern, words, remedy] of REMEDIES) {
 		const match = text.match(pattern);

@@ -7,7 +7,7 @@ import { editPins, retryPins, unpinAll } from './selection.js';
 import { share } from './share.js';
 import { date, fromNow, moment, number, shortId, size } from './words.js';
 
-const COLUMNS = ['Peer', 'Status', 'Since'];
+const COLUMNS = ['Peer', 'Status', 'Since', 'Checked'];
 const VERSIONS_MAX = 100;
 
 /** Opens the dialog, and returns it. @closed: called when it is closed. */
@@ -54,7 +54,8 @@ export function details(cid, signal, closed) {
 		}).filter(([, value]) => value).map(([name, value]) => [element('dt', {}, name), element('dd', {}, value)]));
 		showRows(holders.tBodies[0], Object.entries(peers).sort(([, a], [, b]) => a.peername.localeCompare(b.peername)),
 			([id]) => id, ([id, peer]) => [
-				['name', peer.peername || shortId(id)], ['status', state(peer.status, peer.error)], ['time', time(peer.timestamp)]]);
+				['name', peer.peername || shortId(id)], ['status', state(peer.status, peer.error)], ['time', time(peer.timestamp)],
+				['time checked', time(peer.checked) || (peer.status === 'pinned' ? 'not known' : '')]]);
 	}
 
 	async function showContent() {

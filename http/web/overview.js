@@ -92,7 +92,7 @@ function copiesOf({ of, too_few: few, pin_queued: queued, pinning }, failed, dow
 		element('ul', {}, [
 			queued + pinning > 0 && ailing.length === 0 && 'The peers are still copying. You need not do anything.',
 			ailing.length > 0 && `${listed(ailing.map(nameOf))} cannot make copies: see the problems.`,
-			failed > 0 && ['The content of some pins was not found. Switch on the machine that has it, then ', button('Retry', 'link edits', retryAllFailed), '.'],
+			failed > 0 && ['The content of some pins was not found, or is damaged. Switch on the machine that has it, then ', button('Retry', 'link edits', retryAllFailed), '.'],
 			down.length > 0 && [`Switch on ${listed(down.map(nameOf))}. If that is not possible, `,
 				button('replace the lost copies', 'link edits', replaceCopies), '.'],
 			queued + pinning + failed + down.length + ailing.length === 0 && ['There are fewer peers than wanted copies. Add a machine, or choose fewer copies with "Edit".'],

@@ -2,6 +2,7 @@
 # What users see of checks and transfers: ipfs/scrub, status/damaged, and the keys of status/CID.json. The manual is
 # pinfs-tree(7).
 load lib/common
+load lib/http
 load lib/ipfs
 
 setup_file() {
@@ -74,6 +75,35 @@ scrub() {
 	why_says "runs offline"
 }
 
+@test "status/CID.json and the metrics say when a copy was checked, once it has been hashed" {
+	local began=$EPOCHSECONDS
+	pin_folder file
+	jq -e '.peer_map[] | has("checked") or has("transfer") | not' "$M/status/$cid.json"
+	grep -x 'pinfs_checked_bytes_total 0' "$M/health/pinfs.prom"
+	scrub
+	jq -e ".peer_map[].checked | fromdate | . >= $began and . <= now" "$M/status/$cid.json"
+	grep -x "pinfs_checked_bytes_total $(json_value bytes "$M/ipfs/scrub")" "$M/health/pinfs.prom"
+	[ "$(sed -n 's/^pinfs_oldest_check_age_seconds //p' "$M/health/pinfs.prom")" -le $((EPOCHSECONDS - began)) ]
+}
+
+@test "the web page says when a copy was checked, and which file is damaged" {
+	command -v chromium >/dev/null || skip "chromium is not installed"
+	pin_folder backups/photo.jpg
+	timeout $((60 * PINFS_SLOW)) python3 "$BATS_TEST_DIRNAME/lib/browse.py" "$(api_url)" "$BATS_TEST_TMPDIR/chromium" <<-EOF
+		open pins?cid=$cid
+		wait cell not known
+		run echo fast >"$M/ipfs/scrub"
+		check document.querySelector('td.checked time')
+		shots checked
+		run grep -rlF "$BATS_TEST_NAME" "$R/blocks" | xargs truncate -s 5; echo fast >"$M/ipfs/scrub"
+		wait The copy of backups/photo.jpg is damaged.
+		shots damaged
+		open overview
+		wait Damaged blocks in Kubo
+		shots damaged-overview
+	EOF
+}
+
 @test "status/damaged names the pin, the block and the path, also after a restart" {
 	pin_folder $'2024/two\nlines'
 	[ ! -s "$M/status/damaged" ]
@@ -82,9 +112,28 @@ scrub() {
 	scrub_says '.damaged == 1'
 	wait_for 20 status_is "$cid" pin_error
 	[ "$(cat "$M/status/damaged")" = "$cid $block 2024/two\\nlines" ]
+	jq -e '.peer_map[] | has("checked") | not' "$M/status/$cid.json"
+	grep -x 'pinfs_damaged_blocks 1' "$M/health/pinfs.prom"
+	[ "$(grep -c status/damaged "$M/health/problems")" = 1 ]
 
 	stage "An offline peer checks nothing, and knows the first bad block of each pin"
 	pinfs_stop "$M"
 	pinfs_start "$M" "$C" -o offline
 	[ "$(cat "$M/status/damaged")" = "$cid $block 2024/two\\nlines" ]
+	grep 'have damaged blocks.*status/damaged' "$M/health/problems"
+}
+
+@test "the line of a name in status/files names the collection that delays it" {
+	local input=$BATS_TEST_TMPDIR/input adder
+	mkfifo "$input"
+	ipfs add -Q <"$input" >/dev/null 3>&- &
+	adder=$!
+	exec 5>"$input"
+	head -c 30000000 /dev/urandom >&5 # Kubo is adding now, so the collection waits until the input ends.
+	echo 1 >"$M/ipfs/gc"
+	echo text >"$M/files/note"
+	wait_for 20 grep -x 'note: .*; the Kubo of this peer is collecting garbage' "$M/status/files"
+	exec 5>&-
+	wait "$adder"
+	wait_for 60 test ! -s "$M/status/files"
 }
