@@ -298,15 +298,34 @@ pins a version of _files/_ that it has written. It looks for the repository at t
 and at _~/.ipfs_. If it cannot read the repository, or the repository is on a FUSE file system, it syncs all file systems. Any
 slow disk of the machine then causes a delay. *pinfs* syncs nothing for a Kubo that it reaches through a network card or a tunnel.
 
+*Checks.* Kubo's pin alone does not prove that a copy is whole. So a version of _files/_ becomes _pinned_ only after *pinfs* has
+read its new blocks back and hashed them. The blocks that it shares with a copy that counts already are not read again. The same
+check applies to any pin whose fetch may have been interrupted. Other pins become _pinned_ when Kubo has fetched them, and are
+hashed at the next scrub, as are the copies from before an upgrade. _status/CID.json_ says when a copy was checked. Peers that run
+*ipfs-cluster-service* or an earlier release check nothing, and are taken at their word.
+
+*Scrub.* Each peer hashes all its copies every 30 days, or as *scrub_interval* in *pinfs.json*(5) says. The first scrub begins within
+a week, and each scrub begins with the copies that were never hashed. It reads the shared blocks of a folder's versions once, rests
+four times as long as it works, and continues after a restart. _ipfs/scrub_ shows the progress, and a write to it starts a scrub.
+
+*Damaged blocks.* *pinfs* compares each block that it reads with its CID, and builds no version on a wrong one. If a read, a check or
+a scrub finds a wrong or lost block, *pinfs* fetches it from another peer. If the block does not arrive, a read fails with EIO, and
+the pin gets the status _pin_error_, so the copy does not count. _status/damaged_ names the path, and _health/problems_ says what to
+do. The pin is retried until a peer with a copy is up, or until you write the good file to _files/_ again.
+
+Kubo fetches no block that it has, so a wrong block must be removed first. In a repository that *pinfs* has created and can write
+to, *pinfs* moves its file to _blocks/.damaged_. In other repositories, run *ipfs repo verify --heal*, or set *heal_with_repo_verify*.
+While a wrong block is in place, *pinfs* starts no garbage collection, which could delete the intact blocks below it.
+
+Blocks with another hash function than SHA-1, SHA-2, SHA-3 or BLAKE2b are not hashed; *pinfs* only checks that they exist and are not
+empty. If *pinfs* cannot read the repository, it checks through Kubo's RPC. A failed write then stays hidden while the block is in
+the page cache.
+
 *Failed sync.* If Kubo's disk fails to write, no pin becomes _pinned_, *sync* in _files/_ fails with EIO, and the changes stay in
 the log. That lasts, also after a restart, until *pinfs* has read the new blocks back from the disk with the right hashes. If some
 are damaged, _health/problems_ says so. Repair the disk, and run *ipfs repo verify --drop*; *pinfs* then stores or fetches the
 content again. A sync of all file systems reports no errors, so *pinfs* notices no failure then. While Kubo runs, *pinfs* keeps
 the file systems of its repository open.
-
-*Damaged blocks.* *pinfs* compares each block that it reads with its CID. A damaged one gives EIO and a line in _health/problems_,
-and no version is built on it. *ipfs repo verify --heal* fetches it from other peers. Blocks with another hash function than
-SHA-1, SHA-2, SHA-3 or BLAKE2b are not checked.
 
 A crash of the machine can lose the last lines of _audit_ and _events_. A crash of *pinfs* can lose the last second of _events_.
 

@@ -217,6 +217,10 @@ This section controls how the peer makes Kubo follow the pinset. The environment
 	A pin in error that is older than this, or was tried more often, is retried after the other pins in error. Pins in
 	error never delay new pins.
 
+*scrub_interval* = "720h0m0s"; from 0 up
+	The peer hashes all its copies this often; see DURABILITY in *pinfs*(1). Each peer shortens the interval by up to a tenth,
+	so that the peers scrub at different times. With 0, a scrub begins only when you write to _ipfs/scrub_.
+
 The key *max_pin_queue_size* = 1000000 has no effect, because the queue is on disk.
 
 # SECTION ipfs_connector.ipfshttp
@@ -248,6 +252,12 @@ This section describes the connection to Kubo's HTTP RPC. The environment variab
 	With true, the peer never unpins in Kubo. Unpins stay in the status unpin\_error. They are carried out after a start
 	without this option, unless the CID has been pinned again. The temporary pins that protect an upload are still removed
 	at its end, if *pinfs* is running then.
+
+*heal_with_repo_verify* = false
+	*pinfs* touches no files in a repository that it has not created, and Kubo does not replace a wrong block by itself. With
+	true, *pinfs* saves the bytes of wrong blocks in its data folder, lets Kubo remove them as *ipfs repo verify --drop* does,
+	and fetches them again. That reads the whole repository and also removes the wrong blocks of other programs. It happens at
+	most once a day. With false, _health/problems_ names the command that you can run yourself.
 
 *connect_swarms_delay* = "30s"; from 0 up
 	*pinfs* connects Kubo to the Kubo of each other peer, so that it finds their content. It does so as soon as both run,
