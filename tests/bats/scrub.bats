@@ -16,6 +16,7 @@ setup() {
 	skip_without_kubo
 	R=$BATS_FILE_TMPDIR/kubo
 	export IPFS_PATH=$R
+	[ -e "$BATS_FILE_TMPDIR/kubo.pid" ] || kubo_start
 	daemon_fresh
 }
 
