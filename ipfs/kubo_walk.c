@@ -70,6 +70,7 @@ struct walk_call {
 	unsigned n_steps, n_local, n_remote;
 	struct job jobs[JOBS_MAX];
 	bool is_paused;
+	bool has_ended; /* Its callback is running, and may still use the call. */
 
 	struct window window;
 	int64_t arrived_ms; /* the monotonic time at which another node last sent a block */
@@ -501,11 +502,11 @@ static void on_job_done(uv_work_t *work, int cancelled)
 	}
 	/* The walks that wait for a job go first, and this one moves to the end. */
 	list_del(&call->group.link);
+	list_add_tail(&kubo->walks, &call->group.link);
 	list_each_entry_safe (struct walk_call, other, &kubo->walks, group.link)
-		if (kubo->n_jobs < JOBS_MAX && !other->is_paused &&
+		if (other != call && kubo->n_jobs < JOBS_MAX && !other->is_paused &&
 		    first_queued(other, SOURCE_FILE))
 			advance(other);
-	list_add_tail(&kubo->walks, &call->group.link);
 	advance(call);
 }
 
@@ -593,6 +594,7 @@ static void finish(struct walk_call *call)
 		result->has_marks = walk_export_marks(&call->walk, &result->marks) == 0;
 	if (call->status == 0 && result->n_bad > 0)
 		call->status = -EIO;
+	call->has_ended = true;
 	call->done(call->group.call.arg, call->status, result,
 		   call->status < 0 ? &call->group.call.error : NULL);
 	free_call(call);
@@ -627,7 +629,7 @@ static void advance(struct walk_call *call)
 /* Makes sure that a callback ends a walk that has nothing left to do. */
 static void end_later(struct walk_call *call)
 {
-	if (!is_busy(call) && (call->status < 0 || call->n_steps == 0))
+	if (!call->has_ended && !is_busy(call) && (call->status < 0 || call->n_steps == 0))
 		start_job(call, &call->jobs[0]);
 }
 
