@@ -368,6 +368,9 @@ static struct walk_block *take_from_base(struct walk *walk)
 
 	if (block->parent && is_reading(&walk->ready, rank_of(block) + 1))
 		return NULL;
+	/* A larger block of the base may show that little of the tree is left. */
+	if (walk->base_cost >= BASE_COST_FREE && is_reading(&walk->base_taken, rank_of(block) + 1))
+		return NULL;
 	heap_pop(&walk->base);
 	block->is_taken = true;
 	list_add_tail(&walk->base_taken, &block->link);
@@ -375,10 +378,32 @@ static struct walk_block *take_from_base(struct walk *walk)
 	return block;
 }
 
+/* Drops the undecided blocks that the base has turned out to contain. Their sizes would otherwise
+ * justify further reading of the base. */
+static void sweep_undecided(struct walk *walk)
+{
+	const size_t n = walk->undecided.n;
+
+	walk->sweep_cost = walk->base_cost + walk->base_cost / 4;
+	walk->undecided.n = 0;
+	for (size_t i = 0; i < n; i++) {
+		struct walk_block *block = walk->undecided.blocks[i];
+
+		if (can_skip(walk, block)) {
+			walk->undecided_bytes -= block->size;
+			release(walk, block);
+		} else {
+			heap_push(&walk->undecided, block); /* The heap has room for it. */
+		}
+	}
+}
+
 struct walk_block *walk_next(struct walk *walk)
 {
 	struct walk_block *block = take_ready(walk);
 
+	if (walk->base_cost >= BASE_COST_FREE && walk->base_cost >= walk->sweep_cost)
+		sweep_undecided(walk);
 	while (!block && walk->undecided.n > 0) {
 		const uint64_t rank = rank_of(walk->undecided.blocks[0]);
 		const bool is_needed = !can_skip(walk, walk->undecided.blocks[0]);

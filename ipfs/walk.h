@@ -79,6 +79,7 @@ struct walk {
 	struct walk_heap base;  /* The blocks of the base that were not taken yet. */
 	struct list base_taken; /* The blocks of the base that the caller is reading. */
 	uint64_t base_cost;     /* The bytes that were spent on the base. */
+	uint64_t sweep_cost;    /* The @base_cost at which @undecided is swept next. */
 	bool has_base;
 };
 
