@@ -8,7 +8,7 @@
 
 void window_init(struct window *window)
 {
-	*window = (struct window){ .limit = 2 * WINDOW_MIN, .fastest_ms = INT32_MAX };
+	*window = (struct window){ .limit = WINDOW_MIN, .fastest_ms = INT32_MAX };
 }
 
 uint64_t window_block_bytes(uint64_t size)
