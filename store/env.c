@@ -293,6 +293,12 @@ static int forget_running(struct store *store)
 	if (r < 0)
 		return r;
 	sync_at_once(store, true);
+	/* The limits remember an earlier kill, even if this run has written nothing. */
+	r = checks_save_limits(&txn);
+	if (r < 0) {
+		mdb_txn_abort(txn.txn);
+		return r;
+	}
 	mdb_del(txn.txn, store->meta, &key, NULL);
 	return txn_commit(store, txn.txn);
 }
