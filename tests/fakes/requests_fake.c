@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "ipfs/kubo_call.h"
 #include "util/container.h"
@@ -10,99 +11,128 @@
 struct request {
 	struct kubo_call call;
 	struct list link;
-	struct cid cid;
-	bool has_bytes, is_cancelled;
-	kubo_data_done done;
+	int status;
+	int64_t due_ms;
+	struct buf data;
+	kubo_data_done done; /* It is NULL for block/put, which uses call.done. */
 };
 
+struct requests_fake requests_fake;
 static struct list requests = { &requests, &requests };
-static struct diff_result result;
-static unsigned n_running, n_ends;
+
+int64_t fake_mono_ms(void) __asm__("__wrap_clock_mono_ms");
+
+int64_t fake_mono_ms(void)
+{
+	return requests_fake.now_ms;
+}
+
+struct kubo *requests_fake_client(uv_loop_t *loop)
+{
+	static const char unused[] = "/unix/nonexistent/kubo";
+	struct kubo_config cfg = { .ipfs_request_timeout_ms = 300000 };
+	struct kubo *kubo;
+
+	if (multiaddr_parse(unused, strlen(unused), &cfg.node_multiaddress, NULL) < 0 ||
+	    kubo_new(loop, &cfg, &kubo, NULL) < 0)
+		abort();
+	return kubo;
+}
 
 static void cancel(struct kubo_call *call)
 {
-	container_of(call, struct request, call)->is_cancelled = true;
+	struct request *request = container_of(call, struct request, call);
+
+	request->status = -ECANCELED;
+	request->due_ms = requests_fake.now_ms;
 }
 
-static int begin(const struct cid *cid, bool has_bytes, kubo_data_done done, void *arg,
-		 struct kubo_call **ret_call)
+static int begin(enum request_kind kind, const struct cid *cid, bool is_local, int64_t timeout_ms,
+		 kubo_data_done done, void *arg, struct kubo_call **ret_call)
 {
 	static const struct kubo_call_ops ops = { .cancel = cancel };
-	struct request *request = calloc(1, sizeof(*request));
+	struct request *request;
 
-	if (!request)
+	if (++requests_fake.n_started == requests_fake.refused)
+		return -ENOMEM;
+	request = calloc(1, sizeof(*request));
+	if (!request || timeout_ms <= 0)
 		abort();
 	request->call = (struct kubo_call){ .ops = &ops, .arg = arg };
-	request->has_bytes = has_bytes;
 	request->done = done;
-	cid_copy(&request->cid, cid);
+	buf_init(&request->data, 0);
+	request->status = requests_fake.serve(kind, cid, is_local, &request->data);
+	if (timeout_ms < REQUESTS_FAKE_ROUND_MS)
+		request->status = -ETIMEDOUT;
+	request->due_ms = requests_fake.now_ms +
+			  (request->status == -ETIMEDOUT ? timeout_ms : REQUESTS_FAKE_ROUND_MS);
 	list_add_tail(&requests, &request->link);
-	if (++n_running > result.most_at_once)
-		result.most_at_once = n_running;
+	requests_fake.n_by_kind[kind]++;
+	requests_fake.n_remote += !is_local;
+	if (++requests_fake.n_running > requests_fake.most_running)
+		requests_fake.most_running = requests_fake.n_running;
 	*ret_call = &request->call;
 	return 0;
 }
 
-int kubo_block_get(struct kubo *k, const struct cid *cid, bool local, int64_t timeout_ms,
+int kubo_block_get(struct kubo *kubo, const struct cid *cid, bool local, int64_t timeout_ms,
 		   kubo_data_done done, void *arg, struct kubo_call **ret_call)
 {
-	result.fetched += !local;
-	result.transferred += !local;
-	return begin(cid, true, done, arg, ret_call);
+	return begin(REQUEST_GET, cid, local, timeout_ms, done, arg, ret_call);
 }
 
-int kubo_block_fetch(struct kubo *k, const struct cid *cid, int64_t timeout_ms, kubo_data_done done,
-		     void *arg, struct kubo_call **ret_call)
+int kubo_block_stat(struct kubo *kubo, const struct cid *cid, bool local, int64_t timeout_ms,
+		    kubo_data_done done, void *arg, struct kubo_call **ret_call)
 {
-	result.fetched++;
-	return begin(cid, false, done, arg, ret_call);
+	return begin(REQUEST_STAT, cid, local, timeout_ms, done, arg, ret_call);
 }
 
-static void answer(struct request *request, block_finder find)
+int kubo_block_get_as_cbor(struct kubo *kubo, const struct cid *cid, kubo_data_done done, void *arg,
+			   struct kubo_call **ret_call)
 {
-	struct buf data = BUF_INIT(0);
-	struct err e = { 0 };
-	size_t n = 0;
-	const uint8_t *bytes = find(&request->cid, &n);
+	return begin(REQUEST_CBOR, cid, true, kubo->cfg.ipfs_request_timeout_ms, done, arg,
+		     ret_call);
+}
 
-	if (request->is_cancelled)
-		err_set(&e, -ECANCELED, "context canceled");
-	else if (!bytes)
-		err_set(&e, -ETIMEDOUT, "timeout");
-	else if (request->has_bytes && buf_append(&data, bytes, n) < 0)
-		abort();
+int kubo_block_put(struct kubo *kubo, const struct cid *cid, const void *data, size_t n,
+		   kubo_done done, void *arg, struct kubo_call **ret_call)
+{
+	const int r =
+	    begin(REQUEST_PUT, cid, true, kubo->cfg.ipfs_request_timeout_ms, NULL, arg, ret_call);
+
+	if (r == 0)
+		(*ret_call)->done = done;
+	return r;
+}
+
+static void answer(struct request *request)
+{
+	const struct err *reason = NULL;
+	struct err e;
+
+	if (request->status < 0) {
+		err_sys(&e, request->status, "the request has failed");
+		reason = &e;
+	}
 	list_del(&request->link);
-	n_running--;
-	request->done(request->call.arg, e.code, &data, &e);
-	buf_deinit(&data);
+	requests_fake.n_running--;
+	if (request->done)
+		request->done(request->call.arg, request->status, &request->data, reason);
+	else
+		request->call.done(request->call.arg, request->status, reason);
+	buf_deinit(&request->data);
 	free(request);
 }
 
-static void on_done(void *arg, int status, const struct err *e)
+void requests_fake_round(void)
 {
-	if (n_running > 0 || (status < 0 && (!e || !e->msg[0])))
-		abort();
-	result.status = status;
-	n_ends++;
-}
+	int64_t next_ms = INT64_MAX;
 
-struct diff_result requests_fake_diff(const struct cid *from, const struct cid *to,
-				      block_finder find, unsigned rounds_max)
-{
-	struct kubo kubo = { .base = NULL };
-	struct kubo_call *call;
-
-	result = (struct diff_result){ .status = 0 };
-	n_ends = 0;
-	if (kubo_fetch_diff(&kubo, from, to, NULL, on_done, NULL, &call) < 0)
-		abort();
-	for (; n_running > 0; result.rounds++) {
-		if (result.rounds == rounds_max)
-			kubo_cancel(call);
-		for (unsigned n = n_running; n > 0; n--)
-			answer(container_of(requests.next, struct request, link), find);
-	}
-	if (n_ends != 1 || kubo.diff_requests > 0 || kubo.diff_bytes > 0)
-		abort();
-	return result;
+	list_each_entry (const struct request, request, &requests, link)
+		next_ms = request->due_ms < next_ms ? request->due_ms : next_ms;
+	if (next_ms > requests_fake.now_ms && next_ms < INT64_MAX)
+		requests_fake.now_ms = next_ms;
+	list_each_entry_safe (struct request, request, &requests, link)
+		if (request->due_ms <= requests_fake.now_ms)
+			answer(request);
 }

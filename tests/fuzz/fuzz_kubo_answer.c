@@ -145,13 +145,28 @@ static void on_kind(void *arg, int status, enum kubo_pin_kind kind, const struct
 	r->number = kind;
 }
 
-static void on_progress(void *arg, uint64_t nodes)
+static void on_progress(void *arg, const struct kubo_progress_report *report)
 {
 	struct result *r = arg;
 
-	check(nodes > r->number);
+	check(report->blocks > r->number && report->bytes <= INT64_MAX);
 	r->each++;
-	r->number = nodes;
+	r->number = report->blocks;
+}
+
+static void on_data(void *arg, int status, struct buf *data, const struct err *e)
+{
+	struct result *r = arg;
+
+	end(r, status, e);
+	r->number = data->len;
+}
+
+/* Only the content of the CID "hi" passes as that block. */
+static void on_block(void *arg, int status, struct buf *data, const struct err *e)
+{
+	check(status < 0 || (data->len == 2 && memcmp(data->data, "hi", 2) == 0));
+	on_data(arg, status, data, e);
 }
 
 static void on_pin(void *arg, const struct cid *cid)
@@ -199,7 +214,7 @@ static int start(struct kubo *k, uint8_t call, struct result *r)
 	static const struct multiaddr address = { .len = 8, .bytes = { 4, 127, 0, 0, 1, 6, 0, 1 } };
 	static const struct peerid node = { .len = 4, .bytes = { 0, 2, 'h', 'i' } };
 
-	switch (call % 11) {
+	switch (call % 17) {
 	case 0:
 		return kubo_id(k, on_id, r, NULL);
 	case 1:
@@ -207,7 +222,7 @@ static int start(struct kubo *k, uint8_t call, struct result *r)
 	case 2:
 		return kubo_pin_add(k, &cid, -1, false, "name", on_progress, on_done, r, NULL);
 	case 3:
-		return kubo_pin_update(k, &cid, &cid, on_done, r, NULL);
+		return kubo_pin_lock(k, on_done, r, NULL);
 	case 4:
 		return kubo_pin_rm(k, &cid, on_done, r, NULL);
 	case 5:
@@ -220,10 +235,20 @@ static int start(struct kubo *k, uint8_t call, struct result *r)
 		return kubo_repo_gc(k, on_gc, on_done, r, NULL);
 	case 9:
 		return kubo_commands(k, on_command, on_commands, r, NULL);
-	default:
-		if (call % 2)
-			return kubo_bytes_from(k, &node, on_bytes, r, NULL);
+	case 10:
 		return kubo_has_received(k, &node, on_done, r, NULL);
+	case 11:
+		return kubo_block_get(k, &cid, true, 1, on_block, r, NULL);
+	case 12:
+		return kubo_block_stat(k, &cid, true, 1, on_data, r, NULL);
+	case 13:
+		return kubo_block_get_as_cbor(k, &cid, on_data, r, NULL);
+	case 14:
+		return kubo_block_pin(k, &cid, "hi", 2, on_done, r, NULL);
+	case 15:
+		return kubo_repo_verify(k, on_done, r, NULL);
+	default:
+		return kubo_bytes_from(k, &node, on_bytes, r, NULL);
 	}
 }
 

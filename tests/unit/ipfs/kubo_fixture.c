@@ -168,11 +168,12 @@ void got_kind(void *arg, int status, enum kubo_pin_kind kind, const struct err *
 	got_done(g, status, e);
 }
 
-void got_progress(void *arg, uint64_t nodes)
+void got_progress(void *arg, const struct kubo_progress_report *report)
 {
 	struct got *g = arg;
 
-	g->nodes = nodes;
+	g->nodes = report->blocks;
+	g->bytes = report->bytes;
 	g->each++;
 	if (g->on_each)
 		g->on_each(g);

@@ -41,7 +41,7 @@ struct got {
 	bool has_err;
 	struct kubo_call *call;
 	size_t each; /* number of calls of the callbacks of pin_ls, gc and progress */
-	uint64_t nodes;
+	uint64_t nodes, bytes;
 	enum kubo_pin_kind kind;
 	struct kubo_repo repo;
 	struct kubo_id id;
@@ -71,7 +71,7 @@ void got_id(void *arg, int status, const struct kubo_id *id, const struct err *e
 void got_repo(void *arg, int status, const struct kubo_repo *r, const struct err *e);
 void got_peers(void *arg, int status, const struct peerid *v, size_t n, const struct err *e);
 void got_kind(void *arg, int status, enum kubo_pin_kind kind, const struct err *e);
-void got_progress(void *arg, uint64_t nodes);
+void got_progress(void *arg, const struct kubo_progress_report *report);
 void got_pin(void *arg, const struct cid *cid);
 void got_gc(void *arg, const char *key, const char *error);
 

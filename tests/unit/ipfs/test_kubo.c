@@ -112,7 +112,7 @@ TEST_WITH(pin_add_reports_each_increase, fix_setup, fix_teardown)
 	wants_request(f,
 		      "pin/add?arg=" CID_A "&recursive=true&progress=true&name=a%20b%26c%3D%C3%A9");
 	assert_int_equal(g.each, 2);
-	assert_true(g.nodes == 20);
+	assert_true(g.nodes == 20 && g.bytes == 3);
 }
 
 TEST_WITH(pin_add_direct_needs_no_progress, fix_setup, fix_teardown)
@@ -128,15 +128,12 @@ TEST_WITH(pin_add_direct_needs_no_progress, fix_setup, fix_teardown)
 			 -EINVAL);
 }
 
-TEST_WITH(pin_update_and_rm_ask_for_what_they_should, fix_setup, fix_teardown)
+TEST_WITH(pin_rm_names_its_cid, fix_setup, fix_teardown)
 {
 	struct fix *f = *state;
-	struct got update = { .f = f }, rm = { .f = f };
+	struct got rm = { .f = f };
 
 	fix_serve_text(f, "/api/v0/pin/", PINS_A);
-	assert_int_equal(kubo_pin_update(f->kubo, &f->a, &f->b, got_done, &update, NULL), 0);
-	wants_ok(&update);
-	wants_request(f, "pin/update?arg=" CID_A "&arg=" CID_B "&unpin=false");
 	assert_int_equal(kubo_pin_rm(f->kubo, &f->a, got_done, &rm, NULL), 0);
 	wants_ok(&rm);
 	wants_request(f, "pin/rm?arg=" CID_A);

@@ -61,7 +61,7 @@ TEST_WITH(a_block_with_another_hash_is_eio, fix_setup, fix_teardown)
 	assert_int_equal(0, kubo_block_get(f->kubo, &f->a, true, LONG_MS, got_data, &g, NULL));
 	fix_wait(f, &g.done);
 	assert_int_equal(-EIO, g.status);
-	assert_int_equal(0, g.data.len);
+	assert_int_equal(strlen("other bytes"), g.data.len);
 	buf_deinit(&g.data);
 }
 

@@ -1,11 +1,15 @@
 #include "tests/lib/unit.h"
 
+#include <errno.h>
+
+#include "ipfs/kubo_damage.h"
 #include "ipfs/kubo_disk.h"
 #include "tests/lib/folder.h"
 
 /* As Kubo 0.40.1 has stored "block one". */
 #define SHARD "blocks/RA"
-#define BLOCK SHARD "/CIQLOJM5YORGWZG4FECH5XBNAFXJOUOFBLRWLDRIOAHJUQK2FFXCRAA.data"
+#define NAME "/CIQLOJM5YORGWZG4FECH5XBNAFXJOUOFBLRWLDRIOAHJUQK2FFXCRAA.data"
+#define BLOCK SHARD NAME
 #define CID_V0 "QmafaaxP3mDvjCyntePkP9DacACCTMRk4NLVikXU9yZJpw"
 #define CID_V1 "bafkreifxewo4hitlmtocsbd63qwqc3uxkhcqvy3fryuhadu2ifncs3riqa"
 #define CID_BLAKE2 "bafk2bzacebh4bhwtmdqo2whyk4h3eytuxhycnd3qnqn6s75awguepmllaun3w"
@@ -112,4 +116,97 @@ TEST_WITH(a_file_with_other_bytes_is_no_block, folder_make, folder_remove)
 	assert_int_equal(0, unlink(file.s));
 	assert_int_equal(0, mkfifo(file.s, 0600));
 	assert_false(has_block(*state, CID_V1));
+}
+
+/* ---- the quarantine ---- */
+
+static struct cid block_cid(void)
+{
+	struct cid cid;
+
+	assert_int_equal(0, cid_parse(CID_V1, strlen(CID_V1), &cid, NULL));
+	return cid;
+}
+
+static int read_or_discard(const char *folder)
+{
+	const struct path repository = path_in(folder, ".");
+	const struct cid cid = block_cid();
+	uint8_t *data = NULL;
+	size_t n;
+	const int r = kubo_disk_read_or_discard(&repository, &cid, &data, &n);
+
+	free(data);
+	return r;
+}
+
+static int make_own_repository(void **state)
+{
+	assert_int_equal(0, folder_make(state));
+	folder_put(*state, "created-by-pinfs", "");
+	return 0;
+}
+
+TEST_WITH(a_damaged_file_is_moved_only_in_a_repository_that_pinfs_has_created, folder_make,
+	  folder_remove)
+{
+	char *kept;
+
+	put_block(*state, "block two");
+	assert_int_equal(-EIO, read_or_discard(*state));
+	assert_true(folder_has(*state, BLOCK));
+	assert_int_equal(1, kubo_damage_counts().wrong);
+
+	folder_put(*state, "created-by-pinfs", "");
+	assert_int_equal(-ENOENT, read_or_discard(*state));
+	assert_false(folder_has(*state, BLOCK));
+	assert_true(kubo_damage_counts().wrong == 0 && kubo_damage_counts().missing == 1);
+	kept = folder_get(*state, KUBO_DISK_QUARANTINE NAME);
+	assert_string_equal("block two", kept);
+	free(kept);
+}
+
+TEST_WITH(an_intact_file_is_never_moved, make_own_repository, folder_remove)
+{
+	const struct path repository = path_in(*state, ".");
+	const struct cid cid = block_cid();
+
+	put_block(*state, "block one");
+	kubo_damage_add(&cid, KUBO_DAMAGE_WRONG, NULL);
+	assert_false(kubo_disk_discard(&repository, &cid));
+	assert_int_equal(0, read_or_discard(*state));
+	assert_int_equal(0, kubo_damage_find(&cid, NULL));
+	assert_false(folder_has(*state, KUBO_DISK_QUARANTINE));
+}
+
+TEST_WITH(an_empty_file_is_deleted_and_replaces_nothing_in_the_quarantine, make_own_repository,
+	  folder_remove)
+{
+	put_block(*state, "");
+	assert_int_equal(-ENOENT, read_or_discard(*state));
+	assert_false(folder_has(*state, BLOCK) || folder_has(*state, KUBO_DISK_QUARANTINE NAME));
+}
+
+TEST_WITH(a_file_that_cannot_be_moved_stays_damaged, make_own_repository, folder_remove)
+{
+	put_block(*state, "block two");
+	folder_put(*state, KUBO_DISK_QUARANTINE, "a file in place of the folder");
+	assert_int_equal(-EIO, read_or_discard(*state));
+	assert_true(folder_has(*state, BLOCK));
+}
+
+TEST_WITH(reading_back_discards_damaged_files_and_skips_the_quarantine, make_own_repository,
+	  folder_remove)
+{
+	static const atomic_bool never;
+	const struct path repository = path_in(*state, "."), blocks = path_in(*state, "blocks");
+	struct kubo_read_back counting = { 0 }, discarding = { .discards_in = &repository };
+
+	put_block(*state, "block two");
+	assert_int_equal(0, kubo_disk_read_back(&blocks, &never, &counting));
+	assert_int_equal(1, counting.n_damaged);
+	assert_int_equal(0, kubo_disk_read_back(&blocks, &never, &discarding));
+	assert_true(folder_has(*state, KUBO_DISK_QUARANTINE NAME));
+	assert_int_equal(0, kubo_disk_read_back(&blocks, &never, &counting));
+	assert_int_equal(0, counting.n_damaged + discarding.n_damaged);
 }

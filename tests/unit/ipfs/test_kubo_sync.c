@@ -258,10 +258,7 @@ TEST_WITH(after_a_failed_sync_all_syncs_fail_until_the_new_blocks_are_read_back,
 	assert_true(read_back(&kubo));
 	sync_failure_load(*state);
 	assert_int_equal(0, kubo_sync(&kubo, NULL));
-	assert_true(sync_failure_exists());
-	sync_failure_forget();
-	sync_failure_load(*state);
-	assert_false(sync_failure_exists());
+	assert_int_equal(-1, access(sync_failure_file().s, F_OK));
 }
 
 TEST_WITH(only_a_user_ends_the_failure_of_a_datastore_that_pinfs_cannot_read, setup, teardown)
