@@ -126,6 +126,14 @@ static const struct mp_field node_fields[] = {
 };
 const struct mp_field rpc_node_type = STRUCT_TYPE("block", node_fields, struct rpc_node);
 
+static const struct mp_field check_fields[] = {
+	MP_VALUE("c", struct rpc_check, cid, MP_CID),
+	MP_VALUE("a", struct rpc_check, age_ms, MP_UINT),
+	{ 0 },
+};
+const struct mp_field rpc_check_type =
+    STRUCT_TYPE("request for a check", check_fields, struct rpc_check);
+
 static const struct mp_field no_fields[] = { { 0 } };
 const struct mp_field rpc_nothing_type = { .name = "nothing",
 					   .kind = MP_STRUCT,

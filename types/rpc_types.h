@@ -139,6 +139,14 @@ struct rpc_node {
 	uint64_t cumulative_size; /* bytes of this block and all blocks below it */
 };
 
+/* The argument of PinTracker.Check, which only pinfs has. */
+struct rpc_check {
+	struct cid cid;
+	/* The copy must have been hashed within this many milliseconds before the call. It is a
+	 * duration, because the clocks of two peers can differ. */
+	uint64_t age_ms;
+};
+
 /* Returns @id as the JSON object that `ipfs-cluster-ctl id` shows, or NULL if there is no memory.
  * The caller owns the reference. */
 json_t *rpc_id_json(const struct rpc_id *id);
@@ -151,7 +159,7 @@ json_t *rpc_id_json_of(const uint8_t *data, size_t n);
  * (types/msgpack.h). */
 extern const struct mp_field rpc_id_type, rpc_pin_info_type, rpc_pin_state_type, rpc_gc_key_type,
     rpc_repo_gc_type, rpc_repo_stat_type, rpc_node_type, rpc_cid_type, rpc_peerid_type,
-    rpc_filter_type, rpc_nothing_type;
+    rpc_filter_type, rpc_nothing_type, rpc_check_type;
 
 /* Appends a peer's description of itself as msgpack. Returns 0 or -errno. */
 static inline int rpc_id_encode(const struct rpc_id *id, struct buf *out)
@@ -231,6 +239,19 @@ static inline int rpc_node_decode(const uint8_t *data, size_t n, struct rpc_node
 				  struct err *e)
 {
 	return mp_read(&rpc_node_type, data, n, NULL, ret, e);
+}
+
+/* Appends a request for a check as msgpack. Returns 0 or -errno. */
+static inline int rpc_check_encode(const struct rpc_check *check, struct buf *out)
+{
+	return mp_write(&rpc_check_type, check, out);
+}
+
+/* Decodes a request for a check. Returns 0 or -EBADMSG. */
+static inline int rpc_check_decode(const uint8_t *data, size_t n, struct rpc_check *ret,
+				   struct err *e)
+{
+	return mp_read(&rpc_check_type, data, n, NULL, ret, e);
 }
 
 /* Appends a CID as msgpack. An undefined CID (length 0) is written as nil. Returns 0 or -errno. */

@@ -6,14 +6,20 @@
 
 #include "cluster/context/context.h"
 #include "cluster/members/monitor.h"
+#include "cluster/members/others.h"
+#include "cluster/members/own_check.h"
 #include "cluster/members/seen.h"
 #include "cluster/members/survey.h"
 #include "cluster/tracker/kubo_self.h"
+#include "types/hash.h"
 #include "types/pin.h"
 #include "types/rpc_types.h"
 #include "util/clock.h"
 
 #define CONFIRM_ANSWER_MAX (256u << 10) /* bytes of memory for one answer */
+#define TIME_KEPT_MS                                                                               \
+	(30 * 60 * 1000) /* A query's time is forgotten unless it is repeated so soon. */
+#define TIME_PROBES 8    /* The number of slots that can have the time of one query. */
 
 struct confirm *confirms_add(struct confirms *all, const struct cid *cid,
 			     const struct peerid *holders, size_t n, int64_t needed)
@@ -23,6 +29,7 @@ struct confirm *confirms_add(struct confirms *all, const struct cid *cid,
 	assert(all->n < CONFIRMS_MAX);
 	*question = (struct confirm){ .all = all, .n_holders = n, .needed = needed };
 	cid_copy(&question->cid, cid);
+	question->key = hash_short(cid->bytes, cid->len);
 	question->holders = malloc((n + 1) * sizeof(*holders));
 	if (!question->holders)
 		return NULL;
@@ -58,7 +65,63 @@ void confirms_clear(struct confirms *all)
 	all->n = 0;
 }
 
-/* A peer adds an error to `pinned` while its Kubo is unavailable or has not been compared. */
+/* ---- the times of repeated queries ---- */
+
+/* Returns the slot that has the time of @question, or else a free one without a time, or NULL. */
+static struct confirm_time *find_time(const struct confirm *question)
+{
+	const int64_t now_ms = clock_mono_ms();
+	struct confirm_time *unused = NULL;
+
+	for (uint64_t i = 0; i < TIME_PROBES; i++) {
+		struct confirm_time *slot =
+		    &question->all->times->slots[(question->key + i) % CONFIRM_TIMES_MAX];
+
+		if (slot->expiry_ms <= now_ms)
+			unused = slot;
+		else if (slot->key == question->key)
+			return slot;
+	}
+	if (unused)
+		*unused = (struct confirm_time){ .key = question->key, .since_ns = INT64_MAX };
+	return unused;
+}
+
+/* Lowers confirm.since_ns to the time of an earlier query, and remembers it. A time in the future
+ * comes from a wrong clock, and counts as the present. */
+static void keep_earliest_time(struct confirm *question)
+{
+	struct confirm_time *slot = find_time(question);
+	const int64_t now_ns = clock_now_ns();
+
+	if (question->since_ns > now_ns || question->since_ns < 0)
+		question->since_ns = now_ns;
+	if (!slot)
+		return;
+	if (slot->since_ns < question->since_ns)
+		question->since_ns = slot->since_ns;
+	slot->since_ns = question->since_ns;
+	slot->expiry_ms = clock_mono_ms() + TIME_KEPT_MS;
+}
+
+/* Forgets the times of the confirmed queries, so that the next handover gets a check of its own. */
+static void forget_times(struct confirms *all)
+{
+	for (const struct confirm *question = all->v; question < all->v + all->n; question++) {
+		const bool is_confirmed =
+		    question->pinned >= question->needed && question->missing == 0;
+		struct confirm_time *slot =
+		    question->since_ns != 0 && is_confirmed ? find_time(question) : NULL;
+
+		if (slot)
+			slot->expiry_ms = 0;
+	}
+}
+
+/* ---- asking ---- */
+
+/* A peer adds an error to `pinned` while its Kubo is unavailable or has not been compared, and
+ * while the check of its copy has not ended. */
 static void take_answer(struct confirm *question, const struct survey_peer *holder)
 {
 	struct bump bump = { .left = CONFIRM_ANSWER_MAX };
@@ -85,30 +148,134 @@ static void take_answer(struct confirm *question, const struct survey_peer *hold
 	}
 }
 
+static void end_wait(struct confirms *all)
+{
+	assert(all->open > 0);
+	if (--all->open > 0)
+		return;
+	forget_times(all);
+	all->done(all->arg);
+}
+
 static void on_answers(void *arg, struct survey_peer *peers, size_t n)
 {
 	struct confirm *question = arg;
-	struct confirms *all = question->all;
 
 	for (size_t i = 0; i < n; i++)
 		take_answer(question, &peers[i]);
-	assert(all->open > 0);
-	if (--all->open == 0)
-		all->done(all->arg);
+	end_wait(question->all);
 }
 
-static int ask(struct confirm *question)
+/* Adds @holder to the recipients of @call. A holder that cannot be asked may lack the content. */
+static void add_recipient(struct confirm *question, struct survey_call *call,
+			  const struct peerid *holder)
 {
-	struct survey_call call = { "PinTracker", "Status", .done = on_answers, .arg = question };
-	struct cluster *cluster = question->all->cluster;
-	int r = rpc_cid_encode(&question->cid, &call.argument);
+	if (buf_append(&call->peers, holder, sizeof(*holder)) < 0)
+		question->missing++;
+}
 
-	call.asks_unresponsive = question->all->asks_unresponsive;
-	for (size_t i = 0; r == 0 && i < question->n_holders; i++)
-		if (!peerid_equal(&question->holders[i], &cluster->opt.self))
-			r = buf_append(&call.peers, &question->holders[i],
-				       sizeof(question->holders[i]));
-	return survey_start(cluster->surveys, &call, r);
+/* Starts @call, unless it has no recipients. @r is the result of encoding its argument. The caller
+ * must have a wait of its own in confirms.open, because the answers may arrive at once. */
+static void start_call(struct confirm *question, struct survey_call *call, int r)
+{
+	const size_t n = call->peers.len / sizeof(struct peerid);
+
+	call->service = "PinTracker";
+	call->arg = question;
+	call->asks_unresponsive = question->all->asks_unresponsive;
+	question->all->open++;
+	if (survey_start(question->all->cluster->surveys, call, n > 0 ? r : -ENOENT) == 0)
+		return;
+	question->all->open--;
+	question->missing += n;
+}
+
+static void ask_status(struct confirm *question, struct survey_call *call)
+{
+	call->method = "Status";
+	call->done = on_answers;
+	start_call(question, call, rpc_cid_encode(&question->cid, &call->argument));
+}
+
+/* Only a holder that does not know the method is asked for its status. After any other failure, the
+ * holder may be able to check its copy, so its word does not suffice. */
+static void on_check_answers(void *arg, struct survey_peer *peers, size_t n)
+{
+	struct confirm *question = arg;
+	struct survey_call status = { 0 };
+
+	for (size_t i = 0; i < n; i++) {
+		if (peers[i].lacks_method)
+			add_recipient(question, &status, &peers[i].peer);
+		else
+			take_answer(question, &peers[i]);
+	}
+	ask_status(question, &status);
+	end_wait(question->all);
+}
+
+static void ask_check(struct confirm *question, struct survey_call *call)
+{
+	const int64_t age_ns = clock_now_ns() - question->since_ns;
+	struct rpc_check request = { .age_ms = age_ns > 0 ? (uint64_t)(age_ns / NS_PER_MS) : 0 };
+
+	cid_copy(&request.cid, &question->cid);
+	call->method = "Check";
+	call->ms = SURVEY_MS + OWN_CHECK_WAIT_MS;
+	call->done = on_check_answers;
+	start_call(question, call, rpc_check_encode(&request, &call->argument));
+}
+
+static void note_program(void *arg, const struct member *member)
+{
+	*(bool *)arg = member_runs_another(member);
+}
+
+/* Go peers are not asked for a check, so that they have no unknown calls to refuse and log. */
+static void ask_holders(struct confirm *question)
+{
+	struct cluster *cluster = question->all->cluster;
+	struct survey_call check = { 0 }, status = { 0 };
+
+	for (size_t i = 0; question->pinned < question->needed && i < question->n_holders; i++) {
+		const struct peerid *holder = &question->holders[i];
+		bool runs_another = false;
+
+		if (peerid_equal(holder, &cluster->opt.self))
+			continue;
+		cluster_find_member(cluster, holder, note_program, &runs_another);
+		add_recipient(question, question->since_ns != 0 && !runs_another ? &check : &status,
+			      holder);
+	}
+	ask_check(question, &check);
+	ask_status(question, &status);
+}
+
+static void on_own_check(void *arg, bool is_whole)
+{
+	struct confirm *question = arg;
+
+	question->pinned = is_whole;
+	question->missing += !is_whole;
+	ask_holders(question);
+	end_wait(question->all);
+}
+
+static void ask(struct confirm *question)
+{
+	int r;
+
+	if (question->since_ns != 0)
+		keep_earliest_time(question);
+	if (question->since_ns == 0 || question->pinned == 0) {
+		ask_holders(question);
+		return;
+	}
+	question->all->open++;
+	r = own_check_start(question->all->cluster, &question->cid, question->since_ns,
+			    on_own_check, question);
+	if (r != 0)
+		on_own_check(question, r == 1);
 }
 
 bool confirms_ask(struct confirms *all, struct cluster *cluster, void (*done)(void *arg), void *arg)
@@ -122,12 +289,10 @@ bool confirms_ask(struct confirms *all, struct cluster *cluster, void (*done)(vo
 	all->done = done;
 	all->arg = arg;
 	all->open = 1; /* answers may arrive before all are asked */
-	for (size_t i = 0; i < all->n; i++) {
-		if (all->v[i].pinned >= all->v[i].needed)
-			continue;
-		all->open++;
-		if (ask(&all->v[i]) < 0)
-			all->open--;
-	}
-	return --all->open > 0;
+	for (size_t i = 0; i < all->n; i++)
+		ask(&all->v[i]);
+	if (--all->open > 0)
+		return true;
+	forget_times(all);
+	return false;
 }

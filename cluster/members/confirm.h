@@ -3,6 +3,10 @@
  * supposed to store the pin, whether or not it has the content yet. Callers use the answers to
  * decide, for example, whether another copy may be unpinned.
  *
+ * Before a copy is given up, the holders must also hash theirs (confirm.since_ns). They are then
+ * asked with PinTracker.Check, and count only when that check has ended. Go peers and earlier
+ * releases lack the method, so their answer to PinTracker.Status counts.
+ *
  * The functions run on the loop's thread unless stated otherwise. The caller owns the struct
  * confirms, which must not move or be cleared while answers are awaited.
  */
@@ -25,12 +29,33 @@ struct pin;
  * only a limited number of concurrent calls from one peer (GORPC_CALLS_MAX). */
 #define CONFIRMS_MAX 32
 
+/* Maximum number of queries whose times one caller remembers. Other queries use confirm.since_ns as
+ * it is. */
+#define CONFIRM_TIMES_MAX 1024
+
+/*
+ * Remembers the earliest confirm.since_ns of each query that is not confirmed yet. The callers take
+ * that time from a status, which many events renew. A later time would make the holders start their
+ * checks again, so that the check of a large copy might never suffice. A zeroed struct is empty.
+ */
+struct confirm_times {
+	struct confirm_time {
+		uint64_t key;
+		int64_t since_ns;
+		int64_t expiry_ms; /* The slot is free from this monotonic time on. */
+	} slots[CONFIRM_TIMES_MAX];
+};
+
 /* A query whether the holders of one CID have pinned it, and the counts of their answers. */
 struct confirm {
 	struct cid cid;
 	struct peerid *holders; /* the peers to ask; confirms_clear frees the array */
 	size_t n_holders;
 	int64_t needed; /* number of holders that must have the content */
+	/* If the caller sets this Unix time, a copy counts only if it was hashed since then. With
+	 * 0, the status `pinned` suffices. */
+	int64_t since_ns;
+	uint64_t key; /* Identifies the query in confirm_times. By default, it is a hash of @cid. */
 	/* The caller may store its own data in @serial and @time. */
 	uint64_t serial;
 	int64_t time;
@@ -55,6 +80,8 @@ struct confirms {
 	struct confirm v[CONFIRMS_MAX];
 	size_t n;
 	bool asks_unresponsive; /* holders that have timed out lately are asked too (survey.h) */
+	/* The owner must set this if a query has a confirm.since_ns. It outlives the batch. */
+	struct confirm_times *times;
 
 	/* The remaining fields are private to confirm.c. */
 	struct cluster *cluster;
@@ -81,8 +108,8 @@ struct confirm *confirms_add_pin(struct confirms *all, struct cluster *cluster,
 				 const struct pin *pin);
 
 /* Sends each query to its holders. This peer is never asked; the caller may count the local copy in
- * confirm.pinned beforehand. A query is skipped if confirm.pinned has reached confirm.needed
- * already.
+ * confirm.pinned beforehand. That copy is checked first, if the query has a confirm.since_ns. A
+ * query is not sent if confirm.pinned has reached confirm.needed already.
  *
  * Returns true if @done will be called later, when all have answered or failed. Returns false,
  * without calling @done, if no answer is awaited. */

@@ -85,6 +85,8 @@ static void survey_on_done(void *arg, const struct gorpc_result *result)
 			    "the peer does not trust this one and refuses to answer");
 	else if (result->status < 0)
 		survey_fail(peer, SURVEY_FAILED, result->text);
+	peer->lacks_method = result->status == -EREMOTEIO && result->type == GORPC_SERVER &&
+			     strncmp(result->text, GORPC_NO_METHOD, strlen(GORPC_NO_METHOD)) == 0;
 	/* A short time says nothing about the next call. */
 	if (result->status == -ETIMEDOUT && (!survey->call.ms || survey->call.ms >= SURVEY_MS))
 		remember_unresponsive(survey->all, &peer->peer);

@@ -38,7 +38,8 @@ enum survey_end {
 struct survey_peer {
 	struct peerid peer;
 	enum survey_end end;
-	char error[256]; /* why there is no answer */
+	char error[256];   /* why there is no answer */
+	bool lacks_method; /* The call has failed because the member does not know the method. */
 	/* The answer as one msgpack object. It stays empty for a streaming method, whose values go
 	 * to the callback survey_call.value. */
 	struct buf answer;

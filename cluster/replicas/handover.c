@@ -5,16 +5,21 @@
  * CONFIRM_ATTEMPTS times counts like one that is down. On a member that holds no copies, the same
  * applies to pins for all peers, of whose holders at least one has to report `pinned`.
  *
+ * A holder's `pinned` counts only if it has hashed its copy since the copy here became a kept one
+ * (confirm.h). A version that this peer has written, but has never had as a holder, is exempt: each
+ * holder checks it before reporting `pinned`, and a second check would read the whole folder for
+ * each change.
+ *
  * Normal path: each pass reads the kept copies from the store, in groups (handover_tick,
  * ask_some); asks the present allocations for the status of the pin
  * (confirm.c); and releases the copies that enough of them have confirmed, if the pin has
  * not changed since (handover_release). The store keeps the list, so a restart forgets none.
  *
- * When a holder cannot be asked or is still pinning, the copy is kept and the next pass asks
- * again; after LATE_INTERVALS the copy is reported in health/problems. When holders do not trust
- * this peer, they refuse to answer. Nothing else proves that they have all the content: a provider
- * record is announced for the first block, pinned or not, and a peer with an empty queue may have
- * failed to pin. Such a copy is reported and kept until an operator releases it
+ * When a holder cannot be asked or is still pinning or checking, the copy is kept and the next pass
+ * asks again; after LATE_INTERVALS the copy is reported in health/problems. When holders do not
+ * trust this peer, they refuse to answer. Nothing else proves that they have all the content: a
+ * provider record is announced for the first block, pinned or not, and a peer with an empty queue
+ * may have failed to pin. Such a copy is reported and kept until an operator releases it
  * (release_start).
  *
  * A pin that never had the status `pinned` leaves no copy. But a peer that has lost its statuses,
@@ -31,14 +36,17 @@
 #include "cluster/context/context.h"
 #include "cluster/members/confirm.h"
 #include "cluster/members/marks.h"
+#include "cluster/members/own_check.h"
 #include "cluster/replicas/handover.h"
 #include "cluster/replicas/requests.h"
 #include "cluster/safety/complete.h"
 #include "cluster/tracker/pin_state.h"
 #include "cluster/tracker/tracker.h"
+#include "store/checks.h"
 #include "store/notes.h"
 #include "store/pinset.h"
 #include "types/cid_text.h"
+#include "types/version_info.h"
 #include "util/clock.h"
 #include "util/container.h"
 
@@ -74,9 +82,12 @@ struct handover {
 	struct cluster *cluster;
 	uint64_t after; /* serial of the last copy that was read; 0: the next pass starts */
 	int64_t began_ms, next_ms;
+	int64_t asked_ms;    /* when the holders of @group were queried */
+	int64_t checking_ms; /* the time that this pass has probably spent waiting for checks */
 	/* The copies whose holders are being queried. Each has its serial, and as its time the
 	 * milliseconds for which it has been kept. */
 	struct confirms group;
+	struct confirm_times times;
 	struct cluster_kept found;     /* The counts of the current pass. */
 	struct cluster_kept published; /* The counts of the last pass, under cluster.lock. */
 	struct tracker_batch batch;
@@ -242,7 +253,8 @@ static void handover_publish(struct handover *handover)
 
 static void end_pass(struct handover *handover)
 {
-	int64_t now = clock_mono_ms(), rest = REST_SHARE * (now - handover->began_ms);
+	const int64_t now = clock_mono_ms();
+	int64_t rest = REST_SHARE * (now - handover->began_ms - handover->checking_ms);
 
 	if (rest < REST_MIN_MS)
 		rest = REST_MIN_MS;
@@ -284,12 +296,47 @@ static bool end_group(struct handover *handover)
 	return false;
 }
 
+/* Waiting for checks is no load that a longer pause would have to make up for. */
+static void note_checking_time(struct handover *handover)
+{
+	const int64_t waited_ms = clock_mono_ms() - handover->asked_ms;
+	bool has_checked = waited_ms > OWN_CHECK_WAIT_MS / 2;
+
+	for (size_t i = 0; i < handover->group.n; i++)
+		has_checked |= is_replaced(&handover->group.v[i]);
+	if (has_checked)
+		handover->checking_ms +=
+		    waited_ms < OWN_CHECK_WAIT_MS ? waited_ms : OWN_CHECK_WAIT_MS;
+}
+
 static void on_answered(void *arg)
 {
 	struct handover *handover = arg;
 
+	note_checking_time(handover);
 	if (!end_group(handover))
 		handover_tick(handover->cluster);
+}
+
+/* Returns whether @pin is a version that this peer has written, and has never had as a holder. */
+static bool is_only_passed_on(const struct cluster *cluster, const struct store_txn *txn,
+			      uint64_t serial, const struct pin *pin)
+{
+	struct version_info version;
+	struct check_record record;
+	int r;
+
+	version_info_read(pin, &version);
+	if (!peerid_equal(&version.author, &cluster->opt.self))
+		return false;
+	r = checks_get(txn, &pin->cid, &record);
+	if (r == 0 && (!record.is_doubted || record.checked_ns != 0 || record.damaged_ns != 0))
+		return record.is_transient;
+	/* The copy has not passed a check, so it has never counted. But an earlier release kept no
+	 * records, and a decommissioned peer may have lost them with its statuses. */
+	return (r == 0 || r == -ENOENT) &&
+	       serial >= checks_limits(cluster->opt.store)->unrecorded_below &&
+	       !marks_has(cluster->monitor, MARK_DECOMMISSIONED, &cluster->opt.self);
 }
 
 /* Reads the next kept copy, and adds it to the group if it has enough holders. Returns -ENOENT
@@ -313,6 +360,8 @@ static int next_copy(struct handover *handover, const struct store_txn *txn)
 		return 0; /* the next pass tries again */
 	question->serial = row.serial;
 	question->time = (clock_now_ns() - status.since_ns) / NS_PER_MS;
+	if (!is_only_passed_on(handover->cluster, txn, row.serial, pin))
+		question->since_ns = status.since_ns != 0 ? status.since_ns : clock_now_ns();
 	return 0;
 }
 
@@ -334,6 +383,7 @@ static void ask_some(struct handover *handover)
 	assert(handover->group.n == 0);
 	if (handover_collect(handover) < 0)
 		end_pass(handover);
+	handover->asked_ms = clock_mono_ms();
 	if (!confirms_ask(&handover->group, handover->cluster, on_answered, handover))
 		/* No peer has to be queried. The next tick continues the pass. */
 		end_group(handover);
@@ -358,8 +408,10 @@ void handover_tick(struct cluster *cluster)
 	if (!cluster->tracker || !cluster->rpc || cluster->closing || handover->group.n > 0 ||
 	    clock_mono_ms() < handover->next_ms || !can_release(cluster))
 		return;
-	if (handover->after == 0)
+	if (handover->after == 0) {
 		handover->began_ms = clock_mono_ms();
+		handover->checking_ms = 0;
+	}
 	ask_some(handover);
 }
 
@@ -369,6 +421,7 @@ int handover_new(struct cluster *cluster)
 	if (!cluster->handover)
 		return -ENOMEM;
 	cluster->handover->cluster = cluster;
+	cluster->handover->group.times = &cluster->handover->times;
 	pin_init(&cluster->handover->pin);
 	if (cluster->opt.took_over ||
 	    cluster_had_pins(cluster->opt.config_folder, cluster->opt.store))

@@ -11,6 +11,7 @@
 #pragma once
 
 #include "cluster/context/context.h"
+#include "cluster/members/confirm.h"
 #include "cluster/pins/candidates.h"
 #include "cluster/replicas/replicas.h"
 #include "util/list.h"
@@ -21,7 +22,8 @@ struct repins {
 	struct list waiting; /* The queued passes, as struct repin. */
 	/* The CLUSTER_PEER_REMOVE requests that wait for their member to leave the raft cluster. */
 	struct list removals;
-	struct repin *running; /* The current pass, or NULL. */
+	struct repin *running;              /* The current pass, or NULL. */
+	struct confirm_times leaving_times; /* for replicas_scan.leaving of all passes */
 	/* repin_tick, which is called each second, has run at least once. Its first call gives each
 	 * known member a grace period, because that member may be starting too. */
 	bool is_begun;

@@ -60,7 +60,7 @@ struct replicas_scan {
 	 * holder. The scan collects the pins that wait for the second step. */
 	bool settles;
 	/*
-	 * The pins for which the caller must ask other peers whether they have the content. Each
+	 * The pins for which the caller must ask other peers to check their copies. Each
 	 * entry is a struct confirm. The caller asks, and then empties the list before the next
 	 * part. The scan lists a pin in two cases:
 	 * - The pin is moving away from an ipfs-cluster-service peer (@settles). In the entry,

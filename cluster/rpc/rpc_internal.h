@@ -205,6 +205,10 @@ void rpc_ipfs_swarm_peers(void *arg, struct gorpc_call *call, const uint8_t *dat
 void rpc_cluster_recover_all_local(void *arg, struct gorpc_call *call, const uint8_t *data,
 				   size_t n);
 
+/* Serves PinTracker.Check: hashes this peer's copy of one CID unless a recent check has done so,
+ * and replies with its status. Until the copy is found whole, `pinned` comes with an error. */
+void rpc_tracker_check(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
+
 /* Serves PinTracker.Present: replies with a Bloom filter of the CIDs that Kubo has pinned. The
  * calling peer uses it to allocate pins where their content already is. */
 void rpc_tracker_present(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);

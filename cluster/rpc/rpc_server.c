@@ -30,6 +30,7 @@ static const struct gorpc_method methods[] = {
 	STREAM("IPFSConnector", "BlockStream", rpc_ipfs_block_stream, RPC_TRUSTED),
 	UNARY("IPFSConnector", "RepoStat", rpc_ipfs_repo_stat, RPC_TRUSTED),
 	UNARY("IPFSConnector", "SwarmPeers", rpc_ipfs_swarm_peers, RPC_TRUSTED),
+	UNARY("PinTracker", "Check", rpc_tracker_check, RPC_TRUSTED),
 	STREAM("PinTracker", "Present", rpc_tracker_present, RPC_TRUSTED),
 	UNARY("PinTracker", "Recover", rpc_tracker_recover, RPC_TRUSTED),
 	UNARY("PinTracker", "Status", rpc_tracker_status, RPC_TRUSTED),

@@ -1,23 +1,30 @@
 /*
- * The RPC methods that report and retry this peer's pins.
+ * The RPC methods that report, check and retry this peer's pins.
  * Source: ipfs-cluster 1.1.6 pintracker/stateless.
  */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/members/own_check.h"
 #include "cluster/pins/pin_status.h"
 #include "cluster/rpc/rpc_internal.h"
 #include "cluster/safety/complete.h"
 #include "store/status.h"
+#include "util/clock.h"
 
 #define UNCONFIRMED "the last known state: Kubo is unavailable, or was not compared with it yet"
+#define UNCHECKED "the copy has not been checked yet"
+/* A check also suffices if it began this much too early. The delay of calls varies, and a repeated
+ * question must not find that the check which the first one has started is too old. */
+#define JITTER_MS 500
 
 /* ---- Status ---- */
 
 /* Other peers release their copies when this peer reports `pinned` without an error. So a status
- * that Kubo has not confirmed gets an error. */
-static int encode_status(struct rpc_server *server, const struct cid *cid, struct buf *out)
+ * that Kubo has not confirmed gets an error, and so does a copy that @awaits_check. */
+static int encode_status(struct rpc_server *server, const struct cid *cid, bool awaits_check,
+			 struct buf *out)
 {
 	struct rpc_status st;
 	struct rpc_pin_info info;
@@ -33,6 +40,8 @@ static int encode_status(struct rpc_server *server, const struct cid *cid, struc
 		cluster_describe_copy(server->cluster, txn, cid, &info.copy);
 	if (r == 0 && info.status == STATUS_PINNED && !cluster_confirms_pinned(server->cluster))
 		info.error = rpc_text(UNCONFIRMED);
+	else if (r == 0 && info.status == STATUS_PINNED && awaits_check)
+		info.error = rpc_text(UNCHECKED);
 	if (r == 0)
 		r = rpc_pin_info_encode(&info, out);
 	rpc_status_deinit(&st);
@@ -44,7 +53,7 @@ static void answer_status(struct rpc_server *server, struct gorpc_call *call, co
 {
 	struct buf out = BUF_INIT(0);
 
-	rpc_answer(call, encode_status(server, cid, &out), &out);
+	rpc_answer(call, encode_status(server, cid, false, &out), &out);
 }
 
 static bool take_cid(struct gorpc_call *call, const uint8_t *data, size_t n, struct cid *ret)
@@ -65,6 +74,61 @@ void rpc_tracker_status(void *arg, struct gorpc_call *call, const uint8_t *data,
 
 	if (take_cid(call, data, n, &cid))
 		answer_status(arg, call, &cid);
+}
+
+/* ---- Check: the status of a copy that is to replace the caller's, see confirm.h ---- */
+
+struct check_call {
+	struct rpc_wait wait;
+	struct rpc_server *server;
+	struct cid cid;
+};
+
+static void answer_check(void *arg, bool is_whole)
+{
+	struct check_call *check = arg;
+	struct buf out = BUF_INIT(0);
+
+	if (check->wait.call)
+		rpc_answer(check->wait.call,
+			   encode_status(check->server, &check->cid, !is_whole, &out), &out);
+	free(check);
+}
+
+/* Returns the Unix time @age_ms ago. It is positive, so a copy that was never hashed is too old. */
+static int64_t time_before(uint64_t age_ms)
+{
+	const int64_t latest_ns = clock_now_ns() - JITTER_MS * NS_PER_MS;
+
+	if (latest_ns <= 0 || age_ms >= (uint64_t)(latest_ns / NS_PER_MS))
+		return 1;
+	return latest_ns - (int64_t)age_ms * NS_PER_MS;
+}
+
+void rpc_tracker_check(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n)
+{
+	struct rpc_server *server = arg;
+	struct check_call *check;
+	struct rpc_check request;
+	struct err e = { 0 };
+	int r = rpc_check_decode(data, n, &request, &e);
+
+	if (r == 0 && !cid_defined(&request.cid))
+		r = err_set(&e, -EBADMSG, "the argument contains no CID");
+	if (r < 0) {
+		rpc_bad_argument(call, &e);
+		return;
+	}
+	check = rpc_new(call, sizeof(*check));
+	if (!check)
+		return;
+	check->server = server;
+	cid_copy(&check->cid, &request.cid);
+	rpc_wait_begin(&check->wait, call, NULL);
+	r = own_check_start(server->cluster, &check->cid, time_before(request.age_ms), answer_check,
+			    check);
+	if (r != 0)
+		answer_check(check, r == 1);
 }
 
 /* ---- StatusAll and RecoverAllLocal send one page of statuses per iteration of the loop, as fast

@@ -301,8 +301,9 @@ slow disk of the machine then causes a delay. *pinfs* syncs nothing for a Kubo t
 *Checks.* Kubo's pin alone does not prove that a copy is whole. So a version of _files/_ becomes _pinned_ only after *pinfs* has
 read its new blocks back and hashed them. The blocks that it shares with a copy that counts already are not read again. The same
 check applies to any pin whose fetch may have been interrupted. Other pins become _pinned_ when Kubo has fetched them, and are
-hashed at the next scrub, as are the copies from before an upgrade. _status/CID.json_ says when a copy was checked. Peers that run
-*ipfs-cluster-service* or an earlier release check nothing, and are taken at their word.
+hashed at the next scrub, as are the copies from before an upgrade. _status/CID.json_ says when a copy was checked. When a pin moves
+to another peer, that peer hashes its copy before the old one is given up. Peers that run *ipfs-cluster-service* or an earlier
+release check nothing, and are taken at their word.
 
 *Scrub.* Each peer hashes all its copies every 30 days, or as *scrub_interval* in *pinfs.json*(5) says. The first scrub begins within
 a week, and each scrub begins with the copies that were never hashed. It reads the shared blocks of a folder's versions once, rests

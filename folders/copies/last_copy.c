@@ -2,6 +2,9 @@
  * A step reads some notes (collect), asks the holders of the present versions that are allocated
  * elsewhere, and moves the notes that are not needed to the list of unpins (end_notes). end_notes
  * checks each note again in its transaction, because the pinset can change meanwhile.
+ *
+ * If this peer has had the kept version as a holder, the new holders must check their copy of the
+ * present version first (cluster/members/confirm.h).
  */
 #include "folders/copies/last_copy.h"
 
@@ -15,8 +18,10 @@
 #include "content/content.h"
 #include "folders/internal.h"
 #include "folders/versions/sweep.h"
+#include "store/checks.h"
 #include "store/history.h"
 #include "store/notes.h"
+#include "types/hash.h"
 #include "util/clock.h"
 #include "util/container.h"
 
@@ -42,6 +47,7 @@ struct last_copy {
 	struct ending *endings; /* has room for NOTES_AT_ONCE during a step */
 	size_t n;
 	struct confirms questions;
+	struct confirm_times times;
 	struct tracker_batch batch;
 };
 
@@ -165,25 +171,42 @@ static void on_answered(void *arg)
 	tracker_submit(last_copy->folders->cluster->tracker, &last_copy->batch);
 }
 
-/* Adds the question whether the holders have the present version. Returns NULL if it cannot be
- * asked in this step. */
-static const struct confirm *add_question(struct last_copy *last_copy, const struct store_txn *txn,
-					  const struct resolved *resolved)
+/* Adds the question whether the holders have the present version, unless the previous note has
+ * added it. Returns NULL if it cannot be asked in this step. */
+static struct confirm *add_question(struct last_copy *last_copy, const struct store_txn *txn,
+				    const struct resolved *resolved)
 {
-	const struct confirm *question = NULL;
+	struct confirms *questions = &last_copy->questions;
+	struct confirm *question = NULL;
 	struct cid cid;
 	struct pin pin;
 
-	if (!last_copy->folders->cluster->rpc || last_copy->questions.n == CONFIRMS_MAX ||
+	history_cid(&resolved->history, resolved->present[0], &cid);
+	if (questions->n > 0 && cid_equal(&questions->v[questions->n - 1].cid, &cid))
+		return &questions->v[questions->n - 1];
+	if (!last_copy->folders->cluster->rpc || questions->n == CONFIRMS_MAX ||
 	    clock_mono_ms() < last_copy->next_ask_ms)
 		return NULL;
-	history_cid(&resolved->history, resolved->present[0], &cid);
 	pin_init(&pin);
 	if (pinset_read(txn, &cid, &pin, NULL) == 0)
-		question =
-		    confirms_add_pin(&last_copy->questions, last_copy->folders->cluster, &pin);
+		question = confirms_add_pin(questions, last_copy->folders->cluster, &pin);
 	pin_deinit(&pin);
 	return question;
+}
+
+/* Makes @question ask for a check, unless this peer has had the version of @note only to pass it
+ * on. The time is remembered by name, so that each further version is checked against the last. */
+static void require_check(const struct cluster *cluster, const struct store_txn *txn,
+			  const struct note *note, struct confirm *question)
+{
+	struct check_record record;
+	const bool has_counted = checks_get(txn, &note->cid, &record) == 0 &&
+				 (!record.is_doubted || record.checked_ns != 0);
+
+	if (has_counted ? record.is_transient : cluster->opt.on_demand)
+		return;
+	question->since_ns = clock_now_ns();
+	question->key = hash_short(note->folder, strlen(note->folder));
 }
 
 /* Removes the bases of unstored changes from the endings, because these changes take their
@@ -216,7 +239,7 @@ static void collect(struct last_copy *last_copy, const struct store_txn *txn)
 
 	while (r == 0 && last_copy->n < NOTES_AT_ONCE && reading.rows < ROWS_AT_ONCE &&
 	       (r = notes_next(txn, NOTE_KEPT, NULL, &last_copy->place, &note)) == 0) {
-		const struct confirm *question;
+		struct confirm *question;
 
 		if (read_fate(txn, &note, &reading, &fate) < 0 || fate == HISTORY_KEEP)
 			continue;
@@ -225,6 +248,8 @@ static void collect(struct last_copy *last_copy, const struct store_txn *txn)
 			       : NULL;
 		if (fate == HISTORY_HAND_OVER && !question)
 			continue;
+		if (question)
+			require_check(last_copy->folders->cluster, txn, &note, question);
 		if (!last_copy->endings)
 			last_copy->endings = calloc(NOTES_AT_ONCE, sizeof(*last_copy->endings));
 		if (last_copy->endings)
@@ -275,6 +300,7 @@ int last_copy_new(struct folders *folders)
 	if (!folders->last_copy)
 		return -ENOMEM;
 	folders->last_copy->folders = folders;
+	folders->last_copy->questions.times = &folders->last_copy->times;
 	folders->last_copy->started_ms = clock_mono_ms();
 	return 0;
 }

@@ -40,6 +40,10 @@
 /* An outgoing streaming call without its own timeout fails if no data arrives for this time. */
 #define GORPC_IDLE_MS 30000
 
+/* The beginning of the error text for an unknown method of a known service. The protocol has no
+ * code for this error. */
+#define GORPC_NO_METHOD "rpc: can't find method "
+
 /* The kind of error in a response, which is sent in the field ErrType. */
 enum gorpc_error {
 	GORPC_METHOD = 0, /* The method itself has returned an error. */

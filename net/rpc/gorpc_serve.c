@@ -195,7 +195,7 @@ static void gorpc_serve_choose(struct gorpc_call *call)
 		return;
 	}
 	if (has_service(cfg, id->service))
-		snprintf(why, sizeof(why), "rpc: can't find method %s", id->method);
+		snprintf(why, sizeof(why), GORPC_NO_METHOD "%s", id->method);
 	else
 		snprintf(why, sizeof(why), "rpc: can't find service %s", id->service);
 	gorpc_serve_reject(call, GORPC_SERVER, why);

@@ -99,6 +99,14 @@ static int again_node(const uint8_t *p, size_t n, struct bump *b, struct buf *ou
 	return r < 0 ? r : rpc_node_encode(&node, out);
 }
 
+static int again_check(const uint8_t *p, size_t n, struct bump *b, struct buf *out)
+{
+	struct rpc_check request;
+	int r = rpc_check_decode(p, n, &request, NULL);
+
+	return r < 0 ? r : rpc_check_encode(&request, out);
+}
+
 static int again_pin(const uint8_t *p, size_t n, struct bump *b, struct buf *out)
 {
 	struct pin pin;
@@ -167,8 +175,8 @@ static void check_again(again_fn again, const uint8_t *p, size_t n)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
 	static const again_fn kinds[] = {
-		again_id,  again_info, again_gc,     again_stat,    again_node,
-		again_pin, again_cid,  again_peerid, again_peerids, again_filter,
+		again_id,  again_info,   again_gc,      again_stat,   again_node,  again_pin,
+		again_cid, again_peerid, again_peerids, again_filter, again_check,
 	};
 	size_t size = 0, again;
 	int r;

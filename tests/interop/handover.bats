@@ -120,3 +120,26 @@ pin_again() {
 	peer_id 2 >"$(mnt 2)/peers/remove"
 	wait_for 20 summary_has '.kept == 1 and (.handed_over | not)'
 }
+
+@test "a peer whose copy has lost a block fetches it again before the removed peer gives its copy up" {
+	skip_without_kubo
+	local n cid block
+	for n in 1 2; do
+		kubo_in_reach "$n"
+		host_kubo "$n"
+	done
+	crdt_cluster
+	seq 100000 >"$BATS_TEST_TMPDIR/numbers"
+	echo "the last line" >>"$BATS_TEST_TMPDIR/numbers"
+	cid=$(kubo_on 2 'add?pin=false' -F file=@- <"$BATS_TEST_TMPDIR/numbers" | jq -r .Hash)
+	touch "$(mnt 2)/pins/$cid.json"
+	wait_for 60 status_is "$cid" pinned "$(mnt 1)"
+	wait_for 20 status_is "$cid" pinned "$(mnt 2)"
+	block=$(grep -rl "the last line" "$BATS_FILE_TMPDIR/kubo1/blocks")
+	rm "$block"
+
+	peer_id 2 >"$(mnt 2)/peers/remove"
+	wait_for 60 summary_has .handed_over
+	stop_kubo 2
+	kubo_on 1 "cat?offline=true&arg=$cid" | cmp - "$BATS_TEST_TMPDIR/numbers"
+}

@@ -221,7 +221,7 @@ static void untrusted_calls(const struct target *t)
 		{ "Cluster", "RepoGCLocal" },    { "IPFSConnector", "BlockStream" },
 		{ "IPFSConnector", "RepoStat" }, { "IPFSConnector", "SwarmPeers" },
 		{ "PinTracker", "Recover" },     { "PinTracker", "Status" },
-		{ "PinTracker", "StatusAll" },
+		{ "PinTracker", "StatusAll" },   { "PinTracker", "Check" },
 	};
 	struct mux m;
 

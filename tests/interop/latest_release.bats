@@ -64,6 +64,18 @@ pins_reach_both() {
 	becomes team plan:new notes:upgraded
 }
 
+@test "a removed peer of this build hands over to the latest release, which cannot check its copies" {
+	ours_init 1 "$connect_soon"
+	PINFS=$release ours_init 2 "$connect_soon"
+	peers_know 2 1
+	ours_start 1
+	PINFS=$release ours_start 2
+	wait_for 60 are_connected 1 2
+	share team plan:old
+	peer_id 1 >"$(mnt 1)/peers/remove"
+	wait_for 60 jq -e .handed_over "$(mnt 1)/status/summary"
+}
+
 @test "the latest release joins a raft cluster of this build, and both change pins" {
 	skip_without_raft
 	raft_init 1 "$connect_soon"

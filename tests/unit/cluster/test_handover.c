@@ -8,6 +8,7 @@
 #include "cluster/context/context.h"
 #include "cluster/context/request.h"
 #include "cluster/members/confirm.h"
+#include "cluster/members/others.h"
 #include "cluster/members/survey.h"
 #include "cluster/replicas/handover.h"
 #include "cluster/replicas/requests.h"
@@ -16,13 +17,16 @@
 #include "cluster/tracker/tracker.h"
 #include "tests/unit/cluster/tracker_fixture.h"
 #include "types/rpc_types.h"
+#include "types/version_info.h"
 
 struct gorpc_request {
 	struct peerid peer;
 	struct gorpc_handler handler;
+	bool is_check;
+	struct rpc_check check;
 };
 
-static struct gorpc_request requests[64];
+static struct gorpc_request requests[5 * CONFIRMS_MAX];
 static size_t n_requests;
 static bool unreachable;
 
@@ -32,10 +36,14 @@ int gorpc_call(struct gorpc *g, const struct peerid *id, const char *service, co
 {
 	if (unreachable)
 		return -ENOTCONN;
-	assert_string_equal("Status", method);
 	assert_true(n_requests < ARRAY_LEN(requests));
 	*ret = &requests[n_requests++];
 	**ret = (struct gorpc_request){ .peer = *id, .handler = *handler };
+	(*ret)->is_check = strcmp(method, "Check") == 0;
+	if ((*ret)->is_check)
+		assert_int_equal(0, rpc_check_decode(argument, n, &(*ret)->check, NULL));
+	else
+		assert_string_equal("Status", method);
 	return 0;
 }
 
@@ -51,6 +59,25 @@ size_t __wrap_seen_holders(struct cluster *c, struct buf *up, struct buf *down)
 {
 	assert_int_equal(0, buf_append(up, holders, n_holders_up * sizeof(*holders)));
 	return ARRAY_LEN(holders);
+}
+
+static struct peerid go_peer;
+
+bool __wrap_cluster_find_member(const struct cluster *c, const struct peerid *peer,
+				void (*fn)(void *arg, const struct member *member), void *arg);
+bool __wrap_cluster_find_member(const struct cluster *c, const struct peerid *peer,
+				void (*fn)(void *arg, const struct member *member), void *arg)
+{
+	fn(arg, &(struct member){ .agent = peerid_equal(peer, &go_peer) ? "go" : "pinfs/1" });
+	return true;
+}
+
+void work_begin(struct cluster *c)
+{
+}
+
+void work_end(struct cluster *c)
+{
 }
 
 bool cluster_had_pins(const char *config_folder, struct store *except)
@@ -82,12 +109,14 @@ static int setup(void **state)
 	fewest = 2;
 	n_holders_up = 0;
 	unreachable = false;
+	go_peer.len = 0;
 	peerid_from_ed25519((const uint8_t[32]){ 3 }, &third);
 	cluster =
 	    (struct cluster){ .opt = { .store = f->s.store, .self = f->self, .config = &config },
 			      .lock = PTHREAD_MUTEX_INITIALIZER,
 			      .surveys = &surveys,
 			      .rpc = (struct rpc_server *)f };
+	cluster.opt.loop = &f->s.loop;
 	surveys_init(&surveys);
 	surveys.rpc = (struct gorpc *)&cluster; /* only gorpc_call above gets it */
 	fix_run(f);
@@ -105,20 +134,28 @@ static int teardown(void **state)
 	return 0;
 }
 
-/* Pin @i, of which Kubo has a copy here, is reallocated to both other peers. */
-static uint64_t move_away(struct fix *f, unsigned i)
+/* Allocates f->pin to both other peers, and returns its serial. */
+static uint64_t allocate_to_others(struct fix *f)
 {
 	struct peerid both[] = { f->other, third };
-	uint64_t serial = fix_pinned(f, i);
+	uint64_t serial;
 
 	f->pin.replication_min = fewest;
 	f->pin.replication_max = 2;
 	f->pin.allocations = both;
 	f->pin.n_allocations = 2;
-	assert_int_equal(serial, fix_put(f));
+	serial = fix_put(f);
 	fix_settle(f, 0);
 	f->pin.n_allocations = 0;
 	return serial;
+}
+
+/* Pin @i, of which Kubo has a copy here, is reallocated to both other peers. */
+static void move_away(struct fix *f, unsigned i)
+{
+	const uint64_t serial = fix_pinned(f, i);
+
+	assert_int_equal(serial, allocate_to_others(f));
 }
 
 static void pass(struct fix *f)
@@ -154,14 +191,17 @@ static void answer(struct fix *f, size_t request, enum status status)
 	answer_from(f, request, status, NULL);
 }
 
-static void refuse(struct fix *f, size_t request)
+static void fail_call(size_t request, enum gorpc_error type, const char *text)
 {
 	const struct gorpc_handler *h = &requests[request].handler;
-	const struct gorpc_result no = { .status = -EREMOTEIO,
-					 .type = GORPC_FORBIDDEN,
-					 .text = "" };
+	const struct gorpc_result no = { .status = -EREMOTEIO, .type = type, .text = text };
 
 	h->done(h->arg, &no);
+}
+
+static void refuse(struct fix *f, size_t request)
+{
+	fail_call(request, GORPC_FORBIDDEN, "");
 }
 
 static void until_released(struct fix *f)
@@ -512,4 +552,238 @@ TEST_WITH(a_copy_that_another_peer_has_in_the_same_kubo_is_left_to_it, setup, te
 	fix_after(f, 5);
 	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
 	assert_int_equal(0, fix_unpins(f));
+}
+
+/* ---- the holders check their copies ---- */
+
+#define NO_METHOD "rpc: can't find method Check"
+
+/* Runs a pass in which both holders are still checking. Returns the age that they were given. */
+static uint64_t pass_checking(struct fix *f)
+{
+	const size_t first = n_requests;
+
+	pass(f);
+	assert_int_equal(first + 2, n_requests);
+	assert_true(requests[first].is_check && requests[first + 1].is_check);
+	assert_true(cid_equal(&f->pin.cid, &requests[first].check.cid));
+	failure = "the copy has not been checked yet";
+	answer(f, first, STATUS_PINNED);
+	answer(f, first + 1, STATUS_PINNED);
+	failure = "";
+	return requests[first].check.age_ms;
+}
+
+TEST_WITH(holders_must_have_checked_since_the_copy_became_a_kept_one, setup, teardown)
+{
+	struct fix *f = *state;
+
+	fix_pinned(f, 1);
+	fix_after(f, 100);
+	allocate_to_others(f);
+	fix_after(f, 7);
+	assert_int_equal(7000, pass_checking(f));
+	fix_after(f, 5);
+	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
+	assert_int_equal(12000, pass_checking(f));
+}
+
+TEST_WITH(a_change_of_a_kept_pin_asks_for_no_newer_check, setup, teardown)
+{
+	struct fix *f = *state;
+
+	move_away(f, 1);
+	for (uint64_t age_ms = 0; age_ms < 50000; age_ms += 10000) {
+		assert_int_equal(age_ms, pass_checking(f));
+		fix_after(f, 10);
+		f->pin.name = rpc_text(age_ms % 20000 == 0 ? "one name" : "another name");
+		assert_int_equal(clock_now_ns(), fix_status(f, allocate_to_others(f)).since_ns);
+	}
+}
+
+TEST_WITH(a_clock_that_was_set_back_asks_for_one_newer_check, setup, teardown)
+{
+	struct fix *f = *state;
+
+	move_away(f, 1);
+	fix_now_ns -= 3600 * NS_PER_S;
+	assert_int_equal(0, pass_checking(f));
+	fix_after(f, 10);
+	assert_int_equal(10000, pass_checking(f));
+}
+
+TEST_WITH(a_second_handover_of_a_pin_asks_for_a_new_check, setup, teardown)
+{
+	struct fix *f = *state;
+
+	move_away(f, 1);
+	pass(f);
+	answer(f, 0, STATUS_PINNED);
+	answer(f, 1, STATUS_PINNED);
+	until_released(f);
+	fix_after(f, 10);
+	move_away(f, 1);
+	assert_int_equal(0, pass_checking(f));
+}
+
+TEST_WITH(waiting_for_a_check_does_not_delay_the_next_pass, setup, teardown)
+{
+	struct fix *f = *state;
+
+	for (unsigned i = 0; i <= CONFIRMS_MAX; i++)
+		move_away(f, i);
+	pass(f);
+	fix_mono_ms += 1000;
+	for (size_t i = 0; i < n_requests; i++)
+		answer(f, i, STATUS_PINNING);
+	assert_int_equal(2 * (CONFIRMS_MAX + 1), n_requests);
+	n_requests = 0;
+	fix_mono_ms += 3000;
+	handover_tick(&cluster);
+	assert_int_not_equal(0, n_requests);
+}
+
+TEST_WITH(an_earlier_release_is_taken_at_its_word, setup, teardown)
+{
+	struct fix *f = *state;
+
+	move_away(f, 1);
+	pass(f);
+	fail_call(0, GORPC_SERVER, NO_METHOD);
+	answer(f, 1, STATUS_PINNED);
+	assert_int_equal(3, n_requests);
+	assert_false(requests[2].is_check);
+	assert_true(peerid_equal(&f->other, &requests[2].peer));
+	answer(f, 2, STATUS_PINNED);
+	until_released(f);
+	assert_int_equal(KUBO_UNPINNED, fix_kind(f, 1));
+}
+
+TEST_WITH(an_earlier_release_that_is_still_pinning_is_waited_for, setup, teardown)
+{
+	struct fix *f = *state;
+
+	fewest = 1;
+	move_away(f, 1);
+	pass(f);
+	fail_call(0, GORPC_SERVER, NO_METHOD);
+	answer(f, 1, STATUS_PINNED);
+	answer(f, 2, STATUS_PINNING);
+	fix_after(f, 5);
+	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
+}
+
+TEST_WITH(a_holder_whose_check_fails_is_not_taken_at_its_word, setup, teardown)
+{
+	struct fix *f = *state;
+
+	move_away(f, 1);
+	pass(f);
+	fail_call(0, GORPC_SERVER, "too many calls");
+	fail_call(1, GORPC_METHOD, NO_METHOD);
+	assert_int_equal(2, n_requests);
+	fix_after(f, 5);
+	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
+}
+
+TEST_WITH(a_go_peer_is_only_asked_for_its_status, setup, teardown)
+{
+	struct fix *f = *state;
+
+	go_peer = third;
+	move_away(f, 1);
+	pass(f);
+	assert_int_equal(2, n_requests);
+	for (size_t i = 0; i < 2; i++) {
+		assert_int_equal(peerid_equal(&requests[i].peer, &f->other), requests[i].is_check);
+		answer(f, i, STATUS_PINNED);
+	}
+	until_released(f);
+	assert_int_equal(KUBO_UNPINNED, fix_kind(f, 1));
+}
+
+/* Sets f->pin to a version that @author has written. */
+static void make_version(struct fix *f, const struct peerid *author)
+{
+	const struct version_info version = { .author = *author, .stored = clock_now_s() };
+
+	fix_pin(f, 1)->name = rpc_text("photos");
+	assert_int_equal(0, version_info_write(&f->pin, &version));
+}
+
+/* Keeps a copy of f->pin that Kubo has from an upload. Returns whether its holders must check. */
+static bool passes_on_with_check(struct fix *f)
+{
+	struct store_txn *t = store_fix_write(&f->s);
+
+	fix_set_kubo(f, 1, KUBO_RECURSIVE);
+	assert_int_equal(0, unpin_add(t, f->pin.cid.bytes, f->pin.cid.len, UNPIN_UPLOAD_NS));
+	assert_int_equal(0, unpin_assume_pinned(t, &f->pin.cid));
+	assert_int_equal(0, store_commit(t));
+	allocate_to_others(f);
+	pass(f);
+	assert_int_equal(2, n_requests);
+	return requests[0].is_check;
+}
+
+TEST_WITH(the_first_check_suffices_for_a_version_that_this_peer_only_wrote, setup, teardown)
+{
+	struct fix *f = *state;
+
+	make_version(f, &f->self);
+	assert_false(passes_on_with_check(f));
+}
+
+TEST_WITH(the_first_check_does_not_suffice_for_a_version_of_another_peer, setup, teardown)
+{
+	struct fix *f = *state;
+
+	make_version(f, &f->other);
+	assert_true(passes_on_with_check(f));
+}
+
+TEST_WITH(the_first_check_does_not_suffice_if_the_writer_was_a_holder, setup, teardown)
+{
+	struct fix *f = *state;
+
+	make_version(f, &f->self);
+	fix_put(f);
+	fix_settle(f, 0);
+	allocate_to_others(f);
+	pass_checking(f);
+}
+
+static void on_confirmed(void *arg)
+{
+	*(bool *)arg = true;
+}
+
+/* Counts the local copy of f->pin, as for a pin that leaves a Go peer. Returns whether it counts.
+ */
+static bool confirms_own_copy(struct fix *f)
+{
+	static struct confirm_times times;
+	struct confirms all = { .times = &times };
+	struct confirm *question = confirms_add(&all, &f->pin.cid, &f->self, 1, 1);
+	bool is_done = false, counts;
+
+	question->pinned = 1;
+	question->since_ns = clock_now_ns();
+	assert_true(confirms_ask(&all, &cluster, on_confirmed, &is_done));
+	while (!is_done)
+		fix_step(f);
+	counts = question->pinned == 1;
+	confirms_clear(&all);
+	fix_after(f, 1);
+	return counts;
+}
+
+TEST_WITH(the_local_copy_replaces_another_one_only_after_a_check, setup, teardown)
+{
+	struct fix *f = *state;
+
+	fix_pinned(f, 1);
+	assert_true(confirms_own_copy(f));
+	kubo_fake_damage(f->kubo, &f->pin.cid, KUBO_FAKE_LOST);
+	assert_false(confirms_own_copy(f));
 }

@@ -11,8 +11,9 @@ static const char *const trusted_ones[] = {
 	"Cluster.Peers",          "Cluster.RecoverAllLocal",
 	"Cluster.RepoGCLocal",    "IPFSConnector.BlockStream",
 	"IPFSConnector.RepoStat", "IPFSConnector.SwarmPeers",
-	"PinTracker.Present",     "PinTracker.Recover",
-	"PinTracker.Status",      "PinTracker.StatusAll",
+	"PinTracker.Check",       "PinTracker.Present",
+	"PinTracker.Recover",     "PinTracker.Status",
+	"PinTracker.StatusAll",
 };
 
 /* How a method is served; NULL: it is not. */
