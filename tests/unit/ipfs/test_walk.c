@@ -459,6 +459,23 @@ TEST_WITH(many_changed_small_files_need_few_round_trips, seed_start, tree_forget
 	assert_in_range(run.rounds, 1, 20);
 }
 
+TEST_WITH(new_roots_of_many_large_files_need_few_round_trips, seed_start, tree_forget)
+{
+	struct node *old[100], *new[ARRAY_LEN(old)];
+
+	for (size_t i = 0; i < ARRAY_LEN(old); i++) {
+		struct node *parts[20];
+
+		for (size_t part = 0; part < ARRAY_LEN(parts); part++)
+			parts[part] = tree_large_leaf(++next_id, UNIXFS_LEAF_BYTES - 100 * i);
+		old[i] = tree_file(parts, ARRAY_LEN(parts));
+		new[i] = tree_file(parts, ARRAY_LEN(parts) - 1);
+	}
+	assert_in_range(
+	    compare(tree_folder(old, ARRAY_LEN(old)), tree_folder(new, ARRAY_LEN(new))).rounds, 1,
+	    10);
+}
+
 TEST_WITH(many_changed_folders_need_few_round_trips, seed_start, tree_forget)
 {
 	static struct node *old[FILES], *new[FILES];
