@@ -336,6 +336,13 @@ int kubo_block_get(struct kubo *kubo, const struct cid *cid, bool local, int64_t
 int kubo_block_stat(struct kubo *kubo, const struct cid *cid, bool local, int64_t timeout_ms,
 		    kubo_data_done done, void *arg, struct kubo_call **ret_call);
 
+struct unixfs_entry;
+
+/* Makes Kubo fetch the @n @blocks, which is much faster than a request for each. They need only a
+ * CID and an empty name. The call fails unless Kubo gets all within @timeout_ms. */
+int kubo_fetch_many(struct kubo *kubo, const struct unixfs_entry *blocks, size_t n,
+		    int64_t timeout_ms, kubo_done done, void *arg, struct kubo_call **ret_call);
+
 /* Reads the local block @cid, converted from its own codec to dag-cbor (dag/get). */
 int kubo_block_get_as_cbor(struct kubo *kubo, const struct cid *cid, kubo_data_done done, void *arg,
 			   struct kubo_call **ret_call);

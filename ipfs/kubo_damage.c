@@ -11,7 +11,7 @@
 #include "util/log.h"
 
 #define WRONG_HELP "check Kubo's disk, and run `" KUBO_DAMAGE_COMMAND "`"
-#define MISSING_HELP "start a peer that has a copy, or write the file again from a backup"
+#define MISSING_HELP "start a peer that has a copy, or copy the file from a backup with `cp -p`"
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 

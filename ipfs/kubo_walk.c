@@ -26,7 +26,13 @@
  * soon if the other copies are unreachable. */
 #define FAILURES_MAX 8
 #define FAILURES_PAUSE_MS 60000
-#define REPORT_MS 500 /* pin/add reports its progress equally often. */
+/* A fetch asks for so many small blocks with one request. If that fails, each gets a request of its
+ * own.
+ */
+#define BATCH_MIN 4
+#define BATCH_MAX 64
+#define BATCHED_BYTES_MAX ((uint64_t)64 << 10) /* Larger blocks gain nothing. */
+#define REPORT_MS 500                          /* pin/add reports its progress equally often. */
 
 /* Where a block is looked for. */
 enum source {
@@ -327,12 +333,11 @@ static void take_failure(struct step *step, int status, const struct err *e)
 	struct walk_call *call = step->owner;
 	const bool is_remote = step->source == SOURCE_REMOTE;
 	const bool is_late = is_remote && status == -ETIMEDOUT;
+	const bool is_absent = status == -ENOENT && !is_remote && !step->block->is_of_base;
 
 	if (is_late)
 		window_note_timeout(&call->window);
-	if (is_late && patience_left(step) > 0) {
-		queue_step(step, SOURCE_REMOTE);
-	} else if (status == -ENOENT && !is_remote && !step->block->is_of_base && may_fetch(call)) {
+	if ((is_late && patience_left(step) > 0) || (is_absent && may_fetch(call))) {
 		queue_step(step, SOURCE_REMOTE);
 	} else if (is_late || status == -ENOENT || status == -EIO || step->block->is_of_base) {
 		call->n_failures += is_late;
@@ -425,6 +430,64 @@ static struct step *first_queued(const struct walk_call *call, enum source sourc
 		   : container_of(call->queued[source].next, struct step, link);
 }
 
+static void on_batch(void *arg, int status, const struct err *e)
+{
+	const struct kubo_call *request = ((struct step *)arg)->request;
+	struct walk_call *call = ((struct step *)arg)->owner;
+
+	if (status == -ETIMEDOUT)
+		window_note_timeout(&call->window);
+	list_each_entry_safe (struct step, step, &call->requested, link) {
+		if (step->request != request || !end_request(step))
+			continue;
+		if (status == 0)
+			note_arrival(step);
+		if (status < 0)
+			queue_step(step, SOURCE_REMOTE);
+		else if (needs_no_bytes(step))
+			take_block(step, false, NULL, step->block->size);
+		else
+			queue_step(step, call->opt.repository ? SOURCE_FILE : SOURCE_LOCAL);
+	}
+	advance(call);
+}
+
+/* Asks for the first queued blocks with one request, and returns true, if there are enough of them.
+ */
+static bool request_batch(struct walk_call *call)
+{
+	struct step *const first = first_queued(call, SOURCE_REMOTE);
+	const int64_t timeout_ms = window_timeout_ms(&call->window, 0);
+	struct unixfs_entry blocks[BATCH_MAX];
+	uint64_t bytes = 0;
+	struct kubo_call *request;
+	size_t n = 0;
+
+	list_each_entry (const struct step, step, &call->queued[SOURCE_REMOTE], link) {
+		if (n == BATCH_MAX || step->n_requests > 0 ||
+		    window_block_bytes(step->block->size) > BATCHED_BYTES_MAX ||
+		    bytes >= window_room(&call->window))
+			break;
+		bytes += window_block_bytes(step->block->size);
+		blocks[n++] = (struct unixfs_entry){ .cid = step->block->bytes,
+						     .cid_len = step->block->cid_len,
+						     .name = "" };
+	}
+	if (is_check(call) || n < BATCH_MIN || timeout_ms > call->opt.patience_ms ||
+	    kubo_fetch_many(call->group.call.kubo, blocks, n, timeout_ms, on_batch, first,
+			    &request) < 0)
+		return false;
+	list_each_entry_safe (struct step, step, &call->queued[SOURCE_REMOTE], link) {
+		if (n-- == 0)
+			break;
+		step->request = request;
+		step->n_requests = 1;
+		step->first_ms = step->last_ms = clock_mono_ms();
+		note_request(step, 0);
+	}
+	return true;
+}
+
 static void start_requests(struct walk_call *call)
 {
 	const struct kubo *kubo = call->group.call.kubo;
@@ -435,7 +498,8 @@ static void start_requests(struct walk_call *call)
 	while ((step = first_queued(call, SOURCE_REMOTE)) &&
 	       (call->n_remote == 0 ||
 		(kubo->n_remote_requests < REMOTE_REQUESTS_MAX && !window_is_full(&call->window))))
-		request_remote(step);
+		if (!request_batch(call))
+			request_remote(step);
 }
 
 /* Returns where a block is looked for if no file has it. Kubo looks at its own blocks before it

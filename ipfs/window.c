@@ -23,6 +23,13 @@ bool window_is_full(const struct window *window)
 	return window->used >= window->limit;
 }
 
+uint64_t window_room(const struct window *window)
+{
+	const uint64_t room = window_is_full(window) ? 0 : window->limit - window->used;
+
+	return room < window->limit / 2 ? room : window->limit / 2;
+}
+
 void window_add(struct window *window, uint64_t size)
 {
 	window->used += window_block_bytes(size);
@@ -47,10 +54,10 @@ void window_note_arrival(struct window *window, uint64_t size, int64_t took_ms)
 	window->slow_ms -= window->slow_ms / 16;
 	if (took_ms > window->slow_ms)
 		window->slow_ms = took_ms;
-	/* A window that was not full proves nothing about a larger one. */
+	/* A window that was mostly empty proves nothing about a larger one. */
 	if (took_ms > window->fastest_ms + WINDOW_DELAY_MS)
 		shrink(window, bytes);
-	else if (window->used + bytes >= window->limit)
+	else if (window->used + bytes > window->limit / 2)
 		window->limit =
 		    window->limit + bytes < WINDOW_MAX ? window->limit + bytes : WINDOW_MAX;
 }

@@ -32,6 +32,10 @@ uint64_t window_block_bytes(uint64_t size);
 /* Returns whether the next request has to wait. */
 bool window_is_full(const struct window *window);
 
+/* Returns how many bytes one request may have: the free part of the window, but at most half of it,
+ * so that the link stays busy between two requests. */
+uint64_t window_room(const struct window *window);
+
 /* Counts a request that begins. */
 void window_add(struct window *window, uint64_t size);
 

@@ -122,8 +122,9 @@ int damaged_problems(struct store *store, struct buf *out)
 	}
 	store_read_end(txn);
 	return found
-		   ? buf_str(out, "copies on this peer have damaged blocks, and do not count until "
-				  "a retry has healed them; status/damaged has the paths; start a "
-				  "peer that has a copy, or write the files again from a backup\n")
+		   ? buf_str(out,
+			     "copies on this peer have damaged blocks, and do not count until "
+			     "a retry has healed them; status/damaged has the paths; start a "
+			     "peer that has a copy, or copy the files from a backup with `cp -p`\n")
 		   : 0;
 }

@@ -671,10 +671,11 @@ static void on_kind(void *arg, int status, enum kubo_pin_kind kind, const struct
 	} else if (op->kind == OP_UNPIN) {
 		op->requeues_pin = false;
 		end_attempt(op, STATUS_UNPINNED, NULL);
-	} else if (op->kind == OP_CHECK && op->was_listed) {
-		end_attempt(op, STATUS_PINNED, NULL);
 	} else if (op->kind == OP_CHECK) {
-		end_attempt(op, STATUS_UNEXPECTEDLY_UNPINNED, TRACKER_MISSING);
+		if (op->was_listed)
+			end_attempt(op, STATUS_PINNED, NULL);
+		else
+			end_attempt(op, STATUS_UNEXPECTEDLY_UNPINNED, TRACKER_MISSING);
 	} else if (sync_failure_check(&disk_failure) < 0) {
 		op->is_unsynced = op->was_listed;
 		end_attempt(op, STATUS_PIN_ERROR, disk_failure.msg);

@@ -1,6 +1,6 @@
 /*
  * Commits the results of finished operations (attempts to pin, check or unpin) to the store, and
- * reports the new statuses. Results that say `pinned` without a check share one batch of writes,
+ * reports the new statuses. Results that say `pinned` share one batch of writes,
  * which waits until Kubo's content is synced to disk; all other results share a second batch.
  *
  * A pin can be removed or replaced while its result waits for the commit. So the batch reads the

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "ipfs/kubo_call.h"
+#include "types/unixfs.h"
 #include "util/container.h"
 #include "util/list.h"
 
@@ -103,6 +104,30 @@ int kubo_block_put(struct kubo *kubo, const struct cid *cid, const void *data, s
 	if (r == 0)
 		(*ret_call)->done = done;
 	return r;
+}
+
+/* The request takes as long as its slowest block. */
+int kubo_fetch_many(struct kubo *kubo, const struct unixfs_entry *blocks, size_t n,
+		    int64_t timeout_ms, kubo_done done, void *arg, struct kubo_call **ret_call)
+{
+	struct request *request;
+	struct cid cid;
+
+	if (!requests_fake.allows_many)
+		return -ENOSYS;
+	for (size_t i = 0; i < n; i++) {
+		if (cid_from_bytes(blocks[i].cid, blocks[i].cid_len, &cid, NULL) < 0 ||
+		    (i == 0 &&
+		     begin(REQUEST_MANY, &cid, false, timeout_ms, NULL, arg, ret_call) < 0))
+			abort();
+		request = container_of(*ret_call, struct request, call);
+		if (i > 0 && requests_fake.serve(REQUEST_MANY, &cid, false, &request->data) < 0) {
+			request->status = -ETIMEDOUT;
+			request->due_ms = requests_fake.now_ms + timeout_ms;
+		}
+	}
+	(*ret_call)->done = done;
+	return 0;
 }
 
 static void answer(struct request *request)

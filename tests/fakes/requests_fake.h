@@ -1,7 +1,8 @@
 /*
  * The requests of kubo_walk, linked in place of kubo_block_get, kubo_block_stat,
- * kubo_block_get_as_cbor and kubo_block_put. They end in rounds, as if each needed one round trip.
- * The monotonic time advances only with these rounds: link with --wrap=clock_mono_ms.
+ * kubo_block_get_as_cbor, kubo_block_put and kubo_fetch_many. They end in rounds, as if each needed
+ * one round trip. The monotonic time advances only with these rounds: link with
+ * --wrap=clock_mono_ms.
  *
  * As in Kubo, a request for a block that no node has at its start ends only by its timeout.
  */
@@ -16,6 +17,7 @@ enum request_kind {
 	REQUEST_STAT,
 	REQUEST_CBOR,
 	REQUEST_PUT,
+	REQUEST_MANY,
 	REQUEST_KINDS
 };
 
@@ -27,6 +29,7 @@ struct requests_fake {
 		     struct buf *data);
 	/* If this is set, the request with this number, counted from 1, cannot start. */
 	unsigned refused;
+	bool allows_many; /* Without this, kubo_fetch_many cannot start. */
 
 	unsigned n_started, n_by_kind[REQUEST_KINDS];
 	unsigned n_remote; /* the started requests that may ask other nodes */

@@ -175,7 +175,7 @@ VERSIONS_TEST(what_a_check_has_healed_is_synced_and_hashed_again)
 	fix_settle(f, 0);
 	assert_checks(f, 0, "1 1-1");
 	assert_true(kubo_fake_walk(f->kubo, 2)->has_marks);
-	assert_int_equal(2, fix_syncs);
+	assert_int_equal(3, fix_syncs); /* The result waits for the last one. */
 	assert_int_equal(1, fix_count(f, STATUS_PINNED));
 }
 

@@ -30,6 +30,29 @@ TEST_WITH(only_the_changed_files_are_fetched_and_all_at_once, setup_own, teardow
 	assert_int_equal(100, requests_fake.most_running);
 }
 
+TEST_WITH(small_blocks_are_fetched_with_few_requests, setup_own, teardown)
+{
+	const struct node *root = leaves(tree_folder, 0, 500);
+
+	requests_fake.allows_many = true;
+	assert_int_equal(0, walk(KUBO_WALK_FIND, root, NULL).status);
+	wants_whole(root);
+	assert_in_range(requests_fake.n_started, 1, 20);
+}
+
+TEST_WITH(a_block_that_nobody_has_does_not_keep_the_rest_of_its_request_away, setup_rpc, teardown)
+{
+	struct node *root = leaves(tree_folder, 0, 50);
+	struct got got;
+
+	requests_fake.allows_many = true;
+	root->children[7]->is_bad = true;
+	got = walk(KUBO_WALK_FIND, root, NULL);
+	assert_int_equal(-ETIMEDOUT, got.status);
+	assert_int_equal(1, requests_fake.n_by_kind[REQUEST_MANY]);
+	assert_int_equal(root->size - root->children[7]->size, got.result.bytes);
+}
+
 TEST_WITH(a_base_with_a_missing_or_wrong_block_ends_the_walk, setup_rpc, teardown)
 {
 	struct node *old = leaves(tree_file, 0, 10), *new = leaves(tree_file, 5, 10);

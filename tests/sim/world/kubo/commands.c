@@ -10,6 +10,7 @@
 #include "tests/sim/world/system/replace.h"
 #include "tests/sim/world/system/scheduler.h"
 #include "types/car.h"
+#include "types/unixfs.h"
 
 #define RETRY_TIME (250 * MILLISECOND) /* A stalled fetch is retried after this time. */
 #define FINISHED_LISTED 10
@@ -279,6 +280,29 @@ static int64_t get_block(struct command *command)
 	return COMMAND_DONE;
 }
 
+/* Gets the blocks to which a folder links. The peer does not use the list that Kubo returns. */
+static int64_t get_linked_blocks(struct command *command)
+{
+	const struct cid cid = cid_argument(command, 0);
+	const struct buf *bytes = node_block(command->node, &cid);
+	int64_t step = COMMAND_DONE, longest = COMMAND_DONE;
+	struct unixfs_entry link;
+	struct unixfs folder;
+	struct cid child;
+
+	if (!bytes || unixfs_decode(&cid, bytes->data, bytes->len, &folder) < 0)
+		return refuse(command, NOT_LOCAL);
+	while (unixfs_next(&folder.entries, &link) == 1) {
+		need(cid_from_bytes(link.cid, link.cid_len, &child, NULL) == 0);
+		if (obtain(command, &child, false, &step))
+			continue;
+		if (command->has_failed)
+			return COMMAND_DONE;
+		longest = step > longest ? step : longest;
+	}
+	return longest;
+}
+
 static int64_t describe_block(struct command *command)
 {
 	const struct cid cid = cid_argument(command, 0);
@@ -369,6 +393,7 @@ static const struct {
 	{ "pin/rm", remove_pin },
 	{ "pin/update", probe_lock },
 	{ "ping", show_connection },
+	{ "refs", get_linked_blocks },
 	{ "repo/gc", collect },
 	{ "repo/stat", show_repository },
 	{ "stats/bw", show_bandwidth },
