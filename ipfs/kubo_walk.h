@@ -10,8 +10,8 @@
  *
  * The requests to other nodes fill a *window* of bytes. It grows while blocks arrive quickly, and
  * shrinks while they queue up, so that a slow link stays usable for other transfers. A request
- * without an answer is repeated with doubling timeouts, because Kubo does not end it if the block
- * is imported meanwhile.
+ * without an answer is repeated, because Kubo does not end it if the block is imported meanwhile.
+ * The timeouts double, except in a check.
  *
  * A walk takes no lock of Kubo. So it delays no garbage collection, but a collection can delete
  * what it has fetched until the tree is pinned.

@@ -3,6 +3,7 @@
 #define BLOCK_BYTES_MIN ((uint64_t)4 << 10)
 #define BLOCK_BYTES_USUAL ((uint64_t)256 << 10)
 #define TIMEOUT_MIN_MS 5000
+#define RETRY_MIN_MS 500
 #define TIMEOUT_FACTOR 4 /* A request may take this many times as long as the recent ones. */
 #define DOUBLINGS_MAX 10
 
@@ -73,4 +74,11 @@ int64_t window_timeout_ms(const struct window *window, unsigned n_before)
 
 	return (usual_ms > TIMEOUT_MIN_MS ? usual_ms : TIMEOUT_MIN_MS)
 	       << (n_before < DOUBLINGS_MAX ? n_before : DOUBLINGS_MAX);
+}
+
+int64_t window_retry_ms(const struct window *window)
+{
+	const int64_t usual_ms = TIMEOUT_FACTOR * window->slow_ms;
+
+	return usual_ms > RETRY_MIN_MS ? usual_ms : RETRY_MIN_MS;
 }

@@ -222,7 +222,8 @@ void disk_check_tick(struct tracker *tracker)
 	if (clock_mono_ms() < check->due_ms)
 		return;
 	check->due_ms = clock_mono_ms() + CHECK_MS;
-	if (!check->call)
+	/* While a request for a block is open, Kubo asks no node again for a second one. */
+	if (!check->call && !recheck_is_fetching(tracker))
 		visit_next_block(tracker);
 	if (!check->is_working && sync_failure_check(NULL) < 0)
 		start_work(tracker);

@@ -216,6 +216,20 @@ void recheck_cancel(struct tracker *tracker, const struct cid *cid)
 			copy_check_cancel(&recheck->check);
 }
 
+bool recheck_is_fetching(const struct tracker *tracker)
+{
+	struct kubo_walk_state state;
+
+	list_each_entry (const struct recheck, recheck, &tracker->rechecks.running, link) {
+		if (!recheck->check.call)
+			continue;
+		kubo_walk_state(recheck->check.call, &state);
+		if (state.is_fetching)
+			return true;
+	}
+	return false;
+}
+
 void recheck_tick(struct tracker *tracker)
 {
 	struct kubo_walk_state state;

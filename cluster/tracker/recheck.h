@@ -70,5 +70,8 @@ void recheck_report_base(struct tracker *tracker, const struct walk_base *base,
 /* Cancels the checks of @cid, which is about to be unpinned, or all checks if @cid is NULL. */
 void recheck_cancel(struct tracker *tracker, const struct cid *cid);
 
+/* Returns whether a check is waiting for blocks from other nodes. */
+bool recheck_is_fetching(const struct tracker *tracker);
+
 /* Ends the checks that have been healing for too long. Call it each second. */
 void recheck_tick(struct tracker *tracker);

@@ -126,6 +126,20 @@ TEST_WITH(a_block_that_nobody_has_is_requested_with_doubling_timeouts, setup_rpc
 	assert_int_equal(0, got.result.n_bad + kubo_damage_counts().missing);
 }
 
+TEST_WITH(a_check_repeats_its_request_for_a_block_often, setup_rpc, teardown)
+{
+	struct node *root = tree_leaf(1);
+	struct kubo_walk_options opt = options(KUBO_WALK_CHECK, root, NULL);
+	struct got got = { 0 };
+
+	root->is_bad = true;
+	opt.patience_ms = 10000;
+	start(&got, opt);
+	assert_int_equal(-EIO, finish(&got));
+	/* A local request, one of 5 seconds, and then two in each second. */
+	assert_in_range(root->n_reads, 10, 12);
+}
+
 TEST_WITH(a_repeated_request_finds_a_block_that_was_imported_meanwhile, setup_rpc, teardown)
 {
 	struct node *root = tree_leaf(1);
