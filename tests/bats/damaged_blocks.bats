@@ -91,8 +91,8 @@ restart() {
 	cp -p "$BATS_TEST_TMPDIR/file" "$F/again/copy"
 	refused "Input/output error" sync "$F/again"
 	ipfs repo verify --drop
-	wait_for 10 fails grep 'damaged blocks' "$M/health/problems"
 	sync "$F/again"
+	wait_for 10 fails grep 'damaged blocks' "$M/health/problems"
 	[ "$(ipfs cat "$(<"$F/again~stored")/copy")" = "from the backup" ]
 }
 
