@@ -20,6 +20,7 @@
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/disk.h"
 #include "tests/sim/world/system/replace.h"
+#include "util/container.h"
 
 #define USUAL_SEEDS 4
 #define SEEDS_REPEATED 20
@@ -32,20 +33,38 @@ static const char usage[] =
     "  world RUN SEED [--logs]  prints the story of one run, and with --logs its details\n"
     "  world --test RUN         tests several seeds, the first 20 twice, and prints TAP\n"
     "  world --scenarios        tests all scenarios, and prints TAP\n"
-    "RUN is `random`, `raft`, or the name of a scenario.\n"
+    "RUN is `random`, `disks`, `raft`, or the name of a scenario.\n"
     "PINFS_SIM_FIRST is the first seed, and PINFS_SIM_SEEDS the number of seeds.\n";
 
-static const struct scenario random_scenario = { "random", random_run };
-static const struct scenario raft_scenario = { "raft", raft_run };
+static const struct scenario seeded_runs[] = {
+	{ "random", random_run },
+	{ "disks", random_run_with_bad_disks },
+	{ "raft", raft_run },
+};
+
+/* Returns the scenario with the number @index, counted from 0, or NULL after the last one. */
+static const struct scenario *scenario_at(unsigned index)
+{
+	static const struct scenario *const tables[] = { scenarios, copy_scenarios };
+
+	for (size_t i = 0; i < ARRAY_LEN(tables); i++)
+		for (const struct scenario *scenario = tables[i]; scenario->name; scenario++)
+			if (index-- == 0)
+				return scenario;
+	return NULL;
+}
 
 static const struct scenario *find_scenario(const char *name)
 {
-	for (const struct scenario *scenario = scenarios; scenario->name; scenario++)
+	const struct scenario *scenario;
+
+	for (unsigned i = 0; (scenario = scenario_at(i)); i++)
 		if (strcmp(scenario->name, name) == 0)
 			return scenario;
-	if (strcmp(name, raft_scenario.name) == 0)
-		return &raft_scenario;
-	return strcmp(name, random_scenario.name) == 0 ? &random_scenario : NULL;
+	for (size_t i = 0; i < ARRAY_LEN(seeded_runs); i++)
+		if (strcmp(seeded_runs[i].name, name) == 0)
+			return &seeded_runs[i];
+	return NULL;
 }
 
 /* Returns the exit code of @child as a shell gives it. */
@@ -193,8 +212,8 @@ static int test_scenarios(char *program)
 	bool have_passed = true;
 	unsigned n = 0;
 
-	for (; scenarios[n].name; n++)
-		have_passed &= test(program, &scenarios[n], setting("PINFS_SIM_FIRST", 1), false);
+	for (; scenario_at(n); n++)
+		have_passed &= test(program, scenario_at(n), setting("PINFS_SIM_FIRST", 1), false);
 	printf("1..%u\n", n);
 	return have_passed ? EXIT_SUCCESS : EXIT_FAILURE;
 }

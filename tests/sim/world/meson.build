@@ -1,15 +1,18 @@
 # The functions that the files here define with WRAP (system/replace.h).
 world_wraps = []
-foreach symbol : ['actors_init', 'actors_record', 'getpid', 'heap_begin', 'journal_append', 'kubo_sync', 'lockfile_take', 'log_write',
-                  'newcomer_transition', 'process_return_memory', 'store_verify', 'uv_cancel', 'uv_queue_work', 'uv_signal_start']
+foreach symbol : ['actors_init', 'actors_record', 'getpid', 'heap_begin', 'journal_append', 'kubo_disk_blocks', 'kubo_disk_compare',
+                  'kubo_disk_discard', 'kubo_disk_find', 'kubo_disk_is_own', 'kubo_disk_read', 'kubo_disk_read_or_discard', 'kubo_disk_size',
+                  'kubo_sync', 'kubo_sync_find', 'lockfile_take', 'log_write', 'newcomer_transition', 'pin_state_move',
+                  'process_return_memory', 'store_verify', 'uv_cancel', 'uv_queue_work', 'uv_signal_start']
   world_wraps += '-Wl,--wrap=' + symbol
 endforeach
 
 world = executable('world',
   'system/chance.c', 'system/clocks.c', 'system/descriptors.c', 'system/disk.c', 'system/network.c', 'system/replace.c',
   'system/scheduler.c', 'system/threads.c',
-  'kubo/commands.c', 'kubo/node.c', 'kubo/transport.c',
-  'details.c', 'files.c', 'judge.c', 'main.c', 'peer.c', 'places.c', 'random_run.c', 'scenarios.c', 'settle.c', 'steps.c', 'story.c',
+  'kubo/commands.c', 'kubo/node.c', 'kubo/repository.c', 'kubo/transport.c',
+  'copies.c', 'copy_scenarios.c', 'details.c', 'files.c', 'judge.c', 'main.c', 'peer.c', 'places.c', 'random_run.c',
+  'scenarios.c', 'settle.c', 'steps.c', 'story.c',
   'linearizable.c', 'pin_clients.c', 'pin_history.c', 'raft_run.c',
   dependencies: peer_dep, link_args: world_wraps, export_dynamic: true)
 

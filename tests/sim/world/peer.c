@@ -11,6 +11,7 @@
 #include "daemon/daemon.h"
 #include "daemon/daemon_internal.h"
 #include "daemon/init.h"
+#include "ipfs/kubo_damage.h"
 #include "store/verify.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/kubo/node.h"
@@ -30,6 +31,7 @@ struct peer {
 	struct machine *machine;
 	char id[PEERID_TEXT_MAX];
 	bool is_on_demand;
+	unsigned n_starts;
 
 	/* The present run. */
 	struct fiber *main_thread;
@@ -39,6 +41,7 @@ struct peer {
 	uv_signal_t *terminate; /* its handler of SIGTERM */
 	uv_signal_cb on_terminate;
 	struct mbox_msg signal;
+	struct kubo_damage_list *damage;
 
 	struct actors *actors;
 	struct buf stamps, saved_stamps; /* struct recorded: of this run, and of the snapshot */
@@ -73,12 +76,22 @@ struct daemon *peer_of(const struct machine *machine)
 	return peers[machine->index].daemon;
 }
 
+unsigned peer_count_starts(const struct machine *machine)
+{
+	return peers[machine->index].n_starts;
+}
+
 static struct peer *running_peer(void)
 {
 	return &peers[fiber_machine()->index];
 }
 
 /* ---- what allows only one peer in a process ---- */
+
+struct kubo_damage_list *kubo_damage_list(void)
+{
+	return running_peer()->damage;
+}
 
 WRAP("lockfile_take",
      int wrapped_lockfile_take(const char *folder, struct lockfile *ret, struct err *e))
@@ -133,6 +146,9 @@ static void edit_configuration(const struct peer *peer, const char *file)
 		      "on_demand", peer->is_on_demand, "datastore", "lmdb", "map_size", MAP_BYTES);
 
 	need(json_object_update_recursive(service, changes) == 0);
+	need(json_object_set_new(
+		 json_object_get(json_object_get(service, "ipfs_connector"), "ipfshttp"),
+		 "heal_with_repo_verify", json_boolean(node_of(peer->machine)->is_rpc_only)) == 0);
 	need(!further_settings || json_object_update_recursive(service, further_settings) == 0);
 	json_object_del(service, "api");
 	need(json_dump_file(service, file, 0) == 0);
@@ -202,6 +218,9 @@ bool peer_start(struct machine *machine, const struct machine *bootstrap)
 	peer_kill(machine); /* The previous process may have ended by itself. */
 	peer->bootstrap = bootstrap;
 	peer->is_ready = peer->is_stopping = false;
+	peer->n_starts++;
+	free(peer->damage);
+	peer->damage = allocate(sizeof(*peer->damage));
 	buf_reset(&peer->stamps);
 	peer->main_thread = fiber_start(machine, run_daemon, peer);
 	if (!fiber_wait(peer, time_running() + START_TIME_MAX))

@@ -38,6 +38,9 @@ void peer_kill(struct machine *machine);
 /* Returns the running peer, or NULL. Any fiber may call it. */
 struct daemon *peer_of(const struct machine *machine);
 
+/* Returns how often the peer has been started. */
+unsigned peer_count_starts(const struct machine *machine);
+
 /* Calls @work in a thread of the running peer, and returns its result. If the machine freezes
  * meanwhile, the result is -EINTR, and the caller must kill the peer before anything else. */
 int peer_call(struct machine *machine, int (*work)(struct daemon *daemon, void *arg), void *arg);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "tests/sim/world/copies.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/kubo/commands.h"
 #include "tests/sim/world/peer.h"
@@ -19,12 +20,16 @@
 #define CLOCK_ERROR_MAX (400 * DAY)
 #define DUMP_AGE_MAX (45 * MINUTE) /* No version expires sooner. */
 #define RAFT_ONE_IN 6
+#define RPC_ONLY_ONE_IN 4
+#define BAD_DISKS_ONE_IN 4
+/* With bad disks, the weights of the steps with the flag DISKS are multiplied by this. */
+#define BAD_DISKS_FACTOR 3
 
 static unsigned n_members, n_folders;
 static struct machine *backed_up; /* whose backup is not restored yet, or NULL */
 static int64_t dump_time;         /* the time_passed of a dump that is not imported yet, or 0 */
 static struct buf made_twice;     /* the names that two users have given to new folders */
-static bool had_wrong_clock, may_collect_garbage, has_long_absences;
+static bool had_wrong_clock, may_collect_garbage, has_long_absences, has_bad_disks;
 
 /* Returns a duration from @shortest to @longest. Each doubling is equally likely. */
 static int64_t choose_duration(int64_t shortest, int64_t longest)
@@ -219,6 +224,21 @@ static void crash_while_storing(struct machine *machine)
 	crash(victim);
 }
 
+/* The power of any machine fails when its Kubo has just pinned something. */
+static void lose_power_while_pinning(struct machine *machine)
+{
+	struct machine *victim = any_member();
+
+	save(machine, any_file(machine).s);
+	if (!peer_of(victim) || !wait_for_pin(victim, 10 * SECOND))
+		return;
+	cut_power(victim);
+	if (choose(3) == 0)
+		collect_garbage(victim);
+	if (choose(3))
+		start(victim);
+}
+
 static void restart(struct machine *machine)
 {
 	stop(machine);
@@ -232,6 +252,53 @@ static void lose_kubo(struct machine *machine)
 		stop_kubo(machine);
 	else
 		block_kubo(machine);
+}
+
+static void run_a_collection(struct machine *machine)
+{
+	if (choose(2))
+		collect_garbage(machine);
+	else
+		collect_slowly(machine, choose_duration(100 * MILLISECOND, MINUTE));
+	if (peer_of(machine) && choose(3) == 0)
+		edit(machine);
+}
+
+static bool has_damage(const struct machine *machine)
+{
+	return node_last_spoiled(node_of(machine)) != 0;
+}
+
+/* The last intact copy of a block is never damaged: another machine counts a copy with the block,
+ * and only one machine has damage at a time. Sometimes pinfs restarts, which empties its cache. */
+static void damage_a_block(struct machine *machine)
+{
+	static const enum block_state states[] = { BLOCK_MISSING, BLOCK_EMPTY, BLOCK_WRONG };
+	struct cid block;
+
+	each_machine (other)
+		if (has_damage(other))
+			machine = other;
+	if (!copies_choose_block(machine, &block))
+		return;
+	spoil_block(machine, &block, copies_block_text(&block).s,
+		    states[choose(ARRAY_LEN(states))]);
+	if (choose(3) == 0) {
+		stop(machine);
+		start(machine);
+	}
+	if (choose(4) == 0)
+		run_a_collection(machine);
+	if (peer_of(machine) && choose(3) == 0)
+		scrub(machine);
+}
+
+/* Call it before a step that can outlast the intact copies of damaged blocks. */
+static void end_damage(void)
+{
+	each_machine (machine)
+		if (has_damage(machine))
+			settle();
 }
 
 /* The time of the cluster is that of most machines, so only one clock is wrong at a time. */
@@ -264,6 +331,7 @@ static void let_hours_pass(struct machine *machine)
 /* The others go on working, and their earlier versions expire. */
 static void stay_away(struct machine *machine)
 {
+	end_damage();
 	unplug(machine);
 	for (int month = 0; month < 2; month++) {
 		each_machine (other)
@@ -323,6 +391,7 @@ static void back_up_or_restore(struct machine *machine)
 	struct machine *revived = backed_up;
 
 	if (!backed_up) {
+		end_damage();
 		take_a_backup(machine);
 		return;
 	}
@@ -342,10 +411,14 @@ static void back_up_or_restore(struct machine *machine)
 	edit(revived);
 }
 
-/* The content of an old dump can be gone, and the manual says what an import leaves then. */
+/* The content of an old dump can be gone, and the manual says what an import leaves then. So
+ * can that of a version that a collection has deleted, and that is replaced before it is sent
+ * again. */
 static void export_or_import(struct machine *machine)
 {
 	if (dump_time == 0 || (may_collect_garbage && time_passed() > dump_time + DUMP_AGE_MAX)) {
+		if (may_collect_garbage)
+			settle();
 		export_pins(machine);
 		dump_time = time_passed();
 	} else {
@@ -394,6 +467,7 @@ enum step_flags {
 	ANY_STATE = 1 << 1, /* The pinfs of the machine need not run. */
 	CRDT_ONLY = 1 << 2,
 	COLLECTS = 1 << 3, /* A Kubo collects garbage. */
+	DISKS = 1 << 4,    /* Each run with bad disks has the step. */
 };
 
 static const struct step {
@@ -412,9 +486,12 @@ static const struct step {
 	{ mend, 130, ANY_STATE },
 	{ crash, 25, OPTIONAL },
 	{ crash_while_storing, 30, OPTIONAL },
+	{ lose_power_while_pinning, 15, OPTIONAL | DISKS | COLLECTS },
 	{ restart, 20, OPTIONAL },
 	{ lose_kubo, 20, OPTIONAL },
-	{ collect_garbage, 60, OPTIONAL | ANY_STATE | COLLECTS },
+	{ run_a_collection, 60, OPTIONAL | ANY_STATE | DISKS | COLLECTS },
+	{ damage_a_block, 60, OPTIONAL | DISKS | COLLECTS },
+	{ scrub, 10, OPTIONAL | DISKS },
 	{ fill_the_disk, 15, OPTIONAL },
 	{ change_the_clock, 20, OPTIONAL | ANY_STATE },
 	{ pause_a_while, 25, ANY_STATE },
@@ -435,6 +512,8 @@ static void choose_weights(unsigned ret[ARRAY_LEN(steps)])
 		ret[i] = is_left_out || ((steps[i].flags & CRDT_ONLY) && peers_have_raft())
 			     ? 0
 			     : steps[i].weight;
+		if (has_bad_disks && (steps[i].flags & DISKS))
+			ret[i] = BAD_DISKS_FACTOR * steps[i].weight;
 		has_long_absences |= ret[i] > 0 && steps[i].take == stay_away;
 		may_collect_garbage |= ret[i] > 0 && (steps[i].flags & COLLECTS);
 	}
@@ -465,6 +544,9 @@ static void begin(void)
 	     duration_text(transfer).s);
 	network_set_delay(delay);
 	commands_set_transfer_time(transfer);
+	for (unsigned i = 0; i < MEMBERS_MAX; i++)
+		if (choose(RPC_ONLY_ONE_IN) == 0)
+			use_only_rpc(&machines[i]);
 	set_up(alice, HOLDER);
 	for (unsigned i = 1; i < n_members; i++)
 		add_member(&machines[i], choose_role(5));
@@ -492,6 +574,7 @@ void random_run(void)
 	allow_failed_steps();
 	if (choose(RAFT_ONE_IN) == 0)
 		peers_use_raft();
+	has_bad_disks |= choose(BAD_DISKS_ONE_IN) == 0;
 	choose_weights(weights);
 	begin();
 	for (unsigned i = 0; i < STEPS; i++) {
@@ -501,6 +584,13 @@ void random_run(void)
 		if (peer_of(machine) || (step->flags & ANY_STATE))
 			step->take(machine);
 		wait_for(choose_duration(30 * MILLISECOND, 8 * SECOND));
+		copies_check();
 	}
 	finish();
+}
+
+void random_run_with_bad_disks(void)
+{
+	has_bad_disks = true;
+	random_run();
 }

@@ -3,3 +3,7 @@
 
 /* Returns if the judge has found no fault. */
 void random_run(void);
+
+/* Makes a random run in which damaged blocks, power failures and collections are frequent, as they
+ * are in a quarter of the others. */
+void random_run_with_bad_disks(void);

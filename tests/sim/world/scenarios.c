@@ -9,10 +9,7 @@
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
 
-#define STORE_TIME (10 * SECOND) /* A change is stored by then. */
-
-/* Sets up @n machines that share the file trip/plan.txt. Returns its write. */
-static int share_a_folder(unsigned n)
+int share_a_folder(unsigned n)
 {
 	int plan;
 
@@ -623,15 +620,6 @@ static void a_busy_file_does_not_end_the_promised_versions_of_other_folders(void
 	sleep_for(15 * MINUTE);
 	settle();
 }
-
-#define SCENARIO(function)                                                                         \
-	{                                                                                          \
-#function, function, NULL                                                          \
-	}
-#define KNOWN_FAULT(function, verdict)                                                             \
-	{                                                                                          \
-#function, function, verdict                                                       \
-	}
 
 const struct scenario scenarios[] = {
 	SCENARIO(changes_of_different_files_are_merged),

@@ -1,6 +1,8 @@
 /* Runs whose steps are written down. The seed still chooses the schedule and the delays. */
 #pragma once
 
+#include "tests/sim/world/system/scheduler.h"
+
 #include <stddef.h>
 
 struct scenario {
@@ -14,3 +16,22 @@ struct scenario {
 
 /* The list ends with an entry whose name is NULL. */
 extern const struct scenario scenarios[];
+
+/* The scenarios of copy_scenarios.c, in the same form. */
+extern const struct scenario copy_scenarios[];
+
+/* ---- for the files with scenarios ---- */
+
+#define SCENARIO(function)                                                                         \
+	{                                                                                          \
+#function, function, NULL                                                          \
+	}
+#define KNOWN_FAULT(function, verdict)                                                             \
+	{                                                                                          \
+#function, function, verdict                                                       \
+	}
+
+#define STORE_TIME (10 * SECOND) /* A change is stored by then. */
+
+/* Sets up @n machines that share the file trip/plan.txt. Returns its write. */
+int share_a_folder(unsigned n);

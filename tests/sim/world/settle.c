@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "ipfs/kubo_damage.h"
+#include "tests/sim/world/copies.h"
 #include "tests/sim/world/details.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/kubo/node.h"
@@ -18,6 +20,9 @@
 
 /* A machine whose clock is ahead takes the others for down, and asks for its clock to be set. */
 #define CLOCK_PATIENCE MINUTE
+
+/* pinfs lets Kubo drop damaged blocks only once a day, and otherwise asks the user to do that. */
+#define VERIFY_PATIENCE MINUTE
 
 static struct buf agreed_tree, agreed_tops;
 
@@ -118,6 +123,26 @@ static int compare_trees(void)
 	return 0;
 }
 
+/* Returns 0 if no member has damage that a scrub has yet to find, or that could be healed. */
+static int check_healed(void)
+{
+	each_machine (machine)
+		if (is_member(machine) && copies_check_healed(machine, &obstacle) < 0)
+			return -EAGAIN;
+	return 0;
+}
+
+static void verify_if_asked(struct machine *machine)
+{
+	static struct buf problems;
+
+	if (!is_member(machine) || !node_of(machine)->is_rpc_only)
+		return;
+	files_check_health(machine, &problems);
+	if (strstr((const char *)problems.data, KUBO_DAMAGE_COMMAND))
+		verify_repository(machine);
+}
+
 static void tell_tree(const struct buf *tree)
 {
 	each_item (const struct shown, entry, tree) {
@@ -150,21 +175,30 @@ static _Noreturn void give_up(const char *expectation)
 
 void settle(void)
 {
-	int64_t began, quiet_since;
+	int64_t began, quiet_since, verified;
 
 	each_machine (machine)
 		if (is_member(machine))
 			mend(machine);
-	began = quiet_since = time_running();
+	each_machine (machine)
+		if (is_member(machine) && node_last_spoiled(node_of(machine)) != 0)
+			scrub(machine);
+	began = quiet_since = verified = time_running();
 	do {
 		if (time_running() > began + SETTLE_TIME_MAX)
 			give_up("the machines do not agree");
 		if (time_running() > began + CLOCK_PATIENCE)
 			set_clocks_right();
+		if (time_running() > verified + VERIFY_PATIENCE) {
+			verified = time_running();
+			each_machine (machine)
+				verify_if_asked(machine);
+		}
 		wait_for(POLL_TIME);
 		if (compare_versions() < 0)
 			quiet_since = time_running();
-	} while (time_running() < quiet_since + QUIET_TIME || compare_trees() < 0);
+	} while (time_running() < quiet_since + QUIET_TIME || check_healed() < 0 ||
+		 compare_trees() < 0);
 	tell("all machines agree");
 	tell_tree(&agreed_tree);
 	judge_agreement(&agreed_tree, any_member());
@@ -233,11 +267,39 @@ void expect_conflicts(unsigned n)
 		wrong("there should be %u conflict copies, not %u", n, found);
 }
 
+void expect_healed(int64_t bound, struct machine *machine, const struct cid *block)
+{
+	const int64_t deadline = time_running() + bound;
+
+	while (node_copy(node_of(machine), block)->state != BLOCK_INTACT) {
+		if (time_running() >= deadline)
+			wrong("%s does not heal the block within %s", machine->name,
+			      duration_text(bound).s);
+		wait_for(POLL_TIME / 2);
+	}
+	tell("%s has the block again", machine->name);
+}
+
+void expect_copies(int64_t bound, struct machine *machine, const struct cid *block, unsigned n)
+{
+	const int64_t deadline = time_running() + bound;
+	unsigned found;
+
+	while ((found = copies_count(machine, block)) != n) {
+		if (time_running() >= deadline)
+			wrong("%s counts %u versions with the block, not %u", machine->name, found,
+			      n);
+		wait_for(POLL_TIME / 2);
+	}
+	tell("%s counts %u versions with the block", machine->name, n);
+}
+
 void expect_own_copy(struct machine *machine)
 {
 	unplug(machine);
 	stop(machine); /* That empties the caches of pinfs. */
-	collect_garbage(machine);
+	if (!collect_garbage(machine))
+		wrong("the Kubo of %s has an incomplete pin", machine->name);
 	start(machine);
 	if (compare_tree(machine, false) < 0)
 		give_up("a holder cannot work offline");

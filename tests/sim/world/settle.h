@@ -4,7 +4,8 @@
 #include "tests/sim/world/steps.h"
 
 /* Ends all faults, and waits until the members agree: they show the same tree, each holder pins
- * it, and nobody makes further versions. Then the judge checks that tree. */
+ * it, and nobody makes further versions. Then the judge checks that tree. A machine on which the
+ * run has damaged blocks gets a scrub, and has to heal what the others have. */
 void settle(void);
 
 /* Waits until @machine shows @write at @path, for at most @bound and one more second. */
@@ -18,6 +19,12 @@ void expect_conflicts(unsigned n);
 
 /* Expects that each member finds @write in an earlier version of the folder @name. */
 void expect_earlier_version(const char *name, int write);
+
+/* Waits until the Kubo of @machine has @block intact, for at most @bound. */
+void expect_healed(int64_t bound, struct machine *machine, const struct cid *block);
+
+/* Waits until exactly @n versions with @block count as copies on @machine, for at most @bound. */
+void expect_copies(int64_t bound, struct machine *machine, const struct cid *block, unsigned n);
 
 /* Expects that a holder can read this tree without a network, also after a garbage collection. */
 void expect_own_copy(struct machine *machine);

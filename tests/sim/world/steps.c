@@ -5,8 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "ipfs/kubo_damage.h"
+#include "tests/sim/world/copies.h"
 #include "tests/sim/world/items.h"
-#include "tests/sim/world/kubo/node.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/places.h"
 #include "tests/sim/world/settle.h"
@@ -74,6 +75,12 @@ static void boot(struct machine *machine)
 		tell("the pinfs of %s does not start on the full disk", machine->name);
 }
 
+void use_only_rpc(struct machine *machine)
+{
+	tell("the pinfs of %s will reach its Kubo only by RPC", machine->name);
+	node_of(machine)->is_rpc_only = true;
+}
+
 static void create(struct machine *machine, enum role role)
 {
 	tell("%s sets up a machine%s", machine->name, role == ON_DEMAND ? " with --on-demand" : "");
@@ -119,6 +126,11 @@ void set_up_cluster(unsigned n)
 void wait_for(int64_t duration)
 {
 	fiber_sleep(duration);
+}
+
+bool wait_for_pin(struct machine *machine, int64_t bound)
+{
+	return fiber_wait(node_of(machine), time_running() + bound);
 }
 
 void sleep_for(int64_t duration)
@@ -420,10 +432,97 @@ void exchange_blocks(struct machine *a, struct machine *b)
 	node_copy_blocks(node_of(b), node_of(a));
 }
 
-void collect_garbage(struct machine *machine)
+static bool begin_collection(struct machine *machine)
+{
+	const bool has_begun = node_begin_collection(node_of(machine));
+
+	if (!has_begun)
+		tell("  that fails: a block of a pin is missing or unreadable");
+	return has_begun;
+}
+
+bool collect_garbage(struct machine *machine)
 {
 	tell("the Kubo of %s collects garbage", machine->name);
-	node_collect(node_of(machine));
+	if (!begin_collection(machine))
+		return false;
+	node_end_collection(node_of(machine));
+	return true;
+}
+
+static void end_collection(struct machine *machine)
+{
+	if (node_of(machine)->collection)
+		tell("the collection of %s ends", machine->name);
+	node_end_collection(node_of(machine));
+}
+
+struct collection {
+	struct machine *machine;
+	unsigned number;
+	int64_t duration;
+};
+
+static void *end_collection_later(void *arg)
+{
+	struct collection *collection = arg;
+
+	fiber_sleep(collection->duration);
+	if (node_of(collection->machine)->collection == collection->number)
+		end_collection(collection->machine);
+	free(collection);
+	return NULL;
+}
+
+void collect_slowly(struct machine *machine, int64_t duration)
+{
+	const struct node *node = node_of(machine);
+	struct collection *collection;
+
+	if (!node->run || node->collection)
+		return;
+	tell("the Kubo of %s collects garbage for %s", machine->name, duration_text(duration).s);
+	judge_note_trouble();
+	if (!begin_collection(machine))
+		return;
+	collection = allocate(sizeof(*collection));
+	*collection = (struct collection){ machine, node->collection, duration };
+	fiber_start(NULL, end_collection_later, collection);
+}
+
+void spoil_block(struct machine *machine, const struct cid *block, const char *name,
+		 enum block_state state)
+{
+	tell("on the disk of %s, %s becomes %s", machine->name, name, copies_state_text(state));
+	judge_note_trouble();
+	node_spoil(node_of(machine), block, state);
+}
+
+struct cid spoil(struct machine *machine, const char *path, enum block_state state)
+{
+	struct buf tops = BUF_INIT(0);
+	struct cid block = { .len = 0 };
+
+	files_list_tops(machine, &tops);
+	each_item (const struct top, top, &tops)
+		if (strcmp(top->name, place_of(path).top) == 0)
+			block = blocks_find_path(&top->version, strchr(path, '/') + 1);
+	buf_deinit(&tops);
+	need(cid_defined(&block));
+	spoil_block(machine, &block, path, state);
+	return block;
+}
+
+void scrub(struct machine *machine)
+{
+	tell("%s starts a scrub", machine->name);
+	copies_start_scrub(machine);
+}
+
+void verify_repository(struct machine *machine)
+{
+	tell("%s runs `" KUBO_DAMAGE_COMMAND "`", machine->name);
+	node_verify(node_of(machine));
 }
 
 void set_kubo_limit(struct machine *machine, uint64_t bytes)
@@ -467,6 +566,7 @@ void mend(struct machine *machine)
 
 	if (machine->is_disk_full)
 		set_disk_full(machine, false);
+	end_collection(machine);
 	start(machine);
 	each_machine (other)
 		is_cut_off |= is_member(other) && network_is_cut(machine, other);

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "tests/sim/world/judge.h"
+#include "tests/sim/world/kubo/node.h"
 #include "tests/sim/world/system/scheduler.h"
 
 extern struct machine *const alice, *const bob, *const carol, *const dave;
@@ -18,6 +19,10 @@ enum role {
 	HOLDER,
 	ON_DEMAND, /* The machine holds no copies. */
 };
+
+/* Makes the files of its Kubo unreadable for a machine that is set up later. It gets the setting
+ * heal_with_repo_verify. */
+void use_only_rpc(struct machine *machine);
 
 /* Sets up a new machine, and starts it alone. The first one is the first member of the cluster. */
 void set_up(struct machine *machine, enum role role);
@@ -39,6 +44,10 @@ struct machine *any_member(void);
 /* ---- time ---- */
 
 void wait_for(int64_t duration);
+
+/* Waits until the Kubo of the machine pins something, for at most @bound. Returns whether it has.
+ */
+bool wait_for_pin(struct machine *machine, int64_t bound);
 
 /* Suspends all machines for @duration, and then lets them run until expired pins are removed. */
 void sleep_for(int64_t duration);
@@ -104,7 +113,26 @@ void block_kubo(struct machine *machine);
 /* Gives each of the two Kubos all blocks of the other one, whatever the network does. */
 void exchange_blocks(struct machine *a, struct machine *b);
 
-void collect_garbage(struct machine *machine);
+/* Runs `ipfs repo gc`, which takes no time. Returns false if Kubo refuses. */
+bool collect_garbage(struct machine *machine);
+
+/* Begins such a collection, which ends after @duration, or when the machine is mended. */
+void collect_slowly(struct machine *machine, int64_t duration);
+
+/* Gives a block in the Kubo of the machine the @state. The story calls the block @name. */
+void spoil_block(struct machine *machine, const struct cid *block, const char *name,
+		 enum block_state state);
+
+/* Does the same for the block of the file or folder @path, which is below a top-level folder, in
+ * the version that the machine shows. Returns the block. */
+struct cid spoil(struct machine *machine, const char *path, enum block_state state);
+
+/* Starts a scrub, as a write to ipfs/scrub does. */
+void scrub(struct machine *machine);
+
+/* Runs the command with which health/problems tells the user to drop damaged blocks. */
+void verify_repository(struct machine *machine);
+
 void set_kubo_limit(struct machine *machine, uint64_t bytes);
 void set_disk_full(struct machine *machine, bool is_full);
 void fill_the_disk(struct machine *machine);

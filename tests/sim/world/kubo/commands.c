@@ -16,6 +16,8 @@
 #define FINISHED_LISTED 10
 #define NO_SPACE "write blocks/.temp: no space left on device"
 #define NOT_LOCAL "block was not found locally (offline)"
+#define UNREADABLE "protobuf: (PBNode) invalid wireType"
+#define LOCK_TIME (100 * MILLISECOND) /* how often a call that waits for the lock tries it */
 
 static int64_t transfer_time;
 
@@ -90,6 +92,9 @@ static bool obtain(struct command *command, const struct cid *cid, bool is_recur
 	case FETCH_NO_SPACE:
 		*ret_step = refuse(command, NO_SPACE);
 		break;
+	case FETCH_UNREADABLE:
+		*ret_step = refuse(command, UNREADABLE);
+		break;
 	}
 	return false;
 }
@@ -121,8 +126,17 @@ static int64_t show_repository(struct command *command)
 
 static int64_t collect(struct command *command)
 {
-	node_collect(command->node);
+	if (!node_begin_collection(command->node))
+		return refuse(command, "garbage collection aborted: could not retrieve some links");
+	node_end_collection(command->node);
 	return COMMAND_DONE;
+}
+
+static int64_t verify_repository(struct command *command)
+{
+	need(has_option(command, "drop=true"));
+	node_verify(command->node);
+	return reply(command, json_pack("{ss}", "Msg", "verify complete"));
 }
 
 /* A peer polls this list every few seconds, so the text is written without jansson's cost. The
@@ -205,9 +219,13 @@ static void count_block(void *count, const struct cid *cid, const struct buf *by
 
 static int64_t fetch_and_pin(struct command *command, const struct cid *cid, bool is_recursive)
 {
+	struct node_pin *old = node_find_pin(command->node, cid);
 	json_int_t n_blocks = 0;
 	int64_t step;
 
+	/* Kubo removes an existing pin first, so a failure loses it. */
+	if (!cid_defined(&command->pinning) && is_recursive && old && old->is_recursive)
+		node_unpin(old);
 	cid_copy(&command->pinning, cid);
 	if (obtain(command, cid, is_recursive, &step)) {
 		node_pin(command->node, cid, is_recursive);
@@ -396,16 +414,30 @@ static const struct {
 	{ "refs", get_linked_blocks },
 	{ "repo/gc", collect },
 	{ "repo/stat", show_repository },
+	{ "repo/verify", verify_repository },
 	{ "stats/bw", show_bandwidth },
 	{ "swarm/connect", connect_node },
 	{ "swarm/disconnect", disconnect_node },
 	{ "swarm/peers", list_nodes },
 };
 
+/* Returns whether the command has yet to take the lock that a garbage collection holds. */
+static bool needs_lock(const struct command *command)
+{
+	if (strcmp(command->name, "block/put") == 0)
+		return has_option(command, "pin=true");
+	if (strcmp(command->name, "pin/add") == 0)
+		return !cid_defined(&command->pinning);
+	return strcmp(command->name, "pin/rm") == 0 || strcmp(command->name, "pin/update") == 0 ||
+	       strcmp(command->name, "repo/gc") == 0;
+}
+
 int64_t command_step(struct command *command)
 {
 	if (command->is_done)
 		return COMMAND_DONE;
+	if (command->node->collection && needs_lock(command))
+		return LOCK_TIME;
 	for (size_t i = 0; i < ARRAY_LEN(handlers); i++)
 		if (strcmp(handlers[i].name, command->name) == 0)
 			return handlers[i].step(command);

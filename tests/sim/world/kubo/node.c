@@ -12,19 +12,27 @@
 
 #define STORAGE_MAX (UINT64_C(100) << 30)
 #define REPOSITORIES (2 * MACHINES_MAX) /* those of the nodes, and their backups */
+#define LONG_AGO 1                      /* What was stored at this time is durable. */
 
 /* Kubo finds a block by its multihash, whatever the codec of a CID is. */
 struct block {
 	struct list item;
 	struct buf multihash, bytes;
-	int64_t stored[REPOSITORIES]; /* since when each repository has it, or 0 */
-	bool is_protected;            /* only during a collection */
+	struct buf wrong_bytes; /* empty until a copy has the state BLOCK_WRONG */
+	struct block_copy copies[REPOSITORIES];
+	unsigned visit; /* the number of the last call of blocks_visit_tree that has met it */
 };
 
 static struct node nodes[MACHINES_MAX];
 static struct repository backups[MACHINES_MAX];
 static struct list blocks = { &blocks, &blocks };
 static struct byte_map blocks_by_multihash;
+static int64_t collection_began[MACHINES_MAX];
+
+static struct block_copy *copy_in(const struct node *node, struct block *block)
+{
+	return &block->copies[node->repository.index];
+}
 
 void nodes_create(void)
 {
@@ -67,7 +75,9 @@ void node_start(struct node *node)
 
 void node_stop(struct node *node)
 {
-	node->run = 0;
+	node->run = node->collection = 0;
+	list_each_entry (struct block, block, &blocks, item)
+		copy_in(node, block)->is_cached = false;
 	node->n_commands = 0;
 	list_each_entry_safe (struct command, command, &node->commands, item)
 		list_del(&command->item);
@@ -124,16 +134,34 @@ static struct block *find_block(const struct cid *cid)
 	return byte_map_get(&blocks_by_multihash, multihash, length);
 }
 
-static bool has(const struct node *node, const struct block *block)
+const struct block_copy *node_copy(const struct node *node, const struct cid *cid)
 {
-	return block && block->stored[node->repository.index] != 0;
+	static const struct block_copy missing = { .state = BLOCK_MISSING };
+	struct block *block = find_block(cid);
+
+	return block ? copy_in(node, block) : &missing;
+}
+
+/* @block may be NULL. */
+static const struct buf *file_of(const struct node *node, struct block *block)
+{
+	static const struct buf empty;
+
+	switch (block ? copy_in(node, block)->state : BLOCK_MISSING) {
+	case BLOCK_INTACT:
+		return &block->bytes;
+	case BLOCK_EMPTY:
+		return &empty;
+	case BLOCK_WRONG:
+		return &block->wrong_bytes;
+	default:
+		return NULL;
+	}
 }
 
 const struct buf *node_block(const struct node *node, const struct cid *cid)
 {
-	const struct block *block = find_block(cid);
-
-	return has(node, block) ? &block->bytes : NULL;
+	return file_of(node, find_block(cid));
 }
 
 static struct block *new_block(const struct cid *cid, const void *data, size_t n)
@@ -150,41 +178,76 @@ static struct block *new_block(const struct cid *cid, const void *data, size_t n
 	return block;
 }
 
+static void write_file(struct block_copy *copy)
+{
+	copy->state = BLOCK_INTACT;
+	copy->stored = time_running();
+}
+
 bool node_store(struct node *node, const struct cid *cid, const void *data, size_t n)
 {
+	const struct block_copy *old = node_copy(node, cid);
 	struct block *block = find_block(cid);
 
-	if (has(node, block))
-		return true;
-	if (node->machine->is_disk_full)
-		return false;
-	if (!block)
-		block = new_block(cid, data, n);
-	block->stored[node->repository.index] = time_running();
+	if (!old->is_cached && old->state != BLOCK_INTACT) {
+		if (node->machine->is_disk_full)
+			return false;
+		if (!block)
+			block = new_block(cid, data, n);
+		write_file(copy_in(node, block));
+	}
+	copy_in(node, block)->is_cached = true;
 	return true;
 }
 
-/* Like node_walk, but @visit also gets the CIDs of the missing blocks, with NULL as their bytes.
- * The trees of the simulation are shallow, so recursion is safe. */
-static bool walk(const struct node *node, const struct cid *cid, bool is_recursive,
-		 node_visit visit, void *arg)
+/* Returns a cursor over the links in the right bytes of a block. */
+static struct unixfs links_of(const struct cid *cid, const struct block *block)
 {
-	const struct buf *bytes = node_block(node, cid);
+	struct unixfs decoded = { .has_time = false };
+
+	if (cid_codec(cid) == CODEC_DAG_PB)
+		need(unixfs_decode(cid, block->bytes.data, block->bytes.len, &decoded) == 0);
+	return decoded;
+}
+
+static bool next_link(struct unixfs *links, struct unixfs_entry *ret_link, struct cid *ret)
+{
+	if (unixfs_next(&links->entries, ret_link) != 1)
+		return false;
+	need(cid_from_bytes(ret_link->cid, ret_link->cid_len, ret, NULL) == 0);
+	return true;
+}
+
+/* What a walk has met. */
+enum {
+	MET_MISSING_LEAF = 1 << 0,
+	MET_MISSING_DAG_PB = 1 << 1,
+	MET_UNREADABLE = 1 << 2,
+};
+
+/* Like node_walk, but @visit also gets the CIDs of the missing blocks, with NULL as their bytes,
+ * and the result has MET_ bits. The trees of the simulation are shallow, so recursion is safe. */
+static unsigned walk(const struct node *node, const struct cid *cid, bool is_recursive,
+		     node_visit visit, void *arg)
+{
+	struct block *block = find_block(cid);
+	const struct buf *bytes = file_of(node, block);
 	struct unixfs_entry link;
-	struct unixfs decoded;
-	bool is_complete = true;
+	struct unixfs links;
+	struct cid child;
+	unsigned met = 0;
 
+	if (block)
+		copy_in(node, block)->is_cached = bytes && node->run;
 	visit(arg, cid, bytes);
-	if (!bytes || !is_recursive || cid_codec(cid) != CODEC_DAG_PB)
-		return bytes != NULL;
-	need(unixfs_decode(cid, bytes->data, bytes->len, &decoded) == 0);
-	while (unixfs_next(&decoded.entries, &link) == 1) {
-		struct cid child;
-
-		need(cid_from_bytes(link.cid, link.cid_len, &child, NULL) == 0);
-		is_complete &= walk(node, &child, true, visit, arg);
-	}
-	return is_complete;
+	if (!bytes)
+		return cid_codec(cid) == CODEC_DAG_PB ? MET_MISSING_DAG_PB : MET_MISSING_LEAF;
+	if (!is_recursive || bytes->len == 0)
+		return 0;
+	for (links = links_of(cid, block); next_link(&links, &link, &child);)
+		met |=
+		    bytes == &block->bytes ? walk(node, &child, true, visit, arg) : MET_UNREADABLE;
+	return met;
 }
 
 struct visitor {
@@ -203,7 +266,8 @@ static void visit_if_present(void *arg, const struct cid *cid, const struct buf 
 bool node_walk(const struct node *node, const struct cid *root, bool is_recursive, node_visit visit,
 	       void *arg)
 {
-	return walk(node, root, is_recursive, visit_if_present, &(struct visitor){ visit, arg });
+	return walk(node, root, is_recursive, visit_if_present, &(struct visitor){ visit, arg }) ==
+	       0;
 }
 
 struct fetch {
@@ -218,9 +282,11 @@ static void fetch_if_missing(void *arg, const struct cid *cid, const struct buf 
 	if (present)
 		return;
 	each_machine (machine) {
-		const struct buf *bytes = node_block(node_of(machine), cid);
+		const struct node *other = node_of(machine);
+		const struct buf *bytes = node_block(other, cid);
 
-		if (bytes && node_is_connected(fetch->node, node_of(machine)))
+		if (node_copy(other, cid)->state == BLOCK_INTACT &&
+		    node_is_connected(fetch->node, other))
 			fetch->result = node_store(fetch->node, cid, bytes->data, bytes->len)
 					    ? FETCH_PROGRESS
 					    : FETCH_NO_SPACE;
@@ -230,16 +296,18 @@ static void fetch_if_missing(void *arg, const struct cid *cid, const struct buf 
 enum fetch_result node_fetch(struct node *node, const struct cid *root, bool is_recursive)
 {
 	struct fetch fetch = { .node = node, .result = FETCH_STALLED };
+	const unsigned met = walk(node, root, is_recursive, fetch_if_missing, &fetch);
 
-	return walk(node, root, is_recursive, fetch_if_missing, &fetch) ? FETCH_COMPLETE
-									: fetch.result;
+	if (met & MET_UNREADABLE)
+		return FETCH_UNREADABLE;
+	return met == 0 ? FETCH_COMPLETE : fetch.result;
 }
 
 void node_copy_blocks(const struct node *from, const struct node *to)
 {
 	list_each_entry (struct block, block, &blocks, item)
-		if (has(from, block) && !has(to, block))
-			block->stored[to->repository.index] = time_running();
+		if (copy_in(from, block)->state == BLOCK_INTACT && !file_of(to, block))
+			write_file(copy_in(to, block));
 }
 
 uint64_t node_size(const struct node *node)
@@ -247,9 +315,99 @@ uint64_t node_size(const struct node *node)
 	uint64_t size = 0;
 
 	list_each_entry (struct block, block, &blocks, item)
-		if (has(node, block))
-			size += block->bytes.len;
+		if (file_of(node, block))
+			size += file_of(node, block)->len;
 	return size;
+}
+
+static void visit_tree(const struct cid *cid, unsigned number, node_visit visit, void *arg)
+{
+	struct block *block = find_block(cid);
+	struct unixfs_entry link;
+	struct cid child;
+
+	if (block && block->visit == number)
+		return;
+	visit(arg, cid, block ? &block->bytes : NULL);
+	if (!block)
+		return;
+	block->visit = number;
+	for (struct unixfs links = links_of(cid, block); next_link(&links, &link, &child);)
+		visit_tree(&child, number, visit, arg);
+}
+
+void blocks_visit_tree(const struct cid *root, node_visit visit, void *arg)
+{
+	static unsigned n_visits;
+
+	visit_tree(root, ++n_visits, visit, arg);
+}
+
+struct cid blocks_find_path(const struct cid *root, const char *path)
+{
+	const size_t length = strcspn(path, "/");
+	struct unixfs links = links_of(root, find_block(root));
+	struct unixfs_entry link;
+	struct cid child;
+
+	do
+		need(next_link(&links, &link, &child));
+	while (link.name_len != length || memcmp(link.name, path, length) != 0);
+	return path[length] ? blocks_find_path(&child, path + length + 1) : child;
+}
+
+/* ---- damage ---- */
+
+void node_spoil(const struct node *node, const struct cid *cid, enum block_state state)
+{
+	struct block *block = find_block(cid);
+
+	need(block && block->bytes.len > 0);
+	if (state == BLOCK_WRONG && block->wrong_bytes.len == 0) {
+		need(buf_append(&block->wrong_bytes, block->bytes.data, block->bytes.len) == 0);
+		block->wrong_bytes.data[block->bytes.len / 2] ^= 1;
+	}
+	copy_in(node, block)->state = state;
+	copy_in(node, block)->spoiled = time_running();
+}
+
+int64_t node_last_spoiled(const struct node *node)
+{
+	int64_t last = 0;
+
+	list_each_entry (struct block, block, &blocks, item)
+		if (copy_in(node, block)->spoiled > last)
+			last = copy_in(node, block)->spoiled;
+	return last;
+}
+
+void node_forget_spoiled(const struct node *node, int64_t time)
+{
+	list_each_entry (struct block, block, &blocks, item) {
+		struct block_copy *copy = copy_in(node, block);
+
+		if (copy->spoiled < time &&
+		    (copy->state != BLOCK_INTACT || node_is_durable(node, copy->stored)))
+			copy->spoiled = 0;
+	}
+}
+
+static void discard(struct block_copy *copy)
+{
+	if (copy->state != BLOCK_INTACT)
+		copy->state = BLOCK_MISSING;
+}
+
+void node_discard(const struct node *node, const struct cid *cid)
+{
+	if (find_block(cid))
+		discard(copy_in(node, find_block(cid)));
+}
+
+void node_verify(const struct node *node)
+{
+	list_each_entry (struct block, block, &blocks, item)
+		discard(copy_in(node, block));
 }
 
 /* ---- pins ---- */
@@ -281,6 +439,7 @@ void node_pin(struct node *node, const struct cid *cid, bool is_recursive)
 		pin->is_recursive |= is_recursive;
 	else
 		add_pin(&node->repository, cid, is_recursive, time_running());
+	fibers_wake(node);
 }
 
 void node_unpin(struct node_pin *pin)
@@ -289,56 +448,111 @@ void node_unpin(struct node_pin *pin)
 	free(pin);
 }
 
-static void protect(void *arg, const struct cid *cid, const struct buf *bytes)
+static void note_orphan(void *node, const struct cid *cid, const struct buf *bytes)
 {
-	find_block(cid)->is_protected = true;
+	if (bytes)
+		copy_in(node, find_block(cid))->is_orphaned = true;
+}
+
+/* A missing block of a pin is protected too, in case it arrives during the collection. */
+static void protect(void *node, const struct cid *cid, const struct buf *bytes)
+{
+	struct block_copy *copy = find_block(cid) ? copy_in(node, find_block(cid)) : NULL;
+
+	if (!copy)
+		return;
+	copy->is_protected = true;
+	if (copy->state == BLOCK_EMPTY && copy->spoiled != 0)
+		blocks_visit_tree(cid, note_orphan, node);
 }
 
 /* The real collection waits for a running pin/add, which comes to the same for the blocks. */
-void node_collect(struct node *node)
+bool node_begin_collection(struct node *node)
 {
+	static unsigned n_collections;
+	unsigned met = 0;
+
+	if (node->collection)
+		return true;
+	list_each_entry (struct block, block, &blocks, item)
+		copy_in(node, block)->is_protected = copy_in(node, block)->is_orphaned = false;
 	list_each_entry (struct node_pin, pin, &node->repository.pins, item)
-		node_walk(node, &pin->cid, pin->is_recursive, protect, NULL);
+		met |= walk(node, &pin->cid, pin->is_recursive, protect, node);
+	if (met & (MET_MISSING_DAG_PB | MET_UNREADABLE))
+		return false;
+	node->collection = ++n_collections;
+	collection_began[node->machine->index] = time_running();
+	return true;
+}
+
+void node_end_collection(struct node *node)
+{
+	if (!node->collection)
+		return;
+	node->collection = 0;
 	list_each_entry (struct command, command, &node->commands, item)
 		if (command->is_running && cid_defined(&command->pinning))
-			node_walk(node, &command->pinning, true, protect, NULL);
+			walk(node, &command->pinning, true, protect, node);
 	list_each_entry (struct block, block, &blocks, item) {
-		if (!block->is_protected)
-			block->stored[node->repository.index] = 0;
-		block->is_protected = false;
+		struct block_copy *copy = copy_in(node, block);
+
+		if (copy->is_protected || copy->state == BLOCK_MISSING ||
+		    (copy->stored > collection_began[node->machine->index] &&
+		     one_in(DICE_SYSTEM, 2)))
+			continue;
+		copy->state = BLOCK_MISSING;
+		copy->is_cached = false;
+		if (copy->is_orphaned)
+			copy->spoiled = time_running();
 	}
 }
 
 /* ---- the disk ---- */
 
-static bool is_durable(const struct node *node, int64_t written)
+bool node_is_durable(const struct node *node, int64_t written)
 {
-	return written < node->synced || written < time_running() - WRITE_BACK_TIME;
+	return written <= node->synced || written < time_running() - WRITE_BACK_TIME;
 }
 
-/* A pin is lost together with its blocks. The real Kubo can keep the pin, which pinfs does not
- * notice yet (docs/simulation.md). */
 void node_lose_power(struct node *node)
 {
-	list_each_entry (struct block, block, &blocks, item)
-		if (!is_durable(node, block->stored[node->repository.index]))
-			block->stored[node->repository.index] = 0;
+	static const enum block_state outcomes[] = { BLOCK_MISSING, BLOCK_EMPTY, BLOCK_EMPTY,
+						     BLOCK_INTACT };
+
+	list_each_entry (struct block, block, &blocks, item) {
+		struct block_copy *copy = copy_in(node, block);
+
+		if (copy->state != BLOCK_INTACT || node_is_durable(node, copy->stored))
+			continue;
+		copy->state = node->empties_all ? BLOCK_EMPTY
+						: outcomes[roll(DICE_SYSTEM, ARRAY_LEN(outcomes))];
+		if (copy->state == BLOCK_EMPTY && block->bytes.len == 0)
+			copy->state = BLOCK_INTACT;
+		if (copy->spoiled != 0) /* The power failure has undone the healing. */
+			copy->spoiled = time_running();
+	}
 	list_each_entry_safe (struct node_pin, pin, &node->repository.pins, item)
-		if (!is_durable(node, pin->added))
+		if (!node_is_durable(node, pin->added) && !node->empties_all &&
+		    one_in(DICE_SYSTEM, 3))
 			node_unpin(pin);
+	node->synced = time_running();
 }
 
 /* The copy is durable, as if it had been there from the start. */
 static void copy_repository(const struct repository *from, struct repository *to)
 {
-	const int64_t long_ago = 1;
+	list_each_entry (struct block, block, &blocks, item) {
+		const struct block_copy *original = &block->copies[from->index];
 
-	list_each_entry (struct block, block, &blocks, item)
-		block->stored[to->index] = block->stored[from->index] ? long_ago : 0;
+		block->copies[to->index] =
+		    (struct block_copy){ .state = original->state,
+					 .stored = LONG_AGO,
+					 .spoiled = original->spoiled ? time_running() : 0 };
+	}
 	list_each_entry_safe (struct node_pin, pin, &to->pins, item)
 		node_unpin(pin);
 	list_each_entry (struct node_pin, pin, &from->pins, item)
-		add_pin(to, &pin->cid, pin->is_recursive, long_ago);
+		add_pin(to, &pin->cid, pin->is_recursive, LONG_AGO);
 }
 
 void node_back_up(const struct node *node)

@@ -274,5 +274,6 @@ WRAP("kubo_sync", int wrapped_kubo_sync(struct kubo_sync *kubo, struct err *e))
 	disk_wait_for_sync();
 	if (began > node->synced)
 		node->synced = began;
+	fibers_wake(&node->synced);
 	return 0;
 }

@@ -1,0 +1,274 @@
+#include "tests/sim/world/copies.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "cluster/context/options.h"
+#include "cluster/tracker/pin_state.h"
+#include "daemon/daemon_internal.h"
+#include "store/checks.h"
+#include "store/notes.h"
+#include "tests/sim/world/items.h"
+#include "tests/sim/world/peer.h"
+#include "tests/sim/world/steps.h"
+#include "tests/sim/world/story.h"
+#include "tests/sim/world/system/chance.h"
+#include "tests/sim/world/system/replace.h"
+
+#define CID_END_LENGTH 8 /* as in the suffix of a name */
+
+/* A tree that a peer holds or keeps, and that its Kubo may have. */
+struct copy {
+	struct cid root;
+	bool counts;
+};
+
+/* What the judge has seen of a peer at its last look. */
+struct view {
+	struct buf copies; /* struct copy; empty if the peer could not be asked */
+	int64_t time;
+	unsigned n_starts;
+	int64_t scrub_began_ns;    /* by the peer's clock, which can be wrong */
+	int64_t scrub_began_after; /* a time_running before the start of that scrub */
+};
+
+static struct view views[MACHINES_MAX];
+
+const char *copies_state_text(enum block_state state)
+{
+	static const char *const texts[] = { [BLOCK_MISSING] = "missing",
+					     [BLOCK_INTACT] = "intact",
+					     [BLOCK_EMPTY] = "empty",
+					     [BLOCK_WRONG] = "wrong" };
+
+	return texts[state];
+}
+
+struct block_text copies_block_text(const struct cid *cid)
+{
+	const struct cid_text whole = cid_text(cid);
+	struct block_text text;
+
+	snprintf(text.s, sizeof(text.s), "~%.*s", CID_END_LENGTH,
+		 whole.s + strlen(whole.s) - CID_END_LENGTH);
+	return text;
+}
+
+/* ---- the rule: in a thread of the peer ---- */
+
+static void check_block(void *root, const struct cid *cid, const struct buf *bytes)
+{
+	const struct node *node = node_of(fiber_machine());
+	const struct block_copy *copy = node_copy(node, cid);
+
+	if (copy->spoiled != 0 ||
+	    (copy->state == BLOCK_INTACT && node_is_durable(node, copy->stored)))
+		return;
+	wrong("%s counts its copy of %s, although the block %s is %s", node->machine->name,
+	      copies_block_text(root).s, copies_block_text(cid).s,
+	      copy->state == BLOCK_INTACT ? "not synced" : copies_state_text(copy->state));
+}
+
+ORIGINAL("pin_state_move", int original_move(struct store_txn *txn, uint64_t serial,
+					     enum pin_state from, const struct status_row *row));
+
+WRAP("pin_state_move", int wrapped_move(struct store_txn *txn, uint64_t serial, enum pin_state from,
+					const struct status_row *row))
+{
+	struct pin_row pin;
+	struct cid root;
+
+	if (row->status == STATUS_PINNED && pinset_row(txn, serial, &pin) == 0) {
+		need(cid_from_bytes(pin.cid, pin.cid_len, &root, NULL) == 0);
+		blocks_visit_tree(&root, check_block, &root);
+	}
+	return original_move(txn, serial, from, row);
+}
+
+static void list_copies(const struct store_txn *txn, struct buf *ret)
+{
+	struct note_place place = { .key = { 0 } };
+	struct check_record record;
+	struct pinset_iter iter;
+	struct status_row status;
+	struct pin_row row;
+	struct note note;
+	struct copy copy;
+
+	need(pinset_iter_serials(txn, 0, &iter) == 0);
+	while (pinset_next(&iter, &row) == 0) {
+		need(cid_from_bytes(row.cid, row.cid_len, &copy.root, NULL) == 0);
+		need(status_get(txn, row.serial, &status) == 0);
+		copy.counts =
+		    status.status == STATUS_PINNED || pin_state_of(&status) == PIN_STATE_KEPT;
+		if (status.status != STATUS_REMOTE || pin_state_is_kept(&status))
+			item_add(ret, &copy);
+	}
+	pinset_iter_end(&iter);
+	while (notes_next(txn, NOTE_KEPT, NULL, &place, &note) == 0) {
+		checks_get(txn, &note.cid, &record);
+		cid_copy(&copy.root, &note.cid);
+		copy.counts = note.verified && !record.is_doubted;
+		item_add(ret, &copy);
+	}
+}
+
+/* A scrub that the last look did not show has begun since, unless the peer has restarted: a crash
+ * can bring the state of an earlier scrub back. */
+static void follow_scrub(struct view *view, struct tracker *tracker)
+{
+	const unsigned n_starts = peer_count_starts(fiber_machine());
+	const int64_t now = time_running();
+	struct tracker_scrub scrub;
+
+	tracker_scrub_state(tracker, &scrub);
+	if (scrub.began_ns != view->scrub_began_ns)
+		view->scrub_began_after = n_starts == view->n_starts ? view->time : 0;
+	view->scrub_began_ns = scrub.began_ns;
+	view->n_starts = n_starts;
+	view->time = now;
+	if (!scrub.is_running && scrub.began_ns != 0)
+		node_forget_spoiled(node_of(fiber_machine()), view->scrub_began_after);
+}
+
+static int inspect(struct daemon *daemon, void *arg)
+{
+	struct view *view = arg;
+	struct store_txn *txn;
+
+	follow_scrub(view, cluster_tracker(daemon->cluster));
+	need(store_read(daemon->store, &txn) == 0);
+	list_copies(txn, &view->copies);
+	each_item (struct copy, copy, &view->copies)
+		if (copy->counts)
+			blocks_visit_tree(&copy->root, check_block, &copy->root);
+	store_read_end(txn);
+	return 0;
+}
+
+/* Checks the rule, and returns the copies of @machine. A machine that may freeze is left alone. */
+static const struct buf *look_at(struct machine *machine)
+{
+	struct view *view = &views[machine->index];
+
+	buf_reset(&view->copies);
+	if (peer_of(machine) && !machine->is_frozen && machine->syncs_until_freeze == 0)
+		peer_call(machine, inspect, view);
+	return &view->copies;
+}
+
+void copies_check(void)
+{
+	each_machine (machine)
+		look_at(machine);
+}
+
+/* ---- scrubs ---- */
+
+static void on_scrub_asked(struct mbox_msg *message)
+{
+	need(tracker_scrub(cluster_tracker(peer_of(fiber_machine())->cluster), false) == 0);
+	fibers_wake(message);
+}
+
+void copies_start_scrub(struct machine *machine)
+{
+	struct mbox_msg message = { .fn = on_scrub_asked };
+
+	wait_for(MILLISECOND); /* The scrub begins later than all damage so far. */
+	look_at(machine);
+	mbox_post(&peer_of(machine)->mbox, &message);
+	if (!fiber_wait(&message, time_running() + MINUTE))
+		wrong("the pinfs of %s does not start a scrub", machine->name);
+	look_at(machine);
+}
+
+/* A search in a tree on one machine. */
+struct search {
+	const struct node *node;
+	struct cid block;
+	unsigned n_found;
+};
+
+static void find_healable(void *arg, const struct cid *cid, const struct buf *bytes)
+{
+	struct search *search = arg;
+
+	if (node_copy(search->node, cid)->state == BLOCK_INTACT)
+		return;
+	each_machine (other)
+		if (is_member(other) && node_copy(node_of(other), cid)->state == BLOCK_INTACT &&
+		    search->n_found++ == 0)
+			cid_copy(&search->block, cid);
+}
+
+int copies_check_healed(struct machine *machine, struct err *e)
+{
+	const struct buf *copies = look_at(machine);
+	struct search search = { .node = node_of(machine) };
+
+	if (node_last_spoiled(search.node) != 0)
+		return err_set(e, -EAGAIN, "the scrub of %s has not ended", machine->name);
+	each_item (const struct copy, copy, copies) {
+		if (!copy->counts && node_find_pin(search.node, &copy->root))
+			blocks_visit_tree(&copy->root, find_healable, &search);
+		if (search.n_found > 0)
+			return err_set(e, -EAGAIN, "%s has not healed the block %s of %s",
+				       machine->name, copies_block_text(&search.block).s,
+				       copies_block_text(&copy->root).s);
+	}
+	return 0;
+}
+
+/* ---- blocks of copies ---- */
+
+static void find_block(void *arg, const struct cid *cid, const struct buf *bytes)
+{
+	struct search *search = arg;
+
+	search->n_found += cid_equal(cid, &search->block);
+}
+
+unsigned copies_count(struct machine *machine, const struct cid *block)
+{
+	const struct buf *copies = look_at(machine);
+	struct search search = { .block = *block };
+
+	each_item (const struct copy, copy, copies)
+		if (copy->counts)
+			blocks_visit_tree(&copy->root, find_block, &search);
+	return search.n_found;
+}
+
+static bool counts_elsewhere(const struct machine *machine, const struct cid *root)
+{
+	each_machine (other)
+		if (other != machine && is_member(other) && !peer_is_on_demand(other))
+			each_item (const struct copy, copy, &views[other->index].copies)
+				if (copy->counts && cid_equal(&copy->root, root))
+					return true;
+	return false;
+}
+
+static void maybe_choose(void *arg, const struct cid *cid, const struct buf *bytes)
+{
+	struct search *search = arg;
+
+	if (node_copy(search->node, cid)->state == BLOCK_INTACT && bytes->len > 0 &&
+	    choose(++search->n_found) == 0)
+		cid_copy(&search->block, cid);
+}
+
+bool copies_choose_block(struct machine *machine, struct cid *ret)
+{
+	struct search search = { .node = node_of(machine) };
+
+	copies_check();
+	each_item (const struct copy, copy, &views[machine->index].copies)
+		if (copy->counts && counts_elsewhere(machine, &copy->root))
+			blocks_visit_tree(&copy->root, maybe_choose, &search);
+	if (search.n_found > 0)
+		cid_copy(ret, &search.block);
+	return search.n_found > 0;
+}

@@ -1,0 +1,42 @@
+/*
+ * Rule 6 of the judge: a copy that counts is whole. A copy *counts* on a machine if its pin has the
+ * status `pinned`, or if it is kept and confirmed. Each of its blocks must then be intact, and on
+ * the disk. The exception is a block that the run has damaged on purpose (node_spoil), until a
+ * scrub that began later has ended.
+ *
+ * The rule is checked whenever a pin becomes `pinned`, and by each function here that gets a
+ * machine. A violation ends the run. Only the director calls the functions.
+ */
+#pragma once
+
+#include "tests/sim/world/kubo/node.h"
+#include "util/err.h"
+
+/* Checks the copies of all running peers. */
+void copies_check(void);
+
+/* Starts a scrub on a running peer. */
+void copies_start_scrub(struct machine *machine);
+
+/* Returns 0 if a scrub has had the chance to find all damage on @machine, and none of its copies,
+ * whether it counts or not, has a bad block that another machine could send. Otherwise returns
+ * -EAGAIN with the reason in @e. */
+int copies_check_healed(struct machine *machine, struct err *e);
+
+/* Returns the number of copies that count on @machine, and have @block in their tree. */
+unsigned copies_count(struct machine *machine, const struct cid *block);
+
+/* Lets the seed choose an intact block of a copy that counts both on @machine and on another
+ * member. Returns false if there is none. */
+bool copies_choose_block(struct machine *machine, struct cid *ret);
+
+/* Returns the word for @state in a story. */
+const char *copies_state_text(enum block_state state);
+
+/* The name of a block in a story. */
+struct block_text {
+	char s[32];
+};
+
+/* Returns the name of the block @cid. */
+struct block_text copies_block_text(const struct cid *cid);

@@ -1,0 +1,183 @@
+/* Scenarios with damaged blocks and garbage collections. Rule 6 of the judge watches the copies. */
+#include <errno.h>
+
+#include "tests/sim/world/scenarios.h"
+#include "tests/sim/world/settle.h"
+#include "tests/sim/world/story.h"
+#include "util/container.h"
+
+/* The power of bob fails when Kubo has pinned a new version, and has not synced it. */
+static void leave_a_pin_with_empty_blocks(void)
+{
+	save(alice, "trip/photos/2038/may/1.jpg");
+	if (!wait_for_pin(bob, STORE_TIME))
+		wrong("bob does not pin the version");
+	node_of(bob)->empties_all = true;
+	cut_power(bob);
+}
+
+static void a_power_failure_during_a_fetch_leaves_no_copy_with_empty_blocks(void)
+{
+	share_a_folder(2);
+	leave_a_pin_with_empty_blocks();
+	settle();
+	expect_own_copy(bob);
+}
+
+static void by_rpc_too_a_power_failure_leaves_no_copy_with_empty_blocks(void)
+{
+	use_only_rpc(bob);
+	a_power_failure_during_a_fetch_leaves_no_copy_with_empty_blocks();
+}
+
+/* The collection deletes the file, because the block of its folder is empty. */
+static void a_scrub_heals_empty_wrong_and_missing_blocks(void)
+{
+	struct cid blocks[3];
+
+	share_a_folder(2);
+	save(alice, "trip/hotel.txt");
+	save(alice, "trip/photos/1.jpg");
+	settle();
+	blocks[0] = spoil(bob, "trip/photos", BLOCK_EMPTY);
+	collect_garbage(bob);
+	blocks[1] = spoil(bob, "trip/plan.txt", BLOCK_WRONG);
+	blocks[2] = spoil(bob, "trip/hotel.txt", BLOCK_MISSING);
+	scrub(bob);
+	for (size_t i = 0; i < ARRAY_LEN(blocks); i++)
+		expect_healed(MINUTE / 2, bob, &blocks[i]);
+	settle();
+	expect_own_copy(bob);
+}
+
+static void by_rpc_a_scrub_heals_with_repo_verify(void)
+{
+	use_only_rpc(bob);
+	a_scrub_heals_empty_wrong_and_missing_blocks();
+}
+
+static void a_scrub_begins_by_itself_within_a_month(void)
+{
+	struct cid block;
+
+	share_a_folder(2);
+	sleep_for(10 * DAY);
+	block = spoil(bob, "trip/plan.txt", BLOCK_WRONG);
+	sleep_for(30 * DAY);
+	expect_healed(0, bob, &block);
+}
+
+/* The restart empties the cache of pinfs. */
+static void a_read_heals_a_damaged_block(void)
+{
+	const int plan = share_a_folder(2);
+	const struct cid block = spoil(bob, "trip/plan.txt", BLOCK_WRONG);
+
+	stop(bob);
+	start(bob);
+	expect_within(10 * SECOND, bob, "trip/plan.txt", plan);
+	expect_healed(0, bob, &block);
+}
+
+/* @find_damage has to notice that trip/plan.txt is damaged, which two versions share. */
+static void damage_a_shared_block(void (*find_damage)(struct machine *machine))
+{
+	struct cid block;
+
+	share_a_folder(2);
+	sleep_for(2 * HOUR);
+	save(alice, "trip/hotel.txt");
+	settle();
+	stop(alice);
+	stop_kubo(alice);
+	block = spoil(bob, "trip/plan.txt", BLOCK_WRONG);
+	expect_copies(0, bob, &block, 2);
+	find_damage(bob);
+	expect_copies(MINUTE, bob, &block, 0);
+	wait_for(15 * MINUTE);
+	expect_copies(0, bob, &block, 0);
+	start(alice);
+	expect_copies(MINUTE, bob, &block, 2);
+	expect_healed(0, bob, &block);
+}
+
+static void no_version_with_a_bad_block_counts_until_another_machine_heals_it(void)
+{
+	damage_a_shared_block(scrub);
+}
+
+static void read_the_plan_afresh(struct machine *machine)
+{
+	stop(machine);
+	start(machine);
+	allow_failed_steps();
+	if (look(machine, "trip/plan.txt") != -EIO)
+		wrong("the read should have failed with EIO");
+}
+
+static void a_read_that_cannot_heal_a_block_stops_all_its_versions_from_counting(void)
+{
+	damage_a_shared_block(read_the_plan_afresh);
+}
+
+/* The collections end at different moments of storing a version. */
+static void collect_during_uploads(struct machine *writer)
+{
+	for (int64_t duration = SECOND / 2; duration < MINUTE; duration *= 2) {
+		collect_slowly(writer, duration);
+		save(writer, "trip/photos/1.jpg");
+		wait_for(duration + SECOND);
+		collect_garbage(writer);
+		settle();
+	}
+}
+
+static void a_collection_during_an_upload_loses_nothing(void)
+{
+	share_a_folder(1);
+	collect_during_uploads(alice);
+	expect_own_copy(alice);
+	expect_versions_to_end(8 * DAY);
+}
+
+static void a_collection_does_not_keep_a_change_from_another_holder(void)
+{
+	share_a_folder(2);
+	collect_slowly(alice, 10 * MINUTE);
+	expect_within(STORE_TIME, bob, "trip/hotel.txt", save(alice, "trip/hotel.txt"));
+	settle();
+	expect_own_copy(alice);
+}
+
+static void a_machine_without_copies_sends_again_what_a_collection_has_deleted(void)
+{
+	share_a_folder(1);
+	add_member(bob, ON_DEMAND);
+	settle();
+	collect_during_uploads(bob);
+	unplug(bob);
+	collect_slowly(bob, MINUTE);
+	for (int i = 0; i < 3; i++) {
+		save(bob, "notes/today.txt");
+		wait_for(STORE_TIME);
+	}
+	wait_for(MINUTE);
+	settle();
+	expect_own_copy(alice);
+	expect_versions_to_end(8 * DAY);
+}
+
+const struct scenario copy_scenarios[] = {
+	SCENARIO(a_power_failure_during_a_fetch_leaves_no_copy_with_empty_blocks),
+	SCENARIO(by_rpc_too_a_power_failure_leaves_no_copy_with_empty_blocks),
+	SCENARIO(a_scrub_heals_empty_wrong_and_missing_blocks),
+	SCENARIO(by_rpc_a_scrub_heals_with_repo_verify),
+	SCENARIO(a_scrub_begins_by_itself_within_a_month),
+	SCENARIO(a_read_heals_a_damaged_block),
+	SCENARIO(no_version_with_a_bad_block_counts_until_another_machine_heals_it),
+	SCENARIO(a_read_that_cannot_heal_a_block_stops_all_its_versions_from_counting),
+	SCENARIO(a_collection_during_an_upload_loses_nothing),
+	SCENARIO(a_collection_does_not_keep_a_change_from_another_holder),
+	SCENARIO(a_machine_without_copies_sends_again_what_a_collection_has_deleted),
+	{ NULL },
+};
