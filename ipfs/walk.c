@@ -50,6 +50,7 @@ static struct walk_block *block_new(struct walk_block *parent, const struct dag_
 		parent->refs++;
 		block->depth = parent->depth + 1;
 		block->is_of_base = parent->is_of_base;
+		block->is_exposed = parent->is_exposed;
 	}
 	return block;
 }
@@ -180,6 +181,7 @@ void walk_mark(struct walk *walk, struct walk_block *block, bool is_bad)
 	if (is_bad)
 		walk->has_lost_marks |=
 		    block_marks_add(&walk->new_marks, &block->key, MARK_BAD) < 0;
+	block->is_exposed = true;
 	mark_with_ancestors(walk, block);
 }
 
@@ -324,6 +326,8 @@ static int end_tree_block(struct walk *walk, struct walk_block *block, struct da
 	struct dag_link link;
 	int r = 0;
 
+	if (block->is_exposed)
+		mark_with_ancestors(walk, block);
 	for (uint32_t i = 0; r == 0 && links && (r = dag_links_next(links, &link)) == 1; i++)
 		r = add_to_tree(walk, block, &link, i);
 	return r;

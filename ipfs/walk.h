@@ -52,6 +52,7 @@ struct walk_block {
 	unsigned refs; /* one until it has ended, and one for each child that still exists */
 	uint32_t index, depth;
 	bool is_taken, is_marked, is_resumed;
+	bool is_exposed; /* It is a replaced block, or below one. */
 	struct block_key key;
 	uint16_t cid_len, name_len;
 	uint8_t bytes[]; /* the CID and the name */
@@ -106,7 +107,9 @@ int walk_block_path(const struct walk_block *block, struct buf *out);
 int walk_end_block(struct walk *walk, struct walk_block *block, struct dag_links *links, size_t n);
 
 /* Marks a taken block of the tree, so that the next walk reads it again. With @is_bad, the block
- * could not be read, so nothing is known about the blocks below it. */
+ * could not be read, so nothing is known about the blocks below it. Otherwise it was replaced, and
+ * the blocks that this walk reads below it are marked too: a garbage collection that has seen the
+ * damaged block may still delete them. */
 void walk_mark(struct walk *walk, struct walk_block *block, bool is_bad);
 
 /* Adds the marks that a later walk needs if this tree is its base. They are complete only after the

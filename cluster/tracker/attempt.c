@@ -362,6 +362,7 @@ static void start_check(struct op *op)
 	op_move(op, OP_VERIFYING);
 	op->check.cid = &op->cid;
 	op->check.is_direct = is_direct(op);
+	op->check.is_new_pin = !op->was_listed;
 	op->check.progress = on_check_progress;
 	op->check.done = on_checked;
 	copy_check_start(op->tracker, &op->check);

@@ -55,6 +55,29 @@ static void on_progress(void *arg, const struct kubo_progress_report *report)
 		check->progress(check, report);
 }
 
+static void await_collection(struct copy_check *check);
+
+static void on_unlocked(void *arg, int status, const struct err *e)
+{
+	struct copy_check *check = arg;
+
+	check->lock_call = NULL;
+	if (status == -ETIMEDOUT && !check->is_cancelled)
+		await_collection(check);
+	else if (status < 0)
+		check->done(check, status, e);
+	else
+		results_await_sync(check->tracker, &check->sync);
+}
+
+/* Waits until Kubo is not collecting garbage, and then for a sync. */
+static void await_collection(struct copy_check *check)
+{
+	if (check->is_cancelled ||
+	    kubo_pin_lock(check->tracker->opt.kubo, on_unlocked, check, &check->lock_call) < 0)
+		results_await_sync(check->tracker, &check->sync);
+}
+
 static void on_walked(void *arg, int status, struct kubo_walk_result *result, const struct err *e)
 {
 	struct copy_check *check = arg;
@@ -76,7 +99,7 @@ static void on_walked(void *arg, int status, struct kubo_walk_result *result, co
 	else if (status < 0 || check->result.n_healed == 0)
 		check->done(check, status, e);
 	else if (check->n_walks < WALKS_MAX)
-		results_await_sync(check->tracker, &check->sync);
+		await_collection(check);
 	else
 		check->done(check,
 			    err_set(&reason, -EIO,
@@ -128,6 +151,8 @@ void copy_check_start(struct tracker *tracker, struct copy_check *check)
 	check->sync.done = on_synced;
 	if (check->checked_ns == 0)
 		check->checked_ns = clock_now_ns();
-	if (!check->is_scrub || start_walk(check) < 0)
+	if (check->is_new_pin)
 		results_await_sync(tracker, &check->sync);
+	else if (!check->is_scrub || start_walk(check) < 0)
+		await_collection(check);
 }

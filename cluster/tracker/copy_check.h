@@ -3,6 +3,9 @@
  * (ipfs/kubo_walk.h). If blocks had to be fetched, it syncs and hashes these again. So a check that
  * succeeds has read each of its blocks back from the disk. Attempts to pin and scrubs both use it.
  *
+ * A garbage collection that has met an empty block deletes the blocks below it, even if the block
+ * is healed meanwhile. So the check waits for a running collection before each sync.
+ *
  * Call the functions on the loop's thread. The owner embeds the struct, zeroes it before each
  * check, and keeps it valid until @done is called.
  */
@@ -19,6 +22,8 @@ struct copy_check {
 	bool is_direct;
 	/* The copy counts, so it needs no first sync, and the first bad block ends the check. */
 	bool is_scrub;
+	/* Kubo has just made the pin, so no earlier collection is still running. */
+	bool is_new_pin;
 	struct walk_base base;
 	struct walk_position resume;
 	kubo_progress progress; /* It gets this struct as its argument, and may be NULL. */
@@ -37,7 +42,8 @@ struct copy_check {
 
 	/* ---- private, but the owner may pause and describe @call ---- */
 
-	struct kubo_call *call; /* The running walk, or NULL during a sync. */
+	struct kubo_call *call;      /* The running walk, or NULL while the check waits. */
+	struct kubo_call *lock_call; /* It waits for a collection. */
 	struct tracker *tracker;
 	struct sync_waiter sync;
 	unsigned n_walks;
@@ -55,6 +61,8 @@ static inline void copy_check_cancel(struct copy_check *check)
 	check->is_cancelled = true;
 	if (check->call)
 		kubo_cancel(check->call);
+	if (check->lock_call)
+		kubo_cancel(check->lock_call);
 }
 
 /* Writes the error text for a pin whose check has ended with the reason @e. */

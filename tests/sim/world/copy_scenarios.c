@@ -30,6 +30,18 @@ static void by_rpc_too_a_power_failure_leaves_no_copy_with_empty_blocks(void)
 	a_power_failure_during_a_fetch_leaves_no_copy_with_empty_blocks();
 }
 
+/* The collection has found no links in the empty root, so it protects nothing below the root. */
+static void a_copy_that_is_healed_during_a_collection_stays_whole(void)
+{
+	share_a_folder(2);
+	leave_a_pin_with_empty_blocks();
+	node_start(node_of(bob));
+	collect_slowly(bob, MINUTE);
+	start(bob);
+	wait_for(2 * MINUTE);
+	settle();
+}
+
 /* The collection deletes the file, because the block of its folder is empty. */
 static void a_scrub_heals_empty_wrong_and_missing_blocks(void)
 {
@@ -54,6 +66,19 @@ static void by_rpc_a_scrub_heals_with_repo_verify(void)
 {
 	use_only_rpc(bob);
 	a_scrub_heals_empty_wrong_and_missing_blocks();
+}
+
+/* The collection has found no links in the empty folder, and ends after the scrub has read them. */
+static void a_scrub_during_a_collection_heals_what_the_collection_deletes(void)
+{
+	share_a_folder(2);
+	save(alice, "trip/photos/1.jpg");
+	settle();
+	spoil(bob, "trip/photos", BLOCK_EMPTY);
+	collect_slowly(bob, 10 * MINUTE);
+	scrub(bob);
+	wait_for(11 * MINUTE);
+	expect_own_copy(bob);
 }
 
 static void a_scrub_begins_by_itself_within_a_month(void)
@@ -170,8 +195,10 @@ static void a_machine_without_copies_sends_again_what_a_collection_has_deleted(v
 const struct scenario copy_scenarios[] = {
 	SCENARIO(a_power_failure_during_a_fetch_leaves_no_copy_with_empty_blocks),
 	SCENARIO(by_rpc_too_a_power_failure_leaves_no_copy_with_empty_blocks),
+	SCENARIO(a_copy_that_is_healed_during_a_collection_stays_whole),
 	SCENARIO(a_scrub_heals_empty_wrong_and_missing_blocks),
 	SCENARIO(by_rpc_a_scrub_heals_with_repo_verify),
+	SCENARIO(a_scrub_during_a_collection_heals_what_the_collection_deletes),
 	SCENARIO(a_scrub_begins_by_itself_within_a_month),
 	SCENARIO(a_read_heals_a_damaged_block),
 	SCENARIO(no_version_with_a_bad_block_counts_until_another_machine_heals_it),
