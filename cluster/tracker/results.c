@@ -404,14 +404,15 @@ static bool prepare_batch(struct result_group *group)
 	return true;
 }
 
+/* Even a checked copy waits for a sync: a reader or disk_check.c may have fetched a missing block
+ * between the sync of the check and its walk. */
 void results_commit(struct tracker *tracker)
 {
 	struct tracker_results *results = &tracker->results;
 
 	list_each_entry_safe (struct op, op, &tracker->ops.finished, link) {
-		struct result_group *group = op->result == STATUS_PINNED && !op->is_verified
-						 ? &results->pinned
-						 : &results->others;
+		struct result_group *group =
+		    op->result == STATUS_PINNED ? &results->pinned : &results->others;
 
 		if (group->busy)
 			continue;

@@ -289,7 +289,7 @@ const char *tracker_check_invariants(const struct tracker *tracker)
 	    tracker->ops.slots > (unsigned)tracker->opt.config->concurrent_pins)
 		return "6: a lane has between 1 and concurrent_pins slots";
 	list_each_entry (const struct op, op, &tracker->results.others.ops, link)
-		if (op->result == STATUS_PINNED && !op->is_verified)
+		if (op->result == STATUS_PINNED)
 			return "7: the result pinned waits for a sync of Kubo's disk";
 	if (lacks_retry(tracker, STATUS_PIN_ERROR) ||
 	    lacks_retry(tracker, STATUS_UNEXPECTEDLY_UNPINNED))

@@ -42,6 +42,25 @@ static void a_copy_that_is_healed_during_a_collection_stays_whole(void)
 	settle();
 }
 
+/* The blocks arrive after each of the first syncs in turn, as if a reader had fetched them. */
+static void blocks_that_arrive_during_a_check_are_synced_before_the_copy_counts(void)
+{
+	share_a_folder(2);
+	for (int syncs = 1; syncs <= 3; syncs++) {
+		leave_a_pin_with_empty_blocks();
+		verify_repository(bob);
+		block_kubo(bob);
+		start(bob);
+		stop_kubo(bob);
+		wait_for(SECOND);
+		start(bob);
+		for (int i = 0; i < syncs; i++)
+			fiber_wait(&node_of(bob)->synced, time_running() + STORE_TIME);
+		exchange_blocks(alice, bob);
+		settle();
+	}
+}
+
 /* The collection deletes the file, because the block of its folder is empty. */
 static void a_scrub_heals_empty_wrong_and_missing_blocks(void)
 {
@@ -196,6 +215,7 @@ const struct scenario copy_scenarios[] = {
 	SCENARIO(a_power_failure_during_a_fetch_leaves_no_copy_with_empty_blocks),
 	SCENARIO(by_rpc_too_a_power_failure_leaves_no_copy_with_empty_blocks),
 	SCENARIO(a_copy_that_is_healed_during_a_collection_stays_whole),
+	SCENARIO(blocks_that_arrive_during_a_check_are_synced_before_the_copy_counts),
 	SCENARIO(a_scrub_heals_empty_wrong_and_missing_blocks),
 	SCENARIO(by_rpc_a_scrub_heals_with_repo_verify),
 	SCENARIO(a_scrub_during_a_collection_heals_what_the_collection_deletes),
