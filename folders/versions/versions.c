@@ -3,21 +3,29 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "cluster/members/newcomer.h"
 #include "cluster/members/seen.h"
 #include "cluster/pins/change.h"
 #include "cluster/pins/expiry.h"
 #include "cluster/safety/removal_limit.h"
 #include "folders/internal.h"
 #include "folders/versions/supersede.h"
+#include "util/clock.h"
 #include "util/container.h"
 
 struct retention_clock versions_clock(struct folders *folders)
 {
 	struct cluster *cluster = folders->cluster;
+	const int64_t own_s = clock_now_s();
 	struct retention_clock clock = { .days = folders->versions_days,
 					 .self = cluster->opt.self };
 
 	clock.confirmed = expiry_confirms_clock(cluster, &clock.now);
+	/* Joining recognises this peer's new versions by its own clock (own_pins.h). */
+	if (newcomer_withholds(cluster) && clock.now < own_s) {
+		clock.now = own_s;
+		clock.confirmed = false;
+	}
 	clock.cut_off = !clock.confirmed && expiry_is_cut_off(cluster);
 	clock.run = expiry_clock_run(cluster);
 	return clock;

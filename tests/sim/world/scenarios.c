@@ -253,6 +253,24 @@ static void a_version_that_is_stored_while_its_machine_joins_stays_in_its_folder
 	}
 }
 
+/* The collection delays the pin of the version until carol has heard the time of the cluster. */
+static void a_newcomer_whose_clock_is_ahead_keeps_the_version_that_it_stores_meanwhile(void)
+{
+	share_a_folder(2);
+	set_clock_error(carol, 15 * SECOND);
+	set_up(carol, HOLDER);
+	save(carol, "trip/plan.txt");
+	wait_for(STORE_TIME);
+	save(carol, "trip/plan.txt");
+	carol->syncs_until_freeze = 4;
+	wait_for(STORE_TIME);
+	kill_pinfs(carol);
+	collect_slowly(carol, 60 * MILLISECOND);
+	join(carol);
+	wait_for(SECOND);
+	settle();
+}
+
 /* This scenario also takes each transition of joining. */
 static void a_join_goes_on_after_a_lost_connection_and_a_restart(void)
 {
@@ -638,6 +656,7 @@ const struct scenario scenarios[] = {
 	SCENARIO(a_peer_fetches_all_folders_again_after_a_reset),
 	SCENARIO(the_folder_of_a_newcomer_gets_its_name_if_the_cluster_has_such_a_folder),
 	SCENARIO(a_version_that_is_stored_while_its_machine_joins_stays_in_its_folder),
+	SCENARIO(a_newcomer_whose_clock_is_ahead_keeps_the_version_that_it_stores_meanwhile),
 	SCENARIO(a_join_goes_on_after_a_lost_connection_and_a_restart),
 	SCENARIO(what_is_written_while_kubo_is_down_is_stored_when_it_is_back),
 	SCENARIO(unstored_changes_survive_a_stop_and_a_kill),
