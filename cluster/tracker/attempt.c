@@ -521,7 +521,7 @@ static void find_base(struct op *op, struct walk_base *ret)
 	if (store_read(tracker->opt.store, &txn) < 0)
 		return;
 	if (pinset_row(txn, op->serial, &row) == 0 && pinset_decode(&row, &tracker->pin, NULL) == 0)
-		verified_find_base(tracker, txn, &tracker->pin, 0, ret);
+		verified_find_base(tracker, txn, &tracker->pin, &op->neighbour, 0, ret);
 	store_read_end(txn);
 }
 

@@ -136,10 +136,11 @@ struct op {
 	/* For a version of files/: a hash of its name, and whether it is present. Otherwise 0. */
 	uint64_t folder;
 	bool is_present;
-	int64_t damaged_ns;  /* check_record.damaged_ns when the operation was created. */
-	uint64_t disk_epoch; /* sync_failure_epoch at that time. */
-	uint32_t attempts;   /* The number of failed attempts, for OP_PIN and OP_KEEP. */
-	bool is_retry;       /* The stored status is pin_error, and stays so during the attempt. */
+	struct cid neighbour; /* The version before it in its backlog, if any: a likely base. */
+	int64_t damaged_ns;   /* check_record.damaged_ns when the operation was created. */
+	uint64_t disk_epoch;  /* sync_failure_epoch at that time. */
+	uint32_t attempts;    /* The number of failed attempts, for OP_PIN and OP_KEEP. */
+	bool is_retry;        /* The stored status is pin_error, and stays so during the attempt. */
 	/* The copy that an OP_KEEP checks is a direct pin, not a recursive one. */
 	bool is_direct_copy;
 	/* For OP_UNPIN: the CID is in the pinset again, and its pin is to be queued after the

@@ -7,7 +7,6 @@
 
 #include "cluster/tracker/tracker_internal.h"
 #include "ipfs/sync_failure.h"
-#include "store/history.h"
 #include "types/hash.h"
 #include "types/version_info.h"
 #include "util/clock.h"
@@ -20,8 +19,11 @@
 /* The numbers of entries that one pass visits, so that other work can run in between. */
 #define UNPINS_AT_ONCE 256
 #define CHECKS_AT_ONCE 256
-#define SCAN_PINS 5000    /* The number of pins in one step of the scan for pin_update. */
-#define SCAN_MS 100       /* The pause between two steps of that scan. */
+#define SCAN_PINS 5000 /* The number of pins in one step of the scan for pin_update. */
+#define SCAN_MS 100    /* The pause between two steps of that scan. */
+/* The search for first attempts pauses for PAUSE_MS, plus PAUSE_SHARE times its own duration. */
+#define PAUSE_MS 500
+#define PAUSE_SHARE 20
 #define UPDATES_MAX 65536 /* The content of further CIDs in pin_update is not protected. */
 #define CLOCK_SET_MS 2000 /* A clock that was set back by less only delays retries slightly. */
 
@@ -29,6 +31,7 @@ void queue_init(struct tracker *tracker, uint64_t next_serial)
 {
 	struct tracker_queue *queue = &tracker->queue;
 
+	backlogs_init(&queue->backlogs);
 	queue->first_sequence = next_serial;
 	queue->started_ms = clock_mono_ms();
 	queue->clock_ahead_ms = clock_now_ns() / NS_PER_MS - clock_mono_ms();
@@ -39,6 +42,7 @@ void queue_init(struct tracker *tracker, uint64_t next_serial)
 
 void queue_deinit(struct tracker *tracker)
 {
+	backlogs_deinit(&tracker->queue.backlogs);
 	buf_deinit(&tracker->queue.updates.found);
 	buf_deinit(&tracker->queue.updates.known);
 }
@@ -105,104 +109,60 @@ static struct op *op_of_pin(struct tracker *tracker, const struct store_txn *txn
 	return op;
 }
 
-static bool is_newer(const struct history_entry *a, const struct history_entry *b)
+/* What became of a pin whose turn it was. */
+enum turn {
+	TURN_USED,       /* Its operation has begun or exists already, or it needs none. */
+	TURN_WAITS,      /* It waits for another operation. */
+	TURN_IN_BACKLOG, /* It is an earlier version, which waits for its turn in a backlog. */
+	TURN_BLOCKED,    /* Neither it nor the pins after it can start. */
+};
+
+/* Starts the pin @serial if it has the status @list. @backlog is the list from which it comes, or
+ * NULL. */
+static enum turn start_pin(struct tracker *tracker, const struct store_txn *txn, enum status list,
+			   uint64_t serial, enum lane lane, struct backlog *backlog)
 {
-	if (a->state != b->state)
-		return a->state == HISTORY_PRESENT;
-	return a->stored > b->stored || (a->stored == b->stored && a->serial > b->serial);
-}
-
-/* Returns whether a pin waits for its first attempt, or for the first one after damage was found.
- */
-static bool is_fresh(const struct status_row *status)
-{
-	if (pin_state_of(status) == PIN_STATE_RETRYING)
-		return status->held && status->attempts == 1;
-	return status->status == STATUS_PIN_QUEUED && status->attempts == 0;
-}
-
-/* Returns the serial of the version that is to be taken first, among that of @op, whose pin is in
- * tracker->pin, and those of its folder that wait for their first attempt. */
-static uint64_t find_newest_version(struct tracker *tracker, const struct store_txn *txn,
-				    const struct op *op)
-{
-	const struct history_entry *newest = NULL;
-	struct history history = { .n = 0 };
-	struct status_row status;
-	uint64_t serial;
-
-	if (history_read_name(txn, tracker->pin.name.p, tracker->pin.name.n, &history) < 0)
-		history.n = 0;
-	for (size_t i = 0; i < history.n; i++) {
-		const struct history_entry *entry = &history.entries[i];
-
-		if (newest && !is_newer(entry, newest))
-			continue;
-		if (entry->serial == op->serial ||
-		    (entry->made && status_get(txn, entry->serial, &status) == 0 &&
-		     is_fresh(&status) && !ops_find(tracker, false, entry->serial)))
-			newest = entry;
-	}
-	serial = newest ? newest->serial : op->serial;
-	history_deinit(&history);
-	return serial;
-}
-
-/* Starts or skips a queued pin. Returns false if neither it nor the pins after it can start. The
- * versions of a folder are taken one at a time, from the newest to the oldest, so that each is the
- * base of the next. So with @ret_first, a version can leave its turn to another one, whose serial
- * is then stored there. */
-static bool start_pin(struct tracker *tracker, const struct store_txn *txn, uint64_t serial,
-		      enum lane lane, uint64_t *ret_first)
-{
+	enum turn turn = TURN_USED;
 	struct status_row status;
 	struct pin_row row;
 	enum want want;
 	struct op *op;
-	bool waits;
 
-	if (pin_state_read(txn, serial, &row, &status) < 0)
-		return true;
+	if (ops_find(tracker, false, serial) || pin_state_read(txn, serial, &row, &status) < 0 ||
+	    status.status != list || (backlog && status.rank >= RANK_FAILED))
+		return TURN_USED;
 	want = pin_state_want(tracker, &row, &tracker->pin);
 	if (!want_is_here(want)) {
 		finish_without_call(tracker, &row, want);
-		return true;
+		return TURN_USED;
 	}
 	if (!tracker->monitor.known.up || (status.rank > 0 && !round_has_surveyed(tracker)))
-		return false;
+		return TURN_BLOCKED;
 	op = op_of_pin(tracker, txn, OP_PIN, &row, &status);
 	if (!op)
-		return false;
+		return TURN_BLOCKED;
 	op->want = want;
 	op->lane = lane;
 	op->is_retry = status.status == STATUS_PIN_ERROR;
 	repo_space_describe(op, &tracker->pin);
+	if (!backlog && op->folder != 0 && !op->is_present && op->proof == PROOF_NONE &&
+	    status.rank < RANK_FAILED &&
+	    backlogs_add(&tracker->queue.backlogs, txn, op->folder, serial, &tracker->pin))
+		turn = TURN_IN_BACKLOG;
 	/* If the CID is being unpinned, the end of the unpin schedules the pin. */
-	waits = has_running_call(tracker, &op->cid) || repo_space_must_wait(op) ||
-		(op->proof == PROOF_NONE && ops_folder_is_busy(op, false));
-	if (!waits && ret_first && op->folder != 0 && op->proof == PROOF_NONE && !op->is_present) {
-		*ret_first = find_newest_version(tracker, txn, op);
-		waits = *ret_first != serial;
-	}
-	if (waits)
+	else if (has_running_call(tracker, &op->cid) || repo_space_must_wait(op) ||
+		 (op->proof == PROOF_NONE && ops_folder_is_busy(op, false)))
+		turn = TURN_WAITS;
+	if (turn != TURN_USED) {
 		op_free(op);
-	else
-		attempt_start(op);
-	return true;
-}
-
-static bool start_serial(struct tracker *tracker, const struct store_txn *txn, enum status list,
-			 uint64_t serial, enum lane lane)
-{
-	struct status_row status;
-	uint64_t first = serial;
-
-	if (ops_find(tracker, false, serial) || status_get(txn, serial, &status) < 0 ||
-	    status.status != list)
-		return true;
-	if (!start_pin(tracker, txn, serial, lane, lane == LANE_FIRST ? &first : NULL))
-		return false;
-	return first == serial || start_pin(tracker, txn, first, lane, NULL);
+		return turn;
+	}
+	if (backlog) {
+		cid_copy(&op->neighbour, &backlog->last);
+		cid_copy(&backlog->last, &op->cid);
+	}
+	attempt_start(op);
+	return TURN_USED;
 }
 
 /* Starts first attempts from both ends of the queue in turns, so that the newest pin does not wait
@@ -212,18 +172,48 @@ static void start_first(struct tracker *tracker, const struct store_txn *txn, ui
 	struct tracker_queue *queue = &tracker->queue;
 	struct status_place oldest = { .rank = rank };
 	struct status_place newest = { .rank = rank, .serial = UINT64_MAX };
-	int r = 0;
+	const int64_t began_ms = clock_mono_ms();
+	unsigned n_in_backlog = 0, n_waiting = 0;
 
-	while (r == 0 && can_start(tracker, LANE_FIRST)) {
+	if (queue->backlogs.n > 0 && began_ms < queue->paused_until_ms[rank])
+		return;
+	for (;;) {
 		struct status_place *place = queue->oldest_next ? &oldest : &newest;
+		enum turn turn;
+		int r;
 
+		if (!can_start(tracker, LANE_FIRST))
+			return;
 		r = queue->oldest_next ? status_next(txn, STATUS_PIN_QUEUED, place)
 				       : status_before(txn, STATUS_PIN_QUEUED, place);
 		queue->oldest_next = !queue->oldest_next;
-		if (r == 0 &&
-		    (place->rank != rank || oldest.serial > newest.serial ||
-		     !start_serial(tracker, txn, STATUS_PIN_QUEUED, place->serial, LANE_FIRST)))
+		if (r < 0 || place->rank != rank || oldest.serial > newest.serial)
+			break;
+		turn = start_pin(tracker, txn, STATUS_PIN_QUEUED, place->serial, LANE_FIRST, NULL);
+		if (turn == TURN_BLOCKED)
 			return;
+		n_in_backlog += turn == TURN_IN_BACKLOG;
+		n_waiting += turn == TURN_WAITS;
+	}
+	if (n_in_backlog > 0 && n_waiting == 0)
+		queue->paused_until_ms[rank] =
+		    clock_mono_ms() + PAUSE_MS + PAUSE_SHARE * (clock_mono_ms() - began_ms);
+}
+
+static void start_backlogs(struct tracker *tracker, const struct store_txn *txn)
+{
+	struct backlogs *backlogs = &tracker->queue.backlogs;
+
+	list_each_entry_safe (struct backlog, backlog, &backlogs->all, link) {
+		while (backlog->next < backlog->n && can_start(tracker, LANE_FIRST) &&
+		       start_pin(tracker, txn, STATUS_PIN_QUEUED, backlog->serials[backlog->next],
+				 LANE_FIRST, backlog) == TURN_USED)
+			backlog->next++;
+		if (backlog->next < backlog->n)
+			continue;
+		backlogs_remove(backlogs, backlog);
+		if (backlogs->n == 0)
+			runtime_schedule(tracker); /* Other versions may have been left out. */
 	}
 }
 
@@ -237,7 +227,7 @@ static bool start_list(struct tracker *tracker, const struct store_txn *txn, enu
 
 		if (status_next(txn, list, &next) < 0 || next.rank > place->rank)
 			return true;
-		if (!start_serial(tracker, txn, list, next.serial, lane))
+		if (start_pin(tracker, txn, list, next.serial, lane, NULL) == TURN_BLOCKED)
 			return false;
 		*place = next;
 	}
@@ -262,6 +252,8 @@ void tracker_pin_put(struct tracker *tracker, uint64_t serial)
 	if (pin_state_read(txn, serial, &row, &status) < 0)
 		goto out;
 	want = pin_state_want(tracker, &row, &tracker->pin);
+	if (status.held || !want_is_here(want) || !version_pin_is_earlier(&tracker->pin))
+		memset(tracker->queue.paused_until_ms, 0, sizeof(tracker->queue.paused_until_ms));
 	if (op && op_is_running(op) && want != op->want)
 		op_cancel(op);
 	/* Other pins wait for their turn while Kubo is available. But this peer must not be stopped
@@ -524,6 +516,7 @@ void queue_start_next(struct tracker *tracker)
 		if (start_list(tracker, txn, i % 2 ? STATUS_PIN_ERROR : STATUS_PIN_QUEUED,
 			       &queue->retries[i], LANE_LATER))
 			queue->retries[i].serial = 0;
+	start_backlogs(tracker, txn);
 	store_read_end(txn);
 }
 

@@ -8,7 +8,7 @@
  *   - First attempts of pins, alternating between the newest and the oldest. Pins that were
  *     requested on this peer (rank 0) precede pins from an import or another member (rank 1). Kubo
  *     may already have most pins of rank 1, so they wait until the whole pinset has been compared
- *     with Kubo (round.h). The versions of one folder are taken one at a time, the newest first.
+ *     with Kubo (round.h). The versions of one folder are taken one at a time.
  *   - New pins whose root block Kubo has already, oldest first. The queue looks for them only while
  *     a running pin waits for content.
  *   - Retries: first those of rank 2, then those of rank 3. Within a rank, the queue visits the
@@ -16,6 +16,7 @@
  *     priority_pin_max_age, and has had at most priority_pin_max_retries attempts. Otherwise it
  *     gets rank 3. A retry is due after pin_state_retry_delay_s, or at once if a user or the
  *     tracker requests it.
+ *   - The earlier versions of folders that have yet to be fetched or checked (backlog.h).
  *
  * The tracker unpins only the CIDs in the store's list of unpins. It unpins a CID 0.5 s after the
  * CID was removed from the pinset, unless the CID is in the pinset again by then. The unpin waits
@@ -29,6 +30,7 @@
  */
 #pragma once
 
+#include "cluster/tracker/backlog.h"
 #include "cluster/tracker/pin_state.h"
 
 /* An incremental scan that reads the queued and failed pins, and collects the CIDs that they name
@@ -59,6 +61,11 @@ struct tracker_queue {
 	 * one of these ranks if it went back into the queue after an attempt, for example because
 	 * Kubo became unavailable. */
 	struct status_place retries[4];
+	struct backlogs backlogs;
+	/* All queued pins of rank 0 or 1, by index, were in @backlogs. So while there are any, the
+	 * search for first attempts pauses until this monotonic time, or until another pin is
+	 * queued. */
+	int64_t paused_until_ms[2];
 	uint64_t checked_after; /* The cursor in the unchecked copies: the last serial visited. */
 	uint64_t unpin_after;   /* The cursor in the unpins: the last sequence number visited. */
 
@@ -77,7 +84,7 @@ struct tracker_queue {
  * or unpin. */
 void queue_init(struct tracker *tracker, uint64_t next_serial);
 
-/* Frees the buffers of the scan for pin_update. */
+/* Frees the backlogs, and the buffers of the scan for pin_update. */
 void queue_deinit(struct tracker *tracker);
 
 /* Starts as many operations as the lanes allow. */

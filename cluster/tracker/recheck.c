@@ -198,7 +198,7 @@ void recheck_prepare(struct tracker *tracker, const struct store_txn *txn, struc
 					      .is_direct = pin->max_depth == PIN_DEPTH_DIRECT,
 					      .is_scrub = true,
 					      .done = on_checked };
-	verified_find_base(tracker, txn, pin, since_ns, &recheck->check.base);
+	verified_find_base(tracker, txn, pin, NULL, since_ns, &recheck->check.base);
 }
 
 void recheck_start(struct tracker *tracker, struct recheck *recheck)

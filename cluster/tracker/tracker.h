@@ -23,8 +23,8 @@
  *   disk_check.c     heals single blocks, and finds out when a failed sync is over
  *   command_watch.c  notices pins that other programs remove from Kubo
  *   tracker.c        starts and closes these parts, and passes events to them
- * bloom.c, room.c and kubo_self.c are independent of these files. To follow a pin, read queue.c,
- * attempt.c and results.c.
+ * backlog.c, bloom.c, room.c and kubo_self.c are independent of these files. To follow a pin, read
+ * queue.c, attempt.c and results.c.
  *
  * Terms, which the other folders of cluster/ use too:
  *   serial     the number that identifies a pin in this peer's store

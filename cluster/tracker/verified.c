@@ -219,6 +219,8 @@ static bool try_base(struct tracker *tracker, const struct store_txn *txn, const
 	struct check_record record;
 	const int r = checks_get(txn, cid, &record);
 
+	if (record.damaged_ns > since_ns)
+		since_ns = record.damaged_ns;
 	if (damaged)
 		record = (struct check_record){ .checked_ns = damaged->checked_ns,
 						.is_doubted = !damaged->result.has_marks };
@@ -281,31 +283,48 @@ static void find_nearest(struct tracker *tracker, const struct store_txn *txn,
 	}
 }
 
-void verified_find_base(struct tracker *tracker, const struct store_txn *txn, const struct pin *pin,
-			int64_t since_ns, struct walk_base *ret)
+static bool has_same_name(const struct store_txn *txn, const struct pin *pin, const struct cid *cid)
 {
+	uint64_t own_name, other_name;
+	struct pin_row own, other;
+
+	return pinset_find(txn, &pin->cid, &own) == 0 && pinset_find(txn, cid, &other) == 0 &&
+	       pinset_name_number(txn, &own, &own_name) == 0 &&
+	       pinset_name_number(txn, &other, &other_name) == 0 && own_name == other_name;
+}
+
+/* Damage is recorded in all versions of a folder, so a base from the same folder needs no look at
+ * the others. That look is slow for a folder with thousands of versions. */
+void verified_find_base(struct tracker *tracker, const struct store_txn *txn, const struct pin *pin,
+			const struct cid *neighbour, int64_t since_ns, struct walk_base *ret)
+{
+	const struct cid *update = &pin->pin_update;
+	const bool has_update = cid_defined(update) && !cid_equal(update, &pin->cid);
+	const bool has_history = pin->name.n > 0 && verified_is_version(pin);
 	struct history history = { .n = 0 };
 	struct cid cid;
 
 	ret->cid.len = 0;
 	ret->checked_ns = 0;
 	ret->is_damaged = false;
-	if (pin->max_depth == PIN_DEPTH_DIRECT ||
-	    (pin->name.n > 0 && verified_is_version(pin) &&
-	     history_read_name(txn, pin->name.p, pin->name.n, &history) < 0))
-		goto out;
 	note_damage(txn, &pin->cid, &since_ns);
-	for (size_t i = 0; i < history.n; i++) {
-		history_cid(&history, &history.entries[i], &cid);
-		note_damage(txn, &cid, &since_ns);
+	if (pin->max_depth == PIN_DEPTH_DIRECT ||
+	    (damage_find(tracker, &pin->cid) &&
+	     try_base(tracker, txn, &pin->cid, false, since_ns, ret)) ||
+	    (neighbour && cid_defined(neighbour) &&
+	     try_base(tracker, txn, neighbour, false, since_ns, ret)))
+		return;
+	if (has_update && (!has_history || has_same_name(txn, pin, update)) &&
+	    try_base(tracker, txn, update, update_counts(txn, pin), since_ns, ret))
+		return;
+	if (has_history && history_read_name(txn, pin->name.p, pin->name.n, &history) == 0) {
+		for (size_t i = 0; i < history.n; i++) {
+			history_cid(&history, &history.entries[i], &cid);
+			note_damage(txn, &cid, &since_ns);
+		}
+		if (!has_update ||
+		    !try_base(tracker, txn, update, update_counts(txn, pin), since_ns, ret))
+			find_nearest(tracker, txn, pin, &history, since_ns, ret);
 	}
-	if (damage_find(tracker, &pin->cid) &&
-	    try_base(tracker, txn, &pin->cid, false, since_ns, ret))
-		goto out;
-	if (cid_defined(&pin->pin_update) && !cid_equal(&pin->pin_update, &pin->cid) &&
-	    try_base(tracker, txn, &pin->pin_update, update_counts(txn, pin), since_ns, ret))
-		goto out;
-	find_nearest(tracker, txn, pin, &history, since_ns, ret);
-out:
 	history_deinit(&history);
 }

@@ -66,7 +66,8 @@ struct walk_base {
 
 /* Finds the best base for @pin among the copies that were checked at @since_ns or later, or among
  * all that count if @since_ns is 0. The choices are, in this order: the pin itself if it is
- * damaged; the CID in pin_update; and the nearest version with the same name. Kubo may have lost
- * the result. */
+ * damaged;
+ * @neighbour, another version of its folder, which may be NULL or undefined; the CID in pin_update;
+ * and the nearest version with the same name. Kubo may have lost the result. */
 void verified_find_base(struct tracker *tracker, const struct store_txn *txn, const struct pin *pin,
-			int64_t since_ns, struct walk_base *ret);
+			const struct cid *neighbour, int64_t since_ns, struct walk_base *ret);

@@ -103,10 +103,25 @@ VERSIONS_TEST(a_change_of_its_pin_does_not_make_a_version_be_read_again)
 VERSIONS_TEST(the_present_version_comes_first_and_each_is_the_base_of_the_next)
 {
 	fix_run(f);
-	for (unsigned i = 1; i <= 5; i++)
-		fix_put_version(f, i, i == 5);
+	for (unsigned i = 1; i <= 5; i++) /* They arrive in the order 4, 2, 5, 3, 1. */
+		fix_put_version(f, 3 * i % 5 + 1, 3 * i % 5 == 4);
 	fix_settle(f, 0);
 	assert_checks(f, 0, "5 4-5 3-4 2-3 1-2");
+}
+
+VERSIONS_TEST(the_present_versions_of_all_folders_come_before_any_earlier_one)
+{
+	f->config.concurrent_pins = 1;
+	fix_run(f);
+	for (unsigned i = 1; i <= 4; i++) {
+		fix_version(f, i, i == 2 || i == 3);
+		f->pin.name.n -= i > 2; /* The folder "photo" is another one. */
+		fix_put(f);
+	}
+	fix_settle(f, 0);
+	assert_int_equal(2 + 3, fix_number_of(&kubo_fake_walk(f->kubo, 0)->root) +
+				    fix_number_of(&kubo_fake_walk(f->kubo, 2)->root));
+	assert_int_equal(4, fix_count(f, STATUS_PINNED));
 }
 
 VERSIONS_TEST(a_version_is_as_recently_checked_as_its_base)
@@ -321,7 +336,7 @@ VERSIONS_TEST(a_check_that_damage_has_overtaken_is_repeated)
 	fix_settle(f, 1);
 	kubo_fake_hold(f->kubo, KUBO_FAKE_CHECK, false);
 	fix_settle(f, 0);
-	assert_checks(f, before, "4-3 4 3-4 2-3 1-2");
+	assert_checks(f, before, "4-3 3 2-3 1-2 4-3");
 }
 
 VERSIONS_TEST(the_record_of_a_copy_ends_with_its_unpin)
