@@ -184,8 +184,9 @@ struct op {
 	int64_t measured_ms;
 	uint64_t total_bytes; /* The size of the content, if pin/add fetches it; 0 if unknown. */
 
-	/* The status to store. A successful OP_UNPIN has STATUS_UNPINNED. */
-	enum status result;
+	/* The status to store. A successful OP_UNPIN has STATUS_UNPINNED. The writer's thread
+	 * changes it if damage has overtaken the check. */
+	_Atomic(enum status) result;
 	char error[STATUS_ERROR_MAX]; /* The error text to store with @result; may be empty. */
 	bool is_unsynced; /* Kubo has pinned the CID, but the sync of its disk has failed. */
 	bool not_found;   /* The last call did not find the content, timed out, or was preempted. */

@@ -120,6 +120,16 @@ static int save_held(struct store_txn *txn, const struct cid *cid)
 	return pin_state_move(txn, row.serial, from, &status);
 }
 
+/* Returns whether damage was found in the base after the check had chosen it. */
+static bool has_stale_base(const struct store_txn *txn, const struct op *op)
+{
+	struct check_record record;
+
+	return op->is_verified && cid_defined(&op->check.base.cid) &&
+	       checks_get(txn, &op->check.base.cid, &record) == 0 && record.damaged_ns != 0 &&
+	       record.damaged_ns != op->check.base.damaged_ns;
+}
+
 /* Updates the record of the copy (verified.h). A check that was overtaken by new damage proves
  * nothing, so its pin is queued again. */
 static int save_record(struct store_txn *txn, struct op *op)
@@ -130,7 +140,8 @@ static int save_record(struct store_txn *txn, struct op *op)
 	if (r < 0 || op->result == STATUS_REMOTE || op->result == STATUS_SHARDED)
 		return r;
 	checks_get(txn, &op->cid, &record);
-	if (op->result == STATUS_PINNED && !op->is_obsolete && record.damaged_ns != op->damaged_ns)
+	if (op->result == STATUS_PINNED && !op->is_obsolete &&
+	    (record.damaged_ns != op->damaged_ns || has_stale_base(txn, op)))
 		op->result = STATUS_PIN_QUEUED;
 	if (op->result != STATUS_PINNED || op->is_obsolete) {
 		if (!op->has_tried_pin && !op->is_unsynced && record.is_provisional == op->owns_pin)

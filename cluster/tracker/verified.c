@@ -218,6 +218,7 @@ static bool try_base(struct tracker *tracker, const struct store_txn *txn, const
 	const struct damaged_copy *damaged = damage_find(tracker, cid);
 	struct check_record record;
 	const int r = checks_get(txn, cid, &record);
+	const int64_t damaged_ns = record.damaged_ns;
 
 	if (record.damaged_ns > since_ns)
 		since_ns = record.damaged_ns;
@@ -230,6 +231,7 @@ static bool try_base(struct tracker *tracker, const struct store_txn *txn, const
 		return false;
 	cid_copy(&ret->cid, cid);
 	ret->checked_ns = record.checked_ns;
+	ret->damaged_ns = damaged_ns;
 	ret->is_damaged = damaged != NULL;
 	return true;
 }
@@ -308,6 +310,8 @@ void verified_find_base(struct tracker *tracker, const struct store_txn *txn, co
 	ret->checked_ns = 0;
 	ret->is_damaged = false;
 	note_damage(txn, &pin->cid, &since_ns);
+	if (has_update) /* After a rename, that version has another name. */
+		note_damage(txn, update, &since_ns);
 	if (pin->max_depth == PIN_DEPTH_DIRECT ||
 	    (damage_find(tracker, &pin->cid) &&
 	     try_base(tracker, txn, &pin->cid, false, since_ns, ret)) ||

@@ -61,6 +61,7 @@ bool verified_find_kept(const struct store_txn *txn, const struct cid *cid, stru
 struct walk_base {
 	struct cid cid;     /* It is undefined if there is no base. */
 	int64_t checked_ns; /* see check_record.checked_ns */
+	int64_t damaged_ns; /* check_record.damaged_ns at the time of the choice */
 	bool is_damaged;    /* It is a damaged copy, whose marks are in damage.h. */
 };
 

@@ -164,6 +164,26 @@ static void a_read_that_cannot_heal_a_block_stops_all_its_versions_from_counting
 	damage_a_shared_block(read_the_plan_afresh);
 }
 
+/* bob has chosen the base of the renamed version, and waits for its blocks, when the scrub finds
+ * the damage under the old name. */
+static void damage_in_a_base_stops_the_version_of_a_renamed_folder_from_counting(void)
+{
+	struct cid block;
+
+	share_a_folder(2);
+	block = spoil(bob, "trip/plan.txt", BLOCK_WRONG);
+	block_kubo(bob);
+	save(alice, "trip/hotel.txt");
+	rename_folder(alice, "trip", "summer");
+	wait_for(STORE_TIME);
+	spoil_block(alice, &block, "trip/plan.txt", BLOCK_MISSING);
+	scrub(bob);
+	wait_for(2 * STORE_TIME);
+	plug_in(bob);
+	wait_for(MINUTE);
+	expect_copies(0, bob, &block, 0);
+}
+
 /* The collections end at different moments of storing a version. */
 static void collect_during_uploads(struct machine *writer)
 {
@@ -223,6 +243,7 @@ const struct scenario copy_scenarios[] = {
 	SCENARIO(a_read_heals_a_damaged_block),
 	SCENARIO(no_version_with_a_bad_block_counts_until_another_machine_heals_it),
 	SCENARIO(a_read_that_cannot_heal_a_block_stops_all_its_versions_from_counting),
+	SCENARIO(damage_in_a_base_stops_the_version_of_a_renamed_folder_from_counting),
 	SCENARIO(a_collection_during_an_upload_loses_nothing),
 	SCENARIO(a_collection_does_not_keep_a_change_from_another_holder),
 	SCENARIO(a_machine_without_copies_sends_again_what_a_collection_has_deleted),
