@@ -6,6 +6,12 @@
 #include "tests/sim/world/story.h"
 #include "util/container.h"
 
+static void expect_complete_pins(struct machine *machine)
+{
+	if (!collect_garbage(machine))
+		wrong("the Kubo of %s has an incomplete pin", machine->name);
+}
+
 /* The power of bob fails when Kubo has pinned a new version, and has not synced it. */
 static void leave_a_pin_with_empty_blocks(void)
 {
@@ -97,6 +103,7 @@ static void a_scrub_during_a_collection_heals_what_the_collection_deletes(void)
 	collect_slowly(bob, 10 * MINUTE);
 	scrub(bob);
 	wait_for(11 * MINUTE);
+	expect_complete_pins(bob);
 	expect_own_copy(bob);
 }
 
@@ -231,6 +238,19 @@ static void a_machine_without_copies_sends_again_what_a_collection_has_deleted(v
 	expect_versions_to_end(8 * DAY);
 }
 
+/* ---- known faults ---- */
+
+/* The store learns that an attempt has made Kubo's pin only when the attempt ends. */
+static void a_crash_during_a_check_leaves_no_pin_that_prevents_collections(void)
+{
+	share_a_folder(2);
+	leave_a_pin_with_empty_blocks();
+	stop_kubo(alice);
+	start(bob);
+	wait_for(5 * MINUTE);
+	expect_complete_pins(bob);
+}
+
 const struct scenario copy_scenarios[] = {
 	SCENARIO(a_power_failure_during_a_fetch_leaves_no_copy_with_empty_blocks),
 	SCENARIO(by_rpc_too_a_power_failure_leaves_no_copy_with_empty_blocks),
@@ -247,5 +267,7 @@ const struct scenario copy_scenarios[] = {
 	SCENARIO(a_collection_during_an_upload_loses_nothing),
 	SCENARIO(a_collection_does_not_keep_a_change_from_another_holder),
 	SCENARIO(a_machine_without_copies_sends_again_what_a_collection_has_deleted),
+	KNOWN_FAULT(a_crash_during_a_check_leaves_no_pin_that_prevents_collections,
+		    "an incomplete pin"),
 	{ NULL },
 };

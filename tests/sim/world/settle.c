@@ -298,8 +298,7 @@ void expect_own_copy(struct machine *machine)
 {
 	unplug(machine);
 	stop(machine); /* That empties the caches of pinfs. */
-	if (!collect_garbage(machine))
-		wrong("the Kubo of %s has an incomplete pin", machine->name);
+	collect_garbage(machine);
 	start(machine);
 	if (compare_tree(machine, false) < 0)
 		give_up("a holder cannot work offline");
