@@ -184,10 +184,10 @@ static int on_root(void *arg, const struct kubo_added *added)
 	return 0;
 }
 
-int blocking_kubo_import_begin(struct blocking_kubo *kubo, const char *type)
+int blocking_kubo_import_begin(struct blocking_kubo *kubo, const char *type, bool pins)
 {
 	static const struct kubo_add_ops ops = { on_read, on_root, on_done };
-	const struct kubo_add_options opt = { .type = type, .car = true };
+	const struct kubo_add_options opt = { .type = type, .car = true, .pin = pins };
 	int r;
 
 	kubo->n_unsent = 0;

@@ -59,9 +59,10 @@ void blocking_kubo_deinit(struct blocking_kubo *kubo);
  * @ret is NULL, only checks that Kubo has the block locally, and returns -ENOENT if not. */
 int blocking_kubo_get_block(struct blocking_kubo *kubo, const struct cid *cid, struct buf *ret);
 
-/* Begins a request that imports CAR files, and pins nothing. The body is a multipart form with
- * the content type @type. After a success, the caller must call blocking_kubo_import_end. */
-int blocking_kubo_import_begin(struct blocking_kubo *kubo, const char *type);
+/* Begins a request that imports CAR files. With @pins, it pins their roots, and excludes garbage
+ * collections from its start to its end. The body is a multipart form with the content type @type.
+ * After a success, the caller must call blocking_kubo_import_end. */
+int blocking_kubo_import_begin(struct blocking_kubo *kubo, const char *type, bool pins);
 
 /* Sends the next @n bytes of the import's request body. */
 int blocking_kubo_import_send(struct blocking_kubo *kubo, const void *data, size_t n);

@@ -33,6 +33,9 @@
 #define HOLD_CHECK_MS 1500
 #define HOLD_REST_FACTOR 10
 #define HOLD_REST_MAX_MS 60000
+/* After so many lost holds, the uploads of a name exclude garbage collections. Otherwise, frequent
+ * collections could keep the name from ever being stored. */
+#define LOST_HOLDS_MAX 2
 /* The first blocks of a version are cached up to this total size, so that a restart of Kubo
  * disturbs readers less. Blocks that are smaller than a full leaf are always cached. */
 #define CACHED_BYTES ((size_t)8 << 20)
@@ -145,6 +148,8 @@ static int put_block(void *arg, const struct cid *cid, const void *data, size_t 
 		r = probe_block(publisher, cid, data, n);
 	if (r < 0)
 		return r;
+	publisher->upload.excludes_gc =
+	    publisher->change && publisher->change->lost_holds >= LOST_HOLDS_MAX;
 	if (publisher->cached < CACHED_BYTES || n < UNIXFS_LEAF_BYTES) {
 		publisher->cached += n;
 		pthread_mutex_lock(&content->lock);

@@ -24,12 +24,24 @@ static const char *boundary(const struct upload *upload)
 	return upload->type + strlen(FORM_TYPE);
 }
 
+/* Begins a part of the form with the header of a CAR file. The first file has the blocks but no
+ * @root, which is known only at the end. A second file can name the root. */
+static int put_car(struct upload *upload, const struct cid *root)
+{
+	const int r =
+	    buf_printf(&upload->out,
+		       "%s--%s\r\nContent-Disposition: form-data; name=\"file\"; "
+		       "filename=\"car\"\r\nContent-Type: application/octet-stream\r\n\r\n",
+		       cid_defined(root) ? "\r\n" : "", boundary(upload));
+
+	return r == 0 ? car_put_head(&upload->out, root) : r;
+}
+
 static int begin(struct upload *upload)
 {
 	static const struct cid none = { .len = 0 };
 	/* The boundary is random, so that no file contains it. */
 	unsigned long long random[2];
-	int r;
 
 	if (getrandom(random, sizeof(random), 0) != sizeof(random))
 		return -EIO;
@@ -38,11 +50,7 @@ static int begin(struct upload *upload)
 	upload->memory.left = MEMORY_MAX;
 	upload->has_repository =
 	    kubo_disk_find(upload->kubo.config, &upload->repository) == KUBO_DISK_RUNNING;
-	r = buf_printf(&upload->out,
-		       "--%s\r\nContent-Disposition: form-data; name=\"file\"; "
-		       "filename=\"car\"\r\nContent-Type: application/octet-stream\r\n\r\n",
-		       boundary(upload));
-	return r < 0 ? r : car_put_head(&upload->out, &none);
+	return put_car(upload, &none);
 }
 
 static void delay_gc(struct upload *upload, bool delays)
@@ -55,7 +63,9 @@ static void delay_gc(struct upload *upload, bool delays)
 /* Sends the buffered bytes, and first starts the request if it is not running. */
 static int send_out(struct upload *upload)
 {
-	int r = upload->is_running ? 0 : blocking_kubo_import_begin(&upload->kubo, upload->type);
+	int r = upload->is_running
+		    ? 0
+		    : blocking_kubo_import_begin(&upload->kubo, upload->type, upload->excludes_gc);
 
 	delay_gc(upload, true);
 	upload->is_running = r == 0;
@@ -155,19 +165,25 @@ static int add_root_folder(struct upload *upload, int64_t time_ns, struct cid *r
 	r = unixfs_write_folder((const struct unixfs_entry *)(void *)upload->entries.data,
 				upload->entries.len / sizeof(struct unixfs_entry), &attr,
 				put_in_car, upload, ret, &size);
+	if (r == 0 && upload->excludes_gc)
+		r = put_car(upload, ret);
 	return r < 0 ? r : 1;
 }
 
-/* Returns when Kubo has stored all blocks, which it does while the hold is being recorded. */
+/* Returns when Kubo has stored all blocks, which it does while the hold is being recorded. Kubo
+ * pins nothing before the closing delimiter of the form. */
 static int finish_request(struct upload *upload)
 {
-	int r = buf_printf(&upload->out, "\r\n--%s--\r\n", boundary(upload));
+	int r = send_out(upload);
 
+	if (r < 0)
+		return r;
+	upload->cluster->await_holds(upload->cluster->arg);
+	r = buf_printf(&upload->out, "\r\n--%s--\r\n", boundary(upload));
 	if (r == 0)
 		r = send_out(upload);
 	if (r < 0)
 		return r;
-	upload->cluster->await_holds(upload->cluster->arg);
 	upload->is_running = false;
 	return blocking_kubo_import_end(&upload->kubo, false);
 }
@@ -183,7 +199,7 @@ int upload_commit(struct upload *upload, bool syncs, struct hold *ret)
 	cluster->hold(cluster->arg, &held);
 	memcpy(ret->cid, held.bytes, sizeof(ret->cid));
 	r = finish_request(upload);
-	if (r == 0)
+	if (r == 0 && !upload->excludes_gc)
 		r = blocking_kubo_pin_unless_busy(&upload->kubo, &held);
 	if (r == -ENOENT) /* A collection has taken the hold, which upload_check_hold reports. */
 		r = 0;

@@ -3,9 +3,10 @@
  * ends with an extra folder that links to every uploaded block, and Kubo then pins the extra
  * folder. This temporary pin is called a hold.
  *
- * An upload never waits for a garbage collection. pinfs starts none by itself during an upload. If
- * somebody else does, the hold may lack blocks, or stay unpinned. So the redo log keeps the content
- * until a checked copy exists, and upload_check_hold tells when it has to be sent again.
+ * An upload normally does not wait for a garbage collection. pinfs starts none by itself during an
+ * upload. If somebody else does, the hold may lack blocks, or stay unpinned. So the redo log keeps
+ * the content until a checked copy exists, and upload_check_hold tells when it has to be sent
+ * again.
  *
  * Threads: one thread uses an upload, without content.lock.
  * Ownership: the caller zeroes the struct, sets upload.cluster, and initializes and closes
@@ -26,6 +27,9 @@
 struct upload {
 	struct blocking_kubo kubo; /* Its field `error` explains a failure of Kubo. */
 	const struct content_cluster *cluster;
+	/* The upload waits for a running collection, and keeps further ones out until its hold is
+	 * pinned. The caller may set this before the first block. */
+	bool excludes_gc;
 	bool delays_gc;  /* The upload postpones the automatic garbage collections. */
 	bool is_running; /* The request to Kubo has started. */
 	char type[80];   /* content type of the request, with the multipart boundary */

@@ -80,7 +80,8 @@ struct change {
 	 * wait for it. Only the running attempt uses these three fields. */
 	int64_t hold_checked_ms, hold_due_ms;
 	size_t holds_left;
-	struct buf built; /* inode numbers of the pending version, children before parents */
+	unsigned lost_holds; /* how often Kubo has lost a hold since a version was last safe */
+	struct buf built;    /* inode numbers of the pending version, children before parents */
 	/* The number of consecutive versions that were replaced before they were safe. The higher
 	 * it is, the longer the next version is delayed. */
 	unsigned superseded;

@@ -55,6 +55,7 @@ static int check_next_hold(struct change *change, const struct version_io *io)
 	io->lock(io->arg);
 	if (r != -ENOENT)
 		return r;
+	change->lost_holds++;
 	publish_state_move(PUBLISH_HOLD_LOST, &change->publish);
 	return 0;
 }
@@ -415,7 +416,7 @@ static int flush_and_release(struct overlay *overlay, struct change *change,
 	if (r < 0)
 		return r;
 	release_holds(&change->holds, change->holds.len, io);
-	change->held_versions = 0;
+	change->held_versions = change->lost_holds = 0;
 	return 0;
 }
 

@@ -381,7 +381,7 @@ collect_garbage() {
 	for i in {1..10}; do
 		echo "$i" | tee "$D/many/new" >"$D/many/$i"
 		rsync -r "$D/many" "$F/"
-		timeout $((10 * PINFS_SLOW)) sync "$F/many"
+		timeout $((30 * PINFS_SLOW)) sync "$F/many"
 	done
 	touch "$D/stored"
 	wait $!

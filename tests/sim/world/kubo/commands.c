@@ -377,17 +377,24 @@ static struct pb_reader first_file(const struct buf *form)
 	return pb_reader_of(start, (size_t)(next_boundary - strlen("\r\n") - start));
 }
 
-/* content/upload.c sends all blocks in one file, and pins nothing. */
+/* content/upload.c sends all blocks in one file. A root to pin is its last block. */
 static int64_t import_blocks(struct command *command)
 {
 	struct pb_reader car = first_file(&command->upload);
+	struct cid root = { .len = 0 };
 	struct car_block block;
 
-	need(has_option(command, "pin-roots=false"));
-	while (car_next(&car, &block) == 1)
+	while (car_next(&car, &block) == 1) {
 		if (!node_store(command->node, &block.cid, block.p, block.n))
 			return refuse(command, NO_SPACE);
-	return COMMAND_DONE;
+		cid_copy(&root, &block.cid);
+	}
+	if (has_option(command, "pin-roots=false"))
+		return COMMAND_DONE;
+	if (!node_walk(command->node, &root, true, NULL, NULL))
+		return refuse(command, NOT_LOCAL);
+	node_pin(command->node, &root, true);
+	return reply(command, json_pack("{s{s{ss}}}", "Root", "Cid", "/", cid_text(&root).s));
 }
 
 /* ---- the life of a command ---- */
@@ -426,6 +433,8 @@ static bool needs_lock(const struct command *command)
 {
 	if (strcmp(command->name, "block/put") == 0)
 		return has_option(command, "pin=true");
+	if (strcmp(command->name, "dag/import") == 0)
+		return has_option(command, "pin-roots=true");
 	if (strcmp(command->name, "pin/add") == 0)
 		return !cid_defined(&command->pinning);
 	return strcmp(command->name, "pin/rm") == 0 || strcmp(command->name, "pin/update") == 0 ||
