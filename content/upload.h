@@ -4,7 +4,7 @@
  * folder. This temporary pin is called a hold.
  *
  * An upload normally does not wait for a garbage collection. pinfs starts none by itself during an
- * upload. If somebody else does, the hold may lack blocks, or stay unpinned. So the redo log keeps
+ * upload. If a user starts one, the hold may lack blocks, or stay unpinned. So the redo log keeps
  * the content until a checked copy exists, and upload_check_hold tells when it has to be sent
  * again.
  *

@@ -204,7 +204,7 @@ row_scrub() {
 
 # ---- a collection ----
 
-# A pin with a block that nobody has keeps the collection waiting, and the collection all other pins.
+# The collection waits for a pin whose block no node has. All other pins then wait for the collection.
 row_collection() {
 	local i blocker parent seconds=() absent=bafkreiaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa
 	library_share

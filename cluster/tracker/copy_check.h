@@ -38,7 +38,8 @@ struct copy_check {
 	int64_t checked_ns;
 	uint64_t bytes, n_healed, n_unhashed;
 	bool has_failed_sync;
-	struct kubo_walk_result result; /* of the last walk; the owner frees it */
+	/* This is the result of the last walk. The owner frees it. */
+	struct kubo_walk_result result;
 
 	/* ---- private, but the owner may pause and describe @call ---- */
 

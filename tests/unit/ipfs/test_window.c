@@ -20,7 +20,7 @@ struct link {
 
 struct transfer {
 	int64_t percent;         /* the use of the link */
-	int64_t longest_wait_ms; /* of a small block that is requested at the worst moment */
+	int64_t longest_wait_ms; /* how long a small block waits in the worst case */
 };
 
 /* Requests blocks for @seconds, as fast as the window allows. */
