@@ -467,6 +467,8 @@ static bool request_batch(struct walk_call *call)
 	struct kubo_call *request;
 	size_t n = 0;
 
+	if (is_check(call) || timeout_ms > call->opt.patience_ms)
+		return false;
 	list_each_entry (const struct step, step, &call->queued[SOURCE_REMOTE], link) {
 		if (n == BATCH_MAX || step->n_requests > 0 ||
 		    window_block_bytes(step->block->size) > BATCHED_BYTES_MAX ||
@@ -477,9 +479,8 @@ static bool request_batch(struct walk_call *call)
 						     .cid_len = step->block->cid_len,
 						     .name = "" };
 	}
-	if (is_check(call) || n < BATCH_MIN || timeout_ms > call->opt.patience_ms ||
-	    kubo_fetch_many(call->group.call.kubo, blocks, n, timeout_ms, on_batch, first,
-			    &request) < 0)
+	if (n < BATCH_MIN || kubo_fetch_many(call->group.call.kubo, blocks, n, timeout_ms, on_batch,
+					     first, &request) < 0)
 		return false;
 	list_each_entry_safe (struct step, step, &call->queued[SOURCE_REMOTE], link) {
 		if (n-- == 0)

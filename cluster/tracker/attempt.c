@@ -281,6 +281,16 @@ static bool end_if_cancelled(struct op *op, int status, const struct err *e)
 	return true;
 }
 
+/* Like end_if_cancelled, but also fails the attempt if its call has failed. */
+static bool end_if_failed(struct op *op, int status, const struct err *e)
+{
+	if (end_if_cancelled(op, status, e))
+		return true;
+	if (status < 0)
+		fail_attempt(op, status, e);
+	return status < 0;
+}
+
 static bool is_direct(const struct op *op)
 {
 	return op->want == WANT_DIRECT || op->is_direct_copy;
@@ -380,12 +390,8 @@ static void on_pinned(void *arg, int status, const struct err *e)
 {
 	struct op *op = arg;
 
-	if (end_if_cancelled(op, status, e))
+	if (end_if_failed(op, status, e))
 		return;
-	if (status < 0) {
-		fail_attempt(op, status, e);
-		return;
-	}
 	op->owns_pin = true;
 	op->is_unpinned = false;
 	ops_adapt_slots(op->tracker, 0);
@@ -627,12 +633,8 @@ static void on_base_kind(void *arg, int status, enum kubo_pin_kind kind, const s
 {
 	struct op *op = arg;
 
-	if (end_if_cancelled(op, status, e))
+	if (end_if_failed(op, status, e))
 		return;
-	if (status < 0) {
-		fail_attempt(op, status, e);
-		return;
-	}
 	if (kind != KUBO_RECURSIVE && op->folder != 0 && cid_defined(&op->check.base.cid)) {
 		end_without_base(op);
 		return;
@@ -657,12 +659,8 @@ static void on_kind(void *arg, int status, enum kubo_pin_kind kind, const struct
 	struct op *op = arg;
 	struct err disk_failure;
 
-	if (end_if_cancelled(op, status, e))
+	if (end_if_failed(op, status, e))
 		return;
-	if (status < 0) {
-		fail_attempt(op, status, e);
-		return;
-	}
 	ops_note_latency(op->tracker, clock_mono_ms() - op->progress_ms);
 	op->was_listed = kind != KUBO_UNPINNED;
 	op->is_unpinned = !op->was_listed;

@@ -179,7 +179,7 @@ static void on_checked(struct copy_check *check, int status, const struct err *e
 		copy_check_error(check, status == -ECANCELED ? &slow : e, outcome->error);
 	if (check->result.n_bad > 0)
 		damage_add(tracker, &recheck->cid, 0, &check->result);
-	else if (status == 0 && damage_find(tracker, &recheck->cid))
+	else if (status == 0)
 		damage_remove(tracker, &recheck->cid);
 	outcome->checked_ns = check->checked_ns;
 	outcome->waiting = recheck->is_version || status < 0 ? recheck : NULL;
