@@ -17,6 +17,7 @@
 #include "folders/merging/splits.h"
 #include "folders/safe.h"
 #include "folders/versions/sweep.h"
+#include "folders/versions/versions.h"
 #include "folders/waits.h"
 #include "util/clock.h"
 #include "util/container.h"
@@ -157,6 +158,8 @@ static void set_hooks(struct folders *folders)
 					     .add_to_ping = add_to_ping,
 					     .ping = on_ping,
 					     .counts = count_names,
+					     .retain_start = versions_retain_start,
+					     .retain_pin = versions_retain_pin,
 					     .import_new = import_folders_new,
 					     .import_pin = import_folders_note_pin,
 					     .import_start = import_folders_start,

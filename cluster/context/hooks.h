@@ -40,6 +40,15 @@ struct cluster_hooks {
 	void (*counts)(void *arg, const struct store_txn *txn, uint64_t *ret_unstored,
 		       uint64_t *ret_unshared);
 
+	/* ---- requests with cluster_change.retains. Set both hooks or neither ---- */
+
+	/* Reports that such a request starts. The request frees *@ret_state with free(). */
+	int (*retain_start)(void *arg, void **ret_state);
+	/* Receives a copy of a pin that the request is about to remove. Returns 0 to let the
+	 * removal proceed, or 1 after changing @pin into the pin to store in its place. Runs on the
+	 * thread that decides the request, inside its transaction. */
+	int (*retain_pin)(const void *state, struct pin *pin);
+
 	/* ---- imports. These hooks run on the thread that owns @import at the time ---- */
 
 	/* Creates import->hook_state, before the first byte of the dump arrives. */

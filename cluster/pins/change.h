@@ -89,6 +89,9 @@ struct cluster_change {
 	/* Fail with -ESTALE rather than skip an item. For example, an undo normally skips a pin
 	 * that was changed again after the change that is being undone. */
 	bool whole;
+	/* Before each unpin, ask the hook retain_pin for a pin to store in place of the removal
+	 * (cluster/context/hooks.h). A folder of files/ then becomes an earlier version. */
+	bool retains;
 	/* Result: the request has failed because of an item, and not because of a full disk or a
 	 * timeout. */
 	bool refused;
@@ -100,6 +103,8 @@ struct cluster_change {
 	 *
 	 * An unpin that has this flag and finds no pin counts as unchanged, not as skipped. */
 	uint64_t pinned, unpinned, unchanged, skipped;
+	/* Result: how many of the @unpinned pins remain in the pinset because of @retains. */
+	uint64_t retained;
 	/* Result: the number of pins that have kept an option although the item asked for another
 	 * value. This can happen when a client adds content that is pinned already (added.h). */
 	uint64_t kept;
@@ -116,6 +121,7 @@ struct cluster_change {
 	/* The remaining fields are private to cluster/. */
 	enum change_kind kind;
 	struct change_plan *plan; /* computes the items; may be NULL */
+	void *retain_state;       /* from the hook retain_start; NULL if it was not called */
 	/* The number of unpins that are exempt from the mass-removal limit
 	 * (cluster_item.unlimited). An example is the automatic removal of old versions of
 	 * files/. */

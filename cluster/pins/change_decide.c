@@ -28,8 +28,47 @@ static int note_change(struct cluster_change *change, const struct pin *before,
 	return r == 0 && !after ? buf_byte(&change->removed, '\n') : r;
 }
 
+/* Encodes @next as the value of @out, and adds its line for the audit. Returns 1, or an error. */
+static int encode_change(struct cluster_change *change, const struct pin *stored,
+			 const struct pin *next, struct consensus_change *out, struct err *e)
+{
+	int r = pin_json_check(next, e);
+
+	if (r < 0)
+		return r;
+	r = pin_pb_encode(next, &out->value);
+	if (r < 0)
+		return r;
+	r = note_change(change, cid_defined(&stored->cid) ? stored : NULL, next);
+	return r < 0 ? r : 1;
+}
+
+/* Asks the hook retain_pin for a pin to store in place of the removal of @stored. Returns 1 if @out
+ * now stores such a pin, 0 if @stored is to be removed, or an error. */
+static int retain(struct cluster_change *change, const struct pin *stored,
+		  struct consensus_change *out, struct err *e)
+{
+	struct pin next;
+	int r;
+
+	if (!change->retain_state)
+		return 0;
+	pin_init(&next);
+	r = pin_copy(&next, stored);
+	if (r == 0)
+		r = change->rq.cluster->hooks.retain_pin(change->retain_state, &next);
+	if (r == 1) {
+		out->unpin = false;
+		change->retained++;
+		r = encode_change(change, stored, &next, out, e);
+	}
+	pin_deinit(&next);
+	return r;
+}
+
 static int decide_unpin(const struct store_txn *txn, struct cluster_change *change,
-			const struct cluster_item *item, struct pin *stored, struct err *e)
+			const struct cluster_item *item, struct pin *stored,
+			struct consensus_change *out, struct err *e)
 {
 	struct pin_row row;
 	int r = pinset_find(txn, &item->pin.cid, &row);
@@ -49,6 +88,9 @@ static int decide_unpin(const struct store_txn *txn, struct cluster_change *chan
 	    (stored->expire_at == PIN_TIME_UNSET ||
 	     stored->expire_at > expiry_now_s(change->rq.cluster)))
 		return 0; /* the expiry was changed meanwhile */
+	r = item->is_part ? 0 : retain(change, stored, out, e);
+	if (r != 0)
+		return r;
 	r = item->is_part ? 1 : sharded_unpin(txn, &change->sharded, stored);
 	if (r <= 0)
 		return r;
@@ -61,21 +103,6 @@ static int decide_unpin(const struct store_txn *txn, struct cluster_change *chan
 static const struct pin *pin_before(const struct cluster_item *item, const struct pin *stored)
 {
 	return item->removed && !cid_defined(&stored->cid) ? item->removed : stored;
-}
-
-/* Encodes @next as the value of @out, and adds its line for the audit. Returns 1, or an error. */
-static int encode_change(struct cluster_change *change, const struct pin *stored,
-			 const struct pin *next, struct consensus_change *out, struct err *e)
-{
-	int r = pin_json_check(next, e);
-
-	if (r < 0)
-		return r;
-	r = pin_pb_encode(next, &out->value);
-	if (r < 0)
-		return r;
-	r = note_change(change, cid_defined(&stored->cid) ? stored : NULL, next);
-	return r < 0 ? r : 1;
 }
 
 static int decide_pin(const struct store_txn *txn, struct cluster_change *change,
@@ -165,7 +192,7 @@ int change_decide_item(const struct store_txn *txn, struct cluster_change *chang
 	cid_copy(&out->cid, &item->pin.cid);
 	out->unpin = item->unpin;
 	if (item->unpin)
-		r = decide_unpin(txn, change, item, &stored, e);
+		r = decide_unpin(txn, change, item, &stored, out, e);
 	else
 		r = decide_pin(txn, change, item, &stored, out, e);
 	pin_deinit(&stored);
@@ -181,8 +208,11 @@ int change_decide_item(const struct store_txn *txn, struct cluster_change *chang
 int change_count_removals(struct cluster_change *change, const struct store_txn *txn,
 			  uint64_t removals, struct err *e)
 {
-	const struct removal_limit_removals request = { removals, change->op.changes,
-							change->op.n_changes, change->allowed };
+	/* Of a list of changes, the limit copies only the removed pins for its dump. Without the
+	 * list, it preserves the whole pinset, and so also the old values of retained pins. */
+	const struct consensus_change *changes = change->retained > 0 ? NULL : change->op.changes;
+	const struct removal_limit_removals request = { removals, changes, change->op.n_changes,
+							change->allowed };
 	int r = removal_limit_count(change->rq.cluster->removal_limit, txn, &request,
 				    &change->spent, e);
 

@@ -78,6 +78,33 @@ struct cluster_request *versions_removal_new(const struct cid *cid)
 	return cluster_change_planned(&removal->plan);
 }
 
+/* ---- unpinning a present version ---- */
+
+/* The state is a reading of the clock, which only the loop's thread can take. */
+int versions_retain_start(void *folders, void **ret_state)
+{
+	struct retention_clock *clock = malloc(sizeof(*clock));
+
+	if (!clock)
+		return -ENOMEM;
+	*clock = versions_clock(folders);
+	*ret_state = clock;
+	return 0;
+}
+
+int versions_retain_pin(const void *state, struct pin *pin)
+{
+	const struct retention_clock *clock = state;
+	struct version_info info;
+	int r;
+
+	version_info_read(pin, &info);
+	if (!version_is_made(&info) || version_is_earlier(&info))
+		return 0;
+	r = retention_supersede(pin, VERSION_REMOVED, NULL, clock);
+	return r < 0 ? r : 1;
+}
+
 /* ---- the mass-removal limit ---- */
 
 /* Returns 1 if @cid is a present pin that files/ did not make, and otherwise 0 or -errno. */

@@ -18,6 +18,14 @@ struct folders;
  * fails with -EBUSY if @cid is a present version. */
 struct cluster_request *versions_removal_new(const struct cid *cid);
 
+/* The hook retain_start (cluster/context/hooks.h): allocates the state for versions_retain_pin,
+ * which the caller frees with free(). Runs on the loop's thread. Returns 0 or -ENOMEM. */
+int versions_retain_start(void *folders, void **ret_state);
+
+/* The hook retain_pin: if @pin is a present version that files/ has made, makes it an earlier
+ * version, as the removal of its name does, and returns 1. Otherwise returns 0 or -ENOMEM. */
+int versions_retain_pin(const void *state, struct pin *pin);
+
 /*
  * Counts one removal towards the mass-removal limit, which refuses to remove many pins in a short
  * time (cluster/safety/removal_limit.h). Call it when a user removes the top-level name in files/

@@ -78,9 +78,10 @@ void web_on_changed(struct http_request *rq, struct cluster_request *peer_rq, in
 		http_fail_with(rq, status, &peer_rq->error);
 		return;
 	}
-	j = json_pack("{s:I,s:I,s:I,s:I,s:I}", "pinned", (json_int_t)change->pinned, "unpinned",
+	j = json_pack("{s:I,s:I,s:I,s:I,s:I,s:I}", "pinned", (json_int_t)change->pinned, "unpinned",
 		      (json_int_t)change->unpinned, "unchanged", (json_int_t)change->unchanged,
-		      "skipped", (json_int_t)change->skipped, "kept", (json_int_t)change->kept);
+		      "skipped", (json_int_t)change->skipped, "kept", (json_int_t)change->kept,
+		      "retained", (json_int_t)change->retained);
 	if (change->source.next)
 		json_object_set_new(j, "backup", json_string(change->before.name));
 	else if (change->audited.to > 0)
@@ -109,8 +110,10 @@ void web_post_batch(struct http_request *rq)
 		http_fail(rq, 400, "there is no CID in the text");
 	} else {
 		peer_rq = batch_take(rq->arg);
-		if (peer_rq)
+		if (peer_rq) {
 			cluster_change_of(peer_rq)->allowed = web_number(rq, "allow");
+			cluster_change_of(peer_rq)->retains = true;
+		}
 		http_ask(rq, peer_rq, web_on_changed);
 	}
 }

@@ -32,10 +32,11 @@ async function send(path, options, sentence, others, back, body) {
 	const result = await json('POST', `${path}?${query}`, { body }).catch((error) => {
 		throw error.allow ? Object.assign(error, { retry: askPermission(what, error.allow) }) : error;
 	});
-	const { change: id, backup, skipped } = result;
+	const { change: id, backup, skipped, retained } = result;
 
 	dispatchEvent(new Event(CHANGED));
-	say(sentence(result) + (skipped > 0 ? ` Not touched, because others have ${others} them since then: ${count(skipped, 'pin')}.` : ''),
+	say(sentence(result) + (retained > 0 ? ' What was removed stays in the history in "Files".' : '')
+		+ (skipped > 0 ? ` Not touched, because others have ${others} them since then: ${count(skipped, 'pin')}.` : ''),
 		...id ? [button(back, '', () => undo(id, back === 'Redo'))]
 			: backup ? [button('Undo', '', () => checkBackup('the pins from before this change', { backup }))] : []);
 }

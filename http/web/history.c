@@ -170,6 +170,7 @@ void web_get_history(struct http_request *rq)
 /* An earlier version that was the last one of its name, at least for a while. */
 struct ending {
 	int64_t time;
+	struct cid pin;
 	char name[NAME_FOLDER_MAX + 1];
 };
 
@@ -195,6 +196,7 @@ static int note_ending(void *arg, const struct pin_row *row)
 	    (info.has_own_keys && info.end == VERSION_REPLACED))
 		return 0;
 	ending.time = info.replaced;
+	cid_copy(&ending.pin, &pin->cid);
 	name_shown(folder, name_folder(pin->name.p, pin->name.n, folder), ending.name);
 	return buf_append(&search->endings, &ending, sizeof(ending));
 }
@@ -225,6 +227,24 @@ static int find_endings(struct job *job, struct search *search)
 	return r;
 }
 
+/* Returns the version that a removed name had last, or NULL. @ending is the latest one of the name.
+ * The result is the newest of the @versions, unless "Undo" had removed that one before. */
+static const struct client_version *find_last(struct job *job, const struct buf *versions,
+					      const struct ending *ending)
+{
+	const struct client_version *all = (const void *)versions->data;
+	const size_t n = versions->len / sizeof(*all);
+	struct files_version newest;
+
+	if (n == 0 || files_read_version(job, &all[0].pin, &newest) < 0)
+		return NULL;
+	if (newest.info.end == VERSION_REMOVED && newest.info.replaced < ending->time)
+		for (size_t i = 1; i < n; i++)
+			if (cid_equal(&all[i].pin, &ending->pin))
+				return &all[i];
+	return &all[0];
+}
+
 /* Adds the name with its last version, unless it exists again. */
 static int add_removed(struct job *job, const struct ending *ending, json_t *list)
 {
@@ -237,8 +257,8 @@ static int add_removed(struct job *job, const struct ending *ending, json_t *lis
 
 	if (r < 0 || top.exists)
 		return r;
-	r = client_list_versions(&job->client, ending->name, 1, &versions);
-	last = (const void *)versions.data;
+	r = client_list_versions(&job->client, ending->name, VERSIONS_MAX, &versions);
+	last = find_last(job, &versions, ending);
 	if (r >= 0 && last && files_read_version(job, &last->pin, &version) == 0) {
 		object =
 		    json_pack("{so,so,sb}", "name", files_escape(ending->name), "path",

@@ -198,14 +198,34 @@ static bool is_move(const struct latest *latest, const struct pin *before, const
 	return *latest->who.data == 'm' && pin_equal_but_time(&moved, after);
 }
 
+/* What a line of the audit does to a pin, as a user sees it. The pin of a removed folder stays as
+ * an earlier version, but counts as removed, and as added when it returns. */
+enum effect {
+	EFFECT_ADDS,
+	EFFECT_CHANGES,
+	EFFECT_REMOVES
+};
+
+/* @before or @after is NULL if the CID was not pinned then. */
+static enum effect effect_of(const struct version_info *before, const struct version_info *after)
+{
+	if (!before)
+		return EFFECT_ADDS;
+	if (!after || (before->end == VERSION_PRESENT && after->end == VERSION_REMOVED))
+		return EFFECT_REMOVES;
+	if (before->end == VERSION_REMOVED && after->end == VERSION_PRESENT)
+		return EFFECT_ADDS;
+	return EFFECT_CHANGES;
+}
+
 static void add_name(struct latest *latest, const struct cid *cid, const struct pin *pin,
-		     bool was_pinned, bool is_pinned)
+		     enum effect effect, bool is_pinned)
 {
 	json_t *names = json_object_get(latest->change, "names");
 
-	latest->added += !was_pinned;
-	latest->changed += was_pinned && is_pinned;
-	latest->removed += !is_pinned;
+	latest->added += effect == EFFECT_ADDS;
+	latest->changed += effect == EFFECT_CHANGES;
+	latest->removed += effect == EFFECT_REMOVES;
 	latest->expired +=
 	    !is_pinned && pin->expire_at != PIN_TIME_UNSET && pin->expire_at <= latest->time_s;
 	if (json_array_size(names) < NAMES_MAX)
@@ -223,7 +243,8 @@ static int add_pin(struct latest *latest, const char *text, size_t n, const stru
 	struct scan scan = { .text = text, .n = n };
 	struct pin_json_keys keys;
 	enum pin_mode mode;
-	struct version_info version = { 0 };
+	struct version_info old_version = { 0 }, version = { 0 };
+	enum effect effect;
 	const struct pin *pin;
 	int was_pinned, is_pinned, r;
 
@@ -238,7 +259,12 @@ static int add_pin(struct latest *latest, const char *text, size_t n, const stru
 		return 0;
 	if (is_pinned)
 		version_info_read(&latest->after, &version);
-	latest->whole |= version.has_own_keys || version_is_earlier(&version);
+	if (was_pinned)
+		version_info_read(&latest->before, &old_version);
+	effect = effect_of(was_pinned ? &old_version : NULL, is_pinned ? &version : NULL);
+	/* A removed folder can return alone, but the pins of an edit depend on each other. */
+	if (effect != EFFECT_REMOVES)
+		latest->whole |= version.has_own_keys || version_is_earlier(&version);
 	if (latest->undo)
 		return add_undo(latest, cid, was_pinned ? &latest->before : NULL,
 				is_pinned ? &latest->after : NULL);
@@ -248,7 +274,7 @@ static int add_pin(struct latest *latest, const char *text, size_t n, const stru
 	/* The meta pin of sharded content stands for all its parts. */
 	if (r >= 0 && (pin->type == PIN_TYPE_DATA || pin->type == PIN_TYPE_META) &&
 	    !(was_pinned && is_pinned && is_move(latest, &latest->before, &latest->after)))
-		add_name(latest, cid, pin, was_pinned, is_pinned);
+		add_name(latest, cid, pin, effect, is_pinned);
 	return r < 0 ? r : 0;
 }
 
@@ -367,6 +393,7 @@ static void send_undo(struct latest *latest)
 		return;
 	}
 	change->whole = latest->whole;
+	change->retains = true;
 	change->allowed = web_number(latest->rq, "allow");
 	if (undo->n_items > BATCH_HELD_CHANGES || latest->from - latest->start > BATCH_HELD_BYTES) {
 		struct item_cursor *cursor = malloc(sizeof(*cursor));

@@ -59,8 +59,8 @@ function sentence({ op, names, added = 0, changed = 0, removed = 0, pinned, unpi
 	if (op === 'import')
 		return `Restored a backup: ${parts.map(([what, n]) => `${number(n)} ${what}`).join(', ') || 'nothing changed'}`;
 	const different = [...new Set(names)];
-	// A new version of a folder adds one pin and changes another one, and both have the name of the folder.
-	const isNewVersion = added === 1 && changed > 0 && removed === 0 && names.length === total && different.length === 1;
+	// A new version of a folder adds one pin and changes another one, and both have the name of the folder. Its undo removes that pin.
+	const isNewVersion = added + removed === 1 && changed > 0 && names.length === total && different.length === 1;
 	const kinds = isNewVersion ? 'changed' : new Intl.ListFormat('en-GB').format(parts.map(([what]) => what));
 
 	return `${op === 'expire' ? 'Expired:' : kinds[0].toUpperCase() + kinds.slice(1)} ${listed(different, total - names.length + different.length)}`;

@@ -242,13 +242,14 @@ void web_get_changes(struct http_request *rq);
 
 /* Handles POST /web/undo: reverts the change that the parameter "change" identifies. The handler
  * reads the previous state of the pins from the audit log. It replies 409 if the log no longer has
- * that state. */
+ * that state. A version of a folder that the change has added becomes an earlier version. */
 void web_post_undo(struct http_request *rq);
 
 /* Begins POST /web/batch, which changes many pins atomically. Each line of the body is one change,
  * such as "+CID" to pin or "-CID" to unpin (see `batch` in pinfs-tree(7)). Pin options in the query
  * are the defaults for those lines. With the parameter "edit", the batch creates no new pins: it
- * skips each line whose CID is not pinned. */
+ * skips each line whose CID is not pinned. An unpin makes the present version of a folder an
+ * earlier version (cluster_change.retains). */
 void web_begin_batch(struct http_request *rq);
 
 /* Parses a piece of the body of POST /web/batch, and replies 400 if that fails. Returns @n. */
