@@ -29,10 +29,12 @@
 #include "daemon/go_store.h"
 #include "daemon/invite.h"
 #include "daemon/lockfile.h"
+#include "daemon/lost_peer.h"
 #include "daemon/mountpoint.h"
 #include "daemon/network.h"
 #include "daemon/ownership.h"
 #include "daemon/process.h"
+#include "daemon/repo_dump.h"
 #include "daemon/spare.h"
 #include "daemon/unstored.h"
 #include "daemon/warnings.h"
@@ -230,9 +232,11 @@ static void on_tick(uv_timer_t *timer)
 	struct daemon *daemon = container_of(timer, struct daemon, tick);
 	struct pollfd mounts = { .fd = daemon->mounts, .events = POLLPRI };
 
-	/* An incomplete pinset must not replace the spare copy of the store. */
-	if (!daemon->no_writing && cluster_complete(daemon->cluster, NULL) == 0)
+	/* An incomplete pinset must not replace the spare copy of the store, or the dump. */
+	if (!daemon->no_writing && cluster_complete(daemon->cluster, NULL) == 0) {
 		spare_tick(&daemon->spare, daemon->store, &daemon->loop);
+		repo_dump_tick(&daemon->repo_dump, &daemon->loop);
+	}
 	fs_tick(daemon->fs);
 	if (daemon->ticks++ % TICKS_OF_REST == 0) {
 		process_notify_status(daemon->fs, daemon->store);
@@ -266,6 +270,8 @@ static int open_store(struct daemon *daemon, struct err *e)
 	r = store_open(&options, &daemon->mbox, &daemon->store, e);
 	if (r < 0)
 		return r;
+	if (!daemon->opt->offline && !daemon->opt->read_only)
+		repo_dump_init(&daemon->repo_dump, daemon->store, &daemon->config->kubo);
 	if (daemon->spare.recovered && !daemon->no_writing) {
 		r = go_store_take_again(daemon->config, daemon->store, e);
 		if (r < 0)
@@ -669,6 +675,9 @@ int daemon_run(const struct options *opt, void (*ready)(void *arg), void *arg, s
 			 daemon.config->cluster.peername, daemon.consensus->ops->name,
 			 daemon.mountpoint.path ? "mounted at " : "without a mount",
 			 daemon.mountpoint.path ? daemon.mountpoint.path : "");
+		/* A peer that joins gets its pins from the cluster. */
+		if (!opt->read_only && daemon.bootstrap.n == 0)
+			lost_peer_advise(daemon.cluster, daemon.mountpoint.path);
 		process_notify("READY=1");
 		start_welcome(&daemon, ready, arg);
 		uv_run(&daemon.loop, UV_RUN_DEFAULT);

@@ -13,6 +13,7 @@
 #include "daemon/go_store.h"
 #include "daemon/lockfile.h"
 #include "daemon/mountpoint.h"
+#include "daemon/repo_dump.h"
 #include "daemon/spare.h"
 #include "daemon/welcome.h"
 #include "fs/fs.h"
@@ -56,6 +57,7 @@ struct daemon {
 	uv_timer_t tick;
 	unsigned ticks;
 	struct spare spare;
+	struct repo_dump repo_dump;
 	struct go_start go;
 	/* True if the peer runs on folders that it cannot write to. This is only allowed with the
 	 * options -o offline,ro. */
@@ -70,8 +72,9 @@ struct daemon {
 	/* @loop_open is true once @loop is initialised. @stopping is true once the shutdown has
 	 * begun. @watched is true if the watchdog thread was started. */
 	bool loop_open, stopping, watched;
-	bool has_started; /* True if all parts of the peer were started. */
-	bool failed;      /* True if the store has failed, so the process exits with an error. */
+	bool has_started;  /* True if all parts of the peer were started. */
+	bool was_complete; /* True if the pinset was complete when the cluster began to close. */
+	bool failed;       /* True if the store has failed, so the process exits with an error. */
 };
 
 /* Returns true if the peer is offline or read-only. Such a peer cannot store changes of files/ in

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "cluster/cluster.h"
+#include "cluster/safety/complete.h"
 #include "daemon/daemon.h"
 #include "daemon/daemon_internal.h"
 #include "daemon/network.h"
@@ -90,6 +91,7 @@ static void on_drain_check(uv_timer_t *timer)
 	if (daemon->fs)
 		unstored_log(daemon_has_idle_changes(daemon) ? daemon->data_folder : NULL,
 			     daemon->store);
+	daemon->was_complete = daemon->has_started && cluster_complete(daemon->cluster, NULL) == 0;
 	close_next(daemon);
 }
 
@@ -107,6 +109,7 @@ void daemon_stop(struct daemon *daemon)
 		folders_freeze(daemon->folders, daemon->has_started);
 	uv_timer_stop(&daemon->tick);
 	spare_stop(&daemon->spare);
+	repo_dump_stop(&daemon->repo_dump);
 	welcome_stop(&daemon->welcome);
 	brought_stop(&daemon->brought);
 	r = pthread_create(&daemon->watchdog, NULL, watchdog, daemon);
@@ -125,6 +128,8 @@ void daemon_close(struct daemon *daemon)
 	}
 	fs_free(daemon->fs); /* files that are still open read the store */
 	folders_free(daemon->folders);
+	if (daemon->was_complete)
+		repo_dump_finish(&daemon->repo_dump);
 	spare_deinit(&daemon->spare);
 	store_close(daemon->store);
 	if (daemon->loop_open) {

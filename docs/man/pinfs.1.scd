@@ -433,6 +433,13 @@ _store-id_
 	This file identifies the pinset of this peer, so that a missing data disk is noticed. In crdt mode, delete it to accept a new,
 	empty pinset in place of a lost one. If the file cannot be read, the pinset counts as missing.
 
+This file is in the repository of Kubo, if *pinfs-kubo* has created that repository:
+
+_pinfs-pins-ID.json_
+	This is a recent dump of the pinset, without the secret or a key. ID is the beginning of the ID in _store-id_. If the
+	configuration folder is lost, the next start prints the command that imports the newest of these files. *pinfs* never
+	deletes them.
+
 # EXAMPLES
 
 These commands mount the peer, pin a CID, and unmount:
