@@ -17,9 +17,14 @@ export function change(text, options, sentence = summary) {
 	return send('web/batch', options, sentence, options?.edit ? 'removed' : 'changed', 'Undo', text);
 }
 
-/** @id: names a change of the latest ones, or of the last answer. @isRedo: it was an undo itself. */
-export function undo(id, isRedo) {
-	return send('web/undo', { change: id }, ({ pinned, unpinned }) => pinned + unpinned === 0 ? 'Nothing was undone.' : isRedo ? 'Done again.' : 'Undone.',
+/**
+ * Undoes the change @id, which is one of the latest changes or that of the last answer. @isRedo says that the change was
+ * an undo itself. The message names @author, if it is given.
+ */
+export function undo(id, { isRedo, author }) {
+	const done = isRedo ? 'Done again.' : `Undone.${author ? ` The change was made by ${author}.` : ''}`;
+
+	return send('web/undo', { change: id }, ({ pinned, unpinned }) => pinned + unpinned === 0 ? 'Nothing was undone.' : done,
 		'changed', isRedo ? 'Undo' : 'Redo');
 }
 
@@ -37,7 +42,7 @@ async function send(path, options, sentence, others, back, body) {
 	dispatchEvent(new Event(CHANGED));
 	say(sentence(result) + (retained > 0 ? ' What was removed stays in the history in "Files".' : '')
 		+ (skipped > 0 ? ` Not touched, because others have ${others} them since then: ${count(skipped, 'pin')}.` : ''),
-		...id ? [button(back, '', () => undo(id, back === 'Redo'))]
+		...id ? [button(back, '', () => undo(id, { isRedo: back === 'Redo' }))]
 			: backup ? [button('Undo', '', () => checkBackup('the pins from before this change', { backup }))] : []);
 }
 

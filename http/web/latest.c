@@ -57,6 +57,10 @@ struct latest {
 	json_int_t expired; /* how many of the removed pins had expired */
 	size_t left_as_is;  /* pins that have not changed since, and so can be reverted */
 	bool whole;         /* undone as a whole or not at all */
+	/* The machine that has stored the new versions of the change, or "". With
+	 * @has_other_author, some pin may have been changed on a different machine. */
+	char machine[PEER_NAME_MAX];
+	bool has_other_author;
 };
 
 /* ---- one change ---- */
@@ -92,6 +96,8 @@ static int end_change(struct latest *latest)
 	json_object_set_new(j, "can_undo",
 			    json_boolean(latest->left_as_is > 0 &&
 					 (!latest->whole || latest->left_as_is == latest->seen.n)));
+	if (latest->machine[0] && !latest->has_other_author)
+		json_object_set_new(j, "machine", json_string(latest->machine));
 	if (latest->seen.n > 0)
 		json_object_update_new(j, json_pack("{sI,sI,sI}", "added", latest->added, "changed",
 						    latest->changed, "removed", latest->removed));
@@ -125,6 +131,8 @@ static int begin_change(struct latest *latest, const char *line, size_t n, const
 	latest->whole = program && strcmp(program, "files") == 0;
 	json_object_set_new(latest->change, "names", json_array());
 	latest->at = end;
+	latest->machine[0] = '\0';
+	latest->has_other_author = false;
 	latest->added = latest->changed = latest->removed = latest->expired = latest->left_as_is =
 	    0;
 	cid_set_deinit(&latest->seen);
@@ -234,6 +242,26 @@ static void add_name(struct latest *latest, const struct cid *cid, const struct 
 	json_object_set_new(latest->change, "cid", json_string(cid_text(cid).s));
 }
 
+/* Records which machine has changed a pin. The audit does not know that for the changes of other
+ * peers, but the pin of a new version names the machine that has stored it. @before and @after are
+ * zeroed if the CID was not pinned then. */
+static void note_machine(struct latest *latest, enum effect effect,
+			 const struct version_info *before, const struct version_info *after)
+{
+	const struct peerid *self = &cluster_options(latest->rq->cluster)->self;
+	char machine[PEER_NAME_MAX] = "";
+
+	if (effect == EFFECT_CHANGES && version_is_earlier(after))
+		return; /* A version is replaced by the machine that stores its successor. */
+	/* A version that only returns, as by an undo, still names its first machine. */
+	if (version_is_made(after) && !version_is_earlier(after) &&
+	    after->stored != before->stored && !peerid_equal(&after->author, self))
+		version_info_host(&latest->after, machine, sizeof(machine));
+	if (!machine[0] || (latest->machine[0] && strcmp(machine, latest->machine) != 0))
+		latest->has_other_author = true;
+	strcpy(latest->machine, machine);
+}
+
 /* Adds a pin to the current change. @text contains "before":PIN,"after":PIN, where one PIN can be
  * null. */
 static int add_pin(struct latest *latest, const char *text, size_t n, const struct cid *cid)
@@ -272,10 +300,13 @@ static int add_pin(struct latest *latest, const char *text, size_t n, const stru
 	latest->left_as_is += r == 1;
 	pin = is_pinned ? &latest->after : &latest->before;
 	/* The meta pin of sharded content stands for all its parts. */
-	if (r >= 0 && (pin->type == PIN_TYPE_DATA || pin->type == PIN_TYPE_META) &&
-	    !(was_pinned && is_pinned && is_move(latest, &latest->before, &latest->after)))
-		add_name(latest, cid, pin, effect, is_pinned);
-	return r < 0 ? r : 0;
+	if (r < 0 || (pin->type != PIN_TYPE_DATA && pin->type != PIN_TYPE_META) ||
+	    (was_pinned && is_pinned && is_move(latest, &latest->before, &latest->after)))
+		return r < 0 ? r : 0;
+	add_name(latest, cid, pin, effect, is_pinned);
+	if (*latest->who.data == 'm')
+		note_machine(latest, effect, &old_version, &version);
+	return 0;
 }
 
 /* ---- the audit ---- */

@@ -35,12 +35,14 @@ export function latestChanges(signal) {
 function cells(entry) {
 	const { can_undo: canUndo, backup, cid, removed, names } = entry;
 	const text = sentence(entry);
+	const by = author(entry);
+	const label = `Undo: ${text}${by && `, by ${by}`}`;
 
 	return [
 		['muted', time(entry.time)],
 		['name', canUndo && names.length === 1 && !removed ? element('a', { href: `#pins?cid=${cid}` }, text) : text],
-		['by muted', author(entry)],
-		['tools edits', canUndo ? button('Undo', 'quiet', () => undo(entry.id), { 'aria-label': `Undo: ${text}` }) : '',
+		['by muted', author(entry, true)],
+		['tools edits', canUndo ? button('Undo', 'quiet', () => undo(entry.id, { author: by }), { 'aria-label': label, title: label }) : '',
 			backup ? button('Restore the pins from before', 'quiet', () => checkBackup('the pins from before this change', { backup })) : ''],
 	];
 }
@@ -66,12 +68,18 @@ function sentence({ op, names, added = 0, changed = 0, removed = 0, pinned, unpi
 	return `${op === 'expire' ? 'Expired:' : kinds[0].toUpperCase() + kinds.slice(1)} ${listed(different, total - names.length + different.length)}`;
 }
 
-function author({ op, peer, address, user, program }) {
-	const tool = program?.startsWith('Mozilla/') ? 'web page' : `program ${program}`;
+/** Returns who has made a change, to follow the word "by"; "" for an expiry. @isShort selects the form for a table. */
+function author({ op, machine, peer, address, user, program }, isShort) {
+	const page = isShort ? 'web page' : 'the web page';
+	const tool = program?.startsWith('Mozilla/') ? page : `program ${program}`;
 
 	if (op === 'expire')
 		return '';
 	if (op === 'merge')
-		return 'another peer';
-	return peer || user || (address && !/^(?:127\.|::1)/.test(address) ? `${tool} at ${address}` : tool);
+		return machine || 'another machine';
+	if (peer || user)
+		return peer || user;
+	if (address && !/^(?:127\.|::1)/.test(address))
+		return `${tool} at ${address}`;
+	return isShort ? tool : `${tool} on this machine`;
 }

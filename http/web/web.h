@@ -237,7 +237,9 @@ bool web_may_allow(struct http_request *rq);
 void web_on_changed(struct http_request *rq, struct cluster_request *peer_rq, int status);
 
 /* Handles GET /web/changes: lists the latest changes of pins from the audit log. To get older
- * changes, a client passes the key "next" of the reply as the parameter "before". */
+ * changes, a client passes the key "next" of the reply as the parameter "before". A change by
+ * another peer has the key "machine" if it consists of new versions that the named machine has
+ * stored. */
 void web_get_changes(struct http_request *rq);
 
 /* Handles POST /web/undo: reverts the change that the parameter "change" identifies. The handler

@@ -145,6 +145,23 @@ edit_on_2() {
 	jq -se 'all(.name | startswith("by-") | not)' "$(mnt 1)/state/export"
 }
 
+@test "Undo says whose change it undoes" {
+	command -v chromium >/dev/null || skip "chromium is not installed"
+	edit_on_2 report two:theirs
+	latest '.machine == "host2"'
+	on 1 timeout $((90 * PINFS_SLOW)) python3 "$BATS_TEST_DIRNAME/../bats/lib/browse.py" http://127.0.0.1:9094 "$BATS_TEST_TMPDIR/chromium" <<-EOF
+		open overview
+		wait cell host2
+		click button Undo: Changed report, by host2
+		wait Undone. The change was made by host2. What was removed stays in the history in "Files".
+		wait button Undo: Changed report, by the web page on this machine
+		run echo '{"name":"<b>bold</b>"}' >$(mnt 2)/pins/$(cid_of bold).json
+		click button Undo: Added <b>bold</b>, by another machine
+		wait Undone. The change was made by another machine.
+	EOF
+	becomes report one:draft
+}
+
 # unpin_many NAME: unpins the folder in a batch that is too large for one transaction, and checks what is left.
 unpin_many() {
 	local -a absent
@@ -183,6 +200,7 @@ unpin_many() {
 	raft_cluster 2 1
 	wait_for 60 are_connected 1 2
 	edit_on_2 minutes two:work
+	latest '.machine == "host2"'
 	undo_latest | jq -e '.retained == 1'
 	becomes minutes one:draft
 	keeps minutes two:work
