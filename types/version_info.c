@@ -303,6 +303,22 @@ int version_info_clear(struct pin *pin)
 	return edit_end(&editor);
 }
 
+int version_info_revive(struct pin *pin)
+{
+	static const char *const keys[] = { VERSION_REPLACED_KEY, KEY_END, KEY_PENDING, KEY_DATED };
+	struct version_info info;
+	struct editor editor;
+
+	version_info_read(pin, &info);
+	pin->expire_at = PIN_TIME_UNSET;
+	if (!version_is_made(&info) && !pin_find_metadata(pin, VERSION_VECTOR_KEY))
+		return version_info_clear(pin);
+	editor = edit_begin(pin, 0);
+	for (size_t i = 0; i < ARRAY_LEN(keys); i++)
+		drop(&editor, keys[i]);
+	return edit_end(&editor);
+}
+
 int version_info_keep(const struct pin *stored, struct pin *document)
 {
 	struct version_info info;

@@ -236,6 +236,10 @@ int version_info_set_copies_time(struct pin *pin, int64_t time);
  * -ENOMEM. */
 int version_info_clear(struct pin *pin);
 
+/* Makes @pin a present version without an expiry, whether it is a present or an earlier one. A pin
+ * that files/ did not make loses the keys of an earlier version. Returns 0 or -ENOMEM. */
+int version_info_revive(struct pin *pin);
+
 /*
  * Preserves the version metadata when a user overwrites a pin, as by writing pins/CID.json. @stored
  * is the existing pin, and @document is the new pin as the user wrote it. If @stored does not have
