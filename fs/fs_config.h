@@ -28,6 +28,7 @@ struct fs_config {
 	 * consensus.raft.backups_rotate. */
 	int32_t backups_rotate;
 	int32_t versions_days; /* how long earlier versions of files/ are kept */
+	bool keep_records;     /* keep an own history of the folders that this peer holds */
 	bool merge;            /* merge concurrent changes that several members make in files/ */
 	/* True if this peer keeps no copies of the pinned content, and fetches content only when a
 	 * program reads it. */

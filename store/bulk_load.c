@@ -15,6 +15,7 @@
 #include "store/blocks.h"
 #include "store/bulk_internal.h"
 #include "store/notes.h"
+#include "store/records.h"
 #include "store/sortkey.h"
 #include "types/cid.h"
 
@@ -379,6 +380,8 @@ static int make_current(struct filler *filler, struct bulk_counts *ret)
 	if (r == 0)
 		r = notes_put_kept(txn, plan->kept.data, plan->kept.len);
 	txn->gen = filler->gen;
+	if (r == 0)
+		r = records_close_outdated(txn);
 	if (r == 0 && filler->check->with)
 		r = filler->check->with(txn, filler->check->arg);
 	if (r < 0) {

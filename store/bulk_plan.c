@@ -5,6 +5,7 @@
 #include "store/notes.h"
 #include "store/status.h"
 #include "types/pin_pb.h"
+#include "types/version_info.h"
 #include "util/clock.h"
 
 struct planner {
@@ -21,6 +22,9 @@ static int same_work(struct planner *planner, const struct bulk_step *step,
 
 	if (step->equal)
 		return 1;
+	/* A changed version is queued, so that it opens a record when it is pinned again. */
+	if (version_info_may_be_in(view->value, view->rec.value_len))
+		return 0;
 	if (pin_pb_decode(step->old.value, step->old.value_len, &planner->a, NULL) < 0 ||
 	    pin_pb_decode(view->value, view->rec.value_len, &planner->b, NULL) < 0)
 		return 0;

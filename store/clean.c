@@ -3,6 +3,7 @@
 #include "store/bulk.h"
 #include "store/internal.h"
 #include "store/notes.h"
+#include "store/records.h"
 #include "store/status.h"
 
 static int make_current(struct store *store, const struct generation *fresh)
@@ -23,6 +24,9 @@ static int make_current(struct store *store, const struct generation *fresh)
 	if (r < 0)
 		goto out_abort;
 	r = notes_clear(txn);
+	if (r < 0)
+		goto out_abort;
+	r = records_close_all(txn);
 	if (r < 0)
 		goto out_abort;
 	r = bulk_progress_clear(txn); /* cancels an unfinished import, too */

@@ -253,6 +253,7 @@ int store_open(const struct store_options *opt, struct mbox *loop, struct store 
 		return err_sys(e, -ENOMEM, "opening the data file");
 	store->loop = loop;
 	store->external_wal = opt->external_wal;
+	store->keeps_records = opt->keeps_records;
 	store->read_only = opt->read_only;
 	store->temporary = opt->temporary;
 	store->queue_tail = &store->queue;

@@ -129,6 +129,7 @@ struct store {
 	 * Only a raft peer creates it. */
 	MDB_dbi staged;
 	bool external_wal;
+	bool keeps_records;
 	bool read_only, temporary;
 	size_t map_size; /* maximum size of data.mdb */
 	size_t page_bytes;

@@ -192,16 +192,22 @@ int notes_unpin(struct store_txn *txn, const struct note *note, int64_t due_ns)
 	return r < 0 ? r : unpin_add(txn, note->cid.bytes, note->cid.len, due_ns);
 }
 
-int notes_release(struct store_txn *txn, const struct cid *cid)
+bool notes_find_kept(const struct store_txn *txn, const struct cid *cid, struct note *ret)
 {
 	struct note_place place = { 0 };
-	struct note note;
-	int r;
 
-	while ((r = notes_next(txn, NOTE_KEPT, NULL, &place, &note)) == 0)
-		if (cid_equal(&note.cid, cid))
-			return notes_unpin(txn, &note, UNPIN_RELEASED_NS);
-	return r;
+	while (notes_next(txn, NOTE_KEPT, NULL, &place, ret) == 0)
+		if (cid_equal(&ret->cid, cid))
+			return true;
+	return false;
+}
+
+int notes_release(struct store_txn *txn, const struct cid *cid)
+{
+	struct note note;
+
+	return notes_find_kept(txn, cid, &note) ? notes_unpin(txn, &note, UNPIN_RELEASED_NS)
+						: -ENOENT;
 }
 
 static int format_kept(const struct pin *pin, const struct version_info *version,

@@ -1,5 +1,5 @@
 /*
- * Notes are local records about versions of folders in files/. A version is the state of a folder
+ * Notes are local facts about versions of folders in files/. A version is the state of a folder
  * at one moment, stored as a pin. A note is identified by its kind, the name of the folder, and the
  * CID of the version. Notes are not replicated. They survive an import, which replaces the pinset.
  * They are deleted when store_clean empties the whole store.
@@ -26,7 +26,7 @@ enum note_kind {
 
 #define NOTE_KEY_BYTES 38
 
-/* A local record about one version. */
+/* A note about one version. */
 struct note {
 	enum note_kind kind;
 	/* Time in Unix seconds at which the version was first stored in the cluster, as recorded in
@@ -53,6 +53,9 @@ struct note_place {
  * Returns 0, or -ENOENT at the end. */
 int notes_next(const struct store_txn *txn, enum note_kind kind, const char *folder,
 	       struct note_place *place, struct note *ret);
+
+/* Finds the NOTE_KEPT of @cid, whatever its name is. Returns false if there is none. */
+bool notes_find_kept(const struct store_txn *txn, const struct cid *cid, struct note *ret);
 
 /*
  * Reads the version vector of the version @cid of @folder into *ret. A peer needs it to merge

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "store/notes.h"
+#include "store/records.h"
 #include "store/rows.h"
 #include "store/status.h"
 #include "types/name.h"
@@ -603,6 +604,9 @@ int pinset_set(struct store_txn *txn, const struct sortkey *key, struct key_row 
 		r = pinset_key_save(txn, key, key_row);
 	} else {
 		r = end_recursive(txn, key_row->serial, cid, value, len);
+		if (r == 0)
+			r = records_close(txn, cid->bytes, cid->len,
+					  head.flags & PIN_ROW_UNREADABLE ? NULL : &pin);
 		if (r < 0)
 			goto out_pin;
 		changed_note(txn, cid->bytes, cid->len);
@@ -628,8 +632,8 @@ out_pin:
 	return r;
 }
 
-/* Queues an unpin for the CID of @row, unless it is a version that Kubo keeps. Call it before the
- * row is deleted. */
+/* Queues an unpin for the CID of @row, unless it is a version that Kubo keeps, and closes its
+ * record. Call it before the row is deleted. */
 static int end_copy(struct store_txn *txn, const struct pin_row *row)
 {
 	uint8_t cid[CID_BYTES_MAX];
@@ -646,7 +650,7 @@ static int end_copy(struct store_txn *txn, const struct pin_row *row)
 		r = unpin_add_pin(txn, cid, row->cid_len, clock_now_ns() + UNPIN_DELAY_NS,
 				  was_pinned(txn, row->serial));
 	buf_deinit(&note);
-	return r;
+	return r < 0 ? r : records_close(txn, cid, row->cid_len, NULL);
 }
 
 /* Deletes a row with its index entries and its status, and decides what happens to Kubo's pin. */

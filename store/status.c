@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "store/records.h"
 #include "store/rows.h"
 
 #define META_LOST "statuses_lost"
@@ -126,7 +127,7 @@ int status_put(struct store_txn *txn, uint64_t serial, const struct status_row *
 	if (r == 0 && row->retry_s)
 		r = due_put(txn, DUE_RETRY, row->retry_s, serial);
 	store_info_edit(txn)->by_status[row->status]++;
-	return r;
+	return r < 0 ? r : records_note_status(txn, serial, row->status);
 }
 
 int status_del(struct store_txn *txn, uint64_t serial)

@@ -76,8 +76,8 @@ int status_next(const struct store_txn *txn, enum status status, struct status_p
  * there is none. */
 int status_before(const struct store_txn *txn, enum status status, struct status_place *place);
 
-/* Sets the status of the pin @serial, and updates the status index, the counters and the scheduled
- * retry. Returns 0 or -errno. */
+/* Sets the status of the pin @serial, and updates the status index, the counters, the scheduled
+ * retry, and the record of a version (records.h). Returns 0 or -errno. */
 int status_put(struct store_txn *txn, uint64_t serial, const struct status_row *row);
 
 /* Deletes the status of the pin @serial and its scheduled retry, if they exist. Returns 0 or
@@ -111,8 +111,9 @@ int status_set_history_lost(struct store_txn *txn, bool is_lost);
 
 /*
  * Special value of unpin_row.due_ns for a kept version that a user has asked to drop
- * (notes_release). A kept version is a version of a folder in files/ that has left the pinset, but
- * is still pinned in Kubo. The unpin is due at once.
+ * (notes_release), and for a version whose last record has ended (records.h). A kept version is a
+ * version of a folder in files/ that has left the pinset, but is still pinned in Kubo. The unpin is
+ * due at once.
  *
  * This value also skips a wait that applies to ordinary unpins. After `ipfs-cluster-ctl pin update
  * OLD NEW`, Kubo reuses the blocks of OLD to pin NEW. So the peer normally does not unpin OLD while

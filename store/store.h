@@ -60,6 +60,7 @@ struct store_options {
 	 * serves as a write-ahead log. The store therefore does not sync the last write of each
 	 * commit (LMDB's meta page). A power cut may then undo the last transaction as a whole. */
 	bool external_wal;
+	bool keeps_records; /* If false, no new records are opened (records.h). */
 	/* If true, the database files are unlinked as soon as they are open, so that they disappear
 	 * even if the process is killed. */
 	bool temporary;
@@ -303,13 +304,13 @@ void store_touch(struct store_txn *txn);
  * Empties the store by switching to empty tables. This deletes:
  * - the pinset and the statuses of the pins,
  * - the CRDT blocks and heads,
- * - this peer's local records about folder versions (notes.h); a version is a pin that stores one
+ * - this peer's notes about folder versions (notes.h); a version is a pin that stores one
  *   state of a folder in files/,
  * - the queue of CIDs to be unpinned in Kubo,
  * - the records of how far the raft log (applied.h) and an unfinished import (bulk.h) have been
  *   applied.
  *
- * The old tables are dropped after their last reader has ended. Call this function from a job on
- * the writer thread. Returns 0 or -errno.
+ * The records of records.h stay, and the open ones close. The old tables are dropped after their
+ * last reader has ended. Call this function from a job on the writer thread. Returns 0 or -errno.
  */
 int store_clean(struct store *store);

@@ -91,6 +91,7 @@ struct cluster {
 	struct balance *balance;
 	struct complete *complete;
 	struct expiry *expiry;
+	struct gc_requests *gc_requests;
 	struct go_peers *go_peers;
 	struct handover *handover;
 	struct imports *imports;

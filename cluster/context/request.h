@@ -179,7 +179,8 @@ struct cluster_request {
 		struct release_args release;
 		struct errors_result errors;
 		struct statuses_args statuses;
-		struct broadcast_args recover_all, gc_all;
+		struct recover_all_args recover_all;
+		struct gc_all_args gc_all;
 		struct resolve_args resolve;
 		struct repo_stat_args repo_stat;
 	};

@@ -31,7 +31,9 @@ enum cluster_verb {
 	/* Writes a backup, and then lets users exceed the mass-removal limit, which restricts how
 	 * many pins they may remove in a row. */
 	CLUSTER_ALLOW,
-	/* Starts a garbage collection in the Kubo of this peer, and does not wait for its end. */
+	/* Starts a garbage collection in the Kubo of this peer, and does not wait for its end. It
+	 * first ends the records of removed versions (pins/gc.h). So only the mount may ask for
+	 * it. */
 	CLUSTER_GC,
 	/* Starts a scrub of this peer's copies, in place of a running one, and does not wait for
 	 * its end. */
@@ -184,9 +186,17 @@ struct statuses_args {
 	bool includes_absent_holders;
 };
 
-/* The arguments of CLUSTER_RECOVER_ALL and CLUSTER_GC_ALL. */
-struct broadcast_args {
+/* The arguments of CLUSTER_RECOVER_ALL. */
+struct recover_all_args {
 	bool local_only; /* Only this peer does the work, and no other member is called. */
+};
+
+/* The arguments of CLUSTER_GC_ALL. */
+struct gc_all_args {
+	bool local_only; /* Only this peer collects, and no other member is called. */
+	/* The owner of this peer has asked on this machine. So this peer first ends the records of
+	 * removed versions (pins/gc.h). */
+	bool ends_records;
 };
 
 /* The argument and the result of CLUSTER_RESOLVE. */

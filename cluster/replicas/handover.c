@@ -45,6 +45,7 @@
 #include "store/checks.h"
 #include "store/notes.h"
 #include "store/pinset.h"
+#include "store/records.h"
 #include "types/cid_text.h"
 #include "types/version_info.h"
 #include "util/clock.h"
@@ -446,20 +447,30 @@ struct release {
 	struct cid cid;
 };
 
-static int release_one(struct store_txn *txn, struct tracker_batch *batch)
+/* Returns 0, or -ENOENT if @cid is neither a kept copy nor a kept version. */
+static int release_kept(struct store_txn *txn, const struct cid *cid)
 {
-	const struct release *release = container_of(batch, struct release, batch);
 	uint64_t kept = 0;
 	struct pin_row row;
-	int r = pinset_find(txn, &release->cid, &row);
+	int r = pinset_find(txn, cid, &row);
 
 	if (r == 0)
 		r = tracker_next_kept(txn, row.serial - 1, &kept);
 	if (r == 0 && kept != row.serial)
 		r = -ENOENT;
 	if (r == -ENOENT)
-		return notes_release(txn, &release->cid);
-	return r < 0 ? r : tracker_release(txn, row.serial, &release->cid, true);
+		return notes_release(txn, cid);
+	return r < 0 ? r : tracker_release(txn, row.serial, cid, true);
+}
+
+static int release_one(struct store_txn *txn, struct tracker_batch *batch)
+{
+	const struct release *release = container_of(batch, struct release, batch);
+	const struct record_choice choice = { .cid = &release->cid, .is_unallocated = true };
+	const int n_records = records_end_chosen(txn, &choice);
+	const int r = n_records < 0 ? n_records : release_kept(txn, &release->cid);
+
+	return r == -ENOENT && n_records > 0 ? 0 : r;
 }
 
 static void release_done(struct tracker_batch *batch, int status)

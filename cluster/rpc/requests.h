@@ -20,7 +20,7 @@ void recover_ask_start(struct cluster_request *rq);
  * must come from a constructor in query.h. */
 void replies_ask_start(struct cluster_request *rq);
 
-/* Starts CLUSTER_GC_ALL, which runs Kubo's garbage collection on one member after the other. */
+/* Runs Kubo's garbage collection on one member after the other, for CLUSTER_GC_ALL. */
 void gc_ask_start(struct cluster_request *rq);
 
 /* Starts CLUSTER_REPO_STAT, which fetches the sizes of the other members' Kubo repositories. */

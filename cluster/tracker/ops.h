@@ -147,6 +147,8 @@ struct op {
 	 * unpin. This happens if a direct pin replaces a recursive one, or if the CID is pinned
 	 * again while the unpin runs. */
 	bool requeues_pin;
+	/* For OP_UNPIN: the CID has a record (store/records.h), so Kubo is not called. */
+	bool is_postponed;
 
 	/* The current state, which only op_move changes. */
 	enum op_state state;

@@ -7,6 +7,7 @@
 
 #include "cluster/tracker/tracker_internal.h"
 #include "ipfs/sync_failure.h"
+#include "store/records.h"
 #include "types/hash.h"
 #include "types/version_info.h"
 #include "util/clock.h"
@@ -425,7 +426,8 @@ static void start_unpin(struct tracker *tracker, const struct store_txn *txn,
 	if (!op)
 		return;
 	op->want = want;
-	if (op->want == WANT_RECURSIVE) {
+	op->is_postponed = want != WANT_RECURSIVE && records_hold(txn, &row->cid).is_held;
+	if (op->want == WANT_RECURSIVE || op->is_postponed) {
 		op_finish(op, STATUS_UNPINNED, NULL);
 		return;
 	}

@@ -7,6 +7,7 @@
 
 #include "cluster/tracker/tracker_internal.h"
 #include "ipfs/kubo_damage.h"
+#include "store/records.h"
 #include "types/hash.h"
 #include "util/clock.h"
 
@@ -36,23 +37,23 @@ struct outcome {
 	struct buf changed;           /* the serials of the pins whose status has changed */
 };
 
-/* A copy that has stopped counting meanwhile is left to the attempt that checks it. A kept version
- * gets no attempts. */
+/* A copy that has stopped counting meanwhile is left to the attempt that checks it. A version that
+ * only a note or a record holds gets no attempts. */
 static int write_whole(struct store_txn *txn, const struct outcome *outcome)
 {
 	struct check_record record;
 	struct status_row status;
 	struct note note;
 	struct pin_row row;
-	const bool is_in_pinset = pinset_find(txn, &outcome->cid, &row) == 0;
+	const bool is_tracked = pinset_find(txn, &outcome->cid, &row) == 0 &&
+				status_get(txn, row.serial, &status) == 0 &&
+				status_was_pinned(&status);
 
 	checks_get(txn, &outcome->cid, &record);
-	if (!is_in_pinset && !verified_find_kept(txn, &outcome->cid, &note))
+	if (!is_tracked && !records_hold(txn, &outcome->cid).is_held &&
+	    !notes_find_kept(txn, &outcome->cid, &note))
 		return 0;
-	if (is_in_pinset &&
-	    (status_get(txn, row.serial, &status) < 0 || !status_was_pinned(&status)))
-		return 0;
-	if (record.is_doubted && (is_in_pinset || record.damaged_ns > outcome->checked_ns))
+	if (record.is_doubted && (is_tracked || record.damaged_ns > outcome->checked_ns))
 		return 0;
 	record = (struct check_record){ .checked_ns = outcome->checked_ns,
 					.is_transient = record.is_transient };

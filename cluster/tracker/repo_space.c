@@ -23,8 +23,9 @@
  * requests for the repository's size. */
 #define WATCH_MIN_MS 10
 #define WATCH_MAX_MS 200
-#define ASKED_MS 2000     /* The timer runs for this time after a user has asked for space. */
-#define PATIENCE_MS 10000 /* Users wait for this time for a collection to begin. */
+#define ASKED_MS 2000      /* The timer runs for this time after a user has asked for space. */
+#define USER_WAITS_MS 1500 /* A user who waits for space asks again within this time. */
+#define PATIENCE_MS 10000  /* Users wait for this time for a collection to begin. */
 /* Pins are retried when the free space has grown by 1/WAKE_PART of the reserve, but only after a
  * pause of WAKE_MIN_MS plus WAKE_SHARE times the duration of the last round. */
 #define WAKE_PART 16
@@ -211,6 +212,7 @@ static void note_gc_end(struct tracker *tracker)
 	pthread_mutex_unlock(&tracker->lock);
 	publish_collecting(tracker);
 	space->was_wanted = false;
+	space->gc.n_ended++;
 	if (space->state.guarded)
 		await_size(tracker);
 }
@@ -284,11 +286,10 @@ static void on_gc_done(void *arg, int status, const struct err *e)
 	runtime_unref(tracker);
 }
 
-static int start_gc(struct tracker *tracker, struct err *e)
+int tracker_check_gc(const struct tracker *tracker, struct err *e)
 {
-	struct repo_space *space = &tracker->space;
-	int r;
-
+	if (tracker->space.gc.call)
+		return err_set(e, -EBUSY, "Kubo is already collecting garbage");
 	if (tracker->closing)
 		return err_sys(e, -ECANCELED, "starting garbage collection");
 	if (kubo_damage_counts().wrong > 0)
@@ -296,6 +297,16 @@ static int start_gc(struct tracker *tracker, struct err *e)
 		    e, -EIO,
 		    "Kubo has damaged blocks, so a garbage collection could delete the intact "
 		    "ones below them: run `" KUBO_DAMAGE_COMMAND "` first");
+	return 0;
+}
+
+static int start_gc(struct tracker *tracker, struct err *e)
+{
+	struct repo_space *space = &tracker->space;
+	int r = tracker_check_gc(tracker, e);
+
+	if (r < 0)
+		return r;
 	pthread_mutex_lock(&tracker->lock);
 	space->gc.keys.max = GC_KEYS_MAX;
 	buf_reset(&space->gc.keys);
@@ -314,10 +325,9 @@ int tracker_gc(struct tracker *tracker, struct tracker_gc_watch *watch, struct e
 {
 	int r;
 
-	if (tracker->space.gc.call) {
-		if (watch)
-			list_add_tail(&tracker->space.gc.waiting, &watch->item);
-		return watch ? 0 : -EBUSY;
+	if (tracker->space.gc.call && watch) {
+		list_add_tail(&tracker->space.gc.waiting, &watch->item);
+		return 0;
 	}
 	r = start_gc(tracker, e);
 	if (r == 0 && watch)
@@ -487,6 +497,7 @@ static void refuse(struct tracker *tracker, const struct room *room, char ret[ST
 	if (!space->has_refused || room_for_pins(room) < space->least)
 		space->least = room_for_pins(room);
 	space->has_refused = space->was_wanted = true;
+	space->n_refusals++;
 }
 
 enum admission repo_space_admit(struct op *op)
@@ -672,6 +683,43 @@ void repo_space_note_size(struct tracker *tracker)
 		runtime_schedule(tracker);
 }
 
+/* ---- making room by unpinning ---- */
+
+void tracker_room_state(struct tracker *tracker, struct tracker_room *ret)
+{
+	const struct repo_space *space = &tracker->space;
+	const int64_t lacked_ms = atomic_load(&space->lacked_ms);
+
+	*ret = (struct tracker_room){
+		.is_guarded = space->state.guarded,
+		.user_waits = lacked_ms != 0 && clock_mono_ms() < lacked_ms + USER_WAITS_MS,
+		.has_garbage = space->state.has_unpinned || space->awaits_size,
+		.is_collecting = repo_space_is_collecting(tracker),
+		.n_collections = space->gc.n_ended,
+		.n_refusals = space->n_refusals,
+	};
+}
+
+uint64_t tracker_room_capacity(struct tracker *tracker)
+{
+	struct room room;
+	const int64_t capacity =
+	    measure(tracker, &room) ? (int64_t)room.repo_size + room_for_pins(&room) : 0;
+
+	return capacity > 0 ? (uint64_t)capacity : 0;
+}
+
+void tracker_expect_room(struct tracker *tracker, bool expects_room, bool hurries)
+{
+	atomic_store(&tracker->space.expects_room, expects_room);
+	if (!hurries)
+		return;
+	tracker->space.was_wanted = true;
+	pthread_mutex_lock(&tracker->lock);
+	tracker->space.state.took_ms = 0;
+	pthread_mutex_unlock(&tracker->lock);
+}
+
 /* ---- requests of users: any thread ---- */
 
 int tracker_room_ask(struct tracker *tracker, uint64_t bytes, struct err *e)
@@ -687,9 +735,11 @@ int tracker_room_ask(struct tracker *tracker, uint64_t bytes, struct err *e)
 	if (room_for_users(&room) >= (int64_t)bytes)
 		return 0;
 	atomic_store(&space->is_wanted, true);
+	atomic_store(&space->lacked_ms, clock_mono_ms());
 	pthread_mutex_lock(&tracker->lock);
 	may_get_room = tracker->monitor.known.up &&
-		       (space->is_collecting || space->state.collected_ms != room.collected_ms ||
+		       (space->is_collecting || atomic_load(&space->expects_room) ||
+			space->state.collected_ms != room.collected_ms ||
 			/* The size of the repository is not up to date yet. */
 			clock_now_ns() - tracker->monitor.known.repo_ns > ASKED_MS * NS_PER_MS ||
 			room_collect_ms(&room, true) < clock_mono_ms() + PATIENCE_MS);

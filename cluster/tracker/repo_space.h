@@ -55,6 +55,7 @@ struct miss {
 struct repo_gc {
 	struct kubo_call *call; /* The running collection, or NULL. */
 	int64_t began_ms;       /* The monotonic time at which the last collection began. */
+	uint64_t n_ended;       /* The number of collections that have ended. */
 	/* Lists of struct tracker_gc_watch. @watches observe the running collection, and @waiting
 	 * will observe the next one. */
 	struct list watches, waiting;
@@ -79,10 +80,12 @@ struct repo_space {
 	 * yet. */
 	bool is_collecting;
 
-	/* tracker_room_ask sets the next three fields, on any thread. */
+	/* tracker_room_ask sets the next four fields, on any thread. */
 	_Atomic uint64_t user_requests; /* How often users have asked for space. */
 	_Atomic int64_t asked_ms;       /* The monotonic time at which a user last asked. */
 	atomic_bool is_wanted;          /* A user has lacked space since the last measurement. */
+	_Atomic int64_t lacked_ms; /* The monotonic time at which a user last lacked space, or 0. */
+	atomic_bool expects_room;  /* see tracker_expect_room */
 
 	struct path repository; /* The repository of @blocks, if that is known. */
 	uv_timer_t timer;       /* Starts the next measurement of the disk. */
@@ -94,6 +97,7 @@ struct repo_space {
 	int64_t next_size_ms;
 	/* A pin has failed for lack of space, so pins are to be retried when the space grows. */
 	bool has_refused;
+	uint64_t n_refusals; /* How often pins have failed for lack of space. */
 	int64_t least; /* The fewest bytes that were free for pins since @has_refused was set. */
 	struct miss misses[MISSES_MAX];
 	size_t n_misses;

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cluster/tracker/tracker_internal.h"
+#include "store/records.h"
 #include "util/clock.h"
 
 #define LOG_AREA "tracker"
@@ -203,6 +204,17 @@ static int requeue_pin(struct store_txn *txn, struct op *op, struct pin *pin)
 	return r == -ENOENT ? 0 : r;
 }
 
+/* If the last record has ended meanwhile, the entry stays in the list, and is taken again. */
+static int save_postponed(struct store_txn *txn, struct op *op)
+{
+	const int r = records_postpone_unpin(txn, &op->cid);
+
+	if (r < 0)
+		return r == -ENOENT ? 0 : r;
+	op->is_stored = true;
+	return unpin_del(txn, op->serial);
+}
+
 static int save_unpin(struct store_txn *txn, struct op *op, struct pin *pin)
 {
 	struct unpin_row row;
@@ -244,6 +256,8 @@ static int save_group(struct store_txn *txn, struct store_batch *batch)
 			break;
 		if (op->kind == OP_KEEP)
 			r = save_kept(txn, op);
+		else if (op->is_postponed)
+			r = save_postponed(txn, op);
 		else if (op->kind == OP_UNPIN)
 			r = save_unpin(txn, op, &pin);
 		else
@@ -388,7 +402,8 @@ static void on_committed(struct store_batch *batch, int status)
 	list_each_entry_safe (struct op, op, &group->ops, link) {
 		bool unpin = op->kind == OP_UNPIN;
 
-		if (op->result == STATUS_PINNED || op->result == STATUS_UNPINNED ||
+		if (op->result == STATUS_PINNED ||
+		    (op->result == STATUS_UNPINNED && !op->is_postponed) ||
 		    (op->result == STATUS_REMOTE && !op->is_obsolete))
 			damage_remove(tracker, &op->cid);
 		op_move(op, OP_DONE); /* The event's callback must not see it as in progress. */

@@ -318,6 +318,52 @@ static enum search search_kept(struct tracker *tracker, const struct store_txn *
 	return SEARCH_FOUND;
 }
 
+/* Prepares the check of @record. @previous is the record before it, which is the likeliest base. */
+static enum search prepare_record(struct tracker *tracker, const struct store_txn *txn,
+				  const struct version_record *record,
+				  const struct version_record *previous)
+{
+	struct scrub *scrub = &tracker->scrub;
+
+	if (record_decode(record, &tracker->pin) < 0)
+		return SEARCH_GOES_ON;
+	if (record_keys_share_name(&previous->key, &record->key))
+		record_cid(previous, &tracker->pin.pin_update);
+	scrub->passed_record = record->key;
+	recheck_prepare(tracker, txn, &scrub->recheck, &tracker->pin, scrub->state.began_ns);
+	return SEARCH_FOUND;
+}
+
+static enum search search_records(struct tracker *tracker, const struct store_txn *txn)
+{
+	struct scrub *scrub = &tracker->scrub;
+	struct check_record check;
+	struct version_record record, previous = { .state = RECORD_OPEN };
+	struct cid cid;
+
+	records_get(txn, &scrub->record, &previous);
+	for (int i = 0; i < ROWS_AT_ONCE; i++) {
+		if (records_next(txn, NULL, &scrub->record, &record) < 0)
+			return SEARCH_ENDED;
+		record_cid(&record, &cid);
+		checks_get(txn, &cid, &check);
+		if (records_hold(txn, &cid).is_postponed && !is_done(tracker, &check) &&
+		    prepare_record(tracker, txn, &record, &previous) == SEARCH_FOUND)
+			return SEARCH_FOUND;
+		scrub->record = record.key;
+		previous = record;
+	}
+	return SEARCH_GOES_ON;
+}
+
+static enum search search(struct tracker *tracker, const struct store_txn *txn)
+{
+	if (tracker->scrub.state.stage < SCRUB_KEPT)
+		return search_pins(tracker, txn);
+	return tracker->scrub.state.stage == SCRUB_KEPT ? search_kept(tracker, txn)
+							: search_records(tracker, txn);
+}
+
 /* ---- working ---- */
 
 static void start_check(struct tracker *tracker)
@@ -349,7 +395,7 @@ static void end_stage(struct tracker *tracker)
 
 	pthread_mutex_lock(&tracker->lock);
 	state->after = 0;
-	if (state->stage++ >= SCRUB_KEPT) {
+	if (state->stage++ >= SCRUB_RECORDED) {
 		state->ended_ns = clock_now_ns();
 		state->ended_began_ns = state->began_ns;
 	}
@@ -380,8 +426,7 @@ static void work(struct tracker *tracker)
 	    tracker->monitor.path_call || tracker->monitor.is_suspect ||
 	    store_read(tracker->opt.store, &txn) < 0)
 		return;
-	result = scrub->state.stage >= SCRUB_KEPT ? search_kept(tracker, txn)
-						  : search_pins(tracker, txn);
+	result = search(tracker, txn);
 	store_read_end(txn);
 	scrub->active_ms = clock_mono_ms();
 	if (result == SEARCH_WAITS)
@@ -476,8 +521,10 @@ static void on_checked(struct recheck *recheck, enum recheck_result result)
 		memset(state->cid_hash, 0, sizeof(state->cid_hash));
 	}
 	pthread_mutex_unlock(&tracker->lock);
-	if (counts && state->stage >= SCRUB_KEPT)
+	if (counts && state->stage == SCRUB_KEPT)
 		scrub->note = scrub->passed;
+	if (counts && state->stage > SCRUB_KEPT)
+		scrub->record = scrub->passed_record;
 	scrub->active_ms = clock_mono_ms();
 	if (!counts && !scrub->is_restarted)
 		return; /* The next tick tries again. */
@@ -498,6 +545,7 @@ static void begin(struct tracker *tracker, bool is_fast)
 	scrub->first_new =
 	    store_info_read(tracker->opt.store, &info) == 0 ? info.next_serial : UINT64_MAX;
 	scrub->note = (struct note_place){ .key = { 0 } };
+	scrub->record = (struct record_key){ { 0 } };
 	pthread_mutex_lock(&tracker->lock);
 	scrub->state = (struct scrub_record){ .began_ns = clock_now_ns(),
 					      .ended_ns = scrub->state.ended_ns,

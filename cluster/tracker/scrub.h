@@ -1,7 +1,7 @@
 /*
  * The scrub hashes all copies of this peer, one at a time (recheck.h), every scrub_interval and on
  * request. It passes over the pinset twice: first for the copies that were never hashed, and then
- * for the others. The kept versions come last.
+ * for the others. The versions that have left it come last.
  *
  * A copy is done once it was checked after the start of the scrub. Such a version is the base for
  * the other versions of its folder, so their shared blocks are read once.
@@ -14,12 +14,14 @@
 
 #include "cluster/tracker/recheck.h"
 #include "store/notes.h"
+#include "store/records.h"
 
 /* The values of scrub_record.stage. */
 enum scrub_stage {
 	SCRUB_UNHASHED, /* The copies that were never hashed. */
 	SCRUB_HASHED,   /* The other copies in the pinset. */
 	SCRUB_KEPT,     /* The versions that have left the pinset (NOTE_KEPT). */
+	SCRUB_RECORDED, /* The versions that Kubo pins only for their records. */
 };
 
 struct scrub {
@@ -30,8 +32,9 @@ struct scrub {
 	struct recheck recheck;
 	uint64_t serial;    /* The stage has passed this pin once the running check has ended. */
 	uint64_t first_new; /* Ordinary pins from this serial on wait for the next scrub. */
-	struct note_place note;   /* The cursor of SCRUB_KEPT. */
-	struct note_place passed; /* Like @serial, for @note. */
+	struct note_place note;                  /* The cursor of SCRUB_KEPT. */
+	struct note_place passed;                /* Like @serial, for @note. */
+	struct record_key record, passed_record; /* The same two for SCRUB_RECORDED. */
 
 	/* The checks in a row that have failed without a result, while kubo_monitor.n_changes had
 	 * the value @kubo_changes. */

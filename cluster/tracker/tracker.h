@@ -60,6 +60,7 @@
  *   9. A copy that is in doubt, or a version without a record, becomes `pinned` only by a check
  *      (verified.h).
  *  10. No operation that has yet to pin its CID has a base that is being unpinned.
+ *  11. No unpin of a CID that has a record (store/records.h) begins in Kubo.
  */
 #pragma once
 
@@ -450,6 +451,30 @@ bool tracker_lacks_room(const struct status_row *row);
  * of @out. */
 int tracker_room_problems(struct tracker *tracker, struct buf *out);
 
+/* Returns how many bytes all pins together can have in Kubo's repository, or 0 if that is unknown.
+ */
+uint64_t tracker_room_capacity(struct tracker *tracker);
+
+/* ---- for a layer that can make room by unpinning; loop's thread ---- */
+
+struct tracker_room {
+	bool is_guarded;  /* pinfs has created the repository, and collects its garbage. */
+	bool user_waits;  /* A read or a write is waiting for space. */
+	bool has_garbage; /* Kubo has unpinned something, and the space is not known to be free yet.
+			   */
+	bool is_collecting; /* see tracker_is_collecting */
+	uint64_t
+	    n_collections; /* the collections that this tracker has started, and that have ended */
+	uint64_t n_refusals; /* how often pins have failed for lack of space */
+};
+
+/* Describes the state of Kubo's space. */
+void tracker_room_state(struct tracker *tracker, struct tracker_room *ret);
+
+/* While @expects_room is set, tracker_room_ask lets users wait in place of failing. With @hurries,
+ * the garbage of the latest unpins is collected without the usual pause. */
+void tracker_expect_room(struct tracker *tracker, bool expects_room, bool hurries);
+
 /* ---- garbage collection ---- */
 
 /* An observer of one garbage collection. The caller embeds it, and keeps it valid until @done is
@@ -473,6 +498,9 @@ struct tracker_gc_watch {
  *     meanwhile. @watch observes only that second collection.
  */
 int tracker_gc(struct tracker *tracker, struct tracker_gc_watch *watch, struct err *e);
+
+/* Returns the error with which tracker_gc would refuse a collection without a watch, or 0. */
+int tracker_check_gc(const struct tracker *tracker, struct err *e);
 
 /* Cancels the running garbage collection, and the one that waits to follow it. */
 void tracker_gc_cancel(struct tracker *tracker);

@@ -6,6 +6,7 @@
 
 #include "cluster/tracker/tracker_internal.h"
 #include "store/history.h"
+#include "store/records.h"
 #include "util/clock.h"
 
 #define LOG_AREA "tracker"
@@ -135,12 +136,13 @@ static int suspend_copy(struct store_txn *txn, struct tracker *tracker, const st
 		r = status_get(txn, serial, &status);
 	if (r < 0 && r != -ENOENT)
 		return r;
-	if (r == 0 && status.status == STATUS_REMOTE && !status.held)
+	if (r == 0 && status.status == STATUS_REMOTE && !status.held &&
+	    !records_hold(txn, cid).is_held)
 		return 0;
 	checks_get(txn, cid, &record);
 	record.is_doubted = true;
 	record.damaged_ns = clock_now_ns();
-	if (r < 0) /* It is a kept version. */
+	if (r < 0) /* The version has left the pinset. */
 		return checks_put(txn, cid, &record);
 	r = checks_put(txn, cid, &record);
 	if (r < 0 || status.status != STATUS_PINNED)
@@ -157,16 +159,6 @@ static bool has_versions(const struct history *history)
 	return false;
 }
 
-bool verified_find_kept(const struct store_txn *txn, const struct cid *cid, struct note *ret)
-{
-	struct note_place place = { .key = { 0 } };
-
-	while (notes_next(txn, NOTE_KEPT, NULL, &place, ret) == 0)
-		if (cid_equal(&ret->cid, cid))
-			return true;
-	return false;
-}
-
 /* If the history cannot be read, the other versions are left to the scrub. */
 int verified_record_damage(struct store_txn *txn, struct tracker *tracker, const struct cid *cid,
 			   const char *error, struct buf *changed)
@@ -179,12 +171,12 @@ int verified_record_damage(struct store_txn *txn, struct tracker *tracker, const
 
 	pin_init(&pin);
 	r = pinset_read(txn, cid, &pin, NULL);
-	is_kept = r == -ENOENT && verified_find_kept(txn, cid, &note);
+	is_kept = r == -ENOENT && notes_find_kept(txn, cid, &note);
 	if (is_kept)
 		history_read(txn, note.folder, &history);
 	else if (r == 0 && pin.name.n > 0)
 		history_read_name(txn, pin.name.p, pin.name.n, &history);
-	if (r == 0 || is_kept)
+	if (r == 0 || is_kept || records_hold(txn, cid).is_held)
 		r = suspend_copy(txn, tracker, cid, error, changed);
 	if (!is_kept && !has_versions(&history))
 		history.n = 0;

@@ -53,10 +53,6 @@ void verified_doubt_soon(struct tracker *tracker, const struct cid *cid);
 int verified_record_damage(struct store_txn *txn, struct tracker *tracker, const struct cid *cid,
 			   const char *error, struct buf *changed);
 
-/* Finds the note of the kept version @cid. Returns false if there is none. Any thread may call it.
- */
-bool verified_find_kept(const struct store_txn *txn, const struct cid *cid, struct note *ret);
-
 /* The base of a walk. */
 struct walk_base {
 	struct cid cid;     /* It is undefined if there is no base. */

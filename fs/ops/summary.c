@@ -14,6 +14,7 @@
 #include "fs/internal.h"
 #include "fs/ops/views.h"
 #include "store/notes.h"
+#include "store/records.h"
 #include "util/clock.h"
 #include "util/rfc3339.h"
 
@@ -171,12 +172,14 @@ static int render_summary(struct call *call, uint64_t ino, struct buf *out, int6
 		kept++;
 	peerid_format(&cluster_options(call->fs->cluster)->self, self);
 	return text_json_new(
-	    out, json_pack("{s:s,s:o,s:I,s:o,s:I,s:I,s:o,s:o,s:o,s:b}", "peer", self, "peername",
-			   shown_text(view_peername(call->fs)), "pins", (json_int_t)info->pins,
-			   "status", cluster_status_counts(call->fs->cluster, call->txn), "unpins",
-			   (json_int_t)unpins, "kept", kept, "rates", rates_object(call->fs),
-			   "space", space_object(call->fs), "default_copies",
-			   copies != 0 ? json_integer(copies) : json_null(), "handed_over",
-			   has_handed_over(call->fs, call->txn, kept)));
+	    out,
+	    json_pack("{s:s,s:o,s:I,s:o,s:I,s:I,s:I,s:o,s:o,s:o,s:b}", "peer", self, "peername",
+		      shown_text(view_peername(call->fs)), "pins", (json_int_t)info->pins, "status",
+		      cluster_status_counts(call->fs->cluster, call->txn), "unpins",
+		      (json_int_t)unpins, "kept", kept, "recorded",
+		      (json_int_t)records_count_postponed(call->txn, KEPT_MAX), "rates",
+		      rates_object(call->fs), "space", space_object(call->fs), "default_copies",
+		      copies != 0 ? json_integer(copies) : json_null(), "handed_over",
+		      has_handed_over(call->fs, call->txn, kept)));
 }
 TEXT_OPS(summary);

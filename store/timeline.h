@@ -1,0 +1,89 @@
+/*
+ * A timeline says which state one name of files/ had at which time. It is made either of this
+ * peer's records (records.h), or of the versions in the pinset. Each state is a *span*.
+ *
+ * The rules for records are:
+ *   1. A span lasts from the opening of its record to the closing. If the version was replaced or
+ *      edited, it lasts until the next state is complete here. So the span before a record that has
+ *      ended takes over its time.
+ *   2. The first state of each day (in UTC), and the last state of the name, are RANK_DAILY.
+ *   3. Any other state at a full hour, and the state before a removal, are RANK_HOURLY.
+ *   4. All other states are RANK_BRIEF.
+ *   5. A brief record ends an hour after its span, and any other one fuse.versions_days after it. A
+ *      full disk ends brief records early, and then hourly ones, but never daily ones.
+ *
+ * A timeline points into the transaction that has read it. Any thread may call these functions.
+ * Source: docs/decisions/0029.
+ */
+#pragma once
+
+#include "store/records.h"
+
+#define TIMELINE_HOUR_MS ((int64_t)3600 * 1000)
+#define TIMELINE_DAY_MS (24 * TIMELINE_HOUR_MS)
+
+/* How much is promised for a state, in ascending order. */
+enum span_rank {
+	RANK_UNKNOWN,
+	RANK_BRIEF,
+	RANK_HOURLY,
+	RANK_DAILY,
+};
+
+/* One state of a name. */
+struct span {
+	/* The record. For a version in the pinset, the key is zeroed, and the times are those in
+	 * its metadata. The span begins at @record.opened_ms. */
+	struct version_record record;
+	int64_t until_ms; /* the first time after the span, or INT64_MAX */
+	bool is_replaced; /* A later state has taken the place of this one. */
+	enum span_rank rank;
+};
+
+/* The spans of one name, the oldest first. A zeroed struct is an empty timeline. */
+struct timeline {
+	struct span *spans;
+	size_t n;
+};
+
+/* Frees the spans, and leaves an empty timeline. */
+void timeline_deinit(struct timeline *timeline);
+
+/* Replaces @ret by the timeline of the records of @folder, a name as name_folder escapes it.
+ * Returns 0, even if there are none, or -errno. */
+int timeline_read_records(const struct store_txn *txn, const char *folder, struct timeline *ret);
+
+/* Replaces @timeline by that of the next name that has records. An empty timeline is before the
+ * first name. Returns 0, or -ENOENT at the end. */
+int timeline_read_next(const struct store_txn *txn, struct timeline *timeline);
+
+/* Replaces @ret by the timeline of the present and earlier versions of @folder in the pinset.
+ * Returns 0, even if there are none, or -errno. */
+int timeline_read_pinset(const struct store_txn *txn, const char *folder, struct timeline *ret);
+
+/* Applies the rules 1 to 4 to spans of which only the records are set. */
+void timeline_judge(struct timeline *timeline);
+
+/* Returns whether the name had the state @span at the Unix time @time_ms. */
+static inline bool span_covers(const struct span *span, int64_t time_ms)
+{
+	return span->record.opened_ms <= time_ms && time_ms < span->until_ms;
+}
+
+/* Returns whether any span covers @time_ms. */
+bool timeline_covers(const struct timeline *timeline, int64_t time_ms);
+
+/* Returns the Unix time at which the record of @span ends by rule 5, or INT64_MAX if it is open. */
+int64_t span_end_ms(const struct span *span, int32_t versions_days);
+
+/* Returns a round time soon after the start of @span: a full hour if the span began more than an
+ * hour before @now_ms, and otherwise a full second. The result is finer if the span is too short.
+ */
+int64_t span_first_time(const struct span *span, int64_t now_ms);
+
+/* Returns the last full second of a closed @span, or its last millisecond if it has none. */
+int64_t span_last_time(const struct span *span);
+
+/* Returns whether the pinset has no named pin with the CID of @span, so that files/ would not show
+ * its content without the record. */
+bool span_is_lost(const struct store_txn *txn, const struct span *span);
