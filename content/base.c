@@ -12,6 +12,7 @@
 #include "content/heads.h"
 #include "content/internal.h"
 #include "content/names.h"
+#include "content/past_tree.h"
 #include "content/publish.h"
 #include "content/startup.h"
 #include "content/task.h"
@@ -23,13 +24,15 @@
 
 /* ---- reading ---- */
 
-/* Moves @place to the pin that @name shows in the folder @versions ("NAME~versions"), or in the
- * root if @versions is NULL. */
-static int find_pin(struct content_task *task, struct place *place, const char *versions,
+/* Moves @place to the pin that @name shows in @folder, which is NAME~versions or ~versions/TIME, or
+ * in the root if @folder is NULL. */
+static int find_pin(struct content_task *task, struct place *place, const struct node *folder,
 		    const char *name)
 {
 	struct named_pin pin;
-	const int r = name_find(task->content, versions, name, &pin);
+	const int r = folder && folder->role == NODE_PAST_STATE
+			  ? past_tree_find(task->content, folder->name, name, &pin)
+			  : name_find(task->content, folder ? folder->name : NULL, name, &pin);
 
 	if (r < 0)
 		return r;
@@ -64,7 +67,7 @@ static bool is_stored_file(struct content *content, const char *file)
 					      name_find(content, NULL, name, &pin) == 0);
 }
 
-/* Moves @place to a top-level name. A pin hides a virtual NAME~versions or NAME~stored. */
+/* Moves @place to a top-level name. A pin hides a virtual entry with its name. */
 static int find_in_root(struct content_task *task, struct place *place, const char *name)
 {
 	const bool is_by_cid = strcmp(name, CONTENT_BY_CID) == 0;
@@ -74,6 +77,8 @@ static int find_in_root(struct content_task *task, struct place *place, const ch
 		return r;
 	if (is_by_cid)
 		place->role = NODE_BY_CID;
+	else if (strcmp(name, NAME_VERSIONS) == 0)
+		place->role = NODE_PAST;
 	else if (earlier_is_folder(task->content, name))
 		place->role = NODE_VERSIONS;
 	else if (is_stored_file(task->content, name))
@@ -84,6 +89,31 @@ static int find_in_root(struct content_task *task, struct place *place, const ch
 	return 0;
 }
 
+static int find_in_virtual(struct content_task *task, struct place *place,
+			   const struct node *folder, const char *name)
+{
+	switch (place->role) {
+	case NODE_BY_CID:
+		return find_by_cid(place, name);
+	case NODE_VERSIONS:
+	case NODE_PAST_STATE:
+		return find_pin(task, place, folder, name);
+	case NODE_PAST:
+		place->role = past_tree_role(name);
+		return place->role == NODE_PLAIN ? -ENOENT : 0;
+	default:
+		return -ENOTDIR;
+	}
+}
+
+/* A dump has the names of all pins, so only the owner may read it. */
+static mode_t mode_of_virtual(enum node_role role)
+{
+	if (role == NODE_PAST_DUMP)
+		return S_IFREG | 0400;
+	return role == NODE_STORED ? S_IFREG | 0444 : S_IFDIR | 0755;
+}
+
 static int find(void *arg, struct place *place, struct node *folder, const char *name)
 {
 	struct content_task *task = ((struct content *)arg)->running;
@@ -92,11 +122,8 @@ static int find(void *arg, struct place *place, struct node *folder, const char 
 
 	if (place->kind == PLACE_ROOT)
 		return find_in_root(task, place, name);
-	if (place->kind == PLACE_VIRTUAL && place->role == NODE_BY_CID)
-		return find_by_cid(place, name);
 	if (place->kind == PLACE_VIRTUAL)
-		return place->role == NODE_VERSIONS ? find_pin(task, place, folder->name, name)
-						    : -ENOTDIR;
+		return find_in_virtual(task, place, folder, name);
 	if (place->kind == PLACE_BASE && folder)
 		bulk_request(task, folder);
 	r = folder_find(task, &place->cid, folder, name, &cid, &place->blocks);
@@ -116,8 +143,7 @@ static int attr(void *arg, const struct place *place, uint64_t parent, bool stri
 	int r;
 
 	if (place->kind == PLACE_VIRTUAL) {
-		*ret = (struct attr){ .mode = place->role == NODE_STORED ? S_IFREG | 0444
-									 : S_IFDIR | 0755,
+		*ret = (struct attr){ .mode = mode_of_virtual(place->role),
 				      .mtime_ns = clock_now_ns() };
 		return 0;
 	}
@@ -165,6 +191,11 @@ static int may_change(void *arg, const char *name, bool exists)
 	r = startup_open_log(content, &task->error);
 	if (r < 0 || exists)
 		return r;
+	if (strcmp(name, NAME_VERSIONS) == 0)
+		return err_set(
+		    &task->error, -EROFS,
+		    "the past does not change: use cp -a to bring back a file or a subfolder, mv "
+		    "for a whole folder, and copy TIME.json to state/import for all folders");
 	if (earlier_is_folder(content, name))
 		return earlier_refuse(task);
 	r = name_check(name);

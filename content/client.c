@@ -105,7 +105,7 @@ static int look_up(struct content_task *task, void *arg)
 		r = confirm(task, lookup->wait, &node);
 	if (r != 0)
 		return r;
-	if (node->role == NODE_STORED) {
+	if (node->role == NODE_STORED || node->role == NODE_PAST_DUMP) {
 		node_release(&overlay->nodes, node, 1);
 		return -ENOENT;
 	}

@@ -50,6 +50,9 @@ struct content_cluster {
 	/* Unpins an earlier version on behalf of @caller. Returns 0 or -errno. */
 	int (*unpin)(void *arg, const struct cid *cid, const struct change_caller *caller,
 		     struct err *e);
+	/* Ends the closed records of @folder, a name as name_folder escapes it. With a @cid, only
+	 * those of that version end. Returns 0 or -errno. */
+	int (*end_records)(void *arg, const char *folder, const struct cid *cid, struct err *e);
 	/*
 	 * Checks once whether the version @cid is safe; the publishers poll this callback. Returns
 	 * 1 if any of the following is true, and otherwise 0 or -errno:

@@ -10,6 +10,7 @@
 #include "content/sync.h"
 #include "content/task.h"
 #include "content/threads.h"
+#include "types/name.h"
 #include "util/clock.h"
 
 /* How long a folder NAME~versions outlives its last version, so that rm can remove the folder. */
@@ -75,41 +76,64 @@ static int await_changes(struct content_task *task, const char *name,
 	return 0;
 }
 
-/* The request that unpins an earlier version. Its task owns it. */
+/* The removal of one earlier version, or of all records of a name. Its task owns it. */
 struct unpin {
-	struct cid cid;
+	struct cid cid; /* undefined: all records of the name */
+	char folder[NAME_FOLDER_MAX + 1];
+	bool ends_records;
 	struct change_caller caller;
-	bool has_ended;
 	int result;
 };
 
-/* Unpins a version, and then resumes the task. It has its own thread because the cluster can be
- * slow. */
+/* Has the cluster make the removal, and then resumes the task. It has its own thread because the
+ * cluster can be slow. */
 static void run_unpin_thread(void *arg)
 {
 	struct content_task *task = arg;
-	struct content *content = task->content;
+	const struct content_cluster *cluster = &task->content->cluster;
 	struct unpin *unpin = task->progress.unpin;
-	const int r =
-	    content->cluster.unpin(content->cluster.arg, &unpin->cid, &unpin->caller, &task->error);
-	struct list one;
+	const struct cid *cid = cid_defined(&unpin->cid) ? &unpin->cid : NULL;
 
-	pthread_mutex_lock(&content->lock);
-	unpin->has_ended = true;
-	unpin->result = r;
-	list_init(&one);
-	list_add(&one, &task->link);
-	tasks_resume(content, &one);
-	thread_end(content);
+	if (cid)
+		unpin->result = cluster->unpin(cluster->arg, cid, &unpin->caller, &task->error);
+	if (unpin->result == 0 && unpin->ends_records)
+		unpin->result =
+		    cluster->end_records(cluster->arg, unpin->folder, cid, &task->error);
+	task_resume_and_end_thread(task);
 }
 
-/* Checks that the version may be removed, and starts the thread that unpins it. Returns
+/* Starts the thread that removes the version @cid from the folder @versions, or all its records for
+ * NULL. Only a program in the mount ends records, since a client can be on another machine. Returns
  * CONTENT_WAIT or -errno. */
+static int start_unpin(struct content_task *task, const struct node *versions,
+		       const struct cid *cid)
+{
+	char shown[NAME_MAX + 1], name[NAME_MAX + 1];
+	struct unpin *unpin;
+	int r = task_may_wait(task);
+
+	if (r < 0)
+		return r;
+	unpin = calloc(1, sizeof(*unpin));
+	if (!unpin)
+		return -ENOMEM;
+	task->progress.unpin = unpin;
+	if (cid)
+		cid_copy(&unpin->cid, cid);
+	name_of_versions(versions->name, shown);
+	name_folder(name, name_of_shown(shown, name), unpin->folder);
+	unpin->ends_records = !task->caller.client;
+	task_identify_caller(task, &unpin->caller);
+	r = thread_start(task->content, run_unpin_thread, task);
+	return r < 0 ? r : CONTENT_WAIT;
+}
+
+/* Checks that the version may be removed, and starts its removal. Returns CONTENT_WAIT or -errno.
+ */
 static int begin_unpin(struct content_task *task, const struct node *folder, bool is_rmdir)
 {
 	struct named_pin version;
 	char name[NAME_MAX + 1];
-	struct unpin *unpin;
 	int r = name_find(task->content, folder->name, task->name, &version);
 
 	if (r < 0)
@@ -118,19 +142,7 @@ static int begin_unpin(struct content_task *task, const struct node *folder, boo
 		return earlier_refuse(task);
 	name_of_versions(folder->name, name);
 	r = await_changes(task, name, &version);
-	if (r != 0)
-		return r;
-	unpin = calloc(1, sizeof(*unpin));
-	if (!unpin)
-		return -ENOMEM;
-	task->progress.unpin = unpin;
-	cid_copy(&unpin->cid, &version.cid);
-	task_identify_caller(task, &unpin->caller);
-	r = task_may_wait(task);
-	if (r < 0)
-		return r;
-	r = thread_start(task->content, run_unpin_thread, task);
-	return r < 0 ? r : CONTENT_WAIT;
+	return r != 0 ? r : start_unpin(task, folder, &version.cid);
 }
 
 int earlier_remove(struct content_task *task, struct node *folder, bool is_rmdir)
@@ -140,7 +152,7 @@ int earlier_remove(struct content_task *task, struct node *folder, bool is_rmdir
 	int r;
 
 	folder->stays_until_ms = clock_mono_ms() + EMPTY_MS;
-	r = unpin && unpin->has_ended ? unpin->result : begin_unpin(task, folder, is_rmdir);
+	r = unpin ? unpin->result : begin_unpin(task, folder, is_rmdir);
 	version =
 	    r == 0 ? node_named(&task->content->overlay.nodes, folder->number, task->name) : NULL;
 	if (version)
@@ -150,8 +162,13 @@ int earlier_remove(struct content_task *task, struct node *folder, bool is_rmdir
 
 int earlier_remove_folder(struct content_task *task, struct node *folder)
 {
-	if (name_has_versions(task->content, folder->name))
-		return -ENOTEMPTY;
-	node_remove(&task->content->overlay.nodes, folder);
-	return 0;
+	const struct unpin *unpin = task->progress.unpin;
+
+	if (!unpin)
+		return name_has_versions(task->content, folder->name)
+			   ? -ENOTEMPTY
+			   : start_unpin(task, folder, NULL);
+	if (unpin->result == 0)
+		node_remove(&task->content->overlay.nodes, folder);
+	return unpin->result;
 }

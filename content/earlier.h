@@ -10,6 +10,8 @@
  * Another program might want to remove only some of the files. So other programs see the files, and
  * their attempts to remove a file or folder of the version fail with -EROFS.
  *
+ * A removal in the mount also ends this peer's records of the version (store/records.h).
+ *
  * Threads: call the functions from a task.
  */
 #pragma once
@@ -50,5 +52,6 @@ int earlier_await_removal(struct content_task *task, const char *folder);
  */
 int earlier_remove(struct content_task *task, struct node *folder, bool is_rmdir);
 
-/* Removes the node of a folder NAME~versions. Returns 0, or -ENOTEMPTY if it still has versions. */
+/* Removes a folder NAME~versions, and ends the closed records of NAME. Returns 0, CONTENT_WAIT,
+ * -ENOTEMPTY if the folder still has versions, or another -errno. */
 int earlier_remove_folder(struct content_task *task, struct node *folder);

@@ -9,6 +9,7 @@
 #include "content/internal.h"
 #include "content/listing.h"
 #include "content/names.h"
+#include "content/past_tree.h"
 #include "content/task.h"
 #include "types/byte_map.h"
 #include "types/unixfs_names.h"
@@ -301,6 +302,8 @@ int folder_list(struct content_task *task, struct folder_listing *listing,
 		listing_deinit(listing);
 	if (place->kind == PLACE_ROOT)
 		r = load_root(task, listing);
+	else if (place->role == NODE_PAST || place->role == NODE_PAST_STATE)
+		r = past_tree_list(task, place->role == NODE_PAST ? NULL : name, listing);
 	else if (place->kind == PLACE_VIRTUAL)
 		r = load_versions(task->content, listing, name);
 	else if (cid_defined(&place->cid))

@@ -23,8 +23,8 @@ int folder_find(struct content_task *task, const struct cid *cid, struct node *f
  * Loads the entries of a folder into @listing, with the changes of the overlay applied. @place
  * (overlay/overlay.h) says where the folder's content is, such as in IPFS or in the overlay.
  *
- * If the folder is NAME~versions, which shows the earlier versions of files/NAME, pass
- * "NAME~versions" as @name. For other folders, @name is ignored.
+ * If the folder is NAME~versions or ~versions/TIME, pass its own name as @name. For other folders,
+ * @name is ignored.
  *
  * Returns 0, -errno, or CONTENT_WAIT. After CONTENT_WAIT, the next call continues to fill @listing,
  * or starts over if the folder's CID has changed.

@@ -9,6 +9,7 @@
 #include "content/internal.h"
 #include "store/history.h"
 #include "store/pinset.h"
+#include "store/timeline.h"
 #include "types/hash.h"
 #include "types/name.h"
 #include "types/version_info.h"
@@ -51,44 +52,83 @@ static bool is_name(const struct pin_row *row, struct pin *pin)
 	       pin->type != PIN_TYPE_SHARD;
 }
 
-/* Fills @out with a struct dated_pin for each earlier version of the name with the number @name,
- * newest first. */
-static int list_earlier(const struct store_txn *txn, uint64_t name, struct buf *out)
+static int add_dated(const struct pin *pin, const uint8_t *cid, size_t cid_len, int64_t closed_s,
+		     struct buf *out)
 {
+	struct version_info info;
+	struct dated_pin dated = { .cid = cid, .cid_len = cid_len };
+
+	version_info_read(pin, &info);
+	dated.timestamp = info.stored;
+	dated.untimed = info.untimed;
+	dated.replaced = closed_s != 0 ? closed_s : version_earlier_since(&info);
+	return buf_append(out, &dated, sizeof(dated));
+}
+
+/* Appends a struct dated_pin for each earlier version of @folder in the pinset. @pin is scratch
+ * space. */
+static int add_earlier(const struct store_txn *txn, const char *folder, struct pin *pin,
+		       struct buf *out)
+{
+	uint64_t name, serial = 0;
 	struct pin_row row;
-	struct pin pin;
-	size_t n = 0;
-	int r = 0;
+	int r = names_find(txn, folder, strlen(folder), &name);
 
-	buf_reset(out);
-	pin_init(&pin);
-	for (uint64_t serial = 0;
-	     r == 0 && n < EARLIER_MAX && names_next_pin(txn, name, serial, &serial) == 0;) {
-		struct dated_pin found;
-		struct version_info info;
+	while (r == 0 && out->len < EARLIER_MAX * sizeof(struct dated_pin) &&
+	       (r = names_next_pin(txn, name, serial, &serial)) == 0)
+		if (pinset_row(txn, serial, &row) == 0 && is_name(&row, pin) &&
+		    version_pin_is_earlier(pin))
+			r = add_dated(pin, row.cid, row.cid_len, 0, out);
+	return r == -ENOENT ? 0 : r;
+}
 
-		if (pinset_row(txn, serial, &row) < 0 || !is_name(&row, &pin) ||
-		    !version_pin_is_earlier(&pin))
+/* Does the same for the versions of @folder that have vanished. Of several records of one CID, the
+ * last one counts. */
+static int add_vanished(const struct store_txn *txn, const char *folder, struct pin *pin,
+			struct buf *out)
+{
+	struct timeline timeline = { .n = 0 };
+	struct cid_set seen;
+	struct cid cid;
+	int r = timeline_read_records(txn, folder, &timeline);
+
+	cid_set_init(&seen);
+	for (size_t i = timeline.n; r >= 0 && i-- > 0;) {
+		const struct version_record *record = &timeline.spans[i].record;
+
+		record_cid(record, &cid);
+		r = cid_set_add(&seen, &cid);
+		if (r != 0 || record->state != RECORD_VANISHED ||
+		    !span_is_lost(txn, &timeline.spans[i]))
 			continue;
-		version_info_read(&pin, &info);
-		found = (struct dated_pin){
-			.timestamp = info.stored,
-			.untimed = info.untimed,
-			.replaced = version_earlier_since(&info),
-			.cid = row.cid,
-			.cid_len = row.cid_len,
-		};
-		r = buf_append(out, &found, sizeof(found));
-		n++;
+		pin_reset(pin);
+		if (record_decode(record, pin) == 0)
+			r = add_dated(pin, record->cid, record->cid_len, record->closed_ms / 1000,
+				      out);
 	}
+	cid_set_deinit(&seen);
+	timeline_deinit(&timeline);
+	return r < 0 ? r : 0;
+}
+
+/* Fills the empty @out with a struct dated_pin for each entry of NAME~versions, newest first. */
+static int list_earlier(const struct store_txn *txn, const char *folder, struct buf *out)
+{
+	struct pin pin;
+	int r;
+
+	pin_init(&pin);
+	r = add_earlier(txn, folder, &pin, out);
+	if (r == 0)
+		r = add_vanished(txn, folder, &pin, out);
 	pin_deinit(&pin);
-	if (r == 0 && n > 1)
-		qsort(out->data, n, sizeof(struct dated_pin), compare_pins);
+	if (r == 0 && out->len > 0)
+		qsort(out->data, out->len / sizeof(struct dated_pin), sizeof(struct dated_pin),
+		      compare_pins);
 	return r;
 }
 
-/* Appends "~" and the end of @cid to @name, which must have room for them. Returns @name. */
-static char *add_suffix(char *name, const struct cid *cid)
+char *name_add_suffix(char *name, const struct cid *cid)
 {
 	char text[CID_TEXT_MAX + 1];
 	size_t n = cid_format(cid, text);
@@ -96,13 +136,13 @@ static char *add_suffix(char *name, const struct cid *cid)
 	return strcat(strcat(name, "~"), text + (n > SUFFIX_LEN ? n - SUFFIX_LEN : 0));
 }
 
-/* Calls @each for the earlier versions of the name with this @number, which are named by their
+/* Calls @each for the earlier versions of the name @folder, which are named by their
  * times. Duplicate names get a suffix. Stops at the first result other than 0, and returns it. */
-static int each_earlier(const struct store_txn *txn, uint64_t number, name_each each, void *arg)
+static int each_earlier(const struct store_txn *txn, const char *folder, name_each each, void *arg)
 {
 	struct buf all = BUF_INIT(0);
 	char name[NAME_MAX + SUFFIX_LEN + 2];
-	int r = list_earlier(txn, number, &all);
+	int r = list_earlier(txn, folder, &all);
 	int64_t last = INT64_MAX;
 	struct named_pin pin = { .incomplete = 0 };
 	struct tm tm;
@@ -118,7 +158,7 @@ static int each_earlier(const struct store_txn *txn, uint64_t number, name_each 
 		pin.replaced = dated->replaced;
 		strftime(name, sizeof(name), "%Y-%m-%dT%H-%M-%SZ", &tm);
 		if (dated->timestamp == last)
-			add_suffix(name, &pin.cid);
+			name_add_suffix(name, &pin.cid);
 		last = dated->timestamp;
 		r = each(arg, name, &pin);
 	}
@@ -152,7 +192,7 @@ static int each_head(struct content *content, const struct store_txn *txn, const
 		pin.time_ns = clock_ns_of(head->untimed ? head->untimed : head->timestamp, 0);
 		snprintf(name, sizeof(name), "%s", shown);
 		if (head != resolved.shown)
-			add_suffix(name, &pin.cid);
+			name_add_suffix(name, &pin.cid);
 		r = each(arg, name, &pin);
 	}
 	resolved_deinit(&resolved);
@@ -160,19 +200,20 @@ static int each_head(struct content *content, const struct store_txn *txn, const
 }
 
 /* Calls each_head for the name that files/ shows as @shown, or with @earlier calls each_earlier.
- * Returns -ENOENT if no pin has that name. */
+ * For heads, returns -ENOENT if no pin has that name. */
 static int each_shown(struct content *content, const struct store_txn *txn, const char *shown,
 		      bool earlier, name_each each, void *arg)
 {
 	char name[256], folder[NAME_FOLDER_MAX + 1];
 	size_t n = name_of_shown(shown, name);
 	uint64_t number;
-	int r = names_find(txn, folder, name_folder(name, n, folder), &number);
+	int r;
 
-	if (r < 0)
-		return r;
-	return earlier ? each_earlier(txn, number, each, arg)
-		       : each_head(content, txn, folder, shown, each, arg);
+	n = name_folder(name, n, folder);
+	if (earlier)
+		return each_earlier(txn, folder, each, arg);
+	r = names_find(txn, folder, n, &number);
+	return r < 0 ? r : each_head(content, txn, folder, shown, each, arg);
 }
 
 int names_page(struct content *content, uint64_t *at, name_each each, void *arg)
@@ -227,7 +268,7 @@ bool name_without_suffix(const char *shown, const struct cid *cid, char ret[NAME
 {
 	char suffix[SUFFIX_LEN + 2] = "";
 
-	return without_suffix(shown, add_suffix(suffix, cid), ret);
+	return without_suffix(shown, name_add_suffix(suffix, cid), ret);
 }
 
 int name_versions(struct content *content, const char *folder, name_each each, void *arg)
@@ -267,7 +308,7 @@ static int find_same(void *arg, const char *name, const struct named_pin *pin)
 	/* Accept the suffixed name of the newest pin too, because it may have been listed that way
 	 * before it became the newest. */
 	if (strcmp(name, search->name) != 0 &&
-	    strcmp(add_suffix(strcpy(suffixed, name), &pin->cid), search->name) != 0)
+	    strcmp(name_add_suffix(strcpy(suffixed, name), &pin->cid), search->name) != 0)
 		return 0;
 	*search->ret = *pin;
 	return 1;
@@ -470,7 +511,7 @@ enum name_use name_use(struct content *content, const char *name, const struct c
 		const bool is_earlier = is_name(&row, &pin) && version_pin_is_earlier(&pin);
 
 		name_shown(folder, n, its);
-		add_suffix(strcpy(suffixed, its), cid);
+		name_add_suffix(strcpy(suffixed, its), cid);
 		if (strcmp(its, name) == 0 || strcmp(suffixed, name) == 0)
 			ret = is_earlier ? NAME_HAD : NAME_SHOWS;
 		else

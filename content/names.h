@@ -6,7 +6,9 @@
  * appear at all if another present version of that name includes all its edits.
  *
  * Earlier versions appear in the folder "site~versions", where each is named by the time at which
- * it was stored. A program can open that folder by name, but a listing of files/ omits it.
+ * it was stored. A program can open that folder by name, but a listing of files/ omits it. It also
+ * shows the versions that have vanished from the pinset while they were present, if this peer has
+ * their records.
  *
  * A name shows the same version on all peers, with two exceptions:
  *
@@ -22,7 +24,8 @@
 
 #include "content/content.h"
 
-/* The suffix of the folder that shows the earlier versions of a name. */
+/* The suffix of the folder that shows the earlier versions of a name. By itself, it is the name
+ * of the folder that shows those of all names (past_tree.h). */
 #define NAME_VERSIONS "~versions"
 
 /* The pin that a name in files/ stands for. */
@@ -110,13 +113,17 @@ typedef int (*name_each)(void *arg, const char *name, const struct named_pin *pi
 int names_page(struct content *content, uint64_t *at, name_each each, void *arg);
 
 /* Calls @each for the earlier versions in @folder ("NAME~versions"), newest first. Returns 0, the
- * first non-zero result of @each, or -ENOENT if no pin is called NAME. */
+ * first non-zero result of @each, or -errno. */
 int name_versions(struct content *content, const char *folder, name_each each, void *arg);
 
 /* Returns whether @folder has the form "NAME~versions", and NAME has an earlier version. */
 bool name_has_versions(struct content *content, const char *folder);
 
 /* ---- parsing ---- */
+
+/* Appends "~" and the end of @cid to @name, which must have room for 9 more bytes. Returns @name.
+ */
+char *name_add_suffix(char *name, const struct cid *cid);
 
 /* Extracts NAME if @shown has the form "NAME~SUFFIX", and SUFFIX is the end of @cid. Otherwise
  * returns false. */

@@ -44,6 +44,18 @@ void tasks_resume(struct content *content, struct list *waiters)
 	blocks_evict(content, CONTENT_CACHE_BYTES);
 }
 
+void task_resume_and_end_thread(struct content_task *task)
+{
+	struct content *content = task->content;
+	struct list one;
+
+	pthread_mutex_lock(&content->lock);
+	list_init(&one);
+	list_add(&one, &task->link);
+	tasks_resume(content, &one);
+	thread_end(content);
+}
+
 /* Runs a queued task on the content thread. */
 static void on_post(struct mbox_msg *message)
 {

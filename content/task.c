@@ -81,4 +81,10 @@ void task_free_progress(struct content_task *task)
 	progress->reading = NULL;
 	free(progress->unpin);
 	progress->unpin = NULL;
+	if (progress->past) {
+		listing_deinit(&progress->past->listing);
+		spool_deinit(&progress->past->dump);
+	}
+	free(progress->past);
+	progress->past = NULL;
 }

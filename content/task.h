@@ -16,11 +16,14 @@
 
 #include <sys/types.h>
 
+#include "content/listing.h"
+#include "content/overlay/nodes.h"
 #include "types/cid.h"
 #include "util/buf.h"
 #include "util/err.h"
 #include "util/list.h"
 #include "util/mbox.h"
+#include "util/spool.h"
 
 /* The result of a function that cannot finish yet, and has arranged for the task to run again. */
 #define CONTENT_WAIT 1
@@ -29,8 +32,8 @@ struct block;
 struct change_caller;
 struct content;
 struct content_task;
-struct folder_listing;
 struct partial_read;
+struct past_reading;
 struct unpin;
 
 /* The user and the program on whose behalf a task runs. */
@@ -103,6 +106,7 @@ struct task_progress {
 	struct folder_listing *listing;
 	struct partial_read *reading; /* the bytes that a read has collected so far */
 	struct unpin *unpin;          /* the request that unpins an earlier version (earlier.c) */
+	struct past_reading *past;
 };
 
 struct content_task {
@@ -163,6 +167,15 @@ struct partial_read {
 	size_t n;             /* length of the requested range */
 	struct buf bytes;     /* the beginning of the requested range */
 	uint64_t awaited_end; /* file offset at which the missing block ends */
+};
+
+/* The listing or the dump that a thread makes for an entry of ~versions (past_tree.h). */
+struct past_reading {
+	enum node_role role;
+	int64_t time_ms;
+	struct folder_listing listing;
+	struct spool dump;
+	int result;
 };
 
 /* Frees @reading and its bytes. NULL is allowed. */

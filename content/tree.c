@@ -16,6 +16,7 @@
 #include "content/listing.h"
 #include "content/open_holds.h"
 #include "content/operations.h"
+#include "content/past_tree.h"
 #include "content/readahead.h"
 #include "content/reader.h"
 #include "content/sync.h"
@@ -85,6 +86,8 @@ void tree_show(struct content_task *task, const struct node *node, struct conten
 	guess_show(task, node->number, ret);
 	if (link)
 		ret->attr_timeout = 0;
+	if (node->role == NODE_PAST_DUMP) /* Each open gives it a size, and takes its name. */
+		ret->name_timeout = ret->attr_timeout = 0;
 }
 
 int tree_lookup(struct content_task *task, struct node **ret)
@@ -211,7 +214,7 @@ void tree_free_open(struct content *content, struct content_open *open, bool by_
 	list_del(&open->link);
 	listing_deinit(&open->listing);
 	reader_deinit(&open->reader);
-	buf_deinit(&open->text);
+	spool_deinit(&open->text);
 	free(open);
 }
 
@@ -242,6 +245,21 @@ static void preload_bytes(struct content_task *task, const struct node *node, st
 		buf_append(out, block.data, block.n);
 }
 
+static int open_virtual(struct content_task *task, struct node *node, struct spool *ret)
+{
+	struct buf lines = BUF_INIT(0);
+	int r;
+
+	if (node->role == NODE_PAST_DUMP)
+		return past_tree_open_dump(task, node, ret);
+	r = sync_read_stored(task, node, &lines);
+	ret->folder = store_folder(task->content->store);
+	if (r == 0)
+		r = spool_append(ret, lines.data, lines.len);
+	buf_deinit(&lines);
+	return r;
+}
+
 static int open_file(struct content_task *task, struct content_open *open, int flags,
 		     struct content_opened *opened)
 {
@@ -251,9 +269,9 @@ static int open_file(struct content_task *task, struct content_open *open, int f
 
 	if (!node)
 		return -ESTALE;
-	if (node->role == NODE_STORED) {
+	if (node->role == NODE_STORED || node->role == NODE_PAST_DUMP) {
 		opened->uncached = true;
-		return reads ? sync_read_stored(task, node, &open->text) : -EACCES;
+		return reads ? open_virtual(task, node, &open->text) : -EACCES;
 	}
 	r = reads ? sync_await_in_open(task, &open->unstored) : task_may_change(task);
 	if (r != 0)
@@ -354,7 +372,7 @@ static int read_stored_bytes(void *arg, const struct base *base, uint64_t off, s
 int content_read(struct content_task *task, struct content_open *open, uint64_t offset, size_t size,
 		 struct buf *out)
 {
-	const struct buf *text = &open->text;
+	const struct spool *text = &open->text;
 	const size_t left = offset < text->len ? text->len - (size_t)offset : 0;
 
 	buf_reset(out);

@@ -27,14 +27,13 @@ struct content_open {
 	/* ---- for files ---- */
 
 	/* The open file in the overlay, which holds the local changes. file.node is NULL for a
-	 * folder. It is also NULL for NAME~stored, the virtual file whose readers wait until the
-	 * cluster has stored the changes of files/NAME. */
+	 * folder. It is also NULL for a virtual file, such as NAME~stored. */
 	struct overlay_file file;
 	/* While @file owns a draft: the thread that has last opened or written it, and the process
 	 * of that thread. Each is 0 if it is unknown. */
 	pid_t writing_thread, writing_process;
 	struct reader reader; /* reads the bytes that are in IPFS and not in the overlay */
-	struct buf text;      /* the contents of a virtual file NAME~stored */
+	struct spool text;    /* the contents of a virtual file */
 
 	/* ---- for folders ---- */
 

@@ -307,7 +307,8 @@ int overlay_link(struct overlay *overlay, struct node *source, uint64_t folder, 
 	const struct node *top = node_top(&overlay->nodes, source);
 
 	/* Any other folder can have entries in the overlay, which its copy would lack. */
-	if (S_ISDIR(source->attr.mode) && !(top && top->role == NODE_VERSIONS))
+	if (S_ISDIR(source->attr.mode) &&
+	    !(top && (top->role == NODE_VERSIONS || top->role == NODE_PAST)))
 		return -EPERM;
 	if (source->writers > 0)
 		return err_set(
@@ -520,8 +521,8 @@ static int commit_rename(struct overlay *overlay, struct slot *from, struct slot
 	return 0;
 }
 
-/* Copies an earlier version out of NAME~versions. The kernel moves its node, so the copy gets the
- * inode number of the version. */
+/* Copies an earlier version out of NAME~versions or ~versions/TIME. The kernel moves its node, so
+ * the copy gets the inode number of the version. */
 static int restore_version(struct overlay *overlay, uint64_t versions, const char *name,
 			   uint64_t to_folder, const char *to_name)
 {
@@ -551,7 +552,7 @@ int overlay_rename(struct overlay *overlay, uint64_t folder, const char *name, u
 
 	if (flags & ~(unsigned)(RENAME_NOREPLACE | RENAME_EXCHANGE))
 		return -EINVAL;
-	if (parent && parent->role == NODE_VERSIONS)
+	if (parent && (parent->role == NODE_VERSIONS || parent->role == NODE_PAST_STATE))
 		return restore_version(overlay, folder, name, to_folder, to_name);
 	r = slot_open(overlay, folder, name, &from);
 	if (r != 0)

@@ -31,7 +31,10 @@ enum node_role {
 	/* The file NAME~stored. Opening it waits until the cluster has stored the changes of
 	 * NAME. */
 	NODE_STORED,
-	NODE_BY_CID, /* the hidden folder in which looking up a CID gives its content */
+	NODE_BY_CID,     /* the hidden folder in which looking up a CID gives its content */
+	NODE_PAST,       /* the folder ~versions (content/past_tree.h) */
+	NODE_PAST_STATE, /* a folder ~versions/TIME */
+	NODE_PAST_DUMP,  /* a file ~versions/TIME.json */
 };
 
 /* A file, folder or symbolic link that was looked up. */

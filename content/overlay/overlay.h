@@ -299,8 +299,8 @@ int overlay_name_file(struct overlay *overlay, struct overlay_file *file, uint64
 
 /* Implements link(2) as a copy-on-write copy of @source, and sets @ret to the new node with one
  * reference. Fails like overlay_make. Also returns -EPERM if @source is open for writing. A folder
- * can only be copied from NAME~versions (the earlier versions of NAME). Other folders give -EPERM,
- * because the copy would lack their changes in the overlay. */
+ * can only be copied from the earlier versions in NAME~versions or ~versions. Other folders give
+ * -EPERM, because the copy would lack their changes in the overlay. */
 int overlay_link(struct overlay *overlay, struct node *source, uint64_t folder, const char *name,
 		 struct node **ret);
 
@@ -309,7 +309,7 @@ int overlay_link(struct overlay *overlay, struct node *source, uint64_t folder, 
 int overlay_remove(struct overlay *overlay, uint64_t folder, const char *name, bool is_folder);
 
 /* Renames an entry, like renameat2(2) with these @flags. Moving an earlier version out of
- * NAME~versions copies the version, and does not remove it from NAME~versions. */
+ * NAME~versions or ~versions/TIME copies the version, and does not remove it from there. */
 int overlay_rename(struct overlay *overlay, uint64_t folder, const char *name, uint64_t to_folder,
 		   const char *to_name, unsigned flags);
 
