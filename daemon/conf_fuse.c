@@ -21,6 +21,7 @@ static const struct conf_key keys[] = {
 	      .def = "6"),
 	FIELD("versions_days", CONF_INT32, 0, fs_config, versions_days, .range = &conf_positive,
 	      .def = "7"),
+	FIELD("keep_records", CONF_BOOL, 0, fs_config, keep_records, .def = "true"),
 	FIELD("merge", CONF_BOOL, 0, fs_config, merge),
 	FIELD("on_demand", CONF_BOOL, 0, fs_config, on_demand),
 	FIELD("commit_deadline", CONF_DURATION, 0, fs_config, commit_deadline_ms,

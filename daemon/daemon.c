@@ -223,6 +223,7 @@ static struct store_options store_options(struct daemon *daemon)
 				       .max_readers = READERS_MAX,
 				       .read_only = daemon->no_writing,
 				       .external_wal = daemon->config->consensus == CONFIG_RAFT,
+				       .keeps_records = daemon->config->fs.keep_records,
 				       .broken = &daemon->broken,
 				       .costly = &daemon->costly };
 }
@@ -341,6 +342,7 @@ static int build_folders(struct daemon *daemon, struct err *e)
 {
 	const struct folders_options options = { .cluster = daemon->cluster,
 						 .versions_days = daemon->config->fs.versions_days,
+						 .keeps_records = daemon->config->fs.keep_records,
 						 .merge = daemon->config->fs.merge };
 
 	return folders_new(&options, &daemon->folders, e);

@@ -20,6 +20,7 @@
 #include "folders/versions/sweep.h"
 #include "folders/versions/versions.h"
 #include "store/pinset.h"
+#include "store/records.h"
 #include "util/container.h"
 #include "util/mbox.h"
 
@@ -84,6 +85,36 @@ static int unpin(void *arg, const struct cid *cid, const struct change_caller *c
 		 struct err *e)
 {
 	return run_change(arg, versions_removal_new(cid), caller, e);
+}
+
+struct record_ending {
+	struct store *store;
+	struct record_choice choice;
+};
+
+/* Runs on the writer's thread. */
+static int end_chosen_records(void *arg)
+{
+	const struct record_ending *ending = arg;
+	struct store_txn *txn;
+	int r = store_write(ending->store, &txn);
+
+	if (r < 0)
+		return r;
+	r = records_end_chosen(txn, &ending->choice);
+	if (r > 0)
+		return store_commit(txn);
+	store_abort(txn);
+	return r;
+}
+
+static int end_records(void *arg, const char *folder, const struct cid *cid, struct err *e)
+{
+	struct record_ending ending = { ((struct folders *)arg)->cluster->opt.store,
+					{ .folder = folder, .cid = cid } };
+	const int r = store_run(ending.store, end_chosen_records, &ending);
+
+	return r < 0 ? err_sys(e, r, "cannot remove the records of the earlier versions") : 0;
 }
 
 /* ---- callbacks that do not block ---- */
@@ -249,6 +280,7 @@ struct content_cluster callbacks_for_content(struct folders *folders)
 
 	return (struct content_cluster){ .pin = pin,
 					 .unpin = unpin,
+					 .end_records = end_records,
 					 .is_safe = is_safe,
 					 .may_change = may_change,
 					 .keep = keep,

@@ -181,6 +181,7 @@ int folders_new(const struct folders_options *opt, struct folders **ret, struct 
 		return err_sys(e, -ENOMEM, "could not start the peer");
 	folders->cluster = opt->cluster;
 	folders->versions_days = opt->versions_days;
+	folders->keeps_records = opt->keeps_records;
 	folders->merge = opt->merge;
 	pthread_mutex_init(&folders->lock, NULL);
 	for (size_t i = 0; i < ARRAY_LEN(modules); i++) {

@@ -32,6 +32,7 @@ struct store_txn;
 struct folders_options {
 	struct cluster *cluster;
 	int32_t versions_days; /* For how many days earlier versions are kept. */
+	bool keeps_records;    /* The setting fuse.keep_records. With false, all records end. */
 	/* Whether this peer merges the changes that several peers make concurrently to one folder.
 	 * This is the setting fuse.merge of service.json. Merging needs extra data in each version
 	 * of the folder. The peer does not write that data until it has seen another member. */

@@ -16,7 +16,7 @@ struct folders {
 
 	struct cluster *cluster;
 	int32_t versions_days; /* as in struct folders_options */
-	bool merge;
+	bool keeps_records, merge;
 	struct folders_mount mount;
 	struct content *content; /* NULL before folders_start and after folders_stop */
 

@@ -2,11 +2,11 @@
 folders_lib = static_library('folders',
   # Pure rules, and reading versions from the pinset
   'versions/heads.c', 'versions/retention.c', 'versions/present.c', 'versions/removed_names.c',
-  'versions/supersede.c', 'versions/versions.c',
+  'versions/pressure.c', 'versions/vanished.c', 'versions/record_scan.c', 'versions/supersede.c', 'versions/versions.c',
   # Joining a cluster with own folders
   'joining/own_pins.c', 'joining/own_names.c', 'joining/newcomer_steps.c',
   # Finding the folders that need a merge, and applying the rules of retention
-  'merging/census.c', 'merging/census_text.c', 'merging/splits.c', 'versions/sweep.c',
+  'merging/census.c', 'merging/census_text.c', 'merging/splits.c', 'versions/eviction.c', 'versions/sweep.c',
   # The copies of versions
   'waits.c',
   'copies/copies_line.c', 'copies/folder_copies.c', 'copies/last_copy.c', 'copies/unshared.c',

@@ -22,6 +22,7 @@
 #include "folders/versions/versions.h"
 #include "store/history.h"
 #include "store/pinset.h"
+#include "store/records.h"
 #include "types/name.h"
 #include "types/pin_pb.h"
 #include "util/container.h"
@@ -168,6 +169,25 @@ static int read_bases(struct folder_scan *scan)
 	return r < 0 ? r : 0;
 }
 
+/* Other peers may still have the versions that only the records know, so a rollback has to include
+ * them. */
+static int read_records(struct folder_scan *scan)
+{
+	struct version_record record = { .state = RECORD_OPEN };
+	struct store_txn *txn;
+	int r = store_read(scan->import->cluster->opt.store, &txn);
+
+	if (r < 0)
+		return r;
+	while (r == 0 && (r = records_next(txn, NULL, &record.key, &record)) == 0) {
+		pin_reset(&scan->stored);
+		if (record.state != RECORD_OPEN && record_decode(&record, &scan->stored) == 0)
+			r = rollbacks_note_record(&scan->rollbacks, &record, &scan->stored);
+	}
+	store_read_end(txn);
+	return r == -ENOENT ? 0 : r;
+}
+
 /* Collects the folders of the pinset. Returns 1 if the dump has to be compared with the pinset, 0
  * if no folder can be affected, or -errno. */
 static int find_folders(struct folder_scan *scan)
@@ -184,8 +204,10 @@ static int find_folders(struct folder_scan *scan)
 		r = pinset_turn(txn, false, &at, note_row, scan);
 		store_read_end(txn);
 	} while (r == 1);
+	if (r == 0 && scan->adds)
+		r = read_records(scan);
 	if (r < 0 || pins == 0)
-		return r;
+		return r < 0 ? r : !stamped_set_is_empty(&scan->rollbacks.stored);
 	r = read_audit(scan);
 	if (r == 0)
 		r = read_bases(scan);
@@ -230,13 +252,14 @@ static int report_set_back(struct import *import, const struct pin_text *name)
 }
 
 /* Handles a pin of the dump that the pinset lacks. */
-static int note_new(struct folder_scan *scan)
+static int note_new(struct folder_scan *scan, const struct store_txn *txn)
 {
 	struct import *import = scan->import;
 	struct version_info version;
 
 	version_info_read(&scan->dumped, &version);
-	if (version_is_earlier(&version) || !is_folder(scan, &scan->dumped, &version))
+	if (version_is_earlier(&version) || !is_folder(scan, &scan->dumped, &version) ||
+	    records_hold(txn, &scan->dumped.cid).is_held)
 		return 0;
 	return report(&import_folders_of(import)->expired, &import->result.expired,
 		      &scan->dumped.name);
@@ -307,7 +330,8 @@ static int note_difference(void *arg, const struct bulk_change *change)
 		r = pinset_read(change->txn, &change->cid, &scan->stored, NULL);
 	if (r < 0)
 		return r == -ENOMEM ? r : 0;
-	r = change->is_new ? note_new(scan) : note_stored(scan, change->txn, change->gone);
+	r = change->is_new ? note_new(scan, change->txn)
+			   : note_stored(scan, change->txn, change->gone);
 	if (r < 0)
 		return r;
 	return rollbacks_note_difference(&scan->rollbacks, change->is_new ? NULL : &scan->stored,
@@ -388,7 +412,9 @@ void import_folders_free(void *folders, struct import *import)
 
 int import_folders_note_pin(void *folders, struct import *import, const struct pin *pin)
 {
-	return pin->n_metadata > 0 ? stamped_set_add(&import_folders_of(import)->dumped, pin) : 0;
+	return pin->n_metadata > 0 ? stamped_set_add(&import_folders_of(import)->dumped, pin,
+						     !version_pin_is_earlier(pin))
+				   : 0;
 }
 
 void import_folders_start(void *folders, struct import *import)

@@ -5,6 +5,7 @@
 
 #include "folders/import/state.h"
 #include "store/pinset.h"
+#include "store/records.h"
 #include "types/pin_pb.h"
 
 #define LOG_AREA "cluster"
@@ -30,7 +31,16 @@ int rollbacks_note_stored(struct rollbacks *rollbacks, const struct pin_row *row
 	if (rollbacks->import->load.method == CONSENSUS_MERGE ||
 	    row->serial >= rollbacks->import->opened_serial)
 		return 0;
-	return stamped_set_add(&rollbacks->stored, pin);
+	return stamped_set_add(&rollbacks->stored, pin, !version_pin_is_earlier(pin));
+}
+
+int rollbacks_note_record(struct rollbacks *rollbacks, const struct version_record *record,
+			  const struct pin *pin)
+{
+	if (rollbacks->import->load.method == CONSENSUS_MERGE ||
+	    record_serial(record) >= rollbacks->import->opened_serial)
+		return 0;
+	return stamped_set_add(&rollbacks->stored, pin, false);
 }
 
 static int keep_restored(struct rollbacks *rollbacks, const struct pin *pin)

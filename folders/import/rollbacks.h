@@ -12,10 +12,11 @@
 
 struct import;
 struct pin_row;
+struct version_record;
 
 /* The state of one search. The caller sets @import and zeroes the other fields. It then calls
- * rollbacks_note_stored for the pins of the pinset, rollbacks_note_difference for each pin in which
- * the dump differs, and finally rollbacks_add. */
+ * rollbacks_note_stored for the pins of the pinset, rollbacks_note_record for the records,
+ * rollbacks_note_difference for each pin in which the dump differs, and finally rollbacks_add. */
 struct rollbacks {
 	struct import *import;
 	/* The versions that were in the pinset before the dump was opened. Only these can be rolled
@@ -32,6 +33,10 @@ void rollbacks_deinit(struct rollbacks *rollbacks);
  * could roll back. @row is the pin's row in the store. Call it before the dump is compared with the
  * pinset. Returns 0 or -ENOMEM. */
 int rollbacks_note_stored(struct rollbacks *rollbacks, const struct pin_row *row,
+			  const struct pin *pin);
+
+/* Does the same for the @pin of a closed @record, which counts as an earlier version. */
+int rollbacks_note_record(struct rollbacks *rollbacks, const struct version_record *record,
 			  const struct pin *pin);
 
 /* Records a pin that differs between the pinset (@stored) and the dump (@dumped), and gives @dumped

@@ -1,6 +1,5 @@
 #include "folders/import/stamped_set.h"
 
-#include "types/version_info.h"
 #include "util/array.h"
 #include "util/order.h"
 
@@ -45,13 +44,13 @@ static int add_record(struct stamped_set *set, const struct version_vector *vect
 	return 0;
 }
 
-int stamped_set_add(struct stamped_set *set, const struct pin *pin)
+int stamped_set_add(struct stamped_set *set, const struct pin *pin, bool is_present)
 {
 	struct version_vector vector = { .n_seen = 0 };
 	int r = version_vector_read(pin, &vector);
 
 	if (r == 1)
-		r = add_record(set, &vector, !version_pin_is_earlier(pin));
+		r = add_record(set, &vector, is_present);
 	version_vector_deinit(&vector);
 	return r;
 }

@@ -31,8 +31,9 @@ static inline bool stamped_set_is_empty(const struct stamped_set *set)
 /* Frees the contents of @set. */
 void stamped_set_deinit(struct stamped_set *set);
 
-/* Adds @pin if it has a version vector, and ignores it otherwise. Returns 0 or -ENOMEM. */
-int stamped_set_add(struct stamped_set *set, const struct pin *pin);
+/* Adds @pin if it has a version vector, and ignores it otherwise. @is_present says whether it
+ * counts as a current version. Returns 0 or -ENOMEM. */
+int stamped_set_add(struct stamped_set *set, const struct pin *pin, bool is_present);
 
 /* Iterates over the current versions in @set. The caller sets the cursor *@at to 0 before the first
  * call. Each call copies the root CID of the next current version to @ret. Returns 1 if there was a

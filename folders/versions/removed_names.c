@@ -34,11 +34,12 @@ static int is_present(const struct store_txn *txn, const char *folder)
 	return r;
 }
 
-/* Returns whether @name looks like a temporary file, which an editor creates and removes beside a
- * document that is directly in files/. */
-static bool is_temporary(const struct pin_text *name)
+bool removed_name_is_temporary(const char *name, size_t n)
 {
-	return name->n == 0 || name->p[0] == '.' || name->p[name->n - 1] == '~';
+	static const char partial[] = ".partial-";
+
+	return n == 0 || name[0] == '.' || name[n - 1] == '~' ||
+	       memmem(name, n, partial, strlen(partial));
 }
 
 int removed_names_add(struct removed_names *names, const struct store_txn *txn,
@@ -47,7 +48,7 @@ int removed_names_add(struct removed_names *names, const struct store_txn *txn,
 	char folder[NAME_FOLDER_MAX + 1];
 
 	if (info->end != VERSION_REMOVED || now - version_earlier_since(info) >= RETENTION_DAY_S ||
-	    is_temporary(&pin->name))
+	    removed_name_is_temporary(pin->name.p, pin->name.n))
 		return 0;
 	name_folder(pin->name.p, pin->name.n, folder);
 	if (strcmp(folder, names->folder) != 0) {

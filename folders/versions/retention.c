@@ -152,6 +152,32 @@ static bool may_date(const struct version_info *info, const struct retention_clo
 	return clock->confirmed || clock->now - info->replaced >= wait_s;
 }
 
+/* Returns the rank that the pin alone suggests. */
+static enum span_rank rank_of_pin(const struct retention_entry *entry)
+{
+	const struct version_info *info = &entry->info;
+	const bool is_short =
+	    info->pending_s > 0
+		? info->pending_s <= RETENTION_HOUR_S
+		: info->dated > 0 && entry->expire_at - info->dated <= RETENTION_HOUR_S;
+
+	if (info->end != VERSION_REPLACED ||
+	    (!is_short && info->stored / RETENTION_DAY_S != info->replaced / RETENTION_DAY_S))
+		return RANK_DAILY;
+	return is_short ? RANK_BRIEF : RANK_HOURLY;
+}
+
+/* Only the records know for certain which states are daily ones. */
+enum span_rank retention_rank(const struct retention_entry *entry)
+{
+	if (entry->recorded == RANK_UNKNOWN)
+		return rank_of_pin(entry);
+	if (entry->recorded == RANK_BRIEF && !entry->is_only_recorded &&
+	    rank_of_pin(entry) != RANK_BRIEF)
+		return RANK_HOURLY;
+	return entry->recorded;
+}
+
 /* A version that expires within minutes anyway is not evicted again. */
 static bool is_evictable(const struct retention_entry *entry, const struct retention_clock *clock)
 {
@@ -174,30 +200,83 @@ static size_t evictable_end(const struct retention_entry *entries, size_t n,
 	return n;
 }
 
+/* Returns the highest rank that may be evicted gradually. */
+static enum span_rank highest_evictable(const struct retention_entry *entries, size_t n,
+					const struct retention_demand *demand)
+{
+	for (size_t i = 0; i < n; i++)
+		if (retention_will_free_space(&entries[i]) &&
+		    retention_rank(&entries[i]) == RANK_BRIEF)
+			return RANK_BRIEF;
+	if (demand->awaits_collection)
+		return RANK_BRIEF;
+	return demand->spares_days ? RANK_HOURLY : RANK_DAILY;
+}
+
+static void evict_gradually(struct retention_entry *entries, size_t n,
+			    const struct retention_demand *demand,
+			    const struct retention_clock *clock)
+{
+	const enum span_rank highest = highest_evictable(entries, n, demand);
+	const size_t end = evictable_end(entries, n, clock);
+	size_t evicted = 0;
+
+	for (size_t i = 0; i < end && evicted < demand->evict; i++) {
+		struct retention_entry *entry = &entries[i];
+
+		if (entry->action != RETENTION_NOTHING || is_needed(&entry->info, demand) ||
+		    !is_evictable(entry, clock) || retention_rank(entry) > highest)
+			continue;
+		entry->action = clock->confirmed ? RETENTION_EVICT : RETENTION_REMOVE;
+		evicted++;
+	}
+}
+
+/* Returns whether removing the version would free space, and it has the @rank. */
+static bool can_yield(const struct retention_entry *entry, const struct retention_demand *demand,
+		      enum span_rank rank)
+{
+	return retention_will_free_space(entry) && !is_needed(&entry->info, demand) &&
+	       retention_rank(entry) == rank;
+}
+
+static void evict_at_once(struct retention_entry *entries, size_t n,
+			  const struct retention_demand *demand)
+{
+	size_t n_hourly = 0;
+
+	for (size_t i = 0; demand->pressure >= RANK_HOURLY && i < n; i++)
+		n_hourly += can_yield(&entries[i], demand, RANK_HOURLY);
+	n_hourly = (n_hourly + 1) / 2;
+	for (size_t i = 0; i < n; i++) {
+		const bool is_due = n_hourly > 0 && can_yield(&entries[i], demand, RANK_HOURLY);
+
+		n_hourly -= is_due;
+		if (is_due || can_yield(&entries[i], demand, RANK_BRIEF))
+			entries[i].action = RETENTION_REMOVE;
+	}
+}
+
 void retention_plan(struct retention_entry *entries, size_t n,
 		    const struct retention_demand *demand, const struct retention_clock *clock)
 {
-	size_t evicted = 0, end;
-
 	if (n > 1)
 		qsort(entries, n, sizeof(*entries), oldest_first);
-	end = evictable_end(entries, n, clock);
 	for (size_t i = 0; i < n; i++) {
 		struct retention_entry *entry = &entries[i];
 
 		entry->action = RETENTION_NOTHING;
-		if (entry->info.pending_s > 0 && may_date(&entry->info, clock)) {
+		if (entry->info.pending_s > 0 && may_date(&entry->info, clock))
 			entry->action = RETENTION_DATE;
-		} else if (is_needed(&entry->info, demand)) {
-			if (!clock->cut_off && entry->info.pending_s == 0 &&
-			    entry->expire_at != PIN_TIME_UNSET &&
-			    entry->expire_at < clock->now + NEEDED_MARGIN_S)
-				entry->action = RETENTION_EXTEND;
-		} else if (evicted < demand->evict && i < end && is_evictable(entry, clock)) {
-			entry->action = clock->confirmed ? RETENTION_EVICT : RETENTION_REMOVE;
-			evicted++;
-		}
+		else if (is_needed(&entry->info, demand) && !clock->cut_off &&
+			 entry->info.pending_s == 0 && entry->expire_at != PIN_TIME_UNSET &&
+			 entry->expire_at < clock->now + NEEDED_MARGIN_S)
+			entry->action = RETENTION_EXTEND;
 	}
+	if (demand->pressure != RANK_UNKNOWN)
+		evict_at_once(entries, n, demand);
+	else
+		evict_gradually(entries, n, demand, clock);
 }
 
 int retention_apply(struct pin *pin, enum retention_action action,
@@ -319,7 +398,7 @@ static const char *check_eviction(const struct transition *change,
 {
 	if (change->new_expiry != INT64_MIN && !clock->confirmed)
 		return "3: an unconfirmed clock has set the expiry of an evicted version";
-	if (!demand || demand->evict == 0)
+	if (!demand || (demand->evict == 0 && demand->pressure == RANK_UNKNOWN))
 		return "8: a version was evicted although Kubo has space";
 	if (change->before.dated == 0 && change->before.pending_s == 0)
 		return "8: a version without a retention period was evicted";

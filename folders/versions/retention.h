@@ -40,6 +40,11 @@
  *   8. A version is evicted only if Kubo is short of space, the version has a retention period,
  *      and no unstored changes need it.
  *
+ * Eviction goes by rank (store/timeline.h), and then by age. A version with a period of an hour is
+ * brief. retention_plan evicts no other version while a brief one takes space here, even one that
+ * is evicted already, unless present data waits for room (pressure.h). On a peer that keeps
+ * records, it never evicts a daily version.
+ *
  * Rules 3 and 5 make a member wait for the other members, but these may have left for good. So the
  * wait is limited to 30 days, or to a day if the version's period is an hour. The wait begins when
  * the version is superseded (rule 3), or when its expiry time passes (rule 5). After the wait, the
@@ -53,6 +58,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "store/timeline.h"
 #include "types/pin.h"
 #include "types/version_info.h"
 
@@ -120,23 +126,30 @@ enum retention_action {
 	RETENTION_EXTEND,
 	/* Bring the expiry forward, in order to free space in Kubo. */
 	RETENTION_EVICT,
-	/* Unpin the version to free space. This is used instead of RETENTION_EVICT if the other
-	 * members have not confirmed this peer's clock, because this peer may then set no
-	 * expiry. */
+	/* Unpin the version to free space. This is used instead of RETENTION_EVICT if present data
+	 * waits for room. It is also used if the other members have not confirmed this peer's
+	 * clock, because this peer may then set no expiry. */
 	RETENTION_REMOVE,
 };
 
 /* The input and the result of retention_plan for one earlier version. */
 struct retention_entry {
 	struct version_info info;
-	int64_t expire_at;            /* Unix seconds, or PIN_TIME_UNSET */
-	bool is_here;                 /* the version takes space in this peer's Kubo */
+	int64_t expire_at; /* Unix seconds, or PIN_TIME_UNSET */
+	bool is_here;      /* the version takes space in this peer's Kubo */
+	/* The highest rank of this peer's records of the version, or RANK_UNKNOWN. */
+	enum span_rank recorded;
+	/* The version has left the pinset, and only its records keep it here. @info then has no
+	 * more than the end of their last span as the fields `replaced` and `dated`. */
+	bool is_only_recorded;
 	enum retention_action action; /* set by retention_plan */
 
 	/* The pin's number in the store, and the time of its last change. The caller uses them to
-	 * find the pin again, and to notice that it has changed. This module ignores both. */
+	 * find the pin again, and to notice that it has changed. It finds the records by @cid_hash.
+	 * This module ignores all three. */
 	uint64_t serial;
 	int64_t changed_ns;
+	uint64_t cid_hash;
 };
 
 /* Returns whether the version takes space in this peer's Kubo, and has a running or pending
@@ -145,6 +158,9 @@ static inline bool retention_will_free_space(const struct retention_entry *entry
 {
 	return entry->is_here && (entry->info.dated > 0 || entry->info.pending_s > 0);
 }
+
+/* Returns how much is promised for the version, by its pin or by this peer's records. */
+enum span_rank retention_rank(const struct retention_entry *entry);
 
 /* This peer's reasons to keep versions longer, or to end them early. */
 struct retention_demand {
@@ -155,6 +171,14 @@ struct retention_demand {
 	int64_t needed_since;
 	/* Number of versions to evict because Kubo is short of space. */
 	size_t evict;
+	/* Brief versions have ended, and their space is not free yet. So only brief ones are
+	 * evicted. */
+	bool awaits_collection;
+	bool spares_days; /* No daily version is evicted. */
+	/* The result of pressure_update. From RANK_BRIEF on, all brief versions are removed at
+	 * once. With RANK_HOURLY, so is the older half of the hourly ones. @evict is then ignored.
+	 */
+	enum span_rank pressure;
 };
 
 /* Sets the action of each of the @n @entries. Also sorts the entries by the time at which their

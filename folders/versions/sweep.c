@@ -2,7 +2,8 @@
  * A pass reads the earlier versions on the thread pool, lets retention_plan decide on them, and
  * posts the changes. The store has no index of versions. So the first pass, and the one after an
  * import, search the whole pinset; later ones read only the pins that were found, and those that
- * have been changed since. A pass runs after versions have changed, and otherwise once a minute.
+ * have been changed since. Each pass also reads all records. A pass runs after versions have
+ * changed, and otherwise once a minute.
  */
 #include "folders/versions/sweep.h"
 
@@ -17,7 +18,9 @@
 #include "cluster/tracker/tracker.h"
 #include "folders/internal.h"
 #include "folders/merging/splits.h"
+#include "folders/versions/eviction.h"
 #include "folders/versions/present.h"
+#include "folders/versions/record_scan.h"
 #include "folders/versions/removed_names.h"
 #include "folders/versions/versions.h"
 #include "store/history.h"
@@ -33,21 +36,14 @@
 #define PASS_INTERVAL_MS 60000
 /* Delay after a pass or a request has failed. */
 #define RETRY_MS 10000
+/* The report of vanished folders has to end soon after a user has ended their records. */
+#define REPORT_MS 2000
 /* A pass is followed by a pause of this many times its duration. */
 #define REST_SHARE 20
 /* Maximum number of pins in one request. */
 #define CHANGES_AT_ONCE 256
 /* How long this peer waits for each member whose turn comes first (see is_own_turn). */
 #define TURN_S 3
-/* Kubo is short of space if less than 1/SPACE_PART of its limit is free. */
-#define SPACE_PART 20
-/* Space is freed only when Kubo collects garbage, which it does once an hour. So versions are
- * evicted in steps: one for each new version, and 1/EVICT_PART of them each hour. */
-#define EVICT_PART 10
-#define EVICT_MS (RETENTION_HOUR_S * 1000)
-/* A peer without a confirmed clock evicts versions by unpinning them at once. So it first waits
- * this long for the pings of other members, for example after its start. */
-#define UNCONFIRMED_MS 60000
 
 /* The input and the result of one pass. The loop does not touch it while the thread pool runs the
  * pass. */
@@ -59,8 +55,11 @@ struct pass {
 	struct buf serials;
 	struct retention_entry *entries; /* the @n earlier versions */
 	size_t n;
-	int64_t awaited_move; /* see struct history */
+	int64_t awaited_move;            /* see struct history */
+	uint64_t present_bytes, lacking; /* see struct eviction_survey */
 	struct removed_names removed;
+	struct record_rules rules;
+	struct record_scan records;
 	struct retention_clock clock;
 	int64_t began_ms;
 	int status;
@@ -69,20 +68,20 @@ struct pass {
 struct sweep {
 	struct folders *folders;
 	struct pass pass;
-	bool running; /* a pass, or the request with its changes, is running */
+	unsigned n_running; /* a pass, or the changes of its pins and of its records */
+	struct tracker_batch record_changes;
+	struct eviction eviction;
 	/* Whether a pass is due, and whether one has to search the whole pinset. */
 	bool is_due, search_due;
 	uint64_t invalidations; /* cluster.invalidations at the last tick */
-	int64_t confirmed_ms;   /* when the clock was last confirmed, or the peer has started */
 	bool was_confirmed;     /* the clock was confirmed at the last tick */
 	struct buf changed;     /* uint64_t: serials for the next pass */
 	/* The earliest time for any further pass, and the time of the next periodic one. */
 	int64_t rest_until_ms, next_pass_ms;
-	int64_t awaited_move;  /* the result of the last pass */
-	bool has_evictable;    /* the last pass has found a version that frees space */
-	size_t new_versions;   /* number of versions stored since the last pass */
-	int64_t next_evict_ms; /* earliest time for the next hourly eviction */
-	int failure;           /* the error of the last request, which is logged once */
+	int64_t awaited_move; /* the result of the last pass */
+	bool has_records;     /* the last pass has found a closed record */
+	int failure;          /* the error of the last request, which is logged once */
+	int record_failure;   /* the same for the last change of records */
 
 	/* Other threads also use the remaining fields. */
 	_Atomic int64_t needed_since;
@@ -99,7 +98,7 @@ int sweep_new(struct folders *folders)
 		return -ENOMEM;
 	sweep->folders = folders;
 	sweep->search_due = true;
-	sweep->confirmed_ms = clock_mono_ms();
+	eviction_init(&sweep->eviction, folders);
 	atomic_store(&sweep->needed_since, INT64_MAX);
 	folders->sweep = sweep;
 	expiry_set_guard(folders->cluster, retention_is_overdue);
@@ -152,6 +151,32 @@ static int search_all(struct sweep *sweep)
 	return r;
 }
 
+/* Notes the space that a present version needs, and whether it lacks a record, as after an upgrade.
+ */
+static int note_present(struct pass *pass, const struct store_txn *txn, uint64_t serial,
+			const struct pin *pin, const struct version_info *info,
+			const struct status_row *status)
+{
+	if (!version_is_made(info) || version_is_earlier(info) || status->status == STATUS_REMOTE)
+		return 0;
+	pass->present_bytes += info->size < UINT64_MAX - pass->present_bytes ? info->size : 0;
+	if (tracker_lacks_room(status))
+		pass->lacking = serial;
+	if (!pass->rules.keeps_records || pin->name.n == 0 ||
+	    history_copy_of(pin, status) != HISTORY_COMPLETE ||
+	    records_hold(txn, &pin->cid).is_open)
+		return 0;
+	return buf_append(&pass->records.opening, &serial, sizeof(serial));
+}
+
+static int add_entry(struct pass *pass, const struct retention_entry *entry)
+{
+	if (array_room(pass->entries, pass->n) < 0)
+		return -ENOMEM;
+	pass->entries[pass->n++] = *entry;
+	return 0;
+}
+
 /* Reads the pin @serial into @pin, and adds an entry to @pass if it is an earlier version. Returns
  * 1 for a present or earlier version, 0 for any other pin, or a negative errno. */
 static int read_version(struct pass *pass, const struct store_txn *txn, uint64_t serial,
@@ -174,15 +199,18 @@ static int read_version(struct pass *pass, const struct store_txn *txn, uint64_t
 	    entry.info.borrowed > pass->awaited_move)
 		pass->awaited_move = entry.info.borrowed;
 	/* If "replaced" is not a time, a user has set that key and the expiry. */
-	if (entry.info.replaced == 0)
-		return present_is_version(pin, &entry.info);
+	if (entry.info.replaced == 0) {
+		r = note_present(pass, txn, serial, pin, &entry.info, &status);
+		return r < 0 ? r : present_is_version(pin, &entry.info);
+	}
+	entry.cid_hash = record_scan_hash(row.cid, row.cid_len);
+	entry.recorded = record_scan_rank(&pass->records, entry.cid_hash);
 	entry.expire_at = pin->expire_at;
 	entry.changed_ns = row.changed_ns;
 	entry.is_here = history_copy_of(pin, &status) != HISTORY_NO_COPY;
-	if (array_room(pass->entries, pass->n) < 0)
-		return -ENOMEM;
-	pass->entries[pass->n++] = entry;
-	r = removed_names_add(&pass->removed, txn, pin, &entry.info, pass->clock.now);
+	r = add_entry(pass, &entry);
+	if (r == 0)
+		r = removed_names_add(&pass->removed, txn, pin, &entry.info, pass->clock.now);
 	return r < 0 ? r : 1;
 }
 
@@ -219,12 +247,41 @@ static int read_versions(struct sweep *sweep)
 	return r < 0 ? r : 0;
 }
 
+/* Adds an entry for each version that only its records keep in Kubo. */
+static int add_recorded(struct pass *pass)
+{
+	const struct record_scan *scan = &pass->records;
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < scan->n_closed; i++) {
+		const struct scanned_record *record = &scan->closed[i];
+
+		if (!record->is_postponed || (i > 0 && record[-1].cid_hash == record->cid_hash))
+			continue;
+		r = add_entry(pass, &(struct retention_entry){
+					.info = { .size = record->size,
+						  .replaced = record->until_s,
+						  .dated = record->until_s },
+					.expire_at = INT64_MAX,
+					.is_here = true,
+					.recorded = record_scan_rank(scan, record->cid_hash),
+					.is_only_recorded = true,
+					.cid_hash = record->cid_hash });
+	}
+	return r;
+}
+
 static void pass_work(uv_work_t *work)
 {
 	struct sweep *sweep = container_of(work, struct sweep, pass.work);
 	struct pass *pass = &sweep->pass;
 
 	pass->status = pass->searches_all ? search_all(sweep) : 0;
+	if (pass->status == 0)
+		pass->status = record_scan_read(&pass->records, sweep->folders->cluster->opt.store,
+						&pass->rules);
+	if (pass->status == 0)
+		pass->status = add_recorded(pass);
 	if (pass->status == 0)
 		pass->status = read_versions(sweep);
 	if (pass->status == 0)
@@ -276,7 +333,7 @@ static void on_changed(struct cluster_request *rq, int status)
 {
 	struct sweep *sweep = rq->arg;
 
-	sweep->running = false;
+	sweep->n_running--;
 	sweep->is_due = true;
 	if (status < 0) {
 		sweep->rest_until_ms = clock_mono_ms() + RETRY_MS;
@@ -333,75 +390,93 @@ static void post_changes(struct sweep *sweep, struct pass *pass)
 	rq->who.peer = sweep->folders->cluster->opt.self;
 	rq->done = on_changed;
 	rq->arg = sweep;
-	sweep->running = true;
+	sweep->n_running++;
 	cluster_post(sweep->folders->cluster, rq);
 }
 
-/* ---- space ---- */
+/* ---- changing the records ---- */
 
-/* If Kubo has no storage limit, the disk of the data folder is taken to be Kubo's disk, as in
- * df. */
-static bool is_short_of_space(struct cluster *cluster)
+/* Runs on the writer's thread. */
+static int change_records(struct store_txn *txn, struct tracker_batch *batch)
 {
-	struct tracker_kubo kubo = { 0 };
-	uint64_t free_bytes, used;
-
-	if (cluster->tracker)
-		tracker_kubo(cluster->tracker, &kubo);
-	if (kubo.repo_ns == 0 || kubo.repo.storage_max == 0)
-		return false;
-	if (kubo.repo.storage_max != KUBO_NO_LIMIT)
-		return kubo.repo.repo_size >
-		       kubo.repo.storage_max - kubo.repo.storage_max / SPACE_PART;
-	return store_space(cluster->opt.store, &free_bytes, &used) == 0 &&
-	       free_bytes < (free_bytes + kubo.repo.repo_size) / SPACE_PART;
+	return record_scan_apply(&container_of(batch, struct sweep, record_changes)->pass.records,
+				 txn);
 }
 
-static bool must_evict(struct sweep *sweep)
+static void on_records_changed(struct tracker_batch *batch, int status)
 {
-	return (sweep->was_confirmed || clock_mono_ms() - sweep->confirmed_ms >= UNCONFIRMED_MS) &&
-	       is_short_of_space(sweep->folders->cluster);
-}
+	struct sweep *sweep = container_of(batch, struct sweep, record_changes);
 
-static bool is_hourly_eviction_due(struct sweep *sweep)
-{
-	return clock_mono_ms() >= sweep->next_evict_ms && sweep->has_evictable && must_evict(sweep);
-}
-
-/* Returns how many versions this pass evicts, and restarts the count of new versions. */
-static size_t versions_to_evict(struct sweep *sweep, const struct pass *pass)
-{
-	size_t evictable = 0, n = must_evict(sweep) ? sweep->new_versions : 0;
-
-	for (size_t i = 0; i < pass->n; i++)
-		evictable += retention_will_free_space(&pass->entries[i]);
-	sweep->has_evictable = evictable > 0;
-	if (is_hourly_eviction_due(sweep)) {
-		const size_t part = (evictable + EVICT_PART - 1) / EVICT_PART;
-
-		sweep->next_evict_ms = clock_mono_ms() + EVICT_MS;
-		n = part > n ? part : n;
+	sweep->n_running--;
+	sweep->is_due = true;
+	if (status < 0) {
+		sweep->rest_until_ms = clock_mono_ms() + RETRY_MS;
+		if (status != sweep->record_failure)
+			log_warn("could not update the records of files/: %s; retrying",
+				 strerror(-status));
 	}
-	sweep->new_versions = 0;
-	return n;
+	sweep->record_failure = status;
+	record_scan_deinit(&sweep->pass.records);
+	work_end(sweep->folders->cluster);
+}
+
+/* Lets the records of the evicted versions end, and submits all changes of records. */
+static void post_record_changes(struct sweep *sweep, struct pass *pass)
+{
+	for (size_t i = 0; i < pass->n; i++) {
+		struct retention_entry *entry = &pass->entries[i];
+
+		if (entry->action == RETENTION_EVICT || entry->action == RETENTION_REMOVE)
+			record_scan_evict(&pass->records, entry->cid_hash);
+		if (entry->is_only_recorded)
+			entry->action = RETENTION_NOTHING;
+	}
+	if (!sweep->folders->cluster->tracker || !record_scan_has_changes(&pass->records)) {
+		record_scan_deinit(&pass->records);
+		return;
+	}
+	sweep->record_changes.fn = change_records;
+	sweep->record_changes.done = on_records_changed;
+	sweep->n_running++;
+	work_begin(sweep->folders->cluster);
+	tracker_submit(sweep->folders->cluster->tracker, &sweep->record_changes);
 }
 
 /* ---- passes: loop's thread ---- */
 
+/* Removes the entries of pins, which a follower cannot change. */
+static void drop_pins(struct pass *pass)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < pass->n; i++)
+		if (pass->entries[i].is_only_recorded)
+			pass->entries[n++] = pass->entries[i];
+	pass->n = n;
+}
+
 static void use_pass(struct sweep *sweep, struct pass *pass)
 {
 	struct folders *folders = sweep->folders;
-	const struct retention_demand demand = { .needed_since = atomic_load(&sweep->needed_since),
-						 .evict = versions_to_evict(sweep, pass) };
+	struct retention_demand demand = { .needed_since = atomic_load(&sweep->needed_since) };
 
 	atomic_store(&sweep->has_versions, pass->serials.len > 0);
+	sweep->has_records = pass->records.n_closed > 0;
 	pthread_mutex_lock(&folders->lock);
 	buf_reset(&sweep->removal_problems);
 	removed_names_explain(&pass->removed, &sweep->removal_problems);
+	if (vanished_explain(&pass->records.vanished, folders->versions_days,
+			     &sweep->removal_problems) == 1)
+		sweep->next_pass_ms = clock_mono_ms() + REPORT_MS;
 	pthread_mutex_unlock(&folders->lock);
 	if (folders->cluster->opt.offline || folders->cluster->opt.config->follower_mode)
-		return;
+		drop_pins(pass);
+	eviction_decide(
+	    &sweep->eviction,
+	    &(struct eviction_survey){ pass->entries, pass->n, pass->present_bytes, pass->lacking },
+	    &demand);
 	retention_plan(pass->entries, pass->n, &demand, &pass->clock);
+	post_record_changes(sweep, pass);
 	post_changes(sweep, pass);
 }
 
@@ -411,22 +486,26 @@ static void pass_done(uv_work_t *work, int cancelled)
 	const int64_t now_ms = clock_mono_ms();
 	struct pass *pass = &sweep->pass;
 
-	sweep->running = false;
+	sweep->n_running--;
 	sweep->rest_until_ms =
 	    now_ms + REST_SHARE * (pass->searches_all ? 0 : now_ms - pass->began_ms);
 	if (pass->awaited_move > 0)
 		sweep->next_pass_ms = now_ms + RETRY_MS;
 	else
-		sweep->next_pass_ms = pass->n > 0 ? now_ms + PASS_INTERVAL_MS : INT64_MAX;
+		sweep->next_pass_ms = pass->n > 0 || pass->records.n_closed > 0
+					  ? now_ms + PASS_INTERVAL_MS
+					  : INT64_MAX;
 	sweep->awaited_move = pass->awaited_move;
 	if (!cancelled && pass->status == 0 && pass->searches_all)
 		pass->status = splits_restart(sweep->folders, &pass->serials);
 	if (cancelled || pass->status < 0) {
 		sweep->search_due = true;
 		sweep->rest_until_ms = now_ms + RETRY_MS;
-	} else if (!sweep->folders->cluster->closing && !sweep->search_due) {
-		use_pass(sweep, pass);
 	}
+	if (sweep->folders->cluster->closing || sweep->search_due)
+		record_scan_deinit(&pass->records);
+	else
+		use_pass(sweep, pass);
 	free(pass->entries);
 	removed_names_deinit(&pass->removed);
 	work_end(sweep->folders->cluster);
@@ -438,17 +517,26 @@ static bool is_pass_due(struct sweep *sweep, const struct retention_clock *clock
 	sweep->invalidations = sweep->folders->cluster->invalidations;
 	sweep->is_due |= clock->confirmed != sweep->was_confirmed;
 	sweep->is_due |= atomic_exchange(&sweep->needs_more, false);
+	sweep->is_due |= eviction_tick(&sweep->eviction, clock);
 	sweep->was_confirmed = clock->confirmed;
-	if (clock->confirmed)
-		sweep->confirmed_ms = clock_mono_ms();
-	if (sweep->running || cluster_importing(sweep->folders->cluster) ||
+	if (sweep->n_running > 0 || cluster_importing(sweep->folders->cluster) ||
 	    clock_mono_ms() < sweep->rest_until_ms)
 		return false;
 	if (sweep->search_due || sweep->changed.len > 0)
 		return true;
-	return sweep->pass.serials.len > 0 &&
-	       (sweep->is_due || clock_mono_ms() >= sweep->next_pass_ms ||
-		is_hourly_eviction_due(sweep));
+	return (sweep->pass.serials.len > 0 || sweep->has_records) &&
+	       (sweep->is_due || clock_mono_ms() >= sweep->next_pass_ms);
+}
+
+/* A record ends by this peer's clock, but not before the cluster's time has come too. So neither a
+ * wrong clock here nor one on another machine shortens it. */
+static struct record_rules record_rules_of(const struct folders *folders)
+{
+	const int64_t own_s = clock_now_s(), cluster_s = expiry_now_s(folders->cluster);
+
+	return (struct record_rules){ .now_s = cluster_s < own_s ? cluster_s : own_s,
+				      .days = folders->versions_days,
+				      .keeps_records = folders->keeps_records };
 }
 
 void sweep_tick(struct folders *folders)
@@ -461,6 +549,7 @@ void sweep_tick(struct folders *folders)
 		return;
 	*pass = (struct pass){ .searches_all = sweep->search_due,
 			       .serials = pass->serials,
+			       .rules = record_rules_of(folders),
 			       .clock = clock,
 			       .began_ms = clock_mono_ms() };
 	if (buf_append(&pass->serials, sweep->changed.data, sweep->changed.len) < 0 ||
@@ -468,7 +557,7 @@ void sweep_tick(struct folders *folders)
 		return; /* the next tick tries again */
 	buf_reset(&sweep->changed);
 	sweep->is_due = sweep->search_due = false;
-	sweep->running = true;
+	sweep->n_running++;
 	work_begin(folders->cluster);
 }
 
@@ -497,13 +586,14 @@ int64_t sweep_awaited_move(const struct folders *folders)
 {
 	const struct sweep *sweep = folders->sweep;
 
-	return sweep->running || sweep->search_due || sweep->changed.len > 0 ? INT64_MAX
-									     : sweep->awaited_move;
+	return sweep->n_running > 0 || sweep->search_due || sweep->changed.len > 0
+		   ? INT64_MAX
+		   : sweep->awaited_move;
 }
 
 void sweep_note_new_version(struct folders *folders)
 {
-	folders->sweep->new_versions++;
+	eviction_note_new_version(&folders->sweep->eviction);
 }
 
 /* ---- any thread ---- */
@@ -527,12 +617,8 @@ int sweep_explain_removals(struct folders *folders, struct buf *out)
 
 int sweep_explain_eviction(struct folders *folders, struct buf *out)
 {
-	if (!atomic_load(&folders->sweep->has_versions) || !is_short_of_space(folders->cluster))
-		return 0;
-	return buf_str(out,
-		       "Kubo is short of space, so earlier versions of files/ end before their "
-		       "time, the oldest first: raise Datastore.StorageMax, or remove what you "
-		       "do not need with rm -r files/NAME~versions; then write to ipfs/gc\n");
+	return eviction_explain(&folders->sweep->eviction,
+				atomic_load(&folders->sweep->has_versions), out);
 }
 
 static int find_version(void *arg, const struct pin_row *row)

@@ -5,7 +5,8 @@
  *     cannot confirm that its clock agrees with the other members' clocks.
  *   - It postpones the expiry of a version if local edits that are not stored yet may need the
  *     version's blocks.
- *   - If Kubo is short of space, it "evicts" versions: it makes them expire early.
+ *   - If Kubo is short of space, it "evicts" versions: it makes them expire early (eviction.h).
+ *   - It ends this peer's records whose time is over, and those of evicted versions.
  *
  * Private to folders/. The functions run on the loop's thread unless stated otherwise. struct
  * folders owns the module's state.
@@ -56,8 +57,8 @@ int64_t sweep_awaited_move(const struct folders *folders);
  * because unstored changes may need their blocks. INT64_MAX ends the protection. */
 void sweep_set_needed(struct folders *folders, int64_t since);
 
-/* Appends lines for health/problems if many names were removed, which removed_names.h detects.
- * Returns 0 or a negative errno. */
+/* Appends lines for health/problems if many names were removed, which removed_names.h and
+ * vanished.h detect. Returns 0 or a negative errno. */
 int sweep_explain_removals(struct folders *folders, struct buf *out);
 
 /* Appends a line for health/problems if earlier versions are being evicted. Returns 0 or a negative

@@ -1,0 +1,227 @@
+#include "folders/versions/eviction.h"
+
+#include "cluster/safety/complete.h"
+#include "cluster/tracker/tracker.h"
+#include "folders/internal.h"
+#include "util/clock.h"
+
+/* Kubo is short of space if less than 1/SPACE_PART of its limit is free. */
+#define SPACE_PART 20
+/* Space is freed only when Kubo collects garbage, which it does once an hour. So versions are
+ * evicted in steps: one for each new version, and 1/STEP_PART of them each hour. */
+#define STEP_PART 10
+#define STEP_MS (RETENTION_HOUR_S * 1000)
+/* A peer without a confirmed clock evicts versions by unpinning them at once. So it first waits
+ * this long for the pings of other members, for example after its start. */
+#define UNCONFIRMED_MS 60000
+#define UNPINS_SEARCHED 256
+
+void eviction_init(struct eviction *eviction, struct folders *folders)
+{
+	eviction->folders = folders;
+	eviction->confirmed_ms = clock_mono_ms();
+}
+
+void eviction_note_new_version(struct eviction *eviction)
+{
+	eviction->new_versions++;
+}
+
+/* ---- gradually ---- */
+
+/* If Kubo has no storage limit, the disk of the data folder is taken to be Kubo's disk, as in
+ * df. */
+static bool is_short_of_space(struct cluster *cluster)
+{
+	struct tracker_kubo kubo = { 0 };
+	uint64_t free_bytes, used;
+
+	if (cluster->tracker)
+		tracker_kubo(cluster->tracker, &kubo);
+	if (kubo.repo_ns == 0 || kubo.repo.storage_max == 0)
+		return false;
+	if (kubo.repo.storage_max != KUBO_NO_LIMIT)
+		return kubo.repo.repo_size >
+		       kubo.repo.storage_max - kubo.repo.storage_max / SPACE_PART;
+	return store_space(cluster->opt.store, &free_bytes, &used) == 0 &&
+	       free_bytes < (free_bytes + kubo.repo.repo_size) / SPACE_PART;
+}
+
+static bool must_evict(const struct eviction *eviction)
+{
+	return (eviction->is_confirmed ||
+		clock_mono_ms() - eviction->confirmed_ms >= UNCONFIRMED_MS) &&
+	       is_short_of_space(eviction->folders->cluster);
+}
+
+static bool is_step_due(const struct eviction *eviction)
+{
+	return clock_mono_ms() >= eviction->next_step_ms && eviction->has_evictable &&
+	       must_evict(eviction);
+}
+
+/* Returns how many versions this pass evicts, and restarts the count of new versions. */
+static size_t count_to_evict(struct eviction *eviction, size_t n_evictable)
+{
+	size_t n = must_evict(eviction) ? eviction->new_versions : 0;
+
+	eviction->has_evictable = n_evictable > 0;
+	if (is_step_due(eviction)) {
+		const size_t part = (n_evictable + STEP_PART - 1) / STEP_PART;
+
+		eviction->next_step_ms = clock_mono_ms() + STEP_MS;
+		n = part > n ? part : n;
+	}
+	eviction->new_versions = 0;
+	return n;
+}
+
+/* Returns whether brief versions may still take space, although the last one has ended. */
+static bool awaits_collection(struct eviction *eviction, bool has_brief,
+			      const struct tracker_room *room)
+{
+	if (has_brief) {
+		eviction->collected_ms = clock_mono_ms() + STEP_MS;
+		eviction->n_collections = room->n_collections + room->is_collecting;
+	}
+	return clock_mono_ms() < eviction->collected_ms &&
+	       (room->n_collections <= eviction->n_collections || room->has_garbage);
+}
+
+/* ---- at once ---- */
+
+/* Returns whether unpins wait for their turn, or for the pins of other members. */
+static bool has_pending_unpins(struct cluster *cluster)
+{
+	struct unpin_row row = { .sequence = 0 };
+	struct store_txn *txn;
+	bool is_pending = false;
+
+	if (cluster_is_behind(cluster, false) || store_read(cluster->opt.store, &txn) < 0)
+		return true;
+	for (int i = 0;
+	     !is_pending && i < UNPINS_SEARCHED && unpin_next(txn, row.sequence, &row) == 0; i++)
+		is_pending = row.due_ns != UNPIN_UPLOAD_NS && row.attempts == 0;
+	store_read_end(txn);
+	return is_pending;
+}
+
+/* A folder that cannot fit even without any history must not end that of the whole cluster. */
+static bool pin_waits(struct eviction *eviction, const struct eviction_survey *survey)
+{
+	struct tracker *tracker = eviction->folders->cluster->tracker;
+
+	if (survey->lacking == 0)
+		eviction->ignores_pins_ms = 0;
+	return survey->lacking != 0 && clock_mono_ms() >= eviction->ignores_pins_ms &&
+	       !tracker_pinning(tracker, survey->lacking) &&
+	       survey->present_bytes <= tracker_room_capacity(tracker);
+}
+
+static enum span_rank apply_pressure(struct eviction *eviction,
+				     const struct eviction_survey *survey,
+				     const struct tracker_room *room, size_t n_yielding)
+{
+	struct cluster *cluster = eviction->folders->cluster;
+	const bool has_waiting_pin = pin_waits(eviction, survey);
+	const bool is_waiting = room->user_waits || has_waiting_pin;
+	const struct pressure_input input = {
+		.now_ms = clock_mono_ms(),
+		.is_waiting = is_waiting,
+		.is_freeing = is_waiting && (room->has_garbage || has_pending_unpins(cluster)),
+		.is_collecting = room->is_collecting,
+		.n_collections = room->n_collections,
+		.n_yielding = n_yielding,
+	};
+	const enum span_rank rank = pressure_update(&eviction->pressure, &input);
+	const bool can_make_room = pressure_can_make_room(&eviction->pressure, input.now_ms);
+
+	if (has_waiting_pin && !can_make_room)
+		eviction->ignores_pins_ms = input.now_ms + STEP_MS;
+	tracker_expect_room(cluster->tracker, can_make_room, is_waiting && can_make_room);
+	return rank;
+}
+
+/* ---- passes ---- */
+
+static bool can_press(const struct eviction *eviction, const struct tracker_room *room)
+{
+	return room->is_guarded && eviction->folders->keeps_records &&
+	       !tracker_unpin_refusal(eviction->folders->cluster->tracker);
+}
+
+static struct tracker_room room_of(const struct eviction *eviction)
+{
+	struct tracker_room room = { .is_guarded = false };
+
+	if (eviction->folders->cluster->tracker)
+		tracker_room_state(eviction->folders->cluster->tracker, &room);
+	return room;
+}
+
+bool eviction_tick(struct eviction *eviction, const struct retention_clock *clock)
+{
+	const struct tracker_room room = room_of(eviction);
+
+	eviction->is_confirmed = clock->confirmed;
+	if (clock->confirmed)
+		eviction->confirmed_ms = clock_mono_ms();
+	if (eviction->pressure.is_waiting)
+		return true;
+	return is_step_due(eviction) ||
+	       (eviction->pressure.n_yielding > 0 &&
+		(room.user_waits || room.n_refusals != eviction->n_refusals));
+}
+
+void eviction_decide(struct eviction *eviction, const struct eviction_survey *survey,
+		     struct retention_demand *ret)
+{
+	const struct tracker_room room = room_of(eviction);
+	size_t n_of_rank[RANK_DAILY + 1] = { 0 }, n_yielding;
+	uint64_t n_recorded = 0, recorded_bytes = 0;
+
+	for (size_t i = 0; i < survey->n; i++) {
+		const struct retention_entry *entry = &survey->entries[i];
+
+		n_of_rank[retention_rank(entry)] += retention_will_free_space(entry);
+		n_recorded += entry->is_only_recorded;
+		recorded_bytes += entry->is_only_recorded ? entry->info.size : 0;
+	}
+	atomic_store(&eviction->n_recorded, n_recorded);
+	atomic_store(&eviction->recorded_bytes, recorded_bytes);
+	n_yielding = n_of_rank[RANK_BRIEF] + n_of_rank[RANK_HOURLY];
+	ret->spares_days = eviction->folders->keeps_records;
+	ret->evict =
+	    count_to_evict(eviction, n_yielding + (ret->spares_days ? 0 : n_of_rank[RANK_DAILY]));
+	ret->awaits_collection = awaits_collection(eviction, n_of_rank[RANK_BRIEF] > 0, &room);
+	eviction->n_refusals = room.n_refusals;
+	if (can_press(eviction, &room)) {
+		ret->pressure = apply_pressure(eviction, survey, &room, n_yielding);
+	} else if (eviction->pressure.is_waiting || eviction->pressure.n_yielding > 0) {
+		eviction->pressure = (struct pressure){ .is_waiting = false };
+		tracker_expect_room(eviction->folders->cluster->tracker, false, false);
+	}
+}
+
+int eviction_explain(struct eviction *eviction, bool has_versions, struct buf *out)
+{
+	const uint64_t n_recorded = atomic_load(&eviction->n_recorded);
+	int r;
+
+	if ((!has_versions && n_recorded == 0) || !is_short_of_space(eviction->folders->cluster))
+		return 0;
+	r = buf_printf(
+	    out,
+	    "Kubo is short of space, so earlier versions of files/ end before their "
+	    "time, the brief ones first%s: raise Datastore.StorageMax, or remove what you "
+	    "do not need with rm -r files/NAME~versions; then write to ipfs/gc",
+	    eviction->folders->keeps_records ? ", down to one for each day" : "");
+	if (r == 0 && n_recorded > 0)
+		r = buf_printf(
+		    out,
+		    ". That write also deletes the %llu removed versions, of at most %llu "
+		    "MB, that only files/~versions of this machine still shows",
+		    (unsigned long long)n_recorded,
+		    (unsigned long long)(atomic_load(&eviction->recorded_bytes) / 1000000 + 1));
+	return r < 0 ? r : buf_byte(out, '\n');
+}

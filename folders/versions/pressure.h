@@ -1,0 +1,49 @@
+/*
+ * Decides when earlier versions have to make room at once. That is so while present data *waits for
+ * room*: a user's write, or a present version that this peer has to hold. The history then yields
+ * in steps, each of which is followed by unpins and a garbage collection:
+ *   1. All brief versions end (store/timeline.h has the ranks).
+ *   2. If the data still waits when Kubo has come to rest, the older half of the hourly versions
+ *      ends. That is repeated until none are left.
+ *
+ * The functions depend only on their arguments, so any thread may call them.
+ */
+#pragma once
+
+#include "folders/versions/retention.h"
+
+/* Kubo is at rest if it has not unpinned or collected anything for this time. That is longer than a
+ * version needs from its removal to its unpin, and a pin from a collection to its next attempt. */
+#define PRESSURE_REST_MS 3000
+/* Brief versions of another folder can keep Kubo from coming to rest. Step 2 then follows this many
+ * collections. */
+#define PRESSURE_COLLECTIONS 4
+/* Writers stop waiting for room if the history has not shrunk for this time. */
+#define PRESSURE_PATIENCE_MS 30000
+
+/* What this peer observes at one moment. */
+struct pressure_input {
+	int64_t now_ms;  /* monotonic */
+	bool is_waiting; /* Present data waits for room. */
+	/* Unpins are pending, or the garbage of earlier ones has not been collected. */
+	bool is_freeing;
+	bool is_collecting;
+	uint64_t n_collections; /* the number of garbage collections that have ended */
+	size_t n_yielding;      /* the number of brief and hourly versions that take space here */
+};
+
+/* A zeroed struct is the state in which nothing waits. */
+struct pressure {
+	bool is_waiting;
+	int64_t active_ms;      /* the last time that Kubo was not at rest */
+	int64_t progress_ms;    /* the last time that the history shrank, or Kubo collected */
+	uint64_t n_collections; /* pressure_input.n_collections at the last step */
+	size_t n_yielding;
+};
+
+/* Takes an observation. Returns the highest rank of the versions that have to end now, or
+ * RANK_UNKNOWN if none have to. */
+enum span_rank pressure_update(struct pressure *pressure, const struct pressure_input *input);
+
+/* Returns whether a writer that lacks space can expect the history to make room. */
+bool pressure_can_make_room(const struct pressure *pressure, int64_t now_ms);
