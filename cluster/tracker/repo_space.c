@@ -26,8 +26,9 @@
 #define ASKED_MS 2000      /* The timer runs for this time after a user has asked for space. */
 #define USER_WAITS_MS 1500 /* A user who waits for space asks again within this time. */
 #define PATIENCE_MS 10000  /* Users wait for this time for a collection to begin. */
-/* Pins are retried when the free space has grown by 1/WAKE_PART of the reserve, but only after a
- * pause of WAKE_MIN_MS plus WAKE_SHARE times the duration of the last round. */
+/* Pins are retried when a collection has freed space, or the free space has grown by 1/WAKE_PART of
+ * the reserve. That needs a pause of WAKE_MIN_MS plus WAKE_SHARE times the duration of the last
+ * round. */
 #define WAKE_PART 16
 #define WAKE_MIN_MS 1000
 #define WAKE_SHARE 20
@@ -498,6 +499,7 @@ static void refuse(struct tracker *tracker, const struct room *room, char ret[ST
 		space->least = room_for_pins(room);
 	space->has_refused = space->was_wanted = true;
 	space->n_refusals++;
+	space->refused_after = space->gc.n_ended;
 }
 
 enum admission repo_space_admit(struct op *op)
@@ -590,15 +592,17 @@ static void wake_pins(struct tracker *tracker, const struct room *room)
 {
 	struct repo_space *space = &tracker->space;
 	const int64_t left = room_for_pins(room);
+	const int64_t noise =
+	    space->refused_after == space->gc.n_ended ? (int64_t)room_reserve(room) / WAKE_PART : 0;
 
 	if (left < space->least)
 		space->least = left;
-	if (!space->has_refused || tracker->rounds.current || repo_space_is_collecting(tracker) ||
-	    left <= 0 || left < space->least + (int64_t)room_reserve(room) / WAKE_PART ||
+	space->is_retry_due = space->has_refused && left > 0 && left > space->least + noise;
+	if (!space->is_retry_due || tracker->rounds.current || repo_space_is_collecting(tracker) ||
 	    clock_mono_ms() <
 		tracker->rounds.ended_ms + WAKE_MIN_MS + WAKE_SHARE * tracker->rounds.took_ms)
 		return;
-	space->has_refused = false;
+	space->has_refused = space->is_retry_due = false;
 	tracker_round(tracker);
 }
 
@@ -694,6 +698,7 @@ void tracker_room_state(struct tracker *tracker, struct tracker_room *ret)
 		.is_guarded = space->state.guarded,
 		.user_waits = lacked_ms != 0 && clock_mono_ms() < lacked_ms + USER_WAITS_MS,
 		.has_garbage = space->state.has_unpinned || space->awaits_size,
+		.is_retrying = space->is_retry_due || tracker->rounds.current,
 		.is_collecting = repo_space_is_collecting(tracker),
 		.n_collections = space->gc.n_ended,
 		.n_refusals = space->n_refusals,

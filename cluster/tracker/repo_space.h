@@ -97,7 +97,9 @@ struct repo_space {
 	int64_t next_size_ms;
 	/* A pin has failed for lack of space, so pins are to be retried when the space grows. */
 	bool has_refused;
-	uint64_t n_refusals; /* How often pins have failed for lack of space. */
+	bool is_retry_due;      /* The space has grown, and the retry waits for its pause. */
+	uint64_t n_refusals;    /* How often pins have failed for lack of space. */
+	uint64_t refused_after; /* The value of gc.n_ended at the last of these failures. */
 	int64_t least; /* The fewest bytes that were free for pins since @has_refused was set. */
 	struct miss misses[MISSES_MAX];
 	size_t n_misses;

@@ -128,7 +128,8 @@ static enum span_rank apply_pressure(struct eviction *eviction,
 	const struct pressure_input input = {
 		.now_ms = clock_mono_ms(),
 		.is_waiting = is_waiting,
-		.is_freeing = is_waiting && (room->has_garbage || has_pending_unpins(cluster)),
+		.is_freeing = is_waiting && (room->has_garbage || room->is_retrying ||
+					     has_pending_unpins(cluster)),
 		.is_collecting = room->is_collecting,
 		.n_collections = room->n_collections,
 		.n_yielding = n_yielding,

@@ -25,7 +25,8 @@
 struct pressure_input {
 	int64_t now_ms;  /* monotonic */
 	bool is_waiting; /* Present data waits for room. */
-	/* Unpins are pending, or the garbage of earlier ones has not been collected. */
+	/* Unpins are pending, their garbage has not been collected, or the pins that have failed
+	 * have not tried the new room yet. */
 	bool is_freeing;
 	bool is_collecting;
 	uint64_t n_collections; /* the number of garbage collections that have ended */
