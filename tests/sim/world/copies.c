@@ -10,6 +10,7 @@
 #include "store/checks.h"
 #include "store/notes.h"
 #include "tests/sim/world/items.h"
+#include "tests/sim/world/keeping.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/steps.h"
 #include "tests/sim/world/story.h"
@@ -77,11 +78,17 @@ WRAP("pin_state_move", int wrapped_move(struct store_txn *txn, uint64_t serial, 
 					const struct status_row *row))
 {
 	struct pin_row pin;
+	struct pin decoded;
 	struct cid root;
 
 	if (row->status == STATUS_PINNED && pinset_row(txn, serial, &pin) == 0) {
 		need(cid_from_bytes(pin.cid, pin.cid_len, &root, NULL) == 0);
-		blocks_visit_tree(&root, check_block, &root);
+		pin_init(&decoded);
+		need(pinset_decode(&pin, &decoded, NULL) == 0);
+		if (decoded.max_depth != PIN_DEPTH_DIRECT)
+			blocks_visit_tree(&root, check_block, &root);
+		keeping_note_complete(&decoded, row->since_ns);
+		pin_deinit(&decoded);
 	}
 	return original_move(txn, serial, from, row);
 }

@@ -7,16 +7,18 @@
 
 #include "cluster/context/options.h"
 #include "cluster/import/import.h"
+#include "cluster/pins/change.h"
 #include "content/client.h"
 #include "daemon/daemon_internal.h"
 #include "folders/folders.h"
 #include "store/export.h"
+#include "store/history.h"
+#include "store/past.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/story.h"
+#include "types/time_name.h"
 
-/* Every so many writes, a file is large enough for several blocks. */
-#define LARGE_EVERY 23
 #define LARGE_BYTES 300000
 #define VERSIONS_MAX 1000
 
@@ -32,7 +34,7 @@ static void make_bytes(int write, struct buf *ret)
 	do
 		need(buf_printf(ret, "%d is the number of this write, at %zu\n", write, ret->len) ==
 		     0);
-	while (write % LARGE_EVERY == 0 && ret->len < LARGE_BYTES);
+	while (write % FILES_LARGE_EVERY == 0 && ret->len < LARGE_BYTES);
 }
 
 /* ---- calls in the peer ---- */
@@ -216,6 +218,79 @@ int files_list_tops(struct machine *machine, struct buf *ret)
 	return call(machine, run_action, &(struct action){ .work = list_tops, .ret = ret });
 }
 
+static int list_times(struct client *client, const struct action *action)
+{
+	struct client_entry folder;
+	const int r = client_find(client, NULL, "~versions", CLIENT_EXACT, &folder);
+
+	return r < 0 ? r : client_list(client, &folder, action->ret);
+}
+
+int files_list_times(struct machine *machine, struct buf *ret)
+{
+	return call(machine, run_action, &(struct action){ .work = list_times, .ret = ret });
+}
+
+static int list_past(struct client *client, const struct action *action)
+{
+	struct buf names = BUF_INIT(0);
+	struct client_entry folder, entry;
+	int r =
+	    client_find(client, NULL, path_in("~versions", action->path).s, CLIENT_EXACT, &folder);
+
+	if (r == 0)
+		r = client_list(client, &folder, &names);
+	buf_each_text (name, &names) {
+		struct top top = { .name = "" };
+
+		if (client_lookup(client, &folder, name, CLIENT_GUESS, &entry) < 0)
+			continue;
+		snprintf(top.name, sizeof(top.name), "%s", name);
+		cid_copy(&top.version, &entry.cid);
+		item_add(action->ret, &top);
+	}
+	buf_deinit(&names);
+	return r;
+}
+
+int files_list_past(struct machine *machine, const char *time, struct buf *ret)
+{
+	return call(machine, run_action,
+		    &(struct action){ .work = list_past, .path = time, .ret = ret });
+}
+
+struct named_cid {
+	const struct cid *cid;
+	const char *name;
+};
+
+static int is_pinned(struct daemon *daemon, void *arg)
+{
+	const struct named_cid *wanted = arg;
+	struct history history = { .n = 0 };
+	struct store_txn *txn;
+	bool is_found = false;
+	struct cid cid;
+
+	need(store_read(daemon->store, &txn) == 0);
+	need(history_read_name(txn, wanted->name, strlen(wanted->name), &history) == 0);
+	store_read_end(txn);
+	for (size_t i = 0; i < history.n; i++) {
+		const struct history_entry *entry = &history.entries[i];
+
+		history_cid(&history, entry, &cid);
+		is_found |= entry->state == HISTORY_PRESENT && entry->made &&
+			    entry->copy == HISTORY_COMPLETE && cid_equal(&cid, wanted->cid);
+	}
+	history_deinit(&history);
+	return is_found;
+}
+
+bool files_is_pinned(struct machine *machine, const struct cid *cid, const char *name)
+{
+	return call(machine, is_pinned, &(struct named_cid){ cid, name }) == 1;
+}
+
 /* ---- changing ---- */
 
 static int write_file(struct client *client, const struct action *action)
@@ -341,9 +416,61 @@ int files_import(struct machine *machine, const struct buf *dump)
 	return call(machine, import_pins, &dump);
 }
 
+/* A client of content/ cannot read a dump, so this takes the text that the mount would show. */
+static int export_past(struct daemon *daemon, void *arg)
+{
+	const struct action *action = arg;
+	struct spool dump = { .folder = store_folder(daemon->store) };
+	struct store_txn *txn;
+	int64_t time_ms;
+	int r;
+
+	need(time_name_parse(action->path, strlen(action->path), &time_ms) == 0);
+	need(store_read(daemon->store, &txn) == 0);
+	r = past_dump(txn, time_ms, NULL, &dump);
+	store_read_end(txn);
+	need(buf_append(action->ret, dump.data, dump.len) == 0);
+	spool_deinit(&dump);
+	return r;
+}
+
+int files_export_past(struct machine *machine, const char *time, struct buf *ret)
+{
+	buf_reset(ret);
+	return call(machine, export_past, &(struct action){ .path = time, .ret = ret });
+}
+
+int files_request(struct machine *machine, struct cluster_request *rq)
+{
+	return call(machine, run_request, rq);
+}
+
+static int unpin_all(struct daemon *daemon, void *arg)
+{
+	struct cluster_request *rq;
+	struct pinset_iter iter;
+	struct store_txn *txn;
+	struct pin_row row;
+
+	need(store_read(daemon->store, &txn) == 0 && pinset_iter_serials(txn, 0, &iter) == 0);
+	need((rq = cluster_change_new(store_info(txn)->pins)));
+	for (struct cluster_item *item = rq->items; pinset_next(&iter, &row) == 0; item++) {
+		need(cid_from_bytes(row.cid, row.cid_len, &item->pin.cid, NULL) == 0);
+		item->unpin = true;
+	}
+	pinset_iter_end(&iter);
+	store_read_end(txn);
+	return run_request(daemon, rq);
+}
+
+int files_unpin_all(struct machine *machine)
+{
+	return call(machine, unpin_all, NULL);
+}
+
 int files_reset(struct machine *machine)
 {
-	return call(machine, run_request, cluster_request_new(CLUSTER_CLEAN));
+	return files_request(machine, cluster_request_new(CLUSTER_CLEAN));
 }
 
 static int check_health(struct daemon *daemon, void *problems)

@@ -18,6 +18,11 @@
 
 #define ENTRY_FOLDER 0
 
+/* Every so many writes, a file is large enough for several blocks. */
+#define FILES_LARGE_EVERY 23
+
+struct cluster_request;
+
 /* A file or folder that a machine shows. */
 struct shown {
 	char path[NAME_BYTES];
@@ -51,6 +56,16 @@ int files_list_names(struct machine *machine, struct buf *ret);
 /* Appends a struct top to @ret for each name in files/, in the order of the names. */
 int files_list_tops(struct machine *machine, struct buf *ret);
 
+/* Appends the names in files/~versions to @ret, each with a zero. */
+int files_list_times(struct machine *machine, struct buf *ret);
+
+/* Appends a struct top to @ret for each name in files/~versions/@time. */
+int files_list_past(struct machine *machine, const char *time, struct buf *ret);
+
+/* Returns whether @cid is a present version of @name, and has the status `pinned` on the machine.
+ */
+bool files_is_pinned(struct machine *machine, const struct cid *cid, const char *name);
+
 /* Creates or replaces a file, and creates the folders on its path. */
 int files_write(struct machine *machine, const char *path, int write);
 
@@ -68,6 +83,15 @@ int files_export(struct machine *machine, struct buf *ret);
 
 /* Writes @dump to state/import. */
 int files_import(struct machine *machine, const struct buf *dump);
+
+/* Replaces the contents of @ret by files/~versions/@time.json. */
+int files_export_past(struct machine *machine, const char *time, struct buf *ret);
+
+/* Posts @rq, waits for its end, and frees it. */
+int files_request(struct machine *machine, struct cluster_request *rq);
+
+/* Removes all pins with one request. */
+int files_unpin_all(struct machine *machine);
 
 /* Does `rm -r state`. */
 int files_reset(struct machine *machine);

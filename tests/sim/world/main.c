@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "tests/sim/world/attack_run.h"
 #include "tests/sim/world/details.h"
 #include "tests/sim/world/raft_run.h"
 #include "tests/sim/world/random_run.h"
@@ -33,19 +34,21 @@ static const char usage[] =
     "  world RUN SEED [--logs]  prints the story of one run, and with --logs its details\n"
     "  world --test RUN         tests several seeds, the first 20 twice, and prints TAP\n"
     "  world --scenarios        tests all scenarios, and prints TAP\n"
-    "RUN is `random`, `disks`, `raft`, or the name of a scenario.\n"
+    "RUN is `random`, `disks`, `attack`, `raft`, or the name of a scenario.\n"
     "PINFS_SIM_FIRST is the first seed, and PINFS_SIM_SEEDS the number of seeds.\n";
 
 static const struct scenario seeded_runs[] = {
 	{ "random", random_run },
 	{ "disks", random_run_with_bad_disks },
+	{ "attack", attack_run },
 	{ "raft", raft_run },
 };
 
 /* Returns the scenario with the number @index, counted from 0, or NULL after the last one. */
 static const struct scenario *scenario_at(unsigned index)
 {
-	static const struct scenario *const tables[] = { scenarios, copy_scenarios };
+	static const struct scenario *const tables[] = { scenarios, copy_scenarios,
+							 keeping_scenarios };
 
 	for (size_t i = 0; i < ARRAY_LEN(tables); i++)
 		for (const struct scenario *scenario = tables[i]; scenario->name; scenario++)

@@ -11,17 +11,19 @@ world = executable('world',
   'system/chance.c', 'system/clocks.c', 'system/descriptors.c', 'system/disk.c', 'system/network.c', 'system/replace.c',
   'system/scheduler.c', 'system/threads.c',
   'kubo/commands.c', 'kubo/node.c', 'kubo/repository.c', 'kubo/transport.c',
-  'copies.c', 'copy_scenarios.c', 'details.c', 'files.c', 'judge.c', 'main.c', 'peer.c', 'places.c', 'random_run.c',
+  'attack_run.c', 'copies.c', 'copy_scenarios.c', 'details.c', 'files.c', 'judge.c', 'keeping.c', 'keeping_scenarios.c', 'main.c',
+  'peer.c', 'places.c', 'random_run.c',
   'scenarios.c', 'settle.c', 'steps.c', 'story.c',
   'linearizable.c', 'pin_clients.c', 'pin_history.c', 'raft_run.c',
   dependencies: peer_dep, link_args: world_wraps, export_dynamic: true)
 
 test('world_scenarios', world, args: '--scenarios', suite: 'sim', protocol: 'tap', timeout: 300)
 test('world_random', world, args: ['--test', 'random'], suite: 'sim', protocol: 'tap', timeout: 300)
+test('world_attack', world, args: ['--test', 'attack'], suite: 'sim', protocol: 'tap', timeout: 300)
 test('world_raft', world, args: ['--test', 'raft'], suite: 'sim', protocol: 'tap', timeout: 300)
 
 # Only CI runs these, on the build without a sanitizer.
-foreach run : [['random', '101'], ['random', '116'], ['raft', '101']]
+foreach run : [['random', '101'], ['random', '116'], ['raft', '101'], ['attack', '101']]
   test('world_@0@_from_@1@'.format(run[0], run[1]), world, args: ['--test', run[0]],
     env: { 'PINFS_SIM_FIRST': run[1], 'PINFS_SIM_SEEDS': '15' }, suite: 'more_seeds', protocol: 'tap', timeout: 600)
 endforeach

@@ -330,6 +330,20 @@ void import_pins(struct machine *machine)
 		judge_note_import(machine);
 }
 
+void rewind_to(struct machine *machine, const char *time)
+{
+	tell("%s copies files/~versions/%s.json", machine->name, time);
+	if (succeeds(files_export_past(machine, time, &dump)))
+		import_pins(machine);
+}
+
+void unpin_all(struct machine *machine)
+{
+	tell("%s removes all pins", machine->name);
+	judge_note_import(machine); /* Like the import of an empty dump, it may undo any write. */
+	succeeds(files_unpin_all(machine));
+}
+
 void reset_state(struct machine *machine)
 {
 	tell("%s runs rm -r state", machine->name);

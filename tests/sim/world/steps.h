@@ -88,6 +88,12 @@ void rename_folder(struct machine *machine, const char *from, const char *to);
 void export_pins(struct machine *machine);
 void import_pins(struct machine *machine);
 
+/* Imports files/~versions/@time.json. */
+void rewind_to(struct machine *machine, const char *time);
+
+/* Does `rm pins/CID.json` for all pins. */
+void unpin_all(struct machine *machine);
+
 /* Does `rm -r state`. */
 void reset_state(struct machine *machine);
 

@@ -1,7 +1,7 @@
 /*
  * Takes the place of the functions with which pinfs finds, reads and discards the block files of a
  * repository that it has created. The files are those of the Kubo of the same machine. The path of
- * the repository does not exist, so the limits of cluster/tracker/repo_space.c measure no disk.
+ * the repository does not exist. Its disk seems large, so only node.storage_max limits it.
  */
 #include <errno.h>
 #include <string.h>

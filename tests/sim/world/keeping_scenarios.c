@@ -1,0 +1,134 @@
+/* Scenarios with the records that each holder keeps, and with a full Kubo. */
+#include <stdio.h>
+
+#include "tests/sim/world/keeping.h"
+#include "tests/sim/world/peer.h"
+#include "tests/sim/world/scenarios.h"
+#include "tests/sim/world/settle.h"
+#include "tests/sim/world/story.h"
+#include "types/time_name.h"
+#include "util/clock.h"
+
+#define LARGE_BYTES 300000 /* about the size of the file of a large write */
+
+static int name_the_time(struct daemon *daemon, void *ret)
+{
+	return time_name_format(clock_now_ns() / NS_PER_MS, ret);
+}
+
+/* Without the records, the rewind would not include the version on which carol has built. */
+static void a_rewind_is_not_undone_by_a_peer_that_returns_with_a_removed_version(void)
+{
+	char before[TIME_NAME_MAX];
+	int plan, hotel;
+
+	plan = share_a_folder(3);
+	peer_call(bob, name_the_time, before);
+	save(alice, "trip/plan.txt");
+	settle();
+	unplug(carol);
+	hotel = save(carol, "trip/hotel.txt");
+	unpin_all(alice);
+	wait_for(STORE_TIME);
+	rewind_to(bob, before);
+	settle();
+	expect_file("trip/plan.txt", plan);
+	expect_file("trip/hotel.txt", hotel);
+}
+
+static void records_end_after_a_week_and_free_their_space(void)
+{
+	keeping_watch(bob);
+	share_a_folder(2);
+	unpin_all(alice);
+	settle();
+	sleep_for(6 * DAY);
+	if (keeping_check() != 1)
+		wrong("bob should be promised the folder");
+	expect_versions_to_end(DAY);
+}
+
+static void with_keep_records_off_a_removed_pin_is_unpinned_at_once(void)
+{
+	peers_configure(json_pack("{s{sb}}", "fuse", "keep_records", false));
+	share_a_folder(2);
+	unpin_all(alice);
+	settle();
+	expect_versions_to_end(MINUTE);
+}
+
+static void a_scrub_heals_a_version_that_only_records_keep(void)
+{
+	struct cid block;
+
+	share_a_folder(2);
+	block = spoil(bob, "trip/plan.txt", BLOCK_WRONG);
+	unpin_all(alice);
+	wait_for(STORE_TIME);
+	scrub(bob);
+	expect_healed(MINUTE, bob, &block);
+}
+
+/* Replaces the one large file of the folder "work", and waits until bob has that version. */
+static void rewrite_a_large_file(void)
+{
+	struct buf tops = BUF_INIT(0);
+	const int64_t deadline = time_running() + 2 * MINUTE;
+	const struct top *work;
+
+	while (save(alice, "work/database") % FILES_LARGE_EVERY != 0)
+		continue;
+	do {
+		if (time_running() > deadline)
+			wrong("bob gets no copy of the present version");
+		wait_for(3 * SECOND);
+		buf_reset(&tops);
+		files_list_tops(alice, &tops);
+		work = (const struct top *)(const void *)(tops.data + tops.len) - 1;
+	} while (*work->unstored || !files_is_pinned(bob, &work->version, "work"));
+	buf_deinit(&tops);
+}
+
+/* The judge promises all states at full hours, since the disk never has to give them up. */
+static void brief_versions_make_room_for_a_busy_file_and_no_others_do(void)
+{
+	keeping_watch(bob);
+	share_a_folder(2);
+	set_kubo_limit(bob, 9 * LARGE_BYTES);
+	for (int hour = 0; hour < 3; hour++) {
+		save(alice, "trip/plan.txt");
+		settle();
+		sleep_for(HOUR);
+		keeping_check();
+	}
+	for (int i = 0; i < 20; i++)
+		rewrite_a_large_file();
+	if (keeping_check() < 3)
+		wrong("bob should be promised three earlier states");
+}
+
+static void a_full_disk_thins_the_history_to_days_and_takes_the_present_version(void)
+{
+	keeping_watch(bob);
+	keeping_note_full_disk(bob);
+	share_a_folder(2);
+	set_kubo_limit(bob, 9 * LARGE_BYTES);
+	for (int i = 0; i < 14; i++) {
+		rewrite_a_large_file();
+		keeping_check();
+		sleep_for(4 * HOUR);
+		keeping_check();
+	}
+	if (keeping_check() < 3)
+		wrong("bob should be promised the first states of three days");
+}
+
+const struct scenario keeping_scenarios[] = {
+	SCENARIO(a_rewind_is_not_undone_by_a_peer_that_returns_with_a_removed_version),
+	SCENARIO(records_end_after_a_week_and_free_their_space),
+	SCENARIO(with_keep_records_off_a_removed_pin_is_unpinned_at_once),
+	SCENARIO(a_scrub_heals_a_version_that_only_records_keep),
+	SCENARIO(brief_versions_make_room_for_a_busy_file_and_no_others_do),
+	SCENARIO(a_full_disk_thins_the_history_to_days_and_takes_the_present_version),
+	{ NULL },
+};
