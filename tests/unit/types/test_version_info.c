@@ -498,3 +498,51 @@ PINS_TEST(a_pin_with_keys_that_the_first_release_has_replaced_remains_an_earlier
 	keep(p);
 	assert_true(version_pin_is_earlier(&p->document));
 }
+
+/* ---- reviving ---- */
+
+PINS_TEST(a_revived_version_is_present_has_no_expiry_and_keeps_its_other_keys)
+{
+	const struct version_info want = {
+		.has_own_keys = true, .stored = TEN - 900, .author = present().author, .size = 1234
+	};
+	struct version_info dated = want, pending = want;
+
+	dated.end = VERSION_REPLACED;
+	pending.end = VERSION_REMOVED;
+	dated.replaced = dated.dated = pending.replaced = TEN;
+	pending.pending_s = 3600;
+	set(&p->stored, "owner", "anna");
+	mark(&p->stored, want);
+	for (unsigned i = 0; i < 3; i++) {
+		assert_int_equal(0, pin_copy(&p->document, &p->stored));
+		mark(&p->document, (struct version_info[]){ want, dated, pending }[i]);
+		p->document.expire_at = EXPIRY;
+		assert_int_equal(0, version_info_revive(&p->document));
+		assert_info(&want, &p->document);
+		assert_true(p->document.expire_at == PIN_TIME_UNSET);
+		assert_true(pin_equal_but_time(&p->stored, &p->document));
+	}
+}
+
+PINS_TEST(a_revived_pin_of_another_program_is_an_ordinary_pin)
+{
+	set(&p->stored, "owner", "anna");
+	mark(&p->stored, foreign);
+	p->stored.expire_at = EXPIRY;
+	assert_int_equal(0, version_info_revive(&p->stored));
+	assert_info(&ordinary, &p->stored);
+	assert_true(p->stored.expire_at == PIN_TIME_UNSET);
+	assert_int_equal(1, p->stored.n_metadata);
+	assert_value(&p->stored, "owner", "anna");
+}
+
+PINS_TEST(a_revived_pin_of_another_program_keeps_its_version_vector)
+{
+	mark(&p->stored, foreign);
+	assert_int_equal(0, version_info_set_vector(&p->stored, "AQID"));
+	assert_int_equal(0, version_info_revive(&p->stored));
+	assert_info(&(struct version_info){ .has_own_keys = true, .stored = foreign.stored },
+		    &p->stored);
+	assert_value(&p->stored, VERSION_VECTOR_KEY, "AQID");
+}
