@@ -1,6 +1,7 @@
 foreach name, suites : {
   'copies_line': one_thread, 'heads': one_thread, 'import_folders': 'unit', 'own_pins': one_thread,
-  'restore': one_thread, 'retention': one_thread, 'versions': 'unit', 'waits': one_thread,
+  'pressure': one_thread, 'restore': one_thread, 'retention': one_thread, 'retention_ranks': one_thread,
+  'vanished': 'unit', 'versions': 'unit', 'waits': one_thread,
 }
   exe = executable('test_' + name, 'test_' + name + '.c', dependencies: [folders_dep, sodium, uv, jansson, unit])
   test('folders_' + name, exe, suite: suites, env: test_env, protocol: 'tap')
