@@ -127,11 +127,23 @@ struct moment {
 	void *arg;
 };
 
+/* The pinset has only whole seconds, so the records decide for each second that they reach into. */
+static bool is_recorded(const struct timeline *records, int64_t time_ms)
+{
+	const int64_t second_ms = time_ms - time_ms % 1000;
+
+	for (size_t i = records->n; i-- > 0;)
+		if (records->spans[i].record.opened_ms < second_ms + 1000 &&
+		    records->spans[i].until_ms > second_ms)
+			return true;
+	return false;
+}
+
 static int each_covering(void *arg, const struct past_name *name)
 {
 	const struct moment *moment = arg;
 	const struct timeline *timeline =
-	    timeline_covers(&name->records, moment->time_ms) ? &name->records : &name->pinset;
+	    is_recorded(&name->records, moment->time_ms) ? &name->records : &name->pinset;
 	bool is_first = true;
 	struct pin pin;
 	int r = 0;
@@ -157,7 +169,7 @@ int past_each_of(const struct store_txn *txn, const char *folder, int64_t time_m
 	int r = timeline_read_records(txn, folder, &name.records);
 
 	strncat(name.folder, folder, NAME_FOLDER_MAX);
-	if (r == 0 && !timeline_covers(&name.records, time_ms))
+	if (r == 0 && !is_recorded(&name.records, time_ms))
 		r = timeline_read_pinset(txn, folder, &name.pinset);
 	if (r == 0)
 		r = each_covering(&(struct moment){ time_ms, each, arg }, &name);
@@ -190,8 +202,7 @@ static int add_times_of_span(struct time_search *search, const struct span *span
 	return buf_append(search->times, &time_ms, sizeof(time_ms));
 }
 
-/* A version of the pinset adds times only if it ends before this peer's first record, or begins
- * after its last one. Between these, the records are the more exact account of the same states. */
+/* Where both have a state, the records are the more exact account. */
 static int add_times_of_name(void *arg, const struct past_name *name)
 {
 	const struct timeline *records = &name->records;
@@ -202,8 +213,7 @@ static int add_times_of_name(void *arg, const struct past_name *name)
 	for (size_t i = 0; r == 0 && i < name->pinset.n; i++) {
 		const struct span *span = &name->pinset.spans[i];
 
-		if (records->n == 0 || span->until_ms <= records->spans[0].record.opened_ms ||
-		    span->record.opened_ms >= records->spans[records->n - 1].until_ms)
+		if (!is_recorded(records, span->record.opened_ms))
 			r = add_times_of_span(arg, span);
 	}
 	return r;
@@ -232,6 +242,8 @@ int past_times(const struct store_txn *txn, int64_t now_ms, const atomic_bool *a
 
 struct dumping {
 	int64_t time_ms;
+	bool takes_recorded; /* This pass takes the names that the records decide, or else the
+				others. */
 	struct cid_set written;
 	struct cid_set staying; /* the present versions that stay as they are */
 	struct pin pin;
@@ -285,8 +297,11 @@ static int write_name(void *arg, const struct past_name *name)
 {
 	struct dumping *dumping = arg;
 	struct cid cid;
-	int r = has_unknown_state(dumping, name);
+	int r;
 
+	if (is_recorded(&name->records, dumping->time_ms) != dumping->takes_recorded)
+		return 0;
+	r = has_unknown_state(dumping, name);
 	if (r == 0)
 		return each_covering(&(struct moment){ dumping->time_ms, write_version, dumping },
 				     name);
@@ -335,13 +350,18 @@ static int write_all_present(const struct store_txn *txn, const atomic_bool *abo
 int past_dump(const struct store_txn *txn, int64_t time_ms, const atomic_bool *abort,
 	      struct spool *out)
 {
-	struct dumping dumping = { .time_ms = time_ms, .out = out };
+	struct dumping dumping = { .time_ms = time_ms, .takes_recorded = true, .out = out };
 	int r;
 
 	cid_set_init(&dumping.written);
 	cid_set_init(&dumping.staying);
 	pin_init(&dumping.pin);
+	/* A CID can have only one name. The records come first, since the pinset has no former
+	 * names. */
 	r = each_name(txn, abort, write_name, &dumping);
+	dumping.takes_recorded = false;
+	if (r == 0)
+		r = each_name(txn, abort, write_name, &dumping);
 	if (r == 0)
 		r = write_all_present(txn, abort, &dumping);
 	buf_deinit(&dumping.line);

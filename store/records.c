@@ -448,6 +448,31 @@ int records_close_all(struct store_txn *txn)
 
 /* ---- ending ---- */
 
+bool record_inherit_removal(struct version_record *previous, const struct version_record *ended)
+{
+	if (ended->state == RECORD_OPEN || record_has_successor(ended) ||
+	    !record_has_successor(previous) || previous->closed_ms > ended->closed_ms)
+		return false;
+	previous->state = RECORD_RETIRED;
+	previous->closed_ms = ended->closed_ms;
+	return true;
+}
+
+static int pass_on_removal(struct store_txn *txn, const struct version_record *ended)
+{
+	struct version_record record = { .state = RECORD_OPEN }, previous = record;
+	char folder[NAME_FOLDER_MAX + 1];
+	int r;
+
+	if (record_has_successor(ended))
+		return 0;
+	record_folder(ended, folder);
+	while ((r = records_next(txn, folder, &record.key, &record)) == 0 &&
+	       record_serial(&record) < record_serial(ended))
+		previous = record;
+	return r == 0 && record_inherit_removal(&previous, ended) ? record_put(txn, &previous) : r;
+}
+
 int records_end(struct store_txn *txn, const struct record_key *key)
 {
 	MDB_val name = val_of(key->bytes, sizeof(key->bytes));
@@ -460,7 +485,9 @@ int records_end(struct store_txn *txn, const struct record_key *key)
 	if (r < 0)
 		return r == -ENOENT ? 0 : r;
 	record_cid(&record, &cid);
-	r = hold_get(txn, cid.bytes, cid.len, &hold);
+	r = pass_on_removal(txn, &record);
+	if (r == 0)
+		r = hold_get(txn, cid.bytes, cid.len, &hold);
 	if (r < 0)
 		return r;
 	hold.n_records -= hold.n_records > 0;

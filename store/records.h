@@ -60,6 +60,12 @@ struct version_record {
 	size_t value_len;
 };
 
+/* Returns whether @record has closed for a later state of its name, and not for a removal. */
+static inline bool record_has_successor(const struct version_record *record)
+{
+	return record->state == RECORD_REPLACED || record->state == RECORD_EDITED;
+}
+
 /* Reads the record @key. Returns 0, or -ENOENT if there is none. */
 int records_get(const struct store_txn *txn, const struct record_key *key,
 		struct version_record *ret);
@@ -113,7 +119,12 @@ int records_close_outdated(struct store_txn *txn);
 /* Records that the unpin of @cid is postponed. Returns 0, or -ENOENT if the CID has no record. */
 int records_postpone_unpin(struct store_txn *txn, const struct cid *cid);
 
-/* Ends the record @key, if it exists. Returns 0 or -errno. */
+/* The record before one that ends takes over its time (timeline.h). If the name was removed at the
+ * end of that time, this function lets @previous close then, so that it does not last until the
+ * name returns. Returns whether it has changed @previous. */
+bool record_inherit_removal(struct version_record *previous, const struct version_record *ended);
+
+/* Ends the record @key, if it exists, and applies record_inherit_removal. Returns 0 or -errno. */
 int records_end(struct store_txn *txn, const struct record_key *key);
 
 /* Selects closed records. Each field that is not zero narrows the choice. */

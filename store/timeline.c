@@ -57,13 +57,11 @@ void timeline_judge(struct timeline *timeline)
 
 	for (size_t i = 0; i < timeline->n; i++) {
 		struct span *span = &timeline->spans[i];
-		const enum record_state state = span->record.state;
 		const struct span *follower =
-		    state == RECORD_OPEN ? NULL : find_follower(timeline, i);
+		    span->record.state == RECORD_OPEN ? NULL : find_follower(timeline, i);
 		int64_t day_ms;
 
-		span->is_replaced =
-		    follower && (state == RECORD_REPLACED || state == RECORD_EDITED);
+		span->is_replaced = follower && record_has_successor(&span->record);
 		span->until_ms = span->record.closed_ms;
 		if (span->is_replaced && follower->record.opened_ms > span->until_ms)
 			span->until_ms = follower->record.opened_ms;
@@ -77,14 +75,6 @@ void timeline_judge(struct timeline *timeline)
 			span->rank = RANK_BRIEF;
 		last_day_ms = day_ms;
 	}
-}
-
-bool timeline_covers(const struct timeline *timeline, int64_t time_ms)
-{
-	for (size_t i = timeline->n; i-- > 0;)
-		if (span_covers(&timeline->spans[i], time_ms))
-			return true;
-	return false;
 }
 
 int64_t span_end_ms(const struct span *span, int32_t versions_days)

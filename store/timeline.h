@@ -5,7 +5,7 @@
  * The rules for records are:
  *   1. A span lasts from the opening of its record to the closing. If the version was replaced or
  *      edited, it lasts until the next state is complete here. So the span before a record that has
- *      ended takes over its time.
+ *      ended takes over its time, and its removal.
  *   2. The first state of each day (in UTC), and the last state of the name, are RANK_DAILY.
  *   3. Any other state at a full hour, and the state before a removal, are RANK_HOURLY.
  *   4. All other states are RANK_BRIEF.
@@ -69,9 +69,6 @@ static inline bool span_covers(const struct span *span, int64_t time_ms)
 {
 	return span->record.opened_ms <= time_ms && time_ms < span->until_ms;
 }
-
-/* Returns whether any span covers @time_ms. */
-bool timeline_covers(const struct timeline *timeline, int64_t time_ms);
 
 /* Returns the Unix time at which the record of @span ends by rule 5, or INT64_MAX if it is open. */
 int64_t span_end_ms(const struct span *span, int32_t versions_days);

@@ -75,7 +75,7 @@ int time_name_parse(const char *text, size_t n, int64_t *ret_ms)
 		return -EINVAL;
 	memcpy(strict, text, DATE_LEN);
 	rest = (struct rest){ text + DATE_LEN, text + n };
-	if (take(&rest, "Tt_ ")) {
+	if (take(&rest, "Tt_- ")) {
 		char separator;
 
 		is_valid = take_pair(&rest, strict + HOURS_AT);

@@ -91,6 +91,31 @@ RECORDS_TEST(a_version_is_the_state_of_a_holder_only_once_it_is_complete)
 	assert_state(f, "photos", TEN + HOUR, "2*");
 }
 
+RECORDS_TEST(a_name_does_not_appear_earlier_in_the_second_in_which_its_record_opens)
+{
+	hold_at(f, TEN + 500, 1, "photos");
+	assert_state(f, "photos", TEN + 499, "");
+	assert_state(f, "photos", TEN + 500, "1*");
+}
+
+RECORDS_TEST(a_name_stays_removed_when_the_record_of_its_last_state_has_ended)
+{
+	const struct cid cid = fix_cid(2);
+	struct store_txn *t;
+
+	hold_at(f, TEN, 1, "photos");
+	replace_at(f, TEN + MINUTE, 2, "photos", TEN);
+	fix_status(f, 2, STATUS_PINNED);
+	remove_at(f, TEN + HOUR, 1);
+	remove_at(f, TEN + HOUR, 2);
+	hold_at(f, TEN + DAY, 3, "photos");
+	t = store_fix_write(f);
+	assert_int_equal(1, records_end_chosen(t, &(struct record_choice){ .cid = &cid }));
+	assert_int_equal(0, store_commit(t));
+	assert_state(f, "photos", TEN + HOUR - 1, "1*");
+	assert_state(f, "photos", TEN + HOUR, "");
+}
+
 RECORDS_TEST(a_backdated_version_does_not_change_a_time_that_records_cover)
 {
 	hold_at(f, TEN, 1, "photos");
@@ -233,6 +258,18 @@ RECORDS_TEST(the_moment_before_each_removal_is_listed)
 	assert_times(f, TEN + DAY, TIMES(TEN, TEN + 5 * MINUTE, TEN + 9 * MINUTE - SECOND));
 }
 
+RECORDS_TEST(the_pinset_adds_the_times_between_two_records)
+{
+	hold_at(f, TEN, 1, "photos");
+	remove_at(f, TEN + MINUTE, 1);
+	fix_now_ms = TEN + 3 * MINUTE;
+	fix_put(f, PIN(2, "photos", .stored_ms = TEN + 2 * MINUTE, .end = VERSION_REMOVED));
+	hold_at(f, TEN + 4 * MINUTE, 3, "photos");
+	assert_times(f, TEN + 5 * MINUTE,
+		     TIMES(TEN, TEN + MINUTE - SECOND, TEN + 2 * MINUTE, TEN + 3 * MINUTE - SECOND,
+			   TEN + 4 * MINUTE));
+}
+
 RECORDS_TEST(the_pinset_adds_the_times_before_and_after_the_records_of_a_name)
 {
 	replace_at(f, TEN + MINUTE, 2, "photos", TEN);
@@ -240,7 +277,8 @@ RECORDS_TEST(the_pinset_adds_the_times_before_and_after_the_records_of_a_name)
 	fix_status(f, 2, STATUS_PINNED);
 	replace_at(f, TEN + 3 * MINUTE, 3, "photos", TEN + MINUTE);
 	assert_times(f, TEN + 4 * MINUTE,
-		     TIMES(TEN, TEN + 2 * MINUTE, TEN + 3 * MINUTE - SECOND, TEN + 3 * MINUTE));
+		     TIMES(TEN, TEN + MINUTE, TEN + 2 * MINUTE, TEN + 3 * MINUTE - SECOND,
+			   TEN + 3 * MINUTE));
 }
 
 /* ---- the dump ---- */
@@ -343,4 +381,14 @@ RECORDS_TEST(a_dump_makes_a_replaced_pin_of_another_program_an_ordinary_pin_agai
 	fix_put(f, PIN(1, "photos", .is_foreign = true, .end = VERSION_REPLACED));
 	fix_hold(f, PIN(2, "photos", .stored_ms = TEN + HOUR, .made_from = 1));
 	assert_dump(f, TEN, PINS(PIN(1, "photos", .is_foreign = true)));
+}
+
+RECORDS_TEST(a_dump_gives_a_renamed_version_the_name_that_it_had)
+{
+	hold_at(f, TEN, 1, "pictures");
+	hold_at(f, TEN, 2, "photos");
+	fix_now_ms = TEN + HOUR;
+	fix_hold(f, PIN(1, "photos"));
+	fix_hold(f, PIN(2, "music"));
+	assert_dump(f, TEN + MINUTE, PINS(PIN(1, "pictures"), PIN(2, "photos")));
 }

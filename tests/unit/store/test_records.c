@@ -562,7 +562,7 @@ RECORDS_TEST(a_choice_of_unallocated_versions_spares_those_that_this_peer_has_to
 {
 	hold_choices(f);
 	assert_int_equal(2, end_chosen(f, (struct record_choice){ .is_unallocated = true }));
-	assert_records(f, "2 replaced, 4 edited, 4 open, 5 retired");
+	assert_records(f, "2 retired, 4 edited, 4 open, 5 retired");
 }
 
 RECORDS_TEST(a_record_has_to_fit_all_fields_of_a_choice)

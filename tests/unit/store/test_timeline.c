@@ -59,6 +59,8 @@ static void add_next(struct name *name, int64_t closed_ms)
 
 static void end_record(struct name *name, size_t i)
 {
+	if (i > 0)
+		record_inherit_removal(&name->spans[i - 1].record, &name->spans[i].record);
 	name->n--;
 	memmove(&name->spans[i], &name->spans[i + 1], (name->n - i) * sizeof(*name->spans));
 	judge(name);
@@ -66,9 +68,10 @@ static void end_record(struct name *name, size_t i)
 
 static bool covers(struct name *name, int64_t time_ms)
 {
-	const struct timeline timeline = timeline_of(name);
-
-	return timeline_covers(&timeline, time_ms);
+	for (size_t i = 0; i < name->n; i++)
+		if (span_covers(&name->spans[i], time_ms))
+			return true;
+	return false;
 }
 
 /* @want has the first letter of the rank of each span. */
@@ -279,9 +282,8 @@ static int64_t random_time_after(int64_t time_ms)
 	return time_ms + 1 + seed_word() % scale_ms;
 }
 
-/* Makes states that follow each other, at once or after a pause. If @removes_overnight is false, a
- * removed name returns on the same day. */
-static void make_random(struct name *name, bool removes_overnight)
+/* Makes states that follow each other, at once or after a pause. */
+static void make_random(struct name *name)
 {
 	const size_t n = 1 + seed_word() % SPANS_MAX;
 	int64_t opened_ms = random_time_after(TEN);
@@ -292,8 +294,7 @@ static void make_random(struct name *name, bool removes_overnight)
 		const int64_t next_ms = seed_word() % 2 ? closed_ms : random_time_after(closed_ms);
 		enum record_state why = seed_word() % 4 ? RECORD_REPLACED : RECORD_EDITED;
 
-		if (seed_word() % 5 == 0 &&
-		    (removes_overnight || (closed_ms - 1) / DAY == next_ms / DAY))
+		if (seed_word() % 5 == 0)
 			why = (enum record_state)(RECORD_RETIRED + seed_word() % 3);
 		if (name->n + 1 == n && seed_word() % 2)
 			add_open(name, opened_ms);
@@ -349,7 +350,7 @@ TEST_WITH(each_full_hour_keeps_its_state_when_brief_records_end, seed_start, NUL
 	for (unsigned round = 0; round < ROUNDS; round++) {
 		struct name before, after;
 
-		make_random(&before, true);
+		make_random(&before);
 		after = before;
 		n_ended += end_some(&after, RANK_BRIEF);
 		for (int64_t time_ms = TEN; time_ms < horizon(&before); time_ms += HOUR)
@@ -376,7 +377,7 @@ TEST_WITH(the_first_state_of_each_day_and_the_last_state_stay_daily_when_other_r
 	for (unsigned round = 0; round < ROUNDS; round++) {
 		struct name before, after;
 
-		make_random(&before, false);
+		make_random(&before);
 		after = before;
 		end_some(&after, RANK_BRIEF);
 		n_ended += end_some(&after, RANK_HOURLY);

@@ -100,6 +100,7 @@ TEST(a_time_follows_a_t_an_underscore_or_a_space)
 {
 	assert_time(HALF_PAST, "2026-12-24t09-30");
 	assert_time(HALF_PAST, "2026-12-24_09-30");
+	assert_time(HALF_PAST, "2026-12-24-09-30");
 	assert_time(HALF_PAST, "2026-12-24 09-30");
 	assert_refused("2026-12-24x09-30");
 	assert_refused("2026-12-2409-30");
