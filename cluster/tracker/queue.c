@@ -328,6 +328,8 @@ static void start_checks(struct tracker *tracker, const struct store_txn *txn)
 
 /* ---- CIDs that unfinished pins have in pin_update ---- */
 
+/* An earlier version is fetched on top of the next newer one (backlog.h), so it needs no older one.
+ */
 static void add_update(struct tracker *tracker, const struct store_txn *txn, uint64_t serial)
 {
 	const struct cid *from = &tracker->pin.pin_update;
@@ -336,7 +338,8 @@ static void add_update(struct tracker *tracker, const struct store_txn *txn, uin
 	uint64_t hash;
 
 	if (pinset_row(txn, serial, &row) < 0 || pinset_decode(&row, &tracker->pin, NULL) < 0 ||
-	    !cid_defined(from) || found->len >= UPDATES_MAX * sizeof(hash))
+	    !cid_defined(from) || version_pin_is_earlier(&tracker->pin) ||
+	    found->len >= UPDATES_MAX * sizeof(hash))
 		return;
 	hash = hash_short(from->bytes, from->len);
 	buf_append(found, &hash, sizeof(hash));

@@ -101,8 +101,8 @@ void queue_check_kept(struct tracker *tracker, const struct store_txn *txn,
 		      const struct pin_row *row, const struct status_row *status);
 
 /* Returns whether @unpin must wait because a queued or failed pin names, or might name, the CID of
- * @unpin in its option pin_update. Advances the scan (struct update_scan). Only a scan that began
- * after @unpin was queued can rule out such a pin. Until that scan is complete, the result is
- * true. */
+ * @unpin in its option pin_update. Earlier versions do not count. Advances the scan (struct
+ * update_scan). Only a scan that began after @unpin was queued can rule out such a pin. Until that
+ * scan is complete, the result is true. */
 bool queue_awaits_update(struct tracker *tracker, const struct store_txn *txn,
 			 const struct unpin_row *unpin);

@@ -23,19 +23,14 @@
  * requests for the repository's size. */
 #define WATCH_MIN_MS 10
 #define WATCH_MAX_MS 200
-#define ASKED_MS 2000      /* The timer runs for this time after a user has asked for space. */
-#define USER_WAITS_MS 1500 /* A user who waits for space asks again within this time. */
-#define PATIENCE_MS 10000  /* Users wait for this time for a collection to begin. */
 /* Pins are retried when a collection has freed space, or the free space has grown by 1/WAKE_PART of
  * the reserve. That needs a pause of WAKE_MIN_MS plus WAKE_SHARE times the duration of the last
  * round. */
 #define WAKE_PART 16
 #define WAKE_MIN_MS 1000
 #define WAKE_SHARE 20
-#define ERRORS_SEARCHED 5000   /* The number of failed pins that health/problems looks at. */
 #define GC_KEYS_MAX (4u << 20) /* The size limit of a result; further keys are omitted. */
 #define GC_NOTICED_MS 3000     /* A collection that delays pins is a problem after this time. */
-#define NO_ROOM "not enough space"
 
 void repo_space_init(struct tracker *tracker)
 {
@@ -57,13 +52,7 @@ void repo_space_deinit(struct tracker *tracker)
 
 /* ---- measuring: any thread ---- */
 
-static long long megabytes(int64_t bytes)
-{
-	return bytes > 0 ? bytes / 1000000 : 0;
-}
-
-/* Sets @ret to the current sizes. Returns false if the repository or its disk is unknown. */
-static bool measure(struct tracker *tracker, struct room *ret)
+bool repo_space_measure(struct tracker *tracker, struct room *ret)
 {
 	struct statvfs disk;
 	struct path blocks;
@@ -405,7 +394,7 @@ static void collect_if_due(struct tracker *tracker, const struct room *room, boo
 	    would_lose_work(tracker, room))
 		return;
 	log_info("Kubo has %lld MB left for pins: collecting garbage",
-		 megabytes(room_for_pins(room)));
+		 room_megabytes(room_for_pins(room)));
 	tracker_gc(tracker, NULL, NULL); /* after a failure, the next measurement tries again */
 }
 
@@ -487,14 +476,16 @@ static void refuse(struct tracker *tracker, const struct room *room, char ret[ST
 
 	if (is_limited_by_disk(room))
 		snprintf(ret, STATUS_ERROR_MAX,
-			 NO_ROOM ": the content does not fit on Kubo's disk, of which %lld MB stay "
-				 "free; free space there, or remove pins",
-			 megabytes((int64_t)room_reserve(room)));
+			 ROOM_LACKING_TEXT
+			 ": the content does not fit on Kubo's disk, of which %lld MB stay "
+			 "free; free space there, or remove pins",
+			 room_megabytes((int64_t)room_reserve(room)));
 	else
 		snprintf(ret, STATUS_ERROR_MAX,
-			 NO_ROOM ": the content does not fit into Kubo's limit of %lld MB; raise "
-				 "Datastore.StorageMax and restart Kubo, or remove pins",
-			 megabytes((int64_t)room->repo_max));
+			 ROOM_LACKING_TEXT
+			 ": the content does not fit into Kubo's limit of %lld MB; raise "
+			 "Datastore.StorageMax and restart Kubo, or remove pins",
+			 room_megabytes((int64_t)room->repo_max));
 	if (!space->has_refused || room_for_pins(room) < space->least)
 		space->least = room_for_pins(room);
 	space->has_refused = space->was_wanted = true;
@@ -515,7 +506,7 @@ enum admission repo_space_admit(struct op *op)
 
 	if (miss)
 		miss->serial = op->serial;
-	if (!(space->state.guarded || op->room.size > 0) || !measure(tracker, &room))
+	if (!(space->state.guarded || op->room.size > 0) || !repo_space_measure(tracker, &room))
 		return ADMIT_FETCH;
 	verdict = room_admit(&room, op->room.size, miss && !is_requested ? &miss->known : &none);
 	if (verdict == ROOM_FREE)
@@ -617,7 +608,7 @@ void repo_space_enforce(struct tracker *tracker)
 {
 	struct repo_space *space = &tracker->space;
 	const int64_t now = clock_mono_ms();
-	const bool is_asked = now < atomic_load(&space->asked_ms) + ASKED_MS;
+	const bool is_asked = now < atomic_load(&space->asked_ms) + ROOM_ASKED_MS;
 	bool has_watched = false, has_fetching = false;
 	struct room room;
 	int64_t next_ms;
@@ -628,7 +619,7 @@ void repo_space_enforce(struct tracker *tracker)
 		has_fetching |= has_fetched(op);
 	}
 	if (tracker->closing || !(space->state.guarded || has_watched || space->has_refused) ||
-	    !measure(tracker, &room))
+	    !repo_space_measure(tracker, &room))
 		return;
 	if (has_watched && room_for_pins(&room) <= 0)
 		stop_pins(tracker, &room);
@@ -655,7 +646,7 @@ static void note_usable(struct tracker *tracker)
 	struct room room;
 	int64_t beyond = 0;
 
-	if (tracker->space.state.guarded && measure(tracker, &room))
+	if (tracker->space.state.guarded && repo_space_measure(tracker, &room))
 		beyond = (int64_t)room.repo_max - (int64_t)room.repo_size -
 			 (room_for_pins(&room) > 0 ? room_for_pins(&room) : 0);
 	kubo_monitor_set_beyond_disk(tracker, beyond > 0 ? (uint64_t)beyond : 0);
@@ -685,117 +676,4 @@ void repo_space_note_size(struct tracker *tracker)
 		repo_space_enforce(tracker);
 	if (space->blocks.s[0])
 		runtime_schedule(tracker);
-}
-
-/* ---- making room by unpinning ---- */
-
-void tracker_room_state(struct tracker *tracker, struct tracker_room *ret)
-{
-	const struct repo_space *space = &tracker->space;
-	const int64_t lacked_ms = atomic_load(&space->lacked_ms);
-
-	*ret = (struct tracker_room){
-		.is_guarded = space->state.guarded,
-		.user_waits = lacked_ms != 0 && clock_mono_ms() < lacked_ms + USER_WAITS_MS,
-		.has_garbage = space->state.has_unpinned || space->awaits_size,
-		.is_retrying = space->is_retry_due || tracker->rounds.current,
-		.is_collecting = repo_space_is_collecting(tracker),
-		.n_collections = space->gc.n_ended,
-		.n_refusals = space->n_refusals,
-	};
-}
-
-uint64_t tracker_room_capacity(struct tracker *tracker)
-{
-	struct room room;
-	const int64_t capacity =
-	    measure(tracker, &room) ? (int64_t)room.repo_size + room_for_pins(&room) : 0;
-
-	return capacity > 0 ? (uint64_t)capacity : 0;
-}
-
-void tracker_expect_room(struct tracker *tracker, bool expects_room, bool hurries)
-{
-	atomic_store(&tracker->space.expects_room, expects_room);
-	if (!hurries)
-		return;
-	tracker->space.was_wanted = true;
-	pthread_mutex_lock(&tracker->lock);
-	tracker->space.state.took_ms = 0;
-	pthread_mutex_unlock(&tracker->lock);
-}
-
-/* ---- requests of users: any thread ---- */
-
-int tracker_room_ask(struct tracker *tracker, uint64_t bytes, struct err *e)
-{
-	struct repo_space *space = &tracker->space;
-	struct room room;
-	bool may_get_room;
-
-	if (!measure(tracker, &room) || !room.guarded)
-		return 0;
-	atomic_store(&space->asked_ms, clock_mono_ms());
-	atomic_fetch_add(&space->user_requests, 1);
-	if (room_for_users(&room) >= (int64_t)bytes)
-		return 0;
-	atomic_store(&space->is_wanted, true);
-	atomic_store(&space->lacked_ms, clock_mono_ms());
-	pthread_mutex_lock(&tracker->lock);
-	may_get_room = tracker->monitor.known.up &&
-		       (space->is_collecting || atomic_load(&space->expects_room) ||
-			space->state.collected_ms != room.collected_ms ||
-			/* The size of the repository is not up to date yet. */
-			clock_now_ns() - tracker->monitor.known.repo_ns > ASKED_MS * NS_PER_MS ||
-			room_collect_ms(&room, true) < clock_mono_ms() + PATIENCE_MS);
-	may_get_room &= !tracker->monitor.known.repo_error[0];
-	pthread_mutex_unlock(&tracker->lock);
-	if (may_get_room)
-		return err_set(
-		    e, -EAGAIN,
-		    "Kubo's disk is nearly full: try again when its garbage is collected");
-	return err_set(e, -ENOSPC,
-		       "Kubo's disk has only %lld MB left, of which %lld MB stay free: free space "
-		       "there, or remove pins",
-		       megabytes((int64_t)room.disk_free), megabytes((int64_t)room_floor(&room)));
-}
-
-uint64_t tracker_room_floor(struct tracker *tracker)
-{
-	struct room room;
-	bool shares_disk;
-
-	pthread_mutex_lock(&tracker->lock);
-	shares_disk = tracker->space.shares_disk;
-	pthread_mutex_unlock(&tracker->lock);
-	return shares_disk && measure(tracker, &room) && room.guarded ? room_floor(&room) : 0;
-}
-
-bool tracker_lacks_room(const struct status_row *row)
-{
-	return row->status == STATUS_PIN_ERROR && row->error_len > strlen(NO_ROOM) &&
-	       memcmp(row->error, NO_ROOM, strlen(NO_ROOM)) == 0;
-}
-
-int tracker_room_problems(struct tracker *tracker, struct buf *out)
-{
-	struct status_place place = { 0 };
-	char reason[STATUS_ERROR_MAX] = "";
-	struct status_row row;
-	struct store_txn *txn;
-	unsigned n = 0;
-
-	if (store_read(tracker->opt.store, &txn) < 0)
-		return 0;
-	for (int i = 0; i < ERRORS_SEARCHED && status_next(txn, STATUS_PIN_ERROR, &place) == 0; i++)
-		if (status_get(txn, place.serial, &row) == 0 && tracker_lacks_room(&row) &&
-		    n++ == 0)
-			quote_line(row.error, row.error_len, reason, sizeof(reason));
-	store_read_end(txn);
-	if (n == 0)
-		return 0;
-	return buf_printf(out,
-			  "pinning has stopped for %u %s: %s. It resumes when there is "
-			  "room. To hold no copies here, start with --on-demand\n",
-			  n, n == 1 ? "pin" : "pins", reason);
 }

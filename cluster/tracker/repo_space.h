@@ -116,6 +116,13 @@ enum admission {
 	ADMIT_LATER, /* The pin stays queued until a garbage collection or measurement has ended. */
 };
 
+#define ROOM_ASKED_MS 2000 /* The timer runs for this time after a user has asked for space. */
+#define ROOM_LACKING_TEXT "not enough space" /* The error of a pin that does not fit begins so. */
+
+/* Sets @ret to the current sizes. Returns false if the repository or its disk is unknown. Any
+ * thread may call it. */
+bool repo_space_measure(struct tracker *tracker, struct room *ret);
+
 /* Initializes the module. No limit applies until repo_space_locate has found the repository. */
 void repo_space_init(struct tracker *tracker);
 

@@ -99,3 +99,9 @@ void room_note_miss(struct room_miss *miss, uint64_t size, uint64_t offered, uin
 /* Returns how many bytes must be free to retry content that did not fit into @exceeded bytes. The
  * result is @exceeded + @exceeded / 16 + 1 MiB, or 0 if @exceeded is 0. */
 uint64_t room_needed(uint64_t exceeded);
+
+/* Returns @bytes in megabytes for a message, or 0 if they are negative. */
+static inline long long room_megabytes(int64_t bytes)
+{
+	return bytes > 0 ? bytes / 1000000 : 0;
+}

@@ -15,6 +15,7 @@
  *   results.c        syncs Kubo's disk, and commits the results of operations to the store
  *   round.c          compares the whole pinset with Kubo
  *   repo_space.c     keeps Kubo from filling the disk, and collects garbage
+ *   room_requests.c  answers those who ask for space
  *   copy_check.c     hashes and heals one copy
  *   recheck.c        checks copies that count already
  *   scrub.c          checks all copies, again and again
@@ -57,8 +58,8 @@
  *      number of slots limits how many of them run at once (ops.h).
  *   7. The result `pinned` is committed only after a successful sync of Kubo's disk.
  *   8. Each pin that has failed, or that Kubo has lost, has a retry that is planned or due.
- *   9. A copy that is in doubt, or a version without a record, becomes `pinned` only by a check
- *      (verified.h).
+ *   9. A copy that is in doubt, or a version that was never checked, becomes `pinned` only by a
+ *      check (verified.h).
  *  10. No operation that has yet to pin its CID has a base that is being unpinned.
  *  11. No unpin of a CID that has a record (store/records.h) begins in Kubo.
  */

@@ -145,9 +145,12 @@ static enum span_rank apply_pressure(struct eviction *eviction,
 
 /* ---- passes ---- */
 
-static bool can_press(const struct eviction *eviction, const struct tracker_room *room)
+/* Without any versions, no further passes run, so nothing would end the wait of a writer. */
+static bool can_press(const struct eviction *eviction, const struct eviction_survey *survey,
+		      const struct tracker_room *room)
 {
-	return room->is_guarded && eviction->folders->keeps_records &&
+	return (survey->n > 0 || survey->present_bytes > 0) && room->is_guarded &&
+	       eviction->folders->keeps_records &&
 	       !tracker_unpin_refusal(eviction->folders->cluster->tracker);
 }
 
@@ -169,9 +172,16 @@ bool eviction_tick(struct eviction *eviction, const struct retention_clock *cloc
 		eviction->confirmed_ms = clock_mono_ms();
 	if (eviction->pressure.is_waiting)
 		return true;
-	return is_step_due(eviction) ||
-	       (eviction->pressure.n_yielding > 0 &&
-		(room.user_waits || room.n_refusals != eviction->n_refusals));
+	return is_step_due(eviction) || (eviction->can_press && room.user_waits) ||
+	       (eviction->pressure.n_yielding > 0 && room.n_refusals != eviction->n_refusals);
+}
+
+void eviction_stop_pressing(struct eviction *eviction)
+{
+	if (eviction->can_press)
+		tracker_expect_room(eviction->folders->cluster->tracker, false, false);
+	eviction->can_press = false;
+	eviction->pressure = (struct pressure){ .is_waiting = false };
 }
 
 void eviction_decide(struct eviction *eviction, const struct eviction_survey *survey,
@@ -196,11 +206,11 @@ void eviction_decide(struct eviction *eviction, const struct eviction_survey *su
 	    count_to_evict(eviction, n_yielding + (ret->spares_days ? 0 : n_of_rank[RANK_DAILY]));
 	ret->awaits_collection = awaits_collection(eviction, n_of_rank[RANK_BRIEF] > 0, &room);
 	eviction->n_refusals = room.n_refusals;
-	if (can_press(eviction, &room)) {
+	if (can_press(eviction, survey, &room)) {
+		eviction->can_press = true;
 		ret->pressure = apply_pressure(eviction, survey, &room, n_yielding);
-	} else if (eviction->pressure.is_waiting || eviction->pressure.n_yielding > 0) {
-		eviction->pressure = (struct pressure){ .is_waiting = false };
-		tracker_expect_room(eviction->folders->cluster->tracker, false, false);
+	} else {
+		eviction_stop_pressing(eviction);
 	}
 }
 

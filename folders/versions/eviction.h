@@ -28,6 +28,8 @@ struct eviction {
 	 * @n_collections garbage collections. */
 	int64_t collected_ms;
 	uint64_t n_collections;
+	bool can_press; /* The last pass has applied @pressure, so writers may wait for the next
+			   one. */
 	struct pressure pressure;
 	uint64_t n_refusals;     /* tracker_room.n_refusals at the last pass */
 	int64_t ignores_pins_ms; /* Until this time, a pin that lacks room causes no pressure. */
@@ -58,6 +60,10 @@ void eviction_note_new_version(struct eviction *eviction);
 /* Sets the fields of @ret that concern space, for the pass that has found @survey. */
 void eviction_decide(struct eviction *eviction, const struct eviction_survey *survey,
 		     struct retention_demand *ret);
+
+/* Keeps writers from waiting for room until the next eviction_decide. Call it if a pass has failed.
+ */
+void eviction_stop_pressing(struct eviction *eviction);
 
 /* Appends a line for health/problems if Kubo is short of space. @has_versions says whether the
  * pinset has any. Any thread may call it. Returns 0 or a negative errno. */

@@ -24,11 +24,12 @@ enum span_rank pressure_update(struct pressure *pressure, const struct pressure_
 	return RANK_HOURLY;
 }
 
-/* After the last version has ended, its space is still to come. */
+/* The last observation can have missed the latest version. And after the last version has ended,
+ * its space is still to come. */
 bool pressure_can_make_room(const struct pressure *pressure, int64_t now_ms)
 {
 	if (!pressure->is_waiting)
-		return pressure->n_yielding > 0;
+		return true;
 	return now_ms < pressure->progress_ms + PRESSURE_PATIENCE_MS &&
 	       (pressure->n_yielding > 0 || now_ms < pressure->active_ms + PRESSURE_REST_MS);
 }

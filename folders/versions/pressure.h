@@ -46,5 +46,6 @@ struct pressure {
  * RANK_UNKNOWN if none have to. */
 enum span_rank pressure_update(struct pressure *pressure, const struct pressure_input *input);
 
-/* Returns whether a writer that lacks space can expect the history to make room. */
+/* Returns whether a writer that lacks space should wait for the history to make room. That is so
+ * until its wait has been observed, and has turned out to be in vain. */
 bool pressure_can_make_room(const struct pressure *pressure, int64_t now_ms);

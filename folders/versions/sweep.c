@@ -501,6 +501,7 @@ static void pass_done(uv_work_t *work, int cancelled)
 	if (cancelled || pass->status < 0) {
 		sweep->search_due = true;
 		sweep->rest_until_ms = now_ms + RETRY_MS;
+		eviction_stop_pressing(&sweep->eviction);
 	}
 	if (sweep->folders->cluster->closing || sweep->search_due)
 		record_scan_deinit(&pass->records);

@@ -178,6 +178,28 @@ two_of_three_are_pinned() {
 	wait_for 30 holds "$F1/mine" note:small
 }
 
+# rewrite N: replaces the large file of the folder "busy" on host N, and waits until host 2 has that version.
+rewrite() {
+	head -c 8M /dev/urandom >"$(files "$1")/busy/database" || return
+	sync "$(files "$1")/busy" || return
+	wait_for 60 is_settled busy 1 2
+}
+
+@test "the history makes room for a busy file, here or elsewhere, and keeps the week of other folders" {
+	start_crdt
+	change 1 thesis text:precious
+	wait_for 30 has_status thesis pinned
+	rm -r "$F1/thesis"
+	mkdir "$F1/busy"
+	sync "$F1/"
+	wait_for 30 test -d "$F2/busy"
+	for n in 1 1 1 1 1 1 1 2 2 2 2 2 2 2; do
+		while_free 2 rewrite "$n"
+	done
+	grep -x precious "$F2/thesis~versions"/*/text
+	grep -x precious "$F2/~versions"/*/thesis/text
+}
+
 @test "another repository is not collected, but does not fill up with a folder that is larger than the disk" {
 	local garbage
 	rm "$disk/kubo/created-by-pinfs"

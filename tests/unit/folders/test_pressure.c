@@ -108,14 +108,15 @@ PEER_TEST(each_wait_begins_with_the_brief_versions)
 
 /* ---- what writers can expect ---- */
 
-PEER_TEST(before_a_wait_room_can_be_expected_only_if_versions_can_yield)
+PEER_TEST(a_writer_waits_until_its_wait_has_been_observed_even_if_no_version_could_yield)
 {
-	assert_false(can_make_room_after(peer, 0));
 	peer->input.is_waiting = false;
+	peer->input.n_yielding = 0;
 	observe_after(peer, 0);
 	assert_true(can_make_room_after(peer, PRESSURE_PATIENCE_MS));
-	peer->input.n_yielding = 0;
+	peer->input.is_waiting = true;
 	observe_after(peer, 1);
+	observe_after(peer, PRESSURE_REST_MS);
 	assert_false(can_make_room_after(peer, 0));
 }
 

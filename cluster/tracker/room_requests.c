@@ -1,0 +1,128 @@
+/* Implements the functions tracker_room_* of tracker.h, through which other layers ask for space in
+ * Kubo. repo_space.c does the work. */
+#include <errno.h>
+#include <string.h>
+
+#include "cluster/tracker/tracker_internal.h"
+#include "util/clock.h"
+#include "util/quote.h"
+
+#define USER_WAITS_MS 1500   /* A user who waits for space asks again within this time. */
+#define PATIENCE_MS 10000    /* Users wait for this time for a collection to begin. */
+#define ERRORS_SEARCHED 5000 /* The number of failed pins that health/problems looks at. */
+
+/* ---- making room by unpinning ---- */
+
+void tracker_room_state(struct tracker *tracker, struct tracker_room *ret)
+{
+	const struct repo_space *space = &tracker->space;
+	const int64_t lacked_ms = atomic_load(&space->lacked_ms);
+
+	*ret = (struct tracker_room){
+		.is_guarded = space->state.guarded,
+		.user_waits = lacked_ms != 0 && clock_mono_ms() < lacked_ms + USER_WAITS_MS,
+		.has_garbage = space->state.has_unpinned || space->awaits_size,
+		.is_retrying = space->is_retry_due || tracker->rounds.current,
+		.is_collecting = repo_space_is_collecting(tracker),
+		.n_collections = space->gc.n_ended,
+		.n_refusals = space->n_refusals,
+	};
+}
+
+uint64_t tracker_room_capacity(struct tracker *tracker)
+{
+	struct room room;
+	const int64_t capacity =
+	    repo_space_measure(tracker, &room) ? (int64_t)room.repo_size + room_for_pins(&room) : 0;
+
+	return capacity > 0 ? (uint64_t)capacity : 0;
+}
+
+void tracker_expect_room(struct tracker *tracker, bool expects_room, bool hurries)
+{
+	atomic_store(&tracker->space.expects_room, expects_room);
+	if (!hurries)
+		return;
+	tracker->space.was_wanted = true;
+	pthread_mutex_lock(&tracker->lock);
+	tracker->space.state.took_ms = 0;
+	pthread_mutex_unlock(&tracker->lock);
+}
+
+/* ---- requests of users: any thread ---- */
+
+int tracker_room_ask(struct tracker *tracker, uint64_t bytes, struct err *e)
+{
+	struct repo_space *space = &tracker->space;
+	struct room room;
+	bool may_get_room;
+
+	if (!repo_space_measure(tracker, &room) || !room.guarded)
+		return 0;
+	atomic_store(&space->asked_ms, clock_mono_ms());
+	atomic_fetch_add(&space->user_requests, 1);
+	if (room_for_users(&room) >= (int64_t)bytes)
+		return 0;
+	atomic_store(&space->is_wanted, true);
+	atomic_store(&space->lacked_ms, clock_mono_ms());
+	pthread_mutex_lock(&tracker->lock);
+	may_get_room =
+	    tracker->monitor.known.up &&
+	    (space->is_collecting || atomic_load(&space->expects_room) ||
+	     space->state.collected_ms != room.collected_ms ||
+	     /* The size of the repository is not up to date yet. */
+	     clock_now_ns() - tracker->monitor.known.repo_ns > ROOM_ASKED_MS * NS_PER_MS ||
+	     room_collect_ms(&room, true) < clock_mono_ms() + PATIENCE_MS);
+	may_get_room &= !tracker->monitor.known.repo_error[0];
+	pthread_mutex_unlock(&tracker->lock);
+	if (may_get_room)
+		return err_set(
+		    e, -EAGAIN,
+		    "Kubo's disk is nearly full: try again when its garbage is collected");
+	return err_set(e, -ENOSPC,
+		       "Kubo's disk has only %lld MB left, of which %lld MB stay free: free space "
+		       "there, or remove pins",
+		       room_megabytes((int64_t)room.disk_free),
+		       room_megabytes((int64_t)room_floor(&room)));
+}
+
+uint64_t tracker_room_floor(struct tracker *tracker)
+{
+	struct room room;
+	bool shares_disk;
+
+	pthread_mutex_lock(&tracker->lock);
+	shares_disk = tracker->space.shares_disk;
+	pthread_mutex_unlock(&tracker->lock);
+	return shares_disk && repo_space_measure(tracker, &room) && room.guarded ? room_floor(&room)
+										 : 0;
+}
+
+bool tracker_lacks_room(const struct status_row *row)
+{
+	return row->status == STATUS_PIN_ERROR && row->error_len > strlen(ROOM_LACKING_TEXT) &&
+	       memcmp(row->error, ROOM_LACKING_TEXT, strlen(ROOM_LACKING_TEXT)) == 0;
+}
+
+int tracker_room_problems(struct tracker *tracker, struct buf *out)
+{
+	struct status_place place = { 0 };
+	char reason[STATUS_ERROR_MAX] = "";
+	struct status_row row;
+	struct store_txn *txn;
+	unsigned n = 0;
+
+	if (store_read(tracker->opt.store, &txn) < 0)
+		return 0;
+	for (int i = 0; i < ERRORS_SEARCHED && status_next(txn, STATUS_PIN_ERROR, &place) == 0; i++)
+		if (status_get(txn, place.serial, &row) == 0 && tracker_lacks_room(&row) &&
+		    n++ == 0)
+			quote_line(row.error, row.error_len, reason, sizeof(reason));
+	store_read_end(txn);
+	if (n == 0)
+		return 0;
+	return buf_printf(out,
+			  "pinning has stopped for %u %s: %s. It resumes when there is "
+			  "room. To hold no copies here, start with --on-demand\n",
+			  n, n == 1 ? "pin" : "pins", reason);
+}
