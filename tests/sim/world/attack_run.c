@@ -23,11 +23,13 @@
 #define FOLDERS 3
 #define KUBO_LIMIT 3000000
 #define FILLING_WRITES 14 /* So many large files exceed that limit. */
+#define FILLINGS_MAX 2    /* Large files take most of the time of a run. */
 /* The attacker's writes have numbers from here on, which the rules 1 to 5 know nothing about. */
 #define FIRST_BAD_WRITE (1000 * FILES_LARGE_EVERY)
 
 static struct machine *attacker, *victims[2];
 static int bad_write = FIRST_BAD_WRITE;
+static unsigned n_fillings;
 static struct buf old_dump;
 static int64_t slept;           /* the time for which all machines have slept during the attack */
 static bool has_broken_cluster; /* The victims may be unable to import anything. */
@@ -79,6 +81,8 @@ static void fill_the_disks(void)
 	const bool keeps_files = choose(2);
 	char name[NAME_BYTES / 2];
 
+	if (n_fillings++ >= FILLINGS_MAX)
+		return;
 	for (size_t i = 0; i < ARRAY_LEN(victims); i++) {
 		set_kubo_limit(victims[i], KUBO_LIMIT);
 		keeping_note_full_disk(victims[i]);

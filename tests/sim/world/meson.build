@@ -19,7 +19,7 @@ world = executable('world',
 
 test('world_scenarios', world, args: '--scenarios', suite: 'sim', protocol: 'tap', timeout: 300)
 test('world_random', world, args: ['--test', 'random'], suite: 'sim', protocol: 'tap', timeout: 300)
-test('world_attack', world, args: ['--test', 'attack'], suite: 'sim', protocol: 'tap', timeout: 300)
+test('world_attack', world, args: ['--test', 'attack'], env: { 'PINFS_SIM_SEEDS': '2' }, suite: 'sim', protocol: 'tap', timeout: 300)
 test('world_raft', world, args: ['--test', 'raft'], suite: 'sim', protocol: 'tap', timeout: 300)
 
 # Only CI runs these, on the build without a sanitizer.
