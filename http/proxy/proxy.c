@@ -14,6 +14,7 @@
 /* The options of Kubo's commands, and what its JavaScript client adds. */
 #define PIN_ADD "?arg|recursive|r|name|n|type|t|progress|stream|fast-provide-*"
 #define PIN_RM "?arg|recursive|r"
+#define PIN_UPDATE "?arg|unpin|fast-provide-*"
 #define PIN_LS "?arg|type|t|quiet|q|name|n|stream|s|names|paths"
 
 /* Kubo accepts only POST. Everything else is forwarded, including other methods of these paths. */
@@ -26,7 +27,9 @@ static const struct http_route routes[] = {
 	  COMMAND(proxy_pin_rm, HTTP_CHANGES | HTTP_REMOVES) },
 	{ "POST", "/api/v0/pin/ls" PIN_LS, COMMAND(proxy_pin_ls, HTTP_LISTS) },
 	{ "POST", "/api/v0/pin/ls/{arg}" PIN_LS, COMMAND(proxy_pin_ls, HTTP_LISTS) },
-	{ "POST", "/api/v0/pin/update?arg|unpin|fast-provide-*",
+	{ "POST", "/api/v0/pin/update" PIN_UPDATE,
+	  COMMAND(proxy_pin_update, HTTP_CHANGES | HTTP_CREATES) },
+	{ "POST", "/api/v0/pin/update/{arg}" PIN_UPDATE,
 	  COMMAND(proxy_pin_update, HTTP_CHANGES | HTTP_CREATES) },
 	{ "POST", "/api/v0/repo/stat?*", COMMAND(proxy_repo_stat, 0) },
 	{ "POST", "/api/v0/repo/gc?stream-errors|quiet|q|silent",
