@@ -500,6 +500,7 @@ logged() {
 	exec 5>>"$F/modes/log"
 	wait_for 20 grep -x 'modes: stored, but a program has a file open for writing' "$M/status/files"
 	rm "$M/pins/$former.json"
+	echo "$former" >"$M/ipfs/release"
 	wait_for 20 is_unpinned "$former"
 	ipfs repo gc >/dev/null
 	echo 1 >&5

@@ -99,7 +99,7 @@ within_an_hour() {
 	[ "$(hours_left "$small") $(hours_left "$large") $(hours_left "$large_again")" = "1 168 1" ]
 }
 
-@test "when Kubo is short of space, the oldest version goes first, and health/problems says so" {
+@test "when Kubo is short of space and keep_records is off, even last states end, the oldest first" {
 	oldest=$(save a 1)
 	rm -r "$F/a"
 	sync "$F/"
@@ -111,10 +111,11 @@ within_an_hour() {
 	fails grep 'short of space' "$M/health/problems"
 	ipfs config Datastore.StorageMax 1kB
 	pinfs_stop "$M"
+	config_set "$C" '.fuse.keep_records = false'
 	kubo_stop
 	kubo_start
 	pinfs_start "$M" "$C"
-	wait_for 20 grep 'earlier versions of files/ end before their time, the oldest first' "$M/health/problems"
+	wait_for 20 grep 'earlier versions of files/ end before their time, the brief ones first: raise' "$M/health/problems"
 	ipfs config Datastore.StorageMax 10GB
 	wait_for 20 jq -e '.expire_at | fromdate < now + 900' "$M/pins/$oldest.json"
 	[ "$(hours_left "$newer")" = 168 ]

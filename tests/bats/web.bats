@@ -18,6 +18,7 @@ setup() {
 	skip_without_kubo
 	command -v chromium >/dev/null || skip "chromium is not installed"
 	rm -f "$M"/pins/*.json
+	rm -rf "$M"/files/site~versions
 	shots=${PINFS_SHOTS:-$BATS_TEST_TMPDIR}
 	shown=$BATS_TEST_TMPDIR/shown
 }

@@ -68,7 +68,10 @@ is_in_kubos() {
 	wait_for 20 test -s "$(mnt 1)/health/metrics/freespace.json"
 	echo 1 photos >"$(mnt 1)/status/copies"
 	wait_for 30 has_copies 2 1/1 photos
-	wait_for 60 is_in_kubos 1 "$cid"
+	wait_for 60 jq -se 'any(.recorded == 1)' "$(mnt 1)/status/summary" "$(mnt 2)/status/summary"
+	is_in_kubos 2 "$cid"
+	echo 1 | tee "$(mnt 1)/ipfs/gc" "$(mnt 2)/ipfs/gc"
+	is_in_kubos 1 "$cid"
 	change 2 photos b:2
 	wait_for 30 holds "$(files 1)/photos" a:1 b:2
 	has_factors 1 1 photos

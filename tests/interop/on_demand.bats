@@ -46,6 +46,12 @@ pins_nothing() {
 	! ipfs_on "$1" pin ls -q --type recursive | grep -Ff <(jq -r .cid "$(mnt "$1")/state/export")
 }
 
+# frees_recorded N: waits until only records keep a version on host N, and ends them.
+frees_recorded() {
+	wait_for 90 jq -e '.recorded > 0 and .kept == 0 and .unpins == 0' "$(mnt "$1")/status/summary"
+	echo 1 >"$(mnt "$1")/ipfs/gc"
+}
+
 # misses_nothing N: whether host N reports no missing copy.
 misses_nothing() {
 	[ -z "$(cat "$(mnt "$1")"/status/{missing,errors,files})" ] &&
@@ -121,6 +127,7 @@ misses_nothing() {
 	share before a:1
 	before=$(present 1 before .cid)
 	peer_id 2 >"$(mnt 1)/peers/remove"
+	frees_recorded 2
 	wait_for 30 fails kubo_pins 2 "$before"
 	change 1 after b:2
 	after=$(present 1 after .cid)
@@ -184,6 +191,7 @@ has_handed_over() {
 
 	stage "a new member takes it over"
 	raft_join 1 2
+	frees_recorded 2
 	wait_for 90 pins_nothing 2
 	kubo_pins 1 "$all"
 	kubo_pins 1 "$one"

@@ -59,6 +59,8 @@ store_only_on() {
 	wait_for 30 at "$1" "jq '.replication_factor_min = 1 | .replication_factor_max = 1 | .allocations = [\"$1-pc\"]' \
 		~/pinfs/by-name/$2/*.json >~/pin.json; cp ~/pin.json ~/pinfs/by-name/$2/*.json"
 	wait_for 30 has_copies alice 1/1 "$2"
+	wait_for 30 at alice 'jq -e ".recorded > 0 and .kept == 0" ~/pinfs/status/summary'
+	wait_for 30 at alice 'echo 1 >~/pinfs/ipfs/gc'
 	wait_for 30 fails at alice "ipfs pin ls --type recursive \$(jq -r .cid ~/pinfs/by-name/$2/*.json)"
 	wait_for 30 at alice 'ipfs repo gc'
 }
@@ -93,6 +95,45 @@ forget() {
 	wait_for 30 prints bob 'cat ~/pinfs/files/photos/hello.txt' hello
 	wait_for 30 has_copies bob 1/1 photos
 	wait_for 30 at bob 'test -e ~/pinfs/pins/bafkqablimvwgy3y.json'
+}
+
+@test "after ransomware on one machine, three commands on another one bring every file back" {
+	local time
+	two_machines
+	at alice 'cd ~/pinfs/files; mkdir -p letters/2026 work; echo dear >letters/2026/first.txt; head -c 3M /dev/urandom >work/plan
+		sync ./; cd'
+	for name in photos letters work; do
+		wait_for 60 has_copies alice 2/2 "$name"
+	done
+	at alice 'cp -a ~/pinfs/files/. ~/expected'
+	time=$(date -u +%FT%H-%M-%S.%3NZ)
+
+	stage "the ransomware on bob-pc overwrites all files, removes the versions and the pins, and collects garbage"
+	wait_for 30 at bob 'test -s ~/pinfs/files/work/plan'
+	at bob 'find ~/pinfs/files/ -type f | while read -r file; do echo "YOUR FILES ARE ENCRYPTED" >"$file"; done; sync ~/pinfs/files/'
+	for name in photos letters work; do
+		wait_for 60 at alice "grep -r ENCRYPTED ~/pinfs/files/~versions/*/$name"
+	done
+	at bob 'cd ~/pinfs; for folder in files/*; do rm -r "$folder~versions"; done; rm pins/*.json; cd'
+	wait_for 60 at alice 'jq -e ".pins == 0 and .unpins == 0" ~/pinfs/status/summary'
+	at bob 'curl -sf -X POST http://127.0.0.1:9094/ipfs/gc'
+	wait_for 30 at alice 'grep "folders have vanished" ~/pinfs/health/problems'
+	stop bob
+
+	stage "recovery.md: Set all folders back in time"
+	page_open docs/recovery.md "Set all folders back in time"
+	[ "${#commands[@]}" -le 3 ]
+	# The number of times depends on the run, so the first output is not compared line by line.
+	at alice "${commands[0]} >~/states; grep ':hello\$' ~/states; grep ENCRYPTED ~/states; TIME=$time"
+	next=1
+	type_rest
+	wait_for 30 at alice 'diff -r ~/expected ~/pinfs/files/'
+	start bob ./run ''
+	for name in photos letters work; do
+		wait_for 60 has_copies alice 2/2 "$name"
+	done
+	at alice 'diff -r ~/expected ~/pinfs/files/'
+	wait_for 30 prints bob 'cat ~/pinfs/files/letters/2026/first.txt' dear
 }
 
 @test "a pin with a name is restored to a new cluster beside its copy, and the user keeps one of them" {

@@ -92,10 +92,11 @@ change_unseen() {
 	host_kubo 2
 	ours_start 2
 	wait_for 90 shows "$SERVER/files/family/text" "second family"
+	wait_for 60 fails grep . "$SERVER/ipfs/kept"
 	for name in family removed; do
+		echo "${cids[$name]}" >"$SERVER/ipfs/release" # Only its record keeps it now.
 		wait_for 60 fails kubo_pins 1 "${cids[$name]}"
 	done
-	[ ! -s "$SERVER/ipfs/kept" ]
 	[ ! -e "$SERVER/files/removed" ]
 	[ "$(cat "$SERVER/files/removed~versions/"*/text | tail -n 1)" = "second removed" ]
 }
