@@ -276,20 +276,35 @@ static int write_version(void *arg, const char *folder, const struct pin *pin, b
 	return r < 0 ? r : write_pin(dumping);
 }
 
+/* Returns the earlier one of @next and the first span that begins after @time_ms. Sets @is_covered
+ * if a span covers that time. */
+static const struct span *find_next(const struct timeline *timeline, int64_t time_ms,
+				    const struct span *next, bool *is_covered)
+{
+	for (size_t i = 0; i < timeline->n; i++) {
+		const struct span *span = &timeline->spans[i];
+
+		*is_covered |= span_covers(span, time_ms);
+		if (span->record.opened_ms > time_ms &&
+		    (!next || span->record.opened_ms < next->record.opened_ms))
+			next = span;
+	}
+	return next;
+}
+
 /* Returns 1 if the name had a state at the time that this peer does not know, or else 0 or -errno.
- * That is so if its oldest known version is later, and was made from another one. */
+ * That is so if no span covers the time, and the next known version was made from another one. */
 static int has_unknown_state(struct dumping *dumping, const struct past_name *name)
 {
-	const struct span *oldest = name->records.n > 0 ? &name->records.spans[0] : NULL;
+	bool is_covered = false;
+	const struct span *next = find_next(&name->records, dumping->time_ms, NULL, &is_covered);
 	int r;
 
-	if (name->pinset.n > 0 &&
-	    (!oldest || name->pinset.spans[0].record.opened_ms < oldest->record.opened_ms))
-		oldest = &name->pinset.spans[0];
-	if (!oldest || oldest->record.opened_ms <= dumping->time_ms)
+	next = find_next(&name->pinset, dumping->time_ms, next, &is_covered);
+	if (is_covered || !next)
 		return 0;
 	pin_reset(&dumping->pin);
-	r = record_decode(&oldest->record, &dumping->pin);
+	r = record_decode(&next->record, &dumping->pin);
 	return r < 0 ? r : cid_defined(&dumping->pin.pin_update);
 }
 

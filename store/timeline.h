@@ -10,7 +10,8 @@
  *   3. Any other state at a full hour, and the state before a removal, are RANK_HOURLY.
  *   4. All other states are RANK_BRIEF.
  *   5. A brief record ends an hour after its span, and any other one fuse.versions_days after it. A
- *      full disk ends brief records early, and then hourly ones, but never daily ones.
+ *      full disk ends brief records early, and then hourly ones, but never daily ones. A replaced
+ * version that Kubo keeps for lack of a complete successor keeps its record too.
  *
  * A timeline points into the transaction that has read it. Any thread may call these functions.
  * Source: docs/decisions/0029.

@@ -24,13 +24,30 @@ uint64_t record_scan_hash(const uint8_t *cid, size_t n)
 
 /* ---- reading ---- */
 
+static bool is_over(const struct store_txn *txn, const struct span *span,
+		    const struct record_rules *rules)
+{
+	const struct version_record *record = &span->record;
+	const bool was_behind =
+	    rules->jump.from_ms <= record->closed_ms && record->closed_ms <= rules->jump.until_ms;
+	struct cid cid;
+
+	if (span_end_ms(span, rules->days) >
+	    rules->now_s * 1000 - (was_behind ? rules->jump.length_ms : 0))
+		return false;
+	/* The period of the last complete version begins only when its successor is complete. */
+	record_cid(record, &cid);
+	return record->state != RECORD_REPLACED || span->is_replaced ||
+	       records_hold(txn, &cid).is_postponed;
+}
+
 static int add_span(struct record_scan *scan, const struct store_txn *txn, const struct span *span,
 		    const struct record_rules *rules)
 {
 	const struct version_record *record = &span->record;
 	struct cid cid;
 
-	if (!rules->keeps_records || span_end_ms(span, rules->days) <= rules->now_s * 1000)
+	if (!rules->keeps_records || is_over(txn, span, rules))
 		return buf_append(&scan->ending, &record->key, sizeof(record->key));
 	if (record->state == RECORD_OPEN) {
 		scan->closes_outdated |= records_is_outdated(txn, record);

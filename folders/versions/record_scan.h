@@ -30,9 +30,16 @@ struct record_scan {
 	struct vanished vanished;
 };
 
+/* This peer's clock has jumped forward by @length_ms, as when it is set after a boot. Records that
+ * have closed from @from_ms to @until_ms by the former clock are younger than they seem. */
+struct clock_jump {
+	int64_t from_ms, until_ms, length_ms;
+};
+
 /* The settings for a scan. */
 struct record_rules {
 	int64_t now_s;
+	struct clock_jump jump;
 	int32_t days;       /* fuse.versions_days */
 	bool keeps_records; /* With false, all records end. */
 };

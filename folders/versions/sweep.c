@@ -40,6 +40,7 @@
 #define REPORT_MS 2000
 /* A pass is followed by a pause of this many times its duration. */
 #define REST_SHARE 20
+#define JUMP_MS 300000 /* Smaller steps of the clock are ignored. */
 /* Maximum number of pins in one request. */
 #define CHANGES_AT_ONCE 256
 /* How long this peer waits for each member whose turn comes first (see is_own_turn). */
@@ -79,9 +80,14 @@ struct sweep {
 	/* The earliest time for any further pass, and the time of the next periodic one. */
 	int64_t rest_until_ms, next_pass_ms;
 	int64_t awaited_move; /* the result of the last pass */
-	bool has_records;     /* the last pass has found a closed record */
+	bool has_records;     /* the last pass has found a record */
 	int failure;          /* the error of the last request, which is logged once */
 	int record_failure;   /* the same for the last change of records */
+
+	/* The wall clock and the boot clock at the last tick, and the time from which the former
+	 * has run without a jump. */
+	int64_t wall_ms, boot_ms, steady_ms;
+	struct clock_jump jump; /* the last one */
 
 	/* Other threads also use the remaining fields. */
 	_Atomic int64_t needed_since;
@@ -98,6 +104,8 @@ int sweep_new(struct folders *folders)
 		return -ENOMEM;
 	sweep->folders = folders;
 	sweep->search_due = true;
+	sweep->wall_ms = sweep->steady_ms = clock_now_ns() / NS_PER_MS;
+	sweep->boot_ms = clock_boot_ms();
 	eviction_init(&sweep->eviction, folders);
 	atomic_store(&sweep->needed_since, INT64_MAX);
 	folders->sweep = sweep;
@@ -461,7 +469,7 @@ static void use_pass(struct sweep *sweep, struct pass *pass)
 	struct retention_demand demand = { .needed_since = atomic_load(&sweep->needed_since) };
 
 	atomic_store(&sweep->has_versions, pass->serials.len > 0);
-	sweep->has_records = pass->records.n_closed > 0;
+	sweep->has_records = pass->records.n_closed > 0 || pass->records.vanished.has_others;
 	pthread_mutex_lock(&folders->lock);
 	buf_reset(&sweep->removal_problems);
 	removed_names_explain(&pass->removed, &sweep->removal_problems);
@@ -529,6 +537,20 @@ static bool is_pass_due(struct sweep *sweep, const struct retention_clock *clock
 	       (sweep->is_due || clock_mono_ms() >= sweep->next_pass_ms);
 }
 
+static void watch_clock(struct sweep *sweep)
+{
+	const int64_t wall_ms = clock_now_ns() / NS_PER_MS, boot_ms = clock_boot_ms();
+	const int64_t expected_ms = sweep->wall_ms + boot_ms - sweep->boot_ms;
+
+	if (wall_ms > expected_ms + JUMP_MS)
+		sweep->jump =
+		    (struct clock_jump){ sweep->steady_ms, expected_ms, wall_ms - expected_ms };
+	if (llabs(wall_ms - expected_ms) > JUMP_MS)
+		sweep->steady_ms = wall_ms;
+	sweep->wall_ms = wall_ms;
+	sweep->boot_ms = boot_ms;
+}
+
 /* A record ends by this peer's clock, but not before the cluster's time has come too. So neither a
  * wrong clock here nor one on another machine shortens it. */
 static struct record_rules record_rules_of(const struct folders *folders)
@@ -536,6 +558,7 @@ static struct record_rules record_rules_of(const struct folders *folders)
 	const int64_t own_s = clock_now_s(), cluster_s = expiry_now_s(folders->cluster);
 
 	return (struct record_rules){ .now_s = cluster_s < own_s ? cluster_s : own_s,
+				      .jump = folders->sweep->jump,
 				      .days = folders->versions_days,
 				      .keeps_records = folders->keeps_records };
 }
@@ -546,6 +569,7 @@ void sweep_tick(struct folders *folders)
 	struct sweep *sweep = folders->sweep;
 	struct pass *pass = &sweep->pass;
 
+	watch_clock(sweep);
 	if (!is_pass_due(sweep, &clock))
 		return;
 	*pass = (struct pass){ .searches_all = sweep->search_due,

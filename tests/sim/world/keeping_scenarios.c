@@ -48,6 +48,51 @@ static void records_end_after_a_week_and_free_their_space(void)
 	expect_versions_to_end(DAY);
 }
 
+static void expect_in_past(const char *time)
+{
+	struct buf tops = BUF_INIT(0);
+
+	files_list_past(bob, time, &tops);
+	if (tops.len == 0)
+		wrong("files/~versions/%s of bob is empty", time);
+	buf_deinit(&tops);
+}
+
+static void a_record_that_closes_before_the_clock_is_set_gets_its_week(void)
+{
+	char before[TIME_NAME_MAX];
+
+	share_a_folder(2);
+	peer_call(bob, name_the_time, before);
+	stop(bob);
+	sleep_for(8 * DAY);
+	unpin_all(alice);
+	set_clock_error(bob, -8 * DAY);
+	start(bob);
+	wait_for(2 * MINUTE);
+	set_clocks_right();
+	wait_for(5 * MINUTE);
+	sleep_for(6 * DAY);
+	expect_in_past(before);
+	expect_versions_to_end(2 * DAY);
+}
+
+static void the_week_of_the_last_complete_version_begins_when_the_next_one_is_complete(void)
+{
+	char before[TIME_NAME_MAX];
+
+	share_a_folder(2);
+	peer_call(bob, name_the_time, before);
+	set_kubo_limit(bob, 1);
+	save(alice, "trip/plan.txt");
+	wait_for(MINUTE);
+	sleep_for(8 * DAY);
+	set_kubo_limit(bob, 100 * (uint64_t)LARGE_BYTES);
+	settle();
+	sleep_for(6 * DAY);
+	expect_in_past(before);
+}
+
 static void with_keep_records_off_a_removed_pin_is_unpinned_at_once(void)
 {
 	peers_configure(json_pack("{s{sb}}", "fuse", "keep_records", false));
@@ -126,6 +171,8 @@ static void a_full_disk_thins_the_history_to_days_and_takes_the_present_version(
 const struct scenario keeping_scenarios[] = {
 	SCENARIO(a_rewind_is_not_undone_by_a_peer_that_returns_with_a_removed_version),
 	SCENARIO(records_end_after_a_week_and_free_their_space),
+	SCENARIO(a_record_that_closes_before_the_clock_is_set_gets_its_week),
+	SCENARIO(the_week_of_the_last_complete_version_begins_when_the_next_one_is_complete),
 	SCENARIO(with_keep_records_off_a_removed_pin_is_unpinned_at_once),
 	SCENARIO(a_scrub_heals_a_version_that_only_records_keep),
 	SCENARIO(brief_versions_make_room_for_a_busy_file_and_no_others_do),

@@ -392,3 +392,14 @@ RECORDS_TEST(a_dump_gives_a_renamed_version_the_name_that_it_had)
 	fix_hold(f, PIN(2, "music"));
 	assert_dump(f, TEN + MINUTE, PINS(PIN(1, "pictures"), PIN(2, "photos")));
 }
+
+RECORDS_TEST(a_folder_stays_as_it_is_if_the_time_is_in_a_gap_of_its_history)
+{
+	const struct fix_pin present = PIN(3, "photos", .stored_ms = TEN + DAY, .made_from = 2);
+
+	hold_at(f, TEN, 1, "photos");
+	remove_at(f, TEN + MINUTE, 1);
+	fix_now_ms = TEN + DAY;
+	fix_put(f, present);
+	assert_dump(f, TEN + HOUR, PINS(present));
+}
