@@ -245,6 +245,7 @@ struct dumping {
 	bool takes_recorded; /* This pass takes the names that the records decide, or else the
 				others. */
 	struct cid_set written;
+	struct cid_set names;   /* the names of the written versions, each hashed to a CID */
 	struct cid_set staying; /* the present versions that stay as they are */
 	struct pin pin;
 	struct buf line;
@@ -266,11 +267,15 @@ static int write_version(void *arg, const char *folder, const struct pin *pin, b
 {
 	struct dumping *dumping = arg;
 	int r = cid_set_add(&dumping->written, &pin->cid);
+	struct cid name;
 
 	if (r != 0)
 		return r < 0 ? r : 0;
+	cid_of_block(CODEC_RAW, pin->name.p, pin->name.n, &name);
 	pin_reset(&dumping->pin);
-	r = pin_copy(&dumping->pin, pin);
+	r = cid_set_add(&dumping->names, &name);
+	if (r >= 0)
+		r = pin_copy(&dumping->pin, pin);
 	if (r == 0)
 		r = version_info_revive(&dumping->pin);
 	return r < 0 ? r : write_pin(dumping);
@@ -328,9 +333,24 @@ static int write_name(void *arg, const struct past_name *name)
 	return r < 0 ? r : 0;
 }
 
+/* Returns whether the ordinary @pin would compete with a restored folder for its name, although it
+ * was no ordinary pin at that time. */
+static bool is_usurper(const struct store_txn *txn, const struct dumping *dumping,
+		       const struct pin *pin)
+{
+	struct cid name;
+
+	if (pin->name.n == 0 || dumping->names.n == 0)
+		return false;
+	cid_of_block(CODEC_RAW, pin->name.p, pin->name.n, &name);
+	return cid_set_has(&dumping->names, &name) &&
+	       (pin->timestamp >= dumping->time_ms / 1000 || records_hold(txn, &pin->cid).is_held);
+}
+
 /* Writes the pin of @row if the import is to leave it as it is. An import keeps earlier versions
  * that its dump lacks. */
-static int write_present(struct dumping *dumping, const struct pin_row *row)
+static int write_present(const struct store_txn *txn, struct dumping *dumping,
+			 const struct pin_row *row)
 {
 	const int is_version = read_version(row, &dumping->pin);
 	int r = is_version;
@@ -342,7 +362,8 @@ static int write_present(struct dumping *dumping, const struct pin_row *row)
 	if (r < 0)
 		return r;
 	if (cid_set_has(&dumping->written, &dumping->pin.cid) ||
-	    (is_version && !cid_set_has(&dumping->staying, &dumping->pin.cid)))
+	    (is_version ? !cid_set_has(&dumping->staying, &dumping->pin.cid)
+			: is_usurper(txn, dumping, &dumping->pin)))
 		return 0;
 	return write_pin(dumping);
 }
@@ -357,7 +378,7 @@ static int write_all_present(const struct store_txn *txn, const atomic_bool *abo
 	if (r < 0)
 		return r;
 	while (r == 0 && (r = check_abort(abort)) == 0 && (r = pinset_next(&iter, &row)) == 0)
-		r = write_present(dumping, &row);
+		r = write_present(txn, dumping, &row);
 	pinset_iter_end(&iter);
 	return r == -ENOENT ? 0 : r;
 }
@@ -369,6 +390,7 @@ int past_dump(const struct store_txn *txn, int64_t time_ms, const atomic_bool *a
 	int r;
 
 	cid_set_init(&dumping.written);
+	cid_set_init(&dumping.names);
 	cid_set_init(&dumping.staying);
 	pin_init(&dumping.pin);
 	/* A CID can have only one name. The records come first, since the pinset has no former
@@ -382,6 +404,7 @@ int past_dump(const struct store_txn *txn, int64_t time_ms, const atomic_bool *a
 	buf_deinit(&dumping.line);
 	pin_deinit(&dumping.pin);
 	cid_set_deinit(&dumping.staying);
+	cid_set_deinit(&dumping.names);
 	cid_set_deinit(&dumping.written);
 	return r;
 }

@@ -34,7 +34,7 @@ int past_times(const struct store_txn *txn, int64_t now_ms, const atomic_bool *a
 
 /*
  * Appends the dump whose import sets all folders back to @time_ms. It has:
- * - the present ordinary pins;
+ * - the present ordinary pins, except those that have taken the name of a folder since then;
  * - the versions of past_each, as present versions without an expiry;
  * - the present version of each folder that existed at that time, but whose state is unknown.
  *

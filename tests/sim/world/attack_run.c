@@ -359,6 +359,17 @@ static bool has_all(struct machine *machine, const struct buf *tree)
 	return true;
 }
 
+static void fail_rewind(struct machine *machine)
+{
+	struct buf tree = BUF_INIT(0);
+
+	tell_result(files_read_tree(machine, "", &tree));
+	each_item (const struct shown, entry, &tree)
+		if (entry->write != ENTRY_FOLDER)
+			tell("  %s has write %d", entry->path, entry->write);
+	wrong("%s does not get all files back", machine->name);
+}
+
 static void expect_everywhere(const struct buf *tree)
 {
 	const int64_t deadline = time_running() + 15 * MINUTE;
@@ -366,7 +377,7 @@ static void expect_everywhere(const struct buf *tree)
 	each_machine (machine) {
 		while (is_member(machine) && peer_of(machine) && !has_all(machine, tree)) {
 			if (time_running() > deadline)
-				wrong("%s does not get all files back", machine->name);
+				fail_rewind(machine);
 			wait_for(5 * SECOND);
 		}
 	}

@@ -403,3 +403,12 @@ RECORDS_TEST(a_folder_stays_as_it_is_if_the_time_is_in_a_gap_of_its_history)
 	fix_put(f, present);
 	assert_dump(f, TEN + HOUR, PINS(present));
 }
+
+RECORDS_TEST(a_dump_leaves_out_an_ordinary_pin_that_has_taken_the_name_of_a_folder)
+{
+	hold_at(f, TEN, 1, "photos");
+	replace_at(f, TEN + HOUR, 2, "photos", TEN);
+	fix_status(f, 2, STATUS_PINNED);
+	fix_put(f, PIN(2, "photos", .is_foreign = true));
+	assert_dump(f, TEN, PINS(PIN(1, "photos")));
+}
