@@ -287,7 +287,12 @@ This section configures the mount. The environment variables have the prefix *CL
 
 *versions_days* = 7; above 0
 	Earlier versions in _files/_ stay for this many days. "Earlier versions" in *pinfs-tree*(7) says to which versions that
-	applies. The value that counts is that of the peer that replaces a version.
+	applies. For the pin of a version, the value of the peer that replaces it counts. Each peer uses its own value for its records.
+
+*keep_records* = true
+	The peer keeps its own history of the folders that it holds, which no other machine can remove; see "Records" in
+	*pinfs-tree*(7). With false, all its records end at the next start. Kubo then unpins a version as soon as its pin is removed
+	or has moved away, and a full disk can end all earlier versions.
 
 *merge* = false
 	With true, the changes that several peers make to one folder of _files/_ are merged. *pinfs --init* and a first start

@@ -13,6 +13,8 @@ static const char readme[] =
     "  rsync -a --delete ~/site/ files/site/    a new version; earlier ones: ls "
     "files/site~versions/\n"
     "  rm -r files/site\n"
+    "  ls files/~versions/                      all folders in the past; to go back, import "
+    "TIME.json\n"
     "  sync files/site                          waits until one peer has it; others: cat "
     "status/files\n"
     "  cat status/conflicts                     copies of files that two peers have changed\n"
