@@ -125,7 +125,7 @@ forget() {
 	[ "${#commands[@]}" -le 3 ]
 	# The number of times depends on the run, so the first output is not compared line by line.
 	at alice "${commands[0]} >~/states; grep ':hello\$' ~/states; grep ENCRYPTED ~/states; TIME=$time"
-	next=1
+	absent=alice type_next
 	type_rest
 	wait_for 30 at alice 'diff -r ~/expected ~/pinfs/files/'
 	start bob ./run ''
