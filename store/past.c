@@ -42,6 +42,15 @@ static int read_version(const struct pin_row *row, struct pin *pin)
 
 /* ---- the names ---- */
 
+/* Hashes a name, so that a struct cid_set can hold it. */
+static struct cid key_of_name(const char *name, size_t n)
+{
+	struct cid key;
+
+	cid_of_block(CODEC_RAW, name, n, &key);
+	return key;
+}
+
 /* One iteration over all names that have records or versions. */
 struct name_search {
 	const struct store_txn *txn;
@@ -56,11 +65,9 @@ struct name_search {
 static int visit(struct name_search *search)
 {
 	struct past_name *name = &search->name;
-	struct cid key;
-	int r;
+	const struct cid key = key_of_name(name->folder, strlen(name->folder));
+	int r = cid_set_add(&search->seen, &key);
 
-	cid_of_block(CODEC_RAW, name->folder, strlen(name->folder), &key);
-	r = cid_set_add(&search->seen, &key);
 	if (r != 0)
 		return r < 0 ? r : 0;
 	r = timeline_read_records(search->txn, name->folder, &name->records);
@@ -242,8 +249,8 @@ int past_times(const struct store_txn *txn, int64_t now_ms, const atomic_bool *a
 
 struct dumping {
 	int64_t time_ms;
-	bool takes_recorded; /* This pass takes the names that the records decide, or else the
-				others. */
+	/* With true, this pass takes the names that the records decide, and otherwise the rest. */
+	bool takes_recorded;
 	struct cid_set written;
 	struct cid_set names;   /* the names of the written versions, each hashed to a CID */
 	struct cid_set staying; /* the present versions that stay as they are */
@@ -266,12 +273,11 @@ static int write_pin(struct dumping *dumping)
 static int write_version(void *arg, const char *folder, const struct pin *pin, bool is_first)
 {
 	struct dumping *dumping = arg;
+	const struct cid name = key_of_name(pin->name.p, pin->name.n);
 	int r = cid_set_add(&dumping->written, &pin->cid);
-	struct cid name;
 
 	if (r != 0)
 		return r < 0 ? r : 0;
-	cid_of_block(CODEC_RAW, pin->name.p, pin->name.n, &name);
 	pin_reset(&dumping->pin);
 	r = cid_set_add(&dumping->names, &name);
 	if (r >= 0)
@@ -335,14 +341,14 @@ static int write_name(void *arg, const struct past_name *name)
 
 /* Returns whether the ordinary @pin would compete with a restored folder for its name, although it
  * was no ordinary pin at that time. */
-static bool is_usurper(const struct store_txn *txn, const struct dumping *dumping,
-		       const struct pin *pin)
+static bool has_taken_name(const struct store_txn *txn, const struct dumping *dumping,
+			   const struct pin *pin)
 {
 	struct cid name;
 
 	if (pin->name.n == 0 || dumping->names.n == 0)
 		return false;
-	cid_of_block(CODEC_RAW, pin->name.p, pin->name.n, &name);
+	name = key_of_name(pin->name.p, pin->name.n);
 	return cid_set_has(&dumping->names, &name) &&
 	       (pin->timestamp >= dumping->time_ms / 1000 || records_hold(txn, &pin->cid).is_held);
 }
@@ -363,7 +369,7 @@ static int write_present(const struct store_txn *txn, struct dumping *dumping,
 		return r;
 	if (cid_set_has(&dumping->written, &dumping->pin.cid) ||
 	    (is_version ? !cid_set_has(&dumping->staying, &dumping->pin.cid)
-			: is_usurper(txn, dumping, &dumping->pin)))
+			: has_taken_name(txn, dumping, &dumping->pin)))
 		return 0;
 	return write_pin(dumping);
 }

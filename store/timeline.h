@@ -11,7 +11,7 @@
  *   4. All other states are RANK_BRIEF.
  *   5. A brief record ends an hour after its span, and any other one fuse.versions_days after it. A
  *      full disk ends brief records early, and then hourly ones, but never daily ones. A replaced
- * version that Kubo keeps for lack of a complete successor keeps its record too.
+ *      version that Kubo keeps for lack of a complete successor keeps its record too.
  *
  * A timeline points into the transaction that has read it. Any thread may call these functions.
  * Source: docs/decisions/0029.

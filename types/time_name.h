@@ -17,7 +17,7 @@ int time_name_format(int64_t time_ms, char out[TIME_NAME_MAX]);
  * Parses the @n bytes at @text, which are a date, perhaps followed by a time and a zone:
  * - The date is YYYY-MM-DD.
  * - The time follows "T", "t", "_", "-" or a space. It has hours, and perhaps minutes, seconds and
- * a fraction. "-" or ":" separates its parts.
+ *   a fraction. "-" or ":" separates its parts.
  * - The zone is "Z", "z", or an offset such as +01, +0100 or +01:00. A negative offset must follow
  *   the seconds, or a time with colons. Without a zone, the time is in UTC.
  *

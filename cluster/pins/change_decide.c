@@ -208,8 +208,8 @@ int change_decide_item(const struct store_txn *txn, struct cluster_change *chang
 int change_count_removals(struct cluster_change *change, const struct store_txn *txn,
 			  uint64_t removals, struct err *e)
 {
-	/* Of a list of changes, the limit copies only the removed pins for its dump. Without the
-	 * list, it preserves the whole pinset, and so also the old values of retained pins. */
+	/* If the limit gets a list of changes, it saves only the removed pins for its dump. Without
+	 * a list, it saves the whole pinset, including the old values of retained pins. */
 	const struct consensus_change *changes = change->retained > 0 ? NULL : change->op.changes;
 	const struct removal_limit_removals request = { removals, changes, change->op.n_changes,
 							change->allowed };

@@ -28,8 +28,8 @@ struct eviction {
 	 * @n_collections garbage collections. */
 	int64_t collected_ms;
 	uint64_t n_collections;
-	bool can_press; /* The last pass has applied @pressure, so writers may wait for the next
-			   one. */
+	/* The last pass has applied @pressure, so writers may wait for the next one. */
+	bool can_press;
 	struct pressure pressure;
 	uint64_t n_refusals;     /* tracker_room.n_refusals at the last pass */
 	int64_t ignores_pins_ms; /* Until this time, a pin that lacks room causes no pressure. */

@@ -317,11 +317,6 @@ static void attack(void)
 
 /* ---- before and after ---- */
 
-static int name_the_time(struct daemon *daemon, void *ret)
-{
-	return time_name_format(clock_now_ns() / NS_PER_MS, ret);
-}
-
 /* Makes the folders. Their state at @ret_time, which is @ret_tree, is the first one of a day. */
 static void begin(char ret_time[TIME_NAME_MAX], struct buf *ret_tree)
 {
@@ -347,7 +342,7 @@ static void begin(char ret_time[TIME_NAME_MAX], struct buf *ret_tree)
 	settle();
 	keeping_check();
 	need(files_read_tree(victims[0], "", ret_tree) == 0);
-	need(peer_call(victims[0], name_the_time, ret_time) == 0);
+	keeping_name_time(victims[0], ret_time);
 }
 
 static bool has_all(struct machine *machine, const struct buf *tree)

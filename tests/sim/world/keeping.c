@@ -68,6 +68,14 @@ static int read_clock(struct daemon *daemon, void *ret)
 	return 0;
 }
 
+void keeping_name_time(struct machine *machine, char ret[TIME_NAME_MAX])
+{
+	int64_t now;
+
+	need(peer_call(machine, read_clock, &now) == 0);
+	need(time_name_format(now / NS_PER_MS, ret) == 0);
+}
+
 /* Records which states the holder shows as the present ones. Returns the time before that look. */
 static int64_t look_at_present(struct machine *machine)
 {

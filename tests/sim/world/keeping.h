@@ -10,6 +10,7 @@
 
 #include "tests/sim/world/files.h"
 #include "types/pin.h"
+#include "types/time_name.h"
 
 /* Applies the rule to @holder from now on. Its clock must stay right, and its power on. */
 void keeping_watch(const struct machine *holder);
@@ -26,3 +27,6 @@ unsigned keeping_check(void);
 
 /* Checks that files/~versions lists a time for each promised state. */
 void keeping_check_listed(void);
+
+/* Writes the present time of the running peer of @machine, as a name in files/~versions. */
+void keeping_name_time(struct machine *machine, char ret[TIME_NAME_MAX]);

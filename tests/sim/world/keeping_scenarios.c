@@ -7,14 +7,8 @@
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
 #include "types/time_name.h"
-#include "util/clock.h"
 
 #define LARGE_BYTES 300000 /* about the size of the file of a large write */
-
-static int name_the_time(struct daemon *daemon, void *ret)
-{
-	return time_name_format(clock_now_ns() / NS_PER_MS, ret);
-}
 
 /* Without the records, the rewind would not include the version on which carol has built. */
 static void a_rewind_is_not_undone_by_a_peer_that_returns_with_a_removed_version(void)
@@ -23,7 +17,7 @@ static void a_rewind_is_not_undone_by_a_peer_that_returns_with_a_removed_version
 	int plan, hotel;
 
 	plan = share_a_folder(3);
-	peer_call(bob, name_the_time, before);
+	keeping_name_time(bob, before);
 	save(alice, "trip/plan.txt");
 	settle();
 	unplug(carol);
@@ -63,7 +57,7 @@ static void a_record_that_closes_before_the_clock_is_set_gets_its_week(void)
 	char before[TIME_NAME_MAX];
 
 	share_a_folder(2);
-	peer_call(bob, name_the_time, before);
+	keeping_name_time(bob, before);
 	stop(bob);
 	sleep_for(8 * DAY);
 	unpin_all(alice);
@@ -82,7 +76,7 @@ static void the_week_of_the_last_complete_version_begins_when_the_next_one_is_co
 	char before[TIME_NAME_MAX];
 
 	share_a_folder(2);
-	peer_call(bob, name_the_time, before);
+	keeping_name_time(bob, before);
 	set_kubo_limit(bob, 1);
 	save(alice, "trip/plan.txt");
 	wait_for(MINUTE);
