@@ -392,15 +392,19 @@ bool name_mark_stalled(struct content *content, uint64_t incomplete)
 }
 
 /* Replaces the present version @ret by the last complete one, if there is one. */
-static void fall_back(const struct store_txn *txn, const char *shown, struct named_pin *ret)
+static void fall_back(struct content *content, const struct store_txn *txn, const char *shown,
+		      struct named_pin *ret)
 {
-	char name[256];
-	const size_t n = name_of_shown(shown, name);
+	const struct history_viewer viewer = { last_own_edit, &content->actors };
+	char name[NAME_MAX + 1], folder[NAME_FOLDER_MAX + 1];
+	const struct history_entry *fallback;
 	struct resolved resolved = { 0 };
 
-	if (history_resolve_name(txn, name, n, NULL, &resolved) == 0 && resolved.fallback) {
-		history_cid(&resolved.history, resolved.fallback, &ret->cid);
-		ret->time_ns = clock_ns_of(resolved.fallback->stored, 0);
+	name_folder(name, name_of_shown(shown, name), folder);
+	if (history_resolve(txn, folder, &viewer, &resolved) == 0 &&
+	    history_find_fallback(txn, folder, &viewer, &resolved, &fallback) == 0) {
+		history_cid(&resolved.history, fallback, &ret->cid);
+		ret->time_ns = clock_ns_of(fallback->stored, 0);
 		ret->incomplete = 0;
 	}
 	resolved_deinit(&resolved);
@@ -421,7 +425,7 @@ static void choose_version(struct content *content, const struct store_txn *txn,
 	if (has_stalled(content, ret->incomplete) ||
 	    (status.status != STATUS_REMOTE &&
 	     !content->cluster.is_up(content->cluster.arg, &present->author)))
-		fall_back(txn, name, ret);
+		fall_back(content, txn, name, ret);
 }
 
 static int find_in_root(struct content *content, const char *name, bool falls_back,
@@ -442,19 +446,35 @@ static int find_in_root(struct content *content, const char *name, bool falls_ba
 	return r;
 }
 
-bool name_is_own_pin(struct content *content, const struct cid *cid)
+/* Reads the metadata of the pin @cid. @ret is zeroed if there is no such pin. */
+static void read_info(struct content *content, const struct cid *cid, struct version_info *ret)
 {
-	struct version_info info = { 0 };
 	struct store_txn *txn;
 	struct pin pin;
 
+	*ret = (struct version_info){ 0 };
 	if (store_read(content->store, &txn) < 0)
-		return false;
+		return;
 	pin_init(&pin);
 	if (pinset_read(txn, cid, &pin, NULL) == 0)
-		version_info_read(&pin, &info);
+		version_info_read(&pin, ret);
 	pin_deinit(&pin);
 	store_read_end(txn);
+}
+
+bool name_is_made_pin(struct content *content, const struct cid *cid)
+{
+	struct version_info info;
+
+	read_info(content, cid, &info);
+	return version_is_made(&info);
+}
+
+bool name_is_own_pin(struct content *content, const struct cid *cid)
+{
+	struct version_info info;
+
+	read_info(content, cid, &info);
 	return version_is_made(&info) && peerid_equal(&info.author, &content->cluster.self);
 }
 

@@ -282,6 +282,11 @@ static enum name_use use_of_name(void *arg, const char *name, const struct cid *
 	return name_use(((struct publisher *)arg)->content, name, cid);
 }
 
+static bool is_made_pin(void *arg, const struct cid *cid)
+{
+	return name_is_made_pin(((struct publisher *)arg)->content, cid);
+}
+
 static bool is_own_pin(void *arg, const struct cid *cid)
 {
 	return name_is_own_pin(((struct publisher *)arg)->content, cid);
@@ -390,6 +395,7 @@ struct version_io publisher_io(struct publisher *publisher)
 				    .release_hold = release_hold,
 				    .name_use = use_of_name,
 				    .is_own_pin = is_own_pin,
+				    .is_made_pin = is_made_pin,
 				    .wants_stamps = wants_stamps,
 				    .removed_vector = removed_vector };
 }

@@ -198,12 +198,10 @@ static bool is_version(const struct history_entry *entry)
 	return entry->state != HISTORY_PRESENT || entry->made;
 }
 
-const struct history_entry *history_fallback(const struct history *history)
+const struct history_entry *history_last_complete(const struct history *history)
 {
-	const struct history_entry *present = find_newest(history), *last = NULL;
+	const struct history_entry *last = NULL;
 
-	if (!present || present->suffixed || present->copy != HISTORY_NO_COPY)
-		return NULL;
 	/* Find the latest version that Kubo has, or that a user has removed. If the removal is the
 	 * later one, there is no fallback, because removed content must not reappear. */
 	for (size_t i = 0; i < history->n; i++) {
@@ -215,6 +213,146 @@ const struct history_entry *history_fallback(const struct history *history)
 			last = entry;
 	}
 	return last && !last->removed ? last : NULL;
+}
+
+/* Reads the version vector of @entry. It is empty if the version has no stamps, or cannot be
+ * decoded. Returns 0 or -ENOMEM. */
+static int read_vector(const struct store_txn *txn, const char *folder,
+		       const struct history *history, const struct history_entry *entry,
+		       struct version_vector *ret)
+{
+	struct pin_row row;
+	struct cid cid;
+	struct pin pin;
+	int r;
+
+	version_vector_deinit(ret);
+	if (entry->state == HISTORY_KEPT) {
+		history_cid(history, entry, &cid);
+		r = notes_read_vector(txn, folder, &cid, ret);
+		return r == -ENOMEM ? r : 0;
+	}
+	pin_init(&pin);
+	r = pinset_row(txn, entry->serial, &row);
+	if (r == 0)
+		r = pinset_decode(&row, &pin, NULL);
+	if (r == 0)
+		r = version_vector_read(&pin, ret);
+	pin_deinit(&pin);
+	return r == -ENOMEM ? r : 0;
+}
+
+/* Like version_vector_covers, but false for a version without stamps. */
+static bool includes(const struct version_vector *a, const struct version_vector *b)
+{
+	return !version_vector_is_empty(a) && !version_vector_is_empty(b) &&
+	       version_vector_covers(a, b);
+}
+
+/* Sets @ret to the number of the viewer's last edit in @entry, or to 0 if @shown does not include
+ * @entry. */
+static int read_included_edit(const struct store_txn *txn, const char *folder,
+			      const struct history_viewer *viewer, const struct history *history,
+			      const struct history_entry *entry, const struct version_vector *shown,
+			      uint64_t *ret)
+{
+	struct version_vector vector = { 0 };
+	int r = read_vector(txn, folder, history, entry, &vector);
+
+	*ret = 0;
+	if (r == 0 && includes(shown, &vector))
+		r = viewer->last_edit(viewer->arg, &vector, ret);
+	version_vector_deinit(&vector);
+	return r;
+}
+
+int history_find_fallback(const struct store_txn *txn, const char *folder,
+			  const struct history_viewer *viewer, const struct resolved *resolved,
+			  const struct history_entry **ret)
+{
+	const struct history *history = &resolved->history;
+	const struct history_entry *best = history_last_complete(history);
+	struct version_vector shown = { 0 };
+	uint64_t wanted = 0, best_edit = 0, edit;
+	int r;
+
+	if (!best || resolved->lacks_kept || !resolved->shown ||
+	    resolved->shown->copy != HISTORY_NO_COPY)
+		return -ENOENT;
+	r = read_vector(txn, folder, history, resolved->shown, &shown);
+	if (r == 0)
+		r = viewer->last_edit(viewer->arg, &shown, &wanted);
+	if (r == 0)
+		r = read_included_edit(txn, folder, viewer, history, best, &shown, &best_edit);
+	if (r < 0 || best_edit >= wanted)
+		goto out; /* Usually the last complete version lacks no own edit. */
+	for (size_t i = 0; r == 0 && i < history->n; i++) {
+		const struct history_entry *entry = &history->entries[i];
+
+		if (entry->copy == HISTORY_NO_COPY)
+			continue;
+		r = read_included_edit(txn, folder, viewer, history, entry, &shown, &edit);
+		if (edit > best_edit ||
+		    (edit > 0 && edit == best_edit && is_stored_later(history, entry, best))) {
+			best = entry;
+			best_edit = edit;
+		}
+	}
+out:
+	version_vector_deinit(&shown);
+	if (r == 0)
+		*ret = best;
+	return r;
+}
+
+static bool is_awaited(const struct history_entry *entry)
+{
+	return entry->state == HISTORY_PRESENT && entry->copy != HISTORY_COMPLETE;
+}
+
+/* @vectors belong to the entries of @history. Of two complete versions with the same edits, only
+ * the one that supersedes the other is needed. */
+static bool is_needed(const struct history *history, const struct version_vector *vectors,
+		      size_t kept)
+{
+	bool is_included = false;
+
+	for (size_t i = 0; i < history->n; i++) {
+		const struct history_entry *entry = &history->entries[i];
+
+		if (i == kept || !includes(&vectors[i], &vectors[kept]))
+			continue;
+		if (entry->copy == HISTORY_COMPLETE &&
+		    (entry->state != HISTORY_KEPT ||
+		     version_vector_supersedes(&vectors[i], &vectors[kept])))
+			return false;
+		is_included |= is_awaited(entry);
+	}
+	return is_included;
+}
+
+int history_mark_needed(const struct store_txn *txn, const char *folder, struct history *history)
+{
+	struct version_vector *vectors;
+	bool awaits = false;
+	int r = 0;
+
+	for (size_t i = 0; i < history->n; i++)
+		awaits |= is_awaited(&history->entries[i]);
+	if (!awaits)
+		return 0;
+	vectors = calloc(history->n, sizeof(*vectors));
+	if (!vectors)
+		return -ENOMEM;
+	for (size_t i = 0; r == 0 && i < history->n; i++)
+		r = read_vector(txn, folder, history, &history->entries[i], &vectors[i]);
+	for (size_t i = 0; r == 0 && i < history->n; i++)
+		if (history->entries[i].state == HISTORY_KEPT)
+			history->entries[i].is_needed = is_needed(history, vectors, i);
+	for (size_t i = 0; i < history->n; i++)
+		version_vector_deinit(&vectors[i]);
+	free(vectors);
+	return r;
 }
 
 /* Returns whether @kept, a version of a folder that is gone, may be the last copy of files that
@@ -233,6 +371,21 @@ static bool is_moving(const struct history *history, const struct history_entry 
 	return true;
 }
 
+/* Returns whether a later version than @kept is complete, or its own CID has returned to the pinset
+ * and is complete. */
+static bool has_complete_successor(const struct history *history, const struct history_entry *kept)
+{
+	for (size_t i = 0; i < history->n; i++) {
+		const struct history_entry *entry = &history->entries[i];
+
+		if (entry != kept && entry->copy == HISTORY_COMPLETE &&
+		    ((is_version(entry) && is_stored_later(history, entry, kept)) ||
+		     compare_cids(history, entry, kept) == 0))
+			return true;
+	}
+	return false;
+}
+
 enum history_fate history_fate(const struct history *history, const struct history_entry *kept)
 {
 	const struct history_entry *present = find_newest(history);
@@ -240,19 +393,9 @@ enum history_fate history_fate(const struct history *history, const struct histo
 	assert(kept->state == HISTORY_KEPT);
 	if (!present || present->suffixed)
 		return is_moving(history, kept) ? HISTORY_KEEP : HISTORY_UNPIN;
-	if (present->copy == HISTORY_COMPLETE)
+	if (!kept->is_needed &&
+	    (present->copy == HISTORY_COMPLETE || has_complete_successor(history, kept)))
 		return HISTORY_UNPIN;
-	for (size_t i = 0; i < history->n; i++) {
-		const struct history_entry *entry = &history->entries[i];
-
-		if (entry == kept || entry->copy != HISTORY_COMPLETE)
-			continue;
-		/* @kept is not needed if a later version is complete, or if its own CID has
-		 * returned to the pinset and is complete. */
-		if ((is_version(entry) && is_stored_later(history, entry, kept)) ||
-		    compare_cids(history, entry, kept) == 0)
-			return HISTORY_UNPIN;
-	}
 	return present->remote ? HISTORY_HAND_OVER : HISTORY_KEEP;
 }
 
@@ -293,27 +436,6 @@ static int list_present(struct resolved *resolved)
 	return 0;
 }
 
-/* Reads the version vectors of the first @n present pins. That of a pin without stamps stays
- * empty. */
-static int read_vectors(const struct store_txn *txn, const struct resolved *resolved, size_t n,
-			struct version_vector *ret)
-{
-	struct pin_row row;
-	struct pin pin;
-	int r = 0;
-
-	pin_init(&pin);
-	for (size_t i = 0; r >= 0 && i < n; i++) {
-		pin_reset(&pin);
-		if (pinset_row(txn, resolved->present[i]->serial, &row) == 0 &&
-		    pinset_decode(&row, &pin, NULL) == 0)
-			r = version_vector_read(&pin, &ret[i]);
-	}
-	pin_deinit(&pin);
-	return r < 0 ? r : 0;
-}
-
-/* Returns whether one of the @n @vectors supersedes @version. */
 static bool is_superseded(const struct version_vector *vectors, size_t n,
 			  const struct version_vector *version)
 {
@@ -356,20 +478,21 @@ static int list_heads(struct resolved *resolved, const struct version_vector *ve
 	return 0;
 }
 
-static int find_heads(const struct store_txn *txn, const struct history_viewer *viewer,
-		      struct resolved *resolved)
+static int find_heads(const struct store_txn *txn, const char *folder,
+		      const struct history_viewer *viewer, struct resolved *resolved)
 {
 	const size_t n =
 	    resolved->n_present < HISTORY_COMPARED_MAX ? resolved->n_present : HISTORY_COMPARED_MAX;
 	struct version_vector *vectors;
-	int r;
+	int r = 0;
 
 	if (n < 2) /* A single pin is a head, whatever its version vector is. */
 		return list_heads(resolved, NULL, 0, NULL);
 	vectors = calloc(n, sizeof(*vectors));
 	if (!vectors)
 		return -ENOMEM;
-	r = read_vectors(txn, resolved, n, vectors);
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = read_vector(txn, folder, &resolved->history, resolved->present[i], &vectors[i]);
 	if (r == 0)
 		r = list_heads(resolved, vectors, n, viewer);
 	for (size_t i = 0; i < n; i++)
@@ -381,7 +504,6 @@ static int find_heads(const struct store_txn *txn, const struct history_viewer *
 int history_resolve(const struct store_txn *txn, const char *folder,
 		    const struct history_viewer *viewer, struct resolved *ret)
 {
-	bool has_all_kept;
 	int r;
 
 	resolved_deinit(ret);
@@ -391,17 +513,15 @@ int history_resolve(const struct store_txn *txn, const char *folder,
 	r = read_kept(txn, folder, &ret->history);
 	if (r < 0 && !viewer)
 		goto fail;
-	has_all_kept = r == 0;
+	ret->lacks_kept = r < 0;
 	r = list_present(ret);
 	if (r < 0)
 		goto fail;
-	r = find_heads(txn, viewer, ret);
+	r = find_heads(txn, folder, viewer, ret);
 	if (r < 0)
 		goto fail;
 	if (ret->n_heads > 0 && !ret->heads[0]->suffixed)
 		ret->shown = ret->heads[0];
-	if (has_all_kept)
-		ret->fallback = history_fallback(&ret->history);
 	return 0;
 fail:
 	resolved_deinit(ret);

@@ -80,9 +80,12 @@ struct history_entry {
 	 * unrelated content. The peer prevents that by setting this flag on the next pin.
 	 */
 	bool suffixed;
-	bool made;       /* the pin was created through files/, not by another program */
-	bool removed;    /* this was the folder's last version when a user removed the folder */
-	bool remote;     /* the pin is allocated only to other peers */
+	bool made;    /* the pin was created through files/, not by another program */
+	bool removed; /* this was the folder's last version when a user removed the folder */
+	bool remote;  /* the pin is allocated only to other peers */
+	/* For a kept version, after history_mark_needed: a present version that is not complete
+	 * includes this one, and no complete version does. */
+	bool is_needed;
 	int64_t untimed; /* see version_info.untimed */
 	uint64_t serial; /* the pin's row in the store; 0 if the entry was not read from a row */
 	uint16_t cid_len;
@@ -162,7 +165,7 @@ struct resolved {
 	/* The pin that has the plain name: the first head, or NULL if there is none or if that head
 	 * is suffixed. */
 	const struct history_entry *shown;
-	const struct history_entry *fallback; /* the result of history_fallback */
+	bool lacks_kept; /* a kept version is damaged, so @history may lack some */
 };
 
 /*
@@ -188,18 +191,31 @@ void resolved_deinit(struct resolved *resolved);
 /* ---- the last complete version ---- */
 
 /*
- * Returns the version that files/ can show instead of the newest present version, while that
- * version cannot be fetched. This substitute is the latest version that the local Kubo
- * has (HISTORY_HELD or HISTORY_COMPLETE). If the folder was removed and then created again,
- * versions from before the removal are not considered.
+ * Returns the latest version that the local Kubo has (HISTORY_HELD or HISTORY_COMPLETE), or NULL.
+ * If the folder was removed and then created again, versions from before the removal are not
+ * considered.
+ */
+const struct history_entry *history_last_complete(const struct history *history);
+
+/*
+ * Finds the version that files/ can show instead of @resolved->shown, while that one cannot be
+ * fetched. @resolved is the result of history_resolve for @folder and @viewer.
  *
- * Returns NULL in these cases:
- * - There is no present version.
- * - The present version is only listed as NAME~CID (history_entry.suffixed).
- * - Kubo has the present version, so no substitute is needed.
+ * This substitute is history_last_complete. But a peer never shows less than it has saved: among
+ * the versions that Kubo has and that the shown one includes, a later edit of @viewer comes first.
+ *
+ * Returns 0, -errno, or -ENOENT in these cases:
+ * - No pin has the plain name.
+ * - Kubo has the shown version, so no substitute is needed.
  * - Kubo has no version that could be the substitute.
  */
-const struct history_entry *history_fallback(const struct history *history);
+int history_find_fallback(const struct store_txn *txn, const char *folder,
+			  const struct history_viewer *viewer, const struct resolved *resolved,
+			  const struct history_entry **ret);
+
+/* Sets history_entry.is_needed in the kept versions of @history, which belongs to @folder. Returns
+ * 0 or -errno. */
+int history_mark_needed(const struct store_txn *txn, const char *folder, struct history *history);
 
 /* What to do with a version that has left the pinset, but is still pinned in Kubo. */
 enum history_fate {
@@ -219,9 +235,10 @@ enum history_fate {
  * 1. The folder is gone, but @kept may be the only copy of files that were moved to another folder,
  *    as described at history.awaited_move: HISTORY_KEEP.
  * 2. The folder is gone: HISTORY_UNPIN.
- * 3. The present version is complete: HISTORY_UNPIN.
- * 4. Another complete version was stored after @kept, or has the same CID: HISTORY_UNPIN.
- * 5. The present version is allocated only to other peers: HISTORY_HAND_OVER.
- * 6. Otherwise: HISTORY_KEEP.
+ * 3. The present version is complete, or another complete version was stored after @kept or has
+ *    the same CID: HISTORY_UNPIN. This does not apply if @kept is_needed, as one side of a merge
+ *    that cannot be fetched.
+ * 4. The present version is allocated only to other peers: HISTORY_HAND_OVER.
+ * 5. Otherwise: HISTORY_KEEP.
  */
 enum history_fate history_fate(const struct history *history, const struct history_entry *kept);

@@ -152,6 +152,9 @@ struct version_io {
 	/* Returns whether this peer has created the pin @cid, even if it was renamed since. */
 	bool (*is_own_pin)(void *arg, const struct cid *cid);
 
+	/* Returns whether files/ has created the pin @cid, on any peer. */
+	bool (*is_made_pin)(void *arg, const struct cid *cid);
+
 	/* Returns whether the cluster wants new versions to have stamps, which merging needs. A
 	 * folder that already has stamps gets them regardless of the result. */
 	bool (*wants_stamps)(void *arg);

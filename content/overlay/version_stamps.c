@@ -1,5 +1,6 @@
 /* Decides which version vector the next version of a name continues, and whether it gets stamps. */
 #include <errno.h>
+#include <string.h>
 
 #include "content/overlay/internal.h"
 #include "content/overlay/job.h"
@@ -106,19 +107,25 @@ int job_read_vector(struct job *job)
 }
 
 /* Returns false if pinned content is only moved or restored to a name without stamps. Such content
- * keeps its CID. */
+ * keeps its CID. But the rename of a folder that files/ has made is an edit, because a merge would
+ * otherwise undo it. */
 static bool needs_stamps(struct job *job, struct edit *edit)
 {
 	const struct version_io *io = job->build.io;
 	const char *name = job->change->name;
+	bool is_renamed = false;
 	enum name_use use;
 
 	io->lock(io->arg);
 	use = io->name_use(io->arg, name, &job->root);
-	if (!version_vector_is_empty(&job->before))
-		edit->is_forced |= io->name_use(io->arg, name, &job->before.cid) == NAME_TAKEN;
+	if (!version_vector_is_empty(&job->before)) {
+		is_renamed = strcmp(job->before.name, job->pin_name) != 0 &&
+			     io->is_made_pin(io->arg, &job->before.cid);
+		edit->is_forced |=
+		    is_renamed || io->name_use(io->arg, name, &job->before.cid) == NAME_TAKEN;
+	}
 	io->unlock(io->arg);
-	return version_vector_is_stamped(&job->before) || job->state.abandoned ||
+	return version_vector_is_stamped(&job->before) || job->state.abandoned || is_renamed ||
 	       use == NAME_LACKS || use == NAME_TAKEN;
 }
 

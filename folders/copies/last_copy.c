@@ -68,8 +68,12 @@ static int read_fate(const struct store_txn *txn, const struct note *note, struc
 	if (strcmp(reading->folder, note->folder) != 0) {
 		int r = history_resolve(txn, note->folder, NULL, &reading->resolved);
 
-		if (r < 0)
+		if (r == 0)
+			r = history_mark_needed(txn, note->folder, history);
+		if (r < 0) {
+			reading->folder[0] = '\0';
 			return r;
+		}
 		strcpy(reading->folder, note->folder);
 		reading->rows += history->n;
 		history->awaited_move = reading->awaited_move;

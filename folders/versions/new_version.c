@@ -557,8 +557,7 @@ static int add_merge(const struct new_merge *merge, struct version_build *build)
 		if (r < 0)
 			return r;
 	}
-	r = each_concerned(merge, &build->superseding, supersede_if_due, build);
-	return r < 0 ? r : keep_suffixes(build, merge->n_results);
+	return each_concerned(merge, &build->superseding, supersede_if_due, build);
 }
 
 static int merge_fill(struct change_plan *plan, struct cluster_request *rq,

@@ -188,18 +188,13 @@ static int supersede_if_covered(struct superseding *superseding, const struct fo
 				const struct found *successor)
 {
 	const struct retention_edit edit = { .size = successor->info.size };
-	const size_t before = superseding->pins;
-	int r;
 
 	if (!is_present_and_stamped(pin) || !is_present_and_stamped(successor) ||
 	    !version_vector_supersedes(&successor->vector, &pin->vector))
 		return 0;
 	if (found_has_name(pin, successor->vector.name))
 		return supersede_pin(superseding, pin, VERSION_REPLACED, &edit);
-	r = supersede_pin(superseding, pin, VERSION_MOVED, NULL);
-	if (r == 0 && superseding->pins > before)
-		r = supersede_keep_suffix(superseding, &pin->pin.name, &successor->vector);
-	return r;
+	return supersede_pin(superseding, pin, VERSION_MOVED, NULL);
 }
 
 static int covered_fill(struct change_plan *plan, struct cluster_request *rq,
@@ -232,7 +227,7 @@ struct cluster_request *supersede_covered_new(const struct covered_pin *pins, si
 
 	if (!covered)
 		return NULL;
-	covered->plan = (struct change_plan){ .items_max = 2 * n, .fill = covered_fill };
+	covered->plan = (struct change_plan){ .items_max = n, .fill = covered_fill };
 	covered->clock = *clock;
 	covered->n = n;
 	memcpy(covered->pins, pins, n * sizeof(*pins));

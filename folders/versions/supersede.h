@@ -90,7 +90,8 @@ int supersede_pin(struct superseding *superseding, const struct found *pin, enum
  * Keeps a removed or renamed @name from reappearing with older content. If several present pins are
  * called @name, files/ lists the newest as NAME and the others as NAME~CID. So if the request
  * removes or renames the newest pin, the second newest would appear as NAME. This function adds an
- * item that keeps the second newest pin listed as NAME~CID.
+ * item that keeps the second newest pin listed as NAME~CID. Call it only for a user's rm or mv: a
+ * merge that frees a name leaves it to the next pin, such as a new folder with the old name.
  *
  * For a rename, @renamed is the version vector of the version that has the new name, and is empty
  * if that version has none. For a removal, @renamed is empty.

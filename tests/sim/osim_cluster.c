@@ -731,6 +731,7 @@ bool osim_attempt(struct osim_peer *peer)
 					  .release_hold = release_hold,
 					  .name_use = name_use,
 					  .is_own_pin = is_own_pin,
+					  .is_made_pin = is_own_pin,
 					  .actors = &attempt.actors,
 					  .wants_stamps = wants_stamps,
 					  .removed_vector = removed_vector,

@@ -52,7 +52,7 @@ static struct buf writes;
 static struct machine_facts facts[MACHINES_MAX];
 static unsigned period = 1;
 static unsigned folders_changed_period; /* the last period in which a folder left its name */
-static bool has_trouble, tolerates_known_faults;
+static bool has_trouble;
 /* The machine whose backup has been restored in this period, or NULL. Any machine can show the
  * restored version until the merge. */
 static const struct machine *restored;
@@ -104,11 +104,6 @@ static void note_folder_change(void)
 	folders_changed_period = period;
 	if (restored)
 		allow_restored_writes();
-}
-
-void judge_tolerate_known_faults(void)
-{
-	tolerates_known_faults = true;
 }
 
 /* ---- what users do ---- */
@@ -293,11 +288,8 @@ void judge_sight(const struct machine *machine, const char *path, int number)
 	/* Until the merge, the old name of a renamed folder shows the version of another user. */
 	if (places_is_old_name(place.top) && places_changed_elsewhere(machine, place.top))
 		return;
-	if (tolerates_known_faults && has_trouble && places_changed_elsewhere(machine, place.top))
-		tell("(a known fault: %s sees write %d in %s again)", machine->name, number, path);
-	else
-		wrong("%s sees write %d in %s again, after replacing or removing it", machine->name,
-		      number, path);
+	wrong("%s sees write %d in %s again, after replacing or removing it", machine->name, number,
+	      path);
 }
 
 /* ---- rule 1 ---- */

@@ -75,9 +75,3 @@ void judge_sight(const struct machine *machine, const char *path, int write);
 /* All machines show @tree, an array of struct shown. This ends the period. The earlier versions are
  * read on @reader. */
 void judge_agreement(const struct buf *tree, struct machine *reader);
-
-/* ---- known faults ---- */
-
-/* Random runs would often meet the faults that scenarios.c marks as known. After this call, the
- * judge tells of such a case, and goes on. */
-void judge_tolerate_known_faults(void);

@@ -110,6 +110,13 @@ void places_confirm_rename(void)
 	    true;
 }
 
+void places_reuse_name(const char *name)
+{
+	each_item (struct rename, rename, &renames)
+		if (strcmp(rename->from, name) == 0)
+			rename->is_certain = false;
+}
+
 void places_doubt_moves(const struct machine *machine, int64_t synced)
 {
 	each_item (struct naming, naming, &namings)

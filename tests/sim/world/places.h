@@ -29,6 +29,9 @@ void places_leave(const struct machine *machine, int write, const char *path);
 void places_add_rename(const struct machine *machine, const char *from, const char *to);
 void places_confirm_rename(void);
 
+/* A user makes a new folder with the @name that a renamed one had, so that name may stay. */
+void places_reuse_name(const char *name);
+
 /* Records that the moves and renames of @machine since the time @synced may be lost. */
 void places_doubt_moves(const struct machine *machine, int64_t synced);
 

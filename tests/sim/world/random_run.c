@@ -169,13 +169,11 @@ static bool has_unmerged_namesake(struct machine *machine, const char *name)
 	return has_suffixed;
 }
 
-/* The folders of newcomers, whose names have a dot, stay as they are. Renaming them is the known
- * fault of a_folder_from_before_the_second_machine_can_be_renamed. */
 static void rename_a_folder(struct machine *machine)
 {
 	const struct name from = any_folder(machine), to = new_folder();
 
-	if (!strchr(from.s, '.') && !has_unmerged_namesake(machine, from.s))
+	if (!has_unmerged_namesake(machine, from.s))
 		rename_folder(machine, from.s, to.s);
 }
 
@@ -569,8 +567,6 @@ void random_run(void)
 {
 	unsigned weights[ARRAY_LEN(steps)];
 
-	judge_tolerate_known_faults();
-	avoid_old_names();
 	allow_failed_steps();
 	if (choose(RAFT_ONE_IN) == 0)
 		peers_use_raft();

@@ -18,16 +18,13 @@
 #include "tests/sim/world/system/network.h"
 #include "types/hash.h"
 
-/* After a suspension, peers wait for 10 minutes or more before they remove expired pins. */
-#define AWAKE_TIME (15 * MINUTE)
-
 struct machine *const alice = &machines[0], *const bob = &machines[1], *const carol = &machines[2],
 		      *const dave = &machines[3];
 
 static bool members[MACHINES_MAX];
 static struct machine *first_member;
 static struct buf dump;
-static bool are_failures_allowed, avoids_old_names;
+static bool are_failures_allowed;
 
 void world_begin(uint64_t seed, const char *folder)
 {
@@ -158,17 +155,13 @@ bool is_listed(struct machine *machine, const char *name)
 	return is_found;
 }
 
-void avoid_old_names(void)
-{
-	avoids_old_names = true;
-}
-
-/* Returns whether a file at @path would make a renamed folder again, and should be avoided. */
-static bool reuses_old_name(struct machine *machine, const char *path)
+/* Tells the judge if a file at @path makes a renamed folder again. */
+static void note_new_folder(struct machine *machine, const char *path)
 {
 	const struct place place = place_of(path);
 
-	return avoids_old_names && places_is_old_name(place.top) && !is_listed(machine, place.top);
+	if (places_is_old_name(place.top) && !is_listed(machine, place.top))
+		places_reuse_name(place.top);
 }
 
 /* Returns whether @r is a success, and tells the reason if not. */
@@ -218,8 +211,7 @@ int write_file(struct machine *machine, const char *path)
 
 	if (seen < 0 && seen != -ENOENT)
 		return seen;
-	if (reuses_old_name(machine, path))
-		return -ENOENT;
+	note_new_folder(machine, path);
 	write = judge_attempt_write(machine, path, seen > 0 ? seen : NO_WRITE);
 	if (seen > 0)
 		tell("%s writes %s (write %d, over write %d)", machine->name, path, write, seen);

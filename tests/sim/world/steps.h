@@ -43,6 +43,9 @@ struct machine *any_member(void);
 
 /* ---- time ---- */
 
+/* After a suspension, peers wait for 10 minutes or more before they remove expired pins. */
+#define AWAKE_TIME (15 * MINUTE)
+
 void wait_for(int64_t duration);
 
 /* Waits until the Kubo of the machine pins something, for at most @bound. Returns whether it has.
@@ -57,10 +60,6 @@ void sleep_for(int64_t duration);
 /* A step of a user can fail, for example while content cannot be fetched. That ends the run, unless
  * this function was called. The story has the reason in either case. */
 void allow_failed_steps(void);
-
-/* After this call, users give up a step if its folder has just been renamed. They would otherwise
- * meet the known fault of a_new_folder_keeps_the_name_that_a_renamed_folder_had. */
-void avoid_old_names(void);
 
 /* Returns whether a listing of files/ has @name. */
 bool is_listed(struct machine *machine, const char *name);

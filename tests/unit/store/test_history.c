@@ -334,16 +334,15 @@ STORE_TEST(a_holder_shows_its_last_complete_version_until_it_has_a_later_one)
 	put(*state, 2, "photos", FOLDER, STATUS_PIN_ERROR);
 	put(*state, 3, "other", REPLACED, STATUS_PINNED);
 	read_photos(*state, &h);
-	assert_int_equal(1, number_in(&h, history_fallback(&h)));
-	assert_int_equal(HISTORY_EARLIER, history_fallback(&h)->state);
+	assert_int_equal(1, number_in(&h, history_last_complete(&h)));
+	assert_int_equal(HISTORY_EARLIER, history_last_complete(&h)->state);
 	unpin_up_to(*state, 1);
 	read_photos(*state, &h);
 	assert_int_equal(2, h.n);
-	assert_int_equal(1, number_in(&h, history_fallback(&h)));
-	assert_int_equal(HISTORY_KEEP, history_fate(&h, history_fallback(&h)));
+	assert_int_equal(1, number_in(&h, history_last_complete(&h)));
+	assert_int_equal(HISTORY_KEEP, history_fate(&h, history_last_complete(&h)));
 	put(*state, 2, "photos", FOLDER, STATUS_PINNED);
 	read_photos(*state, &h);
-	assert_null(history_fallback(&h));
 	assert_int_equal(HISTORY_UNPIN,
 			 history_fate(&h, &h.entries[h.entries[1].state == HISTORY_KEPT]));
 	history_deinit(&h);
@@ -383,15 +382,13 @@ HISTORY_TEST(the_fallback_is_the_last_version_that_is_here)
 {
 	add(h, 5, HISTORY_PRESENT, HISTORY_NO_COPY);
 	add(h, 4, HISTORY_EARLIER, HISTORY_NO_COPY);
-	assert_null(history_fallback(h));
+	assert_null(history_last_complete(h));
 	add(h, 2, HISTORY_KEPT, HISTORY_COMPLETE);
 	add(h, 1, HISTORY_EARLIER, HISTORY_COMPLETE);
 	h->entries[3].timestamp = 9; /* its options were changed later */
-	assert_int_equal(2, number_in(h, history_fallback(h)));
+	assert_int_equal(2, number_in(h, history_last_complete(h)));
 	add(h, 3, HISTORY_EARLIER, HISTORY_HELD);
-	assert_int_equal(3, number_in(h, history_fallback(h)));
-	h->entries[0].copy = HISTORY_HELD;
-	assert_null(history_fallback(h));
+	assert_int_equal(3, number_in(h, history_last_complete(h)));
 }
 
 HISTORY_TEST(what_a_name_had_before_its_removal_does_not_return)
@@ -399,13 +396,13 @@ HISTORY_TEST(what_a_name_had_before_its_removal_does_not_return)
 	add(h, 1, HISTORY_KEPT, HISTORY_COMPLETE);
 	add(h, 2, HISTORY_EARLIER, HISTORY_NO_COPY);
 	h->entries[1].removed = true;
-	assert_null(history_fallback(h));
+	assert_null(history_last_complete(h));
 	add(h, 4, HISTORY_PRESENT, HISTORY_NO_COPY);
-	assert_null(history_fallback(h));
+	assert_null(history_last_complete(h));
 	h->entries[1].copy = HISTORY_COMPLETE;
-	assert_null(history_fallback(h));
+	assert_null(history_last_complete(h));
 	add(h, 3, HISTORY_EARLIER, HISTORY_COMPLETE);
-	assert_int_equal(3, number_in(h, history_fallback(h)));
+	assert_int_equal(3, number_in(h, history_last_complete(h)));
 }
 
 HISTORY_TEST(a_pin_of_another_program_with_the_same_name_is_no_version)
@@ -414,7 +411,7 @@ HISTORY_TEST(a_pin_of_another_program_with_the_same_name_is_no_version)
 	add(h, 2, HISTORY_PRESENT, HISTORY_COMPLETE);
 	add(h, 3, HISTORY_PRESENT, HISTORY_NO_COPY);
 	h->entries[1].made = false;
-	assert_int_equal(1, number_in(h, history_fallback(h)));
+	assert_int_equal(1, number_in(h, history_last_complete(h)));
 	assert_int_equal(HISTORY_KEEP, history_fate(h, &h->entries[0]));
 }
 
@@ -444,7 +441,7 @@ HISTORY_TEST(one_of_two_kept_versions_of_the_same_second_stays_and_is_shown)
 	add(h, 3, HISTORY_PRESENT, HISTORY_NO_COPY);
 	h->entries[0].stored = h->entries[1].stored;
 	assert_int_not_equal(history_fate(h, &h->entries[0]), history_fate(h, &h->entries[1]));
-	assert_int_equal(HISTORY_KEEP, history_fate(h, history_fallback(h)));
+	assert_int_equal(HISTORY_KEEP, history_fate(h, history_last_complete(h)));
 }
 
 HISTORY_TEST(a_kept_version_ends_with_its_name)
@@ -456,7 +453,6 @@ HISTORY_TEST(a_kept_version_ends_with_its_name)
 	add(h, 1, HISTORY_PRESENT, HISTORY_NO_COPY);
 	h->entries[2].suffixed = true;
 	assert_int_equal(HISTORY_UNPIN, history_fate(h, &h->entries[0]));
-	assert_null(history_fallback(h));
 }
 
 HISTORY_TEST(a_note_ends_when_its_version_is_complete_in_the_pinset_again)
@@ -477,7 +473,7 @@ STORE_TEST(a_peer_that_is_no_holder_any_more_hands_its_version_over)
 	put(*state, 2, "photos", FOLDER, STATUS_REMOTE);
 	unpin_up_to(*state, 1);
 	read_photos(*state, &h);
-	assert_int_equal(HISTORY_HAND_OVER, history_fate(&h, history_fallback(&h)));
+	assert_int_equal(HISTORY_HAND_OVER, history_fate(&h, history_last_complete(&h)));
 	history_deinit(&h);
 }
 
@@ -536,6 +532,7 @@ struct present {
 	int64_t timestamp;
 	uint64_t alice, bob; /* the numbers of their last edits, or 0 */
 	bool suffixed;
+	bool is_complete;
 };
 
 static void put_present(struct store_fix *f, unsigned i, struct present present)
@@ -548,6 +545,7 @@ static void put_present(struct store_fix *f, unsigned i, struct present present)
 	p.timestamp = present.timestamp;
 	version_info_read(&p, &info);
 	info.suffixed = present.suffixed;
+	info.stored = present.timestamp;
 	assert_int_equal(0, version_info_write(&p, &info));
 	if (present.alice || present.bob) {
 		const struct stamp alice = { present.alice, ALICE }, bob = { present.bob, BOB };
@@ -559,7 +557,7 @@ static void put_present(struct store_fix *f, unsigned i, struct present present)
 		assert_int_equal(0, version_vector_write(&p, &vector));
 	}
 	version_vector_deinit(&vector);
-	put_pin(f, &p, STATUS_PIN_ERROR);
+	put_pin(f, &p, present.is_complete ? STATUS_PINNED : STATUS_PIN_ERROR);
 }
 
 static int last_edit_of_alice(void *arg, const struct version_vector *vector, uint64_t *ret)
@@ -697,15 +695,82 @@ STORE_TEST(an_error_of_the_viewer_leaves_an_empty_result)
 	assert_null(resolved.shown);
 }
 
-STORE_TEST(the_result_has_the_fallback)
+/* Returns the number of the version to which Alice falls back, or 0. */
+static unsigned fallback_of_alice(struct store_fix *f)
 {
+	struct store_txn *t = store_fix_read(f);
+	const struct history_entry *fallback = NULL;
 	struct resolved resolved = { 0 };
+	unsigned number;
+	int r;
 
-	put(*state, 1, "photos", REPLACED, STATUS_PINNED);
-	put(*state, 2, "photos", FOLDER, STATUS_PIN_ERROR);
-	unpin_up_to(*state, 1);
-	assert_int_equal(0, resolve_photos(*state, &alice, &resolved));
-	assert_int_equal(2, number_in(&resolved.history, resolved.shown));
-	assert_int_equal(1, number_in(&resolved.history, resolved.fallback));
+	assert_int_equal(0, history_resolve(t, "photos", &alice, &resolved));
+	r = history_find_fallback(t, "photos", &alice, &resolved, &fallback);
+	store_read_end(t);
+	assert_int_equal(fallback ? 0 : -ENOENT, r);
+	number = number_in(&resolved.history, fallback);
 	resolved_deinit(&resolved);
+	return number;
+}
+
+/* Returns the fate of the kept version @number. */
+static enum history_fate fate_of(struct store_fix *f, unsigned number)
+{
+	struct store_txn *t = store_fix_read(f);
+	struct history h = { 0 };
+	enum history_fate fate;
+	size_t i = 0;
+
+	assert_int_equal(0, history_read(t, "photos", &h));
+	assert_int_equal(0, history_mark_needed(t, "photos", &h));
+	store_read_end(t);
+	while (i < h.n && number_in(&h, &h.entries[i]) != number)
+		i++;
+	assert_true(i < h.n);
+	fate = history_fate(&h, &h.entries[i]);
+	history_deinit(&h);
+	return fate;
+}
+
+STORE_TEST(only_a_shown_version_that_is_not_here_has_a_fallback)
+{
+	put(*state, 1, "photos", REPLACED, STATUS_PINNED);
+	unpin_up_to(*state, 1);
+	assert_int_equal(0, fallback_of_alice(*state));
+	put_present(*state, 2, (struct present){ .timestamp = STORED + 9, .suffixed = true });
+	assert_int_equal(0, fallback_of_alice(*state));
+	put_present(*state, 2, (struct present){ .timestamp = STORED + 9 });
+	assert_int_equal(1, fallback_of_alice(*state));
+	put_present(*state, 2, (struct present){ .timestamp = STORED + 9, .is_complete = true });
+	assert_int_equal(0, fallback_of_alice(*state));
+}
+
+STORE_TEST(a_peer_never_shows_less_than_it_has_saved)
+{
+	put_present(*state, 1,
+		    (struct present){ .timestamp = 10, .alice = 7, .is_complete = true });
+	put_present(*state, 2,
+		    (struct present){ .timestamp = 20, .alice = 5, .bob = 8, .is_complete = true });
+	put_present(*state, 4, (struct present){ .timestamp = 40, .alice = 7, .bob = 9 });
+	assert_int_equal(1, fallback_of_alice(*state));
+	unpin_up_to(*state, 2);
+	assert_int_equal(1, fallback_of_alice(*state));
+	assert_int_equal(HISTORY_KEEP, fate_of(*state, 1));
+	assert_int_equal(HISTORY_KEEP, fate_of(*state, 2));
+	put_present(*state, 3,
+		    (struct present){ .timestamp = 30, .alice = 7, .bob = 8, .is_complete = true });
+	assert_int_equal(3, fallback_of_alice(*state));
+	assert_int_equal(HISTORY_UNPIN, fate_of(*state, 1));
+	assert_int_equal(HISTORY_UNPIN, fate_of(*state, 2));
+}
+
+STORE_TEST(an_own_edit_that_the_shown_version_lacks_is_no_reason_to_keep_or_show_it)
+{
+	put_present(*state, 1,
+		    (struct present){ .timestamp = 10, .alice = 7, .is_complete = true });
+	put_present(*state, 2, (struct present){ .timestamp = 20, .bob = 8, .is_complete = true });
+	put_present(*state, 3, (struct present){ .timestamp = 30, .alice = 5, .bob = 9 });
+	unpin_up_to(*state, 2);
+	assert_int_equal(2, fallback_of_alice(*state));
+	assert_int_equal(HISTORY_UNPIN, fate_of(*state, 1));
 }
