@@ -14,6 +14,7 @@
 
 #include "tests/sim/world/attack_run.h"
 #include "tests/sim/world/details.h"
+#include "tests/sim/world/household_run.h"
 #include "tests/sim/world/raft_run.h"
 #include "tests/sim/world/random_run.h"
 #include "tests/sim/world/scenarios.h"
@@ -25,7 +26,9 @@
 
 #define USUAL_SEEDS 4
 #define SEEDS_REPEATED 20
-#define CPU_SECONDS_MAX 300 /* Only an endless loop makes a run take longer. */
+#define CPU_SECONDS_MAX                                                                            \
+	300 /* Only an endless loop makes a run take longer, except for the year.                  \
+	     */
 #define STORY_BYTES_MAX ((size_t)64 << 20)
 #define LINES_SHOWN 25 /* A failed test prints this many lines of its story. */
 
@@ -34,14 +37,14 @@ static const char usage[] =
     "  world RUN SEED [--logs]  prints the story of one run, and with --logs its details\n"
     "  world --test RUN         tests several seeds, the first 20 twice, and prints TAP\n"
     "  world --scenarios        tests all scenarios, and prints TAP\n"
-    "RUN is `random`, `disks`, `attack`, `raft`, or the name of a scenario.\n"
+    "RUN is `random`, `disks`, `attack`, `raft`, `household`, `year`, or the name of a scenario.\n"
+    "PINFS_SIM_KEEP=1 keeps the disks of the machines.\n"
     "PINFS_SIM_FIRST is the first seed, and PINFS_SIM_SEEDS the number of seeds.\n";
 
 static const struct scenario seeded_runs[] = {
-	{ "random", random_run },
-	{ "disks", random_run_with_bad_disks },
-	{ "attack", attack_run },
-	{ "raft", raft_run },
+	{ "random", random_run },        { "disks", random_run_with_bad_disks },
+	{ "attack", attack_run },        { "raft", raft_run },
+	{ "household", household_days }, { "year", household_year },
 };
 
 /* Returns the scenario with the number @index, counted from 0, or NULL after the last one. */
@@ -92,13 +95,16 @@ static int run(const struct scenario *scenario, uint64_t seed)
 
 	need(folder && (child = fork()) >= 0);
 	if (child == 0) {
-		need(setrlimit(RLIMIT_CPU, &cpu) == 0);
+		need(scenario->run == household_year || setrlimit(RLIMIT_CPU, &cpu) == 0);
 		world_begin(seed, folder);
 		scenario->run();
 		story_end();
 	}
 	code = wait_for_exit(child);
-	disk_remove(folder);
+	if (getenv("PINFS_SIM_KEEP"))
+		printf("The disks are in %s\n", folder);
+	else
+		disk_remove(folder);
 	return code;
 }
 

@@ -12,7 +12,7 @@ world = executable('world',
   'system/scheduler.c', 'system/threads.c',
   'kubo/commands.c', 'kubo/node.c', 'kubo/repository.c', 'kubo/transport.c',
   'attack_run.c', 'copies.c', 'copy_scenarios.c', 'details.c', 'files.c', 'judge.c', 'keeping.c', 'keeping_scenarios.c', 'main.c',
-  'peer.c', 'places.c', 'random_run.c',
+  'household_run.c', 'peer.c', 'places.c', 'random_run.c',
   'scenarios.c', 'settle.c', 'steps.c', 'story.c',
   'linearizable.c', 'pin_clients.c', 'pin_history.c', 'raft_run.c',
   dependencies: peer_dep, link_args: world_wraps, export_dynamic: true)
@@ -27,6 +27,7 @@ foreach run : [['random', '101'], ['random', '116'], ['raft', '101'], ['attack',
   test('world_@0@_from_@1@'.format(run[0], run[1]), world, args: ['--test', run[0]],
     env: { 'PINFS_SIM_FIRST': run[1], 'PINFS_SIM_SEEDS': '15' }, suite: 'more_seeds', protocol: 'tap', timeout: 600)
 endforeach
+test('world_household', world, args: ['--test', 'household'], env: { 'PINFS_SIM_SEEDS': '1' }, suite: 'more_seeds', protocol: 'tap', timeout: 600)
 
 test('world_linearizable', executable('test_linearizable', 'test_linearizable.c', 'linearizable.c', 'system/chance.c', 'system/replace.c',
   dependencies: [types_dep, unit]), suite: 'sim', protocol: 'tap', env: test_env)
