@@ -16,7 +16,10 @@
 #include "content/publish.h"
 #include "content/startup.h"
 #include "content/task.h"
+#include "store/pinset.h"
+#include "store/status.h"
 #include "types/name.h"
+#include "types/version_info.h"
 #include "util/clock.h"
 
 /* A large pending version wakes the publishers once per this many changes. */
@@ -267,10 +270,49 @@ static void changed(void *arg, struct change *change, bool is_first)
 		task_identify_caller(task, who);
 }
 
+/* A peer to which the pin is not allocated reads every version from the holders. */
+static bool has_arrived(void *arg, const struct cid *cid)
+{
+	const struct content *content = arg;
+	struct status_row status;
+	struct store_txn *txn;
+	struct pin_row row;
+	bool is_readable;
+
+	if (store_read(content->store, &txn) < 0)
+		return false;
+	is_readable = pinset_find(txn, cid, &row) == 0 &&
+		      status_get(txn, row.serial, &status) == 0 &&
+		      (status.status == STATUS_PINNED || status.status == STATUS_REMOTE);
+	store_read_end(txn);
+	return is_readable;
+}
+
+static void measure(void *arg, const struct cid *cid, struct spending *ret)
+{
+	const struct content *content = arg;
+	struct version_info info;
+	struct store_txn *txn;
+	struct pin pin;
+
+	if (store_read(content->store, &txn) < 0)
+		return;
+	pin_init(&pin);
+	if (pinset_read(txn, cid, &pin, NULL) == 0) {
+		version_info_read(&pin, &info);
+		ret->previous_size = info.size;
+		ret->space = content->cluster.holder_space(content->cluster.arg, &pin);
+	}
+	pin_deinit(&pin);
+	store_read_end(txn);
+}
+
 const struct overlay_base base_ops = { .find = find,
 				       .attr = attr,
 				       .check_empty = check_empty,
 				       .vector = vector,
 				       .may_change = may_change,
 				       .may_remove = may_remove,
-				       .changed = changed };
+				       .changed = changed,
+				       .has_arrived = has_arrived,
+				       .measure = measure };

@@ -119,6 +119,9 @@ struct content_cluster {
 	uint64_t (*disk_floor)(void *arg);
 	/* Returns -ENOSPC if pinning @cid has failed on this peer for lack of space, or else 0. */
 	int (*check_room_of)(void *arg, const struct cid *cid, struct err *e);
+	/* Returns how many bytes all pins together can have on the smallest holder of @pin, or 0 if
+	 * that is unknown. */
+	uint64_t (*holder_space)(void *arg, const struct pin *pin);
 	/* Appends to a line of status/files what the version @cid is waiting for, if that is known.
 	 * With NULL, the version is not pinned yet. Returns 0 or an error of @out. The callback may
 	 * be NULL. */

@@ -12,6 +12,7 @@
 #include "cluster/pins/uploads.h"
 #include "cluster/tracker/tracker.h"
 #include "folders/blocking.h"
+#include "folders/copies/holder_space.h"
 #include "folders/internal.h"
 #include "folders/joining/newcomer_steps.h"
 #include "folders/merging/splits.h"
@@ -249,6 +250,11 @@ static int check_room_of(void *arg, const struct cid *cid, struct err *e)
 	return r;
 }
 
+static uint64_t holder_space(void *arg, const struct pin *pin)
+{
+	return tracker_of(arg) ? holder_space_least(cluster_of(arg), pin) : 0;
+}
+
 static int explain_wait(void *arg, const struct cid *cid, struct buf *out)
 {
 	return folders_explain_wait(arg, cid, out);
@@ -296,6 +302,7 @@ struct content_cluster callbacks_for_content(struct folders *folders)
 					 .request_room = request_room,
 					 .disk_floor = disk_floor,
 					 .check_room_of = check_room_of,
+					 .holder_space = holder_space,
 					 .explain_wait = explain_wait,
 					 .is_up = is_up,
 					 .wants_stamps = wants_stamps,

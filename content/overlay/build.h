@@ -102,6 +102,7 @@ struct build {
 	 * being written, and temporary pins (holds) protect them. These are the holds of the blocks
 	 * that this build has reused. */
 	struct buf early_holds;
+	uint64_t uploaded;      /* the bytes of the blocks that were uploaded, also early ones */
 	struct bump memory;     /* arena for CIDs, names and cached blocks */
 	struct byte_map blocks; /* the block cache: struct known_block, by CID */
 	struct buf results;     /* array of struct built, parents before their children */

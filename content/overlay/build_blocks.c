@@ -202,6 +202,12 @@ int build_true_name(struct build *build, const struct cid *folder, const char **
 /* ---- putting ---- */
 
 /* In a file that was built here, only the first block has an mtime, which identifies that block. */
+static int upload_block(struct build *build, const struct cid *cid, const void *data, size_t n)
+{
+	build->uploaded += n;
+	return build->io->put_block(build->io->arg, cid, data, n);
+}
+
 int build_put(struct build *build, const struct buf *block, uint64_t below, struct link *ret)
 {
 	struct known_block *known = NULL;
@@ -220,7 +226,7 @@ int build_put(struct build *build, const struct buf *block, uint64_t below, stru
 	if (r == 0 && stays && known)
 		known->is_unsent = true;
 	else if (r == 0)
-		r = build->io->put_block(build->io->arg, &cid, block->data, block->len);
+		r = upload_block(build, &cid, block->data, block->len);
 	return r < 0 ? r : build_link(build, &cid, below + block->len, ret);
 }
 
@@ -246,7 +252,7 @@ int build_send(struct build *build, const struct link *root)
 		struct cid cid;
 
 		link_cid(&known->link, &cid);
-		r = build->io->put_block(build->io->arg, &cid, known->bytes, known->n);
+		r = upload_block(build, &cid, known->bytes, known->n);
 		if (r == 0)
 			r = unixfs_decode(&cid, known->bytes, known->n, &block);
 		while (r == 0 && unixfs_next(&block.entries, &entry) == 1)

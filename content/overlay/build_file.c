@@ -267,8 +267,10 @@ static int new_leaf(struct file *file, uint64_t from, size_t n, struct link *ret
 
 	if (io->take_leaf && !attr_for(file, from, n) &&
 	    leaf_find(build->map, file->content, from, n, &leaf) &&
-	    io->take_leaf(io->arg, &leaf, &build->early_holds, &cid, &bytes))
+	    io->take_leaf(io->arg, &leaf, &build->early_holds, &cid, &bytes)) {
+		build->uploaded += bytes;
 		return build_link(build, &cid, bytes, ret);
+	}
 	buf_reset(&file->bytes);
 	buf_reset(&file->block);
 	r = buf_reserve(&file->bytes, n);

@@ -51,6 +51,7 @@ static void change_free(struct overlay *overlay, struct change *change)
 	leave_partner(change);
 	buf_deinit(&change->holds);
 	buf_deinit(&change->built);
+	activity_deinit(&change->activity);
 	free(change->error);
 	free(change);
 }
@@ -195,6 +196,17 @@ static int touch(struct overlay *overlay, struct change *change, const struct ci
 int change_touch(struct overlay *overlay, struct change *change)
 {
 	return change ? touch(overlay, change, NULL) : 0;
+}
+
+void change_note_path(struct overlay *overlay, struct change *change, uint64_t folder,
+		      const char *name, bool existed)
+{
+	activity_note(&change->activity, &overlay->limits,
+		      &(struct path_change){ .path = activity_path(folder, name),
+					     .seq = change->changed,
+					     .frozen = change->frozen,
+					     .now_ms = overlay->now_ms,
+					     .existed = existed });
 }
 
 int change_begin(struct overlay *overlay, const char *name, const struct cid *base,

@@ -23,6 +23,7 @@
 
 #include <sys/types.h>
 
+#include "content/overlay/activity.h"
 #include "content/overlay/items.h"
 #include "content/overlay/publish_state.h"
 #include "util/err.h"
@@ -91,13 +92,13 @@ struct change {
 	/* The times of the first and the last change since the last snapshot. All times in
 	 * milliseconds are by the monotonic clock. */
 	int64_t first_ms, last_ms;
+	struct activity activity; /* which paths have changed, and when */
 	/* When the pending version was pinned, or when it was built if it is not pinned yet. */
 	int64_t pinned_ms;
 	int64_t tried_ms;   /* when the last attempt ended */
 	int64_t asked_ms;   /* when a program last began to wait for a version */
 	int64_t failing_ms; /* when attempts began to fail; 0: they are not failing */
-	/* The earliest time at which a failed overlay_rebase is retried. That function updates an
-	 * idle name in the overlay to a version that another peer has stored. */
+	/* Before this time, overlay_rebase does not move the name to a version of another peer. */
 	int64_t follow_ms;
 
 	bool busy;         /* an attempt to store the name is running */

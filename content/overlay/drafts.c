@@ -68,11 +68,22 @@ static struct change *change_of_partial(const struct overlay *overlay, const str
 	return change_find(overlay, name);
 }
 
+/* Marks @change dirty because of a change of @inode. Does nothing if @change is NULL. */
+static int touch_path(struct overlay *overlay, struct change *change, const struct inode *inode)
+{
+	const int r = change_touch(overlay, change);
+
+	if (r == 0 && change)
+		change_note_path(overlay, change, inode->parent, inode->name, true);
+	return r;
+}
+
 int inode_touch(struct overlay *overlay, const struct inode *inode)
 {
 	if (!inode->draft.since_ns)
-		return change_touch(overlay, change_of(overlay, inode));
-	return inode->draft.partial ? change_touch(overlay, change_of_partial(overlay, inode)) : 0;
+		return touch_path(overlay, change_of(overlay, inode), inode);
+	return inode->draft.partial ? touch_path(overlay, change_of_partial(overlay, inode), inode)
+				    : 0;
 }
 
 void inode_count_bytes(struct overlay *overlay, const struct inode *inode, uint64_t n)
@@ -92,7 +103,7 @@ void inode_count_bytes(struct overlay *overlay, const struct inode *inode, uint6
 int draft_prepare_end(struct overlay *overlay, const struct inode *inode)
 {
 	struct change *change = change_of(overlay, inode), *partial;
-	int r = change_touch(overlay, change);
+	int r = touch_path(overlay, change, inode);
 
 	if (r < 0 || !inode->draft.partial || inode->parent != OVERLAY_ROOT)
 		return r;

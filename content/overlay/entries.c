@@ -77,10 +77,22 @@ static int slot_prepare(struct overlay *overlay, struct slot *slot)
 		slot->change = change_of(overlay, &slot->inode);
 		return draft_prepare_end(overlay, &slot->inode);
 	}
-	if (slot->folder == OVERLAY_ROOT)
-		return change_begin(overlay, slot->name, &none, &slot->change);
-	slot->change = change_of(overlay, &slot->parent);
-	return change_touch(overlay, slot->change);
+	if (slot->folder == OVERLAY_ROOT) {
+		r = change_begin(overlay, slot->name, &none, &slot->change);
+	} else {
+		slot->change = change_of(overlay, &slot->parent);
+		r = change_touch(overlay, slot->change);
+	}
+	if (r == 0)
+		change_note_path(overlay, slot->change, slot->folder, slot->name, false);
+	return r;
+}
+
+/* Tells the schedule that a committed batch has removed the slot's name. */
+static void slot_note_free(const struct slot *slot)
+{
+	activity_note_removal(&slot->change->activity, activity_path(slot->folder, slot->name),
+			      slot->change->frozen);
 }
 
 /* Adds the records that give the name the inode @child, or none. */
@@ -403,6 +415,7 @@ int overlay_remove(struct overlay *overlay, uint64_t folder, const char *name, b
 	r = overlay_commit(overlay, NULL, 0);
 	if (r < 0)
 		goto out;
+	slot_note_free(&slot);
 	unlink_node(overlay, &slot);
 out:
 	slot_close(overlay, &slot);
@@ -513,6 +526,8 @@ static int commit_rename(struct overlay *overlay, struct slot *from, struct slot
 		free(old_name);
 		return r;
 	}
+	if (from->change && !swaps)
+		slot_note_free(from);
 	if (to->node && !swaps)
 		unlink_node(overlay, to);
 	node_move(&overlay->nodes, from->node, to->folder, new_name);

@@ -32,9 +32,11 @@
  *   publish_state.c     the states of a pending version, and their transitions
  *   commit.c            space checks, common records, and the commit of a batch
  *   version_vectors.c   the version vectors of names in the log
+ *   activity.c          the paths of a name that have changed lately
+ *   budget.c            what the versions of a name may cost
  *   change.c            the table of changed names
  *   schedule.c          when a name is stored
- *   rebase.c            moving an idle name to the version of another peer
+ *   rebase.c            moving a name to the version of another peer
  * File operations
  *   drafts.c            files that are being written from scratch
  *   overlay.c           path resolution, attributes and copy-up
@@ -141,6 +143,11 @@ int change_begin(struct overlay *overlay, const char *name, const struct cid *ba
  * @change is NULL. Returns 0 or -errno. */
 int change_touch(struct overlay *overlay, struct change *change);
 
+/* Tells the schedule that the change for which @change was just marked dirty concerns the entry
+ * @name of @folder. @existed is false if the change creates the entry. */
+void change_note_path(struct overlay *overlay, struct change *change, uint64_t folder,
+		      const char *name, bool existed);
+
 /*
  * Records that content of the top-level name @from is about to be moved or linked into @to. Returns
  * 0 or -errno.
@@ -177,15 +184,21 @@ bool change_is_idle(const struct change *change);
 
 /*
  * Sets the base of the top-level @name to the name's present pin, for example after another peer
- * has stored a version. Does nothing if that pin is the base already, or if the name is not idle
- * (change_is_idle).
+ * has stored a version. Does nothing if that pin is the base already, or while a version of the
+ * name is pending. rebase.c has the conditions for a name with unstored changes or drafts.
  *
  * Returns 0, or OVERLAY_WAIT if the caller has to repeat the call later. The only errors that it
- * returns are -EINTR, -ESHUTDOWN, and those of looking up the pin. After any other failure, such as
- * a conflict between the new version and a draft, the function returns 0. Further calls for @name
- * then do nothing for a minute.
+ * returns are -EINTR, -ESHUTDOWN, and those of looking up the pin of an idle name. After any other
+ * failure, such as a conflict between the new version and an unstored path, the function returns 0.
+ * Further calls for
+ * @name then do nothing for a minute, or until its next version is flushed.
  */
 int overlay_rebase(struct overlay *overlay, const char *name);
+
+/* Keeps overlay_rebase from changing the bases of the top-level @name during the rest of the
+ * running operation, which can therefore keep the inodes and the results of lookups that it reads.
+ */
+void overlay_hold_base(struct overlay *overlay, const char *name);
 
 /* ---- drafts.c ---- */
 
@@ -258,7 +271,7 @@ int overlay_new_node(struct overlay *overlay, const struct inode *inode, struct 
 
 /*
  * Creates inodes for @node and its ancestors where they are missing, without copying content, and
- * sets @ret to the node's inode. Returns 0, OVERLAY_WAIT or -errno.
+ * sets @ret to the node's inode. Then calls overlay_hold_base. Returns 0, OVERLAY_WAIT or -errno.
  *
  * The caller sets @edits if it is about to change the content or the attributes of @node, not only
  * the name. The function then also does the following:

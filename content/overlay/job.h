@@ -34,6 +34,7 @@ struct job {
 	bool keeps_base;
 	bool has_hold; /* blocks were uploaded, and the temporary Kubo pin @hold protects them */
 	struct hold hold;
+	struct path_set overwritten; /* the paths that the version overwrites (activity.h) */
 
 	/* The version vector of the *previous version*, which is the one that the user has
 	 * edited. */

@@ -1,4 +1,5 @@
 overlay_lib = static_library('overlay',
+  'activity.c', 'budget.c',
   'batch.c', 'build.c', 'build_blocks.c', 'build_file.c', 'build_folder.c', 'change.c', 'commit.c', 'drafts.c',
   'entries.c', 'files.c', 'flush.c', 'import.c', 'invariants.c', 'items.c', 'leaves.c', 'version_vectors.c', 'map.c',
   'merge.c', 'merge_copies.c', 'merge_invariants.c', 'nodes.c', 'overlay.c', 'publish_state.c', 'rebase.c',

@@ -13,6 +13,7 @@ const struct overlay_limits overlay_usual_limits = {
 	.version_changes = 100000,
 	.quiet_ms = 2000,
 	.busy_ms = 5 * 60 * 1000,
+	.busy_file_ms = 10000,
 	.leaf_bytes = UNIXFS_LEAF_BYTES,
 	.file_width = UNIXFS_FILE_WIDTH,
 	.split_bytes = UNIXFS_SPLIT_BYTES,
@@ -508,7 +509,7 @@ int overlay_refuse_opaque(struct overlay *overlay)
 		       "change would drop its links: change a copy that cp has made");
 }
 
-int overlay_copy_up(struct overlay *overlay, struct node *node, bool edits, struct inode *ret)
+static int copy_up(struct overlay *overlay, struct node *node, bool edits, struct inode *ret)
 {
 	struct place place;
 	bool exists;
@@ -533,6 +534,16 @@ int overlay_copy_up(struct overlay *overlay, struct node *node, bool edits, stru
 	if (r != 0)
 		return r;
 	return inode_find(overlay->log.map, ITEM_INODE, node->number, ret) ? 0 : -ESTALE;
+}
+
+int overlay_copy_up(struct overlay *overlay, struct node *node, bool edits, struct inode *ret)
+{
+	const int r = copy_up(overlay, node, edits, ret);
+	const struct node *top = r == 0 ? node_top(&overlay->nodes, node) : NULL;
+
+	if (top)
+		overlay_hold_base(overlay, top->name);
+	return r;
 }
 
 /* ---- listing ---- */

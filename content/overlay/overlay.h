@@ -22,7 +22,7 @@
  *                    new file. The open file that began a draft is its *owner*, and the draft is
  *                    complete at the owner's last close. A draft without an owner is *unfinished*.
  *   first block      the root of the tree of blocks of a file or folder; it has the attributes
- *   rebase           to make another peer's version the base of a name whose changes are safe
+ *   rebase           to make another peer's version the base of a name
  *
  * This folder has no FUSE, threads, clock or system calls. The caller owns the struct overlay,
  * holds one lock during all functions, sets the time, and supplies the disk (struct redo_disk), the
@@ -47,17 +47,19 @@
  *      stored: change_is_safe returns false for that name.
  *   7. The extents of a file do not overlap, their bytes are in the log, and redo.live_data
  *      includes these bytes.
- * Invariants 8 to 10 concern sequences of operations, and tests/sim/test_overlay_sim.c checks them:
+ * Invariants 8 to 11 concern sequences of operations, and tests/sim/test_overlay_sim.c checks them:
  *   8. Programs see the overlay. Where the overlay has no change, they see the inode's base.
  *   9. An operation reads first, and then commits its visible change as one batch. It may commit
  *      other batches before that one, as for a copy-up, but they change nothing that programs see.
  *  10. A change leaves the overlay only when a version that includes it is safe, or when the
  *      pin of that version was removed (version_io.is_safe).
+ *  11. A rebase changes nothing at a path that has an unstored change or a draft.
  */
 #pragma once
 
 #include <fcntl.h>
 
+#include "content/overlay/budget.h"
 #include "content/overlay/change.h"
 #include "content/overlay/nodes.h"
 #include "content/overlay/redo.h"
@@ -136,6 +138,14 @@ struct overlay_base {
 	/* Is called before each change of a top-level name, and must record in @change->caller who
 	 * makes the change. @is_first says that this is the first change since the last version. */
 	void (*changed)(void *arg, struct change *change, bool is_first);
+
+	/* Returns whether unstored changes may be moved onto the pin @cid. They may not while this
+	 * peer is still fetching its copy, because that version may never become complete. */
+	bool (*has_arrived)(void *arg, const struct cid *cid);
+
+	/* Sets @ret->previous_size to the size of the pin @cid, and @ret->space to the space of its
+	 * smallest holder. Leaves a field as it is if its value is unknown. */
+	void (*measure)(void *arg, const struct cid *cid, struct spending *ret);
 };
 
 /* The size limits and delays of an overlay. */
@@ -147,8 +157,12 @@ struct overlay_limits {
 	uint64_t version_bytes, version_changes;
 	/* A version of a name is due @quiet_ms after the name's last change, or @busy_ms after its
 	 * first change if that is earlier. A previous version that is not safe yet can delay the
-	 * new one. A draft that is older than @busy_ms is stored as NAME.partial-ID. */
+	 * new one, and so can the budget (budget.h). A draft that is older than @busy_ms is stored
+	 * as NAME.partial-ID. */
 	int64_t quiet_ms, busy_ms;
+	/* A file that has changed for this time without a pause no longer delays the changes of
+	 * other files (activity.h). */
+	int64_t busy_file_ms;
 	/* The shape of block trees, which only tests change. A data block holds @leaf_bytes, and an
 	 * inner block of a file has up to @file_width children. A folder larger than @split_bytes
 	 * is split into several blocks. */
@@ -164,6 +178,7 @@ struct overlay {
 	struct redo log; /* the redo log, and the map of items */
 	struct nodes nodes;
 	struct changes changes;
+	struct budgets budgets;
 	struct list files; /* the open files, each a struct overlay_file */
 	const struct overlay_base *base;
 	void *arg; /* first argument of the callbacks in @base */
@@ -177,7 +192,7 @@ struct overlay {
 	struct buf damaged;    /* the paths affected by log damage, each NUL-terminated */
 
 	/* The wall clock (@now_ns) and the monotonic clock (@now_ms). The caller sets these two
-	 * fields and the next two each time it has taken the lock. */
+	 * fields and the next two each time it has taken the lock, but not during an operation. */
 	int64_t now_ns, now_ms;
 	bool is_paused;    /* suspends the storing and rebasing of all names */
 	struct err *error; /* receives the reason of a failure; may be NULL */

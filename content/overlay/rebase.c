@@ -1,16 +1,31 @@
 /*
- * Rebases an idle name, which has no unstored change, onto the version of another peer. All items
- * except drafts leave the overlay. If drafts remain, the folders that lead to them get their bases
- * from the new version, provided that it equals the old one at the drafts. Otherwise the name keeps
- * its base, and its next version is merged with the other one, or stays beside it.
+ * Moves a top-level name onto the version of another peer. The paths that have unstored changes or
+ * drafts stay in the overlay, and the folders that lead to them get their bases from the new
+ * version, in one batch. That needs a version that equals the old base at these paths. Otherwise
+ * the name keeps its base, and its next version is merged with the other one, or stays beside it.
+ *
+ * An idle name follows any such version, after all items except drafts have left the overlay. A
+ * name with unstored changes has to get the result that a merge would have, so two more rules
+ * apply:
+ *
+ *   - The version includes all edits of the base.
+ *   - The version also equals the base in the whole unit (stamped.h) of each unstored path. A
+ *     database would be corrupt with the journal of another peer.
  */
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "content/overlay/internal.h"
+#include "content/overlay/stamped.h"
 
 #define CONFLICT (-EBUSY)
 #define RETRY_MS 60000
+#define RECHECK_MS 100 /* the pause after a version that unstored changes cannot follow yet */
+/* The comparison holds the lock, and begins again whenever it has waited for a block. So a name
+ * with more unstored entries in the folders that differ is merged instead. */
+#define COMPARED_MAX 1000
 
 /* ---- dropping what is not a draft ---- */
 
@@ -55,7 +70,16 @@ static int prune(struct overlay *overlay, const char *name)
 struct step {
 	uint64_t number;
 	struct place to;
-	struct attr attr;
+	struct attr attr; /* in the new version */
+	bool keeps_mode;  /* The folder has an unstored change of its mode. */
+};
+
+/* The comparison of a name's base with the new version. */
+struct comparison {
+	struct overlay *overlay;
+	bool is_idle;
+	struct buf steps; /* struct step, parents before their children */
+	size_t n_entries;
 };
 
 /* Looks up @name in a pinned folder. @ret has an undefined CID if the entry is missing. */
@@ -74,9 +98,10 @@ static int find_in(struct overlay *overlay, const struct place *folder, const ch
 }
 
 /* The inode @number was @from in the old version, and is @to in the new one. */
-static int add_step(struct overlay *overlay, uint64_t number, const struct cid *from,
-		    const struct place *to, struct buf *steps)
+static int add_step(struct comparison *comparison, uint64_t number, const struct cid *from,
+		    const struct place *to)
 {
+	struct overlay *overlay = comparison->overlay;
 	struct step step = { .number = number, .to = *to };
 	struct inode inode;
 	int r;
@@ -85,14 +110,68 @@ static int add_step(struct overlay *overlay, uint64_t number, const struct cid *
 	    !S_ISDIR(inode.attr.mode) || !cid_defined(&to->cid) ||
 	    !cid_equal(&inode.base.cid, from))
 		return CONFLICT;
+	if (!comparison->is_idle &&
+	    is_repository((struct entry_name){ inode.name, strlen(inode.name) }))
+		return CONFLICT;
 	r = overlay->base->attr(overlay->arg, to, inode.parent, true, &step.attr);
 	if (r == 0 && !S_ISDIR(step.attr.mode))
 		return CONFLICT;
-	return r != 0 ? r : buf_append(steps, &step, sizeof(step));
+	if (r == 0 && inode.changed) {
+		struct place old = *to;
+		struct attr before;
+
+		cid_copy(&old.cid, from);
+		r = overlay->base->attr(overlay->arg, &old, inode.parent, true, &before);
+		step.keeps_mode = r == 0 && inode.attr.mode != before.mode;
+	}
+	return r != 0 ? r : buf_append(&comparison->steps, &step, sizeof(step));
 }
 
-static int compare_entries(struct overlay *overlay, struct step folder, struct buf *steps)
+/* Returns the length of X if @name is X-wal or another companion of a database X, and otherwise the
+ * length of @name. */
+static size_t stem_length(const char *name)
 {
+	const size_t n = strlen(name);
+
+	for (size_t i = 1; i < UNIT_FILES; i++) {
+		const size_t suffix = strlen(unit_suffixes[i]);
+
+		if (n > suffix && strcmp(name + n - suffix, unit_suffixes[i]) == 0)
+			return n - suffix;
+	}
+	return n;
+}
+
+/* Checks that the folders @old and @new are equal in the other files that can form a unit with
+ * @name. It goes by the names alone, because a needless conflict only leads to a merge. */
+static int compare_unit(struct overlay *overlay, const struct place *old, const struct place *new,
+			const char *name)
+{
+	const int stem = (int)stem_length(name);
+
+	for (size_t i = 0; i < UNIT_FILES; i++) {
+		struct place before, after;
+		char other[NAME_MAX + 1];
+		int r;
+
+		if (snprintf(other, sizeof(other), "%.*s%s", stem, name, unit_suffixes[i]) >
+			NAME_MAX ||
+		    strcmp(other, name) == 0)
+			continue;
+		r = find_in(overlay, old, other, &before);
+		if (r == 0)
+			r = find_in(overlay, new, other, &after);
+		if (r != 0)
+			return r;
+		if (!cid_equal(&before.cid, &after.cid))
+			return CONFLICT;
+	}
+	return 0;
+}
+
+static int compare_entries(struct comparison *comparison, struct step folder)
+{
+	struct overlay *overlay = comparison->overlay;
 	struct place old = folder.to, before, after;
 	struct inode inode;
 
@@ -104,14 +183,22 @@ static int compare_entries(struct overlay *overlay, struct step folder, struct b
 
 		if (r == 0)
 			r = find_in(overlay, &folder.to, item->name, &after);
-		if (r == 0 && !cid_equal(&before.cid, &after.cid))
-			r = add_step(overlay, entry_of(item).child, &before.cid, &after, steps);
 		if (r != 0)
 			return r;
+		if (!cid_equal(&before.cid, &after.cid))
+			r = add_step(comparison, entry_of(item).child, &before.cid, &after);
+		else if (!comparison->is_idle)
+			r = compare_unit(overlay, &old, &folder.to, item->name);
+		if (r != 0)
+			return r;
+		if (!comparison->is_idle && ++comparison->n_entries > COMPARED_MAX)
+			return CONFLICT;
 	}
 	return 0;
 }
 
+/* The folder keeps a time that a program has set, and otherwise gets the later one, as in a merge.
+ */
 static void put_step(struct overlay *overlay, const struct step *step)
 {
 	struct inode inode;
@@ -122,35 +209,89 @@ static void put_step(struct overlay *overlay, const struct step *step)
 	inode.base.blocks = step->to.blocks;
 	inode.untimed_ns = step->to.untimed_ns;
 	inode_set_ctime(overlay, &inode);
-	inode.attr.mode = step->attr.mode;
-	inode.attr.mtime_ns = step->attr.mtime_ns;
-	inode.attr.untimed = step->attr.untimed;
-	inode.touched = 0;
+	if (!step->keeps_mode)
+		inode.attr.mode = step->attr.mode;
+	if (!inode.changed && !(inode.touched && inode.attr.mtime_ns > step->attr.mtime_ns)) {
+		inode.attr.mtime_ns = step->attr.mtime_ns;
+		inode.attr.untimed = step->attr.untimed;
+		inode.touched = 0;
+	}
 	redo_put_inode(&overlay->log, ITEM_INODE, &inode);
 }
 
-static int rebase(struct overlay *overlay, const char *name, struct name_state *state,
+static int rebase(struct overlay *overlay, const struct change *change, struct name_state *state,
 		  const struct place *to)
 {
-	struct buf steps = BUF_INIT(0);
-	const uint64_t top = entry_of(entry_find(overlay->log.map, OVERLAY_ROOT, name)).child;
-	int r = add_step(overlay, top, &state->base, to, &steps);
+	struct comparison comparison = { .overlay = overlay, .is_idle = change_is_idle(change) };
+	const struct item *top = entry_find(overlay->log.map, OVERLAY_ROOT, change->name);
+	const struct buf *steps = &comparison.steps;
+	int r = top ? add_step(&comparison, entry_of(top).child, &state->base, to) : 0;
 
-	for (size_t i = 0; r == 0 && i < steps.len / sizeof(struct step); i++)
-		r = compare_entries(overlay, ((struct step *)(void *)steps.data)[i], &steps);
-	if (r == 0) {
-		redo_begin(&overlay->log);
-		for (size_t i = 0; i < steps.len / sizeof(struct step); i++)
-			put_step(overlay, (struct step *)(void *)steps.data + i);
-		cid_copy(&state->base, &to->cid);
-		cid_copy(&state->origin, &to->cid);
-		redo_put_name(&overlay->log, name, state);
-		r = name_put_origin(overlay, name, &to->cid);
-	}
+	for (size_t i = 0; r == 0 && i < steps->len / sizeof(struct step); i++)
+		r = compare_entries(&comparison, ((struct step *)(void *)steps->data)[i]);
+	if (r != 0 || !top)
+		goto out;
+	redo_begin(&overlay->log);
+	for (size_t i = 0; i < steps->len / sizeof(struct step); i++)
+		put_step(overlay, (struct step *)(void *)steps->data + i);
+	cid_copy(&state->base, &to->cid);
+	cid_copy(&state->origin, &to->cid);
+	redo_put_name(&overlay->log, change->name, state);
+	r = name_put_origin(overlay, change->name, &to->cid);
 	if (r == 0)
 		r = overlay_commit(overlay, NULL, 0);
-	buf_deinit(&steps);
+out:
+	buf_deinit(&comparison.steps);
 	return r;
+}
+
+/* ---- deciding ---- */
+
+/* Returns 1 if the unstored changes of @name may move from their base to the version @to, provided
+ * that their paths are equal in both. Otherwise returns 0 or -errno. */
+static int may_carry_changes(struct overlay *overlay, const char *name,
+			     const struct name_state *state, const struct cid *to)
+{
+	struct version_vector base = { .n_seen = 0 }, next = { .n_seen = 0 };
+	int r;
+
+	if (state->ended || state->abandoned || state->partial || !cid_defined(to) ||
+	    !overlay->base->has_arrived(overlay->arg, to))
+		return 0;
+	r = name_read_vector(overlay, name, VECTOR_OF_ORIGIN, &base);
+	if (r == 0)
+		r = overlay->base->vector(overlay->arg, name, to, &next);
+	if (r == 0)
+		r = !version_vector_is_empty(&base) && !version_vector_is_empty(&next) &&
+		    version_vector_covers(&next, &base);
+	version_vector_deinit(&base);
+	version_vector_deinit(&next);
+	return r;
+}
+
+/* The clock stands still during an operation, so the next millisecond belongs to another one. */
+void overlay_hold_base(struct overlay *overlay, const char *name)
+{
+	struct change *change = change_find(overlay, name);
+
+	if (change && change->follow_ms <= overlay->now_ms)
+		change->follow_ms = overlay->now_ms + 1;
+}
+
+/* Moves the name to the version @shown, or sets the time of the next check. */
+static int follow(struct overlay *overlay, struct change *change, struct name_state *state,
+		  const struct place *shown)
+{
+	int r;
+
+	if (change_is_idle(change)) {
+		r = prune(overlay, change->name);
+		return r < 0 ? r : rebase(overlay, change, state, shown);
+	}
+	r = may_carry_changes(overlay, change->name, state, &shown->cid);
+	if (r == 0)
+		change->follow_ms = overlay->now_ms + RECHECK_MS;
+	return r == 1 ? rebase(overlay, change, state, shown) : r;
 }
 
 /* Returns whether the caller must get the result @r: the call has to wait for a block, the program
@@ -167,19 +308,18 @@ int overlay_rebase(struct overlay *overlay, const char *name)
 	struct name_state state;
 	int r;
 
-	if (!change || overlay->is_paused || !change_is_idle(change) ||
-	    overlay->now_ms < change->follow_ms || !name_state_find(overlay->log.map, name, &state))
+	if (!change || overlay->is_paused || change->busy || change_has_version(change) ||
+	    change_needs_rebuild(change) || overlay->now_ms < change->follow_ms ||
+	    !name_state_find(overlay->log.map, name, &state))
 		return 0;
 	r = overlay->base->find(overlay->arg, &shown, NULL, name);
 	if (r == -ENOENT || (r == 0 && shown.kind != PLACE_BASE))
 		shown.cid.len = 0;
-	else if (r != 0)
-		return r;
+	else if (r != 0) /* Programs can use unstored changes without the pinset. */
+		return change_is_idle(change) ? r : 0;
 	if (cid_equal(&shown.cid, &state.base))
 		return 0;
-	r = prune(overlay, name);
-	if (r == 0 && entry_find(overlay->log.map, OVERLAY_ROOT, name))
-		r = rebase(overlay, name, &state, &shown);
+	r = follow(overlay, change, &state, &shown);
 	if (r == 0 || is_for_caller(r))
 		return r;
 	change->follow_ms = overlay->now_ms + RETRY_MS;

@@ -33,10 +33,32 @@ static int64_t retry_at(const struct overlay *overlay, const struct change *chan
 	return change->tried_ms + RETRY_MS;
 }
 
+/* Returns when the changes of a dirty name call for a version, if they do not continue for
+ * overlay_limits.busy_ms. */
+static int64_t changes_due(const struct overlay *overlay, const struct change *change)
+{
+	const struct overlay_limits *limits = &overlay->limits;
+	const struct activity *activity = &change->activity;
+	const bool is_large =
+	    change->bytes >= limits->version_bytes || change->count >= limits->version_changes;
+	int64_t credit_ms, undelayed_ms;
+	const struct path_set *delayed =
+	    budget_delayed_paths(&overlay->budgets, change->name, overlay->now_ms, &credit_ms);
+	const int64_t quiet_ms = activity_quiet_at(activity, limits, change->covered, NULL);
+	const int64_t due = is_large ? 0 : earlier(quiet_ms, change->last_ms + limits->quiet_ms);
+
+	if (!delayed || quiet_ms == INT64_MAX)
+		return due;
+	undelayed_ms = activity_quiet_at(activity, limits, change->covered, delayed);
+	if (undelayed_ms != INT64_MAX)
+		return is_large ? 0 : undelayed_ms;
+	/* The caller asks again after a pause. Otherwise each write would have to wake it. */
+	return later(due, earlier(credit_ms, overlay->now_ms + limits->quiet_ms));
+}
+
 /* Returns when to build the next version of a name, or INT64_MAX if none is needed. */
 static int64_t build_due(const struct overlay *overlay, const struct change *change)
 {
-	const struct overlay_limits *limits = &overlay->limits;
 	const int64_t doublings = earlier(change->superseded, SUPERSEDE_DOUBLINGS);
 	int64_t due;
 
@@ -46,9 +68,7 @@ static int64_t build_due(const struct overlay *overlay, const struct change *cha
 		return INT64_MAX;
 	if (change->wanted > change->covered)
 		return retry_at(overlay, change);
-	due = earlier(change->last_ms + limits->quiet_ms, change->first_ms + limits->busy_ms);
-	if (change->bytes >= limits->version_bytes || change->count >= limits->version_changes)
-		due = 0;
+	due = earlier(changes_due(overlay, change), change->first_ms + overlay->limits.busy_ms);
 	if (change_is_pinned(change))
 		due = later(due, change->pinned_ms + (SUPERSEDE_MS << doublings));
 	return later(due, retry_at(overlay, change));

@@ -84,6 +84,7 @@ static int freeze(struct job *job)
 	redo_take_snapshot(&overlay->log, &job->snapshot);
 	change->frozen = job->snapshot.seq;
 	change->bytes = change->count = 0;
+	activity_list_overwritten(&change->activity, change->covered, &job->overwritten);
 	job->build.map = job->snapshot.map;
 	return 0;
 }
@@ -204,6 +205,20 @@ static bool needs_pin(const struct job *job, const struct name_state *before)
 	       (is_uncertain && use != NAME_SHOWS);
 }
 
+/* Charges the budget of the name for a version that replaces the pin @previous. */
+static void charge(const struct job *job, const struct cid *previous)
+{
+	struct overlay *overlay = job->overlay;
+	struct spending spending = { .uploaded = job->build.uploaded,
+				     .size = job->blocks,
+				     .overwritten = &job->overwritten };
+
+	if (cid_defined(previous))
+		overlay->base->measure(overlay->arg, previous, &spending);
+	budget_charge(&overlay->budgets, job->change->name, &spending, overlay->now_ms,
+		      overlay->limits.busy_ms);
+}
+
 /* Records the pending version in the log. Returns 1 if it equals the base, and is therefore
  * safe. */
 static int note_version(struct job *job)
@@ -234,6 +249,8 @@ static int note_version(struct job *job)
 	r = change_end_batch(job->overlay, change, &state);
 	if (r < 0)
 		return r;
+	if (!state.pinned)
+		charge(job, &state.base);
 	change->superseded += change_is_pinned(change);
 	publish_state_move(state.pinned ? PUBLISH_NOTED_AS_PINNED : PUBLISH_NOTED,
 			   &change->publish);

@@ -117,6 +117,23 @@ remove_copy() {
 	becomes office "out/letter.odt:$(cat "$F1/office/out/letter.odt")" notes:new
 }
 
+@test "beside a log that keeps growing, other files arrive and leave" {
+	share logs todo:old
+	cat "$F1/logs/todo" # The kernel caches the name.
+	(until [ -e "$D/enough" ]; do echo line && sleep 0.2; done) >>"$F1/logs/app.log" 3>&- &
+	writer=$!
+	wait_for 10 test -s "$F1/logs/app.log"
+	change 2 logs todo:new
+	wait_for 60 grep -x new "$F1/logs/todo"
+	put "$F1/logs" answer:done
+	wait_for 60 grep -x 'done' "$F2/logs/answer"
+	touch "$D/enough"
+	wait "$writer"
+	wait_for 60 cmp "$F1/logs/app.log" "$F2/logs/app.log"
+	wait_for 60 is_settled logs 1 2
+	[ "$(cd "$F2/logs" && echo *)" = 'answer app.log todo' ]
+}
+
 @test "the conflict copy of a file directly in files/ is a pin of its own" {
 	echo 0 >"$F1/letter.odt"
 	sync "$F1/letter.odt"

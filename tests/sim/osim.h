@@ -48,6 +48,7 @@
 	X(lost_holds)                                                                              \
 	X(new_bases)                                                                               \
 	X(new_bases_under_drafts)                                                                  \
+	X(new_bases_under_changes)                                                                 \
 	X(evacuations)                                                                             \
 	X(stamped)                                                                                 \
 	X(stamped_renames)                                                                         \
@@ -113,8 +114,10 @@ struct osim {
 
 	bool calm; /* nothing fails, and nothing happens during an attempt */
 	bool disk_is_full, kubo_is_down, holder_is_away;
-	bool is_dead;         /* the process has crashed: its further calls have no effect */
-	unsigned writes_left; /* disk writes until the process crashes; 0: no limit */
+	bool is_dead;          /* the process has crashed: its further calls have no effect */
+	unsigned writes_left;  /* disk writes until the process crashes; 0: no limit */
+	uint64_t holder_space; /* 0: unknown, so that versions have no budget */
+	bool is_fetching;      /* The versions of the other peer have not arrived yet. */
 	bool has_model;
 	bool wants_stamps;
 	bool moves_names; /* most calls move one of a few files between top-level names */
@@ -191,7 +194,8 @@ void osim_call(void);
 void osim_forget(void);
 /* Closes all open files: as programs do if @by_program is set, and otherwise as a crash does. */
 void osim_close_all(bool by_program);
-/* Lets the other peer change a name that is idle here. Returns false if there is none. */
+/* Lets the other peer write a file, at a path that the peer here has left alone. Returns false if
+ * it has chosen a path that would need a merge. */
 bool osim_change_there(void);
 
 /* ---- test_overlay_sim.c ---- */

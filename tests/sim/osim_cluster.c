@@ -29,6 +29,7 @@ struct sim_pin {
 	uint8_t cid[CID_BYTES];
 	size_t cid_len;
 	char name[NAME_MAX + 1];
+	uint64_t size;
 	bool is_complete;
 	int64_t replaced_s; /* 0: it is a present pin */
 	bool is_removed;
@@ -412,8 +413,19 @@ static void changed(void *arg, struct change *change, bool is_first)
 {
 }
 
-const struct overlay_base osim_base_ops = { find,       attr,       check_empty, vector,
-					    may_change, may_remove, changed };
+static bool has_arrived(void *arg, const struct cid *cid)
+{
+	return !osim.is_fetching;
+}
+
+static void measure(void *arg, const struct cid *cid, struct spending *ret)
+{
+	ret->previous_size = pin_of(cid) ? pin_of(cid)->size : 0;
+	ret->space = osim.holder_space;
+}
+
+const struct overlay_base osim_base_ops = { find,       attr,    check_empty, vector, may_change,
+					    may_remove, changed, has_arrived, measure };
 
 static void append_bytes(const uint8_t *cid, size_t cid_len, struct buf *out)
 {
@@ -598,6 +610,7 @@ void osim_change_pins(const struct version_pin *version)
 		return;
 	osim_add_pin(version->name, version->cid);
 	pin_of(version->cid)->is_foreign = false;
+	pin_of(version->cid)->size = version->size;
 	if (!version->vector)
 		return;
 	assert_true(cid_equal(&stamps->cid, version->cid));

@@ -420,32 +420,61 @@ void osim_call(void)
 
 /* ---- another member ---- */
 
+/* Returns the node that the other peer has for the folder @index, or NULL unless that folder and
+ * those above it are where the present pin has them. */
 static struct node *look_up_there(int index)
 {
-	const uint64_t folder =
-	    files[index].parent == 0 ? OVERLAY_ROOT : look_up_there(files[index].parent)->number;
+	struct overlay *there = &osim.there.overlay;
+	const struct node *parent = files[index].parent ? look_up_there(files[index].parent) : NULL;
+	struct place own, other;
 	struct node *node;
+	uint64_t number;
 
-	assert_int_equal(0, overlay_lookup(&osim.there.overlay, folder, files[index].name, &node));
-	return node;
+	if ((files[index].parent && !parent) ||
+	    overlay_lookup(there, parent ? parent->number : OVERLAY_ROOT, files[index].name,
+			   &node) < 0 ||
+	    !S_ISDIR(node->attr.mode))
+		return NULL;
+	assert_int_equal(0, look_up(index, &number));
+	assert_int_equal(0, overlay_resolve(here, number, &own));
+	assert_int_equal(0, overlay_resolve(there, node->number, &other));
+	return cid_equal(&own.cid, &other.cid) ? node : NULL;
 }
 
-static void store_there(int folder, const struct osim_file *file, bool replaces)
+/* Returns false if the path of @file is not the same on both peers. */
+static bool store_there(int folder, const struct osim_file *file, bool replaces)
 {
 	struct overlay *there = &osim.there.overlay;
+	const struct node *parent;
 	struct overlay_file open;
-	uint64_t parent;
 
 	osim_disk_clear(&osim.there.disk);
 	osim_start(&osim.there);
-	parent = look_up_there(folder)->number;
-	if (replaces)
-		assert_int_equal(0, overlay_remove(there, parent, file->name, false));
-	assert_int_equal(0, overlay_create(there, parent, file->name, 0600, O_WRONLY, &open));
-	assert_int_equal(0, overlay_write(there, &open, 0, file->now.bytes, file->now.size));
-	overlay_close(there, &open, true);
-	osim_settle(&osim.there);
+	parent = look_up_there(folder);
+	if (parent && replaces)
+		assert_int_equal(0, overlay_remove(there, parent->number, file->name, false));
+	if (parent) {
+		assert_int_equal(
+		    0, overlay_create(there, parent->number, file->name, 0600, O_WRONLY, &open));
+		assert_int_equal(0,
+				 overlay_write(there, &open, 0, file->now.bytes, file->now.size));
+		overlay_close(there, &open, true);
+		osim_settle(&osim.there);
+	}
 	overlay_deinit(there);
+	return parent != NULL;
+}
+
+/* Returns whether the unstored changes of a name can follow a version that writes @file. */
+static bool can_follow(const struct change *change, const struct osim_file *file)
+{
+	struct name_state state;
+	uint64_t folder;
+
+	assert_int_equal(0, look_up(file->parent, &folder));
+	return osim.wants_stamps && !change_has_version(change) && !change_needs_rebuild(change) &&
+	       name_state_find(here->log.map, change->name, &state) && cid_defined(&state.base) &&
+	       !state.ended && !state.abandoned && !entry_find(here->log.map, folder, file->name);
 }
 
 bool osim_change_there(void)
@@ -454,7 +483,7 @@ bool osim_change_there(void)
 	struct osim_file file = { .parent = folder, .now = { S_IFREG | 0600, 5, 0, "other" } };
 	int top = folder, index, r;
 	const struct change *change;
-	bool has_drafts = false;
+	bool has_drafts = false, has_changes;
 	uint64_t number;
 
 	strcpy(file.name, any_name(folder));
@@ -462,7 +491,8 @@ bool osim_change_there(void)
 		top = files[top].parent;
 	change = change_find(here, files[top].name);
 	index = osim_child(folder, file.name);
-	if (!top || (change && !change_is_safe(change)) ||
+	has_changes = change && !change_is_safe(change);
+	if (!top || (has_changes && !can_follow(change, &file)) ||
 	    (index && (files[index].is_draft || S_ISDIR(files[index].now.mode))))
 		return false;
 	for (int i = 1; i < OSIM_FILES; i++) {
@@ -474,7 +504,10 @@ bool osim_change_there(void)
 		return false;
 	sim_say("# another member writes %d/%s\n", folder, file.name);
 	file.now.mtime_ns = ++osim.now_ms * 1000000;
-	store_there(folder, &file, index > 0);
+	if (!store_there(folder, &file, index > 0)) {
+		assert_true(has_changes);
+		return false;
+	}
 	osim_set_time(here);
 	index = abs(index);
 	if (osim.open[index]) {
@@ -486,6 +519,7 @@ bool osim_change_there(void)
 	files[index] = file;
 	assert_int_equal(0, look_up(index, &number));
 	osim_counts.new_bases++;
+	osim_counts.new_bases_under_changes += has_changes;
 	osim_counts.new_bases_under_drafts += has_drafts;
 	return true;
 }

@@ -208,7 +208,8 @@ void osim_interleave(void)
 	nesting--;
 }
 
-/* Another member changes a name only while no power failure could make this one dirty again. */
+/* The log is synced before and after, so that no power failure can cause a split: this simulation
+ * has no merges. */
 static void let_another_member_write(void)
 {
 	if (sim_chance(50))
@@ -284,6 +285,7 @@ static void begin(unsigned seed)
 	osim.calm = osim.has_model = true;
 	osim.disk_is_full = osim.kubo_is_down = osim.holder_is_away = osim.moves_names = false;
 	osim.wants_stamps = false;
+	osim.holder_space = 0;
 	choose_names();
 	osim_start(&osim.here);
 	n_history = 0;
@@ -335,6 +337,7 @@ static unsigned run_seeds(bool moves_names)
 		osim.calm = false;
 		osim.moves_names = moves_names;
 		osim.wants_stamps = seed % 2 == 0;
+		osim.holder_space = seed % 3 == 0 ? 10000 : 0;
 		for (unsigned i = 0; i < STEPS; i++)
 			step(moves_names || seed % 5 != 0);
 		osim.calm = true;

@@ -87,8 +87,9 @@ static void fill_the_disks(void)
 		set_kubo_limit(victims[i], KUBO_LIMIT);
 		keeping_note_full_disk(victims[i]);
 	}
+	/* The budget of versions would delay the rewrites of a single file. */
 	for (int i = 0; i < FILLING_WRITES; i++) {
-		snprintf(name, sizeof(name), "large%d", keeps_files ? i : 0);
+		snprintf(name, sizeof(name), "large%d", keeps_files ? i : i % 2);
 		write_garbage(path_of((unsigned)choose(FOLDERS), name), true);
 	}
 }

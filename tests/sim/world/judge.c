@@ -288,6 +288,9 @@ void judge_sight(const struct machine *machine, const char *path, int number)
 	/* Until the merge, the old name of a renamed folder shows the version of another user. */
 	if (places_is_old_name(place.top) && places_changed_elsewhere(machine, place.top))
 		return;
+	/* And the new name lacks the changes that this user has made under the old one. */
+	if (places_changed_under_old_name(machine, place.top))
+		return;
 	wrong("%s sees write %d in %s again, after replacing or removing it", machine->name, number,
 	      path);
 }

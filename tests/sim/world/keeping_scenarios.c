@@ -1,4 +1,4 @@
-/* Scenarios with the records that each holder keeps, and with a full Kubo. */
+/* Scenarios with the records that each holder keeps, with a full Kubo, and with busy files. */
 #include <stdio.h>
 
 #include "tests/sim/world/keeping.h"
@@ -117,6 +117,7 @@ static void rewrite_a_large_file(void)
 
 	while (save(alice, "work/database") % FILES_LARGE_EVERY != 0)
 		continue;
+	save_a_note(alice);
 	do {
 		if (time_running() > deadline)
 			wrong("bob gets no copy of the present version");
@@ -162,6 +163,55 @@ static void a_full_disk_thins_the_history_to_days_and_takes_the_present_version(
 		wrong("bob should be promised the first states of three days");
 }
 
+/* The smallest holder decides, and the last write is stored although nobody waits for it. */
+static void a_database_gets_a_version_every_5_minutes_when_its_credit_is_spent(void)
+{
+	int last = NO_WRITE, versions;
+
+	share_a_folder(2);
+	set_kubo_limit(bob, 20 * (uint64_t)LARGE_BYTES);
+	wait_for(MINUTE);
+	for (int i = 0; i < 40; i++) {
+		do
+			last = write_file(alice, "trip/database");
+		while (last % FILES_LARGE_EVERY != 0);
+		wait_for(10 * SECOND);
+	}
+	versions = files_read_versions(bob, "trip", NULL);
+	if (versions != 3)
+		wrong("trip has %d earlier versions, and not 3", versions);
+	expect_within(5 * MINUTE, bob, "trip/database", last);
+	settle();
+}
+
+/* Each machine writes a log of its own once a second. */
+static void write_logs(int seconds)
+{
+	for (int i = 0; i < seconds; i++) {
+		write_file(alice, "trip/alice.log");
+		write_file(bob, "trip/bob.log");
+		wait_for(SECOND);
+	}
+}
+
+static void quiet_files_leave_and_arrive_within_seconds_beside_busy_ones(void)
+{
+	int plan;
+
+	share_a_folder(2);
+	write_logs(30);
+	for (int round = 0; round < 4; round++) {
+		plan = write_file(round % 2 ? alice : bob, "trip/plan.txt");
+		write_logs(6);
+		expect_within(0, round % 2 ? bob : alice, "trip/plan.txt", plan);
+	}
+	sync_files(alice);
+	cut_power(alice);
+	start(alice);
+	settle();
+	expect_file("trip/plan.txt", plan);
+}
+
 const struct scenario keeping_scenarios[] = {
 	SCENARIO(a_rewind_is_not_undone_by_a_peer_that_returns_with_a_removed_version),
 	SCENARIO(records_end_after_a_week_and_free_their_space),
@@ -171,5 +221,7 @@ const struct scenario keeping_scenarios[] = {
 	SCENARIO(a_scrub_heals_a_version_that_only_records_keep),
 	SCENARIO(brief_versions_make_room_for_a_busy_file_and_no_others_do),
 	SCENARIO(a_full_disk_thins_the_history_to_days_and_takes_the_present_version),
+	SCENARIO(a_database_gets_a_version_every_5_minutes_when_its_credit_is_spent),
+	SCENARIO(quiet_files_leave_and_arrive_within_seconds_beside_busy_ones),
 	{ NULL },
 };

@@ -185,6 +185,19 @@ bool places_is_old_name(const char *name)
 	return false;
 }
 
+bool places_changed_under_old_name(const struct machine *machine, const char *name)
+{
+	each_item (const struct rename, rename, &renames) {
+		if (rename->machine == machine || !is_same_folder(rename->to, name))
+			continue;
+		each_item (const struct naming, naming, &namings)
+			if (naming->machine == machine &&
+			    strcmp(naming->place.top, rename->from) == 0)
+				return true;
+	}
+	return false;
+}
+
 bool places_had_in_folder(int write, const char *name)
 {
 	each_item (const struct naming, naming, &namings)

@@ -44,6 +44,10 @@ void places_exempt(const char *name);
 /* Returns whether a user has renamed a folder from @name in this period. */
 bool places_is_old_name(const char *name);
 
+/* Returns whether the user of @machine has changed the folder @name in this period under an earlier
+ * name, from which another user has renamed it. */
+bool places_changed_under_old_name(const struct machine *machine, const char *name);
+
 /* Returns whether @write was in the folder @name during this period, under any of its names. */
 bool places_had_in_folder(int write, const char *name);
 

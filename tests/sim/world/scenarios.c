@@ -624,6 +624,13 @@ static void a_resumed_snapshot_of_a_machine_loses_no_later_files(void)
 	settle();
 }
 
+void save_a_note(struct machine *machine)
+{
+	static unsigned turn;
+
+	save(machine, turn++ % 2 ? "work/odd.txt" : "work/even.txt");
+}
+
 static void a_busy_file_does_not_end_the_promised_versions_of_other_folders(void)
 {
 	share_a_folder(1);
@@ -633,6 +640,7 @@ static void a_busy_file_does_not_end_the_promised_versions_of_other_folders(void
 	remove_folder(alice, "trip");
 	for (int i = 0; i < 70; i++) {
 		save(alice, "work/database");
+		save_a_note(alice);
 		wait_for(3 * SECOND);
 	}
 	sleep_for(15 * MINUTE);
@@ -674,7 +682,7 @@ const struct scenario scenarios[] = {
 	SCENARIO(a_version_that_is_removed_before_it_could_be_fetched_is_an_earlier_version),
 	SCENARIO(a_busy_file_does_not_end_the_promised_versions_of_other_folders),
 	SCENARIO(a_folder_from_before_the_second_machine_can_be_renamed),
-	KNOWN_FAULT(a_busy_folder_gets_the_changes_of_other_machines, "alice does not see"),
+	SCENARIO(a_busy_folder_gets_the_changes_of_other_machines),
 	SCENARIO(a_machine_that_leaves_during_a_merge_shows_its_own_edits),
 	SCENARIO(a_new_folder_keeps_the_name_that_a_renamed_folder_had),
 	KNOWN_FAULT(text_files_are_no_database_because_of_their_names, "in notes/travel again"),

@@ -35,3 +35,7 @@ extern const struct scenario copy_scenarios[], keeping_scenarios[];
 
 /* Sets up @n machines that share the file trip/plan.txt. Returns its write. */
 int share_a_folder(unsigned n);
+
+/* Writes another file of the folder "work" than the last call, so that the budget does not delay
+ * the next version of that folder. */
+void save_a_note(struct machine *machine);

@@ -20,7 +20,8 @@ test('actors', executable('test_actors', 'test_actors.c',
 overlay_doubles = files('../../sim/osim_cluster.c', '../../sim/osim_disk.c', '../../sim/osim_early.c',
   '../../sim/osim_model.c', '../../sim/osim_peers.c', '../../sim/sim_clock.c',
   '../../sim/osim_stamps.c', '../../../folders/versions/heads.c', 'overlay_peer.c')
-foreach name : ['drafts', 'foreign_files', 'foreign_folders', 'merging', 'overlay_invariants', 'rebase', 'relabel', 'repeats']
+foreach name : ['drafts', 'foreign_files', 'foreign_folders', 'merging', 'overlay_invariants', 'rebase', 'relabel', 'repeats',
+  'schedule']
   test(name, executable('test_' + name, 'test_' + name + '.c', overlay_doubles, dependencies: [overlay_dep, sodium, unit]),
     suite: one_thread, protocol: 'tap', env: test_env)
 endforeach

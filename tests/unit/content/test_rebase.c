@@ -1,4 +1,5 @@
-/* Another member changes files/site while a program here writes the draft site/sub/draft. */
+/* Another member changes files/site while a program here writes the draft site/sub/draft, or while
+ * the name has unstored changes here. */
 #include "tests/lib/unit.h"
 
 #include <errno.h>
@@ -149,4 +150,213 @@ TEST(a_draft_is_stored_although_another_member_has_removed_its_name)
 	assert_int_equal(0, overlay_remove(there, site_of(there), "sub", true));
 	assert_int_equal(0, overlay_remove(there, OVERLAY_ROOT, "site", true));
 	check_result(false, "site: draft=ours! ");
+}
+
+/* ---- unstored changes ---- */
+
+static void append(struct overlay *overlay, uint64_t folder, const char *name, const char *text)
+{
+	struct overlay_file open;
+	struct node *node;
+
+	peer_tick(overlay);
+	if (overlay_lookup(overlay, folder, name, &node) == 0)
+		assert_int_equal(0, overlay_open(overlay, node, O_WRONLY | O_APPEND, &open));
+	else
+		assert_int_equal(
+		    0, overlay_create(overlay, folder, name, 0644, O_WRONLY | O_APPEND, &open));
+	assert_int_equal(0,
+			 overlay_write(overlay, &open, open.node->attr.size, text, strlen(text)));
+	overlay_close(overlay, &open, true);
+}
+
+/* Stores site/sub/log and the empty folder site/.git, and appends to the log. */
+static void begin_with_log(void)
+{
+	struct node *node;
+
+	peer_start(1);
+	osim.wants_stamps = true;
+	assert_int_equal(0, overlay_make(here, OVERLAY_ROOT, "site", S_IFDIR | 0755, NULL, &node));
+	assert_int_equal(0, overlay_make(here, site_of(here), "sub", S_IFDIR | 0755, NULL, &node));
+	assert_int_equal(0, overlay_make(here, site_of(here), ".git", S_IFDIR | 0755, NULL, &node));
+	append(here, sub_of(here), "log", "1");
+	peer_store();
+	append(here, sub_of(here), "log", "2");
+	osim_start(&osim.there);
+	write_file(there, "other", "new");
+}
+
+static bool shows_other(void)
+{
+	struct node *node;
+
+	osim.now_ms += 100;
+	peer_tick(here);
+	return overlay_lookup(here, sub_of(here), "other", &node) == 0;
+}
+
+static void store_and_end(const char *pins)
+{
+	struct buf text = BUF_INIT(0);
+
+	peer_store();
+	osim_each_pin(describe_pin, &text);
+	assert_int_equal(0, buf_terminate(&text));
+	assert_string_equal(pins, (const char *)text.data);
+	buf_deinit(&text);
+	osim.wants_stamps = false;
+	end();
+}
+
+static void check_log(bool follows, const char *pins)
+{
+	osim_settle(&osim.there);
+	assert_int_equal(follows, shows_other());
+	append(here, sub_of(here), "log", "3");
+	store_and_end(pins);
+}
+
+TEST(unstored_changes_move_to_a_version_that_differs_elsewhere)
+{
+	begin_with_log();
+	check_log(true, "site: log=123 other=new ");
+}
+
+TEST(unstored_changes_stay_on_their_base_if_the_version_differs_at_their_path)
+{
+	begin_with_log();
+	append(there, sub_of(there), "log", "x");
+	check_log(false, "site: log=1x other=new site: log=123 ");
+}
+
+TEST(a_removal_stays_on_its_base_if_the_version_has_changed_the_file)
+{
+	begin_with_log();
+	assert_int_equal(0, overlay_remove(here, sub_of(here), "log", false));
+	append(there, sub_of(there), "log", "x");
+	check_log(false, "site: log=1x other=new site: log=3 ");
+}
+
+TEST(a_database_does_not_get_the_journal_of_another_member)
+{
+	begin_with_log();
+	write_file(there, "log-wal", "rows");
+	check_log(false, "site: log=1 log-wal=rows other=new site: log=123 ");
+}
+
+TEST(a_journal_does_not_get_the_database_of_another_member)
+{
+	begin_with_log();
+	write_file(here, "other-journal", "rows");
+	check_log(false, "site: log=1 other=new site: log=123 other-journal=rows ");
+}
+
+TEST(a_changed_repository_does_not_get_the_files_of_another_member)
+{
+	begin_with_log();
+	append(here, peer_node(here, site_of(here), ".git")->number, "a", "ours");
+	append(there, peer_node(there, site_of(there), ".git")->number, "b", "theirs");
+	check_log(false, "site: b=theirs log=1 other=new site: a=ours log=123 ");
+}
+
+TEST(unstored_changes_do_not_move_to_a_version_that_lacks_the_edits_of_their_base)
+{
+	struct cid root;
+
+	begin_with_log();
+	osim_settle(&osim.there);
+	assert_int_equal(1, peer_pins("site", &root));
+	osim_add_pin("site", &root); /* The pin loses its version vector. */
+	check_log(false, "site: log=1 other=new site: log=123 ");
+}
+
+TEST(unstored_changes_move_to_a_version_only_when_it_has_arrived)
+{
+	begin_with_log();
+	osim_settle(&osim.there);
+	osim.is_fetching = true;
+	assert_false(shows_other());
+	osim.is_fetching = false;
+	check_log(true, "site: log=123 other=new ");
+}
+
+static void set_mode(struct overlay *overlay, uint64_t folder, mode_t mode)
+{
+	peer_tick(overlay);
+	assert_int_equal(0, overlay_set_attr(overlay, node_find(&overlay->nodes, folder),
+					     &(struct attr_change){ .mode = &mode }));
+}
+
+TEST(a_folder_gets_the_mode_from_the_member_that_has_changed_it)
+{
+	static const int64_t time_ns = 1000;
+	struct node *site;
+
+	begin_with_log();
+	site = peer_node(here, OVERLAY_ROOT, "site");
+	assert_int_equal(
+	    0, overlay_set_attr(here, site, &(struct attr_change){ .mtime_ns = &time_ns }));
+	set_mode(here, sub_of(here), 0700);
+	set_mode(there, site_of(there), 0750);
+	osim_settle(&osim.there);
+	assert_true(shows_other());
+	assert_int_equal(S_IFDIR | 0700, peer_node(here, site_of(here), "sub")->attr.mode);
+	assert_int_equal(S_IFDIR | 0750, site->attr.mode);
+	assert_int_equal(time_ns, site->attr.mtime_ns);
+	store_and_end("site: log=12 other=new ");
+}
+
+TEST(unstored_changes_survive_a_crash_on_either_base)
+{
+	for (int loses_power = 0; loses_power < 2; loses_power++) {
+		begin_with_log();
+		assert_int_equal(0, redo_sync(&here->log));
+		osim_settle(&osim.there);
+		assert_true(shows_other());
+		overlay_deinit(here);
+		if (loses_power)
+			osim_disk_lose_power(&osim.here.disk);
+		osim_start(&osim.here);
+		osim_collect_garbage();
+		check_log(true, "site: log=123 other=new ");
+	}
+}
+
+static struct cid old_pin;
+static unsigned lookups_until_version;
+
+static int find_late(void *arg, struct place *place, struct node *folder, const char *name)
+{
+	const bool is_late = place->kind == PLACE_ROOT && lookups_until_version > 0;
+	const int r = osim_base_ops.find(arg, place, folder, name);
+
+	if (is_late) {
+		lookups_until_version--;
+		cid_copy(&place->cid, &old_pin);
+	}
+	return r;
+}
+
+/* The pinset changes without the lock of the overlay. */
+TEST(a_version_that_arrives_during_a_call_is_not_undone)
+{
+	struct overlay_base late = osim_base_ops;
+
+	late.find = find_late;
+	for (unsigned lookups = 0; lookups < 6; lookups++) {
+		struct node *node;
+		uint64_t sub;
+
+		begin_with_log();
+		sub = sub_of(here);
+		assert_int_equal(1, peer_pins("site", &old_pin));
+		osim_settle(&osim.there);
+		peer_tick(here);
+		here->base = &late;
+		lookups_until_version = lookups;
+		assert_int_equal(0, overlay_make(here, sub, "made", S_IFREG | 0644, NULL, &node));
+		here->base = &osim_base_ops;
+		check_log(true, "site: log=123 made= other=new ");
+	}
 }
