@@ -209,7 +209,7 @@ struct consensus_sync {
 	int64_t last_heard_s;
 	/* Unix time at which a block of another peer was last merged; 0 if none was. */
 	int64_t last_merge_s;
-	/* Number of missing blocks for which no request has failed so far. They may arrive soon. */
+	/* Missing blocks for which no request has failed, and an estimate of their ancestors. */
 	uint64_t coming;
 	/* Number of missing blocks that no peer could provide. Their requests are retried. */
 	uint64_t lost;

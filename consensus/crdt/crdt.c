@@ -191,6 +191,8 @@ static void batch_done(struct store_batch *batch, int status)
 
 	crdt->busy = false;
 	crdt->group = NULL;
+	if (crdt->dag)
+		dag_note_local_change(crdt->dag);
 	schedule_cut(crdt, status);
 	if (status < 0)
 		log_err("the pinset could not be changed: %s", strerror(-status));
@@ -361,6 +363,8 @@ static void crdt_submit(struct consensus *base, struct consensus_op *op)
 	op->status = 0;
 	*crdt->queue_tail = op;
 	crdt->queue_tail = &op->next;
+	if (crdt->dag)
+		dag_note_local_change(crdt->dag);
 	crdt_step(crdt);
 }
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "consensus/crdt/run_host.h"
 #include "types/hash.h"
 #include "types/pb_wire.h"
 #include "util/base_enc.h"
@@ -19,6 +20,8 @@ struct crdt_host {
 	struct host *host;
 	struct pubsub *pubsub;
 	struct exchange *exchange;
+	struct run_host runs;
+	struct peerid last_source; /* the peer that was last chosen for runs without a hint */
 	struct crdt_net net;
 	char topic[TOPIC_TEXT_MAX];
 	bool closing; /* the engine is closed or closing */
@@ -70,7 +73,60 @@ static void net_request_heads(void *arg)
 	pubsub_request_greetings(((struct crdt_host *)arg)->pubsub);
 }
 
+/* The trusted peers that serve runs: the one with the lowest ID, and the next after the last. */
+struct sources {
+	const struct crdt_host *crdt_host;
+	struct peerid lowest, next;
+};
+
+static bool note_source(void *arg, const struct peerid *peer)
+{
+	struct sources *sources = arg;
+	const struct crdt_host *crdt_host = sources->crdt_host;
+
+	if (!crdt_trusts(crdt_host->cfg, NULL, peer) ||
+	    !host_speaks(crdt_host->host, peer, RUN_PROTOCOL))
+		return true;
+	if (sources->lowest.len == 0 || peerid_compare(peer, &sources->lowest) < 0)
+		sources->lowest = *peer;
+	if (peerid_compare(peer, &crdt_host->last_source) > 0 &&
+	    (sources->next.len == 0 || peerid_compare(peer, &sources->next) < 0))
+		sources->next = *peer;
+	return true;
+}
+
+/* If the hint serves no runs, the trusted peers take turns, because some may lack the blocks. */
+static bool net_run_source(void *arg, const struct peerid *hint, struct peerid *ret)
+{
+	struct crdt_host *crdt_host = arg;
+	struct sources sources = { .crdt_host = crdt_host };
+
+	if (hint && host_speaks(crdt_host->host, hint, RUN_PROTOCOL)) {
+		*ret = *hint;
+		return true;
+	}
+	host_each(crdt_host->host, note_source, &sources);
+	if (sources.lowest.len == 0)
+		return false;
+	crdt_host->last_source = sources.next.len > 0 ? sources.next : sources.lowest;
+	*ret = crdt_host->last_source;
+	return true;
+}
+
+static int net_ask_run(void *arg, const struct peerid *peer, const struct buf *request)
+{
+	return run_host_ask(&((struct crdt_host *)arg)->runs, peer, request);
+}
+
 /* ---- events of the network ---- */
+
+static void run_received(struct run_host *runs, struct buf *run, bool is_complete)
+{
+	struct crdt_host *crdt_host = container_of(runs, struct crdt_host, runs);
+
+	if (!crdt_host->closing)
+		crdt_receive_run(crdt_host->engine, run, is_complete);
+}
 
 static int block_get(void *arg, const struct cid *cid, struct buf *out, size_t *ret_size)
 {
@@ -170,9 +226,15 @@ int crdt_host_new(struct consensus *engine, struct store *store, const struct cr
 					    .cancel = net_cancel,
 					    .have = net_have,
 					    .request_heads = net_request_heads,
+					    .run_source = net_run_source,
+					    .ask_run = net_ask_run,
 					    .arg = crdt_host };
+	crdt_host->runs =
+	    (struct run_host){ .host = host, .store = store, .answered = run_received };
 	*ret = crdt_host;
-	r = pubsub_subscribe(pubsub, &topic);
+	r = run_host_init(&crdt_host->runs);
+	if (r == 0)
+		r = pubsub_subscribe(pubsub, &topic);
 	if (r == 0)
 		r = crdt_attach(engine, &crdt_host->net);
 	return r < 0 ? err_sys(e, r, "joining the crdt topic") : 0;
@@ -199,6 +261,7 @@ static void crdt_host_leave(uv_timer_t *timer)
 	struct crdt_host *crdt_host = container_of(timer, struct crdt_host, farewell);
 
 	pubsub_leave(crdt_host->pubsub, crdt_host->topic);
+	run_host_deinit(&crdt_host->runs);
 	exchange_close(crdt_host->exchange, exchange_closed, crdt_host);
 }
 

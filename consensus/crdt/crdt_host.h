@@ -1,7 +1,7 @@
 /*
- * The adapter between the crdt engine and libp2p. It uses bitswap to exchange blocks, and gossip to
- * exchange broadcasts. A broadcast is a message in which a peer announces its heads, the latest
- * blocks of its history.
+ * The adapter between the crdt engine and libp2p. It uses bitswap and runs (run_host.h) to exchange
+ * blocks, and gossip to exchange broadcasts. A broadcast is a message in which a peer announces its
+ * heads, the latest blocks of its history.
  *
  * The crdt_host_* functions run on the loop thread, and their caller owns the adapter. The
  * broadcast_* functions do no I/O, and any thread may call them.

@@ -72,7 +72,15 @@ void crdt_receive_block(struct consensus *base, const struct cid *cid, const str
 	struct crdt *crdt = crdt_of(base);
 
 	if (is_attached(crdt))
-		dag_receive_block(crdt->dag, cid, data, n);
+		dag_receive_block(crdt->dag, cid, from, data, n);
+}
+
+void crdt_receive_run(struct consensus *base, struct buf *run, bool is_complete)
+{
+	struct crdt *crdt = crdt_of(base);
+
+	if (is_attached(crdt))
+		dag_receive_run(crdt->dag, run, is_complete);
 }
 
 bool crdt_withholds(struct consensus *base)

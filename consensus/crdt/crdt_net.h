@@ -32,6 +32,13 @@ struct crdt_net {
 	/* Asks the connected peers to announce all their heads. Peers that run ipfs-cluster-service
 	 * do not answer. The callback may be NULL. */
 	void (*request_heads)(void *arg);
+	/* Chooses a connected peer that serves runs of blocks (run.h), preferably @hint, which may
+	 * be NULL. Returns false if there is none. The callback may be NULL. */
+	bool (*run_source)(void *arg, const struct peerid *hint, struct peerid *ret);
+	/* Sends the encoded @request for a run to @peer. Returns 0 or -errno. After 0, the network
+	 * later calls crdt_receive_run once, even if the transfer fails. The engine sends no
+	 * further request until then. The callback may be NULL if @run_source is. */
+	int (*ask_run)(void *arg, const struct peerid *peer, const struct buf *request);
 	void *arg;
 };
 
@@ -63,10 +70,14 @@ void crdt_receive_heads(struct consensus *base, const struct peerid *author,
 void crdt_receive_old_heads(struct consensus *base, const struct peerid *author,
 			    const struct peerid *from, const uint8_t *data, size_t n);
 
-/* Queues a requested block to be merged. The caller has checked that its bytes match @cid. The
- * sender @from is not used. */
+/* Queues a requested block to be merged. The caller has checked that its bytes match @cid.
+ * @from has sent the block. */
 void crdt_receive_block(struct consensus *base, const struct cid *cid, const struct peerid *from,
 			const uint8_t *data, size_t n);
+
+/* Passes the answer to crdt_net.ask_run, and may take the memory of @run. The engine checks each
+ * block. If the transfer has failed, @is_complete is false, and @run has the bytes until then. */
+void crdt_receive_run(struct consensus *base, struct buf *run, bool is_complete);
 
 /* Handles @peer, a newly connected subscriber of the topic:
  * 1. If @peer is trusted, records that other trusted peers exist, like crdt_note_others.

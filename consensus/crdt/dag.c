@@ -4,62 +4,13 @@
 #include <stdlib.h>
 
 #include "consensus/crdt/dag_internal.h"
+#include "consensus/crdt/run.h"
 #include "util/clock.h"
 
 #define LOG_AREA "crdt"
 #include "util/log.h"
 
 #define TICK_MS 5000
-
-/* ---- state shown to users ---- */
-
-static void count_missing(const struct dag *dag, struct consensus_sync *ret)
-{
-	const struct fetches *fs = &dag->fetches;
-	const struct list *requested = &fs->of[FETCH_REQUESTED];
-	size_t coming = fs->n[FETCH_WAITING] + fs->n[FETCH_REQUESTED] + fs->n[FETCH_RECEIVED] +
-			fs->n[FETCH_MERGING];
-	size_t lost = fs->n[FETCH_FAILED], known = coming + lost;
-	struct store_txn *txn;
-	uint64_t n = 0;
-
-	if (store_read(dag->store, &txn) == 0) {
-		wanted_count(txn, &n);
-		store_read_end(txn);
-	}
-	list_each_entry (struct fetch, fetch, requested, item) {
-		lost += fetch->again;
-		coming -= fetch->again;
-	}
-	ret->wanted = n > known ? n : known;
-	ret->coming = coming + (n > fs->n_linked ? n - fs->n_linked : 0);
-	ret->lost = lost;
-}
-
-void dag_count(struct dag *dag, unsigned merged, unsigned failed)
-{
-	struct consensus_sync now;
-
-	count_missing(dag, &now);
-	pthread_mutex_lock(&dag->lock);
-	dag->state.merged += merged;
-	dag->state.failed += failed;
-	if (merged)
-		dag->state.last_merge_s = clock_now_s();
-	dag->state.wanted = now.wanted;
-	dag->state.coming = now.coming;
-	if (now.lost > dag->state.lost)
-		dag->state.lost_ms = clock_mono_ms();
-	dag->state.lost = now.lost;
-	pthread_mutex_unlock(&dag->lock);
-}
-
-void dag_state(struct dag *dag, struct consensus_sync *ret)
-{
-	pthread_mutex_lock(&dag->lock);
-	*ret = dag->state;
-	pthread_mutex_unlock(&dag->lock);
-}
 
 /* ---- requesting blocks ---- */
 
@@ -114,6 +65,26 @@ static int request_announced(struct dag *dag, const struct store_txn *txn)
 	return r;
 }
 
+/* Records the unknown block @cid, to which a block at @height links. @from has sent that block, or
+ * is NULL. @may_wait says whether there is room for a request by bitswap. Returns NULL if a limit
+ * is reached. */
+static struct fetch *add_linked(struct dag *dag, const struct cid *cid, bool is_stored,
+				const struct peerid *from, uint64_t height, bool may_wait)
+{
+	struct fetches *fs = &dag->fetches;
+	const bool is_deferred = !is_stored && dag_walk_covers(dag, from, height);
+	struct fetch *fetch;
+
+	if (is_deferred && fs->n[FETCH_DEFERRED] >= RUN_NAMED_MAX)
+		return NULL;
+	if (!is_deferred && !may_wait)
+		return NULL;
+	fetch = fetch_new(fs, cid, NULL, from);
+	if (fetch && is_deferred)
+		fetch_enter(fs, fetch, FETCH_DEFERRED);
+	return fetch;
+}
+
 /* Requests one block that a merged block links to. */
 static int request_linked(struct dag *dag, const struct store_txn *txn, uint64_t number)
 {
@@ -128,11 +99,11 @@ static int request_linked(struct dag *dag, const struct store_txn *txn, uint64_t
 		fetch_mark_linked(&dag->fetches, fetch);
 		return 0;
 	}
-	fetch = fetch_new(&dag->fetches, &row.cid, NULL, NULL);
+	fetch = add_linked(dag, &row.cid, row.stored, NULL, 0, true);
 	if (!fetch)
 		return -EAGAIN;
 	fetch_mark_linked(&dag->fetches, fetch);
-	return dag_request(dag, txn, fetch);
+	return fetch->state == FETCH_DEFERRED ? 0 : dag_request(dag, txn, fetch);
 }
 
 /* Walks through the list of missing blocks, at most once. Blocks that failed are remembered and
@@ -172,14 +143,11 @@ static int request_again(struct dag *dag, const struct store_txn *txn)
 	return r;
 }
 
-void dag_refill(struct dag *dag)
+static void request_blocks(struct dag *dag)
 {
 	struct store_txn *txn;
-	int r;
+	int r = store_read(dag->store, &txn);
 
-	if (dag->closing)
-		return;
-	r = store_read(dag->store, &txn);
 	if (r == 0) {
 		r = request_announced(dag, txn);
 		if (r == 0)
@@ -190,11 +158,30 @@ void dag_refill(struct dag *dag)
 	}
 	if (r < 0 && r != -EAGAIN)
 		log_warn("could not request missing blocks (%s); retrying later", strerror(-r));
+}
+
+void dag_refill(struct dag *dag)
+{
+	if (dag->closing)
+		return;
+	dag_walk_take(dag);
+	request_blocks(dag);
+	if (!dag_walk_ask(dag))
+		request_blocks(dag);
 	dag_merge(dag);
 	dag_count(dag, 0, 0);
 }
 
 /* ---- announcements ---- */
+
+/* Returns true if the block @cid can be fetched, and is neither merged nor being fetched. *ret is
+ * then its normalised CID, and *ret_row the result of merge_was_done. */
+static bool is_unknown(const struct dag *dag, const struct store_txn *txn, const struct cid *cid,
+		       struct cid *ret, struct block_row *ret_row)
+{
+	return fetch_normalise(cid, ret) == 0 && !fetch_find(&dag->fetches, ret) &&
+	       merge_was_done(txn, ret, ret_row) == 0;
+}
 
 /* Records an announced block. Returns true if the block was unknown and has been recorded. */
 static bool add_announced(struct dag *dag, const struct store_txn *txn, const struct cid *cid,
@@ -203,8 +190,7 @@ static bool add_announced(struct dag *dag, const struct store_txn *txn, const st
 	struct block_row row;
 	struct cid plain;
 
-	return fetch_normalise(cid, &plain) == 0 && !fetch_find(&dag->fetches, &plain) &&
-	       merge_was_done(txn, &plain, &row) == 0 &&
+	return is_unknown(dag, txn, cid, &plain, &row) &&
 	       fetch_new(&dag->fetches, &plain, author, from);
 }
 
@@ -261,6 +247,7 @@ void dag_receive_heads(struct dag *dag, const struct cid *heads, size_t n,
 
 void dag_retry(struct dag *dag)
 {
+	dag->walk.pause = 0;
 	retry_unavailable(dag, 0);
 	dag_refill(dag);
 }
@@ -288,6 +275,7 @@ bool dag_restart(struct dag *dag)
 	dag->place = 0;
 	forget_all(dag, FETCH_WAITING);
 	forget_all(dag, FETCH_REQUESTED);
+	forget_all(dag, FETCH_DEFERRED);
 	forget_all(dag, FETCH_FAILED);
 	forget_all(dag, FETCH_BAD);
 	add_heads(dag, dag->last, dag->n_last, NULL, NULL);
@@ -300,6 +288,7 @@ struct arrival {
 	struct dag *dag;
 	struct store_txn *txn;
 	const struct fetch *fetch;
+	uint64_t height;
 };
 
 /* Prefetches a block that a received block links to, if the limits allow it. Otherwise the link is
@@ -308,15 +297,19 @@ static void add_link(void *arg, const struct cid *link)
 {
 	struct arrival *arrival = arg;
 	const struct fetches *fs = &arrival->dag->fetches;
+	const struct peerid *from = &arrival->fetch->from;
+	struct block_row row;
+	struct cid plain;
 
-	if (arrival->txn && fs->n[FETCH_WAITING] + fs->n[FETCH_REQUESTED] < DAG_FLIGHT_LINKED_MAX)
-		add_announced(arrival->dag, arrival->txn, link, NULL,
-			      arrival->fetch->from.len ? &arrival->fetch->from : NULL);
+	if (arrival->txn && is_unknown(arrival->dag, arrival->txn, link, &plain, &row))
+		add_linked(arrival->dag, &plain, row.stored, from->len ? from : NULL,
+			   arrival->height,
+			   fs->n[FETCH_WAITING] + fs->n[FETCH_REQUESTED] < DAG_FLIGHT_LINKED_MAX);
 }
 
-static int add_links(struct dag *dag, const struct fetch *fetch, struct err *e)
+static int add_links(struct dag *dag, const struct fetch *fetch, uint64_t height, struct err *e)
 {
-	struct arrival arrival = { .dag = dag, .fetch = fetch };
+	struct arrival arrival = { .dag = dag, .fetch = fetch, .height = height };
 	int r;
 
 	if (store_read(dag->store, &arrival.txn) < 0)
@@ -343,23 +336,38 @@ static void mark_unavailable(struct dag *dag, struct fetch *fetch)
 		fetch_free(&dag->fetches, fetch);
 }
 
-void dag_receive_block(struct dag *dag, const struct cid *cid, const uint8_t *bytes, size_t n)
+void dag_take(struct dag *dag, struct fetch *fetch, const uint8_t *bytes, size_t n, uint64_t height)
 {
-	struct fetch *fetch = fetch_find(&dag->fetches, cid);
 	struct err e = { 0 };
 
-	if (dag->closing || !fetch ||
-	    (fetch->state != FETCH_REQUESTED && fetch->state != FETCH_WAITING))
-		return;
+	/* Heads, and the newer blocks that arrive beside a walk, say nothing about the progress. */
+	if (fetch->author.len == 0 &&
+	    (dag->walk.state == DAG_WALK_NONE || fetch->state == FETCH_DEFERRED)) {
+		dag->descent.n_blocks++;
+		dag->descent.position = height;
+	}
 	fetch->again = false;
 	if (dag->fetches.held >= DAG_HELD_MAX) {
 		fetch_enter(&dag->fetches, fetch, FETCH_WAITING);
 	} else if (fetch_take(&dag->fetches, fetch, bytes, n) < 0) {
 		mark_unavailable(dag, fetch);
-	} else if (add_links(dag, fetch, &e) < 0) {
+	} else if (add_links(dag, fetch, height, &e) < 0) {
 		dag_bad(dag, fetch, &e);
 		dag_count(dag, 0, 1);
 	}
+}
+
+void dag_receive_block(struct dag *dag, const struct cid *cid, const struct peerid *from,
+		       const uint8_t *bytes, size_t n)
+{
+	struct fetch *fetch = fetch_awaited(&dag->fetches, cid);
+
+	if (dag->closing || !fetch)
+		return;
+	if (dag->walk.pause > 0)
+		dag->walk.pause--;
+	fetch->from = *from;
+	dag_take(dag, fetch, bytes, n, block_height(bytes, n));
 	dag_refill(dag);
 }
 
@@ -411,6 +419,7 @@ static void on_timer_closed(uv_handle_t *t)
 	free(dag->last);
 	pthread_mutex_destroy(&dag->lock);
 	buf_deinit(&dag->record);
+	buf_deinit(&dag->walk.run);
 	free(dag);
 	closed(arg);
 }

@@ -11,7 +11,8 @@
 #define LOG_AREA "crdt"
 #include "util/log.h"
 
-#define BLOCKS_MAX 64 /* blocks per transaction */
+/* The pages that merge_step counts for a small block, whose rows share few real pages. */
+#define SMALL_BLOCK_PAGES 8
 
 /* ---- the writer's thread ---- */
 
@@ -76,11 +77,11 @@ static void prepare(struct dag *dag, struct fetch *fetch, struct store_txn *txn,
 		names_later(txn);
 }
 
-/* Decodes received blocks, as many as the memory limit allows. */
+/* Decodes received blocks, as many as the limits on memory and entries allow. */
 static int gather(struct dag *dag, struct store_txn *txn, const struct set_observer *observer,
-		  struct merge *set[BLOCKS_MAX], size_t *ret_n)
+		  struct merge *set[DAG_BLOCKS_MAX], size_t *ret_n)
 {
-	size_t bytes = 0, n = 0;
+	size_t bytes = 0, entries = 0, n = 0;
 
 	list_each_entry (struct fetch, fetch, &dag->fetches.of[FETCH_MERGING], item) {
 		int r = open_merge(fetch);
@@ -92,7 +93,9 @@ static int gather(struct dag *dag, struct store_txn *txn, const struct set_obser
 		if (r == 0)
 			continue;
 		bytes += merge_bytes(&fetch->merge);
-		if (n > 0 && bytes > DAG_SET_BYTES_MAX) {
+		entries += merge_entries(&fetch->merge);
+		if ((n > 0 && bytes > DAG_SET_BYTES_MAX) ||
+		    (n >= DAG_BLOCKS_SHARED && entries > DAG_PART)) {
 			close_merge(fetch);
 			break;
 		}
@@ -103,26 +106,48 @@ static int gather(struct dag *dag, struct store_txn *txn, const struct set_obser
 	return 0;
 }
 
-/* Warns the cluster layer if the blocks are about to remove many pins. */
+/* Adds to *removals the living elements that the tombstones of @delta remove. */
+static int count_removals(const struct store_txn *txn, const struct delta *delta,
+			  uint64_t *removals)
+{
+	for (size_t i = 0; i < delta->n_tombstones; i++) {
+		const int r = set_removes_living(txn, &delta->tombstones[i]);
+
+		if (r < 0)
+			return r;
+		*removals += (uint64_t)r;
+	}
+	return 0;
+}
+
+/* Warns the cluster layer if the blocks are about to remove many pins. A peer that catches up gets
+ * many tombstones of pins that it has never had, and these do not count. */
 static int announce_removals(const struct dag *dag, const struct store_txn *txn,
 			     struct merge *const *set, size_t n)
 {
 	const struct consensus_events *events = dag->events;
-	uint64_t removals = 0;
+	uint64_t tombstones = 0, removals = 0;
 
 	for (size_t i = 0; i < n; i++)
-		if (set[i]->place.stage == MERGE_BEGIN)
-			removals += set[i]->block.delta.n_tombstones;
-	return removals > DAG_FLOOD && events->removing
-		   ? events->removing(events->arg, txn, removals)
-		   : 0;
+		tombstones += set[i]->block.delta.n_tombstones;
+	if (tombstones <= DAG_FLOOD || !events->removing)
+		return 0;
+	for (size_t i = 0; i < n; i++) {
+		const int r = set[i]->place.stage == MERGE_BEGIN
+				  ? count_removals(txn, &set[i]->block.delta, &removals)
+				  : 0;
+
+		if (r < 0)
+			return r;
+	}
+	return removals > DAG_FLOOD ? events->removing(events->arg, txn, removals) : 0;
 }
 
 static int merge_batch(struct store_txn *txn, struct store_batch *batch)
 {
 	struct dag *dag = container_of(batch, struct dag, batch);
 	const struct set_observer observer = { .put = note_put, .del = note_del, .arg = dag };
-	struct merge *set[BLOCKS_MAX] = { 0 }, *culprit;
+	struct merge *set[DAG_BLOCKS_MAX] = { 0 }, *culprit;
 	size_t budget = DAG_PART_BYTES / store_page_bytes(txn), n = 0;
 	int r = gather(dag, txn, &observer, set, &n);
 
@@ -130,6 +155,8 @@ static int merge_batch(struct store_txn *txn, struct store_batch *batch)
 		r = announce_removals(dag, txn, set, n);
 	if (r < 0)
 		return r;
+	if (n > DAG_BLOCKS_SHARED)
+		budget += (n - DAG_BLOCKS_SHARED) * SMALL_BLOCK_PAGES;
 	if (!dag->flood)
 		pinset_record(txn, &dag->record);
 	r = merge_step(set, n, txn, &budget, &culprit);
@@ -249,10 +276,11 @@ static void merge_done(struct store_batch *batch, int status)
  * because the keys of other blocks would lie between theirs. */
 static void select_blocks(struct dag *dag)
 {
+	const unsigned max = clock_mono_ms() < dag->share_ms ? DAG_BLOCKS_SHARED : DAG_BLOCKS_MAX;
 	bool alone = false, begun = false;
 
 	assert(list_empty(&dag->fetches.of[FETCH_MERGING])); /* one batch at a time */
-	for (unsigned n = 0; n < BLOCKS_MAX && !alone; n++) {
+	for (unsigned n = 0; n < max && !alone; n++) {
 		struct fetch *fetch = fetch_first(&dag->fetches, FETCH_RECEIVED);
 		bool has_begun = fetch && fetch->merge.place.stage != MERGE_BEGIN;
 
@@ -264,6 +292,11 @@ static void select_blocks(struct dag *dag)
 		fetch_enter(&dag->fetches, fetch, FETCH_MERGING);
 		dag->busy = true;
 	}
+}
+
+void dag_note_local_change(struct dag *dag)
+{
+	dag->share_ms = clock_mono_ms() + DAG_SHARE_MS;
 }
 
 void dag_merge(struct dag *dag)

@@ -302,6 +302,17 @@ int block_links(const uint8_t *bytes, size_t n, block_link_fn fn, void *arg, str
 	return r < 0 ? r : each_link(bytes, n, node.n_links, fn, arg, e);
 }
 
+uint64_t block_height(const uint8_t *bytes, size_t n)
+{
+	struct pb_field last[DELTA_PRIORITY + 1] = { 0 };
+	struct node node = { 0 };
+
+	if (scan_node(bytes, n, &node, NULL) < 0 ||
+	    pb_last(node.data.p, node.data.n, last, DELTA_PRIORITY + 1) < 0)
+		return 0;
+	return last[DELTA_PRIORITY].value;
+}
+
 static void take_link(void *arg, const struct cid *link)
 {
 	struct block *block = arg;

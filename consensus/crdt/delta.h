@@ -135,6 +135,10 @@ typedef void (*block_link_fn)(void *arg, const struct cid *link);
  * may have been called before an error is found. */
 int block_links(const uint8_t *bytes, size_t n, block_link_fn fn, void *arg, struct err *e);
 
+/* Returns the height (delta.priority) of the encoded block at @bytes, without allocating memory.
+ * Returns 0 if the dag-pb node or the outer fields of its delta are malformed. */
+uint64_t block_height(const uint8_t *bytes, size_t n);
+
 /* Receives one value from block_values. Returns 0 to continue, or -errno to stop. */
 typedef int (*block_value_fn)(void *arg, const uint8_t *value, size_t len);
 

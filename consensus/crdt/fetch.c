@@ -53,6 +53,19 @@ struct fetch *fetch_find(const struct fetches *fs, const struct cid *cid)
 	return NULL;
 }
 
+struct fetch *fetch_awaited(const struct fetches *fs, const struct cid *cid)
+{
+	struct fetch *fetch = fetch_find(fs, cid);
+
+	return fetch && !fetch->bytes && fetch->state != FETCH_BAD ? fetch : NULL;
+}
+
+size_t fetch_count_coming(const struct fetches *fs)
+{
+	return fs->n[FETCH_WAITING] + fs->n[FETCH_REQUESTED] + fs->n[FETCH_DEFERRED] +
+	       fs->n[FETCH_RECEIVED] + fs->n[FETCH_MERGING];
+}
+
 struct fetch *fetch_first(const struct fetches *fs, enum fetch_state state)
 {
 	const struct list *head = &fs->of[state];

@@ -28,6 +28,7 @@
 enum fetch_state {
 	FETCH_WAITING,   /* the block has not been requested yet */
 	FETCH_REQUESTED, /* the request is in flight */
+	FETCH_DEFERRED,  /* a run (run.h) is to bring the block; it has no request of its own */
 	FETCH_RECEIVED,  /* the block has arrived, and waits to be merged */
 	FETCH_MERGING,   /* the writer thread is merging the block */
 	FETCH_FAILED,    /* no peer has provided the block; the request is retried later */
@@ -40,8 +41,8 @@ struct fetch {
 	struct list item;        /* link in the list fetches.of[state] */
 	struct hash_link by_cid; /* link in the table fetches.by_cid */
 	struct cid cid;
-	/* The connected peer that forwarded the announcement of this block, and so may have the
-	 * block. from.len is 0 if no such peer is known. */
+	/* A connected peer that may have the block: it has forwarded the announcement, or sent this
+	 * block or one that links to it. from.len is 0 if no such peer is known. */
 	struct peerid from;
 	/* The peer that announced the block. author.len is 0 if the block was found in another way,
 	 * for example because another block links to it. */
@@ -99,6 +100,12 @@ int fetch_normalise(const struct cid *cid, struct cid *ret);
 /* Returns the fetch of @cid, or NULL if there is none. @cid must be normalised
  * (fetch_normalise). */
 struct fetch *fetch_find(const struct fetches *fs, const struct cid *cid);
+
+/* Like fetch_find, but returns NULL if the block has already arrived. */
+struct fetch *fetch_awaited(const struct fetches *fs, const struct cid *cid);
+
+/* Returns the number of fetches that are in neither FETCH_FAILED nor FETCH_BAD. */
+size_t fetch_count_coming(const struct fetches *fs);
 
 /* Adds a fetch in FETCH_WAITING for the normalised @cid. No fetch of @cid may exist yet. @author
  * and @from may be NULL. Returns the fetch, or NULL if FETCH_WAITING_MAX is reached or memory

@@ -137,6 +137,29 @@ int set_tombstone(struct store_txn *txn, const struct delta_entry *entry)
 	return r < 0 ? r : tombstones_add(txn, row.kid, number);
 }
 
+int set_removes_living(const struct store_txn *txn, const struct delta_entry *entry)
+{
+	struct block_row block;
+	struct sortkey sortkey;
+	struct key_row row;
+	struct block_id id;
+	struct cid cid;
+	int r;
+
+	sortkey_of_delta_key(entry->key, entry->key_len, &sortkey, &cid);
+	block_id_of_text(entry->id, entry->id_len, &id);
+	r = pinset_key(txn, &sortkey, &row);
+	if (r == 0)
+		r = blocks_find(txn, &id, &block);
+	if (r < 0)
+		return r == -ENOENT ? 0 : r;
+	r = elements_has(txn, row.kid, block.number);
+	if (r != 1)
+		return r;
+	r = tombstones_has(txn, row.kid, block.number);
+	return r < 0 ? r : !r;
+}
+
 int set_recompute(struct store_txn *txn, const struct delta_entry *entry,
 		  const struct set_observer *observer, size_t *ret_read)
 {

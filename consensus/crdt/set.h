@@ -43,6 +43,10 @@ struct set_observer {
  * until set_recompute. Returns 0 or -errno. */
 int set_tombstone(struct store_txn *txn, const struct delta_entry *entry);
 
+/* Returns 1 if the tombstone @entry would remove a living element, which is an element that is
+ * stored and has no tombstone yet. Returns 0 if not, or -errno. */
+int set_removes_living(const struct store_txn *txn, const struct delta_entry *entry);
+
 /* Sets the pin of entry->key to the winning value among the key's elements without a tombstone.
  * Removes the pin if no such element exists. Does not overwrite a local change whose block is still
  * delayed by the setting crdt.batching (pending.h). @observer may be NULL.

@@ -288,6 +288,13 @@ bool host_speaks(const struct host *h, const struct peerid *peer, const char *pr
 	return false;
 }
 
+void host_each(struct host *h, bool (*fn)(void *arg, const struct peerid *peer), void *arg)
+{
+	for (size_t i = 0; i < h->n_peers; i++)
+		if (h->peers[i].connected && !fn(arg, &h->peers[i].id))
+			return;
+}
+
 int host_open(struct host *h, const struct peerid *peer, const char *const *protocols, size_t n,
 	      const struct stream_ops *ops, void *arg, struct stream **ret)
 {

@@ -90,6 +90,7 @@ cluster/replicas/no_copies_self.h
 cluster/replicas/replicas.h
 cluster/rpc/query.h
 cluster/safety/backup.h
+cluster/safety/catch_up.h
 cluster/safety/complete.h
 cluster/safety/dumps.h
 cluster/safety/rights.h
@@ -173,8 +174,8 @@ project_files 'util/*' 'types/*' 'gostore/*' 'store/*' 'net/*' 'ipfs/*' 'consens
 			refuse("a public header must not show the private state of the peer")
 		if (from != "consensus" && from != "daemon" && path ~ /^consensus\/(crdt|raft)\//)
 			refuse("only daemon/ may include headers of the engines; use consensus/consensus.h")
-		if (from == "consensus" && to == "net" && FILENAME !~ /^consensus\/(crdt\/crdt_host|raft\/messages\/transport)\./)
-			refuse("in consensus/, only crdt/crdt_host and raft/messages/transport may include net/")
+		if (from == "consensus" && to == "net" && FILENAME !~ /^consensus\/(crdt\/(crdt|run)_host|raft\/messages\/transport)\./)
+			refuse("in consensus/, only crdt/crdt_host, crdt/run_host and raft/messages/transport may include net/")
 		if (FILENAME ~ /^consensus\/crdt\// && path ~ /^consensus\/raft\// ||
 		    FILENAME ~ /^consensus\/raft\// && path ~ /^consensus\/crdt\//)
 			refuse("crdt/ and raft/ must not include each other")

@@ -63,6 +63,8 @@ struct sim_replica {
 	struct consensus_events events;
 	unsigned group; /* replicas of the same group reach each other */
 	struct list wants;
+	bool has_runs;      /* false: like a Go peer, it neither serves nor requests runs */
+	uint64_t run_asked; /* the number of its open request for a run, or 0 */
 	bool closed;
 	unsigned puts, dels, replaced; /* reported events */
 };
@@ -72,6 +74,7 @@ struct sim {
 	unsigned n;
 	/* percent */
 	unsigned lost, doubled, refused;
+	unsigned spoiled;  /* runs that are cut off, or have a wrong byte */
 	unsigned whole;    /* merges that are not split into parts */
 	uint64_t delay_ms; /* maximum delay of a message */
 };
@@ -134,6 +137,8 @@ void sim_stranger_keep(const struct cid *cid, const uint8_t *p, size_t n);
 
 void sim_net_init(struct sim_replica *r);
 void sim_net_forget(struct sim_replica *r); /* blocks that it wants */
+/* Returns the number of runs with blocks that have arrived, in all seeds so far. */
+uint64_t sim_net_runs(void);
 bool sim_net_reaches(const struct sim_replica *a, const struct sim_replica *b);
 /* Connects @r with all replicas that it reaches. */
 void sim_net_joined(struct sim_replica *r);

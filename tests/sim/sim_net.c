@@ -1,5 +1,5 @@
 /* The network between replicas. Broadcasts may be lost, duplicated or reordered; blocks come from
- * any reachable replica that has them. */
+ * any reachable replica that has them. Runs of blocks may be short, cut off or damaged. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -9,6 +9,7 @@
 
 #include <errno.h>
 
+#include "consensus/crdt/run.h"
 #include "tests/sim/sim.h"
 #include "util/container.h"
 
@@ -21,7 +22,7 @@ struct want {
 	uint64_t number; /* never reused */
 };
 
-static uint64_t next_want;
+static uint64_t next_want, n_runs;
 
 bool sim_net_reaches(const struct sim_replica *a, const struct sim_replica *b)
 {
@@ -235,6 +236,101 @@ static void have(void *arg, const struct cid *cid)
 	}
 }
 
+/* ---- runs of blocks ---- */
+
+struct run_errand {
+	struct sim_replica *r, *source;
+	uint64_t number;
+	struct buf bytes; /* the request, and then the run */
+	bool is_complete;
+};
+
+static void run_arrives(void *arg)
+{
+	struct run_errand *errand = arg;
+	struct sim_replica *r = errand->r;
+
+	if (r->engine && r->run_asked == errand->number) {
+		r->run_asked = 0;
+		n_runs += errand->bytes.len > 0;
+		crdt_receive_run(r->engine, &errand->bytes, errand->is_complete);
+	}
+	buf_deinit(&errand->bytes);
+	free(errand);
+}
+
+static void spoil_run(struct run_errand *errand)
+{
+	const unsigned at = sim_roll((unsigned)errand->bytes.len);
+
+	if (sim_chance(50)) {
+		errand->bytes.data[at] ^= (uint8_t)(1 + sim_roll(255));
+	} else {
+		errand->bytes.len = at;
+		errand->is_complete = sim_chance(20);
+	}
+}
+
+static void answer_run(void *arg)
+{
+	struct run_errand *errand = arg;
+	struct buf request = errand->bytes;
+
+	buf_init(&errand->bytes, RUN_BYTES_MAX);
+	errand->is_complete = sim_net_reaches(errand->r, errand->source) && !sim_chance(sim.lost);
+	/* A source whose time is up sends only one block. */
+	if (errand->is_complete)
+		assert_int_equal(0,
+				 run_answer(errand->source->disk.store, request.data, request.len,
+					    sim_chance(30) ? 0 : INT64_MAX, &errand->bytes));
+	if (errand->bytes.len > 0 && sim_chance(sim.spoiled))
+		spoil_run(errand);
+	buf_deinit(&request);
+	sim_after(1 + sim_roll((unsigned)sim.delay_ms), run_arrives, errand);
+}
+
+/* The source need not have the blocks. */
+static bool run_source(void *arg, const struct peerid *hint, struct peerid *ret)
+{
+	const struct sim_replica *r = arg;
+	const unsigned first = sim_roll(sim.n);
+
+	for (unsigned i = 0; r->has_runs && i < sim.n; i++) {
+		const struct sim_replica *other = &sim.replicas[(first + i) % sim.n];
+
+		if (other->has_runs && sim_net_reaches(r, other)) {
+			*ret = other->id;
+			return true;
+		}
+	}
+	return false;
+}
+
+static int ask_run(void *arg, const struct peerid *peer, const struct buf *request)
+{
+	struct sim_replica *r = arg, *source = sim.replicas;
+	struct run_errand *errand;
+
+	assert_int_equal(0, r->run_asked);
+	while (!peerid_equal(&source->id, peer))
+		source++;
+	if (!sim_net_reaches(r, source) || sim_chance(sim.refused))
+		return -ENOTCONN;
+	errand = calloc(1, sizeof(*errand));
+	assert_non_null(errand);
+	errand->r = r;
+	errand->source = source;
+	errand->number = r->run_asked = ++next_want;
+	assert_int_equal(0, buf_append(&errand->bytes, request->data, request->len));
+	sim_after(1 + sim_roll(LOOK_MS), answer_run, errand);
+	return 0;
+}
+
+uint64_t sim_net_runs(void)
+{
+	return n_runs;
+}
+
 /* ---- peers ---- */
 
 void sim_net_init(struct sim_replica *r)
@@ -245,13 +341,18 @@ void sim_net_init(struct sim_replica *r)
 	r->id.bytes[sizeof(head)] = (uint8_t)r->number;
 	r->id.len = 38;
 	list_init(&r->wants);
-	r->net = (struct crdt_net){
-		.publish = publish, .want = want, .cancel = cancel, .have = have, .arg = r
-	};
+	r->net = (struct crdt_net){ .publish = publish,
+				    .want = want,
+				    .cancel = cancel,
+				    .have = have,
+				    .run_source = run_source,
+				    .ask_run = ask_run,
+				    .arg = r };
 }
 
 void sim_net_forget(struct sim_replica *r)
 {
+	r->run_asked = 0;
 	while (!list_empty(&r->wants))
 		want_free(container_of(r->wants.next, struct want, item));
 }

@@ -30,6 +30,7 @@ static void configure(struct sim_replica *r)
 	r->cfg = (struct crdt_config){ .trust_all = true,
 				       .repair_interval_ms = (2 + sim_roll(10)) * MINUTE,
 				       .rebroadcast_interval_ms = MINUTE };
+	r->has_runs = sim_chance(80);
 	if (sim_chance(75))
 		return;
 	r->cfg.max_batch_size = 2 + sim_roll(6);
@@ -44,6 +45,7 @@ static void begin(uint64_t seed)
 	sim = (struct sim){ .lost = sim_roll(4) * 12,
 			    .doubled = sim_roll(3) * 10,
 			    .refused = sim_roll(3) * 10,
+			    .spoiled = sim_roll(3) * 20,
 			    .whole = sim_roll(3) * 50,
 			    .delay_ms = 1 + sim_roll(3000) };
 	sim.n = 2 + sim_roll(sim_chance(20) ? SIM_REPLICAS_MAX - 1 : 4);
@@ -182,8 +184,9 @@ static void replicas_end_with_the_pins_that_the_rules_give(void **state)
 		print_message("# seed %u\n", seed);
 		run(seed, &longest);
 	}
-	print_message("# %u seeds, the last was quiet after %llu s\n", n,
-		      (unsigned long long)longest / 1000);
+	print_message("# %u seeds with %llu runs of blocks, the last was quiet after %llu s\n", n,
+		      (unsigned long long)sim_net_runs(), (unsigned long long)longest / 1000);
+	assert_true(n < SEEDS || sim_net_runs() > 0);
 }
 
 int main(void)

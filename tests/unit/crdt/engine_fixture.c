@@ -218,6 +218,25 @@ static void net_have(void *arg, const struct cid *cid)
 
 static const struct peerid somebody = { .len = 34, .bytes = { 0x12, 0x20, 1 } };
 
+static bool net_run_source(void *arg, const struct peerid *hint, struct peerid *ret)
+{
+	*ret = somebody;
+	return ((struct engine *)arg)->has_runs;
+}
+
+static int net_ask_run(void *arg, const struct peerid *peer, const struct buf *request)
+{
+	struct engine *g = arg;
+
+	assert_false(g->is_run_asked);
+	if (g->refuse_runs < 0)
+		return g->refuse_runs;
+	g->is_run_asked = true;
+	g->n_run_requests++;
+	buf_reset(&g->run_request);
+	return buf_append(&g->run_request, request->data, request->len);
+}
+
 static struct peerid author_of(const struct engine *g)
 {
 	return (struct peerid){ .len = 34, .bytes = { 0x12, 0x20, 2, (uint8_t)g->author } };
@@ -512,6 +531,8 @@ void engine_init(struct engine *g)
 				    .want = net_want,
 				    .cancel = net_cancel,
 				    .have = net_have,
+				    .run_source = net_run_source,
+				    .ask_run = net_ask_run,
 				    .arg = g };
 	store_fix_setup(&g->f);
 }
@@ -550,6 +571,7 @@ void engine_finish_close(struct engine *g)
 	for (size_t i = 0; i < g->n_wants; i++)
 		g->wants[i].bytes[0] = 0xff;
 	g->open_wants = 0;
+	g->is_run_asked = false;
 }
 
 void engine_close(struct engine *g)
@@ -607,5 +629,6 @@ void engine_end(struct engine *g)
 		engine_close(g);
 	buf_deinit(&g->published);
 	buf_deinit(&g->greeting);
+	buf_deinit(&g->run_request);
 	store_fix_teardown(&g->f);
 }

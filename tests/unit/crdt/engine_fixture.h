@@ -35,7 +35,12 @@ struct engine {
 	/* blocks that it has requested, in order; len 0: received or cancelled */
 	struct cid wants[ENGINE_WANTS_MAX];
 	size_t n_wants, open_wants, most_wants, cancelled, haves;
-	int refuse_wants;     /* result of a request */
+	int refuse_wants; /* result of a request */
+	/* runs of blocks, which a peer serves only if the test sets @has_runs */
+	bool has_runs, is_run_asked;
+	int refuse_runs;        /* result of a request */
+	struct buf run_request; /* last request */
+	size_t n_run_requests;
 	struct buf published; /* last published message */
 	size_t n_published;
 	struct buf greeting; /* for the last peer that connected */

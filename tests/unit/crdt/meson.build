@@ -5,7 +5,7 @@ foreach name : [
   test(name, exe, suite: 'unit', protocol: 'tap', env: test_env, timeout: 120)
 endforeach
 # An engine, its writer's thread, and a network that the test plays.
-foreach name : ['announce', 'crdt', 'dag']
+foreach name : ['announce', 'crdt', 'dag', 'dag_walk']
   exe = executable('test_' + name, 'test_' + name + '.c', 'engine_fixture.c',
     dependencies: [consensus_dep, sodium, unit])
   test('crdt/' + name, exe, suite: 'unit', protocol: 'tap', env: test_env, timeout: 120)
@@ -19,3 +19,6 @@ exe = executable('test_crdt_host', 'test_crdt_host.c', 'engine_fixture.c',
   link_args: ['-Wl,--wrap=pubsub_subscribe,--wrap=pubsub_leave,--wrap=pubsub_publish',
     '-Wl,--wrap=uv_now,--wrap=uv_timer_start'])
 test('crdt/host', exe, suite: 'unit', protocol: 'tap', env: test_env, timeout: 120)
+exe = executable('test_run_host', 'test_run_host.c', 'engine_fixture.c', '../../fakes/host_fake.c',
+  dependencies: [consensus_dep, sodium, unit])
+test('crdt/run_host', exe, suite: 'unit', protocol: 'tap', env: test_env, timeout: 120)

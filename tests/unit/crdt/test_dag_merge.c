@@ -175,6 +175,59 @@ TEST_WITH(blocks_are_merged_together_as_far_as_memory_goes, setup, teardown)
 		engine_block_free(&b[i]);
 }
 
+/* Delivers @n blocks of @pins pins each while the writer is blocked, and waits for their merge.
+ * Returns the most blocks in one transaction. */
+static unsigned merge_small_blocks(struct engine *g, unsigned n, unsigned pins)
+{
+	const unsigned first = (unsigned)engine_pins(g);
+	struct engine_block b;
+
+	atomic_store(&together, 0);
+	engine_hold_writer(g);
+	for (unsigned i = 0; i < n; i++) {
+		engine_block_put(&b, first + i * pins, first + (i + 1) * pins, "", 1, NULL, 0);
+		get(g, &b);
+		engine_block_free(&b);
+	}
+	engine_release_writer(g);
+	engine_until(g, engine_sync(g).coming == 0);
+	return atomic_load(&together);
+}
+
+TEST_WITH(many_small_blocks_share_one_transaction, setup, teardown)
+{
+	assert_int_equal(DAG_BLOCKS_MAX, merge_small_blocks(*state, DAG_BLOCKS_MAX + 2, 1));
+	check_store(*state);
+}
+
+TEST_WITH(a_transaction_of_many_blocks_reports_each_change, setup, teardown)
+{
+	struct engine *g = *state;
+
+	assert_int_equal(DAG_PART / 10, merge_small_blocks(g, 300, 10));
+	assert_int_equal(300 * 10, g->n_told);
+}
+
+static unsigned local_pins;
+
+/* The report of a merge directly precedes the choice of the next blocks. */
+static void pin_after_each_merge(void *arg, struct buf *lines)
+{
+	engine_pin(arg, LARGE + local_pins++, "local");
+}
+
+TEST_WITH(transactions_are_short_while_this_peer_makes_changes, setup, teardown)
+{
+	struct engine *g = *state;
+
+	g->events.others_changed = pin_after_each_merge;
+	assert_int_equal(DAG_BLOCKS_SHARED, merge_small_blocks(g, 200, 1));
+	engine_until(g, g->done == local_pins);
+	g->events.others_changed = NULL;
+	engine_forward(g, DAG_SHARE_MS);
+	assert_in_range(merge_small_blocks(g, 200, 1), DAG_BLOCKS_SHARED + 1, 200);
+}
+
 static bool names_are_complete(struct engine *g)
 {
 	struct store_txn *t;
@@ -571,6 +624,32 @@ TEST_WITH(many_removals_by_others_are_announced_before, setup, teardown)
 	engine_block_free(&all);
 	engine_block_free(&few);
 	engine_block_free(&many);
+}
+
+TEST_WITH(tombstones_of_pins_that_are_not_here_are_not_announced, setup, teardown)
+{
+	enum {
+		N = DAG_FLOOD + 1
+	};
+	struct engine *g = *state;
+	struct engine_block all, early, repeated;
+
+	g->events.removing = on_removing;
+	announced = 0;
+	engine_block_put(&all, 0, N, "x", 1, NULL, 0);
+	engine_block_del(&early, 0, N, &all, 2);
+	engine_block_del(&repeated, 0, N, &all, 3);
+	get(g, &early);
+	engine_until(g, engine_merged(g, &early));
+	engine_give(g, &all);
+	engine_until(g, engine_merged(g, &all));
+	get(g, &repeated);
+	engine_until(g, engine_merged(g, &repeated));
+	assert_int_equal(0, announced);
+	assert_int_equal(0, engine_pins(g));
+	engine_block_free(&all);
+	engine_block_free(&early);
+	engine_block_free(&repeated);
 }
 
 TEST_WITH(a_large_block_that_cannot_be_merged_is_not_reported, setup, teardown)
