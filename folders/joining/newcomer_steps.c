@@ -9,6 +9,7 @@
 #include "cluster/members/members.h"
 #include "cluster/members/newcomer.h"
 #include "cluster/members/newcomer_rule.h"
+#include "cluster/members/others.h"
 #include "cluster/members/seen.h"
 #include "cluster/safety/complete.h"
 #include "folders/internal.h"
@@ -32,8 +33,8 @@
 /* The time that is allowed for the ping of a connected peer to arrive, and for connecting to the
  * running peers whose addresses are known. */
 #define MEETING_MS timer_ms("join_meeting", 3000)
-/* If the pinset does not change for this long while members are connected, joining continues with
- * the pins that have arrived. */
+/* If no change arrives for this long while members are connected, joining continues with the pins
+ * that have arrived. */
 #define STALLED_MS timer_ms("join_stalled", 30000)
 /* If this peer finds another one within this time after its first start with a secret, the other
  * peer is assumed to have had the secret first. */
@@ -52,6 +53,8 @@ struct newcomer_steps {
 	uint64_t progress_ms; /* when joining last made progress, or ended */
 
 	uint64_t revision; /* the revision of the pinset at @progress_ms */
+	/* The CRDT blocks merged until then. Blocks of removed pins do not change the revision. */
+	uint64_t merged;
 };
 
 /* ---- the state ---- */
@@ -238,11 +241,16 @@ static bool has_stalled(struct folders *folders)
 {
 	struct newcomer_steps *steps = folders->newcomer_steps;
 	const uint64_t now_ms = uv_now(folders->cluster->opt.loop);
+	struct consensus_sync sync;
 	struct store_info info;
 
 	if (store_info_read(folders->cluster->opt.store, &info) == 0 &&
 	    info.revision != steps->revision) {
 		steps->revision = info.revision;
+		steps->progress_ms = now_ms;
+	}
+	if (cluster_sync(folders->cluster, &sync) && sync.merged != steps->merged) {
+		steps->merged = sync.merged;
 		steps->progress_ms = now_ms;
 	}
 	if (steps->progress_ms < steps->met_ms)
