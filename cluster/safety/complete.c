@@ -9,6 +9,7 @@
 
 #include "cluster/context/context.h"
 #include "cluster/members/others.h"
+#include "cluster/safety/catch_up.h"
 #include "cluster/safety/complete_ask.h"
 #include "cluster/tracker/tracker.h"
 #include "util/clock.h"
@@ -273,6 +274,7 @@ void complete_tick(struct cluster *cluster)
 {
 	struct complete *complete = cluster->complete;
 
+	catch_up_log(cluster, &complete->progress_logged_ms);
 	if (atomic_load(&complete->must_compare)) {
 		complete_ask(cluster);
 		if (atomic_load(&complete->connected_ms) == 0 && waited_ms(cluster) >= DISCOVERY_MS)
@@ -355,7 +357,7 @@ int cluster_complete(const struct cluster *cluster, struct err *why)
 	const enum complete_state state = atomic_load(&complete->state);
 	/* Removing store-id is no remedy in raft mode: only the members know what is missing. */
 	bool raft = cluster_has_peerset(cluster);
-	char quoted_path[PATH_MAX];
+	char quoted_path[PATH_MAX], progress[CATCH_UP_TEXT_MAX];
 
 	/* The file may have been written again since the state was read. */
 	if (is_complete(state) || is_file_removed(complete) ||
@@ -363,12 +365,16 @@ int cluster_complete(const struct cluster *cluster, struct err *why)
 		return 0;
 	quote_shell(complete->path, quoted_path, sizeof(quoted_path));
 	if (state != COMPLETE_MISSING) {
-		err_set(why, -ENODATA,
-			COMPLETE_WIRE_NEW_PEER
-			" and does not have the pins of the other peers yet. If it stays so, "
-			"start these peers, or see peers/ for what separates them%s%s",
-			raft ? "" : ". To begin with the pins that are here, run: rm ",
-			raft ? "" : quoted_path);
+		if (catch_up_describe(cluster, progress))
+			err_set(why, -ENODATA, COMPLETE_WIRE_NEW_PEER ", and is %s", progress);
+		else
+			err_set(
+			    why, -ENODATA,
+			    COMPLETE_WIRE_NEW_PEER
+			    " and does not have the pins of the other peers yet. If it stays so, "
+			    "start these peers, or see peers/ for what separates them%s%s",
+			    raft ? "" : ". To begin with the pins that are here, run: rm ",
+			    raft ? "" : quoted_path);
 		return state == COMPLETE_UNCOMPARED || has_only_own_pins(cluster) ? 0 : -ENODATA;
 	}
 	if (complete->read_error < 0)

@@ -46,6 +46,7 @@ struct complete {
 	bool has_compared;
 	/* Since when at least one trusted peer has been connected, or 0 if none is. */
 	_Atomic uint64_t connected_ms;
+	uint64_t progress_logged_ms; /* the state of catch_up_log */
 
 	bool is_asking;    /* Calls to other peers are in progress. */
 	uint64_t retry_ms; /* when to ask the other peers again */

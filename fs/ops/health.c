@@ -16,6 +16,7 @@
 #include "cluster/replicas/handover.h"
 #include "cluster/replicas/no_copies_self.h"
 #include "cluster/replicas/replicas.h"
+#include "cluster/safety/catch_up.h"
 #include "cluster/safety/complete.h"
 #include "cluster/safety/dumps.h"
 #include "cluster/tracker/tracker.h"
@@ -141,11 +142,16 @@ static int secret_problems(struct fs *fs, struct buf *out)
 static int process_problems(struct fs *fs, const struct store_info *info, struct buf *out)
 {
 	const struct fs_source *source = &fs->opt.source;
+	char progress[CATCH_UP_TEXT_MAX];
 	struct err why = { 0 };
 	int r;
 
 	cluster_complete(fs->cluster, &why);
 	r = why.code ? buf_printf(out, "%s\n", why.msg) : 0;
+	/* The message of a new peer already contains the progress. */
+	if (r == 0 && (!why.code || cluster_store_missing(fs->cluster)) &&
+	    catch_up_describe(fs->cluster, progress))
+		r = buf_printf(out, "%s\n", progress);
 	if (r == 0 && source->problems)
 		r = source->problems(source->arg, out);
 	return r < 0 ? r : secret_problems(fs, out);

@@ -24,6 +24,8 @@ const known = [
 	['damaged blocks in Kubo, whose files cannot be read on this peer: 2, such as bafkreiabc; status/damaged has the paths; start a peer that has a copy',
 		'Damaged blocks in Kubo, whose files cannot be read on this peer: 2, such as bafkreiabc; start a peer that has a copy.', '#pins?status=error'],
 	['this removes 100000 of 120000 pins at once', 'This removes 100,000 of 120,000 pins at once.'],
+	['catching up with the other peers: up to about 88000 blocks of the history are left, and 12000 were merged since the start',
+		'Catching up with the other peers: up to about 88,000 blocks of the history are left, and 12,000 were merged since the start.'],
 	['context canceled: content not found within 120 s', 'Content not found within 120 s.'],
 	['Kubo does not answer, pins stay queued: Post "http://127.0.0.1:5001/api/v0/id": dial tcp 127.0.0.1:5001: connect: connection refused. Kubo is the IPFS node that stores the content: to start or install it, run pinfs-kubo, or start pinfs with ./run',
 		'Kubo does not answer. It stores the content. To start or install it, run pinfs-kubo or ./run --kubo on the machine of the peer. The error was: connection refused.'],
