@@ -12,4 +12,6 @@ bench_programs += executable('bench-render', 'render.c',
   build_by_default: false)
 bench_programs += executable('bench-join', 'join.c', dependencies: [consensus_dep, uv],
   build_by_default: false)
+bench_programs += executable('bench-versions', 'versions.c', dependencies: [consensus_dep, uv],
+  build_by_default: false)
 alias_target('bench', bench_programs)

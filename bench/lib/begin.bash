@@ -6,6 +6,7 @@ pinfs=${PINFS:-$root/build-release/daemon/pinfs}
 bench_gen=$root/build-release/bench/bench-gen
 bench_writers=$root/build-release/bench/bench-writers
 bench_arrival=$root/build-release/bench/bench-arrival
+bench_versions=$root/build-release/bench/bench-versions
 peers_bin=$root/tests/peers/bin
 go=$peers_bin/ipfs-cluster-service
 

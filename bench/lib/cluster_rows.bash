@@ -105,6 +105,53 @@ row_deltas() {
 		"$(span "${first_s:-0}" "$all_s")" "$ours_s" 1
 }
 
+round_trip_ms=40
+distant_go_blocks=1000 # a Go peer would need more than an hour for 100000
+
+# A peer joins a pinfs through a link with a delay. The history is like that of many versions of folders.
+row_distant() {
+	local go_blocks=$((blocks < distant_go_blocks ? blocks : distant_go_blocks)) go_s ratio link
+	members_stop
+	rm -f "$work/full"
+	host_apart "$joiner" # the delayed link is its only way to the source
+	ip route add "$(host_ip "$joiner")" dev cluster1
+	rm -f "$work/delay.log"
+	python3 "$root/bench/lib/delay.py" "$bridge_ip" 19096 "$(host_ip "$source_host")" 9096 "$round_trip_ms" \
+		>"$work/delay.log" 2>&1 &
+	link=$!
+	wait_for 10 grep listening "$work/delay.log"
+	join_distant go "$go_blocks"
+	go_s=$(span "${first_s:-0}" "${all_s:-$limit}")
+	join_distant ours "$blocks"
+	kill "$link"
+	ip route del "$(host_ip "$joiner")" dev cluster1
+	host_together "$joiner"
+	[ -n "$all_s" ] || {
+		echo "bench/cluster: the distant join did not end within $limit s" >&2
+		return 1
+	}
+	ratio=$(calc "($blocks / $all_s) / ($go_blocks / $go_s)")
+	table_row "a peer joins $blocks blocks at a round trip of $round_trip_ms ms: from its start until it has all" \
+		"$(rate "$go_blocks" "$go_s") from the first of $go_blocks blocks" \
+		"$(short "$all_s") s, $(rate "$blocks" "$all_s"), CPU $(short "$cpu_s") s, $(short "$peak_mb") MB" \
+		"$(short "$ratio")x" "≤ 60 s" "$all_s <= 60"
+}
+
+# join_distant JOINER BLOCKS: sets the variables of join.
+join_distant() {
+	local made count oldest newest source_address
+	member_init ours "$source_host"
+	say "writing a history of $2 blocks"
+	made=$("$bench_versions" "$work/c$source_host/lmdb" "$2")
+	read -r count oldest newest <<<"$made"
+	member_start ours "$source_host"
+	source_address=/ip4/$bridge_ip/tcp/19096/p2p/$(jq -r .id "$work/c$source_host/identity.json")
+	join "$1" "$count" "$oldest" "$newest"
+	say "$1: first after ${first_s:--} s, all after ${all_s:-more than $limit} s, peak $peak_mb MB, CPU $cpu_s s"
+	say "CPU of the source: $(cpu_seconds "${pid[$source_host]}") s"
+	member_stop "$source_host"
+}
+
 # rate COUNT SECONDS
 rate() {
 	echo "$(short "$(calc "$1 / $2")")/s"

@@ -9,6 +9,7 @@
 
 source_host=1 joiner=2 # hosts; there are no others
 join_args=()           # arguments of the joining program
+source_address=        # if it is set, the joining peer dials this address in place of that of the source
 
 # join JOINER COUNT OLDEST [NEWEST]: starts an empty peer of that kind beside the running source, which has
 # COUNT pins. Sets first_s and all_s, the seconds from its start until it had the NEWEST pin (or any) and all
@@ -17,6 +18,7 @@ join_args=()           # arguments of the joining program
 join() {
 	local begin end
 	member_init "$1" "$joiner" "$source_host"
+	[ -z "$source_address" ] || echo "$source_address" >"$work/c$joiner/peerstore"
 	first_s='' all_s='' peak_kib=0
 	begin=$EPOCHREALTIME
 	end=$((SECONDS + limit))
