@@ -9,6 +9,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "content/overlay/stamping.h"
 #include "types/hash.h"
 #include "util/clock.h"
 #include "util/path.h"
@@ -17,8 +18,6 @@
 #include "util/log.h"
 
 #define ACTORS_FILE "files/writers"
-/* The number of slots in each table. The ID of an actor determines its slot. */
-#define SLOTS 65536
 #define FREE_SLOT_TRIES 16
 
 /* A slot of the file, with little-endian numbers. It never spans two sectors, so it is written
@@ -29,7 +28,7 @@ struct stored_slot {
 
 static size_t slot_of(uint64_t actor)
 {
-	return (actor >> 2) % SLOTS;
+	return (actor >> 2) % ACTORS_SLOTS;
 }
 
 /* ---- the file ---- */
@@ -126,9 +125,9 @@ int actors_last_edit(struct actors *actors, const struct version_vector *vector,
 	return r;
 }
 
-/* ---- the actors of this process ---- */
+/* ---- the actors of the session ---- */
 
-/* Returns the last number of @actor, or 0 if this process has not begun that actor. */
+/* Returns the last number of @actor, or 0 if that actor has not begun in the session. */
 static uint64_t last_number(void *arg, uint64_t actor)
 {
 	struct actors *actors = arg;
@@ -158,10 +157,12 @@ static uint64_t random_actor(void *arg)
 
 	pthread_mutex_lock(&actors->lock);
 	for (int i = 0; i < FREE_SLOT_TRIES; i++) {
-		const int64_t seed[] = { clock_now_ns(), (int64_t)bits };
+		/* Copies of a snapshot can get the same random bytes, but hardly the same time. */
+		uint64_t seed[] = { (uint64_t)clock_now_ns(), bits };
 
-		if (getrandom(&bits, sizeof(bits), 0) != sizeof(bits))
-			bits = hash_short(seed, sizeof(seed));
+		if (getrandom(&seed[1], sizeof(seed[1]), 0) != sizeof(seed[1]))
+			seed[1] = bits;
+		bits = hash_short(seed, sizeof(seed));
 		if (is_known_to_be_free(actors, bits))
 			break;
 	}
@@ -175,7 +176,7 @@ static int remember(struct actors *actors, struct stamp stamp)
 
 	pthread_mutex_lock(&actors->lock);
 	if (!actors->begun)
-		actors->begun = calloc(SLOTS, sizeof(*actors->begun));
+		actors->begun = calloc(ACTORS_SLOTS, sizeof(*actors->begun));
 	if (actors->begun)
 		actors->begun[slot_of(stamp.actor)] = stamp;
 	else
@@ -184,38 +185,85 @@ static int remember(struct actors *actors, struct stamp stamp)
 	return r;
 }
 
-/* After a failure, the actor keeps its number, because the caller then publishes no version. */
-static int record(struct actors *actors, struct stamp stamp, uint64_t last, struct err *e)
+/* Ends all actors unless @session is theirs. Returns whether it has. */
+static bool enter_session(struct actors *actors, uint64_t session)
 {
-	int r;
-
-	if (last_number(actors, stamp.actor) != last)
-		return err_set(e, -EBUSY,
-			       "another version of this folder was made at the same time");
-	r = actor_kind(stamp.actor) == ACTOR_EDIT ? write_slot(actors, stamp) : 0;
-	if (r < 0)
-		return err_sys(e, r,
-			       "cannot write " ACTORS_FILE " in the data folder of this peer");
-	r = remember(actors, stamp);
-	return r < 0 ? err_sys(e, r, "cannot record the stamp of a version") : 0;
+	if (session == actors->session && session != 0)
+		return false;
+	actors->session = session;
+	pthread_mutex_lock(&actors->lock);
+	free(actors->begun);
+	actors->begun = NULL;
+	pthread_mutex_unlock(&actors->lock);
+	return true;
 }
 
-int actors_record(struct actors *actors, struct stamp stamp, uint64_t last, struct err *e)
+static int choose(struct actors *actors, const struct version_vector *bases, size_t n,
+		  int64_t now_s, struct stamp *ret)
+{
+	if (n > 1)
+		return merge_next_stamp(bases, n, now_s, &actors->own, ret);
+	return version_vector_next_stamp(bases, ACTOR_EDIT, now_s, &actors->own, ret);
+}
+
+static int take(struct actors *actors, const struct version_vector *bases, size_t n, int64_t now_s,
+		struct stamp *ret)
+{
+	int r = choose(actors, bases, n, now_s, ret);
+	bool continues;
+
+	if (r < 0)
+		return r;
+	continues = last_number(actors, ret->actor) > 0;
+	if (enter_session(actors, actors->find_session(actors->arg, continues)))
+		r = choose(actors, bases, n, now_s, ret);
+	return r < 0 ? r : remember(actors, *ret);
+}
+
+int actors_take(struct actors *actors, const struct version_vector *bases, size_t n, int64_t now_s,
+		struct stamp *ret)
 {
 	int r;
 
-	assert(actor_kind(stamp.actor) != ACTOR_ORIGIN);
-	pthread_mutex_lock(&actors->record_lock);
-	r = record(actors, stamp, last, e);
-	pthread_mutex_unlock(&actors->record_lock);
+	pthread_mutex_lock(&actors->take_lock);
+	r = take(actors, bases, n, now_s, ret);
+	pthread_mutex_unlock(&actors->take_lock);
 	return r;
 }
 
-void actors_init(struct actors *actors, const char *data_folder, const char *host)
+void actors_give_back(struct actors *actors, const struct version_vector *base, struct stamp stamp)
+{
+	const struct seen_actor *before = version_vector_find(base, stamp.actor);
+
+	pthread_mutex_lock(&actors->lock);
+	if (actors->begun && stamp_equal(actors->begun[slot_of(stamp.actor)], stamp))
+		actors->begun[slot_of(stamp.actor)] = before ? before->last : (struct stamp){ 0 };
+	pthread_mutex_unlock(&actors->lock);
+}
+
+int actors_record(struct actors *actors, struct stamp stamp, struct err *e)
+{
+	int r;
+
+	assert(actor_kind(stamp.actor) == ACTOR_EDIT);
+	pthread_mutex_lock(&actors->record_lock);
+	r = write_slot(actors, stamp);
+	pthread_mutex_unlock(&actors->record_lock);
+	if (r < 0)
+		return err_sys(e, r,
+			       "cannot write " ACTORS_FILE " in the data folder of this peer");
+	return 0;
+}
+
+void actors_init(struct actors *actors, const char *data_folder, const char *host,
+		 actors_session_fn find_session, void *arg)
 {
 	*actors = (struct actors){ .own = { last_number, random_actor, actors, host ? host : "" },
+				   .find_session = find_session,
+				   .arg = arg,
 				   .data_folder = data_folder,
 				   .fd = -1 };
+	pthread_mutex_init(&actors->take_lock, NULL);
 	pthread_mutex_init(&actors->record_lock, NULL);
 	pthread_mutex_init(&actors->lock, NULL);
 }
@@ -227,4 +275,5 @@ void actors_deinit(struct actors *actors)
 	free(actors->begun);
 	pthread_mutex_destroy(&actors->lock);
 	pthread_mutex_destroy(&actors->record_lock);
+	pthread_mutex_destroy(&actors->take_lock);
 }

@@ -189,7 +189,8 @@ int content_new(const struct content_options *opt, struct content **ret, struct 
 	content->config = opt->kubo;
 	content->data_folder = opt->data_folder;
 	content->cluster = opt->cluster;
-	actors_init(&content->actors, content->data_folder, content->cluster.host);
+	actors_init(&content->actors, content->data_folder, content->cluster.host,
+		    content->cluster.session, content->cluster.arg);
 	content->load.fn = on_load;
 	content->wake.fn = on_wake;
 	content->end.fn = on_end;

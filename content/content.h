@@ -69,6 +69,8 @@ struct content_cluster {
 	/* Waits until the holds that @hold has taken are on the disk. Call it before Kubo pins
 	 * their CIDs, so that the next start can remove these pins after a crash. */
 	void (*await_holds)(void *arg);
+	/* Returns the number of the present session, as actors_session_fn in content/actors.h. */
+	uint64_t (*session)(void *arg, bool proves);
 
 	/* ---- callbacks that return at once ---- */
 

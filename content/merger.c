@@ -20,14 +20,12 @@ struct content_merge {
 	struct build build;
 	const struct version_vector *heads;
 	size_t n_heads;
-	struct stamp stamp;
 	/* struct merged: the new version, and conflict copies that are pins */
 	struct buf results;
 	/* If @is_held, Kubo has the new blocks. They are protected by @hold, and each result has a
 	 * hold of its own. */
 	bool is_held;
 	struct hold hold;
-	bool is_in_kubo; /* Kubo has pinned all @results. */
 };
 
 static struct merged *result_at(const struct content_merge *merge, size_t i)
@@ -46,8 +44,8 @@ static int refuse_at_limit(struct err *e, int result)
 {
 	if (result == -E2BIG && e->code != result)
 		return err_set(e, result,
-			       "together they have more than %d writers, which are runs "
-			       "of pinfs that have changed the folder",
+			       "together they list more than %d writers. A change of one of them "
+			       "shortens its list",
 			       STAMP_ACTORS_MAX);
 	if (result == -EFBIG && e->code != result)
 		return err_set(e, -E2BIG, "their merge needs more than %zu GiB of memory",
@@ -63,13 +61,12 @@ static int refuse_at_limit(struct err *e, int result)
 static int send_blocks(struct content_merge *merge, struct hold *ret)
 {
 	const struct version_io *io = &merge->io;
-	struct stamping stamping = { &merge->build, .host = io->actors->host };
-	int r = merge_next_stamp(merge->heads, merge->n_heads, clock_now_s(), io->actors,
-				 &stamping.stamp);
+	struct actors *actors = &merge->publisher.content->actors;
+	struct stamping stamping = { &merge->build, .host = io->host };
+	int r = actors_take(actors, merge->heads, merge->n_heads, clock_now_s(), &stamping.stamp);
 
-	merge->stamp = stamping.stamp;
 	if (r == 0)
-		r = merge_versions(&stamping, merge->heads, merge->n_heads, io->actors,
+		r = merge_versions(&stamping, merge->heads, merge->n_heads, &actors->own,
 				   &merge->results);
 	r = refuse_at_limit(io->error, r);
 	for (size_t i = 0; r == 0 && i < count_results(merge); i++)
@@ -125,20 +122,6 @@ static int pin_in_kubo(struct content_merge *merge)
 	return r;
 }
 
-/* Returns the latest stamp that the heads have from the actor of the merge. */
-static struct stamp stamp_before(const struct content_merge *merge)
-{
-	struct stamp last = { .actor = merge->stamp.actor };
-
-	for (size_t i = 0; i < merge->n_heads; i++) {
-		const struct seen_actor *seen = version_vector_find(&merge->heads[i], last.actor);
-
-		if (seen)
-			last = stamp_later(last, seen->last);
-	}
-	return last;
-}
-
 /* Does the work of content_merge. Returns 0, or -errno with the reason in publisher.error. */
 static int prepare(struct content_merge *merge)
 {
@@ -161,11 +144,7 @@ static int prepare(struct content_merge *merge)
 	for (size_t i = 0; i < count_results(merge); i++)
 		cluster->hold(cluster->arg, &result_at(merge, i)->vector.cid);
 	cluster->await_holds(cluster->arg);
-	r = pin_in_kubo(merge);
-	if (r < 0)
-		return r;
-	merge->is_in_kubo = true;
-	return actors_record(&content->actors, merge->stamp, stamp_before(merge).number, e);
+	return pin_in_kubo(merge);
 }
 
 /* Creates the Kubo clients of @merge, and its empty build. Returns 0 or -errno. */
@@ -203,7 +182,7 @@ int content_merge(struct content *content, const struct version_vector *heads, s
 		*ret = merge;
 		return 0;
 	}
-	if (r == -ETIMEDOUT && !merge->is_in_kubo)
+	if (r == -ETIMEDOUT)
 		err_set(e, r,
 			"no reachable peer has all content of one of them, so the peer that "
 			"wrote it has to come back");
@@ -211,7 +190,7 @@ int content_merge(struct content *content, const struct version_vector *heads, s
 		*e = merge->publisher.error;
 	else
 		err_sys(e, r, "cannot merge");
-	content_merge_end(merge, false);
+	content_merge_end(merge);
 	return r;
 }
 
@@ -221,12 +200,10 @@ const struct merged *content_merge_results(const struct content_merge *merge, si
 	return (const void *)merge->results.data;
 }
 
-void content_merge_end(struct content_merge *merge, bool is_cancelled)
+void content_merge_end(struct content_merge *merge)
 {
 	struct content *content = merge->publisher.content;
 
-	if (is_cancelled)
-		actors_record(&content->actors, stamp_before(merge), merge->stamp.number, NULL);
 	if (merge->is_held) {
 		for (size_t i = 0; i < count_results(merge); i++)
 			content->cluster.release(content->cluster.arg,

@@ -11,7 +11,6 @@
  */
 #pragma once
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct content;
@@ -41,6 +40,5 @@ int content_merge(struct content *content, const struct version_vector *heads, s
  */
 const struct merged *content_merge_results(const struct content_merge *merge, size_t *ret_n);
 
-/* Releases the results, and frees @merge. Set @is_cancelled only if the pinset has certainly not
- * received them. The stamp of the merge is then rolled back, so that its actor can continue. */
-void content_merge_end(struct content_merge *merge, bool is_cancelled);
+/* Releases the results, and frees @merge. */
+void content_merge_end(struct content_merge *merge);

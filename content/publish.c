@@ -306,11 +306,22 @@ static int removed_vector(void *arg, const char *name, struct version_vector *re
 	return heads_find_removed(((struct publisher *)arg)->content, name, ret);
 }
 
-static int record_stamp(void *arg, struct stamp stamp, uint64_t last)
+static int take_stamp(void *arg, const struct version_vector *base, int64_t now_s,
+		      struct stamp *ret)
+{
+	return actors_take(&((struct publisher *)arg)->content->actors, base, 1, now_s, ret);
+}
+
+static void give_back_stamp(void *arg, const struct version_vector *base, struct stamp stamp)
+{
+	actors_give_back(&((struct publisher *)arg)->content->actors, base, stamp);
+}
+
+static int record_stamp(void *arg, struct stamp stamp)
 {
 	struct publisher *publisher = arg;
 
-	return actors_record(&publisher->content->actors, stamp, last, &publisher->error);
+	return actors_record(&publisher->content->actors, stamp, &publisher->error);
 }
 
 static int has_safe_successor(void *arg, const struct version_vector *vector)
@@ -378,7 +389,7 @@ struct version_io publisher_io(struct publisher *publisher)
 {
 	return (struct version_io){ .arg = publisher,
 				    .error = &publisher->error,
-				    .actors = &publisher->content->actors.own,
+				    .host = publisher->content->actors.own.host,
 				    .unlock = unlock,
 				    .lock = lock,
 				    .get_block = get_block,
@@ -390,6 +401,8 @@ struct version_io publisher_io(struct publisher *publisher)
 				    .pin = pin,
 				    .is_safe = is_safe,
 				    .has_safe_successor = has_safe_successor,
+				    .take_stamp = take_stamp,
+				    .give_back_stamp = give_back_stamp,
 				    .record_stamp = record_stamp,
 				    .sync_log = sync_log,
 				    .release_hold = release_hold,

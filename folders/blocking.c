@@ -5,9 +5,11 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "cluster/members/session.h"
 #include "cluster/rpc/query.h"
 #include "folders/internal.h"
 #include "util/clock.h"
+#include "util/container.h"
 
 #define SHUTDOWN_CHECK_MS 100 /* how often a waiting thread checks for the shutdown */
 
@@ -18,6 +20,11 @@ struct blocking_answer {
 	sem_t arrived;
 	bool has_arrived; /* The waiting thread has taken @arrived. */
 	int status;
+	/* blocking_session has no request, but these members. */
+	struct mbox_msg msg;
+	struct cluster *cluster;
+	bool proves;
+	uint64_t session;
 	atomic_int references;
 };
 
@@ -28,6 +35,18 @@ void blocking_release(struct blocking_answer *answer)
 	cluster_request_free(answer->rq);
 	sem_destroy(&answer->arrived);
 	free(answer);
+}
+
+/* Returns NULL if memory is short. */
+static struct blocking_answer *answer_new(void)
+{
+	struct blocking_answer *answer = calloc(1, sizeof(*answer));
+
+	if (!answer)
+		return NULL;
+	sem_init(&answer->arrived, 0, 0);
+	atomic_init(&answer->references, 2);
+	return answer;
 }
 
 static void on_ended(struct cluster_request *rq, int status)
@@ -43,7 +62,7 @@ int blocking_post(struct folders *folders, struct cluster_request *rq, struct bl
 		  struct err *e)
 {
 	const bool is_drained = atomic_load(&folders->is_drained);
-	struct blocking_answer *answer = rq && !is_drained ? calloc(1, sizeof(*answer)) : NULL;
+	struct blocking_answer *answer = rq && !is_drained ? answer_new() : NULL;
 
 	if (!answer) {
 		const int r = is_drained ? -EROFS : -ENOMEM;
@@ -53,8 +72,6 @@ int blocking_post(struct folders *folders, struct cluster_request *rq, struct bl
 		return r;
 	}
 	answer->rq = rq;
-	sem_init(&answer->arrived, 0, 0);
-	atomic_init(&answer->references, 2);
 	rq->done = on_ended;
 	rq->arg = answer;
 	cluster_post(folders->cluster, rq);
@@ -99,4 +116,38 @@ int blocking_request(struct folders *folders, struct cluster_request *rq, struct
 	r = blocking_result(answer, NULL, e);
 	blocking_release(answer);
 	return r;
+}
+
+static void on_session(void *arg, uint64_t session)
+{
+	struct blocking_answer *answer = arg;
+
+	answer->session = session;
+	sem_post(&answer->arrived);
+	blocking_release(answer);
+}
+
+/* Runs on the loop's thread. */
+static void find_session(struct mbox_msg *msg)
+{
+	struct blocking_answer *answer = container_of(msg, struct blocking_answer, msg);
+
+	session_find(answer->cluster, answer->proves, on_session, answer);
+}
+
+uint64_t blocking_session(struct folders *folders, bool proves)
+{
+	struct blocking_answer *answer = atomic_load(&folders->is_drained) ? NULL : answer_new();
+	uint64_t session;
+
+	if (!answer)
+		return 0;
+	answer->msg.fn = find_session;
+	answer->cluster = folders->cluster;
+	answer->proves = proves;
+	mbox_post(folders->cluster->opt.mbox, &answer->msg);
+	blocking_wait(folders, answer, INT64_MAX);
+	session = answer->has_arrived ? answer->session : 0;
+	blocking_release(answer);
+	return session;
 }

@@ -17,6 +17,10 @@ struct folders;
  * of @rq; NULL gives -ENOMEM. */
 int blocking_request(struct folders *folders, struct cluster_request *rq, struct err *e);
 
+/* Waits for session_find (cluster/members/session.h), and returns the number of the session.
+ * Returns 0 during the shutdown, or if memory is short. */
+uint64_t blocking_session(struct folders *folders, bool proves);
+
 /* ---- the single steps, for a caller that limits its wait. One thread at a time uses an answer
  * ---- */
 

@@ -53,6 +53,11 @@ static void await_holds(void *arg)
 	blocking_request(arg, cluster_request_new(CLUSTER_AWAIT_UPLOADS), &ignored);
 }
 
+static uint64_t session(void *arg, bool proves)
+{
+	return blocking_session(arg, proves);
+}
+
 static int pin(void *arg, const struct version_pin *version, struct err *e)
 {
 	struct version_change change = { .name = version->name,
@@ -292,6 +297,7 @@ struct content_cluster callbacks_for_content(struct folders *folders)
 					 .keep = keep,
 					 .hold = hold,
 					 .await_holds = await_holds,
+					 .session = session,
 					 .release = release,
 					 .delay_unpins = delay_unpins,
 					 .delay_gc = delay_gc,

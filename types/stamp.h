@@ -22,7 +22,7 @@
 #include "util/buf.h"
 
 #define STAMP_NUMBER_MAX ((uint64_t)1 << 56)
-/* Maximum number of actors in the history of a top-level folder, or in one block's stamps. */
+/* Maximum number of actors in a version vector, or in one block's stamps. */
 #define STAMP_ACTORS_MAX 500
 
 /* What kind of versions an actor makes. The kind is stored in the two lowest bits of its ID. */

@@ -9,6 +9,11 @@
 #include "types/name.h"
 #include "util/utf8.h"
 
+static uint64_t higher(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
+}
+
 void version_vector_deinit(struct version_vector *vector)
 {
 	free(vector->seen);
@@ -109,28 +114,97 @@ struct stamp version_vector_stamp(const struct version_vector *vector)
 	return latest;
 }
 
+/* Returns the highest number of a version that both vectors list, or 0 if they share no actor. */
+static uint64_t common_number(const struct version_vector *a, const struct version_vector *b)
+{
+	uint64_t common = 0;
+
+	for (size_t i = 0, k = 0; i < a->n_seen && k < b->n_seen;) {
+		const struct stamp x = a->seen[i].last, y = b->seen[k].last;
+
+		if (x.actor == y.actor)
+			common = higher(common, x.number < y.number ? x.number : y.number);
+		i += x.actor <= y.actor;
+		k += y.actor <= x.actor;
+	}
+	return common;
+}
+
 bool version_vector_related(const struct version_vector *a, const struct version_vector *b)
 {
-	for (size_t i = 0; i < b->n_seen; i++)
-		if (version_vector_find(a, b->seen[i].last.actor))
-			return true;
-	return false;
+	return common_number(a, b) > 0;
+}
+
+/* Returns a number from which on all versions that @vector includes have @stamp. */
+static uint64_t since_of(const struct version_vector *vector, struct stamp stamp)
+{
+	const struct seen_actor *seen = version_vector_find(vector, stamp.actor);
+
+	if (seen && seen->last.number >= stamp.number)
+		return seen->since;
+	return higher(vector->floor, stamp.number);
+}
+
+bool version_vector_has_seen(const struct version_vector *a, const struct version_vector *b,
+			     struct stamp stamp)
+{
+	return stamp.number > 0 &&
+	       (version_vector_has(a, stamp) || since_of(b, stamp) <= common_number(a, b));
+}
+
+bool version_vector_has_outrun(const struct version_vector *a, const struct version_vector *b)
+{
+	return a->n_seen >= VERSION_VECTOR_EDIT_ACTORS_MAX && a->floor > common_number(a, b);
+}
+
+/* Orders versions by their edits. An edit or a merge never weighs less than its inputs. */
+struct weight {
+	struct stamp last_edit; /* which is never forgotten */
+	uint64_t carries, sum;  /* the sum of the listed numbers of edits, in two words */
+};
+
+static struct weight weight_of(const struct version_vector *vector)
+{
+	struct weight weight = { .sum = 0 };
+
+	for (size_t i = 0; i < vector->n_seen; i++) {
+		const struct stamp last = vector->seen[i].last;
+
+		if (actor_kind(last.actor) == ACTOR_MERGE)
+			continue;
+		weight.last_edit = stamp_later(weight.last_edit, last);
+		weight.carries += __builtin_add_overflow(weight.sum, last.number, &weight.sum);
+	}
+	return weight;
+}
+
+static int compare_weights(const struct version_vector *a, const struct version_vector *b)
+{
+	const struct weight x = weight_of(a), y = weight_of(b);
+
+	if (!stamp_equal(x.last_edit, y.last_edit))
+		return stamp_compare(x.last_edit, y.last_edit);
+	if (x.carries != y.carries)
+		return x.carries < y.carries ? -1 : 1;
+	return (x.sum > y.sum) - (x.sum < y.sum);
 }
 
 bool version_vector_covers(const struct version_vector *a, const struct version_vector *b)
 {
+	const uint64_t common = common_number(a, b);
+
 	assert(!version_vector_is_empty(a) && !version_vector_is_empty(b));
 	for (size_t i = 0; i < b->n_seen; i++)
-		if (actor_kind(b->seen[i].last.actor) != ACTOR_MERGE &&
+		if (actor_kind(b->seen[i].last.actor) != ACTOR_MERGE && b->seen[i].since > common &&
 		    !version_vector_has(a, b->seen[i].last))
 			return false;
-	return true;
+	return compare_weights(a, b) >= 0;
 }
 
 bool version_vector_supersedes(const struct version_vector *a, const struct version_vector *b)
 {
 	return version_vector_covers(a, b) &&
-	       (!version_vector_covers(b, a) ||
+	       (compare_weights(a, b) > 0 ||
 		stamp_compare(version_vector_stamp(a), version_vector_stamp(b)) > 0);
 }
 
@@ -181,9 +255,7 @@ int version_vector_next_stamp(const struct version_vector *base, enum actor_kind
 	if (now_s > (int64_t)ret->number)
 		ret->number = (uint64_t)now_s;
 	ret->actor = mine ? mine->last.actor : actor_of(kind, own->random(own->arg));
-	if (ret->number > STAMP_NUMBER_MAX || (!mine && base->n_seen == STAMP_ACTORS_MAX))
-		return -E2BIG;
-	return 0;
+	return ret->number > STAMP_NUMBER_MAX ? -E2BIG : 0;
 }
 
 /* A host becomes a part of file names, also on other systems. So only letters, digits, "-", "_" and
@@ -202,28 +274,15 @@ static void set_host(struct seen_actor *seen, const char *host)
 	seen->host[n] = '\0';
 }
 
-static void forget_oldest_merger(struct version_vector *vector)
+int version_vector_list(struct version_vector *vector, const struct seen_actor *entry)
 {
-	struct seen_actor *oldest = NULL, *end = vector->seen + vector->n_seen;
-
-	for (struct seen_actor *seen = vector->seen; seen < end; seen++)
-		if (actor_kind(seen->last.actor) == ACTOR_MERGE &&
-		    (!oldest || stamp_compare(seen->last, oldest->last) < 0))
-			oldest = seen;
-	assert(oldest);
-	memmove(oldest, oldest + 1, (size_t)(end - oldest - 1) * sizeof(*oldest));
-	vector->n_seen--;
-}
-
-int version_vector_see(struct version_vector *vector, struct stamp stamp, const char *host)
-{
-	const size_t i = index_of(vector, stamp.actor);
+	const size_t i = index_of(vector, entry->last.actor);
 	struct seen_actor *seen = vector->seen;
 
-	assert(stamp.number > 0);
-	if (version_vector_has(vector, stamp))
+	assert(entry->last.number > 0 && entry->since >= entry->last.number);
+	if (version_vector_has(vector, entry->last))
 		return 0;
-	if (!version_vector_find(vector, stamp.actor)) {
+	if (!version_vector_find(vector, entry->last.actor)) {
 		if (vector->n_seen == STAMP_ACTORS_MAX)
 			return -E2BIG;
 		seen = reallocarray(seen, vector->n_seen + 1, sizeof(*seen));
@@ -232,12 +291,61 @@ int version_vector_see(struct version_vector *vector, struct stamp stamp, const 
 		memmove(seen + i + 1, seen + i, (vector->n_seen++ - i) * sizeof(*seen));
 		vector->seen = seen;
 	}
-	seen[i].last = stamp;
-	set_host(&seen[i], host);
-	if (actor_kind(stamp.actor) == ACTOR_MERGE &&
-	    count_actors(vector, ACTOR_MERGE) > VERSION_VECTOR_MERGERS_MAX)
-		forget_oldest_merger(vector);
+	seen[i] = *entry;
+	set_host(&seen[i], entry->host);
 	return 0;
+}
+
+int version_vector_see(struct version_vector *vector, struct stamp stamp, const char *host)
+{
+	struct seen_actor entry = { stamp,
+				    higher(stamp.number, version_vector_stamp(vector).number + 1) };
+
+	set_host(&entry, host);
+	return version_vector_list(vector, &entry);
+}
+
+/* Returns the earliest listed stamp of this @kind, or zeros. */
+static struct stamp first_of(const struct version_vector *vector, enum actor_kind kind)
+{
+	struct stamp first = { 0 };
+
+	for (size_t i = 0; i < vector->n_seen; i++) {
+		const struct stamp last = vector->seen[i].last;
+
+		if (actor_kind(last.actor) == kind &&
+		    (first.number == 0 || stamp_compare(last, first) < 0))
+			first = last;
+	}
+	return first;
+}
+
+static bool is_forgotten_before(const struct seen_actor *a, const struct seen_actor *b)
+{
+	return a->since != b->since ? a->since < b->since : stamp_compare(a->last, b->last) < 0;
+}
+
+void version_vector_forget(struct version_vector *vector, uint64_t actor, size_t limit)
+{
+	const struct stamp origin = first_of(vector, ACTOR_ORIGIN);
+	const struct stamp first = first_of(vector, ACTOR_EDIT);
+	const struct stamp latest = version_vector_stamp(vector);
+	const size_t room = limit - !version_vector_find(vector, actor);
+
+	assert(limit >= 4);
+	while (vector->n_seen > room) {
+		struct seen_actor *oldest = NULL, *end = vector->seen + vector->n_seen;
+
+		for (struct seen_actor *seen = vector->seen; seen < end; seen++)
+			if (seen->last.actor != actor && !stamp_equal(seen->last, origin) &&
+			    !stamp_equal(seen->last, first) && !stamp_equal(seen->last, latest) &&
+			    (!oldest || is_forgotten_before(seen, oldest)))
+				oldest = seen;
+		assert(oldest);
+		vector->floor = higher(vector->floor, oldest->since);
+		memmove(oldest, oldest + 1, (size_t)(end - oldest - 1) * sizeof(*oldest));
+		vector->n_seen--;
+	}
 }
 
 int version_vector_add_conflict(struct version_vector *vector, const char *path)
@@ -256,12 +364,51 @@ int version_vector_add_conflict(struct version_vector *vector, const char *path)
 	return 0;
 }
 
-int version_vector_join(struct version_vector *vector, const struct version_vector *other)
+/* What a join needs to know of one of its two vectors. */
+struct join_side {
+	uint64_t number, floor; /* its own number, and version_vector.floor */
+	uint64_t common;        /* the result of common_number for both vectors */
+};
+
+/* Returns the seen_actor.since of a joined vector for a stamp that has @since on one side, and that
+ * the side @other does not list. That side has either forgotten the stamp, or may lack it. */
+static uint64_t joined_since(uint64_t since, const struct join_side *other)
 {
+	return higher(since, since <= other->common ? other->floor : other->number + 1);
+}
+
+static int join_actors(struct version_vector *vector, const struct version_vector *other)
+{
+	const uint64_t common = common_number(vector, other);
+	const struct join_side ours = { version_vector_stamp(vector).number, vector->floor,
+					common };
+	const struct join_side theirs = { version_vector_stamp(other).number, other->floor,
+					  common };
 	int r = 0;
 
-	for (size_t i = 0; r == 0 && i < other->n_seen; i++)
-		r = version_vector_see(vector, other->seen[i].last, other->seen[i].host);
+	for (size_t i = 0; i < vector->n_seen; i++) {
+		struct seen_actor *entry = &vector->seen[i];
+
+		if (version_vector_has(other, entry->last))
+			entry->since = higher(entry->since, since_of(other, entry->last));
+		else
+			entry->since = joined_since(entry->since, &theirs);
+	}
+	for (size_t i = 0; r == 0 && i < other->n_seen; i++) {
+		struct seen_actor entry = other->seen[i];
+
+		entry.since = joined_since(entry.since, &ours);
+		r = version_vector_list(vector, &entry);
+	}
+	vector->floor =
+	    higher(joined_since(ours.floor, &theirs), joined_since(theirs.floor, &ours));
+	return r;
+}
+
+int version_vector_join(struct version_vector *vector, const struct version_vector *other)
+{
+	int r = join_actors(vector, other);
+
 	version_vector_each_conflict (path, other)
 		if (r == 0)
 			r = version_vector_add_conflict(vector, path);

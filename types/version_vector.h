@@ -7,9 +7,14 @@
  * - A folder can begin as a pin without stamps, such as a pin that another program has made. That
  *   pin is the folder's *origin*. Its actor is computed from its CID and name.
  * - A version *includes* itself and all versions from which it was made by edits and merges.
+ * - A vector *lists* a stamp if it has the stamp's actor with that number or a higher one. Edits
+ *   *forget* old actors, so a version can include stamps that its vector does not list.
  * - A pin is *stamped* if its metadata contains a version vector that includes an edit, and that
  *   has the same CID and name as the pin.
  * docs/architecture.md defines the other terms.
+ *
+ * Invariant: no query claims that a version includes a stamp which it does not include. After
+ * forgetting, a query can deny a stamp that the version does include.
  *
  * A vector owns heap memory until version_vector_deinit. A vector passed as @ret must be zeroed or
  * valid, and is replaced. Any thread may call these functions.
@@ -25,20 +30,14 @@
 #define VERSION_VECTOR_HOST_MAX 48             /* maximum bytes of a peer's name */
 #define VERSION_VECTOR_CONFLICTS_MAX 20        /* maximum number of listed conflict copies */
 #define VERSION_VECTOR_CONFLICT_BYTES_MAX 8192 /* maximum bytes of all paths of conflict copies */
-/*
- * Maximum number of ACTOR_MERGE actors in a version vector. Adding one more evicts the
- * ACTOR_MERGE actor with the oldest stamp.
- *
- * Eviction loses no changes by users, because the stamps of all edits stay in the vector. It has
- * one side effect. Suppose that version A has evicted an actor, and a file in version B still
- * carries a stamp of that actor. A merge of A and B does not find the stamp in A's vector. So the
- * merge treats the file as a change that is new to A, even if A was made from that change.
- */
-#define VERSION_VECTOR_MERGERS_MAX 32
+/* An edit forgets actors so that its vector lists at most this many. Merges do not forget. */
+#define VERSION_VECTOR_EDIT_ACTORS_MAX 128
 
 /* One entry of a version vector. */
 struct seen_actor {
 	struct stamp last; /* the actor's latest stamp that the version includes */
+	/* Each included version with this number or a higher one includes @last. */
+	uint64_t since;
 	/* The name of the actor's peer, sanitised for use in file names; "" if it is unknown. */
 	char host[VERSION_VECTOR_HOST_MAX + 1];
 };
@@ -48,6 +47,8 @@ struct seen_actor {
 struct version_vector {
 	struct seen_actor *seen; /* the entries, sorted by actor ID */
 	size_t n_seen;
+	/* Each included version with this number or a higher one includes all forgotten stamps. */
+	uint64_t floor;
 	/* The stamps of the versions that created the top-level folder and last changed it. */
 	struct entry_stamps root;
 	struct stamp named; /* the stamp of the version that gave the folder its name */
@@ -101,8 +102,13 @@ bool version_vector_has_origin(const struct version_vector *vector);
 /* Returns the entry of @actor in the version vector, or NULL if there is none. */
 const struct seen_actor *version_vector_find(const struct version_vector *vector, uint64_t actor);
 
-/* Returns whether the version vector includes the version that @stamp identifies. */
+/* Returns whether the version vector lists @stamp. */
 bool version_vector_has(const struct version_vector *vector, struct stamp stamp);
+
+/* Returns whether @a certainly includes @stamp, which is a stamp that @b includes. That is so if @a
+ * lists the stamp, or if @b shows that a version which both vectors list includes the stamp. */
+bool version_vector_has_seen(const struct version_vector *a, const struct version_vector *b,
+			     struct stamp stamp);
 
 /* Returns the stamp of the version itself, which is the latest stamp in its version vector. */
 struct stamp version_vector_stamp(const struct version_vector *vector);
@@ -110,19 +116,27 @@ struct stamp version_vector_stamp(const struct version_vector *vector);
 /* Returns whether @a and @b share an actor, which makes them versions of the same folder. */
 bool version_vector_related(const struct version_vector *a, const struct version_vector *b);
 
-/* Returns whether @a includes all edits of @b. Ignores the ACTOR_MERGE stamps of @b, because a
- * merge only combines edits that have their own stamps. Neither version vector may be empty. */
+/* Returns whether @a is full, and has forgotten stamps that are later than all which @a and @b are
+ * known to share. A merge of the two can then bring deleted files back. */
+bool version_vector_has_outrun(const struct version_vector *a, const struct version_vector *b);
+
+/*
+ * Returns whether @a certainly includes all edits of @b. Ignores the ACTOR_MERGE stamps of @b,
+ * because a merge only combines edits that have their own stamps. Neither vector may be empty.
+ *
+ * If both have the same last edit, @a must also list no fewer edits than @b. The release 87ba3579
+ * knows only the listed edits, and all peers must keep the same one of two equivalent versions.
+ */
 bool version_vector_covers(const struct version_vector *a, const struct version_vector *b);
 
-/* Returns whether the version @a makes @b obsolete: @a includes all edits of @b, and has either
- * more edits or a later stamp. */
+/* Returns whether the version @a makes @b obsolete: @a covers @b, and has a later edit, more listed
+ * edits, or a later stamp. The relation has no cycles, whatever the vectors contain. */
 bool version_vector_supersedes(const struct version_vector *a, const struct version_vector *b);
 
 /* ---- making a version ---- */
 
-/* Gives access to the actor IDs that this process has begun. Those of earlier processes must not
- * be among them: the data of a peer can be restored or cloned, and another copy of the peer may
- * have continued them. */
+/* Gives access to the actors that this peer may continue. Those that another copy of the peer may
+ * have continued must not be among them (content/actors.h). */
 struct own_actors {
 	/* Returns the last stamp number that this process has used with @actor, or 0 if it has
 	 * used none. */
@@ -139,11 +153,9 @@ struct own_actors {
  *   latest version. If there is no such actor, the function creates a new actor ID.
  * - Number: the highest stamp number in @base plus 1, or the Unix time @now_s, whichever is higher.
  *
- * Before pinning the version, the caller must record the stamp, so that @own->last returns its
- * number.
+ * Before pinning the version, the caller must make @own->last return its number.
  *
- * Returns 0, or -E2BIG if the folder would have more than STAMP_ACTORS_MAX actors, or the number
- * would exceed STAMP_NUMBER_MAX.
+ * Returns 0, or -E2BIG if the number would exceed STAMP_NUMBER_MAX.
  */
 int version_vector_next_stamp(const struct version_vector *base, enum actor_kind kind,
 			      int64_t now_s, const struct own_actors *own, struct stamp *ret);
@@ -162,16 +174,31 @@ typedef int (*version_vector_recorded_fn)(void *arg, uint64_t actor, uint64_t *r
 int version_vector_last_own_edit(const struct version_vector *vector,
 				 version_vector_recorded_fn recorded, void *arg, uint64_t *ret);
 
-/* Adds @stamp to the version vector. @host is the name of the actor's peer. It may be any text,
- * because this function shortens it and sanitises it for file names. Returns 0, -ENOMEM, or -E2BIG
- * if there are too many actors. */
+/* Lists @entry, unless the vector lists its stamp already. Sanitises its host. Returns 0, -ENOMEM,
+ * or -E2BIG if the vector would have more than STAMP_ACTORS_MAX actors. */
+int version_vector_list(struct version_vector *vector, const struct seen_actor *entry);
+
+/* Adds the @stamp of a new version that includes @vector. @host is the name of the actor's peer. It
+ * may be any text, because this function shortens it and sanitises it for file names. Returns what
+ * version_vector_list returns. */
 int version_vector_see(struct version_vector *vector, struct stamp stamp, const char *host);
+
+/*
+ * Prepares @vector for an edit by @actor: forgets the actors with the lowest seen_actor.since,
+ * until it has room for @actor within @limit actors. @limit is at least 4.
+ *
+ * The origin and the actor with the earliest edit stay, so that old versions remain related. The
+ * latest stamp stays too, so that the edit covers its base.
+ */
+void version_vector_forget(struct version_vector *vector, uint64_t actor, size_t limit);
 
 /*
  * Merges the entries and the list of conflict copies of @other into @vector. The more
  * recent folder name wins: if @other->named is a later stamp than @vector->named, the function
  * also copies the fields "name" and "named" from @other. Returns 0, -ENOMEM, or -E2BIG if there are
  * too many actors.
+ *
+ * The result describes no version until version_vector_see has added the stamp of one.
  */
 int version_vector_join(struct version_vector *vector, const struct version_vector *other);
 

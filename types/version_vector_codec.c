@@ -1,4 +1,10 @@
-/* Encodes and decodes a version vector as a protobuf message, and as the metadata of a pin. */
+/*
+ * Encodes and decodes a version vector as a protobuf message, and as the metadata of a pin.
+ *
+ * seen_actor.since and version_vector.floor are stored as *ages*: how far they are below the number
+ * of the version. The release 87ba3579 skips these fields and writes none. A missing field is the
+ * age 0, which is true of every version.
+ */
 #include <errno.h>
 #include <stdlib.h>
 
@@ -18,6 +24,7 @@ enum {
 	FIELD_EDITED,
 	FIELD_CONFLICT, /* repeated */
 	FIELD_MORE_CONFLICTS,
+	FIELD_FLOOR_AGE,
 	FIELDS,
 };
 
@@ -25,44 +32,63 @@ enum {
 	STAMP_NUMBER = 1,
 	STAMP_ACTOR,
 	STAMP_HOST,
+	STAMP_SINCE_AGE,
 	STAMP_FIELDS,
 };
 
+/* A lower age is always true too. With this limit, each vector fits VERSION_VECTOR_BYTES_MAX. */
+#define AGE_MAX UINT32_MAX
+#define OWN_UNKNOWN UINT64_MAX
+
 /* ---- writing ---- */
 
-static void put_stamp(struct pb_writer *writer, unsigned field, struct stamp stamp,
-		      const char *host)
+static void put_age(struct pb_writer *writer, unsigned field, uint64_t own, uint64_t number)
+{
+	if (number < own)
+		pb_put_uint(writer, field, own - number < AGE_MAX ? own - number : AGE_MAX);
+}
+
+/* @own is the number of the version. */
+static void put_actor(struct pb_writer *writer, unsigned field, const struct seen_actor *actor,
+		      uint64_t own)
 {
 	const size_t from = writer->out->len;
 
-	if (stamp.number == 0)
-		return;
-	pb_put_uint(writer, STAMP_NUMBER, stamp.number);
-	pb_put_uint(writer, STAMP_ACTOR, stamp.actor);
-	if (*host)
-		pb_put_bytes(writer, STAMP_HOST, host, strlen(host));
+	pb_put_uint(writer, STAMP_NUMBER, actor->last.number);
+	pb_put_uint(writer, STAMP_ACTOR, actor->last.actor);
+	if (*actor->host)
+		pb_put_bytes(writer, STAMP_HOST, actor->host, strlen(actor->host));
+	put_age(writer, STAMP_SINCE_AGE, own, actor->since);
 	pb_embed(writer, field, from);
+}
+
+static void put_stamp(struct pb_writer *writer, unsigned field, struct stamp stamp)
+{
+	if (stamp.number > 0)
+		put_actor(writer, field, &(struct seen_actor){ .last = stamp }, 0);
 }
 
 int version_vector_encode(const struct version_vector *vector, struct buf *out)
 {
 	const struct entry_stamps *root = &vector->root;
+	const uint64_t own = version_vector_stamp(vector).number;
 	struct pb_writer writer = pb_writer_of(out);
 
 	pb_put_bytes(&writer, FIELD_CID, vector->cid.bytes, vector->cid.len);
 	pb_put_bytes(&writer, FIELD_NAME, vector->name, strlen(vector->name));
 	for (size_t i = 0; i < vector->n_seen; i++)
-		put_stamp(&writer, FIELD_SEEN, vector->seen[i].last, vector->seen[i].host);
-	put_stamp(&writer, FIELD_NAMED, vector->named, "");
-	put_stamp(&writer, FIELD_BORN, root->born, "");
-	put_stamp(&writer, FIELD_CHANGED, root->changed, "");
-	put_stamp(&writer, FIELD_TOUCHED, root->touched, "");
+		put_actor(&writer, FIELD_SEEN, &vector->seen[i], own);
+	put_stamp(&writer, FIELD_NAMED, vector->named);
+	put_stamp(&writer, FIELD_BORN, root->born);
+	put_stamp(&writer, FIELD_CHANGED, root->changed);
+	put_stamp(&writer, FIELD_TOUCHED, root->touched);
 	if (root->edited)
 		pb_put_uint(&writer, FIELD_EDITED, 1);
 	version_vector_each_conflict (path, vector)
 		pb_put_bytes(&writer, FIELD_CONFLICT, path, strlen(path));
 	if (vector->has_more_conflicts)
 		pb_put_uint(&writer, FIELD_MORE_CONFLICTS, 1);
+	put_age(&writer, FIELD_FLOOR_AGE, own, vector->floor);
 	return pb_end(&writer);
 }
 
@@ -89,6 +115,14 @@ out:
 
 /* ---- reading ---- */
 
+/* Returns the number that is @age below @own, but at least @least. */
+static uint64_t before(uint64_t own, uint64_t age, uint64_t least)
+{
+	if (age > AGE_MAX)
+		age = AGE_MAX;
+	return age < own - least ? own - age : least;
+}
+
 /* @ret has room for @max bytes and a terminator. */
 static bool get_text(const struct pb_field *field, size_t max, char *ret)
 {
@@ -100,6 +134,7 @@ static bool get_text(const struct pb_field *field, size_t max, char *ret)
 	return true;
 }
 
+/* The number of the version is not known yet, so seen_actor.since is relative to OWN_UNKNOWN. */
 static bool get_actor(const struct pb_field *field, struct seen_actor *ret)
 {
 	struct pb_field fields[STAMP_FIELDS] = { 0 };
@@ -107,6 +142,7 @@ static bool get_actor(const struct pb_field *field, struct seen_actor *ret)
 	if (pb_last(field->p, field->n, fields, STAMP_FIELDS) < 0)
 		return false;
 	ret->last = (struct stamp){ fields[STAMP_NUMBER].value, fields[STAMP_ACTOR].value };
+	ret->since = before(OWN_UNKNOWN, fields[STAMP_SINCE_AGE].value, 0);
 	return ret->last.number > 0 && ret->last.number <= STAMP_NUMBER_MAX &&
 	       actor_kind(ret->last.actor) <= ACTOR_ORIGIN &&
 	       get_text(&fields[STAMP_HOST], VERSION_VECTOR_HOST_MAX, ret->host);
@@ -128,13 +164,24 @@ static int get_repeated(const struct pb_field *field, struct version_vector *ret
 	struct seen_actor actor;
 
 	if (field->number == FIELD_SEEN)
-		return get_actor(field, &actor) ? version_vector_see(ret, actor.last, actor.host)
-						: -EBADMSG;
+		return get_actor(field, &actor) ? version_vector_list(ret, &actor) : -EBADMSG;
 	if (field->number == FIELD_CONFLICT)
 		return get_text(field, VERSION_VECTOR_CONFLICT_BYTES_MAX, path)
 			   ? version_vector_add_conflict(ret, path)
 			   : -EBADMSG;
 	return 0;
+}
+
+static void resolve_ages(struct version_vector *vector, uint64_t floor_age)
+{
+	const uint64_t own = version_vector_stamp(vector).number;
+
+	for (size_t i = 0; i < vector->n_seen; i++) {
+		struct seen_actor *seen = &vector->seen[i];
+
+		seen->since = before(own, OWN_UNKNOWN - seen->since, seen->last.number);
+	}
+	vector->floor = before(own, floor_age, 0);
 }
 
 static int get_fields(const uint8_t *data, size_t n, struct version_vector *ret)
@@ -157,6 +204,7 @@ static int get_fields(const uint8_t *data, size_t n, struct version_vector *ret)
 	while (r == 0 && pb_next(&reader, &field) == 1)
 		if (field.wire == PB_BYTES)
 			r = get_repeated(&field, ret);
+	resolve_ages(ret, fields[FIELD_FLOOR_AGE].value);
 	if (r == -E2BIG ||
 	    (r == 0 && !version_vector_is_stamped(ret) && !version_vector_has_origin(ret)))
 		return -EBADMSG;

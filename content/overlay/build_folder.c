@@ -427,8 +427,11 @@ static int write_merged(struct folder *folder, struct buf *merged, const struct 
 	assert(folder->build->limits->split_bytes <= UNIXFS_SPLIT_BYTES);
 	for (size_t i = 0; i < n; i++)
 		bytes += all[i].name_len + all[i].link.cid_len;
-	if (bytes <= folder->build->limits->split_bytes)
-		return write_one_block(folder, all, n, attr, ret);
+	if (bytes <= folder->build->limits->split_bytes) {
+		r = write_one_block(folder, all, n, attr, ret);
+		if (r != -E2BIG) /* Otherwise the stamps have too many actors for one block. */
+			return r;
+	}
 	r = rename_empty_name(folder->build, all, n);
 	if (r == 0)
 		r = update_slot(&split, &root, 0, all, n, attr);

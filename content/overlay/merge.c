@@ -74,9 +74,10 @@ static int merge_folders(struct merge *merge, struct entry_name name,
 
 /* ---- one name ---- */
 
+/* @stamp is one that @side includes. */
 static bool other_has_seen(const struct merge *merge, size_t side, struct stamp stamp)
 {
-	return version_vector_has(merge->sides[1 - side], stamp);
+	return version_vector_has_seen(merge->sides[1 - side], merge->sides[side], stamp);
 }
 
 /* Returns the side whose entry includes all changes of the other side's entry, given their
@@ -84,8 +85,8 @@ static bool other_has_seen(const struct merge *merge, size_t side, struct stamp 
  * actor has been continued twice, as after a snapshot of a running machine was resumed. */
 static size_t dominant_side(const struct merge *merge, struct stamp left, struct stamp right)
 {
-	const bool left_is_known = other_has_seen(merge, 0, left) && left.number > 0;
-	const bool right_is_known = other_has_seen(merge, 1, right) && right.number > 0;
+	const bool left_is_known = other_has_seen(merge, 0, left);
+	const bool right_is_known = other_has_seen(merge, 1, right);
 
 	if (left_is_known && right_is_known)
 		return stamp_compare(left, right) < 0;

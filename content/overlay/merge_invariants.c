@@ -22,7 +22,8 @@ static bool is_from_dominant_head(const struct version_vector *heads,
 {
 	for (size_t side = LEFT; side <= RIGHT; side++)
 		if (has_same_link(&entries[side], &entries[RESULT]) &&
-		    version_vector_has(&heads[side], entries[1 - side].stamps.changed))
+		    version_vector_has_seen(&heads[side], &heads[1 - side],
+					    entries[1 - side].stamps.changed))
 			return true;
 	return false;
 }

@@ -355,5 +355,6 @@ int stamp_edit(const struct stamping *stamping, const struct edit *edit, struct 
 		ret->named = stamping->stamp;
 		strcpy(ret->name, edit->name);
 	}
+	version_vector_forget(ret, stamping->stamp.actor, VERSION_VECTOR_EDIT_ACTORS_MAX);
 	return stamped_finish(stamping, &root.new, ret, ret_root);
 }

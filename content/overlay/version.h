@@ -78,9 +78,7 @@ void hold_cid(const struct hold *hold, struct cid *ret);
 struct version_io {
 	void *arg;         /* first argument of all callbacks */
 	struct err *error; /* receives the reason of a failure */
-	/* The random IDs under which this peer stamps versions (types/stamp.h). They may be read
-	 * without the lock. */
-	const struct own_actors *actors;
+	const char *host;  /* this peer's name, for the version vector */
 
 	/* Releases the lock of the overlay. */
 	void (*unlock)(void *arg);
@@ -134,11 +132,15 @@ struct version_io {
 	 * files, so the merged version can become safe. */
 	int (*has_safe_successor)(void *arg, const struct version_vector *vector);
 
-	/* Records durably that this peer has used @stamp.
-	 * @last is the number that the caller expects to be recorded for that actor ID so far.
-	 * Returns -EBUSY if the recorded number differs, because another version has used the ID
-	 * meanwhile. */
-	int (*record_stamp)(void *arg, struct stamp stamp, uint64_t last);
+	/* Chooses the stamp for an edit of @base, as actors_take in content/actors.h does. */
+	int (*take_stamp)(void *arg, const struct version_vector *base, int64_t now_s,
+			  struct stamp *ret);
+
+	/* Takes back the @stamp of an edit that has turned out to change nothing in @base. */
+	void (*give_back_stamp)(void *arg, const struct version_vector *base, struct stamp stamp);
+
+	/* Records durably that this peer has made the version with @stamp. */
+	int (*record_stamp)(void *arg, struct stamp stamp);
 
 	/* Makes all committed batches of the log durable. May release the lock. */
 	int (*sync_log)(void *arg);

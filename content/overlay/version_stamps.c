@@ -151,23 +151,21 @@ static int can_be_stamped(struct job *job)
 	return r < 0 ? r : !first->summary.opaque;
 }
 
-/* Chooses the stamp of the version. A folder that has reached the limit of actors begins a new
- * version vector. */
-static int choose_stamp(struct job *job, struct stamping *stamping)
+/* Chooses the stamp of the version. Only a faulty peer can have used up the numbers of a folder,
+ * which then begins a new version vector. */
+static int choose_stamp(struct job *job, struct stamp *ret)
 {
-	const struct own_actors *own = job->build.io->actors;
-	const int r = version_vector_next_stamp(&job->before, ACTOR_EDIT, job->state.frozen_s, own,
-						&stamping->stamp);
+	const struct version_io *io = job->build.io;
+	const int r = io->take_stamp(io->arg, &job->before, job->state.frozen_s, ret);
 
-	stamping->host = own->host;
 	if (r != -E2BIG)
 		return r;
-	log_warn("files/%s has reached the limit of %d writers, and continues with a new history. "
-		 "If a peer changes it before it has this version, see health/problems there",
-		 job->change->name, STAMP_ACTORS_MAX);
+	log_warn(
+	    "files/%s has reached the highest number of a version, and continues with a new "
+	    "history. If a peer changes it before it has this version, see health/problems there",
+	    job->change->name);
 	version_vector_deinit(&job->before);
-	return version_vector_next_stamp(&job->before, ACTOR_EDIT, job->state.frozen_s, own,
-					 &stamping->stamp);
+	return io->take_stamp(io->arg, &job->before, job->state.frozen_s, ret);
 }
 
 /* Replaces the folders in the build results by their stamped copies, which become the inodes'
@@ -188,7 +186,8 @@ static void take_stamped_folders(struct job *job, struct link root)
 
 int job_stamp(struct job *job)
 {
-	struct stamping stamping = { .build = &job->build };
+	const struct version_io *io = job->build.io;
+	struct stamping stamping = { .build = &job->build, .host = io->host };
 	struct edit edit = { .base = &job->before,
 			     .root = job_root(job)->link,
 			     .name = job->pin_name,
@@ -201,7 +200,7 @@ int job_stamp(struct job *job)
 		r = can_be_stamped(job);
 	if (r <= 0)
 		return r;
-	r = choose_stamp(job, &stamping);
+	r = choose_stamp(job, &stamping.stamp);
 	if (r == 0)
 		r = stamp_edit(&stamping, &edit, &root, &job->vector);
 	job->has_lost_before = job->follows_unsafe && block_is_missing(r);
@@ -209,18 +208,17 @@ int job_stamp(struct job *job)
 		return r;
 	if (r == 0)
 		job->stamp = stamping.stamp;
+	else
+		io->give_back_stamp(io->arg, &job->before, stamping.stamp);
 	take_stamped_folders(job, root);
 	return 1;
 }
 
 int job_record_stamp(struct job *job)
 {
-	const struct seen_actor *seen = version_vector_find(&job->before, job->stamp.actor);
 	const struct version_io *io = job->build.io;
 
-	if (job->stamp.number == 0)
-		return 0;
-	return io->record_stamp(io->arg, job->stamp, seen ? seen->last.number : 0);
+	return job->stamp.number > 0 ? io->record_stamp(io->arg, job->stamp) : 0;
 }
 
 int job_disown_previous(struct job *job)

@@ -57,6 +57,7 @@ static int stamp_restore(const struct restore *restore, struct version_vector *s
 	struct stamp stamp;
 	int r = version_vector_next_stamp(seen, ACTOR_EDIT, restore->now_s, &own, &stamp);
 
+	version_vector_forget(seen, stamp.actor, VERSION_VECTOR_EDIT_ACTORS_MAX);
 	/* The restored content lacks the conflict copies of the undone versions. */
 	buf_reset(&seen->conflicts);
 	seen->has_more_conflicts = restore->pin->has_more_conflicts;
@@ -66,6 +67,14 @@ static int stamp_restore(const struct restore *restore, struct version_vector *s
 	return r < 0 ? r
 		     : version_vector_restore(seen, &restore->pin->cid, restore->pin->name, stamp,
 					      restore->host);
+}
+
+/* A week of earlier versions can list more actors than fit into one vector. */
+static int add_undone(struct version_vector *seen, const struct version_vector *undone)
+{
+	if (seen->n_seen + undone->n_seen > STAMP_ACTORS_MAX)
+		version_vector_forget(seen, 0, VERSION_VECTOR_EDIT_ACTORS_MAX);
+	return version_vector_join(seen, undone);
 }
 
 int restore_decide(const struct restore *restore, struct version_vector *ret)
@@ -82,7 +91,7 @@ int restore_decide(const struct restore *restore, struct version_vector *ret)
 		if (!is_undone(restore, &restore->stored.v[i].vector))
 			continue;
 		undoes = true;
-		r = version_vector_join(&seen, &restore->stored.v[i].vector);
+		r = add_undone(&seen, &restore->stored.v[i].vector);
 	}
 	if (r == 0 && undoes)
 		r = twin && version_vector_covers(twin, &seen) ? version_vector_copy(&seen, twin)

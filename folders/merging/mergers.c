@@ -63,7 +63,7 @@ static int attempt(struct folders *folders, const struct version_vector *heads, 
 	if (r < 0)
 		return r;
 	r = pin_results(folders, merge, heads, n, e);
-	content_merge_end(merge, r == -ECANCELED);
+	content_merge_end(merge);
 	return r < 0 && e->code != r ? err_sys(e, r, "cannot merge") : r;
 }
 

@@ -70,6 +70,7 @@ struct splits {
 	struct census census;
 	uint64_t census_pass; /* the number of the pass that took @census, or 0 */
 	bool is_kubo_up;
+	bool was_in_step; /* The peer had all announced changes while it took @census. */
 	struct attempt *attempts;
 	size_t n_attempts;
 };
@@ -133,13 +134,26 @@ static bool is_refused(const struct split *split)
 	       split->progress.tried_heads == split->heads_hash;
 }
 
+/* A peer that catches up gets the newest version before it learns that its own old one is replaced.
+ * After forgetting, the version vectors no longer show that either. */
+static bool awaits_history(const struct splits *splits, const struct split *split)
+{
+	for (size_t i = 0; !splits->was_in_step && i < split->n_heads; i++)
+		for (size_t k = 0; k < split->n_heads; k++)
+			if (version_vector_has_outrun(&split->pins[i]->vector,
+						      &split->pins[k]->vector))
+				return true;
+	return false;
+}
+
 /* Returns when this peer is to merge the heads, or INT64_MAX if it has to wait for a change. */
 static int64_t merge_time(const struct splits *splits, const struct split *split)
 {
 	const int64_t turn_ms = turn_of(split);
 
 	if (split->n_heads < 2 || !splits->is_kubo_up || is_refused(split) ||
-	    splits->census_pass < split->progress.first_pass || is_being_merged(splits, split))
+	    splits->census_pass < split->progress.first_pass || is_being_merged(splits, split) ||
+	    awaits_history(splits, split))
 		return INT64_MAX;
 	return turn_ms > split->progress.retry_ms ? turn_ms : split->progress.retry_ms;
 }
@@ -278,10 +292,16 @@ static bool is_kubo_up(struct cluster *cluster)
 	return kubo.up;
 }
 
+static bool is_in_step(const struct cluster *cluster)
+{
+	return cluster_caught_up(cluster) && !cluster_is_behind(cluster, false);
+}
+
 /* Makes the census of @pass the current one, and leaves the old census in @pass. */
 static void use_pass(struct splits *splits, struct pass *pass)
 {
 	const bool is_up = is_kubo_up(splits->folders->cluster);
+	const bool was_in_step = pass->is_in_step && is_in_step(splits->folders->cluster);
 	struct census old;
 
 	census_announce_conflicts(splits->folders->cluster, &splits->census, &pass->census,
@@ -292,6 +312,7 @@ static void use_pass(struct splits *splits, struct pass *pass)
 	splits->census = pass->census;
 	splits->census_pass = atomic_load(&splits->passes);
 	splits->is_kubo_up = is_up;
+	splits->was_in_step = was_in_step;
 	schedule(splits);
 	pthread_mutex_unlock(&splits->lock);
 	pass->census = old;
@@ -322,11 +343,6 @@ static void pass_done(uv_work_t *work, int cancelled)
 	candidates_view_free(pass->members);
 	begin_pass(splits);
 	work_end(splits->folders->cluster);
-}
-
-static bool is_in_step(const struct cluster *cluster)
-{
-	return cluster_caught_up(cluster) && !cluster_is_behind(cluster, false);
 }
 
 /* If a pass is due but cannot begin, the next tick tries again. */

@@ -222,6 +222,24 @@ uint64_t host_rtt_ms(const struct host *host, const struct peerid *peer);
 int host_open(struct host *host, const struct peerid *peer, const char *const *protocols, size_t n,
 	      const struct stream_ops *ops, void *arg, struct stream **ret);
 
+/*
+ * A "session" is a period in which this process is known to be the only copy of itself. It begins
+ * on the oldest connection, and ends when that connection closes or fails a round trip. After a
+ * snapshot of the machine is resumed, the other end has moved on, so the round trip fails.
+ *
+ * A session that begins without a usable connection proves nothing. It ends as soon as a connection
+ * opens or answers. Sessions have increasing numbers from 1 on.
+ */
+#define HOST_ROUND_TRIP_MS 1000 /* A round trip that takes longer counts as failed. */
+
+/* Receives the number of the present session. */
+typedef void (*host_session_done)(void *arg, uint64_t session);
+
+/* Calls @done once with the number of the present session, perhaps before it returns. If @proves is
+ * true and the session has a connection, it first makes a round trip there. If an earlier call is
+ * still waiting for its round trip, the session ends. */
+void host_session(struct host *host, bool proves, host_session_done done, void *arg);
+
 /* Statistics on connections since the host was created, for health reports. */
 struct host_counts {
 	/* @accepted counts incoming connections that passed the limits, even if their handshake

@@ -2,7 +2,7 @@
  * The private state of the host, for its files and their tests. host.c has the public functions,
  * host_peer.c tracks peers and pending host_connect calls, and host_link.c tracks connections.
  * host_dial.c dials, and host_listen.c accepts connections and collects the local addresses.
- * host_identify.c and host_ping.c serve the host's own protocols.
+ * host_identify.c and host_ping.c serve the host's own protocols, and host_session.c sends pings.
  *
  * "Identify" is the libp2p protocol by which a peer reports its protocols and addresses: on
  * request, or unasked after a change ("identify push"). A "watch" is a set of callbacks with which
@@ -76,6 +76,25 @@ struct link {
 	/* The dial that has started the connection. It is NULL for an incoming connection, and
 	 * becomes NULL when the host has accepted the handshake. */
 	struct dial *dial;
+	/* A round trip has failed on some connection, and this one has not answered since. */
+	bool is_suspect;
+	struct stream *ping; /* The ping that this host has sent, until it is answered; or NULL. */
+};
+
+enum session_state {
+	SESSION_ENDED, /* The next call of host_session begins a new session. */
+	SESSION_CONNECTED,
+	SESSION_UNCONNECTED,
+};
+
+/* The present session (host.h). */
+struct session {
+	enum session_state state;
+	uint64_t number;
+	struct link *link; /* The connection of a session in the state SESSION_CONNECTED. */
+	/* The caller that waits for the round trip on @link, if @done is not NULL. */
+	host_session_done done;
+	void *arg;
 };
 
 /* A remote peer that is connected, is being dialled, or is to be redialled later (host_keep). */
@@ -143,6 +162,7 @@ struct host {
 	 * are running. @n_lookups counts only the DNS lookups that have started. */
 	size_t n_dials, n_lookups;
 	struct flood flood;
+	struct session session;
 	uv_timer_t timer;
 	/* @wake_at is the time at which the timer fires, or UINT64_MAX if the timer is not set.
 	 * @look_at is the time of the next periodic check (HOST_CHECK_MS). */
@@ -297,6 +317,14 @@ void identify_push_all(struct host *host);
 
 /* Retries the failed identify requests whose delay has expired. */
 void identify_tick(struct host *host, uint64_t now);
+
+/* ---- host_session.c ---- */
+
+/* Notes that @link has proved to work: it has just opened, or has answered a ping. */
+void session_note_answer(struct link *link);
+
+/* Notes that @link has ended, after its streams. */
+void session_note_end(struct link *link);
 
 /* ---- host_ping.c ---- */
 

@@ -111,6 +111,7 @@ static void on_open(void *arg, struct conn *conn)
 	if (link->dial)
 		dial_won(link->dial);
 	link->dial = NULL;
+	session_note_answer(link);
 	identify_request(link);
 	links_trim(host);
 }
@@ -153,6 +154,7 @@ static void host_link_end(struct link *link, const struct err *why)
 		dial_lost(link->dial, link, why);
 	list_del(&link->item);
 	list_del(&link->of_peer);
+	session_note_end(link);
 	free(link);
 	host->n_links--;
 	if (!peer)

@@ -13,6 +13,7 @@
 #include "types/version_vector.h"
 
 #define SEPARATOR "\n--\n"
+#define FEW_ACTORS 6 /* The restore forgets beyond this limit. */
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
 
@@ -24,7 +25,7 @@ static void check(bool holds)
 
 static void check_limits(const struct version_vector *a)
 {
-	size_t mergers = 0, conflicts = 0;
+	size_t conflicts = 0;
 
 	check(a->n_seen <= STAMP_ACTORS_MAX &&
 	      (version_vector_is_stamped(a) || version_vector_has_origin(a)));
@@ -38,11 +39,11 @@ static void check_limits(const struct version_vector *a)
 		check(stamp_compare(seen->last, version_vector_stamp(a)) <= 0);
 		check(strlen(seen->host) <= VERSION_VECTOR_HOST_MAX &&
 		      !strpbrk(seen->host, "/\\.: \n"));
-		mergers += actor_kind(seen->last.actor) == ACTOR_MERGE;
+		check(seen->since >= seen->last.number);
 	}
 	version_vector_each_conflict (path, a)
 		conflicts++;
-	check(mergers <= VERSION_VECTOR_MERGERS_MAX && conflicts <= VERSION_VECTOR_CONFLICTS_MAX);
+	check(conflicts <= VERSION_VECTOR_CONFLICTS_MAX);
 	check(a->conflicts.len <= VERSION_VECTOR_CONFLICT_BYTES_MAX);
 	check(version_vector_related(a, a) && version_vector_covers(a, a) &&
 	      !version_vector_supersedes(a, a));
@@ -120,13 +121,17 @@ static void check_pair(const struct version_vector *a, const struct version_vect
 	r = version_vector_join(&both, b);
 	if (r == 0) {
 		check(version_vector_covers(&both, a) && version_vector_covers(&both, b));
-		check(version_vector_covers(a, &both) == version_vector_covers(a, b));
 		check_round_trips(&both);
 		r = version_vector_next_stamp(&both, ACTOR_EDIT, 1, &own, &stamp);
 	}
 	if (r == 0) {
+		const bool forgets = both.n_seen >= FEW_ACTORS;
+
+		version_vector_forget(&both, stamp.actor, FEW_ACTORS);
 		check(version_vector_restore(&both, &b->cid, b->name, stamp, own.host) == 0);
-		check(version_vector_supersedes(&both, a) && version_vector_supersedes(&both, b));
+		check(both.n_seen <= FEW_ACTORS);
+		check(forgets ||
+		      (version_vector_supersedes(&both, a) && version_vector_supersedes(&both, b)));
 		check(stamp_equal(version_vector_stamp(&both), stamp));
 		check_round_trips(&both);
 	}

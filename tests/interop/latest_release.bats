@@ -64,6 +64,27 @@ pins_reach_both() {
 	becomes team plan:new notes:upgraded
 }
 
+@test "the latest release reads and merges a folder that has forgotten actors" {
+	ours_init 1 "$connect_soon | .fuse.merge = false" # so that only the release merges
+	PINFS=$release ours_init 2 "$connect_soon"
+	peers_know 2 1
+	ours_start 1
+	PINFS=$release ours_start 2
+	wait_for 60 are_connected 1 2
+	share team plan:old
+	change 2 team plan:stamped
+	becomes team plan:stamped
+	fill_actors team
+	change 1 team forgets:1
+	becomes team plan:stamped forgets:1
+	[ "$(actors_of 2 team | wc -l)" = 128 ]
+	host_unplug 2
+	change 1 team plan:new
+	change 2 team notes:2
+	host_plug 2
+	becomes team plan:new forgets:1 notes:2
+}
+
 @test "a removed peer of this build hands over to the latest release, which cannot check its copies" {
 	ours_init 1 "$connect_soon"
 	PINFS=$release ours_init 2 "$connect_soon"

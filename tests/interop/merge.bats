@@ -318,40 +318,33 @@ keep_apart() {
 	wait_for 20 fails reports_limit shards merged
 }
 
-# fill_actors NAME: adds actors to the version vector of a folder that has one, as 499 further starts with edits would.
-fill_actors() {
-	local pin vector
-	pin=$(present 1 "$1")
-	vector=$(jq -r '.metadata["pinfs.version"]' <<<"$pin" | python3 -c '
-import base64, sys
-more = b"".join(b"\x1a\x05\x08\x01\x10" + bytes([128 | actor & 127, actor >> 7]) for actor in range(128, 128 + 4 * 499, 4))
-print(base64.b64encode(base64.b64decode(sys.stdin.read()) + more).decode())')
-	jq -c --arg vector "$vector" '{import: {method: "merge"}}, (.metadata["pinfs.version"] = $vector)' <<<"$pin" >"$D/dump"
-	cp "$D/dump" "$(mnt 1)/state/import"
-	wait_for 30 grep -qF "$vector" "$(mnt 2)/state/export"
-}
-
-@test "a folder at the limit of actors continues, and a concurrent version stays with a remedy" {
-	share full old:0
+@test "a folder that has had 500 actors forgets the old ones, and is still merged" {
+	share full old:0 gone:0
 	fill_actors full
 	host_unplug 2
-	change 1 full one:1 # with the actor that the folder has
+	change 1 full one:1
+	rm "$F2/full/gone"
 	change 2 full two:2
+	[ "$(actors_of 2 full | wc -l)" = 128 ]
 	host_plug 2
-	wait_for 60 reports_limit full 'more than 500 writers'
-	keep_apart full
-	wait_for 60 compgen -G "$F1/full-*/old"
-	wait_for 60 is_settled full 1 2
-	[ "$(cd "$F1" && grep -r '' full full-* | cut -d/ -f2 | sort | xargs)" = "old:0 old:0 one:1 two:2" ]
-
-	stage "later changes are merged again"
-	cp "$F1"/full-*/* "$F1/full/"
-	sync "$F1/full"
 	becomes full old:0 one:1 two:2
-	change 2 full three:2
-	becomes full old:0 one:1 two:2 three:2
-	put "$F1/full" four:1
-	put "$F2/full" five:2
-	sync "$F1/full" "$F2/full"
-	becomes full old:0 one:1 two:2 three:2 four:1 five:2
+}
+
+# keeps_actor NAME: whether a change on host 1 adds no actor. On a busy machine, a round trip can be too slow for that.
+keeps_actor() {
+	local before
+	before=$(actors_of 1 "$1")
+	change 1 "$1" "tries:$RANDOM"
+	[ "$(actors_of 1 "$1")" = "$before" ]
+}
+
+@test "a machine keeps its actor while it is connected, and takes one new actor when it is cut off" {
+	local before
+	share steady a:0
+	wait_for 60 keeps_actor steady
+	before=$(actors_of 1 steady | wc -l)
+	host_unplug 2
+	change 1 steady a:1
+	change 1 steady a:2
+	[ "$(actors_of 1 steady | wc -l)" = $((before + 1)) ]
 }

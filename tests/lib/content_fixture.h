@@ -354,6 +354,11 @@ static inline void cluster_await_holds(void *arg)
 {
 }
 
+static inline uint64_t cluster_session(void *arg, bool proves)
+{
+	return 1;
+}
+
 static inline void cluster_delay_gc(void *arg, bool delays)
 {
 }
@@ -372,6 +377,7 @@ static inline int setup(void **state)
 						    .keep = cluster_keep,
 						    .hold = cluster_note,
 						    .await_holds = cluster_await_holds,
+						    .session = cluster_session,
 						    .delay_gc = cluster_delay_gc,
 						    .report_damage = cluster_report_damage,
 						    .release = cluster_note,

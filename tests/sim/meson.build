@@ -10,7 +10,8 @@ test('overlay', executable('test_overlay_sim', 'osim_cluster.c', 'osim_disk.c', 
   'test_overlay_sim.c', dependencies: [overlay_dep, sodium, cmocka], link_args: '-Wl,--wrap=publish_state_move'),
   suite: 'sim', protocol: 'tap', env: test_env, timeout: 120)
 test('merge', executable('test_merge_sim', 'msim_blocks.c', 'msim_judge.c', 'msim_parts.c', 'msim_pinset.c', 'msim_users.c',
-  'msim_versions.c', 'sim_clock.c', 'test_merge_sim.c', dependencies: [folders_dep, overlay_dep, sodium, cmocka]),
+  'msim_versions.c', 'msim_vectors.c', 'sim_clock.c', 'test_merge_sim.c', dependencies: [folders_dep, overlay_dep, sodium, cmocka],
+  link_args: '-Wl,--wrap=version_vector_forget'),
   suite: 'sim', protocol: 'tap', env: test_env, timeout: 120)
 if raft.found()
   test('raft', executable('test_raft_sim', 'rsim_disk.c', 'rsim_io.c', 'rsim_members.c', 'rsim_net.c', 'rsim_oracle.c',

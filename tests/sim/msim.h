@@ -10,6 +10,7 @@
  *   msim_versions.c: how members store edits and merges
  *   msim_parts.c: the files, databases, repositories and folders of a version
  *   msim_judge.c: compares each version with what users saw and did, without reading any stamp
+ *   msim_vectors.c: compares what version vectors claim with the true ancestry of versions
  * All memory lives until the seed ends. Times are Unix seconds.
  */
 #pragma once
@@ -188,7 +189,8 @@ struct msim_hold {
 struct msim_member {
 	unsigned index, side;
 	char host[2];
-	bool is_old; /* it runs a release without stamps */
+	bool is_old;     /* it runs a release without stamps */
+	bool drops_ages; /* like 87ba3579, it writes no seen_actor.since and no floor */
 	int64_t skew;
 
 	struct msim_set deltas;
@@ -212,8 +214,10 @@ struct msim {
 	struct overlay_limits limits;
 	struct msim_member members[MSIM_MEMBERS_MAX];
 	unsigned n_members, factor;
-	bool is_mixed; /* the last member is old */
+	bool is_mixed;     /* the last member is old */
+	size_t actors_max; /* replaces VERSION_VECTOR_EDIT_ACTORS_MAX, unless it is 0 */
 	unsigned count, n_data;
+	struct msim_list ancestries; /* private to msim_vectors.c */
 	struct msim_list deltas, versions;
 	struct msim_list by_hand; /* struct msim_pin */
 	struct msim_list images;  /* struct msim_member: copies of the disks of members */
@@ -244,6 +248,8 @@ struct msim {
 	X(merges_of_namesakes)                                                                     \
 	X(merges_without_blocks)                                                                   \
 	X(merges_cancelled)                                                                        \
+	X(merges_after_forgetting)                                                                 \
+	X(merges_in_doubt)                                                                         \
 	X(superseded)                                                                              \
 	X(lower_shards_written)                                                                    \
 	X(conflict_copies)                                                                         \
@@ -256,7 +262,7 @@ struct msim {
 	X(empty_folders_merged)
 
 /* The limits that docs/merging.md names. Each is counted once for a seed. */
-#define MSIM_LIMITS(X) X(stale) X(late_copy) X(restore_raced) X(two_in_one)
+#define MSIM_LIMITS(X) X(stale) X(late_copy) X(restore_raced) X(two_in_one) X(forgotten)
 
 struct msim_counts {
 #define X(name) unsigned name;
@@ -372,10 +378,20 @@ bool msim_is_busy(const struct msim_member *member); /* it has something to stor
 void msim_go_on(struct msim_member *member);
 void msim_merge(struct msim_member *member);
 void msim_crash(struct msim_member *member);
+/* The member loses a connection, and with it its actors. */
+void msim_end_session(struct msim_member *member);
 /* Copies the disk of a running member. */
 void msim_take_image(struct msim_member *member);
 /* Replaces the disk of a member by any image: its own is a restore, and another one a clone. */
 void msim_start_image(struct msim_member *member);
+
+/* ---- msim_vectors.c ---- */
+
+/* Records that @version is made from @inputs, a list of struct msim_version. Fails if one of these
+ * vectors claims a stamp that its version does not include. */
+void msim_note_ancestry(const struct msim_version *version, const struct msim_list *inputs);
+/* Returns whether @version includes a merge at which an input denied a stamp that it had. */
+bool msim_was_in_doubt(const struct msim_version *version);
 
 /* ---- msim_judge.c ---- */
 

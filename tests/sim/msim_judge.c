@@ -113,6 +113,7 @@ static struct event *add_event(struct msim_version *version, const struct msim_l
 
 	sim_say("# %s is event %zu\n", msim_label(version), n);
 	msim_push(&judge.events, event);
+	msim_note_ancestry(version, bases);
 	for (MSIM_EACH(const struct msim_version, base, *bases))
 		msim_set_join(&event->past, &base->past);
 	version->past = event->past;
@@ -187,6 +188,14 @@ struct merge {
 static bool is_live(const struct merge *merge, const struct fact *fact)
 {
 	return !msim_set_meets(&fact->ended_by, &merge->version->past);
+}
+
+/* After forgetting, a merge can bring back what was replaced or deleted, or make a needless copy.
+ */
+static bool is_excused_by_doubt(const struct merge *merge)
+{
+	judge.limits.forgotten |= msim_was_in_doubt(merge->version);
+	return msim_was_in_doubt(merge->version);
 }
 
 static bool are_apart(size_t a, size_t b)
@@ -310,7 +319,7 @@ static void check_not_back(const struct merge *merge, const struct msim_part *pa
 		return;
 	if (node && had_copy_below(part))
 		judge.limits.late_copy = 1;
-	else
+	else if (!is_excused_by_doubt(merge))
 		fail_msg("BACK: %s has the %s '%s', which a user has replaced or deleted",
 			 msim_label(merge->version), part->kind == PART_NAME ? "name" : "entry",
 			 part->kind == PART_NAME ? merge->version->name : part->path);
@@ -336,7 +345,7 @@ static void check_attributes(const struct merge *merge, const struct msim_part *
 	if (msim_is_copy(part) || live == 0 ||
 	    (part->content == 0 && !is_one_folder(merge, part->path)))
 		return;
-	if (count_live(merge, part, true) == 0)
+	if (count_live(merge, part, true) == 0 && !is_excused_by_doubt(merge))
 		fail_msg(
 		    "LOST: %s has a mode or time of '%s' that a user has replaced or never set",
 		    msim_label(merge->version), part->path);
@@ -390,7 +399,7 @@ static void check_new_copy(const struct merge *merge, const struct msim_part *co
 	const struct msim_node *winner = msim_find(msim_read(merge->version->root), copy->real);
 	const struct msim_node *node = copy->nodes.v[0];
 
-	if (!had_conflict(merge, copy)) {
+	if (!had_conflict(merge, copy) && !is_excused_by_doubt(merge)) {
 		if (!is_caused_by_copy(merge, copy))
 			fail_msg("NEEDLESS-COPY: %s has '%s' without a conflict",
 				 msim_label(merge->version), copy->path);
@@ -450,6 +459,7 @@ void msim_judge_merge(const struct msim_list *results, const struct msim_list *i
 	for (MSIM_EACH(const struct fact, fact, judge.facts))
 		if (msim_set_has(&merge.version->past, fact->event))
 			msim_push(&merge.facts, fact);
+	msim_note_ancestry(merge.version, &merge.inputs);
 	merge.before = msim_parts_of(&merge.inputs);
 	msim_find_parts(merge.version);
 	for (MSIM_EACH(const struct msim_part, part, merge.version->parts))

@@ -63,6 +63,24 @@ void msim_record_stamp(struct msim_member *member, struct stamp stamp)
 	set_last(&member->begun, stamp);
 }
 
+void msim_end_session(struct msim_member *member)
+{
+	msim_say(member, "loses its connection");
+	member->begun = (struct msim_list){ 0 };
+}
+
+/* Leaves in @vector what a reader finds after @member has encoded it. */
+static const struct version_vector *as_written(const struct msim_member *member,
+					       struct version_vector *vector)
+{
+	if (!member->drops_ages)
+		return vector;
+	vector->floor = version_vector_stamp(vector).number;
+	for (size_t i = 0; i < vector->n_seen; i++)
+		vector->seen[i].since = vector->floor;
+	return vector;
+}
+
 /* ---- heads ---- */
 
 struct table {
@@ -183,8 +201,8 @@ static struct msim_version *build_stamped(struct msim_member *member, struct msi
 	r = stamp_edit(&stamping, &edit, &root, &vector);
 	assert_in_range(r, 0, 1);
 	if (r == 0) {
-		version =
-		    msim_version_new(msim_build_send(build, &root), copy->name, &vector, NULL);
+		version = msim_version_new(msim_build_send(build, &root), copy->name,
+					   as_written(member, &vector), NULL);
 		msim_record_stamp(member, stamping.stamp);
 	} else if (!base || copy->is_anew || copy->is_unpinned ||
 		   strcmp(base->name, copy->name) != 0 ||
@@ -278,13 +296,13 @@ static void pin_edit(struct msim_member *member, struct msim_copy *copy)
 /* ---- merges ---- */
 
 static struct msim_pin *pin_of_merged(struct msim_member *member, const struct msim_list *inputs,
-				      struct msim_build *build, const struct merged *merged)
+				      struct msim_build *build, struct merged *merged)
 {
 	struct msim_pin *pin = msim_clone(inputs->v[0], sizeof(*pin));
 
 	pin->update = pin->version->root;
 	pin->version = msim_version_new(msim_build_send(build, &merged->root), merged->vector.name,
-					&merged->vector, NULL);
+					as_written(member, &merged->vector), NULL);
 	pin->time = msim_clock(member);
 	for (MSIM_EACH(struct msim_pin, input, *inputs))
 		pin->time = time_after(pin->time, input);
@@ -314,7 +332,7 @@ static struct msim_list build_merge(struct msim_member *member, const struct msi
 	if (violation)
 		fail_msg("a merge violates invariant %s", violation);
 	for (size_t i = 0; r == 0 && i < merged.len / sizeof(struct merged); i++) {
-		const struct merged *result = (struct merged *)(void *)merged.data + i;
+		struct merged *result = (struct merged *)(void *)merged.data + i;
 
 		msim_push(&results, pin_of_merged(member, inputs, build, result));
 		msim_record_stamp(member, version_vector_stamp(&result->vector));

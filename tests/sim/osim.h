@@ -171,7 +171,8 @@ void osim_settle(struct osim_peer *peer); /* stores all changes, and sets osim.c
 /* ---- osim_stamps.c ---- */
 
 struct own_actors osim_actors(struct osim_peer *peer);
-int osim_record_stamp(struct osim_peer *peer, struct stamp stamp, uint64_t last);
+/* Makes @stamp the last one of its actor. With the number 0, the actor has ended. */
+void osim_set_stamp(struct osim_peer *peer, struct stamp stamp);
 
 /* ---- osim_model.c ---- */
 

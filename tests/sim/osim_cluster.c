@@ -702,12 +702,28 @@ static int removed_vector(void *arg, const char *name, struct version_vector *re
 	return version_vector_copy(ret, &last->vector);
 }
 
-static int record_stamp(void *arg, struct stamp stamp, uint64_t last)
+static int take_stamp(void *arg, const struct version_vector *base, int64_t now_s,
+		      struct stamp *ret)
 {
 	struct attempt *attempt = arg;
-	const int r = call_out(attempt, false);
+	const int r = version_vector_next_stamp(base, ACTOR_EDIT, now_s, &attempt->actors, ret);
 
-	return r < 0 ? r : osim_record_stamp(attempt->peer, stamp, last);
+	if (r == 0)
+		osim_set_stamp(attempt->peer, *ret);
+	return r;
+}
+
+static void give_back_stamp(void *arg, const struct version_vector *base, struct stamp stamp)
+{
+	const struct seen_actor *before = version_vector_find(base, stamp.actor);
+
+	stamp.number = before ? before->last.number : 0;
+	osim_set_stamp(((struct attempt *)arg)->peer, stamp);
+}
+
+static int record_stamp(void *arg, struct stamp stamp)
+{
+	return call_out(arg, false);
 }
 
 static int has_safe_successor(void *arg, const struct version_vector *version)
@@ -745,9 +761,11 @@ bool osim_attempt(struct osim_peer *peer)
 					  .name_use = name_use,
 					  .is_own_pin = is_own_pin,
 					  .is_made_pin = is_own_pin,
-					  .actors = &attempt.actors,
+					  .host = attempt.actors.host,
 					  .wants_stamps = wants_stamps,
 					  .removed_vector = removed_vector,
+					  .take_stamp = take_stamp,
+					  .give_back_stamp = give_back_stamp,
 					  .record_stamp = record_stamp,
 					  .has_safe_successor = has_safe_successor };
 	osim_counts.nested_attempts += running != NULL;

@@ -1,6 +1,4 @@
 /* The actors of both peers, which end with their process. */
-#include <errno.h>
-
 #include "tests/sim/osim.h"
 
 static struct stamp *find_actor(struct osim_peer *peer, uint64_t actor)
@@ -29,17 +27,12 @@ struct own_actors osim_actors(struct osim_peer *peer)
 				    peer == &osim.here ? "here" : "there" };
 }
 
-int osim_record_stamp(struct osim_peer *peer, struct stamp stamp, uint64_t last)
+void osim_set_stamp(struct osim_peer *peer, struct stamp stamp)
 {
 	struct stamp *known = find_actor(peer, stamp.actor);
 
-	if (last_number(peer, stamp.actor) != last)
-		return -EBUSY;
-	assert_true(stamp.number > last);
-	if (!known) {
-		assert_true(peer->n_actors < OSIM_ACTORS);
-		known = &peer->actors[peer->n_actors++];
-	}
+	if (!known)
+		known = &peer->actors[peer->n_actors < OSIM_ACTORS ? peer->n_actors++
+								   : sim_roll(OSIM_ACTORS)];
 	*known = stamp;
-	return 0;
 }

@@ -26,10 +26,11 @@ static const struct step {
 	void (*take)(struct msim_member *member);
 	unsigned weight;
 } steps[] = {
-	{ msim_edit, 220 },     { msim_go_on, 340 },     { msim_sync, 200 },   { msim_track, 100 },
-	{ msim_merge, 160 },    { msim_expire, 30 },     { msim_crash, 20 },   { msim_rename, 10 },
-	{ msim_remove, 4 },     { msim_bring_back, 7 },  { msim_restore, 20 }, { msim_repin, 10 },
-	{ msim_take_image, 8 }, { msim_start_image, 5 },
+	{ msim_edit, 220 },     { msim_go_on, 340 },     { msim_sync, 200 },
+	{ msim_track, 100 },    { msim_merge, 160 },     { msim_expire, 30 },
+	{ msim_crash, 20 },     { msim_rename, 10 },     { msim_remove, 4 },
+	{ msim_bring_back, 7 }, { msim_restore, 20 },    { msim_repin, 10 },
+	{ msim_take_image, 8 }, { msim_start_image, 5 }, { msim_end_session, 30 },
 };
 
 static void end(void)
@@ -58,7 +59,9 @@ static void begin(uint64_t seed, bool is_plain)
 	msim.n_members = 2 + sim_roll(MSIM_MEMBERS_MAX - 1);
 	msim.is_mixed = msim.n_members > 2 && sim_chance(15);
 	msim.factor = sim_chance(50) ? msim.n_members : 1 + sim_roll(2);
+	msim.actors_max = sim_chance(30) ? 4 + sim_roll(8) : 0;
 	if (is_plain) {
+		msim.actors_max = 0;
 		msim.n_members = msim.factor = MSIM_MEMBERS_MAX;
 		msim.is_mixed = false;
 	}
@@ -67,6 +70,7 @@ static void begin(uint64_t seed, bool is_plain)
 			.index = i,
 			.host = { (char)('A' + i) },
 			.is_old = msim.is_mixed && i == msim.n_members - 1,
+			.drops_ages = !is_plain && sim_chance(10),
 			.skew = is_plain ? 0 : skews[sim_roll(ARRAY_LEN(skews))],
 		};
 	msim_judge_begin();

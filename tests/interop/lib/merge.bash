@@ -140,6 +140,37 @@ change() {
 	sync "$(files "$1")/$2"
 }
 
+# actors_of N NAME: prints the actors that the version vector of the present version lists on host N, one on each line.
+actors_of() {
+	present "$1" "$2" '.metadata["pinfs.version"]' | python3 -c '
+import base64, io, sys
+def number(stream):
+    byte = stream.read(1)[0]
+    return byte if byte < 128 else byte - 128 + 128 * number(stream)
+def fields(data):
+    stream = io.BytesIO(data)
+    while stream.tell() < len(data):
+        tag, value = number(stream), number(stream)
+        yield tag >> 3, stream.read(value) if tag & 7 == 2 else value
+for field, value in fields(base64.b64decode(sys.stdin.read())):
+    if field == 3:
+        print(dict(fields(value))[2])'
+}
+
+# fill_actors NAME: fills the version vector of a stamped folder to 500 actors, as further starts with edits would have.
+fill_actors() {
+	local pin vector
+	pin=$(present 1 "$1")
+	vector=$(jq -r '.metadata["pinfs.version"]' <<<"$pin" | python3 -c '
+import base64, sys
+actors = range(128, 128 + 4 * (500 - int(sys.argv[1])), 4)
+more = b"".join(b"\x1a\x05\x08\x02\x10" + bytes([128 | actor & 127, actor >> 7]) for actor in actors)
+print(base64.b64encode(base64.b64decode(sys.stdin.read()) + more).decode())' "$(actors_of 1 "$1" | wc -l)")
+	jq -c --arg vector "$vector" '{import: {method: "merge"}}, (.metadata["pinfs.version"] = $vector)' <<<"$pin" >"$BATS_TEST_TMPDIR/dump"
+	cp "$BATS_TEST_TMPDIR/dump" "$(mnt 1)/state/import"
+	wait_for 30 grep -qF "$vector" "$(mnt 2)/state/export"
+}
+
 # one_has N NAME PATH:TEXT...: whether one of the present versions of the name on host N has exactly these files.
 one_has() {
 	local folder

@@ -52,6 +52,7 @@ static struct buf writes;
 static struct machine_facts facts[MACHINES_MAX];
 static unsigned period = 1;
 static unsigned folders_changed_period; /* the last period in which a folder left its name */
+static unsigned forgetting_period;      /* the last period in which an edit forgot an actor, or 0 */
 static bool has_trouble;
 /* The machine whose backup has been restored in this period, or NULL. Any machine can show the
  * restored version until the merge. */
@@ -258,6 +259,22 @@ void judge_note_join(const struct machine *machine)
 	places_note_join(machine);
 }
 
+void judge_note_forgetting(void)
+{
+	forgetting_period = period;
+}
+
+/* Returns whether a merge may be in doubt about what a version has seen. That needs an actor which
+ * was forgotten after the oldest version that any machine has now. */
+static bool may_doubt(void)
+{
+	bool has_old_version = restored != NULL;
+
+	each_machine (machine)
+		has_old_version |= facts[machine->index].was_reset;
+	return forgetting_period == period || (forgetting_period > 0 && has_old_version);
+}
+
 /* ---- rule 2 ---- */
 
 void judge_sight(const struct machine *machine, const char *path, int number)
@@ -265,7 +282,7 @@ void judge_sight(const struct machine *machine, const char *path, int number)
 	const struct write *write = write_of(number);
 	const struct place place = place_of(path);
 
-	if (write->may_return)
+	if (write->may_return || may_doubt())
 		return;
 	/* Heads are merged in pairs, so a conflict copy can have bytes that a further head has
 	 * replaced. An unmerged version is not the folder itself. */
@@ -389,6 +406,11 @@ static void carry_over(struct write *write, const struct buf *tree)
 
 void judge_agreement(const struct buf *tree, struct machine *reader)
 {
+	if (may_doubt()) {
+		each_item (struct write, write, &writes)
+			write->may_return = true;
+		places_exempt(NULL);
+	}
 	has_trouble = false;
 	restored = NULL;
 	each_machine (machine)

@@ -67,6 +67,9 @@ void judge_note_reset(const struct machine *machine);
  * cluster's get a suffix. */
 void judge_note_join(const struct machine *machine);
 
+/* An edit has forgotten an actor, because its folder has reached the limit. */
+void judge_note_forgetting(void);
+
 /* ---- what users see ---- */
 
 /* @machine shows @write at @path. */

@@ -1,9 +1,9 @@
 # The functions that the files here define with WRAP (system/replace.h).
 world_wraps = []
-foreach symbol : ['actors_init', 'actors_record', 'getpid', 'heap_begin', 'journal_append', 'kubo_disk_blocks', 'kubo_disk_compare',
+foreach symbol : ['actors_init', 'getpid', 'heap_begin', 'journal_append', 'kubo_disk_blocks', 'kubo_disk_compare',
                   'kubo_disk_discard', 'kubo_disk_find', 'kubo_disk_is_own', 'kubo_disk_read', 'kubo_disk_read_or_discard', 'kubo_disk_size',
                   'kubo_sync', 'kubo_sync_find', 'lockfile_take', 'log_write', 'newcomer_transition', 'pin_state_move',
-                  'process_return_memory', 'store_verify', 'uv_cancel', 'uv_queue_work', 'uv_signal_start']
+                  'process_return_memory', 'store_verify', 'uv_cancel', 'uv_queue_work', 'uv_signal_start', 'version_vector_forget']
   world_wraps += '-Wl,--wrap=' + symbol
 endforeach
 
@@ -12,7 +12,7 @@ world = executable('world',
   'system/scheduler.c', 'system/threads.c',
   'kubo/commands.c', 'kubo/node.c', 'kubo/repository.c', 'kubo/transport.c',
   'attack_run.c', 'copies.c', 'copy_scenarios.c', 'details.c', 'files.c', 'judge.c', 'keeping.c', 'keeping_scenarios.c', 'main.c',
-  'household_run.c', 'peer.c', 'places.c', 'random_run.c',
+  'forgetting_scenarios.c', 'household_run.c', 'memory.c', 'peer.c', 'places.c', 'random_run.c',
   'scenarios.c', 'settle.c', 'steps.c', 'story.c',
   'linearizable.c', 'pin_clients.c', 'pin_history.c', 'raft_run.c',
   dependencies: peer_dep, link_args: world_wraps, export_dynamic: true)

@@ -7,18 +7,19 @@
 #include <unistd.h>
 
 #include "cluster/members/newcomer_transitions.h"
-#include "content/actors.h"
 #include "daemon/daemon.h"
 #include "daemon/daemon_internal.h"
 #include "daemon/init.h"
 #include "ipfs/kubo_damage.h"
 #include "store/verify.h"
 #include "tests/sim/world/items.h"
+#include "tests/sim/world/judge.h"
 #include "tests/sim/world/kubo/node.h"
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/descriptors.h"
 #include "tests/sim/world/system/disk.h"
 #include "tests/sim/world/system/replace.h"
+#include "types/version_vector.h"
 
 #define PORT 9096
 #define SECRET "5ec2e75ec2e75ec2e75ec2e75ec2e75ec2e75ec2e75ec2e75ec2e75ec2e75ec2"
@@ -42,9 +43,6 @@ struct peer {
 	uv_signal_cb on_terminate;
 	struct mbox_msg signal;
 	struct kubo_damage_list *damage;
-
-	struct actors *actors;
-	struct buf stamps, saved_stamps; /* struct recorded: of this run, and of the snapshot */
 };
 
 static struct peer peers[MACHINES_MAX];
@@ -221,7 +219,6 @@ bool peer_start(struct machine *machine, const struct machine *bootstrap)
 	peer->n_starts++;
 	free(peer->damage);
 	peer->damage = allocate(sizeof(*peer->damage));
-	buf_reset(&peer->stamps);
 	peer->main_thread = fiber_start(machine, run_daemon, peer);
 	if (!fiber_wait(peer, time_running() + START_TIME_MAX))
 		wrong("the pinfs of %s does not start", machine->name);
@@ -312,58 +309,26 @@ int peer_request(struct daemon *daemon, struct cluster_request *rq)
 	return status;
 }
 
-/* ---- snapshots of the memory ---- */
+/* ---- forgetting ---- */
 
-ORIGINAL("actors_init",
-	 void original_actors_init(struct actors *actors, const char *folder, const char *host));
-ORIGINAL("actors_record", int original_actors_record(struct actors *actors, struct stamp stamp,
-						     uint64_t last, struct err *e));
+static size_t actors_limit;
 
-WRAP("actors_init",
-     void wrapped_actors_init(struct actors *actors, const char *folder, const char *host))
+void peers_limit_actors(size_t limit)
 {
-	running_peer()->actors = actors;
-	original_actors_init(actors, folder, host);
+	actors_limit = limit;
 }
 
-/* One call of actors_record. */
-struct recorded {
-	struct stamp stamp;
-	uint64_t last;
-};
+ORIGINAL("version_vector_forget",
+	 void original_forget(struct version_vector *vector, uint64_t actor, size_t limit));
 
-WRAP("actors_record", int wrapped_actors_record(struct actors *actors, struct stamp stamp,
-						uint64_t last, struct err *e))
+WRAP("version_vector_forget",
+     void wrapped_forget(struct version_vector *vector, uint64_t actor, size_t limit))
 {
-	const struct recorded recorded = { stamp, last };
-	const int r = original_actors_record(actors, stamp, last, e);
+	const size_t before = vector->n_seen;
 
-	if (r == 0)
-		need(buf_append(&running_peer()->stamps, &recorded, sizeof(recorded)) == 0);
-	return r;
-}
-
-void peer_save_memory(const struct machine *machine)
-{
-	struct peer *peer = &peers[machine->index];
-
-	buf_reset(&peer->saved_stamps);
-	need(buf_append(&peer->saved_stamps, peer->stamps.data, peer->stamps.len) == 0);
-}
-
-static int record_again(struct daemon *daemon, void *arg)
-{
-	const struct peer *peer = arg;
-	struct err e;
-
-	each_item (const struct recorded, recorded, &peer->saved_stamps)
-		need(wrapped_actors_record(peer->actors, recorded->stamp, recorded->last, &e) == 0);
-	return 0;
-}
-
-void peer_restore_memory(struct machine *machine)
-{
-	peer_call(machine, record_again, &peers[machine->index]);
+	original_forget(vector, actor, actors_limit ? actors_limit : limit);
+	if (vector->n_seen < before)
+		judge_note_forgetting();
 }
 
 /* ---- joining ---- */

@@ -49,13 +49,8 @@ int peer_call(struct machine *machine, int (*work)(struct daemon *daemon, void *
  * @rq. */
 int peer_request(struct daemon *daemon, struct cluster_request *rq);
 
-/*
- * A snapshot of a machine with its memory. Peers share one heap, so the simulation cannot set the
- * memory of one back. It restarts the peer instead, and gives it back the only memory that decides
- * about data: which stamps it has used (content/actors.h).
- */
-void peer_save_memory(const struct machine *machine);
-void peer_restore_memory(struct machine *machine);
+/* Makes edits forget beyond @limit actors, in place of VERSION_VECTOR_EDIT_ACTORS_MAX. */
+void peers_limit_actors(size_t limit);
 
 /* Creates the file `joining`, as `pinfs --join` does. It is removed when the peer has joined. */
 void peer_create_joining_file(const struct machine *machine);

@@ -6,6 +6,7 @@
 #include "tests/sim/world/copies.h"
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/kubo/commands.h"
+#include "tests/sim/world/memory.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
@@ -21,6 +22,7 @@
 #define DUMP_AGE_MAX (45 * MINUTE) /* No version expires sooner. */
 #define RAFT_ONE_IN 6
 #define RPC_ONLY_ONE_IN 4
+#define FEW_ACTORS_ONE_IN 5
 #define BAD_DISKS_ONE_IN 4
 /* With bad disks, the weights of the steps with the flag DISKS are multiplied by this. */
 #define BAD_DISKS_FACTOR 3
@@ -387,6 +389,7 @@ static bool has_other_holder(const struct machine *machine)
 static void back_up_or_restore(struct machine *machine)
 {
 	struct machine *revived = backed_up;
+	bool resumes = false;
 
 	if (!backed_up) {
 		end_damage();
@@ -398,14 +401,19 @@ static void back_up_or_restore(struct machine *machine)
 		revived = &machines[n_members++];
 		clone_backup(revived, backed_up);
 	} else if (has_other_holder(revived)) {
-		restore(revived);
+		resumes = !memory_has_unconnected_actor(revived) && choose(2);
+		if (!resumes)
+			restore(revived);
 	} else {
 		return;
 	}
 	backed_up = NULL;
 	if (choose(2))
 		unplug(revived);
-	start(revived);
+	if (resumes)
+		resume_snapshot(revived);
+	else
+		start(revived);
 	edit(revived);
 }
 
@@ -545,6 +553,12 @@ static void begin(void)
 	for (unsigned i = 0; i < MEMBERS_MAX; i++)
 		if (choose(RPC_ONLY_ONE_IN) == 0)
 			use_only_rpc(&machines[i]);
+	if (choose(FEW_ACTORS_ONE_IN) == 0) {
+		const unsigned limit = 4 + (unsigned)choose(3);
+
+		tell("edits forget beyond %u actors", limit);
+		peers_limit_actors(limit);
+	}
 	set_up(alice, HOLDER);
 	for (unsigned i = 1; i < n_members; i++)
 		add_member(&machines[i], choose_role(5));

@@ -208,6 +208,21 @@ static void a_machine_that_is_restored_with_an_unstored_change_keeps_its_later_f
 	expect_conflicts(0);
 }
 
+static void a_resumed_snapshot_of_a_machine_loses_no_later_files(void)
+{
+	share_a_folder(2);
+	save(bob, "trip/hotel.txt");
+	settle();
+	back_up(bob);
+	save(bob, "trip/ticket.txt");
+	settle();
+	unplug(bob);
+	resume_snapshot(bob);
+	save(bob, "trip/notes.txt");
+	wait_for(STORE_TIME);
+	settle();
+}
+
 static void a_peer_fetches_all_folders_again_after_a_reset(void)
 {
 	share_a_folder(2);
@@ -609,21 +624,6 @@ static void text_files_are_no_database_because_of_their_names(void)
 	settle();
 }
 
-static void a_resumed_snapshot_of_a_machine_loses_no_later_files(void)
-{
-	share_a_folder(2);
-	save(bob, "trip/hotel.txt");
-	settle();
-	back_up(bob);
-	save(bob, "trip/ticket.txt");
-	settle();
-	unplug(bob);
-	resume_snapshot(bob);
-	save(bob, "trip/notes.txt");
-	wait_for(STORE_TIME);
-	settle();
-}
-
 void save_a_note(struct machine *machine)
 {
 	static unsigned turn;
@@ -661,6 +661,7 @@ const struct scenario scenarios[] = {
 	SCENARIO(a_merge_does_not_undo_an_import),
 	SCENARIO(what_an_import_sets_back_is_an_earlier_version_for_a_week),
 	SCENARIO(a_machine_that_is_restored_with_an_unstored_change_keeps_its_later_files),
+	SCENARIO(a_resumed_snapshot_of_a_machine_loses_no_later_files),
 	SCENARIO(a_peer_fetches_all_folders_again_after_a_reset),
 	SCENARIO(the_folder_of_a_newcomer_gets_its_name_if_the_cluster_has_such_a_folder),
 	SCENARIO(a_version_that_is_stored_while_its_machine_joins_stays_in_its_folder),
@@ -686,6 +687,5 @@ const struct scenario scenarios[] = {
 	SCENARIO(a_machine_that_leaves_during_a_merge_shows_its_own_edits),
 	SCENARIO(a_new_folder_keeps_the_name_that_a_renamed_folder_had),
 	KNOWN_FAULT(text_files_are_no_database_because_of_their_names, "in notes/travel again"),
-	KNOWN_FAULT(a_resumed_snapshot_of_a_machine_loses_no_later_files, "ticket.txt, is lost"),
 	{ NULL },
 };

@@ -17,8 +17,8 @@ struct scenario {
 /* The list ends with an entry whose name is NULL. */
 extern const struct scenario scenarios[];
 
-/* The scenarios of copy_scenarios.c and keeping_scenarios.c, in the same form. */
-extern const struct scenario copy_scenarios[], keeping_scenarios[];
+/* The scenarios of the other files, in the same form. */
+extern const struct scenario copy_scenarios[], keeping_scenarios[], forgetting_scenarios[];
 
 /* ---- for the files with scenarios ---- */
 

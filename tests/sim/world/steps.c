@@ -8,6 +8,7 @@
 #include "ipfs/kubo_damage.h"
 #include "tests/sim/world/copies.h"
 #include "tests/sim/world/items.h"
+#include "tests/sim/world/memory.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/places.h"
 #include "tests/sim/world/settle.h"
@@ -595,7 +596,7 @@ void back_up(struct machine *machine)
 	tell("%s takes a snapshot of the disk", machine->name);
 	disk_copy(machine->name, backup_of(machine).s);
 	node_back_up(node_of(machine));
-	peer_save_memory(machine);
+	memory_save(machine);
 	judge_note_backup(machine);
 }
 
@@ -618,7 +619,7 @@ void resume_snapshot(struct machine *machine)
 	tell("%s resumes the snapshot, with the memory of that moment", machine->name);
 	copy_backup(machine, machine);
 	boot(machine);
-	peer_restore_memory(machine);
+	memory_restore(machine);
 }
 
 void clone_backup(struct machine *machine, struct machine *source)

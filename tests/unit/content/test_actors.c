@@ -13,6 +13,8 @@ static struct store_fix fix;
 static struct actors actors;
 static struct version_vector vector;
 static bool sync_fails;
+static uint64_t session;
+static unsigned round_trips;
 
 int __real_fdatasync(int fd);
 int __wrap_fdatasync(int fd);
@@ -25,10 +27,18 @@ int __wrap_fdatasync(int fd)
 	return -1;
 }
 
+static uint64_t find_session(void *arg, bool proves)
+{
+	round_trips += proves;
+	return session;
+}
+
 static int begin(void **state)
 {
+	session = 1;
+	round_trips = 0;
 	store_fix_setup(&fix);
-	actors_init(&actors, fix.folder, "laptop");
+	actors_init(&actors, fix.folder, "laptop", find_session, NULL);
 	return 0;
 }
 
@@ -46,18 +56,26 @@ static int end(void **state)
 static void restart(void)
 {
 	actors_deinit(&actors);
-	actors_init(&actors, fix.folder, "laptop");
+	actors_init(&actors, fix.folder, "laptop", find_session, NULL);
+}
+
+static struct stamp take(enum actor_kind kind)
+{
+	const struct version_vector bases[] = { vector, vector };
+	struct stamp stamp;
+
+	assert_int_equal(0, actors_take(&actors, bases, kind == ACTOR_MERGE ? 2 : 1, 1, &stamp));
+	assert_int_equal(kind, actor_kind(stamp.actor));
+	return stamp;
 }
 
 /* Adds a version to the version vector, and returns its stamp. */
 static struct stamp add_version(enum actor_kind kind)
 {
-	const struct seen_actor *seen;
-	struct stamp stamp;
+	const struct stamp stamp = take(kind);
 
-	assert_int_equal(0, version_vector_next_stamp(&vector, kind, 1, &actors.own, &stamp));
-	seen = version_vector_find(&vector, stamp.actor);
-	assert_int_equal(0, actors_record(&actors, stamp, seen ? seen->last.number : 0, NULL));
+	if (kind == ACTOR_EDIT)
+		assert_int_equal(0, actors_record(&actors, stamp, NULL));
 	assert_int_equal(0, version_vector_see(&vector, stamp, "laptop"));
 	return stamp;
 }
@@ -70,29 +88,49 @@ static int64_t last_edit(const struct version_vector *version)
 	return r < 0 ? r : (int64_t)number;
 }
 
-ACTORS_TEST(no_actor_of_edits_or_merges_outlives_its_process)
+ACTORS_TEST(no_actor_of_edits_or_merges_outlives_its_process_or_its_session)
 {
 	for (enum actor_kind kind = ACTOR_EDIT; kind <= ACTOR_MERGE; kind++) {
-		const struct stamp first = add_version(kind), second = add_version(kind);
+		const struct stamp first = add_version(kind);
+		struct stamp second;
 
-		assert_int_equal(first.actor, second.actor);
+		assert_int_equal(first.actor, add_version(kind).actor);
 		restart();
-		assert_int_equal(-EBUSY, actors_record(&actors, (struct stamp){ 99, first.actor },
-						       second.number, NULL));
-		assert_int_not_equal(first.actor, add_version(kind).actor);
+		second = add_version(kind);
+		assert_int_not_equal(first.actor, second.actor);
+		session++;
+		assert_int_not_equal(second.actor, add_version(kind).actor);
 	}
 }
 
-ACTORS_TEST(a_number_is_continued_once_and_an_actor_with_the_same_slot_ends_the_first)
+ACTORS_TEST(only_an_actor_that_continues_needs_a_round_trip)
 {
-	const struct stamp first = add_version(ACTOR_EDIT);
-	const struct stamp rival = { 9, first.actor ^ (uint64_t)1 << 40 };
-
 	add_version(ACTOR_EDIT);
-	assert_int_equal(
-	    -EBUSY, actors_record(&actors, (struct stamp){ 7, first.actor }, first.number, NULL));
-	assert_int_equal(0, actors_record(&actors, rival, 0, NULL));
+	assert_int_equal(0, round_trips);
+	add_version(ACTOR_EDIT);
+	assert_int_equal(1, round_trips);
+	session++;
+	add_version(ACTOR_EDIT);
+	assert_int_equal(2, round_trips);
+}
+
+ACTORS_TEST(no_actor_continues_while_the_session_is_unknown)
+{
+	struct stamp first;
+
+	session = 0;
+	first = add_version(ACTOR_EDIT);
 	assert_int_not_equal(first.actor, add_version(ACTOR_EDIT).actor);
+}
+
+ACTORS_TEST(a_stamp_is_taken_once_unless_it_is_given_back)
+{
+	const struct stamp first = add_version(ACTOR_EDIT), unused = take(ACTOR_EDIT);
+
+	assert_int_equal(first.actor, unused.actor);
+	assert_int_not_equal(first.actor, take(ACTOR_EDIT).actor);
+	actors_give_back(&actors, &vector, unused);
+	assert_true(stamp_equal(unused, take(ACTOR_EDIT)));
 }
 
 ACTORS_TEST(after_restarts_a_peer_still_knows_which_version_has_its_last_edit)
@@ -131,15 +169,11 @@ ACTORS_TEST(an_unreadable_file_does_not_count_as_empty)
 	assert_int_equal(0, last_edit(&vector));
 }
 
-ACTORS_TEST(a_failed_sync_fails_the_version_and_its_retry_keeps_the_actor)
+ACTORS_TEST(a_failed_sync_fails_the_version)
 {
-	const struct stamp first = add_version(ACTOR_EDIT);
 	struct err e = { 0 };
 
 	sync_fails = true;
-	assert_int_equal(
-	    -EIO, actors_record(&actors, (struct stamp){ 7, first.actor }, first.number, &e));
+	assert_int_equal(-EIO, actors_record(&actors, take(ACTOR_EDIT), &e));
 	assert_non_null(strstr(e.msg, "files/writers"));
-	sync_fails = false;
-	assert_int_equal(first.actor, add_version(ACTOR_EDIT).actor);
 }

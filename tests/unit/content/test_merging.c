@@ -519,38 +519,59 @@ MERGE_TEST(a_conflict_is_listed_with_the_names_that_programs_see)
 
 /* ---- the limit of actors ---- */
 
-MERGE_TEST(a_folder_at_the_limit_of_actors_keeps_its_files_and_a_concurrent_version)
+/* Each start writes a file of its own, so the folder's block exceeds the limit too. */
+MERGE_TEST(more_starts_with_edits_than_actors_fit_do_not_end_a_folder)
+{
+	struct heads last = { .n = 0 };
+
+	here->limits = there->limits = overlay_usual_limits;
+	store_site(1);
+	for (unsigned i = 0; i < STAMP_ACTORS_MAX + 10; i++) {
+		char name[16];
+
+		snprintf(name, sizeof(name), "day%u", i);
+		osim.here.n_actors = 0; /* as after a restart */
+		write_file(here, top(here, "site"), name, "old");
+		peer_store();
+	}
+	osim_each_pin(add_head, &last);
+	assert_int_equal(1, last.n);
+	assert_int_equal(VERSION_VECTOR_EDIT_ACTORS_MAX, last.v[0].n_seen);
+	free_heads(&last);
+
+	write_file(there, top(there, "site"), "day1", "there");
+	write_file(there, top(there, "site"), "theirs", "there");
+	write_file(here, top(here, "site"), "day2", "here");
+	store_both_and_merge();
+	last = (struct heads){ .n = 0 };
+	osim_each_pin(add_head, &last);
+	assert_int_equal(0, last.v[0].conflicts.len);
+	free_heads(&last);
+	assert_file(top(here, "site"), "day0", "old");
+	assert_file(top(here, "site"), "day1", "there");
+	assert_file(top(here, "site"), "day2", "here");
+	assert_file(top(here, "site"), "theirs", "there");
+}
+
+MERGE_TEST(a_folder_at_the_highest_number_keeps_its_files_and_begins_a_new_history)
 {
 	const struct cid none = { .len = 0 };
-	struct heads full = { .n = 0 }, apart = { .n = 0 };
+	struct heads full = { .n = 0 }, next = { .n = 0 };
 	struct version_vector *vector = &full.v[0];
 
 	store_site(1);
 	osim_each_pin(add_head, &full);
-	for (uint64_t i = 1; i < STAMP_ACTORS_MAX - 1; i++)
-		assert_int_equal(0, version_vector_see(vector, (struct stamp){ 1, i << 32 }, ""));
+	assert_int_equal(0, version_vector_see(vector, (struct stamp){ STAMP_NUMBER_MAX, 4 }, ""));
 	osim_change_pins(&(struct version_pin){
 	    .name = "site", .cid = &vector->cid, .base = &none, .vector = vector });
-	write_file(there, top(there, "site"), "theirs", "there");
-	osim_settle(&osim.there); /* with the last actor that fits */
-	write_file(there, top(there, "site"), "more", "there");
-	osim.here.n_actors = 0; /* as after a restart */
 	write_file(here, top(here, "site"), "ours", "here");
 	peer_store();
-	osim_each_pin(add_head, &apart);
-	assert_int_equal(1, apart.n);
-	assert_int_equal(1, apart.v[0].n_seen);
+	osim_each_pin(add_head, &next);
+	assert_int_equal(1, next.n);
+	assert_int_equal(1, next.v[0].n_seen);
 	assert_file(top(here, "site"), "0", "0");
-	assert_file(top(here, "site"), "theirs", "there");
 	assert_file(top(here, "site"), "ours", "here");
-	free_heads(&apart);
-
-	apart = (struct heads){ .n = 0 };
-	osim_settle(&osim.there);
-	osim_each_pin(add_head, &apart);
-	assert_int_equal(2, apart.n);
-	assert_int_equal(-E2BIG, version_vector_join(&apart.v[0], &apart.v[1]));
-	free_heads(&apart);
+	free_heads(&next);
 	free_heads(&full);
 }
 

@@ -7,7 +7,7 @@
 #include "tests/unit/types/version_vector_fixture.h"
 
 #define NOW 1000
-#define VERSIONS_MAX 4
+#define VERSIONS_MAX 5
 
 enum {
 	EARLIER,
@@ -162,12 +162,23 @@ SCENE_TEST(a_pin_that_is_restored_already_keeps_its_mark_until_there_is_more_to_
 		    version_vector_supersedes(&s->result, other));
 }
 
-SCENE_TEST(a_folder_at_its_limit_of_actors_cannot_be_marked)
+SCENE_TEST(a_restore_forgets_actors_and_supersedes_versions_that_list_too_many_together)
 {
-	struct version_vector *full = add(&s->x.stored, "a2", PRESENT);
+	const struct version_vector *last = NULL;
 
-	for (uint64_t i = 1; i < STAMP_ACTORS_MAX; i++)
-		assert_int_equal(0, version_vector_see(full, (struct stamp){ 1, i << 32 }, ""));
-	assert_int_equal(-E2BIG, decide(s, add(&s->x.dumped, "a1", PRESENT)));
-	assert_true(version_vector_is_empty(&s->result));
+	for (uint64_t version = 1; version <= 5; version++) {
+		struct version_vector *stored = add(&s->x.stored, "a2", PRESENT);
+
+		for (uint64_t i = 1; i < VERSION_VECTOR_EDIT_ACTORS_MAX; i++) {
+			const uint64_t number = 1000 * version + i;
+
+			assert_int_equal(
+			    0,
+			    version_vector_see(stored, (struct stamp){ number, number << 32 }, ""));
+		}
+		last = stored;
+	}
+	assert_int_equal(1, decide(s, add(&s->x.dumped, "a1", PRESENT)));
+	assert_int_equal(VERSION_VECTOR_EDIT_ACTORS_MAX, s->result.n_seen);
+	assert_true(version_vector_supersedes(&s->result, last));
 }

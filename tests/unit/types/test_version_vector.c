@@ -199,35 +199,78 @@ PAIR_TEST(numbers_have_a_limit)
 	assert_int_equal(-E2BIG, version_vector_next_stamp(&p->a, ACTOR_EDIT, 1, &own, &stamp));
 }
 
-PAIR_TEST(at_the_limit_of_actors_only_a_known_one_can_write)
+PAIR_TEST(an_edit_makes_room_in_a_full_vector_but_a_merge_does_not)
 {
-	struct stamp stamp;
-
 	p->a = vector_from("a5");
 	p->b = vector_from("b1");
 	for (uint64_t i = 1; i < STAMP_ACTORS_MAX; i++)
 		assert_int_equal(0, version_vector_see(&p->a, (struct stamp){ 1, i << 32 }, ""));
 	assert_int_equal(-E2BIG, version_vector_join(&p->a, &p->b));
-	assert_int_equal(0, version_vector_next_stamp(&p->a, ACTOR_EDIT, 9, &own, &stamp));
-	assert_int_equal(0, version_vector_see(&p->a, stamp, ""));
-	assert_int_equal(-E2BIG, version_vector_next_stamp(&p->a, ACTOR_EDIT, 9, &own, &stamp));
-	assert_int_equal(STAMP_ACTORS_MAX, p->a.n_seen);
+	version_vector_forget(&p->a, actor_named('z'), VERSION_VECTOR_EDIT_ACTORS_MAX);
+	see_all(&p->a, "z9");
+	assert_int_equal(VERSION_VECTOR_EDIT_ACTORS_MAX, p->a.n_seen);
 }
 
-PAIR_TEST(only_the_latest_actors_of_merges_are_kept)
-{
-	p->a = vector_from("a1 M2 N3");
-	for (uint64_t i = 1; i < VERSION_VECTOR_MERGERS_MAX; i++) {
-		const struct stamp merge = { 10 + i, actor_of(ACTOR_MERGE, i << 32) };
+/* ---- forgetting ---- */
 
-		assert_int_equal(0, version_vector_see(&p->a, merge, ""));
+/* Adds edits such as "a1 b2", each of which keeps four actors. */
+static void edit_all(struct version_vector *vector, const char *stamps)
+{
+	for (char *end; *stamps; stamps = end + (*end == ' ')) {
+		const struct stamp stamp = stamp_of(*stamps, strtoull(stamps + 1, &end, 10));
+
+		version_vector_forget(vector, stamp.actor, 4);
+		assert_int_equal(0, version_vector_see(vector, stamp, ""));
 	}
-	assert_int_equal(1 + VERSION_VECTOR_MERGERS_MAX, p->a.n_seen);
-	assert_true(version_vector_has(&p->a, stamp_of('a', 1)) &&
-		    version_vector_has(&p->a, stamp_of('N', 3)));
-	assert_false(version_vector_has(&p->a, stamp_of('M', 2)));
-	see_all(&p->a, "M2");
-	assert_false(version_vector_has(&p->a, stamp_of('M', 2)));
+}
+
+PAIR_TEST(an_edit_forgets_the_oldest_actors_but_the_first_and_still_covers_its_base)
+{
+	edit_all(&p->a, "a1 b2 c3 d4 e5");
+	assert_int_equal(0, version_vector_copy(&p->b, &p->a));
+	edit_all(&p->a, "f6");
+	assert_int_equal(4, p->a.n_seen);
+	assert_int_equal(3, p->a.floor);
+	assert_true(version_vector_has(&p->a, stamp_of('a', 1)));
+	assert_false(version_vector_has(&p->a, stamp_of('c', 3)));
+	assert_true(version_vector_supersedes(&p->a, &p->b));
+	assert_false(version_vector_covers(&p->b, &p->a));
+}
+
+PAIR_TEST(a_forgotten_stamp_is_seen_if_a_common_version_includes_it)
+{
+	edit_all(&p->a, "a1 b2 c3 d4 e5 f6");
+	edit_all(&p->b, "a1 b2 c3 d4 e5 g7");
+	assert_true(version_vector_has_seen(&p->a, &p->b, stamp_of('b', 2)));
+	assert_true(version_vector_has_seen(&p->b, &p->a, stamp_of('c', 3)));
+	assert_false(version_vector_has_seen(&p->a, &p->b, stamp_of('g', 7)));
+	assert_false(version_vector_has_seen(&p->b, &p->a, stamp_of('f', 6)));
+}
+
+PAIR_TEST(the_old_edit_of_a_laptop_is_not_seen_because_of_its_age)
+{
+	struct version_vector laptop = vector_from("a1 x2");
+
+	edit_all(&p->a, "a1 b3 c4 d5 e6 f7");
+	assert_false(version_vector_covers(&p->a, &laptop));
+	assert_int_equal(0, version_vector_copy(&p->b, &p->a));
+	assert_int_equal(0, version_vector_join(&p->b, &laptop));
+	see_all(&p->b, "M8");
+	assert_false(version_vector_has_seen(&p->a, &p->b, stamp_of('x', 2)));
+	edit_all(&p->b, "f9 g10 h11");
+	assert_false(version_vector_has(&p->b, stamp_of('x', 2)));
+	assert_false(version_vector_has_seen(&p->a, &p->b, stamp_of('x', 2)));
+	version_vector_deinit(&laptop);
+}
+
+/* The release 87ba3579 would keep the first one, which lists all that the second one does. */
+PAIR_TEST(of_two_merges_with_the_same_edits_the_one_that_lists_more_stays)
+{
+	p->a = vector_from("a1 b2 c3 M4");
+	p->b = vector_from("a1 c3 N5");
+	assert_true(version_vector_has_seen(&p->b, &p->a, stamp_of('b', 2)));
+	assert_true(version_vector_supersedes(&p->a, &p->b));
+	assert_false(version_vector_covers(&p->b, &p->a));
 }
 
 static void expect_host(const char *given, const char *want)

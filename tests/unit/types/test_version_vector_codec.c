@@ -96,6 +96,25 @@ CODEC_TEST(a_vector_is_encoded_as_the_format_says)
 	assert_memory_equal(ALL, c->bytes.data, c->bytes.len);
 }
 
+/* LEAST with a second actor, whose number 2 is included from 4 on, and with the floor 3. */
+#define AGED CID NAME SEEN "\x1a\x06\x08\x02\x10\x08\x20\x03" NAMED BORN CHANGED "\x58\x04"
+
+CODEC_TEST(since_and_floor_are_ages_and_without_them_only_the_version_itself_counts)
+{
+	assert_int_equal(0, decode(c, BYTES(AGED)));
+	assert_int_equal(4, version_vector_find(&c->read, 8)->since);
+	assert_int_equal(3, c->read.floor);
+	assert_int_equal(0, version_vector_encode(&c->read, &c->bytes));
+	assert_int_equal(sizeof(AGED) - 1, c->bytes.len);
+	assert_memory_equal(AGED, c->bytes.data, c->bytes.len);
+
+	assert_int_equal(0, decode_with(c, FIELD_SEEN, BYTES("\x08\x02\x10\x08")));
+	assert_int_equal(7, version_vector_find(&c->read, 8)->since);
+	assert_int_equal(7, c->read.floor);
+	assert_int_equal(0, decode_with(c, FIELD_SEEN, BYTES("\x08\x02\x10\x08\x20\x7f")));
+	assert_int_equal(2, version_vector_find(&c->read, 8)->since);
+}
+
 CODEC_TEST(a_vector_that_lacks_a_part_is_rejected)
 {
 	assert_int_equal(0, decode(c, BYTES(LEAST)));
@@ -171,12 +190,15 @@ CODEC_TEST(the_largest_vector_fits_into_a_pin_and_one_more_actor_is_rejected)
 	memset(text, 'x', sizeof(text) - 1);
 	for (uint64_t i = 0; i < STAMP_ACTORS_MAX; i++) {
 		last.actor = actor_of(ACTOR_EDIT, UINT64_MAX - 4 * i);
+		last.number = i == 0 ? STAMP_NUMBER_MAX : STAMP_NUMBER_MAX / 2;
 		assert_int_equal(0, version_vector_see(largest, last, text));
 	}
 	for (unsigned i = 0; i <= VERSION_VECTOR_CONFLICTS_MAX; i++) {
 		text[0] = (char)('a' + i);
 		assert_int_equal(0, version_vector_add_conflict(largest, text));
 	}
+	for (size_t i = 0; i < largest->n_seen; i++)
+		largest->seen[i].since = largest->seen[i].last.number;
 	largest->root = (struct entry_stamps){ last, last, last, true };
 	largest->named = last;
 	memset(largest->name, 'n', VERSION_VECTOR_NAME_MAX);

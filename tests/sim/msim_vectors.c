@@ -1,0 +1,92 @@
+/* Compares what version vectors claim with the true ancestry of the versions. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "tests/sim/msim.h"
+
+/* One stamped version. */
+struct ancestry {
+	struct stamp stamp;
+	struct msim_set included; /* indexes of msim.ancestries, with its own */
+	bool was_in_doubt;
+};
+
+void __real_version_vector_forget(struct version_vector *vector, uint64_t actor, size_t limit);
+void __wrap_version_vector_forget(struct version_vector *vector, uint64_t actor, size_t limit);
+
+void __wrap_version_vector_forget(struct version_vector *vector, uint64_t actor, size_t limit)
+{
+	__real_version_vector_forget(vector, actor, msim.actors_max ? msim.actors_max : limit);
+}
+
+/* Returns NULL if @version has no stamps, or is new. */
+static struct ancestry *ancestry_of(const struct msim_version *version)
+{
+	const struct stamp stamp = version_vector_stamp(&version->vector);
+
+	for (MSIM_EACH(struct ancestry, ancestry, msim.ancestries))
+		if (stamp_equal(ancestry->stamp, stamp))
+			return ancestry;
+	return NULL;
+}
+
+bool msim_was_in_doubt(const struct msim_version *version)
+{
+	const struct ancestry *ancestry = ancestry_of(version);
+
+	return ancestry && ancestry->was_in_doubt;
+}
+
+/* Checks what @a has seen of the stamps of @b. Returns whether it denies one that it includes. */
+static bool check_claims(const struct msim_version *a, const struct msim_version *b)
+{
+	const struct ancestry *of_a = ancestry_of(a), *of_b = ancestry_of(b);
+	bool denies = false;
+
+	for (size_t i = 0; of_a && of_b && i < msim.ancestries.n; i++) {
+		const struct ancestry *earlier = msim.ancestries.v[i];
+		bool claims;
+
+		if (!msim_set_has(&of_b->included, i))
+			continue;
+		claims = version_vector_has_seen(&a->vector, &b->vector, earlier->stamp);
+		if (claims && !msim_set_has(&of_a->included, i))
+			fail_msg("CLAIM: %s claims a stamp of %s that it does not include",
+				 msim_label(a), msim_label(b));
+		denies |= !claims && msim_set_has(&of_a->included, i);
+	}
+	return denies;
+}
+
+void msim_note_ancestry(const struct msim_version *version, const struct msim_list *inputs)
+{
+	struct ancestry ancestry = { .stamp = version_vector_stamp(&version->vector) };
+	bool doubts = false, has_forgotten = false;
+
+	if (!version->is_stamped || ancestry_of(version)) /* An import can repeat a restore. */
+		return;
+	for (MSIM_EACH(const struct msim_version, input, *inputs)) {
+		if (!ancestry_of(input))
+			continue;
+		msim_set_join(&ancestry.included, &ancestry_of(input)->included);
+		ancestry.was_in_doubt |= msim_was_in_doubt(input);
+		has_forgotten |= input->vector.n_seen >= msim.actors_max;
+		for (MSIM_EACH(const struct msim_version, other, *inputs))
+			doubts |= other != input && check_claims(input, other);
+	}
+	if (actor_kind(ancestry.stamp.actor) == ACTOR_MERGE) {
+		if (doubts && !msim.actors_max &&
+		    msim.ancestries.n < VERSION_VECTOR_EDIT_ACTORS_MAX)
+			fail_msg("DOUBT: %s has inputs that deny their own past",
+				 msim_label(version));
+		ancestry.was_in_doubt |= doubts;
+		msim_counts.merges_in_doubt += doubts;
+		msim_counts.merges_after_forgetting += msim.actors_max && has_forgotten && !doubts;
+	}
+	msim_set_add(&ancestry.included, msim.ancestries.n);
+	msim_push(&msim.ancestries, msim_clone(&ancestry, sizeof(ancestry)));
+}
