@@ -43,7 +43,7 @@ static void a_folder_that_has_forgotten_actors_is_merged_as_before(void)
 	expect_conflicts(0);
 }
 
-/* While bob fetches the history, he has the newest version, but his own is not replaced yet. */
+/* Only the history of the pinset shows that bob's version is replaced. */
 static void a_machine_that_was_off_while_its_actor_was_forgotten_brings_nothing_back(void)
 {
 	share_a_ticket();

@@ -537,6 +537,8 @@ MERGE_TEST(more_starts_with_edits_than_actors_fit_do_not_end_a_folder)
 	osim_each_pin(add_head, &last);
 	assert_int_equal(1, last.n);
 	assert_int_equal(VERSION_VECTOR_EDIT_ACTORS_MAX, last.v[0].n_seen);
+	/* No edit has counted as writing every file. */
+	assert_true(stamp_equal(last.v[0].named, last.v[0].root.born));
 	free_heads(&last);
 
 	write_file(there, top(there, "site"), "day1", "there");

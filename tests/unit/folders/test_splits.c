@@ -428,6 +428,29 @@ VERSIONS_TEST(namesakes_are_merged_when_the_peer_is_in_step)
 	assert_true(is_due_after(f, 1000));
 }
 
+VERSIONS_TEST(a_version_that_has_forgotten_another_is_merged_when_the_peer_is_in_step)
+{
+	struct version_vector far = stamped(2, "site", "a1 b2");
+	const struct version_change change = { .name = "site", .cid = far.cid, .vector = &far };
+	struct cluster_request *rq;
+
+	for (uint64_t i = 1; i <= VERSION_VECTOR_EDIT_ACTORS_MAX; i++) {
+		const struct stamp stamp = { 2 + i, i << 32 };
+
+		version_vector_forget(&far, stamp.actor, VERSION_VECTOR_EDIT_ACTORS_MAX);
+		assert_int_equal(0, version_vector_see(&far, stamp, ""));
+	}
+	start(f);
+	f->engine.is_behind = true;
+	store(f, NONE, 1, "site", "a1 b2");
+	rq = new_version_of_change(folders, &change);
+	version_vector_deinit(&far);
+	assert_int_equal(0, run(f, rq));
+	assert_false(is_due_after(f, 1000));
+	f->engine.is_behind = false;
+	assert_true(is_due_after(f, 1000));
+}
+
 VERSIONS_TEST(a_relative_is_known_under_any_name_while_it_is_present)
 {
 	struct version_vector first = stamped(1, "site", "a1");
