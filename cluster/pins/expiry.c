@@ -21,6 +21,7 @@
 #include "cluster/pins/responsible.h"
 #include "store/pinset.h"
 #include "types/hash.h"
+#include "types/version_info.h"
 #include "util/clock.h"
 #include "util/path.h"
 
@@ -29,7 +30,10 @@
 
 #define EXPIRY_AT_ONCE 256 /* pins per operation */
 #define EXPIRY_LOOK 4096   /* expired pins that are checked per tick */
-#define HEARD_GAP_S 60     /* a longer jump in cluster time means that this peer was offline */
+/* Replaced versions of files/ expire in groups (retention.h). The other members would take a large
+ * group for a mass removal, and their dumps would displace those in backups/. */
+#define VERSIONS_PER_TICK 16
+#define HEARD_GAP_S 60 /* a longer jump in cluster time means that this peer was offline */
 /* Time to receive what the others have changed meanwhile. Go peers announce it each minute. */
 #define HEARD_WAIT_S (10 * 60)
 #define UNHEARD_FILE "unheard"
@@ -256,7 +260,7 @@ static void expiry_removed(struct cluster_request *rq, int status)
 	}
 	cluster->expiry->failure = status < 0 ? status : 0;
 	cluster_request_free(rq);
-	if (status == 0 && !cluster->closing)
+	if (status == 0 && !cluster->closing && !cluster->expiry->awaits_tick)
 		expiry_tick(cluster); /* repeat until no expired pin is left */
 }
 
@@ -289,6 +293,20 @@ static bool is_spared(const struct expiry *expiry, const struct pin_row *row, in
 	return spared;
 }
 
+static bool is_replaced_version(const struct pin_row *row)
+{
+	struct version_info info = { 0 };
+	struct pin pin;
+
+	if (!version_info_may_be_in(row->value, row->value_len))
+		return false;
+	pin_init(&pin);
+	if (pinset_decode(row, &pin, NULL) == 0)
+		version_info_read(&pin, &info);
+	pin_deinit(&pin);
+	return info.has_own_keys && info.end == VERSION_REPLACED;
+}
+
 /* Continues where the last call stopped. Returns the number of items, at most one operation's. */
 static size_t expiry_collect(struct cluster *cluster, const struct store_txn *txn,
 			     const struct candidates_view *view, struct cluster_item *items)
@@ -297,9 +315,10 @@ static size_t expiry_collect(struct cluster *cluster, const struct store_txn *tx
 	int64_t now = atomic_load(&expiry->now_s), second = expiry->second, due;
 	uint64_t serial = expiry->serial;
 	struct pin_row row;
-	size_t n = 0;
+	size_t n = 0, n_versions = 0;
 
-	for (unsigned i = 0; n < EXPIRY_AT_ONCE && i < EXPIRY_LOOK; i++) {
+	expiry->awaits_tick = false;
+	for (unsigned i = 0; n < EXPIRY_AT_ONCE && !expiry->awaits_tick && i < EXPIRY_LOOK; i++) {
 		struct cid *cid = &items[n].pin.cid;
 
 		if (due_next(txn, DUE_EXPIRY, &second, &serial) < 0 || second > now)
@@ -315,6 +334,8 @@ static size_t expiry_collect(struct cluster *cluster, const struct store_txn *tx
 			continue;
 		items[n].unpin = items[n].if_pinned = true; /* another member may be faster */
 		n++;
+		n_versions += is_replaced_version(&row);
+		expiry->awaits_tick = n_versions == VERSIONS_PER_TICK;
 	}
 	return n;
 }

@@ -29,6 +29,7 @@ struct expiry {
 	uint64_t serial;
 	uint64_t again_ms; /* when to scan all expired pins again */
 	bool removing;     /* a request that removes expired pins is running */
+	bool awaits_tick;  /* the pins that this request leaves wait for the next tick */
 	int failure;       /* error of the last removal, or 0 if it succeeded */
 	struct clocks clocks;
 	/* The change counter of the members' metrics (monitor_version) when @clocks was last

@@ -65,10 +65,13 @@ static void expire_by(struct pin *pin, int64_t time)
 		pin->expire_at = time;
 }
 
+/* Only the expiry is rounded. @info->dated stays exact, because it orders the versions. */
 static void set_pending_expiry(struct pin *pin, struct version_info *info, int64_t now)
 {
+	const int64_t step_s = info->end == VERSION_REPLACED ? RETENTION_STEP_S : 1;
+
 	assert(info->pending_s > 0);
-	expire_by(pin, now + info->pending_s);
+	expire_by(pin, (now + step_s - 1) / step_s * step_s + info->pending_s);
 	info->dated = now;
 	info->pending_s = 0;
 }
@@ -121,6 +124,12 @@ static int64_t counted_from(const struct version_info *info)
 	return info->dated > 0 ? info->dated : info->replaced;
 }
 
+/* Returns whether a period that has begun, and ends at @expire_at, is at most the rounded hour. */
+static bool is_hour_long(const struct version_info *info, int64_t expire_at)
+{
+	return expire_at - info->dated < RETENTION_HOUR_S + RETENTION_STEP_S;
+}
+
 /* Returns when the cluster learned that the version was superseded, or INT64_MAX while its expiry
  * is pending. */
 static int64_t known_since(const struct version_info *info)
@@ -156,10 +165,9 @@ static bool may_date(const struct version_info *info, const struct retention_clo
 static enum span_rank rank_of_pin(const struct retention_entry *entry)
 {
 	const struct version_info *info = &entry->info;
-	const bool is_short =
-	    info->pending_s > 0
-		? info->pending_s <= RETENTION_HOUR_S
-		: info->dated > 0 && entry->expire_at - info->dated <= RETENTION_HOUR_S;
+	const bool is_short = info->pending_s > 0
+				  ? info->pending_s <= RETENTION_HOUR_S
+				  : info->dated > 0 && is_hour_long(info, entry->expire_at);
 
 	if (info->end != VERSION_REPLACED ||
 	    (!is_short && info->stored / RETENTION_DAY_S != info->replaced / RETENTION_DAY_S))
@@ -303,7 +311,7 @@ bool retention_is_overdue(const struct pin *pin, int64_t now)
 	struct version_info info;
 
 	version_info_read(pin, &info);
-	return info.replaced == 0 || pin->expire_at - info.dated <= RETENTION_HOUR_S ||
+	return info.replaced == 0 || is_hour_long(&info, pin->expire_at) ||
 	       now - pin->expire_at >= UNCONFIRMED_LONG_S;
 }
 

@@ -13,6 +13,8 @@
  *   - The version that replaces it is smaller by more than a tenth. If a folder shrinks that much
  *     several times within an hour, only the first time results in the long period.
  *
+ * The expiry of a replaced version is rounded up to RETENTION_STEP_S.
+ *
  * Terms:
  *   - A member is "cut off" if the cluster has other members, but none of their pings arrive.
  *   - A member's clock is "confirmed" if it roughly agrees with the times in the other members'
@@ -64,6 +66,8 @@
 
 #define RETENTION_HOUR_S ((int64_t)3600)
 #define RETENTION_DAY_S (24 * RETENTION_HOUR_S)
+/* Replaced versions expire at multiples of this time, so that their removals share CRDT blocks. */
+#define RETENTION_STEP_S ((int64_t)600)
 /* An evicted version stays pinned for this many more seconds. Members may still be fetching a later
  * version, which shares blocks with the evicted one. The delay keeps these blocks available. */
 #define RETENTION_EVICTED_S ((int64_t)600)

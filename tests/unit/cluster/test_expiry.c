@@ -8,6 +8,7 @@
 #include "cluster/pins/change.h"
 #include "cluster/pins/expiry.h"
 #include "tests/unit/cluster/change_fixture.h"
+#include "types/version_info.h"
 
 #define MANY 40
 
@@ -61,6 +62,38 @@ TEST_WITH(an_expired_pin_is_removed_by_the_closest_of_the_trusted_members, setup
 	expire(f);
 	for (unsigned i = 1; i <= MANY; i++)
 		assert_false(pinned(f, i));
+}
+
+TEST_WITH(versions_that_expire_together_are_removed_in_small_groups, setup, teardown)
+{
+	struct fix *f = *state;
+	struct cluster_request *rq = cluster_change_new(MANY);
+	unsigned ticks = 0, left = MANY;
+
+	open_cluster(f);
+	see_peers(f, 1);
+	assert_non_null(rq);
+	for (unsigned i = 0; i < MANY; i++) {
+		const struct version_info info = { .end = VERSION_REPLACED, .replaced = 1000000 };
+
+		fill_item(&rq->items[i], i + 1);
+		rq->items[i].pin.timestamp = 1000000;
+		rq->items[i].pin.expire_at = 2000000;
+		rq->items[i].pin.replication_min = rq->items[i].pin.replication_max = -1;
+		rq->items[i].keys.given |= PIN_KEY_TIMESTAMP | PIN_KEY_EXPIRE_AT;
+		assert_int_equal(0, version_info_write(&rq->items[i].pin, &info));
+	}
+	assert_int_equal(0, run(f, rq));
+	while (left > 0 && ticks++ < MANY) {
+		const unsigned before = left;
+
+		expire(f);
+		left = 0;
+		for (unsigned i = 1; i <= MANY; i++)
+			left += pinned(f, i);
+		assert_in_range(before - left, 1, 16);
+	}
+	assert_int_equal(3, ticks);
 }
 
 /* It may be a follower. */

@@ -67,7 +67,7 @@ VERSIONS_TEST(what_an_import_displaces_becomes_an_earlier_version_and_earlier_on
 	dump = dump_of(f);
 	edit(f, "site", 1, 2);
 	edit(f, "site", 2, 3);
-	second_end = now_s + HOUR;
+	second_end = rounded_end(HOUR);
 	edit(f, "photos", NONE, 4);
 	assert_int_equal(0, run(f, foreign_pin("other", 5)));
 	now_s += 60;
@@ -210,7 +210,7 @@ VERSIONS_TEST(a_merge_brings_removed_folders_back_and_leaves_the_others_as_they_
 	edit(f, "changed", 1, 2);
 	edit(f, "removed", 3, NONE);
 	assert_int_equal(0, import_dump(f, dump, false));
-	expect_earlier(f, 1, VERSION_REPLACED, now_s + HOUR);
+	expect_earlier(f, 1, VERSION_REPLACED, rounded_end(HOUR));
 	expect_present(f, 2, "changed");
 	expect_present(f, 3, "removed");
 }

@@ -79,6 +79,15 @@ static int64_t time_left(const struct folder *f)
 						      : f->earlier.expire_at - f->clock.now;
 }
 
+/* Returns the period that has just begun, without the rounding of a replaced version's expiry. */
+static int64_t period_left(const struct folder *f)
+{
+	const struct version_info info = info_of(&f->earlier);
+	const int64_t rounding = (10 * MINUTE - f->clock.now % (10 * MINUTE)) % (10 * MINUTE);
+
+	return time_left(f) - (info.end == VERSION_REPLACED && info.dated > 0 ? rounding : 0);
+}
+
 /* Checks a change of the pin @before to @after, which is NULL for a removal. */
 static void assert_invariants(const struct folder *f, const struct pin *before,
 			      const struct pin *after, const struct retention_demand *demand)
@@ -98,7 +107,7 @@ static int64_t supersede(struct folder *f, enum version_end end, const struct re
 	assert_int_equal(end, info_of(&f->earlier).end);
 	assert_int_equal(f->clock.now, info_of(&f->earlier).replaced);
 	assert_int_equal(info_of(&f->present).stored, info_of(&f->earlier).stored);
-	return time_left(f);
+	return period_left(f);
 }
 
 static int64_t change(struct folder *f, struct retention_edit edit)
@@ -225,6 +234,21 @@ FOLDER_TEST(rm_keeps_a_pin_of_another_program_for_versions_days)
 	assert_int_equal(WEEK, supersede(f, VERSION_DISPLACED, NULL));
 }
 
+FOLDER_TEST(versions_that_are_replaced_within_ten_minutes_expire_together)
+{
+	create_at(f, TEN);
+	for (int64_t time = TEN + 1; time <= TEN + 10 * MINUTE; time++) {
+		edit_at(f, time, 1000);
+		assert_int_equal(TEN + 10 * MINUTE + HOUR, f->earlier.expire_at);
+		assert_int_equal(time, info_of(&f->earlier).dated);
+		assert_true(retention_is_overdue(&f->earlier, f->earlier.expire_at));
+	}
+	edit_at(f, TEN + HOUR + 1, 1000);
+	assert_int_equal(TEN + HOUR + 10 * MINUTE + WEEK, f->earlier.expire_at);
+	supersede(f, VERSION_REMOVED, NULL);
+	assert_int_equal(TEN + HOUR + 1 + WEEK, f->earlier.expire_at);
+}
+
 FOLDER_TEST(an_expiry_that_a_user_has_set_is_not_made_later)
 {
 	create_at(f, TEN + 1);
@@ -307,7 +331,7 @@ FOLDER_TEST(a_peer_that_stays_alone_dates_versions_by_its_own_clock_in_the_end)
 	edit_at(f, TEN + 2, 1000);
 	assert_int_equal(RETENTION_NOTHING, sweep_at(f, TEN + 1 + DAY, no_demand));
 	assert_int_equal(RETENTION_DATE, sweep_at(f, TEN + 2 + DAY, no_demand));
-	assert_int_equal(HOUR, time_left(f));
+	assert_int_equal(HOUR, period_left(f));
 	f->clock.now = TEN;
 	supersede(f, VERSION_REMOVED, NULL);
 	assert_int_equal(RETENTION_NOTHING, sweep_at(f, TEN + 30 * DAY - 1, no_demand));

@@ -76,6 +76,8 @@ TEST(without_a_record_a_version_with_a_period_of_an_hour_is_brief)
 	struct retention_entry entry = replaced_at(TEN, HOUR);
 
 	assert_int_equal(RANK_BRIEF, retention_rank(&entry));
+	entry.expire_at += RETENTION_STEP_S - 1; /* The expiry was rounded up. */
+	assert_int_equal(RANK_BRIEF, retention_rank(&entry));
 	entry.expire_at++;
 	assert_int_equal(RANK_HOURLY, retention_rank(&entry));
 	entry.expire_at = PIN_TIME_UNSET;

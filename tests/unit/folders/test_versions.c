@@ -19,10 +19,10 @@ VERSIONS_TEST(a_version_that_was_present_at_a_full_hour_stays_for_versions_days)
 	edit(f, "site", NONE, 1);
 	now_s += 30;
 	edit(f, "site", 1, 2);
-	expect_earlier(f, 1, VERSION_REPLACED, now_s + HOUR);
+	expect_earlier(f, 1, VERSION_REPLACED, rounded_end(HOUR));
 	now_s += HOUR;
 	edit(f, "site", 2, 3);
-	expect_earlier(f, 2, VERSION_REPLACED, now_s + WEEK);
+	expect_earlier(f, 2, VERSION_REPLACED, rounded_end(WEEK));
 	expect_present(f, 3, "site");
 	assert_int_not_equal(0, version(f, 3).info.author.len);
 }
@@ -189,7 +189,7 @@ VERSIONS_TEST(an_earlier_version_stays_until_what_replaced_it_is_safe)
 	open_peer(f);
 	edit(f, "old", NONE, 1);
 	edit(f, "old", 1, 2);
-	first_end = now_s + HOUR;
+	first_end = rounded_end(HOUR);
 	now_s += 10;
 	edit(f, "site", NONE, 3);
 	edit(f, "site", 3, 4);

@@ -136,6 +136,12 @@ static inline void expect_present(struct fix *f, unsigned number, const char *na
 	assert_string_equal(name, v.name);
 }
 
+/* Returns the expiry of a version that is replaced now, and stays for @period_s. */
+static inline int64_t rounded_end(int64_t period_s)
+{
+	return (now_s + 599) / 600 * 600 + period_s;
+}
+
 static inline void expect_earlier(struct fix *f, unsigned number, enum version_end end,
 				  int64_t expire_at)
 {
