@@ -1,6 +1,7 @@
 #include <stdio.h>
 
 #include "cluster/context/context.h"
+#include "cluster/journal/audit_routine.h"
 #include "cluster/journal/journal.h"
 #include "util/clock.h"
 #include "util/json_write.h"
@@ -138,8 +139,10 @@ bool audit_keeps(const char *line, size_t n, int64_t since_s)
 	    (left > 6 && memcmp(op, "merge\"", 6) == 0))
 		return false;
 	if (left > 7 && memcmp(op, "change\"", 7) == 0)
-		/* Failed changes have other names, so these frequent lines need no parsing. */
-		return true;
+		/* Failed changes have other names, so is_failure need not parse these lines. */
+		return !audit_is_routine(op + 7, left - 7, false);
+	if (left > 7 && memcmp(op, "expire\"", 7) == 0 && audit_is_routine(op + 7, left - 7, true))
+		return false;
 	return !is_failure(line, n);
 }
 

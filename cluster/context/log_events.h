@@ -43,7 +43,7 @@ void event_line(struct cluster *cluster, const char *event, const char *more, ..
 
 /* A full audit log discards its older lines. Returns whether @line must be kept nevertheless. That
  * is true for successful operations from the Unix time @since_s on. It is false for refusals,
- * failures, and changes merged from other members. */
+ * failures, changes merged from other members, and routine versions of files/ (audit_routine.h). */
 bool audit_keeps(const char *line, size_t n, int64_t since_s);
 
 /* Records in the audit log that an operation on @path was refused or failed with the -errno @code,
