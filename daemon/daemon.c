@@ -44,6 +44,7 @@
 #include "fs/fs.h"
 #include "http/front.h"
 #include "net/host/peerstore.h"
+#include "store/restore.h"
 #include "util/container.h"
 #include "util/path.h"
 
@@ -266,9 +267,12 @@ static int open_store(struct daemon *daemon, struct err *e)
 
 	daemon->broken.fn = on_broken;
 	daemon->costly.fn = on_blocking_views;
-	if (daemon->spare.in_use)
+	if (daemon->spare.in_use) {
 		options.folder = daemon->spare.folder;
-	r = store_open(&options, &daemon->mbox, &daemon->store, e);
+		r = store_open_copy(&options, &daemon->mbox, &daemon->store, e);
+	} else {
+		r = store_open(&options, &daemon->mbox, &daemon->store, e);
+	}
 	if (r < 0)
 		return r;
 	if (!daemon->opt->offline && !daemon->opt->read_only)

@@ -17,6 +17,7 @@
 #include "daemon/unstored.h"
 #include "store/copy.h"
 #include "store/export.h"
+#include "store/restore.h"
 #include "util/path.h"
 #include "util/quote.h"
 
@@ -111,7 +112,7 @@ static int open_in(const struct config *config, const char *data, struct store *
 	if (spare.in_use)
 		store_options.folder = spare.folder;
 	if (r == 0)
-		r = store_open(&store_options, NULL, ret, e);
+		r = store_open_copy(&store_options, NULL, ret, e);
 	if (r == -EBADMSG || (r == 0 && spare.in_use && is_empty(*ret)))
 		r = err_set(e, -EBADMSG,
 			    "%s/data.mdb is damaged, and there is no copy with its pins. "

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cluster/tracker/room.h"
+#include "daemon/wear.h"
 #include "ipfs/kubo_disk.h"
 #include "store/bulk.h"
 #include "store/export.h"
@@ -19,11 +20,7 @@
 #define LOG_AREA "store"
 #include "util/log.h"
 
-/* The pause after a write is PAUSE_MS, plus the time that the dump would take at BYTES_PER_MS. That
- * limits the wear of the disk. */
-#define PAUSE_MS timer_ms("repo_dump_pause", 60000)
-#define BYTES_PER_MS 10
-#define PAUSE_MAX_MS (INT64_C(24) * 3600 * 1000)
+#define PAUSE_MS timer_ms("repo_dump_pause", 60000) /* The shortest pause after a write. */
 #define AT_STOP_BYTES_MAX 8000000 /* A slow disk writes this much in about a second. */
 
 /* ---- names ---- */
@@ -139,7 +136,7 @@ static int replace_file(struct repo_dump *dump, const char *folder, const char *
 	if (fd < 0)
 		return fd;
 	r = write_pins(dump, fd, &changed_ns);
-	dump->pause_ms = r == -EINPROGRESS ? 0 : PAUSE_MS + (int64_t)(bytes / BYTES_PER_MS);
+	dump->pause_ms = r == -EINPROGRESS ? 0 : wear_pause_ms(PAUSE_MS, bytes);
 	if (r < 0)
 		goto out;
 	r = path_set_mtime(fd, changed_ns);
@@ -209,20 +206,13 @@ static void update(struct repo_dump *dump)
 
 /* Returns whether the pinset has a change that the dump lacks, and at most @bytes_max. Any other
  * time counts as a change, not only a later one: the clock may have been wrong. */
-static bool is_due(const struct repo_dump *dump, uint64_t bytes_max)
+static bool is_due(struct repo_dump *dump, uint64_t bytes_max)
 {
-	struct bulk_progress progress;
-	const struct store_info *info;
-	struct store_txn *txn;
-	bool due;
+	const struct store_info *info = &dump->watch.info;
 
-	if (!dump->store || store_read(dump->store, &txn) < 0)
-		return false;
-	info = store_info(txn);
-	due = info->pins > 0 && info->changed_ns != dump->saved_ns &&
-	      info->export_bytes <= bytes_max && bulk_progress_get(txn, &progress) == -ENOENT;
-	store_read_end(txn);
-	return due;
+	return dump->store && store_watch_update(&dump->watch, dump->store) == 0 &&
+	       info->pins > 0 && info->changed_ns != dump->saved_ns &&
+	       info->export_bytes <= bytes_max && !dump->watch.is_changing;
 }
 
 static void update_work(uv_work_t *work)
@@ -235,8 +225,7 @@ static void update_after(uv_work_t *work, int cancelled)
 	struct repo_dump *dump = container_of(work, struct repo_dump, work);
 
 	dump->busy = false;
-	dump->next_ms =
-	    clock_mono_ms() + (dump->pause_ms < PAUSE_MAX_MS ? dump->pause_ms : PAUSE_MAX_MS);
+	dump->next_ms = clock_mono_ms() + dump->pause_ms;
 }
 
 void repo_dump_init(struct repo_dump *dump, struct store *store, const struct kubo_config *kubo)

@@ -6,19 +6,23 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "daemon/wear.h"
 #include "store/copy.h"
+#include "store/restore.h"
 #include "store/verify.h"
 #include "util/clock.h"
 #include "util/container.h"
 #include "util/path.h"
 #include "util/rfc3339.h"
+#include "util/timer.h"
 
 #define LOG_AREA "store"
 #include "util/log.h"
 
-#define TICK_MS 1000
-#define PAUSE_MS 60000    /* between two copies, at least */
-#define BYTES_PER_MS 1000 /* written on average at most */
+/* The pause after an update is PAUSE_MS, plus the time that the store takes at READ_BYTES_PER_MS.
+ */
+#define PAUSE_MS timer_ms("store_copy_pause", 60000)
+#define READ_BYTES_PER_MS 1000
 
 /* The time of the last change in the copy, which its file has as mtime. 0: there is no copy. */
 static int64_t last_change(const struct spare *spare)
@@ -57,6 +61,7 @@ int spare_recover(struct spare *spare, const char *config_folder,
 	bool has_copy;
 
 	spare->data_folder = store_options->folder;
+	spare->is_raft = store_options->external_wal;
 	spare->folder = path_join(config_folder, SPARE_FOLDER);
 	if (!spare->folder)
 		return err_sys(e, -ENOMEM, "starting");
@@ -82,7 +87,12 @@ int spare_recover(struct spare *spare, const char *config_folder,
 		r = store_replace(store_options, has_copy ? spare->folder : NULL, e);
 	if (r < 0)
 		return r;
-	rfc3339_format(last_change(spare) / NS_PER_S, time);
+	if (has_copy) {
+		const int64_t changed_ns = store_increments_changed_ns(spare->folder);
+
+		rfc3339_format((changed_ns != 0 ? changed_ns : last_change(spare)) / NS_PER_S,
+			       time);
+	}
 	log_warn("%s/data.mdb is %s; continuing %s%s. Other peers have the later changes",
 		 spare->data_folder, loss,
 		 has_copy ? "with the copy, whose last change is of "
@@ -91,11 +101,28 @@ int spare_recover(struct spare *spare, const char *config_folder,
 	return 0;
 }
 
+static uint64_t store_bytes(struct store *store)
+{
+	uint64_t left, size = 0;
+
+	store_space(store, &left, &size);
+	return size;
+}
+
+/* The times of the changes measure the age of the copy, so a restart does not renew the copy. A
+ * clock that was set back counts like one that has advanced. */
+static bool needs_new_copy(const struct spare *spare)
+{
+	const int64_t age_ms = llabs(spare->copied_ns / NS_PER_MS - last_change(spare) / NS_PER_MS);
+
+	return spare->is_raft || age_ms >= wear_pause_ms(PAUSE_MS, store_bytes(spare->store));
+}
+
 static void copy_work(uv_work_t *work)
 {
 	struct spare *spare = container_of(work, struct spare, work);
 	struct err e = { 0 };
-	int r = store_copy(spare->store, spare->folder, &e);
+	int r = store_copy_update(spare->store, spare->folder, needs_new_copy(spare), &e);
 
 	if (r < 0 && r != spare->status && r != -ECANCELED && r != -EINPROGRESS)
 		log_err("%s", e.msg);
@@ -105,30 +132,29 @@ static void copy_work(uv_work_t *work)
 static void copy_after(uv_work_t *work, int cancelled)
 {
 	struct spare *spare = container_of(work, struct spare, work);
-	uint64_t left, size = 0;
 
 	spare->busy = false;
 	if (spare->status < 0)
 		spare->copied_ns = 0;
 	if (spare->status == -EINPROGRESS) /* the next tick tries again */
 		return;
-	store_space(spare->store, &left, &size);
-	spare->next_ms = clock_mono_ms() + PAUSE_MS + (int64_t)(size / BYTES_PER_MS);
+	spare->next_ms =
+	    clock_mono_ms() + PAUSE_MS + (int64_t)(store_bytes(spare->store) / READ_BYTES_PER_MS);
 }
 
 /* After a change, when the pause is over. A pinset that was replaced is copied at once. Changes are
  * recognised by any other time, not by a later one: the clock may have been wrong. */
 void spare_tick(struct spare *spare, struct store *store, uv_loop_t *loop)
 {
-	struct store_info info;
+	const struct store_info *info = &spare->watch.info;
 
-	if (spare->busy || store_info_read(store, &info) < 0 ||
-	    info.changed_ns == spare->copied_ns ||
-	    (info.generation == spare->generation && clock_mono_ms() < spare->next_ms))
+	if (spare->busy || store_watch_update(&spare->watch, store) < 0 ||
+	    spare->watch.is_changing || info->changed_ns == spare->copied_ns ||
+	    (info->generation == spare->generation && clock_mono_ms() < spare->next_ms))
 		return;
 	spare->store = store;
-	spare->generation = info.generation;
-	spare->copied_ns = info.changed_ns;
+	spare->generation = info->generation;
+	spare->copied_ns = info->changed_ns;
 	spare->busy = uv_queue_work(loop, &spare->work, copy_work, copy_after) == 0;
 }
 

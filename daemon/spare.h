@@ -4,6 +4,9 @@
  * deleted or damaged, pinfs replaces the main store with the copy. Damage can occur, for example,
  * if data.mdb was restored from a backup that was made while pins were changing.
  *
+ * Most updates only append the changed rows to a file beside the copy. A whole new copy is written
+ * rarely enough to spare the disk (wear.h), except in raft mode, where each update writes one.
+ *
  * The copy is an older state of the same peer, so it may lack recent pins. The other members do not
  * lose those pins when the peer starts from the copy. The peer just catches up with the other
  * members, as it does after being offline.
@@ -17,6 +20,7 @@
 #include <uv.h>
 
 #include "store/store.h"
+#include "store/watch.h"
 #include "util/buf.h"
 #include "util/err.h"
 
@@ -30,13 +34,15 @@ struct spare {
 	/* True if the caller must open the copy in place of the main store. This happens if the
 	 * main store is unusable, and a read-only disk prevents replacing it. */
 	bool in_use;
+	bool is_raft; /* True if the peer runs in raft mode. */
 	struct store *store;
+	struct store_watch watch;
 	uv_work_t work;
 	bool busy;       /* True while a copy is being written. */
 	int64_t next_ms; /* The earliest time (clock_mono_ms) for the next copy. */
 	/* The time of the pinset's last change, as the main store reported it when the copy was
-	 * made. If the main store now reports a different time, the copy is outdated. The field is
-	 * 0 if copying has failed or there is no copy. */
+	 * updated. If the main store now reports a different time, the copy is outdated. The field
+	 * is 0 if copying has failed or there is no copy. */
 	int64_t copied_ns;
 	/* The store_info.generation at the last attempt to copy. A store's generation changes when
 	 * the whole pinset is replaced or deleted. After such a change, the next copy does not wait

@@ -7,6 +7,8 @@
 #include <unistd.h>
 
 #include "store/bulk.h"
+#include "store/increments_append.h"
+#include "store/increments_file.h"
 #include "store/internal.h"
 #include "store/verify.h"
 #include "util/path.h"
@@ -78,6 +80,21 @@ static bool is_changing(struct store *store)
 	return has_progress;
 }
 
+/* Describes the result @r of a copy in @e, and returns the error for the caller. */
+static int explain(struct store *store, const char *folder, int r, struct err *e)
+{
+	if (r < 0 && atomic_load(&store->no_copies))
+		return err_set(e, -ECANCELED, "the copy of the store was cancelled");
+	if (r == -EBADMSG)
+		return store_explain(store, r, "copying", e);
+	if (r == -EINPROGRESS)
+		return err_set(e, r,
+			       "%s/data.mdb stays as it is until an import or a large batch is "
+			       "complete",
+			       folder);
+	return r < 0 ? err_sys(e, r, "could not write %s/data.mdb", folder) : 0;
+}
+
 int store_copy(struct store *store, const char *folder, struct err *e)
 {
 	const struct path new = path_in(folder, "new"), file = path_in(new.s, "data.mdb");
@@ -108,16 +125,30 @@ int store_copy(struct store *store, const char *folder, struct err *e)
 out_remove:
 	unlink(file.s);
 	rmdir(new.s);
-	if (r < 0 && atomic_load(&store->no_copies))
-		return err_set(e, -ECANCELED, "the copy of the store was cancelled");
-	if (r == -EBADMSG)
-		return store_explain(store, r, "copying", e);
-	if (r == -EINPROGRESS)
-		return err_set(e, r,
-			       "%s/data.mdb stays as it is until an import or a large batch is "
-			       "complete",
-			       folder);
-	return r < 0 ? err_sys(e, r, "could not write %s/data.mdb", folder) : 0;
+	return explain(store, folder, r, e);
+}
+
+int store_copy_update(struct store *store, const char *folder, bool replaces, struct err *e)
+{
+	uint64_t of_previous = 0, of_copy;
+	int r;
+
+	if (is_changing(store))
+		return explain(store, folder, -EINPROGRESS, e);
+	r = increments_sum_copy(folder, -1, &store->no_copies, &of_previous);
+	if (r == 0 && !replaces) {
+		r = increments_append(store, folder, of_previous);
+		if (r == 0 || r == -EINPROGRESS)
+			return explain(store, folder, r, e);
+	}
+	/* A new copy repairs whatever has prevented the increment, or fails with the reason. */
+	r = store_copy(store, folder, e);
+	if (r < 0)
+		return r;
+	r = increments_sum_copy(folder, -1, &store->no_copies, &of_copy);
+	if (r == 0)
+		r = increments_begin(folder, of_copy, of_previous);
+	return explain(store, folder, r, e);
 }
 
 /* LMDB cannot cancel a copy, so this makes its writes fail by substituting a read-only
@@ -133,39 +164,4 @@ void store_stop_copy(struct store *store)
 	pthread_mutex_unlock(&store->lock);
 	if (closed >= 0)
 		close(closed);
-}
-
-/* Renames data.mdb, if it exists, to the first unused name of the form data.mdb.damaged[.N]. */
-static int put_aside(const char *folder)
-{
-	const struct path data = path_in(folder, "data.mdb");
-	char name[sizeof(data) + 32];
-	unsigned n = 1;
-
-	snprintf(name, sizeof(name), "%s.damaged", data.s);
-	while (access(name, F_OK) == 0)
-		snprintf(name, sizeof(name), "%s.damaged.%u", data.s, ++n);
-	if (errno != ENOENT)
-		return -errno;
-	return rename(data.s, name) < 0 && errno != ENOENT ? -errno : 0;
-}
-
-int store_replace(const struct store_options *opt, const char *from, struct err *e)
-{
-	struct store_options copy = *opt;
-	struct store *store;
-	int r = put_aside(opt->folder);
-
-	if (r < 0)
-		return err_sys(e, r, "could not rename %s/data.mdb", opt->folder);
-	if (!from)
-		return 0;
-	copy.folder = from;
-	copy.read_only = true;
-	r = store_open(&copy, NULL, &store, e);
-	if (r == 0) {
-		r = store_copy(store, opt->folder, e);
-		store_close(store);
-	}
-	return r;
 }

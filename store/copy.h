@@ -1,8 +1,11 @@
 /*
- * Makes and restores a consistent backup of data.mdb, the store's database file. The backup is
+ * Makes a consistent backup of data.mdb, the store's database file. The backup is
  * needed when data.mdb is damaged. For example, if another program copies data.mdb while pinfs is
  * writing to it, that program's copy can be inconsistent. A user who later puts that copy in place
  * of data.mdb gets a damaged store.
+ *
+ * A backup consists of a copy of the file, and of the rows that have changed since (increments.h).
+ * restore.h reads both.
  *
  * Any thread that may block can call these functions, except the writer thread.
  */
@@ -23,11 +26,11 @@
  */
 int store_copy(struct store *store, const char *folder, struct err *e);
 
-/* Makes a running store_copy, and every later one, fail with -ECANCELED. Any thread may call it. */
-void store_stop_copy(struct store *store);
+/* Brings the backup in @folder up to date by appending an increment. Makes a new copy instead if
+ * @replaces is true, or if the increment cannot be appended: for example, the copy is missing or
+ * damaged, or the pinset was replaced. Returns the same as store_copy. */
+int store_copy_update(struct store *store, const char *folder, bool replaces, struct err *e);
 
-/* Replaces the damaged data.mdb in opt->folder by the backup @from/data.mdb. The damaged file is
- * renamed to data.mdb.damaged, with a number appended if that name exists. If there is no backup,
- * pass NULL as @from; the damaged file is then only renamed. The store must not be open. Returns 0
- * or -errno. */
-int store_replace(const struct store_options *opt, const char *from, struct err *e);
+/* Makes a running copy or update, and every later one, fail with -ECANCELED. Any thread may call
+ * it. */
+void store_stop_copy(struct store *store);

@@ -1,6 +1,7 @@
 /* Opens and closes the LMDB environment, and checks the version of its data. */
 #include "store/store.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -242,13 +243,14 @@ static int open_data(struct store *store, const struct store_options *opt, struc
 	return 0;
 }
 
-int store_open(const struct store_options *opt, struct mbox *loop, struct store **ret,
-	       struct err *e)
+int store_open_as(const struct store_options *opt, const char *folder, struct mbox *loop,
+		  struct store **ret, struct err *e)
 {
 	struct store *store = calloc(1, sizeof(*store));
 	pthread_condattr_t attr;
 	int r;
 
+	assert(folder == opt->folder || (opt->read_only && !opt->temporary));
 	if (!store)
 		return err_sys(e, -ENOMEM, "opening the data file");
 	store->loop = loop;
@@ -268,7 +270,7 @@ int store_open(const struct store_options *opt, struct mbox *loop, struct store 
 	list_init(&store->keepers);
 	store->free_bytes = UINT64_MAX;
 	store->copy_fd = -1;
-	store->folder = strdup(opt->folder);
+	store->folder = strdup(folder);
 	changed_init(&store->changed, store->folder);
 	r = store->folder ? open_data(store, opt, e) : err_sys(e, -ENOMEM, "opening the data file");
 	store->broken_msg = opt->broken;
@@ -283,6 +285,12 @@ int store_open(const struct store_options *opt, struct mbox *loop, struct store 
 		map_watch(store, true);
 	*ret = store;
 	return 0;
+}
+
+int store_open(const struct store_options *opt, struct mbox *loop, struct store **ret,
+	       struct err *e)
+{
+	return store_open_as(opt, opt->folder, loop, ret, e);
 }
 
 static int forget_running(struct store *store)

@@ -120,7 +120,7 @@ struct store {
 	MDB_env *env;
 	/* @meta is the table with struct store_info, markers such as META_RUNNING, and the records
 	 * of notes.h and checks.h. @unpins is the unpin queue. All generations share both tables.
-	 */
+	 * A new shared table must also be listed in increments_table. */
 	MDB_dbi meta, unpins;
 	/* The index of @unpins by CID, or 0 if that table does not exist. A store from pinfs 0.1.0
 	 * lacks it until unpins_index has succeeded. */
@@ -342,6 +342,11 @@ int generation_create(struct store *store, struct generation **ret);
 int generation_adopt(struct store *store, MDB_txn *txn, MDB_dbi main_dbi, uint64_t current);
 
 /* ---- the environment: map.c, env.c ---- */
+
+/* Works like store_open, but messages and store_folder name @folder. That may differ from
+ * opt->folder only for a read-only store that is not temporary. */
+int store_open_as(const struct store_options *opt, const char *folder, struct mbox *loop,
+		  struct store **ret, struct err *e);
 
 /* Checks the version of LMDB, and opens data.mdb as store->env. Returns 0 or -errno. */
 int env_open(struct store *store, const struct store_options *opt, struct err *e);

@@ -196,7 +196,7 @@ int env_open(struct store *store, const struct store_options *opt, struct err *e
 	code = create_env(store, opt->max_readers);
 	if (code != 0)
 		return map_explain(store, code, e);
-	code = mdb_env_open(store->env, store->folder, flags, 0600);
+	code = mdb_env_open(store->env, opt->folder, flags, 0600);
 	if (code == 0)
 		code = mdb_env_stat(store->env, &st);
 	if (code != 0)

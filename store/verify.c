@@ -13,6 +13,7 @@
 #include "store/blocks.h"
 #include "store/bulk.h"
 #include "store/export.h"
+#include "store/increments_file.h"
 #include "store/internal.h"
 #include "types/hash.h"
 #include "util/path.h"
@@ -125,6 +126,20 @@ static int verify_blocks(const struct store_txn *txn, const atomic_bool *end)
 		r = r == -ENOENT || r == 0 ? check_end(end) : r;
 	}
 	return r;
+}
+
+int store_verify_snapshot(const struct store_txn *txn, const atomic_bool *end)
+{
+	int r = 0;
+
+	for (unsigned number = 1; r == 0 && number <= INCREMENT_TABLES; number++) {
+		const MDB_dbi table = increments_table(txn, number);
+
+		r = table != 0 ? verify_table(txn->txn, table, end) : 0;
+	}
+	if (r == 0)
+		r = verify_pins(txn, end);
+	return r < 0 ? r : verify_blocks(txn, end);
 }
 
 int store_verify_here(const struct store_options *opt, const atomic_bool *end)

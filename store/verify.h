@@ -35,3 +35,7 @@ int store_verify(const struct store_options *opt);
  *   transactions.
  */
 int store_verify_here(const struct store_options *opt, const atomic_bool *end);
+
+/* Checks the rows that an increment can have (increments.h), in the snapshot @txn of an open store.
+ * Returns 0, -EBADMSG, -ECANCELED if another thread sets *@end to true, or another -errno. */
+int store_verify_snapshot(const struct store_txn *txn, const atomic_bool *end);

@@ -76,6 +76,36 @@ copy_has() {
 	"$PINFS" --export "$D/store-copy" | cmp - "$1"
 }
 
+@test "later changes are appended beside the copy, and every way of reading the copy has them" {
+	local inode backup=$BATS_TEST_TMPDIR/backup
+	timers store_copy_pause=1ms
+	peer_with 2000
+	wait_for 20 copy_has "$exported"
+	inode=$(stat -c %i "$spare")
+	rm "$M/pins/$(head -n 1 "$exported" | cids).json"
+	dump_lines 2010 | tail -n 10 >"$M/batch"
+	cp "$M/state/export" "$exported"
+	wait_for 20 copy_has "$exported"
+	[ "$(stat -c %i "$spare")" = "$inode" ]
+	cp -a "$D" "$backup"
+	pinfs_stop "$M"
+
+	stage "a backup whose data.mdb is inconsistent, on read-only media"
+	damage halved "$backup/lmdb/data.mdb"
+	chmod -R a-w "$backup"
+	"$PINFS" --export "$backup" | cmp - "$exported"
+	pinfs_start "$M" "$backup" -o offline,ro
+	pins_same "$exported"
+	pinfs_stop "$M"
+
+	stage "a peer that is restored from it"
+	chmod -R u+w "$backup"
+	pinfs_start "$M" "$backup" -o offline
+	grep "continuing with the copy, " "$M.log"
+	pins_same "$exported"
+	pins_are 2009
+}
+
 @test "a stop does not wait for a copy of the pinset, and the former copy stays" {
 	peer_with 2000
 	dump_lines 200000 >"$BATS_TEST_TMPDIR/many"

@@ -13,6 +13,8 @@
 #include "cluster/safety/complete.h"
 #include "consensus/raft/storage/disk.h"
 #include "consensus/raft/storage/folder.h"
+#include "store/copy.h"
+#include "store/restore.h"
 #include "store/verify.h"
 #include "tests/fault/io_faults.h"
 #include "tests/lib/folder.h"
@@ -227,6 +229,76 @@ TEST_WITH(a_data_file_that_cannot_be_looked_up_is_not_missing, store_fix_begin, 
 	r = store_verify(&(struct store_options){ .folder = fix->folder });
 	io_faults_end(&round);
 	assert_int_equal(-EIO, r);
+}
+
+static uint64_t add_revision(struct store_fix *fix)
+{
+	struct store_txn *txn = store_fix_write(fix);
+	uint64_t revision;
+
+	store_touch(txn);
+	revision = store_info(txn)->revision;
+	assert_int_equal(0, store_commit(txn));
+	return revision;
+}
+
+/* Returns the revision of the store or copy in @folder, or 0 if it cannot be opened. */
+static uint64_t revision_in(const char *folder)
+{
+	const struct store_options options = {
+		.folder = folder, .map_size = 1u << 28, .max_readers = 1, .read_only = true
+	};
+	struct store_info info = { 0 };
+	struct err e = { 0 };
+	struct store *store;
+
+	if (store_open_copy(&options, NULL, &store, &e) == 0) {
+		store_info_read(store, &info);
+		store_close(store);
+	}
+	return info.revision;
+}
+
+STORE_TEST(an_update_of_the_copy_saves_the_change_or_keeps_the_earlier_ones)
+{
+	struct store_fix *fix = *state;
+	const struct path copy = path_in(fix->folder, "copy");
+	struct err e = { 0 };
+
+	for (struct io_round round = { 0 }; io_faults_next(&round);) {
+		const uint64_t saved = add_revision(fix);
+		int r;
+
+		assert_int_equal(0, store_copy_update(fix->store, copy.s, false, &e));
+		add_revision(fix);
+		io_faults_begin(&round);
+		r = store_copy_update(fix->store, copy.s, false, &e);
+		io_faults_end(&round);
+		check(&round, r, revision_in(copy.s) == saved + 1);
+		assert_true(revision_in(copy.s) >= saved);
+	}
+}
+
+STORE_TEST(increments_that_cannot_be_read_are_not_taken_for_missing_ones)
+{
+	struct store_fix *fix = *state;
+	const struct path copy = path_in(fix->folder, "copy"), to = path_in(fix->folder, "to");
+	const struct store_options options = { .folder = to.s, .map_size = 1u << 28 };
+	struct err e = { 0 };
+	uint64_t revision;
+
+	assert_int_equal(0, store_copy_update(fix->store, copy.s, false, &e));
+	revision = add_revision(fix);
+	assert_int_equal(0, store_copy_update(fix->store, copy.s, false, &e));
+	for (struct io_round round = { 0 }; io_faults_next(&round);) {
+		int r;
+
+		unlink(path_in(to.s, "data.mdb").s);
+		io_faults_begin(&round);
+		r = store_replace(&options, copy.s, &e);
+		io_faults_end(&round);
+		check(&round, r, revision_in(to.s) == revision);
+	}
 }
 
 TEST_WITH(a_list_of_peers_is_loaded_completely_or_prevents_the_start, folder_make, folder_remove)

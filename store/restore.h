@@ -1,0 +1,26 @@
+/*
+ * Reads a copy of the store together with its increments (copy.h): it replaces a damaged store by
+ * them, or opens them for reading. The folder of the copy is never changed. Verify the copy first
+ * (store_verify), because a damaged one can crash the process.
+ *
+ * Any thread that may block can call these functions.
+ */
+#pragma once
+
+#include "store/store.h"
+#include "util/err.h"
+
+/* Replaces the damaged data.mdb in opt->folder by the copy in the folder @from. The damaged file is
+ * renamed to data.mdb.damaged, with a number appended if that name exists. If there is no copy,
+ * pass NULL as @from; the damaged file is then only renamed. The store must not be open. Returns 0
+ * or -errno. */
+int store_replace(const struct store_options *opt, const char *from, struct err *e);
+
+/* Works like store_open for a read-only store that may be a copy. Increments are applied in a
+ * temporary file. If that is impossible, the function warns, and opens the copy without them. */
+int store_open_copy(const struct store_options *opt, struct mbox *loop, struct store **ret,
+		    struct err *e);
+
+/* Returns the Unix time of the pinset's last change in the increments of the copy in @folder, or 0
+ * if no increment can be read. It reads the whole copy. */
+int64_t store_increments_changed_ns(const char *folder);
