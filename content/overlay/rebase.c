@@ -5,12 +5,13 @@
  * the name keeps its base, and its next version is merged with the other one, or stays beside it.
  *
  * An idle name follows any such version, after all items except drafts have left the overlay. A
- * name with unstored changes has to get the result that a merge would have, so two more rules
- * apply:
+ * name with unstored changes has to get the result that a merge would have, so further rules apply:
  *
  *   - The version includes all edits of the base.
  *   - The version also equals the base in the whole unit (stamped.h) of each unstored path. A
  *     database would be corrupt with the journal of another peer.
+ *   - The same holds for each file that is open for writing. A transaction reads the database
+ *     before it writes the journal, so the database must not be replaced in between.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -82,16 +83,17 @@ struct comparison {
 	size_t n_entries;
 };
 
-/* Looks up @name in a pinned folder. @ret has an undefined CID if the entry is missing. */
+/* Looks up @name in a pinned folder. @ret has an undefined CID if the entry is missing, and
+ * may be @folder. */
 static int find_in(struct overlay *overlay, const struct place *folder, const char *name,
 		   struct place *ret)
 {
 	int r;
 
-	*ret = *folder;
+	if (ret != folder)
+		*ret = *folder;
 	ret->kind = PLACE_BASE;
-	r = cid_defined(&folder->cid) ? overlay->base->find(overlay->arg, ret, NULL, name)
-				      : -ENOENT;
+	r = cid_defined(&ret->cid) ? overlay->base->find(overlay->arg, ret, NULL, name) : -ENOENT;
 	if (r == -ENOENT)
 		ret->cid.len = 0;
 	return r == -ENOENT ? 0 : r;
@@ -247,6 +249,60 @@ out:
 
 /* ---- deciding ---- */
 
+/* Checks that the version @to equals the version @from in the unit of the open file @node. A file
+ * that was moved, or has been replaced already, is not compared. */
+static int compare_open_file(struct overlay *overlay, const struct node *node,
+			     const struct cid *from, const struct place *to)
+{
+	const struct node *folders[OVERLAY_DEPTH_MAX];
+	struct place old = *to, new = *to, before, after;
+	size_t n = 0;
+	int r = 0;
+
+	for (const struct node *at = node; at->parent != OVERLAY_ROOT; at = folders[n++]) {
+		if (n == OVERLAY_DEPTH_MAX)
+			return CONFLICT;
+		folders[n] = node_find(&overlay->nodes, at->parent);
+	}
+	cid_copy(&old.cid, from);
+	/* The last folder is the top-level name. */
+	for (; r == 0 && n > 1 && !cid_equal(&old.cid, &new.cid); n--) {
+		r = find_in(overlay, &old, folders[n - 2]->name, &old);
+		if (r == 0)
+			r = find_in(overlay, &new, folders[n - 2]->name, &new);
+	}
+	if (r != 0 || n == 0 || cid_equal(&old.cid, &new.cid))
+		return r;
+	r = find_in(overlay, &old, node->name, &before);
+	if (r != 0 || !node_has_cid(node, &before.cid))
+		return r;
+	r = find_in(overlay, &new, node->name, &after);
+	if (r != 0)
+		return r;
+	return cid_equal(&before.cid, &after.cid) ? compare_unit(overlay, &old, &new, node->name)
+						  : CONFLICT;
+}
+
+/* Returns CONFLICT if the version @to changes a file below @name that is open for writing. */
+static int compare_open_files(struct overlay *overlay, const char *name, const struct cid *from,
+			      const struct place *to)
+{
+	list_each_entry (const struct overlay_file, file, &overlay->files, link) {
+		const struct node *top =
+		    overlay_file_writes(file) ? node_top(&overlay->nodes, file->node) : NULL;
+		int r;
+
+		/* The files that have an inode are compared with the other unstored paths. */
+		if (!top || strcmp(top->name, name) != 0 ||
+		    inode_exists(overlay->log.map, file->node->number))
+			continue;
+		r = compare_open_file(overlay, file->node, from, to);
+		if (r != 0)
+			return r;
+	}
+	return 0;
+}
+
 /* Returns 1 if the unstored changes of @name may move from their base to the version @to, provided
  * that their paths are equal in both. Otherwise returns 0 or -errno. */
 static int may_carry_changes(struct overlay *overlay, const char *name,
@@ -289,9 +345,13 @@ static int follow(struct overlay *overlay, struct change *change, struct name_st
 		return r < 0 ? r : rebase(overlay, change, state, shown);
 	}
 	r = may_carry_changes(overlay, change->name, state, &shown->cid);
-	if (r == 0)
-		change->follow_ms = overlay->now_ms + RECHECK_MS;
-	return r == 1 ? rebase(overlay, change, state, shown) : r;
+	if (r < 0)
+		return r;
+	r = r == 1 ? compare_open_files(overlay, change->name, &state->base, shown) : CONFLICT;
+	if (r != CONFLICT)
+		return r != 0 ? r : rebase(overlay, change, state, shown);
+	change->follow_ms = overlay->now_ms + RECHECK_MS;
+	return 0;
 }
 
 /* Returns whether the caller must get the result @r: the call has to wait for a block, the program

@@ -492,7 +492,7 @@ bool osim_change_there(void)
 	change = change_find(here, files[top].name);
 	index = osim_child(folder, file.name);
 	has_changes = change && !change_is_safe(change);
-	if (!top || (has_changes && !can_follow(change, &file)) ||
+	if (!top || (has_changes && (osim.open[index] || !can_follow(change, &file))) ||
 	    (index && (files[index].is_draft || S_ISDIR(files[index].now.mode))))
 		return false;
 	for (int i = 1; i < OSIM_FILES; i++) {

@@ -252,6 +252,30 @@ TEST(a_journal_does_not_get_the_database_of_another_member)
 	check_log(false, "site: log=1 other=new site: log=123 other-journal=rows ");
 }
 
+TEST(a_file_that_is_open_for_writing_is_not_replaced_beside_unstored_changes)
+{
+	static const char *const changed[] = { "db", "db-wal" };
+
+	for (size_t i = 0; i < ARRAY_LEN(changed); i++) {
+		struct overlay_file open;
+
+		begin_with_log();
+		assert_int_equal(0, overlay_remove(there, sub_of(there), "other", false));
+		write_file(there, "db", "old");
+		osim_settle(&osim.there);
+		assert_false(shows_other());
+		assert_int_equal(
+		    0, overlay_open(here, peer_node(here, sub_of(here), "db"), O_RDWR, &open));
+		write_file(there, "other", "new");
+		write_file(there, changed[i], "new");
+		osim_settle(&osim.there);
+		assert_false(shows_other());
+		overlay_close(here, &open, true);
+		check_log(true, i == 0 ? "site: db=new log=123 other=new "
+				       : "site: db=old db-wal=new log=123 other=new ");
+	}
+}
+
 TEST(a_changed_repository_does_not_get_the_files_of_another_member)
 {
 	begin_with_log();
