@@ -11,11 +11,17 @@
 
 #define LOG_MS 5000
 
+/* A peer that is closing has no engine. */
+static bool read_sync(const struct cluster *cluster, struct consensus_sync *ret)
+{
+	return cluster->consensus && cluster_sync(cluster, ret);
+}
+
 bool catch_up_describe(const struct cluster *cluster, char out[CATCH_UP_TEXT_MAX])
 {
 	struct consensus_sync sync;
 
-	if (!cluster_sync(cluster, &sync) || sync.coming < CATCH_UP_BLOCKS_MIN)
+	if (!read_sync(cluster, &sync) || sync.coming < CATCH_UP_BLOCKS_MIN)
 		return false;
 	snprintf(out, CATCH_UP_TEXT_MAX,
 		 "catching up with the other peers: up to about %" PRIu64
@@ -35,7 +41,7 @@ void catch_up_log(const struct cluster *cluster, uint64_t *logged_ms)
 			return;
 		log_info("%s", text);
 		*logged_ms = now_ms;
-	} else if (*logged_ms != 0 && cluster_sync(cluster, &sync) && sync.coming == 0) {
+	} else if (*logged_ms != 0 && read_sync(cluster, &sync) && sync.coming == 0) {
 		if (sync.wanted == 0)
 			log_info("caught up with the other peers");
 		*logged_ms = 0;
