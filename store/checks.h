@@ -23,7 +23,7 @@ struct check_record {
 	int64_t damaged_ns;
 	/* Kubo's pin proves nothing, so the copy does not count until it has been checked. */
 	bool is_doubted;
-	/* An attempt has made Kubo's pin, and has ended before the copy counted. */
+	/* If Kubo has a pin, an attempt has made it, and the copy has not counted since. */
 	bool is_provisional;
 	/* This peer has had the copy only to pass it on, and never as a holder. */
 	bool is_transient;

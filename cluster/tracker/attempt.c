@@ -608,8 +608,12 @@ static void start_pinning(struct op *op)
 	op->is_local = admission == ADMIT_LOCAL ||
 		       (op->kind == OP_KEEP && atomic_load(&op->tracker->no_copies));
 	walks = op->is_local || op->folder != 0 || cid_defined(&op->check.base.cid);
-	if (walks || op->proof == PROOF_COPY)
+	if (walks) {
+		verified_expect_pin(op->tracker, &op->cid);
+		op->proof = PROOF_NONE;
+	} else if (op->proof == PROOF_COPY) {
 		require_check(op);
+	}
 	op_move(op, OP_PINNING);
 	op_reset_stall_clock(op);
 	runtime_publish_activity(op->tracker);

@@ -74,11 +74,19 @@ struct doubt_batch {
 	struct store_batch batch;
 	struct tracker *tracker;
 	struct cid cid;
+	bool is_provisional;
 };
 
 static int write_doubt(struct store_txn *txn, struct store_batch *batch)
 {
-	return verified_doubt(txn, &container_of(batch, struct doubt_batch, batch)->cid);
+	const struct doubt_batch *doubt = container_of(batch, struct doubt_batch, batch);
+	struct check_record record;
+
+	if (!doubt->is_provisional)
+		return verified_doubt(txn, &doubt->cid);
+	checks_get(txn, &doubt->cid, &record);
+	record.is_doubted = record.is_provisional = true;
+	return checks_put(txn, &doubt->cid, &record);
 }
 
 static void on_doubt_written(struct store_batch *batch, int status)
@@ -92,7 +100,7 @@ static void on_doubt_written(struct store_batch *batch, int status)
 	free(doubt);
 }
 
-void verified_doubt_soon(struct tracker *tracker, const struct cid *cid)
+static void submit_doubt(struct tracker *tracker, const struct cid *cid, bool is_provisional)
 {
 	struct doubt_batch *doubt = calloc(1, sizeof(*doubt));
 
@@ -100,10 +108,21 @@ void verified_doubt_soon(struct tracker *tracker, const struct cid *cid)
 		return; /* The next scrub checks the copy. */
 	doubt->tracker = tracker;
 	cid_copy(&doubt->cid, cid);
+	doubt->is_provisional = is_provisional;
 	doubt->batch.fn = write_doubt;
 	doubt->batch.done = on_doubt_written;
 	runtime_ref(tracker);
 	store_submit(tracker->opt.store, &doubt->batch);
+}
+
+void verified_doubt_soon(struct tracker *tracker, const struct cid *cid)
+{
+	submit_doubt(tracker, cid, false);
+}
+
+void verified_expect_pin(struct tracker *tracker, const struct cid *cid)
+{
+	submit_doubt(tracker, cid, true);
 }
 
 /* ---- damage ---- */

@@ -47,6 +47,10 @@ int verified_doubt(struct store_txn *txn, const struct cid *cid);
 /* Calls verified_doubt in a batch of its own, which the store commits before any later one. */
 void verified_doubt_soon(struct tracker *tracker, const struct cid *cid);
 
+/* Does the same, and also records that Kubo's next pin of @cid is provisional. So even after a
+ * crash, that pin is withdrawn if its copy cannot be completed. */
+void verified_expect_pin(struct tracker *tracker, const struct cid *cid);
+
 /* Records that the copy of @cid is damaged. If it has counted, its pin gets the status pin_error
  * with the text @error, and is retried at once. The other versions of its folder are queued, to be
  * checked again. Appends the serial of each changed pin to @changed. */

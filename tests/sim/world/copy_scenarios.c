@@ -238,9 +238,6 @@ static void a_machine_without_copies_sends_again_what_a_collection_has_deleted(v
 	expect_versions_to_end(8 * DAY);
 }
 
-/* ---- known faults ---- */
-
-/* The store learns that an attempt has made Kubo's pin only when the attempt ends. */
 static void a_crash_during_a_check_leaves_no_pin_that_prevents_collections(void)
 {
 	share_a_folder(2);
@@ -267,7 +264,6 @@ const struct scenario copy_scenarios[] = {
 	SCENARIO(a_collection_during_an_upload_loses_nothing),
 	SCENARIO(a_collection_does_not_keep_a_change_from_another_holder),
 	SCENARIO(a_machine_without_copies_sends_again_what_a_collection_has_deleted),
-	KNOWN_FAULT(a_crash_during_a_check_leaves_no_pin_that_prevents_collections,
-		    "an incomplete pin"),
+	SCENARIO(a_crash_during_a_check_leaves_no_pin_that_prevents_collections),
 	{ NULL },
 };
