@@ -53,6 +53,7 @@ static struct machine_facts facts[MACHINES_MAX];
 static unsigned period = 1;
 static unsigned folders_changed_period; /* the last period in which a folder left its name */
 static unsigned forgetting_period;      /* the last period in which an edit forgot an actor, or 0 */
+static bool has_full_disk;              /* in this period */
 static bool has_trouble;
 /* The machine whose backup has been restored in this period, or NULL. Any machine can show the
  * restored version until the merge. */
@@ -223,6 +224,11 @@ void judge_note_mended_link(void)
 void judge_note_trouble(void)
 {
 	has_trouble = true;
+}
+
+void judge_note_full_disk(void)
+{
+	has_trouble = has_full_disk = true;
 }
 
 void judge_note_backup(const struct machine *machine)
@@ -431,6 +437,11 @@ void judge_agreement(const struct buf *tree, struct machine *reader)
 		judge_done_sync(machine);
 		has_trouble |= machine->clock_error_ns != 0;
 	}
+	/* Earlier versions make room for present data. Rule 7 says what stays. */
+	each_item (struct write, write, &writes)
+		if (has_full_disk && !write->is_present)
+			write->promised_until = 0;
+	has_full_disk = false;
 	period++;
 	check_versions(reader);
 }

@@ -51,6 +51,9 @@ void judge_note_mended_link(void);
 /* Machines may take each other for down, or fail to fetch content, until the end of the period. */
 void judge_note_trouble(void);
 
+/* The disk of a machine is full, which is also trouble. */
+void judge_note_full_disk(void);
+
 /* A backup of the machine is taken. */
 void judge_note_backup(const struct machine *machine);
 

@@ -541,7 +541,7 @@ void set_kubo_limit(struct machine *machine, uint64_t bytes)
 void set_disk_full(struct machine *machine, bool is_full)
 {
 	tell("the disk of %s %s", machine->name, is_full ? "is full" : "has space again");
-	judge_note_trouble();
+	judge_note_full_disk();
 	machine->is_disk_full = is_full;
 }
 
