@@ -26,7 +26,8 @@
  *   stamped.c           reading and comparing stamped folders
  *   stamp_edit.c        stamping the changes of a user
  *   merge_copies.c      the names of conflict copies
- *   merge.c             merging versions
+ *   merge.c             merging two trees
+ *   merge_versions.c    merging versions
  *   merge_invariants.c  the invariants of a merge
  * Top-level names
  *   publish_state.c     the states of a pending version, and their transitions

@@ -1,7 +1,7 @@
 /*
  * Decides whether a merge needs a conflict copy, and names and lists the copy. If two peers have
  * changed the same file, one result keeps the name, and the second result becomes the *conflict
- * copy*. Private to merge.c and merge_copies.c.
+ * copy*. Private to merge.c, merge_copies.c and merge_versions.c.
  *
  * A *unit* is a group of files that is merged as one, such as the database "db" with its log
  * "db-wal". The name of the main file, "db", is the *stem* of the unit. An ordinary file such as
@@ -68,3 +68,16 @@ int copies_add(struct copies *copies, const struct buf *folder, struct entry_nam
 
 /* Lists the conflict copies of @range once more, below @folder. Returns 0 or -ENOMEM. */
 int copies_repeat(struct copies *copies, const struct buf *folder, struct copies_range range);
+
+/* A unit that becomes a conflict copy. */
+struct loser {
+	struct entry_name stem;
+	struct unit unit;
+};
+
+/* Merges @other into the version with @vector and @root, and adds its new conflict copies to
+ * @copies. Appends a struct loser to @losers if one of the two roots becomes a conflict copy.
+ * Returns 0 or -errno. */
+int merge_roots(const struct stamping *stamping, struct version_vector *vector,
+		struct stamped_entry *root, const struct version_vector *other, struct buf *losers,
+		struct copies *copies);

@@ -65,7 +65,7 @@ struct edit {
 int stamp_edit(const struct stamping *stamping, const struct edit *edit, struct link *ret_root,
 	       struct version_vector *ret);
 
-/* ---- merge.c ---- */
+/* ---- merge_versions.c ---- */
 
 /* A version that a merge has made. */
 struct merged {
