@@ -12,7 +12,8 @@
 #include "content/client.h"
 #include "content/client_call.h"
 #include "content/names.h"
-#include "content/overlay/stamped.h"
+#include "content/overlay/databases.h"
+#include "types/sqlite.h"
 
 #define STORE_MS 5000 /* timeout for storing a version */
 /* The version before an operation is searched among this many of the newest earlier versions. */
@@ -151,22 +152,70 @@ struct unit_name {
 	char s[NAME_MAX + 1];
 };
 
-/* Fills @ret with @name, followed by the names that its database journals would have, and returns
- * their number. Only regular files inside a folder have journals: top-level names are separate
- * pins. */
-static size_t unit_names(const struct client_entry *folder, const char *name, mode_t mode,
-			 struct unit_name ret[UNIT_FILES])
+/* Fills @ret with @name, followed by the names that its journals have if it @is_database. Returns
+ * the number of names. */
+static size_t unit_names(const char *name, bool is_database, struct unit_name ret[UNIT_FILES])
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < UNIT_FILES; i++) {
-		if (i > 0 && (folder->node == CONTENT_ROOT || !S_ISREG(mode)))
-			break;
-		if (snprintf(ret[n].s, sizeof(ret[n].s), "%s%s", name, unit_suffixes[i]) > NAME_MAX)
-			break;
+	while (n < (is_database ? UNIT_FILES : 1) &&
+	       snprintf(ret[n].s, sizeof(ret[n].s), "%s%s", name, unit_suffixes[n]) <= NAME_MAX)
 		n++;
-	}
 	return n;
+}
+
+/* Returns whether the file @name begins with a header of SQLite, or cannot be read. */
+static bool may_have_header(struct client *client, const struct client_entry *folder,
+			    const char *name)
+{
+	struct buf start = BUF_INIT(0);
+	struct client_entry file;
+	struct content_open *open;
+	bool has_header;
+	int r = client_lookup(client, folder, name, CLIENT_EXACT, &file);
+
+	if (r < 0 || !S_ISREG(file.mode))
+		return r < 0 && r != -ENOENT;
+	if (client_open(client, &file, &open) < 0)
+		return true;
+	r = client_read(client, open, 0, SQLITE_HEADER_BYTES, &start);
+	client_close(client, open);
+	has_header = r < 0 || sqlite_has_header(start.data, start.len);
+	buf_deinit(&start);
+	return has_header;
+}
+
+/* One of the two files between which a user chooses. It need not exist. */
+struct choice {
+	const struct client_entry *folder;
+	const char *name;
+};
+
+/* Returns whether files with the names of journals exist beside one of the @choices, and belong to
+ * a database (content/overlay/databases.h). In doubt they do, as in a merge. Top-level names are
+ * separate pins, and have no journals. */
+static bool have_journals(struct client *client, const struct choice choices[2])
+{
+	const struct err before = client->error;
+	struct unit_name names[2][UNIT_FILES];
+	bool has_suffix = false, has_header = false;
+	struct client_entry entry;
+	size_t n[2];
+
+	for (size_t k = 0; k < 2; k++) {
+		n[k] = unit_names(choices[k].name, true, names[k]);
+		if (choices[k].folder->node == CONTENT_ROOT)
+			return false;
+		for (size_t i = UNIT_MAIN + 1; !has_suffix && i < n[k]; i++)
+			has_suffix = client_lookup(client, choices[k].folder, names[k][i].s,
+						   CLIENT_GUESS, &entry) != -ENOENT;
+	}
+	for (size_t k = 0; has_suffix && k < 2; k++)
+		for (size_t i = 0; !has_header && i < n[k]; i++)
+			has_header = i != UNIT_SHM &&
+				     may_have_header(client, choices[k].folder, names[k][i].s);
+	client->error = before;
+	return has_header;
 }
 
 /* ---- restoring ---- */
@@ -207,6 +256,7 @@ int client_restore(struct client *client, const char *source, struct buf *ret_pa
 	struct undo undo = { .cannot_store = false };
 	struct unit_name names[UNIT_FILES];
 	const char *path, *from_name, *name;
+	bool is_database;
 	size_t n_names;
 	int r = present_path(client, source, ret_path);
 
@@ -229,7 +279,10 @@ int client_restore(struct client *client, const char *source, struct buf *ret_pa
 	r = client_find_parent(client, path, true, &folder, &name);
 	if (r < 0)
 		goto out;
-	n_names = unit_names(&folder, name, entry.mode, names);
+	is_database =
+	    S_ISREG(entry.mode) &&
+	    have_journals(client, (struct choice[]){ { &from, from_name }, { &folder, name } });
+	n_names = unit_names(name, is_database, names);
 	r = restore_entry(client, &from, from_name, &folder, name);
 	for (size_t i = 1; r == 0 && i < n_names; i++)
 		r = restore_entry(client, &from, names[i].s, &folder, names[i].s);
@@ -256,10 +309,10 @@ int client_original_of(const char *copy, struct buf *ret, char ret_machine[NAME_
  * so that a database never lies beside a journal from the other side of the conflict. */
 static int keep_copy(struct client *client, const struct client_entry *folder,
 		     const struct unit_name *copies, size_t n_copies, const char *original,
-		     mode_t mode)
+		     bool is_database)
 {
 	struct unit_name originals[UNIT_FILES];
-	const size_t n_originals = unit_names(folder, original, mode, originals);
+	const size_t n_originals = unit_names(original, is_database, originals);
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < n_originals; i++)
@@ -278,7 +331,8 @@ int client_resolve(struct client *client, const char *copy, bool keeps_copy, str
 	struct unit_name copies[UNIT_FILES];
 	struct buf original = BUF_INIT(0);
 	char machine[NAME_MAX + 1];
-	const char *name;
+	const char *name, *original_name;
+	bool is_database;
 	size_t n_copies;
 	int r = client_original_of(copy, &original, machine);
 
@@ -295,7 +349,11 @@ int client_resolve(struct client *client, const char *copy, bool keeps_copy, str
 	r = undo_add(client, &undo, copy);
 	if (r < 0)
 		goto out;
-	n_copies = unit_names(&folder, name, entry.mode, copies);
+	original_name = (const char *)original.data + (name - copy);
+	is_database = S_ISREG(entry.mode) &&
+		      have_journals(client, (struct choice[]){ { &folder, name },
+							       { &folder, original_name } });
+	n_copies = unit_names(name, is_database, copies);
 	if (!keeps_copy) {
 		for (size_t i = 0; r == 0 && i < n_copies; i++)
 			r = remove_if_present(client, &folder, copies[i].s);
@@ -305,8 +363,7 @@ int client_resolve(struct client *client, const char *copy, bool keeps_copy, str
 		r = undo_add(client, &undo, (const char *)original.data);
 	if (r < 0)
 		goto out;
-	r = keep_copy(client, &folder, copies, n_copies,
-		      (const char *)original.data + (name - copy), entry.mode);
+	r = keep_copy(client, &folder, copies, n_copies, original_name, is_database);
 out:
 	buf_deinit(&original);
 	return undo_end(client, &undo, r, ret_undo);

@@ -155,12 +155,16 @@ struct summary {
 	/* For a file or symbolic link, a hash of the block without its mode, mtime and stamps.
 	 * Equal digests stand for equal content. */
 	uint64_t digest;
+	bool is_empty;          /* the block is a file without bytes */
+	bool has_sqlite_header; /* sqlite_has_header holds for the file bytes in this block */
 };
 
 /* An entry of the block cache: a block that the build has created or read. */
 struct known_block {
 	struct link link;
 	struct summary summary;
+	/* The child block with the first bytes of a file. It has no CID if this block has them. */
+	struct link first_part;
 	const uint8_t *bytes; /* the @n bytes of the block; NULL if only the summary is cached */
 	size_t n;
 	/* Index for lookups by name; NULL until build_true_name needs it. */
@@ -226,6 +230,10 @@ int build_true_name(struct build *build, const struct cid *folder, const char **
  *   - Any other block is passed at once to build->io for upload, which may buffer it.
  */
 int build_put(struct build *build, const struct buf *block, uint64_t below, struct link *ret);
+
+/* Like build_put, for a leaf with which a file can begin. If build.stamps is set, the cache keeps
+ * its summary, because a build cannot read a block back while it is being uploaded. */
+int build_put_first_leaf(struct build *build, const struct buf *block, struct link *ret);
 
 /* Uploads the cached blocks that are reachable from @root and were not uploaded yet. */
 int build_send(struct build *build, const struct link *root);

@@ -4,6 +4,7 @@
 
 #include "content/overlay/build.h"
 #include "types/hash.h"
+#include "types/sqlite.h"
 #include "types/unixfs_names.h"
 
 /* ---- links ---- */
@@ -54,10 +55,24 @@ static int summarize(const struct cid *cid, const struct buf *bytes, const struc
 				 block->mtime_ns };
 	if (ret->is_folder)
 		return 0;
+	ret->is_empty = block->size == 0;
+	ret->has_sqlite_header = sqlite_has_header(block->data, block->n);
 	r = unixfs_write_attr(cid, bytes->data, bytes->len, &(struct unixfs){ .mode = 0 }, &bare);
 	ret->digest = hash_short(bare.data, bare.len);
 	buf_deinit(&bare);
 	return r;
+}
+
+static int link_first_part(struct build *build, struct unixfs block, struct link *ret)
+{
+	struct unixfs_entry part;
+	struct cid cid;
+
+	if (block.type != UNIXFS_FILE || block.opaque || block.n > 0 ||
+	    unixfs_next(&block.entries, &part) != 1 ||
+	    cid_from_bytes(part.cid, part.cid_len, &cid, NULL) < 0)
+		return 0;
+	return build_link(build, &cid, part.size, ret);
 }
 
 static int cache_block(struct build *build, const struct cid *cid, const struct buf *bytes,
@@ -72,6 +87,8 @@ static int cache_block(struct build *build, const struct cid *cid, const struct 
 		if (!known || r < 0)
 			return r < 0 ? r : -ENOMEM;
 		r = summarize(cid, bytes, block, &known->summary);
+		if (r == 0)
+			r = link_first_part(build, *block, &known->first_part);
 		if (r == 0)
 			r = byte_map_put(&build->blocks, known->link.cid, cid->len, known);
 	}
@@ -201,14 +218,15 @@ int build_true_name(struct build *build, const struct cid *folder, const char **
 
 /* ---- putting ---- */
 
-/* In a file that was built here, only the first block has an mtime, which identifies that block. */
 static int upload_block(struct build *build, const struct cid *cid, const void *data, size_t n)
 {
 	build->uploaded += n;
 	return build->io->put_block(build->io->arg, cid, data, n);
 }
 
-int build_put(struct build *build, const struct buf *block, uint64_t below, struct link *ret)
+/* In a file that was built here, only the first block has an mtime, which identifies that block. */
+static int put(struct build *build, const struct buf *block, uint64_t below, bool is_first_leaf,
+	       struct link *ret)
 {
 	struct known_block *known = NULL;
 	struct unixfs decoded;
@@ -221,13 +239,23 @@ int build_put(struct build *build, const struct buf *block, uint64_t below, stru
 	if (r < 0)
 		return r;
 	stays = is_folder(&decoded) || (decoded.has_time && build->is_one_file);
-	if (stays || (decoded.has_time && build->stamps))
+	if (stays || (build->stamps && (decoded.has_time || decoded.n_links > 0 || is_first_leaf)))
 		r = cache_block(build, &cid, block, &decoded, stays, &known);
 	if (r == 0 && stays && known)
 		known->is_unsent = true;
 	else if (r == 0)
 		r = upload_block(build, &cid, block->data, block->len);
 	return r < 0 ? r : build_link(build, &cid, below + block->len, ret);
+}
+
+int build_put(struct build *build, const struct buf *block, uint64_t below, struct link *ret)
+{
+	return put(build, block, below, false, ret);
+}
+
+int build_put_first_leaf(struct build *build, const struct buf *block, struct link *ret)
+{
+	return put(build, block, 0, true, ret);
 }
 
 static int add_if_unsent(struct build *build, const struct link *link, struct buf *queue)

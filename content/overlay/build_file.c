@@ -278,7 +278,12 @@ static int new_leaf(struct file *file, uint64_t from, size_t n, struct link *ret
 		r = read_bytes(file, from, file->bytes.data, n);
 	if (r == 0)
 		r = unixfs_write_leaf(file->bytes.data, n, attr_for(file, from, n), &file->block);
-	return r < 0 ? r : build_put(file->build, &file->block, 0, ret);
+	if (r < 0)
+		return r;
+	/* The leaf of a hole is shared, so another file can begin with it. */
+	if (from == 0 || is_hole(file, from, from + n))
+		return build_put_first_leaf(build, &file->block, ret);
+	return build_put(build, &file->block, 0, ret);
 }
 
 static int new_tree(struct file *file, unsigned height, uint64_t from, uint64_t bytes,

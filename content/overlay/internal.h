@@ -24,6 +24,8 @@
  *   build_folder.c      the blocks of a changed folder
  *   build.c             the blocks of a top-level name
  *   stamped.c           reading and comparing stamped folders
+ *   databases.c         recognising SQLite databases
+ *   repositories.c      recognising a git fetch
  *   stamp_edit.c        stamping the changes of a user
  *   merge_copies.c      the names of conflict copies
  *   merge.c             merging two trees

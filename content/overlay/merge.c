@@ -52,6 +52,7 @@ struct level {
 	size_t base;                /* the side whose blocks are edited */
 	struct block_stamps stamps; /* the stamps of the merged folder */
 	struct unit_merge unit_merge;
+	struct unit_merge one_file; /* for the files of a unit that is no database */
 	struct buf stems, losers;
 	struct buf edits;
 	struct byte_map decided; /* if there are losers: the index of each edit, by its name */
@@ -197,43 +198,112 @@ static int place_unit(struct unit_merge *unit_merge, const struct unit *unit, bo
 	return 0;
 }
 
-/* Sets @unit_merge->result for the first @n files of a unit, and appends a struct loser for each
- * side that becomes a conflict copy. */
-static int merge_unit(struct merge *merge, struct unit_merge *unit_merge, size_t n,
-		      struct buf *losers)
+/* Applies the merge rules to each of the first @n names of a unit. */
+static int merge_names(struct merge *merge, struct unit_merge *unit_merge, size_t n)
 {
-	struct unit *later = &unit_merge->surviving[0], *earlier = &unit_merge->surviving[1];
-	int r;
-
-	unit_merge->result = *later = *earlier = (struct unit){ .files = { absent } };
+	unit_merge->result = unit_merge->surviving[0] = unit_merge->surviving[1] =
+	    (struct unit){ .files = { absent } };
 	for (size_t i = 0; i < n; i++) {
-		r = merge_name(merge, unit_merge->names[i], unit_merge->before[i],
-			       &unit_merge->outcome);
+		const int r = merge_name(merge, unit_merge->names[i], unit_merge->before[i],
+					 &unit_merge->outcome);
+
 		if (r < 0)
 			return r;
 		unit_merge->result.files[i] = unit_merge->outcome.agreed;
 		for (size_t side = 0; side < SIDES; side++)
 			unit_merge->surviving[side].files[i] = unit_merge->outcome.surviving[side];
 	}
-	if (!is_empty(later) && !is_empty(earlier)) {
-		for (size_t side = 0; side < SIDES; side++) {
-			r = let_folders_win(merge, unit_merge, &unit_merge->surviving[side]);
-			if (r < 0)
-				return r;
-		}
-	}
-	if (stamp_compare(unit_born(later), unit_born(earlier)) < 0) {
-		later = &unit_merge->surviving[1];
-		earlier = &unit_merge->surviving[0];
-	}
-	if (!is_empty(earlier)) {
-		r = units_are_equal(merge->build, unit_merge->names, earlier, later);
-		if (r == 0) /* a conflict, which the earlier side loses */
-			r = place_unit(unit_merge, earlier, false, losers);
+	return 0;
+}
+
+/* Adds the surviving files to @unit_merge->result, and appends a struct loser for each side that
+ * becomes a conflict copy. */
+static int place_sides(struct merge *merge, struct unit_merge *unit_merge, struct buf *losers)
+{
+	struct unit *sides = unit_merge->surviving;
+	size_t winner;
+	int r = 0;
+
+	if (!is_empty(&sides[0]) && !is_empty(&sides[1]))
+		for (size_t side = 0; r == 0 && side < SIDES; side++)
+			r = let_folders_win(merge, unit_merge, &sides[side]);
+	if (r < 0)
+		return r;
+	/* Of equal units, every release keeps the later one. Otherwise two merges of the same heads
+	 * would each have replaced the unit of the other one, and their merge would lose both. */
+	winner = stamp_compare(unit_born(&sides[0]), unit_born(&sides[1])) < 0;
+	r = is_empty(&sides[1 - winner]) ? 1
+					 : units_are_equal(merge->build, unit_merge->names,
+							   &sides[1 - winner], &sides[winner]);
+	if (r == 0) {
+		r = unit_outranks(merge->build, unit_merge->names[UNIT_MAIN], &sides[1 - winner],
+				  &sides[winner]);
 		if (r < 0)
 			return r;
+		winner = r == 1 ? 1 - winner : winner;
+		r = place_unit(unit_merge, &sides[1 - winner], false, losers);
 	}
-	return place_unit(unit_merge, later, true, losers);
+	return r < 0 ? r : place_unit(unit_merge, &sides[winner], true, losers);
+}
+
+/* Places each file of @level->unit_merge as a unit of its own. */
+static int place_files(struct level *level)
+{
+	struct unit_merge *all = &level->unit_merge, *one = &level->one_file;
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < UNIT_FILES; i++) {
+		one->stem = one->names[0] = all->names[i];
+		one->result.files[0] = all->result.files[i];
+		for (size_t side = 0; side < SIDES; side++)
+			one->surviving[side].files[0] = all->surviving[side].files[i];
+		r = place_sides(level->merge, one, &level->losers);
+		all->result.files[i] = one->result.files[0];
+	}
+	return r;
+}
+
+/* A program may have the traces of a database open, so new ones stay unless a side has written
+ * the database. They have its entry_stamps.born, for which merge_name has dropped them. */
+static int keep_new_traces(struct merge *merge, struct unit_merge *unit_merge)
+{
+	for (size_t i = UNIT_WAL; i <= UNIT_SHM; i++) {
+		const size_t side = is_present(&unit_merge->before[i][1]);
+		const struct stamped_entry *entry = &unit_merge->before[i][side];
+		int r;
+
+		if (!is_present(entry) || is_present(&unit_merge->result.files[i]) ||
+		    entry->stamps.touched.number == 0 ||
+		    is_present(&unit_merge->before[i][1 - side]) ||
+		    other_has_seen(merge, side, entry->stamps.touched))
+			continue;
+		r = unit_is_database(merge->build, &unit_merge->result);
+		if (r == 1)
+			r = unit_file_is_trace(merge->build, i, entry);
+		if (r < 0)
+			return r;
+		if (r == 0)
+			continue;
+		unit_merge->result.files[i] = *entry;
+		unit_merge->result.files[i].stamps.changed = merge->stamping->stamp;
+	}
+	return 0;
+}
+
+/* Sets the result of @level->unit_merge, and adds its conflict copies to @level->losers. */
+static int merge_unit(struct level *level)
+{
+	struct unit_merge *unit_merge = &level->unit_merge;
+	int r = merge_names(level->merge, unit_merge, UNIT_FILES);
+
+	if (r < 0)
+		return r;
+	if (is_empty(&unit_merge->surviving[0]) && is_empty(&unit_merge->surviving[1]))
+		return keep_new_traces(level->merge, unit_merge);
+	r = units_are_separate_files(level->merge->build, unit_merge->surviving);
+	if (r < 0)
+		return r;
+	return r == 1 ? place_files(level) : place_sides(level->merge, unit_merge, &level->losers);
 }
 
 /* ---- the entries of a folder ---- */
@@ -274,7 +344,7 @@ static int merge_stem(struct level *level, struct entry_name stem)
 		}
 	}
 	if (r >= 0)
-		r = merge_unit(level->merge, unit_merge, UNIT_FILES, &level->losers);
+		r = merge_unit(level);
 	for (size_t i = 0; r == 0 && i < UNIT_FILES; i++)
 		r = set_entry(level, unit_merge->names[i], unit_merge->before[i][level->base],
 			      &unit_merge->result.files[i]);
@@ -573,7 +643,10 @@ int merge_roots(const struct stamping *stamping, struct version_vector *vector,
 		goto out;
 	unit_merge.stem = unit_merge.names[0] =
 	    (struct entry_name){ vector->name, strlen(vector->name) };
-	r = merge_unit(&merge, &unit_merge, 1, losers);
+	r = merge_names(&merge, &unit_merge, 1);
+	if (r < 0)
+		goto out;
+	r = place_sides(&merge, &unit_merge, losers);
 	if (r < 0)
 		goto out;
 	/* Each side can have replaced what the other one has, but a version cannot be empty. */

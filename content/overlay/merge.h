@@ -3,32 +3,27 @@
  * changed the same file, one result keeps the name, and the second result becomes the *conflict
  * copy*. Private to merge.c, merge_copies.c and merge_versions.c.
  *
- * A *unit* is a group of files that is merged as one, such as the database "db" with its log
- * "db-wal". The name of the main file, "db", is the *stem* of the unit. An ordinary file such as
- * "a.txt" is a unit by itself, and its whole name is the stem.
- *
+ * stamped.h defines *unit* and *stem*.
  * stamping.h has the public functions, and the rules for threads and memory.
  */
 #pragma once
 
-#include "content/overlay/stamped.h"
-
-/* The files that are merged as one, such as a database and its journal, in one version. */
-struct unit {
-	/* For the stem "db", these are "db", "db-wal", "db-shm" and "db-journal", in that order
-	 * (unit_suffixes). Any of them can be absent. */
-	struct stamped_entry files[UNIT_FILES];
-};
-
-/* Returns the stamp (logical timestamp) of the last version that wrote a file of @unit. That is the
- * latest entry_stamps.born among the unit's files. The stamp's number is 0 if the unit has no
- * file. */
-struct stamp unit_born(const struct unit *unit);
+#include "content/overlay/databases.h"
 
 /* Returns 1 if both units have the same files with the same bytes, 0 if not, or -errno. @names are
- * the names of the files. */
+ * the names of the files. The traces of a database (databases.h) are ignored. */
 int units_are_equal(struct build *build, const struct entry_name names[UNIT_FILES],
 		    const struct unit *a, const struct unit *b);
+
+/* Returns 1 if the files that survive from two @sides have to be merged one by one, because they
+ * only have the names of a database. If they are one, empties a side that has nothing but traces.
+ * Otherwise returns 0, or -errno. */
+int units_are_separate_files(struct build *build, struct unit sides[2]);
+
+/* Returns 1 if @earlier keeps its @name in a conflict with @later, whose unit_born is later. That
+ * is so for a repository with later work (repositories.h). Otherwise returns 0, or -errno. */
+int unit_outranks(struct build *build, struct entry_name name, const struct unit *earlier,
+		  const struct unit *later);
 
 /*
  * Sets @ret to the stem for a conflict copy of @unit. For "a.txt", the result is

@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "content/overlay/merge.h"
+#include "content/overlay/repositories.h"
 #include "util/clock.h"
 #include "util/rfc3339.h"
 #include "util/utf8.h"
@@ -16,14 +17,15 @@
  * because the merge with a further head can delete some. */
 #define COPIES_BYTES_MAX ((size_t)256 << 10)
 
-struct stamp unit_born(const struct unit *unit)
+/* Returns 1 if the @file of both units is absent or a trace, and @a is a database. */
+static int have_traces(struct build *build, enum unit_file file, const struct unit *a,
+		       const struct unit *b)
 {
-	struct stamp born = { 0 };
+	int r = unit_file_is_trace(build, file, &a->files[file]);
 
-	for (size_t i = 0; i < UNIT_FILES; i++)
-		if (is_present(&unit->files[i]))
-			born = stamp_later(born, unit->files[i].stamps.born);
-	return born;
+	if (r == 1)
+		r = unit_file_is_trace(build, file, &b->files[file]);
+	return r == 1 ? unit_is_database(build, a) : r;
 }
 
 int units_are_equal(struct build *build, const struct entry_name names[UNIT_FILES],
@@ -31,12 +33,55 @@ int units_are_equal(struct build *build, const struct entry_name names[UNIT_FILE
 {
 	int r = 1;
 
-	for (size_t i = 0; i < UNIT_FILES; i++)
-		if (is_present(&a->files[i]) != is_present(&b->files[i]))
-			return 0;
-	for (size_t i = 0; r == 1 && i < UNIT_FILES; i++)
-		r = stamped_same_content(build, names[i], &a->files[i], &b->files[i]);
+	for (size_t i = 0; r == 1 && i < UNIT_FILES; i++) {
+		r = is_present(&a->files[i]) == is_present(&b->files[i])
+			? stamped_same_content(build, names[i], &a->files[i], &b->files[i])
+			: 0;
+		if (r == 0)
+			r = have_traces(build, i, a, b);
+	}
 	return r;
+}
+
+int units_are_separate_files(struct build *build, struct unit sides[2])
+{
+	bool has_suffix = false;
+	int r;
+
+	for (size_t i = UNIT_MAIN + 1; i < UNIT_FILES; i++)
+		has_suffix |= is_present(&sides[0].files[i]) || is_present(&sides[1].files[i]);
+	if (!has_suffix || unit_born(&sides[0]).number == 0 || unit_born(&sides[1]).number == 0)
+		return 0;
+	r = unit_is_database(build, &sides[0]);
+	if (r == 0)
+		r = unit_is_database(build, &sides[1]);
+	if (r != 1)
+		return r < 0 ? r : 1;
+	for (size_t side = 0; side < 2; side++) {
+		r = unit_has_only_traces(build, &sides[side]);
+		if (r < 0)
+			return r;
+		if (r == 1)
+			sides[side] = (struct unit){ 0 };
+	}
+	return 0;
+}
+
+int unit_outranks(struct build *build, struct entry_name name, const struct unit *earlier,
+		  const struct unit *later)
+{
+	const struct stamped_entry *first = &earlier->files[UNIT_MAIN];
+	const struct stamped_entry *second = &later->files[UNIT_MAIN];
+	struct stamp first_work, second_work;
+	int r;
+
+	if (!is_repository(name) || !is_present(first) || !is_present(second))
+		return 0;
+	r = repository_read_work(build, first, &first_work);
+	if (r < 0)
+		return r;
+	r = repository_read_work(build, second, &second_work);
+	return r < 0 ? r : stamp_compare(first_work, second_work) > 0;
 }
 
 /* Reads the latest mtime of a unit's files. Falls back to the number of the unit's stamp, which is

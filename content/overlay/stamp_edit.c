@@ -7,7 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "content/overlay/stamped.h"
+#include "content/overlay/databases.h"
+#include "content/overlay/repositories.h"
 
 #define LOG_AREA "files"
 #include "util/log.h"
@@ -17,6 +18,13 @@ enum difference {
 	WITHIN,   /* a folder in which something has changed */
 	TOUCHED,  /* only its mode or time has changed */
 	REPLACED, /* the entry has other bytes, or was created or removed */
+};
+
+/* What has happened to the files of a unit. */
+enum unit_change {
+	FILES_CHANGED,    /* Each file is stamped by itself. */
+	DATABASE_READ,    /* Only traces have come, changed or gone (databases.h). */
+	DATABASE_WRITTEN, /* All files are stamped as new. */
 };
 
 /* One name, before and after the edit. */
@@ -45,6 +53,9 @@ struct level {
 	unsigned depth;
 	struct stamped_folder old, new;
 	struct pair unit[UNIT_FILES];
+	/* The files of @unit: the old entries of those that keep their bytes, and the old and new
+	 * entries of the others. None is a folder. */
+	struct unit kept, dropped, written;
 	struct buf stems, edits;
 };
 
@@ -53,6 +64,19 @@ static int stamp_pair(struct pass *pass, unsigned depth, struct pair *pair);
 static bool has_same_attr(const struct summary *a, const struct summary *b)
 {
 	return a->mode == b->mode && a->has_time == b->has_time && a->mtime_ns == b->mtime_ns;
+}
+
+static struct entry_stamps touched_at(struct stamp stamp, struct stamp born)
+{
+	return (struct entry_stamps){ .born = born, .changed = stamp, .touched = stamp };
+}
+
+/* @unstamped is NULL if the build has neither made nor read the block. */
+static int note_replacement(struct pass *pass, struct known_block *unstamped, struct link stamped)
+{
+	const struct replacement replacement = { unstamped, stamped };
+
+	return unstamped ? buf_append(&pass->replacements, &replacement, sizeof(replacement)) : 0;
 }
 
 /* ---- a unit ---- */
@@ -77,53 +101,105 @@ static int read_unit(struct level *level, struct entry_name stem)
 	return r;
 }
 
-/* Returns 1 if the entry exists and is no folder. */
-static int is_file(struct build *build, const struct stamped_entry *entry)
+/* Returns whether one name of the unit was replaced, and another one has stayed. */
+static bool is_partly_replaced(const struct level *level)
 {
-	const int r = is_present(entry) ? stamped_is_folder(build, entry) : 1;
+	bool has_replaced = false, has_kept = false;
 
-	return r < 0 ? r : !r;
+	for (size_t i = 0; i < UNIT_FILES; i++) {
+		has_replaced |= level->unit[i].difference == REPLACED;
+		has_kept |=
+		    level->unit[i].difference != REPLACED && is_present(&level->unit[i].new);
+	}
+	return has_replaced && has_kept;
 }
 
-/* Returns 1 if a file of the unit, other than the one with the index @except, was replaced. */
-static int has_replaced_file(struct level *level, size_t except)
+/* Copies @entry to @ret unless it is a folder. An entry that is lost counts as a file. */
+static int copy_if_file(struct build *build, const struct stamped_entry *entry,
+			struct stamped_entry *ret)
 {
+	const int r = is_present(entry) ? stamped_is_folder(build, entry) : 0;
+
+	if (r < 0 && !block_is_missing(r))
+		return r;
+	if (r != 1)
+		*ret = *entry;
+	return 0;
+}
+
+/* Sorts the files of @level->unit into @level->kept, @level->dropped and @level->written. */
+static int sort_files(struct level *level)
+{
+	struct build *build = level->pass->stamping->build;
 	int r = 0;
 
+	memset(&level->kept, 0, sizeof(level->kept));
+	level->dropped = level->written = level->kept;
 	for (size_t i = 0; r == 0 && i < UNIT_FILES; i++) {
-		if (i == except || level->unit[i].difference != REPLACED)
-			continue;
-		r = is_file(level->pass->stamping->build, &level->unit[i].new);
-		if (r == 0)
-			r = is_file(level->pass->stamping->build, &level->unit[i].old);
+		const struct pair *pair = &level->unit[i];
+		struct unit *old = pair->difference == REPLACED ? &level->dropped : &level->kept;
+
+		r = copy_if_file(build, &pair->old, &old->files[i]);
+		if (r == 0 && pair->difference == REPLACED)
+			r = copy_if_file(build, &pair->new, &level->written.files[i]);
 	}
 	return r;
 }
 
-/* If one file of a unit was replaced, all of its files are stamped as new. */
+/* Returns an enum unit_change, or -errno. The written files are read first, since they are local.
+ */
+static int classify_unit(struct level *level)
+{
+	const struct unit *const units[] = { &level->written, &level->kept, &level->dropped };
+	struct build *build = level->pass->stamping->build;
+	int r = sort_files(level);
+
+	for (size_t i = 0; r == 0 && i < ARRAY_LEN(units); i++)
+		r = unit_is_database(build, units[i]);
+	if (r != 1)
+		return r < 0 ? r : FILES_CHANGED;
+	r = unit_has_only_traces(build, &level->written);
+	if (r == 1)
+		r = unit_has_only_traces(build, &level->dropped);
+	if (r < 0)
+		return r;
+	return r == 1 ? DATABASE_READ : DATABASE_WRITTEN;
+}
+
+/* A trace gets the entry_stamps.born of its database, like a change of time. So no merge takes it
+ * for a write, not even that of a release without this rule. */
 static int stamp_unit(struct level *level, struct entry_name stem)
 {
-	struct build *build = level->pass->stamping->build;
-	int r = read_unit(level, stem);
+	const struct stamping *stamping = level->pass->stamping;
+	int change = FILES_CHANGED, r = read_unit(level, stem);
 
-	for (size_t i = 0; r >= 0 && i < UNIT_FILES; i++) {
+	if (r < 0)
+		return r;
+	if (is_partly_replaced(level))
+		change = classify_unit(level);
+	/* A needless conflict copy is better than a database that is merged file by file. */
+	if (block_is_missing(change))
+		change = DATABASE_WRITTEN;
+	if (change < 0)
+		return change;
+	for (size_t i = 0; i < UNIT_FILES; i++) {
 		struct pair *pair = &level->unit[i];
 		struct folder_edit edit;
 
-		r = is_present(&pair->new) && pair->difference != REPLACED
-			? has_replaced_file(level, i)
-			: 0;
-		if (r == 1)
-			r = is_file(build, &pair->new);
-		if (r == 1)
-			pair->new.stamps = entry_born_at(level->pass->stamping->stamp);
-		if (r < 0 || (r == 0 && pair->difference == UNCHANGED))
+		if (change == DATABASE_WRITTEN && is_present(&level->kept.files[i]))
+			pair->new.stamps = entry_born_at(stamping->stamp);
+		else if (change == DATABASE_READ && is_present(&level->written.files[i]))
+			pair->new.stamps = touched_at(stamping->stamp, unit_born(&level->kept));
+		else if (pair->difference == UNCHANGED)
 			continue;
-		r = stamped_edit_of(build, &level->old.stamps, pair->name, &pair->new, &edit);
+		r = stamped_edit_of(stamping->build, &level->old.stamps, pair->name, &pair->new,
+				    &edit);
 		if (r == 0)
 			r = buf_append(&level->edits, &edit, sizeof(edit));
+		if (r < 0)
+			return r;
 	}
-	return r;
+	return 0;
 }
 
 /* ---- a folder ---- */
@@ -178,10 +254,8 @@ static int stamp_new_folder(struct pass *pass, unsigned depth, struct pair *pair
 			goto out;
 	}
 	r = write_folder(level, pair);
-	if (r == 0 && unstamped)
-		r = buf_append(&pass->replacements,
-			       &(struct replacement){ unstamped, pair->new.link },
-			       sizeof(struct replacement));
+	if (r == 0)
+		r = note_replacement(pass, unstamped, pair->new.link);
 out:
 	stamped_close(&level->old);
 	stamped_close(&level->new);
@@ -224,6 +298,32 @@ static int are_folders(struct build *build, unsigned depth, const struct pair *p
 	return r < 0 || !new.is_folder ? r : stamped_is_folder(build, &pair->old);
 }
 
+/* A repository that was only touched or fetched keeps the stamp of its last work. If its old blocks
+ * are lost, the change counts as work. */
+static int keep_last_work(struct pass *pass, struct pair *pair)
+{
+	struct build *build = pass->stamping->build;
+	struct known_block *unmarked = build_find(build, &pair->new.link);
+	struct stamp work;
+	int r = pair->difference == TOUCHED
+		    ? 1
+		    : repository_was_only_fetched(build, &pair->old, &pair->new);
+
+	if (r != 1)
+		return block_is_missing(r) ? 0 : r;
+	r = repository_read_work(build, &pair->old, &work);
+	if (r < 0 || stamp_equal(work, pair->new.stamps.born))
+		return r;
+	r = repository_mark_work(build, &pair->new, work);
+	if (r < 0)
+		return r;
+	if (has_same_link(&pair->old, &pair->new)) {
+		pair->new.stamps = pair->old.stamps;
+		pair->difference = UNCHANGED;
+	}
+	return note_replacement(pass, unmarked, pair->new.link);
+}
+
 /* Sets @pair->difference, and turns @pair->new into the stamped entry of the new version. */
 static int stamp_pair(struct pass *pass, unsigned depth, struct pair *pair)
 {
@@ -246,10 +346,10 @@ static int stamp_pair(struct pass *pass, unsigned depth, struct pair *pair)
 		r = 0;
 	pair->difference = r == 1 ? TOUCHED : REPLACED;
 	pair->new.stamps = entry_born_at(stamping->stamp);
-	if (r == 1) {
-		pair->new.stamps.born = pair->old.stamps.born;
-		pair->new.stamps.touched = stamping->stamp;
-	}
+	if (r == 1)
+		pair->new.stamps = touched_at(stamping->stamp, pair->old.stamps.born);
+	if (r >= 0 && has_both && !pair->old.stamps.edited && is_repository(pair->name))
+		r = keep_last_work(pass, pair);
 	return r < 0 ? r : 0;
 }
 

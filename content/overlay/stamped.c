@@ -9,7 +9,6 @@
 #include "util/order.h"
 
 #define HASH_BITS 64
-#define GIT_INDEX "index" /* "git status" writes it */
 /* Two first blocks with the same bytes differ in size by less than this. */
 #define ATTR_BYTES_MAX 128
 
@@ -376,12 +375,17 @@ int stamped_differences(struct stamped_folder *a, struct stamped_folder *b, bool
 
 static bool is_named(struct entry_name name, const char *text)
 {
-	return text && bytes_compare(name.p, name.n, text, strlen(text)) == 0;
+	return bytes_compare(name.p, name.n, text, strlen(text)) == 0;
+}
+
+bool git_file_is_trace(struct entry_name name)
+{
+	return is_named(name, "index") || is_named(name, "FETCH_HEAD");
 }
 
 /* Appends the entries that differ to @pairs. Returns 1, or 0 if one of the folders lacks an
  * entry. */
-static int pair_entries(struct build *build, const struct stamped_entry pair[2], const char *except,
+static int pair_entries(struct build *build, const struct stamped_entry pair[2], bool skips_traces,
 			struct buf *pairs)
 {
 	struct stamped_folder a, b = { .first = NULL };
@@ -398,7 +402,7 @@ static int pair_entries(struct build *build, const struct stamped_entry pair[2],
 		const struct entry_name name = ((struct entry_name *)(void *)list.data)[i];
 		struct stamped_entry found[2];
 
-		if (is_named(name, except))
+		if (skips_traces && git_file_is_trace(name))
 			continue;
 		r = stamped_find(&a, name, &found[0]);
 		if (r == 0)
@@ -415,7 +419,7 @@ static int pair_entries(struct build *build, const struct stamped_entry pair[2],
 
 /* The size of all blocks often shows that a file has other bytes, so @pair[0] need not be read. */
 static int compare_content(struct build *build, const struct stamped_entry pair[2],
-			   const char *except, struct buf *pairs, struct memo *compared)
+			   bool skips_traces, struct buf *pairs, struct memo *compared)
 {
 	const uint64_t size_a = pair[0].link.blocks, size_b = pair[1].link.blocks;
 	const uint64_t difference = size_a < size_b ? size_b - size_a : size_a - size_b;
@@ -436,7 +440,7 @@ static int compare_content(struct build *build, const struct stamped_entry pair[
 	/* Folders that were compared before are equal so far, and their entries are in @pairs. */
 	r = memo_find(compared, (struct stamped_entry[]){ { pair[0].link }, { pair[1].link } }, 2,
 		      0, &unused);
-	return r != 0 ? r : pair_entries(build, pair, except, pairs);
+	return r != 0 ? r : pair_entries(build, pair, skips_traces, pairs);
 }
 
 int stamped_same_content(struct build *build, struct entry_name name, const struct stamped_entry *a,
@@ -445,13 +449,12 @@ int stamped_same_content(struct build *build, struct entry_name name, const stru
 	struct stamped_entry pair[2] = { *a, *b };
 	struct buf pairs = BUF_INIT(0);
 	struct memo compared = { 0 };
-	int r =
-	    compare_content(build, pair, is_repository(name) ? GIT_INDEX : NULL, &pairs, &compared);
+	int r = compare_content(build, pair, is_repository(name), &pairs, &compared);
 
 	while (r == 1 && pairs.len > 0) {
 		pairs.len -= sizeof(pair);
 		memcpy(pair, pairs.data + pairs.len, sizeof(pair));
-		r = compare_content(build, pair, NULL, &pairs, &compared);
+		r = compare_content(build, pair, false, &pairs, &compared);
 	}
 	memo_deinit(&compared);
 	buf_deinit(&pairs);

@@ -5,9 +5,9 @@
  * (build.h), at which the functions fail with -E2BIG. A *stamp* identifies the version that wrote
  * or changed an entry.
  *
- * A *unit* is a group of files that is merged as one: a database file with any name X, and the
- * files X-wal, X-shm and X-journal beside it. The name X is the *stem* of the unit. Any other file
- * is a unit with one file.
+ * A *unit* is a file with any name X, and the files X-wal, X-shm and X-journal beside it. The name
+ * X is the *stem* of the unit. If their content is a database (databases.h), the files are merged
+ * as one.
  *
  * Blocks are read and written through a struct build (build.h). The thread that uses the build
  * calls the functions, without the lock of the overlay. Returned names and links point into the
@@ -110,8 +110,8 @@ int stamped_differences(struct stamped_folder *a, struct stamped_folder *b, bool
 			struct buf *ret);
 
 /* Compares two existing files or folder trees, ignoring modes and mtimes. @name is the name of both
- * entries. If @name is that of a git repository (is_repository), the file "index" directly in that
- * folder is ignored too. Returns 1 if @a and @b are equal, 0 if not, or -errno. */
+ * entries. If @name is that of a git repository (is_repository), its traces are ignored too
+ * (git_file_is_trace). Returns 1 if @a and @b are equal, 0 if not, or -errno. */
 int stamped_same_content(struct build *build, struct entry_name name, const struct stamped_entry *a,
 			 const struct stamped_entry *b);
 
@@ -142,6 +142,10 @@ struct entry_name shown_name(struct entry_name name, char room[UNIXFS_SHORT_MAX]
  * Such a name ends with ".git", or belongs to a conflict copy of a folder ".git". A *conflict copy*
  * keeps the losing side of two conflicting edits under a new name. */
 bool is_repository(struct entry_name name);
+
+/* Returns whether git rewrites the file @name, directly in a repository, although nothing has
+ * changed: `git status` writes "index", and `git fetch` writes "FETCH_HEAD". */
+bool git_file_is_trace(struct entry_name name);
 
 /* ---- results ---- */
 

@@ -251,16 +251,20 @@ start_upload() {
 	api GET /web/files/removed | jq -e 'all(.removed[]; .name != "tree")'
 }
 
-@test "a database is restored together with its journals" {
+@test "a database is restored together with its journals, and a text with such a name is not" {
 	put base/data.db old
 	put base/data.db-journal journal
+	put base/travel old
 	sync "$F/base"
 	put base/data.db new
-	put base/data.db-wal log
+	put base/data.db-wal $'\x37\x7f\x06\x82'
+	put base/travel new
+	put base/travel-journal text
 	rm "$F/base/data.db-journal"
 	sync "$F/base"
 	answers 200 POST restore "$(files GET history base/data.db | jq -r '.versions[-1].path')"
-	[ "$(ls "$F/base")" = $'data.db\ndata.db-journal' ]
+	answers 200 POST restore "$(files GET history base/travel | jq -r '.versions[-1].path')"
+	[ "$(ls "$F/base")" = $'data.db\ndata.db-journal\ntravel\ntravel-journal' ]
 }
 
 @test "keeping one side of a conflict removes the other one, and can be undone" {
@@ -268,7 +272,7 @@ start_upload() {
 	put sides/data.db original
 	put sides/data.db-shm index
 	put "$copy" copy
-	put "$copy-wal" log
+	put "$copy-wal" $'\x37\x7f\x06\x82'
 	reply=$(files POST 'resolve?keep=copy' "$copy")
 	[ "$(ls "$F/sides")" = $'data.db\ndata.db-wal' ]
 	has_text "$F/sides/data.db" copy

@@ -144,6 +144,30 @@ remove_copy() {
 	remove_copy
 }
 
+@test "the commands of the manual get the commits out of a conflict copy of .git" {
+	local n
+	export GIT_AUTHOR_NAME=test GIT_AUTHOR_EMAIL=test@example.org GIT_COMMITTER_NAME=test GIT_COMMITTER_EMAIL=test@example.org
+	git init -q -b main --template= "$F1/code"
+	git -C "$F1/code" commit -q --allow-empty -m first
+	sync "$F1/code"
+	wait_for 60 is_settled code 1 2
+	host_unplug 2
+	for n in 1 2; do
+		put "$(files "$n")/code" "file$n:$n"
+		git -C "$(files "$n")/code" add "file$n"
+		git -C "$(files "$n")/code" commit -q -m "work $n"
+	done
+	sync "$F1/code" "$F2/code"
+	host_plug 2
+	wait_for 60 compgen -G "$F1/code/.git.conflict-*"
+	# shellcheck disable=SC2016,SC2154 # The quotes are those of Markdown, and common.bash sets project.
+	sed -n '/^To get the commits out/,/^4/s/^[1-4]\. `\([^`]*\)`.*/\1/p' "$project/docs/files.md" >"$D/commands"
+	(cd "$F1/code" && bash -e "$D/commands")
+	[ "$(git -C "$F1/code" log --format=%s | grep -c '^work')" = 2 ]
+	[ -z "$(git -C "$F1/code" status --short)" ]
+	git -C "$F1/code" fsck
+}
+
 @test "the metadata pinfs.host names the host that made a version, and no block has a host name" {
 	local first cid
 	share authors sub/a:0

@@ -53,11 +53,11 @@ has_conflicts() {
 }
 
 @test "the page lists a conflict of databases once, and keeps one of them on both peers" {
-	local conflict kept
+	local conflict kept log=$'\x37\x7f\x06\x82'
 	share shop data.db:0
 	host_unplug 2
-	change 1 shop data.db:1 data.db-wal:1
-	change 2 shop data.db:2 data.db-wal:2
+	change 1 shop data.db:1 "data.db-wal:${log}1"
+	change 2 shop data.db:2 "data.db-wal:${log}2"
 	host_plug 2
 	wait_for 60 has_conflicts 1
 	wait_for 60 is_settled shop 1 2
@@ -66,5 +66,5 @@ has_conflicts() {
 	jq -e --arg machine "host$kept" '.copy.machine == $machine and .original.path == "shop/data.db"' <<<"$conflict"
 	page POST "resolve?keep=copy&path=$(jq -r .copy.path <<<"$conflict")"
 	has_conflicts 0
-	becomes shop "data.db:$kept" "data.db-wal:$kept"
+	becomes shop "data.db:$kept" "data.db-wal:$log$kept"
 }

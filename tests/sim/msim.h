@@ -216,6 +216,8 @@ struct msim {
 	unsigned n_members, factor;
 	bool is_mixed;     /* the last member is old */
 	size_t actors_max; /* replaces VERSION_VECTOR_EDIT_ACTORS_MAX, unless it is 0 */
+	/* All files begin with a header of SQLite. Otherwise none does. */
+	bool has_databases;
 	unsigned count, n_data;
 	struct msim_list ancestries; /* private to msim_vectors.c */
 	struct msim_list deltas, versions;

@@ -122,6 +122,11 @@ static struct unixfs decode(const struct msim_block *block)
 	return unixfs;
 }
 
+static const char *header(void)
+{
+	return msim.has_databases ? "\x37\x7f\x06\x82" : "";
+}
+
 /* Finds the blocks below @block, and checks the sizes that its links state. */
 static void link_block(struct msim_block *block)
 {
@@ -135,7 +140,7 @@ static void link_block(struct msim_block *block)
 	block->is_linked = true;
 	block->size = block->n;
 	if (unixfs.type == UNIXFS_FILE || unixfs.type == UNIXFS_LINK)
-		for (size_t i = 0; i < unixfs.n; i++)
+		for (size_t i = strlen(header()); i < unixfs.n; i++)
 			block->data = 10 * block->data + (unixfs.data[i] - '0');
 	while ((r = unixfs_next(&unixfs.entries, &entry)) == 1) {
 		struct msim_block *child = block_of(entry.cid, entry.cid_len);
@@ -364,7 +369,7 @@ static struct link link_to(const struct msim_block *block)
 static struct link put_first_block(struct msim_build *build, const struct msim_node *node,
 				   const struct unixfs *attr)
 {
-	const char *text = msim_text("%u", node->data);
+	const char *text = msim_text("%s%u", header(), node->data);
 	const uint64_t n = strlen(text);
 	struct buf block = BUF_INIT(0);
 	uint64_t below = 0;
@@ -378,7 +383,7 @@ static struct link put_first_block(struct msim_build *build, const struct msim_n
 		cid_of_block(CODEC_DAG_PB, block.data, block.len, &leaf);
 		/* A change of the mode or time does not send the bytes again. */
 		if (!node->base)
-			put_block(build, &leaf, block.data, block.len);
+			assert_int_equal(0, build_put_first_leaf(&build->build, &block, &link));
 		below = block.len;
 		buf_reset(&block);
 		assert_int_equal(0, unixfs_write_child(&leaf, below, &block));

@@ -28,9 +28,9 @@ static bool ends_with(const char *text, const char *end)
 
 size_t msim_unit_len(const char *name)
 {
-	static const char *const suffixes[] = { "-wal", "-shm", "-journal" };
+	static const char *const suffixes[] = { "-wal", "-journal" };
 
-	for (size_t i = 0; i < ARRAY_LEN(suffixes); i++)
+	for (size_t i = 0; msim.has_databases && i < ARRAY_LEN(suffixes); i++)
 		if (ends_with(name, suffixes[i]))
 			return strlen(name) - strlen(suffixes[i]);
 	return strlen(name);

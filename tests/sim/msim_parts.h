@@ -23,7 +23,7 @@ struct msim_part {
 	struct msim_list nodes;
 };
 
-size_t msim_unit_len(const char *name); /* without "-wal" and the like */
+size_t msim_unit_len(const char *name); /* without the "-wal" or "-journal" of a database */
 bool msim_is_copy(const struct msim_part *part);
 bool msim_is_within(const char *path, const char *folder);
 /* Returns whether @path is at or below one of the names that the files of a unit can have. */

@@ -24,9 +24,9 @@ static const char *const groups[][4] = {
 	{ "d/e/a", "d/e/b", "g/a" },
 	{ "a", "%1", "%2" },
 	{ "d/a", "d/%1", "d/%2/a" },
-	{ "d/letter.odt", "d/x.sqlite", "d/x.sqlite-journal", "d/x.sqlite-shm" },
-	{ "d/.git/HEAD", "d/.git/index", "d/.git/refs/main" },
-	{ "r.git/HEAD", "r.git/index", "index" },
+	{ "d/letter.odt", "d/x.sqlite", "d/x.sqlite-journal", "d/x.sqlite-wal" },
+	{ "d/.git/HEAD", "d/.git/index", "d/.git/refs/main", "d/.git/objects/a" },
+	{ "r.git/HEAD", "r.git/index", "r.git/refs/tags/a", "index" },
 	{ "db", "db-wal", "db/a", "db-wal/a" },
 	{ "r.git", "r.git/HEAD", "g" },
 };
@@ -184,6 +184,7 @@ void msim_users_begin(void)
 	const unsigned share = sim_chance(50) ? 20 : 50;
 
 	dates_folders = sim_chance(70);
+	msim.has_databases = sim_chance(70);
 	for (paths = (struct msim_list){ 0 }; paths.n == 0;)
 		for (size_t i = 0; i < ARRAY_LEN(groups); i++) {
 			const bool is_used = sim_chance(share);

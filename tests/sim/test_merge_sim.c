@@ -294,6 +294,27 @@ static void an_unchanged_repository_undoes_nothing(void)
 		save(B, "bare.git", "HEAD", 900);
 }
 
+static void a_fetch_takes_no_name_in_any_order_of_merges(void)
+{
+	const bool is_root = sim_chance(50);
+	const char *name = is_root ? "bare.git" : "site", *in = is_root ? "" : ".git/";
+	const char *head = msim_text("%sHEAD", in);
+
+	save(A, name, head, 900);
+	for (enum host host = B; host <= D; host++)
+		hear(host, A);
+	save(B, name, head, 901);
+	save(A, name, msim_text("%sobjects/a", in), 902);
+	save(A, name, msim_text("%sindex", in), 904);
+	save(C, name, msim_text("%srefs/tags/a", in), 905);
+	for (unsigned i = 0; i < 3; i++)
+		merge_with(sim_roll(D + 1), sim_roll(D));
+	make_peace();
+	assert_int_equal(
+	    901,
+	    msim_find(msim_read(msim_shown(&msim.members[A], name)->version->root), head)->data);
+}
+
 static void a_deletion_survives_in_a_folder_that_one_side_lacks(void)
 {
 	save(A, "site", "n/f", 900);
@@ -365,6 +386,7 @@ int main(void)
 		CASE(copies_that_are_pins_come_to_rest),
 		CASE(deleted_copies_leave_room_in_the_list),
 		CASE(an_unchanged_repository_undoes_nothing),
+		CASE(a_fetch_takes_no_name_in_any_order_of_merges),
 		CASE(a_deletion_survives_in_a_folder_that_one_side_lacks),
 		CASE(a_restored_member_undoes_nothing),
 		CASE(a_clone_undoes_nothing),

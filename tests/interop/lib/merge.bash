@@ -86,7 +86,7 @@ put() {
 
 # lines_in FOLDER: prints PATH:TEXT for each line of each file.
 lines_in() (
-	cd "$1" && timeout $((20 * PINFS_SLOW)) grep -r '' | sort
+	cd "$1" && timeout $((20 * PINFS_SLOW)) grep -ra '' | sort
 )
 
 # holds FOLDER PATH:TEXT...: whether the folder has exactly these files. Prints the differences.

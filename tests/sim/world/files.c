@@ -43,7 +43,7 @@ static void make_bytes(int write, struct buf *ret)
 struct action {
 	int (*work)(struct client *client, const struct action *action);
 	const char *path, *new_path;
-	int write;
+	const struct buf *bytes;
 	struct buf *ret;
 };
 
@@ -73,16 +73,23 @@ static int call(struct machine *machine, int (*work)(struct daemon *daemon, void
 
 /* ---- reading ---- */
 
-static int read_entry(struct client *client, const struct client_entry *file)
+static int read_all(struct client *client, const struct client_entry *file, struct buf *ret)
 {
-	struct buf bytes = BUF_INIT(0), expected = BUF_INIT(0);
 	struct content_open *open;
-	int write, r = client_open(client, file, &open);
+	int r = client_open(client, file, &open);
 
 	if (r < 0)
 		return r;
-	r = client_read(client, open, 0, file->size + 1, &bytes);
+	r = client_read(client, open, 0, file->size + 1, ret);
 	client_close(client, open);
+	return r;
+}
+
+static int read_entry(struct client *client, const struct client_entry *file)
+{
+	struct buf bytes = BUF_INIT(0), expected = BUF_INIT(0);
+	int write, r = read_all(client, file, &bytes);
+
 	need(buf_terminate(&bytes) == 0);
 	write = (int)strtol((const char *)bytes.data, NULL, 10);
 	make_bytes(write, &expected);
@@ -105,6 +112,20 @@ static int read_file(struct client *client, const struct action *action)
 int files_read(struct machine *machine, const char *path)
 {
 	return call(machine, run_action, &(struct action){ .work = read_file, .path = path });
+}
+
+static int read_bytes(struct client *client, const struct action *action)
+{
+	struct client_entry file;
+	const int r = client_find(client, NULL, action->path, CLIENT_EXACT, &file);
+
+	return r < 0 ? r : read_all(client, &file, action->ret);
+}
+
+int files_read_bytes(struct machine *machine, const char *path, struct buf *ret)
+{
+	return call(machine, run_action,
+		    &(struct action){ .work = read_bytes, .path = path, .ret = ret });
 }
 
 static int compare_names(const void *a, const void *b)
@@ -131,7 +152,8 @@ static int read_tree(struct client *client, const struct action *action)
 		const bool is_folder = S_ISDIR(walk.entry.mode);
 		struct shown entry = { .write = ENTRY_FOLDER };
 
-		if (r != CLIENT_ENTRY)
+		if (r != CLIENT_ENTRY ||
+		    (!*action->path && strcmp((const char *)walk.path.data, FILES_UNJUDGED) == 0))
 			continue;
 		snprintf(entry.path, sizeof(entry.path), "%s%s%s", action->path,
 			 *action->path ? "/" : "", (const char *)walk.path.data);
@@ -181,21 +203,27 @@ int files_read_versions(struct machine *machine, const char *name, struct buf *r
 
 static int list_names(struct client *client, const struct action *action)
 {
-	struct client_entry root;
-	const int r = client_find(client, NULL, "", CLIENT_EXACT, &root);
+	struct client_entry folder;
+	const int r = client_find(client, NULL, action->path, CLIENT_EXACT, &folder);
 
-	return r < 0 ? r : client_list(client, &root, action->ret);
+	return r < 0 ? r : client_list(client, &folder, action->ret);
+}
+
+int files_list_folder(struct machine *machine, const char *path, struct buf *ret)
+{
+	return call(machine, run_action,
+		    &(struct action){ .work = list_names, .path = path, .ret = ret });
 }
 
 int files_list_names(struct machine *machine, struct buf *ret)
 {
-	return call(machine, run_action, &(struct action){ .work = list_names, .ret = ret });
+	return files_list_folder(machine, "", ret);
 }
 
 static int list_tops(struct client *client, const struct action *action)
 {
 	struct buf names = BUF_INIT(0);
-	int r = list_names(client, &(struct action){ .ret = &names });
+	int r = list_names(client, &(struct action){ .path = "", .ret = &names });
 
 	buf_each_text (name, &names) {
 		struct client_top described;
@@ -297,26 +325,34 @@ static int write_file(struct client *client, const struct action *action)
 {
 	struct client_entry folder;
 	struct client_upload upload = { .folder = &folder, .replaces = true };
-	struct buf bytes = BUF_INIT(0);
 	int r = client_find_parent(client, action->path, true, &folder, &upload.name);
 
 	if (r < 0)
 		return r;
-	make_bytes(action->write, &bytes);
 	r = client_upload_begin(client, &upload);
 	if (r == 0)
-		r = client_upload_append(client, &upload, bytes.data, bytes.len);
+		r = client_upload_append(client, &upload, action->bytes->data, action->bytes->len);
 	if (r == 0)
 		r = client_upload_commit(client, &upload, NULL);
 	client_upload_end(client, &upload);
-	buf_deinit(&bytes);
 	return r;
+}
+
+int files_write_bytes(struct machine *machine, const char *path, const struct buf *bytes)
+{
+	return call(machine, run_action,
+		    &(struct action){ .work = write_file, .path = path, .bytes = bytes });
 }
 
 int files_write(struct machine *machine, const char *path, int write)
 {
-	return call(machine, run_action,
-		    &(struct action){ .work = write_file, .path = path, .write = write });
+	struct buf bytes = BUF_INIT(0);
+	int r;
+
+	make_bytes(write, &bytes);
+	r = files_write_bytes(machine, path, &bytes);
+	buf_deinit(&bytes);
+	return r;
 }
 
 static int remove_entry(struct client *client, const struct action *action)

@@ -21,6 +21,9 @@
 /* Every so many writes, a file is large enough for several blocks. */
 #define FILES_LARGE_EVERY 23
 
+/* The top-level folder for files with any bytes. Trees omit it, so the judge does not see it. */
+#define FILES_UNJUDGED "programs"
+
 struct cluster_request;
 
 /* A file or folder that a machine shows. */
@@ -68,6 +71,15 @@ bool files_is_pinned(struct machine *machine, const struct cid *cid, const char 
 
 /* Creates or replaces a file, and creates the folders on its path. */
 int files_write(struct machine *machine, const char *path, int write);
+
+/* Does the same with any @bytes, for a @path below FILES_UNJUDGED. */
+int files_write_bytes(struct machine *machine, const char *path, const struct buf *bytes);
+
+/* Replaces the contents of @ret by the bytes of such a file. */
+int files_read_bytes(struct machine *machine, const char *path, struct buf *ret);
+
+/* Appends the names in such a folder to @ret, each with a zero. */
+int files_list_folder(struct machine *machine, const char *path, struct buf *ret);
 
 /* Removes a file, or a folder with all that it has. */
 int files_remove(struct machine *machine, const char *path);

@@ -51,7 +51,8 @@ static const struct scenario seeded_runs[] = {
 static const struct scenario *scenario_at(unsigned index)
 {
 	static const struct scenario *const tables[] = { scenarios, copy_scenarios,
-							 keeping_scenarios, forgetting_scenarios };
+							 keeping_scenarios, forgetting_scenarios,
+							 unit_scenarios };
 
 	for (size_t i = 0; i < ARRAY_LEN(tables); i++)
 		for (const struct scenario *scenario = tables[i]; scenario->name; scenario++)

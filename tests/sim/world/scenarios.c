@@ -686,6 +686,6 @@ const struct scenario scenarios[] = {
 	SCENARIO(a_busy_folder_gets_the_changes_of_other_machines),
 	SCENARIO(a_machine_that_leaves_during_a_merge_shows_its_own_edits),
 	SCENARIO(a_new_folder_keeps_the_name_that_a_renamed_folder_had),
-	KNOWN_FAULT(text_files_are_no_database_because_of_their_names, "in notes/travel again"),
+	SCENARIO(text_files_are_no_database_because_of_their_names),
 	{ NULL },
 };

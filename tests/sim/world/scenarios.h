@@ -20,6 +20,9 @@ extern const struct scenario scenarios[];
 /* The scenarios of the other files, in the same form. */
 extern const struct scenario copy_scenarios[], keeping_scenarios[], forgetting_scenarios[];
 
+/* The scenarios of unit_scenarios.c. */
+extern const struct scenario unit_scenarios[];
+
 /* ---- for the files with scenarios ---- */
 
 #define SCENARIO(function)                                                                         \

@@ -298,7 +298,8 @@ MERGE_TEST(a_conflict_copy_has_host_and_time_before_its_extension)
 		{ "Makefile", "Makefile.conflict-here-" TIME },
 		{ "1. a sentence, and no type", "1. a sentence, and no type.conflict-here-" TIME },
 		{ "app.db", "app.conflict-here-" TIME ".db" },
-		{ "app.db-wal", "app.conflict-here-" TIME ".db-wal" },
+		{ "travel", "travel.conflict-here-" TIME },
+		{ "travel-journal", "travel-journal.conflict-here-" TIME },
 	};
 
 	store_site(1);
@@ -330,6 +331,153 @@ MERGE_TEST(a_long_name_is_cut_between_characters_and_a_taken_one_gets_a_number)
 	assert_file(top(here, "site"), name, "first");
 	snprintf(name, sizeof(name), "%.213s.conflict-here-" TIME "-2.txt", stem);
 	assert_file(top(here, "site"), name, "second");
+}
+
+/* ---- databases and repositories ---- */
+
+/* These files have several levels of blocks. */
+#define ROWS                                                                                       \
+	"........................................................................................" \
+	"........"
+#define LOG "\x37\x7f\x06\x82" ROWS ROWS
+#define JOURNAL "\xd9\xd5\x05\xf9\x20\xa1\x63\xd7" ROWS ROWS
+
+static void assert_missing(uint64_t folder, const char *name)
+{
+	struct node *node;
+
+	assert_int_equal(-ENOENT, overlay_lookup(here, folder, name, &node));
+}
+
+static void store_file(const char *name, const char *text)
+{
+	write_file(here, top(here, "site"), name, text);
+	peer_store();
+}
+
+MERGE_TEST(the_header_of_a_journal_makes_a_unit_and_its_name_does_not)
+{
+	uint64_t site;
+
+	store_site(1);
+	store_file("db", "cipher");
+	store_file("travel", "old");
+	site = top(here, "site");
+	write_file(here, site, "db-journal", JOURNAL);
+	write_file(here, site, "travel-journal", ROWS ROWS);
+	write_file(there, top(there, "site"), "db", "new cipher");
+	write_file(there, top(there, "site"), "travel", "new");
+	store_both_and_merge();
+	assert_file(site, "db", "new cipher");
+	assert_missing(site, "db-journal");
+	assert_file(site, "travel", "new");
+	assert_file(site, "travel-journal", ROWS ROWS);
+}
+
+MERGE_TEST(reading_an_encrypted_database_causes_no_conflict)
+{
+	store_site(1);
+	store_file("db", "cipher");
+	write_file(here, top(here, "site"), "db-wal", LOG);
+	write_file(there, top(there, "site"), "db-wal", "");
+	write_file(there, top(there, "site"), "db-shm", "index");
+	store_both_and_merge();
+	assert_file(top(here, "site"), "db", "cipher");
+	assert_file(top(here, "site"), "db-wal", LOG);
+	assert_missing(top(here, "site"), "db-shm");
+}
+
+MERGE_TEST(databases_that_differ_only_in_their_traces_need_no_copy)
+{
+	struct heads merged = { .n = 0 };
+
+	store_site(1);
+	write_file(here, top(here, "site"), "db-wal", LOG);
+	write_file(here, top(here, "site"), "db-shm", "here");
+	write_file(there, top(there, "site"), "db-wal", LOG);
+	store_both_and_merge();
+	osim_each_pin(add_head, &merged);
+	assert_int_equal(0, merged.v[0].conflicts.len);
+	free_heads(&merged);
+}
+
+MERGE_TEST(files_whose_start_cannot_be_read_count_as_a_database)
+{
+	struct heads merged = { .n = 0 };
+	struct buf block = BUF_INIT(0);
+	const struct buf *stored;
+	struct cid lost;
+
+	store_site(1);
+	store_file("db", "unknown");
+	node_cid(peer_node(here, top(here, "site"), "db"), &lost);
+	stored = osim_block(lost.bytes, lost.len);
+	assert_int_equal(0, buf_append(&block, stored->data, stored->len));
+	write_file(here, top(here, "site"), "db-journal", "text");
+	write_file(there, top(there, "site"), "db", "changed");
+	osim_settle(&osim.there);
+	osim_lose_block(&lost);
+	osim.now_ms += 5000;
+	assert_true(osim_attempt(&osim.here));
+	osim_add_block(&lost, block.data, block.len);
+	merge_heads();
+	osim_each_pin(add_head, &merged);
+	assert_true(merged.v[0].conflicts.len > 0); /* both sides count as writing "db" */
+	free_heads(&merged);
+	buf_deinit(&block);
+}
+
+/* Writes the file @path, and creates its folders. */
+static void write_path(struct overlay *overlay, const char *path, const char *text)
+{
+	uint64_t folder = top(overlay, "site");
+	char name[NAME_MAX + 1];
+
+	for (size_t n; path[n = strcspn(path, "/")]; path += n + 1) {
+		struct node *node;
+
+		snprintf(name, sizeof(name), "%.*s", (int)n, path);
+		folder = overlay_lookup(overlay, folder, name, &node) == 0
+			     ? node->number
+			     : make_folder(overlay, folder, name);
+	}
+	write_file(overlay, folder, path, text);
+}
+
+MERGE_TEST(only_what_a_fetch_writes_loses_against_an_earlier_commit)
+{
+	static const struct {
+		const char *repository, *path, *head;
+	} cases[] = {
+		{ "1.git", "objects/ab/cd", "new" },
+		{ "2.git", "refs/remotes/origin/main", "new" },
+		{ "3.git", "refs/tags/v/2", "new" },
+		{ "4.git", "logs/refs/remotes/main", "new" },
+		{ "5.git", "refs/tags/v/1", "old" },
+		{ "6.git", "refs/heads/objects", "old" },
+		{ "7.git", "logs/refs/heads/a", "old" },
+		{ "8.git", "config", "old" },
+	};
+	char path[64];
+
+	store_site(1);
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		snprintf(path, sizeof(path), "%s/refs/tags/v/1", cases[i].repository);
+		write_path(here, path, "old");
+		snprintf(path, sizeof(path), "%s/HEAD", cases[i].repository);
+		write_path(here, path, "old");
+	}
+	peer_store();
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		write_file(here, peer_node(here, top(here, "site"), cases[i].repository)->number,
+			   "HEAD", "new");
+		snprintf(path, sizeof(path), "%s/%s", cases[i].repository, cases[i].path);
+		write_path(there, path, "later");
+	}
+	store_both_and_merge();
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++)
+		assert_file(peer_node(here, top(here, "site"), cases[i].repository)->number, "HEAD",
+			    cases[i].head);
 }
 
 /* ---- names ---- */
