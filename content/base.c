@@ -12,6 +12,7 @@
 #include "content/heads.h"
 #include "content/internal.h"
 #include "content/names.h"
+#include "content/open_moves.h"
 #include "content/past_tree.h"
 #include "content/publish.h"
 #include "content/startup.h"
@@ -158,6 +159,11 @@ static int attr(void *arg, const struct place *place, uint64_t parent, bool stri
 	if (r == 0)
 		overlay_attr_of_block(&block, place->untimed_ns, ret);
 	return r;
+}
+
+static int compare_bytes(void *arg, const struct cid *old, const struct cid *new, bool *ret)
+{
+	return open_moves_compare(((struct content *)arg)->running, old, new, ret);
 }
 
 static int check_empty(void *arg, const struct place *place)
@@ -309,6 +315,7 @@ static void measure(void *arg, const struct cid *cid, struct spending *ret)
 
 const struct overlay_base base_ops = { .find = find,
 				       .attr = attr,
+				       .compare_bytes = compare_bytes,
 				       .check_empty = check_empty,
 				       .vector = vector,
 				       .may_change = may_change,

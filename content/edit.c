@@ -22,6 +22,22 @@ static struct overlay *overlay_of(const struct content_task *task)
 
 /* ---- files ---- */
 
+/* Handles the @result of a change of @node. Returns true if the node is open, and has just followed
+ * a rename by another peer, so that the change has to be repeated. Otherwise it updates @result. */
+static bool has_moved(struct content_task *task, const struct node *node, int *result)
+{
+	if (*result != -ESTALE)
+		return false;
+	list_each_entry (struct content_open, open, &task->content->open, link) {
+		if (open->file.node != node)
+			continue;
+		*result = open_moves_follow(task, open, true);
+		if (*result != -ESTALE)
+			break;
+	}
+	return *result == 0;
+}
+
 int content_write(struct content_task *task, struct content_open *open, uint64_t offset,
 		  const void *data, size_t size)
 {
@@ -30,6 +46,8 @@ int content_write(struct content_task *task, struct content_open *open, uint64_t
 	int r = sync_pace_writer(task);
 
 	if (r == 0)
+		r = overlay_write(overlay_of(task), &open->file, offset, data, size);
+	if (has_moved(task, node, &r))
 		r = overlay_write(overlay_of(task), &open->file, offset, data, size);
 	if (r == 0)
 		sync_note_writer(task, open);
@@ -42,12 +60,15 @@ int content_allocate(struct content_task *task, struct content_open *open, int f
 		     uint64_t offset, uint64_t size)
 {
 	const int zeroing = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE;
+	const bool zeroes = flags & zeroing, extends = !(flags & FALLOC_FL_KEEP_SIZE);
+	int r;
 
 	if (flags & ~(zeroing | FALLOC_FL_KEEP_SIZE))
 		return -EOPNOTSUPP;
-	return sync_await_room(task,
-			       overlay_allocate(overlay_of(task), &open->file, offset, size,
-						flags & zeroing, !(flags & FALLOC_FL_KEEP_SIZE)));
+	r = overlay_allocate(overlay_of(task), &open->file, offset, size, zeroes, extends);
+	if (has_moved(task, open->file.node, &r))
+		r = overlay_allocate(overlay_of(task), &open->file, offset, size, zeroes, extends);
+	return sync_await_room(task, r);
 }
 
 int content_set_attr(struct content_task *task, const struct content_new_attr *attr,
@@ -67,8 +88,12 @@ int content_set_attr(struct content_task *task, const struct content_new_attr *a
 	if (!node || !(attr->has_size || attr->has_mode || attr->has_mtime))
 		return content_attr(task, ret);
 	r = task_may_change(task);
-	if (r == 0)
-		r = sync_await_room(task, overlay_set_attr(overlay, node, &change));
+	if (r != 0)
+		return r;
+	r = overlay_set_attr(overlay, node, &change);
+	if (has_moved(task, node, &r))
+		r = overlay_set_attr(overlay, node, &change);
+	r = sync_await_room(task, r);
 	if (r != 0)
 		return r;
 	if (task->caller.is_guest && attr->has_mode)
@@ -139,6 +164,7 @@ int content_create(struct content_task *task, mode_t mode, int flags, struct con
 	}
 	open->node = open->file.node->number;
 	open->file.node->was_opened = true;
+	open_moves_note(task->content, open);
 	sync_note_writer(task, open);
 	*ret_open = open;
 	return show_new(task, 0, open->file.node, ret);

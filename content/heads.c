@@ -115,6 +115,76 @@ int heads_find_removed(struct content *content, const char *shown, struct versio
 	return r;
 }
 
+/* ---- a folder that was renamed ---- */
+
+/* A renamed folder is searched among this many of the newest pins. */
+#define RENAME_ROWS_MAX 500
+
+struct rename_search {
+	const struct cid *cid;
+	struct version_vector version, other;
+	struct pin pin;
+	unsigned n_rows;
+	/* The newest present pin that continues @version, and the name that files/ has for it. */
+	struct cid found;
+	char name[NAME_FOLDER_MAX + 1];
+};
+
+static int match_continuation(void *arg, const struct pin_row *row)
+{
+	struct rename_search *search = arg;
+	struct version_info info;
+	struct cid cid;
+
+	if (search->n_rows++ == RENAME_ROWS_MAX)
+		return -ENOENT;
+	pin_reset(&search->pin);
+	if (pinset_decode(row, &search->pin, NULL) < 0 ||
+	    cid_from_bytes(row->cid, row->cid_len, &cid, NULL) < 0)
+		return 0;
+	version_info_read(&search->pin, &info);
+	if (version_is_earlier(&info))
+		return 0;
+	if (!cid_equal(&cid, search->cid) &&
+	    !(version_vector_read(&search->pin, &search->other) == 1 &&
+	      version_vector_related(&search->other, &search->version) &&
+	      version_vector_covers(&search->other, &search->version)))
+		return 0;
+	cid_copy(&search->found, &cid);
+	name_folder(search->pin.name.p, search->pin.name.n, search->name);
+	return -ENOENT;
+}
+
+int heads_follow_rename(struct content *content, const struct cid *cid, char shown[NAME_MAX + 1])
+{
+	struct rename_search search = { .cid = cid };
+	struct named_pin present;
+	struct store_txn *txn;
+	struct pin_row row;
+	uint64_t at = 0;
+	int r = heads_read_vector(content, shown, cid, &search.version);
+
+	pin_init(&search.pin);
+	if (r < 0)
+		goto out;
+	r = store_read(content->store, &txn);
+	if (r < 0)
+		goto out;
+	/* A pin without stamps keeps its CID and its row. */
+	if (pinset_find(txn, cid, &row) < 0 || match_continuation(&search, &row) == 0)
+		r = pinset_turn(txn, true, &at, match_continuation, &search);
+	store_read_end(txn);
+	if (r >= 0 && cid_defined(&search.found) &&
+	    name_present(content, search.name, &present) == 0 &&
+	    cid_equal(&present.cid, &search.found))
+		strcpy(shown, search.name);
+out:
+	pin_deinit(&search.pin);
+	version_vector_deinit(&search.version);
+	version_vector_deinit(&search.other);
+	return r < 0 ? r : 0;
+}
+
 /* ---- a version that was merged ---- */
 
 struct successor_search {

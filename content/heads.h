@@ -8,6 +8,8 @@
  */
 #pragma once
 
+#include <limits.h>
+
 #include "types/version_vector.h"
 
 struct content;
@@ -38,3 +40,7 @@ int heads_find_removed(struct content *content, const char *shown, struct versio
  * the successor's CID in @ret, 0 if there is no successor, or -errno. */
 int heads_find_successor(struct content *content, const struct version_vector *version,
 			 struct cid *ret);
+
+/* If the folder that files/ showed as @shown, with the version @cid, has recently been renamed,
+ * replaces @shown by the new name. Returns 0 or -errno. */
+int heads_follow_rename(struct content *content, const struct cid *cid, char shown[NAME_MAX + 1]);

@@ -6,6 +6,7 @@
 
 #include "content/content.h"
 #include "content/internal.h"
+#include "content/tree.h"
 #include "ipfs/kubo_walk.h"
 #include "types/unixfs_write.h"
 #include "util/clock.h"
@@ -233,6 +234,23 @@ static void want_hold(struct content *content, struct node *node, const struct c
 	start_soon(content);
 }
 
+/* Gives @open a hold if it is an orphan. A file that can be written first follows a rename, before
+ * other programs open it under its new name. Returns whether the search has to wait. */
+static bool check_file(struct content_task *task, struct content_open *open)
+{
+	struct cid base;
+	int r = overlay_find_orphan(&task->content->overlay, &open->file, &base);
+
+	if (r == -ENOENT)
+		open_moves_note(task->content, open);
+	if (r != 0)
+		return r == OVERLAY_WAIT;
+	r = overlay_file_writes(&open->file) ? open_moves_follow(task, open, false) : -ESTALE;
+	if (r != 0)
+		want_hold(task->content, open->file.node, &base);
+	return r == CONTENT_WAIT;
+}
+
 static int run_search(struct content_task *task)
 {
 	struct content *content = task->content;
@@ -241,14 +259,9 @@ static int run_search(struct content_task *task)
 	content->open_holds.n_covered = atomic_load(&content->open_holds.n_requests);
 	if (content->stopping)
 		return 0;
-	list_each_entry (struct overlay_file, file, &content->overlay.files, link) {
-		struct cid base;
-		const int r = overlay_find_orphan(&content->overlay, file, &base);
-
-		if (r == 0)
-			want_hold(content, file->node, &base);
-		waits |= r == OVERLAY_WAIT;
-	}
+	list_each_entry (struct content_open, open, &content->open, link)
+		if (open->file.node)
+			waits |= check_file(task, open);
 	return waits ? CONTENT_WAIT : 0;
 }
 

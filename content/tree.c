@@ -210,6 +210,7 @@ void tree_free_open(struct content *content, struct content_open *open, bool by_
 		open_holds_release(content, open->file.node);
 	if (open->file.node)
 		overlay_close(&content->overlay, &open->file, by_program);
+	open_moves_end(content, &open->move);
 	atomic_fetch_sub(&content->open_holds.n_open, 1);
 	list_del(&open->link);
 	listing_deinit(&open->listing);
@@ -285,6 +286,7 @@ static int open_file(struct content_task *task, struct content_open *open, int f
 	if (reads)
 		preload_bytes(task, node, &opened->preload);
 	node->was_opened = true;
+	open_moves_note(task->content, open);
 	sync_note_writer(task, open);
 	return 0;
 }

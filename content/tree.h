@@ -8,6 +8,7 @@
 #pragma once
 
 #include "content/listing.h"
+#include "content/open_moves.h"
 #include "content/operations.h"
 #include "content/overlay/overlay.h"
 #include "content/reader.h"
@@ -34,6 +35,7 @@ struct content_open {
 	pid_t writing_thread, writing_process;
 	struct reader reader; /* reads the bytes that are in IPFS and not in the overlay */
 	struct spool text;    /* the contents of a virtual file */
+	struct open_move move;
 
 	/* ---- for folders ---- */
 

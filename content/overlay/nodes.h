@@ -6,6 +6,7 @@
  * The node of a folder stands for a path, and shows whatever content is at that path now. The node
  * of a file stands for one particular file. If another peer replaces the file, a new node is
  * created for the name. So the bytes that the kernel has cached for the old node remain valid.
+ * An open file keeps its node if only its mode or time changes.
  *
  * The caller holds the lock of the overlay. The table owns the nodes, and counts their references.
  */

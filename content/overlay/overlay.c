@@ -268,6 +268,29 @@ static bool node_matches(const struct node *node, const struct place *place,
 	       (S_ISDIR(attr->mode) || node_has_cid(node, &place->cid));
 }
 
+/* Gives an open @node the content at its @place, if another peer has changed only its mode or time.
+ * A closed file gets a new node instead, whose number does not depend on this peer's past. */
+static int follow_attr(struct overlay *overlay, struct node *node, const struct place *place,
+		       const struct attr *attr)
+{
+	struct cid old;
+	bool is_same;
+	int r;
+
+	if (node->opens == 0 || node->cid_len == 0 || place->kind != PLACE_BASE ||
+	    node_has_cid(node, &place->cid) || !S_ISREG(attr->mode) || attr->provisional ||
+	    attr->opaque || node->attr.opaque || attr->size != node->attr.size ||
+	    inode_exists(overlay->log.map, node->number))
+		return 0;
+	node_cid(node, &old);
+	r = overlay->base->compare_bytes(overlay->arg, &old, &place->cid, &is_same);
+	if (r != 0 || !is_same)
+		return r;
+	node->is_local = true;
+	node->blocks = place->blocks;
+	return node_set_cid(node, &place->cid);
+}
+
 /* The ctime of a folder stays if only something below it has changed. */
 static void set_node_attr(struct overlay *overlay, struct node *node, const struct place *place,
 			  struct attr attr)
@@ -290,9 +313,11 @@ static int refresh(struct overlay *overlay, struct node *node, const struct plac
 		   bool strict)
 {
 	struct attr attr;
-	const int r = attr_at(overlay, place, node->parent, node, strict, &attr);
+	int r = attr_at(overlay, place, node->parent, node, strict, &attr);
 	const bool has_other_type = r == 0 && (node->attr.mode & S_IFMT) != (attr.mode & S_IFMT);
 
+	if (r == 0)
+		r = follow_attr(overlay, node, place, &attr);
 	if (r != 0)
 		return r;
 	if (!node_matches(node, place, &attr))
@@ -308,7 +333,7 @@ int overlay_locate(struct overlay *overlay, struct node *node, struct place *ret
 	return r != 0 ? r : refresh(overlay, node, ret, false);
 }
 
-/* The node of a file stands for one CID, so its path does not matter. */
+/* The node of a file has its own CID, so its path does not matter. */
 int overlay_confirm_size(struct overlay *overlay, struct node *node, bool strict)
 {
 	struct place place;
@@ -386,6 +411,8 @@ int overlay_lookup(struct overlay *overlay, uint64_t folder, const char *name, s
 	if (r != 0)
 		return r;
 	r = attr_at(overlay, &place, folder, node, false, &attr);
+	if (r == 0 && node)
+		r = follow_attr(overlay, node, &place, &attr);
 	if (r != 0)
 		return r;
 	if (node && node_matches(node, &place, &attr)) {

@@ -93,8 +93,8 @@ struct place {
 };
 
 /* The callbacks through which the overlay reads the pinned trees and asks for permission. They are
- * called with the lock, and return 0 or -errno. @find, @attr and @check_empty may also return
- * OVERLAY_WAIT. */
+ * called with the lock, and return 0 or -errno. @find, @attr, @compare_bytes and @check_empty may
+ * also return OVERLAY_WAIT. */
 struct overlay_base {
 	/* Looks up @name in the folder @place, and updates @place to that entry. In PLACE_ROOT, it
 	 * finds the pin of a top-level name. @folder is the folder's node, or NULL. Returns -ENOENT
@@ -106,6 +106,10 @@ struct overlay_base {
 	 * if the first block is unavailable. */
 	int (*attr)(void *arg, const struct place *place, uint64_t parent, bool strict,
 		    struct attr *ret);
+
+	/* Sets *@ret to whether two pinned files are known to differ only in mode, time and stamps.
+	 */
+	int (*compare_bytes)(void *arg, const struct cid *old, const struct cid *new, bool *ret);
 
 	/* Returns 0 if the overlay hides every entry of the pinned folder @place->cid (see
 	 * overlay_hides), and -ENOTEMPTY otherwise. */

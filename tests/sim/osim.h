@@ -147,7 +147,6 @@ void osim_decode(const uint8_t *cid, size_t cid_len, struct unixfs *ret);
 /* Calls @each for the entries of a stored folder. */
 void osim_each_entry(const uint8_t *cid, size_t cid_len,
 		     void (*each)(void *arg, const struct unixfs_entry *entry), void *arg);
-int osim_read_base(void *arg, const struct base *base, uint64_t off, size_t n, struct buf *out);
 /* Calls @each for the present pins. */
 void osim_each_pin(void (*each)(void *arg, const struct unixfs_entry *entry), void *arg);
 /* Checks that no two present pins would be merged. */
@@ -167,6 +166,7 @@ void osim_collect_garbage(void);
 void osim_set_time(struct overlay *overlay);
 void osim_start(struct osim_peer *peer);
 void osim_settle(struct osim_peer *peer); /* stores all changes, and sets osim.calm */
+int osim_read_base(void *arg, const struct base *base, uint64_t off, size_t n, struct buf *out);
 
 /* ---- osim_stamps.c ---- */
 

@@ -10,6 +10,7 @@
 #include "folders/versions/heads.h"
 #include "tests/sim/osim.h"
 #include "types/unixfs_names.h"
+#include "types/unixfs_write.h"
 #include "util/hash_table.h"
 
 #define CID_BYTES 36 /* a CID of version 1, which the overlay writes */
@@ -365,6 +366,26 @@ static int attr(void *arg, const struct place *place, uint64_t parent, bool stri
 	return 0;
 }
 
+/* Returns false if Kubo no longer has the block. */
+static bool read_bare_block(const struct cid *cid, struct buf *ret)
+{
+	const struct block *block = find_block(cid->bytes, cid->len);
+
+	return block && unixfs_write_attr(cid, block->bytes.data, block->bytes.len,
+					  &(struct unixfs){ .mode = 0 }, ret) == 0;
+}
+
+static int compare_bytes(void *arg, const struct cid *old, const struct cid *new, bool *ret)
+{
+	struct buf before = BUF_INIT(0), after = BUF_INIT(0);
+
+	*ret = read_bare_block(old, &before) && read_bare_block(new, &after) &&
+	       before.len == after.len && memcmp(before.data, after.data, after.len) == 0;
+	buf_deinit(&before);
+	buf_deinit(&after);
+	return ask_kubo();
+}
+
 struct emptiness {
 	const struct overlay *overlay;
 	const struct place *place;
@@ -424,30 +445,9 @@ static void measure(void *arg, const struct cid *cid, struct spending *ret)
 	ret->space = osim.holder_space;
 }
 
-const struct overlay_base osim_base_ops = { find,       attr,    check_empty, vector, may_change,
-					    may_remove, changed, has_arrived, measure };
-
-static void append_bytes(const uint8_t *cid, size_t cid_len, struct buf *out)
-{
-	struct unixfs_entry entry;
-	struct unixfs block;
-
-	osim_decode(cid, cid_len, &block);
-	assert_int_equal(0, buf_append(out, block.data, block.n));
-	while (unixfs_next(&block.entries, &entry) == 1)
-		append_bytes(entry.cid, entry.cid_len, out);
-}
-
-int osim_read_base(void *arg, const struct base *base, uint64_t off, size_t n, struct buf *out)
-{
-	struct buf all = BUF_INIT(0);
-
-	append_bytes(base->cid.bytes, base->cid.len, &all);
-	assert_int_equal(base->size, all.len);
-	assert_int_equal(0, buf_append(out, all.data + off, n));
-	buf_deinit(&all);
-	return 0;
-}
+const struct overlay_base osim_base_ops = { find,        attr,       compare_bytes, check_empty,
+					    vector,      may_change, may_remove,    changed,
+					    has_arrived, measure };
 
 /* ---- attempts ---- */
 

@@ -1,4 +1,5 @@
-/* Starts the overlay of a peer, sets its clock, and runs it until all changes are stored. */
+/* Starts the overlay of a peer, sets its clock, reads its bases, and runs it until all changes are
+ * stored. */
 #include "tests/sim/osim.h"
 #include "util/clock.h"
 
@@ -52,4 +53,26 @@ void osim_settle(struct osim_peer *peer)
 		else
 			osim.now_ms += 500;
 	}
+}
+
+static void append_bytes(const uint8_t *cid, size_t cid_len, struct buf *out)
+{
+	struct unixfs_entry entry;
+	struct unixfs block;
+
+	osim_decode(cid, cid_len, &block);
+	assert_int_equal(0, buf_append(out, block.data, block.n));
+	while (unixfs_next(&block.entries, &entry) == 1)
+		append_bytes(entry.cid, entry.cid_len, out);
+}
+
+int osim_read_base(void *arg, const struct base *base, uint64_t off, size_t n, struct buf *out)
+{
+	struct buf all = BUF_INIT(0);
+
+	append_bytes(base->cid.bytes, base->cid.len, &all);
+	assert_int_equal(base->size, all.len);
+	assert_int_equal(0, buf_append(out, all.data + off, n));
+	buf_deinit(&all);
+	return 0;
 }

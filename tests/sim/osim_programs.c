@@ -510,11 +510,14 @@ bool osim_change_there(void)
 	}
 	osim_set_time(here);
 	index = abs(index);
-	if (osim.open[index]) {
+	if (osim.open[index] &&
+	    (files[index].now.size != file.now.size ||
+	     memcmp(files[index].now.bytes, file.now.bytes, file.now.size) != 0)) {
 		AWAIT(r, overlay_write(here, osim.open[index], 0, "x", 1));
 		assert_int_equal(-ESTALE, r);
-		close_file(index, true);
 	}
+	if (osim.open[index])
+		close_file(index, true);
 	forget(index);
 	files[index] = file;
 	assert_int_equal(0, look_up(index, &number));
