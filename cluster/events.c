@@ -11,6 +11,7 @@
 #include "cluster/members/newcomer.h"
 #include "cluster/members/peer_names.h"
 #include "cluster/members/privacy.h"
+#include "cluster/members/seen.h"
 #include "cluster/members/trust.h"
 #include "cluster/pins/change.h"
 #include "cluster/pins/go_peers.h"
@@ -186,6 +187,8 @@ static void on_alive(void *arg, const struct peerid *peer, bool alive)
 {
 	char name[PEER_NAME_MAX];
 
+	if (!alive)
+		seen_save(arg);
 	if (!is_reported(arg, peer))
 		return;
 	cluster_peer_name(arg, peer, name);

@@ -52,7 +52,6 @@
 #include "util/log.h"
 #include "util/program.h"
 
-#define TICK_MS 1000
 #define TICKS_OF_REST 5 /* ticks between two runs of the less urgent housekeeping */
 #define READERS_MAX 512
 
@@ -231,7 +230,7 @@ static struct store_options store_options(struct daemon *daemon)
 
 static void on_tick(uv_timer_t *timer)
 {
-	struct daemon *daemon = container_of(timer, struct daemon, tick);
+	struct daemon *daemon = container_of(timer, struct daemon, tick.timer);
 	struct pollfd mounts = { .fd = daemon->mounts, .events = POLLPRI };
 
 	/* An incomplete pinset must not replace the spare copy of the store, or the dump. */
@@ -373,6 +372,7 @@ static int build_cluster(struct daemon *daemon, struct err *e)
 		.store = daemon->store,
 		.mbox = &daemon->mbox,
 		.loop = &daemon->loop,
+		.pace = &daemon->pace,
 		.offline = daemon->opt->offline,
 		.read_only = daemon->no_writing,
 		.took_over = daemon->go.has_run,
@@ -507,7 +507,8 @@ static int open_loop(struct daemon *daemon, struct err *e)
 	if (r < 0)
 		return err_sys(e, r, "cannot start the event loop");
 	daemon->loop_open = true;
-	uv_timer_init(&daemon->loop, &daemon->tick);
+	pace_init(&daemon->pace, &daemon->mbox);
+	uv_timer_init(&daemon->loop, &daemon->tick.timer);
 	return process_start_pool(&daemon->loop, &daemon->first_job, e);
 }
 
@@ -594,7 +595,9 @@ static int build(struct daemon *daemon, struct err *e)
 		return r;
 	daemon->has_started = true;
 	watch_mount(daemon);
-	return uv_timer_start(&daemon->tick, on_tick, 0, TICK_MS);
+	pace_timer_start(&daemon->tick, &daemon->pace, on_tick);
+	pace_timer_fire(&daemon->tick);
+	return 0;
 }
 
 static int lock_folder(struct daemon *daemon, struct err *e)

@@ -18,6 +18,7 @@
 #include "daemon/welcome.h"
 #include "fs/fs.h"
 #include "util/mbox.h"
+#include "util/pace.h"
 
 struct daemon {
 	const struct options *opt;
@@ -35,6 +36,7 @@ struct daemon {
 	uv_loop_t loop;
 	uv_work_t first_job; /* An empty job that makes libuv start its thread pool. */
 	struct mbox mbox;
+	struct pace pace;
 	struct store *store;
 	struct kubo *kubo;
 	struct cluster *cluster;
@@ -54,7 +56,7 @@ struct daemon {
 	/* The timer for periodic work; @ticks counts how often it has fired. During the shutdown,
 	 * the timer instead polls whether the mount has finished storing the pending changes of
 	 * files/. */
-	uv_timer_t tick;
+	struct pace_timer tick;
 	unsigned ticks;
 	struct spare spare;
 	struct repo_dump repo_dump;

@@ -57,7 +57,7 @@ static void close_next(void *arg)
 	} else {
 		for (unsigned i = 0; i < daemon->n_signals; i++)
 			uv_close((uv_handle_t *)&daemon->signals[i], NULL);
-		uv_close((uv_handle_t *)&daemon->tick, NULL);
+		uv_close((uv_handle_t *)&daemon->tick.timer, NULL);
 		mbox_close(&daemon->mbox);
 	}
 }
@@ -82,10 +82,11 @@ static void *watchdog(void *arg)
 /* The peer keeps running until files/ is stored. */
 static void on_drain_check(uv_timer_t *timer)
 {
-	struct daemon *daemon = container_of(timer, struct daemon, tick);
+	struct daemon *daemon = container_of(timer, struct daemon, tick.timer);
 
+	pace_note_work(&daemon->pace);
 	if (daemon->folders && !folders_drain(daemon->folders)) {
-		uv_timer_start(&daemon->tick, on_drain_check, DRAIN_CHECK_MS, 0);
+		uv_timer_start(timer, on_drain_check, DRAIN_CHECK_MS, 0);
 		return;
 	}
 	if (daemon->fs)
@@ -107,7 +108,7 @@ void daemon_stop(struct daemon *daemon)
 		fs_freeze(daemon->fs);
 	if (daemon->folders)
 		folders_freeze(daemon->folders, daemon->has_started);
-	uv_timer_stop(&daemon->tick);
+	pace_timer_stop(&daemon->tick);
 	spare_stop(&daemon->spare);
 	repo_dump_stop(&daemon->repo_dump);
 	welcome_stop(&daemon->welcome);
@@ -117,7 +118,7 @@ void daemon_stop(struct daemon *daemon)
 	if (r != 0)
 		log_warn("could not start the watchdog, so the shutdown has no time limit: %s",
 			 strerror(r));
-	on_drain_check(&daemon->tick);
+	on_drain_check(&daemon->tick.timer);
 }
 
 void daemon_close(struct daemon *daemon)

@@ -12,6 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "cluster/context/options.h"
 #include "content/content.h"
 #include "content/task.h"
 #include "folders/folders.h"
@@ -19,6 +20,7 @@
 #include "fs/ops/drafts.h"
 #include "fs/ops/plain.h"
 #include "util/clock.h"
+#include "util/pace.h"
 
 #define LOG_AREA "fs"
 #include "util/log.h"
@@ -246,6 +248,7 @@ static bool serve_request(struct fs *fs, struct pollfd *device, struct fuse_buf 
 	r = fuse_session_receive_buf(fs->session, buf);
 	if (r <= 0 && r != -EINTR)
 		return false;
+	pace_note_work(cluster_options(fs->cluster)->pace);
 	requests->is_in_burst =
 	    requests->task_ended_ns && monotonic_ns() - requests->task_ended_ns < 2 * POLL_NS;
 	requests->task_ended_ns = 0;

@@ -24,10 +24,12 @@
 #define RESTORE_MS_MAX 30000 /* longest pause between two attempts to restore a pin */
 
 struct waiting_set {
-	uv_timer_t timer;
-	bool timer_open;
+	uv_timer_t timer; /* runs only while requests wait */
+	uv_async_t added; /* starts the timer from any thread */
 	int64_t deadline_ms;
-	pthread_mutex_t lock; /* protects the list */
+	pthread_mutex_t lock; /* protects the fields below */
+	bool is_open;         /* the handles can be used; only the loop changes it */
+	bool is_asleep;       /* the timer has stopped, and @added was not sent since */
 	struct list list;
 };
 
@@ -108,6 +110,9 @@ static void waiting_add(struct waiting *waiting)
 
 	pthread_mutex_lock(&set->lock);
 	list_add_tail(&set->list, &waiting->link);
+	if (set->is_open && set->is_asleep)
+		uv_async_send(&set->added);
+	set->is_asleep = false;
 	pthread_mutex_unlock(&set->lock);
 }
 
@@ -191,7 +196,7 @@ static bool restore(struct waiting *waiting)
  * so a running import or a full disk must only delay the restore. */
 static bool will_repeat(const struct waiting *waiting, int status)
 {
-	return waiting->restores && status < 0 && waiting->fs->waiting->timer_open &&
+	return waiting->restores && status < 0 && waiting->fs->waiting->is_open &&
 	       status != -EROFS && status != -EINVAL;
 }
 
@@ -404,21 +409,41 @@ static void waiting_check(struct waiting_set *set, int64_t now)
 
 static void on_timer(uv_timer_t *timer)
 {
-	waiting_check(container_of(timer, struct waiting_set, timer), clock_mono_ms());
+	struct waiting_set *set = container_of(timer, struct waiting_set, timer);
+
+	waiting_check(set, clock_mono_ms());
+	pthread_mutex_lock(&set->lock);
+	set->is_asleep = list_empty(&set->list);
+	if (set->is_asleep)
+		uv_timer_stop(timer);
+	pthread_mutex_unlock(&set->lock);
+}
+
+static void on_added(uv_async_t *added)
+{
+	uv_timer_start(&container_of(added, struct waiting_set, added)->timer, on_timer, CHECK_MS,
+		       CHECK_MS);
 }
 
 void waiting_set_start(struct waiting_set *set, uv_loop_t *loop)
 {
 	uv_timer_init(loop, &set->timer);
-	set->timer_open = true;
-	uv_timer_start(&set->timer, on_timer, CHECK_MS, CHECK_MS);
+	uv_async_init(loop, &set->added, on_added); /* only the first one of a loop can fail */
+	pthread_mutex_lock(&set->lock);
+	set->is_open = true;
+	pthread_mutex_unlock(&set->lock);
+	on_added(&set->added);
 }
 
 void waiting_set_stop(struct waiting_set *set)
 {
-	if (set->timer_open)
+	pthread_mutex_lock(&set->lock);
+	if (set->is_open) {
 		uv_close((uv_handle_t *)&set->timer, NULL);
-	set->timer_open = false;
+		uv_close((uv_handle_t *)&set->added, NULL);
+	}
+	set->is_open = false;
+	pthread_mutex_unlock(&set->lock);
 	waiting_check(set, INT64_MAX); /* This makes a last attempt to restore pins. */
 }
 

@@ -52,6 +52,8 @@ int64_t http_client_deadline(const struct http_config *cfg, enum http_phase phas
 	return ms ? head_ms + ms : 0;
 }
 
+static void on_check(uv_timer_t *timer);
+
 void http_on_connection(void *cls, struct MHD_Connection *connection, void **context,
 			enum MHD_ConnectionNotificationCode what)
 {
@@ -76,6 +78,8 @@ void http_on_connection(void *cls, struct MHD_Connection *connection, void **con
 	list_add_tail(&listener->clients, &client->link);
 	listener->n_clients++;
 	*context = client;
+	if (!uv_is_active((uv_handle_t *)&listener->check))
+		uv_timer_start(&listener->check, on_check, CHECK_MS, CHECK_MS);
 }
 
 /* Applies idle_timeout, except to long bodies and in the proxy, since their source or Kubo may be
@@ -138,13 +142,14 @@ static void on_check(uv_timer_t *timer)
 		if (c->until_ms && now >= c->until_ms)
 			shutdown(c->fd, SHUT_RDWR);
 	drop_disconnected(listener);
+	if (list_empty(&listener->clients))
+		uv_timer_stop(timer);
 }
 
 void http_clients_start(struct http_listener *listener)
 {
 	list_init(&listener->clients);
 	uv_timer_init(&listener->server->front->loop, &listener->check);
-	uv_timer_start(&listener->check, on_check, CHECK_MS, CHECK_MS);
 }
 
 void http_client_address(const struct http_request *rq, char *out, size_t cap)

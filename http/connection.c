@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/context/options.h"
 #include "cluster/context/request.h"
 #include "cluster/safety/complete.h"
 #include "cluster/safety/rights.h"
@@ -11,6 +12,7 @@
 #include "http/web/web.h"
 #include "types/cid_text.h"
 #include "types/pin.h"
+#include "util/pace.h"
 
 void *http_on_target(void *cls, const char *target, struct MHD_Connection *connection)
 {
@@ -211,6 +213,8 @@ static void connection_begin(struct http_request *rq)
 	bool other;
 	int r;
 
+	if (rq->front->opt.cluster)
+		pace_note_work(cluster_options(rq->front->opt.cluster)->pace);
 	r = connection_parse(rq);
 	if (!check_head(rq) || !connection_admit(rq) ||
 	    (!interface->is_proxy && http_cors_preflight(rq)))

@@ -1,9 +1,12 @@
 /* Checks periodically whether the disk accepts writes, so that a full or broken disk is noticed
- * before a change fails, and its recovery without a change. */
+ * before a change fails, and its recovery without a change. The check of an unchanged store writes
+ * only if there is a sign of trouble, so that the disk can sleep. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
 
 #include "store/internal.h"
 #include "util/clock.h"
@@ -134,6 +137,30 @@ static int check_room(struct store *store)
 	return r;
 }
 
+/* Returns whether the file system, without being written to, says that it accepts a test file. */
+static bool looks_writable(const char *folder)
+{
+	struct statvfs fs;
+
+	return access(folder, W_OK | X_OK) == 0 && statvfs(folder, &fs) == 0 &&
+	       (fs.f_files == 0 || fs.f_favail > 0) &&
+	       (fs.f_blocks == 0 ||
+		(uint64_t)(geteuid() == 0 ? fs.f_bfree : fs.f_bavail) * fs.f_frsize >
+		    PATH_TRY_BYTES);
+}
+
+/* Only a write reveals an exhausted quota. So each commit is followed by one. */
+static int try_write(struct store *store)
+{
+	const size_t commit = atomic_load(&store->last_commit);
+
+	if (commit == store->tried_commit && atomic_load(&store->write_status) == 0 &&
+	    looks_writable(store->folder))
+		return 0;
+	store->tried_commit = commit;
+	return path_try_write(store->folder);
+}
+
 void disk_try(struct store *store)
 {
 	int r;
@@ -142,7 +169,7 @@ void disk_try(struct store *store)
 		return;
 	r = disk_check_file(store);
 	if (r == 0)
-		r = path_try_write(store->folder);
+		r = try_write(store);
 	if (r == 0 && atomic_load(&store->write_status) < 0)
 		r = commit_nothing(store);
 	atomic_store(&store->write_status, r);

@@ -238,6 +238,7 @@ static int open_data(struct store *store, const struct store_options *opt, struc
 		if (r < 0)
 			return r;
 	}
+	reads_open_spares(store);
 	if (store_info_read(store, &info) == 0)
 		store->changed.forgotten = info.next_serial - 1;
 	return 0;
@@ -325,6 +326,7 @@ void store_close(struct store *store)
 			log_warn("could not record the clean shutdown; the next start will report "
 				 "an unclean one");
 	}
+	reads_drop_spares(store);
 	if (store->env)
 		mdb_env_close(store->env);
 	names_forget(&store->names);

@@ -31,6 +31,8 @@
 /* Maximum number of generations that exist at once: the current one, one that is being filled, and
  * old ones that still have readers. */
 #define STORE_GENERATIONS_MAX 8
+/* An idle peer has at most this many read transactions at once. */
+#define STORE_SPARE_READS 4
 /* Size of the message that says why the store has become unusable. */
 #define BROKEN_MAX 256
 #define STORE_EXIT_DAMAGED 1 /* exit status of a process that reads a damaged page */
@@ -104,6 +106,7 @@ struct store_txn {
 	struct buf *record;
 	/* Link of a read transaction in the list store.reading. Guarded by store.lock. */
 	struct list reading;
+	uint64_t commits_before; /* The value of store.commits when LMDB's transaction began. */
 	/* The value of store.freed when the transaction began. The increase since then is the disk
 	 * space that this snapshot retains. */
 	uint64_t freed_before;
@@ -158,6 +161,10 @@ struct store {
 	pthread_mutex_t lock; /* guards the fields from @gens to @full */
 	struct generation gens[STORE_GENERATIONS_MAX];
 	struct list reading; /* read transactions, the oldest first */
+	/* Read transactions of the latest commit that nobody uses at the moment (read.c). */
+	MDB_txn *spare_reads[STORE_SPARE_READS];
+	unsigned n_spare_reads;
+	uint64_t commits;    /* counts the commits, including failed ones */
 	uint64_t freed;      /* bytes that commits have freed while there were readers */
 	uint64_t looked_at;  /* value of @freed at the last check of the disk space */
 	uint64_t free_bytes; /* free disk space at the last check; UINT64_MAX if unknown */
@@ -192,6 +199,7 @@ struct store {
 	_Atomic int64_t progress_ms;
 	atomic_int write_status; /* result of the last commit or disk check: 0 or -errno */
 	atomic_int room_status;  /* -ENOSPC if data.mdb is full and cannot grow, otherwise 0 */
+	size_t tried_commit;     /* @last_commit when the disk check last wrote its test file */
 	_Atomic int64_t try_ms;  /* monotonic time of the next disk check */
 	/* The last results, 0 or -errno, of deleting obsolete generations (generation_sweep) and
 	 * obsolete staged parts (staged_sweep). They are kept so that a repeated error is logged
@@ -373,10 +381,17 @@ int store_info_load(struct store_txn *txn);
 
 /* ---- commits and disk space: read.c, env.c, disk.c ---- */
 
-/* Updates the count of disk space that open snapshots retain. Also sets store.full to whether
+/* Renews the spare read transactions, and counts the disk space that open snapshots retain. Also
+ * sets store.full to whether
  * @status means a lack of space. Only the writer thread calls this function. That thread passes
  * the result of every commit, and passes -ENOSPC when data.mdb is full. */
 void reads_note_commit(struct store *store, int status);
+
+/* Begins the spare read transactions, as far as that succeeds. */
+void reads_open_spares(struct store *store);
+
+/* Ends the spare read transactions. Call it before closing the environment. */
+void reads_drop_spares(struct store *store);
 
 /* Measures the free disk space. If the oldest snapshot retains too much space, posts the message
  * store.costly_msg to the event loop. */

@@ -2,6 +2,11 @@
  * Read transactions and their cost. LMDB cannot reuse the pages that a commit frees while an
  * earlier reader exists, so the file grows with every change. This module therefore counts the
  * freed pages while there are readers, and compares them with the free disk space.
+ *
+ * LMDB notes the begin and the end of each reader in the mapped file lock.mdb, which the kernel
+ * then writes to the disk. So an ended transaction stays open as a spare for the next reader, and
+ * reading an unchanged store writes nothing. Each commit renews the spares, which therefore retain
+ * no pages.
  */
 #include <assert.h>
 #include <errno.h>
@@ -15,6 +20,86 @@
 #define URGENT_SHARE 2          /* above this fraction, the disk is considered nearly full */
 #define LOOK_BYTES (256u << 10) /* freed bytes between two checks of the disk space */
 
+/* ---- spare transactions. The caller of a static function holds store.lock ---- */
+
+static bool is_latest(struct store *store, MDB_txn *txn)
+{
+	MDB_envinfo info;
+
+	return mdb_env_info(store->env, &info) == 0 && info.me_last_txnid == mdb_txn_id(txn);
+}
+
+/* Moves @txn to the latest commit, and keeps it as a spare. Ends it if that fails. */
+static void renew_spare(struct store *store, MDB_txn *txn)
+{
+	assert(store->n_spare_reads < STORE_SPARE_READS);
+	mdb_txn_reset(txn);
+	if (mdb_txn_renew(txn) == 0)
+		store->spare_reads[store->n_spare_reads++] = txn;
+	else
+		mdb_txn_abort(txn);
+}
+
+static void renew_spares(struct store *store)
+{
+	const unsigned n = store->n_spare_reads;
+
+	store->n_spare_reads = 0;
+	for (unsigned i = 0; i < n; i++)
+		renew_spare(store, store->spare_reads[i]);
+}
+
+static int begin(struct store *store, struct store_txn *txn)
+{
+	txn->commits_before = store->commits;
+	/* A commit is visible before reads_note_commit runs, and another process can commit too. */
+	if (store->n_spare_reads > 0 &&
+	    !is_latest(store, store->spare_reads[store->n_spare_reads - 1]))
+		renew_spares(store);
+	if (store->n_spare_reads == 0)
+		return lmdb_errno(mdb_txn_begin(store->env, NULL, MDB_RDONLY, &txn->txn));
+	txn->txn = store->spare_reads[--store->n_spare_reads];
+	return 0;
+}
+
+/* A read-only store has no lock file. In other stores, the spares leave most of LMDB's slots to
+ * readers that do not use store_read, such as a copy. */
+static bool has_room_for_spare(struct store *store)
+{
+	unsigned slots;
+
+	return !store->read_only && store->n_spare_reads < STORE_SPARE_READS &&
+	       mdb_env_get_maxreaders(store->env, &slots) == 0 && store->n_spare_reads < slots / 2;
+}
+
+static void end(struct store *store, const struct store_txn *txn)
+{
+	if (!has_room_for_spare(store))
+		mdb_txn_abort(txn->txn);
+	else if (txn->commits_before != store->commits || !is_latest(store, txn->txn))
+		renew_spare(store, txn->txn);
+	else
+		store->spare_reads[store->n_spare_reads++] = txn->txn;
+}
+
+void reads_open_spares(struct store *store)
+{
+	MDB_txn *txn;
+
+	pthread_mutex_lock(&store->lock);
+	while (has_room_for_spare(store) && mdb_txn_begin(store->env, NULL, MDB_RDONLY, &txn) == 0)
+		store->spare_reads[store->n_spare_reads++] = txn;
+	pthread_mutex_unlock(&store->lock);
+}
+
+void reads_drop_spares(struct store *store)
+{
+	while (store->n_spare_reads > 0)
+		mdb_txn_abort(store->spare_reads[--store->n_spare_reads]);
+}
+
+/* ---- readers ---- */
+
 int store_read(struct store *store, struct store_txn **ret)
 {
 	struct store_txn *txn = calloc(1, sizeof(*txn));
@@ -26,7 +111,7 @@ int store_read(struct store *store, struct store_txn **ret)
 	/* Begin the transaction and count its reader atomically. The same lock is held to drop a
 	 * generation that is not current and has no readers. */
 	pthread_mutex_lock(&store->lock);
-	r = lmdb_errno(mdb_txn_begin(store->env, NULL, MDB_RDONLY, &txn->txn));
+	r = begin(store, txn);
 	if (r < 0)
 		goto out_abort;
 	r = store_info_load(txn);
@@ -58,8 +143,9 @@ void store_read_end(struct store_txn *txn)
 	list_del(&txn->reading);
 	assert(txn->gen->readers > 0);
 	txn->gen->readers--;
+	end(store, txn);
 	pthread_mutex_unlock(&store->lock);
-	store_abort(txn);
+	free(txn);
 }
 
 uint64_t store_commits_since(const struct store_txn *txn)
@@ -174,6 +260,8 @@ void reads_note_commit(struct store *store, int status)
 	uint64_t freed;
 
 	pthread_mutex_lock(&store->lock);
+	store->commits++;
+	renew_spares(store);
 	any = !list_empty(&store->reading);
 	store->full = full;
 	pthread_mutex_unlock(&store->lock);

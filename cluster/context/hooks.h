@@ -18,7 +18,7 @@ struct pin;
 struct store_txn;
 
 struct cluster_hooks {
-	/* Runs every second until the shutdown of the peer begins. */
+	/* Runs at each tick (util/pace.h) until the shutdown of the peer begins. */
 	void (*tick)(void *arg);
 	/* Cancels running work when the shutdown of the peer begins. */
 	void (*abort)(void *arg);

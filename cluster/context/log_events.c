@@ -5,6 +5,7 @@
 #include "cluster/journal/journal.h"
 #include "util/clock.h"
 #include "util/json_write.h"
+#include "util/pace.h"
 #include "util/quote.h"
 #include "util/rfc3339.h"
 
@@ -86,6 +87,7 @@ void audit_line(struct cluster *cluster, const struct cluster_who *who, const ch
 	if (reason && json_print(&line, ",\"reason\":%s", reason) < 0)
 		goto out;
 	log_events_end(&line, cluster->audit);
+	pace_note_work(cluster->opt.pace);
 out:
 	buf_deinit(&line);
 }
@@ -161,6 +163,7 @@ void event_line(struct cluster *cluster, const char *event, const char *more, ..
 	}
 	if (r == 0)
 		log_events_end(&line, cluster->events_log);
+	pace_note_work(cluster->opt.pace);
 	buf_deinit(&line);
 }
 

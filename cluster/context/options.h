@@ -27,6 +27,7 @@ struct kubo;
 struct kubo_config;
 struct mbox;
 struct monitor_config;
+struct pace;
 struct store;
 struct tracker;
 struct tracker_config;
@@ -67,6 +68,7 @@ struct cluster_options {
 	struct store *store;
 	struct mbox *mbox; /* Carries requests from other threads to @loop. */
 	uv_loop_t *loop;
+	struct pace *pace; /* The pace of the periodic work on @loop. It may be NULL. */
 	struct kubo *kubo; /* The client of Kubo, or NULL in offline mode. */
 	/* ipfs-cluster-service has run on this peer's folder, and this is the first start of pinfs
 	 * since then. */

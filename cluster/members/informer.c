@@ -8,6 +8,7 @@
 
 #include "util/clock.h"
 #include "util/container.h"
+#include "util/pace.h"
 
 #define LOG_AREA "informer"
 #include "util/log.h"
@@ -204,7 +205,8 @@ static void publish_topic(struct schedule *schedule)
 			 topics[schedule->topic].name, strerror(-r));
 	schedule->failing = r < 0;
 	next = r < 0 ? ttl / 4 : ttl / 2;
-	uv_timer_start(&schedule->timer, on_timer, next > 0 ? (uint64_t)next : 1, 0);
+	uv_timer_start(&schedule->timer, on_timer,
+		       pace_delay_ms(informer->source.pace, next > 0 ? (uint64_t)next : 1), 0);
 }
 
 static void on_timer(uv_timer_t *timer)

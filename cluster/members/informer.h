@@ -26,6 +26,7 @@
 #include "types/status.h"
 
 struct informer;
+struct pace;
 
 /* The callbacks through which the informer gets the values of its metrics, and publishes them. They
  * run on the loop's thread. */
@@ -47,6 +48,7 @@ struct informer_source {
 	 * (monitor.h). */
 	int (*publish)(void *arg, const struct metric *metric);
 	void *arg;
+	const struct pace *pace; /* It aligns the timers of a resting peer, and may be NULL. */
 };
 
 /* Creates an informer, which publishes nothing before informer_start. @cfg and @icfg must outlive

@@ -9,6 +9,7 @@
 #include "cluster/members/privacy.h"
 #include "cluster/tracker/kubo_self.h"
 #include "util/clock.h"
+#include "util/pace.h"
 #include "util/timer.h"
 
 /* The content of a member whose peer has stopped can still be read from its Kubo. */
@@ -373,8 +374,10 @@ static bool watch_member(struct cluster *cluster, struct member_link *link, int6
 	for (size_t kind = 0; kind < LINK_KINDS; kind++) {
 		const struct outage *outage = &link->outages[kind];
 
-		is_new = is_new || (outage->is_open && now - outage->from_ms >= MISSING_MS &&
-				    now - outage->from_ms < SIGNS_MS);
+		if (!outage->is_open || now - outage->from_ms >= SIGNS_MS)
+			continue;
+		pace_note_work(cluster->opt.pace);
+		is_new = is_new || now - outage->from_ms >= MISSING_MS;
 	}
 	return is_new && link->is_trusted;
 }

@@ -15,6 +15,7 @@
 #include "cluster/members/links_internal.h"
 #include "ipfs/kubo.h"
 #include "util/clock.h"
+#include "util/pace.h"
 
 /* A dial of an unreachable node takes up to a minute. Such dials may use only half of the places,
  * so that they never delay a new member. */
@@ -247,7 +248,11 @@ static void on_peers(void *arg, int status, const struct peerid *peers, size_t n
 		note_early(links, peers, n);
 	links->has_answered = status == 0;
 	list_each_entry (struct member_link, link, &links->all, item) {
-		set_connected(links, link, peerid_is_among(peers, n, &link->node));
+		const bool is_connected = peerid_is_among(peers, n, &link->node);
+
+		if (is_connected != link->is_connected)
+			pace_note_work(cluster->opt.pace);
+		set_connected(links, link, is_connected);
 		if (status < 0)
 			link->failing_ms = link->again_ms = 0;
 	}

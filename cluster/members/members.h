@@ -58,6 +58,7 @@
 #define MEMBERS_ANSWER_MS 15000
 
 struct members;
+struct pace;
 
 /* Callbacks on the loop's thread. Each may be NULL. Their arguments are valid only during the
  * call. */
@@ -85,6 +86,7 @@ struct members_events {
  * borrowed. */
 struct members_options {
 	uv_loop_t *loop;
+	struct pace *pace; /* It may be NULL. */
 	const struct cluster_config *config;
 	const struct informer_config *informer;
 	const struct monitor_config *monitor;

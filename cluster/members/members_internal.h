@@ -12,6 +12,7 @@
 #include "cluster/members/members.h"
 #include "util/container.h"
 #include "util/list.h"
+#include "util/pace.h"
 
 /* Another peer that is alive, connected or in the raft peerset (the list of members in raft mode).
  * struct members owns the entry. */
@@ -47,7 +48,7 @@ struct members {
 	struct informer *informer;
 	struct host_watch watch;
 	struct net_state net;
-	uv_timer_t timer;
+	struct pace_timer tick;
 	uint64_t next_check;     /* when to check for expired metrics again */
 	uint64_t next_net_state; /* when to update @net again */
 	uint64_t search_at;      /* when to search for unconnected members again */

@@ -14,10 +14,14 @@
 #define SEEN_PEERS_MAX 1024 /* a further one replaces the one that was heard least recently */
 #define SEEN_S (SEEN_DAYS * 24 * 3600LL)
 #define NOTE_S 3600 /* the time of a member is noted again after so long */
+/* While the same members stay up, their times are saved so seldom that the disk can sleep. */
+#define SAVE_MS (24 * 3600 * 1000)
 
 struct seen {
 	struct buf list;  /* struct peer_entry; the loop's thread changes it under cluster.lock */
 	uint64_t version; /* monitor_version at the last tick */
+	bool is_unsaved;  /* @list has later times than SEEN_FILE */
+	int64_t saved_ms; /* the monotonic time of the start, or of the last save */
 	atomic_bool had_member; /* this peer has ever noted a member */
 };
 
@@ -29,6 +33,7 @@ int seen_new(struct cluster *cluster)
 	if (!cluster->seen)
 		return -ENOMEM;
 	buf_init(&cluster->seen->list, SEEN_PEERS_MAX * sizeof(struct peer_entry));
+	cluster->seen->saved_ms = clock_mono_ms();
 	r = peer_list_load(cluster, SEEN_FILE, &cluster->seen->list);
 	/* This peer writes the file only after it has met a member. So the file counts even if a
 	 * power failure has left it empty. */
@@ -59,7 +64,8 @@ void seen_free(struct cluster *cluster)
 
 struct noting {
 	struct cluster *cluster;
-	struct buf news; /* struct peer_entry */
+	struct buf news;  /* struct peer_entry */
+	bool has_arrival; /* one of them is new, or has been away */
 };
 
 static bool note_ping(void *arg, const struct metric *ping)
@@ -73,6 +79,7 @@ static bool note_ping(void *arg, const struct metric *ping)
 	    peerid_equal(&ping->peer, &update->cluster->opt.self) ||
 	    (known && llabs(heard.time_s - known->time_s) < NOTE_S))
 		return true;
+	update->has_arrival |= !known || llabs(heard.time_s - known->time_s) >= 2 * NOTE_S;
 	return buf_append(&update->news, &heard, sizeof(heard)) == 0;
 }
 
@@ -126,7 +133,7 @@ void seen_tick(struct cluster *cluster)
 
 	if (cluster->seen->list.len == 0 && !cluster->opt.read_only &&
 	    find_member(cluster, &first.peer))
-		buf_append(&update.news, &first, sizeof(first));
+		update.has_arrival = buf_append(&update.news, &first, sizeof(first)) == 0;
 	if (cluster->monitor && monitor_version(cluster->monitor) != cluster->seen->version) {
 		cluster->seen->version = monitor_version(cluster->monitor);
 		monitor_each(cluster->monitor, MONITOR_PING, 0, note_ping, &update);
@@ -138,9 +145,21 @@ void seen_tick(struct cluster *cluster)
 	pthread_mutex_unlock(&cluster->lock);
 	if (n > 0) {
 		atomic_store(&cluster->seen->had_member, true);
-		peer_list_save(cluster, SEEN_FILE, &cluster->seen->list);
+		cluster->seen->is_unsaved = true;
 	}
+	if (update.has_arrival || cluster->closing ||
+	    clock_mono_ms() - cluster->seen->saved_ms >= SAVE_MS)
+		seen_save(cluster);
 	buf_deinit(&update.news);
+}
+
+void seen_save(struct cluster *cluster)
+{
+	if (!cluster->seen->is_unsaved)
+		return;
+	cluster->seen->is_unsaved = false;
+	cluster->seen->saved_ms = clock_mono_ms();
+	peer_list_save(cluster, SEEN_FILE, &cluster->seen->list);
 }
 
 bool seen_is_up(const struct cluster *cluster, const struct peerid *peer)

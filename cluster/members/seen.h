@@ -52,8 +52,8 @@ bool seen_is_removed(const struct cluster *cluster, const struct peerid *peer);
 /* Returns whether @peer is a member of the raft cluster or, in crdt mode, is trusted. */
 bool seen_takes_part(const struct cluster *cluster, const struct peerid *peer);
 
-/* Returns the Unix time of the last ping of @peer, or 0 if none is known. The time is saved only
- * hourly, so after a restart it can be up to an hour too early. */
+/* Returns the Unix time of the last ping of @peer, or 0 if none is known. After a restart, it can
+ * be up to an hour too early, and after a crash up to a day. */
 int64_t seen_last_s(struct cluster *cluster, const struct peerid *peer);
 
 /* ---- loop's thread ---- */
@@ -61,8 +61,12 @@ int64_t seen_last_s(struct cluster *cluster, const struct peerid *peer);
 /* Allocates cluster.seen, and loads SEEN_FILE. Returns 0 or -ENOMEM. */
 int seen_new(struct cluster *cluster);
 
-/* Records the senders of new pings, and saves the list if it has changed. Called each second. */
+/* Records the senders of new pings. Saves the list when a member arrives, at the shutdown, and
+ * otherwise once a day. Called at each tick. */
 void seen_tick(struct cluster *cluster);
+
+/* Saves the list if it has changed. Call it when a member has gone down. */
+void seen_save(struct cluster *cluster);
 
 /* Frees cluster.seen, which may be NULL. */
 void seen_free(struct cluster *cluster);

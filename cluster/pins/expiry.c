@@ -23,6 +23,7 @@
 #include "types/hash.h"
 #include "types/version_info.h"
 #include "util/clock.h"
+#include "util/pace.h"
 #include "util/path.h"
 
 #define LOG_AREA "cluster"
@@ -37,7 +38,8 @@
 /* Time to receive what the others have changed meanwhile. Go peers announce it each minute. */
 #define HEARD_WAIT_S (10 * 60)
 #define UNHEARD_FILE "unheard"
-#define UNHEARD_SAVE_MS (10 * 60 * 1000)  /* interval between writes of UNHEARD_FILE */
+#define UNHEARD_SAVE_MS (6 * 3600 * 1000) /* interval between writes of UNHEARD_FILE */
+#define UNHEARD_STOP_MS (10 * 60 * 1000)  /* a stop saves the count if it has grown so much */
 #define UNHEARD_START_MS (10 * 60 * 1000) /* time for the members to be heard after a start */
 #define SILENT_MS (10 * 60 * 1000)        /* after this time, all members count as unheard */
 #define JUMP_MS 60000                     /* a clock that moves by more has been set */
@@ -358,14 +360,30 @@ static void expiry_post(struct cluster *cluster, const struct store_txn *txn,
 	cluster_post(cluster, rq);
 }
 
-/* This check is cheaper than a request for EXPIRY_AT_ONCE pins, and most ticks find no pin. */
-static bool has_expired_pins(const struct expiry *expiry, const struct store_txn *txn)
+/* This check is cheaper than a request for EXPIRY_AT_ONCE pins, and most ticks find no pin. The
+ * peer stops resting shortly before an expiry, so that the pin is removed on time. */
+static bool has_expired_pins(const struct cluster *cluster, const struct store_txn *txn)
 {
-	int64_t second = expiry->second;
-	uint64_t serial = expiry->serial;
+	const int64_t now_s = atomic_load(&cluster->expiry->now_s);
+	int64_t second = cluster->expiry->second;
+	uint64_t serial = cluster->expiry->serial;
 
-	return due_next(txn, DUE_EXPIRY, &second, &serial) == 0 &&
-	       second <= atomic_load(&expiry->now_s);
+	if (due_next(txn, DUE_EXPIRY, &second, &serial) < 0)
+		return false;
+	if (second > now_s && second <= now_s + PACE_REST_MS / 1000)
+		pace_note_work(cluster->opt.pace);
+	return second <= now_s;
+}
+
+void expiry_stop(struct cluster *cluster)
+{
+	int64_t total_ms;
+
+	if (cluster->expiry->unheard_ms == 0)
+		return;
+	total_ms = unheard_total_ms(cluster, clock_mono_ms());
+	if (total_ms - cluster->expiry->unheard_saved_ms >= UNHEARD_STOP_MS)
+		unheard_save(cluster, total_ms);
 }
 
 void expiry_tick(struct cluster *cluster)
@@ -388,7 +406,7 @@ void expiry_tick(struct cluster *cluster)
 	}
 	if (store_read(cluster->opt.store, &txn) < 0)
 		return;
-	if (has_expired_pins(cluster->expiry, txn) && cluster_candidates(cluster, &view) == 0) {
+	if (has_expired_pins(cluster, txn) && cluster_candidates(cluster, &view) == 0) {
 		expiry_post(cluster, txn, view);
 		candidates_view_free(view);
 	}

@@ -69,6 +69,9 @@ void expiry_free(struct cluster *cluster);
  * (responsible.h). Called each second. */
 void expiry_tick(struct cluster *cluster);
 
+/* Saves how long this peer has been cut off. Call it when the shutdown begins. */
+void expiry_stop(struct cluster *cluster);
+
 /* Installs a veto: while this peer is cut off, it removes an expired pin only if @is_overdue
  * returns true for that pin. The callback gets the time of expiry_now_s as @now. */
 void expiry_set_guard(struct cluster *cluster,

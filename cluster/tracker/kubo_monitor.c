@@ -240,7 +240,7 @@ static void end_check(struct tracker *tracker, int status, const struct err *e)
 		monitor->events->available(tracker);
 	}
 	kubo_monitor_refresh_repo(tracker);
-	probe_in(tracker, PROBE_MS);
+	probe_in(tracker, (int64_t)pace_delay_ms(tracker->opt.pace, PROBE_MS));
 	runtime_unref(tracker);
 }
 

@@ -563,12 +563,29 @@ static void requeued(struct store_batch *batch, int status)
 	runtime_unref(tracker);
 }
 
+/* Only reads, because even an empty write transaction changes lock.mdb. */
+static bool is_retry_due(struct tracker *tracker)
+{
+	const int64_t now = clock_now_s();
+	struct store_txn *txn;
+	int64_t second = 0;
+	uint64_t serial = 0;
+	int r = store_read(tracker->opt.store, &txn);
+
+	if (r < 0)
+		return false;
+	r = due_next(txn, DUE_RETRY, &second, &serial);
+	store_read_end(txn);
+	if (r == 0 && second <= now + PACE_REST_MS / 1000)
+		pace_note_work(tracker->opt.pace);
+	return r == 0 && second <= now;
+}
+
 static void submit_due(struct tracker *tracker)
 {
 	struct tracker_queue *queue = &tracker->queue;
 	int64_t ahead_ms = clock_now_ns() / NS_PER_MS - clock_mono_ms();
 	int64_t back_ms = queue->clock_ahead_ms - ahead_ms;
-	struct store_info info;
 
 	/* The times of the next attempts are by the wall clock. If it was set back, they are too
 	 * far in the future, so all pins in error are due. */
@@ -578,10 +595,7 @@ static void submit_due(struct tracker *tracker)
 			 (long long)back_ms / 1000);
 		tracker_round(tracker);
 	}
-	if (queue->due_busy || !tracker->monitor.known.up ||
-	    store_info_read(tracker->opt.store, &info) < 0 ||
-	    (info.by_status[STATUS_PIN_ERROR] == 0 &&
-	     info.by_status[STATUS_UNEXPECTEDLY_UNPINNED] == 0))
+	if (queue->due_busy || !tracker->monitor.known.up || !is_retry_due(tracker))
 		return;
 	queue->due_busy = true;
 	queue->due.fn = requeue_due;

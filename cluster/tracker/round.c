@@ -19,6 +19,9 @@
  * CID that is not in the filter is certainly missing in Kubo, unless its state changed during the
  * round. A false positive hides a missing CID until a later round, whose filter has another seed.
  *
+ * A periodic or deferred round usually changes nothing, and a write transaction would wake the disk
+ * even then. So it only reads until a row needs a change, repeats that batch, and then writes.
+ *
  * Failures:
  *   - Kubo becomes unavailable: the round ends after step 2; the next one starts when Kubo is back.
  *   - pin/ls fails otherwise: the round ends, and the tracker asks Kubo for each queued pin.
@@ -46,6 +49,7 @@
 /* A deferred round waits for this multiple of the last round's duration, or for the minimum. */
 #define DEFER_FACTOR 50
 #define DEFER_MIN_MS 10000
+#define NEEDS_WRITE (-EAGAIN) /* The result of a batch that only reads, and has found work. */
 
 /* The steps of a round, in their order. */
 enum step {
@@ -77,9 +81,10 @@ struct round {
 	bool failed;                /* A pin/ls, or the batch of a page, has failed. */
 	bool listed;                /* Both pin/ls calls were complete. */
 	bool busy;                  /* The batch of a step, or a pin/ls, is running. */
-	bool restart; /* A new epoch began before pin/ls, so the round begins again. */
-	bool retries; /* Failed pins and unpins are retried before they are due. */
-	bool adapts;  /* The round includes STEP_UNWANTED or STEP_WANTED. */
+	bool restart;    /* A new epoch began before pin/ls, so the round begins again. */
+	bool retries;    /* Failed pins and unpins are retried before they are due. */
+	bool adapts;     /* The round includes STEP_UNWANTED or STEP_WANTED. */
+	bool only_reads; /* The batches of steps get a read transaction. */
 	struct kubo_call *call;
 	/* The request of tracker_recover_all, which runs only two steps. NULL in a full round. */
 	struct tracker_recovery *recovery;
@@ -137,9 +142,12 @@ bool round_has_surveyed(const struct tracker *tracker)
 
 static int retry_one(struct store_txn *txn, struct round *round, uint64_t serial)
 {
-	int r = round->recovery ? pin_state_requeue(txn, round->tracker, serial, false)
-				: pin_state_retry(txn, round->tracker, serial);
+	int r;
 
+	if (round->only_reads)
+		return NEEDS_WRITE;
+	r = round->recovery ? pin_state_requeue(txn, round->tracker, serial, false)
+			    : pin_state_retry(txn, round->tracker, serial);
 	/* without a request, pins in error keep their state until the attempt ends */
 	if (r == 0 && (round->recovery || round->step == STEP_MISSING))
 		round->changed[round->n_changed++] = serial;
@@ -158,6 +166,8 @@ static int adapt_one(struct store_txn *txn, struct round *round, uint64_t serial
 	want = pin_state_want(round->tracker, &row, &round->pin);
 	if (round->step == STEP_WANTED ? !want_is_here(want) : want != WANT_REMOTE)
 		return 0;
+	if (round->only_reads)
+		return NEEDS_WRITE;
 	round->changed[round->n_changed++] = serial;
 	return pin_state_requeue(txn, round->tracker, serial, false);
 }
@@ -175,6 +185,8 @@ static int classify_one(struct store_txn *txn, struct round *round, uint64_t ser
 	want = pin_state_want(round->tracker, &row, &round->pin);
 	if (old.status != STATUS_PIN_QUEUED || want == WANT_NOTHING || want_is_here(want))
 		return 0;
+	if (round->only_reads)
+		return NEEDS_WRITE;
 	r = cid_from_bytes(row.cid, row.cid_len, &cid, NULL);
 	if (r == 0)
 		r = pin_state_set_elsewhere(txn, serial, &cid, want, &old);
@@ -213,6 +225,8 @@ static int compare_one(struct store_txn *txn, struct round *round, uint64_t seri
 	if (!want_is_here(want) || is_newer(&old, round->began_ns) ||
 	    bloom_has(round->seen, (uint8_t)want, row.cid, row.cid_len))
 		return 0;
+	if (round->only_reads)
+		return NEEDS_WRITE;
 	if (kept)
 		return pin_state_mark_unchecked(txn, serial);
 	if (old.status != STATUS_PINNED) /* Only a damaged index lists such a pin. */
@@ -223,7 +237,9 @@ static int compare_one(struct store_txn *txn, struct round *round, uint64_t seri
 
 static int find_old_kept(struct store_txn *txn, struct round *round, uint64_t serial)
 {
-	return round->place.rank == 0 ? pin_state_mark_unchecked(txn, serial) : 0;
+	if (round->place.rank != 0)
+		return 0;
+	return round->only_reads ? NEEDS_WRITE : pin_state_mark_unchecked(txn, serial);
 }
 
 static int next_unpin(struct store_txn *txn, struct round *round)
@@ -240,13 +256,13 @@ static int next_unpin(struct store_txn *txn, struct round *round)
 		if (row.attempts == 0 || row.due_ns <= clock_now_ns())
 			return 0;
 		row.due_ns = clock_now_ns();
-		return unpin_put(txn, &row);
+		return round->only_reads ? NEEDS_WRITE : unpin_put(txn, &row);
 	}
 	/* With unpin_disable no other code processes the list of unpins. */
 	if (pinset_find(txn, &row.cid, &pin) < 0 ||
 	    pin_state_want(round->tracker, &pin, &round->pin) != WANT_RECURSIVE)
 		return 0;
-	return unpin_del(txn, row.sequence);
+	return round->only_reads ? NEEDS_WRITE : unpin_del(txn, row.sequence);
 }
 
 /* Processes the next row of the step's list. Returns -ENOENT at the end of the list. */
@@ -292,11 +308,43 @@ static int run_step(struct store_txn *txn, struct store_batch *batch)
 	return r < 0 ? r : 1;
 }
 
+/* Runs the batch as a job with a read transaction. If that fails, the cursor stays. */
+static int read_step(struct store_txn *none, struct store_batch *batch)
+{
+	struct round *round = container_of(batch, struct round, batch);
+	const struct status_place before = round->place;
+	struct store_txn *txn;
+	int r = store_read(round->tracker->opt.store, &txn);
+
+	if (r < 0)
+		return r;
+	r = run_step(txn, batch);
+	store_read_end(txn);
+	assert(round->n_changed == 0);
+	if (r < 0)
+		round->place = before;
+	return r;
+}
+
+static void submit_step(struct round *round)
+{
+	round->batch.fn = round->only_reads ? read_step : run_step;
+	if (round->only_reads)
+		store_submit_job(round->tracker->opt.store, &round->batch);
+	else
+		store_submit(round->tracker->opt.store, &round->batch);
+}
+
 static void step_done(struct store_batch *batch, int status)
 {
 	struct round *round = container_of(batch, struct round, batch);
 	struct tracker *tracker = round->tracker;
 
+	if (status < 0 && round->only_reads) {
+		round->only_reads = false;
+		submit_step(round);
+		return;
+	}
 	round->busy = false;
 	if (status < 0)
 		log_err("could not compare all pins with Kubo: %s; continuing with the next step",
@@ -563,17 +611,16 @@ static void advance(struct round *round)
 	} else if (round->step == STEP_LS_RECURSIVE || round->step == STEP_LS_DIRECT) {
 		start_ls(round);
 	} else if (round->step != STEP_END) {
-		round->batch.fn = run_step;
 		round->batch.done = step_done;
 		round->busy = true;
 		runtime_ref(round->tracker);
-		store_submit(round->tracker->opt.store, &round->batch);
+		submit_step(round);
 	}
 }
 
 /* ---- requests for a round ---- */
 
-void round_request(struct tracker *tracker)
+static void request(struct tracker *tracker, bool only_reads)
 {
 	struct tracker_rounds *rounds = &tracker->rounds;
 	struct round *round;
@@ -588,6 +635,7 @@ void round_request(struct tracker *tracker)
 	if (!round)
 		return; /* the next request or interval starts one */
 	round->tracker = tracker;
+	round->only_reads = only_reads;
 	begin(round);
 	round->seen = bloom_new();
 	pin_init(&round->pin);
@@ -597,6 +645,17 @@ void round_request(struct tracker *tracker)
 	}
 	rounds->current = round;
 	advance(round);
+}
+
+void round_request(struct tracker *tracker)
+{
+	request(tracker, false);
+}
+
+void round_request_periodic(struct tracker *tracker)
+{
+	tracker->rounds.next_retries = true;
+	request(tracker, true);
 }
 
 void tracker_round(struct tracker *tracker)
@@ -621,7 +680,7 @@ void round_start_deferred(struct tracker *tracker)
 	    clock_mono_ms() - rounds->ended_ms < pause_ms)
 		return;
 	rounds->is_deferred = false;
-	round_request(tracker);
+	request(tracker, true);
 }
 
 void round_adapt_next(struct tracker *tracker)

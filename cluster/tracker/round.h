@@ -57,6 +57,9 @@ void round_deinit(struct tracker *tracker);
  * that includes one. */
 void round_request(struct tracker *tracker);
 
+/* Requests a round like tracker_round. That round writes nothing unless it finds work. */
+void round_request_periodic(struct tracker *tracker);
+
 /* Requests a round that is not urgent, which round_start_deferred starts after a pause. */
 void round_defer(struct tracker *tracker);
 

@@ -582,6 +582,11 @@ void scrub_note_disk_failure(struct tracker *tracker, bool is_over)
 		save_state(tracker);
 }
 
+bool scrub_is_running(const struct tracker *tracker)
+{
+	return is_running(&tracker->scrub.state);
+}
+
 void scrub_tick(struct tracker *tracker)
 {
 	struct scrub *scrub = &tracker->scrub;

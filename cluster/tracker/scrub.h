@@ -66,3 +66,6 @@ void scrub_note_disk_failure(struct tracker *tracker, bool is_over);
 
 /* Returns true at most once a day, also across restarts: Kubo may verify its repository now. */
 bool scrub_claim_repo_verify(struct tracker *tracker);
+
+/* Returns whether a scrub has begun and not ended. */
+bool scrub_is_running(const struct tracker *tracker);

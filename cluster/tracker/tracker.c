@@ -4,8 +4,11 @@
 #include <stdlib.h>
 
 #include "cluster/tracker/tracker_internal.h"
+#include "ipfs/kubo_damage.h"
 
-#define TICK_MS 1000
+/* command_watch.h mistakes a call that overtakes its poll for that of another program. So the tick
+ * keeps its distance from the periodic calls of the other modules. */
+#define TICK_LAG_MS 250
 
 /* ---- timers ---- */
 
@@ -29,6 +32,17 @@ static void interrupt_stalled_pins(struct tracker *tracker)
 		ops_end_turns(tracker);
 }
 
+/* Returns whether the tracker has work in progress, which the ticks watch and continue. */
+static bool is_working(struct tracker *tracker)
+{
+	const struct kubo_damage_counts damage = kubo_damage_counts();
+
+	return !tracker->monitor.known.up || !list_empty(&tracker->ops.all) ||
+	       tracker->rounds.is_deferred || !list_empty(&tracker->rechecks.running) ||
+	       scrub_is_running(tracker) || repo_space_is_collecting(tracker) ||
+	       damage.wrong + damage.missing > 0;
+}
+
 void tracker_tick(struct tracker *tracker)
 {
 	kubo_monitor_probe_lock(tracker, tracker->space.gc.call != NULL);
@@ -40,6 +54,8 @@ void tracker_tick(struct tracker *tracker)
 	recheck_tick(tracker);
 	scrub_tick(tracker);
 	queue_tick(tracker);
+	if (is_working(tracker))
+		pace_note_work(tracker->opt.pace);
 	runtime_schedule(tracker);
 }
 
@@ -50,7 +66,7 @@ static void on_tick(uv_timer_t *timer)
 
 static void on_recover(uv_timer_t *timer)
 {
-	tracker_round(timer->data);
+	round_request_periodic(timer->data);
 }
 
 /* ---- events of Kubo ---- */
@@ -171,9 +187,10 @@ int tracker_new(const struct tracker_options *opt, struct tracker **ret, struct 
 	attempt_init(tracker);
 	queue_init(tracker, info.next_serial);
 
-	runtime_open_timer(tracker, &tracker->tick);
+	runtime_open_timer(tracker, &tracker->tick.timer);
 	runtime_open_timer(tracker, &tracker->recover);
-	uv_timer_start(&tracker->tick, on_tick, TICK_MS, TICK_MS);
+	tracker->tick.lag_ms = TICK_LAG_MS;
+	pace_timer_start(&tracker->tick, opt->pace, on_tick);
 	if (recover_ms > 0)
 		uv_timer_start(&tracker->recover, on_recover, recover_ms, recover_ms);
 	kubo_monitor_start(tracker, &monitor_events);
@@ -197,7 +214,8 @@ void tracker_close(struct tracker *tracker, void (*closed)(void *arg), void *arg
 	disk_check_stop(tracker);
 	repo_space_stop(tracker);
 	runtime_close_timer(&tracker->runtime.work);
-	runtime_close_timer(&tracker->tick);
+	pace_timer_stop(&tracker->tick);
+	runtime_close_timer(&tracker->tick.timer);
 	runtime_close_timer(&tracker->recover);
 }
 

@@ -84,6 +84,7 @@
 #define TRACKER_CONNECTS_MAX 64
 
 struct bloom;
+struct pace;
 struct tracker;
 
 /* The tracker's callbacks, which run on the loop's thread. Each may be NULL; a predicate that is
@@ -121,6 +122,7 @@ struct tracker_events {
 struct tracker_options {
 	struct store *store;
 	uv_loop_t *loop;
+	struct pace *pace; /* It may be NULL. */
 	struct kubo *kubo;
 	const struct kubo_config *kubo_config;
 	const struct tracker_config *config;

@@ -25,6 +25,7 @@
 #include "cluster/tracker/runtime.h"
 #include "cluster/tracker/scrub.h"
 #include "cluster/tracker/tracker.h"
+#include "util/pace.h"
 
 struct tracker {
 	/* The options, which never change, so that any thread may read them. */
@@ -60,7 +61,7 @@ struct tracker {
 	struct command_watch watch;
 
 	/* The remaining fields belong to tracker.c. */
-	uv_timer_t tick; /* Calls tracker_tick each second. */
+	struct pace_timer tick; /* Calls tracker_tick. */
 	/* Requests a round every pin_recover_interval. A round compares the whole pinset with the
 	 * pins that Kubo has. */
 	uv_timer_t recover;
@@ -71,5 +72,5 @@ struct tracker {
 	void *closed_arg;
 };
 
-/* Does the periodic work of all parts. A timer calls it each second; tests call it directly. */
+/* Does the periodic work of all parts. A timer calls it at each tick; tests call it directly. */
 void tracker_tick(struct tracker *tracker);

@@ -379,6 +379,8 @@ static void dag_tick(uv_timer_t *timer)
 	int64_t now = clock_mono_ms();
 	struct fetch *fetch;
 
+	/* The timers of a resting peer fire at multiples of their periods too (util/pace.h). */
+	uv_timer_start(timer, dag_tick, TICK_MS - uv_now(timer->loop) % TICK_MS, 0);
 	while ((fetch = fetch_first(&dag->fetches, FETCH_REQUESTED)) &&
 	       now - fetch->since_ms >= DAG_FETCH_MS) {
 		dag->net->cancel(dag->net->arg, &fetch->cid);
@@ -403,7 +405,7 @@ int dag_new(struct store *store, uv_loop_t *loop, const struct consensus_events 
 	fetches_init(&dag->fetches);
 	pthread_mutex_init(&dag->lock, NULL);
 	uv_timer_init(loop, &dag->timer);
-	uv_timer_start(&dag->timer, dag_tick, 0, TICK_MS);
+	uv_timer_start(&dag->timer, dag_tick, 0, 0);
 	dag_count(dag, 0, 0); /* users may read the state before the first tick */
 	*ret = dag;
 	return 0;

@@ -274,6 +274,21 @@ A private repository has the mode 0700. It has no gateway, unless you have set *
 Repositories that *pinfs-kubo* has not created are never changed. If the Kubo of a peer lacks the key, or has that of an earlier
 secret, _health/problems_ names that peer and the file to copy.
 
+# IDLE MACHINES
+
+While no pin changes and no member comes or goes, *pinfs* and the private Kubo of *pinfs-kubo* write nothing, so their disks can
+sleep. The last writes follow a change by some minutes. After that, only work that is due writes:
+
+- the scrub, the expiry of a pin or an earlier version, the end of a record, and the retry of a failed pin;
+- once a day, the notes about the members and their free space. While all members are off, there is a note every six hours, for a day;
+- Kubo's own IPNS record, a minute after its start and then once a day. In a repository of an earlier release, Kubo rewrites it
+  every four hours, unless you run *ipfs config Ipns.RepublishPeriod 24h*.
+
+Ten seconds after the last change and the last use of the mount or of HTTP, the peer rests: it does its periodic work every ten
+seconds, not each second. It then needs up to ten seconds to notice a change of its Kubo, such as a crash. Any use of the peer
+ends the rest at once. A resting peer wakes up less than once a second, apart from the messages of other machines. *pinfs-kubo*
+wakes up once a second. A peer in raft mode wakes up more than ten times a second, and Kubo itself more often still.
+
 # SIGNALS
 
 SIGTERM, SIGINT, SIGHUP and *fusermount3 -u MOUNTPOINT* stop the peer, even if a container or a program still holds the mount.

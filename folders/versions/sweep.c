@@ -36,8 +36,6 @@
 #define PASS_INTERVAL_MS 60000
 /* Delay after a pass or a request has failed. */
 #define RETRY_MS 10000
-/* The report of vanished folders has to end soon after a user has ended their records. */
-#define REPORT_MS 2000
 /* A pass is followed by a pause of this many times its duration. */
 #define REST_SHARE 20
 #define JUMP_MS 300000 /* Smaller steps of the clock are ignored. */
@@ -79,10 +77,11 @@ struct sweep {
 	struct buf changed;     /* uint64_t: serials for the next pass */
 	/* The earliest time for any further pass, and the time of the next periodic one. */
 	int64_t rest_until_ms, next_pass_ms;
-	int64_t awaited_move; /* the result of the last pass */
-	bool has_records;     /* the last pass has found a record */
-	int failure;          /* the error of the last request, which is logged once */
-	int record_failure;   /* the same for the last change of records */
+	int64_t awaited_move;  /* the result of the last pass */
+	bool has_records;      /* the last pass has found a record */
+	bool reports_vanished; /* the last pass has reported vanished folders */
+	int failure;           /* the error of the last request, which is logged once */
+	int record_failure;    /* the same for the last change of records */
 
 	/* The wall clock and the boot clock at the last tick, and the time from which the former
 	 * has run without a jump. */
@@ -473,9 +472,8 @@ static void use_pass(struct sweep *sweep, struct pass *pass)
 	pthread_mutex_lock(&folders->lock);
 	buf_reset(&sweep->removal_problems);
 	removed_names_explain(&pass->removed, &sweep->removal_problems);
-	if (vanished_explain(&pass->records.vanished, folders->versions_days,
-			     &sweep->removal_problems) == 1)
-		sweep->next_pass_ms = clock_mono_ms() + REPORT_MS;
+	sweep->reports_vanished = vanished_explain(&pass->records.vanished, folders->versions_days,
+						   &sweep->removal_problems) == 1;
 	pthread_mutex_unlock(&folders->lock);
 	if (folders->cluster->opt.offline || folders->cluster->opt.config->follower_mode)
 		drop_pins(pass);
@@ -532,6 +530,10 @@ static bool is_pass_due(struct sweep *sweep, const struct retention_clock *clock
 	    clock_mono_ms() < sweep->rest_until_ms)
 		return false;
 	if (sweep->search_due || sweep->changed.len > 0)
+		return true;
+	/* The report has to end soon after a user has ended the records, which changes no pin. */
+	if (sweep->reports_vanished &&
+	    store_progress_ms(sweep->folders->cluster->opt.store) >= sweep->pass.began_ms)
 		return true;
 	return (sweep->pass.serials.len > 0 || sweep->has_records) &&
 	       (sweep->is_due || clock_mono_ms() >= sweep->next_pass_ms);

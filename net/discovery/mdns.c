@@ -314,7 +314,8 @@ static void mdns_check(struct mdns *mdns, uint64_t now)
 	size_t n;
 	const struct multiaddr *addresses = host_addresses(mdns->opt.host, &n);
 
-	mdns->check_at = now + MDNS_CHECK_MS;
+	/* At a multiple of the interval, the ticks of a resting peer are due too (util/pace.h). */
+	mdns->check_at = now + MDNS_CHECK_MS - now % MDNS_CHECK_MS;
 	check_interfaces(mdns);
 	if (mdns_self_set(&mdns->self, addresses, n) == 1)
 		list_each_entry (struct port, port, &mdns->ports, item)

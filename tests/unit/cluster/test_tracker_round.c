@@ -289,3 +289,28 @@ TEST_WITH(pins_are_not_compared_again_at_once_while_the_disk_is_full, fix_setup,
 	fix_after(f, 0);
 	assert_int_equal(STATUS_PINNED, fix_status(f, serial).status);
 }
+
+TEST_WITH(a_periodic_round_writes_only_if_it_finds_work, fix_setup, fix_teardown)
+{
+	struct fix *f = *state;
+	int64_t committed_ms;
+
+	for (unsigned i = 0; i < 3; i++) {
+		fix_pin(f, i);
+		fix_store(f);
+	}
+	fix_run(f);
+	assert_int_equal(3, fix_count(f, STATUS_PINNED));
+	fix_now_ns += NS_PER_S;
+	fix_mono_ms += 1000;
+	committed_ms = store_progress_ms(f->s.store);
+	round_request_periodic(f->t);
+	fix_settle(f, 0);
+	assert_null(f->t->rounds.current);
+	assert_int_equal(committed_ms, store_progress_ms(f->s.store));
+
+	fix_set_kubo(f, 1, KUBO_UNPINNED);
+	round_request_periodic(f->t);
+	fix_settle(f, 0);
+	assert_int_equal(1, f->changed[STATUS_UNEXPECTEDLY_UNPINNED]);
+}

@@ -11,7 +11,7 @@ TEST_WITH(an_unpin_waits_for_its_time, fix_setup, fix_teardown)
 
 	fix_run(f);
 	fix_pinned(f, 1);
-	uv_timer_stop(&f->t->tick); /* the unpin does not wait for the next one */
+	pace_timer_stop(&f->t->tick); /* the unpin does not wait for the next one */
 	fix_del(f, 1);
 	fix_now_ns += NS_PER_S / 2 - NS_PER_MS;
 	fix_settle(f, 0);

@@ -1,6 +1,8 @@
 #include "tests/lib/unit.h"
 
 #include <errno.h>
+#include <stdio.h>
+#include <sys/mman.h>
 #include <sys/statvfs.h>
 
 #include "store/internal.h"
@@ -187,4 +189,62 @@ STORE_TEST(a_snapshot_has_to_end_when_the_file_cannot_grow)
 	atomic_store(&f->store->try_ms, 0);
 	disk_try(f->store);
 	assert_int_equal(0, store_writable(f->store));
+}
+
+/* Sets the protection of the store's mapping of lock.mdb. */
+static void protect_lock_file(const struct store_fix *f, int protection)
+{
+	const struct path lock = path_in(f->folder, "lock.mdb");
+	FILE *maps = fopen("/proc/self/maps", "re");
+	char line[PATH_MAX + 128];
+	void *from, *to;
+	unsigned n = 0;
+
+	assert_non_null(maps);
+	while (fgets(line, sizeof(line), maps))
+		if (strstr(line, lock.s) && sscanf(line, "%p-%p", &from, &to) == 2)
+			n += mprotect(from, (size_t)((char *)to - (char *)from), protection) == 0;
+	assert_int_equal(0, fclose(maps));
+	assert_int_equal(1, n);
+}
+
+/* Returns the revision that two simultaneous readers see. */
+static uint64_t read_twice(struct store_fix *f)
+{
+	struct store_txn *outer = store_fix_read(f), *inner = store_fix_read(f);
+	const uint64_t revision = store_info(outer)->revision;
+
+	assert_int_equal(revision, store_info(inner)->revision);
+	store_read_end(inner);
+	store_read_end(outer);
+	return revision;
+}
+
+STORE_TEST(reading_an_unchanged_store_does_not_write_to_the_lock_file)
+{
+	struct store_fix *f = *state;
+	uint64_t revision;
+
+	free_bytes = 1 << 30;
+	revision = read_twice(f);
+	change(f);
+	protect_lock_file(f, PROT_READ);
+	for (int i = 0; i < 3; i++)
+		assert_true(read_twice(f) > revision);
+	protect_lock_file(f, PROT_READ | PROT_WRITE);
+}
+
+STORE_TEST(spare_readers_retain_no_pages)
+{
+	struct store_fix *f = *state;
+	MDB_envinfo before, after;
+
+	free_bytes = 1 << 30;
+	for (int i = 0; i < 20; i++)
+		change(f);
+	assert_int_equal(0, mdb_env_info(f->store->env, &before));
+	for (int i = 0; i < 20; i++)
+		change(f);
+	assert_int_equal(0, mdb_env_info(f->store->env, &after));
+	assert_in_range(after.me_last_pgno - before.me_last_pgno, 0, 20);
 }
