@@ -85,6 +85,8 @@ static int write_doubt(struct store_txn *txn, struct store_batch *batch)
 	if (!doubt->is_provisional)
 		return verified_doubt(txn, &doubt->cid);
 	checks_get(txn, &doubt->cid, &record);
+	if (record.is_doubted && record.is_provisional)
+		return 0;
 	record.is_doubted = record.is_provisional = true;
 	return checks_put(txn, &doubt->cid, &record);
 }

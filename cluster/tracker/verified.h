@@ -47,8 +47,9 @@ int verified_doubt(struct store_txn *txn, const struct cid *cid);
 /* Calls verified_doubt in a batch of its own, which the store commits before any later one. */
 void verified_doubt_soon(struct tracker *tracker, const struct cid *cid);
 
-/* Does the same, and also records that Kubo's next pin of @cid is provisional. So even after a
- * crash, that pin is withdrawn if its copy cannot be completed. */
+/* Does the same, and also records that Kubo's next pin of @cid is provisional, so that the pin is
+ * withdrawn after a crash if its copy cannot be completed. The fetch does not wait for the record.
+ * If a crash comes before the commit, the pin stays until the copy is healed. */
 void verified_expect_pin(struct tracker *tracker, const struct cid *cid);
 
 /* Records that the copy of @cid is damaged. If it has counted, its pin gets the status pin_error
