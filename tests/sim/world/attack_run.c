@@ -386,7 +386,7 @@ static void rewind_all(const char *time, const struct buf *tree)
 	set_clocks_right();
 	for (size_t i = 0; i < ARRAY_LEN(victims); i++)
 		set_kubo_limit(victims[i], 1000 * (uint64_t)KUBO_LIMIT);
-	wait_for(2 * MINUTE);
+	wait_for(5 * MINUTE); /* The budget can delay the attacker's last change for so long. */
 	stop(victims[1]);
 	wait_for(MINUTE);
 	rewind_to(victims[0], time);

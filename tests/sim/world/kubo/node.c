@@ -27,11 +27,27 @@ static struct node nodes[MACHINES_MAX];
 static struct repository backups[MACHINES_MAX];
 static struct list blocks = { &blocks, &blocks };
 static struct byte_map blocks_by_multihash;
+static uint64_t repository_sizes[REPOSITORIES];
 static int64_t collection_began[MACHINES_MAX];
 
 static struct block_copy *copy_in(const struct node *node, struct block *block)
 {
 	return &block->copies[node->repository.index];
+}
+
+static uint64_t file_size(const struct block *block, enum block_state state)
+{
+	return state == BLOCK_INTACT || state == BLOCK_WRONG ? block->bytes.len : 0;
+}
+
+/* This is the only place that changes the state of a copy, apart from copy_repository. */
+static void set_state(const struct node *node, struct block *block, enum block_state state)
+{
+	struct block_copy *copy = copy_in(node, block);
+	uint64_t *size = &repository_sizes[node->repository.index];
+
+	*size += file_size(block, state) - file_size(block, copy->state);
+	copy->state = state;
 }
 
 void nodes_create(void)
@@ -178,10 +194,10 @@ static struct block *new_block(const struct cid *cid, const void *data, size_t n
 	return block;
 }
 
-static void write_file(struct block_copy *copy)
+static void write_file(const struct node *node, struct block *block)
 {
-	copy->state = BLOCK_INTACT;
-	copy->stored = time_running();
+	set_state(node, block, BLOCK_INTACT);
+	copy_in(node, block)->stored = time_running();
 }
 
 bool node_store(struct node *node, const struct cid *cid, const void *data, size_t n)
@@ -194,7 +210,7 @@ bool node_store(struct node *node, const struct cid *cid, const void *data, size
 			return false;
 		if (!block)
 			block = new_block(cid, data, n);
-		write_file(copy_in(node, block));
+		write_file(node, block);
 	}
 	copy_in(node, block)->is_cached = true;
 	return true;
@@ -307,17 +323,12 @@ void node_copy_blocks(const struct node *from, const struct node *to)
 {
 	list_each_entry (struct block, block, &blocks, item)
 		if (copy_in(from, block)->state == BLOCK_INTACT && !file_of(to, block))
-			write_file(copy_in(to, block));
+			write_file(to, block);
 }
 
 uint64_t node_size(const struct node *node)
 {
-	uint64_t size = 0;
-
-	list_each_entry (struct block, block, &blocks, item)
-		if (file_of(node, block))
-			size += file_of(node, block)->len;
-	return size;
+	return repository_sizes[node->repository.index];
 }
 
 static void visit_tree(const struct cid *cid, unsigned number, node_visit visit, void *arg)
@@ -367,7 +378,7 @@ void node_spoil(const struct node *node, const struct cid *cid, enum block_state
 		need(buf_append(&block->wrong_bytes, block->bytes.data, block->bytes.len) == 0);
 		block->wrong_bytes.data[block->bytes.len / 2] ^= 1;
 	}
-	copy_in(node, block)->state = state;
+	set_state(node, block, state);
 	copy_in(node, block)->spoiled = time_running();
 }
 
@@ -392,22 +403,22 @@ void node_forget_spoiled(const struct node *node, int64_t time)
 	}
 }
 
-static void discard(struct block_copy *copy)
+static void discard(const struct node *node, struct block *block)
 {
-	if (copy->state != BLOCK_INTACT)
-		copy->state = BLOCK_MISSING;
+	if (copy_in(node, block)->state != BLOCK_INTACT)
+		set_state(node, block, BLOCK_MISSING);
 }
 
 void node_discard(const struct node *node, const struct cid *cid)
 {
 	if (find_block(cid))
-		discard(copy_in(node, find_block(cid)));
+		discard(node, find_block(cid));
 }
 
 void node_verify(const struct node *node)
 {
 	list_each_entry (struct block, block, &blocks, item)
-		discard(copy_in(node, block));
+		discard(node, block);
 }
 
 /* ---- pins ---- */
@@ -500,7 +511,7 @@ void node_end_collection(struct node *node)
 		    (copy->stored > collection_began[node->machine->index] &&
 		     one_in(DICE_SYSTEM, 2)))
 			continue;
-		copy->state = BLOCK_MISSING;
+		set_state(node, block, BLOCK_MISSING);
 		copy->is_cached = false;
 		if (copy->is_orphaned)
 			copy->spoiled = time_running();
@@ -524,10 +535,11 @@ void node_lose_power(struct node *node)
 
 		if (copy->state != BLOCK_INTACT || node_is_durable(node, copy->stored))
 			continue;
-		copy->state = node->empties_all ? BLOCK_EMPTY
-						: outcomes[roll(DICE_SYSTEM, ARRAY_LEN(outcomes))];
+		set_state(node, block,
+			  node->empties_all ? BLOCK_EMPTY
+					    : outcomes[roll(DICE_SYSTEM, ARRAY_LEN(outcomes))]);
 		if (copy->state == BLOCK_EMPTY && block->bytes.len == 0)
-			copy->state = BLOCK_INTACT;
+			set_state(node, block, BLOCK_INTACT);
 		if (copy->spoiled != 0) /* The power failure has undone the healing. */
 			copy->spoiled = time_running();
 	}
@@ -549,6 +561,7 @@ static void copy_repository(const struct repository *from, struct repository *to
 					 .stored = LONG_AGO,
 					 .spoiled = original->spoiled ? time_running() : 0 };
 	}
+	repository_sizes[to->index] = repository_sizes[from->index];
 	list_each_entry_safe (struct node_pin, pin, &to->pins, item)
 		node_unpin(pin);
 	list_each_entry (struct node_pin, pin, &from->pins, item)

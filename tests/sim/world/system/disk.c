@@ -67,9 +67,14 @@ static struct file *file_of(int fd, struct stat *ret_status)
 	if (!fiber_machine() || fd <= STDERR_FILENO || fstat(fd, ret_status) < 0 ||
 	    !S_ISREG(ret_status->st_mode))
 		return NULL;
-	list_each_entry (struct file, known, &files, item)
-		if (known->inode == ret_status->st_ino && known->machine == fiber_machine())
-			return known;
+	list_each_entry (struct file, known, &files, item) {
+		if (known->inode != ret_status->st_ino || known->machine != fiber_machine())
+			continue;
+		/* Removed files stay in the list, so those that are in use move to its front. */
+		list_del(&known->item);
+		list_add(&files, &known->item);
+		return known;
+	}
 	file = allocate(sizeof(*file));
 	*file =
 	    (struct file){ .machine = fiber_machine(), .inode = ret_status->st_ino, .own_fd = -1 };
