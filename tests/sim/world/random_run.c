@@ -18,6 +18,8 @@
 #define STEPS 70
 #define MEMBERS_MAX 4
 #define ARRIVAL_TIME_MAX (30 * SECOND) /* Connected machines show a write within this time. */
+/* A full disk leaves no credit, so the budget can delay an overwritten file for this time. */
+#define BUDGET_DELAY_MAX (5 * MINUTE)
 #define CLOCK_ERROR_MAX (400 * DAY)
 #define DUMP_AGE_MAX (45 * MINUTE) /* No version expires sooner. */
 #define RAFT_ONE_IN 6
@@ -355,6 +357,8 @@ static void expect_quick_arrival(struct machine *machine)
 	if (write < 0)
 		wrong("%s cannot write %s, although nothing is broken", machine->name, path.s);
 	deadline = time_running() + ARRIVAL_TIME_MAX;
+	if (had_full_disk_within(BUDGET_DELAY_MAX + MINUTE))
+		deadline += BUDGET_DELAY_MAX;
 	each_machine (other)
 		if (is_member(other))
 			expect_within(deadline - time_running(), other, path.s, write);

@@ -25,6 +25,7 @@ struct machine *const alice = &machines[0], *const bob = &machines[1], *const ca
 static bool members[MACHINES_MAX];
 static struct machine *first_member;
 static struct buf dump;
+static int64_t last_full_disk; /* the time_running at which a disk was last full, or 0 */
 static bool are_failures_allowed;
 
 void world_begin(uint64_t seed, const char *folder)
@@ -543,6 +544,12 @@ void set_disk_full(struct machine *machine, bool is_full)
 	tell("the disk of %s %s", machine->name, is_full ? "is full" : "has space again");
 	judge_note_full_disk();
 	machine->is_disk_full = is_full;
+	last_full_disk = time_running();
+}
+
+bool had_full_disk_within(int64_t duration)
+{
+	return last_full_disk != 0 && time_running() < last_full_disk + duration;
 }
 
 void fill_the_disk(struct machine *machine)

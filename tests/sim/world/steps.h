@@ -141,6 +141,7 @@ void verify_repository(struct machine *machine);
 void set_kubo_limit(struct machine *machine, uint64_t bytes);
 void set_disk_full(struct machine *machine, bool is_full);
 void fill_the_disk(struct machine *machine);
+bool had_full_disk_within(int64_t duration);
 void set_clock_error(struct machine *machine, int64_t error);
 void set_clocks_right(void);
 
