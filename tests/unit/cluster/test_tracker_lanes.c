@@ -17,11 +17,17 @@ static void mute(struct fix *f, unsigned from, unsigned n)
 	}
 }
 
+static int do_nothing(void *arg)
+{
+	return 0;
+}
+
 /* Runs until the only running calls are those that Kubo does not answer. */
 static void settle(struct fix *f)
 {
 	const struct tracker *t = f->t;
 
+	assert_int_equal(0, store_run(f->s.store, do_nothing, NULL)); /* waits for the writer */
 	for (unsigned quiet = 0; quiet < 10; quiet++) {
 		uv_run(&f->s.loop, UV_RUN_NOWAIT);
 		fix_check(f);
