@@ -283,15 +283,15 @@ static bool has_arrived(void *arg, const struct cid *cid)
 	struct status_row status;
 	struct store_txn *txn;
 	struct pin_row row;
-	bool is_readable;
+	bool has_status;
 
 	if (store_read(content->store, &txn) < 0)
 		return false;
-	is_readable = pinset_find(txn, cid, &row) == 0 &&
-		      status_get(txn, row.serial, &status) == 0 &&
-		      (status.status == STATUS_PINNED || status.status == STATUS_REMOTE);
+	has_status = pinset_find(txn, cid, &row) == 0 && status_get(txn, row.serial, &status) == 0;
 	store_read_end(txn);
-	return is_readable;
+	if (has_status && status.status == STATUS_REMOTE)
+		return content->cluster.is_known_safe(content->cluster.arg, cid);
+	return has_status && status.status == STATUS_PINNED;
 }
 
 static void measure(void *arg, const struct cid *cid, struct spending *ret)

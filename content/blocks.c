@@ -463,7 +463,8 @@ int block_get(struct content_task *task, const struct cid *cid, enum block_reach
 	    name_mark_stalled(content, task->this_run.incomplete_version) &&
 	    task_may_wait(task) == 0)
 		return task_wait(task, &content->block_waiters);
-	if (task->progress.has_short_timeout && reach == BLOCK_ANYWHERE)
+	if ((task->progress.has_short_timeout || content->overlay.reads_briefly) &&
+	    reach == BLOCK_ANYWHERE)
 		reach = BLOCK_SOON;
 	if (block->state == BLOCK_FAILED ? is_answer(task, block, reach)
 					 : is_out_of_reach(block, reach))

@@ -128,6 +128,9 @@ struct content_cluster {
 	 * With NULL, the version is not pinned yet. Returns 0 or an error of @out. The callback may
 	 * be NULL. */
 	int (*explain_wait)(void *arg, const struct cid *cid, struct buf *out);
+	/* Returns whether a holder is known to store all blocks of the version @cid. If not, it
+	 * asks the holders in the background, so that a later call can return true. */
+	bool (*is_known_safe)(void *arg, const struct cid *cid);
 	/* Returns whether the peer @member is online. */
 	bool (*is_up)(void *arg, const struct peerid *member);
 	/* Returns whether new versions are to get stamps, the metadata that merging needs. */

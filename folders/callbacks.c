@@ -265,6 +265,11 @@ static int explain_wait(void *arg, const struct cid *cid, struct buf *out)
 	return folders_explain_wait(arg, cid, out);
 }
 
+static bool is_known_safe(void *arg, const struct cid *cid)
+{
+	return tracker_of(arg) && safe_is_known(arg, cid);
+}
+
 static bool is_up(void *arg, const struct peerid *member)
 {
 	return seen_is_up(cluster_of(arg), member);
@@ -310,6 +315,7 @@ struct content_cluster callbacks_for_content(struct folders *folders)
 					 .check_room_of = check_room_of,
 					 .holder_space = holder_space,
 					 .explain_wait = explain_wait,
+					 .is_known_safe = is_known_safe,
 					 .is_up = is_up,
 					 .wants_stamps = wants_stamps,
 					 .is_paused = is_paused,

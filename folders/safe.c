@@ -25,7 +25,7 @@ struct check {
 	int64_t used_ms;
 	struct blocking_answer *query; /* the query whose result was not taken yet, or NULL */
 	int64_t late_ms;               /* the time from which @query is late */
-	bool was_late;                 /* Some query has been late. */
+	bool was_late;                 /* Some query has outlasted the call that began it. */
 	/* The result of the previous query, and its reason if it is negative. A failure has to be
 	 * repeated, because content/ reports only failures that last for a minute without a break.
 	 */
@@ -49,9 +49,10 @@ static bool lacks_holders(const struct pin *pin, uint32_t statuses)
 }
 
 /* Returns 1 if a peer to which the pin is allocated has pinned it, 0 if none has yet, or -errno.
- * @replies has the statuses of the other peers; with NULL, only this peer counts. */
+ * @replies has the statuses of the other peers; with NULL, only this peer counts. With @may_keep,
+ * this peer stores a version that lacks holders. */
 static int is_held(struct folders *folders, const struct cid *cid, struct cluster_replies *replies,
-		   struct err *e)
+		   bool may_keep, struct err *e)
 {
 	char reason[CLUSTER_REASON_MAX] = "";
 	uint32_t statuses = 0;
@@ -68,7 +69,7 @@ static int is_held(struct folders *folders, const struct cid *cid, struct cluste
 		r = pinset_decode(&row, &pin, e);
 	if (r == 0)
 		r = cluster_holders(folders->cluster, txn, &row, &pin, replies, &statuses, reason);
-	if (r == 0 && replies && lacks_holders(&pin, statuses)) {
+	if (r == 0 && may_keep && replies && lacks_holders(&pin, statuses)) {
 		reason[0] = '\0';
 		r = no_copies_keep(folders->cluster, txn, row.serial, &pin, e);
 	}
@@ -145,39 +146,52 @@ static void put_back(struct folders *folders, struct check *check)
 
 /* ---- checking ---- */
 
-/* Starts a query unless one is running, and updates check->result unless the query is late. */
-static void ask_holders(struct folders *folders, struct check *check)
+/* Starts a query unless one is running. Returns false if that fails. */
+static bool begin_query(struct folders *folders, struct check *check)
+{
+	int r;
+
+	if (check->query)
+		return true;
+	r = blocking_post(folders, cluster_query_pin(&check->cid, false), &check->query,
+			  &check->error);
+	if (r < 0)
+		check->result = r;
+	check->late_ms = clock_mono_ms() + WAIT_MS;
+	return r == 0;
+}
+
+/* Sets check->result from the query, which has ended. @is_awaited: changes of this peer wait for
+ * the version. */
+static void end_query(struct folders *folders, struct check *check, bool is_awaited)
 {
 	struct cluster_replies *replies = NULL;
 
-	if (!check->query) {
-		const int r = blocking_post(folders, cluster_query_pin(&check->cid, false),
-					    &check->query, &check->error);
-
-		if (r < 0) {
-			check->result = r;
-			return;
-		}
-		check->late_ms = clock_mono_ms() + WAIT_MS;
-	}
-	if (!blocking_wait(folders, check->query, check->late_ms)) {
-		check->was_late = true;
-		return;
-	}
 	check->result = blocking_result(check->query, &replies, &check->error);
 	if (check->result == 0)
-		check->result = is_held(folders, &check->cid, replies, &check->error);
-	if (check->result == 0 && replies)
+		check->result = is_held(folders, &check->cid, replies, is_awaited, &check->error);
+	if (check->result == 0 && replies && is_awaited)
 		waits_note(folders, &check->cid, replies);
 	cluster_replies_free(replies);
 	blocking_release(check->query);
 	check->query = NULL;
 }
 
+/* Starts a query unless one is running, and updates check->result unless the query is late. */
+static void ask_holders(struct folders *folders, struct check *check)
+{
+	if (!begin_query(folders, check))
+		return;
+	if (blocking_wait(folders, check->query, check->late_ms))
+		end_query(folders, check, true);
+	else
+		check->was_late = true;
+}
+
 int safe_check(struct folders *folders, const struct cid *cid, struct err *e)
 {
 	struct check *check;
-	int r = is_held(folders, cid, NULL, e);
+	int r = is_held(folders, cid, NULL, false, e);
 
 	if (r != 0)
 		return r;
@@ -189,6 +203,23 @@ int safe_check(struct folders *folders, const struct cid *cid, struct err *e)
 	*e = check->error;
 	put_back(folders, check);
 	return r;
+}
+
+bool safe_is_known(struct folders *folders, const struct cid *cid)
+{
+	struct check *check = take(folders, cid);
+	bool is_safe;
+
+	if (!check)
+		return false;
+	if (check->query && blocking_wait(folders, check->query, 0))
+		end_query(folders, check, false);
+	is_safe = check->result == 1;
+	if (!is_safe && clock_mono_ms() >= check->late_ms)
+		begin_query(folders, check);
+	check->was_late = true;
+	put_back(folders, check);
+	return is_safe;
 }
 
 /* ---- loop's thread ---- */

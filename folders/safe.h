@@ -9,6 +9,8 @@
  */
 #pragma once
 
+#include <stdbool.h>
+
 struct cid;
 struct err;
 struct folders;
@@ -28,3 +30,7 @@ void safe_tick(struct folders *folders);
  * @cid, or returns 0 if there was none. Blocks for up to half a second, so only worker threads call
  * it. */
 int safe_check(struct folders *folders, const struct cid *cid, struct err *e);
+
+/* Implements content_cluster.is_known_safe. It never blocks, and starts at most two queries a
+ * second for one version. Any thread may call it. */
+bool safe_is_known(struct folders *folders, const struct cid *cid);

@@ -5,9 +5,8 @@
  * Terms (overlay.h defines more):
  *   path         a folder and a name in it. So a file that is saved by a rename keeps its path.
  *   pause        a time of overlay_limits.quiet_ms without a change
- *   busy         A path is busy once it has changed for overlay_limits.busy_file_ms without a
- * pause. overwritten  A version overwrites a path if it changes an entry that exists before and
- * after.
+ *   busy         A path is busy after changing for overlay_limits.busy_file_ms without a pause.
+ *   overwritten  A version overwrites a path if it changes an entry that exists before and after.
  *
  * All of this is only in memory, and only decides when a version is built, never what it contains.
  * The caller owns the structs, and holds the lock of the overlay.

@@ -100,6 +100,9 @@ struct change {
 	int64_t failing_ms; /* when attempts began to fail; 0: they are not failing */
 	/* Before this time, overlay_rebase does not move the name to a version of another peer. */
 	int64_t follow_ms;
+	/* Until this time, files that are open for writing can delay such a version. It is 0 unless
+	 * they have done so since the name last followed one. */
+	int64_t spares_until_ms;
 
 	bool busy;         /* an attempt to store the name is running */
 	int status;        /* result of the last attempt: 0 or -errno */

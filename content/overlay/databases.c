@@ -1,5 +1,20 @@
 #include "content/overlay/databases.h"
 
+#include <string.h>
+
+size_t unit_stem_length(const char *name)
+{
+	const size_t n = strlen(name);
+
+	for (size_t i = 1; i < UNIT_FILES; i++) {
+		const size_t suffix = strlen(unit_suffixes[i]);
+
+		if (n > suffix && strcmp(name + n - suffix, unit_suffixes[i]) == 0)
+			return n - suffix;
+	}
+	return n;
+}
+
 struct stamp unit_born(const struct unit *unit)
 {
 	struct stamp born = { 0 };

@@ -28,6 +28,9 @@ struct unit {
 	struct stamped_entry files[UNIT_FILES]; /* by enum unit_file */
 };
 
+/* Returns the length of X if @name is X-wal, X-shm or X-journal, and otherwise that of @name. */
+size_t unit_stem_length(const char *name);
+
 /* Returns the stamp of the last version that wrote a file of @unit. That is the latest
  * entry_stamps.born among the unit's files. The stamp's number is 0 if the unit has no file. */
 struct stamp unit_born(const struct unit *unit);

@@ -189,9 +189,11 @@ int overlay_create(struct overlay *overlay, uint64_t folder, const char *name, m
 {
 	const bool writes = overlay_file_writes(&(struct overlay_file){ .flags = flags });
 	struct node *node;
-	const int r = create_inode(overlay, folder, name, S_IFREG | (mode & 0777), NULL,
-				   writes && draft_begins_with(flags), &node);
+	int r = journal_check_new(overlay, folder, name, flags);
 
+	if (r == 0)
+		r = create_inode(overlay, folder, name, S_IFREG | (mode & 0777), NULL,
+				 writes && draft_begins_with(flags), &node);
 	if (r != 0)
 		return r;
 	*ret = (struct overlay_file){ .node = node, .flags = flags };

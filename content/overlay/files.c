@@ -292,7 +292,9 @@ int overlay_write(struct overlay *overlay, struct overlay_file *file, uint64_t o
 	r = overlay_check_room(overlay, n);
 	if (r < 0)
 		goto fail;
-	r = begin_edit(overlay, file->node, false, &inode);
+	r = journal_check_write(overlay, file);
+	if (r == 0)
+		r = begin_edit(overlay, file->node, false, &inode);
 	if (r != 0)
 		goto fail;
 

@@ -43,6 +43,7 @@
  * File operations
  *   drafts.c            files that are being written from scratch
  *   overlay.c           path resolution, attributes and copy-up
+ *   journals.c          the journals of databases that other peers have replaced
  *   files.c             open, read, write and truncate
  *   entries.c           create, link, remove and rename
  *   relabel.c           following a rename of pins
@@ -193,8 +194,7 @@ bool change_is_idle(const struct change *change);
  * Returns 0, or OVERLAY_WAIT if the caller has to repeat the call later. The only errors that it
  * returns are -EINTR, -ESHUTDOWN, and those of looking up the pin of an idle name. After any other
  * failure, such as a conflict between the new version and an unstored path, the function returns 0.
- * Further calls for
- * @name then do nothing for a minute, or until its next version is flushed.
+ * Further calls for @name then do nothing for a minute, or until its next version is flushed.
  */
 int overlay_rebase(struct overlay *overlay, const char *name);
 
@@ -290,6 +290,16 @@ int overlay_refuse_opaque(struct overlay *overlay);
 /* Fills @ret with the inode that overlay_copy_up would give @node, whose pinned content is at
  * @place. */
 void inode_of_base(const struct node *node, const struct place *place, struct inode *ret);
+
+/* ---- journals.c ---- */
+
+/* Checks that the file @name may be created with the open(2) @flags. Returns -ESTALE if it is the
+ * journal of an open database that another peer has replaced or removed. Otherwise returns 0,
+ * OVERLAY_WAIT, or an error of overlay_copy_up. */
+int journal_check_new(struct overlay *overlay, uint64_t folder, const char *name, int flags);
+
+/* Checks in the same way that @file may be written. */
+int journal_check_write(struct overlay *overlay, const struct overlay_file *file);
 
 /* ---- files.c ---- */
 

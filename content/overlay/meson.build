@@ -1,7 +1,7 @@
 overlay_lib = static_library('overlay',
   'activity.c', 'budget.c',
   'batch.c', 'build.c', 'build_blocks.c', 'build_file.c', 'build_folder.c', 'change.c', 'commit.c', 'databases.c', 'drafts.c',
-  'entries.c', 'files.c', 'flush.c', 'import.c', 'invariants.c', 'items.c', 'leaves.c', 'version_vectors.c', 'map.c',
+  'entries.c', 'files.c', 'flush.c', 'import.c', 'invariants.c', 'items.c', 'journals.c', 'leaves.c', 'version_vectors.c', 'map.c',
   'merge.c', 'merge_copies.c', 'merge_invariants.c', 'merge_versions.c', 'nodes.c', 'overlay.c', 'publish_state.c', 'rebase.c',
   'recover.c', 'redo.c', 'redo_clean.c', 'redo_replay.c', 'relabel.c', 'repositories.c', 'schedule.c', 'stamp_edit.c', 'stamped.c',
   'version.c', 'version_stamps.c',

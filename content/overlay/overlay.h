@@ -143,8 +143,9 @@ struct overlay_base {
 	 * makes the change. @is_first says that this is the first change since the last version. */
 	void (*changed)(void *arg, struct change *change, bool is_first);
 
-	/* Returns whether unstored changes may be moved onto the pin @cid. They may not while this
-	 * peer is still fetching its copy, because that version may never become complete. */
+	/* Returns whether unstored changes may be moved onto the pin @cid: this peer has its whole
+	 * copy, or needs none and knows that a holder has one. Any other version may never become
+	 * complete. */
 	bool (*has_arrived)(void *arg, const struct cid *cid);
 
 	/* Sets @ret->previous_size to the size of the pin @cid, and @ret->space to the space of its
@@ -191,6 +192,9 @@ struct overlay {
 	 * pinset has only one pin per CID, so an attempt first checks that no other name has the
 	 * CID of its version. That check would miss a pin that is still being added. */
 	bool pinning;
+	/* The running operation can do without the blocks that it reads now. So the callbacks of
+	 * @base should fail if a block does not arrive soon. */
+	bool reads_briefly;
 	int64_t drafts_due_ns; /* wall-clock time to call overlay_expose_drafts; INT64_MAX: never */
 	bool was_damaged;      /* the recovery has found damage in the log */
 	struct buf damaged;    /* the paths affected by log damage, each NUL-terminated */
@@ -292,7 +296,7 @@ int overlay_make(struct overlay *overlay, uint64_t folder, const char *name, mod
 		 const char *target, struct node **ret);
 
 /* Creates a file, and opens it with the @flags of open(2). The new node, @ret->node, has one
- * reference. Fails like overlay_make. */
+ * reference. Fails like overlay_make, or with -ESTALE for the journal of a replaced database. */
 int overlay_create(struct overlay *overlay, uint64_t folder, const char *name, mode_t mode,
 		   int flags, struct overlay_file *ret);
 

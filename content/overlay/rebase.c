@@ -10,16 +10,20 @@
  *   - The version includes all edits of the base.
  *   - The version also equals the base in the whole unit (stamped.h) of each unstored path. A
  *     database would be corrupt with the journal of another peer.
- *   - The same holds for each file that is open for writing. A transaction reads the database
- *     before it writes the journal, so the database must not be replaced in between.
+ *   - The same holds for each file that is open for writing, since its program would get ESTALE.
+ *     That delays the version by at most overlay_limits.busy_ms. journals.c then protects the new
+ *     database from the program that has the old one open.
+ *
+ * Programs can use unstored files without the network. So this comparison waits only briefly for a
+ * block, and a miss counts as a conflict.
  */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "content/overlay/databases.h"
 #include "content/overlay/internal.h"
-#include "content/overlay/stamped.h"
 
 #define CONFLICT (-EBUSY)
 #define RETRY_MS 60000
@@ -109,7 +113,7 @@ static int add_step(struct comparison *comparison, uint64_t number, const struct
 	int r;
 
 	if (!inode_find(overlay->log.map, ITEM_INODE, number, &inode) ||
-	    !S_ISDIR(inode.attr.mode) || !cid_defined(&to->cid) ||
+	    !S_ISDIR(inode.attr.mode) || !cid_defined(from) || !cid_defined(&to->cid) ||
 	    !cid_equal(&inode.base.cid, from))
 		return CONFLICT;
 	if (!comparison->is_idle &&
@@ -129,27 +133,12 @@ static int add_step(struct comparison *comparison, uint64_t number, const struct
 	return r != 0 ? r : buf_append(&comparison->steps, &step, sizeof(step));
 }
 
-/* Returns the length of X if @name is X-wal or another companion of a database X, and otherwise the
- * length of @name. */
-static size_t stem_length(const char *name)
-{
-	const size_t n = strlen(name);
-
-	for (size_t i = 1; i < UNIT_FILES; i++) {
-		const size_t suffix = strlen(unit_suffixes[i]);
-
-		if (n > suffix && strcmp(name + n - suffix, unit_suffixes[i]) == 0)
-			return n - suffix;
-	}
-	return n;
-}
-
 /* Checks that the folders @old and @new are equal in the other files that can form a unit with
  * @name. It goes by the names alone, because a needless conflict only leads to a merge. */
 static int compare_unit(struct overlay *overlay, const struct place *old, const struct place *new,
 			const char *name)
 {
-	const int stem = (int)stem_length(name);
+	const int stem = (int)unit_stem_length(name);
 
 	for (size_t i = 0; i < UNIT_FILES; i++) {
 		struct place before, after;
@@ -221,7 +210,7 @@ static void put_step(struct overlay *overlay, const struct step *step)
 	redo_put_inode(&overlay->log, ITEM_INODE, &inode);
 }
 
-static int rebase(struct overlay *overlay, const struct change *change, struct name_state *state,
+static int rebase(struct overlay *overlay, struct change *change, struct name_state *state,
 		  const struct place *to)
 {
 	struct comparison comparison = { .overlay = overlay, .is_idle = change_is_idle(change) };
@@ -243,6 +232,8 @@ static int rebase(struct overlay *overlay, const struct change *change, struct n
 	if (r == 0)
 		r = overlay_commit(overlay, NULL, 0);
 out:
+	if (r == 0)
+		change->spares_until_ms = 0;
 	buf_deinit(&comparison.steps);
 	return r;
 }
@@ -334,6 +325,21 @@ void overlay_hold_base(struct overlay *overlay, const char *name)
 		change->follow_ms = overlay->now_ms + 1;
 }
 
+/* Returns CONFLICT while open files keep the name from following the version @to. The time does not
+ * restart with a further version, or when the name stores one of its own. */
+static int spare_open_files(struct overlay *overlay, struct change *change, const struct cid *from,
+			    const struct place *to)
+{
+	int r;
+
+	if (change->spares_until_ms && overlay->now_ms >= change->spares_until_ms)
+		return 0;
+	r = compare_open_files(overlay, change->name, from, to);
+	if (r == CONFLICT && !change->spares_until_ms)
+		change->spares_until_ms = overlay->now_ms + overlay->limits.busy_ms;
+	return r;
+}
+
 /* Moves the name to the version @shown, or sets the time of the next check. */
 static int follow(struct overlay *overlay, struct change *change, struct name_state *state,
 		  const struct place *shown)
@@ -347,7 +353,7 @@ static int follow(struct overlay *overlay, struct change *change, struct name_st
 	r = may_carry_changes(overlay, change->name, state, &shown->cid);
 	if (r < 0)
 		return r;
-	r = r == 1 ? compare_open_files(overlay, change->name, &state->base, shown) : CONFLICT;
+	r = r == 1 ? spare_open_files(overlay, change, &state->base, shown) : CONFLICT;
 	if (r != CONFLICT)
 		return r != 0 ? r : rebase(overlay, change, state, shown);
 	change->follow_ms = overlay->now_ms + RECHECK_MS;
@@ -379,7 +385,9 @@ int overlay_rebase(struct overlay *overlay, const char *name)
 		return change_is_idle(change) ? r : 0;
 	if (cid_equal(&shown.cid, &state.base))
 		return 0;
+	overlay->reads_briefly = !change_is_idle(change);
 	r = follow(overlay, change, &state, &shown);
+	overlay->reads_briefly = false;
 	if (r == 0 || is_for_caller(r))
 		return r;
 	change->follow_ms = overlay->now_ms + RETRY_MS;

@@ -182,7 +182,7 @@ class Writer:
                 step()
             except (OSError, subprocess.CalledProcessError) as error:
                 print(time.strftime("%T"), step.__name__, error, flush=True)
-            # A member shows the changes of others only if its own writers pause.
+            # The long pauses let versions be stored and merged while the writers run.
             time.sleep(self.random.choice([0.02] * 10 + [0.3] * 3 + [3]))
 
 

@@ -212,6 +212,55 @@ static void quiet_files_leave_and_arrive_within_seconds_beside_busy_ones(void)
 	expect_file("trip/plan.txt", plan);
 }
 
+/* Only bob writes his log. Returns the last write. */
+static int write_one_log(int seconds)
+{
+	int last = NO_WRITE;
+
+	for (int i = 0; i < seconds; i++) {
+		last = write_file(bob, "trip/bob.log");
+		wait_for(SECOND);
+	}
+	return last;
+}
+
+static void begin_a_log_without_copies(void)
+{
+	share_a_folder(1);
+	add_member(bob, ON_DEMAND);
+	add_member(carol, ON_DEMAND);
+	settle();
+	write_one_log(15);
+}
+
+static void a_busy_machine_without_copies_gets_the_changes_of_others(void)
+{
+	int plan;
+
+	begin_a_log_without_copies();
+	plan = save(carol, "trip/plan.txt");
+	write_one_log(8);
+	expect_within(0, bob, "trip/plan.txt", plan);
+	settle();
+}
+
+/* Only bob can fetch blocks from carol, who then leaves. */
+static void unstored_changes_do_not_move_to_a_version_that_no_holder_has(void)
+{
+	int last;
+
+	begin_a_log_without_copies();
+	cut_link(alice, carol);
+	save(carol, "trip/photos/1.jpg");
+	last = write_one_log(20);
+	cut_power(carol);
+	wait_for(MINUTE);
+	cut_power(bob);
+	wait_for(MINUTE);
+	expect_within(MINUTE, alice, "trip/bob.log", last);
+	settle();
+}
+
 const struct scenario keeping_scenarios[] = {
 	SCENARIO(a_rewind_is_not_undone_by_a_peer_that_returns_with_a_removed_version),
 	SCENARIO(records_end_after_a_week_and_free_their_space),
@@ -223,5 +272,7 @@ const struct scenario keeping_scenarios[] = {
 	SCENARIO(a_full_disk_thins_the_history_to_days_and_takes_the_present_version),
 	SCENARIO(a_database_gets_a_version_every_5_minutes_when_its_credit_is_spent),
 	SCENARIO(quiet_files_leave_and_arrive_within_seconds_beside_busy_ones),
+	SCENARIO(a_busy_machine_without_copies_gets_the_changes_of_others),
+	SCENARIO(unstored_changes_do_not_move_to_a_version_that_no_holder_has),
 	{ NULL },
 };

@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <fcntl.h>
 
+#include "content/base.h"
 #include "tests/lib/content_fixture.h"
 #include "tests/lib/forward_clock.h"
 
@@ -310,4 +311,49 @@ GUESS_TEST(after_one_timeout_a_program_waits_only_a_moment_for_other_entries)
 	lookup.task.name = "b";
 	assert_int_equal(-ETIMEDOUT, run(f, work_lookup, lookup)->result);
 	assert_int_equal(1, blocks_fake_waiting());
+}
+
+/* ---- a version of another peer ---- */
+
+static struct cid old_site;
+
+static bool has_always_arrived(void *arg, const struct cid *cid)
+{
+	return true;
+}
+
+static int vector_of_old_site(void *arg, const char *name, const struct cid *cid,
+			      struct version_vector *ret)
+{
+	return base_ops.vector(arg, name, &old_site, ret);
+}
+
+GUESS_TEST(a_write_to_an_unstored_file_goes_on_without_a_version_that_nobody_has)
+{
+	static struct overlay_base ops;
+	const struct link entry = { "b", add_raw("b", BLOCKS_FAKE_HERE), 1 };
+	const struct cid new_site = add_folder(&entry, 1, BLOCKS_FAKE_NOWHERE);
+	struct job log = { .task = { .name = "log", .changes = true },
+			   .mode = 0644,
+			   .open_flags = O_WRONLY | O_APPEND };
+
+	ops = base_ops;
+	ops.has_arrived = has_always_arrived;
+	ops.vector = vector_of_old_site;
+	old_site = add_folder(NULL, 0, BLOCKS_FAKE_HERE);
+	pin(f, &old_site, "site", 1700000000);
+	pthread_mutex_lock(&f->content->lock);
+	f->content->overlay.base = &ops;
+	f->content->overlay.limits.quiet_ms = f->content->overlay.limits.busy_ms;
+	pthread_mutex_unlock(&f->content->lock);
+	log.task.node = look_up(f, CONTENT_ROOT, "site");
+	log.open = run(f, work_create, log)->open;
+	pin(f, &new_site, "site", 1700000001);
+	forward_clock_ms += CONTENT_FAILED_MS;
+	assert_int_equal(0, buf_str(&log.bytes, "line"));
+	assert_int_equal(0, run(f, work_write, log)->result);
+	while (blocks_fake_waiting() == 0) /* The write has asked for the new version. */
+		sched_yield();
+	assert_int_equal(0, run(f, work_close, log)->result);
+	buf_deinit(&log.bytes);
 }

@@ -276,6 +276,44 @@ TEST(a_file_that_is_open_for_writing_is_not_replaced_beside_unstored_changes)
 	}
 }
 
+TEST(an_open_file_delays_the_version_that_replaces_it_by_5_minutes)
+{
+	struct overlay_file open;
+
+	begin_with_log();
+	assert_int_equal(0, overlay_remove(there, sub_of(there), "other", false));
+	write_file(there, "db", "old");
+	osim_settle(&osim.there);
+	for (int round = 0; round < 2; round++) {
+		assert_false(shows_other());
+		assert_int_equal(
+		    0, overlay_open(here, peer_node(here, sub_of(here), "db"), O_RDWR, &open));
+		write_file(there, "other", "new");
+		write_file(there, "db", round == 0 ? "new" : "newer");
+		osim_settle(&osim.there);
+		assert_false(shows_other());
+		osim.now_ms += here->limits.busy_ms - 1000;
+		assert_false(shows_other());
+		osim.now_ms += 1000;
+		assert_true(shows_other());
+		assert_int_equal(-ESTALE, overlay_write(here, &open, 0, "x", 1));
+		overlay_close(here, &open, true);
+		assert_int_equal(0, overlay_remove(there, sub_of(there), "other", false));
+		osim_settle(&osim.there);
+	}
+	check_log(false, "site: db=newer log=123 ");
+}
+
+TEST(a_new_folder_stays_on_its_base_if_the_version_has_made_it_too)
+{
+	struct node *node;
+
+	begin_with_log();
+	assert_int_equal(0, overlay_make(here, sub_of(here), "new", S_IFDIR | 0755, NULL, &node));
+	assert_int_equal(0, overlay_make(there, sub_of(there), "new", S_IFDIR | 0755, NULL, &node));
+	check_log(false, "site: log=1 other=new site: log=123 ");
+}
+
 TEST(a_changed_repository_does_not_get_the_files_of_another_member)
 {
 	begin_with_log();
@@ -383,4 +421,111 @@ TEST(a_version_that_arrives_during_a_call_is_not_undone)
 		here->base = &osim_base_ops;
 		check_log(true, "site: log=123 made= other=new ");
 	}
+}
+
+/* ---- the journal of a replaced database ---- */
+
+static void open_in_sub(const char *name, struct overlay_file *ret)
+{
+	peer_tick(here);
+	assert_int_equal(0, overlay_open(here, peer_node(here, sub_of(here), name), O_RDWR, ret));
+}
+
+/* Opens the stored file "db" of an idle name, and then its stored @companion unless that is NULL.
+ */
+static void begin_with_database(struct overlay_file *db, const char *companion,
+				struct overlay_file *journal)
+{
+	begin_with_log();
+	osim_settle(&osim.there);
+	assert_true(shows_other());
+	write_file(here, "db", "old");
+	if (companion)
+		write_file(here, companion, "1");
+	peer_store();
+	open_in_sub("db", db);
+	if (companion)
+		open_in_sub(companion, journal);
+	peer_tick(there);
+}
+
+static void replace_database(void)
+{
+	write_file(there, "db", "new");
+	osim_settle(&osim.there);
+	peer_tick(here);
+}
+
+TEST(a_replaced_database_gets_no_new_journal)
+{
+	struct overlay_file db, journal;
+
+	begin_with_database(&db, NULL, NULL);
+	replace_database();
+	assert_int_equal(-ESTALE,
+			 overlay_create(here, sub_of(here), "db-journal", 0644, O_RDWR, &journal));
+	overlay_close(here, &db, true);
+	store_and_end("site: db=new log=12 other=new ");
+}
+
+TEST(the_open_journal_of_a_replaced_database_cannot_be_written)
+{
+	static const char *const companions[] = { "db-journal", "db-wal" };
+
+	for (size_t i = 0; i < ARRAY_LEN(companions); i++) {
+		struct overlay_file db, journal;
+
+		begin_with_database(&db, companions[i], &journal);
+		replace_database();
+		for (int repeat = 0; repeat < 2; repeat++)
+			assert_int_equal(-ESTALE, overlay_write(here, &journal, 1, "2", 1));
+		overlay_close(here, &journal, true);
+		overlay_close(here, &db, true);
+		store_and_end(i == 0 ? "site: db=new other=new db-journal=1 log=12 "
+				     : "site: db=new db-wal=1 log=12 other=new ");
+	}
+}
+
+TEST(a_program_that_opens_the_new_database_can_write_its_journal)
+{
+	struct overlay_file old_db, old_wal, db, wal;
+
+	begin_with_database(&old_db, "db-wal", &old_wal);
+	replace_database();
+	open_in_sub("db", &db);
+	open_in_sub("db-wal", &wal);
+	assert_int_equal(0, overlay_write(here, &wal, 1, "2", 1));
+	assert_int_equal(-ESTALE, overlay_write(here, &old_wal, 1, "x", 1));
+	overlay_close(here, &wal, true);
+	overlay_close(here, &db, true);
+	overlay_close(here, &old_wal, true);
+	overlay_close(here, &old_db, true);
+	store_and_end("site: db=new db-wal=12 log=12 other=new ");
+}
+
+TEST(a_journal_stays_writable_unless_another_member_has_replaced_its_database)
+{
+	struct overlay_file db, wal;
+
+	begin_with_database(&db, "db-wal", &wal);
+	write_file(there, "other", "newer");
+	osim_settle(&osim.there);
+	peer_tick(here);
+	assert_int_equal(0, overlay_write(here, &wal, 1, "2", 1));
+	assert_int_equal(0, overlay_remove(here, sub_of(here), "db", false));
+	assert_int_equal(0, overlay_write(here, &wal, 2, "3", 1));
+	overlay_close(here, &wal, true);
+	overlay_close(here, &db, true);
+	store_and_end("site: db-wal=123 log=12 other=newer ");
+}
+
+TEST(a_text_file_with_the_name_of_a_journal_can_always_be_written)
+{
+	struct overlay_file db;
+
+	begin_with_database(&db, NULL, NULL);
+	replace_database();
+	append(here, sub_of(here), "db-journal", "text");
+	overlay_close(here, &db, true);
+	store_and_end("site: db=new other=new db-journal=text log=12 ");
 }
