@@ -41,31 +41,68 @@ bool msim_was_in_doubt(const struct msim_version *version)
 	return ancestry && ancestry->was_in_doubt;
 }
 
-/* Checks what @a has seen of the stamps of @b. Returns whether it denies one that it includes. */
-static bool check_claims(const struct msim_version *a, const struct msim_version *b)
+/* One side of a merge: a version, or several ones that the merge has joined. */
+struct side {
+	const struct version_vector *vector;
+	const struct msim_set *included;
+};
+
+/* Checks what @a has seen of the stamps of @b, which are inputs of @version. Returns whether @a
+ * denies a stamp that it includes. */
+static bool check_claims(const struct msim_version *version, struct side a, struct side b)
 {
-	const struct ancestry *of_a = ancestry_of(a), *of_b = ancestry_of(b);
 	bool denies = false;
 
-	for (size_t i = 0; of_a && of_b && i < msim.ancestries.n; i++) {
+	for (size_t i = 0; i < msim.ancestries.n; i++) {
 		const struct ancestry *earlier = msim.ancestries.v[i];
 		bool claims;
 
-		if (!msim_set_has(&of_b->included, i))
+		if (!msim_set_has(b.included, i))
 			continue;
-		claims = version_vector_has_seen(&a->vector, &b->vector, earlier->stamp);
-		if (claims && !msim_set_has(&of_a->included, i))
-			fail_msg("CLAIM: %s claims a stamp of %s that it does not include",
-				 msim_label(a), msim_label(b));
-		denies |= !claims && msim_set_has(&of_a->included, i);
+		claims = version_vector_has_seen(a.vector, b.vector, earlier->stamp);
+		if (claims && !msim_set_has(a.included, i))
+			fail_msg("CLAIM: an input of %s claims a stamp that it does not include",
+				 msim_label(version));
+		denies |= !claims && msim_set_has(a.included, i);
 	}
 	return denies;
+}
+
+static void check_pairs(const struct msim_version *version, const struct msim_list *inputs)
+{
+	for (MSIM_EACH(const struct msim_version, a, *inputs))
+		for (MSIM_EACH(const struct msim_version, b, *inputs))
+			if (a != b && ancestry_of(a) && ancestry_of(b))
+				check_claims(
+				    version, (struct side){ &a->vector, &ancestry_of(a)->included },
+				    (struct side){ &b->vector, &ancestry_of(b)->included });
+}
+
+/* Returns whether the merge @version is in doubt. Like merge_versions, it compares each head with
+ * the join of those before it. A join can be in doubt where no two heads are. */
+static bool is_in_doubt(const struct msim_version *version, const struct msim_list *heads)
+{
+	struct version_vector vector = { .n_seen = 0 };
+	struct msim_set included = { 0 };
+	const struct side joined = { &vector, &included };
+	bool doubts = false;
+
+	for (MSIM_EACH(const struct msim_version, head, *heads)) {
+		const struct side next = { &head->vector, &ancestry_of(head)->included };
+
+		doubts |= check_claims(version, joined, next);
+		doubts |= check_claims(version, next, joined);
+		assert_int_equal(0, version_vector_join(&vector, next.vector));
+		msim_set_join(&included, next.included);
+	}
+	version_vector_deinit(&vector);
+	return doubts;
 }
 
 void msim_note_ancestry(const struct msim_version *version, const struct msim_list *inputs)
 {
 	struct ancestry ancestry = { .stamp = version_vector_stamp(&version->vector) };
-	bool doubts = false, has_forgotten = false;
+	bool has_forgotten = false;
 
 	if (!version->is_stamped || ancestry_of(version)) /* An import can repeat a restore. */
 		return;
@@ -75,10 +112,11 @@ void msim_note_ancestry(const struct msim_version *version, const struct msim_li
 		msim_set_join(&ancestry.included, &ancestry_of(input)->included);
 		ancestry.was_in_doubt |= msim_was_in_doubt(input);
 		has_forgotten |= input->vector.n_seen >= msim.actors_max;
-		for (MSIM_EACH(const struct msim_version, other, *inputs))
-			doubts |= other != input && check_claims(input, other);
 	}
+	check_pairs(version, inputs);
 	if (actor_kind(ancestry.stamp.actor) == ACTOR_MERGE) {
+		const bool doubts = is_in_doubt(version, inputs);
+
 		if (doubts && !msim.actors_max &&
 		    msim.ancestries.n < VERSION_VECTOR_EDIT_ACTORS_MAX)
 			fail_msg("DOUBT: %s has inputs that deny their own past",
