@@ -9,6 +9,10 @@
 #include "types/name.h"
 #include "util/utf8.h"
 
+/* The ID of a founder has all of these bits. A mark in the ID, unlike a field of the vector, also
+ * survives the edits and merges of the release 87ba3579. */
+#define FOUNDER_BITS ((uint64_t)0x3f << 58)
+
 static uint64_t higher(uint64_t a, uint64_t b)
 {
 	return a > b ? a : b;
@@ -246,6 +250,21 @@ int version_vector_last_own_edit(const struct version_vector *vector,
 	return 0;
 }
 
+static bool is_founder(uint64_t actor)
+{
+	return actor_kind(actor) == ACTOR_EDIT && (actor & FOUNDER_BITS) == FOUNDER_BITS;
+}
+
+static uint64_t new_actor(const struct version_vector *base, enum actor_kind kind,
+			  const struct own_actors *own)
+{
+	const uint64_t actor = actor_of(kind, own->random(own->arg));
+
+	if (version_vector_is_empty(base))
+		return actor | FOUNDER_BITS;
+	return is_founder(actor) ? actor & ~FOUNDER_BITS : actor;
+}
+
 int version_vector_next_stamp(const struct version_vector *base, enum actor_kind kind,
 			      int64_t now_s, const struct own_actors *own, struct stamp *ret)
 {
@@ -254,7 +273,7 @@ int version_vector_next_stamp(const struct version_vector *base, enum actor_kind
 	ret->number = version_vector_stamp(base).number + 1;
 	if (now_s > (int64_t)ret->number)
 		ret->number = (uint64_t)now_s;
-	ret->actor = mine ? mine->last.actor : actor_of(kind, own->random(own->arg));
+	ret->actor = mine ? mine->last.actor : new_actor(base, kind, own);
 	return ret->number > STAMP_NUMBER_MAX ? -E2BIG : 0;
 }
 
@@ -305,15 +324,15 @@ int version_vector_see(struct version_vector *vector, struct stamp stamp, const 
 	return version_vector_list(vector, &entry);
 }
 
-/* Returns the earliest listed stamp of this @kind, or zeros. */
-static struct stamp first_of(const struct version_vector *vector, enum actor_kind kind)
+/* Returns the earliest listed edit, or zeros. */
+static struct stamp first_edit(const struct version_vector *vector)
 {
 	struct stamp first = { 0 };
 
 	for (size_t i = 0; i < vector->n_seen; i++) {
 		const struct stamp last = vector->seen[i].last;
 
-		if (actor_kind(last.actor) == kind &&
+		if (actor_kind(last.actor) == ACTOR_EDIT &&
 		    (first.number == 0 || stamp_compare(last, first) < 0))
 			first = last;
 	}
@@ -325,25 +344,38 @@ static bool is_forgotten_before(const struct seen_actor *a, const struct seen_ac
 	return a->since != b->since ? a->since < b->since : stamp_compare(a->last, b->last) < 0;
 }
 
+/* Returns the entry that an edit by @actor forgets next, or NULL if all entries must stay. */
+static struct seen_actor *next_to_forget(struct version_vector *vector, uint64_t actor)
+{
+	const struct stamp first = first_edit(vector), latest = version_vector_stamp(vector);
+	struct seen_actor *oldest = NULL;
+	size_t founders = 0;
+
+	for (size_t i = 0; i < vector->n_seen; i++) {
+		struct seen_actor *seen = &vector->seen[i];
+		const struct stamp last = seen->last;
+
+		if ((is_founder(last.actor) || actor_kind(last.actor) == ACTOR_ORIGIN) &&
+		    ++founders <= VERSION_VECTOR_FOUNDERS_MAX)
+			continue;
+		if (last.actor != actor && !stamp_equal(last, first) &&
+		    !stamp_equal(last, latest) && (!oldest || is_forgotten_before(seen, oldest)))
+			oldest = seen;
+	}
+	return oldest;
+}
+
 void version_vector_forget(struct version_vector *vector, uint64_t actor, size_t limit)
 {
-	const struct stamp origin = first_of(vector, ACTOR_ORIGIN);
-	const struct stamp first = first_of(vector, ACTOR_EDIT);
-	const struct stamp latest = version_vector_stamp(vector);
 	const size_t room = limit - !version_vector_find(vector, actor);
+	struct seen_actor *oldest;
 
-	assert(limit >= 4);
-	while (vector->n_seen > room) {
-		struct seen_actor *oldest = NULL, *end = vector->seen + vector->n_seen;
+	assert(limit > 0);
+	while (vector->n_seen > room && (oldest = next_to_forget(vector, actor))) {
+		const size_t after = (size_t)(vector->seen + vector->n_seen - oldest - 1);
 
-		for (struct seen_actor *seen = vector->seen; seen < end; seen++)
-			if (seen->last.actor != actor && !stamp_equal(seen->last, origin) &&
-			    !stamp_equal(seen->last, first) && !stamp_equal(seen->last, latest) &&
-			    (!oldest || is_forgotten_before(seen, oldest)))
-				oldest = seen;
-		assert(oldest);
 		vector->floor = higher(vector->floor, oldest->since);
-		memmove(oldest, oldest + 1, (size_t)(end - oldest - 1) * sizeof(*oldest));
+		memmove(oldest, oldest + 1, after * sizeof(*oldest));
 		vector->n_seen--;
 	}
 }

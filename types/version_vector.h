@@ -6,6 +6,8 @@
  * - An *edit* is a version with changes by users. A *merge* combines concurrent versions into one.
  * - A folder can begin as a pin without stamps, such as a pin that another program has made. That
  *   pin is the folder's *origin*. Its actor is computed from its CID and name.
+ * - Any other folder begins with an edit, whose actor is a *founder*. A merge of two new folders
+ *   with the same name has the founders of both.
  * - A version *includes* itself and all versions from which it was made by edits and merges.
  * - A vector *lists* a stamp if it has the stamp's actor with that number or a higher one. Edits
  *   *forget* old actors, so a version can include stamps that its vector does not list.
@@ -32,6 +34,7 @@
 #define VERSION_VECTOR_CONFLICT_BYTES_MAX 8192 /* maximum bytes of all paths of conflict copies */
 /* An edit forgets actors so that its vector lists at most this many. Merges do not forget. */
 #define VERSION_VECTOR_EDIT_ACTORS_MAX 128
+#define VERSION_VECTOR_FOUNDERS_MAX 32 /* An edit keeps this many founders and origins. */
 
 /* One entry of a version vector. */
 struct seen_actor {
@@ -150,7 +153,8 @@ struct own_actors {
  * Chooses the stamp for a new version that is made from @base.
  * - Actor: each version of an actor must include all earlier versions of that actor. So the
  *   function reuses an actor of @own with this @kind only if @base includes that actor's
- *   latest version. If there is no such actor, the function creates a new actor ID.
+ *   latest version. If there is no such actor, the function creates a new actor ID, which is
+ *   that of a founder if @base is empty.
  * - Number: the highest stamp number in @base plus 1, or the Unix time @now_s, whichever is higher.
  *
  * Before pinning the version, the caller must make @own->last return its number.
@@ -185,10 +189,12 @@ int version_vector_see(struct version_vector *vector, struct stamp stamp, const 
 
 /*
  * Prepares @vector for an edit by @actor: forgets the actors with the lowest seen_actor.since,
- * until it has room for @actor within @limit actors. @limit is at least 4.
+ * until it has room for @actor within @limit actors.
  *
- * The origin and the actor with the earliest edit stay, so that old versions remain related. The
- * latest stamp stays too, so that the edit covers its base.
+ * Some actors stay, even if they exceed a small @limit:
+ * - The origin and the founders, so that the version is related to all versions that it includes.
+ * - The actor with the earliest edit, because the release 87ba3579 has marked no founders.
+ * - The actor with the latest stamp, so that the edit covers its base.
  */
 void version_vector_forget(struct version_vector *vector, uint64_t actor, size_t limit);
 

@@ -57,16 +57,16 @@ static int add_root_copy(const struct stamping *stamping, const struct own_actor
 {
 	const struct version_vector *merged = &((struct merged *)(void *)ret->data)->vector;
 	const struct seen_actor *actor = version_vector_find(merged, unit_born(&loser->unit).actor);
-	const struct stamping first = { stamping->build,
-					{ stamping->stamp.number,
-					  actor_of(ACTOR_EDIT, own->random(own->arg)) },
-					actor ? actor->host : "" };
-	const struct stamped_entry root = { loser->unit.files[0].link, entry_born_at(first.stamp) };
+	struct stamping first = { .build = stamping->build, .host = actor ? actor->host : "" };
+	struct stamped_entry root = { .link = loser->unit.files[0].link };
 	const struct entry_name stem = { merged->name, strlen(merged->name) };
-	struct version_vector vector = { .named = first.stamp };
+	struct version_vector vector = { .n_seen = 0 };
 	struct entry_name name = stem;
-	int r = 0;
+	int r = version_vector_next_stamp(&vector, ACTOR_EDIT, (int64_t)stamping->stamp.number, own,
+					  &first.stamp);
 
+	root.stamps = entry_born_at(first.stamp);
+	vector.named = first.stamp;
 	for (unsigned attempt = 1; r == 0 && has_version_named(ret, name); attempt++)
 		r = conflict_stem(first.build, merged, &loser->unit, stem, attempt, NAME_FOLDER_MAX,
 				  &name);

@@ -106,6 +106,21 @@ static uint64_t unused_bits(void *arg)
 	return bits;
 }
 
+/* Counts the actors that are neither origins nor founders (docs/formats.md). An edit must keep
+ * three of them at most: the earliest, the latest, and its own. */
+static size_t count_later_actors(const struct version_vector *vector)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < vector->n_seen; i++) {
+		const uint64_t actor = vector->seen[i].last.actor;
+
+		n += actor_kind(actor) != ACTOR_ORIGIN &&
+		     (actor_kind(actor) != ACTOR_EDIT || actor >> 58 != 0x3f);
+	}
+	return n;
+}
+
 static void check_pair(const struct version_vector *a, const struct version_vector *b)
 {
 	struct version_vector both = { .n_seen = 0 };
@@ -129,7 +144,8 @@ static void check_pair(const struct version_vector *a, const struct version_vect
 
 		version_vector_forget(&both, stamp.actor, FEW_ACTORS);
 		check(version_vector_restore(&both, &b->cid, b->name, stamp, own.host) == 0);
-		check(both.n_seen <= FEW_ACTORS);
+		check(both.n_seen <= FEW_ACTORS || count_later_actors(&both) <= 3);
+		check(both.n_seen <= VERSION_VECTOR_FOUNDERS_MAX + 3);
 		check(forgets ||
 		      (version_vector_supersedes(&both, a) && version_vector_supersedes(&both, b)));
 		check(stamp_equal(version_vector_stamp(&both), stamp));

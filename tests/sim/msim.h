@@ -214,8 +214,9 @@ struct msim {
 	struct overlay_limits limits;
 	struct msim_member members[MSIM_MEMBERS_MAX];
 	unsigned n_members, factor;
-	bool is_mixed;     /* the last member is old */
-	size_t actors_max; /* replaces VERSION_VECTOR_EDIT_ACTORS_MAX, unless it is 0 */
+	bool is_mixed;      /* the last member is old */
+	size_t actors_max;  /* replaces VERSION_VECTOR_EDIT_ACTORS_MAX, unless it is 0 */
+	bool has_forgotten; /* an edit has forgotten an actor */
 	/* All files begin with a header of SQLite. Otherwise none does. */
 	bool has_databases;
 	unsigned count, n_data;
@@ -250,6 +251,7 @@ struct msim {
 	X(merges_of_namesakes)                                                                     \
 	X(merges_without_blocks)                                                                   \
 	X(merges_cancelled)                                                                        \
+	X(seeds_that_forget)                                                                       \
 	X(merges_after_forgetting)                                                                 \
 	X(merges_in_doubt)                                                                         \
 	X(superseded)                                                                              \
@@ -390,7 +392,8 @@ void msim_start_image(struct msim_member *member);
 /* ---- msim_vectors.c ---- */
 
 /* Records that @version is made from @inputs, a list of struct msim_version. Fails if one of these
- * vectors claims a stamp that its version does not include. */
+ * vectors claims a stamp that its version does not include, or if @version is not related to all
+ * versions that it includes. */
 void msim_note_ancestry(const struct msim_version *version, const struct msim_list *inputs);
 /* Returns whether @version includes a merge at which an input denied a stamp that it had. */
 bool msim_was_in_doubt(const struct msim_version *version);

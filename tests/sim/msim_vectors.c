@@ -10,6 +10,7 @@
 
 /* One stamped version. */
 struct ancestry {
+	const struct msim_version *version;
 	struct stamp stamp;
 	struct msim_set included; /* indexes of msim.ancestries, with its own */
 	bool was_in_doubt;
@@ -20,7 +21,13 @@ void __wrap_version_vector_forget(struct version_vector *vector, uint64_t actor,
 
 void __wrap_version_vector_forget(struct version_vector *vector, uint64_t actor, size_t limit)
 {
+	const size_t before = vector->n_seen;
+
 	__real_version_vector_forget(vector, actor, msim.actors_max ? msim.actors_max : limit);
+	if (vector->n_seen < before && !msim.has_forgotten) {
+		msim.has_forgotten = true;
+		msim_counts.seeds_that_forget++;
+	}
 }
 
 /* Returns NULL if @version has no stamps, or is new. */
@@ -99,9 +106,22 @@ static bool is_in_doubt(const struct msim_version *version, const struct msim_li
 	return doubts;
 }
 
+/* Another member can continue any earlier version. Both results must then be one folder. */
+static void check_related(const struct ancestry *ancestry)
+{
+	for (size_t i = 0; i < msim.ancestries.n; i++) {
+		const struct ancestry *earlier = msim.ancestries.v[i];
+
+		if (msim_set_has(&ancestry->included, i) &&
+		    !version_vector_related(&ancestry->version->vector, &earlier->version->vector))
+			fail_msg("UNRELATED: %s shares no actor with %s, which it includes",
+				 msim_label(ancestry->version), msim_label(earlier->version));
+	}
+}
+
 void msim_note_ancestry(const struct msim_version *version, const struct msim_list *inputs)
 {
-	struct ancestry ancestry = { .stamp = version_vector_stamp(&version->vector) };
+	struct ancestry ancestry = { version, version_vector_stamp(&version->vector) };
 	bool has_forgotten = false;
 
 	if (!version->is_stamped || ancestry_of(version)) /* An import can repeat a restore. */
@@ -113,12 +133,12 @@ void msim_note_ancestry(const struct msim_version *version, const struct msim_li
 		ancestry.was_in_doubt |= msim_was_in_doubt(input);
 		has_forgotten |= input->vector.n_seen >= msim.actors_max;
 	}
+	check_related(&ancestry);
 	check_pairs(version, inputs);
 	if (actor_kind(ancestry.stamp.actor) == ACTOR_MERGE) {
 		const bool doubts = is_in_doubt(version, inputs);
 
-		if (doubts && !msim.actors_max &&
-		    msim.ancestries.n < VERSION_VECTOR_EDIT_ACTORS_MAX)
+		if (doubts && !msim.has_forgotten)
 			fail_msg("DOUBT: %s has inputs that deny their own past",
 				 msim_label(version));
 		ancestry.was_in_doubt |= doubts;

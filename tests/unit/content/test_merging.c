@@ -171,10 +171,12 @@ static struct heads merge_heads(void)
 	return heads;
 }
 
-/* The changes there are stored later, so they keep the names in a conflict. */
+/* The changes there are stored a minute later, so they keep the names in a conflict. */
 static struct heads store_both_and_merge(void)
 {
 	peer_store();
+	osim.now_ms += 60000;
+	osim_set_time(there);
 	osim_settle(&osim.there);
 	return merge_heads();
 }

@@ -140,10 +140,34 @@ static void expect_next(const char *base, enum actor_kind kind, int64_t now_s, s
 
 TEST(the_next_number_is_the_time_unless_the_base_is_later)
 {
-	expect_next("", ACTOR_EDIT, 100, stamp_of('z', 100));
+	expect_next("b1", ACTOR_EDIT, 100, stamp_of('z', 100));
 	expect_next("b100", ACTOR_EDIT, 100, stamp_of('z', 101));
 	expect_next("b1 N500", ACTOR_EDIT, 100, stamp_of('z', 501));
-	expect_next("", ACTOR_EDIT, -100, stamp_of('z', 1));
+	expect_next("b1", ACTOR_EDIT, -100, stamp_of('z', 2));
+}
+
+static uint64_t given_bits(void *arg)
+{
+	return *(const uint64_t *)arg;
+}
+
+/* Adds an edit with a new actor, whose random bits are @bits. Returns that actor. */
+static uint64_t edit_with_bits(struct version_vector *vector, uint64_t bits, int64_t now_s)
+{
+	const struct own_actors given = { last_number, given_bits, &bits };
+	struct stamp stamp;
+
+	assert_int_equal(0, version_vector_next_stamp(vector, ACTOR_EDIT, now_s, &given, &stamp));
+	version_vector_forget(vector, stamp.actor, VERSION_VECTOR_EDIT_ACTORS_MAX);
+	assert_int_equal(0, version_vector_see(vector, stamp, ""));
+	return stamp.actor;
+}
+
+PAIR_TEST(only_the_first_actor_of_a_folder_has_the_mark_of_a_founder)
+{
+	assert_int_equal(0xfc00000000000010, edit_with_bits(&p->a, 0x10, 1));
+	assert_int_equal(0x0300000000000020, edit_with_bits(&p->a, 0xff00000000000020, 1));
+	assert_int_equal(0xfb00000000000030, edit_with_bits(&p->a, 0xfb00000000000030, 1));
 }
 
 TEST(an_actor_continues_only_from_its_last_number)
@@ -235,6 +259,40 @@ PAIR_TEST(an_edit_forgets_the_oldest_actors_but_the_first_and_still_covers_its_b
 	assert_false(version_vector_has(&p->a, stamp_of('c', 3)));
 	assert_true(version_vector_supersedes(&p->a, &p->b));
 	assert_false(version_vector_covers(&p->b, &p->a));
+}
+
+static void edit_with_many_actors(struct version_vector *vector)
+{
+	for (uint64_t i = 1; i <= VERSION_VECTOR_EDIT_ACTORS_MAX; i++)
+		edit_with_bits(vector, i << 32, 1);
+	assert_int_equal(VERSION_VECTOR_EDIT_ACTORS_MAX, vector->n_seen);
+}
+
+PAIR_TEST(a_folder_stays_related_to_its_first_version_if_its_founder_has_continued)
+{
+	const uint64_t founder = edit_with_bits(&p->a, 4, 1);
+
+	assert_int_equal(0, version_vector_copy(&p->b, &p->a));
+	see_all(&p->a, "b2");
+	assert_int_equal(0, version_vector_see(&p->a, (struct stamp){ 3, founder }, ""));
+	edit_with_many_actors(&p->a);
+	assert_true(version_vector_supersedes(&p->a, &p->b));
+}
+
+PAIR_TEST(a_merge_of_new_folders_stays_related_to_each_up_to_a_limit)
+{
+	uint64_t founders[VERSION_VECTOR_FOUNDERS_MAX + 1];
+
+	for (size_t i = 0; i <= VERSION_VECTOR_FOUNDERS_MAX; i++) {
+		version_vector_deinit(&p->b);
+		founders[i] = edit_with_bits(&p->b, i << 2, 1 + (int64_t)i);
+		assert_int_equal(0, version_vector_join(&p->a, &p->b));
+	}
+	see_all(&p->a, "M100");
+	edit_with_many_actors(&p->a);
+	for (size_t i = 0; i < VERSION_VECTOR_FOUNDERS_MAX; i++)
+		assert_non_null(version_vector_find(&p->a, founders[i]));
+	assert_null(version_vector_find(&p->a, founders[VERSION_VECTOR_FOUNDERS_MAX]));
 }
 
 PAIR_TEST(a_forgotten_stamp_is_seen_if_a_common_version_includes_it)
