@@ -156,7 +156,7 @@ static int open_own(const struct config *config, bool known, struct store **ret,
 		unstored_log(configured, NULL);
 	if (found && found == places[n - 1])
 		log_warn("the pinset is missing; printing its copy in %s, which may lack the "
-			 "changes of the last minutes",
+			 "changes of the last minutes, or of a day if its increments are lost",
 			 found);
 	else if (found && found == noted)
 		log_warn("printing the pinset in %s", found);

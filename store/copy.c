@@ -128,27 +128,60 @@ out_remove:
 	return explain(store, folder, r, e);
 }
 
-int store_copy_update(struct store *store, const char *folder, bool replaces, struct err *e)
+/* Replaces the copy in @folder, whose checksum is @of_previous. */
+static int renew(struct store *store, const char *folder, uint64_t of_previous, struct err *e)
 {
-	uint64_t of_previous = 0, of_copy;
-	int r;
+	uint64_t of_copy;
+	int r = store_copy(store, folder, e);
 
-	if (is_changing(store))
-		return explain(store, folder, -EINPROGRESS, e);
-	r = increments_sum_copy(folder, -1, &store->no_copies, &of_previous);
-	if (r == 0 && !replaces) {
-		r = increments_append(store, folder, of_previous);
-		if (r == 0 || r == -EINPROGRESS)
-			return explain(store, folder, r, e);
-	}
-	/* A new copy repairs whatever has prevented the increment, or fails with the reason. */
-	r = store_copy(store, folder, e);
 	if (r < 0)
 		return r;
 	r = increments_sum_copy(folder, -1, &store->no_copies, &of_copy);
 	if (r == 0)
 		r = increments_begin(folder, of_copy, of_previous);
 	return explain(store, folder, r, e);
+}
+
+static bool lacks_room(int r)
+{
+	return r == -ENOSPC || r == -EDQUOT;
+}
+
+/* Frees what the copy @of_copy does not need, and then writes a new copy or else an increment. */
+static int update_on_full_disk(struct store *store, const char *folder, uint64_t of_copy,
+			       struct err *e)
+{
+	int r = increments_remove_others(folder, of_copy);
+
+	if (r < 0)
+		return explain(store, folder, r, e);
+	r = renew(store, folder, of_copy, e);
+	/* Increments do not cover the tables of raft mode. */
+	if (!lacks_room(r) || store->external_wal)
+		return r;
+	/* The renewal may have failed after it had replaced the copy. */
+	if (increments_sum_copy(folder, -1, &store->no_copies, &of_copy) < 0)
+		return r;
+	return increments_append(store, folder, of_copy) == 0 ? 0 : r;
+}
+
+int store_copy_update(struct store *store, const char *folder, bool replaces, struct err *e)
+{
+	uint64_t of_copy = 0;
+	bool has_copy;
+	int r;
+
+	if (is_changing(store))
+		return explain(store, folder, -EINPROGRESS, e);
+	has_copy = increments_sum_copy(folder, -1, &store->no_copies, &of_copy) == 0;
+	if (has_copy && !replaces) {
+		r = increments_append(store, folder, of_copy);
+		if (r == 0 || r == -EINPROGRESS)
+			return explain(store, folder, r, e);
+	}
+	/* A new copy repairs whatever has prevented the increment, or fails with the reason. */
+	r = renew(store, folder, of_copy, e);
+	return has_copy && lacks_room(r) ? update_on_full_disk(store, folder, of_copy, e) : r;
 }
 
 /* LMDB cannot cancel a copy, so this makes its writes fail by substituting a read-only

@@ -28,7 +28,8 @@ int store_copy(struct store *store, const char *folder, struct err *e);
 
 /* Brings the backup in @folder up to date by appending an increment. Makes a new copy instead if
  * @replaces is true, or if the increment cannot be appended: for example, the copy is missing or
- * damaged, or the pinset was replaced. Returns the same as store_copy. */
+ * damaged, or the pinset was replaced. If the disk lacks room for a new copy, deletes the
+ * increments of other copies, and falls back to an increment. Returns the same as store_copy. */
 int store_copy_update(struct store *store, const char *folder, bool replaces, struct err *e);
 
 /* Makes a running copy or update, and every later one, fail with -ECANCELED. Any thread may call

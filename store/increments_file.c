@@ -98,18 +98,19 @@ struct path increments_path(const char *folder, uint64_t of_copy)
 
 static int find_content(void *arg, int folder, const char *name)
 {
+	const int64_t *since_s = arg;
 	struct stat st;
 
 	if (!is_increments_name(name))
 		return 0;
 	if (fstatat(folder, name, &st, 0) < 0)
 		return errno == ENOENT ? 0 : -errno;
-	return st.st_size > 0;
+	return st.st_size > 0 && st.st_mtime >= *since_s;
 }
 
-int increments_exist(const char *folder)
+int increments_exist(const char *folder, int64_t since_s)
 {
-	return path_list(folder, find_content, NULL);
+	return path_list(folder, find_content, &since_s);
 }
 
 static int remove_unless_named(void *arg, int folder, const char *name)
@@ -119,13 +120,19 @@ static int remove_unless_named(void *arg, int folder, const char *name)
 	return unlinkat(folder, name, 0) < 0 && errno != ENOENT ? -errno : 0;
 }
 
+int increments_remove_others(const char *folder, uint64_t of_copy)
+{
+	char name[NAME_BYTES];
+
+	format_name(of_copy, name);
+	return path_list(folder, remove_unless_named, name);
+}
+
 int increments_begin(const char *folder, uint64_t of_copy, uint64_t of_previous)
 {
-	char previous[NAME_BYTES];
-	int fd, r;
+	const int r = increments_remove_others(folder, of_previous);
+	int fd;
 
-	format_name(of_previous, previous);
-	r = path_list(folder, remove_unless_named, previous);
 	if (r < 0)
 		return r;
 	fd = path_open_new(increments_path(folder, of_copy).s, O_WRONLY, 0600);

@@ -29,8 +29,12 @@ int increments_sum_copy(const char *folder, int to, const atomic_bool *end, uint
 /* Returns the path of the increments of the copy in @folder that has the checksum @of_copy. */
 struct path increments_path(const char *folder, uint64_t of_copy);
 
-/* Returns 1 if @folder has increments of any copy, 0 if it has none, or -errno. */
-int increments_exist(const char *folder);
+/* Returns 1 if @folder has increments of any copy that were written at the Unix time @since_s or
+ * later, 0 if it has none, or -errno. */
+int increments_exist(const char *folder, int64_t since_s);
+
+/* Deletes the increments of all copies except @of_copy. Returns 0 or -errno. */
+int increments_remove_others(const char *folder, uint64_t of_copy);
 
 /* Creates an empty file for the increments of the new copy @of_copy. Deletes the files of all other
  * copies except @of_previous: a backup may have read that copy, and not yet its increments. Returns

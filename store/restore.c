@@ -20,6 +20,8 @@
 /* The file gets room for a new copy of each page, and for this multiple of the increments. */
 #define GROWTH_FACTOR 8
 #define GROWTH_BYTES_MIN (64u << 20)
+/* A program that does not preserve times gives the files of one backup times this far apart. */
+#define COPYING_S 60
 
 /* ---- applying increments ---- */
 
@@ -121,14 +123,38 @@ static int apply_all(const char *folder, struct increments *increments)
 
 /* ---- one file from the copy and its increments ---- */
 
+/* The copy has no file for increments. Later increments under another name mean that the bytes of
+ * the copy have changed, or that the backup has missed a file. */
+static int warn_of_other_increments(const char *folder)
+{
+	struct stat copy;
+	int r;
+
+	if (stat(path_in(folder, "data.mdb").s, &copy) < 0)
+		return -errno;
+	r = increments_exist(folder, (int64_t)copy.st_mtime - COPYING_S);
+	if (r > 0)
+		log_warn("the increments in %s do not belong to the data.mdb there; continuing "
+			 "without them, so up to a day of changes can be missing. Compare the pins "
+			 "with the latest dump",
+			 folder);
+	return r < 0 ? r : 0;
+}
+
 static int apply_file(const char *from, uint64_t of_copy, const char *to)
 {
 	struct increments_file file;
 	int r = increments_open(from, of_copy, O_RDONLY, &file);
 
 	if (r < 0)
-		return r == -ENOENT ? 0 : r;
+		return r == -ENOENT ? warn_of_other_increments(from) : r;
 	r = apply_all(to, &file.increments);
+	if (r == 0 && file.size > file.increments.bytes)
+		log_warn(
+		    "the last %zu of the %zu bytes of %s are incomplete or damaged; continuing "
+		    "without them, so up to a day of changes can be missing. Compare the pins "
+		    "with the latest dump",
+		    file.size - file.increments.bytes, file.size, increments_path(from, of_copy).s);
 	increments_close(&file);
 	return r;
 }
@@ -250,7 +276,7 @@ int store_open_copy(const struct store_options *opt, struct mbox *loop, struct s
 {
 	/* A machine whose disk has become read-only can still write to memory. */
 	const char *const places[] = { getenv("TMPDIR"), "/var/tmp", "/tmp", "/dev/shm" };
-	int r = increments_exist(opt->folder);
+	int r = increments_exist(opt->folder, INT64_MIN);
 
 	assert(opt->read_only);
 	if (r == 0 || (r < 0 && !path_error_is_failure(r)))

@@ -1,7 +1,8 @@
 /*
  * Reads a copy of the store together with its increments (copy.h): it replaces a damaged store by
  * them, or opens them for reading. The folder of the copy is never changed. Verify the copy first
- * (store_verify), because a damaged one can crash the process.
+ * (store_verify), because a damaged one can crash the process. Increments that cannot be used cause
+ * a warning in the log.
  *
  * Any thread that may block can call these functions.
  */

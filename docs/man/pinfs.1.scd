@@ -434,6 +434,7 @@ _store-copy/data.mdb_, _store-copy/increments-\*_
 	These are a copy of the pinset, and the changes since that copy. They are used if _data.mdb_ is damaged, and for backups of
 	the configuration folder. While pins change, the changes are appended once a minute, plus a second for each MB of the
 	store. The copy is renewed after a minute plus 100 seconds for each MB, or after a day. In raft mode, each update renews it.
+	A backup must have all of _store-copy/_, because its _data.mdb_ alone can be a day old.
 
 _kubo-network_, _swarm.key_, _revoked-keys_
 	The first file contains *private* or *open*. The second one has the key that is derived from the secret, and the third one

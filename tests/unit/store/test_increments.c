@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 
 #include "store/bulk.h"
 #include "store/copy.h"
@@ -13,6 +14,30 @@
 #include "types/hash.h"
 
 #define PINS 300
+#define PLENTY_BYTES (UINT64_C(1) << 40)
+
+/* The disk has @free_bytes. It has plenty as soon as the file @hog, if one is named, is gone. */
+static uint64_t free_bytes = PLENTY_BYTES;
+static struct path hog;
+
+int __wrap_statvfs(const char *path, struct statvfs *ret);
+
+int __wrap_statvfs(const char *path, struct statvfs *ret)
+{
+	const bool is_freed = hog.s[0] && access(hog.s, F_OK) < 0;
+
+	*ret = (struct statvfs){ .f_bavail = (is_freed ? PLENTY_BYTES : free_bytes) / 4096,
+				 .f_frsize = 4096 };
+	return 0;
+}
+
+/* The same function under the name that is used with 64-bit file offsets. */
+int __wrap_statvfs64(const char *path, struct statvfs *ret);
+
+int __wrap_statvfs64(const char *path, struct statvfs *ret)
+{
+	return __wrap_statvfs(path, ret);
+}
 
 static uint32_t seed_below(uint32_t limit)
 {
@@ -443,4 +468,115 @@ STORE_TEST(a_copy_with_the_most_increments_is_replaced)
 	set_pins(fix, 0, 1, "second");
 	assert_true(update(fix, false));
 	buf_deinit(&file);
+}
+
+/* ---- warnings ---- */
+
+/* Returns whether a restore writes @text to the log. */
+static bool restore_logs(const struct store_fix *fix, const char *text)
+{
+	const struct path log = path_in(fix->folder, "log"), to = path_in(fix->folder, "restored");
+	const struct store_options options = { .folder = to.s, .map_size = 1u << 28 };
+	const int saved = dup(STDERR_FILENO), fd = path_open_new(log.s, O_WRONLY, 0600);
+	struct err e = { 0 };
+	struct buf lines;
+	bool is_found;
+	int r;
+
+	assert_true(saved >= 0 && fd >= 0);
+	dup2(fd, STDERR_FILENO);
+	r = store_replace(&options, copy_folder(fix).s, &e);
+	dup2(saved, STDERR_FILENO);
+	close(saved);
+	close(fd);
+	assert_int_equal(0, r);
+	lines = read_file(log.s);
+	is_found = lines.len > 0 && memmem(lines.data, lines.len, text, strlen(text));
+	buf_deinit(&lines);
+	return is_found;
+}
+
+STORE_TEST(a_restore_warns_of_a_damaged_increment)
+{
+	struct store_fix *fix = *state;
+	struct buf whole;
+
+	update(fix, false);
+	set_pins(fix, 0, 1, "first");
+	assert_false(update(fix, false));
+	assert_false(restore_logs(fix, "can be missing"));
+	whole = read_file(increments_of(fix).s);
+	whole.data[whole.len / 2] ^= 1;
+	write_file(increments_of(fix).s, whole.data, whole.len);
+	buf_deinit(&whole);
+	assert_true(restore_logs(fix, "are incomplete or damaged"));
+}
+
+STORE_TEST(a_restore_warns_of_later_increments_that_do_not_fit_the_copy)
+{
+	const struct timespec long_ago[2] = { { .tv_sec = 1 }, { .tv_sec = 1 } };
+	struct store_fix *fix = *state;
+	struct path increments;
+	struct buf copy;
+
+	update(fix, false);
+	set_pins(fix, 0, 1, "first");
+	assert_false(update(fix, false));
+	increments = increments_of(fix);
+	copy = read_file(copy_file(fix).s);
+	copy.data[2048] ^= 1; /* LMDB uses only the start of its first page. */
+	write_file(copy_file(fix).s, copy.data, copy.len);
+	buf_deinit(&copy);
+	assert_true(restore_logs(fix, "do not belong to the data.mdb"));
+
+	/* An earlier release renews the copy, and leaves the increments. */
+	assert_int_equal(0, utimensat(AT_FDCWD, increments.s, long_ago, 0));
+	assert_false(restore_logs(fix, "can be missing"));
+}
+
+/* ---- a full disk ---- */
+
+/* Updates the backup with a renewal that is due, on a disk that has @room bytes. */
+static int renew_with_room(struct store_fix *fix, uint64_t room)
+{
+	struct err e = { 0 };
+	int r;
+
+	free_bytes = room;
+	r = store_copy_update(fix->store, copy_folder(fix).s, true, &e);
+	free_bytes = PLENTY_BYTES;
+	hog.s[0] = '\0';
+	return r;
+}
+
+STORE_TEST(a_disk_without_room_for_a_new_copy_still_gets_increments)
+{
+	struct store_fix *fix = *state;
+	ino_t copy;
+
+	set_pins(fix, 0, PINS, "first");
+	update(fix, false);
+	copy = status_of(copy_file(fix).s).st_ino;
+	set_pins(fix, 0, 1, "second");
+	assert_int_equal(-ENOSPC, renew_with_room(fix, 0));
+	assert_int_equal(0, renew_with_room(fix, 16384));
+	assert_int_equal(copy, status_of(copy_file(fix).s).st_ino);
+	assert_int_equal(hash_rows(fix->store), hash_backup(fix));
+}
+
+STORE_TEST(the_increments_of_the_previous_copy_make_room_for_a_new_one)
+{
+	struct store_fix *fix = *state;
+	struct path previous;
+
+	update(fix, false);
+	previous = increments_of(fix);
+	set_pins(fix, 0, PINS, "first");
+	assert_false(update(fix, false));
+	assert_true(update(fix, true));
+	set_pins(fix, 0, 1, "second");
+	hog = previous;
+	assert_int_equal(0, renew_with_room(fix, 0));
+	assert_int_equal(0, status_of(increments_of(fix).s).st_size);
+	assert_int_equal(hash_rows(fix->store), hash_backup(fix));
 }
