@@ -135,11 +135,21 @@ static void finish_request(struct run_host *run_host, bool is_complete)
 	buf_deinit(&run);
 }
 
+static bool is_overdue(const struct run_host *run_host)
+{
+	const int64_t age_ms = clock_mono_ms() - run_host->asked_ms;
+	const uint8_t *block;
+	size_t at = 0, len;
+
+	return age_ms >= RUN_STREAM_MS ||
+	       (age_ms >= RUN_HELD_MS && run_next(&run_host->run, &at, &block, &len));
+}
+
 static void on_run_data(void *arg, struct stream *stream, const uint8_t *bytes, size_t n)
 {
 	struct run_host *run_host = arg;
 
-	if (buf_append(&run_host->run, bytes, n) == 0 && clock_mono_ms() < run_host->until_ms) {
+	if (buf_append(&run_host->run, bytes, n) == 0 && !is_overdue(run_host)) {
 		stream_end_within(stream, RUN_SILENCE_MS);
 		return;
 	}
@@ -179,7 +189,7 @@ int run_host_ask(struct run_host *run_host, const struct peerid *peer, const str
 		goto out;
 	}
 	run_host->asked = stream;
-	run_host->until_ms = clock_mono_ms() + RUN_STREAM_MS;
+	run_host->asked_ms = clock_mono_ms();
 	stream_end_within(stream, RUN_SILENCE_MS);
 out:
 	buf_deinit(&frame);

@@ -24,6 +24,10 @@
 /* A stream is reset after this time. */
 #define RUN_STREAM_MS 60000
 
+/* The requester already resets its stream after this time if a complete block has arrived. A run is
+ * merged only at its end, and a new peer takes a long time without a merge for a stall. */
+#define RUN_HELD_MS 10000
+
 /* A stream is reset if its request or the next bytes of its run do not arrive for this time. */
 #define RUN_SILENCE_MS 5000
 
@@ -42,7 +46,7 @@ struct run_host {
 	struct list served;   /* the requests of other peers */
 	struct stream *asked; /* the stream of this peer's request, or NULL */
 	struct buf run;       /* the bytes that @asked has received */
-	int64_t until_ms;     /* monotonic time at which @asked is reset */
+	int64_t asked_ms;     /* monotonic time at which @asked was opened */
 };
 
 /* Starts to serve the blocks of run_host->store. The host must not have connections yet. Returns 0

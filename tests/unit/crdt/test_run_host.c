@@ -304,3 +304,26 @@ TEST_WITH(an_answer_that_is_too_long_is_cut_off, setup, teardown)
 	assert_true(b->n_answers == 1 && !b->is_complete);
 	free(zeros);
 }
+
+TEST_WITH(a_slow_answer_ends_early_as_soon_as_it_has_a_complete_block, setup, teardown)
+{
+	static const uint8_t rest['a' - 2] = { 0 }; /* The byte 'a' was the length of the block. */
+	struct bench *b = *state;
+	struct stream *stream = ask(b);
+
+	b->runs.asked_ms -= RUN_HELD_MS;
+	stream_fake_data(stream, rest, sizeof(rest) - 1);
+	assert_int_equal(0, b->n_answers);
+	stream_fake_data(stream, rest, 1);
+	assert_true(b->n_answers == 1 && b->answer_len == 1 + 'a' && !b->is_complete);
+
+	stream = ask(b);
+	stream_fake_data(stream, rest, sizeof(rest));
+	assert_int_equal(1, b->n_answers);
+	stream_fake_eof(stream);
+
+	stream = ask(b);
+	b->runs.asked_ms -= RUN_STREAM_MS;
+	stream_fake_data(stream, rest, 1);
+	assert_int_equal(3, b->n_answers);
+}
