@@ -365,7 +365,7 @@ int cluster_complete(const struct cluster *cluster, struct err *why)
 		return 0;
 	quote_shell(complete->path, quoted_path, sizeof(quoted_path));
 	if (state != COMPLETE_MISSING) {
-		if (catch_up_describe(cluster, progress))
+		if (why && catch_up_describe(cluster, progress))
 			err_set(why, -ENODATA, COMPLETE_WIRE_NEW_PEER ", and is %s", progress);
 		else
 			err_set(

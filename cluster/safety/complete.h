@@ -39,6 +39,9 @@ struct cluster;
  *   - 0, with a warning in @why, if store-id is unreadable, but this peer is offline and has pins.
  *   - -ENODATA otherwise, with the reason and the remedy in @why. The caller must then refuse to
  *     list pins, since the list would look like a smaller pinset.
+ *
+ * @why may be NULL. The writer thread must pass NULL, because the reason comes from the consensus
+ * engine, which is freed while that thread still runs.
  */
 int cluster_complete(const struct cluster *cluster, struct err *why);
 
