@@ -110,8 +110,10 @@ static int gather(struct dag *dag, struct store_txn *txn, const struct set_obser
 static int count_removals(const struct store_txn *txn, const struct delta *delta,
 			  uint64_t *removals)
 {
+	const int64_t now_s = clock_now_s();
+
 	for (size_t i = 0; i < delta->n_tombstones; i++) {
-		const int r = set_removes_living(txn, &delta->tombstones[i]);
+		const int r = set_removes_living(txn, &delta->tombstones[i], now_s);
 
 		if (r < 0)
 			return r;
@@ -121,7 +123,7 @@ static int count_removals(const struct store_txn *txn, const struct delta *delta
 }
 
 /* Warns the cluster layer if the blocks are about to remove many pins. A peer that catches up gets
- * many tombstones of pins that it has never had, and these do not count. */
+ * many tombstones of pins that it has never had or that have expired, and these do not count. */
 static int announce_removals(const struct dag *dag, const struct store_txn *txn,
 			     struct merge *const *set, size_t n)
 {

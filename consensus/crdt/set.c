@@ -137,7 +137,24 @@ int set_tombstone(struct store_txn *txn, const struct delta_entry *entry)
 	return r < 0 ? r : tombstones_add(txn, row.kid, number);
 }
 
-int set_removes_living(const struct store_txn *txn, const struct delta_entry *entry)
+/* Returns 1 if the pin of @key has expired at the Unix time @now_s, 0 if not, or -errno. */
+static int has_expired(const struct store_txn *txn, const struct key_row *key, int64_t now_s)
+{
+	struct pin_row row;
+	struct pin pin;
+	int r = key->serial ? pinset_row(txn, key->serial, &row) : -ENOENT;
+
+	if (r < 0)
+		return r == -ENOENT ? 0 : r;
+	pin_init(&pin);
+	r = pinset_decode(&row, &pin, NULL);
+	if (r == 0)
+		r = pin.expire_at != PIN_TIME_UNSET && pin.expire_at <= now_s;
+	pin_deinit(&pin);
+	return r;
+}
+
+int set_removes_living(const struct store_txn *txn, const struct delta_entry *entry, int64_t now_s)
 {
 	struct block_row block;
 	struct sortkey sortkey;
@@ -157,6 +174,8 @@ int set_removes_living(const struct store_txn *txn, const struct delta_entry *en
 	if (r != 1)
 		return r;
 	r = tombstones_has(txn, row.kid, block.number);
+	if (r == 0)
+		r = has_expired(txn, &row, now_s);
 	return r < 0 ? r : !r;
 }
 

@@ -44,8 +44,9 @@ struct set_observer {
 int set_tombstone(struct store_txn *txn, const struct delta_entry *entry);
 
 /* Returns 1 if the tombstone @entry would remove a living element, which is an element that is
- * stored and has no tombstone yet. Returns 0 if not, or -errno. */
-int set_removes_living(const struct store_txn *txn, const struct delta_entry *entry);
+ * stored, has no tombstone yet, and whose pin has not expired at the Unix time @now_s. Returns 0 if
+ * not, or -errno. */
+int set_removes_living(const struct store_txn *txn, const struct delta_entry *entry, int64_t now_s);
 
 /* Sets the pin of entry->key to the winning value among the key's elements without a tombstone.
  * Removes the pin if no such element exists. Does not overwrite a local change whose block is still

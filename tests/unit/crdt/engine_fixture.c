@@ -314,8 +314,9 @@ static void add_key(struct buf *text, unsigned i, struct place *ret)
 	ret->value = text->len;
 }
 
-void engine_block_put(struct engine_block *b, unsigned from, unsigned to, const char *name,
-		      uint64_t height, const struct engine_block *const *links, size_t n_links)
+static void put_pins(struct engine_block *b, unsigned from, unsigned to, const char *name,
+		     int64_t expire_at, uint64_t height, const struct engine_block *const *links,
+		     size_t n_links)
 {
 	size_t n = to - from;
 	struct delta_entry *entries = calloc(n + 1, sizeof(*entries));
@@ -327,6 +328,7 @@ void engine_block_put(struct engine_block *b, unsigned from, unsigned to, const 
 	pin_init(&p);
 	for (size_t i = 0; i < n; i++) {
 		store_fix_pin(&p, from + (unsigned)i, name);
+		p.expire_at = expire_at;
 		add_key(&text, from + (unsigned)i, &places[i]);
 		assert_int_equal(0, pin_pb_encode(&p, &text));
 		places[i].value_len = text.len - places[i].value;
@@ -341,6 +343,17 @@ void engine_block_put(struct engine_block *b, unsigned from, unsigned to, const 
 	buf_deinit(&text);
 	free(places);
 	free(entries);
+}
+
+void engine_block_put(struct engine_block *b, unsigned from, unsigned to, const char *name,
+		      uint64_t height, const struct engine_block *const *links, size_t n_links)
+{
+	put_pins(b, from, to, name, PIN_TIME_UNSET, height, links, n_links);
+}
+
+void engine_block_expiring(struct engine_block *b, unsigned from, unsigned to, int64_t expire_at)
+{
+	put_pins(b, from, to, "", expire_at, 1, NULL, 0);
 }
 
 void engine_block_del(struct engine_block *b, unsigned from, unsigned to,

@@ -93,6 +93,8 @@ struct engine_block {
 /* A block that pins @from to @to - 1 with a name, at a given height, with @n_links links. */
 void engine_block_put(struct engine_block *b, unsigned from, unsigned to, const char *name,
 		      uint64_t height, const struct engine_block *const *links, size_t n_links);
+/* A block without links whose pins expire at the Unix time @expire_at. */
+void engine_block_expiring(struct engine_block *b, unsigned from, unsigned to, int64_t expire_at);
 /* A block that removes the elements of block @of. */
 void engine_block_del(struct engine_block *b, unsigned from, unsigned to,
 		      const struct engine_block *of, uint64_t height);

@@ -8,6 +8,7 @@
 #include "consensus/crdt/merge.h"
 #include "tests/lib/store_check.h"
 #include "tests/unit/crdt/engine_fixture.h"
+#include "util/clock.h"
 #include "util/container.h"
 
 #define LARGE 10000 /* entries that need several transactions */
@@ -624,6 +625,32 @@ TEST_WITH(many_removals_by_others_are_announced_before, setup, teardown)
 	engine_block_free(&all);
 	engine_block_free(&few);
 	engine_block_free(&many);
+}
+
+/* Merges many pins with the expiry @expire_at, and then their removal. Returns how many removals
+ * were announced. */
+static uint64_t remove_expiring(struct engine *g, int64_t expire_at)
+{
+	struct engine_block pins, removal;
+
+	g->events.removing = on_removing;
+	announced = 0;
+	engine_block_expiring(&pins, 0, DAG_FLOOD + 1, expire_at);
+	engine_block_del(&removal, 0, DAG_FLOOD + 1, &pins, 2);
+	get(g, &pins);
+	engine_until(g, engine_merged(g, &pins));
+	assert_int_equal(DAG_FLOOD + 1, engine_pins(g));
+	get(g, &removal);
+	engine_until(g, engine_merged(g, &removal));
+	engine_block_free(&pins);
+	engine_block_free(&removal);
+	return announced;
+}
+
+TEST_WITH(removals_of_expired_pins_are_not_announced, setup, teardown)
+{
+	assert_int_equal(0, remove_expiring(*state, clock_now_s() - 3600));
+	assert_int_equal(DAG_FLOOD + 1, remove_expiring(*state, clock_now_s() + 3600));
 }
 
 TEST_WITH(tombstones_of_pins_that_are_not_here_are_not_announced, setup, teardown)
