@@ -238,7 +238,7 @@ int version_info_write(struct pin *pin, const struct version_info *info)
 	/* These decide for how long the version stays when it is replaced. */
 	set_time(&editor, KEY_SINCE, earlier ? 0 : info->since);
 	set_number(&editor, KEY_CLOCK, earlier ? 0 : info->clock);
-	set_flag(&editor, KEY_SHRUNK, !earlier && info->shrunk);
+	set_flag(&editor, KEY_SHRUNK, info->shrunk && (!earlier || info->end == VERSION_REPLACED));
 	set_time(&editor, KEY_BORROWED, earlier ? 0 : info->borrowed);
 	set_number(&editor, KEY_SIZE, info->size);
 	set_time(&editor, KEY_UNTIMED, made ? info->untimed : 0);
@@ -305,7 +305,8 @@ int version_info_clear(struct pin *pin)
 
 int version_info_revive(struct pin *pin)
 {
-	static const char *const keys[] = { VERSION_REPLACED_KEY, KEY_END, KEY_PENDING, KEY_DATED };
+	static const char *const keys[] = { VERSION_REPLACED_KEY, KEY_END, KEY_PENDING, KEY_DATED,
+					    KEY_SHRUNK };
 	struct version_info info;
 	struct editor editor;
 

@@ -101,6 +101,8 @@ struct version_info {
 	 * @shrunk is true if the exception is used up for the hour in which this version was
 	 * stored. The change that used it up created either this version or a previous one in the
 	 * same hour.
+	 *
+	 * In a replaced version, @shrunk instead says that its successor has shrunk the name.
 	 */
 	bool shrunk;
 	/*

@@ -17,6 +17,7 @@ enum state {
 	STATE_ABSENT,
 	STATE_PRESENT,  /* The pin is a present version that files/ has made. */
 	STATE_REPLACED, /* The pin is such a version that a newer one has replaced. */
+	STATE_SHRUNK,   /* The pin is such a version that a much smaller one has replaced. */
 	STATE_OTHER,
 };
 
@@ -42,7 +43,14 @@ static enum state state_of_pin(const char *text, const char *end)
 		return STATE_OTHER;
 	if (info.end == VERSION_PRESENT)
 		return STATE_PRESENT;
-	return info.end == VERSION_REPLACED ? STATE_REPLACED : STATE_OTHER;
+	if (info.end != VERSION_REPLACED)
+		return STATE_OTHER;
+	return info.shrunk ? STATE_SHRUNK : STATE_REPLACED;
+}
+
+static bool is_replaced(enum state state)
+{
+	return state == STATE_REPLACED || state == STATE_SHRUNK;
 }
 
 /* Reads a member that lasts until @end. @as_pin and @as_null are its two possible beginnings. */
@@ -73,9 +81,9 @@ bool audit_is_routine(const char *members, size_t n, bool is_expiry)
 	/* The line of a failed change has further members, so its last pin cannot be decoded. */
 	after = state_of_member(second, end - 1, AFTER_PIN, AFTER_NULL);
 	if (is_expiry)
-		return before == STATE_REPLACED && after == STATE_ABSENT;
-	if (before == STATE_REPLACED)
-		return after == STATE_REPLACED && strncmp(members, BY_PEER, strlen(BY_PEER)) == 0;
+		return is_replaced(before) && after == STATE_ABSENT;
+	if (is_replaced(before))
+		return is_replaced(after) && strncmp(members, BY_PEER, strlen(BY_PEER)) == 0;
 	return (before == STATE_ABSENT && after == STATE_PRESENT) ||
 	       (before == STATE_PRESENT && after == STATE_REPLACED);
 }

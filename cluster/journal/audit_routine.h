@@ -14,8 +14,9 @@
  * begins after the name of the operation, and has @n bytes. Returns true if the line is about a
  * version that files/ has made, and says one of these things:
  * - The version was added.
- * - A newer version has replaced it.
- * - After that, a peer has changed its pin without a user's request, as when it sets the expiry.
- * - After that, it has expired.
+ * - A newer version has replaced it, and has not shrunk the folder (version_info.shrunk).
+ * - After any replacement, a peer has changed its pin without a user's request, as when it sets the
+ * expiry.
+ * - After any replacement, it has expired.
  */
 bool audit_is_routine(const char *members, size_t n, bool is_expiry);

@@ -88,6 +88,7 @@ int retention_supersede(struct pin *pin, enum version_end end, const struct rete
 	info.replaced = clock->now;
 	info.dated = 0;
 	info.suffixed = false;
+	info.shrunk = edit && version_is_made(&info) && shrinks(&info, edit);
 	if (info.pending_s > 0 && clock->confirmed)
 		set_pending_expiry(pin, &info, clock->now);
 	return version_info_write(pin, &info);

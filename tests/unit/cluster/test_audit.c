@@ -48,12 +48,13 @@ TEST(old_and_damaged_lines_are_not_kept)
 struct folder {
 	const char *name;
 	bool is_foreign; /* Another program has made its pin. */
+	bool shrinks;    /* Its versions have the flag version_info.shrunk. */
 };
 
 static const struct pin *version_of(const struct folder *folder, int end, struct pin *pin)
 {
 	static const char author[] = "12D3KooWDpJ7As7BWAwRMfu1VU2WCqNjvq387JEYKDBj4kx6nXTN";
-	struct version_info info = { .stored = 1, .replaced = 2 };
+	struct version_info info = { .stored = 1, .replaced = 2, .shrunk = folder->shrinks };
 
 	pin_init(pin);
 	if (end == ABSENT)
@@ -120,4 +121,14 @@ TEST(lines_about_a_pin_that_files_did_not_make_are_kept)
 	assert_true(keeps_change(&folder, BY_USER, ABSENT, VERSION_PRESENT));
 	assert_true(keeps_change(&folder, BY_USER, VERSION_PRESENT, VERSION_REPLACED));
 	assert_true(keeps_change(&folder, EXPIRY, VERSION_REPLACED, ABSENT));
+}
+
+TEST(of_the_lines_about_a_folder_that_shrinks_only_the_replacement_is_kept)
+{
+	const struct folder folder = { .name = "photos", .shrinks = true };
+
+	assert_true(keeps_change(&folder, BY_USER, VERSION_PRESENT, VERSION_REPLACED));
+	assert_false(keeps_change(&folder, BY_USER, ABSENT, VERSION_PRESENT));
+	assert_false(keeps_change(&folder, BY_PEER, VERSION_REPLACED, VERSION_REPLACED));
+	assert_false(keeps_change(&folder, EXPIRY, VERSION_REPLACED, ABSENT));
 }

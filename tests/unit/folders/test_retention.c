@@ -159,6 +159,22 @@ FOLDER_TEST(a_change_that_waited_over_a_full_hour_was_in_the_folder_then)
 	assert_int_equal(HOUR, edit_at(f, TEN + 6, 1000));
 }
 
+FOLDER_TEST(a_replaced_version_says_whether_its_successor_has_shrunk_the_folder)
+{
+	static const struct {
+		uint64_t size;
+		bool shrinks;
+	} edits[] = { { 500, true }, { 460, false }, { 900, false }, { 4, true } };
+
+	create_at(f, TEN - 1);
+	for (size_t i = 0; i < sizeof(edits) / sizeof(edits[0]); i++) {
+		edit_at(f, TEN + (int64_t)i, edits[i].size);
+		assert_int_equal(edits[i].shrinks, info_of(&f->earlier).shrunk);
+	}
+	assert_int_equal(0, version_info_revive(&f->earlier));
+	assert_false(info_of(&f->earlier).shrunk);
+}
+
 FOLDER_TEST(a_version_that_returns_does_not_lose_its_days)
 {
 	create_at(f, TEN + 1);
