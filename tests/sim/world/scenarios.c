@@ -298,7 +298,9 @@ static void a_join_goes_on_after_a_lost_connection_and_a_restart(void)
 	join(bob);
 	plug_in(bob);
 	while (!peers_took_transition(
-	    newcomer_transition_row(NEWCOMER_DECIDES_TO_JOIN, NEWCOMER_ALONE)))
+		   newcomer_transition_row(NEWCOMER_DECIDES_TO_JOIN, NEWCOMER_ALONE)) ||
+	       !peers_took_transition(
+		   newcomer_transition_row(NEWCOMER_DECIDES_TO_STAY, NEWCOMER_ALONE)))
 		wait_for(MILLISECOND);
 	kill_pinfs(alice);
 	wait_for(5 * SECOND);

@@ -35,13 +35,13 @@ static void put(struct machine *machine, const char *path, const char *text)
 
 static void expect_text(const char *path, const char *text)
 {
-	struct machine *const machines[] = { alice, bob };
+	struct machine *const readers[] = { alice, bob };
 	struct buf expected = bytes_of(text), bytes = BUF_INIT(0);
 
 	for (size_t i = 0; i < 2; i++)
-		if (files_read_bytes(machines[i], path, &bytes) < 0 || bytes.len != expected.len ||
+		if (files_read_bytes(readers[i], path, &bytes) < 0 || bytes.len != expected.len ||
 		    (bytes.len > 0 && memcmp(bytes.data, expected.data, bytes.len) != 0))
-			wrong("%s does not have the expected bytes in %s", machines[i]->name, path);
+			wrong("%s does not have the expected bytes in %s", readers[i]->name, path);
 	buf_deinit(&expected);
 	buf_deinit(&bytes);
 }
