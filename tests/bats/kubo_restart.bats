@@ -87,6 +87,22 @@ ends_with() {
 	said 1 "starting it again"
 }
 
+@test "a Kubo that the user has started after a crash ends the restarts" {
+	local by_hand
+	kubo_repo "$HOME/.ipfs" 127.0.0.1 5001
+	supervise
+	wait_for 60 said 1 "^Daemon is ready"
+	touch "$HOME/broken"
+	crash
+	wait_for 30 said 1 "^Kubo has crashed"
+	"$peers_bin/ipfs" daemon </dev/null >/dev/null 2>&1 3>&- &
+	by_hand=$!
+	wait_for 90 gone "$supervisor"
+	supervisor=
+	stop_pid "$by_hand"
+	said 1 "^Somebody else has started Kubo"
+}
+
 @test "a Kubo that runs beside pinfs starts again, and pinfs uses it" {
 	supervise run "$PINFS" -f
 	wait_for 60 grep -rs ipfs_key "$HOME/pinfs/health/metrics"
