@@ -154,10 +154,10 @@ static int try_write(struct store *store)
 {
 	const size_t commit = atomic_load(&store->last_commit);
 
-	if (commit == store->tried_commit && atomic_load(&store->write_status) == 0 &&
+	if (commit == atomic_load(&store->tried_commit) && atomic_load(&store->write_status) == 0 &&
 	    looks_writable(store->folder))
 		return 0;
-	store->tried_commit = commit;
+	atomic_store(&store->tried_commit, commit);
 	return path_try_write(store->folder);
 }
 

@@ -197,10 +197,10 @@ struct store {
 	/* Monotonic time of the last sign that the store is not stuck: a commit, or a call of
 	 * store_note_progress. */
 	_Atomic int64_t progress_ms;
-	atomic_int write_status; /* result of the last commit or disk check: 0 or -errno */
-	atomic_int room_status;  /* -ENOSPC if data.mdb is full and cannot grow, otherwise 0 */
-	size_t tried_commit;     /* @last_commit when the disk check last wrote its test file */
-	_Atomic int64_t try_ms;  /* monotonic time of the next disk check */
+	atomic_int write_status;    /* result of the last commit or disk check: 0 or -errno */
+	atomic_int room_status;     /* -ENOSPC if data.mdb is full and cannot grow, otherwise 0 */
+	atomic_size_t tried_commit; /* @last_commit when the disk check last wrote its test file */
+	_Atomic int64_t try_ms;     /* monotonic time of the next disk check */
 	/* The last results, 0 or -errno, of deleting obsolete generations (generation_sweep) and
 	 * obsolete staged parts (staged_sweep). They are kept so that a repeated error is logged
 	 * only once. */
