@@ -71,7 +71,7 @@ int unit_has_only_traces(struct build *build, const struct unit *unit)
 {
 	int r = 1;
 
-	for (size_t i = 0; r == 1 && i < UNIT_FILES; i++)
+	for (enum unit_file i = 0; r == 1 && i < UNIT_FILES; i++)
 		r = unit_file_is_trace(build, i, &unit->files[i]);
 	return r;
 }

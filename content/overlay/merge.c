@@ -267,7 +267,7 @@ static int place_files(struct level *level)
  * the database. They have its entry_stamps.born, for which merge_name has dropped them. */
 static int keep_new_traces(struct merge *merge, struct unit_merge *unit_merge)
 {
-	for (size_t i = UNIT_WAL; i <= UNIT_SHM; i++) {
+	for (enum unit_file i = UNIT_WAL; i <= UNIT_SHM; i++) {
 		const size_t side = is_present(&unit_merge->before[i][1]);
 		const struct stamped_entry *entry = &unit_merge->before[i][side];
 		int r;

@@ -33,7 +33,7 @@ int units_are_equal(struct build *build, const struct entry_name names[UNIT_FILE
 {
 	int r = 1;
 
-	for (size_t i = 0; r == 1 && i < UNIT_FILES; i++) {
+	for (enum unit_file i = 0; r == 1 && i < UNIT_FILES; i++) {
 		r = is_present(&a->files[i]) == is_present(&b->files[i])
 			? stamped_same_content(build, names[i], &a->files[i], &b->files[i])
 			: 0;
