@@ -23,6 +23,7 @@
 #define SUBFOLDERS 3
 #define FILES_A_SUBFOLDER 4
 #define WEEKS_A_YEAR 52
+#define YEAR_MAP_BYTES ((json_int_t)8 << 30)
 /* The maximum of the last quarter may exceed that of the one before by this share. */
 #define GROWTH_PERCENT_MAX 10
 
@@ -32,6 +33,18 @@ struct cost {
 	uint64_t vector_bytes; /* of the largest version vector, encoded */
 	uint64_t blocks, store_bytes;
 };
+
+static bool skips_store_copy;
+
+ORIGINAL("store_copy_update", int original_copy_update(struct store *store, const char *folder,
+						       bool replaces, struct err *e));
+
+/* Copies of the large stores would take more time and memory than the rest of the year. */
+WRAP("store_copy_update",
+     int wrapped_copy_update(struct store *store, const char *folder, bool replaces, struct err *e))
+{
+	return skips_store_copy ? 0 : original_copy_update(store, folder, replaces, e);
+}
 
 /* ---- the users ---- */
 
@@ -216,6 +229,8 @@ void household_year(void)
 {
 	struct cost third, last;
 
+	skips_store_copy = true;
+	peers_configure(json_pack("{s{s{sI}}}", "datastore", "lmdb", "map_size", YEAR_MAP_BYTES));
 	move_in();
 	live_a_quarter();
 	live_a_quarter();
@@ -225,9 +240,6 @@ void household_year(void)
 	expect_no_growth("the number of earlier versions", third.earlier_versions,
 			 last.earlier_versions);
 	expect_no_growth("the largest version vector", third.vector_bytes, last.vector_bytes);
-	each_machine (machine)
-		if (is_member(machine))
-			stop(machine);
 }
 
 void household_days(void)

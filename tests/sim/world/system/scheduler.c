@@ -26,7 +26,7 @@ struct fiber {
 
 	const void *awaited; /* the object that it waits for, or NULL */
 	int64_t deadline;    /* From this time on, the fiber is ready. */
-	bool has_ended;
+	bool has_ended, is_detached;
 
 	ucontext_t context;
 	void *stack;
@@ -208,9 +208,15 @@ static void end(struct fiber *fiber)
 /* No other fiber runs between the release of the stack and the switch away from it. */
 static void run_fiber(void)
 {
+	static struct fiber *last_detached; /* A fiber needs its structure for its last switch. */
+
 	finish_switch(NULL);
 	running->run(running->arg);
 	end(running);
+	if (running->is_detached) {
+		free(last_detached);
+		last_detached = running;
+	}
 	spare_stacks[n_spare_stacks++] = running->stack;
 	schedule();
 }
@@ -244,6 +250,11 @@ struct fiber *fiber_start(struct machine *machine, void *(*run)(void *arg), void
 	fiber->context.uc_stack = (stack_t){ .ss_sp = fiber->stack, .ss_size = STACK_BYTES };
 	makecontext(&fiber->context, run_fiber, 0);
 	return fiber;
+}
+
+void fiber_detach(struct fiber *fiber)
+{
+	fiber->is_detached = true;
 }
 
 bool fiber_join(struct fiber *fiber, int64_t deadline)

@@ -30,8 +30,11 @@ int64_t time_running(void);
 /* Lets a little time pass without a switch, for the work of the running fiber. */
 void time_spend(int64_t duration);
 
-/* Creates a fiber of @machine, which calls @run later. The structure is never freed. */
+/* Creates a fiber of @machine, which calls @run later. */
 struct fiber *fiber_start(struct machine *machine, void *(*run)(void *arg), void *arg);
+
+/* Lets the structure of a new @fiber be freed when it returns. Otherwise it is never freed. */
+void fiber_detach(struct fiber *fiber);
 
 /* Waits until @fiber has returned or was killed, or until @deadline. Returns whether it has
  * ended. */

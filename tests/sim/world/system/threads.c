@@ -236,7 +236,7 @@ WRAP("uv_queue_work", int wrapped_queue_work(uv_loop_t *loop, uv_work_t *request
 	need(uv_async_init(loop, &job->finished, on_finished) == 0);
 	job->finished.data = job;
 	request->loop = loop;
-	fiber_start(fiber_machine(), run_job, job);
+	fiber_detach(fiber_start(fiber_machine(), run_job, job));
 	return 0;
 }
 
