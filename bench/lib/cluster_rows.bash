@@ -122,6 +122,7 @@ row_distant() {
 	wait_for 10 grep listening "$work/delay.log"
 	join_distant go "$go_blocks"
 	go_s=$(span "${first_s:-0}" "${all_s:-$limit}")
+	[ -z "$store" ] || join_stored
 	join_distant ours "$blocks"
 	kill "$link"
 	ip route del "$(host_ip "$joiner")" dev cluster1
@@ -150,6 +151,22 @@ join_distant() {
 	say "$1: first after ${first_s:--} s, all after ${all_s:-more than $limit} s, peak $peak_mb MB, CPU $cpu_s s"
 	say "CPU of the source: $(cpu_seconds "${pid[$source_host]}") s"
 	member_stop "$source_host"
+}
+
+# The living pins arrive first, so the join is complete only when the peer logs that it has caught up.
+join_stored() {
+	local source_address join_awaits_history=1 count
+	member_init ours "$source_host"
+	mkdir -p "$work/c$source_host/lmdb"
+	cp "$store" "$work/c$source_host/lmdb/data.mdb"
+	member_start ours "$source_host"
+	count=$(member_count "$source_host")
+	source_address=/ip4/$bridge_ip/tcp/19096/p2p/$(jq -r .id "$work/c$source_host/identity.json")
+	rm -f "$work/ours$joiner.log"
+	join ours "$count" ''
+	member_stop "$source_host"
+	table_row "a peer joins a store of $(($(stat -c %s "$store") / 1000000)) MB with $count pins at that round trip" "" \
+		"${all_s:-more than $limit} s, CPU $(short "$cpu_s") s, $(short "$peak_mb") MB" "-" "-" 1
 }
 
 # rate COUNT SECONDS

@@ -10,6 +10,7 @@
 source_host=1 joiner=2 # hosts; there are no others
 join_args=()           # arguments of the joining program
 source_address=        # if it is set, the joining peer dials this address in place of that of the source
+join_awaits_history=   # if it is set, a pinfs has all pins only when it has merged the whole history
 
 # join JOINER COUNT OLDEST [NEWEST]: starts an empty peer of that kind beside the running source, which has
 # COUNT pins. Sets first_s and all_s, the seconds from its start until it had the NEWEST pin (or any) and all
@@ -49,6 +50,7 @@ look() {
 		! member_has "$joiner" "$2" || n=$1
 	fi
 	[ "${n:-0}" -eq 0 ] || first_s=${first_s:-$now}
+	[ -z "$join_awaits_history" ] || grep -q "caught up with" "$work/ours$joiner.log" || n=0
 	[ "${n:-0}" -lt "$1" ] || all_s=$now
 }
 
