@@ -161,10 +161,11 @@ remove_copy() {
 	host_plug 2
 	wait_for 60 compgen -G "$F1/code/.git.conflict-*"
 	# shellcheck disable=SC2016,SC2154 # The quotes are those of Markdown, and common.bash sets project.
-	sed -n '/^To get the commits out/,/^4/s/^[1-4]\. `\([^`]*\)`.*/\1/p' "$project/docs/files.md" >"$D/commands"
+	sed -n '/^To get the commits out/,/^7/s/^[1-7]\. `\([^`]*\)`.*/\1/p' "$project/docs/files.md" >"$D/commands"
 	(cd "$F1/code" && bash -e "$D/commands")
 	[ "$(git -C "$F1/code" log --format=%s | grep -c '^work')" = 2 ]
 	[ -z "$(git -C "$F1/code" status --short)" ]
+	[ "$(git -C "$F1/code" ls-files | xargs)" = "file1 file2" ]
 	git -C "$F1/code" fsck
 }
 
