@@ -22,19 +22,38 @@ static struct overlay *overlay_of(const struct content_task *task)
 
 /* ---- files ---- */
 
+/* Lets an open @node follow a rename by another peer. Returns like open_moves_follow, and on
+ * success sets @ret to one of the node's open files. */
+static int follow_rename(struct content_task *task, const struct node *node,
+			 struct content_open **ret)
+{
+	list_each_entry (struct content_open, open, &task->content->open, link) {
+		const int r =
+		    open->file.node == node ? open_moves_follow(task, open, true) : -ESTALE;
+
+		*ret = open;
+		if (r != -ESTALE)
+			return r;
+	}
+	return -ESTALE;
+}
+
 /* Handles the @result of a change of @node. Returns true if the node is open, and has just followed
  * a rename by another peer, so that the change has to be repeated. Otherwise it updates @result. */
 static bool has_moved(struct content_task *task, const struct node *node, int *result)
 {
+	const struct node *database;
+	struct content_open *open;
+
 	if (*result != -ESTALE)
 		return false;
-	list_each_entry (struct content_open, open, &task->content->open, link) {
-		if (open->file.node != node)
-			continue;
-		*result = open_moves_follow(task, open, true);
-		if (*result != -ESTALE)
-			break;
-	}
+	*result = follow_rename(task, node, &open);
+	if (*result != 0)
+		return false;
+	/* A journal can be changed only after its database has followed too. */
+	database = overlay_left_database(overlay_of(task), &open->file);
+	if (database && follow_rename(task, database, &open) == CONTENT_WAIT)
+		*result = CONTENT_WAIT;
 	return *result == 0;
 }
 
@@ -53,7 +72,9 @@ int content_write(struct content_task *task, struct content_open *open, uint64_t
 		sync_note_writer(task, open);
 	if (r == 0 && appends)
 		early_note_append(task->content, node, size);
-	return sync_await_room(task, r);
+	r = sync_await_room(task, r);
+	open->file.node->has_wrong_pages |= r < 0;
+	return r;
 }
 
 int content_allocate(struct content_task *task, struct content_open *open, int flags,

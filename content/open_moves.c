@@ -41,13 +41,6 @@ struct move_search {
 	struct cid found;
 };
 
-/* What an entry needs, beside the same bytes, to be taken for the file. */
-enum evidence {
-	SAME_PATH,  /* nothing */
-	SAME_NAME,  /* the same time, if the file is empty */
-	OTHER_NAME, /* the same time */
-};
-
 /* ---- comparing files ---- */
 
 static int read_bare_block(struct content_task *task, const struct cid *cid, enum block_reach reach,
@@ -84,12 +77,18 @@ int open_moves_compare(struct content_task *task, const struct cid *old, const s
 	return r;
 }
 
-/* Sets *@ret to whether @cid is the file @node. */
-static int match_file(struct content_task *task, const struct node *node, const struct cid *cid,
-		      enum evidence evidence, bool *ret)
+static bool has_time_and_mode(const struct unixfs *block, const struct attr *wanted)
 {
-	const bool needs_time =
-	    evidence == OTHER_NAME || (evidence == SAME_NAME && node->attr.size == 0);
+	struct attr attr;
+
+	overlay_attr_of_block(block, 0, &attr);
+	return !attr.untimed && attr.mtime_ns == wanted->mtime_ns && attr.mode == wanted->mode;
+}
+
+/* Sets *@ret to whether @cid has the bytes of @node, and with @needs_attr its time and mode too. */
+static int match_file(struct content_task *task, const struct node *node, const struct cid *cid,
+		      bool needs_attr, bool *ret)
+{
 	struct unixfs block;
 	struct cid old;
 	int r;
@@ -99,7 +98,7 @@ static int match_file(struct content_task *task, const struct node *node, const 
 		return 0;
 	r = block_get(task, cid, BLOCK_ANYWHERE, &block);
 	if (r != 0 || block.type != UNIXFS_FILE || block.opaque || block.size != node->attr.size ||
-	    (needs_time && !(block.has_time && block.mtime_ns == node->attr.mtime_ns)))
+	    (needs_attr && !has_time_and_mode(&block, &node->attr)))
 		return r;
 	node_cid(node, &old);
 	return open_moves_compare(task, &old, cid, ret);
@@ -179,18 +178,19 @@ static int find_path(struct content_task *task, const struct cid *folder, const 
 
 /* ---- the search ---- */
 
-/* Counts the entry at @path below @step if that is the file @node, and then sets *@ret_is_file. */
+/* Counts the entry at @path below @step if that is the file @node, and then sets *@ret_ends. The
+ * old path of the file needs only the same bytes, and any entry there sets *@ret_ends. */
 static int try_path(struct content_task *task, struct move_search *search, const struct node *node,
-		    const struct step *step, const char *path, enum evidence evidence,
-		    bool *ret_is_file)
+		    const struct step *step, const char *path, bool is_old_path, bool *ret_ends)
 {
+	bool is_file = false;
 	struct cid cid;
 	int r = find_path(task, &step->new, path, &cid);
 
-	*ret_is_file = false;
 	if (r == 0)
-		r = match_file(task, node, &cid, evidence, ret_is_file);
-	if (r != 0 || !*ret_is_file)
+		r = match_file(task, node, &cid, !is_old_path, &is_file);
+	*ret_ends = r == 0 && (is_old_path ? cid_defined(&cid) : is_file);
+	if (r != 0 || !is_file)
 		return r;
 	search->n_found++;
 	cid_copy(&search->found, &cid);
@@ -198,22 +198,23 @@ static int try_path(struct content_task *task, struct move_search *search, const
 }
 
 /* Tries the old path of the file in the root, and its ends in a new folder, which may be one of the
- * file's folders. So the size of a renamed folder does not matter. */
+ * file's folders. So the size of a renamed folder does not matter. Sets *@ret_ends if nothing else
+ * below @step can be the file. */
 static int try_old_path(struct content_task *task, struct move_search *search,
-			const struct node *node, const struct step *step, bool *ret_has_file)
+			const struct node *node, const struct step *step, bool *ret_ends)
 {
 	char path[PATH_MAX];
 	int r = 0;
 
-	*ret_has_file = false;
+	*ret_ends = false;
 	strcpy(path, path_at(search, 0));
 	if (search->next_step == 0)
-		return try_path(task, search, node, step, path, SAME_PATH, ret_has_file);
+		return try_path(task, search, node, step, path, true, ret_ends);
 	if (cid_defined(&step->old))
 		return 0;
-	for (const char *end = path; r == 0 && !*ret_has_file && end && *end;
+	for (const char *end = path; r == 0 && !*ret_ends && end && *end;
 	     end = strchr(end + 1, '/'))
-		r = try_path(task, search, node, step, end, SAME_NAME, ret_has_file);
+		r = try_path(task, search, node, step, end, false, ret_ends);
 	return r;
 }
 
@@ -244,9 +245,9 @@ static int visit_entry(struct content_task *task, struct move_search *search,
 		if (r == 0)
 			r = buf_append(&search->steps, &child, sizeof(child));
 	} else if (block.size == node->attr.size) {
-		r = match_file(task, node, &child.old, OTHER_NAME, &was_file);
+		r = match_file(task, node, &child.old, false, &was_file);
 		if (r == 0 && !was_file)
-			r = try_path(task, search, node, step, path, OTHER_NAME, &is_file);
+			r = try_path(task, search, node, step, path, false, &is_file);
 	}
 	search->n_visits += r == 0;
 	return r;
@@ -256,12 +257,12 @@ static int take_step(struct content_task *task, struct move_search *search, cons
 {
 	const struct step step = ((struct step *)(void *)search->steps.data)[search->next_step];
 	const struct listing_entry *entries;
-	bool has_file;
+	bool ends;
 	int r;
 
 	if (!search->is_listed) {
-		r = try_old_path(task, search, node, &step, &has_file);
-		if (r != 0 || has_file || search->n_visits >= VISITS_MAX)
+		r = try_old_path(task, search, node, &step, &ends);
+		if (r != 0 || ends || search->n_visits >= VISITS_MAX)
 			return r;
 		r = folder_list(task, &search->listing,
 				&(struct place){ .kind = PLACE_BASE, .cid = step.new }, "");
@@ -308,22 +309,36 @@ static void drop_search(struct open_move *move)
 	move->search = NULL;
 }
 
+/* Finds the present version of the top-level folder @top, which had the file at @path in @version.
+ * Updates @top if the folder was renamed, unless the old path of the file still has an entry. */
+static int find_top(struct content_task *task, const struct cid *version, const char *path,
+		    char top[NAME_MAX + 1], struct named_pin *ret)
+{
+	struct cid entry = { .len = 0 };
+	int r = name_find(task->content, NULL, top, ret);
+
+	if (r == 0)
+		r = find_path(task, &ret->cid, path, &entry);
+	if ((r != 0 && r != -ENOENT) || cid_defined(&entry))
+		return r;
+	r = heads_follow_rename(task->content, version, top);
+	return r < 0 ? r : name_find(task->content, NULL, top, ret);
+}
+
 /* Gives @move a search in the present version of the top-level folder of @node, unless it has
  * that. */
-static int begin_search(struct content *content, struct open_move *move, const struct node *node)
+static int begin_search(struct content_task *task, struct open_move *move, const struct node *node)
 {
 	struct step root = { .old = move->version };
 	struct buf paths = BUF_INIT(0);
 	char top[NAME_MAX + 1];
 	struct named_pin shown;
-	int r = read_path(&content->overlay.nodes, node, &paths, top);
+	int r = read_path(&task->content->overlay.nodes, node, &paths, top);
 
 	if (r == 0)
-		r = heads_follow_rename(content, &move->version, top);
-	if (r == 0)
-		r = name_find(content, NULL, top, &shown);
-	if (r < 0 || (move->search && cid_equal(&move->search->root, &shown.cid) &&
-		      strcmp(move->search->top, top) == 0))
+		r = find_top(task, &move->version, (const char *)paths.data, top, &shown);
+	if (r != 0 || (move->search && cid_equal(&move->search->root, &shown.cid) &&
+		       strcmp(move->search->top, top) == 0))
 		goto out;
 	drop_search(move);
 	root.new = shown.cid;
@@ -418,6 +433,7 @@ static int replace_twin(struct content *content, struct node *node, const struct
 		node->attr = twin->attr;
 	node->blocks = twin->blocks;
 	node->is_local = true;
+	overlay_keep_origins(&content->overlay, node);
 	node_hold(nodes, node);
 	node_move(nodes, node, twin->parent, name);
 	node_release(nodes, node, 1);
@@ -465,6 +481,18 @@ void open_moves_note(struct content *content, struct content_open *open)
 			 cid_defined(&state.version) ? &state.version : &state.base);
 }
 
+/* Ends the searches for @node, which was changed or removed. Otherwise a later version could make a
+ * copy look like the only new place of the file. */
+static void stop_following(struct content *content, const struct node *node)
+{
+	list_each_entry (struct content_open, open, &content->open, link) {
+		if (open->file.node != node)
+			continue;
+		drop_search(&open->move);
+		open->move.version.len = 0;
+	}
+}
+
 int open_moves_follow(struct content_task *task, struct content_open *open, bool retries)
 {
 	struct content *content = task->content;
@@ -475,12 +503,14 @@ int open_moves_follow(struct content_task *task, struct content_open *open, bool
 	if (node->cid_len == 0 || node->attr.provisional || !cid_defined(&move->version) ||
 	    inode_exists(content->overlay.log.map, node->number))
 		return -ESTALE;
-	r = begin_search(content, move, node);
-	if (r < 0)
+	r = begin_search(task, move, node);
+	if (r != 0)
 		return r;
 	if (move->search->has_failed && !retries)
 		return -ESTALE;
 	r = run_search(task, move->search, node);
+	if (r == -ESTALE)
+		stop_following(content, node);
 	if (r == 0)
 		r = move_node(content, node, move->search);
 	if (r != 0)

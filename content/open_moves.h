@@ -3,9 +3,10 @@
  *
  * A version does not record moves. So each open file remembers the last version in which its path
  * led to it. Once the path no longer does, a search compares that version with the present one of
- * the same top-level folder, whose name may have changed. The file has moved if its bytes are at
- * exactly one path where the old version lacked them. So a file never follows into a copy that
- * existed before. It also follows into no conflict copy, and into no other top-level folder.
+ * the same top-level folder, whose name may have changed. If the old path still has an entry, only
+ * that can be the file. Otherwise the file has moved if its bytes, time and mode are at exactly one
+ * path where the old version lacked these bytes. It follows into no conflict copy, and into no
+ * other top-level folder. A search that finds no such path is final.
  *
  * Invariant: only a node without an inode in the overlay moves, and it replaces only such a node.
  * So a move changes no bytes, and nothing in the log.

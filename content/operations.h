@@ -113,6 +113,7 @@ struct content_opened {
 	/* All bytes of a small file, which can be put into the kernel's page cache to save a read
 	 * request; otherwise empty. The caller frees the buffer. */
 	struct buf preload;
+	bool drops_pages; /* the kernel must drop the pages that it has cached for the file */
 };
 
 /* Opens the task's file with the @flags of open(2). If the calling program is sync(1), or the file

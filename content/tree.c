@@ -286,6 +286,8 @@ static int open_file(struct content_task *task, struct content_open *open, int f
 	if (reads)
 		preload_bytes(task, node, &opened->preload);
 	node->was_opened = true;
+	opened->drops_pages = node->has_wrong_pages;
+	node->has_wrong_pages = false;
 	open_moves_note(task->content, open);
 	sync_note_writer(task, open);
 	return 0;

@@ -59,10 +59,10 @@ static void reply_attr(struct content_request *request, const struct content_nod
 static struct fuse_file_info file_info_of(const struct content_opened *opened, int flags)
 {
 	/* A node is one version of a file, or a file that only this mount changes, so the kernel
-	 * keeps its pages. */
+	 * keeps its pages, unless a write has failed. */
 	return (struct fuse_file_info){ .fh = (uint64_t)(uintptr_t)opened->open,
 					.direct_io = opened->uncached,
-					.keep_cache = !opened->uncached,
+					.keep_cache = !opened->uncached && !opened->drops_pages,
 					.noflush = !open_writes(flags) };
 }
 

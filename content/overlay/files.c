@@ -5,13 +5,17 @@
 
 #include "content/overlay/internal.h"
 
-/* Copies the node up, marks its top-level name dirty, and opens a batch. @empties: the file is
- * about to lose its content, so a guessed size does not matter. */
-static int begin_edit(struct overlay *overlay, struct node *node, bool empties, struct inode *ret)
+/* Copies the node up, marks its top-level name dirty, and opens a batch. @file is the open file
+ * that makes the edit, or NULL. @empties: the file is about to lose its content, so a guessed size
+ * does not matter. */
+static int begin_edit(struct overlay *overlay, struct node *node, struct overlay_file *file,
+		      bool empties, struct inode *ret)
 {
 	const bool drops_guess = empties && node->attr.provisional && !node->attr.opaque;
-	int r = overlay_copy_up(overlay, node, !drops_guess, ret);
+	int r = file ? journal_check_edit(overlay, file) : 0;
 
+	if (r == 0)
+		r = overlay_copy_up(overlay, node, !drops_guess, ret);
 	if (r == 0 && drops_guess) {
 		ret->attr = node->attr;
 		ret->attr.provisional = false;
@@ -107,7 +111,8 @@ int overlay_set_attr(struct overlay *overlay, struct node *node, const struct at
 	if (r == 0 && change->size && !S_ISREG(node->attr.mode))
 		r = S_ISDIR(node->attr.mode) ? -EISDIR : -EINVAL;
 	if (r == 0)
-		r = begin_edit(overlay, node, change->size && *change->size == 0, &inode);
+		r = begin_edit(overlay, node, change->file, change->size && *change->size == 0,
+			       &inode);
 	if (r != 0)
 		return r;
 	if (!inode.draft.since_ns)
@@ -292,9 +297,7 @@ int overlay_write(struct overlay *overlay, struct overlay_file *file, uint64_t o
 	r = overlay_check_room(overlay, n);
 	if (r < 0)
 		goto fail;
-	r = journal_check_write(overlay, file);
-	if (r == 0)
-		r = begin_edit(overlay, file->node, false, &inode);
+	r = begin_edit(overlay, file->node, file, false, &inode);
 	if (r != 0)
 		goto fail;
 
@@ -330,7 +333,7 @@ int overlay_allocate(struct overlay *overlay, struct overlay_file *file, uint64_
 		return r;
 	r = overlay_check_room(overlay, 0);
 	if (r == 0)
-		r = begin_edit(overlay, file->node, false, &inode);
+		r = begin_edit(overlay, file->node, file, false, &inode);
 	if (r != 0)
 		return r;
 	if (zeroes)

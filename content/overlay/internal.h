@@ -294,12 +294,12 @@ void inode_of_base(const struct node *node, const struct place *place, struct in
 /* ---- journals.c ---- */
 
 /* Checks that the file @name may be created with the open(2) @flags. Returns -ESTALE if it is the
- * journal of an open database that another peer has replaced or removed. Otherwise returns 0,
- * OVERLAY_WAIT, or an error of overlay_copy_up. */
+ * journal of an open database that another peer has replaced, removed or moved. Otherwise returns
+ * 0, OVERLAY_WAIT, or an error of overlay_copy_up. */
 int journal_check_new(struct overlay *overlay, uint64_t folder, const char *name, int flags);
 
-/* Checks in the same way that @file may be written. */
-int journal_check_write(struct overlay *overlay, const struct overlay_file *file);
+/* Checks in the same way that @file may be changed. It need not be attached yet. */
+int journal_check_edit(struct overlay *overlay, struct overlay_file *file);
 
 /* ---- files.c ---- */
 

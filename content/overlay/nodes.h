@@ -91,6 +91,8 @@ struct node {
 	int64_t leased_ms;
 	bool had_lease;  /* the node has had a lease at some time */
 	bool was_opened; /* the file was opened, so the kernel may cache its pages */
+	/* A write has failed since the last open, and the kernel's pages may have its bytes. */
+	bool has_wrong_pages;
 	/* A folder NAME~versions normally disappears with its last version. But `rm -r` removes the
 	 * versions first, and then expects to find the empty folder. So the folder continues to
 	 * exist until this monotonic time. */

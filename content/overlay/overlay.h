@@ -219,6 +219,12 @@ struct overlay_file {
 	/* A write at the offset @failed_at has failed, and was not repeated successfully. */
 	bool failed;
 	uint64_t failed_at;
+	/* The folder and the name that the file had before it first followed a rename by another
+	 * peer. The name is empty until then. */
+	uint64_t origin_folder;
+	char origin_name[NAME_MAX + 1];
+	/* For a journal: the inode.content with which it has last passed its check, or 0. */
+	uint64_t checked_content;
 };
 
 /* Returns whether @file is open for writing. */
@@ -369,6 +375,14 @@ void overlay_close(struct overlay *overlay, struct overlay_file *file, bool by_p
  * so that no present version may have that content. A path that cannot be followed counts too.
  * Returns 0 with the content in @ret for an orphan, OVERLAY_WAIT, or -ENOENT for any other file. */
 int overlay_find_orphan(struct overlay *overlay, const struct overlay_file *file, struct cid *ret);
+
+/* Makes the open files of @node remember its path, before it follows a rename by another peer. */
+void overlay_keep_origins(struct overlay *overlay, const struct node *node);
+
+/* If @file is a journal that has followed a rename, and its open database is not beside it, returns
+ * the node of that database. Otherwise returns NULL. */
+const struct node *overlay_left_database(const struct overlay *overlay,
+					 const struct overlay_file *file);
 
 /* Writes @n bytes, at most BATCH_DATA_MAX, at the offset @off, as one batch of the log. Does not
  * sync. Returns 0 if all bytes were written; otherwise none were. */

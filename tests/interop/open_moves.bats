@@ -66,7 +66,6 @@ has_mode() {
 	share project out/logs/{log,text}:1 old/keep:1
 	exec 5>>"$F1/project/out/logs/log" 6<"$F1/project/out/logs/text"
 	mv "$F2/project/out" "$F2/project/old/build"
-	touch "$F2/project/old/build/logs/log"
 	arrives project
 	echo 2 >&5
 	shows project old/keep:1 old/build/logs/{log:1,log:2,text:1}
@@ -79,12 +78,11 @@ has_mode() {
 	shows archive old/keep:1 old/build/logs/{log:{1,2,3},text:1}
 	[ ! -e "$F2/project" ]
 
-	stage "the file itself, whose name another file takes"
+	stage "the file itself"
 	mv "$F2/archive/old/build/logs/log"{,.1}
-	put "$F2/archive" old/build/logs/log:new
 	arrives archive
 	echo 4 >&5
-	shows archive old/keep:1 old/build/logs/{log.1:{1,2,3,4},log:new,text:1}
+	shows archive old/keep:1 old/build/logs/{log.1:{1,2,3,4},text:1}
 	chmod 600 /dev/fd/6
 	[ "$(cat <&6)" = 1 ]
 	wait_for 20 has_mode 600 "$F2/archive/old/build/logs/text"
@@ -103,6 +101,66 @@ has_mode() {
 	refused "Stale file handle" eval 'echo 3 >&6'
 	exec 5>&- 6>&-
 	shows runs backup/{log,more}:1 second/log:2
+}
+
+@test "an open file does not follow while its old path has a file, nor after that is removed" {
+	share copies src/log:1 db:2
+	exec 5>>"$F1/copies/src/log" 6>>"$F1/copies/db"
+	cp -r "$F2/copies/"{src,backup}
+	cp -p "$F2/copies/db"{,.bak}
+	echo 3 | tee -a "$F2/copies/"{src/log,db}
+	arrives copies
+	refused "Stale file handle" eval 'echo 4 >&5'
+	refused "Stale file handle" eval 'echo 4 >&6'
+	rm "$F2/copies/db"
+	arrives copies
+	refused "Stale file handle" eval 'echo 4 >&6'
+	exec 5>&- 6>&-
+	shows copies src/log:{1,3} backup/log:1 db.bak:2
+}
+
+@test "an open file does not follow to a file with another time or mode" {
+	share jobs run1/log:header key:1
+	exec 5>>"$F1/jobs/run1/log" 6>>"$F1/jobs/key"
+	put "$F2/jobs" run2/log:header
+	cp -p "$F2/jobs/key"{,.bak}
+	chmod 600 "$F2/jobs/key.bak"
+	rm -r "$F2/jobs/"{run1,key}
+	arrives jobs
+	refused "Stale file handle" eval 'echo 2 >&5'
+	refused "Stale file handle" eval 'echo 2 >&6'
+	exec 5>&- 6>&-
+	shows jobs run2/log:header key.bak:1
+}
+
+@test "the journal of a database that was renamed without it cannot be written" {
+	share rotated db:1 db-wal:2 plain:3
+	exec 5<>"$F1/rotated/db" 6<>"$F1/rotated/db-wal" 7<>"$F1/rotated/plain"
+	mv "$F2/rotated/db"{,.old}
+	mv "$F2/rotated/plain"{,.old}
+	arrives rotated
+	echo 4 >&5
+	echo 5 >&7
+	shows rotated db.old:4 db-wal:2 plain.old:5
+	put "$F2/rotated" db:new plain:new
+	arrives rotated
+	refused "Stale file handle" eval 'echo 6 >&6'
+	refused "Stale file handle" eval ": <>'$F1/rotated/plain-journal'"
+	exec 5>&- 6>&- 7>&-
+	shows rotated db.old:4 db-wal:2 plain.old:5 {db,plain}:new
+}
+
+@test "a journal follows a renamed folder only together with its database" {
+	share data old/{kept:1,kept-wal:2,replaced:3,replaced-wal:4}
+	exec 5<>"$F1/data/old/kept" 6<>"$F1/data/old/kept-wal" 7<>"$F1/data/old/replaced" 8<>"$F1/data/old/replaced-wal"
+	mv "$F2/data/"{old,new}
+	put "$F2/data" new/replaced:new
+	arrives data
+	echo 5 >&6
+	refused "Stale file handle" eval 'echo 6 >&8'
+	refused "Stale file handle" python3 -c 'import os; os.ftruncate(8, 0)'
+	exec 5>&- 6>&- 7>&- 8>&-
+	shows data new/{kept:1,kept-wal:5,replaced:new,replaced-wal:4}
 }
 
 @test "an open file follows a rename that is merged with its writes" {

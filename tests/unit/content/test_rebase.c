@@ -486,6 +486,39 @@ TEST(the_open_journal_of_a_replaced_database_cannot_be_written)
 	}
 }
 
+TEST(the_journal_of_a_replaced_database_cannot_be_truncated_or_zeroed)
+{
+	static const uint64_t zero = 0;
+	struct overlay_file db, wal, second;
+
+	begin_with_database(&db, "db-wal", &wal);
+	replace_database();
+	assert_int_equal(
+	    -ESTALE,
+	    overlay_set_attr(here, wal.node, &(struct attr_change){ .size = &zero, .file = &wal }));
+	assert_int_equal(-ESTALE, overlay_allocate(here, &wal, 0, 1, true, false));
+	assert_int_equal(-ESTALE, overlay_open(here, wal.node, O_RDWR | O_TRUNC, &second));
+	assert_int_equal(-ESTALE, overlay_write(here, &wal, 0, "x", 1));
+	overlay_close(here, &wal, true);
+	overlay_close(here, &db, true);
+	store_and_end("site: db=new db-wal=1 log=12 other=new ");
+}
+
+TEST(a_chmod_does_not_make_the_journal_of_a_replaced_database_writable)
+{
+	static const mode_t mode = 0600;
+	struct overlay_file db, wal;
+
+	begin_with_database(&db, "db-wal", &wal);
+	replace_database();
+	assert_int_equal(0,
+			 overlay_set_attr(here, wal.node, &(struct attr_change){ .mode = &mode }));
+	assert_int_equal(-ESTALE, overlay_write(here, &wal, 0, "x", 1));
+	overlay_close(here, &wal, true);
+	overlay_close(here, &db, true);
+	store_and_end("site: db=new db-wal=1 log=12 other=new ");
+}
+
 TEST(a_program_that_opens_the_new_database_can_write_its_journal)
 {
 	struct overlay_file old_db, old_wal, db, wal;
