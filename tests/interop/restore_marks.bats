@@ -31,10 +31,11 @@ version() {
 		'{$cid, $name, metadata: {"pinfs.cid": $cid, "pinfs.version": $vector}}'
 }
 
-# has_seen N VERSION NUMBER: whether the pin of VERSION on host N has seen this number of the actor.
+# has_seen N VERSION NUMBER: whether the pin of VERSION on host N has seen this number of the actor. The
+# length of that entry depends on its optional fields.
 has_seen() {
 	jq -r '.metadata["pinfs.version"]' "$(mnt "$1")/pins/$(cid_of_version "$2").json" | base64 -d |
-		od -An -v -tx1 -w4096 | grep -F "1a 04 08 0$3 10 04"
+		od -An -v -tx1 -w4096 | grep -E "1a .. 08 0$3 10 04"
 }
 
 # restore N: host N gets version 2, which was renamed, and then a dump with version 1.
