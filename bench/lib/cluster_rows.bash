@@ -153,7 +153,7 @@ join_distant() {
 	member_stop "$source_host"
 }
 
-# The living pins arrive first, so the join is complete only when the peer logs that it has caught up.
+# The living pins arrive first, so the join is complete only when the peer logs that it has its pinset.
 join_stored() {
 	local source_address join_awaits_history=1 count
 	member_init ours "$source_host"
@@ -166,7 +166,7 @@ join_stored() {
 	join ours "$count" ''
 	member_stop "$source_host"
 	table_row "a peer joins a store of $(($(stat -c %s "$store") / 1000000)) MB with $count pins at that round trip" "" \
-		"${all_s:-more than $limit} s, CPU $(short "$cpu_s") s, $(short "$peak_mb") MB" "-" "-" 1
+		"${all_s:+$(short "$all_s") s, }CPU $(short "$cpu_s") s, $(short "$peak_mb") MB" "-" "within the limit" "${all_s:-0} > 0"
 }
 
 # rate COUNT SECONDS

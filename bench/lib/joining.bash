@@ -50,7 +50,7 @@ look() {
 		! member_has "$joiner" "$2" || n=$1
 	fi
 	[ "${n:-0}" -eq 0 ] || first_s=${first_s:-$now}
-	[ -z "$join_awaits_history" ] || grep -q "caught up with" "$work/ours$joiner.log" || n=0
+	[ -z "$join_awaits_history" ] || grep -q "this peer has its pinset" "$work/ours$joiner.log" || n=0
 	[ "${n:-0}" -lt "$1" ] || all_s=$now
 }
 
