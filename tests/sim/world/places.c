@@ -22,6 +22,7 @@ struct rename {
 	char from[NAME_BYTES], to[NAME_BYTES];
 	const struct machine *machine;
 	int64_t time;
+	size_t namings_before;
 	bool is_certain;
 };
 
@@ -96,7 +97,9 @@ void places_leave(const struct machine *machine, int write, const char *path)
 
 void places_add_rename(const struct machine *machine, const char *from, const char *to)
 {
-	struct rename rename = { .machine = machine, .time = time_running() };
+	struct rename rename = { .machine = machine,
+				 .time = time_running(),
+				 .namings_before = item_count(struct naming, &namings) };
 
 	snprintf(rename.from, sizeof(rename.from), "%s", from);
 	snprintf(rename.to, sizeof(rename.to), "%s", to);
@@ -188,12 +191,18 @@ bool places_is_old_name(const char *name)
 bool places_changed_under_old_name(const struct machine *machine, const char *name)
 {
 	each_item (const struct rename, rename, &renames) {
-		if (rename->machine == machine || !is_same_folder(rename->to, name))
+		/* A rename takes along what its own user has changed before. */
+		const size_t first = rename->machine == machine ? rename->namings_before : 0;
+
+		if (!is_same_folder(rename->to, name))
 			continue;
-		each_item (const struct naming, naming, &namings)
+		for (size_t i = first; i < item_count(struct naming, &namings); i++) {
+			const struct naming *naming = item_at(struct naming, &namings, i);
+
 			if (naming->machine == machine &&
 			    strcmp(naming->place.top, rename->from) == 0)
 				return true;
+		}
 	}
 	return false;
 }

@@ -45,7 +45,7 @@ void places_exempt(const char *name);
 bool places_is_old_name(const char *name);
 
 /* Returns whether the user of @machine has changed the folder @name in this period under an earlier
- * name, from which another user has renamed it. */
+ * name, and the rename has not included that change. */
 bool places_changed_under_old_name(const struct machine *machine, const char *name);
 
 /* Returns whether @write was in the folder @name during this period, under any of its names. */
