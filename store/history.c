@@ -242,28 +242,55 @@ static int read_vector(const struct store_txn *txn, const char *folder,
 	return r == -ENOMEM ? r : 0;
 }
 
-/* Like version_vector_covers, but false for a version without stamps. */
-static bool includes(const struct version_vector *a, const struct version_vector *b)
-{
-	return !version_vector_is_empty(a) && !version_vector_is_empty(b) &&
-	       version_vector_covers(a, b);
-}
+/* Which edits of the viewer a version has. */
+struct own_edits {
+	uint64_t last; /* the number of the last one, or 0 */
+	bool is_own;   /* That edit has made the version. */
+};
 
-/* Sets @ret to the number of the viewer's last edit in @entry, or to 0 if @shown does not include
- * @entry. */
-static int read_included_edit(const struct store_txn *txn, const char *folder,
-			      const struct history_viewer *viewer, const struct history *history,
-			      const struct history_entry *entry, const struct version_vector *shown,
-			      uint64_t *ret)
+/* Reads the edits of the viewer in @entry. It has none unless @shown includes it. */
+static int read_own_edits(const struct store_txn *txn, const char *folder,
+			  const struct history_viewer *viewer, const struct history *history,
+			  const struct history_entry *entry, const struct version_vector *shown,
+			  struct own_edits *ret)
 {
 	struct version_vector vector = { 0 };
 	int r = read_vector(txn, folder, history, entry, &vector);
 
-	*ret = 0;
-	if (r == 0 && includes(shown, &vector))
-		r = viewer->last_edit(viewer->arg, &vector, ret);
+	*ret = (struct own_edits){ .last = 0 };
+	if (r == 0 && version_vector_covers(shown, &vector))
+		r = viewer->last_edit(viewer->arg, &vector, &ret->last);
+	ret->is_own = ret->last > 0 && version_vector_stamp(&vector).number == ret->last;
 	version_vector_deinit(&vector);
 	return r;
+}
+
+/* Finds the substitute for @shown among the versions that have the viewer's edit @wanted. Returns
+ * -ENOENT if none qualifies. */
+static int find_with_edit(const struct store_txn *txn, const char *folder,
+			  const struct history_viewer *viewer, const struct history *history,
+			  const struct version_vector *shown, uint64_t wanted,
+			  const struct history_entry **ret)
+{
+	const struct history_entry *complete = NULL, *own = NULL;
+
+	for (size_t i = 0; i < history->n; i++) {
+		const struct history_entry *entry = &history->entries[i];
+		struct own_edits edits;
+		const int r = read_own_edits(txn, folder, viewer, history, entry, shown, &edits);
+
+		if (r < 0)
+			return r;
+		if (edits.last < wanted)
+			continue;
+		if (edits.is_own)
+			own = entry;
+		if (entry->copy != HISTORY_NO_COPY &&
+		    (!complete || is_stored_later(history, entry, complete)))
+			complete = entry;
+	}
+	*ret = complete ? complete : own;
+	return *ret ? 0 : -ENOENT;
 }
 
 int history_find_fallback(const struct store_txn *txn, const char *folder,
@@ -273,7 +300,8 @@ int history_find_fallback(const struct store_txn *txn, const char *folder,
 	const struct history *history = &resolved->history;
 	const struct history_entry *best = history_last_complete(history);
 	struct version_vector shown = { 0 };
-	uint64_t wanted = 0, best_edit = 0, edit;
+	struct own_edits edits = { .last = 0 };
+	uint64_t wanted = 0;
 	int r;
 
 	if (!best || resolved->lacks_kept || !resolved->shown ||
@@ -283,26 +311,16 @@ int history_find_fallback(const struct store_txn *txn, const char *folder,
 	if (r == 0)
 		r = viewer->last_edit(viewer->arg, &shown, &wanted);
 	if (r == 0)
-		r = read_included_edit(txn, folder, viewer, history, best, &shown, &best_edit);
-	if (r < 0 || best_edit >= wanted)
-		goto out; /* Usually the last complete version lacks no own edit. */
-	for (size_t i = 0; r == 0 && i < history->n; i++) {
-		const struct history_entry *entry = &history->entries[i];
-
-		if (entry->copy == HISTORY_NO_COPY)
-			continue;
-		r = read_included_edit(txn, folder, viewer, history, entry, &shown, &edit);
-		if (edit > best_edit ||
-		    (edit > 0 && edit == best_edit && is_stored_later(history, entry, best))) {
-			best = entry;
-			best_edit = edit;
-		}
-	}
-out:
+		r = read_own_edits(txn, folder, viewer, history, best, &shown, &edits);
+	if (r == 0 && edits.last < wanted) /* Usually the last complete version lacks no edit. */
+		r = find_with_edit(txn, folder, viewer, history, &shown, wanted, &best);
 	version_vector_deinit(&shown);
-	if (r == 0)
-		*ret = best;
-	return r;
+	if (r < 0)
+		return r;
+	if (best == resolved->shown)
+		return -ENOENT;
+	*ret = best;
+	return 0;
 }
 
 static bool is_awaited(const struct history_entry *entry)
@@ -320,7 +338,7 @@ static bool is_needed(const struct history *history, const struct version_vector
 	for (size_t i = 0; i < history->n; i++) {
 		const struct history_entry *entry = &history->entries[i];
 
-		if (i == kept || !includes(&vectors[i], &vectors[kept]))
+		if (i == kept || !version_vector_covers(&vectors[i], &vectors[kept]))
 			continue;
 		if (entry->copy == HISTORY_COMPLETE &&
 		    (entry->state != HISTORY_KEPT ||
@@ -439,9 +457,8 @@ static int list_present(struct resolved *resolved)
 static bool is_superseded(const struct version_vector *vectors, size_t n,
 			  const struct version_vector *version)
 {
-	for (size_t i = 0; !version_vector_is_empty(version) && i < n; i++)
-		if (!version_vector_is_empty(&vectors[i]) &&
-		    version_vector_supersedes(&vectors[i], version))
+	for (size_t i = 0; i < n; i++)
+		if (version_vector_supersedes(&vectors[i], version))
 			return true;
 	return false;
 }

@@ -201,13 +201,14 @@ const struct history_entry *history_last_complete(const struct history *history)
  * Finds the version that files/ can show instead of @resolved->shown, while that one cannot be
  * fetched. @resolved is the result of history_resolve for @folder and @viewer.
  *
- * This substitute is history_last_complete. But a peer never shows less than it has saved: among
- * the versions that Kubo has and that the shown one includes, a later edit of @viewer comes first.
+ * This substitute is history_last_complete. But a peer never shows less than it has saved, so the
+ * substitute must have the last edit of @viewer that the shown version includes. It is the latest
+ * such version that Kubo has, or else the one that this edit has made, even if that is incomplete.
  *
  * Returns 0, -errno, or -ENOENT in these cases:
  * - No pin has the plain name.
  * - Kubo has the shown version, so no substitute is needed.
- * - Kubo has no version that could be the substitute.
+ * - No other version could be the substitute.
  */
 int history_find_fallback(const struct store_txn *txn, const char *folder,
 			  const struct history_viewer *viewer, const struct resolved *resolved,

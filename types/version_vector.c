@@ -195,9 +195,11 @@ static int compare_weights(const struct version_vector *a, const struct version_
 
 bool version_vector_covers(const struct version_vector *a, const struct version_vector *b)
 {
-	const uint64_t common = common_number(a, b);
+	uint64_t common;
 
-	assert(!version_vector_is_empty(a) && !version_vector_is_empty(b));
+	if (version_vector_is_empty(a) || version_vector_is_empty(b))
+		return false;
+	common = common_number(a, b);
 	for (size_t i = 0; i < b->n_seen; i++)
 		if (actor_kind(b->seen[i].last.actor) != ACTOR_MERGE && b->seen[i].since > common &&
 		    !version_vector_has(a, b->seen[i].last))

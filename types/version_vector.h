@@ -125,7 +125,8 @@ bool version_vector_has_outrun(const struct version_vector *a, const struct vers
 
 /*
  * Returns whether @a certainly includes all edits of @b. Ignores the ACTOR_MERGE stamps of @b,
- * because a merge only combines edits that have their own stamps. Neither vector may be empty.
+ * because a merge only combines edits that have their own stamps. The result is false if a vector
+ * is empty.
  *
  * If both have the same last edit, @a must also list no fewer edits than @b. The release 87ba3579
  * knows only the listed edits, and all peers must keep the same one of two equivalent versions.

@@ -309,8 +309,7 @@ static int may_carry_changes(struct overlay *overlay, const char *name,
 	if (r == 0)
 		r = overlay->base->vector(overlay->arg, name, to, &next);
 	if (r == 0)
-		r = !version_vector_is_empty(&base) && !version_vector_is_empty(&next) &&
-		    version_vector_covers(&next, &base);
+		r = version_vector_covers(&next, &base);
 	version_vector_deinit(&base);
 	version_vector_deinit(&next);
 	return r;

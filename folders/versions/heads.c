@@ -194,18 +194,12 @@ int heads_find(struct head *pins, size_t n, bool is_in_step)
 
 /* ---- changes ---- */
 
-static bool covers(const struct version_vector *a, const struct version_vector *b)
-{
-	return !version_vector_is_empty(a) && !version_vector_is_empty(b) &&
-	       version_vector_covers(a, b);
-}
-
 /* A base can be related to the version without being covered, if an import has given the base a new
  * version vector. Such a base stays present, and is merged. */
 bool heads_version_supersedes(const struct version_vector *version,
 			      const struct version_vector *pin, enum heads_base base)
 {
-	return base == HEADS_ABANDONED || covers(version, pin) ||
+	return base == HEADS_ABANDONED || version_vector_covers(version, pin) ||
 	       (base == HEADS_REPLACED && !version_vector_related(version, pin));
 }
 
@@ -213,12 +207,12 @@ bool heads_version_supersedes(const struct version_vector *version,
  * with older content. */
 bool heads_removal_supersedes(const struct version_vector *base, const struct version_vector *pin)
 {
-	return covers(base, pin);
+	return version_vector_covers(base, pin);
 }
 
 void heads_check_merge(struct merge_check *check, const struct version_vector *merge,
 		       const struct version_vector *pin)
 {
 	check->has_relative |= version_vector_related(merge, pin);
-	check->is_covered |= covers(pin, merge);
+	check->is_covered |= version_vector_covers(pin, merge);
 }

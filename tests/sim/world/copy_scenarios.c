@@ -220,6 +220,23 @@ static void a_collection_does_not_keep_a_change_from_another_holder(void)
 	expect_own_copy(alice);
 }
 
+/* alice drops the change from her log when bob has it, but her own copy is never complete. */
+static void a_machine_whose_own_version_is_incomplete_shows_no_older_one(void)
+{
+	share_a_folder(2);
+	collect_slowly(alice, 10 * MINUTE);
+	expect_within(STORE_TIME, bob, "trip/plan.txt", save(alice, "trip/plan.txt"));
+	save(bob, "trip/hotel.txt");
+	wait_for(STORE_TIME);
+	unplug(alice);
+	allow_failed_steps();
+	for (int minutes = 1; minutes <= 128; minutes *= 2) {
+		wait_for(minutes * MINUTE);
+		look(alice, "trip/plan.txt");
+	}
+	settle();
+}
+
 static void a_machine_without_copies_sends_again_what_a_collection_has_deleted(void)
 {
 	share_a_folder(1);
@@ -263,6 +280,7 @@ const struct scenario copy_scenarios[] = {
 	SCENARIO(damage_in_a_base_stops_the_version_of_a_renamed_folder_from_counting),
 	SCENARIO(a_collection_during_an_upload_loses_nothing),
 	SCENARIO(a_collection_does_not_keep_a_change_from_another_holder),
+	SCENARIO(a_machine_whose_own_version_is_incomplete_shows_no_older_one),
 	SCENARIO(a_machine_without_copies_sends_again_what_a_collection_has_deleted),
 	SCENARIO(a_crash_during_a_check_leaves_no_pin_that_prevents_collections),
 	{ NULL },

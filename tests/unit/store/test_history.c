@@ -764,11 +764,25 @@ STORE_TEST(a_peer_never_shows_less_than_it_has_saved)
 	assert_int_equal(HISTORY_UNPIN, fate_of(*state, 2));
 }
 
+STORE_TEST(an_own_incomplete_version_comes_before_a_complete_one_without_its_edit)
+{
+	put_present(*state, 1,
+		    (struct present){ .timestamp = 10, .alice = 5, .is_complete = true });
+	put_present(*state, 2, (struct present){ .timestamp = 20, .alice = 7 });
+	assert_int_equal(0, fallback_of_alice(*state));
+	put_present(*state, 3, (struct present){ .timestamp = 30, .alice = 7, .bob = 8 });
+	put_present(*state, 4, (struct present){ .timestamp = 40, .alice = 7, .bob = 9 });
+	assert_int_equal(2, fallback_of_alice(*state));
+	unpin_up_to(*state, 2);
+	assert_int_equal(0, fallback_of_alice(*state));
+}
+
 STORE_TEST(an_own_edit_that_the_shown_version_lacks_is_no_reason_to_keep_or_show_it)
 {
 	put_present(*state, 1,
 		    (struct present){ .timestamp = 10, .alice = 7, .is_complete = true });
-	put_present(*state, 2, (struct present){ .timestamp = 20, .bob = 8, .is_complete = true });
+	put_present(*state, 2,
+		    (struct present){ .timestamp = 20, .alice = 5, .bob = 8, .is_complete = true });
 	put_present(*state, 3, (struct present){ .timestamp = 30, .alice = 5, .bob = 9 });
 	unpin_up_to(*state, 2);
 	assert_int_equal(2, fallback_of_alice(*state));
