@@ -12,6 +12,7 @@
 #include "daemon/wear.h"
 #include "ipfs/kubo_disk.h"
 #include "store/bulk.h"
+#include "store/copy.h"
 #include "store/export.h"
 #include "util/clock.h"
 #include "util/container.h"
@@ -206,13 +207,12 @@ static void update(struct repo_dump *dump)
 
 /* Returns whether the pinset has a change that the dump lacks, and at most @bytes_max. Any other
  * time counts as a change, not only a later one: the clock may have been wrong. */
-static bool is_due(struct repo_dump *dump, uint64_t bytes_max)
+static bool is_due(const struct repo_dump *dump, uint64_t bytes_max)
 {
-	const struct store_info *info = &dump->watch.info;
+	struct store_info info;
 
-	return dump->store && store_watch_update(&dump->watch, dump->store) == 0 &&
-	       info->pins > 0 && info->changed_ns != dump->saved_ns &&
-	       info->export_bytes <= bytes_max && !dump->watch.is_changing;
+	return dump->store && store_info_read_settled(dump->store, &info) == 0 && info.pins > 0 &&
+	       info.changed_ns != dump->saved_ns && info.export_bytes <= bytes_max;
 }
 
 static void update_work(uv_work_t *work)

@@ -18,7 +18,6 @@
 
 #include "ipfs/kubo.h"
 #include "store/store.h"
-#include "store/watch.h"
 #include "util/path.h"
 
 /* The name of each dump in the repository begins and ends with these strings. */
@@ -31,7 +30,6 @@ struct repo_dump {
 	struct store *store; /* It is NULL if this peer writes no dump. */
 	const struct kubo_config *kubo;
 	int64_t opened_ns; /* The time of the pinset's last change when the store was opened. */
-	struct store_watch watch;
 	uv_work_t work;
 	bool busy;         /* True while the thread pool writes the dump. */
 	atomic_bool abort; /* Tells the thread pool to stop writing. */

@@ -146,15 +146,15 @@ static void copy_after(uv_work_t *work, int cancelled)
  * recognised by any other time, not by a later one: the clock may have been wrong. */
 void spare_tick(struct spare *spare, struct store *store, uv_loop_t *loop)
 {
-	const struct store_info *info = &spare->watch.info;
+	struct store_info info;
 
-	if (spare->busy || store_watch_update(&spare->watch, store) < 0 ||
-	    spare->watch.is_changing || info->changed_ns == spare->copied_ns ||
-	    (info->generation == spare->generation && clock_mono_ms() < spare->next_ms))
+	if (spare->busy || store_info_read_settled(store, &info) < 0 ||
+	    info.changed_ns == spare->copied_ns ||
+	    (info.generation == spare->generation && clock_mono_ms() < spare->next_ms))
 		return;
 	spare->store = store;
-	spare->generation = info->generation;
-	spare->copied_ns = info->changed_ns;
+	spare->generation = info.generation;
+	spare->copied_ns = info.changed_ns;
 	spare->busy = uv_queue_work(loop, &spare->work, copy_work, copy_after) == 0;
 }
 

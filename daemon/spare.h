@@ -20,7 +20,6 @@
 #include <uv.h>
 
 #include "store/store.h"
-#include "store/watch.h"
 #include "util/buf.h"
 #include "util/err.h"
 
@@ -36,7 +35,6 @@ struct spare {
 	bool in_use;
 	bool is_raft; /* True if the peer runs in raft mode. */
 	struct store *store;
-	struct store_watch watch;
 	uv_work_t work;
 	bool busy;       /* True while a copy is being written. */
 	int64_t next_ms; /* The earliest time (clock_mono_ms) for the next copy. */

@@ -66,18 +66,28 @@ static int check_space(struct store *store, const char *folder)
 	return r;
 }
 
-/* Returns true if the store is writable and has an unfinished import or large batch. */
-static bool is_changing(struct store *store)
+int store_info_read_settled(struct store *store, struct store_info *ret)
 {
 	struct bulk_progress progress;
 	struct store_txn *txn;
-	bool has_progress;
+	int r = store_read(store, &txn);
 
-	if (store->read_only || store_read(store, &txn) < 0)
-		return false;
-	has_progress = bulk_progress_get(txn, &progress) == 0;
+	if (r < 0)
+		return r;
+	if (bulk_progress_get(txn, &progress) == 0)
+		r = -EINPROGRESS;
+	else
+		*ret = txn->info;
 	store_read_end(txn);
-	return has_progress;
+	return r;
+}
+
+/* Returns true if the store is writable and has an unfinished import or large batch. */
+static bool is_changing(struct store *store)
+{
+	struct store_info info;
+
+	return !store->read_only && store_info_read_settled(store, &info) == -EINPROGRESS;
 }
 
 /* Describes the result @r of a copy in @e, and returns the error for the caller. */

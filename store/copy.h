@@ -26,6 +26,10 @@
  */
 int store_copy(struct store *store, const char *folder, struct err *e);
 
+/* Reads the counters of the store like store_info_read. Returns -EINPROGRESS while an import or a
+ * large batch is only partly applied, because no copy or dump may be made then. */
+int store_info_read_settled(struct store *store, struct store_info *ret);
+
 /* Brings the backup in @folder up to date by appending an increment. Makes a new copy instead if
  * @replaces is true, or if the increment cannot be appended: for example, the copy is missing or
  * damaged, or the pinset was replaced. If the disk lacks room for a new copy, deletes the

@@ -99,17 +99,3 @@ TEST(the_copies_of_a_store_of_400_mb_take_less_than_1_gb_a_day)
 			1000000000);
 	assert_int_equal(day_ms, wear_pause_ms(60000, 100 * (uint64_t)bytes));
 }
-
-STORE_TEST(a_tick_begins_no_transaction_while_nothing_changes)
-{
-	struct store_fix *fix = *state;
-	struct path folder = path_in(fix->folder, SPARE_FOLDER);
-	struct spare spare = { .folder = folder.s, .data_folder = fix->folder };
-
-	change_and_tick(fix, &spare);
-	spare.watch.info.pins = 7; /* A transaction would read the true number. */
-	tick(fix, &spare);
-	assert_int_equal(7, spare.watch.info.pins);
-	change_and_tick(fix, &spare);
-	assert_int_equal(0, spare.watch.info.pins);
-}
