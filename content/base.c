@@ -18,7 +18,6 @@
 #include "content/startup.h"
 #include "content/task.h"
 #include "store/pinset.h"
-#include "store/status.h"
 #include "types/name.h"
 #include "types/version_info.h"
 #include "util/clock.h"
@@ -279,19 +278,12 @@ static void changed(void *arg, struct change *change, bool is_first)
 /* A peer to which the pin is not allocated reads every version from the holders. */
 static bool has_arrived(void *arg, const struct cid *cid)
 {
-	const struct content *content = arg;
-	struct status_row status;
-	struct store_txn *txn;
-	struct pin_row row;
-	bool has_status;
+	struct content *content = arg;
+	const enum status status = name_status_here(content, cid);
 
-	if (store_read(content->store, &txn) < 0)
-		return false;
-	has_status = pinset_find(txn, cid, &row) == 0 && status_get(txn, row.serial, &status) == 0;
-	store_read_end(txn);
-	if (has_status && status.status == STATUS_REMOTE)
+	if (status == STATUS_REMOTE)
 		return content->cluster.is_known_safe(content->cluster.arg, cid);
-	return has_status && status.status == STATUS_PINNED;
+	return status == STATUS_PINNED;
 }
 
 static void measure(void *arg, const struct cid *cid, struct spending *ret)

@@ -478,19 +478,23 @@ bool name_is_own_pin(struct content *content, const struct cid *cid)
 	return version_is_made(&info) && peerid_equal(&info.author, &content->cluster.self);
 }
 
-bool name_is_pinned_here(struct content *content, const struct cid *cid)
+enum status name_status_here(struct content *content, const struct cid *cid)
 {
 	struct status_row status;
 	struct store_txn *txn;
 	struct pin_row row;
-	bool is_pinned;
+	bool has_status;
 
 	if (store_read(content->store, &txn) < 0)
-		return false;
-	is_pinned = pinset_find(txn, cid, &row) == 0 && status_get(txn, row.serial, &status) == 0 &&
-		    status.status == STATUS_PINNED;
+		return STATUS_UNDEFINED;
+	has_status = pinset_find(txn, cid, &row) == 0 && status_get(txn, row.serial, &status) == 0;
 	store_read_end(txn);
-	return is_pinned;
+	return has_status ? status.status : STATUS_UNDEFINED;
+}
+
+bool name_is_pinned_here(struct content *content, const struct cid *cid)
+{
+	return name_status_here(content, cid) == STATUS_PINNED;
 }
 
 int name_present(struct content *content, const char *name, struct named_pin *ret)

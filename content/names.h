@@ -23,6 +23,7 @@
 #pragma once
 
 #include "content/content.h"
+#include "types/status.h"
 
 /* The suffix of the folder that shows the earlier versions of a name. By itself, it is the name
  * of the folder that shows those of all names (past_tree.h). */
@@ -88,6 +89,9 @@ bool name_is_own_pin(struct content *content, const struct cid *cid);
 
 /* Returns whether files/ has created the pin @cid, on any peer. */
 bool name_is_made_pin(struct content *content, const struct cid *cid);
+
+/* Returns the stored status of the pin @cid, or STATUS_UNDEFINED if it cannot be read. */
+enum status name_status_here(struct content *content, const struct cid *cid);
 
 /* Returns whether the stored status of the pin @cid says that the local Kubo has pinned it. */
 bool name_is_pinned_here(struct content *content, const struct cid *cid);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "types/hash.h"
+#include "util/order.h"
 
 #define WORD_BYTES sizeof(uint64_t)
 #define END_SUMMED_BYTES (2 * WORD_BYTES) /* A head of zeros, and the time. */
@@ -28,27 +29,19 @@ static int append_word(struct buf *out, uint64_t word)
 
 /* ---- rows ---- */
 
-static int compare_numbers(uint64_t a, uint64_t b)
-{
-	return (a > b) - (a < b);
-}
-
 int increment_row_compare(const struct increment_row *a, const struct increment_row *b)
 {
 	uint64_t first, second;
-	int order;
 
 	if (a->table != b->table)
-		return compare_numbers(a->table, b->table);
+		return a->table < b->table ? -1 : 1;
 	if (a->has_integer_key != b->has_integer_key)
-		return compare_numbers(a->has_integer_key, b->has_integer_key);
-	if (a->has_integer_key) {
-		memcpy(&first, a->key, sizeof(first));
-		memcpy(&second, b->key, sizeof(second));
-		return compare_numbers(first, second);
-	}
-	order = memcmp(a->key, b->key, a->key_len < b->key_len ? a->key_len : b->key_len);
-	return order != 0 ? order : compare_numbers(a->key_len, b->key_len);
+		return a->has_integer_key ? 1 : -1;
+	if (!a->has_integer_key)
+		return bytes_compare(a->key, a->key_len, b->key, b->key_len);
+	memcpy(&first, a->key, sizeof(first)); /* The keys need not be aligned. */
+	memcpy(&second, b->key, sizeof(second));
+	return uint64_compare(&first, &second);
 }
 
 static bool is_valid(const struct increment_row *row)

@@ -7,7 +7,8 @@
 
 struct recent_path {
 	uint64_t path;
-	uint64_t seq;              /* of the last change; 0 if the entry has only come and gone */
+	/* The sequence number of the last change. It is 0 for a temporary file that is gone. */
+	uint64_t seq;
 	int64_t since_ms, last_ms; /* The path has changed without a pause between these times. */
 	/* Whether the path had an entry at the snapshot before its last change, and has one now. */
 	bool existed, exists;

@@ -30,7 +30,7 @@
 /* What the history of files/ costs on one peer. */
 struct cost {
 	uint64_t pins, earlier_versions;
-	uint64_t vector_bytes; /* of the largest version vector, encoded */
+	uint64_t vector_bytes; /* the encoded size of the largest version vector */
 	uint64_t blocks, store_bytes;
 };
 

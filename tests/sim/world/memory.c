@@ -12,7 +12,7 @@
 #include "tests/sim/world/system/scheduler.h"
 
 static struct memory {
-	struct actors *actors; /* of the present run */
+	struct actors *actors; /* the actors of the running process */
 	struct stamp *saved;   /* actors.begun, or NULL */
 	bool was_unconnected;  /* The session of @saved had no connection. */
 } memories[MACHINES_MAX];
