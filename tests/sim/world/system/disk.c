@@ -42,6 +42,7 @@ struct file {
 	off_t reserved;    /* Writes below this offset need no free space. */
 	struct list undos; /* struct undo, the oldest first */
 	int own_fd;        /* a descriptor for undoing, while there are undos; otherwise -1 */
+	unsigned syncs;    /* the number of threads that wait in fsync */
 };
 
 static struct path disks;
@@ -59,30 +60,6 @@ struct path disk_folder(const char *name)
 
 /* ---- unsynced writes ---- */
 
-/* Returns NULL unless @fd is a regular file that a machine uses. */
-static struct file *file_of(int fd, struct stat *ret_status)
-{
-	struct file *file;
-
-	if (!fiber_machine() || fd <= STDERR_FILENO || fstat(fd, ret_status) < 0 ||
-	    !S_ISREG(ret_status->st_mode))
-		return NULL;
-	list_each_entry (struct file, known, &files, item) {
-		if (known->inode != ret_status->st_ino || known->machine != fiber_machine())
-			continue;
-		/* Removed files stay in the list, so those that are in use move to its front. */
-		list_del(&known->item);
-		list_add(&files, &known->item);
-		return known;
-	}
-	file = allocate(sizeof(*file));
-	*file =
-	    (struct file){ .machine = fiber_machine(), .inode = ret_status->st_ino, .own_fd = -1 };
-	list_init(&file->undos);
-	list_add(&files, &file->item);
-	return file;
-}
-
 /* Makes the writes up to the time @until durable. */
 static void write_back(struct file *file, int64_t until)
 {
@@ -95,6 +72,44 @@ static void write_back(struct file *file, int64_t until)
 	if (file->own_fd >= 0)
 		close(file->own_fd);
 	file->own_fd = -1;
+}
+
+/* Forgets the files whose writes are all durable. Otherwise each temporary file would keep a
+ * descriptor, and a long run would use up all of them. */
+static void forget_durable_files(void)
+{
+	list_each_entry_safe (struct file, file, &files, item) {
+		write_back(file, time_running() - WRITE_BACK_TIME);
+		if (list_empty(&file->undos) && file->reserved == 0 && file->syncs == 0) {
+			list_del(&file->item);
+			free(file);
+		}
+	}
+}
+
+/* Returns NULL unless @fd is a regular file that a machine uses. */
+static struct file *file_of(int fd, struct stat *ret_status)
+{
+	struct file *file;
+
+	if (!fiber_machine() || fd <= STDERR_FILENO || fstat(fd, ret_status) < 0 ||
+	    !S_ISREG(ret_status->st_mode))
+		return NULL;
+	list_each_entry (struct file, known, &files, item) {
+		if (known->inode != ret_status->st_ino || known->machine != fiber_machine())
+			continue;
+		/* The files that are in use move to the front, where they are found quickly. */
+		list_del(&known->item);
+		list_add(&files, &known->item);
+		return known;
+	}
+	forget_durable_files();
+	file = allocate(sizeof(*file));
+	*file =
+	    (struct file){ .machine = fiber_machine(), .inode = ret_status->st_ino, .own_fd = -1 };
+	list_init(&file->undos);
+	list_add(&files, &file->item);
+	return file;
 }
 
 static void record_undo(struct file *file, int fd, off_t file_size, off_t offset, size_t size)
@@ -162,9 +177,13 @@ REPLACE("fsync", int replaced_fsync(int fd))
 	struct stat status;
 	struct file *file = file_of(fd, &status);
 
-	disk_wait_for_sync();
 	if (file)
+		file->syncs++;
+	disk_wait_for_sync();
+	if (file) {
+		file->syncs--;
 		write_back(file, began);
+	}
 	return 0;
 }
 
