@@ -23,6 +23,8 @@ struct check_row {
 	uint64_t flags;
 };
 
+_Static_assert(sizeof(struct check_place) == HASH_BYTES, "a place is the end of a key");
+
 static MDB_val key_of(const struct cid *cid, uint8_t key[KEY_BYTES])
 {
 	memcpy(key, KEY_PREFIX, KEY_BYTES - HASH_BYTES);
@@ -68,6 +70,50 @@ int checks_del(struct store_txn *txn, const struct cid *cid)
 	MDB_val key = key_of(cid, bytes);
 	const int r = lmdb_errno(mdb_del(txn->txn, txn->store->meta, &key, NULL));
 
+	return r == -ENOENT ? 0 : r;
+}
+
+/* Backdates the record at @cursor, whose value is @val. A damaged row is left alone. */
+static int backdate_row(MDB_cursor *cursor, uint8_t key_bytes[KEY_BYTES], const MDB_val *val,
+			int64_t time_ns)
+{
+	struct check_row row;
+	MDB_val key = val_of(key_bytes, KEY_BYTES), changed = val_of(&row, sizeof(row));
+
+	if (val->mv_size < sizeof(row))
+		return 0;
+	memcpy(&row, val->mv_data, sizeof(row));
+	if (row.checked_ns < time_ns)
+		return 0;
+	row.checked_ns = time_ns - 1;
+	return lmdb_errno(mdb_cursor_put(cursor, &key, &changed, MDB_CURRENT));
+}
+
+int checks_backdate(struct store_txn *txn, int64_t time_ns, size_t n, struct check_place *place)
+{
+	const size_t prefix_bytes = KEY_BYTES - HASH_BYTES;
+	uint8_t bytes[KEY_BYTES];
+	MDB_val key = val_of(bytes, KEY_BYTES), val;
+	MDB_cursor *cursor;
+	int r = lmdb_errno(mdb_cursor_open(txn->txn, txn->store->meta, &cursor));
+
+	if (r < 0)
+		return r;
+	memcpy(bytes, KEY_PREFIX, prefix_bytes);
+	memcpy(bytes + prefix_bytes, place->hash, HASH_BYTES);
+	for (size_t i = 0; r == 0 && i <= n; i++) {
+		r = lmdb_errno(
+		    mdb_cursor_get(cursor, &key, &val, i == 0 ? MDB_SET_RANGE : MDB_NEXT));
+		if (r == 0 && (key.mv_size != KEY_BYTES ||
+			       memcmp(key.mv_data, KEY_PREFIX, prefix_bytes) != 0))
+			r = -ENOENT;
+		if (r < 0)
+			break;
+		memcpy(bytes, key.mv_data, KEY_BYTES);
+		r = i < n ? backdate_row(cursor, bytes, &val, time_ns) : 1;
+	}
+	mdb_cursor_close(cursor);
+	memcpy(place->hash, bytes + prefix_bytes, HASH_BYTES);
 	return r == -ENOENT ? 0 : r;
 }
 

@@ -38,6 +38,16 @@ int checks_put(struct store_txn *txn, const struct cid *cid, const struct check_
 /* Deletes the record of @cid, if there is one. Returns 0 or -errno. */
 int checks_del(struct store_txn *txn, const struct cid *cid);
 
+/* A place among the records. A zeroed struct is the first one. */
+struct check_place {
+	uint8_t hash[16];
+};
+
+/* Makes each check that is dated @time_ns or later just older than that time. Looks at @n records
+ * from @place on, and advances @place. Returns 1 if more records follow, 0 at the end, or -errno.
+ */
+int checks_backdate(struct store_txn *txn, int64_t time_ns, size_t n, struct check_place *place);
+
 /* What the serial of a pin says about a copy without a record. */
 struct check_limits {
 	/* Pins with lower serials are from a release that kept no records. */

@@ -15,8 +15,9 @@
 #define TURN_MS 100   /* The scrub works for this time before it rests. */
 #define REST_FACTOR 4 /* It rests this many times as long as it has worked. */
 #define SAVE_MS timer_ms("scrub_save", 60000)
-#define ROWS_AT_ONCE 1000 /* The pins that one search passes, so that other work can run. */
-#define ABORTS_MAX 3      /* After this many failed checks, a copy counts as damaged. */
+#define ROWS_AT_ONCE 1000       /* The pins that one search passes, so that other work can run. */
+#define ABORTS_MAX 3            /* After this many failed checks, a copy counts as damaged. */
+#define BACKDATED_AT_ONCE 20000 /* The records that one batch passes. */
 #define DAY_S (24 * 60 * 60)
 #define INTERVAL_MAX_MS (INT64_MAX / 4 / NS_PER_MS) /* It keeps the sums of times in range. */
 
@@ -104,22 +105,38 @@ struct state_batch {
 	struct store_batch batch;
 	struct tracker *tracker;
 	struct scrub_record state;
+	/* If @backdates is set, the batch also passes the records from @from to @to. */
+	bool backdates, has_more;
+	struct check_place from, to;
 };
 
 static void work(struct tracker *tracker);
 
 static int write_state(struct store_txn *txn, struct store_batch *batch)
 {
-	return checks_put_scrub(txn, &container_of(batch, struct state_batch, batch)->state);
+	struct state_batch *saved = container_of(batch, struct state_batch, batch);
+	int r = 0;
+
+	saved->to = saved->from;
+	if (saved->backdates)
+		r = checks_backdate(txn, saved->state.began_ns, BACKDATED_AT_ONCE, &saved->to);
+	saved->has_more = r == 1;
+	return r < 0 ? r : checks_put_scrub(txn, &saved->state);
 }
 
 static void on_state_written(struct store_batch *batch, int status)
 {
 	struct state_batch *saved = container_of(batch, struct state_batch, batch);
+	struct scrub *scrub = &saved->tracker->scrub;
 
 	if (status < 0)
 		log_warn("could not save the progress of the scrub: %s", strerror(-status));
-	saved->tracker->scrub.n_saving--;
+	/* A store that cannot be written must not keep the scrub from checking copies. */
+	if (saved->backdates && saved->state.began_ns == scrub->state.began_ns) {
+		scrub->is_backdating &= status == 0 && saved->has_more;
+		scrub->backdated = saved->to;
+	}
+	scrub->n_saving--;
 	work(saved->tracker);
 	runtime_unref(saved->tracker);
 	free(saved);
@@ -163,6 +180,8 @@ static void save_state(struct tracker *tracker)
 	saved->tracker = tracker;
 	saved->state = tracker->scrub.state;
 	saved->state.bytes += tracker->scrub.pin_bytes;
+	saved->backdates = tracker->scrub.is_backdating;
+	saved->from = tracker->scrub.backdated;
 	saved->batch.fn = write_state;
 	saved->batch.done = on_state_written;
 	tracker->scrub.n_saving++;
@@ -421,8 +440,13 @@ static void work(struct tracker *tracker)
 	struct store_txn *txn;
 	enum search result;
 
-	if (!is_running(&scrub->state) || scrub->recheck.is_running || scrub->is_resting ||
-	    scrub->n_saving > 0 || tracker->closing || !tracker->monitor.known.compared ||
+	if (!is_running(&scrub->state) || scrub->n_saving > 0 || tracker->closing)
+		return;
+	if (scrub->is_backdating) {
+		save_state(tracker);
+		return;
+	}
+	if (scrub->recheck.is_running || scrub->is_resting || !tracker->monitor.known.compared ||
 	    tracker->monitor.path_call || tracker->monitor.is_suspect ||
 	    store_read(tracker->opt.store, &txn) < 0)
 		return;
@@ -544,6 +568,8 @@ static void begin(struct tracker *tracker, bool is_fast)
 		copy_check_cancel(&scrub->recheck.check);
 	scrub->first_new =
 	    store_info_read(tracker->opt.store, &info) == 0 ? info.next_serial : UINT64_MAX;
+	scrub->is_backdating = true;
+	scrub->backdated = (struct check_place){ { 0 } };
 	scrub->note = (struct note_place){ .key = { 0 } };
 	scrub->record = (struct record_key){ { 0 } };
 	pthread_mutex_lock(&tracker->lock);
@@ -622,6 +648,7 @@ void scrub_init(struct tracker *tracker)
 	if (store_read(tracker->opt.store, &txn) < 0)
 		return;
 	checks_get_scrub(txn, &scrub->state);
+	scrub->is_backdating = is_running(&scrub->state) && scrub->state.n_pins == 0;
 	scrub->first_new = store_info(txn)->next_serial;
 	store_read_end(txn);
 	publish_disk_doubt(tracker);

@@ -4,7 +4,8 @@
  * for the others. The versions that have left it come last.
  *
  * A copy is done once it was checked after the start of the scrub. Such a version is the base for
- * the other versions of its folder, so their shared blocks are read once.
+ * the other versions of its folder, so their shared blocks are read once. After the clock was set
+ * back, earlier checks can have later times. So a scrub first backdates those to before its start.
  *
  * Unless a user asks for a fast scrub, it rests four times as long as it works. Its state is saved
  * every minute, with its place inside a large pin, so that it continues after a restart. Call the
@@ -28,6 +29,9 @@ struct scrub {
 	/* Other threads read the next two fields under tracker.lock. */
 	struct scrub_record state;
 	uint64_t pin_bytes; /* What the running check has read. */
+
+	bool is_backdating; /* No check may start yet. The records from @backdated on are left. */
+	struct check_place backdated;
 
 	struct recheck recheck;
 	uint64_t serial;    /* The stage has passed this pin once the running check has ended. */

@@ -118,6 +118,24 @@ static void a_scrub_begins_by_itself_within_a_month(void)
 	expect_healed(0, bob, &block);
 }
 
+/* Once the clock is right again, the earlier checks seem to be later than the start of the scrub.
+ */
+static void a_scrub_that_begins_while_the_clock_is_behind_skips_no_copy(void)
+{
+	struct cid block;
+
+	share_a_folder(2);
+	block = spoil(bob, "trip/plan.txt", BLOCK_WRONG);
+	stop_kubo(bob);
+	set_clock_error(bob, -HOUR);
+	wait_for(MINUTE);
+	scrub(bob);
+	wait_for(SECOND);
+	set_clocks_right();
+	start(bob);
+	expect_healed(MINUTE, bob, &block);
+}
+
 /* The restart empties the cache of pinfs. */
 static void a_read_heals_a_damaged_block(void)
 {
@@ -274,6 +292,7 @@ const struct scenario copy_scenarios[] = {
 	SCENARIO(by_rpc_a_scrub_heals_with_repo_verify),
 	SCENARIO(a_scrub_during_a_collection_heals_what_the_collection_deletes),
 	SCENARIO(a_scrub_begins_by_itself_within_a_month),
+	SCENARIO(a_scrub_that_begins_while_the_clock_is_behind_skips_no_copy),
 	SCENARIO(a_read_heals_a_damaged_block),
 	SCENARIO(no_version_with_a_bad_block_counts_until_another_machine_heals_it),
 	SCENARIO(a_read_that_cannot_heal_a_block_stops_all_its_versions_from_counting),

@@ -88,6 +88,24 @@ STORE_TEST(each_cid_has_its_own_record)
 	wants_record(f, 2, &transient);
 }
 
+STORE_TEST(backdating_passes_all_records_in_steps_and_changes_only_the_later_ones)
+{
+	const struct check_record backdated = { .checked_ns = 8, .is_transient = true };
+	struct check_place place = { { 0 } };
+	struct store_fix *f = *state;
+
+	for (unsigned number = 1; number <= 9; number++)
+		put(f, number, number % 3 == 0 ? &doubted : &transient);
+	for (int step = 1; step <= 3; step++) {
+		struct store_txn *txn = store_fix_write(f);
+
+		assert_int_equal(step < 3, checks_backdate(txn, 9, 3, &place));
+		assert_int_equal(0, store_commit(txn));
+	}
+	for (unsigned number = 1; number <= 9; number++)
+		wants_record(f, number, number % 3 == 0 ? &doubted : &backdated);
+}
+
 STORE_TEST(records_and_the_scrub_survive_an_import_and_a_reset)
 {
 	const struct scrub_record scrub = { .began_ns = 3, .depth = 2, .indexes = { 4, 5 } };
