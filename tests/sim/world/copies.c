@@ -248,6 +248,16 @@ unsigned copies_count(struct machine *machine, const struct cid *block)
 	return search.n_found;
 }
 
+bool copies_include(struct machine *machine, const struct cid *root)
+{
+	const struct buf *copies = look_at(machine);
+
+	each_item (const struct copy, copy, copies)
+		if (copy->counts && cid_equal(&copy->root, root))
+			return true;
+	return false;
+}
+
 static bool counts_elsewhere(const struct machine *machine, const struct cid *root)
 {
 	each_machine (other)

@@ -26,6 +26,9 @@ int copies_check_healed(struct machine *machine, struct err *e);
 /* Returns the number of copies that count on @machine, and have @block in their tree. */
 unsigned copies_count(struct machine *machine, const struct cid *block);
 
+/* Returns whether the copy of the tree @root counts on @machine. */
+bool copies_include(struct machine *machine, const struct cid *root);
+
 /* Lets the seed choose an intact block of a copy that counts both on @machine and on another
  * member. Returns false if there is none. */
 bool copies_choose_block(struct machine *machine, struct cid *ret);

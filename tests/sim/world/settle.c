@@ -325,18 +325,36 @@ static int check_versions_ended(struct machine *machine)
 	return 0;
 }
 
-void expect_versions_to_end(int64_t after)
+/* Returns 0 if the present versions count on @machine, or if it holds no copies. */
+static int check_versions_count(struct machine *machine)
 {
-	int64_t deadline;
+	each_item (const struct top, top, &agreed_tops)
+		if (!peer_is_on_demand(machine) && !copies_include(machine, &top->version))
+			return err_set(&obstacle, -EAGAIN, "%s does not count its copy of %s",
+				       machine->name, top->name);
+	return 0;
+}
 
-	sleep_for(after);
-	deadline = time_running() + SETTLE_TIME_MAX;
+/* Waits until @check returns 0 for each member, and otherwise ends the run with @failure. */
+static void await_each_member(int (*check)(struct machine *machine), const char *failure)
+{
+	const int64_t deadline = time_running() + SETTLE_TIME_MAX;
+
 	each_machine (machine) {
-		while (is_member(machine) && check_versions_ended(machine) < 0) {
+		while (is_member(machine) && check(machine) < 0) {
 			if (time_running() > deadline)
-				give_up("earlier versions do not end");
+				give_up(failure);
 			wait_for(5 * POLL_TIME);
 		}
 	}
+}
+
+/* The last week of a record begins when its successor counts. A copy that was healed just before
+ * the agreement can still wait for its retry. */
+void expect_versions_to_end(int64_t after)
+{
+	await_each_member(check_versions_count, "the present versions do not count");
+	sleep_for(after);
+	await_each_member(check_versions_ended, "earlier versions do not end");
 	tell("all earlier versions have ended");
 }
