@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
+#include <search.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <string.h>
@@ -39,12 +40,18 @@ struct file {
 	struct list item;
 	const struct machine *machine;
 	ino_t inode;
-	off_t reserved;    /* Writes below this offset need no free space. */
 	struct list undos; /* struct undo, the oldest first */
 	int own_fd;        /* a descriptor for undoing, while there are undos; otherwise -1 */
 	unsigned syncs;    /* the number of threads that wait in fsync */
 };
 
+/* The space that a file has reserved. It is kept for good, also if the file is removed. */
+struct reservation {
+	ino_t inode;
+	off_t end; /* Writes below this offset need no free space. */
+};
+
+static void *reservations; /* the root of a tree of tsearch */
 static struct path disks;
 static struct list files = { &files, &files };
 
@@ -80,7 +87,7 @@ static void forget_durable_files(void)
 {
 	list_each_entry_safe (struct file, file, &files, item) {
 		write_back(file, time_running() - WRITE_BACK_TIME);
-		if (list_empty(&file->undos) && file->reserved == 0 && file->syncs == 0) {
+		if (list_empty(&file->undos) && file->syncs == 0) {
 			list_del(&file->item);
 			free(file);
 		}
@@ -200,11 +207,33 @@ REPLACE("sync_file_range", int replaced_sync_range(int fd, off_t offset, off_t n
 
 /* ---- writes and space ---- */
 
+static int compare_reservations(const void *a, const void *b)
+{
+	const struct reservation *x = a, *y = b;
+
+	return (x->inode > y->inode) - (x->inode < y->inode);
+}
+
+/* Returns the end of the space that @file has reserved, which the caller may change. */
+static off_t *reserved_end(const struct file *file)
+{
+	const struct reservation key = { .inode = file->inode };
+	struct reservation **found = (void *)tfind(&key, &reservations, compare_reservations);
+	struct reservation *added;
+
+	if (found)
+		return &(*found)->end;
+	added = allocate(sizeof(*added));
+	*added = key;
+	need(tsearch(added, &reservations, compare_reservations));
+	return &added->end;
+}
+
 static bool lacks_space(const struct file *file, const struct stat *status, off_t end)
 {
 	const off_t allocated = (status->st_size + BLOCK_BYTES - 1) / BLOCK_BYTES * BLOCK_BYTES;
 
-	if (!file->machine->is_disk_full || end <= file->reserved)
+	if (!file->machine->is_disk_full || end <= *reserved_end(file))
 		return false;
 	return end > allocated || (file->machine->copies_on_write && end <= status->st_size);
 }
@@ -266,7 +295,7 @@ REPLACE("ftruncate64", int replaced_ftruncate(int fd, off_t size))
 
 	if (file) {
 		write_back(file, NEVER);
-		file->reserved = 0;
+		*reserved_end(file) = 0;
 	}
 	return (int)kernel(SYS_ftruncate, fd, size);
 }
@@ -283,8 +312,8 @@ REPLACE("fallocate64", int replaced_fallocate(int fd, int mode, off_t offset, of
 	need(mode == 0 || mode == FALLOC_FL_KEEP_SIZE);
 	if (lacks_space(file, &status, end))
 		return (int)system_result(-ENOSPC);
-	if (end > file->reserved)
-		file->reserved = end;
+	if (end > *reserved_end(file))
+		*reserved_end(file) = end;
 	return mode == 0 && end > status.st_size ? (int)kernel(SYS_ftruncate, fd, end) : 0;
 }
 
