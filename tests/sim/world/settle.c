@@ -325,10 +325,14 @@ static int check_versions_ended(struct machine *machine)
 	return 0;
 }
 
-/* Returns 0 if the present versions count on @machine, or if it holds no copies. */
+/* Returns 0 if the versions that @machine shows count there, or if it holds no copies. */
 static int check_versions_count(struct machine *machine)
 {
-	each_item (const struct top, top, &agreed_tops)
+	static struct buf tops;
+
+	if (list_finished(machine, &tops) < 0)
+		return -EAGAIN;
+	each_item (const struct top, top, &tops)
 		if (!peer_is_on_demand(machine) && !copies_include(machine, &top->version))
 			return err_set(&obstacle, -EAGAIN, "%s does not count its copy of %s",
 				       machine->name, top->name);
