@@ -93,7 +93,7 @@ int checks_backdate(struct store_txn *txn, int64_t time_ns, size_t n, struct che
 {
 	const size_t prefix_bytes = KEY_BYTES - HASH_BYTES;
 	uint8_t bytes[KEY_BYTES];
-	MDB_val key = val_of(bytes, KEY_BYTES), val;
+	MDB_val key, val;
 	MDB_cursor *cursor;
 	int r = lmdb_errno(mdb_cursor_open(txn->txn, txn->store->meta, &cursor));
 
@@ -101,6 +101,7 @@ int checks_backdate(struct store_txn *txn, int64_t time_ns, size_t n, struct che
 		return r;
 	memcpy(bytes, KEY_PREFIX, prefix_bytes);
 	memcpy(bytes + prefix_bytes, place->hash, HASH_BYTES);
+	key = val_of(bytes, KEY_BYTES);
 	for (size_t i = 0; r == 0 && i <= n; i++) {
 		r = lmdb_errno(
 		    mdb_cursor_get(cursor, &key, &val, i == 0 ? MDB_SET_RANGE : MDB_NEXT));
