@@ -183,6 +183,8 @@ int run_host_ask(struct run_host *run_host, const struct peerid *peer, const str
 	r = host_open(run_host->host, peer, protocol, 1, &ops, run_host, &stream);
 	if (r < 0)
 		goto out;
+	/* A run takes one round trip. The negotiation of the protocol needs some credit too. */
+	stream_widen(stream, YAMUX_WINDOW + RUN_BYTES_MAX);
 	r = stream_write(stream, frame.data, frame.len);
 	if (r < 0) {
 		stream_reset(stream, YAMUX_RESET_LIMIT);

@@ -181,6 +181,14 @@ void stream_unhold(struct stream *stream)
 	conn_wake(stream->conn);
 }
 
+void stream_widen(struct stream *stream, uint32_t window)
+{
+	if (!stream->muxed)
+		return;
+	yamux_widen(stream->muxed, window);
+	conn_wake(stream->conn);
+}
+
 static void on_opened(void *arg, struct yamux_stream *muxed)
 {
 	struct conn *conn = arg;

@@ -145,6 +145,10 @@ void stream_hold(struct stream *stream);
 /* Ends the backpressure of stream_hold, so that the peer can continue to send. */
 void stream_unhold(struct stream *stream);
 
+/* Lets the peer send up to @window bytes without waiting for credit, so that a long answer takes
+ * one round trip. The default is YAMUX_WINDOW, and the maximum is YAMUX_BUFFERED_MAX (yamux.h). */
+void stream_widen(struct stream *stream, uint32_t window);
+
 /* Returns the connection that carries the stream. */
 struct conn *stream_conn(const struct stream *stream);
 

@@ -20,7 +20,7 @@
 
 #define YAMUX_HEADER 12 /* The size of a frame header in bytes. */
 /* The credit in bytes with which a stream starts in each direction (the flow-control window). The
- * local side never lets the peer's credit exceed this value. */
+ * local side lets the peer's credit exceed this value only after yamux_widen. */
 #define YAMUX_WINDOW (256u * 1024)
 /* The caller reports to yamux_consumed how many received bytes it has processed. When this many
  * have accumulated on a stream, they are granted to the peer as new credit (a window update). */
@@ -129,6 +129,10 @@ size_t yamux_write(struct yamux_stream *stream, const void *data, size_t n);
 
 /* Reports that the caller has processed @n received bytes, so that the peer may send more. */
 void yamux_consumed(struct yamux_stream *stream, size_t n);
+
+/* Enlarges the window for received data to @window bytes, which must not exceed YAMUX_BUFFERED_MAX,
+ * and grants the difference to the peer at once. A window never shrinks. */
+void yamux_widen(struct yamux_stream *stream, uint32_t window);
 
 /* Half-closes the stream by queueing a FIN. The stream still receives data. */
 void yamux_shut(struct yamux_stream *stream);

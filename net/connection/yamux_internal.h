@@ -26,6 +26,7 @@ struct yamux_stream {
 	struct yamux *yamux;
 	void *arg;
 	uint32_t id;
+	uint32_t window;      /* The most that the peer may send beyond what was consumed. */
 	uint32_t send_credit; /* The number of bytes that the local side may still send. */
 	uint32_t recv_credit; /* The number of bytes that the peer may still send. */
 	uint32_t unconsumed;  /* Received bytes not yet reported to yamux_consumed. */

@@ -25,6 +25,7 @@ struct yamux_stream *yamux_stream_new(struct yamux *yamux, uint32_t id)
 		return NULL;
 	stream->yamux = yamux;
 	stream->id = id;
+	stream->window = YAMUX_WINDOW;
 	stream->send_credit = YAMUX_WINDOW;
 	stream->recv_credit = YAMUX_WINDOW;
 	list_init(&stream->waiting);
@@ -145,6 +146,16 @@ void yamux_consumed(struct yamux_stream *stream, size_t n)
 	yamux_queue(stream->yamux, YAMUX_WINDOW_UPDATE, 0, stream->id, stream->consumed);
 	stream->recv_credit += stream->consumed;
 	stream->consumed = 0;
+}
+
+void yamux_widen(struct yamux_stream *stream, uint32_t window)
+{
+	assert(window <= YAMUX_BUFFERED_MAX);
+	if (window <= stream->window || stream->got_fin || stream->gone)
+		return;
+	yamux_queue(stream->yamux, YAMUX_WINDOW_UPDATE, 0, stream->id, window - stream->window);
+	stream->recv_credit += window - stream->window;
+	stream->window = window;
 }
 
 void yamux_shut(struct yamux_stream *stream)

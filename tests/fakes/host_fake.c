@@ -39,7 +39,7 @@ struct stream {
 	const struct stream_ops *ops;
 	void *arg;
 	enum stream_fake_state state;
-	uint32_t code;
+	uint32_t code, window;
 	struct buf written;
 	size_t queued;
 };
@@ -202,6 +202,11 @@ size_t host_fake_opened(const struct host *h)
 enum stream_fake_state stream_fake_state(const struct stream *s)
 {
 	return s->state;
+}
+
+uint32_t stream_fake_window(const struct stream *s)
+{
+	return s->window;
 }
 
 uint32_t stream_fake_code(const struct stream *s)
@@ -370,6 +375,11 @@ void stream_hold(struct stream *s)
 
 void stream_unhold(struct stream *s)
 {
+}
+
+void stream_widen(struct stream *s, uint32_t window)
+{
+	s->window = window;
 }
 
 struct conn *stream_conn(const struct stream *s)

@@ -35,6 +35,8 @@ enum stream_fake_state {
 const char *stream_fake_protocol(const struct stream *s);
 enum stream_fake_state stream_fake_state(const struct stream *s);
 uint32_t stream_fake_code(const struct stream *s); /* reset code */
+/* The window that stream_widen has set, or 0. */
+uint32_t stream_fake_window(const struct stream *s);
 /* The bytes written since the last call; valid until the next write. */
 const uint8_t *stream_fake_written(struct stream *s, size_t *ret_n);
 /* Makes the next write find @n queued bytes. */

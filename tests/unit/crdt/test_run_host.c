@@ -290,6 +290,11 @@ TEST_WITH(an_answer_is_complete_only_at_the_end_of_its_stream, setup, teardown)
 	ask(b); /* stays open until the teardown */
 }
 
+TEST_WITH(the_longest_answer_needs_no_further_credit, setup, teardown)
+{
+	assert_true(stream_fake_window(ask(*state)) > RUN_BYTES_MAX);
+}
+
 TEST_WITH(an_answer_that_is_too_long_is_cut_off, setup, teardown)
 {
 	struct bench *b = *state;

@@ -70,6 +70,22 @@ NET_TEST(a_held_stream_gives_no_credit_and_stops_no_other)
 	net_close(n);
 }
 
+NET_TEST(a_widened_stream_receives_its_whole_window_without_further_credit)
+{
+	struct chan ch = { 0 }, *peer = &n->a.chans[0];
+
+	net_connect(n);
+	open_pair(n, &ch);
+	stream_hold(peer->s);
+	stream_widen(peer->s, 4 * YAMUX_WINDOW);
+	chan_send_on(&ch, 5 * YAMUX_WINDOW);
+	until(n, peer->n_got == 4 * YAMUX_WINDOW - TOKENS);
+	assert_int_equal(YAMUX_WINDOW + TOKENS, stream_queued(ch.s));
+	stream_unhold(peer->s);
+	until(n, peer->n_got == 5 * YAMUX_WINDOW);
+	net_close(n);
+}
+
 static void hold_at_once(struct chan *ch, const uint8_t *p, size_t n)
 {
 	stream_hold(ch->s);

@@ -62,6 +62,21 @@ COUNTED_TEST(credit_goes_back_when_half_a_window_is_consumed, true)
 	assert_int_equal(-EPROTO, feed_data(m, 2, 1));
 }
 
+COUNTED_TEST(a_wider_window_grants_the_difference_once, true)
+{
+	struct yamux_stream *stream = peer_opens(m, 2);
+
+	sends(m);
+	yamux_widen(stream, 3 * YAMUX_WINDOW);
+	assert_sends(m, "000100000000000200080000");
+	yamux_widen(stream, 3 * YAMUX_WINDOW);
+	yamux_widen(stream, YAMUX_WINDOW);
+	assert_sends(m, "");
+	for (int i = 0; i < 3; i++)
+		assert_int_equal(0, feed_data(m, 2, YAMUX_WINDOW));
+	assert_int_equal(-EPROTO, feed_data(m, 2, 1));
+}
+
 COUNTED_TEST(no_credit_goes_to_a_peer_that_sends_no_more, true)
 {
 	struct yamux_stream *s;
@@ -71,6 +86,7 @@ COUNTED_TEST(no_credit_goes_to_a_peer_that_sends_no_more, true)
 	assert_int_equal(0, feed_frame(m, YAMUX_WINDOW_UPDATE, YAMUX_FIN, 2, 0));
 	sends(m);
 	yamux_consumed(s, YAMUX_WINDOW);
+	yamux_widen(s, 2 * YAMUX_WINDOW);
 	assert_sends(m, "");
 	assert_int_equal(0, m->y->buffered);
 }

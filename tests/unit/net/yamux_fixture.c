@@ -36,7 +36,7 @@ static void opened(void *arg, struct yamux_stream *s)
 /* No credit is lost: each byte of the window is available to the peer, in transit, or here. */
 static void check_window(const struct yamux_stream *s)
 {
-	assert_int_equal(YAMUX_WINDOW,
+	assert_int_equal(s->window,
 			 s->recv_credit + s->yamux->payload_left + s->unconsumed + s->consumed);
 }
 
