@@ -67,6 +67,7 @@ COUNTED_TEST(a_wider_window_grants_the_difference_once, true)
 	struct yamux_stream *stream = peer_opens(m, 2);
 
 	sends(m);
+	m->window = 3 * YAMUX_WINDOW;
 	yamux_widen(stream, 3 * YAMUX_WINDOW);
 	assert_sends(m, "000100000000000200080000");
 	yamux_widen(stream, 3 * YAMUX_WINDOW);

@@ -34,9 +34,9 @@ static void opened(void *arg, struct yamux_stream *s)
 }
 
 /* No credit is lost: each byte of the window is available to the peer, in transit, or here. */
-static void check_window(const struct yamux_stream *s)
+static void check_window(const struct machine *m, const struct yamux_stream *s)
 {
-	assert_int_equal(s->window,
+	assert_int_equal(m->window,
 			 s->recv_credit + s->yamux->payload_left + s->unconsumed + s->consumed);
 }
 
@@ -45,7 +45,7 @@ static void data(void *arg, struct yamux_stream *s, const uint8_t *p, size_t n)
 	struct machine *m = arg;
 
 	assert_true(n > 0);
-	check_window(s);
+	check_window(m, s);
 	if (m->quiet) {
 		act(m, "data", s);
 		return;
@@ -85,6 +85,7 @@ void machine_start(struct machine *m, bool dialer)
 
 	memset(m, 0, sizeof(*m));
 	m->now = 1;
+	m->window = YAMUX_WINDOW;
 	assert_int_equal(0, yamux_new(dialer, &ev, 0, &m->y));
 }
 

@@ -11,6 +11,7 @@ struct machine {
 	uint64_t now;   /* time of the next feed */
 	struct buf log; /* join consecutive data events of a stream */
 	uint32_t data_id;
+	uint32_t window;           /* the window that each stream with data must have */
 	struct yamux_stream *last; /* stream of the last event; may have been released */
 	bool quiet;                /* do not record events */
 	const char *release_at;    /* name of the event in which to release the stream */
