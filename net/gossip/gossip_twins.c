@@ -30,7 +30,7 @@ static bool is_of(const struct gossip_series *series, uint64_t number)
 	return series->heard_ms > 0 && gap < GOSSIP_TWINS_GAP;
 }
 
-void gossip_twins_note(struct gossip_twins *twins, const struct peerid *author, uint64_t number,
+bool gossip_twins_note(struct gossip_twins *twins, const struct peerid *author, uint64_t number,
 		       uint64_t now_ms)
 {
 	struct gossip_twin *twin = gossip_twins_find(twins, author);
@@ -42,13 +42,15 @@ void gossip_twins_note(struct gossip_twins *twins, const struct peerid *author, 
 	}
 	if (!is_of(series, number))
 		*series = (struct gossip_series){ .began_ms = now_ms };
-	series->number = number;
+	if (number > series->number)
+		series->number = number;
 	series->heard_ms = now_ms;
 	/* Each series continues long after the other one began. */
 	if (rest->heard_ms >= series->began_ms + GOSSIP_TWINS_MS &&
 	    now_ms >= rest->began_ms + GOSSIP_TWINS_MS &&
 	    now_ms - rest->heard_ms < GOSSIP_TWINS_SILENT_MS)
 		twin->proved_ms = now_ms;
+	return number < series->number;
 }
 
 size_t gossip_twins_get(const struct gossip_twins *twins, uint64_t now_ms, struct peerid *ret,

@@ -4,12 +4,14 @@
  * A process numbers its messages consecutively, and uses its start time in ns as the first number.
  * So the sequence numbers of one process form a series, and another process has a different series.
  * After a restart, the old series ends and a new one begins. If the old series instead continues
- * long after the new one began, two processes are using the ID.
+ * long after the new one began, two processes are using the ID. The series also tell which messages
+ * arrive out of order.
  *
  * One thread at a time may use the struct, which starts zeroed and owns no memory.
  */
 #pragma once
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -32,7 +34,7 @@
 
 /* The consecutively numbered messages of one process. */
 struct gossip_series {
-	uint64_t number; /* The sequence number of the last received message. */
+	uint64_t number; /* The highest sequence number that was received. */
 	/* The arrival times of the first and the last message. @heard_ms is 0 if the series is
 	 * unused. */
 	uint64_t began_ms, heard_ms;
@@ -51,8 +53,12 @@ struct gossip_twins {
 };
 
 /* Records the sequence number of a message from @author. The caller must have verified the
- * message's signature. */
-void gossip_twins_note(struct gossip_twins *twins, const struct peerid *author, uint64_t number,
+ * message's signature.
+ *
+ * Returns true if the message was overtaken: a higher number of the same series has arrived before.
+ * Another series does not count, because an author whose clock was set back starts with lower
+ * numbers. */
+bool gossip_twins_note(struct gossip_twins *twins, const struct peerid *author, uint64_t number,
 		       uint64_t now_ms);
 
 /* Copies to @ret at most @cap peer IDs that are used by two processes. Returns their number. An ID
