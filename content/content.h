@@ -138,10 +138,12 @@ struct content_cluster {
 	/* Returns whether storing versions is suspended, as while this peer joins a cluster. The
 	 * callback may be NULL. */
 	bool (*is_paused)(void *arg);
-	/* Returns whether a folder still exists, even under another name. @vector is the version
-	 * vector (types/version_vector.h) of one version of the folder. Returns false if only
-	 * earlier versions of the folder are left. */
-	bool (*has_relative)(void *arg, const struct version_vector *vector);
+	/* Fills the empty @ret with the serials (uint64_t) of the present pins, under any name,
+	 * that share an actor with @vector. They come from an index that is updated in the
+	 * background, so the list can lack a new pin, and can have one that has just been
+	 * superseded. Returns 0, -ENOMEM, or -EAGAIN until that index is first built after the
+	 * start. */
+	int (*list_relatives)(void *arg, const struct version_vector *vector, struct buf *ret);
 
 	struct peerid self; /* the ID of this peer */
 	const char *host;   /* the name of this peer */

@@ -13,36 +13,63 @@
 typedef int (*stamped_each)(void *arg, const struct version_info *info,
 			    struct version_vector *vector);
 
+/* Calls @each for the pin @serial if it exists and has a stamp. Returns that result, 0 or
+ * -errno. */
+static int visit_stamped(const struct store_txn *txn, uint64_t serial, stamped_each each, void *arg)
+{
+	struct version_vector vector = { .n_seen = 0 };
+	struct version_info info;
+	struct pin_row row;
+	struct pin pin;
+	int r = 0;
+
+	pin_init(&pin);
+	if (pinset_row(txn, serial, &row) == 0 && pinset_decode(&row, &pin, NULL) == 0)
+		r = version_vector_read(&pin, &vector);
+	if (r == 1) {
+		version_info_read(&pin, &info);
+		r = each(arg, &info, &vector);
+	}
+	version_vector_deinit(&vector);
+	pin_deinit(&pin);
+	return r;
+}
+
 /* Calls @each for the pins with this @name that have a stamp. Stops at the first result other than
  * 0. */
 static int each_stamped(struct content *content, const char *name, stamped_each each, void *arg)
 {
 	char folder[NAME_FOLDER_MAX + 1];
-	struct version_vector vector = { .n_seen = 0 };
 	uint64_t number, serial = 0;
-	struct version_info info;
 	struct store_txn *txn;
-	struct pin_row row;
-	struct pin pin;
 	int r = store_read(content->store, &txn);
 
 	if (r < 0)
 		return r;
-	pin_init(&pin);
 	r = names_find(txn, folder, name_folder(name, strlen(name), folder), &number);
-	while (r == 0 && (r = names_next_pin(txn, number, serial, &serial)) == 0) {
-		pin_reset(&pin);
-		if (pinset_row(txn, serial, &row) < 0 || pinset_decode(&row, &pin, NULL) < 0)
-			continue;
-		version_info_read(&pin, &info);
-		r = version_vector_read(&pin, &vector);
-		if (r == 1)
-			r = each(arg, &info, &vector);
-	}
-	version_vector_deinit(&vector);
-	pin_deinit(&pin);
+	while (r == 0 && (r = names_next_pin(txn, number, serial, &serial)) == 0)
+		r = visit_stamped(txn, serial, each, arg);
 	store_read_end(txn);
 	return r == -ENOENT ? 0 : r;
+}
+
+/* Does the same for the pins of content_cluster.list_relatives, whatever their names are. */
+static int each_relative(struct content *content, const struct version_vector *version,
+			 stamped_each each, void *arg)
+{
+	struct buf serials = BUF_INIT(0);
+	struct store_txn *txn;
+	int r = content->cluster.list_relatives(content->cluster.arg, version, &serials);
+
+	if (r == 0)
+		r = store_read(content->store, &txn);
+	if (r == 0) {
+		for (size_t i = 0; r == 0 && i < serials.len / sizeof(uint64_t); i++)
+			r = visit_stamped(txn, ((uint64_t *)(void *)serials.data)[i], each, arg);
+		store_read_end(txn);
+	}
+	buf_deinit(&serials);
+	return r;
 }
 
 /* Reads the version vector of a version that has left the pinset, which a name can still show as
@@ -101,6 +128,13 @@ static int keep_last(void *arg, const struct version_info *info, struct version_
 	return version_vector_copy(last->vector, vector);
 }
 
+/* A relative may have been superseded a moment ago, as by "rm -r site; mkdir site". */
+static int stop_at_present(void *arg, const struct version_info *info,
+			   struct version_vector *vector)
+{
+	return !version_is_earlier(info);
+}
+
 int heads_find_removed(struct content *content, const char *shown, struct version_vector *ret)
 {
 	struct last_version last = { ret, VERSION_PRESENT };
@@ -110,7 +144,7 @@ int heads_find_removed(struct content *content, const char *shown, struct versio
 	name_of_shown(shown, name);
 	r = each_stamped(content, name, keep_last, &last);
 	if (r < 0 || (last.end != VERSION_REMOVED && last.end != VERSION_DISPLACED) ||
-	    content->cluster.has_relative(content->cluster.arg, ret))
+	    each_relative(content, ret, stop_at_present, NULL) != 0)
 		version_vector_deinit(ret);
 	return r;
 }
@@ -189,23 +223,21 @@ out:
 
 struct successor_search {
 	const struct version_vector *version;
-	struct cid *ret;
+	struct buf *cids;
 };
 
-static int match_successor(void *arg, const struct version_info *info,
-			   struct version_vector *vector)
+static int add_successor(void *arg, const struct version_info *info, struct version_vector *vector)
 {
 	const struct successor_search *search = arg;
 
 	if (version_is_earlier(info) || !version_vector_supersedes(vector, search->version))
 		return 0;
-	cid_copy(search->ret, &vector->cid);
-	return 1;
+	return buf_append(search->cids, &vector->cid, sizeof(vector->cid));
 }
 
-int heads_find_successor(struct content *content, const struct version_vector *version,
-			 struct cid *ret)
+int heads_list_successors(struct content *content, const struct version_vector *version,
+			  struct buf *ret)
 {
-	return each_stamped(content, version->name, match_successor,
-			    &(struct successor_search){ version, ret });
+	return each_relative(content, version, add_successor,
+			     &(struct successor_search){ version, ret });
 }

@@ -31,15 +31,16 @@ int heads_read_vector(struct content *content, const char *shown, const struct c
  * Returns 0 or -errno. Leaves @ret empty in these cases:
  *
  *   - The pinset has no such version.
- *   - The folder still exists, under this name or another one, as after a rename.
+ *   - The folder still exists, under this name or another one, as after a rename, or that is not
+ *     known yet.
  */
 int heads_find_removed(struct content *content, const char *shown, struct version_vector *ret);
 
-/* Searches for a successor of @version: a version with the same name that includes all edits of
- * @version, such as the result of a merge. Earlier (replaced) versions are ignored. Returns 1 with
- * the successor's CID in @ret, 0 if there is no successor, or -errno. */
-int heads_find_successor(struct content *content, const struct version_vector *version,
-			 struct cid *ret);
+/* Appends to @ret the CIDs (struct cid) of the successors of @version: the present versions, under
+ * any name, that include all its edits, such as the result of a merge. A successor that has just
+ * arrived can be missing. Returns 0 or -errno. */
+int heads_list_successors(struct content *content, const struct version_vector *version,
+			  struct buf *ret);
 
 /* If the folder that files/ showed as @shown, with the version @cid, has recently been renamed,
  * replaces @shown by the new name. Returns 0 or -errno. */

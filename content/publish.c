@@ -327,11 +327,17 @@ static int record_stamp(void *arg, struct stamp stamp)
 static int has_safe_successor(void *arg, const struct version_vector *vector)
 {
 	struct content *content = ((struct publisher *)arg)->content;
-	struct cid successor;
+	struct buf list = BUF_INIT(0);
+	const int r = heads_list_successors(content, vector, &list);
+	const struct cid *successors = (const void *)list.data;
+	bool found = false;
 	struct err unsafe;
 
-	return heads_find_successor(content, vector, &successor) == 1 &&
-	       content->cluster.is_safe(content->cluster.arg, &successor, &unsafe) == 1;
+	for (size_t i = 0; r == 0 && !found && i < list.len / sizeof(*successors); i++)
+		found =
+		    content->cluster.is_safe(content->cluster.arg, &successors[i], &unsafe) == 1;
+	buf_deinit(&list);
+	return found;
 }
 
 /* ---- the lock and the log ---- */

@@ -285,9 +285,9 @@ static bool is_paused(void *arg)
 	return newcomer_pauses_files(arg);
 }
 
-static bool has_relative(void *arg, const struct version_vector *vector)
+static int list_relatives(void *arg, const struct version_vector *vector, struct buf *ret)
 {
-	return splits_have_relative(arg, vector);
+	return splits_list_relatives(arg, vector, ret);
 }
 
 struct content_cluster callbacks_for_content(struct folders *folders)
@@ -319,7 +319,7 @@ struct content_cluster callbacks_for_content(struct folders *folders)
 					 .is_up = is_up,
 					 .wants_stamps = wants_stamps,
 					 .is_paused = is_paused,
-					 .has_relative = has_relative,
+					 .list_relatives = list_relatives,
 					 .self = options->self,
 					 .host = options->config->peername,
 					 .is_follower = options->config->follower_mode,

@@ -125,11 +125,11 @@ struct version_io {
 	 */
 	int (*is_safe)(void *arg, const struct cid *cid);
 
-	/* Returns 1 if a current version in the pinset includes all edits of @vector and is safe,
-	 * and otherwise 0. This is needed because the version that @vector describes may never
-	 * become safe itself. It can still contain files that other peers deleted long ago, and
-	 * whose blocks no peer has any more. A merge with the versions of those peers drops these
-	 * files, so the merged version can become safe. */
+	/* Returns 1 if a present version, under any name, includes all edits of @vector and is
+	 * safe, and otherwise 0. This is needed because the version that @vector describes may
+	 * never become safe itself. It can still contain files that other peers deleted long ago,
+	 * and whose blocks no peer has any more. A merge with the versions of those peers drops
+	 * these files, so the merged version can become safe. */
 	int (*has_safe_successor)(void *arg, const struct version_vector *vector);
 
 	/* Chooses the stamp for an edit of @base, as actors_take in content/actors.h does. */

@@ -17,7 +17,6 @@
 #include "folders/merging/census_text.h"
 #include "folders/versions/supersede.h"
 #include "folders/versions/versions.h"
-#include "store/pinset.h"
 #include "util/array.h"
 #include "util/clock.h"
 #include "util/container.h"
@@ -491,45 +490,17 @@ void splits_end_merge(struct folders *folders, const struct version_vector *own,
 	pthread_mutex_unlock(&splits->lock);
 }
 
-/* The index can still have a pin that was superseded a moment ago, as by "rm -r site; mkdir site".
- */
-static bool is_still_present(struct store *store, uint64_t serial)
-{
-	bool is_present;
-	struct store_txn *txn;
-	struct pin_row row;
-	struct pin pin;
-
-	if (store_read(store, &txn) < 0)
-		return true;
-	pin_init(&pin);
-	is_present = pinset_row(txn, serial, &row) == 0 && pinset_decode(&row, &pin, NULL) == 0 &&
-		     !version_pin_is_earlier(&pin);
-	pin_deinit(&pin);
-	store_read_end(txn);
-	return is_present;
-}
-
-bool splits_have_relative(struct folders *folders, const struct version_vector *vector)
+int splits_list_relatives(struct folders *folders, const struct version_vector *vector,
+			  struct buf *ret)
 {
 	struct splits *splits = folders->splits;
-	const struct present_index *index = &splits->census.index;
-	struct buf serials = BUF_INIT(0);
-	bool found;
+	int r;
 
 	pthread_mutex_lock(&splits->lock);
-	found = splits->census_pass == 0;
-	for (size_t i = 0; i < vector->n_seen; i++)
-		for (const struct present_key *key =
-			 present_find(index, PRESENT_ACTOR, vector->seen[i].last.actor);
-		     !found && key; key = present_next(index, key))
-			found = buf_append(&serials, &key->serial, sizeof(key->serial)) < 0;
+	r = splits->census_pass == 0 ? -EAGAIN
+				     : present_relatives(&splits->census.index, vector, ret);
 	pthread_mutex_unlock(&splits->lock);
-	for (size_t i = 0; !found && i < serials.len / sizeof(uint64_t); i++)
-		found = is_still_present(folders->cluster->opt.store,
-					 ((uint64_t *)(void *)serials.data)[i]);
-	buf_deinit(&serials);
-	return found;
+	return r;
 }
 
 int folders_conflicts(struct folders *folders, struct buf *out)

@@ -64,7 +64,6 @@ bool splits_take_merge(struct folders *folders, struct version_vector **ret, siz
 void splits_end_merge(struct folders *folders, const struct version_vector *own,
 		      const struct err *e);
 
-/* Returns whether a present pin, under any name, shares an actor with @vector. The function uses
- * an index that is updated in the background, so it can overlook a pin that has just been added to
- * the pinset. Until the index is first built after the start, the result is always true. */
-bool splits_have_relative(struct folders *folders, const struct version_vector *vector);
+/* Implements content_cluster.list_relatives. */
+int splits_list_relatives(struct folders *folders, const struct version_vector *vector,
+			  struct buf *ret);

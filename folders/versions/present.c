@@ -87,6 +87,20 @@ const struct present_key *present_next(const struct present_index *index,
 	return key_at(index, (size_t)(key - index->keys) + 1, key);
 }
 
+int present_relatives(const struct present_index *index, const struct version_vector *vector,
+		      struct buf *ret)
+{
+	int r = 0;
+
+	for (size_t i = 0; i < vector->n_seen; i++)
+		for (const struct present_key *key =
+			 present_find(index, PRESENT_ACTOR, vector->seen[i].last.actor);
+		     r == 0 && key; key = present_next(index, key))
+			r = add_number(ret, key->serial);
+	sort_unique(ret);
+	return r;
+}
+
 int present_notable(const struct present_index *index, struct buf *ret)
 {
 	int r = 0;

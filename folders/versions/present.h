@@ -79,6 +79,11 @@ const struct present_key *present_find(const struct present_index *index, enum p
 const struct present_key *present_next(const struct present_index *index,
 				       const struct present_key *key);
 
+/* Fills the empty @ret with the sorted serials (uint64_t) of the pins that share an actor with
+ * @vector. Returns 0 or -ENOMEM. */
+int present_relatives(const struct present_index *index, const struct version_vector *vector,
+		      struct buf *ret);
+
 /* Fills the empty @ret with the sorted serials (uint64_t) of the pins that share an actor or their
  * name with another pin, or that list conflict copies. Returns 0 or -ENOMEM. */
 int present_notable(const struct present_index *index, struct buf *ret);

@@ -405,6 +405,33 @@ static void a_change_that_is_merged_after_its_base_has_expired_counts_as_stored(
 	settle();
 }
 
+/* The version of carol needs the old ticket, so only its merge can become safe. */
+static void a_change_that_is_merged_into_a_renamed_folder_counts_as_stored(void)
+{
+	const int hotel = change_without_a_copy();
+
+	let_the_base_of_carol_expire();
+	rename_folder(alice, "trip", "summer");
+	wait_for(STORE_TIME);
+	settle();
+	expect_file("summer/hotel.txt", hotel);
+	expect_file("trip", NO_WRITE);
+}
+
+static void a_change_that_is_merged_into_a_renamed_folder_counts_as_stored_after_a_restart(void)
+{
+	const int hotel = change_without_a_copy();
+
+	let_the_base_of_carol_expire();
+	rename_folder(alice, "trip", "summer");
+	kill_pinfs(carol);
+	start(carol);
+	wait_for(MINUTE);
+	settle();
+	expect_file("summer/hotel.txt", hotel);
+	expect_file("trip", NO_WRITE);
+}
+
 /* docs/recovery.md has this limit and its remedy. */
 static void a_change_that_cannot_be_stored_after_its_base_has_expired_can_be_rescued(void)
 {
@@ -674,6 +701,8 @@ const struct scenario scenarios[] = {
 	SCENARIO(a_stop_waits_until_another_machine_has_what_was_just_written),
 	SCENARIO(a_machine_without_copies_keeps_its_changes_until_a_holder_has_them),
 	SCENARIO(a_change_that_is_merged_after_its_base_has_expired_counts_as_stored),
+	SCENARIO(a_change_that_is_merged_into_a_renamed_folder_counts_as_stored),
+	SCENARIO(a_change_that_is_merged_into_a_renamed_folder_counts_as_stored_after_a_restart),
 	SCENARIO(a_change_that_cannot_be_stored_after_its_base_has_expired_can_be_rescued),
 	SCENARIO(a_kill_loses_nothing_and_leaves_no_temporary_pin_in_kubo),
 	SCENARIO(in_raft_mode_a_power_failure_loses_nothing_and_leaves_no_temporary_pin),

@@ -451,18 +451,29 @@ VERSIONS_TEST(a_version_that_has_forgotten_another_is_merged_when_the_peer_is_in
 	assert_true(is_due_after(f, 1000));
 }
 
+static size_t count_relatives(const struct version_vector *vector)
+{
+	struct buf serials = BUF_INIT(0);
+	size_t n;
+
+	assert_int_equal(0, splits_list_relatives(folders, vector, &serials));
+	n = serials.len / sizeof(uint64_t);
+	buf_deinit(&serials);
+	return n;
+}
+
 VERSIONS_TEST(a_relative_is_known_under_any_name_while_it_is_present)
 {
 	struct version_vector first = stamped(1, "site", "a1");
 
 	start(f);
-	assert_false(splits_have_relative(folders, &first));
+	assert_int_equal(0, count_relatives(&first));
 	store(f, NONE, 2, "www", "a2");
 	settle(f);
-	assert_true(splits_have_relative(folders, &first));
+	assert_int_equal(1, count_relatives(&first));
 	edit(f, "www", 2, NONE);
 	settle(f);
-	assert_false(splits_have_relative(folders, &first));
+	assert_int_equal(0, count_relatives(&first));
 	version_vector_deinit(&first);
 }
 
