@@ -324,7 +324,7 @@ static void fail_incomplete(struct op *op, const struct err *e)
 	copy_check_error(&op->check, e, op->error);
 	op->check.result.has_marks &= !op->owns_pin;
 	if (op->check.result.n_bad > 0)
-		damage_add(op->tracker, &op->cid, op->check.checked_ns, &op->check.result);
+		damage_add(op->tracker, &op->cid, op->check.checked, &op->check.result);
 	if (!op->owns_pin ||
 	    kubo_pin_rm(op->tracker->opt.kubo, &op->cid, on_pin_withdrawn, op, &op->call) < 0)
 		fail_with_text(op);

@@ -107,6 +107,17 @@ static void on_walked(void *arg, int status, struct kubo_walk_result *result, co
 			    &reason);
 }
 
+/* The check is as old as its base, which was chosen before the check began. A time in the future
+ * counts as never, so it is the oldest. */
+static void take_time_of_base(struct copy_check *check)
+{
+	const struct check_time base = check->base.checked;
+
+	if (base.ns < check->checked.ns || base.ns > clock_now_ns())
+		check->checked.ns = base.ns;
+	check->checked.scrub_ns = base.scrub_ns;
+}
+
 static int start_walk(struct copy_check *check)
 {
 	struct kubo_walk_options opt =
@@ -120,9 +131,8 @@ static int start_walk(struct copy_check *check)
 	if (check->result.has_marks) { /* Only what was healed is read again. */
 		opt.tree.base = check->cid;
 		opt.tree.marks = &check->result.marks;
-	} else if (opt.tree.base && cid_defined(opt.tree.base) &&
-		   check->base.checked_ns < check->checked_ns) {
-		check->checked_ns = check->base.checked_ns;
+	} else if (opt.tree.base && cid_defined(opt.tree.base)) {
+		take_time_of_base(check);
 	}
 	check->n_walks++;
 	check->n_fetched = 0;
@@ -149,8 +159,8 @@ void copy_check_start(struct tracker *tracker, struct copy_check *check)
 {
 	check->tracker = tracker;
 	check->sync.done = on_synced;
-	if (check->checked_ns == 0)
-		check->checked_ns = clock_now_ns();
+	check->checked =
+	    verified_time(tracker, check->checked.ns != 0 ? check->checked.ns : clock_now_ns());
 	if (check->is_new_pin)
 		results_await_sync(tracker, &check->sync);
 	else if (!check->is_scrub || start_walk(check) < 0)

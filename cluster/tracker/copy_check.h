@@ -33,9 +33,9 @@ struct copy_check {
 
 	/* ---- results ---- */
 
-	/* All blocks that are not bad were hashed at this Unix time or later; 0 if the base was
-	 * never hashed. To resume a check, the owner sets this to its start. */
-	int64_t checked_ns;
+	/* All blocks that are not bad were hashed at this time or later; checked.ns is 0 if the
+	 * base was never hashed. To resume a check, the owner sets checked.ns to its start. */
+	struct check_time checked;
 	uint64_t bytes, n_healed, n_unhashed;
 	bool has_failed_sync;
 	/* This is the result of the last walk. The owner frees it. */

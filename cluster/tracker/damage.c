@@ -49,7 +49,7 @@ void damage_remove(struct tracker *tracker, const struct cid *cid)
 	}
 }
 
-void damage_add(struct tracker *tracker, const struct cid *cid, int64_t checked_ns,
+void damage_add(struct tracker *tracker, const struct cid *cid, struct check_time checked,
 		struct kubo_walk_result *result)
 {
 	struct tracker_damage *damage = &tracker->damage;
@@ -60,7 +60,7 @@ void damage_add(struct tracker *tracker, const struct cid *cid, int64_t checked_
 	if (!copy)
 		return;
 	cid_copy(&copy->cid, cid);
-	copy->checked_ns = checked_ns;
+	copy->checked = checked;
 	copy->result = *result;
 	*result = (struct kubo_walk_result){ .bytes = 0 };
 	if (damage->n_marks + copy->result.marks.n > DAMAGED_MARKS_MAX) {

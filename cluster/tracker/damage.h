@@ -9,6 +9,7 @@
 #pragma once
 
 #include "cluster/tracker/tracker.h"
+#include "cluster/tracker/verified.h"
 #include "ipfs/kubo_walk.h"
 
 /* The limits of the list. Further copies are only failed pins, and are read in full at each retry.
@@ -19,7 +20,7 @@
 struct damaged_copy {
 	struct list link;
 	struct cid cid;
-	int64_t checked_ns; /* The other blocks were hashed at this Unix time or later. */
+	struct check_time checked; /* The other blocks were hashed at this time or later. */
 	struct kubo_walk_result result;
 };
 
@@ -39,7 +40,7 @@ void damage_deinit(struct tracker *tracker);
 const struct damaged_copy *damage_find(const struct tracker *tracker, const struct cid *cid);
 
 /* Adds or replaces the entry of @cid, and takes the memory of @result if there is room. */
-void damage_add(struct tracker *tracker, const struct cid *cid, int64_t checked_ns,
+void damage_add(struct tracker *tracker, const struct cid *cid, struct check_time checked,
 		struct kubo_walk_result *result);
 
 /* Removes the entry of @cid, if there is one. */

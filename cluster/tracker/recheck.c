@@ -32,7 +32,7 @@ struct outcome {
 	struct tracker *tracker;
 	struct recheck *waiting; /* The check whose owner waits for the commit, or NULL. */
 	struct cid cid;
-	int64_t checked_ns;
+	struct check_time checked;
 	char error[STATUS_ERROR_MAX]; /* It is empty if the copy is whole. */
 	struct buf changed;           /* the serials of the pins whose status has changed */
 };
@@ -48,15 +48,16 @@ static int write_whole(struct store_txn *txn, const struct outcome *outcome)
 	const bool is_tracked = pinset_find(txn, &outcome->cid, &row) == 0 &&
 				status_get(txn, row.serial, &status) == 0 &&
 				status_was_pinned(&status);
+	const int64_t checked_ns = verified_time_to_store(txn, outcome->checked);
 
 	checks_get(txn, &outcome->cid, &record);
 	if (!is_tracked && !records_hold(txn, &outcome->cid).is_held &&
 	    !notes_find_kept(txn, &outcome->cid, &note))
 		return 0;
-	if (record.is_doubted && (is_tracked || record.damaged_ns > outcome->checked_ns))
+	if (record.is_doubted && (is_tracked || record.damaged_ns > checked_ns))
 		return 0;
-	record = (struct check_record){ .checked_ns = outcome->checked_ns,
-					.is_transient = record.is_transient };
+	record =
+	    (struct check_record){ .checked_ns = checked_ns, .is_transient = record.is_transient };
 	return checks_put(txn, &outcome->cid, &record);
 }
 
@@ -179,10 +180,10 @@ static void on_checked(struct copy_check *check, int status, const struct err *e
 	if (status < 0)
 		copy_check_error(check, status == -ECANCELED ? &slow : e, outcome->error);
 	if (check->result.n_bad > 0)
-		damage_add(tracker, &recheck->cid, 0, &check->result);
+		damage_add(tracker, &recheck->cid, verified_time(tracker, 0), &check->result);
 	else if (status == 0)
 		damage_remove(tracker, &recheck->cid);
-	outcome->checked_ns = check->checked_ns;
+	outcome->checked = check->checked;
 	outcome->waiting = recheck->is_version || status < 0 ? recheck : NULL;
 	submit_outcome(outcome);
 	if (!outcome->waiting)
@@ -325,7 +326,7 @@ static struct check_request *find_or_add_request(struct tracker *tracker, const 
 		const bool has_begun = &other->link == rechecks->requests.next;
 
 		if (!cid_equal(&other->cid, cid) ||
-		    (has_begun && rechecks->requested.check.checked_ns < since_ns))
+		    (has_begun && rechecks->requested.check.checked.ns < since_ns))
 			continue;
 		other->since_ns = other->since_ns > since_ns ? other->since_ns : since_ns;
 		return other;

@@ -151,7 +151,7 @@ static int save_record(struct store_txn *txn, struct op *op)
 		record.is_provisional = op->owns_pin;
 	} else if (op->is_verified) {
 		record = (struct check_record){
-			.checked_ns = op->check.checked_ns,
+			.checked_ns = verified_time_to_store(txn, op->check.checked),
 			.is_transient =
 			    op->kind == OP_KEEP && (record.is_transient || record.checked_ns == 0),
 		};

@@ -161,7 +161,7 @@ static void note_position(struct tracker *tracker)
 	scrub->pin_bytes = check->bytes + walk.bytes;
 	if (walk.has_position && check->n_healed == 0) {
 		hash_cid(check->cid, scrub->state.cid_hash);
-		scrub->state.pin_began_ns = check->checked_ns;
+		scrub->state.pin_began_ns = check->checked.ns;
 		scrub->state.depth = walk.position.n;
 		memcpy(scrub->state.indexes, walk.position.indexes,
 		       walk.position.n * sizeof(*walk.position.indexes));
@@ -394,7 +394,7 @@ static void start_check(struct tracker *tracker)
 	hash_cid(check->cid, hash);
 	if (memcmp(hash, state->cid_hash, sizeof(hash)) == 0 && state->depth <= WALK_POSITION_MAX &&
 	    state->pin_began_ns >= state->began_ns && state->pin_began_ns <= clock_now_ns()) {
-		check->checked_ns = state->pin_began_ns;
+		check->checked.ns = state->pin_began_ns;
 		check->resume.n = state->depth;
 		memcpy(check->resume.indexes, state->indexes, sizeof(state->indexes));
 	}

@@ -57,6 +57,30 @@ enum proof verified_proof(const struct tracker *tracker, const struct store_txn 
 	return PROOF_NEW;
 }
 
+/* ---- the times of checks ---- */
+
+struct check_time verified_time(const struct tracker *tracker, int64_t ns)
+{
+	const struct scrub *scrub = &tracker->scrub;
+
+	return (struct check_time){ ns, scrub->is_backdating ? -1 : scrub->state.began_ns };
+}
+
+/* Backdates @time if it was taken before the scrub that began at @began_ns, or 0 for none. */
+static int64_t backdate(struct check_time time, int64_t began_ns)
+{
+	return began_ns != 0 && time.scrub_ns != began_ns && time.ns >= began_ns ? began_ns - 1
+										 : time.ns;
+}
+
+int64_t verified_time_to_store(const struct store_txn *txn, struct check_time time)
+{
+	struct scrub_record scrub;
+
+	checks_get_scrub(txn, &scrub);
+	return backdate(time, scrub.began_ns);
+}
+
 /* ---- doubts ---- */
 
 int verified_doubt(struct store_txn *txn, const struct cid *cid)
@@ -236,14 +260,16 @@ static bool try_base(struct tracker *tracker, const struct store_txn *txn, const
 	if (record.damaged_ns > since_ns)
 		since_ns = record.damaged_ns;
 	if (damaged)
-		record = (struct check_record){ .checked_ns = damaged->checked_ns,
-						.is_doubted = !damaged->result.has_marks };
+		record = (struct check_record){
+			.checked_ns = backdate(damaged->checked, tracker->scrub.state.began_ns),
+			.is_doubted = !damaged->result.has_marks,
+		};
 	else if (r < 0 && (r != -ENOENT || !counts))
 		return false;
 	if (!verified_since(&record, since_ns) || is_being_unpinned(tracker, cid))
 		return false;
 	cid_copy(&ret->cid, cid);
-	ret->checked_ns = record.checked_ns;
+	ret->checked = verified_time(tracker, record.checked_ns);
 	ret->damaged_ns = damaged_ns;
 	ret->is_damaged = damaged != NULL;
 	return true;
@@ -320,7 +346,7 @@ void verified_find_base(struct tracker *tracker, const struct store_txn *txn, co
 	struct cid cid;
 
 	ret->cid.len = 0;
-	ret->checked_ns = 0;
+	ret->checked = verified_time(tracker, 0);
 	ret->is_damaged = false;
 	note_damage(txn, &pin->cid, &since_ns);
 	if (has_update) /* After a rename, that version has another name. */

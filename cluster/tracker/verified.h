@@ -41,6 +41,19 @@ bool verified_is_version(const struct pin *pin);
  * in doubt. A time in the future comes from a wrong clock, and counts as never. */
 bool verified_since(const struct check_record *record, int64_t since_ns);
 
+/* The time of a check while it is in memory. After the clock was set back, it can be later than the
+ * start of a scrub that has begun since, and that scrub has backdated only the stored times. */
+struct check_time {
+	int64_t ns;       /* see check_record.checked_ns */
+	int64_t scrub_ns; /* the start of the last scrub that had finished backdating, or -1 */
+};
+
+/* Returns the time @ns, which was just read from the clock or the store. */
+struct check_time verified_time(const struct tracker *tracker, int64_t ns);
+
+/* Returns the value that a record gets for @time. It is before the start of any later scrub. */
+int64_t verified_time_to_store(const struct store_txn *txn, struct check_time time);
+
 /* Puts the copy of @cid in doubt. */
 int verified_doubt(struct store_txn *txn, const struct cid *cid);
 
@@ -60,8 +73,8 @@ int verified_record_damage(struct store_txn *txn, struct tracker *tracker, const
 
 /* The base of a walk. */
 struct walk_base {
-	struct cid cid;     /* It is undefined if there is no base. */
-	int64_t checked_ns; /* see check_record.checked_ns */
+	struct cid cid; /* It is undefined if there is no base. */
+	struct check_time checked;
 	int64_t damaged_ns; /* check_record.damaged_ns at the time of the choice */
 	bool is_damaged;    /* It is a damaged copy, whose marks are in damage.h. */
 };

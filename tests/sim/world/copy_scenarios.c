@@ -136,6 +136,41 @@ static void a_scrub_that_begins_while_the_clock_is_behind_skips_no_copy(void)
 	expect_healed(MINUTE, bob, &block);
 }
 
+/* A lost file of the first folder delays the scrub, so that bob gets the second version of photos/
+ * before the scrub has come to the first one, which is its base. */
+static void fetch_across_the_start_of_a_scrub(int64_t clock_error)
+{
+	struct cid block;
+
+	share_a_folder(2);
+	save(alice, "photos/1.jpg");
+	if (!wait_for_pin(bob, STORE_TIME))
+		wrong("bob does not pin the version");
+	wait_for(SECOND);
+	spoil(alice, "trip/plan.txt", BLOCK_MISSING);
+	spoil(bob, "trip/plan.txt", BLOCK_MISSING);
+	block = spoil(bob, "photos/1.jpg", BLOCK_WRONG);
+	block_kubo(bob);
+	save(alice, "photos/2.jpg");
+	wait_for(3 * SECOND);
+	set_clock_error(bob, clock_error);
+	scrub(bob);
+	wait_for(3 * SECOND);
+	plug_in(bob);
+	expect_healed(MINUTE, bob, &block);
+}
+
+static void a_scrub_checks_a_copy_that_was_being_fetched_when_the_clock_was_set_back(void)
+{
+	fetch_across_the_start_of_a_scrub(-HOUR);
+}
+
+/* At the end of the fetch, the clock has passed the time of the first check again. */
+static void a_scrub_checks_such_a_copy_also_if_the_clock_was_set_back_by_seconds(void)
+{
+	fetch_across_the_start_of_a_scrub(-6 * SECOND);
+}
+
 /* The restart empties the cache of pinfs. */
 static void a_read_heals_a_damaged_block(void)
 {
@@ -293,6 +328,8 @@ const struct scenario copy_scenarios[] = {
 	SCENARIO(a_scrub_during_a_collection_heals_what_the_collection_deletes),
 	SCENARIO(a_scrub_begins_by_itself_within_a_month),
 	SCENARIO(a_scrub_that_begins_while_the_clock_is_behind_skips_no_copy),
+	SCENARIO(a_scrub_checks_a_copy_that_was_being_fetched_when_the_clock_was_set_back),
+	SCENARIO(a_scrub_checks_such_a_copy_also_if_the_clock_was_set_back_by_seconds),
 	SCENARIO(a_read_heals_a_damaged_block),
 	SCENARIO(no_version_with_a_bad_block_counts_until_another_machine_heals_it),
 	SCENARIO(a_read_that_cannot_heal_a_block_stops_all_its_versions_from_counting),

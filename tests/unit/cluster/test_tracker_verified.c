@@ -139,6 +139,19 @@ VERSIONS_TEST(a_version_is_as_recently_checked_as_its_base)
 	assert_int_equal(first_ns, fix_record(f, 2).checked_ns);
 }
 
+VERSIONS_TEST(a_base_that_was_checked_in_the_future_does_not_make_a_version_recently_checked)
+{
+	fix_run(f);
+	fix_put_version(f, 1, true);
+	fix_settle(f, 0);
+	fix_now_ns -= 100 * NS_PER_S;
+	fix_put_version(f, 1, false);
+	fix_put_version(f, 2, true);
+	fix_settle(f, 0);
+	assert_checks(f, 0, "1 2-1");
+	assert_true(fix_record(f, 2).checked_ns > fix_now_ns);
+}
+
 VERSIONS_TEST(a_version_that_nobody_has_does_not_hold_up_the_earlier_ones)
 {
 	const struct cid present = cid_of(2);
