@@ -258,6 +258,7 @@ void judge_note_import(const struct machine *machine)
 void judge_note_reset(const struct machine *machine)
 {
 	facts[machine->index].was_reset = true;
+	places_recall_renames();
 }
 
 void judge_note_join(const struct machine *machine)

@@ -31,6 +31,7 @@ static struct buf namings, renames, exempt_names;
 static bool are_all_exempt;
 
 static struct buf agreed_names, used_names;
+static struct buf earlier_renames; /* struct rename, of earlier periods */
 
 struct place place_of(const char *path)
 {
@@ -118,6 +119,16 @@ void places_reuse_name(const char *name)
 	each_item (struct rename, rename, &renames)
 		if (strcmp(rename->from, name) == 0)
 			rename->is_certain = false;
+}
+
+void places_recall_renames(void)
+{
+	each_item (struct rename, rename, &earlier_renames) {
+		rename->is_certain = false;
+		rename->namings_before = 0;
+		item_add(&renames, rename);
+	}
+	buf_reset(&earlier_renames);
 }
 
 void places_doubt_moves(const struct machine *machine, int64_t synced)
@@ -300,6 +311,7 @@ void places_check(const struct buf *tree, bool (*follows)(int later, int earlier
 			check_folder(entry->path);
 	}
 	buf_reset(&namings);
+	need(buf_append(&earlier_renames, renames.data, renames.len) == 0);
 	buf_reset(&renames);
 	buf_reset(&exempt_names);
 	buf_reset(&agreed_names);

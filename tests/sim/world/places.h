@@ -32,6 +32,10 @@ void places_confirm_rename(void);
 /* A user makes a new folder with the @name that a renamed one had, so that name may stay. */
 void places_reuse_name(const char *name);
 
+/* A machine can show old versions in this period, so the former names of a folder stand for it
+ * again. */
+void places_recall_renames(void);
+
 /* Records that the moves and renames of @machine since the time @synced may be lost. */
 void places_doubt_moves(const struct machine *machine, int64_t synced);
 
