@@ -59,7 +59,7 @@ static void write_garbage(const char *path, bool is_large)
 {
 	bad_write += FILES_LARGE_EVERY - bad_write % FILES_LARGE_EVERY + !is_large;
 	tell("%s overwrites %s", attacker->name, path);
-	tell_result(files_write(attacker, path, bad_write));
+	tell_result(files_write(attacker, path, bad_write, FILES_UNREAD));
 	wait_for(3 * SECOND);
 }
 
@@ -256,7 +256,7 @@ static void work_on_a_victim(void)
 	const char *path = path_of((unsigned)choose(FOLDERS), "c.txt");
 
 	tell("%s writes %s", victim->name, path);
-	tell_result(files_write(victim, path, ++bad_write));
+	tell_result(files_write(victim, path, ++bad_write, FILES_UNREAD));
 }
 
 static void restart_a_victim(void)

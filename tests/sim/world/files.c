@@ -17,6 +17,7 @@
 #include "tests/sim/world/items.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/story.h"
+#include "tests/sim/world/system/scheduler.h"
 #include "types/time_name.h"
 
 #define LARGE_BYTES 300000
@@ -44,6 +45,7 @@ struct action {
 	int (*work)(struct client *client, const struct action *action);
 	const char *path, *new_path;
 	const struct buf *bytes;
+	int seen;
 	struct buf *ret;
 };
 
@@ -321,8 +323,20 @@ bool files_is_pinned(struct machine *machine, const struct cid *cid, const char 
 
 /* ---- changing ---- */
 
+/* The commit replaces whatever the peer shows then. So if the upload had to wait, the user checks
+ * that the file is still the same, as editors do. The first read can wait for blocks too. */
+static int check_unchanged(struct client *client, const struct action *action)
+{
+	for (int i = 0; i < 2; i++)
+		if (read_file(client, action) != action->seen)
+			return err_set(&client->error, -ESTALE,
+				       "the file has changed meanwhile, so the user does not save");
+	return 0;
+}
+
 static int write_file(struct client *client, const struct action *action)
 {
+	const int64_t began = time_running();
 	struct client_entry folder;
 	struct client_upload upload = { .folder = &folder, .replaces = true };
 	int r = client_find_parent(client, action->path, true, &folder, &upload.name);
@@ -332,6 +346,8 @@ static int write_file(struct client *client, const struct action *action)
 	r = client_upload_begin(client, &upload);
 	if (r == 0)
 		r = client_upload_append(client, &upload, action->bytes->data, action->bytes->len);
+	if (r == 0 && action->seen != FILES_UNREAD && time_running() > began + MILLISECOND)
+		r = check_unchanged(client, action);
 	if (r == 0)
 		r = client_upload_commit(client, &upload, NULL);
 	client_upload_end(client, &upload);
@@ -344,13 +360,15 @@ int files_write_bytes(struct machine *machine, const char *path, const struct bu
 		    &(struct action){ .work = write_file, .path = path, .bytes = bytes });
 }
 
-int files_write(struct machine *machine, const char *path, int write)
+int files_write(struct machine *machine, const char *path, int write, int seen)
 {
 	struct buf bytes = BUF_INIT(0);
 	int r;
 
 	make_bytes(write, &bytes);
-	r = files_write_bytes(machine, path, &bytes);
+	r = call(
+	    machine, run_action,
+	    &(struct action){ .work = write_file, .path = path, .bytes = &bytes, .seen = seen });
 	buf_deinit(&bytes);
 	return r;
 }

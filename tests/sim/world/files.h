@@ -69,8 +69,12 @@ int files_list_past(struct machine *machine, const char *time, struct buf *ret);
  */
 bool files_is_pinned(struct machine *machine, const struct cid *cid, const char *name);
 
-/* Creates or replaces a file, and creates the folders on its path. */
-int files_write(struct machine *machine, const char *path, int write);
+/* As the argument @seen of files_write: the user has not read the file. */
+#define FILES_UNREAD 0
+
+/* Creates or replaces a file, and creates the folders on its path. @seen is what files_read has
+ * just returned for it. If the file changes while the write waits, the write fails with -ESTALE. */
+int files_write(struct machine *machine, const char *path, int write, int seen);
 
 /* Does the same with any @bytes, for a @path below FILES_UNJUDGED. */
 int files_write_bytes(struct machine *machine, const char *path, const struct buf *bytes);

@@ -219,7 +219,7 @@ int write_file(struct machine *machine, const char *path)
 		tell("%s writes %s (write %d, over write %d)", machine->name, path, write, seen);
 	else
 		tell("%s writes %s (write %d)", machine->name, path, write);
-	r = files_write(machine, path, write);
+	r = files_write(machine, path, write, seen);
 	if (!succeeds(r))
 		return r;
 	judge_done_write(write);
