@@ -180,7 +180,8 @@ static void on_checked(struct copy_check *check, int status, const struct err *e
 	if (status < 0)
 		copy_check_error(check, status == -ECANCELED ? &slow : e, outcome->error);
 	if (check->result.n_bad > 0)
-		damage_add(tracker, &recheck->cid, verified_time(tracker, 0), &check->result);
+		damage_add(tracker, &recheck->cid,
+			   (struct check_time){ 0, check->checked.scrub_ns }, &check->result);
 	else if (status == 0)
 		damage_remove(tracker, &recheck->cid);
 	outcome->checked = check->checked;

@@ -253,6 +253,15 @@ static void choose_lasting(struct tracker *tracker, const struct store_txn *txn)
 	history_deinit(&history);
 }
 
+/* Returns whether an attempt is checking the pin @serial, and has begun with that before the scrub.
+ * The copy does not count yet, but the attempt does not read its blocks again. */
+static bool has_earlier_check(const struct tracker *tracker, uint64_t serial)
+{
+	const struct op *op = ops_find(tracker, false, serial);
+
+	return op && op->check.cid && verified_is_overtaken(tracker, op->check.checked);
+}
+
 static enum search consider_pin(struct tracker *tracker, const struct store_txn *txn,
 				const struct pin_row *row)
 {
@@ -262,6 +271,8 @@ static enum search consider_pin(struct tracker *tracker, const struct store_txn 
 	struct status_row status;
 	struct cid cid;
 
+	if (has_earlier_check(tracker, row->serial))
+		return SEARCH_WAITS;
 	if (status_get(txn, row->serial, &status) < 0 || !status_was_pinned(&status) ||
 	    pinset_decode(row, pin, NULL) < 0)
 		return SEARCH_GOES_ON;

@@ -3,6 +3,9 @@
  * request. It passes over the pinset twice: first for the copies that were never hashed, and then
  * for the others. The versions that have left it come last.
  *
+ * A copy that does not count is left to the attempts to pin it. If one of them was checking it when
+ * the scrub began, the scrub waits for its result.
+ *
  * A copy is done once it was checked after the start of the scrub. Such a version is the base for
  * the other versions of its folder, so their shared blocks are read once. After the clock was set
  * back, earlier checks can have later times. So a scrub first backdates those to before its start.

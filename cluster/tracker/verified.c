@@ -66,11 +66,9 @@ struct check_time verified_time(const struct tracker *tracker, int64_t ns)
 	return (struct check_time){ ns, scrub->is_backdating ? -1 : scrub->state.began_ns };
 }
 
-/* Backdates @time if it was taken before the scrub that began at @began_ns, or 0 for none. */
-static int64_t backdate(struct check_time time, int64_t began_ns)
+bool verified_is_overtaken(const struct tracker *tracker, struct check_time time)
 {
-	return began_ns != 0 && time.scrub_ns != began_ns && time.ns >= began_ns ? began_ns - 1
-										 : time.ns;
+	return time.scrub_ns != tracker->scrub.state.began_ns;
 }
 
 int64_t verified_time_to_store(const struct store_txn *txn, struct check_time time)
@@ -78,7 +76,9 @@ int64_t verified_time_to_store(const struct store_txn *txn, struct check_time ti
 	struct scrub_record scrub;
 
 	checks_get_scrub(txn, &scrub);
-	return backdate(time, scrub.began_ns);
+	if (scrub.began_ns == 0 || scrub.began_ns == time.scrub_ns || time.ns < scrub.began_ns)
+		return time.ns;
+	return scrub.began_ns - 1;
 }
 
 /* ---- doubts ---- */
@@ -260,10 +260,8 @@ static bool try_base(struct tracker *tracker, const struct store_txn *txn, const
 	if (record.damaged_ns > since_ns)
 		since_ns = record.damaged_ns;
 	if (damaged)
-		record = (struct check_record){
-			.checked_ns = backdate(damaged->checked, tracker->scrub.state.began_ns),
-			.is_doubted = !damaged->result.has_marks,
-		};
+		record = (struct check_record){ .checked_ns = damaged->checked.ns,
+						.is_doubted = !damage_has_marks(tracker, damaged) };
 	else if (r < 0 && (r != -ENOENT || !counts))
 		return false;
 	if (!verified_since(&record, since_ns) || is_being_unpinned(tracker, cid))

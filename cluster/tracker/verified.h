@@ -51,6 +51,9 @@ struct check_time {
 /* Returns the time @ns, which was just read from the clock or the store. */
 struct check_time verified_time(const struct tracker *tracker, int64_t ns);
 
+/* Returns whether a scrub has begun since @time was taken. */
+bool verified_is_overtaken(const struct tracker *tracker, struct check_time time);
+
 /* Returns the value that a record gets for @time. It is before the start of any later scrub. */
 int64_t verified_time_to_store(const struct store_txn *txn, struct check_time time);
 

@@ -171,6 +171,36 @@ static void a_scrub_checks_such_a_copy_also_if_the_clock_was_set_back_by_seconds
 	fetch_across_the_start_of_a_scrub(-6 * SECOND);
 }
 
+/* A second block goes bad when bob has tried for @duration to heal a first one, and has read the
+ * second one for that. */
+static void scrub_while_healing(int64_t duration)
+{
+	struct cid block;
+
+	share_a_folder(2);
+	save(alice, "trip/hotel.txt");
+	settle();
+	spoil(bob, "trip/plan.txt", BLOCK_MISSING);
+	block_kubo(bob);
+	scrub(bob);
+	wait_for(duration);
+	block = spoil(bob, "trip/hotel.txt", BLOCK_WRONG);
+	scrub(bob);
+	wait_for(SECOND);
+	plug_in(bob);
+	expect_healed(10 * MINUTE, bob, &block);
+}
+
+static void a_scrub_reads_a_copy_again_whose_check_was_running_at_its_start(void)
+{
+	scrub_while_healing(12 * SECOND);
+}
+
+static void after_a_scrub_a_damaged_copy_is_read_in_full_before_it_counts(void)
+{
+	scrub_while_healing(5 * MINUTE);
+}
+
 /* The restart empties the cache of pinfs. */
 static void a_read_heals_a_damaged_block(void)
 {
@@ -330,6 +360,8 @@ const struct scenario copy_scenarios[] = {
 	SCENARIO(a_scrub_that_begins_while_the_clock_is_behind_skips_no_copy),
 	SCENARIO(a_scrub_checks_a_copy_that_was_being_fetched_when_the_clock_was_set_back),
 	SCENARIO(a_scrub_checks_such_a_copy_also_if_the_clock_was_set_back_by_seconds),
+	SCENARIO(a_scrub_reads_a_copy_again_whose_check_was_running_at_its_start),
+	SCENARIO(after_a_scrub_a_damaged_copy_is_read_in_full_before_it_counts),
 	SCENARIO(a_read_heals_a_damaged_block),
 	SCENARIO(no_version_with_a_bad_block_counts_until_another_machine_heals_it),
 	SCENARIO(a_read_that_cannot_heal_a_block_stops_all_its_versions_from_counting),
