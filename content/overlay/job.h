@@ -40,6 +40,8 @@ struct job {
 	 * edited. */
 	struct version_vector before;
 	struct version_vector vector; /* the version vector of the new version */
+	/* With @follows_unsafe, the version vector of the last safe version. */
+	struct version_vector origin;
 	/* The user has created the name again after a folder with this name was removed. The last
 	 * version of the removed folder serves as the previous version. */
 	bool follows_removed;

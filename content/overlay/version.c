@@ -318,6 +318,7 @@ static int build_version(struct overlay *overlay, struct change *change,
 	release_holds(&job.build.early_holds, job.build.early_holds.len, io);
 	build_deinit(&job.build);
 	version_vector_deinit(&job.before);
+	version_vector_deinit(&job.origin);
 	version_vector_deinit(&job.vector);
 	return r;
 }

@@ -737,16 +737,39 @@ static void pin_unsafe_version(void)
 	assert_true(change_is_pinned(change_find(here, "site")));
 }
 
-MERGE_TEST(a_version_whose_blocks_are_lost_is_replaced_by_one_with_a_new_actor)
+static void lose_a_version(struct heads *ret)
 {
-	struct heads lost = { .n = 0 }, next = { .n = 0 };
-
 	store_site(1);
 	write_file(here, top(here, "site"), "new", "here");
 	pin_unsafe_version();
-	osim_each_pin(add_head, &lost);
+	osim_each_pin(add_head, ret);
 	osim_lose_holds();
 	osim_collect_garbage();
+}
+
+/* Other peers may have based versions on it, which need exactly these blocks. */
+MERGE_TEST(a_version_whose_blocks_are_lost_is_made_again_with_the_same_cid)
+{
+	struct heads lost = { .n = 0 }, next = { .n = 0 };
+
+	lose_a_version(&lost);
+	peer_store();
+	osim_each_pin(add_head, &next);
+	assert_int_equal(1, next.n);
+	assert_true(cid_equal(&next.v[0].cid, &lost.v[0].cid));
+	assert_null(here->log.map);
+	osim_collect_garbage();
+	assert_file(top(here, "site"), "new", "here");
+	free_heads(&lost);
+	free_heads(&next);
+}
+
+MERGE_TEST(a_lost_version_of_a_folder_that_has_changed_since_is_replaced_by_one_with_a_new_actor)
+{
+	struct heads lost = { .n = 0 }, next = { .n = 0 };
+
+	lose_a_version(&lost);
+	write_file(here, top(here, "site"), "newer", "here");
 	peer_store();
 	osim_each_pin(add_head, &next);
 	assert_int_equal(1, next.n);
