@@ -174,12 +174,12 @@ static bool has_unmerged_namesake(struct machine *machine, const char *name)
 	return has_suffixed;
 }
 
-/* Returns whether the version of the folder @name may expire before @machine has fetched it. A
- * rename can then not be stored, as docs/recovery.md says. */
-static bool may_expire_unfetched(struct machine *machine, const char *name)
+/* Returns whether collections may delete the version of the folder @name before @machine has
+ * fetched it. A rename can then not be stored, as docs/recovery.md says. */
+static bool may_vanish_unfetched(struct machine *machine, const char *name)
 {
 	struct buf names = BUF_INIT(0);
-	const int r = has_long_absences ? files_list_folder(machine, name, &names) : 0;
+	const int r = may_collect_garbage ? files_list_folder(machine, name, &names) : 0;
 
 	buf_deinit(&names);
 	return r < 0 && r != -ENOENT;
@@ -189,7 +189,7 @@ static void rename_a_folder(struct machine *machine)
 {
 	const struct name from = any_folder(machine), to = new_folder();
 
-	if (!has_unmerged_namesake(machine, from.s) && !may_expire_unfetched(machine, from.s))
+	if (!has_unmerged_namesake(machine, from.s) && !may_vanish_unfetched(machine, from.s))
 		rename_folder(machine, from.s, to.s);
 }
 
