@@ -171,6 +171,30 @@ void copies_check(void)
 		look_at(machine);
 }
 
+/* ---- resets ---- */
+
+/* For each machine, the CIDs (struct cid) whose unpin was pending at a reset. */
+static struct buf cancelled_unpins[MACHINES_MAX];
+
+ORIGINAL("unpins_clear", int original_clear(struct store_txn *txn));
+
+WRAP("unpins_clear", int wrapped_clear(struct store_txn *txn))
+{
+	struct unpin_row row = { .sequence = 0 };
+
+	while (unpin_next(txn, row.sequence, &row) == 0)
+		item_add(&cancelled_unpins[fiber_machine()->index], &row.cid);
+	return original_clear(txn);
+}
+
+bool copies_unpin_was_cancelled(const struct machine *machine, const struct cid *cid)
+{
+	each_item (const struct cid, cancelled, &cancelled_unpins[machine->index])
+		if (cid_equal(cancelled, cid))
+			return true;
+	return false;
+}
+
 /* ---- scrubs ---- */
 
 static void on_scrub_asked(struct mbox_msg *message)

@@ -15,6 +15,10 @@
 /* Checks the copies of all running peers. */
 void copies_check(void);
 
+/* Returns whether `rm -r state` has cancelled an unpin of @cid on @machine. A reset leaves all pins
+ * of Kubo in place. */
+bool copies_unpin_was_cancelled(const struct machine *machine, const struct cid *cid);
+
 /* Starts a scrub on a running peer. */
 void copies_start_scrub(struct machine *machine);
 

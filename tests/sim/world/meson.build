@@ -4,7 +4,7 @@ foreach symbol : ['actors_init', 'getpid', 'heap_begin', 'journal_append', 'kubo
                   'kubo_disk_discard', 'kubo_disk_find', 'kubo_disk_is_own', 'kubo_disk_read', 'kubo_disk_read_or_discard', 'kubo_disk_size',
                   'kubo_sync', 'kubo_sync_find', 'lockfile_take', 'log_write', 'newcomer_transition', 'pin_state_move',
                   'process_return_memory', 'store_copy_update', 'store_verify',
-                  'uv_cancel', 'uv_queue_work', 'uv_signal_start', 'version_vector_forget']
+                  'unpins_clear', 'uv_cancel', 'uv_queue_work', 'uv_signal_start', 'version_vector_forget']
   world_wraps += '-Wl,--wrap=' + symbol
 endforeach
 

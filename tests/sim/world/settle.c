@@ -318,7 +318,8 @@ static int check_versions_ended(struct machine *machine)
 
 		each_item (const struct top, top, &agreed_tops)
 			is_needed |= cid_equal(&top->version, &pin->cid);
-		if (!is_needed || peer_is_on_demand(machine))
+		if ((!is_needed || peer_is_on_demand(machine)) &&
+		    !copies_unpin_was_cancelled(machine, &pin->cid))
 			return err_set(&obstacle, -EAGAIN, "the Kubo of %s still pins %.80s",
 				       machine->name, cid_text(&pin->cid).s);
 	}
