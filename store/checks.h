@@ -48,6 +48,13 @@ struct check_place {
  */
 int checks_backdate(struct store_txn *txn, int64_t time_ns, size_t n, struct check_place *place);
 
+/* The time of a check while it is in memory. After the clock was set back, it can be later than the
+ * start of a scrub that has begun since, and that scrub has backdated only the stored times. */
+struct check_time {
+	int64_t ns;       /* see check_record.checked_ns */
+	int64_t scrub_ns; /* the start of the last scrub that had finished backdating, or -1 */
+};
+
 /* What the serial of a pin says about a copy without a record. */
 struct check_limits {
 	/* Pins with lower serials are from a release that kept no records. */

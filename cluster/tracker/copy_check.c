@@ -25,7 +25,7 @@ struct kubo_walk_options copy_check_walk_options(const struct tracker *tracker,
 	if (tracker->space.blocks.s[0])
 		opt.repository = &tracker->space.repository;
 	/* The entry of a damaged base may have gone since the base was chosen. */
-	if (damaged && damage_has_marks(tracker, damaged))
+	if (damaged && verified_has_marks(tracker, damaged))
 		opt.tree.marks = &damaged->result.marks;
 	if (base && (!base->is_damaged || opt.tree.marks))
 		opt.tree.base = &base->cid;

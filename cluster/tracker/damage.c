@@ -74,11 +74,6 @@ void damage_add(struct tracker *tracker, const struct cid *cid, struct check_tim
 	pthread_mutex_unlock(&tracker->lock);
 }
 
-bool damage_has_marks(const struct tracker *tracker, const struct damaged_copy *copy)
-{
-	return copy->result.has_marks && !verified_is_overtaken(tracker, copy->checked);
-}
-
 bool damage_has_block(const struct damaged_copy *copy, const struct cid *cid)
 {
 	const struct cid_text text = cid_text(cid);

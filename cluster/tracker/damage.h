@@ -9,8 +9,8 @@
 #pragma once
 
 #include "cluster/tracker/tracker.h"
-#include "cluster/tracker/verified.h"
 #include "ipfs/kubo_walk.h"
+#include "store/checks.h"
 
 /* The limits of the list. Further copies are only failed pins, and are read in full at each retry.
  */
@@ -45,10 +45,6 @@ void damage_add(struct tracker *tracker, const struct cid *cid, struct check_tim
 
 /* Removes the entry of @cid, if there is one. */
 void damage_remove(struct tracker *tracker, const struct cid *cid);
-
-/* Returns whether a walk may rely on the marks of @copy, and so skip its other blocks. The scrub
- * leaves a damaged copy to its attempts, so each scrub ends that. */
-bool damage_has_marks(const struct tracker *tracker, const struct damaged_copy *copy);
 
 /* Returns whether @copy lists the block @cid. */
 bool damage_has_block(const struct damaged_copy *copy, const struct cid *cid);

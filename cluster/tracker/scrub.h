@@ -9,7 +9,7 @@
  * A copy is done once it was checked after the start of the scrub. Such a version is the base for
  * the other versions of its folder, so their shared blocks are read once. After the clock was set
  * back, earlier checks can have later times. So a scrub first backdates those to before its start.
- * The same happens to a running check when its result is stored (check_time in verified.h).
+ * The same happens to a running check when its result is stored (check_time in store/checks.h).
  *
  * Unless a user asks for a fast scrub, it rests four times as long as it works. Its state is saved
  * every minute, with its place inside a large pin, so that it continues after a restart. Call the

@@ -71,6 +71,11 @@ bool verified_is_overtaken(const struct tracker *tracker, struct check_time time
 	return time.scrub_ns != tracker->scrub.state.began_ns;
 }
 
+bool verified_has_marks(const struct tracker *tracker, const struct damaged_copy *copy)
+{
+	return copy->result.has_marks && !verified_is_overtaken(tracker, copy->checked);
+}
+
 int64_t verified_time_to_store(const struct store_txn *txn, struct check_time time)
 {
 	struct scrub_record scrub;
@@ -260,8 +265,9 @@ static bool try_base(struct tracker *tracker, const struct store_txn *txn, const
 	if (record.damaged_ns > since_ns)
 		since_ns = record.damaged_ns;
 	if (damaged)
-		record = (struct check_record){ .checked_ns = damaged->checked.ns,
-						.is_doubted = !damage_has_marks(tracker, damaged) };
+		record =
+		    (struct check_record){ .checked_ns = damaged->checked.ns,
+					   .is_doubted = !verified_has_marks(tracker, damaged) };
 	else if (r < 0 && (r != -ENOENT || !counts))
 		return false;
 	if (!verified_since(&record, since_ns) || is_being_unpinned(tracker, cid))

@@ -16,6 +16,7 @@
  */
 #pragma once
 
+#include "cluster/tracker/damage.h"
 #include "cluster/tracker/pin_state.h"
 #include "store/checks.h"
 #include "store/notes.h"
@@ -41,18 +42,15 @@ bool verified_is_version(const struct pin *pin);
  * in doubt. A time in the future comes from a wrong clock, and counts as never. */
 bool verified_since(const struct check_record *record, int64_t since_ns);
 
-/* The time of a check while it is in memory. After the clock was set back, it can be later than the
- * start of a scrub that has begun since, and that scrub has backdated only the stored times. */
-struct check_time {
-	int64_t ns;       /* see check_record.checked_ns */
-	int64_t scrub_ns; /* the start of the last scrub that had finished backdating, or -1 */
-};
-
 /* Returns the time @ns, which was just read from the clock or the store. */
 struct check_time verified_time(const struct tracker *tracker, int64_t ns);
 
 /* Returns whether a scrub has begun since @time was taken. */
 bool verified_is_overtaken(const struct tracker *tracker, struct check_time time);
+
+/* Returns whether a walk may rely on the marks of @copy, and so skip its other blocks. The scrub
+ * leaves a damaged copy to its attempts, so each scrub ends that. */
+bool verified_has_marks(const struct tracker *tracker, const struct damaged_copy *copy);
 
 /* Returns the value that a record gets for @time. It is before the start of any later scrub. */
 int64_t verified_time_to_store(const struct store_txn *txn, struct check_time time);
