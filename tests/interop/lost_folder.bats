@@ -49,12 +49,17 @@ follow_message() {
 	at alice "$(sed -n 's/.*import the dump while pinfs runs: //p' "$(terminal alice)")"
 }
 
+# has_its_copy NAME: the folder has its file, and the one copy that it needs.
+has_its_copy() {
+	wait_for 20 prints alice "cat ~/pinfs/files/$1/file" "$1"
+	wait_for 20 prints alice "grep ' $1\$' ~/pinfs/status/copies" "1/1 bafy... $1"
+}
+
 # is_back NAME...: each folder has its file and its copy, and there is no problem.
 is_back() {
 	local name
 	for name; do
-		wait_for 20 prints alice "cat ~/pinfs/files/$name/file" "$name"
-		wait_for 20 prints alice "grep ' $name\$' ~/pinfs/status/copies" "1/1 bafy... $name"
+		has_its_copy "$name"
 	done
 	wait_for 20 prints alice 'cat ~/pinfs/{status/missing,health/problems}' ''
 }
@@ -114,9 +119,11 @@ dump_is_current() {
 	lose_folder
 	store new
 	follow_message
-	is_back new
+	has_its_copy new
 	prints alice 'cat ~/pinfs/files/photos/file' photos
 	wait_for 20 prints alice 'grep photos ~/pinfs/status/copies' '1/2 bafy... photos'
+	wait_for 20 prints alice 'cat ~/pinfs/{status/missing,health/problems}' \
+		'pins with fewer live copies than replication_factor_min: 1; ...: start or add peers'
 }
 
 @test "a machine of a cluster that still runs joins again" {
