@@ -53,7 +53,8 @@ static int each_stamped(struct content *content, const char *name, stamped_each 
 	return r == -ENOENT ? 0 : r;
 }
 
-/* Does the same for the pins of content_cluster.list_relatives, whatever their names are. */
+/* Calls @each for the stamped pins that share an actor with @version, under any name. Stops at the
+ * first result other than 0. content_cluster.list_relatives says which pins can be missing. */
 static int each_relative(struct content *content, const struct version_vector *version,
 			 stamped_each each, void *arg)
 {

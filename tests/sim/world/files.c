@@ -323,8 +323,9 @@ bool files_is_pinned(struct machine *machine, const struct cid *cid, const char 
 
 /* ---- changing ---- */
 
-/* The commit replaces whatever the peer shows then. So if the upload had to wait, the user checks
- * that the file is still the same, as editors do. The first read can wait for blocks too. */
+/* client_upload_commit replaces the file that has the name at that moment. If the upload had to
+ * wait, a version of another peer may have arrived, so the user checks that the file is unchanged.
+ * The check reads twice, because the first read can wait for blocks too. */
 static int check_unchanged(struct client *client, const struct action *action)
 {
 	for (int i = 0; i < 2; i++)
