@@ -51,6 +51,7 @@ struct step {
 	struct kubo_call *request;
 	unsigned n_requests;       /* for other nodes */
 	int64_t first_ms, last_ms; /* the monotonic times of the first and the last of these */
+	bool was_lost;             /* Kubo's block was damaged or missing during this step. */
 	/* The result of a job. @data is NULL if the job has only found the file. */
 	int status;
 	uint8_t *data;
@@ -284,6 +285,11 @@ static void take_block(struct step *step, bool has_bytes, const uint8_t *data, s
 		call->result.n_unhashed +=
 		    is_check(call) && !(has_bytes && cid_block_can_check(&cid));
 	}
+	/* A block has to be synced and read back, whichever request has fetched it. */
+	if (is_check(call) && step->was_lost && !step->block->is_of_base) {
+		call->result.n_healed++;
+		walk_mark(&call->walk, step->block, false);
+	}
 	if (!has_bytes || call->opt.is_direct) {
 		end_without_links(step);
 	} else if (dag_links_knows(cid_codec(&cid)) || step->block->is_of_base) {
@@ -322,10 +328,7 @@ static void note_arrival(struct step *step)
 	call->n_failures = 0;
 	call->progress.fetched++;
 	window_note_arrival(&call->window, step->block->size, call->arrived_ms - step->last_ms);
-	if (is_check(call)) {
-		call->result.n_healed++;
-		walk_mark(&call->walk, step->block, false);
-	}
+	step->was_lost = true;
 }
 
 static void take_failure(struct step *step, int status, const struct err *e)
@@ -533,6 +536,7 @@ static void read_file(struct step *step, const struct path *repository)
 		return;
 	}
 	step->status = kubo_disk_read_or_discard(repository, &cid, &step->data, &step->n);
+	step->was_lost = step->status == -ENOENT && kubo_damage_find(&cid, NULL) < 0;
 }
 
 /* Runs on a thread of the pool. */

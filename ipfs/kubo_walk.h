@@ -58,7 +58,7 @@ struct kubo_bad_block {
 /* It owns its memory. A zeroed struct is an empty result. */
 struct kubo_walk_result {
 	uint64_t bytes;      /* the size of the tree's blocks that were read or found */
-	uint64_t n_healed;   /* the blocks that a check had to fetch */
+	uint64_t n_healed;   /* the blocks of a check that had to be fetched again */
 	uint64_t n_unhashed; /* the blocks that a check could not hash */
 	uint64_t n_bad;
 	struct kubo_bad_block *listed; /* the first of the bad blocks */

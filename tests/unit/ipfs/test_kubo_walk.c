@@ -277,6 +277,28 @@ TEST_WITH(a_check_heals_wrong_empty_and_missing_blocks, setup_own, teardown)
 	wants_whole(root);
 }
 
+static int serve_healed_block(enum request_kind kind, const struct cid *cid, bool is_local,
+			      struct buf *data)
+{
+	store(tree_find(cid));
+	return serve(kind, cid, is_local, data);
+}
+
+TEST_WITH(a_damaged_block_counts_as_healed_also_if_another_request_has_fetched_it, setup_own,
+	  teardown)
+{
+	struct node *root = stored(sample());
+	struct got got;
+
+	damage(root->children[0]->children[1], "twelve bytes");
+	requests_fake.serve = serve_healed_block;
+	got = walk(KUBO_WALK_CHECK, root, NULL);
+	assert_int_equal(0, got.status);
+	assert_int_equal(0, requests_fake.n_remote);
+	assert_int_equal(1, got.result.n_healed);
+	assert_true(got.result.has_marks);
+}
+
 TEST_WITH(with_marks_the_next_check_reads_only_the_path_to_a_healed_leaf, setup_own, teardown)
 {
 	struct node *root = stored(sample()), *leaf = root->children[0]->children[2];
