@@ -130,6 +130,7 @@ static int end_pass(struct tracker *tracker)
 	    check->n_saved > 0 && check->n_saved >= kubo_damage_counts().wrong;
 
 	check->next_block = check->n_saved = 0;
+	check->is_fetching = false;
 	if (!has_saved_all || !scrub_claim_repo_verify(tracker))
 		return -ENOENT;
 	log_info("Kubo reads its whole repository, to drop the damaged blocks");
@@ -211,6 +212,7 @@ void disk_check_watch(struct tracker *tracker)
 void disk_check_tick(struct tracker *tracker)
 {
 	struct disk_check *check = &tracker->disk_check;
+	bool must_yield;
 
 	if (!tracker->monitor.known.up) {
 		kubo_sync_unwatch();
@@ -219,11 +221,15 @@ void disk_check_tick(struct tracker *tracker)
 	if (tracker->closing || tracker->monitor.path_call)
 		return;
 	retry_healed_pins(tracker);
+	/* While a request for a block is open, Kubo asks no node again for a second one. So an
+	 * open request of this module would make the repeated ones of a recheck useless. */
+	must_yield = recheck_is_fetching(tracker);
+	if (must_yield && check->call && check->is_fetching)
+		kubo_cancel(check->call);
 	if (clock_mono_ms() < check->due_ms)
 		return;
 	check->due_ms = clock_mono_ms() + CHECK_MS;
-	/* While a request for a block is open, Kubo asks no node again for a second one. */
-	if (!check->call && !recheck_is_fetching(tracker))
+	if (!check->call && !must_yield)
 		visit_next_block(tracker);
 	if (!check->is_working && sync_failure_check(NULL) < 0)
 		start_work(tracker);

@@ -3,7 +3,8 @@
  * none.
  *
  *   - It tries to heal each damaged or lost block (ipfs/kubo_damage.h), whoever has found it. When
- * a block is intact again, the damaged pins that have it are retried at once.
+ * a block is intact again, the damaged pins that have it are retried at once. It leaves the
+ * fetching to a recheck (recheck.h) while that waits for other nodes.
  *   - Kubo has to drop wrong blocks itself if pinfs has not created its repository. With the
  * setting heal_with_repo_verify, this module saves their bytes in the data folder, and asks for
  * that.

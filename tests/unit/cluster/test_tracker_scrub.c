@@ -136,6 +136,30 @@ VERSIONS_TEST(a_copy_that_takes_long_to_heal_stops_counting_meanwhile)
 	assert_non_null(strstr(f->error, "are being fetched again"));
 }
 
+VERSIONS_TEST(no_other_request_for_a_lost_block_stays_open_while_a_scrub_fetches)
+{
+	const struct cid lost = cid_of(1);
+
+	fix_run(f);
+	fix_pinned(f, 1);
+	kubo_fake_hold(f->kubo, KUBO_FAKE_CHECK, true);
+	kubo_fake_hold(f->kubo, KUBO_FAKE_GET, true);
+	tracker_scrub(f->t, true);
+	fix_until_call(f, KUBO_FAKE_CHECK);
+	kubo_damage_add(&lost, KUBO_DAMAGE_MISSING, NULL);
+	fix_pass(f, 3);
+	assert_int_equal(1, kubo_fake_calls(f->kubo, KUBO_FAKE_GET));
+
+	kubo_fake_walk_state(f->kubo, &(struct kubo_walk_state){ .is_fetching = true });
+	for (int i = 0; i < 5; i++) {
+		fix_pass(f, 1);
+		while (kubo_fake_due(f->kubo))
+			fix_step(f);
+		assert_int_equal(1, kubo_fake_open(f->kubo)); /* It is the scrub's walk. */
+	}
+	assert_int_equal(1, kubo_fake_calls(f->kubo, KUBO_FAKE_GET));
+}
+
 VERSIONS_TEST(a_copy_whose_checks_keep_timing_out_does_not_stop_the_scrub)
 {
 	fix_run(f);
