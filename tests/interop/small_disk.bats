@@ -36,9 +36,9 @@ setup() {
 	timers pin_retry=1s
 }
 
-# start_crdt [FILTER]: starts a cluster, with this filter for the configuration of host 2.
+# start_crdt [FILTER [FILTER]]: starts a cluster, with these filters for the configurations of host 2 and of host 1.
 start_crdt() {
-	ours_init 1
+	ours_init 1 "${2:-.}"
 	ours_init 2 "${1:-.}"
 	peers_know 2 1
 	ours_start 1
@@ -169,10 +169,32 @@ two_of_three_are_pinned() {
 	[ "$(ls -A "$F1/mine")" = film ]
 }
 
-@test "a file that a holder has no room for fails, and the disk does not fill" {
-	start_crdt
+@test "a file that no holder has room for fails, and the disk does not fill" {
+	start_crdt . '.fuse.on_demand = true'
 	mkdir "$F2/mine"
 	while_free 2 refused "No space left" dd if=/dev/urandom of="$F2/mine/film" bs=1M count=70
+	rm "$F2/mine/film"
+	change 2 mine note:small
+	wait_for 30 holds "$F1/mine" note:small
+}
+
+# copy_or_note FROM TO NOTE: copies and stores a file, and writes an error to the file NOTE in place of failing.
+copy_or_note() {
+	{ dd if="$1" of="$2" bs=1M status=none && sync "${2%/*}"; } 2>"$3" || [ -s "$3" ]
+}
+
+# The outcome depends on whether host 2 gives up its own copy before its disk is full.
+@test "a file that only another holder has room for either fails, or is stored there" {
+	start_crdt
+	head -c 70M /dev/urandom >"$BATS_TEST_TMPDIR/film"
+	mkdir "$F2/mine"
+	while_free 2 copy_or_note "$BATS_TEST_TMPDIR/film" "$F2/mine/film" "$BATS_TEST_TMPDIR/error"
+	if [ -s "$BATS_TEST_TMPDIR/error" ]; then
+		grep "No space left" "$BATS_TEST_TMPDIR/error"
+	else
+		wait_for 30 cmp "$BATS_TEST_TMPDIR/film" "$F1/mine/film"
+		wait_for 30 grep 'pinning has stopped' "$(mnt 2)/health/problems"
+	fi
 	rm "$F2/mine/film"
 	change 2 mine note:small
 	wait_for 30 holds "$F1/mine" note:small
