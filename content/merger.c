@@ -190,7 +190,7 @@ int content_merge(struct content *content, const struct version_vector *heads, s
 		*e = merge->publisher.error;
 	else
 		err_sys(e, r, "cannot merge");
-	content_merge_end(merge);
+	content_merge_end(merge, false);
 	return r;
 }
 
@@ -200,12 +200,12 @@ const struct merged *content_merge_results(const struct content_merge *merge, si
 	return (const void *)merge->results.data;
 }
 
-void content_merge_end(struct content_merge *merge)
+void content_merge_end(struct content_merge *merge, bool is_undecided)
 {
 	struct content *content = merge->publisher.content;
 
 	if (merge->is_held) {
-		for (size_t i = 0; i < count_results(merge); i++)
+		for (size_t i = 0; !is_undecided && i < count_results(merge); i++)
 			content->cluster.release(content->cluster.arg,
 						 &result_at(merge, i)->vector.cid);
 		merge->io.release_hold(merge->io.arg, &merge->hold);

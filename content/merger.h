@@ -11,6 +11,7 @@
  */
 #pragma once
 
+#include <stdbool.h>
 #include <stddef.h>
 
 struct content;
@@ -40,5 +41,6 @@ int content_merge(struct content *content, const struct version_vector *heads, s
  */
 const struct merged *content_merge_results(const struct content_merge *merge, size_t *ret_n);
 
-/* Releases the results, and frees @merge. */
-void content_merge_end(struct content_merge *merge);
+/* Releases the results, and frees @merge. With @is_undecided, the process ends without knowing
+ * whether the pinset gets them. They then stay pinned until the next process knows that. */
+void content_merge_end(struct content_merge *merge, bool is_undecided);

@@ -118,6 +118,15 @@ int blocking_request(struct folders *folders, struct cluster_request *rq, struct
 	return r;
 }
 
+bool blocking_pause(struct folders *folders, int64_t ms)
+{
+	const int64_t until_ms = clock_mono_ms() + ms;
+
+	while (!atomic_load(&folders->is_drained) && clock_mono_ms() < until_ms)
+		uv_sleep(SHUTDOWN_CHECK_MS);
+	return !atomic_load(&folders->is_drained);
+}
+
 static void on_session(void *arg, uint64_t session)
 {
 	struct blocking_answer *answer = arg;

@@ -21,6 +21,9 @@ int blocking_request(struct folders *folders, struct cluster_request *rq, struct
  * Returns 0 during the shutdown, or if memory is short. */
 uint64_t blocking_session(struct folders *folders, bool proves);
 
+/* Waits for @ms milliseconds, and returns true. Returns false as soon as the peer shuts down. */
+bool blocking_pause(struct folders *folders, int64_t ms);
+
 /* ---- the single steps, for a caller that limits its wait. One thread at a time uses an answer
  * ---- */
 

@@ -5,7 +5,7 @@
  *
  * This peer does not unpin the CID of an upload between uploads_begin and uploads_end. Each upload
  * is recorded in the store. If the process is killed before uploads_end, the peer finds the record
- * when it restarts, and ends the upload then.
+ * when it restarts, and ends the upload once it has caught up with the cluster.
  *
  * Unless stated otherwise, any thread may call these functions. The functions copy the arrays of
  * CIDs that they get. The cluster owns the module's state.

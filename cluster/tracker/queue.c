@@ -442,13 +442,26 @@ static void start_unpin(struct tracker *tracker, const struct store_txn *txn,
 	attempt_start(op);
 }
 
+/* Returns whether the upload @row was left by an earlier process, and can end. That process may
+ * have proposed a pin for it, which raft can commit at any later time, and Kubo has the only copy.
+ * So the upload stays for as long as this peer is behind: at first by awaits_members, and then
+ * without delaying other unpins. */
+static bool is_abandoned(const struct tracker *tracker, const struct unpin_row *row)
+{
+	const struct tracker_events *events = &tracker->opt.events;
+
+	return row->sequence < tracker->queue.first_sequence &&
+	       (clock_mono_ms() < tracker->queue.started_ms + TRACKER_BEHIND_MS ||
+		!events->is_behind || !events->is_behind(events->arg, false));
+}
+
 /* A due time that is farther away than any delay comes from a clock that was ahead. */
 static bool is_due(const struct tracker *tracker, const struct unpin_row *row, int64_t now_ns)
 {
 	int64_t delay_s = pin_state_retry_delay_s(tracker, row->attempts);
 
 	if (row->due_ns == UNPIN_UPLOAD_NS)
-		return row->sequence < tracker->queue.first_sequence;
+		return is_abandoned(tracker, row);
 	if (delay_s < TRACKER_RETRY_MIN_S)
 		delay_s = TRACKER_RETRY_MIN_S;
 	return row->due_ns <= now_ns || row->due_ns > now_ns + delay_s * NS_PER_S;

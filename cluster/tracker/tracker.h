@@ -76,7 +76,8 @@
 #include "types/peerid.h"
 
 /* The longest time that an unpin waits for changes of the pinset that other members have made, but
- * this peer has not received yet. The unpin waits because these changes may pin the CID again. */
+ * this peer has not received yet. The unpin waits because these changes may pin the CID again. An
+ * upload that an earlier process has left waits without this limit. */
 #define TRACKER_BEHIND_MS (10 * 60 * 1000)
 
 /* The maximum number of concurrent calls that connect Kubo to the origins of pins. Each call can

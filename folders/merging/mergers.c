@@ -16,6 +16,7 @@
 /* The limit of concurrent merges. There are several, so that a folder with missing content does not
  * delay the others. */
 #define MERGERS_MAX 4
+#define REPEAT_MS 5000 /* the pause before a commit with an unknown outcome is repeated */
 
 /* A thread and its job. The loop's thread does not touch the job while the thread runs. */
 struct merger {
@@ -53,6 +54,22 @@ static int pin_results(struct folders *folders, const struct content_merge *merg
 	return blocking_request(folders, rq, e);
 }
 
+/* Does what pin_results does, until the outcome is known. A commit that has timed out can still
+ * take effect at any later time. Only this peer has the new blocks, and no log can make them again,
+ * so @merge has to protect them until then. */
+static int commit(struct folders *folders, const struct content_merge *merge,
+		  const struct version_vector *heads, size_t n_heads, struct err *e)
+{
+	int r = pin_results(folders, merge, heads, n_heads, e);
+
+	if (r != -ETIMEDOUT)
+		return r;
+	log_warn("the versions of files/%s are not merged yet: %s", heads[0].name, e->msg);
+	while (r < 0 && r != -ECANCELED && blocking_pause(folders, REPEAT_MS))
+		r = pin_results(folders, merge, heads, n_heads, e);
+	return r;
+}
+
 /* Makes one attempt to merge @n heads and to pin the result. Returns 0 or -errno. */
 static int attempt(struct folders *folders, const struct version_vector *heads, size_t n,
 		   struct err *e)
@@ -62,8 +79,8 @@ static int attempt(struct folders *folders, const struct version_vector *heads, 
 
 	if (r < 0)
 		return r;
-	r = pin_results(folders, merge, heads, n, e);
-	content_merge_end(merge);
+	r = commit(folders, merge, heads, n, e);
+	content_merge_end(merge, r < 0 && atomic_load(&folders->is_drained));
 	return r < 0 && e->code != r ? err_sys(e, r, "cannot merge") : r;
 }
 

@@ -1,6 +1,7 @@
 /* Scenarios with damaged blocks and garbage collections. Rule 6 of the judge watches the copies. */
 #include <errno.h>
 
+#include "tests/sim/world/peer.h"
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
@@ -348,6 +349,52 @@ static void a_crash_during_a_check_leaves_no_pin_that_prevents_collections(void)
 	expect_complete_pins(bob);
 }
 
+/* Alice leads. So her log gets the merge, which is committed when bob is back. @end_pinfs ends her
+ * pinfs in between, unless it is NULL. */
+static void let_a_merge_time_out(void (*end_pinfs)(struct machine *machine))
+{
+	int plan, hotel;
+
+	peers_use_raft();
+	share_a_folder(1);
+	add_member(bob, ON_DEMAND);
+	settle();
+	look(bob, "trip/plan.txt");
+	block_kubo(bob);
+	plan = save(alice, "trip/plan.txt");
+	hotel = save(bob, "trip/hotel.txt");
+	wait_for(STORE_TIME);
+	exchange_blocks(alice, bob);
+	wait_for_pin(alice, MINUTE);
+	unplug(bob);
+	wait_for(MINUTE);
+	if (end_pinfs) {
+		end_pinfs(alice);
+		start(alice);
+	}
+	wait_for(20 * MINUTE);
+	collect_garbage(alice);
+	settle();
+	expect_file("trip/plan.txt", plan);
+	expect_file("trip/hotel.txt", hotel);
+	expect_versions_to_end(8 * DAY);
+}
+
+static void a_merge_that_has_timed_out_in_raft_mode_keeps_its_content(void)
+{
+	let_a_merge_time_out(NULL);
+}
+
+static void a_merge_that_has_timed_out_keeps_its_content_after_a_stop(void)
+{
+	let_a_merge_time_out(stop);
+}
+
+static void a_merge_that_has_timed_out_keeps_its_content_after_a_power_failure(void)
+{
+	let_a_merge_time_out(cut_power);
+}
+
 const struct scenario copy_scenarios[] = {
 	SCENARIO(a_power_failure_during_a_fetch_leaves_no_copy_with_empty_blocks),
 	SCENARIO(by_rpc_too_a_power_failure_leaves_no_copy_with_empty_blocks),
@@ -371,5 +418,8 @@ const struct scenario copy_scenarios[] = {
 	SCENARIO(a_machine_whose_own_version_is_incomplete_shows_no_older_one),
 	SCENARIO(a_machine_without_copies_sends_again_what_a_collection_has_deleted),
 	SCENARIO(a_crash_during_a_check_leaves_no_pin_that_prevents_collections),
+	SCENARIO(a_merge_that_has_timed_out_in_raft_mode_keeps_its_content),
+	SCENARIO(a_merge_that_has_timed_out_keeps_its_content_after_a_stop),
+	SCENARIO(a_merge_that_has_timed_out_keeps_its_content_after_a_power_failure),
 	{ NULL },
 };
