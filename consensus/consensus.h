@@ -11,7 +11,7 @@
  *   change (a dry run), or carry out the import.
  * - A run is long work, such as an import, that consensus_ops.run executes outside the loop thread.
  * - The peerset is the list of members of a raft cluster.
- * - The heads are the latest blocks of a peer's history in crdt mode (docs/crdt.md).
+ * - The heads are the latest blocks of a peer's history in crdt mode (docs/dev/crdt.md).
  * - A serial is the number of a pin's row in the store (store/pinset.h).
  * - A large batch is a list of pins and unpins that is too big for one operation, such as a long
  *   list that a user writes to the file `batch`.

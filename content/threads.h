@@ -1,6 +1,6 @@
 /*
  * The lock that the threads of content/ share, and the start and end of its worker threads.
- * docs/threads.md lists the threads.
+ * docs/dev/threads.md lists the threads.
  *
  * Threads: the caller holds content.lock, unless a function says otherwise.
  */

@@ -6,7 +6,7 @@
  * Threads: only the event loop's thread.
  * Ownership: the network owns the objects that it creates, and borrows those in its options.
  *
- * Source: ipfs-cluster 1.1.6 cmdutils, pstoremgr; "Dialling" in docs/network.md.
+ * Source: ipfs-cluster 1.1.6 cmdutils, pstoremgr; "Dialling" in docs/dev/network.md.
  */
 #pragma once
 

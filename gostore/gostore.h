@@ -1,7 +1,7 @@
 /*
  * Reads the stores that ipfs-cluster-service, the Go implementation of IPFS Cluster, leaves in its
  * folder: pebble/, leveldb/, badger/, badger3/ and raft/. This module never writes there.
- * docs/go-stores.md has the details.
+ * docs/dev/go-stores.md has the details.
  *
  * A store can have many versions of a key, so it is read in two passes (scan.h). The first pass
  * finds the newest version of each key, and the second passes its value to the caller. No values

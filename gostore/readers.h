@@ -1,7 +1,7 @@
 /*
  * The readers for each kind of store. A reader reports all versions of all keys to a scan (scan.h),
  * which picks the newest version of each. A reader runs on the thread of that scan, and returns 0
- * or -errno. See docs/go-stores.md.
+ * or -errno. See docs/dev/go-stores.md.
  */
 #pragma once
 

@@ -1,7 +1,7 @@
 /*
  * Reads blocks directly from the files of Kubo's repository, if it is on this machine and readable.
  * That is several times as fast as the RPC
- * (docs/decisions/0024-blocks-are-read-from-the-files-of-kubo.md), and also works while Kubo is
+ * (docs/dev/decisions/0024-blocks-are-read-from-the-files-of-kubo.md), and also works while Kubo is
  * stopped. After any failure, callers fall back to the RPC.
  *
  * Kubo fetches a block only if it has no file for it. So a damaged file is moved to the folder

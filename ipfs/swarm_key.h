@@ -1,7 +1,7 @@
 /*
  * The key of Kubo's private network, which is the file swarm.key of its repository. Any thread may
  * call the functions; those that take a folder wait for the disk. Source: "The key of
- * Kubo's network" in docs/formats.md.
+ * Kubo's network" in docs/dev/formats.md.
  */
 #pragma once
 

@@ -9,7 +9,7 @@
  * load. When that load has been fully applied, aborted or replaced by a new one, the store deletes
  * its staged parts in the background.
  *
- * Any thread may read; only the writer thread writes. See "Store" in docs/formats.md.
+ * Any thread may read; only the writer thread writes. See "Store" in docs/dev/formats.md.
  */
 #pragma once
 

@@ -17,7 +17,7 @@
  * - A pending operation is a local pin or unpin that is not in a block yet, because the setting
  *   crdt.batching collects several of them for one block.
  *
- * Any thread may read; only the writer thread writes. See "Store" in docs/formats.md.
+ * Any thread may read; only the writer thread writes. See "Store" in docs/dev/formats.md.
  */
 #pragma once
 

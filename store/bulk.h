@@ -6,7 +6,7 @@
  * Memory use does not depend on the number of pins, because the data is in unlinked files.
  *
  * The caller owns the struct bulk, and uses it from one thread at a time. Added data is copied. See
- * "Bulk load" in docs/formats.md.
+ * "Bulk load" in docs/dev/formats.md.
  */
 #pragma once
 

@@ -1,4 +1,5 @@
-/* The records are rows of the table meta, like notes. The layout is in docs/formats.md, "Store". */
+/* The records are rows of the table meta, like notes. The layout is in docs/dev/formats.md,
+ * "Store". */
 #include "store/checks.h"
 
 #include <errno.h>

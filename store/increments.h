@@ -2,7 +2,7 @@
  * The format of increments, which bring a copy of the store up to date (copy.h). An increment lists
  * the rows that have changed since the previous increment, or since the copy. It ends with a
  * checksum that also covers the copy and all earlier increments. So a reader ignores a torn end,
- * and the increments of another copy. "Configuration folder" in docs/formats.md has the bytes.
+ * and the increments of another copy. "Configuration folder" in docs/dev/formats.md has the bytes.
  *
  * Invariant: the copy and any number of its first increments give the store as it was at one
  * commit.

@@ -45,7 +45,7 @@
  * limit is needed because LMDB never frees the heap memory of dirty pages. */
 #define STORE_TXN_BYTES (6u << 20)
 
-/* The tables of one generation, each described as key -> value. "Store" in docs/formats.md has
+/* The tables of one generation, each described as key -> value. "Store" in docs/dev/formats.md has
  * their byte layouts. A block is a set of pins and unpins in the CRDT, with links to earlier
  * blocks. It is "merged" once it has been applied to the pinset. A "folder name" is the name of a
  * pin, escaped for use as a file name. The store gives each block, each folder name and each key of

@@ -1,5 +1,5 @@
 /* The notes are rows of the table meta, which all releases have, and which a full disk therefore
- * never lacks. The layout is in docs/formats.md, "Store". */
+ * never lacks. The layout is in docs/dev/formats.md, "Store". */
 #include "store/notes.h"
 
 #include <errno.h>

@@ -1,4 +1,4 @@
-/* Rows of the pinset. The layouts are in rows.h and in docs/formats.md, "Store". */
+/* Rows of the pinset. The layouts are in rows.h and in docs/dev/formats.md, "Store". */
 #include "store/pinset.h"
 
 #include <errno.h>

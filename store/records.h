@@ -13,7 +13,7 @@
  * would not have happened without it.
  *
  * Records survive imports and store_clean. Earlier releases ignore them. Any thread may read; only
- * the writer thread writes. The layout is in docs/formats.md, "Store".
+ * the writer thread writes. The layout is in docs/dev/formats.md, "Store".
  */
 #pragma once
 

@@ -14,7 +14,7 @@
  *      version that Kubo keeps for lack of a complete successor keeps its record too.
  *
  * A timeline points into the transaction that has read it. Any thread may call these functions.
- * Source: docs/decisions/0029.
+ * Source: docs/dev/decisions/0029.
  */
 #pragma once
 

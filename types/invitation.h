@@ -2,7 +2,7 @@
  * An invitation is a text token with everything that a machine needs to join a cluster. The token
  * contains the cluster secret, so log lines and error messages must not show any part of the token.
  * Pure functions; call hash_init first.
- * Source: "Invitations" in docs/formats.md.
+ * Source: "Invitations" in docs/dev/formats.md.
  */
 #pragma once
 

@@ -1,6 +1,6 @@
 /*
  * Encodes and decodes metrics, which peers publish on the topic monitor.metrics. Pure functions.
- * Source: "Metrics" in docs/formats.md; tests/vectors/cluster-metrics.json.
+ * Source: "Metrics" in docs/dev/formats.md; tests/vectors/cluster-metrics.json.
  */
 #pragma once
 

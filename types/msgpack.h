@@ -8,7 +8,7 @@
  *
  * The decoder allocates memory only from the caller's arena, and only for the fields that are in
  * the table. Any thread may call these functions.
- * Source: the msgpack specification; "msgpack" in docs/formats.md;
+ * Source: the msgpack specification; "msgpack" in docs/dev/formats.md;
  * tests/vectors/cluster-rpc-streams.json and cluster-metrics.json.
  */
 #pragma once

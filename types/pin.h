@@ -5,7 +5,7 @@
  * Strings and arrays of a pin point into its own arena, or into memory of the caller that must
  * outlive the pin (each decoder documents which). pin_reset keeps the arena's memory, so decoding
  * millions of pins into one struct does not allocate for each. One thread at a time may use a pin.
- * Source: "Pin protobuf" and "JSON of a pin" in docs/formats.md.
+ * Source: "Pin protobuf" and "JSON of a pin" in docs/dev/formats.md.
  */
 #pragma once
 

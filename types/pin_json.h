@@ -5,7 +5,7 @@
  *
  * The output has the same bytes as that of ipfs-cluster-service (order of keys, Go's escapes), with
  * times in UTC. Any thread may call these functions.
- * Source: "The dump" in docs/formats.md; tests/vectors/cluster-pins.json.
+ * Source: "The dump" in docs/dev/formats.md; tests/vectors/cluster-pins.json.
  */
 #pragma once
 

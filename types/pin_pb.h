@@ -2,7 +2,7 @@
  * The protobuf encoding of a pin. The CRDT stores these bytes, and compares them to break ties
  * between concurrent writes. So the encoding is canonical: fields in numerical order, zero values
  * omitted, the options message always written. Any thread may call these functions.
- * Source: "Pin protobuf" in docs/formats.md; tests/vectors/cluster-pins.json.
+ * Source: "Pin protobuf" in docs/dev/formats.md; tests/vectors/cluster-pins.json.
  */
 #pragma once
 

@@ -10,7 +10,7 @@
  * leave its pointer NULL. They replace invalid UTF-8 by U+FFFD. They return 0, -ENOMEM, -EBADMSG
  * for malformed input or a field of the wrong type, or -EFBIG if a list exceeds RPC_LIST_MAX or the
  * arena is exhausted.
- * Source: "RPC types" in docs/formats.md; tests/vectors/cluster-rpc-streams.json.
+ * Source: "RPC types" in docs/dev/formats.md; tests/vectors/cluster-rpc-streams.json.
  */
 #pragma once
 

@@ -10,7 +10,7 @@
  * - The *number* is a logical time, as in a Lamport clock.
  *
  * The stamps of an entry are stored in the block of its parent folder. Pure functions.
- * Source: "Stamps" in docs/formats.md; docs/merging.md.
+ * Source: "Stamps" in docs/dev/formats.md; docs/dev/merging.md.
  */
 #pragma once
 

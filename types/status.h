@@ -2,7 +2,7 @@
  * The statuses of a pin on one peer. A *filter* is a bit mask of statuses, with which a request
  * selects the pins to list. The names of the statuses and their bits in a filter are the same as in
  * ipfs-cluster-service. Pure functions.
- * Source: "Status values" in docs/formats.md.
+ * Source: "Status values" in docs/dev/formats.md.
  */
 #pragma once
 

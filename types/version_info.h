@@ -13,7 +13,7 @@
  * compatibility: the first pinfs release with files/ already wrote it, as its only key.
  *
  * Functions that change a pin allocate from its arena. Any thread may call these functions.
- * Source: "Versions of files/" in docs/formats.md.
+ * Source: "Versions of files/" in docs/dev/formats.md.
  */
 #pragma once
 

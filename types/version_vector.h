@@ -20,7 +20,7 @@
  *
  * A vector owns heap memory until version_vector_deinit. A vector passed as @ret must be zeroed or
  * valid, and is replaced. Any thread may call these functions.
- * Source: "Stamps" in docs/formats.md; docs/merging.md.
+ * Source: "Stamps" in docs/dev/formats.md; docs/dev/merging.md.
  */
 #pragma once
 

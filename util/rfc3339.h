@@ -1,6 +1,6 @@
 /*
  * Formats and parses RFC 3339 times as ipfs-cluster-service does. Pure functions.
- * Source: "The dump" and "Import" in docs/formats.md.
+ * Source: "The dump" and "Import" in docs/dev/formats.md.
  */
 #pragma once
 

@@ -15,7 +15,7 @@
  * published.
  *
  * Source: ipfs-cluster 1.1.6 informer/{disk,pinqueue,tags,numpin}, cluster.go; "Metrics" in
- * docs/formats.md.
+ * docs/dev/formats.md.
  */
 #pragma once
 

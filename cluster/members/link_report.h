@@ -1,7 +1,7 @@
 /*
  * Encodes and decodes link reports. A link report is the part of a ping (a peer's periodic
  * heartbeat) that lists the live members to which the sender has no connection. See "Metrics" in
- * docs/formats.md.
+ * docs/dev/formats.md.
  *
  * The functions are pure, so any thread may call them. A report owns no memory.
  */

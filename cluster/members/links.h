@@ -3,7 +3,7 @@
  * Kubo nodes. A member names its Kubo node in its ping (periodic heartbeat) and in its ID document
  * (description of itself). This peer makes its own Kubo dial that node as soon as the node is
  * known, and again whenever the connection is lost or delivers no content. The pings of this peer
- * report the missing connections (link_report.h). See "Kubo connections" in docs/pinning.md.
+ * report the missing connections (link_report.h). See "Kubo connections" in docs/dev/pinning.md.
  *
  * All functions run on the loop's thread. The cluster owns the module's state.
  */

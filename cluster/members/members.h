@@ -9,7 +9,7 @@
  * The functions run on the loop's thread unless stated otherwise. The caller owns the struct
  * members until members_close.
  *
- * Source: ipfs-cluster 1.1.6 cluster.go, monitor/pubsubmon; "Metrics" in docs/formats.md.
+ * Source: ipfs-cluster 1.1.6 cluster.go, monitor/pubsubmon; "Metrics" in docs/dev/formats.md.
  */
 #pragma once
 

@@ -11,7 +11,7 @@
  * can create any number of peer IDs, and could fill the monitor with their metrics. To leave room
  * for trusted peers, untrusted peers may fill the monitor only up to half of each limit.
  *
- * Source: ipfs-cluster 1.1.6 monitor/pubsubmon, monitor/metrics; "Metrics" in docs/formats.md.
+ * Source: ipfs-cluster 1.1.6 monitor/pubsubmon, monitor/metrics; "Metrics" in docs/dev/formats.md.
  */
 #pragma once
 

@@ -11,7 +11,7 @@
  *
  * The cluster owns this module's state, which folders/joining/newcomer_steps.h changes on the
  * loop's thread.
- * Source: "Who joins whom" in docs/crdt.md.
+ * Source: "Who joins whom" in docs/dev/crdt.md.
  */
 #pragma once
 

@@ -5,7 +5,7 @@
  * newcomer.
  *
  * The functions are pure, so any thread may call them.
- * Source: "Who joins whom" in docs/crdt.md; "Metrics" in docs/formats.md.
+ * Source: "Who joins whom" in docs/dev/crdt.md; "Metrics" in docs/dev/formats.md.
  */
 #pragma once
 

@@ -2,7 +2,7 @@
  * The table of transitions between the states of joining (newcomer.h).
  *
  * The functions are pure, so any thread may call them.
- * Source: "Who joins whom" in docs/crdt.md.
+ * Source: "Who joins whom" in docs/dev/crdt.md.
  */
 #pragma once
 

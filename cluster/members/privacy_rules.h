@@ -6,7 +6,7 @@
  * - when the swarm keys of two Kubo nodes differ, and what is wrong with that of this peer.
  *
  * The functions are pure, so any thread may call them.
- * Source: "The key of Kubo's network" in docs/formats.md.
+ * Source: "The key of Kubo's network" in docs/dev/formats.md.
  */
 #pragma once
 

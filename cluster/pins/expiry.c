@@ -3,7 +3,7 @@
  * checks the pins that have expired since the last check; every state_sync_interval, and after a
  * failure, all expired pins, since members join and leave, and pins arrive that have expired
  * already. A removal counts on all peers, so pins expire by the clock of the cluster (clocks.h).
- * Source: ipfs-cluster 1.1.6 cluster.go, StateSync; "Expiry" in docs/pinning.md.
+ * Source: ipfs-cluster 1.1.6 cluster.go, StateSync; "Expiry" in docs/dev/pinning.md.
  */
 #include <errno.h>
 #include <inttypes.h>

@@ -6,7 +6,7 @@
  * The functions only read the store, although they normally run on the thread that writes to
  * it. The caller initialises and frees the pins that a function fills. Those pins can borrow
  * memory from the transaction and from the item.
- * Source: "Pin documents" in pinfs-tree(7); "Pin requests" and "Allocation" in docs/pinning.md.
+ * Source: "Pin documents" in pinfs-tree(7); "Pin requests" and "Allocation" in docs/dev/pinning.md.
  */
 #pragma once
 

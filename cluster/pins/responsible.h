@@ -10,7 +10,7 @@
  * the third closest does, and so on.
  *
  * The module has no state. Any thread may call it.
- * Source: "Responsible peer" in docs/pinning.md.
+ * Source: "Responsible peer" in docs/dev/pinning.md.
  */
 #pragma once
 

@@ -1,5 +1,5 @@
 /* The service Cluster: the IDs of this peer and of the members, and the version. Source: "RPC
- * types" in docs/formats.md; ipfs-cluster 1.1.6 cluster.go (ID). */
+ * types" in docs/dev/formats.md; ipfs-cluster 1.1.6 cluster.go (ID). */
 #include <errno.h>
 #include <stdlib.h>
 

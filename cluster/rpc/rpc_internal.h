@@ -36,7 +36,7 @@ struct rpc_server {
 };
 
 /* Says which peers may call a method. Source: ipfs-cluster 1.1.6 rpc_policy.go; "Methods" in
- * docs/network.md. */
+ * docs/dev/network.md. */
 enum rpc_access {
 	RPC_OPEN,    /* Any connected peer may call the method. */
 	RPC_TRUSTED, /* Only trusted peers may call the method. */

@@ -3,7 +3,7 @@
  * with their permissions, and the other files rpc_*.c implement them. All functions run on the loop
  * thread.
  *
- * Source: ipfs-cluster 1.1.6 rpc_api.go, rpc_policy.go; "Methods" in docs/network.md.
+ * Source: ipfs-cluster 1.1.6 rpc_api.go, rpc_policy.go; "Methods" in docs/dev/network.md.
  */
 #pragma once
 

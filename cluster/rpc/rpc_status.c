@@ -1,6 +1,6 @@
 /*
  * Describes the status of a pin on this peer, in the format PinInfo of ipfs-cluster-service.
- * Source: "RPC types" in docs/formats.md; ipfs-cluster 1.1.6 pintracker/stateless.
+ * Source: "RPC types" in docs/dev/formats.md; ipfs-cluster 1.1.6 pintracker/stateless.
  */
 #include <errno.h>
 #include <stdlib.h>

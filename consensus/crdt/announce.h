@@ -7,7 +7,7 @@
  * other peers have announced since the previous one.
  *
  * The crdt engine (crdt.h) owns both structs. Only the loop thread calls the functions, except for
- * heard_get. See "Broadcasts" in docs/crdt.md.
+ * heard_get. See "Broadcasts" in docs/dev/crdt.md.
  */
 #pragma once
 

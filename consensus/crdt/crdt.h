@@ -1,5 +1,5 @@
 /*
- * The crdt engine implements consensus/consensus.h with a Merkle-CRDT (docs/crdt.md). It writes
+ * The crdt engine implements consensus/consensus.h with a Merkle-CRDT (docs/dev/crdt.md). It writes
  * pins and unpins as deltas, which are sets of changes that other peers fetch and merge. Operations
  * that are queued together share one transaction and one delta.
  *

@@ -6,8 +6,8 @@
  * The crdt_host_* functions run on the loop thread, and their caller owns the adapter. The
  * broadcast_* functions do no I/O, and any thread may call them.
  *
- * See "Broadcasts" in docs/crdt.md and "Bitswap" in docs/network.md. The test vectors are in
- * tests/vectors/cluster-deltas.json.
+ * See "Broadcasts" in docs/dev/crdt.md and "Bitswap" in docs/dev/network.md. The test vectors are
+ * in tests/vectors/cluster-deltas.json.
  */
 #pragma once
 

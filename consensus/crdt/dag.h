@@ -17,7 +17,7 @@
  * - A failed transaction is retried.
  *
  * The engine owns the struct dag. Only the loop thread calls the functions, except for dag_state.
- * See "Receiving" in docs/crdt.md. ipfs-cluster-service uses go-ds-crdt 0.6.8 for this work.
+ * See "Receiving" in docs/dev/crdt.md. ipfs-cluster-service uses go-ds-crdt 0.6.8 for this work.
  */
 #pragma once
 

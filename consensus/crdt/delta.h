@@ -9,7 +9,7 @@
  *   current heads.
  *
  * The functions do no I/O, and any thread may call them. The caller owns all structs. See "Blocks
- * and deltas" in docs/crdt.md, and tests/vectors/cluster-deltas.json.
+ * and deltas" in docs/dev/crdt.md, and tests/vectors/cluster-deltas.json.
  */
 #pragma once
 

@@ -71,7 +71,7 @@ int crdt_load_resume(struct store *store);
 
 /* Encodes imported pins as a chain of blocks, holding one block in memory. It ends each block where
  * ipfs-cluster-service does, so that the same dump gives the same head (the CID of the last block).
- * See "Import" in docs/formats.md. */
+ * See "Import" in docs/dev/formats.md. */
 struct chain;
 
 /* Receives each finished block, from height 1 upwards. @data is valid until the callback returns.

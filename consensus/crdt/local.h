@@ -8,7 +8,7 @@
  * it. A delta may change a CID only once, so call local_cut before changing the same CID again.
  *
  * Only the writer thread calls these functions. The caller owns the struct local_delta and its
- * transaction, and aborts the transaction after an error. See "Local writes" in docs/crdt.md.
+ * transaction, and aborts the transaction after an error. See "Local writes" in docs/dev/crdt.md.
  */
 #pragma once
 

@@ -18,7 +18,7 @@
  * again and gives the same result.
  *
  * The caller owns each struct merge. Functions that change the store run on the writer thread; the
- * others may run on any thread. See "Receiving" in docs/crdt.md.
+ * others may run on any thread. See "Receiving" in docs/dev/crdt.md.
  */
 #pragma once
 

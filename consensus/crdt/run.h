@@ -6,7 +6,7 @@
  * The receiver computes them, so a block cannot be forged.
  *
  * The functions keep no state, and any thread may call them. See "Runs of blocks" in
- * docs/formats.md.
+ * docs/dev/formats.md.
  */
 #pragma once
 

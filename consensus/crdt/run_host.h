@@ -5,7 +5,7 @@
  * Threads: only the event loop's thread.
  * Ownership: the caller owns the struct, which owns its streams until run_host_deinit.
  *
- * See "Runs of blocks" in docs/network.md.
+ * See "Runs of blocks" in docs/dev/network.md.
  */
 #pragma once
 

@@ -16,7 +16,7 @@
  * recomputes a key after each tombstone, with the same final result.
  *
  * The module has no state. Functions that change the store run on the writer thread, in the
- * caller's transaction. See "Merging a block" in docs/crdt.md (go-ds-crdt 0.6.8).
+ * caller's transaction. See "Merging a block" in docs/dev/crdt.md (go-ds-crdt 0.6.8).
  */
 #pragma once
 

@@ -1,6 +1,6 @@
 /*
  * Creates the raft node, the consensus engine (consensus/consensus.h) of a peer in raft mode.
- * docs/raft.md explains how it works.
+ * docs/dev/raft.md explains how it works.
  *
  * Call these functions on the loop thread, or before the loop runs. The caller frees the node with
  * consensus_ops.close.
@@ -18,7 +18,7 @@ struct host;
 /* Describes the former cluster: the raft cluster of ipfs-cluster-service to which this peer
  * belonged before it ran pinfs. One of the former members bootstraps (creates) a cluster of pinfs
  * with the former cluster's pins, and the others join it. See "Replacing ipfs-cluster-service" in
- * docs/raft.md. */
+ * docs/dev/raft.md. */
 struct raft_former {
 	/* Term and index of the last entry in the raft log that ipfs-cluster-service left on this
 	 * peer. */

@@ -507,7 +507,7 @@ void peerset_update(struct raft_node *node);
  * - FRAME_LOG_END: peers without a cluster.
  * - FRAME_STATE: peers with the same epoch as this peer.
  * - FRAME_ANSWER and FRAME_ACCEPTED: members, and peers for which peerset_is_contact is true.
- * For other kinds, returns true. See "Raft between peers" in docs/formats.md. */
+ * For other kinds, returns true. See "Raft between peers" in docs/dev/formats.md. */
 bool peerset_accepts_frame(const struct raft_node *node, const struct peerid *from,
 			   const struct transport_hello *hello, enum frame kind);
 

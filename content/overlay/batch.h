@@ -9,7 +9,7 @@
  * the batch that put it.
  *
  * Pure functions, for any thread. Decoded batches and records point into the caller's bytes.
- * Source: "The log of files/" in docs/formats.md.
+ * Source: "The log of files/" in docs/dev/formats.md.
  */
 #pragma once
 

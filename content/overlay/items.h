@@ -11,7 +11,7 @@
  *
  * Pure functions, for any thread that may read the map. Decoded values are copies; returned items
  * belong to the map.
- * Source: "The log of files/" in docs/formats.md.
+ * Source: "The log of files/" in docs/dev/formats.md.
  */
 #pragma once
 

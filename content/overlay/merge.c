@@ -1,6 +1,6 @@
 /*
  * Merges two versions without their common ancestor: an entry stays unless the other side has seen
- * it, and no longer has it. docs/merging.md has the rules as a table, and stamping.h the
+ * it, and no longer has it. docs/dev/merging.md has the rules as a table, and stamping.h the
  * invariants. The rules rely on invariant 4: a version that has seen the entry_stamps.changed of an
  * entry includes every change in and below that entry, also deletions.
  */

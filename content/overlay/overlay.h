@@ -2,7 +2,7 @@
  * The write path of files/: the changes that the cluster does not have yet, as a sparse overlay on
  * the pinned trees. A write is one batch in the redo log (redo.h), which updates a map of items
  * (map.h, items.h). Later, a snapshot of the map is built into IPFS blocks and pinned (version.h).
- * docs/writing.md explains the design, and internal.h lists the files.
+ * docs/dev/writing.md explains the design, and internal.h lists the files.
  *
  * Terms:
  *   top-level name   an entry directly in files/. Each one is stored as a pin.

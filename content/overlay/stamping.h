@@ -1,6 +1,6 @@
 /*
  * Stamps the versions of a folder, and merges concurrent versions. Each entry of a folder has the
- * stamps of the versions that wrote the entry (types/stamp.h). docs/merging.md has the rules.
+ * stamps of the versions that wrote the entry (types/stamp.h). docs/dev/merging.md has the rules.
  *
  * The functions read and write blocks only through a struct build (build.h). The caller sets its
  * size limits (build.limits), its callbacks (build.io) and its memory budget (build.memory.left),

@@ -1,5 +1,5 @@
 /*
- * Decides whether an imported pin needs a new version vector. See docs/merging.md.
+ * Decides whether an imported pin needs a new version vector. See docs/dev/merging.md.
  *
  * An import can roll a folder back, by restoring an old version. With its old vector, the restored
  * version would lose against the newer ones in the next merge, which would undo the rollback. So

@@ -9,7 +9,7 @@
  *
  * struct folders owns the module's state, which is saved in the file `membership` in the data
  * folder.
- * Source: "Who joins whom" in docs/crdt.md.
+ * Source: "Who joins whom" in docs/dev/crdt.md.
  */
 #pragma once
 

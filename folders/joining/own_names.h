@@ -15,7 +15,7 @@
  *
  * Private to folders/. The functions run on the loop's thread unless stated otherwise. The caller
  * owns the struct own_names.
- * Source: "Folders of a newcomer" in docs/merging.md.
+ * Source: "Folders of a newcomer" in docs/dev/merging.md.
  */
 #pragma once
 

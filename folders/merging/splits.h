@@ -6,7 +6,7 @@
  * folders_conflicts and folders_conflict_paths.
  *
  * Private to folders/. The functions run on the loop's thread unless stated otherwise. struct
- * folders owns the module's state. Source: docs/merging.md.
+ * folders owns the module's state. Source: docs/dev/merging.md.
  */
 #pragma once
 

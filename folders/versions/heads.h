@@ -3,7 +3,7 @@
  * folder, and which versions a change supersedes.
  *
  * The functions are pure, so any thread may call them.
- * Source: docs/merging.md.
+ * Source: docs/dev/merging.md.
  */
 #pragma once
 

@@ -16,7 +16,7 @@
  * Ownership: the caller stores the blocks. Pointers passed to callbacks are valid during the call.
  *
  * Source: libp2p specs, bitswap; boxo 0.39 as ipfs-cluster 1.1.6 runs it; "Bitswap" in
- * docs/network.md, tests/vectors/bitswap.json.
+ * docs/dev/network.md, tests/vectors/bitswap.json.
  */
 #pragma once
 

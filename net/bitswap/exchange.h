@@ -8,7 +8,7 @@
  * Ownership: the exchange owns its streams and its bitswap instance. exchange_close frees the
  * exchange.
  *
- * Source: "Bitswap" in docs/network.md.
+ * Source: "Bitswap" in docs/dev/network.md.
  */
 #pragma once
 

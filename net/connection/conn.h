@@ -14,7 +14,7 @@
  * Ownership: a connection frees itself after its `closed` callback has returned.
  *
  * Source: libp2p's connection upgrade as go-libp2p 0.48 does it; "Connections and streams" in
- * docs/network.md.
+ * docs/dev/network.md.
  */
 #pragma once
 

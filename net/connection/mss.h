@@ -7,7 +7,7 @@
  * The module does no I/O: received bytes go into mss_feed, and bytes to send are appended to a
  * buffer. One thread at a time may use a struct mss, which owns no memory.
  *
- * Source: multistream-select 1.0; "Connections and streams" in docs/network.md,
+ * Source: multistream-select 1.0; "Connections and streams" in docs/dev/network.md,
  * tests/vectors/multistream.json.
  */
 #pragma once

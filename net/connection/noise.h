@@ -6,7 +6,7 @@
  * Threads: one thread at a time for each channel.
  * Ownership: the caller owns the channel and all buffers that it passes.
  *
- * Source: noiseprotocol.org, libp2p noise; "Connections and streams" in docs/network.md,
+ * Source: noiseprotocol.org, libp2p noise; "Connections and streams" in docs/dev/network.md,
  * tests/vectors/noise.json.
  */
 #pragma once

@@ -5,7 +5,7 @@
  *
  * The module does no I/O. One thread at a time may use a struct pnet, which owns no memory.
  *
- * Source: libp2p pnet; "Connections and streams" in docs/network.md, tests/vectors/pnet.json.
+ * Source: libp2p pnet; "Connections and streams" in docs/dev/network.md, tests/vectors/pnet.json.
  */
 #pragma once
 

@@ -8,7 +8,7 @@
  * callback or calls stream_close or stream_reset. After that, no callback follows and the pointer
  * is invalid.
  *
- * Source: multistream-select 1.0; "Connections and streams" in docs/network.md.
+ * Source: multistream-select 1.0; "Connections and streams" in docs/dev/network.md.
  */
 #pragma once
 

@@ -7,7 +7,7 @@
  * Ownership: the caller frees the session, and releases each stream, also one that has ended.
  *
  * Source: the yamux specification, as go-yamux 5 implements it; "Connections and streams" in
- * docs/network.md, tests/vectors/yamux.json.
+ * docs/dev/network.md, tests/vectors/yamux.json.
  */
 #pragma once
 

@@ -10,7 +10,7 @@
  * Threads: only the event loop's thread.
  * Ownership: the object owns its sockets. mdns_close frees it.
  *
- * Source: RFC 6762; go-libp2p 0.48 p2p/discovery/mdns; "mDNS" in docs/network.md.
+ * Source: RFC 6762; go-libp2p 0.48 p2p/discovery/mdns; "mDNS" in docs/dev/network.md.
  */
 #pragma once
 

@@ -11,7 +11,7 @@
  * one thread at a time may use them.
  *
  * Source: RFC 6762 sections 5.2, 6, 8.3; zeroconf 2.2 as ipfs-cluster 1.1.6 uses it; "mDNS" in
- * docs/network.md.
+ * docs/dev/network.md.
  */
 #pragma once
 

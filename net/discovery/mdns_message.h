@@ -7,7 +7,7 @@
  * message.
  *
  * Source: RFC 1035 section 4, RFC 6762 section 18, RFC 6763; libp2p specs, mdns;
- * tests/vectors/mdns.json; "mDNS" in docs/network.md.
+ * tests/vectors/mdns.json; "mDNS" in docs/dev/network.md.
  */
 #pragma once
 

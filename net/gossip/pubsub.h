@@ -6,7 +6,7 @@
  * Threads: only the event loop's thread.
  * Ownership: the object owns its streams and its gossip instance. pubsub_close frees it.
  *
- * Source: "Gossip" in docs/network.md.
+ * Source: "Gossip" in docs/dev/network.md.
  */
 #pragma once
 

@@ -6,7 +6,7 @@
  * Threads: one thread at a time.
  * Ownership: the book stores copies of addresses, and returns copies.
  *
- * Source: go-libp2p 0.48 peerstore; "Dialling" in docs/network.md.
+ * Source: go-libp2p 0.48 peerstore; "Dialling" in docs/dev/network.md.
  */
 #pragma once
 

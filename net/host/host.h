@@ -12,7 +12,7 @@
  * Ownership: the host owns its listeners, connections and address book. host_close frees the host
  * with all of these.
  *
- * Source: go-libp2p 0.48 as ipfs-cluster 1.1.6 configures it; "Dialling" in docs/network.md.
+ * Source: go-libp2p 0.48 as ipfs-cluster 1.1.6 configures it; "Dialling" in docs/dev/network.md.
  */
 #pragma once
 

@@ -1,5 +1,5 @@
 /* Serves ping: the opener of a stream writes 32 random bytes and the acceptor echoes them, any
- * number of times. Source: libp2p specs, ping; "Connections and streams" in docs/network.md. */
+ * number of times. Source: libp2p specs, ping; "Connections and streams" in docs/dev/network.md. */
 #include <stdlib.h>
 
 #include "net/connection/yamux.h"

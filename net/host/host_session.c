@@ -1,5 +1,5 @@
 /* Sessions (host.h), and the pings that prove them. Source: libp2p specs, ping; "Actors" in
- * docs/merging.md. */
+ * docs/dev/merging.md. */
 #include <assert.h>
 #include <errno.h>
 

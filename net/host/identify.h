@@ -9,7 +9,7 @@
  * message. One thread at a time may use a reader. The caller owns readers and decoded messages, and
  * clears them.
  *
- * Source: libp2p specs, identify; "Connections and streams" in docs/network.md,
+ * Source: libp2p specs, identify; "Connections and streams" in docs/dev/network.md,
  * tests/vectors/identify.json.
  */
 #pragma once

@@ -4,7 +4,7 @@
  * Threads: any thread, but targets_look_up blocks and belongs in libuv's thread pool.
  * Ownership: all results are stored in memory of the caller.
  *
- * Source: go-multiaddr-dns 0.4; "Dialling" in docs/network.md.
+ * Source: go-multiaddr-dns 0.4; "Dialling" in docs/dev/network.md.
  */
 #pragma once
 

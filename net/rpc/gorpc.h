@@ -7,7 +7,7 @@
  * Threads: only the event loop's thread.
  * Ownership: the module owns incoming and outgoing calls, and frees each call when it ends.
  *
- * Source: "RPC" in docs/network.md; tests/vectors/cluster-rpc-streams.json.
+ * Source: "RPC" in docs/dev/network.md; tests/vectors/cluster-rpc-streams.json.
  */
 #pragma once
 

@@ -6,7 +6,8 @@
  * The module does no I/O. One thread at a time may use a struct gorpc_frames, which owns its
  * buffer.
  *
- * Source: go-libp2p-gorpc 0.6; "RPC" in docs/network.md; tests/vectors/cluster-rpc-streams.json.
+ * Source: go-libp2p-gorpc 0.6; "RPC" in docs/dev/network.md;
+ * tests/vectors/cluster-rpc-streams.json.
  */
 #pragma once
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# pinfs on the folders that ipfs-cluster-service left (tests/stores/go). docs/go-stores.md lists them.
+# pinfs on the folders that ipfs-cluster-service left (tests/stores/go). docs/dev/go-stores.md lists them.
 # bats file_tags=long
 load lib/common
 

@@ -9,7 +9,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
 
-/* The checksum of docs/formats.md. */
+/* The checksum of docs/dev/formats.md. */
 static uint64_t sum_of(const uint8_t *p, size_t n)
 {
 	uint64_t sum = 0, word;

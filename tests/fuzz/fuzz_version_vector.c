@@ -106,7 +106,7 @@ static uint64_t unused_bits(void *arg)
 	return bits;
 }
 
-/* Counts the actors that are neither origins nor founders (docs/formats.md). An edit must keep
+/* Counts the actors that are neither origins nor founders (docs/dev/formats.md). An edit must keep
  * three of them at most: the earliest, the latest, and its own. */
 static size_t count_later_actors(const struct version_vector *vector)
 {

@@ -7,7 +7,7 @@
  *   hostile [-f IP4] [-i NAME] [-c CLUSTER] SECRET IP4 PORT PEERID TEST...
  *                                      -f: source address; -i: identity (default: a new one)
  *
- * Each test knows the expected reaction ("Resource limits" in docs/network.md). The first
+ * Each test knows the expected reaction ("Resource limits" in docs/dev/network.md). The first
  * wrong reaction ends the program with a failure.
  */
 #include "tests/interop/hostile.h"

@@ -265,7 +265,7 @@ struct msim {
 	X(attributes_merged)                                                                       \
 	X(empty_folders_merged)
 
-/* The limits that docs/merging.md names. Each is counted once for a seed. */
+/* The limits that docs/dev/merging.md names. Each is counted once for a seed. */
 #define MSIM_LIMITS(X) X(stale) X(late_copy) X(restore_raced) X(two_in_one) X(forgotten)
 
 struct msim_counts {

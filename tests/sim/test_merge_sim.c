@@ -2,7 +2,7 @@
  * Two to six members change the same folders of files/ at once, and any holder merges at any time.
  * There are partitions, crashes, wrong clocks, pauses of months, expiry, garbage collection,
  * restores of pinsets, backups and clones of disks, and a member with an old release. msim_judge.c
- * checks what docs/merging.md promises.
+ * checks what docs/dev/merging.md promises.
  * PINFS_SIM_FIRST and PINFS_SIM_SEEDS choose the seeds, and PINFS_SIM_TRACE prints the events.
  */
 #include <setjmp.h>

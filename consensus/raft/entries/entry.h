@@ -12,7 +12,7 @@
  * Every peer must apply the same bytes in the same way, so the meaning of an entry kind never
  * changes. The functions have no shared state, and any thread may call them.
  *
- * Source: "Entries of the raft log" in docs/formats.md.
+ * Source: "Entries of the raft log" in docs/dev/formats.md.
  */
 #pragma once
 

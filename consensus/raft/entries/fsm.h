@@ -6,7 +6,7 @@
  * Entries are applied on the store's writer thread. Each entry yields a report, which the caller
  * owns and uses to complete the operations that wait for the entry.
  *
- * Source: "Entries of the raft log" in docs/formats.md.
+ * Source: "Entries of the raft log" in docs/dev/formats.md.
  */
 #pragma once
 

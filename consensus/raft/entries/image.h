@@ -8,7 +8,7 @@
  * Any thread that may block can call these functions, except image_load. The caller owns the bytes
  * of an image.
  *
- * Source: "Snapshots of raft" in docs/formats.md.
+ * Source: "Snapshots of raft" in docs/dev/formats.md.
  */
 #pragma once
 

@@ -26,7 +26,7 @@
  * - The state machine's callback raft_fsm.apply must not fail, and raft_fsm.snapshot may fail only
  *   with RAFT_BUSY.
  *
- * Source: docs/decisions/0017-a-guard-corrects-libraft.md.
+ * Source: docs/dev/decisions/0017-a-guard-corrects-libraft.md.
  */
 #pragma once
 

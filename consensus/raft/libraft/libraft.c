@@ -1,6 +1,6 @@
 /*
- * Workarounds for one of the two libraft versions; the guard has those for both. docs/raft.md lists
- * the defects.
+ * Workarounds for one of the two libraft versions; the guard has those for both. docs/dev/raft.md
+ * lists the defects.
  */
 #include "consensus/raft/libraft/libraft.h"
 

@@ -6,7 +6,7 @@
  * allocates memory as the data arrive, not as the header announces them. It does no I/O, and one
  * thread at a time may use it.
  *
- * Source: "Raft between peers" in docs/formats.md.
+ * Source: "Raft between peers" in docs/dev/formats.md.
  */
 #pragma once
 

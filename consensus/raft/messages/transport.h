@@ -12,7 +12,7 @@
  * All functions and callbacks run on the loop thread. The libp2p host (net/host/host.h), which
  * provides the streams, must outlive the transport.
  *
- * Source: "Raft between peers" in docs/formats.md.
+ * Source: "Raft between peers" in docs/dev/formats.md.
  */
 #pragma once
 

@@ -7,7 +7,7 @@
  * may call them, except that disk_snapshot_write and disk_snapshot_read may run in parallel with
  * the others.
  *
- * Source: "Raft's files" in docs/formats.md.
+ * Source: "Raft's files" in docs/dev/formats.md.
  */
 #pragma once
 

@@ -14,7 +14,7 @@
  * than writing a batch takes effect by one rename, and files that `state` does not name are
  * ignored.
  *
- * Source: "Raft's files" in docs/formats.md.
+ * Source: "Raft's files" in docs/dev/formats.md.
  */
 #pragma once
 

@@ -13,7 +13,7 @@
  * Functions that use files block, and one thread at a time may call them. The process must hold the
  * lock file cluster.lock (daemon/lockfile.h).
  *
- * Source: ipfs-cluster 1.1.6 consensus/raft/data_helper.go; "Raft's files" in docs/formats.md.
+ * Source: ipfs-cluster 1.1.6 consensus/raft/data_helper.go; "Raft's files" in docs/dev/formats.md.
  */
 #pragma once
 

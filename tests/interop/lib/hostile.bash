@@ -5,7 +5,7 @@
 : "${HOSTILE:=$(dirname "$PINFS")/../tests/interop/hostile}"
 
 # Limits for the growth of anonymous memory: after the input, and while more peers than allowed occupy it. See
-# "Resource limits" in docs/network.md. A sanitizer keeps freed memory, and uses several bytes for
+# "Resource limits" in docs/dev/network.md. A sanitizer keeps freed memory, and uses several bytes for
 # each of ours.
 grown_kib=49152
 held_kib=196608

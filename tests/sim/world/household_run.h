@@ -1,6 +1,6 @@
 /*
  * A household with two servers and two laptops that are often off, and 200 changes a day
- * (docs/simulation.md). Each week ends with an agreement, and tells what the pinset costs.
+ * (docs/dev/simulation.md). Each week ends with an agreement, and tells what the pinset costs.
  */
 #pragma once
 

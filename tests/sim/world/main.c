@@ -1,5 +1,5 @@
 /*
- * Whole peers in one simulation (docs/simulation.md). Each run has a process of its own, which
+ * Whole peers in one simulation (docs/dev/simulation.md). Each run has a process of its own, which
  * prints its story. As a test, the program starts such processes, and prints TAP.
  */
 #include <fcntl.h>

@@ -17,5 +17,5 @@ void memory_save(const struct machine *machine);
 /* Gives the memory of its snapshot to a peer that has just started. */
 void memory_restore(struct machine *machine);
 
-/* Returns whether the snapshot is one that docs/merging.md calls unsafe to resume offline. */
+/* Returns whether the snapshot is one that docs/dev/merging.md calls unsafe to resume offline. */
 bool memory_has_unconnected_actor(const struct machine *machine);

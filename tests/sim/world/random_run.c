@@ -158,7 +158,7 @@ static void make_a_folder(struct machine *machine)
 }
 
 /* Returns whether @name can be one of two new folders that are not merged yet. If a user renames or
- * removes that one, the other one keeps its suffix, as docs/merging.md says. */
+ * removes that one, the other one keeps its suffix, as docs/dev/merging.md says. */
 static bool has_unmerged_namesake(struct machine *machine, const char *name)
 {
 	struct buf names = BUF_INIT(0);

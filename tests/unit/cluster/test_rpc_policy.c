@@ -4,7 +4,7 @@
 
 #include "cluster/rpc/rpc_internal.h"
 
-/* Source: the table of methods in docs/network.md. */
+/* Source: the table of methods in docs/dev/network.md. */
 static const char *const open_ones[] = { "Cluster.ID", "Cluster.IDStream", "Cluster.PeerAdd",
 					 "Cluster.Version" };
 static const char *const trusted_ones[] = {

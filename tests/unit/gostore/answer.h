@@ -1,6 +1,6 @@
 /*
  * Reads stores that the Go program left (tests/stores/go), and compares the pins with the right
- * answer: "Test stores" in docs/go-stores.md.
+ * answer: "Test stores" in docs/dev/go-stores.md.
  */
 #pragma once
 

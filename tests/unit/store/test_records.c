@@ -578,7 +578,7 @@ RECORDS_TEST(a_record_has_to_fit_all_fields_of_a_choice)
 
 /* ---- malformed rows ---- */
 
-/* The layout of a row, from "Store" in docs/formats.md. */
+/* The layout of a row, from "Store" in docs/dev/formats.md. */
 enum {
 	FOLDER_LEN_AT = 24,
 	CID_LEN_AT = 26,
