@@ -434,6 +434,7 @@ static int build_mount(struct daemon *daemon, struct err *e)
 		.cluster = daemon->cluster,
 		.folders = daemon->folders,
 		.peername = daemon->config->cluster.peername,
+		.commit = daemon->opt->commit,
 		.source = { .config = show_config,
 			    .problems = show_problems,
 			    .invitation = show_invitation,
@@ -680,7 +681,7 @@ int daemon_run(const struct options *opt, void (*ready)(void *arg), void *arg, s
 		return EXIT_USAGE;
 	code = start(&daemon, e);
 	if (code == EXIT_OK) {
-		log_info("pinfs %s, peer %s (%s), %s%s", PINFS_VERSION,
+		log_info("pinfs %s, commit %s, peer %s (%s), %s%s", PINFS_VERSION, opt->commit,
 			 daemon.config->cluster.peername, daemon.consensus->ops->name,
 			 daemon.mountpoint.path ? "mounted at " : "without a mount",
 			 daemon.mountpoint.path ? daemon.mountpoint.path : "");

@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "daemon/commit.h"
 #include "daemon/daemon.h"
 #include "daemon/env.h"
 #include "daemon/first_start.h"
@@ -245,6 +246,7 @@ int main(int argc, char **argv)
 		options_clear(&options);
 		return EXIT_USAGE;
 	}
+	options.commit = build_commit;
 	if (options.command == COMMAND_MOUNT && !options.foreground)
 		close_inherited(options.mountpoint ? fs_connection(options.mountpoint) : -1);
 	signal(SIGPIPE, SIG_IGN);

@@ -24,6 +24,7 @@ enum command {
 
 struct options {
 	enum command command;
+	const char *commit; /* The commit of the build (commit.h). */
 	/* The mount point, or NULL for ~/pinfs. With --export, it is instead the folder whose
 	 * pinset is printed. */
 	const char *mountpoint;

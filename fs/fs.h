@@ -46,6 +46,7 @@ struct fs_options {
 	struct folders *folders;
 	struct fs_source source;
 	const char *peername;
+	const char *commit;     /* of the build, for state/info.json; NULL leaves the key out */
 	struct mbox *mbox;      /* the event loop's mailbox */
 	struct mbox_msg *ended; /* posted to @mbox when a user unmounts the file system */
 };

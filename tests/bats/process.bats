@@ -478,6 +478,16 @@ init_waits() {
 	grep -E '^[0-9-]+T[0-9:]+Z info .*mounted at' "$M.log"
 }
 
+@test "the log of a start and state/info.json give the commit, and --version keeps its form" {
+	local commit
+	pinfs_start "$M" "$C"
+	commit=$(jq -r .commit "$M/state/info.json")
+	[[ $commit =~ ^([0-9a-f]{12}|unknown)$ ]]
+	[ "$commit" != unknown ] || ! git -C "$project" rev-parse HEAD
+	grep -F "pinfs $(jq -r .version "$M/state/info.json"), commit $commit, peer " "$M.log"
+	[[ $("$PINFS" --version) =~ ^pinfs\ [0-9][0-9a-z.~]*(\ without\ raft)?$ ]]
+}
+
 @test "SIGTERM stops the peer within 10 s even if files are open" {
 	pinfs_start "$M" "$C"
 	exec 5<"$M/state/export"

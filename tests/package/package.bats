@@ -249,6 +249,7 @@ alice_pins_content() {
 	mkdir "$at/tar"
 	tar -xzf "$at"/build/meson-dist/pinfs-*.tar.gz -C "$at/tar" --strip-components 1
 	install_from "$at/tar" /usr/local
+	grep -qF "$(git -C "$at" rev-parse HEAD | cut -c 1-12)" "$R/usr/local/bin/pinfs" # a tarball knows its commit
 	journey /usr/local/bin/pinfs
 }
 

@@ -185,9 +185,11 @@ static void *run_daemon(void *arg)
 {
 	struct peer *peer = arg;
 	const struct path folder = disk_folder(peer->machine->name);
-	struct options options = {
-		.command = COMMAND_MOUNT, .config = folder.s, .foreground = true, .no_mount = true
-	};
+	struct options options = { .command = COMMAND_MOUNT,
+				   .config = folder.s,
+				   .foreground = true,
+				   .no_mount = true,
+				   .commit = "simulated" };
 	char address[64 + PEERID_TEXT_MAX];
 	struct err e = { 0 };
 	int code;
