@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Which failed journeys ./test repeats: CONTRIBUTING.md, "Flaky tests". Each test runs a small journey of its own.
+# Which failed journeys ./test repeats: tests/README.md, "Flaky tests". Each test runs a small journey of its own.
 # shellcheck disable=SC2154,SC2016 # what the library sets; the inner journey expands its own variables
 # bats file_tags=root
 load lib/common
