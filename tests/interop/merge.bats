@@ -162,6 +162,7 @@ remove_copy() {
 	wait_for 60 compgen -G "$F1/code/.git.conflict-*"
 	# shellcheck disable=SC2016,SC2154 # The quotes are those of Markdown, and common.bash sets project.
 	sed -n '/^To get the commits out/,/^7/s/^[1-7]\. `\([^`]*\)`.*/\1/p' "$project/docs/files.md" >"$D/commands"
+	[ "$(wc -l <"$D/commands")" = 7 ]
 	(cd "$F1/code" && bash -e "$D/commands")
 	[ "$(git -C "$F1/code" log --format=%s | grep -c '^work')" = 2 ]
 	[ -z "$(git -C "$F1/code" status --short)" ]

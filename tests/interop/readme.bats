@@ -89,9 +89,9 @@ same_pinsets() {
 	type_until 'cat files/trip/hotel.txt'
 	host_plug 2
 
-	stage "the conflict is resolved, and the folder is restored from its backup"
+	stage "the conflict is resolved"
 	type_until 'Seat 14'
-	at alice 'diff -r ~/files-backup/ files/'
+	prints alice 'ls files/trip' 'hotel.txt  plan.txt  ticket.txt'
 
 	stage "the files outlast their earlier versions and a garbage collection"
 	type_rest

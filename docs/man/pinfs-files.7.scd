@@ -1,0 +1,582 @@
+pinfs-files(7)
+
+# NAME
+
+pinfs-files - the folder files/ of a mounted pinfs
+
+# DESCRIPTION
+
+_files/_ shows the content of each pin that has a name, as ordinary folders and
+files. What programs write there is stored in the cluster. This page has the
+exact rules. _docs/files.md_ is the guide to daily work, and *pinfs-tree*(7)
+explains terms such as pin and holder, and the other files of the mount.
+
+```
+files/NAME/...                 the present version of a folder
+files/NAME~versions/TIME/...   its earlier versions (not listed)
+files/~versions/TIME/NAME/...  all folders at one time (not listed)
+files/~versions/TIME.json      the dump that sets them back
+files/NAME~stored              waits until it is stored (not listed)
+files/NAME~abcd1234/...        another pin or version of that name
+```
+
+Each *name* directly in _files/_ is one pin, which is a folder or a single file.
+Each stored state of it is a *version*. A new version keeps the options of the
+pin, and a new name gets the defaults. _status/files_, _status/copies_ and
+_status/conflicts_ show the state of the names.
+
+_files_ is a link to _.files/_, so that *cp -a*, *rsync -a*, *tar*, *find* and
+*du* of the whole mount do not read the content. *To back up the content, give
+rsync the path files/ with its slash, and give tar, restic or borg the
+folder .files.* Otherwise they save only the link.
+
+Programs that follow links, such as *zip -r* without *-y*, do read the content.
+For their sake, the link is not listed on a peer that has named pins of which
+none was made in _files/_; it works there all the same. If other users may enter
+the mount, the link belongs to root, because *rsync* does not follow the links
+of other users.
+
+# READING
+
+Only what you read is transferred from other peers. If several pins have the
+same name, the newest one gets it, and the names of the others end in "~" and
+the last 8 characters of their CID. They keep these names until you rename them,
+so a removed name never shows other content. The parts of sharded content are
+not shown as names.
+
+With Linux 6.2 or later, the kernel caches the names and attributes of up to
+400000 files until another peer changes their folder. An older kernel asks for
+them again after a second. For this cache, *pinfs* runs the helper process
+*fuse-notifier*. If *pinfs* is killed, programs that use the mount get an error.
+But they can hang if the same SIGKILL also hits the helper, as in a container.
+*umount -f* releases them, and so does the next run of *pinfs* by that user,
+even *pinfs --version*.
+
+## Missing content
+
+Reading, and *stat* inside a folder, fail after 15 s if no reachable IPFS node
+has the content. For the next entries of that folder, the same program waits
+only for a second, and other names are not delayed. The listing of a folder that
+cannot be fetched has the entries with unstored changes, and then ends with the
+error. *rm -r* needs no content, at any depth.
+
+For names and their earlier versions, listing, *stat*, *mv* and *rm* wait only
+about one second for content, and two for a Kubo that hangs. Until its first
+block has arrived, a name looks like a folder if its CID can be that of one
+(dag-pb), and otherwise like a file of 4 MiB. Opening it waits for the block,
+and corrects this guess. If *cp* fails for that reason, repeat the command.
+
+While Kubo lacks a file, the size that its folder states is shown. If that was
+too small, the next open fails once with EIO, so that no copy is cut short.
+
+## When the present version cannot be fetched
+
+A peer keeps its complete version of a name until it has a later complete one,
+even beyond its expiry. It shows this version while the writer of the present
+one is down, and for 5 minutes after a block has failed to arrive within 10 s.
+If the present version is a merge, the peer keeps all sides that it has, and
+shows the one with its own changes.
+
+A peer never falls back to a version that lacks a change which it has saved. It
+shows an incomplete version instead, whose missing parts cannot be read. The
+complete one is still in _NAME~versions_ or _ipfs/kept_.
+
+Changes of a folder that shows such a version are merged like any other. But
+removing the whole folder also removes the present version, which you have not
+seen. It stays as an earlier version.
+
+A copy that is kept beyond its expiry is listed in _ipfs/kept_. It also ends
+when the name is removed, or when you write its CID to _ipfs/release_. After
+*mv*, it stays until the peer has the content at the new place, but is not shown
+there.
+
+## Content of other programs
+
+Other programs can store names that Linux cannot hold: those of over 255 bytes,
+those with "/" or NUL, ".", "..", and the empty name. Such an entry is shown as
+_START~HASH~1.EXT_. In the start of the name, "\_" replaces those characters and
+leading dots. _HASH_ has 16 digits that depend only on the name. If the result
+is taken, a higher digit replaces the 1. Later versions keep the true name,
+unless you copy or move the entry. Only the empty name is stored as it is shown,
+once its folder needs several blocks.
+
+They can also write invalid UnixFS, the format of files and folders in IPFS. Of
+several entries with the same name, only the first one is shown, and a change of
+the folder drops the others. Reading a file fails with EIO if its parts have
+names, or do not match their stated sizes or number. A folder whose shards have
+an unknown hash function or a fanout of over 1024 looks like such a file, and so
+does a symbolic link that Linux cannot hold.
+
+Content that is not UnixFS, such as dag-cbor, can be renamed and removed, but
+not changed (EPERM).
+
+# WRITING
+
+When a command ends, its changes are on the disk of this peer, apart from what
+the kernel has not written yet. *fsync* waits for that disk, and not for the
+cluster. A peer that could never store a change refuses it with EROFS: a
+follower, and a peer whose pinset is missing.
+
+A name is *stored* as a new, recursive pin when it has not changed for 2
+seconds. A name that keeps changing is stored after 5 minutes, or after 128 MiB
+of changes. Each version shows the folder at one moment, and its cost depends
+only on what has changed. An entry that is created and removed between two
+versions causes no new one. Kubo gets the finished parts of a large file while
+it is written, and releases them if the file is removed before it is stored.
+
+## Waiting for the cluster
+
+*sync files/NAME* stores the name at once. It waits until a holder, which can be
+this peer, has all earlier changes on its disk, or it returns the reason why
+that is not possible. Just after another peer has become unreachable, it can
+take 5 seconds longer. _status/files_ lists the name until another peer has it.
+*sync files/* waits for all names.
+
+Reading _files/NAME~stored_ does the same and returns the CID, and
+_files/~stored_ waits for all names. If *pinfs* cannot see the name of a
+program, as in another container, its *fsync* of a name waits as *sync* does,
+unless files in that name are open for writing.
+
+## Files that keep changing
+
+A file is *busy* once it has changed for 10 seconds without a pause of 2
+seconds, as a log does. It then no longer delays the other files of its name,
+whose version has the busy file as it is at that moment. A name can have up to
+63 busy files.
+
+Files that are overwritten again and again, such as a database, could fill the
+disks with earlier versions. So each name has a credit of 1 % of the space of
+its smallest holder, and regains that much in an hour. A version uses up the
+bytes that it sends to Kubo, less the growth of the name. Without credit, a
+version waits for up to 5 minutes if it changes only files that the version
+before it has overwritten too, and at most 64 of them. *sync* never waits for
+credit. Each peer counts its own versions since its start. A holder counts only
+if it runs *pinfs* and has the metric *freespace*.
+
+## Files that are being written
+
+A file that a program creates or empties, and then writes in one go, is a
+*draft* until it is closed, synced or renamed. The last close of the open file
+counts, so the output of *{ a; b; } > FILE* is one draft. Until then, versions
+have the former content, _status/files_ names the file, and *sync* does not wait
+for it. After 5 minutes or 128 MiB, other peers also see the draft, as
+_NAME.partial-ID_.
+
+Files that are opened for appending, and those of SQLite, are no drafts. A draft
+that replaces no content also ends when its process syncs another file in the
+same folder, as LevelDB and RocksDB do.
+
+After a failed write, or a crash before the close, a draft stays unfinished.
+_status/files_ and _health/problems_ then name it, and *sync* fails, until you
+write the file again, remove it, or accept it with *touch*.
+
+A file that is removed or replaced while it is open keeps its content until its
+last close, through a temporary pin in Kubo. Parts that this Kubo lacks can be
+read only while some version has them. If the file was removed or replaced on
+this peer, its link count is 0.
+
+## Limits
+
+Changes that are not stored yet can take 256 MiB of memory, which is enough for
+about half a million files. Storing that many takes about 800 MB in all. The
+changes can also fill the disk of the data folder, except for 96 MiB, or a
+twentieth of a small disk. At these limits, writers wait while a version is
+being stored, and get ENOSPC if none can be stored. See also
+"When space runs out" in *pinfs-tree*(7).
+
+A file can have 1024 TiB, and a path can have 2048 folders.
+
+## Failures
+
+While Kubo is down, programs can read and change all content that it has, and
+the changes are stored when it is back. If *pinfs* cannot read Kubo's repository
+(see *IPFS_PATH* in *pinfs*(1)), only what was used lately is available. New
+folders, and the files in them, need no Kubo.
+
+Until a name is stored, its changes are in a log on this peer, which continues
+with them after a crash. A stop first stores them, for 4 seconds at most. The
+log of the peer, *pinfs --check* and *pinfs --export* name what is left.
+
+If the log of the changes is damaged, the peer starts with what it can read. The
+affected files become unfinished drafts, whose unreadable bytes are zeros.
+_health/problems_ names them, and the folder that has the damaged parts.
+
+## Attributes
+
+Permissions, modification times and symbolic links are stored. Owners, set-ID
+bits, sticky bits and extended attributes are not. The list of extended
+attributes is empty, and reading or setting one fails with EOPNOTSUPP, so a
+Samba share needs *store dos attributes = no* and *map readonly = yes*.
+
+A hard link is made as a copy, and fails with EPERM if the file is open for
+writing. Pipes, sockets and devices cannot be created. Locks and *inotify*(7)
+work only within one machine.
+
+Content without a time of its own shows the time of the first pin of its folder.
+If only a temporary entry has changed the time of a folder, the cluster gets
+that time with the next change.
+
+The ctime and the inode number are not stored, but they show changes to programs
+such as *git*, *restic* and *borg*. They can differ once after a restart of the
+peer, and these programs then read unchanged files again. After a restart, the
+ctime has the seconds of the modification time, so *tar -g* and *find -cnewer*
+can miss a file that was replaced by one with an old time.
+
+## CIDs
+
+On a peer that has never been in a cluster with another peer, and wherever
+*fuse.merge* is off, a stored folder has the CID that this command gives:
+
+```
+ipfs add -r --hidden --cid-version=1 --raw-leaves=false \\
+    --preserve-mode --preserve-mtime
+```
+
+*mv* keeps the CID, unless the former name gets new content within seconds. Two
+names with equal content get two CIDs, because one of the times is moved by a
+few nanoseconds.
+
+Otherwise a version has *stamps*, which say when each entry was written, and so
+do all later versions of that folder. Each such version has a CID of its own,
+even if only *mv* has made it. Files keep their CIDs, and so do subfolders that
+have not changed since they were first stored. Kubo, its gateway and earlier
+releases read these versions as usual. Stamps contain no names of peers or
+machines.
+
+# SEVERAL PEERS
+
+With *fuse.merge*, which *pinfs --init* sets, several peers can work in one
+folder at the same time, or months apart. They end with the same folder, which
+has all changes. The merge takes a few seconds. Until then, each peer shows its
+own version, and the others as _NAME~abcd1234_. The metadata *pinfs.host* of a
+version names the peer that has made it.
+
+This is what happens when two peers change a folder before they learn of each
+other's change:
+
+- One writes, removes or renames a file that the other leaves alone. The change
+  is kept.
+- Both write different bytes to a file. The file that was stored later keeps the
+  name, and the other one becomes a conflict copy.
+- One writes a file, and the other removes it or its folder. The file stays.
+- One writes a file, and the other renames it. Both names exist afterwards.
+- Both set the mode or the time of a file. The later change wins. If one writes
+  the file instead, the written file wins.
+- One renames _files/NAME_ and does not use that name again within seconds, and
+  the other changes something in it. The folder has the new name and all
+  changes. Until the merge, the other peer can list both names, and has its
+  change only under the old one.
+- One removes _files/NAME_, and the other changes something in it. The whole
+  folder stays.
+- Both make _files/NAME_. The two become one folder.
+- One brings back a version or imports a dump, and the other writes a file. The
+  result is the restored folder, with a conflict if it has a file of that name.
+
+The options of the pin are not merged: the folder gets those of one side. So
+change them only while no peer has changes that the others lack.
+
+Pins that were made by hand are never changed or merged with each other, even if
+they have the same name. Edits of one such pin are merged.
+
+## Conflict copies
+
+A conflict copy is an ordinary file beside the other one. Its name has the peer
+that wrote it and the time, as in
+_letter.conflict-laptop-2026-12-26T09-30-00Z.odt_. _status/conflicts_ lists
+these copies.
+
+An SQLite database counts as one file together with its _-wal_, _-shm_ and
+_-journal_, which are recognised by their first bytes. A folder whose name ends
+in _.git_ also counts as one file. In a conflict, each of the two states is kept
+whole. Keep a database inside of a folder, because the names directly in
+_files/_ are separate pins. Other data that consists of several files is merged
+file by file.
+
+Reading causes no conflict: a change of _-shm_, of an empty _-wal_, or of
+_index_ and _FETCH_HEAD_ counts as a change of time. A reader that moves the
+rows of a _-wal_ into its database does change it.
+
+A repository in which *git fetch* has only added objects, remote branches and
+tags, or that has had only *git add*, never takes the name from one with other
+changes. A fetch that rewrites _packed-refs_ or fetches into submodules counts
+as any other change. _docs/files.md_ explains how to get the commits out of a
+conflict copy.
+
+## When changes of other peers appear
+
+A peer shows the changes of others also while its own programs keep writing in
+the folder. But while it has unstored changes there, the other version can
+appear later:
+
+- It appears only when this peer has fetched all of it, or a holder has if this
+  peer is none. A version that this peer is storing has to be stored first.
+- If both sides have changed the same file, database or repository, or have made
+  the same subfolder, it appears when the changes of this peer are stored and
+  merged. The same holds if this peer has changed over 1000 entries in the same
+  folders, or if the folder has no stamps.
+- If it replaces a file that is open for writing here, it waits for the close,
+  for up to 5 minutes.
+- If its folders cannot be read within a second or two, the peer tries again
+  after a minute.
+
+## Open files
+
+A program can read an open file whatever other peers do. A write gets ESTALE if
+another peer has changed the bytes of the file, or removed it, since it was
+opened. The file stays usable after a *touch* or a *chmod*, and follows a rename
+of itself or of a folder above it. But these cases count as a removal:
+
+- The file has moved to another name in _files/_, or has become a conflict copy.
+- Its old path has another file, as after the rotation of a log.
+- It has both a new path and a new time or mode when this peer sees the change,
+  unless the new path comes from the rename of a name in _files/_.
+- The same version has several new copies of the file, or so many changes that
+  the new path is not among the first 1000.
+- A program on this peer has begun to write to the file under its new name.
+
+Versions do not record renames. So an open file also follows to a copy with its
+bytes, time and mode, if it disappears in the same version, as after *cp -p* and
+*rm*.
+
+A program that has a replaced or removed database open also gets ESTALE when it
+creates, writes or truncates the _-journal_ or _-wal_, which would damage the
+new database. The same holds if another peer has moved only one of the two
+files, or if the program creates the journal at the old path of a moved
+database. It has to open the database again.
+
+An open folder, such as the working directory, stands for its path, and gets
+ESTALE when that path is gone.
+
+## Versions that stay apart
+
+If two versions cannot be merged, both stay in _files/_, one of them as
+_NAME~abcd1234_, and _health/problems_ has the commands that resolve this. If
+you change or move that version, it becomes a folder of its own. The causes are:
+
+- *fuse.merge* is off, or *ipfs-cluster-service* or an earlier release has made
+  one of the versions.
+- The versions began as different folders, for example in two clusters that were
+  connected later.
+- No holder of one of the versions can merge, or the content of one is missing.
+  This is reported after 5 minutes.
+- The versions together list over 500 writers, or link to the same subfolders so
+  often that over 262144 entries would be compared again. This is reported at
+  once, and the merge is retried only when one of them changes.
+
+## Limits of merging
+
+A peer that changes or merges a folder counts as a new *writer* after each
+start, and after it has lost or regained its connection. A folder remembers its
+last 128 writers. If a peer changes the folder while it is away for longer than
+that, no change is lost, but the merge can bring back removed files, or make
+needless conflict copies. That also affects what other peers change before they
+have that merge, and a folder with more writers that an earlier release changes
+or merges. If the folder was also renamed, and an earlier release or more than
+32 peers had created it, both names can stay as separate folders.
+
+A name without stamps can disappear if one peer renames it, and another one
+changes or removes it before it learns of that. With *fuse.merge*, that concerns
+only pins that _files/_ did not make. The same can happen if a disconnected peer
+brings back such a version while another peer changes its expiry. The content
+stays in _NAME~versions/_ until it expires.
+
+## Joining with own folders
+
+A peer that has run alone brings its pins along when it joins a cluster. If the
+cluster already has one of its names, the folder of the joining peer gets the
+name of that peer as a suffix: _site_ becomes _site.bob-pc_, or _site.bob-pc-2_
+if that is taken. Its earlier versions and unstored changes move with it. A file
+keeps its extension, as in _notes.bob-pc.txt_, if *pinfs* can read Kubo's
+repository. The log, _events_ and _audit_ record each "rename".
+
+The other peers learn of the new pins only afterwards, so their folder never
+changes. Until then, _health/ready_ is 0 and *sync* waits. If no changes of the
+cluster arrive for 30 seconds, joining continues with those that have arrived.
+
+A CID that both sides have keeps the name and the options that it has in the
+cluster, unless it is only an earlier version there. Pins that were made by hand
+are renamed only if one side has made a pin of that name in _files/_.
+
+When two peers meet, the first of these rules that tells them apart decides
+which one joins:
+
+. It was started with *--join*.
+. It has never been in a cluster with another peer.
+. It was given an address, by *--bootstrap*, _peerstore_, *peer_addresses* or
+  _peers/add_.
+. It has had the secret for the shorter time.
+
+*ipfs-cluster-service* and earlier releases never rename their folders. A peer
+that has always been alone joins such a peer if it was given an address, or
+finds that peer by mDNS at its first start.
+
+# EARLIER VERSIONS
+
+A version that was replaced or removed stays as _NAME~versions/TIME_, where the
+time is in UTC. It is read-only, but shows the modes that it had. Changes that
+were not stored yet are gone after *rm*. These commands bring a version back
+without copying it:
+
+```
+$ rm -r files/site
+$ mv files/site~versions/2026-12-24T09-30-00Z files/site
+```
+
+To keep a version for good, move it to a name of its own. Do not set a folder
+with stamps back by editing its pins: a merge can undo that, and a version that
+you make present beside a later one becomes an earlier version again.
+
+*Whatever was in a folder for an hour can be brought back for
+fuse.versions_days*, by default a week. A version stays for that long in these
+cases, and otherwise for an hour:
+
+- It was the present version at a full hour, or an import has displaced it.
+- It is the last stored state of a name that was removed, or moved into another
+  folder.
+- It is the state before a change that shrinks the name by more than a tenth.
+  This applies once for each name and hour.
+- Its age is not certain, because another peer has written it, or because this
+  peer has restarted, set its clock or lost contact.
+
+A pin that _files/_ did not make stays for good after an edit or *mv*, because
+links to its CID may exist. The expiry of a replaced version is rounded up to 10
+minutes, which shortens the history of the cluster. An expiry that a user has
+set is not extended. But while this peer runs, any version stays as long as
+other peers are still copying its successor, or something that *mv* has moved
+out of it.
+
+These periods are measured by the time of the cluster. A peer does not know that
+time if it is disconnected, or if its clock is behind that of the others or
+ahead of most of them. The period then begins when a peer with the right time
+learns of the version. If none does for 30 days, or for a day in the case of a
+one-hour version, the peer uses its own clock. So on a disconnected peer, the
+versions that stay for days end 30 days late.
+
+## Records
+
+Every peer can change the pins of earlier versions. So a peer also keeps a
+private *record* of each version that _files/_ has made, and that was complete
+on this peer while it was the present one. Kubo keeps the version for as long as
+a record of it lasts.
+
+*If a state of a folder was complete on a holder at a full hour, or was its last
+one, no other machine can remove it from there for fuse.versions_days.* The same
+holds for the first state of each day in UTC, and for the state before a
+removal. Other records last for an hour.
+
+These periods begin when the next state is complete on this peer, or when the
+version is removed or moves away. They follow this peer's setting and clock, and
+do not end before the time of the cluster agrees. If the clock jumps forward
+while the peer runs, the periods that have begun are extended by as much, until
+the next start.
+
+Apart from a lack of space, only these commands on this machine end records
+early:
+
+- *rm -r* of a version in _NAME~versions/_, or of that whole folder, ends the
+  records of these versions.
+- A write to _ipfs/gc_ ends those of all versions that the pinset no longer
+  allocates to this peer. So does *POST /ipfs/gc*, if the owner of the peer
+  sends it on this machine. Other requests and automatic collections end none.
+- A write to _ipfs/release_ does the same for one CID.
+
+If a present version has left the pinset or lost its name, _NAME~versions/_
+lists its record. If more than two folders have vanished in that way, or all
+that this peer has held, _health/problems_ has the command that brings them
+back, for a day.
+
+Records are not in _pins/_, _by-name/_, _ipfs/kept_ or a dump. They survive
+imports, *rm -r state* and a change of the consensus mode. While a CID has a
+record, a direct pin of it fails, because Kubo pins it recursively. Peers
+without copies or without *fuse.keep_records*, earlier releases and
+*ipfs-cluster-service* keep no records.
+
+## All folders at one time
+
+_files/~versions/TIME/_ shows all folders as they were at that time, and is
+read-only. *mv* copies a folder from there back to _files/_, without reading its
+content. Pins that _files/_ did not make are left out.
+
+The state of a folder comes from this peer's records, or else from the versions
+in the pinset. So a holder that was switched off shows the state that it had. If
+the record of a state has ended, the state before it is shown.
+
+_~versions_ lists the times at which something has changed, and the moment
+before each removal. Changes that are older than an hour share the next full
+hour. Any other time can be typed:
+
+```
+2026-12-24                 midnight, in UTC
+2026-12-24T09-30           "T", "_", "-" or a space; then "-" or ":"
+2026-12-24T09:30:15.250Z   with seconds and a fraction
+2026-12-24T10:30+01        in another zone; also +0100 or -05:00
+```
+
+_~versions/TIME.json_ is the dump that sets all folders back to that time, on
+all peers, through _state/import_. It has the folders as they were, without an
+expiry, and the present ordinary pins, except those that have taken the name of
+such a folder. A folder whose state at that time this peer does not know stays
+as it is. Only the owner of the peer can read the dump, and only in the mount.
+Its size is 0 until it is opened.
+
+A pin that is called "~versions" hides this folder until you rename it. Creating
+that name in _files/_ fails with EROFS.
+
+## Versions on a full disk
+
+While less than a twentieth of Kubo's space is free, records and versions with
+an expiry end early, and _health/problems_ says so. They end in this order, and
+the oldest first within each group:
+
+. The one-hour versions end first. No other version ends until their space has
+  been collected.
+. The other versions follow. A peer that keeps records spares the first state of
+  each day, and the last state of each name.
+
+One version ends for each new version, and a tenth of them each hour. Its
+records end at once. Its pin ends 10 minutes later, or at once on a peer that
+does not know the time of the cluster. The newest version is spared for an hour.
+
+A peer that keeps records, and whose repository *pinfs* has created, is faster
+if a read, a write or the copy of a present version lacks room. The first group
+then ends at once, and the older half of the second group as often as needed.
+Reads and writes wait meanwhile. So another machine that fills the disk can thin
+the history to days, but no further.
+
+## Removing
+
+*rm* keeps any pin as an earlier version. Names that _files/_ did not make count
+for the MASS-REMOVAL LIMIT of *pinfs-tree*(7). Removing other names is not
+limited. But if one burst removes more than 100 names, or more than two that are
+a tenth of all names, _health/problems_ has the command that brings them back,
+for a day.
+
+*rm -r* in _NAME~versions/_ removes earlier versions, without reading their
+content. If unstored changes need the version, the command waits until they are
+stored, or fails with EBUSY. Other programs, which remove a folder file by file,
+get EROFS, and can remove the pin in _pins/_ instead. Until Kubo has collected
+garbage, the command "undo rm" in _README_ brings removed versions back.
+
+The space becomes free on each peer when its records have ended and its Kubo has
+collected garbage. A write to _ipfs/gc_ does both, once that peer has learned of
+the removal.
+
+# RIGHTS
+
+The files belong to the user who runs the peer, and have the modes that programs
+gave them. With *allow_other*, other users can read what these modes permit,
+here and over HTTP. To change something, they also need the right to change pins
+(otherwise EACCES), which the option *write* of *pinfs*(1) gives to a group.
+
+That group is the group of all files. When one of its users creates something,
+the group gets the permissions of the owner. Each of its users is shown as the
+owner of all that the group may write, so that *cp -a* and *rsync -a* can set
+modes and times. These users can also rename and remove all names in _files/_,
+and their earlier versions.
+
+All peers of the cluster see the files, and trusted peers can change them.
+
+# SEE ALSO
+
+*pinfs*(1), *pinfs-tree*(7), *pinfs.json*(5), _docs/files.md_,
+_docs/recovery.md_
