@@ -46,7 +46,7 @@ configure() {
 }
 
 @test "without apt, ./run prints what is missing, and the command that docs/installing.md has for the system" {
-	local program system wanted
+	local program system wanted documented
 	mkdir "$D"
 	for program in bash env dirname sed grep paste; do
 		ln -s "$(command -v "$program")" "$D/$program"
@@ -57,6 +57,7 @@ configure() {
 		[[ $output == *"Missing programs and libraries: cc meson ninja pkg-config "*" libuv lmdb"* ]]
 		wanted=$(sed '/^#/d' "$project/packages/$system" | paste -sd ' ')
 		[[ $output == *" $wanted"* ]]
-		grep -F " $wanted\`" "$project/docs/installing.md"
+		documented=$(grep -o "[^\`]* packages/$system)" "$project/docs/installing.md")
+		[[ $output == *"  $(cd "$project" && eval "echo $documented")" ]]
 	done
 }

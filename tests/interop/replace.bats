@@ -42,6 +42,7 @@ typed() {
 	local line
 	line=$(grep -o -m 1 "\`$2[^\`]*" "$page" | head -n 1)
 	line=${line#\`}
+	line=${line/#pinfs /$PINFS }
 	on "$1" timeout 20 bash -c "${line//\~\/pinfs/$(mnt "$1")}"
 }
 
@@ -53,6 +54,7 @@ may_go_on() {
 # replace N: what the page says, for one peer.
 replace() {
 	go_stop "$1"
+	HOME=$BATS_FILE_TMPDIR IPFS_CLUSTER_PATH=$(cfg "$1") typed "$1" "pinfs --check"
 	ours_start "$1"
 	wait_for 60 may_go_on "$1"
 }
