@@ -266,6 +266,8 @@ static void stream_begin(struct http_request *rq)
 			    rq->stream_length ? rq->stream_length : MHD_SIZE_UNKNOWN);
 	else if (rq->stream_end < 0)
 		http_fail(rq, 500, "%s", rq->stream_error.msg);
+	else if (rq->stream_status)
+		http_reply_empty(rq, rq->stream_status);
 	else
 		http_reply_empty(rq, rq->stream_always ? 200 : 204);
 	http_header(rq, "Trailer", "X-Stream-Error");

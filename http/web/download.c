@@ -67,6 +67,71 @@ static const char *type_of(const struct buf *start)
 								   : "text/plain; charset=utf-8";
 }
 
+/* ---- conditions: RFC 9110, section 13 ---- */
+
+/* The ETag of a file is its CID in quotes. Folders, links, and files with changes that are not
+ * stored yet have none, and the text is empty. */
+struct etag {
+	char s[CID_TEXT_MAX + 3];
+};
+
+static struct etag etag_of(const struct client_entry *entry)
+{
+	struct etag etag = { "" };
+
+	if (S_ISREG(entry->mode) && cid_defined(&entry->cid))
+		snprintf(etag.s, sizeof(etag.s), "\"%s\"", cid_text(&entry->cid).s);
+	return etag;
+}
+
+/* Returns whether the value of If-Match or If-None-Match is "*", or lists @etag. */
+static bool lists_etag(const char *list, const struct etag *etag, bool accepts_weak)
+{
+	if (strcmp(list, "*") == 0)
+		return true;
+	for (const char *at = list; etag->s[0] && (at = strstr(at, etag->s)); at++)
+		if (accepts_weak || at == list || at[-1] != '/')
+			return true;
+	return false;
+}
+
+/* Adds the ETag to the reply, and sets the status 304 if the client has the content already.
+ * Returns 0 or -errno. Call it only if the client may read @entry. */
+static int check_conditions(struct job *job, const struct client_entry *entry)
+{
+	const char *match = job->conditions[JOB_IF_MATCH];
+	const char *none_match = job->conditions[JOB_IF_NONE_MATCH];
+	const struct etag etag = etag_of(entry);
+
+	if (match && !lists_etag(match, &etag, false)) {
+		job->status = 412;
+		return err_set(&job->client.error, -ESTALE,
+			       "The content has changed. Download it again from the start.");
+	}
+	if (none_match && lists_etag(none_match, &etag, true))
+		job->status = 304;
+	return etag.s[0] ? headers_add(&job->headers, "ETag", etag.s) : 0;
+}
+
+/* Returns whether the client gets only the headers. They are sent with the first bytes, which the
+ * server then leaves out. */
+static bool wants_no_body(const struct job *job)
+{
+	return job->is_head || job->status == 304;
+}
+
+/* Returns the value of the header Range, or NULL if the whole file must be sent. A client that
+ * resumes the download of another content gets the whole file. */
+static const char *wanted_range(const struct job *job, const struct client_entry *file)
+{
+	const char *known = job->conditions[JOB_IF_RANGE];
+	const struct etag etag = etag_of(file);
+
+	if (wants_no_body(job) || (known && (!etag.s[0] || strcmp(known, etag.s) != 0)))
+		return NULL;
+	return job->conditions[JOB_RANGE];
+}
+
 /* ---- files ---- */
 
 static int send_range(struct job *job, struct content_open *open, uint64_t offset, uint64_t length,
@@ -91,9 +156,10 @@ static int send_range(struct job *job, struct content_open *open, uint64_t offse
 
 /* Reads the header Range: "bytes=FIRST-LAST", "bytes=FIRST-" or "bytes=-LENGTH". Other forms are
  * ignored, as in RFC 9110. Media players need ranges to seek, and on iPhones to play at all. */
-static int choose_part(struct job *job, uint64_t size, uint64_t *ret_first)
+static int choose_part(struct job *job, const struct client_entry *file, uint64_t *ret_first)
 {
-	const char *range = job->range;
+	const char *range = wanted_range(job, file);
+	const uint64_t size = file->size;
 	uint64_t first, last = size - 1;
 	char value[80], *end;
 
@@ -127,17 +193,20 @@ static int choose_part(struct job *job, uint64_t size, uint64_t *ret_first)
 static int send_file(struct job *job, const struct client_entry *file, struct buf *bytes)
 {
 	struct content_open *open;
-	uint64_t first;
+	uint64_t first = 0;
 	int r = client_open(&job->client, file, &open);
 
 	if (r < 0)
 		return r;
-	r = choose_part(job, file->size, &first);
+	r = check_conditions(job, file);
+	if (r == 0)
+		r = choose_part(job, file, &first);
 	if (r == 0)
 		r = client_read(&job->client, open, 0, START_BYTES, bytes);
 	if (r == 0) {
 		job->type = type_of(bytes);
-		r = send_range(job, open, first, job->length, bytes);
+		r = wants_no_body(job) ? job_send(job, bytes)
+				       : send_range(job, open, first, job->length, bytes);
 	}
 	client_close(&job->client, open);
 	return r;
@@ -146,8 +215,10 @@ static int send_file(struct job *job, const struct client_entry *file, struct bu
 /* A link is never followed. Its target is sent as a text. */
 static int send_link(struct job *job, const struct client_entry *link, struct buf *bytes)
 {
-	const int r = client_readlink(&job->client, link, bytes);
+	int r = client_readlink(&job->client, link, bytes);
 
+	if (r == 0)
+		r = check_conditions(job, link);
 	job->type = "text/plain; charset=utf-8";
 	return r < 0 ? r : job_send(job, bytes);
 }
@@ -222,6 +293,8 @@ static int send_archive(struct job *job, const struct client_entry *folder, cons
 
 	job->type = "application/x-tar";
 	if (r == 0)
+		r = check_conditions(job, folder);
+	if (r == 0)
 		r = client_check_repeats(&job->client, folder, FIRST_CHECK_STEPS);
 	if (r < 0)
 		goto out;
@@ -229,7 +302,7 @@ static int send_archive(struct job *job, const struct client_entry *folder, cons
 	if (r < 0)
 		goto out;
 	r = archive_entry(job, folder, name, bytes);
-	if (r < 0)
+	if (r < 0 || wants_no_body(job))
 		goto out;
 	while ((r = client_walk_next(&job->client, &walk)) > 0) {
 		if (r == CLIENT_LEAVE)
@@ -276,6 +349,9 @@ static int add_headers(struct job *job, const char *name, bool is_folder)
 	if (r < 0)
 		goto out;
 	r = headers_add(&job->headers, "Content-Disposition", (const char *)value.data);
+	if (r < 0)
+		goto out;
+	r = headers_add(&job->headers, "Cache-Control", "private, no-cache");
 	if (r < 0)
 		goto out;
 	r = headers_add(&job->headers, "Content-Security-Policy",

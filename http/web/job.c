@@ -198,7 +198,8 @@ static void job_free(struct job *job)
 		buf_deinit(buffers[i]);
 	http_query_clear(&job->query);
 	free(job->variable);
-	free(job->range);
+	for (size_t i = 0; i < JOB_CONDITIONS; i++)
+		free(job->conditions[i]);
 	free((void *)(uintptr_t)job->user.groups);
 	pthread_cond_destroy(&job->changed);
 	pthread_mutex_destroy(&job->lock);
@@ -297,15 +298,27 @@ static int copy_user(struct job *job, const struct http_request *rq)
 /* Takes the query and the body from the request. */
 static int copy_request(struct job *job, struct http_request *rq)
 {
-	const char *range = http_request_header(rq, "Range");
+	static const char *const names[JOB_CONDITIONS] = {
+		[JOB_RANGE] = "Range",
+		[JOB_IF_RANGE] = "If-Range",
+		[JOB_IF_MATCH] = "If-Match",
+		[JOB_IF_NONE_MATCH] = "If-None-Match",
+	};
 
 	job->query = rq->query;
 	rq->query = (struct http_query){ .n = 0 };
 	swap_buffers(&job->body, &rq->body);
 	job->variable = rq->vars[0] ? strdup(rq->vars[0]) : NULL;
-	job->range = range ? strdup(range) : NULL;
-	if ((rq->vars[0] && !job->variable) || (range && !job->range))
+	if (rq->vars[0] && !job->variable)
 		return -ENOMEM;
+	job->is_head = strcmp(rq->method, "HEAD") == 0;
+	for (size_t i = 0; i < JOB_CONDITIONS; i++) {
+		const char *value = http_request_header(rq, names[i]);
+
+		job->conditions[i] = value ? strdup(value) : NULL;
+		if (value && !job->conditions[i])
+			return -ENOMEM;
+	}
 	return copy_user(job, rq);
 }
 

@@ -16,6 +16,15 @@
 
 #define JOBS_MAX 256 /* maximum number of running jobs; further requests get 503 */
 
+/* The headers of a request that select what a download sends. */
+enum job_condition {
+	JOB_RANGE,
+	JOB_IF_RANGE,
+	JOB_IF_MATCH,
+	JOB_IF_NONE_MATCH,
+	JOB_CONDITIONS
+};
+
 struct job;
 
 /* The function that a job runs on its thread. On success, it returns 0. job.reply is then sent,
@@ -33,7 +42,8 @@ struct job {
 	/* The path segment that matched the first placeholder of the route, such as {cid}. It is a
 	 * copy. NULL if the route has no placeholder. */
 	char *variable;
-	char *range;      /* copy of the request's Range header, or NULL */
+	bool is_head; /* The method is HEAD, so the client gets only the headers of the reply. */
+	char *conditions[JOB_CONDITIONS]; /* copies of these headers; NULL for an absent one */
 	struct buf body;  /* the request body; empty if the route streams it with job_take */
 	struct buf reply; /* the JSON body of the reply */
 	/*
