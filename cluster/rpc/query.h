@@ -55,6 +55,15 @@ void cluster_replies_free(struct cluster_replies *replies);
 bool cluster_replies_progress(struct cluster_replies *replies, const struct cid *cid,
 			      struct rpc_pin_info *ret);
 
+/* Returns the number of the answer of @peer, for cluster_replies_read. Returns -ENOENT if that peer
+ * was not asked, has refused, or has not answered. */
+int cluster_replies_answer_of(const struct cluster_replies *replies, const struct peerid *peer);
+
+/* Reads what the answer with the number @answer says about @cid. Returns false if it does not
+ * mention that CID. @ret points into @replies. */
+bool cluster_replies_read(struct cluster_replies *replies, int answer, const struct cid *cid,
+			  struct rpc_pin_info *ret);
+
 /* Returns false if the call to any member has failed. Members that refuse to answer because they do
  * not trust this peer are ignored. */
 bool cluster_replies_complete(const struct cluster_replies *replies);

@@ -437,6 +437,21 @@ bool cluster_replies_progress(struct cluster_replies *replies, const struct cid 
 	return found;
 }
 
+int cluster_replies_answer_of(const struct cluster_replies *replies, const struct peerid *peer)
+{
+	const struct reply_peer *entry = replies_peer(replies, peer);
+
+	return !entry || entry->dropped || entry->error[0] ? -ENOENT
+							   : (int)(entry - replies->peers);
+}
+
+bool cluster_replies_read(struct cluster_replies *replies, int answer, const struct cid *cid,
+			  struct rpc_pin_info *ret)
+{
+	replies_find(replies, cid);
+	return of_peer(replies, (size_t)answer, ret);
+}
+
 bool cluster_replies_complete(const struct cluster_replies *replies)
 {
 	for (size_t i = 0; i < replies->n_peers; i++)

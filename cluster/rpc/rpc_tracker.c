@@ -174,6 +174,9 @@ static int feed_send_next(struct status_feed *feed, const struct store_txn *txn,
 			return r;
 		if (feed->recovers)
 			rpc_status_recovered(&info);
+		if (info.status == STATUS_PINNING)
+			cluster_describe_copy(feed->walk.status.cluster, txn, &info.cid,
+					      &info.copy);
 		r = rpc_pin_info_encode(&info, &feed->value);
 		if (r < 0)
 			return r;

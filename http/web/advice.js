@@ -27,7 +27,7 @@ const REMEDIES = [
 	[/see peers\/ for/, 'see', PLACES.peers],
 	[/see health\/problems/, 'see the problems', PLACES.overview],
 	[/(?:copy|write) [a-z ]*dump to state\/import/, 'restore a backup', PLACES.backup],
-	[/: if this is wanted, use rm -r state/, ''],
+	[/: if this is wanted, use rm -r state on a peer that is alone/, ''],
 	[/run: rm (.+)/, 'delete the file $1 on the machine of the peer'],
 ];
 

@@ -8,6 +8,7 @@ import { closeDialogs, fail, say } from './page.js';
 import { json } from './peer.js';
 import * as peers from './peers.js';
 import * as pins from './pins.js';
+import { visible } from './words.js';
 
 const pages = { files, overview, pins, peers, backup };
 const main = document.getElementById('main');
@@ -18,7 +19,7 @@ let leave;
 let change; // shows another query on the same page
 
 function showTitle() {
-	document.title = [main.dataset.place, main.ariaLabel, peer, 'pinfs'].filter(Boolean).join(' – ');
+	document.title = visible([main.dataset.place, main.ariaLabel, peer, 'pinfs'].filter(Boolean).join(' – '));
 }
 
 function open() {
@@ -74,7 +75,7 @@ async function arrange() {
 async function showName() {
 	const { peername, id } = await json('GET', 'id');
 
-	document.getElementById('peer').textContent = peer = peername || id;
+	document.getElementById('peer').textContent = peer = visible(peername || id);
 	showTitle();
 }
 

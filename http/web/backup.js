@@ -1,6 +1,6 @@
 // Download, check and restore backups: those that the peer has made, and files.
 import { button, element, filePicker, openDialog, say, showRows, table, time } from './page.js';
-import { json, keep } from './peer.js';
+import { ignore, json, keep } from './peer.js';
 import { count, date, number, shortId, size } from './words.js';
 
 const COLUMNS = ['Time', 'Pins', 'Size', 'Actions'];
@@ -17,19 +17,23 @@ export function show(main, query, signal) {
 				element('a', { class: 'button quiet', href: `web/backup?${new URLSearchParams({ name: backup.name })}`, download: backup.name }, 'Download')],
 		]);
 	}
+	const files = element('section', { hidden: true },
+		element('div', { class: 'bar' }, element('h2', {}, 'Files'),
+			element('a', { class: 'button primary', href: 'web/files/content?path=', download: 'files.tar' }, 'Download all files')),
+		element('p', { class: 'muted' }, 'You get one tar archive with the present state of all folders. For regular backups, run this on one of the machines, with the slashes:'),
+		element('pre', {}, 'rsync -a ~/pinfs/files/ ~/files-backup/'));
 
-	main.append(element('div', { class: 'bar' }, element('h2', {}, 'Backups'),
-		element('a', { class: 'button', href: 'web/backup', download: true }, 'Download the present pins'),
-		button('Back up now', 'primary', async () => {
+	json('GET', 'web/state', { signal }).then((state) => { files.hidden = !state.files; }, ignore);
+	main.append(files, element('div', { class: 'bar' }, element('h2', {}, 'List of pins'),
+		element('a', { class: 'button', href: 'web/backup', download: true }, 'Download the list'),
+		button('Save the list on this peer', '', async () => {
 			await json('POST', 'web/backups');
 			await load();
-			say('The backup was made. It is kept until you delete its file.');
+			say('The list of pins was saved. It is kept until you delete its file.');
 		})),
-	element('p', { class: 'muted' }, 'A backup has all pins of the cluster, but not their content. The peer makes one before every large change.'),
-	element('p', { class: 'muted' }, 'To back up the files themselves, run this on one of the machines, with the slashes: ',
-		element('code', {}, 'rsync -a ~/pinfs/files/ ~/files-backup/')),
+	element('p', { class: 'muted' }, 'These backups say what the cluster stores, but contain no files. The peer makes one before every large change.'),
 	backups,
-	element('div', { class: 'row' }, filePicker('Restore a file', { accept: '.json,.ndjson,.txt,.csv,.gz,application/json' },
+	element('div', { class: 'row' }, filePicker('Restore the list from a file', { accept: '.json,.ndjson,.txt,.csv,.gz,application/json' },
 		async ([file]) => checkBackup(file.name, {}, { body: await unpack(file) }))));
 	keep(load, signal, 10000);
 }

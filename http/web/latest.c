@@ -15,6 +15,7 @@
 #include "cluster/context/request.h"
 #include "cluster/import/batch.h"
 #include "cluster/journal/journal.h"
+#include "cluster/members/members_json.h"
 #include "cluster/members/peer_names.h"
 #include "cluster/pins/change.h"
 #include "cluster/safety/backup.h"
@@ -304,6 +305,8 @@ static int add_pin(struct latest *latest, const char *text, size_t n, const stru
 	    (was_pinned && is_pinned && is_move(latest, &latest->before, &latest->after)))
 		return r < 0 ? r : 0;
 	add_name(latest, cid, pin, effect, is_pinned);
+	if (version_is_made(&version) || version_is_made(&old_version))
+		json_object_set_new(latest->change, "in_files", json_true());
 	if (*latest->who.data == 'm')
 		note_machine(latest, effect, &old_version, &version);
 	return 0;
@@ -468,10 +471,12 @@ static void run(struct http_request *rq)
 	if (r < 0)
 		http_fail_with(rq, r, NULL);
 	else
-		http_reply_value(rq, json_pack("{s:O,s:o}", "changes", latest->changes, "next",
-					       latest->end > latest->start
-						   ? json_sprintf("%" PRIu64, latest->end)
-						   : json_null()));
+		http_reply_value(
+		    rq,
+		    json_pack("{s:O,s:o,s:o}", "changes", latest->changes, "peername",
+			      shown_text(cluster_options(rq->cluster)->config->peername), "next",
+			      latest->end > latest->start ? json_sprintf("%" PRIu64, latest->end)
+							  : json_null()));
 }
 
 static void latest_free(void *arg)

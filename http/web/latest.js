@@ -1,11 +1,11 @@
-// The latest changes of pins: what, when and by whom, each with "Undo" for as long as it can be undone.
+// The latest changes of folders and pins: what, when and on which machine, each with "Undo" for as long as it can be undone.
 import { checkBackup } from './backup.js';
 import { CHANGED, undo } from './changes.js';
 import { button, element, showRows, table, time } from './page.js';
 import { ignore, json } from './peer.js';
 import { count, listed, number } from './words.js';
 
-const COLUMNS = ['Time', 'Change', 'By', 'Actions'];
+const COLUMNS = ['Time', 'Change', 'Machine', 'Actions'];
 const SHOWN = 5; // more with "Show older changes"
 
 export function latestChanges(signal) {
@@ -25,14 +25,15 @@ export function latestChanges(signal) {
 		all = isOlder ? [...all, ...answer.changes] : answer.changes;
 		({ next } = answer);
 		older.hidden = !next;
-		showRows(list.tBodies[0], all, ({ id }) => id, cells);
+		showRows(list.tBodies[0], all, ({ id }) => id, (entry) => cells(entry, answer.peername));
 	}
 
 	addEventListener(CHANGED, () => load().catch(ignore), { signal });
 	return { node, load: () => load() };
 }
 
-function cells(entry) {
+/** @self is the name of this machine. */
+function cells(entry, self) {
 	const { can_undo: canUndo, backup, cid, removed, names } = entry;
 	const text = sentence(entry);
 	const by = author(entry);
@@ -40,8 +41,8 @@ function cells(entry) {
 
 	return [
 		['muted', time(entry.time)],
-		['name', canUndo && names.length === 1 && !removed ? element('a', { href: `#pins?cid=${cid}` }, text) : text],
-		['by muted', author(entry, true)],
+		['name', canUndo && names.length === 1 && !removed && !entry.in_files ? element('a', { href: `#pins?cid=${cid}` }, text) : text],
+		['by muted', machineOf(entry, self)],
 		['tools edits', canUndo ? button('Undo', 'quiet', () => undo(entry.id, { author: by }), { 'aria-label': label, title: label }) : '',
 			backup ? button('Restore the pins from before', 'quiet', () => checkBackup('the pins from before this change', { backup })) : ''],
 	];
@@ -68,10 +69,18 @@ function sentence({ op, names, added = 0, changed = 0, removed = 0, pinned, unpi
 	return `${op === 'expire' ? 'Expired:' : kinds[0].toUpperCase() + kinds.slice(1)} ${listed(different, total - names.length + different.length)}`;
 }
 
-/** Returns who has made a change, to follow the word "by"; "" for an expiry. @isShort selects the form for a table. */
-function author({ op, machine, peer, address, user, program }, isShort) {
-	const page = isShort ? 'web page' : 'the web page';
-	const tool = program?.startsWith('Mozilla/') ? page : `program ${program}`;
+/** Returns the machine on which a change was made; "" for an expiry. */
+function machineOf({ op, machine, peer, user }, self) {
+	if (op === 'expire')
+		return '';
+	if (op === 'merge')
+		return machine || 'another machine';
+	return (peer || self || 'this machine') + (user ? ` (${user})` : '');
+}
+
+/** Returns who has made a change, to follow the word "by"; "" for an expiry. */
+function author({ op, machine, peer, address, user, program }) {
+	const tool = program?.startsWith('Mozilla/') ? 'the web page' : `the program ${program}`;
 
 	if (op === 'expire')
 		return '';
@@ -81,5 +90,5 @@ function author({ op, machine, peer, address, user, program }, isShort) {
 		return peer || user;
 	if (address && !/^(?:127\.|::1)/.test(address))
 		return `${tool} at ${address}`;
-	return isShort ? tool : `${tool} on this machine`;
+	return program === 'files' ? 'this machine' : `${tool} on this machine`;
 }

@@ -1,11 +1,13 @@
 // Elements, messages and dialogs.
-// Text from users and from other peers only ever becomes text nodes and attribute values.
+// Text from users and from other peers only ever becomes text nodes and attribute values. Marks that change
+// its direction are made visible here, so that no view can forget that.
 import { advice } from './advice.js';
 import { request } from './peer.js';
-import { date, fromNow, shortId, stateKind, stateText } from './words.js';
+import { date, fromNow, shortId, stateKind, stateText, visible } from './words.js';
 
 const MESSAGE_MS = 8000;
 const UNDO_MS = 60000;
+const READ_ATTRIBUTES = ['title', 'aria-label', 'alt', 'download']; // people read their values
 
 /** An element with attributes (functions are event listeners) and children (texts or elements). */
 export function element(name, attributes = {}, ...children) {
@@ -23,9 +25,10 @@ function fill(node, attributes, children) {
 		else if (value === true)
 			node.setAttribute(name, '');
 		else if (value !== false && value !== undefined && value !== null)
-			node.setAttribute(name, value);
+			node.setAttribute(name, READ_ATTRIBUTES.includes(name) ? visible(String(value)) : value);
 	}
-	node.append(...children.flat(2).filter((child) => child !== undefined && child !== null && child !== false && child !== ''));
+	node.append(...children.flat(2).filter((child) => child !== undefined && child !== null && child !== false && child !== '')
+		.map((child) => typeof child === 'string' ? visible(child) : child));
 	return node;
 }
 
@@ -59,7 +62,7 @@ function clearMessages() {
 /** Shows a message; screen readers read it out. @more: links and buttons, with which it stays longer. */
 export function say(text, ...more) {
 	clearMessages();
-	messagePlace().append(text, ...more);
+	fill(messagePlace(), {}, [text, ...more]);
 	clearing = setTimeout(clearMessages, more.length > 0 ? UNDO_MS : MESSAGE_MS);
 }
 

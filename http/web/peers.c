@@ -1,6 +1,5 @@
 /* The members of the cluster for the web page, including members that are down. In crdt mode, which
- * has no peerset, a peer is listed if it has allocations or the event log shows that it was up
- * recently. */
+ * has no peerset, a peer is listed if it has allocations or was up recently. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +11,8 @@
 #include "cluster/members/members_json.h"
 #include "cluster/members/monitor.h"
 #include "cluster/members/others.h"
+#include "cluster/members/peer_names.h"
+#include "cluster/members/seen.h"
 #include "cluster/members/space.h"
 #include "cluster/replicas/replicas.h"
 #include "http/internal.h"
@@ -133,6 +134,47 @@ static bool web_note_maintenance(void *arg, const struct metric *metric)
 	return true;
 }
 
+/* Adds the start of the member's last complete scrub, or "" if it has had none. The pings of other
+ * programs and of earlier releases lack that time. */
+static bool web_note_check(void *arg, const struct metric *metric)
+{
+	const struct web_peers *peers = arg;
+	json_t *ping = json_loadb(metric->value, metric->value_len, 0, NULL);
+	const json_t *checked = json_object_get(ping, "checked");
+	const json_int_t checked_s = json_integer_value(checked);
+	char time[RFC3339_LEN];
+
+	if (json_is_integer(checked))
+		json_object_set_new(json_object_get(peers->known, peerid_text(&metric->peer).s),
+				    "checked",
+				    checked_s > 0 && rfc3339_format(checked_s, time) == 0
+					? json_stringn(time, sizeof(time))
+					: json_string(""));
+	json_decref(ping);
+	return true;
+}
+
+/* Adds the members that are down. The event log can lack them, since it has only a week. */
+static void web_note_absent(struct cluster *cluster, struct web_peers *peers)
+{
+	struct buf down = BUF_INIT(0);
+
+	seen_members(cluster, NULL, &down);
+	for (size_t at = 0; at < down.len; at += sizeof(struct peerid)) {
+		const struct peerid *id = (const void *)(down.data + at);
+		json_t *peer = web_peer(peers, peerid_text(id).s);
+		char name[PEER_NAME_MAX], time[RFC3339_LEN];
+
+		cluster_peer_name(cluster, id, name);
+		if (json_string_length(json_object_get(peer, "name")) == 0)
+			json_object_set_new(peer, "name", shown_text(name));
+		if (json_string_length(json_object_get(peer, "since")) == 0 &&
+		    rfc3339_format(seen_last_s(cluster, id), time) == 0)
+			json_object_set_new(peer, "since", json_stringn(time, sizeof(time)));
+	}
+	buf_deinit(&down);
+}
+
 static void web_on_spaces(struct http_request *rq, struct cluster_request *peer_rq, int status)
 {
 	const struct peerid *self = &cluster_options(rq->cluster)->self;
@@ -154,10 +196,15 @@ static void web_on_spaces(struct http_request *rq, struct cluster_request *peer_
 	if (web_own_space(rq, &used, &total))
 		web_note_space(peers, peerid_text(self).s, used, total);
 	for (size_t i = 0; cluster_replicas(rq->cluster, &found) && i < found.n_down; i++)
-		web_peer(peers, peerid_text(&found.down[i].peer).s);
+		json_object_set_new(web_peer(peers, peerid_text(&found.down[i].peer).s),
+				    "allocated", json_integer((json_int_t)found.down[i].pins));
+	web_note_absent(rq->cluster, peers);
 	cluster_each_metric(rq->cluster, MONITOR_AWAY, false, web_note_maintenance, peers);
 	if (buf_append(&members, self, sizeof(*self)) == 0)
 		cluster_each_member(rq->cluster, web_note_member, &members);
+	for (size_t at = 0; at < members.len; at += sizeof(*self))
+		web_peer(peers, peerid_text((const void *)(members.data + at)).s);
+	cluster_each_metric(rq->cluster, MONITOR_PING, true, web_note_check, peers);
 	link_view_init(&links, rq->cluster);
 	for (size_t at = 0; at < members.len; at += sizeof(*self))
 		web_add_member(rq->cluster, peers, &links, (const void *)(members.data + at));

@@ -19,7 +19,7 @@ export function show(main, query, signal) {
 		const peers = await json('GET', 'web/peers', { signal });
 
 		peers.sort((a, b) => name(a).localeCompare(name(b)));
-		repin.hidden = peers.every(({ up }) => up);
+		repin.hidden = !peers.some(({ allocated }) => allocated > 0); // only machines that are offline have that key
 		disks.hidden = peers.length < 2;
 		showRows(list.tBodies[0], peers, ({ id }) => id, (peer) => [
 			['name', name(peer), peer.self ? ' (this peer)' : ''],
@@ -29,13 +29,13 @@ export function show(main, query, signal) {
 			['connected', peer.up ? others(peer, peers) : ''],
 			['version', peer.version || ''],
 			['tools edits', toolOf(peer, 'Maintenance', maintain), peer.self
-				? toolOf(peer, 'Free space', collect) : toolOf(peer, 'Take out of service', takeOut)],
+				? toolOf(peer, 'Free up space', collect) : toolOf(peer, 'Take out of service', takeOut)],
 		]);
 		update(drawing, peers.length > 1 ? [element('h2', {}, 'Connections'), picture(peers)] : '');
 	}, signal);
 }
 
-export async function replaceCopies() {
+async function replaceCopies() {
 	await request('POST', 'peers/repin');
 	say('The other peers make the missing copies.');
 }
@@ -59,7 +59,7 @@ async function balance() {
 function takeOut(peer) {
 	ask(`Take ${name(peer)} out of service?`, peer.up
 		? 'Its content moves to the other peers. Leave it on until its own page shows no copies that it keeps for others.'
-		: 'It is down. The other peers make new copies of its content.',
+		: 'It is offline. The other peers make new copies of its content.',
 	'Take out of service', async () => {
 		await request('POST', `peers/remove/${peer.id}`);
 		say(`The content of ${name(peer)} moves to other peers.`);
@@ -82,8 +82,8 @@ function maintain(peer) {
 }
 
 function collect() {
-	ask('Free space in Kubo?', 'The Kubo of this peer deletes all content that is not pinned. Pins that were removed lately cannot be brought back then, unless another peer has their content.',
-		'Free space', async () => {
+	ask('Free up space in Kubo?', 'The Kubo of this peer deletes all content that is not pinned. Pins that were removed lately cannot be brought back then, unless another peer has their content.',
+		'Free up space', async () => {
 			await request('POST', 'ipfs/gc?local=true');
 			say('Kubo has deleted what is not pinned.');
 		});
@@ -97,9 +97,9 @@ function toolOf(peer, text, action) {
 }
 
 function stateOf({ up, since, error, maintenance }) {
-	const kind = up && !error ? 'good' : maintenance ? 'wait' : 'bad';
+	const kind = !up ? '' : error ? 'bad' : 'good';
 
-	return element('span', { class: `state ${kind}` }, up ? 'up' : 'down', up || !since ? '' : ` since ${clock(since)}`,
+	return element('span', { class: `state ${kind}` }, up ? 'online' : 'offline', up || !since ? '' : ` since ${clock(since)}`,
 		maintenance ? element('span', { class: 'reason muted' }, `in maintenance until ${clock(maintenance)}`) : null,
 		error ? element('span', { class: 'reason' }, advice(error).text) : null);
 }

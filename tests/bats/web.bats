@@ -80,7 +80,7 @@ names() {
 	echo "hello from a file" >"$BATS_TEST_TMPDIR/hello.txt"
 	browse <<-EOF
 		open overview
-		wait link Pins:
+		wait rowheader alpha
 		drop $BATS_TEST_TMPDIR/photos $BATS_TEST_TMPDIR/hello.txt
 		wait 3 files
 		shot $shots/drop.png
@@ -275,7 +275,7 @@ undo_latest() {
 	cp "$pin" "$BATS_TEST_TMPDIR/before"
 	browse <<-EOF
 		open overview
-		wait link Pins:
+		wait rowheader alpha
 		drop $BATS_TEST_TMPDIR/site.txt
 		wait 1 file
 		choose Expires in a day
@@ -333,7 +333,7 @@ undo_latest() {
 		wait Removed two
 		shot $shots/latest.png
 		click button Show older changes
-		wait cell program jq
+		wait by the program jq on this machine
 		click button Undo: Removed two
 		wait Undone.
 	EOF
@@ -405,7 +405,7 @@ undo_latest() {
 	printf '%s\n' "open pins" "wait 0 pins" address >&5
 	wait_for 20 test -s "$shown"
 	pins late
-	printf '%s\n' "wait link late" "wait pinned" "open overview" "wait link Pins: 1" "wait cell pin added" >&5
+	printf '%s\n' "wait link late" "wait pinned" "open overview" "wait link Pins: 1" "click Event log" "wait cell pin added" >&5
 	exec 5>&-
 	wait "$browser"
 }
@@ -416,8 +416,8 @@ undo_latest() {
 	echo '{"name":"kept","metadata":{"owner":"web"}}' >"$M/pins/$(cid_of kept).json"
 	browse <<-EOF
 		open backup
-		click button Back up now
-		wait The backup was made
+		click button Save the list on this peer
+		wait The list of pins was saved
 		wait cell 1 pin
 		shot $shots/backup.png
 		attach $BATS_TEST_TMPDIR/list.txt.gz
@@ -440,8 +440,9 @@ undo_latest() {
 	browse >"$shown" <<-EOF
 		open overview
 		wait link Pins: 2
+		click Event log
 		wait link first
-		wait everything works
+		wait Every pin has its copies.
 		open pins
 		wait rowheader <img src=x onerror=
 		open pins?cid=$(cid_of first)
@@ -457,6 +458,21 @@ undo_latest() {
 	grep -qx 'cell none' "$shown" # the peers to which it is connected
 	grep -qx 'main Peers' "$shown"
 	run ! grep -q '^image <img' "$shown"
+}
+
+@test "marks that change the direction of text are visible in the names of pins" {
+	pins $'report\xe2\x80\xaefdp.exe' $'mark\xe2\x80\x8f\xd8\x9c.txt'
+	browse <<-EOF
+		open pins
+		wait link report�fdp.exe
+		wait link mark��.txt
+		click checkbox Select report�fdp.exe
+		click button Unpin
+		wait Unpinned report�fdp.exe.
+		open overview
+		wait button Undo: Removed report�fdp.exe
+		check !/\\p{Bidi_Control}/u.test(document.body.innerText)
+	EOF
 }
 
 @test "the keyboard reaches everything, and keeps its place when a dialog closes" {
@@ -503,7 +519,7 @@ undo_latest() {
 		shot $shots/phone-peers.png
 		overflow
 		open backup
-		wait button Back up now
+		wait button Save the list on this peer
 		shot $shots/phone-backup.png
 		overflow
 	EOF

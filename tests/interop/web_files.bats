@@ -38,7 +38,7 @@ browse() {
 @test "Add a machine shows the invitation, and the new peer when it arrives" {
 	# shellcheck disable=SC2094 # it waits for the output
 	{
-		printf '%s\n' "open overview" "click button Add a machine" "wait can read and change all files" "press Escape" \
+		printf '%s\n' "open overview" "wait Nothing is stored yet" "click button Add a machine" "wait can read and change all files" "press Escape" \
 			"open peers" "wait rowheader host1" "click button Add a machine" "wait The new machine will appear here" \
 			"click button Copy the command" "wait Copied the command." "shots invitation" tree address
 		wait_for 30 grep -x '#peers' "$D/shown"
@@ -99,7 +99,7 @@ browse() {
 		follow link anna.conflict-host
 		wait StaticText $copy
 		back
-		wait Every pin has
+		wait Your files are safe
 		reach button Keep this one: list.txt
 		press Enter
 		wait Kept list.txt, and deleted its conflict copy.

@@ -119,7 +119,7 @@ is_lost() {
 	wait_for 20 peers 1 'length == 3 and all(.up)'
 }
 
-@test "the page shows hosts with their space, and a host that is down as a problem" {
+@test "the page shows hosts with their space, and since when a host is offline" {
 	command -v chromium >/dev/null || skip "chromium is not installed"
 	wait_for 20 peers 1 'map(.name) == ["host1", "host2", "host3"]'
 	pinfs_stop "$(mnt 3)"
@@ -127,12 +127,13 @@ is_lost() {
 	on 1 timeout $((60 * PINFS_SLOW)) python3 "$BATS_TEST_DIRNAME/../bats/lib/browse.py" http://127.0.0.1:9094 "$BATS_TEST_TMPDIR/chromium" <<-EOF
 		open peers
 		wait rowheader host3
-		wait cell down since
+		wait cell offline since
 		wait meter
 		shot ${PINFS_SHOTS:-$BATS_TEST_TMPDIR}/peers.png
 		open overview
-		wait link Peers: 2 of 3
-		wait host3 is down since
+		wait rowheader host3
+		wait cell offline since
+		wait host1 (this peer)
 	EOF
 	ours_start 3
 }

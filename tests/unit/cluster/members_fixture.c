@@ -202,6 +202,11 @@ void tracker_kubo(struct tracker *t, struct tracker_kubo *ret)
 	*ret = fix_kubo;
 }
 
+void tracker_scrub_state(struct tracker *tracker, struct tracker_scrub *ret)
+{
+	*ret = (struct tracker_scrub){ .is_running = false };
+}
+
 void tracker_ask_repo(struct tracker *t)
 {
 	fix_net.asked_repo++;

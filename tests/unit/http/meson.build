@@ -26,5 +26,7 @@ test('http/backup', executable('test_backup', 'test_backup.c',
   dependencies: [http_dep, unit]), suite: 'unit', protocol: 'tap', env: test_env)
 node = find_program('node', required: false)
 if node.found()
-  test('http/advice', node, args: [files('advice.mjs'), meson.project_source_root()], suite: one_thread)
+  foreach name : ['advice', 'verdict']
+    test('http/' + name, node, args: [files(name + '.mjs'), meson.project_source_root()], suite: one_thread)
+  endforeach
 endif

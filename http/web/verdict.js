@@ -1,0 +1,67 @@
+// The sentence at the top of the overview: whether the files are safe, and each machine is up to date.
+import { count, listed, nameOf, number } from './words.js';
+
+/** The line of health/problems that a peer has while all other machines are switched off. */
+const ALONE = /^not connected to any of the \d+ other trusted peers/;
+
+/** Whether a peer of web/peers, or its Kubo, reports an error. One that was only just asked has a placeholder there. */
+export function isFailing({ up, error }) {
+	return up && Boolean(error) && !error.endsWith('has not answered yet');
+}
+
+/**
+ * Returns the problems of the cluster: the lines of health/problems, and the failures on other machines. A machine that
+ * is offline is no problem in itself. @pins is undefined until the whole cluster was counted.
+ */
+export function problemsOf(state, peers, pins) {
+	const isAnyOffline = peers.some(({ up }) => !up);
+	const failed = pins?.pin_error ?? 0;
+
+	return [
+		...state.problems.filter((line) => !(isAnyOffline && ALONE.test(line)) && !(failed > 0 && line.startsWith('pins in error'))),
+		...peers.filter((peer) => !peer.self && isFailing(peer)).map((peer) => `${nameOf(peer)}: ${peer.error}`),
+		...failed > 0 ? [`failed pins: ${number(failed)}; see status/errors`] : [],
+	];
+}
+
+/** Returns whether the content is safe, and the words for that. */
+function safety({ tally, too_few: tooFew }, unstored, peers) {
+	const { folders, single, other_pins: others } = tally;
+	const self = nameOf(peers.find((peer) => peer.self));
+
+	if (unstored.length > 0)
+		return [false, `Some changes on ${self} are not stored yet`];
+	if (single.count > 0 && peers.length === 1)
+		return [false, `Your files are stored, but only on ${self}`];
+	if (single.count > 0)
+		return [false, `The present state of ${listed(single.names, single.count)} has no second copy`];
+	if (others > 0 && tooFew > 0)
+		return [false, `${count(tooFew, 'pin')} ${tooFew === 1 ? 'has' : 'have'} too few copies at the moment`];
+	if (folders > 0)
+		return [true, 'Your files are safe'];
+	return [true, others > 0 ? 'Every pin has its copies' : 'Nothing is stored yet'];
+}
+
+/** Returns the words about the machines that are not up to date. */
+function exceptions({ machines }, peers) {
+	const named = (test) => peers.filter((peer) => test(peer, machines[peer.id])).map(nameOf);
+
+	return [
+		[named(({ up }, machine) => up && machine?.answered && machine.lacking.count > 0), 'is catching up', 'are catching up'],
+		[named(({ up }, machine) => up && !machine?.answered), 'has not reported yet', 'have not reported yet'],
+		[named(({ up }) => !up), 'is offline', 'are offline'],
+	].filter(([names]) => names.length > 0).map(([names, one, several]) => `${listed(names)} ${names.length === 1 ? one : several}`);
+}
+
+/** Returns the sentence, and its kind: "good", "wait" or "bad". It is never good while a problem is listed. */
+export function verdict(problems, peers, pins, unstored) {
+	if (problems.length > 0)
+		return { kind: 'bad', text: `${count(problems.length, 'problem')} need${problems.length === 1 ? 's' : ''} your attention.` };
+	if (!pins)
+		return { kind: 'wait', text: 'Counting the copies on all machines …' };
+	const [isSafe, words] = safety(pins, unstored, peers);
+	const others = exceptions(pins.tally, peers);
+	const end = others.length > 0 ? `; ${others.join(', and ')}` : isSafe && peers.length > 1 ? ', and every machine is up to date' : '';
+
+	return { kind: isSafe ? 'good' : 'wait', text: `${words}${end}.` };
+}
