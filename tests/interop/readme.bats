@@ -43,9 +43,11 @@ same_pinsets() {
 @test "the examples of the README work in order" {
 	page_open README.md
 
-	stage "the folder is in the backup of the files"
+	stage "the second machine stores the folder too, and the web page answers"
 	type_until 'CID='
-	at alice 'diff -r ~/files-backup ~/pinfs/files/ && grep -x bread ~/files-backup/notes/list.txt'
+	wait_for 30 same_pinsets
+	wait_for 30 kubo_has_all bob
+	at alice 'curl -sf -H "Accept: text/html" http://127.0.0.1:9094/ | grep -i "<title>"'
 
 	stage "the CID is pinned, and is in the backup of the pins"
 	type_until 'rm pins/'
@@ -53,21 +55,18 @@ same_pinsets() {
 	at alice 'grep -F "$CID" ~/pins.json'
 	wait_for 30 kubo_has_all alice
 
-	stage "it is unpinned, and the reset removes all other pins"
+	stage "it is unpinned, and after the reset the other pins return from the second machine"
 	type_until 'rm -r state'
-	at alice '[ ! -e "pins/$CID.json" ] && [ -s state/export ]'
+	at alice '[ ! -e "pins/$CID.json" ] && sort state/export >~/before-reset'
+	wait_for 30 same_pinsets
 	type_until state/import
-	prints alice 'ls pins' ''
+	at alice 'ls backups/*.json && sort state/export | cmp - ~/before-reset'
 
-	stage "the restore brings all pins back"
-	type_until peers/invite
-	at alice 'cmp ~/pins.json state/export && diff -r ~/files-backup/notes files/notes'
-
-	stage "the second machine stores everything too, and the web page answers"
+	stage "the restore brings all pins back, on both machines"
 	type_rest
+	at alice 'diff <(sort ~/pins.json) <(sort state/export) && grep -x bread files/notes/list.txt'
 	wait_for 30 same_pinsets
 	wait_for 30 kubo_has_all bob
-	at alice 'curl -sf -H "Accept: text/html" http://127.0.0.1:9094/ | grep -i "<title>"'
 }
 
 @test "the examples of docs/files.md work after those of the README" {
