@@ -332,7 +332,7 @@ static int build_consensus(struct daemon *daemon, struct err *e)
 	r = daemon->opt->offline ? 0 : raft_node_archive(&options, e);
 	if (config->cluster.leave_on_shutdown)
 		log_warn("leave_on_shutdown has no effect with crdt, which has no peerset to "
-			 "leave; the pins stay (to remove them, run rm -r state)");
+			 "leave; the pins stay");
 	if (r == 0)
 		r = crdt_new(daemon->store, &daemon->loop, &config->crdt,
 			     cluster_consensus_events(daemon->cluster), &daemon->consensus, e);

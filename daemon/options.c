@@ -64,7 +64,7 @@ const char options_help[] =
     "                    the mount (default), or all; an existing service.json keeps the rest\n"
     "\n"
     "Exit status: 0 success, 1 failure, 2 wrong usage, 75 folder in use, 78 wrong configuration.\n"
-    "Manual: pinfs(1), pinfs-tree(7), pinfs.json(5).\n";
+    "Manual: pinfs(1), pinfs-files(7), pinfs-tree(7), pinfs.json(5).\n";
 
 enum {
 	OPT_CONSENSUS = 256,

@@ -67,7 +67,7 @@ packages_explain() {
 	*" alpine "*) install="apk add" system=alpine ;;
 	*" arch "*) install="pacman -S --needed" system=arch ;;
 	*)
-		echo "Install them with their development files; docs/installing.md lists the names in some distributions." >&2
+		echo "Install them with their development files; docs/installing.md says where they are listed for some distributions." >&2
 		return 1
 		;;
 	esac

@@ -142,7 +142,7 @@ static int write_removed(const struct cluster *cluster, const struct peer_entry 
 			  "peer %s was removed, but can still change all pins: if others control "
 			  "that machine, set a new cluster.secret, or consensus.crdt.trusted_peers "
 			  "without it, on all peers (\"Shut out a machine\" in "
-			  "docs/operating.md)\n",
+			  "docs/machines.md)\n",
 			  peerid_text(&entry->peer).s);
 }
 

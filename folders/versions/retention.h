@@ -52,7 +52,7 @@
  * the version is superseded (rule 3), or when its expiry time passes (rule 5). After the wait, the
  * member acts by its own clock.
  *
- * Source: "Earlier versions" in pinfs-tree(7); docs/dev/decisions/0025.
+ * Source: "Earlier versions" in pinfs-files(7); docs/dev/decisions/0025.
  */
 #pragma once
 

@@ -70,8 +70,9 @@ static int render_readme(struct call *call, uint64_t ino, struct buf *out, int64
 	if (r < 0)
 		return r;
 	if (program_started_by_run())
-		return buf_printf(out, "Manual: %s PAGE, with pinfs, pinfs-tree or pinfs.json.\n",
-				  program_man_command());
-	return buf_str(out, "Manual: pinfs(1), pinfs-tree(7), pinfs.json(5).\n");
+		return buf_printf(
+		    out, "Manual: %s PAGE, with pinfs, pinfs-files, pinfs-tree or pinfs.json.\n",
+		    program_man_command());
+	return buf_str(out, "Manual: pinfs(1), pinfs-files(7), pinfs-tree(7), pinfs.json(5).\n");
 }
 TEXT_OPS(readme);

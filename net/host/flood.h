@@ -5,7 +5,7 @@
  *
  * The module does no I/O. One thread at a time may use a struct flood, which owns no memory.
  *
- * Source: go-libp2p 0.48 resource manager; "Dialling" in docs/dev/network.md.
+ * Source: go-libp2p 0.48 resource manager; "Resource limits" in docs/dev/network.md.
  */
 #pragma once
 

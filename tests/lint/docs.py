@@ -15,7 +15,7 @@ UNWRAPPABLE_WIDTH = 100  # for rows of tables and lines of examples
 
 LINK = re.compile(r'\]\(([^)\s]+)\)')
 NAMED_PAGE = re.compile(r'(?:"([A-Z][^"]{1,60})" in )?(?<![\w/$.-])(docs/[\w/-]+\.md)')
-NAMED_MAN_PAGE = re.compile(r'(?:"([A-Z][^"]{1,60})" in )?\b(pinfs[\w.-]*)\(([157])\)')
+NAMED_MAN_PAGE = re.compile(r'(?:"([A-Z][^"]{1,60})" in \*?)?\b(pinfs[\w.-]*)\*?\(([157])\)')
 
 
 @functools.cache

@@ -5,7 +5,7 @@
 source_folder() {
 	local page name
 	mkdir -p "$1"/{daemon,docs,build-release/{daemon,docs/man}} "$BATS_TEST_TMPDIR/bin"
-	cp -r "$project"/{run,packages,README.md,NEWS.md} "$1"
+	cp -r "$project"/{run,packages,README.md,NEWS.md,SECURITY.md} "$1"
 	cp "$project"/daemon/*.service.in "$1/daemon"
 	cp -r "$project"/docs/{man,installing.md} "$1/docs"
 	for page in "$1"/docs/man/*.scd; do

@@ -1,6 +1,6 @@
 /*
  * The judge knows only what users did and saw. It reads no pins and no stamps.
- * docs/dev/simulation.md states its six rules. settle.c checks rule 3, which needs no history of
+ * docs/dev/simulation.md states its seven rules. settle.c checks rule 3, which needs no history of
  * the writes. copies.c checks rule 6, the only one that looks into the peers.
  *
  * A *period* lasts from one agreement of all machines (settle.h) to the next. The exceptions that
