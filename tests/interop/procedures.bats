@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The procedures of docs/joining.md, operating.md and recovery.md work as they are printed, on machines with the default
+# The procedures of docs/machines.md, recovery.md and raft.md work as they are printed, on machines with the default
 # configuration and with folders in files/. lib/examples.bash reads them from the pages, and compares their output.
 # shellcheck disable=SC2154,SC2016,SC2034 # The libraries set and read these variables, and the shells of the users expand the commands.
 # bats file_tags=root,long
@@ -44,8 +44,8 @@ join() {
 }
 
 two_machines() {
-	follow joining.md "A second machine"
-	follow joining.md "What happens to files/"
+	follow machines.md "A second machine"
+	follow machines.md "What happens to files/"
 }
 
 # has_copies WHO COPIES FOLDER
@@ -89,12 +89,49 @@ forget() {
 	stage "all machines are lost"
 	forget alice
 	forget bob
-	page_open docs/joining.md "A second machine"
+	page_open docs/machines.md "A second machine"
 	type_until mkdir
 	follow recovery.md "From the backup of the files"
 	wait_for 30 prints bob 'cat ~/pinfs/files/photos/hello.txt' hello
 	wait_for 30 has_copies bob 1/1 photos
 	wait_for 30 at bob 'test -e ~/pinfs/pins/bafkqablimvwgy3y.json'
+}
+
+@test "a folder that is lost with all its versions returns from the backup" {
+	two_machines
+	follow recovery.md Backup
+	at alice 'rm -r ~/pinfs/files/photos; sync ~/pinfs/files/; rm -r ~/pinfs/files/photos~versions'
+	wait_for 30 prints bob 'ls ~/pinfs/files/' ''
+	follow recovery.md "Restore files"
+	wait_for 30 prints bob 'cat ~/pinfs/files/photos/hello.txt' hello
+}
+
+@test "a damaged block without a second copy is found, and repaired from the backup" {
+	local block
+	timers heal=1s
+	start alice ./run ''
+	at alice 'mkdir ~/pinfs/files/photos; echo hello >~/pinfs/files/photos/hello.txt'
+	follow recovery.md Backup
+	wait_for 30 has_copies alice 1/1 photos
+	block=$(at alice 'ipfs refs "$(cat ~/pinfs/files/photos~stored)"')
+	python3 "$project/tests/interop/lib/blocks.py" damage "$(home alice)/.ipfs" <<<"flipped $block"
+	follow recovery.md "Damaged content"
+	prints alice "ipfs cat $block" hello
+}
+
+@test "a machine without copies leaves with ordinary files, which have their times, modes and links" {
+	local listing='find . -mindepth 1 -printf "%p %y %m %Ts %l\n" | sort'
+	start bob ./run ''
+	at bob 'mkdir -p ~/original/photos/empty; cd ~/original/photos; echo first >hello.txt; head -c 1M /dev/urandom >tool
+		chmod 750 tool; ln -s hello.txt link; cp -a ~/original/photos ~/pinfs/files/; sync ~/pinfs/files/
+		echo second >hello.txt; touch -hd 2020-02-02 ./* .; cd
+		rsync -a ~/original/photos ~/pinfs/files/; sync ~/pinfs/files/'
+	start alice "$(at bob 'tail -n 1 ~/pinfs/peers/invite') --on-demand" 'Joined: ...'
+	follow recovery.md "Leave with ordinary files"
+	forget alice
+	diff <(at bob "cd ~/original; $listing") <(at alice "cd ~/my-files; $listing")
+	diff -r "$(home bob)/original" "$(home alice)/my-files"
+	prints alice 'cat ~/photos-versions/*/hello.txt' first
 }
 
 @test "after ransomware on one machine, three commands on another one bring every file back" {
@@ -136,12 +173,18 @@ forget() {
 	wait_for 30 prints bob 'cat ~/pinfs/files/letters/2026/first.txt' dear
 }
 
+# commands_in_item TEXT: prints, in one line, the commands in the item of recovery.md that begins with the text.
+commands_in_item() {
+	sed -n "/^- $1/,/\`\.\$/ { p; /\`\.\$/q }" "$project/docs/recovery.md" | grep -oE '`(rm|sync|mv) [^`]*' | tr -d '`' |
+		paste -sd ';'
+}
+
 @test "a pin with a name is restored to a new cluster beside its copy, and the user keeps one of them" {
 	start alice ./run ''
 	at alice 'cd ~/pinfs; echo "{\"name\":\"hello\"}" >pins/bafkqablimvwgy3y.json; mkdir "files/My Photos"; sync files/
 		echo "1 My Photos" >status/copies; cd'
 	follow recovery.md Backup
-	mapfile -t choices < <(sed -n 's/^| .* | `\(rm -r files\/hello.*\)` |$/\1/p' "$project/docs/recovery.md")
+	choices=("$(commands_in_item "To keep the copy")" "$(commands_in_item "Keep the pin")")
 	for choice in 0 1; do
 		forget alice
 		start alice ./run ''
@@ -158,18 +201,18 @@ forget() {
 	join carol
 	wait_for 30 has_copies alice 3/3 photos
 	stop carol
-	follow recovery.md "Replace a lost machine"
+	follow machines.md "Replace a lost machine"
 
 	stop dave
 	start carol ./run ''
-	follow operating.md "Shut out a machine"
+	follow machines.md "Shut out a machine"
 	for who in alice bob; do
 		wait_for 30 gone "$(pid_of "$(home "$who")")"
 		stop "$who"
 	done
 	at carol 'echo stolen >~/pinfs/files/photos/stolen; sync ~/pinfs/files/photos'
 	at alice 'cd ~/src/pinfs'
-	follow operating.md "Change the cluster secret"
+	follow machines.md "Change the cluster secret"
 	at alice 'echo later >~/pinfs/files/photos/later'
 	wait_for 60 prints bob 'cat ~/pinfs/files/photos/later' later
 	at bob 'test ! -e ~/pinfs/files/photos/stolen'
@@ -211,12 +254,12 @@ as_neighbour() {
 	wait_for 30 at carol 'echo 2 photos >~/pinfs/status/copies'
 	at carol 'echo 2 >~/pinfs/files/photos/file'
 
-	page_open docs/operating.md "Remove a machine"
+	page_open docs/machines.md "Remove a machine"
 	type_until peers/remove
 	run -1 at carol "${commands[next]}"
 	[[ $output == *"No space left on device"* ]]
-	follow operating.md "If too few machines remain"
-	follow operating.md "Remove a machine"
+	follow machines.md "If too few machines remain"
+	follow machines.md "Remove a machine"
 	stop carol
 	prints alice 'cat ~/pinfs/files/{letters/file,photos/file,photos~versions/*/file}' $'letters\n2\n1'
 	wait_for 60 fails at alice 'grep "^carol-pc *up" ~/pinfs/peers/list'
@@ -247,7 +290,7 @@ as_neighbour() {
 	two_machines
 	join carol
 	store_only_on carol letters
-	follow operating.md "Remove a machine"
+	follow machines.md "Remove a machine"
 	forget carol
 	prints alice 'cat ~/pinfs/files/letters/file' letters
 	wait_for 30 prints alice 'jq ".peerset | length" ~/pinfs/state/info.json' 2
@@ -256,6 +299,6 @@ as_neighbour() {
 	wait_for 30 has_copies alice 3/3 photos
 	stop carol
 	wait_for 60 at alice 'grep "^carol-pc *down" ~/pinfs/peers/list'
-	follow recovery.md "One of three peers is lost"
+	follow raft.md "One of three peers is lost"
 	at alice '[ "$(jq ".peerset | length" ~/pinfs/state/info.json)" = 2 ]'
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Four hosts in two racks: the copies of a pin are in different ones, as in docs/operating.md.
+# Four hosts in two racks: the copies of a pin are in different ones, as in docs/machines.md.
 # bats file_tags=root
 load ../bats/lib/common
 load lib/hosts

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Runs the commands in docs/recovery.md, which are read from the page.
+# Runs the commands in docs/raft.md and docs/recovery.md on a raft cluster. They are read from the pages.
 # shellcheck disable=SC2154,SC2034 # what common sets, and what typed reads
 # bats file_tags=root,long,tsan-release
 load ../bats/lib/common
@@ -7,7 +7,7 @@ load lib/hosts
 load lib/raft
 load lib/typed
 
-page=$project/docs/recovery.md
+page=$project/docs/raft.md
 declare -gA host_of=([alice]=1 [bob]=2 [carol]=3)
 
 setup_file() {
@@ -28,6 +28,7 @@ setup_file() {
 	local removed
 	removed=$(cid_of "pin 1")
 	rm "$(mnt 1)/pins/$removed.json"
+	page=$project/docs/recovery.md
 	commands Backup | type_as alice
 	commands "Bring back removed pins" | type_as alice
 	[ -s "$(mnt 1)/pins/$removed.json" ]

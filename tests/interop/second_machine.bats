@@ -1,26 +1,27 @@
 #!/usr/bin/env bats
-# The commands at the beginning of docs/joining.md, as ordinary users type them on three machines with the default
-# configuration. carol-laptop is behind NAT in another subnet. `start` runs what ./run runs after its build.
+# The commands at the beginning of docs/machines.md, as ordinary users type them on machines with the default
+# configuration. carol-laptop and dave-home are behind NAT. `start` runs what ./run runs after its build.
 # shellcheck disable=SC2154 # The libraries set these variables.
 # bats file_tags=root,long
 load ../bats/lib/common
 load lib/hosts
 
-names=('' alice-pc bob-pc carol-laptop)
-users=('' user other user)
+names=('' alice-pc bob-pc carol-laptop dave-home)
+users=('' user other user other)
 
 setup_file() {
 	journey_begin
 	host_add 1
 	host_add 2
 	host_behind_nat 3
+	host_behind_nat 4
 }
 
 setup() {
 	local n
 	skip_without_kubo
 	accounts_there || skip "there are no ordinary users"
-	for n in 1 2 3; do
+	for n in 1 2 3 4; do
 		install -d -o "${users[n]}" -g "${users[n]}" "$(home "$n")"
 	done
 }
@@ -28,7 +29,7 @@ setup() {
 teardown() {
 	local n
 	journey_log
-	for n in 1 2 3; do
+	for n in 1 2 3 4; do
 		[ ! -e "$(mnt "$n").pid" ] || stop "$n"
 	done
 }
@@ -164,6 +165,45 @@ three_machines() {
 	at 1 "${PINFS@Q} --init --consensus raft"
 	three_machines
 	at 3 "jq -e .consensus.raft .ipfs-cluster/service.json"
+}
+
+# router_gets IP: the router of dave-home has only this address, and its name leads there.
+router_gets() {
+	on "$(router_of 4)" ip -4 addr flush dev eth0
+	on "$(router_of 4)" ip addr add "$1/24" dev eth0
+	on "$(router_of 3)" ip neigh flush all # Otherwise, connections to the old address would survive.
+	printf '%s\n' "127.0.0.1 localhost" "$1 home.example.org" >"$BATS_FILE_TMPDIR/hosts"
+}
+
+@test "a machine with a dynamic DNS name is found again when its router gets another address" {
+	local setting
+	setting=$(grep -m 1 '^"announce_multiaddress".*/dns4/' "$project/docs/machines.md")
+	router_gets 10.77.0.201
+	mount --bind "$BATS_FILE_TMPDIR/hosts" /etc/hosts
+	nat_forward 4 9096
+	nat_forward 4 4001
+	at 4 "${PINFS@Q} --init
+		jq '.cluster += {${setting%,}}' .ipfs-cluster/service.json >changed; cp changed .ipfs-cluster/service.json"
+	start 4
+	store 4 site first
+	# shellcheck disable=SC2046 # These are two words.
+	start 3 $(invitation 4)
+	says 3 "pins (port 9096) yes, content (port 4001) yes."
+	wait_for 30 shows 3 site first
+
+	stage "the running peers and their Kubo nodes connect again"
+	router_gets 10.77.0.202
+	store 4 site second
+	wait_for 120 shows 3 site second
+	on 3 ss -Htn state established dst 10.77.0.202:9096 | grep .
+	on 3 ss -Htn state established dst 10.77.0.202:4001 | grep .
+
+	stage "the name is saved for the next start"
+	stop 3
+	router_gets 10.77.0.203
+	store 4 site third
+	start 3
+	wait_for 120 shows 3 site third
 }
 
 # invites_unlike N ARGUMENTS

@@ -1,13 +1,13 @@
 #!/usr/bin/env bats
-# Runs the commands in docs/operating.md, which are read from the page. Hosts 1 to 3 are a cluster, hosts
-# 4 and 5 a new one.
+# Runs the commands with which an operator upgrades, watches and drains the peers of a cluster of pins. They are read
+# from the manual. Hosts 1 to 3 are a cluster, hosts 4 and 5 a new one.
 # shellcheck disable=SC2154,SC2034 # what common sets, and what typed reads
 # bats file_tags=root,brief
 load ../bats/lib/common
 load lib/hosts
 load lib/typed
 
-page=$project/docs/operating.md
+page=$project/docs/machines.md
 declare -gA host_of=([alice]=1 [bob]=2 [carol]=3)
 
 setup_file() {
@@ -40,7 +40,7 @@ see_each_other() {
 	cp "$PINFS" "$(home_of 1)/downloads/pinfs"
 	touch "$(mnt 2)/pins/$(cid_of before).json"
 	wait_for 10 ours_has 1 "$(cid_of before)"
-	commands "Upgrade the program" | type_as alice
+	page=$project/docs/installing.md commands "Upgrade the program" | type_as alice
 	ours_has 1 "$(cid_of before)"
 	[ "$(stat -Lc %i "/proc/$(cat "$(mnt 1).pid")/exe")" = "$(stat -c %i "$(home_of 1)/bin/pinfs")" ]
 }
@@ -67,13 +67,23 @@ see_each_other() {
 	done
 }
 
+# script_of HEADING: prints that script of docs/monitoring.md, for the mount of host 1.
+script_of() {
+	page=$project/docs/monitoring.md commands "$1" | sed "s,~/pinfs,$(mnt 1),g" | grep .
+}
+
+# run_script TEXT
+run_script() {
+	HOME=$(home_of 1) timeout 60 bash -c "$1"
+}
+
 # knows_groups N M: whether host N can allocate pins to M peers.
 knows_groups() {
 	[ "$(jq length "$(mnt "$1")/health/metrics/tag:group.json")" = "$2" ]
 }
 
 @test "a script waits until pins with one and two copies are pinned" {
-	local one two content waiting
+	local one two content script waiting
 	have_kubo || skip "Kubo is not installed"
 	one=$(cid_of "one copy") two=$(cid_of "two copies")
 	wait_for 20 knows_groups 1 3
@@ -82,8 +92,8 @@ knows_groups() {
 	echo '{"replication_factor_min":2,"replication_factor_max":2,"user_allocations":["'"$(peer_id 1)"'","'"$(
 		peer_id 2
 	)"'"]}' >"$(mnt 1)/pins/$two.json"
-	commands "Commands for scripts" | sed "s/bafkreiOne/$one/; s/bafkreiTwo/$two/" | grep peer_map |
-		type_as alice >"$BATS_TEST_TMPDIR/waiting" 2>&1 3>&- &
+	script=$(script_of "Wait for pins")
+	run_script "$(sed "s/bafkreiOne/$one/; s/bafkreiTwo/$two/" <<<"$script")" >"$BATS_TEST_TMPDIR/waiting" 2>&1 3>&- &
 	waiting=$!
 	host_kubo 1
 	host_kubo 2
@@ -100,7 +110,7 @@ knows_groups() {
 
 @test "a script gets each event once, also after a restart of the peer" {
 	local events=$BATS_TEST_TMPDIR/events script
-	commands "Commands for scripts" | grep events | type_as alice >"$events" 2>&1 3>&- &
+	run_script "$(script_of "Follow events")" >"$events" 2>&1 3>&- &
 	script=$!
 	touch "$(mnt 1)/pins/$(cid_of "event 1").json"
 	wait_for 10 grep "$(cid_of "event 1")" "$events"
