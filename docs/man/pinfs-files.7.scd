@@ -102,7 +102,7 @@ once its folder needs several blocks.
 
 They can also write invalid UnixFS, the format of files and folders in IPFS. Of
 several entries with the same name, only the first one is shown, and a change of
-the folder drops the others. Reading a file fails with EIO if its parts have
+the folder can drop the others. Reading a file fails with EIO if its parts have
 names, or do not match their stated sizes or number. A folder whose shards have
 an unknown hash function or a fanout of over 1024 looks like such a file, and so
 does a symbolic link that Linux cannot hold.
@@ -166,9 +166,9 @@ Files that are opened for appending, and those of SQLite, are no drafts. A draft
 that replaces no content also ends when its process syncs another file in the
 same folder, as LevelDB and RocksDB do.
 
-After a failed write, or a crash before the close, a draft stays unfinished.
-_status/files_ and _health/problems_ then name it, and *sync* fails, until you
-write the file again, remove it, or accept it with *touch*.
+After a failed write, or a crash before or just after the close, a draft stays
+unfinished. _status/files_ and _health/problems_ then name it, and *sync* fails,
+until you write the file again, remove it, or accept it with *touch*.
 
 A file that is removed or replaced while it is open keeps its content until its
 last close, through a temporary pin in Kubo. Parts that this Kubo lacks can be
@@ -313,7 +313,8 @@ appear later:
 - If both sides have changed the same file, database or repository, or have made
   the same subfolder, it appears when the changes of this peer are stored and
   merged. The same holds if this peer has changed over 1000 entries in the same
-  folders, or if the folder has no stamps.
+  folders. Without stamps, it appears only when all changes of this peer are
+  stored.
 - If it replaces a file that is open for writing here, it waits for the close,
   for up to 5 minutes.
 - If its folders cannot be read within a second or two, the peer tries again
@@ -326,10 +327,11 @@ another peer has changed the bytes of the file, or removed it, since it was
 opened. The file stays usable after a *touch* or a *chmod*, and follows a rename
 of itself or of a folder above it. But these cases count as a removal:
 
-- The file has moved to another name in _files/_, or has become a conflict copy.
+- The file has moved into another folder directly in _files/_, or has become a
+  conflict copy.
 - Its old path has another file, as after the rotation of a log.
 - It has both a new path and a new time or mode when this peer sees the change,
-  unless the new path comes from the rename of a name in _files/_.
+  unless the new path comes from the rename of a folder directly in _files/_.
 - The same version has several new copies of the file, or so many changes that
   the new path is not among the first 1000.
 - A program on this peer has begun to write to the file under its new name.
@@ -466,9 +468,9 @@ removal. Other records last for an hour.
 
 These periods begin when the next state is complete on this peer, or when the
 version is removed or moves away. They follow this peer's setting and clock, and
-do not end before the time of the cluster agrees. If the clock jumps forward
-while the peer runs, the periods that have begun are extended by as much, until
-the next start.
+do not end before the time of the cluster agrees. If the clock jumps forward by
+more than 5 minutes while the peer runs, the periods that have begun are
+extended by at least as much, until the next start.
 
 Apart from a lack of space, only these commands on this machine end records
 early:

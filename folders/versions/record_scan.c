@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "types/hash.h"
 #include "util/array.h"
@@ -22,18 +23,49 @@ uint64_t record_scan_hash(const uint8_t *cid, size_t n)
 	return hash_short(cid, n);
 }
 
+/* ---- jumps of the clock ---- */
+
+/* Widens the times of @jump so that they include those of @earlier. */
+static void cover(struct clock_jump *jump, const struct clock_jump *earlier)
+{
+	if (earlier->from_ms < jump->from_ms)
+		jump->from_ms = earlier->from_ms;
+	if (earlier->until_ms > jump->until_ms)
+		jump->until_ms = earlier->until_ms;
+}
+
+void clock_jumps_add(struct clock_jumps *jumps, struct clock_jump jump)
+{
+	if (jumps->n > 0)
+		cover(&jump, &jumps->all[jumps->n - 1]);
+	if (jumps->n == CLOCK_JUMPS_MAX) {
+		jumps->all[1].length_ms += jumps->all[0].length_ms;
+		memmove(jumps->all, jumps->all + 1, --jumps->n * sizeof(jump));
+	}
+	jumps->all[jumps->n++] = jump;
+}
+
+/* Returns how far the clock has jumped forward since it showed @time_ms. */
+static int64_t jumped_since(const struct clock_jumps *jumps, int64_t time_ms)
+{
+	int64_t sum_ms = 0;
+
+	for (size_t i = 0; i < jumps->n; i++)
+		if (jumps->all[i].from_ms <= time_ms && time_ms <= jumps->all[i].until_ms)
+			sum_ms += jumps->all[i].length_ms;
+	return sum_ms;
+}
+
 /* ---- reading ---- */
 
 static bool is_over(const struct store_txn *txn, const struct span *span,
 		    const struct record_rules *rules)
 {
 	const struct version_record *record = &span->record;
-	const bool was_behind =
-	    rules->jump.from_ms <= record->closed_ms && record->closed_ms <= rules->jump.until_ms;
 	struct cid cid;
 
 	if (span_end_ms(span, rules->days) >
-	    rules->now_s * 1000 - (was_behind ? rules->jump.length_ms : 0))
+	    rules->now_s * 1000 - jumped_since(&rules->jumps, record->closed_ms))
 		return false;
 	/* The period of the last complete version begins only when its successor is complete. */
 	record_cid(record, &cid);

@@ -86,7 +86,7 @@ struct sweep {
 	/* The wall clock and the boot clock at the last tick, and the time from which the former
 	 * has run without a jump. */
 	int64_t wall_ms, boot_ms, steady_ms;
-	struct clock_jump jump; /* the last one */
+	struct clock_jumps jumps;
 
 	/* Other threads also use the remaining fields. */
 	_Atomic int64_t needed_since;
@@ -545,8 +545,8 @@ static void watch_clock(struct sweep *sweep)
 	const int64_t expected_ms = sweep->wall_ms + boot_ms - sweep->boot_ms;
 
 	if (wall_ms > expected_ms + JUMP_MS)
-		sweep->jump =
-		    (struct clock_jump){ sweep->steady_ms, expected_ms, wall_ms - expected_ms };
+		clock_jumps_add(&sweep->jumps, (struct clock_jump){ sweep->steady_ms, expected_ms,
+								    wall_ms - expected_ms });
 	if (llabs(wall_ms - expected_ms) > JUMP_MS)
 		sweep->steady_ms = wall_ms;
 	sweep->wall_ms = wall_ms;
@@ -560,7 +560,7 @@ static struct record_rules record_rules_of(const struct folders *folders)
 	const int64_t own_s = clock_now_s(), cluster_s = expiry_now_s(folders->cluster);
 
 	return (struct record_rules){ .now_s = cluster_s < own_s ? cluster_s : own_s,
-				      .jump = folders->sweep->jump,
+				      .jumps = folders->sweep->jumps,
 				      .days = folders->versions_days,
 				      .keeps_records = folders->keeps_records };
 }

@@ -52,7 +52,8 @@ static void expect_in_past(const char *time)
 	buf_deinit(&tops);
 }
 
-static void a_record_that_closes_before_the_clock_is_set_gets_its_week(void)
+/* Bob starts with a clock that is 8 days behind, and is then set to have @last_error. */
+static void close_a_record_before_the_clock_is_set(int64_t last_error)
 {
 	char before[TIME_NAME_MAX];
 
@@ -64,11 +65,23 @@ static void a_record_that_closes_before_the_clock_is_set_gets_its_week(void)
 	set_clock_error(bob, -8 * DAY);
 	start(bob);
 	wait_for(2 * MINUTE);
+	set_clock_error(bob, last_error);
+	wait_for(MINUTE);
 	set_clocks_right();
 	wait_for(5 * MINUTE);
 	sleep_for(6 * DAY);
 	expect_in_past(before);
 	expect_versions_to_end(2 * DAY);
+}
+
+static void a_record_that_closes_before_the_clock_is_set_gets_its_week(void)
+{
+	close_a_record_before_the_clock_is_set(0);
+}
+
+static void a_record_gets_its_week_if_the_clock_is_set_in_two_steps(void)
+{
+	close_a_record_before_the_clock_is_set(-HOUR);
 }
 
 static void the_week_of_the_last_complete_version_begins_when_the_next_one_is_complete(void)
@@ -265,6 +278,7 @@ const struct scenario keeping_scenarios[] = {
 	SCENARIO(a_rewind_is_not_undone_by_a_peer_that_returns_with_a_removed_version),
 	SCENARIO(records_end_after_a_week_and_free_their_space),
 	SCENARIO(a_record_that_closes_before_the_clock_is_set_gets_its_week),
+	SCENARIO(a_record_gets_its_week_if_the_clock_is_set_in_two_steps),
 	SCENARIO(the_week_of_the_last_complete_version_begins_when_the_next_one_is_complete),
 	SCENARIO(with_keep_records_off_a_removed_pin_is_unpinned_at_once),
 	SCENARIO(a_scrub_heals_a_version_that_only_records_keep),
