@@ -217,8 +217,9 @@ invitation.
 
 *pinfs* then writes the secret, the consensus mode, *cluster_name*,
 *trusted_peers* and *fuse.merge* to _service.json_, and the addresses of the
-inviting peer to _peerstore_. It keeps the replaced files. If *trusted_peers* is
-a list of IDs, it prints the ID to add on the other peers.
+inviting peer to _peerstore_. All other settings stay, and it keeps the replaced
+files. If *trusted_peers* is a list of IDs, it prints the ID to add on the other
+peers.
 
 A peer that has run alone brings its pins and folders along. It therefore
 refuses an invitation to a private cluster that is not private any more. If the
@@ -244,7 +245,8 @@ pinfs#/etc/pinfs /mnt/pinfs fuse allow_other,nosuid,nodev,_netdev,nofail 0 0
 The unit *pinfs@USER* runs the peer of a user, and *pinfs-kubo@USER* its Kubo;
 see _docs/installing.md_. The start may take any time while it makes progress,
 and is complete when the mount is ready. _/etc/default/pinfs-USER_ may set
-*PINFS_MOUNT*, *PINFS_OPTIONS* and the variables of ENVIRONMENT.
+*PINFS_MOUNT* (by default the user's _~/pinfs_), *PINFS_OPTIONS* and the
+variables of ENVIRONMENT.
 
 Settings that give the unit a mount namespace, such as PrivateTmp= and
 ProtectSystem=, would hide the mount. If a folder of the peer is on a disk of

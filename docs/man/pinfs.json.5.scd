@@ -128,11 +128,12 @@ The prefix of the variables is *CLUSTER*.
 
 *pin_only_on_trusted_peers*, *pin_only_on_untrusted_peers* = false; not both
 	In crdt mode, these restrict which peers get pins with replication factors.
+	In raft mode, only the peers of the peerset get them.
 
 *pubsub*
 	The keys are *flood_publish* = false and, above 0, *heartbeat_interval* =
 	"10s", *d_factor* = 4, *history_gossip* = 2 and *history_length* = 6.
-	*seen_messages_ttl* = "30m0s" cannot be changed.
+	*seen_messages_ttl* = "30m0s" has no effect.
 
 *id*, *private_key*
 	These keys of old configurations count only if _identity.json_ is missing.
