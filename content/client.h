@@ -188,6 +188,19 @@ int client_check_tree(struct client *client, const struct client_entry *entry, b
  * each distinct folder once. Returns 0, -EINVAL at the limit, or another -errno. */
 int client_check_repeats(struct client *client, const struct client_entry *folder, uint64_t steps);
 
+/* ---- client_compare.c: comparing folders ---- */
+
+/*
+ * Appends the names in which @folder and @other may differ to @ret, sorted and NUL-terminated:
+ * those that only one of them has, those with different CIDs, and those with changes in the
+ * overlay. A NULL @other stands for an empty folder. Blocks that both folders have are not read.
+ *
+ * Returns -EINTR at the monotonic time @until_ms, and -EINVAL for a folder that is in no version,
+ * such as files/ itself.
+ */
+int client_list_different(struct client *client, const struct client_entry *folder,
+			  const struct client_entry *other, int64_t until_ms, struct buf *ret);
+
 /* ---- client_edit.c: changes, which are durable only after client_sync ---- */
 
 /* Finds the folder that contains @path. If @makes is set, creates missing folders on the way.
@@ -206,10 +219,15 @@ int client_remove(struct client *client, const struct client_entry *folder, cons
 int client_rename(struct client *client, const struct client_entry *folder, const char *name,
 		  const struct client_entry *to_folder, const char *to_name);
 
-/* Creates @name in @folder as a copy of @source, a file or folder of an earlier version. The copy
- * shares the blocks of the source. The name must be free. */
+/* Creates @name in @folder as a copy of @source, a file or a folder without changes in the overlay.
+ * The copy shares the blocks of the source. The name must be free. */
 int client_copy(struct client *client, const struct client_entry *source,
 		const struct client_entry *folder, const char *name);
+
+/* Does the same for any file or folder that the user may read, and leaves nothing after a failure.
+ * @folder must not be inside @source. Returns -ESTALE if a program is writing to the source. */
+int client_copy_tree(struct client *client, const struct client_entry *source,
+		     const struct client_entry *folder, const char *name);
 
 /* Waits until all changes are on the local disk. */
 int client_sync(struct client *client);

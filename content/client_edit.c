@@ -239,16 +239,110 @@ static int copy_entry(struct content_task *task, void *arg)
 	return forget_created(task, r, &created);
 }
 
+static int copy_one(struct client *client, uint64_t source_node, uint64_t folder, const char *name)
+{
+	struct client_call call = { .task = { .node = folder, .name = name },
+				    .work = copy_entry,
+				    .arg = &source_node };
+
+	return run_change(client, &call);
+}
+
 int client_copy(struct client *client, const struct client_entry *source,
 		const struct client_entry *folder, const char *name)
 {
-	uint64_t source_node = source->node;
-	struct client_call call = { .task = { .node = folder->node, .name = name },
-				    .work = copy_entry,
-				    .arg = &source_node };
 	const int r = check_writable(client, folder, name);
 
-	return r < 0 ? r : run_change(client, &call);
+	return r < 0 ? r : copy_one(client, source->node, folder->node, name);
+}
+
+/* Copies @source in one step and returns 0. For a folder with changes in the overlay, it only
+ * creates an empty folder, and returns 1. */
+static int begin_copy(struct client *client, const struct client_entry *source,
+		      const struct client_entry *folder, const char *name)
+{
+	mode_t mode = mode_for(client, source->mode);
+	struct client_call call = { .task = { .node = folder->node, .name = name },
+				    .work = make_folder,
+				    .arg = &mode };
+	int r;
+
+	if (S_ISDIR(source->mode) && !cid_defined(&source->cid)) {
+		r = run_change(client, &call);
+		return r < 0 ? r : 1;
+	}
+	r = copy_one(client, source->node, folder->node, name);
+	if (r == -EPERM)
+		return err_set(&client->error, -ESTALE,
+			       "\"%s\" cannot be copied, because a program is writing to it. Try "
+			       "again when the program has closed it.",
+			       name);
+	return r;
+}
+
+/* Enters the folder @source, and pushes its copy, which is @name in @folder, on @copies. */
+static int enter_copy(struct client *client, struct client_walk *walk,
+		      const struct client_entry *source, struct client_entry folder,
+		      const char *name, struct buf *copies)
+{
+	struct client_entry copy;
+	const int r = client_lookup(client, &folder, name, CLIENT_EXACT, &copy);
+
+	if (r < 0)
+		return r;
+	if (buf_append(copies, &copy, sizeof(copy)) < 0)
+		return client_refuse(client, -ENOMEM, "");
+	return client_walk_enter(client, walk, source); /* This keeps the reference to the copy. */
+}
+
+/* Copies the entries of @source into the new folder @name in @folder. */
+static int fill_copy(struct client *client, const struct client_entry *source,
+		     const struct client_entry *folder, const char *name)
+{
+	struct client_walk walk = { .wait = CLIENT_EXACT };
+	struct buf copies = BUF_INIT(0); /* a struct client_entry for each entered folder */
+	int r = enter_copy(client, &walk, source, *folder, name, &copies);
+
+	while (r >= 0 && (r = client_walk_next(client, &walk)) > 0) {
+		struct client_entry into;
+
+		memcpy(&into, copies.data + copies.len - sizeof(into), sizeof(into));
+		if (r == CLIENT_LEAVE)
+			copies.len -= sizeof(into);
+		else if ((r = begin_copy(client, &walk.entry, &into, walk.name)) == 1)
+			r = enter_copy(client, &walk, &walk.entry, into, walk.name, &copies);
+	}
+	client_walk_end(client, &walk);
+	buf_deinit(&copies);
+	return r;
+}
+
+int client_copy_tree(struct client *client, const struct client_entry *source,
+		     const struct client_entry *folder, const char *name)
+{
+	struct err reason;
+	bool was_interrupted;
+	int r = check_writable(client, folder, name);
+
+	if (r == 0 && source->is_read_only && !cid_defined(&source->cid))
+		r = err_set(&client->error, -EINVAL,
+			    "A list of versions cannot be copied. Choose one version in it.");
+	if (r == 0)
+		r = client_check_tree(client, source, false);
+	if (r == 0)
+		r = begin_copy(client, source, folder, name);
+	if (r <= 0)
+		return r;
+	r = fill_copy(client, source, folder, name);
+	if (r == 0)
+		return 0;
+	reason = client->error;
+	was_interrupted = atomic_exchange(&client->is_interrupted, false);
+	client_remove(client, folder, name);
+	if (was_interrupted)
+		atomic_store(&client->is_interrupted, true);
+	client->error = reason;
+	return r;
 }
 
 /* ---- the disk and the cluster ---- */

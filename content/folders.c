@@ -311,3 +311,61 @@ int folder_list(struct content_task *task, struct folder_listing *listing,
 	listing->is_complete = r != CONTENT_WAIT;
 	return r != 0 ? r : apply_overlay(&task->content->overlay, listing, place);
 }
+
+/* ---- comparing ---- */
+
+/* Returns the first block of @side that is not read yet, or NULL. Its field "size" is its depth. */
+static const struct listing_entry *next_block(const struct folder_listing *side)
+{
+	const struct listing_entry *all = (const void *)side->blocks.data;
+
+	return side->blocks_read < listing_count(&side->blocks) ? &all[side->blocks_read] : NULL;
+}
+
+/* Adds the links of the block @next to @side, unless the @other side has that block too. */
+static int read_unshared(struct content_task *task, struct folder_listing *side,
+			 struct listing_entry next, const struct folder_listing *other)
+{
+	const size_t known = listing_count(&side->blocks);
+	struct unixfs block;
+	struct cid cid;
+	int r = cid_from_bytes(side->bytes.data + next.at, next.cid_len, &cid, &task->error);
+
+	if (r == 0 && !cid_set_has(&other->shards, &cid)) {
+		r = block_get(task, &cid, BLOCK_ANYWHERE, &block);
+		if (r == 0 && block.type != UNIXFS_SHARD &&
+		    (next.size > 0 || block.type != UNIXFS_FOLDER))
+			r = -EBADMSG;
+		if (r == 0)
+			r = add_block(side, &block, 0);
+	}
+	if (r != 0)
+		return r == -EBADMSG ? explain_damage(task, &cid) : r;
+	side->blocks_read++;
+	for (size_t i = known; i < listing_count(&side->blocks); i++)
+		((struct listing_entry *)(void *)side->blocks.data)[i].size = next.size + 1;
+	return 0;
+}
+
+/* Both sides are read level by level, so a shared shard is known before its turn comes. */
+int folder_list_unshared(struct content_task *task, struct folder_listing sides[2],
+			 const struct cid folders[2])
+{
+	int r = task_may_wait(task);
+
+	for (size_t k = 0; r == 0 && k < 2; k++)
+		if (sides[k].blocks.len == 0 && cid_defined(&folders[k]))
+			r = add_shard(&sides[k],
+				      &(struct unixfs_entry){ .cid = folders[k].bytes,
+							      .cid_len = folders[k].len });
+	for (size_t n = 0; r == 0 && n < BLOCKS_AT_ONCE; n++) {
+		const struct listing_entry *next[2] = { next_block(&sides[0]),
+							next_block(&sides[1]) };
+		const size_t k = !next[0] || (next[1] && next[1]->size < next[0]->size);
+
+		if (!next[k])
+			return 0;
+		r = read_unshared(task, &sides[k], *next[k], &sides[1 - k]);
+	}
+	return r != 0 ? r : task_yield(task);
+}

@@ -31,3 +31,11 @@ int folder_find(struct content_task *task, const struct cid *cid, struct node *f
  */
 int folder_list(struct content_task *task, struct folder_listing *listing,
 		const struct place *place, const char *name);
+
+/*
+ * Appends the entries of two stored folders to the two @sides, except for the entries in shards
+ * that both folders have. An empty CID stands for an empty folder. Returns 0, -errno, or
+ * CONTENT_WAIT, after which the next call continues.
+ */
+int folder_list_unshared(struct content_task *task, struct folder_listing sides[2],
+			 const struct cid folders[2]);

@@ -185,7 +185,7 @@ int content_allocate(struct content_task *task, struct content_open *open, int f
 
 /* Implements link(2): creates the task's entry as an independent copy of @source_node, without
  * copying bytes, and adds one reference to the copy. The source is normally a file. It may be a
- * folder only if that folder is inside NAME~versions. */
+ * folder only if that folder has no changes in the overlay. */
 int content_link(struct content_task *task, uint64_t source_node, struct content_node *ret);
 
 /* The kind of entry that content_remove is to remove. */

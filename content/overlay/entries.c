@@ -318,11 +318,8 @@ drop_extents:
 int overlay_link(struct overlay *overlay, struct node *source, uint64_t folder, const char *name,
 		 struct node **ret)
 {
-	const struct node *top = node_top(&overlay->nodes, source);
-
-	/* Any other folder can have entries in the overlay, which its copy would lack. */
-	if (S_ISDIR(source->attr.mode) &&
-	    !(top && (top->role == NODE_VERSIONS || top->role == NODE_PAST)))
+	/* Such a folder can have entries in the overlay, which its copy would lack. */
+	if (S_ISDIR(source->attr.mode) && inode_exists(overlay->log.map, source->number))
 		return -EPERM;
 	if (source->writers > 0)
 		return err_set(

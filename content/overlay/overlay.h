@@ -327,9 +327,8 @@ int overlay_name_file(struct overlay *overlay, struct overlay_file *file, uint64
 		      const char *name, enum naming naming);
 
 /* Implements link(2) as a copy-on-write copy of @source, and sets @ret to the new node with one
- * reference. Fails like overlay_make. Also returns -EPERM if @source is open for writing. A folder
- * can only be copied from the earlier versions in NAME~versions or ~versions. Other folders give
- * -EPERM, because the copy would lack their changes in the overlay. */
+ * reference. Fails like overlay_make. Also returns -EPERM if @source is open for writing, or is a
+ * folder with an inode in the overlay, whose changes the copy would lack. */
 int overlay_link(struct overlay *overlay, struct node *source, uint64_t folder, const char *name,
 		 struct node **ret);
 
