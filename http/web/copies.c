@@ -1,80 +1,34 @@
-/* Counts the copies of the names in the view "Files". The peers are asked as for status/copies. */
+/* Counts and sets the copies of the names in the view "Files", as status/copies does. */
 #include <errno.h>
-#include <stdlib.h>
+#include <stdio.h>
+#include <string.h>
 
 #include "cluster/context/options.h"
 #include "cluster/context/request.h"
 #include "cluster/rpc/query.h"
 #include "cluster/shown.h"
+#include "content/content.h"
+#include "folders/copies/folder_copies.h"
 #include "http/web/files.h"
+#include "http/web/web.h"
 #include "store/pinset.h"
 #include "util/clock.h"
 
 #define PATIENCE_MS 2000 /* how long a listing waits for the replies of the peers */
-#define CHECK_NS (100 * NS_PER_MS)
 
-/* A query that the job and the peer's loop share. The answer can arrive after the job has ended, so
- * the side that finishes last frees the struct. */
-struct question {
-	uv_mutex_t lock;
-	uv_cond_t answered;
-	unsigned users;
-	struct cluster_request *request;
-	int status;
-};
-
-/* The caller holds the lock, which this function releases. */
-static void leave(struct question *question)
-{
-	const bool is_last = --question->users == 0;
-
-	uv_cond_signal(&question->answered);
-	uv_mutex_unlock(&question->lock);
-	if (!is_last)
-		return;
-	cluster_request_free(question->request);
-	uv_cond_destroy(&question->answered);
-	uv_mutex_destroy(&question->lock);
-	free(question);
-}
-
-static void on_answer(struct cluster_request *request, int status)
-{
-	struct question *question = request->arg;
-
-	uv_mutex_lock(&question->lock);
-	question->status = status;
-	leave(question);
-}
+/* ---- counting ---- */
 
 /* Returns the replies of the other peers, which the caller frees, or NULL. */
 static struct cluster_replies *ask_peers(struct job *job, const struct cid *pins, size_t n)
 {
-	const int64_t until_ms = clock_mono_ms() + PATIENCE_MS;
 	struct cluster_request *request = cluster_query_pins(n);
-	struct question *question = request ? calloc(1, sizeof(*question)) : NULL;
 	struct cluster_replies *replies = NULL;
 
-	if (!question) {
-		cluster_request_free(request);
-		return NULL;
-	}
-	uv_mutex_init(&question->lock);
-	uv_cond_init(&question->answered);
-	question->users = 2;
-	question->request = request;
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = 0; request && i < n; i++)
 		cid_copy(&request->statuses.cids[i], &pins[i]);
-	request->done = on_answer;
-	request->arg = question;
-	cluster_post(job->cluster, request);
-	uv_mutex_lock(&question->lock);
-	while (question->users == 2 && clock_mono_ms() < until_ms &&
-	       !atomic_load(&job->client.is_interrupted))
-		uv_cond_timedwait(&question->answered, &question->lock, CHECK_NS);
-	if (question->users == 1 && question->status == 0)
+	if (job_ask(job, &request, clock_mono_ms() + PATIENCE_MS) == 0)
 		replies = cluster_query_take(request);
-	leave(question);
+	cluster_request_free(request);
 	return replies;
 }
 
@@ -108,4 +62,60 @@ void files_set_copies(struct job *job, const struct buf *pins, json_t *objects)
 	pin_deinit(&pin);
 	store_read_end(txn);
 	cluster_replies_free(replies);
+}
+
+/* ---- POST /web/files/copies ---- */
+
+/* The name does not pass through the parser of lines, since it can have spaces and line breaks. */
+static int read_line(struct job *job, struct copies_line *ret)
+{
+	const char *number = http_query_given(&job->query, "copies", "");
+	struct buf lines = BUF_INIT(0), path = BUF_INIT(0);
+	struct err ignored = { 0 };
+	int r = copies_lines_parse(number, strlen(number), &lines, &ignored);
+
+	if (r == 0 && lines.len == sizeof(*ret))
+		memcpy(ret, lines.data, sizeof(*ret));
+	if (r < 0 || lines.len != sizeof(*ret) || *ret->name) {
+		r = err_set(
+		    &job->client.error, -EINVAL,
+		    "The number of copies is invalid. Give a number from 1 to %d, or \"all\".",
+		    PIN_LIST_MAX);
+		goto out;
+	}
+	r = files_read_path(job, "path", &path);
+	if (r < 0)
+		goto out;
+	if (path.len == 0 || path.len > NAME_FOLDER_MAX || memchr(path.data, '/', path.len)) {
+		r = err_set(
+		    &job->client.error, -EINVAL,
+		    "Only a name directly in files/ has a number of copies, which holds for "
+		    "all that is in it. Give such a name.");
+		goto out;
+	}
+	memcpy(ret->name, path.data, path.len + 1);
+	ret->is_unstored = content_has_unstored(job->client.content, ret->name);
+out:
+	buf_deinit(&path);
+	buf_deinit(&lines);
+	return r;
+}
+
+static int change_copies(struct job *job)
+{
+	struct copies_line line = { .copies = 0 };
+	struct cluster_request *request;
+	int r = read_line(job, &line);
+
+	if (r < 0)
+		return r;
+	request = folder_copies_change_new(job->folders, &line, 1);
+	r = job_ask(job, &request, JOB_NO_DEADLINE);
+	cluster_request_free(request);
+	return r < 0 ? r : job_reply_value(job, json_object());
+}
+
+void web_post_copies(struct http_request *rq)
+{
+	job_start(rq, change_copies);
 }

@@ -76,7 +76,7 @@ void web_begin_upload(struct http_request *rq)
 	job_start(rq, upload_file);
 }
 
-/* ---- POST /web/files/folder and /web/files/rename ---- */
+/* ---- POST /web/files/folder, /web/files/rename and /web/files/copy ---- */
 
 static int make_folder(struct job *job)
 {
@@ -98,35 +98,80 @@ void web_post_folder(struct http_request *rq)
 	job_start(rq, make_folder);
 }
 
-static int rename_path(struct job *job)
-{
-	struct buf path = BUF_INIT(0), to_path = BUF_INIT(0);
+/* The parameters "path" and "to", each with its folder and its last name. */
+struct transfer {
+	struct buf path, to_path;
 	struct client_entry folder, to_folder;
-	struct client *client = &job->client;
 	const char *name, *to_name;
-	int r = files_read_path(job, "path", &path);
+};
+
+/* Reads and finds both paths, and calls @act with them. */
+static int run_transfer(struct job *job, int (*act)(struct client *, const struct transfer *))
+{
+	struct transfer transfer = { .name = NULL };
+	struct client *client = &job->client;
+	int r = files_read_path(job, "path", &transfer.path);
 
 	if (r < 0)
 		goto out;
-	r = files_read_path(job, "to", &to_path);
+	r = files_read_path(job, "to", &transfer.to_path);
 	if (r < 0)
 		goto out;
-	r = client_find_parent(client, (const char *)path.data, false, &folder, &name);
+	r = client_find_parent(client, (const char *)transfer.path.data, false, &transfer.folder,
+			       &transfer.name);
 	if (r < 0)
 		goto out;
-	r = client_find_parent(client, (const char *)to_path.data, false, &to_folder, &to_name);
+	r = client_find_parent(client, (const char *)transfer.to_path.data, false,
+			       &transfer.to_folder, &transfer.to_name);
 	if (r < 0)
 		goto out;
-	r = client_rename(client, &folder, name, &to_folder, to_name);
+	r = act(client, &transfer);
 out:
-	buf_deinit(&to_path);
-	buf_deinit(&path);
+	buf_deinit(&transfer.to_path);
+	buf_deinit(&transfer.path);
 	return r < 0 ? r : reply_durable(job);
+}
+
+static int rename_entry(struct client *client, const struct transfer *transfer)
+{
+	return client_rename(client, &transfer->folder, transfer->name, &transfer->to_folder,
+			     transfer->to_name);
+}
+
+static int rename_path(struct job *job)
+{
+	return run_transfer(job, rename_entry);
 }
 
 void web_post_rename(struct http_request *rq)
 {
 	job_start(rq, rename_path);
+}
+
+static int copy_entry(struct client *client, const struct transfer *transfer)
+{
+	const struct buf *path = &transfer->path, *to = &transfer->to_path;
+	struct client_entry source;
+	int r;
+
+	if (to->len > path->len && to->data[path->len] == '/' &&
+	    memcmp(to->data, path->data, path->len) == 0)
+		return err_set(&client->error, -EINVAL,
+			       "\"%s\" cannot be copied into itself. Choose another folder.",
+			       transfer->name);
+	r = client_lookup(client, &transfer->folder, transfer->name, CLIENT_EXACT, &source);
+	return r < 0 ? r
+		     : client_copy_tree(client, &source, &transfer->to_folder, transfer->to_name);
+}
+
+static int copy_path(struct job *job)
+{
+	return run_transfer(job, copy_entry);
+}
+
+void web_post_copy(struct http_request *rq)
+{
+	job_start(rq, copy_path);
 }
 
 /* ---- POST /web/files/remove, /web/files/restore and /web/files/resolve ---- */

@@ -17,6 +17,35 @@
 
 /* ---- entries and versions ---- */
 
+/* An entry whose content is missing must not make the whole listing fail. */
+static bool is_missing_content(int error)
+{
+	return error == -ETIMEDOUT || error == -ENODATA || error == -EIO || error == -EBADMSG;
+}
+
+bool files_is_gap(int error)
+{
+	return is_missing_content(error) || error == -ESTALE || error == -EACCES ||
+	       error == -EFBIG || error == -ENAMETOOLONG;
+}
+
+int files_find_folder(struct job *job, const char *path, struct client_entry *ret)
+{
+	const int r = client_find(&job->client, NULL, path, CLIENT_EXACT, ret);
+
+	if (r < 0)
+		return r;
+	if (!S_ISDIR(ret->mode))
+		return err_set(&job->client.error, -ENOTDIR, "\"%s\" is a file. Name a folder.",
+			       basename(path));
+	if (!client_may(&job->client, ret, R_OK | X_OK))
+		return err_set(&job->client.error, -EACCES,
+			       "The permissions of \"%s\" do not let you list it. Its owner can "
+			       "change them with chmod in files/.",
+			       basename(path));
+	return 0;
+}
+
 void files_set_time(json_t *object, const char *key, int64_t unix_s)
 {
 	char text[RFC3339_LEN];
@@ -71,6 +100,8 @@ int files_read_version(struct job *job, const struct cid *cid, struct files_vers
 		version_info_read(&pin, &ret->info);
 		version_info_host(&pin, ret->machine, sizeof(ret->machine));
 		ret->stored = ret->info.stored > 0 ? ret->info.stored : pin.timestamp;
+		ret->replication_min = pin.replication_min;
+		ret->replication_max = pin.replication_max;
 		ret->expires = pin.expire_at == PIN_TIME_UNSET ? INT64_MAX : pin.expire_at;
 	}
 	pin_deinit(&pin);
@@ -109,6 +140,8 @@ static int describe_top(struct job *job, const char *name, const struct client_e
 	if (!cid_defined(&top.pin) || files_read_version(job, &top.pin, &version) < 0)
 		return 0;
 	files_set_version(object, &version);
+	json_object_set_new(object, "replication",
+			    json_pack("[ii]", version.replication_min, version.replication_max));
 	size = version.info.size;
 	if (S_ISDIR(entry->mode) &&
 	    (size > 0 || (!entry->is_guess && client_measure(&job->client, entry, &size) == 0)))
@@ -119,12 +152,6 @@ static int describe_top(struct job *job, const char *name, const struct client_e
 }
 
 /* ---- POST /web/files/entries ---- */
-
-/* An entry whose content is missing must not make the whole listing fail. */
-static bool is_missing_content(int error)
-{
-	return error == -ETIMEDOUT || error == -ENODATA || error == -EIO || error == -EBADMSG;
-}
 
 static int add_entry(struct job *job, const struct client_entry *folder, const char *name,
 		     json_t *list, struct tops *tops)
@@ -221,6 +248,9 @@ static int reply_list(struct job *job)
 		r = -ENOMEM;
 		goto out;
 	}
+	if (entry.node == CONTENT_ROOT)
+		json_object_set_new(object, "rewindable",
+				    json_boolean(job->may_write && !job->client.is_guest));
 	if (*name && name == (const char *)path.data) {
 		r = describe_top(job, name, &entry, object, &tops);
 		if (r < 0)

@@ -15,6 +15,7 @@
 #include "types/version_info.h"
 
 #define FILES_NAMES_MAX 1000      /* maximum number of file names in a request body */
+#define FILES_VERSIONS_MAX 1000   /* limit of earlier versions that are searched for a path */
 #define FILES_BODY_MAX (1u << 20) /* size limit of a request body with file names */
 
 /* ---- paths.c ---- */
@@ -41,6 +42,13 @@ json_t *files_escape_all(const struct buf *texts);
 
 /* ---- entries.c ---- */
 
+/* Finds the folder @path, and checks that the user may list it. Returns 0 or -errno. */
+int files_find_folder(struct job *job, const char *path, struct client_entry *ret);
+
+/* Returns whether @error concerns only one entry of a tree, so that a walk can go on without that
+ * entry: it is missing, has just changed, is too large, or the user may not read it. */
+bool files_is_gap(int error);
+
 /* Returns a JSON object with the attributes of a file, folder or link, but without its name.
  * Returns NULL if out of memory. */
 json_t *files_describe(struct job *job, const struct client_entry *entry);
@@ -58,7 +66,8 @@ struct files_version {
 	 * but for example with the REST API, does not record that time. @stored is then the pin's
 	 * timestamp. */
 	int64_t stored;
-	int64_t expires;   /* Unix time at which the version's pin expires; INT64_MAX if never */
+	int64_t expires; /* Unix time at which the version's pin expires; INT64_MAX if never */
+	int32_t replication_min, replication_max; /* the wanted copies; -1 means every peer */
 	char machine[128]; /* name of the peer that stored the version; "" if unknown */
 };
 

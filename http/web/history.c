@@ -13,7 +13,6 @@
 #include "types/version_info.h"
 #include "util/clock.h"
 
-#define VERSIONS_MAX 1000 /* limit of earlier versions that are searched for a path */
 #define REMOVED_NAMES_MAX 1000
 /* After this time, the search stops waiting for versions whose content is missing. */
 #define SEARCH_MS 20000
@@ -104,7 +103,7 @@ static int add_versions(struct job *job, struct history *history, const char *to
 	const int64_t until_ms = clock_mono_ms() + SEARCH_MS;
 	const size_t savepoint = client_savepoint(&job->client);
 	struct buf list = BUF_INIT(0), path = BUF_INIT(0);
-	int has_more = client_list_versions(&job->client, top, VERSIONS_MAX, &list);
+	int has_more = client_list_versions(&job->client, top, FILES_VERSIONS_MAX, &list);
 	const struct client_version *versions = (const void *)list.data;
 	int r = has_more < 0 ? has_more : 0;
 
@@ -257,7 +256,7 @@ static int add_removed(struct job *job, const struct ending *ending, json_t *lis
 
 	if (r < 0 || top.exists)
 		return r;
-	r = client_list_versions(&job->client, ending->name, VERSIONS_MAX, &versions);
+	r = client_list_versions(&job->client, ending->name, FILES_VERSIONS_MAX, &versions);
 	last = find_last(job, &versions, ending);
 	if (r >= 0 && last && files_read_version(job, &last->pin, &version) == 0) {
 		object =

@@ -14,6 +14,7 @@
 #include "content/client.h"
 #include "http/request.h"
 
+#define JOB_NO_DEADLINE INT64_MAX
 #define JOBS_MAX 256 /* maximum number of running jobs; further requests get 503 */
 
 /* The headers of a request that select what a download sends. */
@@ -122,3 +123,12 @@ int job_reply_value(struct job *job, json_t *value);
 /* Makes sure that a failure has a message. If @result is an error that job.client.error does not
  * describe, such as -ENOMEM, sets a generic message there. Returns @result. */
 int job_check(struct job *job, int result);
+
+/*
+ * Posts *@request to the peer's loop in the name of the job's user, and returns its result. The
+ * caller frees *@request afterwards. A NULL request gives -ENOMEM.
+ *
+ * If the HTTP request ends or the monotonic time @until_ms comes first, the result is -EINTR. The
+ * loop then finishes and frees the request, and *@request is set to NULL.
+ */
+int job_ask(struct job *job, struct cluster_request **request, int64_t until_ms);

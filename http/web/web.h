@@ -113,6 +113,18 @@ void web_get_download(struct http_request *rq);
  * which the path has the same CID give a single entry in the list. */
 void web_get_history(struct http_request *rq);
 
+/* Handles GET /web/files/changes: lists what the folder "path" has added, changed and removed in
+ * comparison with the folder "from". Either can be in an earlier version. */
+void web_get_folder_changes(struct http_request *rq);
+
+/* Handles GET /web/files/deleted: lists the files and folders below the folder "path" that only its
+ * earlier versions have, the latest deletion first. */
+void web_get_deleted(struct http_request *rq);
+
+/* Handles GET /web/files/search: lists the entries below the folder "path" whose names contain the
+ * parameter "text". */
+void web_get_search(struct http_request *rq);
+
 /* Handles GET /web/files/removed: lists the top-level names of files/ that were removed or moved. A
  * name is listed only while the cluster still stores an earlier version of it, from which the user
  * can restore it. */
@@ -132,6 +144,20 @@ void web_post_folder(struct http_request *rq);
 
 /* Handles POST /web/files/rename: moves a file or folder, unless the target exists. */
 void web_post_rename(struct http_request *rq);
+
+/* Handles POST /web/files/copy: copies a file or folder, unless the target exists. */
+void web_post_copy(struct http_request *rq);
+
+/* Handles POST /web/files/copies: sets the number of copies of a top-level name. */
+void web_post_copies(struct http_request *rq);
+
+/* Handles POST /web/files/rewind: sets all folders back to the parameter "time", and replies with
+ * the report of that import. "allow" has the same meaning as for POST /web/restore. */
+void web_post_rewind(struct http_request *rq);
+
+/* Handles POST /web/files/rewind/check, the dry run of POST /web/files/rewind. Its reply also says
+ * what would happen to each folder. */
+void web_post_rewind_check(struct http_request *rq);
 
 /* Handles POST /web/files/remove: deletes the files and folders that the body names. */
 void web_post_remove(struct http_request *rq);

@@ -40,3 +40,18 @@ pin_repeating() {
 	run curl -s -m $((60 * PINFS_SLOW)) -o /dev/null "$(api_url)/web/files/content?path=late"
 	[ "$status" = 18 ] || [ "$status" = 56 ]
 }
+
+@test "a comparison and a search of such folders stop at their limits, and a copy takes one step" {
+	local cid
+	pinfs_stop "$M"
+	timers web_search=300ms
+	pinfs_start "$M" "$C"
+	pin_repeating folders
+	cid=$(python3 "$BATS_TEST_DIRNAME/lib/repeating-folder.py" folders other | kubo_rpc 'dag/import?pin-roots=true' -F file=@- | jq -r '.Root.Cid["/"]')
+	echo '{"name":"other"}' >"$M/pins/$cid.json"
+	api GET '/web/files/changes?path=folders&from=other' -m $((30 * PINFS_SLOW)) | jq -e .more
+	api GET '/web/files/search?path=folders&text=none' | jq -e '.stopped == "time" and .found == []'
+	api POST '/web/files/copy?path=folders&to=copy'
+	api GET '/web/files/changes?path=folders&from=copy' | jq -e '.changed.count == 0 and (.more | not)'
+	[ "$(cat "$M/files/copy/sub/0/1/2/3/4/5/6/7/8/9/0file")" = text ]
+}

@@ -302,6 +302,11 @@ present() {
 	row 'yes yes no no no no' 'a closed folder there' http GET restapi '/web/files/list?path=modes/closed'
 	row 'yes yes no no no no' 'entries of a closed folder' http POST restapi '/web/files/entries?path=modes/closed' -d '["text"]'
 	row 'yes yes no no no no' 'the history of a file in it' http GET restapi '/web/files/history?path=modes/closed/text'
+	row 'yes yes no no no no' 'a search in it' http GET restapi '/web/files/search?path=modes/closed&text=t'
+	row 'yes yes no no no no' 'its deleted files' http GET restapi '/web/files/deleted?path=modes/closed'
+	row 'yes yes no no no no' 'its changes' http GET restapi '/web/files/changes?path=modes&from=modes/closed'
+	person reader curl -s "$(api_url)/web/files/search?path=modes&text=text" | jq -e '.skipped > 0 and all(.found[]; .name != "closed/text")'
+	[ "$(request writer POST restapi '/web/files/copy?path=modes&to=stolen')" = 403 ]
 	row 'yes yes no no no no' 'an archive there' http GET restapi '/web/files/content?path=modes'
 	[ "$wrong" = 0 ]
 }
@@ -314,6 +319,13 @@ present() {
 		chmod 775 shared shared/tree' _ "$F/page"
 	row 'yes yes no yes no no' 'an upload' http "${upload[@]}" '/web/files/content?path=page/shared/new&replace=true' -d 1
 	row 'yes yes no no no no' 'one that the modes forbid' http "${upload[@]}" '/web/files/content?path=page/own/new&replace=true' -d 1
+	row 'yes yes no yes no no' 'the number of copies' http POST restapi '/web/files/copies?path=page&copies=all'
+	person owner sync "$F/"
+	row 'yes yes no no no no' 'the preview of a rewind' http POST restapi '/web/files/rewind/check?time=2999-01-01'
+	row 'yes yes no no no no' 'a rewind' http POST restapi '/web/files/rewind?time=2999-01-01'
+	[ "$(request reader POST restapi '/web/files/copy?path=page/own/new&to=page/shared/copy')" = 403 ]
+	[ "$(request writer POST restapi '/web/files/copy?path=page/shared/new&to=page/own/copy')" = 403 ]
+	[ "$(request writer POST restapi '/web/files/copy?path=page/own/new&to=page/shared/copy')" = 200 ]
 	row 'yes no no no no no' 'the invitation' http POST restapi /web/invitation
 	[ "$wrong" = 0 ]
 	[ "$(request writer POST restapi '/web/files/remove?path=page/shared' -d '["tree"]')" = 403 ]

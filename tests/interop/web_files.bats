@@ -117,3 +117,28 @@ browse() {
 	EOF
 	becomes family "${before[@]}"
 }
+
+@test "copies of folders, their number of copies and a rewind reach the other machine" {
+	local time
+	ours_init 2 "$connect_soon"
+	peers_know 2 1
+	ours_start 2
+	wait_for 60 are_connected 1 2
+	share family letters/anna.txt:old
+	change 2 family letters/bob.txt:old
+	becomes family letters/{anna,bob}.txt:old
+	wait_for 60 is_settled family 1 2
+	wait_for 60 grep -q '^2/2 .* family' "$(mnt 1)/status/copies"
+	time=$(date -u +%FT%T.%3NZ)
+	rest 1 'web/files/copy?path=family&to=second' -X POST
+	rest 1 'web/files/copy?path=family/letters&to=family/more' -X POST
+	becomes second letters/{anna,bob}.txt:old
+	change 2 second letters/anna.txt:new
+	becomes second letters/anna.txt:new letters/bob.txt:old
+	becomes family {letters,more}/{anna,bob}.txt:old
+	rest 1 'web/files/copies?path=second&copies=1' -X POST
+	wait_for 60 grep -q '/1 .* second' "$(mnt 2)/status/copies"
+	rest 1 "web/files/rewind?time=$time" -X POST
+	becomes family letters/{anna,bob}.txt:old
+	wait_for 60 test ! -e "$(files 2)/second"
+}
