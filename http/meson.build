@@ -6,7 +6,8 @@ web_files = custom_target('web_files.c', output: 'web_files.c',
     'web/selection.js', 'web/details.js', 'web/folder.js', 'web/latest.js', 'web/add.js', 'web/peers.js', 'web/backup.js',
     'web/drops.js', 'web/share.js', 'web/invite.js', 'web/conflicts.js', 'web/files.js', 'web/paths.js', 'web/listing.js',
     'web/rows.js', 'web/entry.js', 'web/place.js', 'web/marked.js', 'web/menu.js', 'web/pictures.js', 'web/edits.js',
-    'web/upload.js', 'web/history.js'],
+    'web/upload.js', 'web/history.js', 'web/differences.js', 'web/rewind.js', 'web/transfer.js', 'web/find.js', 'web/copies.js',
+    'web/exif.js'],
   command: [python, '@INPUT0@', '@OUTPUT@', '@INPUT@'])
 
 http_lib = static_library('http',

@@ -4,7 +4,7 @@ import { folder } from './folder.js';
 import { button, closeDialogs, contentLink, element, fail, identifier, openDialog, say, showRows, state, table, time, update } from './page.js';
 import { ignore, json, keep } from './peer.js';
 import { editPins, retryPins, unpinAll } from './selection.js';
-import { share } from './share.js';
+import { canShare, followSharing, share, SHARE, SHARE_HINT } from './share.js';
 import { date, fromNow, moment, number, shortId, size } from './words.js';
 
 const COLUMNS = ['Peer', 'Status', 'Since', 'Checked'];
@@ -20,8 +20,8 @@ export function details(cid, signal, closed) {
 	const open = element('span', {});
 	const content = element('div', {});
 	const versions = element('div', {});
-	const tools = element('div', { class: 'row', hidden: true }, open,
-		button('Share a link', '', () => share(pin, { href: contentLink(cid, pin.name).getAttribute('href'), download: pin.name || true })),
+	const sharing = button(SHARE, '', () => share(pin), { title: SHARE_HINT, hidden: true });
+	const tools = element('div', { class: 'row', hidden: true }, open, sharing,
 		button('Retry', 'edits', () => retryPins([cid])),
 		button('Edit', 'edits', () => editPins([pin], () => load())),
 		button('Unpin', 'danger edits', async () => {
@@ -96,6 +96,7 @@ export function details(cid, signal, closed) {
 			showVersions().catch(ignore);
 	}, fail);
 	keep(follow, here.signal);
+	followSharing(here.signal, () => { sharing.hidden = !canShare(pin); });
 	addEventListener(CHANGED, () => follow().catch(ignore), { signal: here.signal });
 	return box;
 }

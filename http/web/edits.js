@@ -27,7 +27,7 @@ export function undoButton(action) {
 }
 
 /** Calls @action for one item after the other. If that takes long, a message shows the progress. */
-async function inTurn(items, action) {
+export async function inTurn(items, action) {
 	let reported = Date.now();
 
 	for (const [done, item] of items.entries()) {
@@ -44,7 +44,27 @@ export function bringBack(paths) {
 	return inTurn(paths, (path) => post('restore', path));
 }
 
-function described(paths) {
+/**
+ * Calls @change for each of the @items, and says the text @success, or how many items were changed before a failure. @undo gets the
+ * results of @change, and returns the function that takes them back, if there is one. @participle: such as "restored".
+ */
+export async function changeEach(items, { change, undo, participle, success }) {
+	const results = [];
+	const buttons = () => [undo(results)].filter(Boolean).map(undoButton);
+
+	try {
+		await inTurn(items, async (item) => results.push(await change(item)));
+	} catch (error) {
+		if (results.length === 0)
+			throw error;
+		fail(new Error(`Only ${number(results.length)} of ${count(items.length, 'item')} were ${participle}. ${error.message}`), null, ...buttons());
+		return;
+	}
+	say(success, ...buttons());
+}
+
+/** "a.txt, b.txt, c.txt and 5 more" for names or paths. */
+export function described(paths) {
 	return listed(paths.map(titleOf));
 }
 
@@ -152,7 +172,7 @@ async function restore(version) {
 	return existing.length === 0 ? () => post('remove', folder, {}, names) : null;
 }
 
-/** Puts files and folders of one earlier version in the place of the present ones, and then calls @done. */
+/** Puts files and folders from earlier versions of one name in the place of the present ones, and then calls @done. */
 export async function restoreAll(versions, done = () => {}) {
 	const [top] = await entriesOf('', [versionOf(versions[0]).present.split('/')[0]]);
 	const run = () => restoreEach(versions).then(done);
@@ -165,17 +185,11 @@ export async function restoreAll(versions, done = () => {}) {
 	}
 }
 
-async function restoreEach(versions) {
-	const steps = [];
-	const buttons = () => steps.length > 0 && steps.every(Boolean) ? [undoButton(() => inTurn(steps, (step) => step()))] : [];
-
-	try {
-		await inTurn(versions, async (version) => steps.push(await restore(version)));
-	} catch (error) {
-		if (steps.length === 0)
-			throw error;
-		fail(new Error(`Only ${number(steps.length)} of ${count(versions.length, 'item')} were restored. ${error.message}`), null, ...buttons());
-		return;
-	}
-	say(`Restored ${described(versions)}.`, ...buttons());
+function restoreEach(versions) {
+	return changeEach(versions, {
+		change: restore,
+		undo: (steps) => steps.every(Boolean) && (() => inTurn([...steps].reverse(), (step) => step())),
+		participle: 'restored',
+		success: `Restored ${described(versions)}.`,
+	});
 }

@@ -1,5 +1,6 @@
 // One file or folder in the view "Files": its row, and what can be done with it.
 import { advice } from './advice.js';
+import { openCopies } from './copies.js';
 import { removeAll, rename, restoreAll } from './edits.js';
 import { openHistory } from './history.js';
 import { storingFailure } from './listing.js';
@@ -7,7 +8,8 @@ import { openMenu } from './menu.js';
 import { button, element, icon, isReadOnly, time, update } from './page.js';
 import { contentAddress, download, isPicture, join, shown, versionOf } from './paths.js';
 import { thumbnail } from './pictures.js';
-import { shareFile } from './share.js';
+import { canShare, SHARE, shareFile } from './share.js';
+import { transfer } from './transfer.js';
 import { copies, size } from './words.js';
 
 const CONFLICT_COPY = /\.conflict-.+-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\dZ/s;
@@ -55,10 +57,13 @@ function actionsOf(place, name, entry) {
 
 	return [
 		canRead && { text: entry.type === 'folder' ? 'Download as an archive' : 'Download', link: download(path, entry) },
-		canRead && { text: 'Share a link', run: () => shareFile(path) },
+		canShare(entry) && { text: SHARE, run: () => shareFile(path) },
 		{ text: 'History', run: () => openHistory(versionOf(path)?.present ?? path) },
 		isEarlier && !isReadOnly() && { text: 'Restore', run: () => restoreAll([path]) },
 		canChange && { text: 'Rename', run: () => rename(path, entry, place.reveal) },
+		canChange && { text: 'Move to …', run: () => transfer('Move', place, [name]) },
+		entry.readable && !isReadOnly() && { text: 'Copy to …', run: () => transfer('Copy', place, [name]) },
+		canChange && !place.path && entry.name && { text: 'Number of copies', run: () => openCopies(entry) },
 		canChange && { text: 'Delete', kind: 'bad', run: () => removeAll(place.path, [name], place.isUnstored([name])) },
 	].filter(Boolean);
 }

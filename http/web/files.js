@@ -1,7 +1,8 @@
-// The view "Files": one folder of files/ at a time. What it shows is in the address: the path, the order, the filter, the open
-// picture, and the time of an earlier state.
+// The view "Files": one folder of files/ at a time. What it shows is in the address: the path, the order, the filter, the search,
+// the open picture, and the time of an earlier state.
 import { receiveDrops } from './drops.js';
 import { entryRow } from './entry.js';
+import { openSearch } from './find.js';
 import { removedNames } from './history.js';
 import { entriesOf, FILES_CHANGED, followFolder, storingFailure } from './listing.js';
 import { selection } from './marked.js';
@@ -54,6 +55,7 @@ function showFolder(main, path, firstView, from, signal) {
 		addressOf: (other) => folderAddress(other, { sort: place.view.sort, time: versionOf(other) && place.view.time }),
 		pictureAddress: (picture) => folderAddress(path, { ...place.view, path, picture }),
 		select: (...what) => marked.select(...what),
+		search: () => place.view.filter ? go({ search: place.view.filter }) : showSearch(),
 		isWritable: () => place.listing.folder?.type === 'folder' && place.listing.folder.writable,
 		isUnstored: (names) => (path ? [place.top] : names.map(place.listing.entry)).some(storingFailure),
 		reveal: (name) => { revealed = name; }, // gives the focus to this name as soon as it is listed
@@ -72,6 +74,7 @@ function showFolder(main, path, firstView, from, signal) {
 	let scrollPosition = history.state?.scroll ?? 0; // until the rows are there
 	let revealed = from && parentOf(from) === path ? lastName(from) : null;
 	let preview;
+	let searchBox;
 
 	function order() {
 		const wanted = place.view.sort || 'name';
@@ -113,6 +116,14 @@ function showFolder(main, path, firstView, from, signal) {
 		}
 	}
 
+	function showSearch() {
+		searchBox ??= openSearch(place, place.view.search ?? '', (text) => go({ search: text }), () => {
+			searchBox = null;
+			if (!signal.aborted && place.view.search)
+				go({ search: '' });
+		});
+	}
+
 	/** Shows what the address says. @isFromList: the entry before it in the browser's history is this folder. */
 	function open(view, isFromList = true) {
 		place.view = view;
@@ -132,6 +143,10 @@ function showFolder(main, path, firstView, from, signal) {
 			preview.box.close();
 			preview = null;
 		}
+		if (view.search)
+			showSearch();
+		else
+			searchBox?.close();
 		refresh();
 	}
 

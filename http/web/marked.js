@@ -2,6 +2,7 @@
 import { removeAll, restoreAll } from './edits.js';
 import { button, element, update } from './page.js';
 import { download, join, versionOf } from './paths.js';
+import { transfer } from './transfer.js';
 import { number } from './words.js';
 
 const DOWNLOADS_MAX = 10; // browsers drop further ones that start at the same time
@@ -20,12 +21,20 @@ export function selection(place, signal, changed) {
 	});
 	const change = versionOf(path) ? button('Restore', 'primary', () => finish((names) => restoreAll(names.map((name) => join(path, name)))))
 		: button('Delete', 'danger', () => finish((names) => removeAll(path, names, place.isUnstored(names))));
+	const [move, copy] = ['Move', 'Copy'].map((verb) => button(`${verb} to …`, '', () => transfer(verb, place, chosenNames(), () => {
+		set([...selected], false);
+		all.focus({ preventScroll: true });
+	})));
 	const bar = element('div', { class: 'actions', role: 'region', 'aria-label': 'Selected files', hidden: true }, chosen,
-		element('span', { class: 'row' }, save, change, button('Cancel', 'quiet', () => finish(() => {}))));
+		element('span', { class: 'row' }, save, move, copy, change, button('Unselect', 'quiet', () => finish(() => {}))));
 	let last; // the name whose checkbox was clicked last
 
+	function chosenNames() {
+		return place.names.filter((name) => selected.has(name));
+	}
+
 	async function finish(action) {
-		const names = place.names.filter((name) => selected.has(name));
+		const names = chosenNames();
 		const hadFocus = bar.contains(document.activeElement);
 
 		await action(names);
@@ -65,6 +74,8 @@ export function selection(place, signal, changed) {
 		all.indeterminate = selected.size > 0 && !all.checked;
 		bar.hidden = selected.size === 0;
 		save.hidden = selected.size > DOWNLOADS_MAX || ![...selected].map(place.listing.entry).every(canRead);
+		move.hidden = !place.isWritable();
+		copy.hidden = [...selected].some((name) => place.listing.entry(name)?.readable === false);
 		update(chosen, selected.size > 0 ? `${number(selected.size)} selected` : '');
 	}
 

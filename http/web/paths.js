@@ -27,6 +27,11 @@ export function lastName(path) {
 	return path.slice(path.lastIndexOf('/') + 1);
 }
 
+/** The time in the name of a version, in the form that Date reads. */
+export function timeOfName(name) {
+	return name.replace(/T(\d\d)-(\d\d)-([\d.]+)Z.*/s, 'T$1:$2:$3Z');
+}
+
 /**
  * For a path in an earlier version: `root`, the path of the whole version; `present`, the path that the same entry has in the
  * present version; and `replaced`, the time in the name of the version. Null for other paths.
@@ -34,7 +39,7 @@ export function lastName(path) {
 export function versionOf(path) {
 	const [, name, stamp, rest] = VERSION.exec(path) || [];
 
-	return name ? { root: `${name}~versions/${stamp}`, present: name + rest, replaced: stamp.replace(/T(\d\d)-(\d\d)-(\d\d)Z.*/s, 'T$1:$2:$3Z') } : null;
+	return name ? { root: `${name}~versions/${stamp}`, present: name + rest, replaced: timeOfName(stamp) } : null;
 }
 
 /** What people call the file or folder at a path, also in an earlier version. */

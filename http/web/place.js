@@ -1,12 +1,15 @@
 // What the view "Files" shows above the rows of a folder: the way to it, its buttons, and its state.
 import { conflictHint } from './conflicts.js';
+import { openCopies } from './copies.js';
 import { newFolder, restoreAll } from './edits.js';
 import { copiesOf, storingState } from './entry.js';
-import { openHistory } from './history.js';
+import { openDeleted, openHistory } from './history.js';
 import { NAMES_MAX, storingFailure } from './listing.js';
 import { button, element, filePicker, update } from './page.js';
 import { download, folderAddress, shown, titleOf, versionOf } from './paths.js';
-import { shareFile } from './share.js';
+import { ignore } from './peer.js';
+import { openRewind, timesOfChanges } from './rewind.js';
+import { canShare, followSharing, SHARE, SHARE_HINT, shareFile } from './share.js';
 import { upload } from './upload.js';
 import { count, moment, number } from './words.js';
 
@@ -41,6 +44,38 @@ function editButtons({ path, reveal }) {
 		button('New folder', '', () => newFolder(path, reveal)));
 }
 
+/** The `node` with the buttons for the whole folder. `refresh` shows those that work now. */
+function folderTools(place, signal) {
+	const { path, listing } = place;
+	const version = versionOf(path);
+	const tool = (text, title, action) => button(text, 'quiet', action, { title });
+	const search = tool('Search', 'Search the names in this folder and in all folders below it', place.search);
+	const share = tool(SHARE, SHARE_HINT, () => shareFile(path));
+	const rewind = tool('Set all folders back', 'Choose a time, and see what would change', openRewind);
+	let hadFolders; // undefined until an empty files/ makes it necessary to ask
+
+	function refresh() {
+		const isEmpty = listing.items.size === 0;
+
+		if (!isEmpty) {
+			hadFolders = true;
+		} else if (listing.folder?.rewindable && hadFolders === undefined) {
+			hadFolders = false;
+			timesOfChanges(signal).then((times) => { hadFolders ||= times.length > 0; }, ignore).then(refresh);
+		}
+		search.hidden = isEmpty;
+		share.hidden = !canShare(listing.folder);
+		rewind.hidden = !listing.folder?.rewindable || !hadFolders;
+	}
+
+	followSharing(signal, refresh);
+	return { refresh, node: element('div', { class: 'row tools' }, share, search, !path ? rewind : [
+		tool('History', 'Show the earlier states of this folder, and what has changed', () => openHistory(version?.present ?? path)),
+		!version && tool('Deleted files', 'Show what was deleted in this folder and below it', () => openDeleted(path)),
+		!path.includes('/') && button('Number of copies', 'quiet edits', () => openCopies(listing.folder), { title: 'Choose how many machines keep this folder' }),
+		element('a', { class: 'button quiet', ...download(path, { type: 'folder' }) }, 'Download as an archive')]) };
+}
+
 /**
  * The head of the folder @place (see files.js): its `nodes`, its `heading`, and `refresh`, which shows what is known now.
  * @search: the field of the filter.
@@ -54,20 +89,22 @@ export function folderHead(place, search, signal) {
 	const failures = element('div', { role: 'status' });
 	const found = element('span', { role: 'status' });
 	const state = element('span', { class: 'facts-line' });
-	const tools = element('div', { class: 'row tools' }, path && [
-		button('History', 'quiet', () => openHistory(version?.present ?? path)),
-		element('a', { class: 'button quiet', ...download(path, { type: 'folder' }), title: 'Download this folder as an archive' }, 'Download'),
-		button('Share a link', 'quiet', () => shareFile(path))]);
-	const form = element('form', { role: 'search', class: 'filter', submit: (event) => event.preventDefault() },
+	const tools = folderTools(place, signal);
+	const form = element('form', { role: 'search', class: 'filter', submit: (event) => {
+		event.preventDefault();
+		place.search();
+	} },
 		element('label', {}, element('span', { class: 'unseen' }, 'Filter by name'), search), element('p', { class: 'muted' }, found, state));
-	const line = element('div', { class: 'bar below' }, form, tools);
+	const line = element('div', { class: 'bar below' }, form, tools.node);
 
 	function refresh() {
 		const { listing: { folder, items, isLarge, entry, error }, names, top } = place;
 		const failing = (path ? [top] : isLarge ? [] : [...items.keys()].map(entry)).filter(storingFailure).slice(0, FAILURES_MAX);
 
 		edits.hidden = !place.isWritable();
-		line.hidden = folder?.type !== 'folder' || (!path && items.size === 0);
+		line.hidden = folder?.type !== 'folder';
+		form.hidden = !path && items.size === 0;
+		tools.refresh();
 		if (earlier) {
 			earlier.hidden = !folder;
 			update(earlier.querySelector('button'), `Restore this ${folder?.type}`);
@@ -86,7 +123,7 @@ export function folderHead(place, search, signal) {
 }
 
 /** What stands in the place of the rows if there are none. */
-export function emptyState({ path, listing: { folder, error, items }, view }) {
+export function emptyState({ path, listing: { folder, error, items }, view, search }) {
 	const line = (...content) => element('p', {}, ...content);
 	const title = (text) => element('h3', {}, text);
 
@@ -100,7 +137,7 @@ export function emptyState({ path, listing: { folder, error, items }, view }) {
 	if (!folder)
 		return [title('This folder cannot be shown.'), line(error.message)];
 	if (items.size > 0)
-		return line(`No name in this folder contains "${view.filter}".`);
+		return [line(`No name in this folder contains "${view.filter}".`), element('div', { class: 'row' }, button('Search the subfolders too', '', search))];
 	if (path)
 		return [title('This folder is empty.'), folder.writable && line('Drop files and folders here, or choose "Upload files".')];
 	return [title('There are no files yet.'), folder.writable && [

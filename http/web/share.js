@@ -1,46 +1,42 @@
-// The dialog "Share a link": a link to a public gateway if that can find the content, and otherwise the reason.
+// The dialog "Share a link": a link to a public gateway. It is offered only while such a gateway can find the content.
 import { entriesOf } from './listing.js';
 import { button, copy, element, openDialog } from './page.js';
-import { download, lastName, parentOf, titleOf } from './paths.js';
-import { json } from './peer.js';
+import { lastName, parentOf, titleOf } from './paths.js';
+import { json, keep } from './peer.js';
 
 const GATEWAY = 'https://dweb.link'; // unless the user has set another one
-const TITLE = 'Share a link';
+const CHECK_MS = 10000;
 
-const reasons = {
-	private: 'A link would not work, because this cluster is private. Only its own machines can fetch the content, and a public gateway cannot.',
-	open: 'A link would not work, because this cluster does not announce its content to the public IPFS network, so a public gateway cannot find it.',
-};
+export const SHARE = 'Share a link';
+export const SHARE_HINT = 'Get a link to a public gateway, with which anybody can open this';
+
+let isPublic = false;
+
+/** Finds out until @signal ends whether links work, and calls @changed when canShare() may have another answer. */
+export function followSharing(signal, changed) {
+	keep(async () => {
+		isPublic = (await json('GET', 'web/sharing', { signal })).mode === 'public';
+		changed();
+	}, signal, CHECK_MS);
+}
+
+/** Whether a link to a pin, or to a file or folder with these attributes, would work. Unstored changes have no CID. */
+export function canShare(entry) {
+	return isPublic && Boolean(entry?.cid) && entry.type !== 'link';
+}
 
 /** For a file or folder in files/. */
 export async function shareFile(path) {
 	const [entry] = await entriesOf(parentOf(path), [lastName(path)]);
 
-	if (!entry)
-		throw new Error(`${titleOf(path)} does not exist any more.`);
-	await share({ cid: entry.cid, name: entry.type === 'file' ? titleOf(path) : '' }, download(path, entry),
+	if (!entry?.cid)
+		throw new Error(`There is no link to ${titleOf(path)}, because it has just been ${entry ? 'changed. Try again when it is stored' : 'moved or deleted'}.`);
+	share({ cid: entry.cid, name: entry.type === 'file' ? titleOf(path) : '' },
 		'The link shows this state of the content, without later changes. It works as long as a version with this content is kept.');
 }
 
-/** For a pin. @saving: the attributes of a link that downloads the content. @remark: the limits of the link. */
-export async function share({ cid, name }, saving, remark) {
-	const { mode } = await json('GET', 'web/sharing');
-
-	if (reasons[mode]) {
-		openDialog(TITLE, [element('p', {}, reasons[mode]), element('ul', {},
-			element('li', {}, 'To give this content to someone, ', element('a', saving, 'download it'), ' and send it.'),
-			element('li', {}, 'To use links, run ', element('code', {}, './run --public'), ' or ', element('code', {}, 'pinfs-kubo public'),
-				' on every machine. Anyone can then read all files of the cluster.'))]);
-	} else if (mode !== 'public') {
-		openDialog(TITLE, element('p', {}, 'Kubo does not answer, so no gateway can fetch the content from this peer. Start Kubo, and try again.'));
-	} else if (!cid) {
-		openDialog(TITLE, element('p', {}, 'There is no link yet, because the last changes are not stored in the cluster. Try again when they are stored.'));
-	} else {
-		showLink(cid, name, remark);
-	}
-}
-
-function showLink(cid, name, remark) {
+/** For a pin. @remark: the limits of the link. */
+export function share({ cid, name }, remark) {
 	const gateway = element('input', { type: 'url', required: true, value: localStorage.getItem('gateway') || GATEWAY, input: show });
 	const link = element('input', { readonly: true });
 
@@ -49,7 +45,7 @@ function showLink(cid, name, remark) {
 	}
 
 	show();
-	openDialog(TITLE, element('form', { class: 'fields', submit: (event) => event.preventDefault() },
+	openDialog(SHARE, element('form', { class: 'fields', submit: (event) => event.preventDefault() },
 		element('label', { class: 'wide' }, 'Link', link),
 		element('label', { class: 'wide' }, 'Gateway: the web site that shows the content', gateway),
 		element('p', { class: 'muted wide' }, 'Everybody who has the link can open it, if this gateway can reach your peers. ', remark),

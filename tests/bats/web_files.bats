@@ -44,6 +44,10 @@ pictures() {
 	python3 "$BATS_TEST_DIRNAME/lib/picture.py" "$@"
 }
 
+photos() {
+	python3 "$BATS_TEST_DIRNAME/lib/photo.py" "$@"
+}
+
 @test "Files has one row for each name, and is the first view when there are folders" {
 	browse <<-EOF
 		open
@@ -85,10 +89,10 @@ pictures() {
 }
 
 @test "each folder has an address, and its list can be sorted and filtered, and follows changes" {
-	store "work/2026 #1?/Zebra.txt:z" "work/2026 #1?/file10.txt:a longer text" "work/2026 #1?/file9.txt:medium" "work/2026 #1?/Äpfel/a:a"
+	store "office/2026 #1?/Zebra.txt:z" "office/2026 #1?/file10.txt:a longer text" "office/2026 #1?/file9.txt:medium" "office/2026 #1?/Äpfel/a:a"
 	browse <<-EOF
 		open files
-		click link work
+		click link office
 		click link 2026 #1?
 		order link Äpfel, link file9.txt, link file10.txt, link Zebra.txt
 		check document.title.startsWith('2026 #1? – Files')
@@ -101,30 +105,30 @@ pictures() {
 		wait 2 of 4 items
 		order link file10.txt, link file9.txt
 		back
-		wait heading work
+		wait heading office
 		focused link 2026 #1?
 		forward
 		wait heading 2026 #1?
 		click checkbox Select file9.txt
-		run echo 'the longest text of all' >"$F/work/2026 #1?/file1.txt"
+		run echo 'the longest text of all' >"$F/office/2026 #1?/file1.txt"
 		order link file1.txt, link file10.txt, link file9.txt
 		focused checkbox Select file9.txt
 		wait 1 selected
-		click link work
-		wait heading work
+		click link office
+		wait heading office
 		gone 1 selected
-		run rm -r $F/work
+		run rm -r $F/office
 		wait This folder does not exist.
 	EOF
 }
 
-@test "pictures have small previews, and a large one with Next and Previous" {
+@test "pictures have a large preview with Next and Previous" {
 	mkdir "$F/photos"
 	pictures "$F"/photos/{beach,forest,hills}.png
 	store photos/broken.jpg:text photos/notes.txt:text photos/2025/a:a
 	browse <<-EOF
 		open files?path=photos
-		check document.querySelectorAll('canvas').length === 3
+		wait link hills.png
 		shots browse
 		click link forest.png
 		wait dialog forest.png
@@ -146,6 +150,49 @@ pictures() {
 		click button Close
 		check location.hash === '#files?path=photos'
 	EOF
+}
+
+@test "a photo shows its embedded thumbnail upright, and a plain icon if that is missing or damaged" {
+	local kind files=()
+	mkdir "$F/photos"
+	for kind in {1..8} none large outside tags noise bomb; do
+		files+=("$F/photos/$kind.jpg:$kind:400000")
+	done
+	photos "${files[@]}" "$F/photos/zz.JPEG:1:400000"
+	browse <<-EOF
+		screen 1280x1200
+		open files?path=photos
+		check document.querySelector('[data-name="zz.JPEG"] canvas')
+		check document.querySelectorAll('canvas').length === 9
+		check window.strongest = (canvas, x, y) => { const rgb = [...canvas.getContext('2d').getImageData(x, y, 1, 1).data].slice(0, 3); return 'rgb'[rgb.indexOf(Math.max(...rgb))]; }
+		check [...document.querySelectorAll('canvas')].every((one) => strongest(one, 20, 20) + strongest(one, 76, 20) + strongest(one, 20, 76) === 'rbg')
+		shots thumbnails
+	EOF
+}
+
+@test "scrolling through 300 photos loads at most a twentieth of the bytes of each kind of photo" {
+	local kind kinds=(6:260000 1:150000 1:20000 none:70000 large:70000) i files=() loaded
+	mkdir "$F/photos"
+	for i in {0..299}; do
+		kind=${kinds[i % 5]}
+		files+=("$F/photos/$i-${kind/:/-}.jpg:$kind")
+	done
+	photos "${files[@]}" "$F/photos/300-last.jpg:1:260000"
+	{
+		printf '%s\n' "screen 1280x3000" count "open files?path=photos"
+		for i in {0..300..50} 0; do # each row comes into view, and the first ones twice
+			echo "check void scrollTo(0, $i * 48) || [$i, $((i < 300 ? i + 50 : i))].every((i) => document.querySelector(\`[data-name^='\${i}-'] canvas\`))"
+		done
+		for kind in "${kinds[@]}"; do
+			echo "counted -${kind/:/-}.jpg"
+		done
+	} | browse >"$D/loaded"
+	mapfile -t loaded <"$D/loaded"
+	for i in "${!kinds[@]}"; do
+		echo "# ${kinds[i]}: ${loaded[i]} of $((60 * ${kinds[i]#*:})) bytes" >&3
+		[ $((20 * loaded[i])) -le $((60 * ${kinds[i]#*:})) ]
+	done
+	[ "${loaded[0]}" -gt $((60 * 6000)) ] # all thumbnails that fit
 }
 
 @test "a folder of 100 000 entries has rows only for what is in view, and keeps its place when it changes" {
@@ -179,12 +226,12 @@ pictures() {
 }
 
 @test "files and folders are dropped into the shown folder or onto a row, with one question about those that exist" {
-	store work/old.txt:old work/sub/a.txt:old work/inbox/first:first
+	store office/old.txt:old office/sub/a.txt:old office/inbox/first:first
 	put "$D/up" old.txt:new sub/a.txt:new sub/deep/b.txt:b "sub/50%25 +#.txt:c" letter.txt:letter
 	mkdir "$D/up/sub/empty"
 	touch -d 2020-02-03T04:05:06Z "$D/up/letter.txt"
 	browse <<-EOF
-		open files?path=work
+		open files?path=office
 		wait cell 4 B
 		aim link inbox
 		drag $D/up/letter.txt
@@ -192,17 +239,17 @@ pictures() {
 		shots drag
 		drop $D/up/letter.txt
 		wait Uploaded letter.txt to inbox.
-		aim heading work
+		aim heading office
 		drop $D/up/old.txt $D/up/sub
 		wait dialog Replace 2 files?
 		shots replace
 		click button Upload only the others
-		wait Uploaded sub to work.
-		run grep -x old $F/work/old.txt; grep -x old $F/work/sub/a.txt; test -d $F/work/sub/empty
+		wait Uploaded sub to office.
+		run grep -x old $F/office/old.txt; grep -x old $F/office/sub/a.txt; test -d $F/office/sub/empty
 		drop $D/up/old.txt $D/up/sub
 		wait dialog Replace 4 files?
 		click button Replace
-		wait Uploaded old.txt, sub to work.
+		wait Uploaded old.txt, sub to office.
 		click link Files
 		wait heading Files
 		wait button Upload a folder
@@ -211,20 +258,20 @@ pictures() {
 		attach $D/up/letter.txt
 		wait link letter.txt
 	EOF
-	holds "$F/work" old.txt:new sub/a.txt:new sub/deep/b.txt:b "sub/50%25 +#.txt:c" inbox/first:first inbox/letter.txt:letter
-	[ "$(date -r "$F/work/inbox/letter.txt" +%FT%T)" = 2020-02-03T04:05:06 ]
+	holds "$F/office" old.txt:new sub/a.txt:new sub/deep/b.txt:b "sub/50%25 +#.txt:c" inbox/first:first inbox/letter.txt:letter
+	[ "$(date -r "$F/office/inbox/letter.txt" +%FT%T)" = 2020-02-03T04:05:06 ]
 	sync "$F/"
-	[ "$(jq -r 'select(.metadata.replaced == null).name' "$M/state/export" | sort)" = $'letter.txt\nsub\nwork' ]
+	[ "$(jq -r 'select(.metadata.replaced == null).name' "$M/state/export" | sort)" = $'letter.txt\noffice\nsub' ]
 }
 
 @test "an upload shows its progress and can be cancelled, and each file that fails is named with its reason" {
-	store work/film.bin:old work/taken/a:a
+	store office/film.bin:old office/taken/a:a
 	put "$D/up" taken:file fine.txt:fine
 	head -c 20M /dev/urandom >"$D/up/film.bin"
 	browse <<-EOF
-		open files?path=work
+		open files?path=office
 		wait link film.bin
-		aim heading work
+		aim heading office
 		throttle 300000
 		drop $D/up/film.bin
 		click button Replace
@@ -234,24 +281,24 @@ pictures() {
 		click button Cancel the upload
 		wait The upload was cancelled.
 		throttle -1
-		poll test "\$(ls -A $F/work | wc -l)" = 2
-		run grep -x old $F/work/film.bin
+		poll test "\$(ls -A $F/office | wc -l)" = 2
+		run grep -x old $F/office/film.bin
 		drop $D/up/taken $D/up/fine.txt
 		wait 1 of 2 files was not uploaded.
 		wait StaticText taken:
 		shots failures
-		run rm -r $F/work/taken
+		run rm -r $F/office/taken
 		click button Try again
-		wait Uploaded taken to work.
+		wait Uploaded taken to office.
 	EOF
-	holds "$F/work" film.bin:old taken:file fine.txt:fine
+	holds "$F/office" film.bin:old taken:file fine.txt:fine
 }
 
 @test "folders are created, renamed, deleted and downloaded, and Undo takes a change back" {
-	store work/{a,b,c}.txt:text work/sub/d.txt:d
+	store office/{a,b,c}.txt:text office/sub/d.txt:d
 	browse <<-EOF
 		save $D/saved
-		open files?path=work
+		open files?path=office
 		click button New folder
 		wait dialog New folder
 		type sub
@@ -272,7 +319,7 @@ pictures() {
 		type first
 		press Enter
 		wait Renamed a.txt to first.txt.
-		run test -e $F/work/first.txt
+		run test -e $F/office/first.txt
 		click button Undo
 		order link a.txt, link b.txt, link c.txt
 		click checkbox Select sub100%
@@ -282,19 +329,19 @@ pictures() {
 		click button Delete
 		wait Deleted sub100%, a.txt, b.txt.
 		wait 2 items
-		run test ! -e $F/work/a.txt
+		run test ! -e $F/office/a.txt
 		click button Undo
 		wait The change was undone.
 		wait 5 items
 		click link Download
-		poll test -e $D/saved/work.tar
+		poll test -e $D/saved/office.tar
 		click button Actions for c.txt
 		click menuitem Download
 		poll grep -x text $D/saved/c.txt
 	EOF
-	holds "$F/work" {a,b,c}.txt:text sub/d.txt:d
-	tar -C "$D" -xf "$D/saved/work.tar"
-	diff -r "$D/work" "$F/work"
+	holds "$F/office" {a,b,c}.txt:text sub/d.txt:d
+	tar -C "$D" -xf "$D/saved/office.tar"
+	diff -r "$D/office" "$F/office"
 }
 
 @test "the history of a file or folder shows earlier states, which can be looked into and restored" {
@@ -350,46 +397,247 @@ pictures() {
 	holds "$F/site" index.html:two news/first.txt:first later.txt:later
 }
 
+@test "the history of a folder says what has changed, and deleted files below it are restored" {
+	store site/{index.html,logo.txt,news/first.txt,drafts/a.txt}:one
+	rm -r "$F"/site/{logo.txt,news/first.txt,drafts}
+	store site/index.html:two "site/<b>"{1..5}.txt:new
+	browse <<-EOF
+		open files?path=site
+		click button History
+		wait Added 5: <b>1.txt, <b>2.txt, <b>3.txt and 2 more
+		check /Changed index.htmlRemoved drafts\/, logo.txt, news\/first.txt/.test(document.querySelector('dialog tbody tr').textContent)
+		wait This is the oldest state that is kept.
+		shots changes
+		click DisclosureTriangle Added 5
+		wait StaticText <b>5.txt
+		press Escape
+		reach button Deleted files
+		press Enter
+		wait button Restore all 3
+		reach button Restore news/first.txt
+		press Enter
+		wait Restored first.txt.
+		wait button Restore all 2
+		shots deleted
+		run grep -x one $F/site/news/first.txt
+		click button Undo
+		click button Restore all 3
+		wait No deleted file was found
+	EOF
+	holds "$F/site" index.html:two {logo.txt,news/first.txt,drafts/a.txt}:one "<b>"{1..5}.txt:new
+}
+
+@test "all folders are set back to a time after a preview, also when their pins are gone, and Undo takes that back" {
+	local cid
+	store notes/{plan,list}.txt:precious photos/a.txt:precious
+	for cid in $(jq -r .cid "$M/state/export"); do
+		wait_for 20 status_is "$cid" pinned
+	done
+	local second=$EPOCHSECONDS
+	wait_for 5 eval "((EPOCHSECONDS > $second))"
+	rm -r "$F"/{photos,notes/list.txt}
+	store notes/{plan,ransom}.txt:encrypted letters/new.txt:new
+	local choose="check Object.assign(document.querySelector('dialog input'), { value: new Date(${second}000).toLocaleString('sv').replace(' ', 'T') }).dispatchEvent(new Event('input'))"
+	browse <<-EOF
+		open files
+		wait link letters
+		shots root
+		reach button Set all folders back
+		press Enter
+		check document.querySelector('dialog select').length > 1
+		reach combobox
+		press ArrowDown
+		wait Nothing would change
+		$choose
+		wait heading Newer than that time (1)
+		check /Newer.*lettersGoing back.*notesBrings back list.txtSets back plan.txtRemoves ransom.txtComing back.*photos/.test(document.querySelector('dialog').textContent)
+		shots rewind
+		reach button Set back to
+		press Enter
+		wait Set all folders back to
+		wait button Restore letters
+		poll grep -x precious $F/notes/plan.txt $F/photos/a.txt
+		click button Undo
+		wait dialog Restore the folders from before?
+		click button Restore
+		poll grep -x new $F/letters/new.txt
+		poll grep -x encrypted $F/notes/plan.txt
+		run rm $M/pins/*
+		reload
+		wait There are no files yet.
+		click button Set all folders back
+		$choose
+		wait heading Coming back (2)
+		click button Set back to
+		wait link photos
+		click button Undo
+		wait There are no files yet.
+		click button Set all folders back
+		$choose
+		click button Set back to
+		wait link photos
+	EOF
+	holds "$F" notes/{plan,list}.txt:precious photos/a.txt:precious
+}
+
+@test "with the keyboard alone, files are moved and copied to other folders, nothing is replaced, and Undo takes that back" {
+	store office/{a.txt,b.txt,sub/c.txt}:office home/{inbox/a.txt,letters/x}:home
+	browse <<-EOF
+		open files?path=office
+		wait cell 7 B
+		reach checkbox Select all
+		press Space
+		reach button Move to
+		shots marked
+		press Enter
+		wait This is the present folder.
+		focused button Files
+		press Enter
+		focused button home
+		press Enter
+		focused button inbox
+		press ArrowDown
+		focused button letters
+		shots move
+		press ArrowUp Enter
+		focused button Move to inbox
+		press Enter
+		wait inbox has a.txt already.
+		shots taken
+		focused button Keep both
+		press Enter
+		wait Moved sub, a.txt, b.txt to inbox. The new name is a (2).txt.
+		wait This folder is empty.
+		run cd $F/home/inbox; grep -x home a.txt; grep -x office 'a (2).txt'; grep -x office sub/c.txt
+		reach button Undo
+		press Enter
+		wait The change was undone.
+		wait 3 items
+		reach button Actions for sub
+		press Enter
+		reach menuitem Copy to
+		press Enter
+		focused button Copy to office
+		press Enter
+		wait Copied sub to office. The new name is sub (2).
+		focused button Actions for sub
+		run diff -r $F/office/sub "$F/office/sub (2)"
+		reach button Undo
+		press Enter
+		wait The change was undone.
+		wait 3 items
+		click checkbox Select a.txt
+		click checkbox Select b.txt
+		click button Copy to
+		click button Files
+		click button home
+		click button inbox
+		click button Copy to inbox
+		click button Copy only the others
+		wait Copied b.txt to inbox.
+		gone 2 selected
+	EOF
+	holds "$F" office/{a.txt,b.txt,sub/c.txt}:office home/{inbox/a.txt,letters/x}:home home/inbox/b.txt:office
+}
+
+@test "with the keyboard alone, names are searched below a folder, and a long search says so or is stopped" {
+	local cid
+	store office/{2026/May/Report.txt,reports/a.txt,other.txt}:text home/report.txt:text
+	cid=$(python3 "$BATS_TEST_DIRNAME/lib/repeating-folder.py" folders text | kubo_rpc 'dag/import?pin-roots=true' -F file=@- | jq -r '.Root.Cid["/"]')
+	echo '{"name":"endless"}' >"$M/pins/$cid.json"
+	browse <<-EOF
+		open files?path=office
+		reach searchbox Filter
+		type report
+		press Enter
+		wait Found 2 items.
+		shots search
+		reach link Show Report.txt in office/2026/May
+		press Enter
+		wait heading May
+		wait link Report.txt
+		back
+		wait Found 2 items.
+		press Escape
+		check !location.hash.includes('search')
+		open files?path=endless
+		wait link sub
+		reach button Search
+		press Enter
+		type file
+		press Enter
+		wait The search stopped early, because there are more.
+		type -none
+		press Enter
+		reach button Stop
+		press Enter
+		wait The search was stopped.
+		focused textbox Part of a name
+	EOF
+	wait_for 5 fails grep -x web "/proc/$(cat "$M.pid")"/task/*/comm
+}
+
+@test "with the keyboard alone, the number of copies of a folder is set, and Undo takes that back" {
+	store site/index.html:one
+	browse <<-EOF
+		open files?path=site
+		wait StaticText 1 of 1
+		reach button Number of copies
+		press Enter
+		focused checkbox Keep a copy on every machine
+		press Space Tab 2 Enter
+		wait site cannot be kept on 2 machines
+		shots copies
+		press ArrowDown Enter
+		wait site will be kept on 1 machine.
+		run jq -e '.replication_factor_max == 1' $M/state/export
+		reach button Undo
+		press Enter
+		wait The change was undone.
+	EOF
+	jq -e '.replication_factor_max == -1' "$M/state/export"
+}
+
 @test "with the keyboard alone, a folder is deleted, and brought back from the list of removed ones" {
-	store site/index.html:one work/a:a
+	store blog/index.html:one office/a:a
 	browse <<-EOF
 		open files
 		wait cell stored
-		reach link site
+		reach link blog
 		press ArrowDown
-		focused link work
+		focused link office
 		press ArrowUp Tab Enter
-		wait menu site
+		wait menu blog
 		press End
 		focused menuitem Delete
 		press Enter
-		wait Deleted site.
-		focused link work
+		wait Deleted blog.
+		focused link office
 		reload
 		wait heading Removed
 		wait You can restore it until
 		shots removed
-		reach link Show the removed site
+		reach link Show the removed blog
 		press Enter
 		wait This is an earlier state.
 		wait link index.html
 		back
 		wait heading Removed
-		reach button Restore site
+		reach button Restore blog
 		press Enter
-		wait Restored site.
+		wait Restored blog.
 		gone heading Removed
-		order link site, link work
+		order link blog, link office
 	EOF
-	holds "$F/site" index.html:one
+	holds "$F/blog" index.html:one
 }
 
 @test "many items are deleted after a question, and a removed file can be opened and restored" {
-	store work/file{1..101}:text notes.txt:note
+	store office/file{1..101}:text notes.txt:note
 	rm "$F/notes.txt"
 	sync "$F/"
 	browse <<-EOF
-		open files?path=work
+		open files?path=office
 		wait 101 items
 		click checkbox Select all
 		click button Delete
@@ -406,34 +654,46 @@ pictures() {
 		click button Restore this file
 		wait Restored notes.txt.
 	EOF
-	holds "$F" work/file{1..101}:text notes.txt:note
+	holds "$F" office/file{1..101}:text notes.txt:note
 }
 
-@test "a link is offered only in a public cluster, and otherwise the page says why not" {
+@test "a link is offered only in a public cluster, also for an earlier state" {
 	store site/index.html:one
+	store site/index.html:two
 	browse <<-EOF
+		count
 		open files?path=site
 		wait cell 4 B
-		click button Share a link
-		wait this cluster does not announce its content
-		gone textbox
+		counted web/sharing
+		click button Actions for index.html
+		wait menuitem History
+		gone Share a link
 		press Escape
+		gone Share a link
 		run curl -sf -X POST 'http://127.0.0.1:$kubo_port/api/v0/config?arg=Routing.Type&arg=auto'
+		reload
+		wait button Share a link
 		click button Actions for index.html
 		click menuitem Share a link
 		wait https://dweb.link/ipfs/$(kubo_rpc "ls?arg=$(cat "$F/site~stored")" | jq -r '.Objects[0].Links[0].Hash')?filename=index.html
 		shots share
+		press Escape
+		shots public
+		click button History
+		click link Look inside
+		wait This is an earlier state.
+		gone button Deleted files
+		gone button Number of copies
+		click button Share a link
+		wait https://dweb.link/ipfs/$(jq -r 'select(.metadata.replaced).cid' "$M/state/export")
 		run echo private >$C/kubo-network
 		poll curl -s $(api_url)/web/sharing | grep private
 		open pins
 		click link site
 		wait link index.html
-		reach button Share a link
-		press Enter
-		wait because this cluster is private
-		wait link download it
-		gone textbox Link
-		shots share-private
+		counted web/sharing
+		wait button Unpin
+		gone Share a link
 	EOF
 }
 
@@ -446,10 +706,8 @@ pictures() {
 		wait cell not stored
 		shots not-stored
 		click button Actions for draft
-		click menuitem Share a link
-		wait so no gateway can fetch the content
-		press Escape
-		click button Actions for draft
+		wait menuitem History
+		gone Share a link
 		click menuitem Delete
 		wait they cannot be brought back
 		run test -e $F/draft/letter.txt
@@ -470,7 +728,7 @@ pictures() {
 	echo "<svg xmlns='http://www.w3.org/2000/svg' width='90' height='90' onload='$attack; window.ran = 1'><text y='50'>a drawing</text></svg>" >"$F/odd/drawing.svg"
 	sync "$F/"
 	{
-		printf '%s\n' "open files?path=odd" "wait image Preview" "shots names" "screen 360x740" \
+		printf '%s\n' "open files?path=odd" "wait link drawing.svg" "shots names" "screen 360x740" \
 			"check document.documentElement.scrollWidth === 360" "screen 1280x900"
 		for name in "<img src=x onerror=$attack>" '50% %41 #a ?b +c &d' "'single' \"double\"" 'two↵lines' $'latin\ufffd' "$long"; do
 			printf '%s\n' "click link $name" "wait heading $name" reload "wait cell 7 B" "follow link $name" "wait StaticText inside" back \
@@ -504,7 +762,8 @@ pictures() {
 }
 
 @test "a read-only peer shows the files and their history, without controls that would change them" {
-	store site/index.html:one
+	store site/index.html:one site/gone.txt:gone
+	rm "$F/site/gone.txt"
 	ln -s index.html "$F/site/shortcut"
 	store site/index.html:two
 	pinfs_stop "$M"
@@ -526,10 +785,25 @@ pictures() {
 		click button Actions for index.html
 		wait menuitem History
 		gone menuitem Rename
+		gone menuitem Move
+		gone menuitem Copy
 		gone menuitem Delete
 		click menuitem History
 		wait link Open the state of
 		gone button Restore
+		press Escape
+		wait button Search
+		gone button Number of copies
+		click button Deleted files
+		wait link Open gone.txt
+		gone button Restore
+		press Escape
+		click link Files
+		wait cell 1 of 1
+		gone button Set all folders back
+		click button Actions for site
+		wait menuitem History
+		gone menuitem Number of copies
 	EOF
 }
 

@@ -18,6 +18,8 @@ Commands on standard input, one per line:
   follow LINE     opens the address of this link in the same tab
   save FOLDER     saves downloads there
   throttle BYTES  limits uploads to so many bytes per second; -1 ends that
+  count           begins to count the bytes that the page receives
+  counted TEXT    prints their number, with headers, for the addresses that contain this text
   focus           prints the element that has the focus
   click LINE      clicks on the first element whose line contains this text
   range LINE      the same with the Shift key
@@ -66,6 +68,7 @@ class Browser:
         os.close(to_browser)
         os.close(from_browser)
         self.url, self.last, self.session, self.rest, self.console = url, 0, None, b'', []
+        self.addresses, self.received = {}, {}  # by the ID of the request
         self.exceptions, self.target = [], {'x': 200, 'y': 200}
         # The whole browser allows this by default.
         self.ask('Browser.setPermission', permission={'name': 'clipboard-write'}, setting='granted')
@@ -88,6 +91,10 @@ class Browser:
             self.console += [arg.get('description', arg.get('value')) for arg in message['params']['args']]
         if message.get('method') == 'Runtime.exceptionThrown':
             self.exceptions.append(message['params']['exceptionDetails'])
+        if message.get('method') == 'Network.requestWillBeSent':
+            self.addresses[message['params']['requestId']] = message['params']['request']['url']
+        if message.get('method') == 'Network.loadingFinished':
+            self.received[message['params']['requestId']] = message['params']['encodedDataLength']
         return message
 
     def send(self, method, **params):
@@ -190,6 +197,14 @@ class Browser:
     def throttle(self, rate):
         self.ask('Network.enable')
         self.ask('Network.emulateNetworkConditions', offline=False, latency=0, downloadThroughput=-1, uploadThroughput=int(rate))
+
+    def count(self, _):
+        self.ask('Network.enable')
+
+    def counted(self, text):
+        requests = [request for request, address in self.addresses.items() if text in address]
+        self.until(lambda: self.evaluate('true') and all(request in self.received for request in requests), f'the end of the requests for {text}')
+        print(int(sum(self.received[request] for request in requests)), flush=True)
 
     def focus(self, _):
         print([line for line, focused, _ in self.nodes() if focused][-1], flush=True)
