@@ -11,7 +11,7 @@ export function escaped(text) {
 
 /** A name or path as people read it. Line breaks become visible, and no character can reverse the text around the name. */
 export function shown(path) {
-	return path.replace(/%[0-9A-F]{2}|[\p{Cc}\u202a-\u202e\u2066-\u2069]/giu,
+	return path.replace(/%[0-9A-F]{2}|[\p{Cc}\p{Bidi_Control}]/giu,
 		(text) => text === '%25' ? '%' : text === '\n' ? '↵' : '\ufffd');
 }
 

@@ -73,7 +73,8 @@ photos() {
 		run kill \$(cat $D/writer)
 		gone cell being
 		click link Overview
-		check /Pins3and [0-9] earlier version/.test(document.querySelector('dl').textContent)
+		wait Your files are stored, but only on alpha.
+		gone link Pins: 3
 		wait Changed site
 		click link Pins
 		wait 3 pins
@@ -208,7 +209,7 @@ photos() {
 		focused link file99999
 		check document.querySelector('[data-name=file99999] .size').textContent === '5 B'
 		check document.querySelectorAll('tbody tr').length < 100
-		check scrollTo(0, document.body.scrollHeight / 2) || document.querySelector('[data-name=file50010] .size').textContent
+		check void scrollTo(0, document.body.scrollHeight / 2) || document.querySelector('[data-name=file50010] .size').textContent
 		check window.place = document.querySelector('[data-name=file50010]').getBoundingClientRect().top
 		run echo new >$F/wide/added
 		check dispatchEvent(new Event('focus'))
