@@ -65,11 +65,11 @@ void client_deinit(struct client *client)
 /* ---- finding ---- */
 
 /* The mode of the root is not checked: as in the mount, the right to change pins is enough for
- * top-level names. */
+ * top-level names. A guessed mode permits nothing, since the real one may be stricter. */
 bool client_may(const struct client *client, const struct client_entry *entry, unsigned wanted)
 {
 	return !client->allows || entry->node == CONTENT_ROOT ||
-	       client->allows(client, entry->mode, wanted);
+	       (!entry->is_guess && client->allows(client, entry->mode, wanted));
 }
 
 struct lookup {

@@ -287,8 +287,13 @@ void client_upload_end(struct client *client, struct client_upload *upload);
 int client_delete(struct client *client, const char *path, const struct buf *names,
 		  struct buf *ret_undo);
 
+/* Returns whether @source, a path in an earlier version, is a journal of an SQLite database in that
+ * version or in the present one. In doubt, it is. */
+bool client_is_journal(struct client *client, const char *source);
+
 /* Restores a file or folder from an earlier version. @source has the form NAME~versions/TIME/PATH.
- * It is copied to NAME/PATH, and replaces any entry there. Appends NAME/PATH to @ret_path. */
+ * It is copied to NAME/PATH, and replaces any entry there. Appends NAME/PATH to @ret_path. A
+ * database and its journals are restored together, whichever of them @source names. */
 int client_restore(struct client *client, const char *source, struct buf *ret_path,
 		   struct buf *ret_undo);
 

@@ -317,11 +317,25 @@ static int fill_copy(struct client *client, const struct client_entry *source,
 	return r;
 }
 
+/* Removes an incomplete copy, whatever its modes are and even after an interruption. Keeps the
+ * client's error. */
+static void discard_copy(struct client *client, const struct client_entry *folder, const char *name)
+{
+	const struct err reason = client->error;
+	const bool was_interrupted = atomic_exchange(&client->is_interrupted, false);
+	const typeof(client->allows) allows = client->allows;
+
+	client->allows = NULL;
+	client_remove(client, folder, name);
+	client->allows = allows;
+	if (was_interrupted)
+		atomic_store(&client->is_interrupted, true);
+	client->error = reason;
+}
+
 int client_copy_tree(struct client *client, const struct client_entry *source,
 		     const struct client_entry *folder, const char *name)
 {
-	struct err reason;
-	bool was_interrupted;
 	int r = check_writable(client, folder, name);
 
 	if (r == 0 && source->is_read_only && !cid_defined(&source->cid))
@@ -334,14 +348,8 @@ int client_copy_tree(struct client *client, const struct client_entry *source,
 	if (r <= 0)
 		return r;
 	r = fill_copy(client, source, folder, name);
-	if (r == 0)
-		return 0;
-	reason = client->error;
-	was_interrupted = atomic_exchange(&client->is_interrupted, false);
-	client_remove(client, folder, name);
-	if (was_interrupted)
-		atomic_store(&client->is_interrupted, true);
-	client->error = reason;
+	if (r < 0)
+		discard_copy(client, folder, name);
 	return r;
 }
 

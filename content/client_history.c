@@ -249,8 +249,38 @@ static int restore_entry(struct client *client, const struct client_entry *from,
 	return r < 0 || found < 0 ? r : client_copy(client, &source, folder, name);
 }
 
-int client_restore(struct client *client, const char *source, struct buf *ret_path,
-		   struct buf *ret_undo)
+bool client_is_journal(struct client *client, const char *source)
+{
+	const size_t savepoint = client_savepoint(client);
+	const struct err before = client->error;
+	struct client_entry from, folder, database;
+	struct buf path = BUF_INIT(0);
+	const char *name = basename(source);
+	const size_t stem_len = unit_stem_length(name);
+	char stem[NAME_MAX + 1];
+	bool is_journal = false;
+
+	if (stem_len == 0 || stem_len > NAME_MAX || !name[stem_len])
+		return false;
+	snprintf(stem, sizeof(stem), "%.*s", (int)stem_len, name);
+	if (present_path(client, source, &path) == 0 && strchr((const char *)path.data, '/') &&
+	    client_find_parent(client, source, false, &from, &name) == 0) {
+		if (client_find_parent(client, (const char *)path.data, false, &folder, &name) < 0)
+			folder = from;
+		is_journal =
+		    (client_lookup(client, &from, stem, CLIENT_GUESS, &database) != -ENOENT ||
+		     client_lookup(client, &folder, stem, CLIENT_GUESS, &database) != -ENOENT) &&
+		    have_journals(client, (struct choice[]){ { &from, stem }, { &folder, stem } });
+	}
+	buf_deinit(&path);
+	client_release(client, savepoint);
+	client->error = before;
+	return is_journal;
+}
+
+/* Restores @source, and its journals if it is a database. */
+static int restore_unit(struct client *client, const char *source, struct buf *ret_path,
+			struct buf *ret_undo)
 {
 	struct client_entry from, entry, folder, old;
 	struct undo undo = { .cannot_store = false };
@@ -288,6 +318,21 @@ int client_restore(struct client *client, const char *source, struct buf *ret_pa
 		r = restore_entry(client, &from, names[i].s, &folder, names[i].s);
 out:
 	return undo_end(client, &undo, r, ret_undo);
+}
+
+/* SQLite would apply a journal that came back alone to the newer database, and so corrupt it. */
+int client_restore(struct client *client, const char *source, struct buf *ret_path,
+		   struct buf *ret_undo)
+{
+	const char *name = basename(source);
+	const size_t len =
+	    client_is_journal(client, source) ? unit_stem_length(name) : strlen(name);
+	char *unit = strndup(source, (size_t)(name - source) + len);
+	const int r = unit ? restore_unit(client, unit, ret_path, ret_undo)
+			   : client_refuse(client, -ENOMEM, "");
+
+	free(unit);
+	return r;
 }
 
 /* ---- conflicts ---- */

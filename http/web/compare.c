@@ -280,12 +280,17 @@ static int add_deleted(struct deletions *deletions, const char *path,
 	struct comparison *comparison = &deletions->comparison;
 	struct buf source = BUF_INIT(0);
 	struct files_version version;
-	json_t *object = files_describe(comparison->job, entry);
-	int r = 0;
+	json_t *object;
+	int r = join(&source, comparison->old_root, path);
 
+	/* SQLite removes its journals by itself, and one alone must not come back. */
+	if (r < 0 || client_is_journal(&comparison->job->client, (const char *)source.data)) {
+		buf_deinit(&source);
+		return r;
+	}
+	object = files_describe(comparison->job, entry);
 	if (json_array_append_new(deletions->list, object) < 0 ||
 	    json_object_set_new_nocheck(deletions->seen, path, json_true()) < 0 ||
-	    join(&source, comparison->old_root, path) < 0 ||
 	    json_object_set_new(object, "name", files_escape(path)) < 0 ||
 	    json_object_set_new(object, "path", files_escape((const char *)source.data)) < 0)
 		r = -ENOMEM;

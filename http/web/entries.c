@@ -65,7 +65,8 @@ json_t *files_describe(struct job *job, const struct client_entry *entry)
 {
 	struct client *client = &job->client;
 	const bool is_folder = S_ISDIR(entry->mode);
-	const bool is_readable = client_may(client, entry, is_folder ? R_OK | X_OK : R_OK);
+	const bool is_readable =
+	    entry->is_guess || client_may(client, entry, is_folder ? R_OK | X_OK : R_OK);
 	const bool is_writable = is_folder && job->may_write && !entry->is_read_only &&
 				 client_may(client, entry, W_OK | X_OK);
 	json_t *object = json_pack("{ss,sb,sb}", "type", type_name(entry->mode), "readable",

@@ -267,6 +267,25 @@ start_upload() {
 	[ "$(ls "$F/base")" = $'data.db\ndata.db-journal\ntravel\ntravel-journal' ]
 }
 
+@test "a journal that SQLite has removed is no deleted file, and comes back only with its database" {
+	local earlier
+	put journals/data.db old
+	put journals/data.db-wal $'\x37\x7f\x06\x82'
+	put journals/travel old
+	put journals/travel-journal text
+	sync "$F/journals"
+	put journals/data.db new
+	put journals/travel new
+	rm "$F"/journals/{data.db-wal,travel-journal}
+	sync "$F/journals"
+	earlier=$(files GET deleted journals | jq -er '.deleted | select(map(.name) == ["travel-journal"])[0].path')
+	answers 200 POST restore "$earlier"
+	has_text "$F/journals/travel" new
+	answers 200 POST restore "${earlier%/*}/data.db-wal"
+	wait_for 5 has_text "$F/journals/data.db" old
+	[ -e "$F/journals/data.db-wal" ]
+}
+
 @test "keeping one side of a conflict removes the other one, and can be undone" {
 	local copy=sides/data.conflict-my-pc.lan-2026-12-26T09-30-00Z-2.db reply
 	put sides/data.db original
