@@ -23,6 +23,7 @@
 #include "store/pinset.h"
 #include "types/cid_set.h"
 #include "types/json_scan.h"
+#include "types/name.h"
 #include "types/version_info.h"
 #include "util/array.h"
 #include "util/clock.h"
@@ -31,6 +32,7 @@
 #define PIECE_BYTES (256u << 10)
 #define MERGE_S 10 /* bulk merges at most this far apart count as one change */
 #define CHANGES_MAX 1000
+#define FOLDERS_MAX 100
 #define NAMES_MAX 3 /* how many pin names are listed for one change */
 
 struct latest {
@@ -131,6 +133,7 @@ static int begin_change(struct latest *latest, const char *line, size_t n, const
 	program = json_string_value(json_object_get(latest->change, "program"));
 	latest->whole = program && strcmp(program, "files") == 0;
 	json_object_set_new(latest->change, "names", json_array());
+	json_object_set_new(latest->change, "folders", json_object());
 	latest->at = end;
 	latest->machine[0] = '\0';
 	latest->has_other_author = false;
@@ -243,6 +246,29 @@ static void add_name(struct latest *latest, const struct cid *cid, const struct 
 	json_object_set_new(latest->change, "cid", json_string(cid_text(cid).s));
 }
 
+/* The key "folders" of a change says for each folder whether it has a present version "before" and
+ * "after". A change lacks that key if it has other pins too, or too many folders. @pin is NULL if
+ * the CID was not pinned at that @side. */
+static void note_folder(struct latest *latest, const struct pin *pin,
+			const struct version_info *version, const char *side)
+{
+	json_t *folders = json_object_get(latest->change, "folders"), *folder;
+	char name[NAME_FOLDER_MAX + 1];
+
+	if (!pin || !folders)
+		return;
+	if (!version_is_of_files(version) || json_object_size(folders) == FOLDERS_MAX) {
+		json_object_del(latest->change, "folders");
+		return;
+	}
+	snprintf(name, sizeof(name), "%.*s", (int)pin->name.n, pin->name.n ? pin->name.p : "");
+	if (!json_object_get(folders, name))
+		json_object_set_new(folders, name, json_object());
+	folder = json_object_get(folders, name);
+	if (!version_is_earlier(version))
+		json_object_set_new(folder, side, json_true());
+}
+
 /* Records which machine has changed a pin. The audit does not know that for the changes of other
  * peers, but the pin of a new version names the machine that has stored it. @before and @after are
  * zeroed if the CID was not pinned then. */
@@ -305,8 +331,8 @@ static int add_pin(struct latest *latest, const char *text, size_t n, const stru
 	    (was_pinned && is_pinned && is_move(latest, &latest->before, &latest->after)))
 		return r < 0 ? r : 0;
 	add_name(latest, cid, pin, effect, is_pinned);
-	if (version_is_made(&version) || version_is_made(&old_version))
-		json_object_set_new(latest->change, "in_files", json_true());
+	note_folder(latest, was_pinned ? &latest->before : NULL, &old_version, "before");
+	note_folder(latest, is_pinned ? &latest->after : NULL, &version, "after");
 	if (*latest->who.data == 'm')
 		note_machine(latest, effect, &old_version, &version);
 	return 0;

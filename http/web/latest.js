@@ -3,7 +3,7 @@ import { checkBackup } from './backup.js';
 import { CHANGED, undo } from './changes.js';
 import { button, element, showRows, table, time } from './page.js';
 import { ignore, json } from './peer.js';
-import { count, listed, number } from './words.js';
+import { count, listed } from './words.js';
 
 const COLUMNS = ['Time', 'Change', 'Machine', 'Actions'];
 const SHOWN = 5; // more with "Show older changes"
@@ -41,15 +41,15 @@ function cells(entry, self) {
 
 	return [
 		['muted', time(entry.time)],
-		['name', canUndo && names.length === 1 && !removed && !entry.in_files ? element('a', { href: `#pins?cid=${cid}` }, text) : text],
+		['name', canUndo && names.length === 1 && !removed && !entry.folders ? element('a', { href: `#pins?cid=${cid}` }, text) : text],
 		['by muted', machineOf(entry, self)],
 		['tools edits', canUndo ? button('Undo', 'quiet', () => undo(entry.id, { author: by }), { 'aria-label': label, title: label }) : '',
-			backup ? button('Restore the pins from before', 'quiet', () => checkBackup('the pins from before this change', { backup })) : ''],
+			backup ? button('Undo …', 'quiet', () => checkBackup('the state from before this change', { backup })) : ''],
 	];
 }
 
 /** "Removed a.txt, b.txt and 5 more" */
-function sentence({ op, names, added = 0, changed = 0, removed = 0, pinned, unpinned }) {
+function sentence({ op, names, folders, added = 0, changed = 0, removed = 0, pinned, unpinned }) {
 	const total = added + changed + removed;
 	const parts = Object.entries({ added, changed, removed }).filter(([, n]) => n > 0);
 
@@ -60,13 +60,29 @@ function sentence({ op, names, added = 0, changed = 0, removed = 0, pinned, unpi
 	if (op === 'batch')
 		return [pinned > 0 && `Added or changed ${count(pinned, 'pin')}`, unpinned > 0 && `Removed ${count(unpinned, 'pin')}`].filter(Boolean).join('. ');
 	if (op === 'import')
-		return `Restored a backup: ${parts.map(([what, n]) => `${number(n)} ${what}`).join(', ') || 'nothing changed'}`;
+		return `Restored an earlier state: ${parts.map(([what, n]) => `${count(n, 'pin')} ${what}`).join(', ') || 'nothing changed'}`;
+	if (folders && Object.keys(folders).length > 0)
+		return capitalised(aboutFolders(op, folders));
 	const different = [...new Set(names)];
-	// A new version of a folder adds one pin and changes another one, and both have the name of the folder. Its undo removes that pin.
-	const isNewVersion = added + removed === 1 && changed > 0 && names.length === total && different.length === 1;
-	const kinds = isNewVersion ? 'changed' : new Intl.ListFormat('en-GB').format(parts.map(([what]) => what));
+	const kinds = new Intl.ListFormat('en-GB').format(parts.map(([what]) => what));
 
-	return `${op === 'expire' ? 'Expired:' : kinds[0].toUpperCase() + kinds.slice(1)} ${listed(different, total - names.length + different.length)}`;
+	return `${op === 'expire' ? 'Expired:' : capitalised(kinds)} ${listed(different, total - names.length + different.length)}`;
+}
+
+function capitalised(text) {
+	return text[0].toUpperCase() + text.slice(1);
+}
+
+/** "removed trip; changed notes, photos". @folders says which of them existed before and after the change. */
+function aboutFolders(op, folders) {
+	const named = (test) => Object.keys(folders).filter((name) => test(folders[name])).sort();
+	const parts = [
+		['removed', named(({ before, after }) => before && !after)],
+		['added', named(({ before, after }) => !before && after)],
+		['changed', named(({ before, after }) => before && after)],
+	].filter(([, names]) => names.length > 0).map(([verb, names]) => `${verb} ${listed(names)}`);
+
+	return parts.join('; ') || `earlier versions of ${listed(Object.keys(folders))} have ${op === 'expire' ? 'expired' : 'changed'}`;
 }
 
 /** Returns the machine on which a change was made; "" for an expiry. */

@@ -8,11 +8,11 @@ const COLUMNS = ['Machine', 'State', 'Free space', 'Last check of all copies'];
 export function machineList() {
 	const node = table('Machines', COLUMNS);
 
-	/** @tally is undefined until the machines have answered. @unstored: the lines of web/unstored. */
-	function show(peers, tally, unstored) {
+	/** @tally is undefined until the machines have answered. */
+	function show(peers, tally) {
 		const rows = peers.map((peer) => ({
 			peer, machine: tally?.machines[peer.id], noun: tally?.other_pins > 0 ? 'pin' : 'folder',
-			unstored: peer.self ? unstored : [],
+			unstored: peer.self && tally ? tally.unstored : [],
 		}));
 
 		rows.sort((a, b) => b.peer.self - a.peer.self || nameOf(a.peer).localeCompare(nameOf(b.peer)));

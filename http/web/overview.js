@@ -11,7 +11,7 @@ import { problemsOf, verdict } from './verdict.js';
 import { count, number } from './words.js';
 
 export function show(main, query, signal) {
-	const answer = element('div', { role: 'status' }, banner(verdict([], [], undefined, []), []));
+	const answer = element('div', { role: 'status' }, banner(verdict([]), []));
 	const machines = machineList();
 	const figures = element('dl', { class: 'figures' });
 	const pinCounters = element('section', { hidden: true }, element('h2', {}, 'Pins'), figures);
@@ -19,35 +19,50 @@ export function show(main, query, signal) {
 	const events = eventLog(signal);
 	const firstSteps = element('p', { class: 'muted edits', hidden: true }, 'The cluster stores what you upload in ', element('a', { href: '#files' }, 'Files'),
 		', or copy into the folder files/ of the mount.');
-	let here; // the state of this peer, all peers, and the changes that are not stored
-	let all; // the pins in the whole cluster: a large pinset is counted for seconds
+	const facts = {}; // the latest replies; a large pinset is counted for seconds
 
 	main.append(element('h2', { class: 'unseen' }, 'Overview'), answer,
 		element('div', { class: 'bar' }, element('h2', {}, 'Machines'), addMachineButton('')), machines.node,
 		firstSteps, conflictList(signal), pinCounters, changes.node, events.node);
 
 	function refresh() {
-		const [state, peers, unstored] = here;
-		const problems = problemsOf(state, peers, all);
+		const { state, peers, tally, pins } = facts;
 
-		update(answer, banner(verdict(problems, peers, all, unstored), problems));
+		if (!state || !peers) {
+			update(answer, banner(verdict([]), []));
+			machines.node.tBodies[0].replaceChildren();
+			return;
+		}
+		const problems = problemsOf(state, peers, pins);
+
+		update(answer, banner(verdict(problems, peers, tally, pins), problems));
 		firstSteps.hidden = state.pins.of > 0 || state.files;
-		machines.show(peers, all?.tally, unstored);
-		pinCounters.hidden = all ? all.tally.other_pins === 0 : state.files || state.pins.of === 0;
-		update(figures, figuresOf(state, all));
+		machines.show(peers, tally);
+		pinCounters.hidden = tally ? tally.other_pins === 0 : state.files || state.pins.of === 0;
+		update(figures, figuresOf(state, pins));
 	}
-	keep(async () => {
-		here = await Promise.all(['web/state', 'web/peers', 'web/unstored'].map((path) => json('GET', path, { signal })));
-		refresh();
-	}, signal);
-	keep(async () => {
-		const pins = await json('GET', 'web/pins?sort=status&limit=1&versions=hide&tally=true', { signal });
 
-		all = pins.known ? pins : all;
-		if (here)
-			refresh();
-		return !pins.known;
-	}, signal);
+	/** Keeps a fact up to date. After a failure it is unknown, so that an old "safe" never stays on the page. */
+	function follow(name, path, isCheap = () => false) {
+		keep(async () => {
+			try {
+				const reply = await json('GET', path, { signal });
+
+				facts[name] = reply.known === false ? undefined : reply;
+				return isCheap(reply);
+			} catch (error) {
+				facts[name] = undefined;
+				throw error;
+			} finally {
+				refresh();
+			}
+		}, signal);
+	}
+
+	follow('state', 'web/state');
+	follow('peers', 'web/peers', () => true);
+	follow('tally', 'web/machines', (tally) => tally.other_pins === 0);
+	follow('pins', 'web/pins?sort=status&limit=1&versions=hide', (pins) => !pins.known);
 	keep(events.load, signal);
 	keep(changes.load, signal);
 }

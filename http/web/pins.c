@@ -16,7 +16,6 @@
 #include "http/internal.h"
 #include "http/pin_options.h"
 #include "http/web/job.h"
-#include "http/web/tally.h"
 #include "http/web/web.h"
 #include "store/pinset.h"
 #include "types/version_info.h"
@@ -54,8 +53,6 @@ struct found {
 struct view {
 	struct cluster_replies *unfinished; /* the other members' unfinished pins */
 	int64_t asked_ms, next_ms;
-	/* The Unix times at which the pending query began, and the one of @unfinished. */
-	int64_t pending_ns, unfinished_ns;
 	struct http_asked *asked; /* the pending query to the other members, or NULL */
 	struct list waiting;      /* listings that wait for the answer */
 	uv_timer_t patience;
@@ -72,7 +69,7 @@ struct listing {
 	uint32_t filter; /* bits 1 << status; 0: all */
 	bool too_few;    /* only pins with too few copies */
 	enum order order;
-	bool reverse, only_cids, hides_versions, wants_tally;
+	bool reverse, only_cids, hides_versions;
 	size_t limit;
 
 	/* The scan. */
@@ -83,8 +80,7 @@ struct listing {
 	uint64_t hidden; /* number of hidden earlier versions that would match */
 	/* Counters for BY_STATUS. */
 	uint64_t by_urgency[ARRAY_LEN(urgency)], with_too_few;
-	struct tally *tally; /* NULL unless @wants_tally */
-	struct found *rows;  /* the first rows in the requested order; at most twice the limit */
+	struct found *rows; /* the first rows in the requested order; at most twice the limit */
 	size_t n, n_sorted, n_written;
 	struct pin pin;
 	struct buf out;
@@ -181,17 +177,6 @@ static bool is_hidden(struct listing *listing, const struct pin_row *row)
 	       version_pin_is_earlier(&listing->pin);
 }
 
-/* @listing->pin is the value of @row. */
-static int add_to_tally(struct listing *listing, const struct pin_row *row)
-{
-	const struct tally_answers answers = { listing->view->unfinished,
-					       listing->view->unfinished_ns };
-
-	if (!listing->tally || version_pin_is_earlier(&listing->pin))
-		return 0;
-	return tally_add(listing->tally, listing->txn, row, &listing->pin, &answers);
-}
-
 static int examine(void *arg, const struct pin_row *row)
 {
 	struct listing *listing = arg;
@@ -201,13 +186,10 @@ static int examine(void *arg, const struct pin_row *row)
 	int r = 1;
 
 	if (listing->search.text.len > 0 || listing->filter || listing->too_few ||
-	    listing->order != BY_TIME || listing->tally) {
+	    listing->order != BY_TIME) {
 		r = pinset_decode(row, &listing->pin, NULL);
 		if (r < 0)
 			return r == -ENOMEM ? r : 0; /* unreadable pins are not listed */
-		r = add_to_tally(listing, row);
-		if (r < 0)
-			return r;
 		r = 1;
 	}
 	if (listing->search.text.len > 0 || listing->order == BY_NAME) {
@@ -343,13 +325,6 @@ static int write_totals(struct listing *listing)
 		if (r < 0)
 			return r;
 	}
-	if (listing->tally) {
-		r = buf_str(&listing->out, ",\"tally\":");
-		if (r == 0)
-			r = http_write_json(&listing->out, tally_json(listing->tally));
-		if (r < 0)
-			return r;
-	}
 	return buf_str(&listing->out, "}\n");
 }
 
@@ -379,11 +354,6 @@ static int scan_and_write(struct listing *listing)
 
 		if (listing->serial == 0)
 			listing->known = listing->view->next_ms > 0;
-		if (listing->wants_tally && !listing->tally) {
-			r = tally_new(listing->rq->cluster, listing->txn, &listing->tally);
-			if (r < 0)
-				return r;
-		}
 		r = pinset_turn(listing->txn, true, &listing->serial, examine, listing);
 		if (r != 0)
 			return r;
@@ -419,7 +389,6 @@ static void listing_free(void *arg)
 	while (listing->n > 0)
 		free(listing->rows[--listing->n].name);
 	free(listing->rows);
-	tally_free(listing->tally);
 	pin_deinit(&listing->pin);
 	web_search_deinit(&listing->search);
 	buf_deinit(&listing->out);
@@ -439,7 +408,6 @@ static int read_query(struct listing *listing)
 	listing->limit = listing->only_cids ? web_limit(listing->rq, CIDS_MAX, CIDS_MAX)
 					    : web_limit(listing->rq, 100, ROWS_MAX);
 	listing->hides_versions = strcmp(http_query_given(query, "versions", ""), "hide") == 0;
-	listing->wants_tally = strcmp(http_query_given(query, "tally", ""), "true") == 0;
 	listing->reverse = *sort == '-';
 	listing->too_few = strcmp(status, "too_few") == 0;
 	while (listing->order < ARRAY_LEN(orders) &&
@@ -456,7 +424,7 @@ static int read_query(struct listing *listing)
 static bool shows_status(const struct listing *listing)
 {
 	return !listing->only_cids || listing->filter || listing->too_few ||
-	       listing->order == BY_STATUS || listing->wants_tally;
+	       listing->order == BY_STATUS;
 }
 
 static void run_waiting(uv_timer_t *patience)
@@ -478,7 +446,6 @@ static void on_answer(void *arg, struct cluster_request *peer_rq, int status)
 	if (status == 0) { /* after a failure, the previous replies stay in use */
 		cluster_replies_free(view->unfinished);
 		view->unfinished = cluster_query_take(peer_rq);
-		view->unfinished_ns = view->pending_ns;
 	}
 	view->asked = NULL;
 	view->next_ms = now + ASK_EVERY_MS + 3 * (now - view->asked_ms);
@@ -495,7 +462,6 @@ static int ask_unfinished(struct http_request *rq, struct view *view)
 				   status_bit(STATUS_PINNING));
 
 	view->asked_ms = clock_mono_ms();
-	view->pending_ns = clock_now_ns();
 	view->asked = http_ask_for(rq->front, peer_rq, on_answer, view);
 	if (!view->asked)
 		return -ENOMEM;

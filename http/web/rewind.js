@@ -21,6 +21,13 @@ export async function timesOfChanges(signal) {
 	return names.filter((name) => name.endsWith('Z')).map(timeOfName).filter(moment).sort((a, b) => new Date(b) - new Date(a));
 }
 
+/** Times within one second get their milliseconds, which tell them apart. */
+function labelOf(time, ...neighbours) {
+	const sharesSecond = neighbours.some((other) => other && moment(other) === moment(time));
+
+	return moment(time) + (sharesSecond ? ` + ${new Date(time).getMilliseconds()} ms` : '');
+}
+
 /** The value of a field of the type datetime-local. */
 function localTime(time) {
 	const at = new Date(time);
@@ -81,7 +88,8 @@ export function openRewind() {
 		element('p', {}, 'All machines will show the folders as they were at the time that you choose. You see a preview first, and you can undo it. ',
 			'If a machine is damaging your files, switch it off first.'),
 		element('form', { class: 'fields', submit: (event) => event.preventDefault() },
-			element('label', {}, 'Time', field), element('label', {}, 'Or the time of a change', times)),
+			element('label', {}, 'Time', field), element('label', {}, 'Or a recorded state', times)),
+		element('p', { class: 'muted' }, 'A state includes the changes made at its time, so choose one from before the damage.'),
 		result], () => present.abort());
 
 	async function preview(time, signal) {
@@ -121,5 +129,5 @@ export function openRewind() {
 	}
 
 	box.classList.add('rewind');
-	timesOfChanges().then((all) => times.append(...all.map((time) => element('option', { value: time }, moment(time)))), ignore);
+	timesOfChanges().then((all) => times.append(...all.map((time, i) => element('option', { value: time }, labelOf(time, all[i - 1], all[i + 1])))), ignore);
 }

@@ -14,7 +14,6 @@
 #include "content/content.h"
 #include "folders/folders.h"
 #include "http/internal.h"
-#include "http/web/job.h"
 #include "http/web/web.h"
 #include "store/pinset.h"
 
@@ -173,25 +172,6 @@ void web_get_state(struct http_request *rq)
 	if (web_own_space(rq, &used, &total) && total >= used)
 		json_object_set_new(j, "free", json_integer(total - used));
 	http_reply_value(rq, j);
-}
-
-/* This is a job, because it can wait for a lock. */
-static int reply_unstored(struct job *job)
-{
-	struct buf lines = BUF_INIT(0);
-	int r = content_progress(job->client.content, &lines);
-
-	if (r == 0)
-		r = buf_terminate(&lines);
-	if (r == 0)
-		r = job_reply_value(job, shown_lines((const char *)lines.data));
-	buf_deinit(&lines);
-	return r;
-}
-
-void web_get_unstored(struct http_request *rq)
-{
-	job_start(rq, reply_unstored);
 }
 
 /* ---- events ---- */

@@ -24,22 +24,23 @@ export function problemsOf(state, peers, pins) {
 	];
 }
 
-/** Returns whether the content is safe, and the words for that. */
-function safety({ tally, too_few: tooFew }, unstored, peers) {
-	const { folders, single, other_pins: others } = tally;
+/** Returns the kind of the answer about the content, and its words. */
+function safety({ folders, other_pins: others, unstored, single, uncounted }, peers, pins) {
 	const self = nameOf(peers.find((peer) => peer.self));
 
 	if (unstored.length > 0)
-		return [false, `Some changes on ${self} are not stored yet`];
+		return ['wait', `Some changes on ${self} are not stored yet`];
 	if (single.count > 0 && peers.length === 1)
-		return [false, `Your files are stored, but only on ${self}`];
+		return ['wait', `Your files are stored, but only on ${self}`];
 	if (single.count > 0)
-		return [false, `The present state of ${listed(single.names, single.count)} has no second copy`];
-	if (others > 0 && tooFew > 0)
-		return [false, `${count(tooFew, 'pin')} ${tooFew === 1 ? 'has' : 'have'} too few copies at the moment`];
+		return ['wait', `The present state of ${listed(single.names, single.count)} has no second copy`];
+	if (uncounted.count > 0)
+		return ['calm', 'Your files are stored, but not all copies can be counted at the moment'];
+	if (others > 0 && pins.too_few > 0)
+		return ['wait', `${count(pins.too_few, 'pin')} ${pins.too_few === 1 ? 'has' : 'have'} too few copies at the moment`];
 	if (folders > 0)
-		return [true, 'Your files are safe'];
-	return [true, others > 0 ? 'Every pin has its copies' : 'Nothing is stored yet'];
+		return ['good', 'Your files are safe'];
+	return ['good', others > 0 ? 'Every pin has its copies' : 'Nothing is stored yet'];
 }
 
 /** Returns the words about the machines that are not up to date. */
@@ -53,15 +54,18 @@ function exceptions({ machines }, peers) {
 	].filter(([names]) => names.length > 0).map(([names, one, several]) => `${listed(names)} ${names.length === 1 ? one : several}`);
 }
 
-/** Returns the sentence, and its kind: "good", "wait" or "bad". It is never good while a problem is listed. */
-export function verdict(problems, peers, pins, unstored) {
+/**
+ * Returns the sentence, and its kind: "good", "calm", "wait" or "bad". It is never good while a problem is listed.
+ * @tally and @pins are the replies of web/machines and web/pins, or undefined while they are unknown.
+ */
+export function verdict(problems, peers, tally, pins) {
 	if (problems.length > 0)
 		return { kind: 'bad', text: `${count(problems.length, 'problem')} need${problems.length === 1 ? 's' : ''} your attention.` };
-	if (!pins)
-		return { kind: 'wait', text: 'Counting the copies on all machines …' };
-	const [isSafe, words] = safety(pins, unstored, peers);
-	const others = exceptions(pins.tally, peers);
-	const end = others.length > 0 ? `; ${others.join(', and ')}` : isSafe && peers.length > 1 ? ', and every machine is up to date' : '';
+	if (!tally || !pins)
+		return { kind: 'calm', text: 'Counting the copies on all machines …' };
+	const [kind, words] = safety(tally, peers, pins);
+	const others = exceptions(tally, peers);
+	const end = others.length > 0 ? `; ${others.join(', and ')}` : kind === 'good' && peers.length > 1 ? ', and every machine is up to date' : '';
 
-	return { kind: isSafe ? 'good' : 'wait', text: `${words}${end}.` };
+	return { kind, text: `${words}${end}.` };
 }

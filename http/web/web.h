@@ -62,9 +62,9 @@ void web_get_file(struct http_request *rq);
 /* Handles GET /web/state: replies with the counters and problems that the overview shows. */
 void web_get_state(struct http_request *rq);
 
-/* Handles GET /web/unstored: lists the changes in files/ that are not part of a version yet, in the
- * words of status/files. */
-void web_get_unstored(struct http_request *rq);
+/* Handles GET /web/machines: replies with what each machine lacks, the folders without a second
+ * copy, and the changes in files/ that are not part of a version yet. */
+void web_get_machines(struct http_request *rq);
 
 /* Handles GET /web/events: lists the latest entries of the peer's event log. To get the entries
  * that follow, a client passes the key "next" of the reply as the parameter "after". */
@@ -77,8 +77,7 @@ void web_get_events(struct http_request *rq);
  *
  * The reply gives each pin one status for the whole cluster: the most urgent status that any of the
  * pin's peers reports. For example, an error on one peer outweighs "pinned" on the others. The
- * statuses of other members come from a cache. With tally=true, the reply also says what each
- * machine lacks (tally.h).
+ * statuses of other members come from a cache.
  */
 void web_get_pins(struct http_request *rq);
 

@@ -38,7 +38,7 @@ join_second() {
 
 # second FILTER: whether the filter is true for what host 2 lacks, as host 1 counts it.
 second() {
-	rest 1 'web/pins?tally=true&limit=1' | jq -e --arg id "$(peer_id 2)" ".tally.machines[\$id] | $1"
+	rest 1 web/machines | jq -e --arg id "$(peer_id 2)" ".machines[\$id] | $1"
 }
 
 @test "one machine says that it has the only copy, and counts pins only if there are others than folders" {
@@ -72,14 +72,19 @@ second() {
 		wait Your files are safe, and every machine is up to date.
 		wait cell host2
 		shots overview-safe
+		run cd $(files 1); mkdir old; sync old; mv old new; sync .
+		wait Removed old; added new
+		run rm -r $(files 1)/new; sync $(files 1)/
+		wait rowheader Removed new
 	EOF
 
 	stage "the laptop is switched off"
 	pinfs_stop "$(mnt 2)"
 	wait_for 60 grep 'not connected to any' "$(mnt 1)/health/problems"
 	overview <<-EOF
-		wait Your files are safe; host2 is offline.
+		wait Your files are stored, but not all copies can be counted at the moment; host2 is offline.
 		gone attention
+		shots overview-calm
 		run echo new >$(files 1)/photos/c; sync $(files 1)/photos
 		wait The present state of photos has no second copy; host2 is offline.
 		wait When it returns, it gets the changes of
@@ -115,4 +120,13 @@ second() {
 		shots overview-problem
 	EOF
 	host_kubo 1
+
+	stage "an answer does not stay on the page when the peer has stopped"
+	overview <<-EOF
+		wait Your files are safe
+		run kill $(pid_of "$(mnt 1)")
+		wait The peer does not answer.
+		gone safe
+		gone up to date
+	EOF
 }

@@ -17,11 +17,10 @@ const ALONE = 'not connected to any of the 1 other trusted peers: changes are ne
 function judge({ lines = [], unstored = [], laptop = {}, report = {}, tally = {}, pins = {} }) {
 	const complete = { answered: true, lacking: { count: 0 } };
 	const peers = [{ id: 'a', name: 'nas', self: true, up: true, error: '' }, { id: 'b', name: 'laptop', up: true, error: '', ...laptop }];
-	const all = {
-		pin_error: 0, too_few: 0, ...pins,
-		tally: { folders: 2, other_pins: 0, single: { count: 0 }, machines: { a: complete, b: report && { ...complete, ...report } }, ...tally },
-	};
-	const { kind, text } = verdict(problemsOf({ problems: lines }, peers, all), peers, all, unstored);
+	const all = { pin_error: 0, too_few: 0, ...pins };
+	const machines = { a: complete, b: report && { ...complete, ...report } };
+	const counts = { folders: 2, other_pins: 0, unstored, single: { count: 0 }, uncounted: { count: 0 }, machines, ...tally };
+	const { kind, text } = verdict(problemsOf({ problems: lines }, peers, all), peers, counts, all);
 
 	return `${kind}: ${text}`;
 }
@@ -29,6 +28,8 @@ function judge({ lines = [], unstored = [], laptop = {}, report = {}, tally = {}
 for (const [facts, expected] of [
 	[{}, 'good: Your files are safe, and every machine is up to date.'],
 	[{ laptop: { up: false }, lines: [ALONE] }, 'good: Your files are safe; laptop is offline.'],
+	[{ laptop: { up: false }, lines: [ALONE], tally: { uncounted: { count: 2 } } },
+		'calm: Your files are stored, but not all copies can be counted at the moment; laptop is offline.'],
 	[{ lines: [ALONE] }, 'bad: 1 problem needs your attention.'],
 	[{ laptop: { up: false }, lines: [ALONE, 'pins with fewer live copies than replication_factor_min: 1'] }, 'bad: 1 problem needs your attention.'],
 	[{ laptop: { error: 'connection refused' }, lines: ['the scrub is overdue'] }, 'bad: 2 problems need your attention.'],
