@@ -357,8 +357,7 @@ you change or move that version, it becomes a folder of its own. The causes are:
 
 - *fuse.merge* is off, or *ipfs-cluster-service* or an earlier release has made
   one of the versions.
-- The versions began as different folders, for example in two clusters that were
-  connected later.
+- The versions began as different folders, and one of them without stamps.
 - No holder of one of the versions can merge, or the content of one is missing.
   This is reported after 5 minutes.
 - The versions together list over 500 writers, or link to the same subfolders so
@@ -387,9 +386,10 @@ stays in _NAME~versions/_ until it expires.
 A peer that has run alone brings its pins along when it joins a cluster. If the
 cluster already has one of its names, the folder of the joining peer gets the
 name of that peer as a suffix: _site_ becomes _site.bob-pc_, or _site.bob-pc-2_
-if that is taken. Its earlier versions and unstored changes move with it. A file
-keeps its extension, as in _notes.bob-pc.txt_, if *pinfs* can read Kubo's
-repository. The log, _events_ and _audit_ record each "rename".
+if that is taken. Its earlier versions and unstored changes move with it. With
+raft, all changes must be stored first. A file keeps its extension, as in
+_notes.bob-pc.txt_, if *pinfs* can read Kubo's repository. The log, _events_ and
+_audit_ record each "rename".
 
 The other peers learn of the new pins only afterwards, so their folder never
 changes. Until then, _health/ready_ is 0 and *sync* waits. If no changes of the
