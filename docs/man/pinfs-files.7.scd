@@ -7,9 +7,9 @@ pinfs-files - the folder files/ of a mounted pinfs
 # DESCRIPTION
 
 _files/_ shows the content of each pin that has a name, as ordinary folders and
-files. What programs write there is stored in the cluster. This page has the
-exact rules. _docs/files.md_ is the guide to daily work, and *pinfs-tree*(7)
-explains terms such as pin and holder, and the other files of the mount.
+files. What programs write there is stored in the cluster. _docs/files.md_ is
+the guide to daily work, and *pinfs-tree*(7) explains terms such as pin and
+holder, and the other files of the mount.
 
 ```
 files/NAME/...                 the present version of a folder
@@ -22,43 +22,39 @@ files/NAME~abcd1234/...        another pin or version of that name
 
 Each *name* directly in _files/_ is one pin, which is a folder or a single file.
 Each stored state of it is a *version*. A new version keeps the options of the
-pin, and a new name gets the defaults. _status/files_, _status/copies_ and
-_status/conflicts_ show the state of the names.
+pin, even after *mv*. Other new names get the defaults.
 
 _files_ is a link to _.files/_, so that *cp -a*, *rsync -a*, *tar*, *find* and
 *du* of the whole mount do not read the content. *To back up the content, give
 rsync the path files/ with its slash, and give tar, restic or borg the
 folder .files.* Otherwise they save only the link.
 
-Programs that follow links, such as *zip -r* without *-y*, do read the content.
-For their sake, the link is not listed on a peer that has named pins of which
-none was made in _files/_; it works there all the same. If other users may enter
-the mount, the link belongs to root, because *rsync* does not follow the links
-of other users.
+Programs that follow links, such as *zip -r*, do read the content. So the link
+is not listed on a peer that has named pins of which none was made in _files/_;
+it works there all the same. In a shared mount, the link belongs to root, so
+that *rsync* follows it.
 
 # READING
 
-Only what you read is transferred from other peers. If several pins have the
+A peer without a copy fetches content when you read it. If several pins have the
 same name, the newest one gets it, and the names of the others end in "~" and
-the last 8 characters of their CID. They keep these names until you rename them,
-so a removed name never shows other content. The parts of sharded content are
-not shown as names.
+the last 8 characters of their CID. Unrelated pins keep these names when you
+remove the newest one here, so its name does not show other content. The parts
+of sharded content are not shown as names.
 
 With Linux 6.2 or later, the kernel caches the names and attributes of up to
-400000 files until another peer changes their folder. An older kernel asks for
-them again after a second. For this cache, *pinfs* runs the helper process
-*fuse-notifier*. If *pinfs* is killed, programs that use the mount get an error.
-But they can hang if the same SIGKILL also hits the helper, as in a container.
-*umount -f* releases them, and so does the next run of *pinfs* by that user,
-even *pinfs --version*.
+400000 files for a day, or until their folder changes. An older kernel caches
+names for a second. For this cache, *pinfs* runs the helper process
+*fuse-notifier*. If SIGKILL hits both processes, as in a container, programs
+that use the mount can hang. *umount -f* releases them, and so does the next run
+of *pinfs* by that user, even *pinfs --version*.
 
 ## Missing content
 
 Reading, and *stat* inside a folder, fail after 15 s if no reachable IPFS node
-has the content. For the next entries of that folder, the same program waits
-only for a second, and other names are not delayed. The listing of a folder that
-cannot be fetched has the entries with unstored changes, and then ends with the
-error. *rm -r* needs no content, at any depth.
+has the content. For the next entries, the same program waits only for a second.
+The listing of a folder that cannot be fetched has the entries with unstored
+changes, and then ends with the error. *rm -r* needs no content, at any depth.
 
 For names and their earlier versions, listing, *stat*, *mv* and *rm* wait only
 about one second for content, and two for a Kubo that hangs. Until its first
@@ -66,16 +62,17 @@ block has arrived, a name looks like a folder if its CID can be that of one
 (dag-pb), and otherwise like a file of 4 MiB. Opening it waits for the block,
 and corrects this guess. If *cp* fails for that reason, repeat the command.
 
-While Kubo lacks a file, the size that its folder states is shown. If that was
-too small, the next open fails once with EIO, so that no copy is cut short.
+While Kubo lacks a file of one raw block, the size that its folder states is
+shown. If that was too small, the next open fails once with EIO, so that no copy
+is cut short.
 
 ## When the present version cannot be fetched
 
 A peer keeps its complete version of a name until it has a later complete one,
-even beyond its expiry. It shows this version while the writer of the present
-one is down, and for 5 minutes after a block has failed to arrive within 10 s.
-If the present version is a merge, the peer keeps all sides that it has, and
-shows the one with its own changes.
+even beyond its expiry. A holder shows this version while the writer of the
+present one is down, and for 5 minutes after a block has failed to arrive within
+10 s. If the present version is a merge, the peer keeps all sides that it has,
+and shows the one with its own changes.
 
 A peer never falls back to a version that lacks a change which it has saved. It
 shows an incomplete version instead, whose missing parts cannot be read. The
@@ -114,15 +111,13 @@ not changed (EPERM).
 
 When a command ends, its changes are on the disk of this peer, apart from what
 the kernel has not written yet. *fsync* waits for that disk, and not for the
-cluster. A peer that could never store a change refuses it with EROFS: a
-follower, and a peer whose pinset is missing.
+cluster. A follower, and a peer whose pinset is missing, refuse changes with
+EROFS.
 
-A name is *stored* as a new, recursive pin when it has not changed for 2
-seconds. A name that keeps changing is stored after 5 minutes, or after 128 MiB
-of changes. Each version shows the folder at one moment, and its cost depends
-only on what has changed. An entry that is created and removed between two
-versions causes no new one. Kubo gets the finished parts of a large file while
-it is written, and releases them if the file is removed before it is stored.
+A name is normally *stored* as a new, recursive pin when it has not changed for
+2 seconds. A name that keeps changing is stored after 5 minutes, 128 MiB or
+100000 changes. Each version shows the folder at one moment, apart from drafts.
+An entry that is created and removed between two versions causes no new one.
 
 ## Waiting for the cluster
 
@@ -162,9 +157,9 @@ have the former content, _status/files_ names the file, and *sync* does not wait
 for it. After 5 minutes or 128 MiB, other peers also see the draft, as
 _NAME.partial-ID_.
 
-Files that are opened for appending, and those of SQLite, are no drafts. A draft
-that replaces no content also ends when its process syncs another file in the
-same folder, as LevelDB and RocksDB do.
+Files that are opened with O_APPEND, or with O_RDWR but no O_TRUNC as by SQLite,
+are not drafts. A draft that replaces no content also ends when its process
+syncs another file in the same folder, as LevelDB and RocksDB do.
 
 After a failed write, or a crash before or just after the close, a draft stays
 unfinished. _status/files_ and _health/problems_ then name it, and *sync* fails,
@@ -179,12 +174,13 @@ this peer, its link count is 0.
 
 Changes that are not stored yet can take 256 MiB of memory, which is enough for
 about half a million files. Storing that many takes about 800 MB in all. The
-changes can also fill the disk of the data folder, except for 96 MiB, or a
-twentieth of a small disk. At these limits, writers wait while a version is
-being stored, and get ENOSPC if none can be stored. See also
-"When space runs out" in *pinfs-tree*(7).
+changes can also fill the disk of the data folder, except for at least 96 MiB,
+or a twentieth of a small disk. At these limits, writers wait while a version is
+being stored, and get ENOSPC if none can be stored. See also "When space runs
+out" in *pinfs-tree*(7).
 
-A file can have 1024 TiB, and a path can have 2048 folders.
+A file can have 1024 TiB, and a path can have 2048 folders. A new name directly
+in _files/_ must be UTF-8 of at most 240 bytes.
 
 ## Failures
 
@@ -193,9 +189,9 @@ the changes are stored when it is back. If *pinfs* cannot read Kubo's repository
 (see *IPFS_PATH* in *pinfs*(1)), only what was used lately is available. New
 folders, and the files in them, need no Kubo.
 
-Until a name is stored, its changes are in a log on this peer, which continues
-with them after a crash. A stop first stores them, for 4 seconds at most. The
-log of the peer, *pinfs --check* and *pinfs --export* name what is left.
+Unstored changes are in a log on this peer, and survive a crash. A stop first
+stores them, for 4 seconds at most. The log of the peer, *pinfs --check* and
+*pinfs --export* name what is left.
 
 If the log of the changes is damaged, the peer starts with what it can read. The
 affected files become unfinished drafts, whose unreadable bytes are zeros.
@@ -203,18 +199,16 @@ _health/problems_ names them, and the folder that has the damaged parts.
 
 ## Attributes
 
-Permissions, modification times and symbolic links are stored. Owners, set-ID
-bits, sticky bits and extended attributes are not. The list of extended
-attributes is empty, and reading or setting one fails with EOPNOTSUPP, so a
-Samba share needs *store dos attributes = no* and *map readonly = yes*.
+Permissions, modification times and symbolic links are stored, but the owner can
+always read. Owners, set-ID bits and sticky bits are not stored. Reading or
+setting an extended attribute fails with EOPNOTSUPP, so a Samba share needs
+*store dos attributes = no* and *map readonly = yes*.
 
 A hard link is made as a copy, and fails with EPERM if the file is open for
 writing. Pipes, sockets and devices cannot be created. Locks and *inotify*(7)
 work only within one machine.
 
 Content without a time of its own shows the time of the first pin of its folder.
-If only a temporary entry has changed the time of a folder, the cluster gets
-that time with the next change.
 
 The ctime and the inode number are not stored, but they show changes to programs
 such as *git*, *restic* and *borg*. They can differ once after a restart of the
@@ -225,7 +219,7 @@ can miss a file that was replaced by one with an old time.
 ## CIDs
 
 On a peer that has never been in a cluster with another peer, and wherever
-*fuse.merge* is off, a stored folder has the CID that this command gives:
+*fuse.merge* is off, a new folder has the CID that this command gives:
 
 ```
 ipfs add -r --hidden --cid-version=1 --raw-leaves=false \\
@@ -236,28 +230,28 @@ ipfs add -r --hidden --cid-version=1 --raw-leaves=false \\
 names with equal content get two CIDs, because one of the times is moved by a
 few nanoseconds.
 
-Otherwise a version has *stamps*, which say when each entry was written, and so
-do all later versions of that folder. Each such version has a CID of its own,
-even if only *mv* has made it. Files keep their CIDs, and so do subfolders that
-have not changed since they were first stored. Kubo, its gateway and earlier
-releases read these versions as usual. Stamps contain no names of peers or
-machines.
+Otherwise a version normally has *stamps*, which say when each entry was
+written, and so do all later versions of that folder. Each such version has a
+CID of its own, even if only *mv* has made it. Files keep their CIDs, and so do
+subfolders that have not changed since they were first stored. Kubo, its gateway
+and earlier releases read these versions as usual. Stamps contain no names of
+peers or machines.
 
 # SEVERAL PEERS
 
 With *fuse.merge*, which *pinfs --init* sets, several peers can work in one
-folder at the same time, or months apart. They end with the same folder, which
-has all changes. The merge takes a few seconds. Until then, each peer shows its
-own version, and the others as _NAME~abcd1234_. The metadata *pinfs.host* of a
-version names the peer that has made it.
+folder at the same time, or months apart. Their changes are normally merged
+within seconds. Until then, each peer shows its own version, and the others as
+_NAME~abcd1234_. The metadata *pinfs.host* of a version names the peer that has
+made it.
 
 This is what happens when two peers change a folder before they learn of each
 other's change:
 
 - One writes, removes or renames a file that the other leaves alone. The change
   is kept.
-- Both write different bytes to a file. The file that was stored later keeps the
-  name, and the other one becomes a conflict copy.
+- Both write different bytes to a file. The file that was stored later normally
+  keeps the name, and the other one becomes a conflict copy.
 - One writes a file, and the other removes it or its folder. The file stays.
 - One writes a file, and the other renames it. Both names exist afterwards.
 - Both set the mode or the time of a file. The later change wins. If one writes
@@ -268,29 +262,28 @@ other's change:
   change only under the old one.
 - One removes _files/NAME_, and the other changes something in it. The whole
   folder stays.
-- Both make _files/NAME_. The two become one folder.
+- Both make the folder _files/NAME_. The two normally become one folder.
 - One brings back a version or imports a dump, and the other writes a file. The
   result is the restored folder, with a conflict if it has a file of that name.
 
-The options of the pin are not merged: the folder gets those of one side. So
-change them only while no peer has changes that the others lack.
+Apart from a number in _status/copies_, the folder gets the pin options of one
+side. So change them only while no peer has changes that the others lack.
 
-Pins that were made by hand are never changed or merged with each other, even if
-they have the same name. Edits of one such pin are merged.
+Pins that were made by hand are never merged with each other. Edits of one such
+pin are merged.
 
 ## Conflict copies
 
 A conflict copy is an ordinary file beside the other one. Its name has the peer
 that wrote it and the time, as in
-_letter.conflict-laptop-2026-12-26T09-30-00Z.odt_. _status/conflicts_ lists
-these copies.
+_letter.conflict-laptop-2026-12-26T09-30-00Z.odt_. _status/conflicts_ lists up
+to 20 copies for each name.
 
-An SQLite database counts as one file together with its _-wal_, _-shm_ and
-_-journal_, which are recognised by their first bytes. A folder whose name ends
-in _.git_ also counts as one file. In a conflict, each of the two states is kept
-whole. Keep a database inside of a folder, because the names directly in
-_files/_ are separate pins. Other data that consists of several files is merged
-file by file.
+An SQLite database, which is recognised by its first bytes, counts as one file
+with its _-wal_, _-shm_ and _-journal_. A folder whose name ends in _.git_ also
+counts as one file. In a conflict, each of the two states is kept whole. Keep a
+database inside of a folder, because the names directly in _files/_ are separate
+pins. Other data that consists of several files is merged file by file.
 
 Reading causes no conflict: a change of _-shm_, of an empty _-wal_, or of
 _index_ and _FETCH_HEAD_ counts as a change of time. A reader that moves the
@@ -299,13 +292,11 @@ rows of a _-wal_ into its database does change it.
 A repository in which *git fetch* has only added objects, remote branches and
 tags, or that has had only *git add*, never takes the name from one with other
 changes. A fetch that rewrites _packed-refs_ or fetches into submodules counts
-as any other change. _docs/files.md_ explains how to get the commits out of a
-conflict copy.
+as any other change.
 
 ## When changes of other peers appear
 
-A peer shows the changes of others also while its own programs keep writing in
-the folder. But while it has unstored changes there, the other version can
+While a peer has unstored changes in a folder, the version of another peer can
 appear later:
 
 - It appears only when this peer has fetched all of it, or a holder has if this
@@ -322,10 +313,10 @@ appear later:
 
 ## Open files
 
-A program can read an open file whatever other peers do. A write gets ESTALE if
-another peer has changed the bytes of the file, or removed it, since it was
-opened. The file stays usable after a *touch* or a *chmod*, and follows a rename
-of itself or of a folder above it. But these cases count as a removal:
+A write to an open file gets ESTALE if another peer has changed the bytes of the
+file, or removed it, since it was opened. The file stays usable after a *touch*
+or a *chmod*, and follows a rename of itself or of a folder above it. But these
+cases count as a removal:
 
 - The file has moved into another folder directly in _files/_, or has become a
   conflict copy.
@@ -362,7 +353,7 @@ you change or move that version, it becomes a folder of its own. The causes are:
   This is reported after 5 minutes.
 - The versions together list over 500 writers, or link to the same subfolders so
   often that over 262144 entries would be compared again. This is reported at
-  once, and the merge is retried only when one of them changes.
+  once, and the merge is retried only after a change or a restart.
 
 ## Limits of merging
 
@@ -391,16 +382,17 @@ raft, all changes must be stored first. A file keeps its extension, as in
 _notes.bob-pc.txt_, if *pinfs* can read Kubo's repository. The log, _events_ and
 _audit_ record each "rename".
 
-The other peers learn of the new pins only afterwards, so their folder never
-changes. Until then, _health/ready_ is 0 and *sync* waits. If no changes of the
-cluster arrive for 30 seconds, joining continues with those that have arrived.
+The other peers learn of the new pins only afterwards, so their folder normally
+keeps its name. Until then, _health/ready_ is 0 and *sync* waits. If no changes
+of the cluster arrive for 30 seconds, joining continues with those that have
+arrived.
 
 A CID that both sides have keeps the name and the options that it has in the
 cluster, unless it is only an earlier version there. Pins that were made by hand
 are renamed only if one side has made a pin of that name in _files/_.
 
-When two peers meet, the first of these rules that tells them apart decides
-which one joins:
+A peer that has been in a cluster joins only with *--join*. When two peers meet,
+the first of these rules that tells them apart decides which one joins:
 
 . It was started with *--join*.
 . It has never been in a cluster with another peer.
@@ -428,7 +420,7 @@ To keep a version for good, move it to a name of its own. Do not set a folder
 with stamps back by editing its pins: a merge can undo that, and a version that
 you make present beside a later one becomes an earlier version again.
 
-*Whatever was in a folder for an hour can be brought back for
+*Whatever was stored in a folder for an hour can be brought back for
 fuse.versions_days*, by default a week. A version stays for that long in these
 cases, and otherwise for an hour:
 
@@ -441,30 +433,29 @@ cases, and otherwise for an hour:
   peer has restarted, set its clock or lost contact.
 
 A pin that _files/_ did not make stays for good after an edit or *mv*, because
-links to its CID may exist. The expiry of a replaced version is rounded up to 10
-minutes, which shortens the history of the cluster. An expiry that a user has
-set is not extended. But while this peer runs, any version stays as long as
-other peers are still copying its successor, or something that *mv* has moved
-out of it.
+links to its CID may exist. The expiry of a replaced version is rounded up to a
+multiple of 10 minutes, which shortens the history of the cluster. An expiry
+that a user has set is not extended. But while this peer is connected, a version
+stays until a holder has the changes that this peer has based on it.
 
 These periods are measured by the time of the cluster. A peer does not know that
-time if it is disconnected, or if its clock is behind that of the others or
-ahead of most of them. The period then begins when a peer with the right time
-learns of the version. If none does for 30 days, or for a day in the case of a
-one-hour version, the peer uses its own clock. So on a disconnected peer, the
-versions that stay for days end 30 days late.
+time if it is disconnected, or if its clock disagrees with the others. The
+period then begins when a peer with the right time learns of the version. If
+none does for 30 days, or for a day in the case of a one-hour version, the peer
+uses its own clock. So on a disconnected peer, the versions that stay for days
+end 30 days late.
 
 ## Records
 
 Every peer can change the pins of earlier versions. So a peer also keeps a
 private *record* of each version that _files/_ has made, and that was complete
-on this peer while it was the present one. Kubo keeps the version for as long as
-a record of it lasts.
+on this peer while it was the present one. Kubo keeps the version while a record
+of it lasts.
 
 *If a state of a folder was complete on a holder at a full hour, or was its last
 one, no other machine can remove it from there for fuse.versions_days.* The same
 holds for the first state of each day in UTC, and for the state before a
-removal. Other records last for an hour.
+removal. A full disk is the exception. Other records last for an hour.
 
 These periods begin when the next state is complete on this peer, or when the
 version is removed or moves away. They follow this peer's setting and clock, and
@@ -479,7 +470,7 @@ early:
   records of these versions.
 - A write to _ipfs/gc_ ends those of all versions that the pinset no longer
   allocates to this peer. So does *POST /ipfs/gc*, if the owner of the peer
-  sends it on this machine. Other requests and automatic collections end none.
+  sends it on this machine.
 - A write to _ipfs/release_ does the same for one CID.
 
 If a present version has left the pinset or lost its name, _NAME~versions/_
@@ -518,7 +509,7 @@ _~versions/TIME.json_ is the dump that sets all folders back to that time, on
 all peers, through _state/import_. It has the folders as they were, without an
 expiry, and the present ordinary pins, except those that have taken the name of
 such a folder. A folder whose state at that time this peer does not know stays
-as it is. Only the owner of the peer can read the dump, and only in the mount.
+as it is. Only the owner of the peer and root can read the dump, in the mount.
 Its size is 0 until it is opened.
 
 A pin that is called "~versions" hides this folder until you rename it. Creating
@@ -526,9 +517,9 @@ that name in _files/_ fails with EROFS.
 
 ## Versions on a full disk
 
-While less than a twentieth of Kubo's space is free, records and versions with
-an expiry end early, and _health/problems_ says so. They end in this order, and
-the oldest first within each group:
+While less than a twentieth of Kubo's space is free, records and earlier
+versions with an expiry end early, and _health/problems_ says so. They end in
+this order, and the oldest first within each group:
 
 . The one-hour versions end first. No other version ends until their space has
   been collected.
@@ -547,17 +538,18 @@ the history to days, but no further.
 
 ## Removing
 
-*rm* keeps any pin as an earlier version. Names that _files/_ did not make count
-for the MASS-REMOVAL LIMIT of *pinfs-tree*(7). Removing other names is not
-limited. But if one burst removes more than 100 names, or more than two that are
-a tenth of all names, _health/problems_ has the command that brings them back,
-for a day.
+*rm* of a name keeps its pin as an earlier version. Names that _files/_ did not
+make count for the MASS-REMOVAL LIMIT of *pinfs-tree*(7). Removing other names
+is not limited. But if one burst removes more than 100 names, or more than two
+that are over a tenth of all names, _health/problems_ has the command that
+brings them back, for a day.
 
 *rm -r* in _NAME~versions/_ removes earlier versions, without reading their
 content. If unstored changes need the version, the command waits until they are
 stored, or fails with EBUSY. Other programs, which remove a folder file by file,
-get EROFS, and can remove the pin in _pins/_ instead. Until Kubo has collected
-garbage, the command "undo rm" in _README_ brings removed versions back.
+get EROFS, and can remove the pin in _pins/_ instead. For an hour, unless Kubo
+collects garbage, the command "undo rm" in _README_ brings removed versions
+back.
 
 The space becomes free on each peer when its records have ended and its Kubo has
 collected garbage. A write to _ipfs/gc_ does both, once that peer has learned of
