@@ -23,22 +23,22 @@ stores that content. *pinfs* also serves a web page and the HTTP interfaces of
 *ipfs-cluster-service*, which it can replace (_docs/http.md_).
 
 *pinfs-tree*(7) describes every file of the mount, *pinfs-files*(7) the shared
-folders in _files/_, and *pinfs.json*(5) the configuration. If you are new to
-*pinfs*, begin with _docs/files.md_ and _docs/glossary.md_.
+folders in _files/_, and *pinfs.json*(5) the configuration. For an introduction,
+see _docs/files.md_.
 
 *Configuration.* The configuration folder is _FOLDER_, _$IPFS_CLUSTER_PATH_ or
 _~/.ipfs-cluster_. A _FOLDER_ without a slash is a mere label, as in *fstab*(5),
-unless it contains _service.json_. _~_ and _$HOME_ at the start of a path are
-always expanded.
+unless it contains _service.json_. _~_ and _$HOME_ at the start of these paths
+are expanded.
 
 *First start.* If the default folder is missing or empty, a start at a terminal
 creates the configuration as *--init* does, unless an option refers to an
-existing peer. In all other cases, a missing configuration is an error, because
-its disk may not be mounted.
+existing peer. Otherwise a start without *--join* or *PINFS_CREATE* needs a
+configuration, because its disk may not be mounted.
 
 *Background.* Without *-f*, *pinfs* continues in the background when the mount
 is ready, and logs to *syslog*(3). It keeps no folders, files or locks of its
-caller. The log of each start gives the version and the git commit.
+caller.
 
 *Mount point.* *pinfs* creates a missing mount point if it is the default or
 contains a slash, and removes it at the end. After a crash, it stays until the
@@ -52,10 +52,10 @@ pinset. So a script should first run *test -e MOUNTPOINT/health/ready*.
 volume.
 
 *Owners.* The folders of the peer must belong to its user or to root, and nobody
-else may have write permission there. A container's volume, which is a mount
-point with the mode 0777, causes only a warning. If root runs the peer of
-another user, that user owns all files again after the stop, except in a data
-folder that belongs to root.
+else may have write permission there. If such a folder is a mount point, as in a
+container, *pinfs* only warns. If root runs the peer of another user, that user
+owns all files again after the stop, except in a data folder that belongs to
+root.
 
 *Links.* _service.json_, _identity.json_, _peerstore_ and _data.mdb_ may be
 symbolic links, which are followed and kept even if their target is missing.
@@ -69,8 +69,8 @@ files of that user.
 	Stay in the foreground, and log to the terminal.
 
 *-d*
-	Work as with *-f*, and log every request. Core files and debuggers work only
-	with this option, because they show the secret and the private key.
+	Work as with *-f*, and log every request. Only this option permits core
+	files, which show the secret and the private key.
 
 *--join* _INVITATION_
 	Join the cluster whose _peers/invite_ has printed this invitation, and
@@ -86,9 +86,8 @@ files of that user.
 	Connect to the peer at _ADDR_, such as _/ip4/192.0.2.7/tcp/9096/p2p/ID_, and
 	add it to _peerstore_. In crdt mode, trust it in this run. In raft mode, a
 	peer without a cluster joins its cluster. You can repeat the option, for up
-	to 64 addresses including those of *--peers*. Standard error reports the
-	result, for which a start without *-f* waits up to 5 s. After a failure, the
-	peer keeps trying.
+	to 64 addresses including those of *--peers*. A start without *-f* waits up
+	to 5 s for the result. After a failure, the peer keeps trying.
 
 *--no-trust*
 	Do not trust the peers of *--bootstrap*.
@@ -107,9 +106,9 @@ files of that user.
 *--export*
 	Print the pinset of a stopped peer, which may be an *ipfs-cluster-service*.
 	_FOLDER_ is its configuration folder, even a damaged one, or its data folder
-	or store. Output with the exit status 1 lacks changes of
-	*ipfs-cluster-service*. Warnings name the changes in _files/_ that only this
-	peer has. Temporary files go to _$TMPDIR_ or _/var/tmp_.
+	or store. Output with the exit status 1 is incomplete. Warnings name the
+	changes in _files/_ that only this peer has. Temporary files go to _$TMPDIR_
+	or _/var/tmp_.
 
 *--version*, *-V*
 	Print the version, followed by *without raft* in a build without libraft.
@@ -123,15 +122,16 @@ files of that user.
 ## Creating a configuration
 
 *--init*
-	Create those of _service.json_, _identity.json_ and _peerstore_ that are
-	missing, either all or none, with the values of the *CLUSTER_\** variables.
-	The following options need *--init*. A file that they replace is kept with
-	the time in its name.
+	Create _service.json_, _identity.json_ and _peerstore_, with the values of
+	the *CLUSTER_\** variables. Existing files stay, and a failure changes
+	nothing. The following options need *--init*. A file that they replace is
+	kept with the time in its name.
 
 *--force*
-	Replace _service.json_ by one with default values and a new secret. With
-	*--peers*, replace _peerstore_ too. The identity and the pinset stay. For a
-	new identity, first move _identity.json_ away.
+	Replace _service.json_ by one with a new secret and default values, also for
+	the consensus and the data folder. With *--peers*, replace _peerstore_ too.
+	The identity and the pinset stay. For a new identity, first move
+	_identity.json_ away.
 
 *--consensus* *crdt*|*raft*
 	Choose how the peers agree on the pinset. In crdt mode, the default, each
@@ -172,8 +172,9 @@ in an existing _service.json_.
 	missing block fails at once with ENETDOWN.
 
 *-o ro*
-	Reject every change with EROFS. With *offline,ro*, *pinfs* also works on a
-	read-only disk or copy, and writes nothing there.
+	Reject the changes of this peer's users, in the mount with EROFS. With
+	*offline,ro*, *pinfs* also works on a read-only disk or copy, and writes
+	nothing there.
 
 *-o fresh*
 	Ignore the store of *ipfs-cluster-service* until it changes again.
@@ -209,11 +210,11 @@ noatime, nosuid and nodev. *-o noexec* forbids running programs from _files/_.
 
 # JOINING
 
-*--join* first connects to the inviting peer, and reports whether its ports can
-be reached. If that peer does not answer, or has another secret, nothing
-changes, and the exit status is 1. For an incomplete invitation, it is 2.
-*CLUSTER_SECRET* and *CLUSTER_CRDT_CLUSTERNAME* must be unset, or agree with the
-invitation.
+For a new member, *--join* first connects to the inviting peer, and reports
+whether its ports can be reached. If that peer does not answer, or has another
+secret, nothing changes, and the exit status is 1. For an incomplete invitation,
+it is 2. *CLUSTER_SECRET* and *CLUSTER_CRDT_CLUSTERNAME* must be unset, or agree
+with the invitation.
 
 *pinfs* then writes the secret, the consensus mode, *cluster_name*,
 *trusted_peers* and *fuse.merge* to _service.json_, and the addresses of the
@@ -230,7 +231,7 @@ A peer that has been in a cluster with others accepts only invitations from that
 cluster, and takes only the addresses and a new secret from them.
 
 An invitation works for any number of machines, until the secret or all its
-addresses change. _docs/machines.md_ has the procedures.
+addresses change. See _docs/machines.md_.
 
 # FSTAB AND SYSTEMD
 
@@ -243,10 +244,9 @@ pinfs#/etc/pinfs /mnt/pinfs fuse allow_other,nosuid,nodev,_netdev,nofail 0 0
 ```
 
 The unit *pinfs@USER* runs the peer of a user, and *pinfs-kubo@USER* its Kubo;
-see _docs/installing.md_. The start may take any time while it makes progress,
-and is complete when the mount is ready. _/etc/default/pinfs-USER_ may set
-*PINFS_MOUNT* (by default the user's _~/pinfs_), *PINFS_OPTIONS* and the
-variables of ENVIRONMENT.
+see _docs/installing.md_. The start may take up to an hour, and is complete when
+the mount is ready. _/etc/default/pinfs-USER_ may set *PINFS_MOUNT* (by default
+the user's _~/pinfs_), *PINFS_OPTIONS* and the variables of ENVIRONMENT.
 
 Settings that give the unit a mount namespace, such as PrivateTmp= and
 ProtectSystem=, would hide the mount. If a folder of the peer is on a disk of
@@ -257,19 +257,19 @@ in the section *[Unit]*.
 
 If the configuration folder has a store of *ipfs-cluster-service* (pebble,
 leveldb, badger, badger3 or raft), *pinfs* takes over its pins, and in crdt mode
-also its later changes. *pinfs* never writes to that store. If several stores
-have pins, or if removed pins could return, the start fails and names your
-choices. If a file of the store cannot be read, *pinfs* names it and exits with
-1. Then copy the folder to an intact disk, and if necessary add *-o salvage*.
-_docs/replacing.md_ has the procedures.
+also its later changes. *pinfs* never writes to that store. If it is unclear
+which store counts, or if removed pins could return, the start fails and names
+your choices. If a file of the store cannot be read, *pinfs* names it and exits
+with 1. Then copy the folder to an intact disk, and if necessary add *-o
+salvage*. See _docs/replacing.md_.
 
 # PRIVACY
 
 The Kubo repository that *pinfs-kubo* creates for a new cluster is private: only
 a Kubo with the same _swarm.key_ can connect. That key is derived from
-*cluster.secret*, so an empty secret gives no privacy. Each start gives a
-private repository the mode 0700. Repositories that *pinfs-kubo* has not created
-are never changed. _docs/installing.md_ describes *pinfs-kubo* and its modes.
+*cluster.secret*, so an empty secret gives no privacy. *pinfs-kubo* gives a
+private repository the mode 0700, and changes no settings of repositories that
+it has not created. _docs/installing.md_ describes *pinfs-kubo* and its modes.
 
 # IDLE MACHINES
 
@@ -278,29 +278,25 @@ While no pin changes and no peer comes or goes, *pinfs* and a private Kubo of
 this work still writes:
 
 - a scrub, an expiry, the end of a record, and the retry of a failed pin;
-- a daily note about the other peers, or one every six hours during the first
-  day on which all of them are off;
+- a few notes a day about the other peers;
 - Kubo's IPNS record, a minute after its start and then daily. A repository of
   an earlier release writes it every four hours, unless you run *ipfs config
   Ipns.RepublishPeriod 24h*.
 
-After ten seconds without a change or use, the peer does its periodic work every
-ten seconds instead of each second, until the next use. It can then take ten
-seconds to notice a crash of Kubo. Apart from messages of other machines, it
-wakes up less than once a second, and *pinfs-kubo* once a second. A peer in raft
-mode wakes up over ten times a second, and Kubo more often still.
+After ten seconds without a change or use, the peer does its periodic work only
+every ten seconds, and so notices a crash of Kubo later. In raft mode, it still
+wakes up over ten times a second.
 
 # SIGNALS
 
 *fusermount3 -u*, SIGTERM, SIGINT and SIGHUP (unless ignored, as by *nohup*(1))
-stop the peer within 10 s, even if a container or a program holds the mount.
-New changes then fail with EROFS, a running import is aborted without effect,
-and accepted changes are finished. For up to 4 s, the peer stores the changes in
+stop the peer within 10 s; a busy mount needs a signal or *fusermount3 -uz*. New
+changes then fail with EROFS, a running import is aborted without effect, and
+accepted changes are finished. For up to 4 s, the peer stores the changes in
 _files/_ and lets another peer copy them. The log names those that are left.
 
-Before there is a mount, the signals end a start at once, and the next start
-completes its work. If root starts the peer of another user, they take effect
-only when there is a mount.
+Before there is a mount, the signals safely end a start at once, unless root
+starts the peer of another user.
 
 # DURABILITY
 
@@ -336,9 +332,8 @@ limits:
 
 *Scrub.* Each peer hashes all its copies at *scrub_interval*, by default every
 30 days, and first within a week. A scrub begins with the copies that were never
-hashed, and reads the shared blocks of a folder's versions once. It rests four
-times as long as it works, and continues after a restart. _ipfs/scrub_ shows and
-starts it.
+hashed. It normally rests four times as long as it works, and continues after a
+restart. _ipfs/scrub_ shows and starts it.
 
 *Damaged blocks.* *pinfs* hashes each block that it reads, builds no version on
 a wrong one, and fetches wrong or lost blocks from other peers. If none has the
@@ -349,7 +344,7 @@ up, or until you write the good file to _files/_ again.
 Kubo fetches a block only after the wrong one is removed. In a repository that
 *pinfs* has created and can write to, it moves that block to _blocks/.damaged_.
 In others, run *ipfs repo verify --heal*, or set *heal_with_repo_verify*. While
-a wrong block is in place, *pinfs* starts no garbage collection, which could
+it knows of a wrong block, *pinfs* starts no garbage collection, which could
 delete intact blocks.
 
 *Failed sync.* If Kubo's disk fails to write, no pin becomes _pinned_, *sync* in
@@ -359,14 +354,13 @@ _health/problems_ reports damaged ones, repair the disk, and run *ipfs repo
 verify --drop*. *pinfs* then stores or fetches them again.
 
 *Full or failing disk.* Changes fail with ENOSPC or EIO. On a full disk, reading
-works, and so does any start but the first. If _lmdb/data.mdb_ cannot be read,
-or its meta page cannot be written, *pinfs* exits with 1. _docs/recovery.md_ has
-the procedures.
+works, and normally so does a restart. If _lmdb/data.mdb_ cannot be read, or its
+meta page cannot be written, *pinfs* exits with 1. See _docs/recovery.md_.
 
 # ENVIRONMENT
 
 *IPFS_CLUSTER_PATH*
-	This is the configuration folder, unless the command line names one.
+	This is the default configuration folder.
 
 *CLUSTER_\**
 	These variables override _service.json_; see *pinfs.json*(5).
@@ -384,8 +378,8 @@ the procedures.
 
 *PINFS_CREATE*
 	If this is set, as by _./run_, a start creates a missing _service.json_ in
-	any folder, even without a terminal, and prints where the files and the web
-	page are. With *--bootstrap*, that needs *CLUSTER_SECRET*.
+	any folder, even without a terminal. With *--bootstrap*, that needs
+	*CLUSTER_SECRET*.
 
 *PINFS_RUN*
 	_./run_ sets this to its own path, which messages then name in place of the
@@ -443,10 +437,8 @@ _raft/_, _raft.old.N/_
 _store-copy/_
 	This copy of the pinset replaces a damaged _data.mdb_, and serves for
 	backups. Back up the whole folder: its _data.mdb_ can be a day old, and
-	_increments-\*_ have the later changes. These are appended every minute,
-	plus a second for each MB of the store. The copy is renewed after a minute
-	plus 100 seconds for each MB, after a day at most, and in raft mode at each
-	update.
+	_increments-\*_ have the later changes. These can lag by a minute, plus a
+	second for each MB of the store.
 
 _store-id_
 	This file identifies the pinset, so that a missing data disk is noticed. If
@@ -467,7 +459,8 @@ _new-cluster_
 A Kubo repository that *pinfs-kubo* has created also gets a recent dump of the
 pinset, without secrets. Its name is _pinfs-pins-ID.json_, with the beginning of
 _store-id_ as ID, and *pinfs* never deletes it. If the configuration folder is
-lost, the next start prints the command that imports the newest such file.
+lost, a new peer without pins prints the command that imports the newest such
+file.
 
 # EXAMPLES
 

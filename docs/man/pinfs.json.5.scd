@@ -6,9 +6,9 @@ pinfs.json - the configuration folder of pinfs
 
 # DESCRIPTION
 
-*pinfs*(1) uses the configuration files and keys of *ipfs-cluster-service*.
-*pinfs --init* creates the files. They may be in UTF-8, with or without a
-byte-order mark, or in UTF-16, and lines may end in LF, CR LF or CR.
+*pinfs*(1) uses the configuration files and keys of *ipfs-cluster-service*. The
+files may be in UTF-8, with or without a byte-order mark, or in UTF-16, and
+lines may end in LF, CR LF or CR.
 
 _service.json_ (mode 0600)
 	This is the configuration. *ipfs-cluster-service* ignores the sections
@@ -34,10 +34,9 @@ These rules apply to _service.json_:
   section, as in *ipfs-cluster-service*.
 - Keys are not case-sensitive. Each value may be a string, such as "3", "true",
   "a,b" for a list, "key:value" for an object, or "1h30m" for a duration.
-- A wrong value stops the start with the exit status 78. An unknown section, key
-  or *CLUSTER\_\** variable causes a warning.
-- Keys without effect are only checked. Each start logs those that differ from
-  their default, and the listen addresses that are not used.
+- A wrong value normally stops the start with the exit status 78. An unknown
+  section, key or *CLUSTER\_\** variable causes a warning.
+- Keys without effect are only checked.
 - The key *source*, for a configuration on a web server, is not supported.
 
 *Environment.* A variable overrides each key. Its name is the prefix of the
@@ -56,7 +55,7 @@ The prefix of the variables is *CLUSTER*.
 	This name stands for the peer in the mount and in the mount table. Users can
 	write it in place of the ID.
 
-*secret* = created by --init; 64 hexadecimal digits or ""
+*secret* = "" (*pinfs --init* creates one); 64 hexadecimal digits or ""
 	Only peers with the same secret can connect. With "", any machine can join,
 	and _health/problems_ warns about that. See also PRIVACY in *pinfs*(1).
 
@@ -72,8 +71,8 @@ The prefix of the variables is *CLUSTER*.
 	peer has expired. It does not happen during the _peers/maintenance_ of that
 	peer, or while more peers are down than up.
 
-	With either value, a peer that fails for an hour to pin available content
-	gives its place to another peer, once for each pin.
+	With either value, a peer that fails for an hour to pin content gives its
+	place to another peer, once for each pin.
 
 *follower_mode* = false
 	With true, pins, unpins, imports and changes in _files/_ fail with EROFS.
@@ -86,8 +85,8 @@ The prefix of the variables is *CLUSTER*.
 
 *listen_multiaddress* = "/ip4/0.0.0.0/tcp/9096" and a QUIC address [z]
 	The peer listens on this address, or list of addresses. At least one is
-	required. QUIC addresses, such as the default "/ip4/0.0.0.0/udp/9096/quic",
-	have no effect.
+	required. Only TCP addresses have an effect, so the default
+	"/ip4/0.0.0.0/udp/9096/quic" has none.
 
 *announce_multiaddress*, *no_announce_multiaddress* = []
 	The peer announces the addresses of the first key instead of its own, and
@@ -113,8 +112,8 @@ The prefix of the variables is *CLUSTER*.
 	There are never more than 512 connections.
 
 *pin_recover_interval* = "12m0s"; above 0
-	This often, the peer compares the pinset with Kubo's pins, and retries
-	failed pins. No pin waits longer for its next attempt.
+	This often, the peer compares the pinset with Kubo's pins. A failed pin is
+	due for a retry after this time at most.
 
 *state_sync_interval* = "5m0s"; above 0
 	This often, the peer looks for expired pins that another peer has failed to
@@ -139,8 +138,7 @@ The prefix of the variables is *CLUSTER*.
 	These keys of old configurations count only if _identity.json_ is missing.
 
 *enable_relay_hop* = true [z], *peer_watch_interval* = "5s" and
-*resource_manager* have no effect. There are no relays, and the memory and the
-streams of each peer are always limited.
+*resource_manager* have no effect.
 
 # SECTION consensus.crdt
 
@@ -197,7 +195,8 @@ change needs a majority. The prefix is *CLUSTER\_RAFT*.
 *snapshot_threshold* = 8192, *trailing_logs* = 10240
 	A snapshot is taken after *snapshot_threshold* new entries, if they have a
 	sixteenth of the size of the pinset, or 16 MiB. 64 MiB of entries always
-	cause one. *trailing_logs* entries then stay for peers that are behind.
+	cause one. Up to *trailing_logs* entries, or 16 MiB, then stay for peers
+	that are behind.
 
 *backups_rotate* = 6
 	The peer keeps this many folders _raft.old.N_, and dumps in _backups/_.
@@ -212,14 +211,13 @@ This section controls how the peer makes Kubo follow the pinset. The prefix is
 *CLUSTER\_STATELESS*.
 
 *concurrent_pins* = 10; above 0
-	The peer makes this many pin and unpin calls at a time, and fewer while Kubo
-	is slow. Calls without progress for a second do not count. There may be 8
-	times as many of those for each of three kinds: new pins, pins whose content
-	was not found at once, and unpins.
+	The peer makes this many calls at a time for each of three kinds: new pins,
+	retries and stalled pins, and local work such as unpins. It makes fewer
+	while Kubo is slow, and up to 8 times as many while some stall.
 
 *priority_pin_max_age* = "24h0m0s", *priority_pin_max_retries* = 5; above 0
 	A failed pin that is older, or was tried more often, is retried after the
-	others. Failed pins never delay new ones.
+	others.
 
 *scrub_interval* = "720h0m0s"; from 0 up
 	The peer hashes all its copies this often; see DURABILITY in *pinfs*(1).
@@ -327,13 +325,13 @@ This section configures the mount. The prefix is *CLUSTER\_FUSE*.
 	In crdt mode, _backups/_ keeps this many dumps.
 
 *audit_days* = 90; above 0
-	Lines of _audit_ are deleted at this age, in whole files of at most 16 MiB,
-	and only by a peer that has run for a day.
+	A peer that has run for a day deletes lines of _audit_ at this age, in whole
+	files. Full files of 16 MiB are rotated out earlier.
 
 *commit_deadline* = "30s"; from "1s" to "1h"
-	A change fails with ETIMEDOUT after this time, and _why_ says whether it may
-	still be committed. If the kernel limits the time of FUSE requests, the
-	deadline is at most half of that limit.
+	A change of pins in the mount fails with ETIMEDOUT after this time, and
+	_why_ says whether it may still be committed. If the kernel limits the time
+	of FUSE requests, the deadline is at most half of that limit.
 
 # SECTION datastore.lmdb
 
@@ -350,9 +348,8 @@ The prefix is *CLUSTER\_LMDB*.
 
 # OTHER SECTIONS
 
-*pinfs* checks these sections as *ipfs-cluster-service* 1.1.6 does, but only the
-keys named here have an effect. An *informer* publishes metrics about this peer,
-and runs only if its section exists.
+In these sections, only the keys named here have an effect. An *informer*
+publishes metrics about this peer, and runs only if its section exists.
 
 *informer.disk*
 	The keys are *metric_ttl* = "30s" and *metric_type* = "freespace", which can
@@ -367,8 +364,7 @@ and runs only if its section exists.
 	4096.
 
 *informer.numpin*
-	The key is *metric_ttl* = "10s". The metric is the number of pins, which
-	*ipfs-cluster-service* never publishes.
+	The key is *metric_ttl* = "10s". The metric is the number of pins.
 
 *allocator.balanced*
 	*allocate_by* = ["tag:group", "freespace"] names up to 8 metrics that decide
