@@ -220,6 +220,12 @@ static int stream_send(struct http_request *rq, unsigned status, const char *typ
 {
 	rq->streaming =
 	    MHD_create_response_from_callback(length, BLOCK_BYTES, stream_read, rq, NULL);
+	/* libmicrohttpd 0.9.75 sends a last chunk even in a reply that has no body, and the client
+	 * takes it for the start of the next reply. With this flag, it closes the connection. */
+	if (rq->streaming && length == MHD_SIZE_UNKNOWN &&
+	    (status == 304 || strcmp(rq->method, "HEAD") == 0))
+		MHD_set_response_options(rq->streaming, MHD_RF_HTTP_1_0_COMPATIBLE_STRICT,
+					 MHD_RO_END);
 	http_reply_with(rq, status, type, rq->streaming);
 	if (!rq->response)
 		return -ENOMEM;

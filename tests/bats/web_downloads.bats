@@ -101,9 +101,14 @@ header() {
 	curl -sfI "$(api_url)/web/content/${etag//\"/}" | grep -iF "etag: $etag"
 	curl -sfI "$(api_url)/" | grep -i '^content-type: text/html'
 
-	stage "the next answer on the same connection is intact"
+	stage "nothing follows the headers, which a client would take for the next reply"
 	for name in film ''; do
-		curl -sfI "$(url_of "$name")" --next -sf -o "$D/body" "$(url_of film)"
-		cmp "$D/body" "$D/film"
+		exec 7<>"/dev/tcp/127.0.0.1/$(api_url | sed 's/.*://')"
+		printf '%s HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: %s\r\n\r\n' \
+			"HEAD /web/files/content?path=$folder/$name" keep-alive "HEAD /" close >&7
+		timeout $((30 * PINFS_SLOW)) cat <&7 >"$D/replies"
+		exec 7>&-
+		grep '^Content-Disposition' "$D/replies"
+		run ! grep -avE $'^(HTTP/1.1 200 .*|[A-Za-z-]+: .*|)\r$' "$D/replies"
 	done
 }
