@@ -332,9 +332,11 @@ undo_latest() {
 		open overview
 		wait Removed two
 		shot $shots/latest.png
-		click button Show older changes
+		reach button Show older changes
+		press Enter
 		wait by the program jq on this machine
-		click button Undo: Removed two
+		reach button Undo: Removed two
+		press Enter
 		wait Undone.
 	EOF
 	diff "$BATS_TEST_TMPDIR/before" "$M/state/export"
@@ -405,7 +407,7 @@ undo_latest() {
 	printf '%s\n' "open pins" "wait 0 pins" address >&5
 	wait_for 20 test -s "$shown"
 	pins late
-	printf '%s\n' "wait link late" "wait pinned" "open overview" "wait link Pins: 1" "click Event log" "wait cell pin added" >&5
+	printf '%s\n' "wait link late" "wait pinned" "open overview" "wait link Pins: 1" "reach Event log" "press Enter" "wait cell pin added" >&5
 	exec 5>&-
 	wait "$browser"
 }
@@ -440,7 +442,8 @@ undo_latest() {
 	browse >"$shown" <<-EOF
 		open overview
 		wait link Pins: 2
-		click Event log
+		reach Event log
+		press Enter
 		wait link first
 		wait Every pin has its copies.
 		open pins

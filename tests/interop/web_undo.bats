@@ -152,11 +152,13 @@ edit_on_2() {
 	on 1 timeout $((90 * PINFS_SLOW)) python3 "$BATS_TEST_DIRNAME/../bats/lib/browse.py" http://127.0.0.1:9094 "$BATS_TEST_TMPDIR/chromium" <<-EOF
 		open overview
 		wait cell host2
-		click button Undo: Changed report, by host2
+		reach button Undo: Changed report, by host2
+		press Enter
 		wait Undone. The change was made by host2. What was removed stays in the history in "Files".
 		wait button Undo: Changed report, by the web page on this machine
 		run echo '{"name":"<b>bold</b>"}' >$(mnt 2)/pins/$(cid_of bold).json
-		click button Undo: Added <b>bold</b>, by another machine
+		reach button Undo: Added <b>bold</b>, by another machine
+		press Enter
 		wait Undone. The change was made by another machine.
 	EOF
 	becomes report one:draft
