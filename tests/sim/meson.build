@@ -5,7 +5,7 @@ test('crdt', executable('test_crdt_sim', 'sim_clock.c', 'sim_disk.c', 'sim_net.c
   dependencies: [consensus_dep, sodium, cmocka],
   link_args: ['-Wl,--wrap=store_submit,--wrap=store_submit_job,--wrap=store_commit,--wrap=merge_step,--wrap=writer_start,--wrap=writer_stop']),
   suite: 'sim', protocol: 'tap', env: test_env, timeout: 120)
-test('overlay', executable('test_overlay_sim', 'osim_cluster.c', 'osim_disk.c', 'osim_early.c', 'osim_model.c', 'osim_peers.c', 'osim_programs.c', 'osim_stamps.c',
+test('overlay', executable('test_overlay_sim', 'osim_cluster.c', 'osim_disk.c', 'osim_early.c', 'osim_model.c', 'osim_origins.c', 'osim_peers.c', 'osim_programs.c', 'osim_stamps.c',
   'sim_clock.c', '../../folders/versions/heads.c',
   'test_overlay_sim.c', dependencies: [overlay_dep, sodium, cmocka], link_args: '-Wl,--wrap=publish_state_move'),
   suite: 'sim', protocol: 'tap', env: test_env, timeout: 120)

@@ -211,3 +211,14 @@ void osim_build_early(uint64_t number); /* uploads the leaves of the file @numbe
 bool osim_take_leaf(void *arg, const struct leaf *leaf, struct buf *holds, struct cid *ret,
 		    size_t *ret_bytes);
 void osim_forget_early(void);
+
+/* ---- osim_origins.c ---- */
+
+/* Notes that the pin @cid has become present under @name. */
+void osim_note_origin(const char *name, const struct cid *cid);
+
+/* Forgets the pins of the last run. */
+void osim_forget_origins(void);
+
+/* Returns whether two version vectors share an actor, other than an origin that has returned. */
+bool osim_are_one_folder(const struct version_vector *a, const struct version_vector *b);

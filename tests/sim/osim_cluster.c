@@ -225,6 +225,7 @@ void osim_cluster_clear(void)
 {
 	osim_lose_holds();
 	osim_forget_early();
+	osim_forget_origins();
 	sweep(true);
 	for (size_t i = 0; i < n_pins; i++)
 		version_vector_deinit(&pins[i].vector);
@@ -271,6 +272,8 @@ void osim_add_pin(const char *name, const struct cid *cid)
 {
 	struct sim_pin *pin = pin_of(cid);
 
+	if (!pin || pin->replaced_s || strcmp(pin->name, name) != 0)
+		osim_note_origin(name, cid);
 	if (!pin) {
 		assert_true(n_pins < PINS_MAX);
 		pin = &pins[n_pins++];
@@ -302,7 +305,7 @@ void osim_check_heads(void)
 	for (size_t i = 0; i < n_pins; i++)
 		for (size_t k = 0; is_head(&pins[i]) && k < i; k++)
 			if (is_head(&pins[k]) &&
-			    version_vector_related(&pins[i].vector, &pins[k].vector))
+			    osim_are_one_folder(&pins[i].vector, &pins[k].vector))
 				fail_msg("%s and %s are one folder", pins[i].name, pins[k].name);
 }
 

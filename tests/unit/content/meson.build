@@ -18,7 +18,7 @@ test('actors', executable('test_actors', 'test_actors.c',
   suite: 'unit', protocol: 'tap', env: test_env)
 
 overlay_doubles = files('../../sim/osim_cluster.c', '../../sim/osim_disk.c', '../../sim/osim_early.c',
-  '../../sim/osim_model.c', '../../sim/osim_peers.c', '../../sim/sim_clock.c',
+  '../../sim/osim_model.c', '../../sim/osim_origins.c', '../../sim/osim_peers.c', '../../sim/sim_clock.c',
   '../../sim/osim_stamps.c', '../../../folders/versions/heads.c', 'overlay_peer.c')
 foreach name : ['drafts', 'foreign_files', 'foreign_folders', 'merging', 'overlay_invariants', 'rebase', 'relabel', 'repeats',
   'schedule']
