@@ -128,7 +128,7 @@ static int64_t counted_from(const struct version_info *info)
 /* Returns whether a period that has begun, and ends at @expire_at, is at most the rounded hour. */
 static bool is_hour_long(const struct version_info *info, int64_t expire_at)
 {
-	return expire_at - info->dated < RETENTION_HOUR_S + RETENTION_STEP_S;
+	return expire_at < info->dated + RETENTION_HOUR_S + RETENTION_STEP_S;
 }
 
 /* Returns when the cluster learned that the version was superseded, or INT64_MAX while its expiry
@@ -313,7 +313,7 @@ bool retention_is_overdue(const struct pin *pin, int64_t now)
 
 	version_info_read(pin, &info);
 	return info.replaced == 0 || is_hour_long(&info, pin->expire_at) ||
-	       now - pin->expire_at >= UNCONFIRMED_LONG_S;
+	       pin->expire_at <= now - UNCONFIRMED_LONG_S;
 }
 
 /* ---- imports ---- */
