@@ -157,6 +157,7 @@ int unixfs_index_find(const struct unixfs *folder, unsigned level, uint64_t hash
 
 bool unixfs_index_is_repeat(const struct unixfs *folder, const struct unixfs_entry *link)
 {
+	const struct unixfs_index_link *found;
 	struct unixfs_index_link key;
 	struct unixfs_entry first;
 
@@ -164,7 +165,9 @@ bool unixfs_index_is_repeat(const struct unixfs *folder, const struct unixfs_ent
 	if (!folder->index->has_repeats)
 		return false;
 	key = key_of(folder, link->name, link->name_len);
-	read_link(folder, find_key(folder, &key), &first);
+	found = find_key(folder, &key);
+	assert(found); /* @link is one of the folder's own links. */
+	read_link(folder, found, &first);
 	return first.cid != link->cid;
 }
 
