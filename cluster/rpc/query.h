@@ -7,6 +7,7 @@
 #pragma once
 
 #include "cluster/context/request.h"
+#include "types/status.h"
 
 /* The statuses that the other members have reported, by CID. */
 struct cluster_replies;
@@ -32,6 +33,14 @@ struct cluster_request *cluster_query_pin(const struct cid *cid, bool includes_a
 /* Creates a query for the pins with certain statuses. @filter has the bit (1 << status) for each
  * wanted status. 0 selects all pins. */
 struct cluster_request *cluster_query_filtered(uint32_t filter);
+
+/* Creates a query for the pins that have failed, are queued, or are being pinned. The filter lacks
+ * unexpectedly_unpinned, for which a Go peer would read all pins of its Kubo. */
+static inline struct cluster_request *cluster_query_unfinished(void)
+{
+	return cluster_query_filtered(status_bit(STATUS_PIN_ERROR) | status_bit(STATUS_PIN_QUEUED) |
+				      status_bit(STATUS_PINNING));
+}
 
 /* Creates a query that makes all members, or only this peer, retry their failed pins. */
 struct cluster_request *cluster_query_recover_all(bool local_only);

@@ -185,11 +185,7 @@ static void listing_on_unfinished(struct http_request *rq, struct cluster_reques
 
 static void listing_ask_unfinished(struct http_request *rq)
 {
-	/* The filter lacks unexpectedly_unpinned, for which a Go peer would read all pins of its
-	 * Kubo. */
-	struct cluster_request *peer_rq =
-	    cluster_query_filtered(status_bit(STATUS_PIN_ERROR) | status_bit(STATUS_PIN_QUEUED) |
-				   status_bit(STATUS_PINNING));
+	struct cluster_request *peer_rq = cluster_query_unfinished();
 
 	http_ask(rq, peer_rq, listing_on_unfinished);
 }

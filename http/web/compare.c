@@ -209,6 +209,7 @@ static int note_change(struct comparison *comparison, const char *path,
 {
 	struct summary *summary = (struct summary *)(void *)comparison;
 	enum kind kind = old ? CHANGED : ADDED;
+	const struct client_entry *entry = new ? new : old;
 	char text[PATH_MAX + 1];
 
 	if (is_folder(old) && is_folder(new))
@@ -217,7 +218,7 @@ static int note_change(struct comparison *comparison, const char *path,
 		kind = REMOVED;
 	if (summary->counts[kind]++ >= NAMED_MAX)
 		return 0;
-	snprintf(text, sizeof(text), "%s%s", path, is_folder(new ? new : old) ? "/" : "");
+	snprintf(text, sizeof(text), "%s%s", path, is_folder(entry) ? "/" : "");
 	return json_array_append_new(summary->paths[kind], files_escape(text)) < 0 ? -ENOMEM : 0;
 }
 

@@ -12,31 +12,16 @@
 #include "http/web/files.h"
 #include "http/web/web.h"
 #include "store/pinset.h"
-#include "util/clock.h"
 
 #define PATIENCE_MS 2000 /* how long a listing waits for the replies of the peers */
 
 /* ---- counting ---- */
 
-/* Returns the replies of the other peers, which the caller frees, or NULL. */
-static struct cluster_replies *ask_peers(struct job *job, const struct cid *pins, size_t n)
-{
-	struct cluster_request *request = cluster_query_pins(n);
-	struct cluster_replies *replies = NULL;
-
-	for (size_t i = 0; request && i < n; i++)
-		cid_copy(&request->statuses.cids[i], &pins[i]);
-	if (job_ask(job, &request, clock_mono_ms() + PATIENCE_MS) == 0)
-		replies = cluster_query_take(request);
-	cluster_request_free(request);
-	return replies;
-}
-
 void files_set_copies(struct job *job, const struct buf *pins, json_t *objects)
 {
 	const struct cid *cids = (const void *)pins->data;
 	const size_t n = pins->len / sizeof(*cids);
-	struct cluster_replies *replies = n > 0 ? ask_peers(job, cids, n) : NULL;
+	struct cluster_replies *replies = n > 0 ? job_query_pins(job, pins, PATIENCE_MS) : NULL;
 	struct store_txn *txn;
 	struct pin pin;
 

@@ -26,6 +26,7 @@ enum job_condition {
 	JOB_CONDITIONS
 };
 
+struct cluster_replies;
 struct job;
 
 /* The function that a job runs on its thread. On success, it returns 0. job.reply is then sent,
@@ -132,3 +133,12 @@ int job_check(struct job *job, int result);
  * loop then finishes and frees the request, and *@request is set to NULL.
  */
 int job_ask(struct job *job, struct cluster_request **request, int64_t until_ms);
+
+/* Sends a @query (cluster/rpc/query.h) like job_ask, and frees it. Returns the replies, which the
+ * caller frees, or NULL if the query has failed or has taken longer than @patience_ms. */
+struct cluster_replies *job_query(struct job *job, struct cluster_request *query,
+				  int64_t patience_ms);
+
+/* Does the same with a query for the statuses of the @pins, an array of struct cid. */
+struct cluster_replies *job_query_pins(struct job *job, const struct buf *pins,
+				       int64_t patience_ms);

@@ -5,6 +5,7 @@
 
 #include "cluster/context/request.h"
 #include "cluster/import/import.h"
+#include "cluster/rpc/query.h"
 #include "http/web/job.h"
 #include "util/clock.h"
 
@@ -82,4 +83,26 @@ int job_ask(struct job *job, struct cluster_request **request, int64_t until_ms)
 	}
 	leave(question);
 	return r;
+}
+
+struct cluster_replies *job_query(struct job *job, struct cluster_request *query,
+				  int64_t patience_ms)
+{
+	struct cluster_replies *replies = NULL;
+
+	if (job_ask(job, &query, clock_mono_ms() + patience_ms) == 0)
+		replies = cluster_query_take(query);
+	cluster_request_free(query);
+	return replies;
+}
+
+struct cluster_replies *job_query_pins(struct job *job, const struct buf *pins, int64_t patience_ms)
+{
+	const struct cid *cids = (const void *)pins->data;
+	const size_t n = pins->len / sizeof(*cids);
+	struct cluster_request *query = cluster_query_pins(n);
+
+	for (size_t i = 0; query && i < n; i++)
+		cid_copy(&query->statuses.cids[i], &cids[i]);
+	return job_query(job, query, patience_ms);
 }

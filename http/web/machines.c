@@ -116,14 +116,11 @@ static int read_pin(struct tally *tally, const struct pin_row *row)
 	return !version_is_earlier(&tally->version);
 }
 
-/* Sends @query, and frees it. If it fails, all other machines are silent. */
-static void ask(struct tally *tally, struct cluster_request *query)
+/* Takes the @replies to a query. With NULL, all other machines are silent. */
+static void use_replies(struct tally *tally, struct cluster_replies *replies)
 {
 	cluster_replies_free(tally->replies);
-	tally->replies = job_ask(tally->job, &query, clock_mono_ms() + PATIENCE_MS) == 0
-			     ? cluster_query_take(query)
-			     : NULL;
-	cluster_request_free(query);
+	tally->replies = replies;
 	for (size_t i = 1; i < tally->n_machines; i++)
 		tally->machines[i].answer =
 		    tally->replies
@@ -239,12 +236,9 @@ static int count_folders(struct tally *tally)
 {
 	const struct cid *cids = (const void *)tally->folders.data;
 	const size_t n = tally->folders.len / sizeof(*cids);
-	struct cluster_request *query = cluster_query_pins(n);
 	int r;
 
-	for (size_t i = 0; query && i < n; i++)
-		cid_copy(&query->statuses.cids[i], &cids[i]);
-	ask(tally, query);
+	use_replies(tally, job_query_pins(tally->job, &tally->folders, PATIENCE_MS));
 	r = store_read(cluster_store(tally->job->cluster), &tally->txn);
 	if (r < 0)
 		return r;
@@ -281,9 +275,7 @@ static int count_other(void *arg, const struct pin_row *row)
 
 static int count_others(struct tally *tally)
 {
-	ask(tally,
-	    cluster_query_filtered(status_bit(STATUS_PIN_ERROR) | status_bit(STATUS_PIN_QUEUED) |
-				   status_bit(STATUS_PINNING)));
+	use_replies(tally, job_query(tally->job, cluster_query_unfinished(), PATIENCE_MS));
 	return scan(tally, count_other);
 }
 

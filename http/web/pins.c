@@ -455,11 +455,7 @@ static void on_answer(void *arg, struct cluster_request *peer_rq, int status)
 /* The answer outlives the listing, because later listings reuse it. */
 static int ask_unfinished(struct http_request *rq, struct view *view)
 {
-	/* The filter lacks unexpectedly_unpinned, for which a Go peer would read all pins of its
-	 * Kubo. */
-	struct cluster_request *peer_rq =
-	    cluster_query_filtered(status_bit(STATUS_PIN_ERROR) | status_bit(STATUS_PIN_QUEUED) |
-				   status_bit(STATUS_PINNING));
+	struct cluster_request *peer_rq = cluster_query_unfinished();
 
 	view->asked_ms = clock_mono_ms();
 	view->asked = http_ask_for(rq->front, peer_rq, on_answer, view);
