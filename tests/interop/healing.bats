@@ -32,13 +32,13 @@ teardown() {
 	healing_log
 }
 
-# share_letter: stores the folder "work" with the file sub/letter, and sets $version, and $block to the first leaf of
+# share_letter: stores the folder "office" with the file sub/letter, and sets $version, and $block to the first leaf of
 # that file.
 share_letter() {
 	noise "$D/letter" 300000
-	mkdir -p "$F1/work/sub"
-	cp -p "$D/letter" "$F1/work/sub/"
-	version=$(store work)
+	mkdir -p "$F1/office/sub"
+	cp -p "$D/letter" "$F1/office/sub/"
+	version=$(store office)
 	await_copies "$version"
 	block=$(kubo_on 1 "refs?arg=$version/sub/letter" | jq -rs '.[0].Ref')
 }
@@ -64,7 +64,7 @@ is_healed() {
 	holders_start
 	share_letter
 	damage 2 flipped "$block"
-	cmp "$D/letter" "$F2/work/sub/letter"
+	cmp "$D/letter" "$F2/office/sub/letter"
 	is_intact 2 "$block"
 	is_healed
 	[ "$(find "$(repository 2)/blocks/.damaged" -type f | wc -l)" = 1 ]
@@ -74,21 +74,21 @@ is_healed() {
 	local unaffected older
 	timers heal=1s
 	holders_start
-	put "$F1/work" note:first
-	unaffected=$(store work)
+	put "$F1/office" note:first
+	unaffected=$(store office)
 	await_copies "$unaffected"
 	share_letter
 	older=$version
-	put "$F1/work" note:second
-	mv "$F1/work/sub" "$F1/work/moved"
-	version=$(store work)
+	put "$F1/office" note:second
+	mv "$F1/office/sub" "$F1/office/moved"
+	version=$(store office)
 	await_copies "$version"
 	wait_for 30 has_copies 1 2/2 "$version"
 
 	stage "a read of the present version finds the damage while the other Kubo is stopped"
 	kubo_end 1
 	damage 2 truncated "$block"
-	refused "Input/output error" sha256sum "$F2/work/moved/letter"
+	refused "Input/output error" sha256sum "$F2/office/moved/letter"
 	wait_for 30 is_named 2 "$version $block moved/letter" "$older $block sub/letter"
 	wait_for 10 status_is "$version" pin_error "$M2"
 	wait_for 10 status_is "$older" pin_error "$M2"
@@ -125,15 +125,15 @@ lose_letter() {
 
 	stage "cp -p makes no new version"
 	lose_letter
-	cp -p "$D/letter" "$F1/work/sub/"
-	[ "$(store work)" = "$version" ]
+	cp -p "$D/letter" "$F1/office/sub/"
+	[ "$(store office)" = "$version" ]
 	is_healed
 	await_copies "$version"
 
 	stage "cp makes one, and the earlier version is healed too"
 	lose_letter
-	cp "$D/letter" "$F1/work/sub/"
-	await_copies "$(store work)"
+	cp "$D/letter" "$F1/office/sub/"
+	await_copies "$(store office)"
 	is_healed
 	await_copies "$version"
 	wait_for 30 has_no_damage 1
@@ -150,7 +150,7 @@ lose_letter() {
 	scrub 2
 	wait_for 30 is_named 2 "$version $block sub/letter"
 	wait_for 30 has_copies 1 1/2 "$version"
-	refused "Input/output error" sha256sum "$F2/work/sub/letter"
+	refused "Input/output error" sha256sum "$F2/office/sub/letter"
 	run ! cp <(echo 1) "$M2/ipfs/gc"
 	why_says "Kubo has damaged blocks" "$M2"
 	cmp "$D/bad" "$file"
@@ -160,7 +160,7 @@ lose_letter() {
 	read -ra command < <(sed -n 's/^damaged blocks.*run `ipfs \([^`]*\)`.*/\1/p' "$M2/health/problems")
 	ipfs_on 2 "${command[@]}"
 	is_healed
-	cmp "$D/letter" "$F2/work/sub/letter"
+	cmp "$D/letter" "$F2/office/sub/letter"
 	cp <(echo 1) "$M2/ipfs/gc"
 }
 
@@ -223,6 +223,6 @@ hidden_kubo() {
 	is_healed
 	cmp "$D/bad" "$(cfg 2)/lmdb/damaged-blocks/$block"
 	[ ! -e "$(repository 2)/blocks/.damaged" ]
-	cmp "$D/letter" "$F2/work/sub/letter"
+	cmp "$D/letter" "$F2/office/sub/letter"
 	kubo_end 2
 }
