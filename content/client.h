@@ -191,8 +191,8 @@ int client_check_repeats(struct client *client, const struct client_entry *folde
 /* ---- client_compare.c: comparing folders ---- */
 
 /*
- * Appends the names in which @folder and @other may differ to @ret, sorted and NUL-terminated:
- * those that only one of them has, those with different CIDs, and those with changes in the
+ * Appends the names in which @folder and @other may differ to @ret, sorted and NUL-terminated.
+ * A name may differ if only one folder has it, if its CIDs differ, or if it has changes in the
  * overlay. A NULL @other stands for an empty folder. Blocks that both folders have are not read.
  *
  * Returns -EINTR at the monotonic time @until_ms, and -EINVAL for a folder that is in no version,

@@ -317,8 +317,8 @@ static int fill_copy(struct client *client, const struct client_entry *source,
 	return r;
 }
 
-/* Removes an incomplete copy, whatever its modes are and even after an interruption. Keeps the
- * client's error. */
+/* Removes an incomplete copy, without checking modes, and even after an interruption. The
+ * client's error stays as it is. */
 static void discard_copy(struct client *client, const struct client_entry *folder, const char *name)
 {
 	const struct err reason = client->error;

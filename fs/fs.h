@@ -46,7 +46,8 @@ struct fs_options {
 	struct folders *folders;
 	struct fs_source source;
 	const char *peername;
-	const char *commit;     /* of the build, for state/info.json; NULL leaves the key out */
+	/* state/info.json shows this commit of the build. With NULL, it lacks that key. */
+	const char *commit;
 	struct mbox *mbox;      /* the event loop's mailbox */
 	struct mbox_msg *ended; /* posted to @mbox when a user unmounts the file system */
 };
