@@ -321,7 +321,9 @@ photos() {
 		press Enter
 		wait Renamed a.txt to first.txt.
 		run test -e $F/office/first.txt
+		order link b.txt, link c.txt, link first.txt
 		click button Undo
+		wait The change was undone.
 		order link a.txt, link b.txt, link c.txt
 		click checkbox Select sub100%
 		range checkbox Select b.txt

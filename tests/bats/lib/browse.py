@@ -51,6 +51,29 @@ KEYS = {'Tab': (9, ''), 'Enter': (13, '\r'), 'Escape': (27, ''), 'Space': (32, '
         'ArrowUp': (38, ''), 'ArrowRight': (39, ''), 'ArrowDown': (40, ''), 'End': (35, ''), 'Home': (36, '')}
 PROGRAM = os.environ.get('JOURNEY_BROWSER') or shutil.which('chromium-headless-shell') or 'chromium'
 PATIENCE_S = 10 * float(os.environ.get('PINFS_SLOW', 1))
+# Hides the events of the next click from the page unless they hit this element. endMissedClick() tells whether it has missed.
+GUARD_CLICK = '''function () {
+    const element = this instanceof Element ? this : this.parentElement;
+    const guard = new AbortController();
+
+    function check(event) {
+        if (!element?.contains(event.target)) {
+            event.preventDefault();
+            event.stopImmediatePropagation();
+        } else if (event.type === 'click') {
+            guard.abort();
+        }
+    }
+
+    for (const type of ['mousedown', 'click'])
+        addEventListener(type, check, { capture: true, signal: guard.signal });
+    window.endMissedClick = () => {
+        const hasMissed = !guard.signal.aborted;
+
+        guard.abort();
+        return hasMissed;
+    };
+}'''
 
 
 class Browser:
@@ -159,8 +182,9 @@ class Browser:
         end = time.monotonic() + PATIENCE_S
         while not (result := attempt()):
             if time.monotonic() > end:
+                print(f'not shown: {what}', *self.console, *self.exceptions, sep='\n', file=sys.stderr, flush=True)
                 self.tree('')
-                sys.exit('\n'.join([*map(str, self.console + self.exceptions), f'not shown: {what}']))
+                sys.exit(1)
             time.sleep(0.1)
         return result
 
@@ -184,11 +208,7 @@ class Browser:
 
     def follow(self, text):
         def address():
-            for line, _, node in self.nodes():
-                if text in line:
-                    link = self.ask('DOM.resolveNode', backendNodeId=node)['object']['objectId']
-                    return self.ask('Runtime.callFunctionOn', objectId=link, functionDeclaration='function () { return this.href; }')['result'].get('value')
-            return None
+            return (link := self.find(text)) and self.call(link, 'function () { return this.href; }')
         self.ask('Page.navigate', url=self.until(address, text))
 
     def save(self, folder):
@@ -213,20 +233,33 @@ class Browser:
         for line, *_ in self.nodes():
             print(line, flush=True)
 
-    def place(self, text):
-        """The middle of an element, unless it is not shown."""
-        try:
-            node = next(node for line, _, node in self.nodes() if text in line)
-            self.ask('DOM.scrollIntoViewIfNeeded', backendNodeId=node)
-            box = self.ask('DOM.getBoxModel', backendNodeId=node)['model']['content']
-            return {'x': (box[0] + box[4]) / 2, 'y': (box[1] + box[5]) / 2}
-        except StopIteration:
-            return None
+    def find(self, text):
+        """The number of the first element whose line contains this text, unless there is none."""
+        return next((node for line, _, node in self.nodes() if text in line), None)
+
+    def call(self, node, function):
+        number = self.ask('DOM.resolveNode', backendNodeId=node)['object']['objectId']
+        return self.ask('Runtime.callFunctionOn', objectId=number, functionDeclaration=function)['result'].get('value')
+
+    def middle(self, node):
+        self.ask('DOM.scrollIntoViewIfNeeded', backendNodeId=node)
+        box = self.ask('DOM.getBoxModel', backendNodeId=node)['model']['content']
+        return {'x': (box[0] + box[4]) / 2, 'y': (box[1] + box[5]) / 2}
 
     def click(self, text, modifiers=0):
-        place = self.until(lambda: self.place(text), text)
-        for event in 'mousePressed', 'mouseReleased':
-            self.ask('Input.dispatchMouseEvent', type=event, button='left', clickCount=1, modifiers=modifiers, **place)
+        """The page can move, replace or cover the element at any time. A click that misses it has no effect, and is repeated."""
+        def hits():
+            if not (node := self.find(text)):
+                return False
+            place = self.middle(node)
+            self.call(node, GUARD_CLICK)
+            for event in 'mousePressed', 'mouseReleased':
+                self.ask('Input.dispatchMouseEvent', type=event, button='left', clickCount=1, modifiers=modifiers, **place)
+            try:
+                return not self.evaluate('window.endMissedClick?.()')
+            except RuntimeError: # the click has opened another page
+                return True
+        self.until(hits, f'a place to click on {text}')
 
     def range(self, text):
         self.click(text, 8)
@@ -300,7 +333,7 @@ class Browser:
         self.ask('DOM.setFileInputFiles', files=[path], objectId=number)
 
     def aim(self, text):
-        self.target = self.until(lambda: self.place(text), text)
+        self.target = self.until(lambda: (node := self.find(text)) and self.middle(node), text)
 
     def drag(self, paths, events=('dragEnter', 'dragOver')):
         data = {'items': [], 'files': paths.split(), 'dragOperationsMask': 1}
