@@ -99,7 +99,8 @@ struct cluster_item {
 	/* The item edits an existing pin, and fails with -ESTALE if that pin is gone. */
 	bool replaces;
 	/* Act like touch(1): create the pin with default options. An existing pin stays unchanged,
-	 * and is only retried on the peers on which it has failed. */
+	 * and is only retried on the peers on which it has failed. With @partial, the mode
+	 * "recursive" still applies to a direct pin. */
 	bool touch;
 	/* Some editors save a pin's file in two steps: they remove it, which unpins the CID, and
 	 * create it again. The flag @returns marks the item that pins the CID in the second step.

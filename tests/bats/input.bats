@@ -130,6 +130,16 @@ names() {
 	refused "Device or resource busy" cp "$file" "$M/batch"
 }
 
+@test "a recursive pin of a listing makes a direct pin recursive, and a CID alone does not" {
+	echo '{"name":"mine","mode":"direct"}' >"$pin"
+	echo "$a" >"$file"
+	cp "$file" "$M/batch"
+	[ "$(names)" = "mine direct;" ]
+	echo "$a recursive" >"$file"
+	cp "$file" "$M/batch"
+	[ "$(names)" = "mine recursive;" ]
+}
+
 @test "a status listing is imported without its unpinned entries" {
 	jq -nc --arg a "$a" --arg b "$b" '
 		{cid: $a, name: "x", peer_map: {p: {status: "pinned"}, q: {status: "remote"}}},
