@@ -30,17 +30,17 @@ rsync the path files/ with its slash, and give tar, restic or borg the
 folder .files.* Otherwise they save only the link.
 
 Programs that follow links, such as *zip -r*, do read the content. So the link
-is not listed on a peer that has named pins of which none was made in _files/_;
-it works there all the same. In a shared mount, the link belongs to root, so
-that *rsync* follows it.
+is not listed on a peer that has named pins, none of them made in _files/_, and
+has changed nothing there; it still works. In a shared mount, the link belongs
+to root, so that *rsync* follows it.
 
 # READING
 
 A peer without a copy fetches content when you read it. If several pins have the
-same name, the newest one gets it, and the names of the others end in "~" and
-the last 8 characters of their CID. Unrelated pins keep these names when you
-remove the newest one here, so its name does not show other content. The parts
-of sharded content are not shown as names.
+same name, the newest one gets it (but see SEVERAL PEERS), and the names of the
+others end in "~" and the last 8 characters of their CID. Unrelated pins keep
+these names when you remove the newest one here, so its name does not show other
+content. The parts of sharded content are not shown as names.
 
 With Linux 6.2 or later, the kernel caches the names and attributes of up to
 400000 files for a day, or until their folder changes. An older kernel caches
@@ -68,15 +68,16 @@ is cut short.
 
 ## When the present version cannot be fetched
 
-A peer keeps its complete version of a name until it has a later complete one,
-even beyond its expiry. A holder shows this version while the writer of the
-present one is down, and for 5 minutes after a block has failed to arrive within
-10 s. If the present version is a merge, the peer keeps all sides that it has,
-and shows the one with its own changes.
+A holder keeps its complete version of a name until it has a later complete one,
+even beyond its expiry. It shows this version while the writer of the present
+one is down, and for 5 minutes after a block has failed to arrive within 10 s.
+If the present version is a merge, the peer keeps all sides that it has, and
+shows the one with its own changes.
 
-A peer never falls back to a version that lacks a change which it has saved. It
-shows an incomplete version instead, whose missing parts cannot be read. The
-complete one is still in _NAME~versions_ or _ipfs/kept_.
+In a folder with stamps, a peer never falls back to a version that lacks a
+change which it has saved. It shows an incomplete version instead, whose missing
+parts cannot be read. The complete one is still in _NAME~versions_ or
+_ipfs/kept_.
 
 Changes of a folder that shows such a version are merged like any other. But
 removing the whole folder also removes the present version, which you have not
@@ -124,8 +125,8 @@ An entry that is created and removed between two versions causes no new one.
 *sync files/NAME* stores the name at once. It waits until a holder, which can be
 this peer, has all earlier changes on its disk, or it returns the reason why
 that is not possible. Just after another peer has become unreachable, it can
-take 5 seconds longer. _status/files_ lists the name until another peer has it.
-*sync files/* waits for all names.
+take 5 seconds longer. _status/files_ lists the name until another peer has it,
+unless only one copy is wanted. *sync files/* waits for all names.
 
 Reading _files/NAME~stored_ does the same and returns the CID, and
 _files/~stored_ waits for all names. If *pinfs* cannot see the name of a
@@ -313,10 +314,10 @@ appear later:
 
 ## Open files
 
-A write to an open file gets ESTALE if another peer has changed the bytes of the
-file, or removed it, since it was opened. The file stays usable after a *touch*
-or a *chmod*, and follows a rename of itself or of a folder above it. But these
-cases count as a removal:
+A write to an open file without unstored changes gets ESTALE if another peer has
+changed its bytes, or removed it, since it was opened. The file stays usable
+after a *touch* or a *chmod*, and follows a rename of itself or of a folder
+above it. But these cases count as a removal:
 
 - The file has moved into another folder directly in _files/_, or has become a
   conflict copy.
@@ -344,7 +345,8 @@ ESTALE when that path is gone.
 
 If two versions cannot be merged, both stay in _files/_, one of them as
 _NAME~abcd1234_, and _health/problems_ has the commands that resolve this. If
-you change or move that version, it becomes a folder of its own. The causes are:
+you change or move that version, it becomes a folder of its own. The main causes
+are:
 
 - *fuse.merge* is off, or *ipfs-cluster-service* or an earlier release has made
   one of the versions.
@@ -425,12 +427,11 @@ fuse.versions_days*, by default a week. A version stays for that long in these
 cases, and otherwise for an hour:
 
 - It was the present version at a full hour, or an import has displaced it.
-- It is the last stored state of a name that was removed, or moved into another
-  folder.
+- It is the last stored state of a name that was removed or moved.
 - It is the state before a change that shrinks the name by more than a tenth.
   This applies once for each name and hour.
-- Its age is not certain, because another peer has written it, or because this
-  peer has restarted, set its clock or lost contact.
+- Its age is not certain, because it was brought back, another peer has written
+  it, or this peer has restarted, set its clock or lost contact.
 
 A pin that _files/_ did not make stays for good after an edit or *mv*, because
 links to its CID may exist. The expiry of a replaced version is rounded up to a
@@ -495,8 +496,8 @@ in the pinset. So a holder that was switched off shows the state that it had. If
 the record of a state has ended, the state before it is shown.
 
 _~versions_ lists the times at which something has changed, and the moment
-before each removal. Changes that are older than an hour share the next full
-hour. Any other time can be typed:
+before each removal. A state from over an hour ago is listed at its first full
+hour, if it had one. Any other time can be typed:
 
 ```
 2026-12-24                 midnight, in UTC
@@ -522,7 +523,7 @@ versions with an expiry end early, and _health/problems_ says so. They end in
 this order, and the oldest first within each group:
 
 . The one-hour versions end first. No other version ends until their space has
-  been collected.
+  been collected, or an hour has passed.
 . The other versions follow. A peer that keeps records spares the first state of
   each day, and the last state of each name.
 
@@ -542,7 +543,7 @@ the history to days, but no further.
 make count for the MASS-REMOVAL LIMIT of *pinfs-tree*(7). Removing other names
 is not limited. But if one burst removes more than 100 names, or more than two
 that are over a tenth of all names, _health/problems_ has the command that
-brings them back, for a day.
+brings them back, for a day. Hidden and temporary names do not count.
 
 *rm -r* in _NAME~versions/_ removes earlier versions, without reading their
 content. If unstored changes need the version, the command waits until they are
