@@ -31,10 +31,10 @@ _~/.ipfs-cluster_. A _FOLDER_ without a slash is a mere label, as in *fstab*(5),
 unless it contains _service.json_. _~_ and _$HOME_ at the start of these paths
 are expanded.
 
-*First start.* If the default folder is missing or empty, a start at a terminal
-creates the configuration as *--init* does, unless an option refers to an
-existing peer. Otherwise a start without *--join* or *PINFS_CREATE* needs a
-configuration, because its disk may not be mounted.
+*First start.* If _~/.ipfs-cluster_ is missing or empty, a start at a terminal
+creates the configuration as *--init* does, unless *IPFS_CLUSTER_PATH* or an
+option refers to an existing peer. Otherwise a start without *--join* or
+*PINFS_CREATE* needs a configuration, because its disk may not be mounted.
 
 *Background.* Without *-f*, *pinfs* continues in the background when the mount
 is ready, and logs to *syslog*(3). It keeps no folders, files or locks of its
@@ -43,8 +43,8 @@ caller.
 *Mount point.* *pinfs* creates a missing mount point if it is the default or
 contains a slash, and removes it at the end. After a crash, it stays until the
 next start, and only root can access it. An existing mount point is not changed.
-A dead mount there is detached first, and a live one is an error. The mount
-point and the folders of the peer must not contain each other.
+A dead FUSE mount there is detached first, and a live one of *pinfs* is an
+error. The mount point and the folders of the peer must not contain each other.
 
 Programs such as *rsync --delete* mistake an unmounted folder for an empty
 pinset. So a script should first run *test -e MOUNTPOINT/health/ready*.
@@ -199,8 +199,9 @@ in an existing _service.json_.
 *-o backup=*_GROUP_
 	Let this group read and write _state/_ and _backups/_, and read _audit_.
 
-A group is a name or a number. The owner's primary group has no rights unless it
-is named. For the rights over HTTP, see *http_rights* in *pinfs.json*(5).
+A group is a name or a number. The owner's primary group has the rights of
+*write* and *backup* only if it is named. For the rights over HTTP, see
+*http_rights* in *pinfs.json*(5).
 
 These options of *fstab*(5) are ignored: rw, defaults, auto, noauto, user,
 users, nouser, group, owner, nofail, \_netdev, x-..., comment=..., and those for
@@ -228,7 +229,8 @@ old or the new mode is raft, all changes in _files/_ must be stored first, and
 the former pinset also stays in _raft.old.0_.
 
 A peer that has been in a cluster with others accepts only invitations from that
-cluster, and takes only the addresses and a new secret from them.
+cluster. If the mode and *cluster_name* are the same, it takes only the
+addresses and a new secret from them.
 
 An invitation works for any number of machines, until the secret or all its
 addresses change. See _docs/machines.md_.
@@ -291,8 +293,8 @@ wakes up over ten times a second.
 
 *fusermount3 -u*, SIGTERM, SIGINT and SIGHUP (unless ignored, as by *nohup*(1))
 stop the peer within 10 s; a busy mount needs a signal or *fusermount3 -uz*. New
-changes then fail with EROFS, a running import is aborted without effect, and
-accepted changes are finished. For up to 4 s, the peer stores the changes in
+changes then fail with EROFS, an uncommitted import is aborted without effect,
+and accepted changes are finished. For up to 4 s, the peer stores the changes in
 _files/_ and lets another peer copy them. The log names those that are left.
 
 Before there is a mount, the signals safely end a start at once, unless root

@@ -62,7 +62,7 @@ The prefix of the variables is *CLUSTER*.
 *replication_factor_min*, *replication_factor_max* = -1; from 1 up, or both -1
 	Pins without factors of their own get at least and at most this many copies,
 	where -1 means every peer. The minimum must not exceed the maximum. With
-	fewer peers than the minimum, such pins fail with ENOSPC.
+	fewer peers than the minimum, such pins fail with ENOSPC, except in imports.
 
 *disable_repinning* = true [z]
 	With true, _health/problems_ reports pins that have fewer live copies than
@@ -71,8 +71,8 @@ The prefix of the variables is *CLUSTER*.
 	peer has expired. It does not happen during the _peers/maintenance_ of that
 	peer, or while more peers are down than up.
 
-	With either value, a peer that fails for an hour to pin content gives its
-	place to another peer, once for each pin.
+	With either value, a peer that has failed ten times to pin content that
+	others have gives its place to another peer, once for each pin.
 
 *follower_mode* = false
 	With true, pins, unpins, imports and changes in _files/_ fail with EROFS.
@@ -107,9 +107,9 @@ The prefix of the variables is *CLUSTER*.
 
 *connection_manager*
 	Above *high_water* = 400 connections, the least used ones are closed until
-	*low_water* = 100 are left, except those younger than *grace_period* =
-	"2m0s". All must be above 0, and *low_water* must not exceed *high_water*.
-	There are never more than 512 connections.
+	*low_water* = 100 are left, except those to configured or discovered peers,
+	or younger than *grace_period* = "2m0s". All must be above 0, and
+	*low_water* must not exceed *high_water*. At 512, the peer accepts no more.
 
 *pin_recover_interval* = "12m0s"; above 0
 	This often, the peer compares the pinset with Kubo's pins. A failed pin is
@@ -155,15 +155,15 @@ and the peers merge them. The prefix is *CLUSTER\_CRDT*.
 *batching*
 	If *max_batch_size* = 0 (from 0 up) and *max_batch_age* = "0s" are both
 	above 0, changes are sent to other peers only when one of these limits is
-	reached, and at a stop. Each change is still durable, visible and
-	acknowledged at once. *max_queue_size* = 50000 has no effect.
+	reached, at an import, and at a stop. Each change is still durable, visible
+	and acknowledged at once. *max_queue_size* = 50000 has no effect.
 
 *repair_interval* = "1h0m0s"; from 0 up
 	This often, the peer asks again for unavailable blocks of the history. With
 	0, it does not ask on a schedule.
 
 *rebroadcast_interval* = "1m0s"; above 0
-	This often, the peer announces its latest changes, so that other peers
+	About this often, the peer announces its latest changes, so that other peers
 	notice what they have missed.
 
 *peerset_metric* = "ping"
@@ -199,7 +199,8 @@ change needs a majority. The prefix is *CLUSTER\_RAFT*.
 	that are behind.
 
 *backups_rotate* = 6
-	The peer keeps this many folders _raft.old.N_, and dumps in _backups/_.
+	The peer keeps this many folders _raft.old.N_, and recent dumps in
+	_backups/_.
 
 *network_timeout*, *commit_retries*, *commit_retry_delay*, *commit_timeout*,
 *max_append_entries*, *snapshot_interval* and *datastore_namespace* have no
@@ -255,7 +256,7 @@ This section describes the connection to Kubo. The prefix is
 	These are the time limits for unpin calls and for garbage collection.
 
 *ipfs_request_timeout* = "5m0s"; from 0 up
-	This is the time limit for all other calls.
+	This is the default limit for other calls.
 
 *unpin_disable* = false
 	With true, the peer never unpins in Kubo, except for the temporary pin of an
@@ -291,8 +292,9 @@ This section configures the mount. The prefix is *CLUSTER\_FUSE*.
 	This string or list, such as "allow\_other", is passed to libfuse.
 
 *http_rights* = "" (*pinfs --init* writes "mount")
-	With "mount", users without a password have the same rights over HTTP as in
-	the mount. With "all", they may do everything. "" is "all" with a warning.
+	With "mount", local users without a password have the same rights over HTTP
+	as in the mount. With "all", all clients may do everything. "" is "all" with
+	a warning.
 
 *merge* = false (*pinfs --init* and a first start write true)
 	With true, the changes of several peers to one folder of _files/_ are
@@ -306,9 +308,9 @@ This section configures the mount. The prefix is *CLUSTER\_FUSE*.
 	read, and keeps what was written on it until other peers have that.
 
 *versions_days* = 7; above 0
-	Earlier versions in _files/_ stay for this many days; see *pinfs-files*(7).
-	For the pin of a version, the value of the peer that replaces it counts. For
-	its records, each peer uses its own value.
+	Earlier versions in _files/_ stay for this many days, or for an hour; see
+	*pinfs-files*(7). For the pin of a version, the value of the peer that
+	replaces it counts. For its records, each peer uses its own value.
 
 *keep_records* = true
 	The peer keeps records, its own history of the folders that it holds; see
@@ -322,16 +324,16 @@ This section configures the mount. The prefix is *CLUSTER\_FUSE*.
 	With -1, there is no limit, not even for imports.
 
 *backups_rotate* = 6; above 0
-	In crdt mode, _backups/_ keeps this many dumps.
+	In crdt mode, _backups/_ keeps this many recent dumps.
 
 *audit_days* = 90; above 0
 	A peer that has run for a day deletes lines of _audit_ at this age, in whole
 	files. Full files of 16 MiB are rotated out earlier.
 
 *commit_deadline* = "30s"; from "1s" to "1h"
-	A change of pins in the mount fails with ETIMEDOUT after this time, and
-	_why_ says whether it may still be committed. If the kernel limits the time
-	of FUSE requests, the deadline is at most half of that limit.
+	A change of pins in the mount fails with ETIMEDOUT after this time, with
+	exceptions in *pinfs-tree*(7). _why_ says whether it may still be committed.
+	The deadline is at most half of any kernel time limit for FUSE requests.
 
 # SECTION datastore.lmdb
 
@@ -349,7 +351,8 @@ The prefix is *CLUSTER\_LMDB*.
 # OTHER SECTIONS
 
 In these sections, only the keys named here have an effect. An *informer*
-publishes metrics about this peer, and runs only if its section exists.
+publishes metrics about this peer. It runs only if its section exists, and so
+does an *api*.
 
 *informer.disk*
 	The keys are *metric_ttl* = "30s" and *metric_type* = "freespace", which can
@@ -364,7 +367,7 @@ publishes metrics about this peer, and runs only if its section exists.
 	4096.
 
 *informer.numpin*
-	The key is *metric_ttl* = "10s". The metric is the number of pins.
+	The key is *metric_ttl* = "10s". The metric counts this peer's copies.
 
 *allocator.balanced*
 	*allocate_by* = ["tag:group", "freespace"] names up to 8 metrics that decide
