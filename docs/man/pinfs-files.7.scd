@@ -444,7 +444,7 @@ time if it is disconnected, or if its clock disagrees with the others. The
 period then begins when a peer with the right time learns of the version. If
 none does for 30 days, or for a day in the case of a one-hour version, the peer
 uses its own clock. So on a disconnected peer, the versions that stay for days
-end 30 days late.
+end 31 days late.
 
 ## Records
 
