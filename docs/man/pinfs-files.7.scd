@@ -385,8 +385,8 @@ _notes.bob-pc.txt_, if *pinfs* can read Kubo's repository. The log, _events_ and
 _audit_ record each "rename".
 
 The other peers learn of the new pins only afterwards, so their folder normally
-keeps its name. Until then, _health/ready_ is 0 and *sync* waits. If no changes
-of the cluster arrive for 30 seconds, joining continues with those that have
+keeps its name. Until then, _health/ready_ is 0 and *sync* waits. If a connected
+cluster sends no changes for 30 seconds, joining continues with those that have
 arrived.
 
 A CID that both sides have keeps the name and the options that it has in the

@@ -123,8 +123,8 @@ files of that user.
 
 *--init*
 	Create _service.json_, _identity.json_ and _peerstore_, with the values of
-	the *CLUSTER_\** variables. Existing files stay, and a failure changes
-	nothing. The following options need *--init*. A file that they replace is
+	the *CLUSTER_\** variables. Existing files stay, and a failure removes the
+	new ones. The following options need *--init*. A file that they replace is
 	kept with the time in its name.
 
 *--force*
@@ -320,10 +320,10 @@ network card or a tunnel.
 
 *Checks.* A version of _files/_ becomes _pinned_ only after *pinfs* has read its
 new blocks back and hashed them. So does any pin whose fetch may have been
-interrupted. Other pins, and copies from before an upgrade, are hashed at the
-next scrub. When a pin moves, its new holder hashes the copy before the old one
-is released. _status/CID.json_ says when a copy was checked. Checks have these
-limits:
+interrupted, as far as the store remembers. Other pins, and copies from before
+an upgrade, are hashed at the next scrub. When a pin moves, its new holder
+hashes the copy before the old one is released. _status/CID.json_ says when a
+copy was checked. Checks have these limits:
 
 - *ipfs-cluster-service* and earlier releases check nothing, but their copies
   count.

@@ -72,7 +72,8 @@ The prefix of the variables is *CLUSTER*.
 	peer, or while more peers are down than up.
 
 	With either value, a peer that has failed ten times to pin content that
-	others have gives its place to another peer, once for each pin.
+	others have gives its place to a peer without a copy, once for each pin. A
+	follower does not.
 
 *follower_mode* = false
 	With true, pins, unpins, imports and changes in _files/_ fail with EROFS.
@@ -351,8 +352,8 @@ The prefix is *CLUSTER\_LMDB*.
 # OTHER SECTIONS
 
 In these sections, only the keys named here have an effect. An *informer*
-publishes metrics about this peer. It runs only if its section exists, and so
-does an *api*.
+publishes metrics about this peer. An *informer* or *api* runs only if its
+section exists.
 
 *informer.disk*
 	The keys are *metric_ttl* = "30s" and *metric_type* = "freespace", which can
