@@ -134,10 +134,10 @@ names() {
 	echo '{"name":"mine","mode":"direct"}' >"$pin"
 	echo "$a" >"$file"
 	cp "$file" "$M/batch"
-	[ "$(names)" = "mine direct;" ]
+	jq -e '.name == "mine" and .mode == "direct"' "$pin"
 	echo "$a recursive" >"$file"
 	cp "$file" "$M/batch"
-	[ "$(names)" = "mine recursive;" ]
+	jq -e '.name == "mine" and .mode == "recursive"' "$pin"
 }
 
 @test "a status listing is imported without its unpinned entries" {

@@ -241,6 +241,7 @@ touch_each() {
 	head -3000 "$BATS_TEST_TMPDIR/dump" >"$BATS_TEST_TMPDIR/few"
 	echo 1000000 >"$(mnt 2)/state/allow"
 	cp "$BATS_TEST_TMPDIR/few" "$(mnt 2)/state/import"
+	wait_for 20 agree 1 2 3
 
 	stage "a large batch is applied completely or not at all on every member"
 	echo 1000000 >"$(mnt 3)/state/allow"
