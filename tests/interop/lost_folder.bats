@@ -116,6 +116,7 @@ dump_is_current() {
 	invite alice bob
 	wait_for 30 at alice 'echo 2 photos >~/pinfs/status/copies'
 	stop bob
+	export CLUSTER_STATESYNCINTERVAL=2s # health/problems learns of new pins that lack copies only this often
 	lose_folder
 	store new
 	follow_message
