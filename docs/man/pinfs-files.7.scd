@@ -386,8 +386,8 @@ _audit_ record each "rename".
 
 The other peers learn of the new pins only afterwards, so their folder normally
 keeps its name. Until then, _health/ready_ is 0 and *sync* waits. If a connected
-cluster sends no changes for 30 seconds, joining continues with those that have
-arrived.
+cluster sends no changes for 30 seconds, joining continues with the changes that
+have arrived.
 
 A CID that both sides have keeps the name and the options that it has in the
 cluster, unless it is only an earlier version there. Pins that were made by hand
