@@ -341,7 +341,8 @@ restart. _ipfs/scrub_ shows and starts it.
 a wrong one, and fetches wrong or lost blocks from other peers. If none has the
 block, a read fails with EIO, the pin gets the status _pin_error_, and
 _status/damaged_ names the path. The pin is retried until a peer with a copy is
-up, or until you write the good file to _files/_ again.
+up, or until the same block is written again, as by *cp -p* of the good file to
+_files/_.
 
 Kubo fetches a block only after the wrong one is removed. In a repository that
 *pinfs* has created and can write to, it moves that block to _blocks/.damaged_.
