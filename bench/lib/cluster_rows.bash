@@ -46,14 +46,20 @@ row_join() {
 		"≤ 96 MB" "${mb[ours]} <= 96"
 }
 
-# In parallel, since it is mostly waiting.
+# In parallel, since it is mostly waiting. The sources are prepared first, so that a failure ends the run at once.
 waits_all() {
-	local i n pids=()
+	local i n source_host pids=()
+	head -n 1 "$work/dump" >"$work/one"
 	for ((i = 0; i < wait_pairs; i++)); do
-		for n in $((5 + 2 * i)) $((6 + 2 * i)); do
+		source_host=$((5 + 2 * i))
+		for n in "$source_host" $((source_host + 1)); do
 			host_add "$n"
 			mkdir "$work/m$n"
 		done
+		member_init go "$source_host"
+		import_go "$work/one" >>"$work/init.log" 2>&1
+	done
+	for ((i = 0; i < wait_pairs; i++)); do
 		waits $((5 + 2 * i)) ours go ours ours go ours &
 		pids+=($!)
 	done

@@ -96,9 +96,6 @@ joined() {
 # the only pin, the first line of the dump.
 waits() {
 	local source_host=$1 joiner=$(($1 + 1)) k
-	member_init go "$1"
-	head -n 1 "$work/dump" >"$work/c$1/dump"
-	import_go "$work/c$1/dump" >>"$work/init.log" 2>&1
 	member_start go "$1"
 	sleep "$join_settle_s"
 	for k in "${@:2}"; do

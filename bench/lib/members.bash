@@ -32,9 +32,17 @@ members_begin() {
 }
 
 members_end() {
+	local status=$? at
 	trap - EXIT
+	if [ "$status" -ne 0 ] && [ -s "$work/init.log" ]; then
+		say "failed with status $status; the last messages of the programs that prepare peers:"
+		tail -n 40 "$work/init.log" >&2
+	fi
 	members_stop || true
 	kubo_stop
+	for at in "$work"/m*; do
+		fusermount3 -uqz "$at" || true # a killed peer leaves its mount
+	done
 	if [ -n "$keep" ]; then
 		say "kept: $work"
 	else
