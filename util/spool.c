@@ -30,6 +30,22 @@ void spool_deinit(struct spool *spool)
 	*spool = (struct spool){ .folder = spool->folder };
 }
 
+/* Returns a mapping of @cap bytes that replaces the present one, or MAP_FAILED. */
+static void *spool_remap(const struct spool *spool, size_t cap)
+{
+#ifdef __SANITIZE_THREAD__
+	/* ThreadSanitizer does not see mremap. It would report a race with the thread that had
+	 * another mapping at the new address before. */
+	void *mapping = mmap(NULL, cap, PROT_READ | PROT_WRITE, MAP_SHARED, spool->fd, 0);
+
+	if (mapping != MAP_FAILED)
+		munmap(spool->data, spool->cap);
+	return mapping;
+#else
+	return mremap(spool->data, spool->cap, cap, MREMAP_MAYMOVE);
+#endif
+}
+
 /* Maps the file, or extends its mapping. Allocates the disk space first, because writing to a page
  * without it would raise SIGBUS. */
 static int spool_map(struct spool *spool, int fd, size_t cap)
@@ -40,7 +56,7 @@ static int spool_map(struct spool *spool, int fd, size_t cap)
 
 	if (r < 0)
 		return r;
-	mapping = spool->in_file ? mremap(spool->data, spool->cap, cap, MREMAP_MAYMOVE)
+	mapping = spool->in_file ? spool_remap(spool, cap)
 				 : mmap(NULL, cap, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
 	if (mapping == MAP_FAILED)
 		return -errno;

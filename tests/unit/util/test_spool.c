@@ -1,6 +1,7 @@
 #include "tests/lib/unit.h"
 
 #include <errno.h>
+#include <pthread.h>
 #include <stdbool.h>
 #include <string.h>
 
@@ -53,4 +54,32 @@ TEST(without_a_file_an_array_has_a_limit)
 	assert_string_equal("small", (const char *)s.data);
 	assert_int_equal(0, spool_reserve(&s, SPOOL_HEAP_MAX - 6));
 	spool_deinit(&s);
+}
+
+/* Fills ten arrays one after the other, and adds the failed calls to the int at @arg. */
+static void *fill_arrays(void *arg)
+{
+	static const char page[4096];
+	int *failures = arg;
+
+	for (int round = 0; round < 10; round++) {
+		struct spool s = { .folder = "/tmp" };
+
+		for (size_t i = 0; i < 16 * SPOOL_HEAP / sizeof(page); i++)
+			*failures += spool_append(&s, page, sizeof(page)) < 0;
+		spool_deinit(&s);
+	}
+	return NULL;
+}
+
+/* The mappings of both threads move to the same addresses in turn, which is no race. */
+TEST(threads_can_grow_their_own_arrays_at_the_same_time)
+{
+	int failures[2] = { 0 };
+	pthread_t other;
+
+	assert_int_equal(0, pthread_create(&other, NULL, fill_arrays, &failures[1]));
+	fill_arrays(&failures[0]);
+	assert_int_equal(0, pthread_join(other, NULL));
+	assert_int_equal(0, failures[0] + failures[1]);
 }
