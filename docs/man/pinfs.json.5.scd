@@ -184,8 +184,9 @@ change needs a majority. The prefix is *CLUSTER\_RAFT*.
 	begins, and the others join when they reach it.
 
 *wait_for_leader_timeout* = "15s"
-	A change waits this long for a leader. After this time without one, changes
-	fail at once.
+	A change waits this long for a leader, and then as long for its commit.
+	After this time without a leader, changes fail at once. Imports and large
+	batches have more time for their commit.
 
 *election_timeout* = "1s", *heartbeat_timeout* = "1s"
 	The leader sends ten heartbeats in *election_timeout*. If the peers hear

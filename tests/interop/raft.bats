@@ -7,6 +7,9 @@ load lib/hosts
 load lib/raft
 
 leading= # set by leader
+# These peers apply thousands of changes at once, also under ThreadSanitizer, so their deadlines grow with ours.
+change_seconds=$((change_seconds * PINFS_SLOW))
+export CLUSTER_FUSE_COMMITDEADLINE=$((30 * PINFS_SLOW))s
 
 setup_file() {
 	journey_begin
@@ -117,11 +120,11 @@ happened() {
 	wait_for 10 happened 1 no_leader
 	cp "$(mnt 1)/state/export" "$BATS_TEST_TMPDIR/dump"
 	grep "$(cid_of "with a majority")" "$BATS_TEST_TMPDIR/dump" >/dev/null
-	run timeout 20 touch "$(mnt 1)/pins/$(cid_of "no majority").json"
+	run timeout $((20 * PINFS_SLOW)) touch "$(mnt 1)/pins/$(cid_of "no majority").json"
 	[ "$status" -ne 0 ]
 	[[ $output == *"No route to host"* ]]
 	grep "no leader" "$(mnt 1)/why" >/dev/null
-	run timeout 5 rm "$(mnt 1)/pins/$(cid_of "with a majority").json"
+	run timeout $((5 * PINFS_SLOW)) rm "$(mnt 1)/pins/$(cid_of "with a majority").json"
 	[[ $output == *"No route to host"* ]]
 	ours_start 2
 	ours_start 3
@@ -245,12 +248,12 @@ touch_each() {
 
 	stage "a large batch is applied completely or not at all on every member"
 	echo 1000000 >"$(mnt 3)/state/allow"
-	{
-		batch_lines 2000 batch
-		dump_lines 1000 import | cids | sed 's/^/-/'
+	{ # more than BATCH_HELD_CHANGES, so that the batch is replicated in parts
+		batch_lines 2500 batch
+		dump_lines 2000 import | cids | sed 's/^/-/'
 	} >"$BATS_TEST_TMPDIR/batch"
 	cat "$BATS_TEST_TMPDIR/batch" >"$(mnt 3)/batch"
-	[ "$(info 3 pins)" = 4000 ]
+	[ "$(info 3 pins)" = 3500 ]
 	wait_for 20 agree 1 2 3
 }
 

@@ -96,22 +96,23 @@ timers() {
 	done
 }
 
-# journey_log: after a failed test, prints reports of sanitizers, the last log lines of the daemons, and
-# the latest refusals.
+# journey_log: after a failed test, prints reports of sanitizers, the latest refusals of each peer, and the last
+# log lines of the daemons. The short parts come first, because long output may be cut.
 journey_log() {
 	[ -z "${BATS_TEST_COMPLETED:-}" ] || return 0
-	local log
+	local log at
 	[ "${BATS_ERROR_STATUS:-}" != 124 ] || deadline_missed "a command has reached its timeout"
 	sanitizer_reports || true
+	while IFS= read -r at; do
+		mounted "$at" || continue
+		echo "--- ${at##*/}/why"
+		as_peer timeout 5 head -n 10 "$at/why" 2>&1 || true
+	done < <(printf '%s\n' "$M" "$BATS_FILE_TMPDIR"/*.pid | sed 's/\.pid$//' | sort -u)
 	for log in "$BATS_FILE_TMPDIR"/*.log; do
 		[ -s "$log" ] || continue
 		echo "--- ${log##*/}"
 		tail -n 40 "$log"
 	done
-	if mounted "$M"; then
-		echo "--- why"
-		as_peer timeout 5 head -n 10 "$M/why" 2>&1 || true
-	fi
 }
 
 # journey_end: stops all daemons and detaches all mounts. Fails if a daemon did not stop in time or a

@@ -1,6 +1,9 @@
 # shellcheck shell=bash disable=SC2154,SC2034 # what hosts and ../bats/lib/common set, and who loads this
 # Clusters of pinfs in raft mode. Loaded after hosts.
 
+# The seconds within which a change must find a leader and be committed. They are few, since tests wait for refusals.
+change_seconds=5
+
 # raft_init N [FILTER]: creates the configuration of a raft peer.
 raft_init() {
 	IPFS_CLUSTER_PATH=$(cfg "$1") seeded "$PINFS" --init --consensus raft >>"$BATS_FILE_TMPDIR/init.log" 2>&1
@@ -15,7 +18,7 @@ raft_config() {
 		| .cluster.listen_multiaddress = [\"/ip4/\" + \$ip + \"/tcp/9096\"]
 		| .cluster.mdns_interval = \"0s\"
 		| .cluster.monitor_ping_interval = \"2s\"
-		| .consensus.raft.wait_for_leader_timeout = \"5s\"
+		| .consensus.raft.wait_for_leader_timeout = \"${change_seconds}s\"
 		| ${2:-.}" --arg secret "$cluster_secret" --arg n "$1" --arg ip "$(host_ip "$1")"
 }
 
