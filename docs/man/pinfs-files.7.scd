@@ -493,7 +493,8 @@ content. Pins that _files/_ did not make are left out.
 
 The state of a folder comes from this peer's records, or else from the versions
 in the pinset. So a holder that was switched off shows the state that it had. If
-the record of a state has ended, the state before it is shown.
+the record of a state has ended, the state before it is shown. The pinset has
+only whole seconds, so a version from there counts from the start of its second.
 
 _~versions_ lists the times at which something has changed, and the moment
 before each removal. A state from over an hour ago is listed at its first full

@@ -34,10 +34,6 @@ save() {
 	echo "$cid"
 }
 
-now() {
-	date -u +%FT%H-%M-%S.%3NZ
-}
-
 is_in_kubo() {
 	ipfs pin ls --type recursive "$1"
 }
@@ -70,12 +66,12 @@ has_texts() {
 	local first second
 	save notes one
 	save photos old
-	first=$(now)
+	first=$(moment)
 	save notes two
 	save letters new
 	rm -r "$F/photos"
 	sync "$F/"
-	second=$(now)
+	second=$(moment)
 	has_texts "$P/$first" "notes:one photos:old"
 	has_texts "$P/$second" "letters:new notes:two"
 	[ "$(cat "$P"/*/*/text | sort -u | xargs)" = "new old one two" ]
@@ -124,7 +120,7 @@ has_texts() {
 @test "cp, cat and rsync read the same dump" {
 	local dump
 	save notes one
-	dump=$P/$(now).json
+	dump=$P/$(moment).json
 	cp "$dump" "$BATS_TEST_TMPDIR/by-cp"
 	rsync "$dump" "$BATS_TEST_TMPDIR/by-rsync"
 	[ "$(jq -r .name <"$dump")" = notes ]
@@ -135,7 +131,7 @@ has_texts() {
 @test "mv brings one folder back from ~versions, in which nothing can be changed" {
 	local time
 	save photos precious
-	time=$(now)
+	time=$(moment)
 	rm "$M/pins/$(present photos).json"
 	refused "Read-only" rm "$P/$time/photos/text"
 	why_says "the past does not change"
@@ -224,7 +220,7 @@ has_texts() {
 	local time
 	has_raft || skip "pinfs was built without libraft"
 	save notes one
-	time=$(now)
+	time=$(moment)
 	rm -r "$M/state"
 	has_texts "$P/$time" notes:one
 	pinfs_stop "$M"

@@ -48,10 +48,6 @@ last_changes() {
 	api GET "/web/files/changes?path=$1&from=$(api GET "/web/files/history?path=$1" | jq -r '.versions[1].path | @uri')"
 }
 
-now() {
-	date -u +%FT%T.%3NZ
-}
-
 @test "the changes of a folder name what was added, changed and removed, and count what they do not name" {
 	store site/{index.html,gone.txt,same.txt,news/first.txt,old/a,old/b,kind}:one
 	rm -r "$F"/site/{gone.txt,old,kind}
@@ -190,7 +186,7 @@ shards() {
 	for cid in $(jq -r .cid "$M/state/export"); do
 		wait_for 20 status_is "$cid" pinned
 	done
-	time=$(now)
+	time=$(moment %FT%T)
 	store notes/text:encrypted letters/text:new
 	for cid in $(jq -r 'select(.name == "photos" or .name == "taken" or .metadata.replaced).cid' "$M/state/export"); do
 		rm "$M/pins/$cid.json"
@@ -215,7 +211,7 @@ shards() {
 	local time
 	store first/text:one
 	wait_for 20 status_is "$(cat "$F/first~stored")" pinned
-	time=$(now)
+	time=$(moment %FT%T)
 	answers 404 POST 'rewind?time=2020-01-01' | grep 'Choose a later time'
 	store newer{1..100}:two
 	answers 403 POST "rewind?time=$time"

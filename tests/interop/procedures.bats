@@ -143,7 +143,7 @@ forget() {
 		wait_for 60 has_copies alice 2/2 "$name"
 	done
 	at alice 'cp -a ~/pinfs/files/. ~/expected'
-	time=$(date -u +%FT%H-%M-%S.%3NZ)
+	time=$(moment)
 
 	stage "the ransomware on bob-pc overwrites all files, removes the versions and the pins, and collects garbage"
 	wait_for 30 at bob 'test -s ~/pinfs/files/work/plan'

@@ -129,7 +129,7 @@ browse() {
 	becomes family letters/{anna,bob}.txt:old
 	wait_for 60 is_settled family 1 2
 	wait_for 60 grep -q '^2/2 .* family' "$(mnt 1)/status/copies"
-	time=$(date -u +%FT%T.%3NZ)
+	time=$(moment %FT%T)
 	rest 1 'web/files/copy?path=family&to=second' -X POST
 	rest 1 'web/files/copy?path=family/letters&to=family/more' -X POST
 	becomes second letters/{anna,bob}.txt:old

@@ -177,6 +177,14 @@ poll() {
 	done
 }
 
+# moment [FORMAT]: prints the present time in UTC, to which a test can go back. Returns when its second is over,
+# because the pinset has only whole seconds, and a later version must not count as one of that time.
+moment() {
+	local at=$EPOCHREALTIME
+	date -u -d "@$at" "+${1:-%FT%H-%M-%S}.%3NZ"
+	wait_for 2 eval "((EPOCHSECONDS > ${at%[.,]*}))"
+}
+
 # deadline_missed TEXT: prints the text, the daemons that have ended, and the stacks of the others.
 # tests/lib/flaky.sh reads these lines.
 deadline_missed() {
