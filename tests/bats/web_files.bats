@@ -437,7 +437,7 @@ photos() {
 		wait_for 20 status_is "$cid" pinned
 	done
 	local second=$EPOCHSECONDS
-	wait_for 5 eval "((EPOCHSECONDS > $second))"
+	wait_for 5 is_later "$second"
 	rm -r "$F"/{photos,notes/list.txt}
 	store notes/{plan,ransom}.txt:encrypted letters/new.txt:new
 	local choose="check Object.assign(document.querySelector('dialog input'), { value: new Date(${second}000).toLocaleString('sv').replace(' ', 'T') }).dispatchEvent(new Event('input'))"

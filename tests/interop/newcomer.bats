@@ -37,10 +37,6 @@ is_ready() {
 	grep -qx 1 "$(mnt "$1")/health/ready"
 }
 
-is_later() {
-	[ "$EPOCHSECONDS" -gt "$1" ]
-}
-
 has_joined() {
 	grep -q "this peer has joined the cluster" "$(mnt "$1").log"
 }

@@ -32,10 +32,6 @@ kubo_has_all() {
 	at "$1" 'jq -r .cid ~/pinfs/state/export | xargs ipfs pin ls --type recursive'
 }
 
-is_later() {
-	[ "$EPOCHSECONDS" -gt "$1" ]
-}
-
 same_pinsets() {
 	diff <(at alice 'sort ~/pinfs/state/export') <(at bob 'sort ~/pinfs/state/export')
 }

@@ -96,7 +96,7 @@ edit_on_2() {
 	undo_latest
 	undone=$EPOCHSECONDS
 	becomes letters one:draft
-	wait_for 5 eval "((EPOCHSECONDS > $undone + 1))" # Pins record the time of their removal in seconds.
+	wait_for 5 is_later $((undone + 1)) # Pins record the time of their removal in seconds.
 	unpin "$(present 1 letters .cid)"
 	restore_removed letters
 	becomes letters one:draft

@@ -106,10 +106,6 @@ same_pinsets() {
 	diff <(sort "$M/state/export") <(sort "$(mnt 2)/state/export")
 }
 
-is_later() {
-	[ "$EPOCHSECONDS" -gt "$1" ]
-}
-
 # bats test_tags=root
 @test "joining.md, files.md, recovery.md and operating.md, on two machines" {
 	machines 1 2

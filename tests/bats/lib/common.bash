@@ -177,12 +177,17 @@ poll() {
 	done
 }
 
+# is_later SECOND: whether that second since 1970 is over.
+is_later() {
+	[ "$EPOCHSECONDS" -gt "$1" ]
+}
+
 # moment [FORMAT]: prints the present time in UTC, to which a test can go back. Returns when its second is over,
 # because the pinset has only whole seconds, and a later version must not count as one of that time.
 moment() {
 	local at=$EPOCHREALTIME
 	date -u -d "@$at" "+${1:-%FT%H-%M-%S}.%3NZ"
-	wait_for 2 eval "((EPOCHSECONDS > ${at%[.,]*}))"
+	wait_for 2 is_later "${at%[.,]*}"
 }
 
 # deadline_missed TEXT: prints the text, the daemons that have ended, and the stacks of the others.
