@@ -20,12 +20,14 @@
 #include "tests/sim/world/scenarios.h"
 #include "tests/sim/world/steps.h"
 #include "tests/sim/world/story.h"
+#include "tests/sim/world/system/ciphers.h"
 #include "tests/sim/world/system/disk.h"
 #include "tests/sim/world/system/replace.h"
 #include "util/container.h"
 
 #define USUAL_SEEDS 4
 #define SEEDS_REPEATED 20
+#define REAL_CIPHERS_ONE_IN 4 /* One of so many second runs has the real ciphers. */
 #define CPU_SECONDS_MAX                                                                            \
 	300 /* Only an endless loop makes a run take longer, except for the year.                  \
 	     */
@@ -35,6 +37,7 @@
 static const char usage[] =
     "Usage:\n"
     "  world RUN SEED [--logs]  prints the story of one run, and with --logs its details\n"
+    "  world RUN SEED --ciphers prints the same story, with real signatures and ciphers\n"
     "  world --test RUN         tests several seeds, the first 20 twice, and prints TAP\n"
     "  world --scenarios        tests all scenarios, and prints TAP\n"
     "RUN is `random`, `disks`, `attack`, `raft`, `household`, `year`, or the name of a scenario.\n"
@@ -116,11 +119,12 @@ struct outcome {
 	struct buf story; /* ends with a zero in place of the last newline */
 };
 
-static struct outcome run_apart(char *program, const struct scenario *scenario, uint64_t seed)
+static struct outcome run_apart(char *program, const struct scenario *scenario, uint64_t seed,
+				bool has_real_ciphers)
 {
 	const int output = memfd_create("story", MFD_CLOEXEC);
-	char name[256], number[32], output_path[32];
-	char *const arguments[] = { program, name, number, NULL };
+	char name[256], number[32], output_path[32], option[] = "--ciphers";
+	char *const arguments[] = { program, name, number, has_real_ciphers ? option : NULL, NULL };
 	struct outcome outcome = { .story = BUF_INIT(0) };
 	posix_spawn_file_actions_t actions;
 	pid_t child;
@@ -176,11 +180,11 @@ static const char *find_failure(const struct scenario *scenario, const struct ou
 static bool test(char *program, const struct scenario *scenario, uint64_t seed, bool repeats)
 {
 	static unsigned n_tests;
-	struct outcome first = run_apart(program, scenario, seed), second = { 0 };
+	struct outcome first = run_apart(program, scenario, seed, false), second = { 0 };
 	const char *failure = find_failure(scenario, &first);
 
 	if (!failure && repeats) {
-		second = run_apart(program, scenario, seed);
+		second = run_apart(program, scenario, seed, seed % REAL_CIPHERS_ONE_IN == 1);
 		if (strcmp((char *)first.story.data, (char *)second.story.data) != 0)
 			failure = "a second run has another story or another trace";
 	}
@@ -232,11 +236,12 @@ int main(int argc, char **argv)
 {
 	const bool is_test = argc == 3 && strcmp(argv[1], "--test") == 0;
 	const bool shows_logs = argc == 4 && strcmp(argv[3], "--logs") == 0;
+	const bool has_real_ciphers = argc == 4 && strcmp(argv[3], "--ciphers") == 0;
 	const struct scenario *scenario = NULL;
 
 	if (argc == 2 && strcmp(argv[1], "--scenarios") == 0)
 		return test_scenarios(argv[0]);
-	if (argc == 3 || shows_logs)
+	if (argc == 3 || shows_logs || has_real_ciphers)
 		scenario = find_scenario(argv[is_test ? 2 : 1]);
 	if (!scenario) {
 		fputs(usage, stderr);
@@ -246,5 +251,7 @@ int main(int argc, char **argv)
 		return test_seeds(argv[0], scenario);
 	if (shows_logs)
 		details_show();
+	if (has_real_ciphers)
+		ciphers_use_real();
 	return run(scenario, strtoull(argv[2], NULL, 10));
 }

@@ -3,13 +3,15 @@ world_wraps = []
 foreach symbol : ['actors_init', 'getpid', 'heap_begin', 'journal_append', 'kubo_disk_blocks', 'kubo_disk_compare',
                   'kubo_disk_discard', 'kubo_disk_find', 'kubo_disk_is_own', 'kubo_disk_read', 'kubo_disk_read_or_discard', 'kubo_disk_size',
                   'kubo_sync', 'kubo_sync_find', 'lockfile_take', 'log_write', 'newcomer_transition', 'pin_state_move',
+                  'crypto_aead_chacha20poly1305_ietf_decrypt', 'crypto_aead_chacha20poly1305_ietf_encrypt',
+                  'crypto_sign_detached', 'crypto_sign_verify_detached', 'crypto_stream_xsalsa20_xor_ic',
                   'process_return_memory', 'store_copy_update', 'store_verify',
                   'unpins_clear', 'uv_cancel', 'uv_queue_work', 'uv_signal_start', 'version_vector_forget']
   world_wraps += '-Wl,--wrap=' + symbol
 endforeach
 
 world = executable('world',
-  'system/chance.c', 'system/clocks.c', 'system/descriptors.c', 'system/disk.c', 'system/network.c', 'system/replace.c',
+  'system/chance.c', 'system/ciphers.c', 'system/clocks.c', 'system/descriptors.c', 'system/disk.c', 'system/network.c', 'system/replace.c',
   'system/scheduler.c', 'system/threads.c',
   'kubo/commands.c', 'kubo/node.c', 'kubo/repository.c', 'kubo/transport.c',
   'attack_run.c', 'copies.c', 'copy_scenarios.c', 'details.c', 'files.c', 'judge.c', 'keeping.c', 'keeping_scenarios.c', 'main.c',

@@ -1,6 +1,8 @@
+#undef _FORTIFY_SOURCE /* It refuses a jump to another stack. */
 #include "tests/sim/world/system/scheduler.h"
 
 #include <errno.h>
+#include <setjmp.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <ucontext.h>
@@ -29,6 +31,8 @@ struct fiber {
 	bool has_ended, is_detached;
 
 	ucontext_t context;
+	jmp_buf resumption; /* where jump_to has left the fiber */
+	bool has_resumption;
 	void *stack;
 	size_t stack_bytes;
 };
@@ -94,9 +98,21 @@ __attribute__((no_sanitize_address)) static void switch_to(struct fiber *next)
 	}
 	is_back = true;
 	running = next;
-	if (__sanitizer_start_switch_fiber)
-		__sanitizer_start_switch_fiber(previous->has_ended ? NULL : &saved, next->stack,
-					       next->stack_bytes);
+	__sanitizer_start_switch_fiber(previous->has_ended ? NULL : &saved, next->stack,
+				       next->stack_bytes);
+	setcontext(&next->context);
+}
+
+/* Switches without the system calls that getcontext and setcontext make, except at the start of a
+ * fiber. AddressSanitizer would take such a jump for a return, and forget the red zones. */
+static void jump_to(struct fiber *next)
+{
+	if (_setjmp(running->resumption))
+		return;
+	running->has_resumption = true;
+	running = next;
+	if (next->has_resumption)
+		_longjmp(next->resumption, 1);
 	setcontext(&next->context);
 }
 
@@ -133,8 +149,12 @@ static void schedule(void)
 	now += SWITCH_TIME;
 	trace_add(next->number);
 	trace_add((uint64_t)now);
-	if (next != running)
+	if (next == running)
+		return;
+	if (__sanitizer_start_switch_fiber)
 		switch_to(next);
+	else
+		jump_to(next);
 }
 
 /* ---- waiting ---- */
