@@ -249,7 +249,7 @@ static int check_room_of(void *arg, const struct cid *cid, struct err *e)
 	if (store_read(cluster_of(arg)->opt.store, &txn) < 0)
 		return 0;
 	if (pinset_find(txn, cid, &row) == 0 && status_get(txn, row.serial, &status) == 0 &&
-	    tracker_lacks_room(&status))
+	    status_failure(&status) == FAULT_NO_ROOM)
 		r = err_set(e, -ENOSPC, "%.*s", (int)status.error_len, status.error);
 	store_read_end(txn);
 	return r;

@@ -41,12 +41,6 @@ int status_get(const struct store_txn *txn, uint64_t serial, struct status_row *
 	return 0;
 }
 
-bool status_is_damaged(const struct status_row *row)
-{
-	return row->error_len >= strlen(STATUS_DAMAGED) &&
-	       memcmp(row->error, STATUS_DAMAGED, strlen(STATUS_DAMAGED)) == 0;
-}
-
 int status_next(const struct store_txn *txn, enum status status, struct status_place *place)
 {
 	uint8_t key_bytes[BY_STATUS_KEY];

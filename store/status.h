@@ -18,6 +18,7 @@
 
 #include "store/store.h"
 #include "types/cid.h"
+#include "types/status_fault.h"
 
 #define STATUS_ERROR_MAX 512 /* bytes of an error text; longer texts are truncated */
 
@@ -54,11 +55,12 @@ static inline bool status_was_pinned(const struct status_row *row)
 	       row->status == STATUS_UNEXPECTEDLY_UNPINNED;
 }
 
-/* The beginning of the error text of a pin whose copy has bad blocks. */
-#define STATUS_DAMAGED "damaged: "
-
-/* Returns whether the pin has failed because its copy has bad blocks. */
-bool status_is_damaged(const struct status_row *row);
+/* Returns why the pin has failed, or FAULT_NONE unless its status is STATUS_PIN_ERROR. */
+static inline enum status_fault status_failure(const struct status_row *row)
+{
+	return row->status == STATUS_PIN_ERROR ? status_fault(row->error, row->error_len)
+					       : FAULT_NONE;
+}
 
 /* A cursor among the pins with one status. A zeroed cursor is before the first pin. */
 struct status_place {

@@ -15,6 +15,7 @@
 #include "net/connection/traffic.h"
 #include "net/rpc/gorpc.h"
 #include "types/rpc_types.h"
+#include "types/status_fault.h"
 #include "util/rfc3339.h"
 #include "util/utf8.h"
 
@@ -100,7 +101,7 @@ int cluster_self_id(const struct cluster *cluster, struct buf *out)
 					&id.ipfs.n_addresses);
 	id.ipfs.addresses = ipfs;
 	if (!kubo.asked)
-		id.ipfs.error = rpc_text(SHOWN_KUBO_NOT_ASKED);
+		id.ipfs.error = rpc_text(STATUS_KUBO_NOT_ASKED);
 	else if (!kubo.up)
 		id.ipfs.error = rpc_text(kubo.error);
 	id.addresses = addresses_in(&own, &id.n_addresses);
@@ -371,9 +372,9 @@ static void shown_take_member(void *arg, const struct member *member)
 	json_t **ret = arg, *j = rpc_id_json_of(member->id, member->id_len);
 
 	if (!j)
-		j = rpc_id_json(
-		    &(struct rpc_id){ .peer = member->peer,
-				      .error = rpc_text(member->error[0] ? "" : SHOWN_NOT_ASKED) });
+		j = rpc_id_json(&(struct rpc_id){
+		    .peer = member->peer,
+		    .error = rpc_text(member->error[0] ? "" : STATUS_PEER_NOT_ASKED) });
 	if (!member->connected) /* its last ID, and member->error, can be old */
 		json_object_set_new(j, "error", json_string("not connected"));
 	else if (member->error[0])

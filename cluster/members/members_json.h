@@ -23,10 +23,6 @@ json_t *cluster_id_json(const struct cluster *cluster);
  * The addresses in it can be a few seconds old. Returns 0 or a negative errno. */
 int cluster_self_id(const struct cluster *cluster, struct buf *out);
 
-/* Placeholders for an error text. The first is shown for a member that has not answered yet. The
- * second is shown while this peer's Kubo has not answered yet. */
-#define SHOWN_NOT_ASKED "it has not answered yet"
-#define SHOWN_KUBO_NOT_ASKED "Kubo has not answered yet"
 /* Returns the latest ID document of @peer, in the form of cluster_id_json, or NULL if the peer is
  * unknown. */
 json_t *cluster_member_json(const struct cluster *cluster, const struct peerid *peer);

@@ -14,10 +14,6 @@
 #define PROBLEMS_SEARCHED 5000 /* the same for health/problems, which is read more often */
 #define LINES_MAX_BYTES (16u << 20)
 
-/* The words around the block's CID in the text of damage_error (cluster/tracker/damage.h). */
-#define BEFORE_BLOCK "the block "
-#define AFTER_BLOCK " is wrong or lost"
-
 struct lines {
 	struct buf *out;
 	struct buf listed; /* uint64_t: a hash of the CID of each pin that the tracker has listed */
@@ -34,21 +30,14 @@ static int write_line(const struct cid *cid, const char *block, const char *path
 
 int damaged_write_stored(const struct cid *cid, const char *error, size_t n, struct buf *out)
 {
-	char text[STATUS_ERROR_MAX + 1];
-	char *path = text + strlen(STATUS_DAMAGED), *words = NULL, *end;
+	char block[STATUS_ERROR_MAX], path[STATUS_ERROR_MAX];
+	struct status_damage damage;
 
-	snprintf(text, sizeof(text), "%.*s", (int)n, error);
-	if (strncmp(text, STATUS_DAMAGED, strlen(STATUS_DAMAGED)) != 0)
+	if (!status_fault_damage(error, n, &damage))
 		return 0;
-	/* The path can have the same words, so their last occurrence counts. */
-	for (char *at = path; (at = strstr(at, BEFORE_BLOCK)); at++)
-		words = at;
-	end = words ? strstr(words + strlen(BEFORE_BLOCK), AFTER_BLOCK) : NULL;
-	if (!end)
-		return 0;
-	*end = '\0';
-	*(words - path > 2 ? words - 2 : path) = '\0'; /* ": " follows a path. */
-	return write_line(cid, words + strlen(BEFORE_BLOCK), path, out);
+	snprintf(block, sizeof(block), "%.*s", (int)damage.block_len, damage.block);
+	snprintf(path, sizeof(path), "%.*s", (int)damage.path_len, damage.path);
+	return write_line(cid, block, path, out);
 }
 
 static bool is_listed(const struct lines *lines, const struct cid *cid)
@@ -85,7 +74,7 @@ static int write_failed_pins(const struct lines *lines, const struct store_txn *
 		r = status_next(txn, STATUS_PIN_ERROR, &place);
 		if (r == 0)
 			r = status_get(txn, place.serial, &status);
-		if (r < 0 || !status_is_damaged(&status) ||
+		if (r < 0 || status_failure(&status) != FAULT_DAMAGED ||
 		    pinset_row(txn, place.serial, &row) < 0 ||
 		    cid_from_bytes(row.cid, row.cid_len, &cid, NULL) < 0 || is_listed(lines, &cid))
 			continue;
@@ -118,7 +107,8 @@ int damaged_problems(struct store *store, struct buf *out)
 	for (int i = 0; !found && i < PROBLEMS_SEARCHED; i++) {
 		if (status_next(txn, STATUS_PIN_ERROR, &place) < 0)
 			break;
-		found = status_get(txn, place.serial, &status) == 0 && status_is_damaged(&status);
+		found = status_get(txn, place.serial, &status) == 0 &&
+			status_failure(&status) == FAULT_DAMAGED;
 	}
 	store_read_end(txn);
 	return found

@@ -50,7 +50,7 @@ bool cluster_pin_waits(const struct cluster *cluster, enum status status,
 	tracker_kubo(cluster->tracker, &kubo);
 	if (!kubo.asked || kubo.up)
 		return false;
-	snprintf(out, STATUS_ERROR_MAX, "waiting for Kubo: %.400s", kubo.error);
+	snprintf(out, STATUS_ERROR_MAX, STATUS_AWAITS_KUBO "%.400s", kubo.error);
 	return true;
 }
 

@@ -23,7 +23,7 @@ void rpc_ipfs_repo_stat(void *arg, struct gorpc_call *call, const uint8_t *data,
 	if (server->cluster->tracker)
 		tracker_kubo(server->cluster->tracker, &kubo);
 	if (!kubo.up || kubo.repo_ns == 0) {
-		rpc_fail(call, "%s", kubo.error[0] ? kubo.error : "Kubo has not answered yet");
+		rpc_fail(call, "%s", kubo.error[0] ? kubo.error : STATUS_KUBO_NOT_ASKED);
 		return;
 	}
 	stat = (struct rpc_repo_stat){ kubo.repo.repo_size, kubo.repo.storage_max };

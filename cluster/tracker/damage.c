@@ -90,7 +90,8 @@ void damage_error(const char *path, const char *cid, char ret[STATUS_ERROR_MAX])
 
 	quote_line(path, strlen(path), shown, sizeof(shown));
 	snprintf(ret, STATUS_ERROR_MAX,
-		 STATUS_DAMAGED "%s%sthe block %.160s is wrong or lost on this peer; "
+		 STATUS_DAMAGED "%s%s" STATUS_BEFORE_BLOCK "%.160s" STATUS_AFTER_BLOCK
+				" on this peer; "
 				"health/problems says what to do",
 		 shown, *shown ? ": " : "", cid);
 }

@@ -476,13 +476,13 @@ static void refuse(struct tracker *tracker, const struct room *room, char ret[ST
 
 	if (is_limited_by_disk(room))
 		snprintf(ret, STATUS_ERROR_MAX,
-			 ROOM_LACKING_TEXT
+			 STATUS_NO_ROOM
 			 ": the content does not fit on Kubo's disk, of which %lld MB stay "
 			 "free; free space there, or remove pins",
 			 room_megabytes((int64_t)room_reserve(room)));
 	else
 		snprintf(ret, STATUS_ERROR_MAX,
-			 ROOM_LACKING_TEXT
+			 STATUS_NO_ROOM
 			 ": the content does not fit into Kubo's limit of %lld MB; raise "
 			 "Datastore.StorageMax and restart Kubo, or remove pins",
 			 room_megabytes((int64_t)room->repo_max));

@@ -117,7 +117,6 @@ enum admission {
 };
 
 #define ROOM_ASKED_MS 2000 /* The timer runs for this time after a user has asked for space. */
-#define ROOM_LACKING_TEXT "not enough space" /* The error of a pin that does not fit begins so. */
 
 /* Sets @ret to the current sizes. Returns false if the repository or its disk is unknown. Any
  * thread may call it. */

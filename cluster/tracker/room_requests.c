@@ -98,12 +98,6 @@ uint64_t tracker_room_floor(struct tracker *tracker)
 										 : 0;
 }
 
-bool tracker_lacks_room(const struct status_row *row)
-{
-	return row->status == STATUS_PIN_ERROR && row->error_len > strlen(ROOM_LACKING_TEXT) &&
-	       memcmp(row->error, ROOM_LACKING_TEXT, strlen(ROOM_LACKING_TEXT)) == 0;
-}
-
 int tracker_room_problems(struct tracker *tracker, struct buf *out)
 {
 	struct status_place place = { 0 };
@@ -115,8 +109,8 @@ int tracker_room_problems(struct tracker *tracker, struct buf *out)
 	if (store_read(tracker->opt.store, &txn) < 0)
 		return 0;
 	for (int i = 0; i < ERRORS_SEARCHED && status_next(txn, STATUS_PIN_ERROR, &place) == 0; i++)
-		if (status_get(txn, place.serial, &row) == 0 && tracker_lacks_room(&row) &&
-		    n++ == 0)
+		if (status_get(txn, place.serial, &row) == 0 &&
+		    status_failure(&row) == FAULT_NO_ROOM && n++ == 0)
 			quote_line(row.error, row.error_len, reason, sizeof(reason));
 	store_read_end(txn);
 	if (n == 0)

@@ -448,9 +448,6 @@ int tracker_room_ask(struct tracker *tracker, uint64_t bytes, struct err *e);
  * created. Otherwise it is 0. */
 uint64_t tracker_room_floor(struct tracker *tracker);
 
-/* Returns whether @row is the status of a pin that pinfs refused or stopped for lack of space. */
-bool tracker_lacks_room(const struct status_row *row);
-
 /* Appends a line for health/problems if pins have failed for lack of space. Returns 0 or an error
  * of @out. */
 int tracker_room_problems(struct tracker *tracker, struct buf *out);

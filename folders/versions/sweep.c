@@ -167,7 +167,7 @@ static int note_present(struct pass *pass, const struct store_txn *txn, uint64_t
 	if (!version_is_made(info) || version_is_earlier(info) || status->status == STATUS_REMOTE)
 		return 0;
 	pass->present_bytes += info->size < UINT64_MAX - pass->present_bytes ? info->size : 0;
-	if (tracker_lacks_room(status))
+	if (status_failure(status) == FAULT_NO_ROOM)
 		pass->lacking = serial;
 	if (!pass->rules.keeps_records || pin->name.n == 0 ||
 	    history_copy_of(pin, status) != HISTORY_COMPLETE ||

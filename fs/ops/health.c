@@ -157,15 +157,6 @@ static int process_problems(struct fs *fs, const struct store_info *info, struct
 	return r < 0 ? r : secret_problems(fs, out);
 }
 
-/* Kubo's errors end with the texts that Go has for ENOSPC and EDQUOT. */
-static bool is_disk_full(const struct status_row *row)
-{
-	static const char space[] = "no space left on device", quota[] = "disk quota exceeded";
-
-	return memmem(row->error, row->error_len, space, strlen(space)) ||
-	       memmem(row->error, row->error_len, quota, strlen(quota));
-}
-
 /* Whether a pin failed because of Kubo's disk. Small ones may still succeed. */
 static bool is_kubo_full(struct fs *fs)
 {
@@ -179,7 +170,8 @@ static bool is_kubo_full(struct fs *fs)
 	for (int i = 0; !found && i < ERRORS_SEARCHED; i++) {
 		if (status_next(txn, STATUS_PIN_ERROR, &place) < 0)
 			break;
-		found = status_get(txn, place.serial, &row) == 0 && is_disk_full(&row);
+		found = status_get(txn, place.serial, &row) == 0 &&
+			status_failure(&row) == FAULT_DISK_FULL;
 	}
 	store_read_end(txn);
 	return found;

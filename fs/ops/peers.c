@@ -103,11 +103,11 @@ static void add_heads(struct fs *fs, const struct peerid *peer, json_t *json)
 
 /* Clears the field "error" if it equals @error. This file shows no error for a peer or a Kubo that
  * has not been queried yet. */
-static void clear_error(json_t *json, const char *error)
+static void clear_placeholder(json_t *json)
 {
-	const char *text = json_string_value(json_object_get(json, "error"));
+	const json_t *error = json_object_get(json, "error");
 
-	if (text && strcmp(text, error) == 0)
+	if (status_fault(json_string_value(error), json_string_length(error)) == FAULT_NOT_ASKED)
 		json_object_set_new(json, "error", json_string(""));
 }
 
@@ -123,8 +123,8 @@ static int render_peer(struct call *call, uint64_t ino, struct buf *out, int64_t
 	if (!find_serial(call->fs, node_serial(ino), false, &peer))
 		return -ESTALE;
 	json = cluster_member_json(cluster, &peer);
-	clear_error(json, SHOWN_NOT_ASKED);
-	clear_error(json_object_get(json, "ipfs"), SHOWN_KUBO_NOT_ASKED);
+	clear_placeholder(json);
+	clear_placeholder(json_object_get(json, "ipfs"));
 	if (peerid_equal(&peer, self_of(call->fs))) {
 		add_connection(json, &self);
 	} else if (!cluster_find_member(cluster, &peer, add_connection, json)) {
