@@ -32,7 +32,7 @@ struct attempt {
 
 const char *handshake_advice(const struct err *why, bool is_invited)
 {
-	if (!strstr(why->msg, "another cluster secret"))
+	if (why->cause != ERR_OTHER_SECRET)
 		return "Check that the peer runs, and that no firewall closes this port. If it "
 		       "is behind NAT, join through another peer";
 	return is_invited ? "The secret differs from that of the invitation: ask for a new one"

@@ -178,9 +178,10 @@ void http_fail(struct http_request *rq, unsigned status, const char *fmt, ...)
 
 void http_fail_with(struct http_request *rq, int r, const struct err *e)
 {
-	const char *text = e && e->code ? e->msg : strerror(-r);
-
-	http_fail(rq, strcmp(text, "pin is not part of the pinset") == 0 ? 404 : 500, "%s", text);
+	if (e && e->code)
+		http_fail(rq, e->cause == ERR_NOT_PINNED ? 404 : 500, "%s", e->msg);
+	else
+		http_fail(rq, 500, "%s", strerror(-r));
 }
 
 void http_reply_result(struct http_request *rq, int r, struct buf *body, const struct err *e)

@@ -263,7 +263,7 @@ void http_fail(struct http_request *rq, unsigned status, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* Replies with the message in @e, or with the text of the -errno @r if @e is NULL or unset. The
- * status is 404 for the error "pin is not part of the pinset", and otherwise 500. */
+ * status is 404 for the cause ERR_NOT_PINNED, and otherwise 500. */
 void http_fail_with(struct http_request *rq, int r, const struct err *e);
 
 /* Adds a header to a reply that is prepared but not sent yet. Functions such as http_reply_json

@@ -151,11 +151,15 @@ static int read_result(struct kubo_call *call, const struct http_answer *answer,
 			r = -ECONNABORTED;
 		else
 			r = -EREMOTEIO;
-		return err_set(e, r, "IPFS error (%.*s). Code: %d. Message: %.*s%s", PATH_SHOWN,
-			       (const char *)call->path.data, answer->code, 256, call->error.msg,
-			       strstr(call->error.msg, "API.Authorizations")
-				   ? " Set ipfs_connector.ipfshttp.auth_secret."
-				   : "");
+		err_set(e, r, "IPFS error (%.*s). Code: %d. Message: ", PATH_SHOWN,
+			(const char *)call->path.data, answer->code);
+		e->quoted_at = (unsigned)strlen(e->msg);
+		snprintf(e->msg + e->quoted_at, sizeof(e->msg) - e->quoted_at, "%.256s%s",
+			 call->error.msg,
+			 strstr(call->error.msg, "API.Authorizations")
+			     ? " Set ipfs_connector.ipfshttp.auth_secret."
+			     : "");
+		return r;
 	}
 	r = stream_end(&call->stream, e);
 	if (r < 0)

@@ -33,8 +33,8 @@ int scan_fail(const struct scan *scan, int code, size_t at, const char *fmt, ...
 	vsnprintf(reason, sizeof(reason), fmt, ap);
 	va_end(ap);
 	position(scan, at, &line, &column);
-	return err_set(scan->e, code, "line %llu, column %llu: %s", (unsigned long long)line,
-		       (unsigned long long)column, reason);
+	return err_set_cause(scan->e, code, ERR_AT_POSITION, "line %llu, column %llu: %s",
+			     (unsigned long long)line, (unsigned long long)column, reason);
 }
 
 /* Whether the text continues with another quotation mark than JSON's, as Python and word processors

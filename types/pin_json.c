@@ -402,7 +402,7 @@ static int decode_at(const char *text, size_t n, uint64_t line, uint64_t column,
 	};
 	int r = decode(&decoder, loose);
 
-	return r < 0 ? err_set(e, r, "%s", why.msg) : 0;
+	return r < 0 ? err_copy(e, r, &why) : 0;
 }
 
 int pin_json_decode(const char *text, size_t n, struct pin *pin, enum pin_mode *mode,

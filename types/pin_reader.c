@@ -31,8 +31,8 @@ void pin_reader_deinit(struct pin_reader *reader)
 
 int reader_fail_at(const struct text_pos *pos, int code, const char *why, struct err *e)
 {
-	return err_set(e, code, "line %llu, column %llu: %s", (unsigned long long)pos->line,
-		       (unsigned long long)pos->column, why);
+	return err_set_cause(e, code, ERR_AT_POSITION, "line %llu, column %llu: %s",
+			     (unsigned long long)pos->line, (unsigned long long)pos->column, why);
 }
 
 /* ---- finding the end of a value or line ---- */
@@ -196,7 +196,7 @@ static int feed(struct pin_reader *reader, const void *data, size_t n, pin_reade
 		struct err *e)
 {
 	struct err why = { 0 };
-	const char *text, *file;
+	const char *text;
 	int decoded, ret = 0;
 	size_t len;
 
@@ -212,11 +212,10 @@ static int feed(struct pin_reader *reader, const void *data, size_t n, pin_reade
 			return ret;
 		text_pos_advance(&reader->pos, text, (size_t)ret);
 	}
-	if (decoded < 0) { /* a command that converts the file needs to know where to write it */
-		file = strstr(why.msg, " FILE");
-		return err_set(e, decoded, "%s%s%s", why.msg, file && !file[5] ? " > " : "",
-			       file && !file[5] ? reader->target : "");
-	}
+	if (decoded < 0 && why.cause == ERR_CONVERTIBLE)
+		return err_set(e, decoded, "%s > %s", why.msg, reader->target);
+	if (decoded < 0)
+		return err_copy(e, decoded, &why);
 	ret = !data && reader->is_line ? end_part(reader, fn, arg, e) : 0;
 	if (ret == 0 && !data)
 		ret = check_end(reader, e);

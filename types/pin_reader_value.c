@@ -340,8 +340,8 @@ int reader_take_line(struct pin_reader *reader, const char *text, size_t n, pin_
 
 	begin_listed(reader);
 	ret = reader_line(reader, text, n, &why);
-	if (ret < 0 && strncmp(why.msg, "line ", 5) == 0) /* the error is in its options */
-		return err_set(e, ret, "%s", why.msg);
+	if (ret < 0 && why.cause == ERR_AT_POSITION) /* the error is in its options */
+		return err_copy(e, ret, &why);
 	if (ret < 0 && reader->wrong)
 		text_pos_advance(&at, text, (size_t)(reader->wrong - text));
 	if (ret < 0)

@@ -4,16 +4,43 @@
 #include <stdio.h>
 #include <string.h>
 
+__attribute__((format(printf, 4, 0))) static void set(struct err *e, int code, enum err_cause cause,
+						      const char *fmt, va_list ap)
+{
+	if (!e)
+		return;
+	e->code = code;
+	e->cause = cause;
+	e->quoted_at = 0;
+	vsnprintf(e->msg, sizeof(e->msg), fmt, ap);
+}
+
 int err_set(struct err *e, int code, const char *fmt, ...)
 {
 	va_list ap;
 
-	if (!e)
-		return code;
-	e->code = code;
 	va_start(ap, fmt);
-	vsnprintf(e->msg, sizeof(e->msg), fmt, ap);
+	set(e, code, ERR_OTHER, fmt, ap);
 	va_end(ap);
+	return code;
+}
+
+int err_set_cause(struct err *e, int code, enum err_cause cause, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	set(e, code, cause, fmt, ap);
+	va_end(ap);
+	return code;
+}
+
+int err_copy(struct err *e, int code, const struct err *from)
+{
+	if (e) {
+		*e = *from;
+		e->code = code;
+	}
 	return code;
 }
 
@@ -33,6 +60,11 @@ int err_wrap(struct err *e, int code, const char *fmt, ...)
 	/* Messages over the limit lose their end, because the context is more useful. */
 	if (snprintf(e->msg, sizeof(e->msg), "%s: %s", context, inner) < 0)
 		e->msg[0] = '\0';
+	e->cause = ERR_OTHER;
+	if (e->quoted_at > 0)
+		e->quoted_at += (unsigned)(strlen(context) + strlen(": "));
+	if (e->quoted_at > strlen(e->msg))
+		e->quoted_at = 0;
 	return e->code;
 }
 

@@ -18,20 +18,45 @@
  */
 #pragma once
 
+/* Tells apart errors with the same code, for callers that act on the difference. No caller may
+ * search the message for that. */
+enum err_cause {
+	ERR_OTHER,
+	ERR_AT_POSITION,  /* Input is invalid, and the message has the line and the column. */
+	ERR_CONVERTIBLE,  /* The message ends with a command that prints the input as plain text. */
+	ERR_OTHER_SECRET, /* A dialled peer uses another cluster secret. */
+	ERR_NOT_PINNED,   /* The pinset lacks the pin that a request is about. */
+	ERR_FACTOR_MIN,   /* replication_factor_min is out of range. */
+	ERR_FACTOR_MAX,   /* replication_factor_max is out of range. */
+	ERR_FACTOR_ORDER, /* The minimum of the replication factors is above the maximum. */
+	ERR_FACTOR_MIXED, /* Only one of the replication factors is -1. */
+	ERR_EXPIRED,      /* A new expiry is in the past. */
+};
+
 /* An error with a message for users. */
 struct err {
 	int code; /* a negative errno, or 0 if no error is set */
 	char msg[512];
+	enum err_cause cause;
+	/* If @msg quotes the error of another program, the offset of that text. Otherwise 0. */
+	unsigned quoted_at;
 };
 
 /* Stores @code and the formatted message in @e, unless @e is NULL. Returns @code, so that callers
  * can write "return err_set(...)". Any thread may call it. */
 int err_set(struct err *e, int code, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 
+/* Works like err_set, and also stores @cause. */
+int err_set_cause(struct err *e, int code, enum err_cause cause, const char *fmt, ...)
+    __attribute__((format(printf, 4, 5)));
+
+/* Copies @from to @e, with @code in place of its code, unless @e is NULL. Returns @code. */
+int err_copy(struct err *e, int code, const struct err *from);
+
 /*
  * Prefixes the message in @e with the formatted text and ": ", and returns @e->code. If @e holds no
  * error yet, first sets it to @code, with strerror's text as the message. If @e is NULL, only
- * returns @code.
+ * returns @code. The result is the error of a larger operation, so its cause is ERR_OTHER.
  */
 int err_wrap(struct err *e, int code, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 

@@ -15,29 +15,31 @@ struct signature {
 	uint8_t n;
 	enum plain_encoding encoding; /* PLAIN_UNDECIDED rejects the file with @reason */
 	const char *reason;
+	const char *command; /* prints a rejected file as plain text; may be NULL */
 };
 
 #define WEB_PAGE "a web page: save the table in it as CSV"
 
 /* If one signature is a prefix of another, the longer one comes first. */
 static const struct signature signatures[] = {
-	{ "\xef\xbb\xbf", 3, PLAIN_UTF8, NULL },
-	{ "\xff\xfe\0\0", 4, PLAIN_UNDECIDED, "UTF-32 text: convert it: iconv -t UTF-8 FILE" },
-	{ "\0\0\xfe\xff", 4, PLAIN_UNDECIDED, "UTF-32 text: convert it: iconv -t UTF-8 FILE" },
-	{ "\xff\xfe", 2, PLAIN_UTF16_LE, NULL },
-	{ "\xfe\xff", 2, PLAIN_UTF16_BE, NULL },
-	{ "\x1f\x8b", 2, PLAIN_UNDECIDED, "gzip data: decompress it first: gzip -dc FILE" },
-	{ "\x28\xb5\x2f\xfd", 4, PLAIN_UNDECIDED, "zstd data: decompress it first: zstd -dc FILE" },
+	{ "\xef\xbb\xbf", 3, PLAIN_UTF8, NULL, NULL },
+	{ "\xff\xfe\0\0", 4, PLAIN_UNDECIDED, "UTF-32 text: convert it", "iconv -t UTF-8 FILE" },
+	{ "\0\0\xfe\xff", 4, PLAIN_UNDECIDED, "UTF-32 text: convert it", "iconv -t UTF-8 FILE" },
+	{ "\xff\xfe", 2, PLAIN_UTF16_LE, NULL, NULL },
+	{ "\xfe\xff", 2, PLAIN_UTF16_BE, NULL, NULL },
+	{ "\x1f\x8b", 2, PLAIN_UNDECIDED, "gzip data: decompress it first", "gzip -dc FILE" },
+	{ "\x28\xb5\x2f\xfd", 4, PLAIN_UNDECIDED, "zstd data: decompress it first",
+	  "zstd -dc FILE" },
 	{ "\xfd"
 	  "7zXZ\0",
-	  6, PLAIN_UNDECIDED, "xz data: decompress it first: xz -dc FILE" },
-	{ "BZh91AY&SY", 10, PLAIN_UNDECIDED, "bzip2 data: decompress it first: bzip2 -dc FILE" },
-	{ "\x04\x22\x4d\x18", 4, PLAIN_UNDECIDED, "lz4 data: decompress it first: lz4 -dc FILE" },
+	  6, PLAIN_UNDECIDED, "xz data: decompress it first", "xz -dc FILE" },
+	{ "BZh91AY&SY", 10, PLAIN_UNDECIDED, "bzip2 data: decompress it first", "bzip2 -dc FILE" },
+	{ "\x04\x22\x4d\x18", 4, PLAIN_UNDECIDED, "lz4 data: decompress it first", "lz4 -dc FILE" },
 	{ "PK\x03\x04", 4, PLAIN_UNDECIDED,
-	  "a ZIP archive: unpack it first, or save the spreadsheet as CSV" },
-	{ "<!DOCTYPE", 9, PLAIN_UNDECIDED, WEB_PAGE },
-	{ "<!doctype", 9, PLAIN_UNDECIDED, WEB_PAGE },
-	{ "<html", 5, PLAIN_UNDECIDED, WEB_PAGE },
+	  "a ZIP archive: unpack it first, or save the spreadsheet as CSV", NULL },
+	{ "<!DOCTYPE", 9, PLAIN_UNDECIDED, WEB_PAGE, NULL },
+	{ "<!doctype", 9, PLAIN_UNDECIDED, WEB_PAGE, NULL },
+	{ "<html", 5, PLAIN_UNDECIDED, WEB_PAGE, NULL },
 };
 
 /* Detects the encoding from the first bytes, and returns the length of the byte-order mark. The
@@ -51,7 +53,10 @@ static size_t detect_encoding(struct plain_text *decoder, const uint8_t *data, s
 		if (memcmp(data, signature->bytes, n < signature->n ? n : signature->n) != 0 ||
 		    (n < signature->n && last))
 			continue;
-		if (n >= signature->n && signature->reason)
+		if (n >= signature->n && signature->command)
+			err_set_cause(&decoder->failed, -EINVAL, ERR_CONVERTIBLE, "%s: %s",
+				      signature->reason, signature->command);
+		else if (n >= signature->n && signature->reason)
 			err_set(&decoder->failed, -EINVAL, "%s", signature->reason);
 		else if (n >= signature->n)
 			decoder->encoding = signature->encoding;
@@ -196,7 +201,7 @@ static int decode(struct plain_text *decoder, const uint8_t *data, size_t n, boo
 	*ret = "";
 	*ret_n = 0;
 	if (decoder->failed.code < 0)
-		return err_set(e, decoder->failed.code, "%s", decoder->failed.msg);
+		return err_copy(e, decoder->failed.code, &decoder->failed);
 	buf_reset(&decoder->out);
 	buf_reset(&decoder->joined);
 	if (joined.len > 0) {
@@ -231,9 +236,7 @@ static int decode(struct plain_text *decoder, const uint8_t *data, size_t n, boo
 		err_wrap(&decoder->failed, 0, "line %llu, column %llu",
 			 (unsigned long long)decoder->pos.line,
 			 (unsigned long long)decoder->pos.column);
-	return decoder->failed.code < 0
-		   ? err_set(e, decoder->failed.code, "%s", decoder->failed.msg)
-		   : 0;
+	return decoder->failed.code < 0 ? err_copy(e, decoder->failed.code, &decoder->failed) : 0;
 }
 
 void plain_text_init(struct plain_text *decoder)

@@ -76,7 +76,7 @@ static int decide_unpin(const struct store_txn *txn, struct cluster_change *chan
 	if (r == -ENOENT && item->if_pinned)
 		return 0;
 	if (r == -ENOENT)
-		return err_set(e, -ENOENT, "pin is not part of the pinset");
+		return err_set_cause(e, -ENOENT, ERR_NOT_PINNED, "pin is not part of the pinset");
 	if (r < 0)
 		return r;
 	if (item->read_ns && item->read_ns != row.changed_ns)

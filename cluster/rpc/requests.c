@@ -205,7 +205,7 @@ static int recover_here(struct cluster_request *rq, struct survey_call *call)
 	pin_init(&pin);
 	r = cluster_read_pin(cluster, cid, &pin);
 	if (r == -ENOENT)
-		err_set(&rq->error, r, "pin is not part of the pinset");
+		err_set_cause(&rq->error, r, ERR_NOT_PINNED, "pin is not part of the pinset");
 	else if (r == 0 && !cluster->tracker)
 		r = err_set(&rq->error, -EROFS, "this peer is offline and does not use Kubo");
 	if (r == 0 && pin.replication_min == -1)

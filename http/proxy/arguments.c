@@ -11,8 +11,6 @@
 #include "types/cid_text.h"
 #include "util/spelling.h"
 
-#define KUBO_SAYS ". Message: "
-
 /* ---- the form ---- */
 
 static int form_each_line(char *text, char *end, int (*each)(void *arg, const char *line),
@@ -107,10 +105,10 @@ static void on_resolved(struct http_request *rq, struct cluster_request *peer_rq
 	struct arguments *args = rq->arg;
 
 	if (status < 0) {
-		const char *text = peer_rq->error.code ? peer_rq->error.msg : strerror(-status);
-		const char *kubo = strstr(text, KUBO_SAYS); /* the part that ipfs prints */
+		const struct err *e = &peer_rq->error;
 
-		http_fail(rq, 500, "%s", kubo ? kubo + strlen(KUBO_SAYS) : text);
+		/* Kubo's own words are what ipfs prints without the proxy. */
+		http_fail(rq, 500, "%s", e->code ? e->msg + e->quoted_at : strerror(-status));
 		return;
 	}
 	cid_copy(&args->cids[args->at++], &peer_rq->resolve.cid);

@@ -117,20 +117,19 @@ bool rest_is_local(const struct http_request *rq)
 
 /* ---- reasons of errors ---- */
 
-#define FACTOR_MIN "replication_factor_min "
-#define FACTOR_MAX "replication_factor_max "
-
-/* Texts that begin with the first one are replaced. */
-static const char *const reasons[][2] = {
-	{ FACTOR_MIN "must be -1 or at least 1", "cluster." FACTOR_MIN "is wrong" },
-	{ FACTOR_MAX "must be -1 or at least 1", "cluster." FACTOR_MAX "is wrong" },
-	{ FACTOR_MIN "is larger than max", "cluster." FACTOR_MIN "is larger than max" },
-	{ FACTOR_MIN "and max must be -1",
-	  "cluster." FACTOR_MIN "and max must be -1 when one of them is" },
-	{ "expire_at is in the past", "pin.ExpireAt set before current time" },
-	{ "unrecognized hash function", "hash function name not known" },
+/* The words of ipfs-cluster-service for errors of pinfs. */
+static const char *const reasons[] = {
+	[ERR_FACTOR_MIN] = "cluster.replication_factor_min is wrong",
+	[ERR_FACTOR_MAX] = "cluster.replication_factor_max is wrong",
+	[ERR_FACTOR_ORDER] = "cluster.replication_factor_min is larger than max",
+	[ERR_FACTOR_MIXED] =
+	    "cluster.replication_factor_min and max must be -1 when one of them is",
+	[ERR_EXPIRED] = "pin.ExpireAt set before current time",
 };
 
+#define KUBO_UNKNOWN_HASH "unrecognized hash function"
+
+/* The texts that this function searches are those of Kubo. */
 void rest_set_reason(struct err *e)
 {
 	char expected[128], got[128];
@@ -143,7 +142,8 @@ void rest_set_reason(struct err *e)
 		   expected, got) == 2)
 		snprintf(e->msg, sizeof(e->msg),
 			 "mismatch in content integrity, name: %s, data: %s", expected, got);
-	for (size_t i = 0; i < ARRAY_LEN(reasons); i++)
-		if (strncmp(e->msg, reasons[i][0], strlen(reasons[i][0])) == 0)
-			snprintf(e->msg, sizeof(e->msg), "%s", reasons[i][1]);
+	if (strncmp(e->msg, KUBO_UNKNOWN_HASH, strlen(KUBO_UNKNOWN_HASH)) == 0)
+		err_set(e, e->code, "hash function name not known");
+	if ((size_t)e->cause < ARRAY_LEN(reasons) && reasons[e->cause])
+		err_set(e, e->code, "%s", reasons[e->cause]);
 }

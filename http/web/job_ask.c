@@ -79,7 +79,7 @@ int job_ask(struct job *job, struct cluster_request **request, int64_t until_ms)
 		*request = question->request;
 		question->request = NULL;
 		if (r < 0 && (*request)->error.code != 0)
-			err_set(&job->client.error, r, "%s", (*request)->error.msg);
+			err_copy(&job->client.error, r, &(*request)->error);
 	}
 	leave(question);
 	return r;

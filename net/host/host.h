@@ -143,7 +143,7 @@ size_t host_addresses_of(struct host *host, const struct peerid *peer, struct mu
 /*
  * Receives the result of host_connect. @status is 0 if the peer is connected and has reported its
  * protocols. Otherwise @why has the reason, and @status is -ENOMEM or one of these:
- *   -EHOSTUNREACH  no address of the peer could be reached
+ *   -EHOSTUNREACH  no address of the peer could be reached, perhaps for ERR_OTHER_SECRET
  *   -ECANCELED     host_close was called
  *   -EPROTO        identify has failed, but the peer is connected and streams can be opened
  *   -ECONNRESET    the peer disconnected before identify was complete

@@ -210,6 +210,8 @@ static void add_target_error(struct dial *dial, const struct sockaddr *where, co
 	format_sockaddr(where, text);
 	err_wrap(&e, e.code, "%s", text);
 	add_error(dial, e.msg);
+	if (why->code == -ENONET)
+		dial->why.cause = ERR_OTHER_SECRET;
 }
 
 static void try_next(struct dial *dial)

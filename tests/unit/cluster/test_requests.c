@@ -454,6 +454,7 @@ TEST_WITH(a_recovery_fails_if_no_holder_can_be_reached, setup, teardown)
 	recover(f);
 	assert_int_equal(-ENOENT, ended);
 	assert_string_equal("pin is not part of the pinset", f->query.rq.error.msg);
+	assert_int_equal(ERR_NOT_PINNED, f->query.rq.error.cause);
 	f->pin.replication_min = f->pin.replication_max = 2;
 	f->pin.allocations = allocated;
 	f->pin.n_allocations = 2;

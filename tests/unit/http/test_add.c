@@ -86,7 +86,11 @@ static void assert_reason(const char *text, const char *expected)
 
 TEST(reasons_have_the_words_of_the_reference)
 {
-	assert_reason("expire_at is in the past", "pin.ExpireAt set before current time");
+	struct err e;
+
+	err_set_cause(&e, -EINVAL, ERR_EXPIRED, "any words");
+	rest_set_reason(&e);
+	assert_string_equal(e.msg, "pin.ExpireAt set before current time");
 	assert_reason("import failed after block \"a\": unexpected EOF", "unexpected EOF");
 	assert_reason(
 	    "import failed at block \"a\": mismatch in content integrity, expected: b, got: c",

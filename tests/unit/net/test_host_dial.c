@@ -236,6 +236,7 @@ FIXED_TEST(another_secret_is_told_and_counted)
 	until(f, f->a->h->n_conns == 0);
 	/* The side that detects the error first closes; the other may only see that. */
 	assert_true(node_counts(f->a).bad_first_token + node_counts(f->c).bad_first_token >= 1);
+	assert_int_equal(node_counts(f->c).bad_first_token > 0, call.why.cause == ERR_OTHER_SECRET);
 	assert_int_equal(0, f->a->ups + f->c->ups);
 	assert_int_equal(1, node_counts(f->a).accepted);
 }

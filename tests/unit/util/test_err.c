@@ -27,6 +27,24 @@ TEST(wrap_puts_the_context_in_front)
 	assert_string_equal("import: pin 7: no file", e.msg);
 }
 
+TEST(a_copy_keeps_the_cause_and_a_context_keeps_the_quoted_text)
+{
+	struct err e = { 0 }, copy;
+
+	err_set_cause(&e, -ENOENT, ERR_NOT_PINNED, "Kubo says: no");
+	e.quoted_at = strlen("Kubo says: ");
+	assert_int_equal(-EIO, err_copy(&copy, -EIO, &e));
+	assert_int_equal(ERR_NOT_PINNED, copy.cause);
+	err_wrap(&copy, -EIO, "pin %d", 7);
+	assert_int_equal(ERR_OTHER, copy.cause);
+	assert_string_equal("no", copy.msg + copy.quoted_at);
+	err_wrap(&copy, -EIO, "%500s", "a context that leaves no room");
+	assert_int_equal(0, copy.quoted_at);
+	err_set(&e, -EIO, "another error");
+	assert_int_equal(ERR_OTHER, e.cause);
+	assert_int_equal(0, e.quoted_at);
+}
+
 TEST(wrap_of_an_unset_error_gives_the_text_of_its_code)
 {
 	struct err e = { 0 };
