@@ -45,8 +45,10 @@
 #include "http/front.h"
 #include "net/host/peerstore.h"
 #include "store/restore.h"
+#include "util/clock.h"
 #include "util/container.h"
 #include "util/path.h"
+#include "util/rfc3339.h"
 
 #define LOG_AREA "daemon"
 #include "util/log.h"
@@ -237,6 +239,8 @@ static void on_tick(uv_timer_t *timer)
 	if (!daemon->no_writing && cluster_complete(daemon->cluster, NULL) == 0) {
 		spare_tick(&daemon->spare, daemon->store, &daemon->loop);
 		repo_dump_tick(&daemon->repo_dump, &daemon->loop);
+		setback_tick(&daemon->spare.setback, daemon->store,
+			     cluster_is_in_step(daemon->cluster));
 	}
 	fs_tick(daemon->fs);
 	if (daemon->ticks++ % TICKS_OF_REST == 0) {
@@ -259,6 +263,19 @@ static void watch_mount(struct daemon *daemon)
 		daemon->mounts = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
 }
 
+/* A crash loses nothing, but a backup of a running peer looks the same, and is older. */
+static void log_unclean_shutdown(struct store *store)
+{
+	char time[RFC3339_LEN + 1] = "an unknown time";
+	struct store_info info;
+
+	if (store_info_read(store, &info) == 0)
+		rfc3339_format(info.changed_ns / NS_PER_S, time);
+	log_warn("unclean shutdown detected; continuing with the stored pinset, whose last change "
+		 "is of %s",
+		 time);
+}
+
 static int open_store(struct daemon *daemon, struct err *e)
 {
 	struct store_options options = store_options(daemon);
@@ -276,6 +293,8 @@ static int open_store(struct daemon *daemon, struct err *e)
 		return r;
 	if (!daemon->opt->offline && !daemon->opt->read_only)
 		repo_dump_init(&daemon->repo_dump, daemon->store, &daemon->config->kubo);
+	else if (!daemon->opt->offline || !daemon->opt->read_only) /* The pinset can change. */
+		repo_dump_protect(daemon->store, &daemon->config->kubo);
 	if (daemon->spare.recovered && !daemon->no_writing) {
 		r = go_store_take_again(daemon->config, daemon->store, e);
 		if (r < 0)
@@ -286,7 +305,7 @@ static int open_store(struct daemon *daemon, struct err *e)
 	if (r < 0)
 		return r;
 	if (store_was_killed(daemon->store) && !daemon->spare.recovered)
-		log_warn("unclean shutdown detected; no acknowledged change was lost");
+		log_unclean_shutdown(daemon->store);
 	return 0;
 }
 

@@ -71,19 +71,32 @@ static int set_aside(const char *file, int64_t changed_ns)
 	return 0;
 }
 
-/* Examines the @file that an earlier run may have left. Sets dump->saved_ns if the file has the
- * pinset that @info describes. Returns 0 or -errno. */
-static int check_earlier(struct repo_dump *dump, const char *file, const struct store_info *info)
+/* Sets *@ret to the dump of this store in @folder. The first call examines the file that an earlier
+ * run may have left, and sets dump->saved_ns if it has the pinset of the start. Returns 0 or
+ * -errno. */
+static int claim_file(struct repo_dump *dump, const char *folder, struct path *ret)
 {
-	struct stat st;
+	char name[REPO_DUMP_NAME_MAX];
 	int64_t changed_ns;
+	struct stat st;
+	int r = repo_dump_name(dump->store, name);
 
-	if (stat(file, &st) < 0)
-		return errno == ENOENT ? 0 : -errno;
+	if (r < 0)
+		return r;
+	*ret = path_in(folder, name);
+	if (dump->has_checked)
+		return 0;
+	if (stat(ret->s, &st) < 0) {
+		dump->has_checked = errno == ENOENT;
+		return dump->has_checked ? 0 : -errno;
+	}
 	changed_ns = clock_ns_of(st.st_mtim.tv_sec, st.st_mtim.tv_nsec);
-	if (changed_ns == info->changed_ns && (uint64_t)st.st_size == info->export_bytes)
+	if (changed_ns == dump->opened.changed_ns &&
+	    (uint64_t)st.st_size == dump->opened.export_bytes)
 		dump->saved_ns = changed_ns;
-	return changed_ns > dump->opened_ns ? set_aside(file, changed_ns) : 0;
+	r = changed_ns > dump->opened.changed_ns ? set_aside(ret->s, changed_ns) : 0;
+	dump->has_checked = r == 0;
+	return r;
 }
 
 /* Returns 0 if the disk keeps its floor after @bytes were written, -ENOSPC if not, or -errno. */
@@ -160,21 +173,15 @@ out:
 /* Brings the dump in @folder up to date. Returns 0 or -errno. */
 static int update_in(struct repo_dump *dump, const char *folder)
 {
-	char name[REPO_DUMP_NAME_MAX];
 	struct store_info info;
 	struct path file;
-	int r = repo_dump_name(dump->store, name);
+	int r = claim_file(dump, folder, &file);
 
 	if (r < 0)
 		return r;
 	r = store_info_read(dump->store, &info);
 	if (r < 0)
 		return r;
-	file = path_in(folder, name);
-	r = dump->has_checked ? 0 : check_earlier(dump, file.s, &info);
-	if (r < 0)
-		return r;
-	dump->has_checked = true;
 	if (dump->saved_ns == info.changed_ns) {
 		dump->pause_ms = 0;
 		return 0;
@@ -188,19 +195,18 @@ static void update(struct repo_dump *dump)
 	int r;
 
 	dump->pause_ms = PAUSE_MS;
-	if (!repo_dump_folder(dump->kubo, &folder))
+	r = repo_dump_folder(dump->kubo, &folder) ? update_in(dump, folder.s) : 0;
+	if (r == -ECANCELED || r == -EINPROGRESS)
 		return;
-	r = update_in(dump, folder.s);
-	/* Other parts report a repository that has disappeared. */
-	if (r == -ECANCELED || r == -EINPROGRESS || r == -ENOENT)
-		return;
-	if (r < 0 && !dump->has_failed)
+	if (r == -ENOENT) /* Other parts report a repository that has disappeared. */
+		r = 0;
+	dump->pause_ms = wear_retry_ms(r, dump->pause_ms);
+	if (atomic_exchange(&dump->failure, r) == 0 && r < 0)
 		log_warn("cannot update the dump of the pinset in %s: %s. A recovery from that "
 			 "folder would lack the latest pins. %s; pinfs keeps trying",
 			 folder.s, strerror(-r),
 			 store_lacks_space(r) ? "Free some space"
 					      : "Check the folder and its disk");
-	dump->has_failed = r < 0;
 }
 
 /* ---- when to write ---- */
@@ -230,12 +236,24 @@ static void update_after(uv_work_t *work, int cancelled)
 
 void repo_dump_init(struct repo_dump *dump, struct store *store, const struct kubo_config *kubo)
 {
-	struct store_info info;
-
-	store_info_read(store, &info); /* After a failure, the time 0 keeps any earlier dump. */
+	/* After a failure, the time 0 keeps any earlier dump. */
+	store_info_read(store, &dump->opened);
 	dump->store = store;
 	dump->kubo = kubo;
-	dump->opened_ns = info.changed_ns;
+}
+
+void repo_dump_protect(struct store *store, const struct kubo_config *kubo)
+{
+	struct repo_dump dump = { 0 };
+	struct path folder, file;
+	int r;
+
+	repo_dump_init(&dump, store, kubo);
+	r = repo_dump_folder(kubo, &folder) ? claim_file(&dump, folder.s, &file) : 0;
+	if (r < 0 && r != -ENOENT)
+		log_warn("cannot protect the dump of the pinset in %s: %s. If this peer was "
+			 "restored from a backup, copy that dump elsewhere",
+			 folder.s, strerror(-r));
 }
 
 void repo_dump_tick(struct repo_dump *dump, uv_loop_t *loop)

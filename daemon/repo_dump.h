@@ -5,7 +5,7 @@
  *
  * The name of the file contains a part of the store's ID, so a peer never overwrites the dump of
  * another peer. The file's mtime is the time of the pinset's last change. No dump is ever deleted,
- * or replaced by an empty one.
+ * or replaced by an empty one. A dump that is newer than the store at the start gets another name.
  *
  * Threads: the main thread. Writing runs in libuv's thread pool, except in repo_dump_finish.
  * Ownership: the caller owns the struct, which starts zeroed and holds no resources.
@@ -29,17 +29,17 @@
 struct repo_dump {
 	struct store *store; /* It is NULL if this peer writes no dump. */
 	const struct kubo_config *kubo;
-	int64_t opened_ns; /* The time of the pinset's last change when the store was opened. */
+	struct store_info opened; /* The counters of the pinset when the store was opened. */
+	atomic_int failure; /* The -errno of the last attempt that has come to a result, or 0. */
 	uv_work_t work;
 	bool busy;         /* True while the thread pool writes the dump. */
 	atomic_bool abort; /* Tells the thread pool to stop writing. */
 	int64_t next_ms;   /* The earliest time (clock_mono_ms) for the next write. */
 
-	bool has_checked; /* True once the file of an earlier run was compared with @opened_ns. */
+	bool has_checked; /* True once the file of an earlier run was compared with @opened. */
 	/* The time of the last change that the file is known to contain, or 0. */
 	int64_t saved_ns;
 	int64_t pause_ms; /* The pause that must follow the last attempt. */
-	bool has_failed;  /* True if a failure was logged, and no write has succeeded since. */
 };
 
 /* Sets *@ret to the repository of the Kubo that @kubo names. Returns false if that repository is
@@ -53,6 +53,11 @@ int repo_dump_name(struct store *store, char ret[REPO_DUMP_NAME_MAX]);
 /* Enables the dump. Call it before the pinset can change, and not for a peer that is offline or
  * read-only. @store and @kubo must stay valid until repo_dump_finish has returned. */
 void repo_dump_init(struct repo_dump *dump, struct store *store, const struct kubo_config *kubo);
+
+/* Renames a dump that is newer than @store. A peer that writes no dump calls this in place of
+ * repo_dump_init, because after its changes, the next run could not tell that the dump was newer.
+ */
+void repo_dump_protect(struct store *store, const struct kubo_config *kubo);
 
 /* Starts writing the dump if the pinset has changed and the pause after the last write is over.
  * Call it each second, but only while the pinset is complete (cluster_complete). */

@@ -13,6 +13,7 @@
 #include "util/clock.h"
 #include "util/container.h"
 #include "util/path.h"
+#include "util/program.h"
 #include "util/rfc3339.h"
 #include "util/timer.h"
 
@@ -23,6 +24,8 @@
  */
 #define PAUSE_MS timer_ms("store_copy_pause", 60000)
 #define READ_BYTES_PER_MS 1000
+
+/* ---- the start ---- */
 
 /* The time of the last change in the copy, which its file has as mtime. 0: there is no copy. */
 static int64_t last_change(const struct spare *spare)
@@ -50,15 +53,97 @@ static const char *describe_loss(const struct store_options *store_options, int 
 										  : NULL;
 }
 
+static int verify_copy(const struct spare *spare, const struct store_options *store_options,
+		       enum store_depth depth, struct store_summary *ret)
+{
+	struct store_options copy = *store_options;
+
+	copy.folder = spare->folder;
+	return store_verify(&copy, depth, ret);
+}
+
+static void go_back(struct spare *spare, const struct store_options *store_options,
+		    const char *loss, const struct store_info *info)
+{
+	char time[RFC3339_LEN + 1] = "";
+
+	spare->recovered = true;
+	spare->copied_ns = 0; /* The first tick finds increments that the store lacks. */
+	setback_begin(&spare->setback, store_options, info);
+	rfc3339_format(info->changed_ns / NS_PER_S, time);
+	log_warn("%s/data.mdb is %s; continuing with the copy, whose last change is of %s. Any "
+		 "later changes are missing, unless another peer%s has them",
+		 spare->data_folder, loss, time, spare->is_raft ? " or the raft log" : "");
+}
+
+/* Continues with the copy, or else without pins, after store_verify has returned @status for the
+ * main store. Sets *@ret to the summary of the new main store, if there is one. */
+static int recover(struct spare *spare, const struct store_options *store_options, int status,
+		   const char *loss, struct store_summary *ret, struct err *e)
+{
+	struct store_summary copy;
+	int r = verify_copy(spare, store_options, STORE_WHOLE_IF_UNCLEAN, &copy);
+
+	if (r < 0 && store_options->read_only)
+		return 0;
+	if (r != -EBADMSG && r != -ENOTSUP && path_error_is_failure(r))
+		return err_set(
+		    e, r,
+		    "%s/data.mdb is %s, and its copy in %s cannot be read: %s. Check the "
+		    "disk. To start without pins, move the folder of the copy away",
+		    spare->data_folder, loss, spare->folder, strerror(-r));
+	if (r < 0 && status == -ENOENT)
+		return 0;
+	if (r < 0) {
+		spare->recovered = true;
+		log_warn("%s/data.mdb is %s; continuing without pins, since there is no usable "
+			 "copy. They return from the other peers, if there are any",
+			 spare->data_folder, loss);
+		return store_replace(store_options, NULL, e);
+	}
+	if (store_options->read_only) {
+		spare->in_use = true;
+		store_increments_advance(spare->folder, &copy.info); /* Opening warns of errors. */
+		go_back(spare, store_options, loss, &copy.info);
+		return 0;
+	}
+	/* The earliest possible time is noted first, so that a crash cannot hide the setback. */
+	setback_begin(&spare->setback, store_options, &copy.info);
+	r = store_replace(store_options, spare->folder, e);
+	if (r < 0)
+		return r;
+	r = store_verify(store_options, STORE_SUMMARY_ONLY, ret);
+	if (r < 0)
+		return err_sys(e, r, "cannot open the restored %s/data.mdb", spare->data_folder);
+	go_back(spare, store_options, loss, &ret->info);
+	return 0;
+}
+
+/* Finds out whose copy the folder has. @opened is zeroed if the main store is new. */
+static void identify_copy(struct spare *spare, const struct store_options *store_options,
+			  const struct store_summary *opened)
+{
+	struct store_summary copy;
+
+	if (stat(path_in(spare->folder, "data.mdb").s, &spare->known_file) < 0 ||
+	    verify_copy(spare, store_options, STORE_SUMMARY_ONLY, &copy) < 0)
+		return;
+	spare->found = copy.info;
+	spare->opened_revision = opened->info.revision;
+	if (memcmp(copy.id, opened->id, sizeof(copy.id)) == 0)
+		spare->origin = SPARE_OWN;
+	else if (verify_copy(spare, store_options, STORE_WHOLE_IF_UNCLEAN, &copy) == 0 &&
+		 store_increments_advance(spare->folder, &spare->found) == 0)
+		spare->origin = SPARE_FOREIGN;
+}
+
 int spare_recover(struct spare *spare, const char *config_folder,
 		  const struct store_options *store_options, struct err *e)
 {
-	struct store_options copy = *store_options;
-	int status = store_verify(store_options), r = 0;
+	struct store_summary opened = { 0 };
+	const int status = store_verify(store_options, STORE_WHOLE_IF_UNCLEAN, &opened);
 	const char *loss = describe_loss(store_options, status);
-	char time[RFC3339_LEN + 1] = "";
-	int copy_status;
-	bool has_copy;
+	int r = 0;
 
 	spare->data_folder = store_options->folder;
 	spare->is_raft = store_options->external_wal;
@@ -66,40 +151,74 @@ int spare_recover(struct spare *spare, const char *config_folder,
 	if (!spare->folder)
 		return err_sys(e, -ENOMEM, "starting");
 	spare->copied_ns = last_change(spare);
-	if (!loss)
-		return 0;
-	copy.folder = spare->folder;
-	copy_status = store_verify(&copy);
-	has_copy = copy_status == 0;
-	/* A start without pins would soon replace the copy, which may be intact. */
-	if (!store_options->read_only && copy_status != -EBADMSG && copy_status != -ENOTSUP &&
-	    path_error_is_failure(copy_status))
-		return err_set(
-		    e, copy_status,
-		    "%s/data.mdb is %s, and its copy in %s cannot be read: %s. Check the "
-		    "disk. To start without pins, move the folder of the copy away",
-		    spare->data_folder, loss, spare->folder, strerror(-copy_status));
-	if (!has_copy && (status == -ENOENT || store_options->read_only))
-		return 0;
-	spare->recovered = true;
-	spare->in_use = store_options->read_only;
-	if (!store_options->read_only)
-		r = store_replace(store_options, has_copy ? spare->folder : NULL, e);
-	if (r < 0)
-		return r;
-	if (has_copy) {
-		const int64_t changed_ns = store_increments_changed_ns(spare->folder);
+	setback_load(&spare->setback, spare->data_folder);
+	if (loss)
+		r = recover(spare, store_options, status, loss, &opened, e);
+	else if (opened.is_copy && !store_options->read_only)
+		go_back(spare, store_options, "taken from " SPARE_FOLDER " without its increments",
+			&opened.info);
+	if (r == 0 && !store_options->read_only)
+		identify_copy(spare, store_options, &opened);
+	return r;
+}
 
-		rfc3339_format((changed_ns != 0 ? changed_ns : last_change(spare)) / NS_PER_S,
-			       time);
-	}
-	log_warn("%s/data.mdb is %s; continuing %s%s. Other peers have the later changes",
-		 spare->data_folder, loss,
-		 has_copy ? "with the copy, whose last change is of "
-			  : "without pins, since there is no copy",
-		 has_copy ? time : "");
+/* ---- copies that must not be overwritten ---- */
+
+static bool is_known_file(const struct spare *spare, const struct stat *file)
+{
+	const struct stat *known = &spare->known_file;
+
+	return file->st_size == known->st_size && file->st_mtim.tv_sec == known->st_mtim.tv_sec &&
+	       file->st_mtim.tv_nsec == known->st_mtim.tv_nsec;
+}
+
+/* Returns whether the main store had all changes of the copy when the start found both. */
+static bool was_earlier_state(const struct spare *spare)
+{
+	struct store_info copy = spare->found;
+
+	if (spare->origin == SPARE_FOREIGN)
+		return copy.revision == 0; /* That store has never had a pin. */
+	return spare->origin == SPARE_OWN && store_increments_advance(spare->folder, &copy) == 0 &&
+	       copy.revision <= spare->opened_revision;
+}
+
+/* Renames the folder of the copy to the first unused name of the form store-copy.old.N. */
+static int set_aside(const struct spare *spare, struct err *e)
+{
+	char kept[sizeof(struct path) + 16], word[QUOTE_WORD_MAX];
+	struct stat st;
+	unsigned n = 0;
+
+	do
+		snprintf(kept, sizeof(kept), "%s.old.%u", spare->folder, n++);
+	while (lstat(kept, &st) == 0);
+	if (errno != ENOENT || rename(spare->folder, kept) < 0)
+		return err_set(e, -errno,
+			       "%s may have pins that this peer lacks, and cannot be renamed: %s. "
+			       "Move its files to another folder",
+			       spare->folder, strerror(errno));
+	log_warn("%s is not known to be an earlier state of this pinset, and may have pins that "
+		 "this peer lacks, so it is kept as %s. To print them, run: %s --export %s",
+		 SPARE_FOLDER, kept, program_command(), quote_shell(kept, word, sizeof(word)));
 	return 0;
 }
+
+/* Establishes the invariant before an update. A user can also put a copy there while pinfs runs. */
+static int protect_other_copy(const struct spare *spare, struct err *e)
+{
+	struct stat file;
+
+	if (stat(path_in(spare->folder, "data.mdb").s, &file) < 0)
+		return path_error_is_absence(-errno)
+			   ? 0
+			   : err_sys(e, -errno, "%s/data.mdb", spare->folder);
+	if (is_known_file(spare, &file) && (spare->may_update || was_earlier_state(spare)))
+		return 0;
+	return set_aside(spare, e);
+}
+
+/* ---- updates ---- */
 
 static uint64_t store_bytes(struct store *store)
 {
@@ -122,11 +241,19 @@ static void copy_work(uv_work_t *work)
 {
 	struct spare *spare = container_of(work, struct spare, work);
 	struct err e = { 0 };
-	int r = store_copy_update(spare->store, spare->folder, needs_new_copy(spare), &e);
+	int r = protect_other_copy(spare, &e);
 
-	if (r < 0 && r != spare->status && r != -ECANCELED && r != -EINPROGRESS)
-		log_err("%s", e.msg);
+	if (r == 0) {
+		r = store_copy_update(spare->store, spare->folder, needs_new_copy(spare), &e);
+		/* Even an update that fails can have replaced the file. */
+		stat(path_in(spare->folder, "data.mdb").s, &spare->known_file);
+		spare->may_update = true;
+	}
 	spare->status = r;
+	if (r == -ECANCELED || r == -EINPROGRESS)
+		return;
+	if (atomic_exchange(&spare->failure, r) != r && r < 0)
+		log_err("%s", e.msg);
 }
 
 static void copy_after(uv_work_t *work, int cancelled)
@@ -138,8 +265,8 @@ static void copy_after(uv_work_t *work, int cancelled)
 		spare->copied_ns = 0;
 	if (spare->status == -EINPROGRESS) /* the next tick tries again */
 		return;
-	spare->next_ms =
-	    clock_mono_ms() + PAUSE_MS + (int64_t)(store_bytes(spare->store) / READ_BYTES_PER_MS);
+	spare->next_ms = clock_mono_ms() + wear_retry_ms(spare->status, PAUSE_MS) +
+			 (int64_t)(store_bytes(spare->store) / READ_BYTES_PER_MS);
 }
 
 /* After a change, when the pause is over. A pinset that was replaced is copied at once. Changes are

@@ -11,20 +11,34 @@
  * lose those pins when the peer starts from the copy. The peer just catches up with the other
  * members, as it does after being offline.
  *
+ * Invariant: an update changes only a copy that is known to be an earlier state of the open store.
+ * Any other copy may have pins that exist nowhere else, so its folder is first renamed to
+ * store-copy.old.N, which pinfs never deletes.
+ *
  * Threads: the main thread, unless a function says otherwise. Copying runs in libuv's thread pool.
  * Ownership: the caller owns the struct, which starts zeroed. spare_deinit frees its contents.
  */
 #pragma once
 
+#include <stdatomic.h>
 #include <stdbool.h>
+#include <sys/stat.h>
 #include <uv.h>
 
+#include "daemon/setback.h"
 #include "store/store.h"
 #include "util/buf.h"
 #include "util/err.h"
 
 /* The subfolder of the configuration folder that holds the copy. */
 #define SPARE_FOLDER "store-copy"
+
+/* What the start has found in the folder of the copy. */
+enum spare_origin {
+	SPARE_UNKNOWN, /* The copy is missing, damaged or unreadable. */
+	SPARE_OWN,     /* The copy has the ID of the open store. */
+	SPARE_FOREIGN, /* The copy is intact, and belongs to another store. */
+};
 
 struct spare {
 	char *folder;            /* The path of the folder with the copy. */
@@ -34,6 +48,15 @@ struct spare {
 	 * main store is unusable, and a read-only disk prevents replacing it. */
 	bool in_use;
 	bool is_raft; /* True if the peer runs in raft mode. */
+	struct setback setback;
+	enum spare_origin origin;
+	/* The counters of the copy at the start. For SPARE_FOREIGN, they include the increments. */
+	struct store_info found;
+	uint64_t opened_revision; /* The revision of the main store at the start. */
+	/* The data.mdb of the copy, as the start has found it or the last update has left it. */
+	struct stat known_file;
+	bool
+	    may_update; /* True if @known_file is known to be an earlier state of the open store. */
 	struct store *store;
 	uv_work_t work;
 	bool busy;       /* True while a copy is being written. */
@@ -46,7 +69,8 @@ struct spare {
 	 * the whole pinset is replaced or deleted. After such a change, the next copy does not wait
 	 * for @next_ms. */
 	uint64_t generation;
-	int status; /* The result of the last attempt to copy: 0 or -errno. */
+	int status;         /* The result of the last attempt to copy: 0 or -errno. */
+	atomic_int failure; /* The -errno of the last attempt that has come to a result, or 0. */
 };
 
 /* Initialises @spare, and verifies the store that @store_options describes. A damaged or deleted

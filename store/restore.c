@@ -16,6 +16,7 @@
 #define LOG_AREA "store"
 #include "util/log.h"
 
+#define META_TABLE 1    /* The number of the table "meta" in increments. */
 #define PAGE_BYTES 4096 /* A changed row dirties about one page. */
 /* The file gets room for a new copy of each page, and for this multiple of the increments. */
 #define GROWTH_FACTOR 8
@@ -192,16 +193,27 @@ static void warn_without_increments(const char *folder, int r, const char *advic
 		 folder, r == -EBADMSG ? "the result is damaged" : strerror(-r), advice);
 }
 
-int64_t store_increments_changed_ns(const char *folder)
+int store_increments_advance(const char *folder, struct store_info *info)
 {
+	static const char key[] = "info";
 	struct increments_file file;
+	struct increment_row row;
 	uint64_t of_copy;
+	int r = increments_sum_copy(folder, -1, NULL, &of_copy);
 
-	if (increments_sum_copy(folder, -1, NULL, &of_copy) < 0 ||
-	    increments_open(folder, of_copy, O_RDONLY, &file) < 0)
-		return 0;
+	if (r < 0)
+		return r;
+	r = increments_open(folder, of_copy, O_RDONLY, &file);
+	if (r < 0)
+		return r == -ENOENT ? 0 : r;
+	while (increments_next(&file.increments, &row) && row.table == META_TABLE)
+		if (row.key_len == strlen(key) && memcmp(row.key, key, row.key_len) == 0 &&
+		    row.value_len == sizeof(*info))
+			memcpy(info, row.value, sizeof(*info));
+	if (file.increments.n > 0)
+		info->changed_ns = file.increments.changed_ns;
 	increments_close(&file);
-	return file.increments.changed_ns;
+	return 0;
 }
 
 /* ---- replacing a damaged store ---- */

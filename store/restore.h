@@ -22,6 +22,6 @@ int store_replace(const struct store_options *opt, const char *from, struct err 
 int store_open_copy(const struct store_options *opt, struct mbox *loop, struct store **ret,
 		    struct err *e);
 
-/* Returns the Unix time of the pinset's last change in the increments of the copy in @folder, or 0
- * if no increment can be read. It reads the whole copy. */
-int64_t store_increments_changed_ns(const char *folder);
+/* Advances *@info, the counters of the data.mdb of the copy in @folder, to those of its last intact
+ * increment, if it has one. It reads the whole copy. Returns 0 or -errno. */
+int store_increments_advance(const char *folder, struct store_info *info);

@@ -5,6 +5,8 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -142,54 +144,88 @@ int store_verify_snapshot(const struct store_txn *txn, const atomic_bool *end)
 	return r < 0 ? r : verify_blocks(txn, end);
 }
 
-int store_verify_here(const struct store_options *opt, const atomic_bool *end)
+static int verify_all(const struct store_txn *txn, const atomic_bool *end)
+{
+	int r = verify_tables(txn, end);
+
+	if (r == 0)
+		r = verify_pins(txn, end);
+	return r < 0 ? r : verify_blocks(txn, end);
+}
+
+/* Opens the store read-only, and begins a transaction. close_snapshot ends both. */
+static int open_snapshot(const struct store_options *opt, struct store_txn **ret)
 {
 	struct store_options reading = *opt;
-	struct bulk_progress progress;
 	struct err e = { 0 };
-	struct store_txn *txn;
 	struct store *store;
-	MDB_val val;
 	int r;
 
 	reading.read_only = true;
 	r = store_open(&reading, NULL, &store, &e);
 	if (r < 0)
 		return r;
-	r = store_read(store, &txn);
+	r = store_read(store, ret);
 	if (r < 0)
-		goto out_store;
-	if (!end && meta_get(txn, META_RUNNING, &val) == -ENOENT)
-		goto out_txn; /* the file was closed cleanly */
-	r = verify_tables(txn, end);
-	if (r < 0)
-		goto out_txn;
-	r = verify_pins(txn, end);
-	if (r < 0)
-		goto out_txn;
-	r = verify_blocks(txn, end);
-	if (r < 0)
-		goto out_txn;
-	if (end && bulk_progress_get(txn, &progress) == 0)
-		r = -EINPROGRESS;
-
-out_txn:
-	store_read_end(txn);
-out_store:
-	store_close(store);
+		store_close(store);
 	return r;
 }
 
-int store_verify(const struct store_options *opt)
+static void close_snapshot(struct store_txn *txn)
 {
-	struct stat st;
+	struct store *store = txn->store;
+
+	store_read_end(txn);
+	store_close(store);
+}
+
+int store_verify_here(const struct store_options *opt, const atomic_bool *end)
+{
+	struct bulk_progress progress;
+	struct store_txn *txn;
+	int r = open_snapshot(opt, &txn);
+
+	if (r < 0)
+		return r;
+	r = verify_all(txn, end);
+	if (r == 0 && bulk_progress_get(txn, &progress) == 0)
+		r = -EINPROGRESS;
+	close_snapshot(txn);
+	return r;
+}
+
+int store_examine(const struct store_options *opt, enum store_depth depth,
+		  struct store_summary *ret)
+{
+	struct store_txn *txn;
+	bool is_unclean;
+	MDB_val val;
+	int r = open_snapshot(opt, &txn);
+
+	if (r < 0)
+		return r;
+	is_unclean = meta_get(txn, META_RUNNING, &val) != -ENOENT;
+	if (is_unclean && depth == STORE_WHOLE_IF_UNCLEAN)
+		r = verify_all(txn, NULL);
+	if (r == 0) {
+		/* LMDB writes a compact copy as the transaction 1. In any other store, that
+		 * transaction has only created the tables, without META_RUNNING. */
+		*ret = (struct store_summary){ .info = txn->info,
+					       .is_copy = is_unclean && mdb_txn_id(txn->txn) == 1 };
+		if (meta_get(txn, "id", &val) == 0 && val.mv_size == sizeof(ret->id))
+			memcpy(ret->id, val.mv_data, sizeof(ret->id));
+	}
+	close_snapshot(txn);
+	return r;
+}
+
+/* Runs store_examine in a child, which shares the memory @shared with this process. */
+static int examine_in_child(const struct store_options *opt, enum store_depth depth,
+			    struct store_summary *shared)
+{
 	int status, null;
 	pid_t pid;
 
-	if (stat(path_in(opt->folder, "data.mdb").s, &st) < 0)
-		return path_error_is_absence(-errno) ? -ENOENT : -errno;
-	if (st.st_size == 0)
-		return -ENOENT;
 	pid = fork();
 	if (pid < 0)
 		return -errno;
@@ -199,7 +235,7 @@ int store_verify(const struct store_options *opt)
 		prctl(PR_SET_PDEATHSIG, SIGKILL);
 		signal(SIGSEGV, SIG_DFL);
 		signal(SIGBUS, SIG_DFL);
-		_exit(-store_verify_here(opt, NULL));
+		_exit(-store_examine(opt, depth, shared));
 	}
 	while (waitpid(pid, &status, 0) < 0)
 		if (errno != EINTR)
@@ -207,4 +243,25 @@ int store_verify(const struct store_options *opt)
 	if (WIFEXITED(status))
 		return WEXITSTATUS(status) == STORE_EXIT_DAMAGED ? -EBADMSG : -WEXITSTATUS(status);
 	return WTERMSIG(status) == SIGKILL || WTERMSIG(status) == SIGTERM ? -EINTR : -EBADMSG;
+}
+
+int store_verify(const struct store_options *opt, enum store_depth depth, struct store_summary *ret)
+{
+	struct store_summary *shared;
+	struct stat st;
+	int r;
+
+	if (stat(path_in(opt->folder, "data.mdb").s, &st) < 0)
+		return path_error_is_absence(-errno) ? -ENOENT : -errno;
+	if (st.st_size == 0)
+		return -ENOENT;
+	shared =
+	    mmap(NULL, sizeof(*shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (shared == MAP_FAILED)
+		return -errno;
+	r = examine_in_child(opt, depth, shared);
+	if (r == 0)
+		*ret = *shared;
+	munmap(shared, sizeof(*shared));
+	return r;
 }

@@ -400,6 +400,16 @@ bool cluster_caught_up(const struct cluster *cluster)
 	       (!cluster->consensus || cluster->consensus->ops->caught_up(cluster->consensus));
 }
 
+bool cluster_is_in_step(const struct cluster *cluster)
+{
+	struct consensus_sync sync;
+
+	if (cluster->opt.offline || !cluster_caught_up(cluster))
+		return false;
+	return cluster_has_peerset(cluster) ||
+	       (cluster_sync(cluster, &sync) && sync.last_heard_s > 0 && sync.wanted == 0);
+}
+
 bool cluster_is_behind(const struct cluster *cluster, bool started)
 {
 	struct consensus *engine = cluster->consensus;

@@ -58,6 +58,10 @@ bool cluster_store_missing(const struct cluster *cluster);
  * announced or committed. */
 bool cluster_caught_up(const struct cluster *cluster);
 
+/* Returns whether this peer has caught up with a source outside of its store: another peer, or the
+ * raft log. A crdt peer that is alone has no such source. */
+bool cluster_is_in_step(const struct cluster *cluster);
+
 /* ---- at startup ---- */
 
 /*

@@ -443,10 +443,15 @@ _store-copy/_
 	_increments-\*_ have the later changes. These can lag by a minute, plus a
 	second for each MB of the store.
 
+_store-copy.old.N/_
+	A copy that may have pins which this peer lacks, such as that of a lost
+	pinset, is never overwritten, but gets this name. *--export* prints its
+	pins. *pinfs* never deletes it.
+
 _store-id_
 	This file identifies the pinset, so that a missing data disk is noticed. If
-	it is unreadable, the pinset counts as missing. In crdt mode, delete it to
-	accept an empty pinset in place of a lost one.
+	it is unreadable, the pinset counts as missing. _health/problems_ says how
+	to get it back. In crdt mode, deleting the file gives up the missing pins.
 
 _kubo-network_, _swarm.key_, _revoked-keys_
 	These have the word *private* or *open*, the key of PRIVACY, and the

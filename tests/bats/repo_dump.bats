@@ -88,11 +88,16 @@ repository_state() {
 	pinfs_start "$M" "$C"
 	pin 2
 	pinfs_stop "$M"
-	rm -r "$C"
-	mv "$BATS_TEST_TMPDIR/backup" "$C"
-	pinfs_start "$M" "$C"
-	wait_for 5 grep "older than its last dump" "$M.log"
-	grep "$(cid_of 2)" "$(sed -n 's/.* so it is kept as //p' "$M.log")"
+	cp -a "$IPFS_PATH" "$BATS_TEST_TMPDIR/later"
+	for option in rw offline; do
+		rm -r "$C" "$IPFS_PATH" "$M.log"
+		cp -a "$BATS_TEST_TMPDIR/backup" "$C"
+		cp -a "$BATS_TEST_TMPDIR/later" "$IPFS_PATH"
+		pinfs_start "$M" "$C" -o "$option"
+		wait_for 5 grep "older than its last dump" "$M.log"
+		pinfs_stop "$M"
+		grep "$(cid_of 2)" "$(sed -n 's/.* so it is kept as //p' "$M.log")"
+	done
 }
 
 @test "a start in the background prints the advice on the terminal" {

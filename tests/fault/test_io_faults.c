@@ -226,7 +226,8 @@ TEST_WITH(a_data_file_that_cannot_be_looked_up_is_not_missing, store_fix_begin, 
 	int r;
 
 	io_faults_begin(&round);
-	r = store_verify(&(struct store_options){ .folder = fix->folder });
+	r = store_verify(&(struct store_options){ .folder = fix->folder }, STORE_WHOLE_IF_UNCLEAN,
+			 &(struct store_summary){ 0 });
 	io_faults_end(&round);
 	assert_int_equal(-EIO, r);
 }

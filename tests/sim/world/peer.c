@@ -98,13 +98,14 @@ WRAP("lockfile_take",
 }
 
 /* The original forks, so that a damaged store cannot crash the peer. Here that would be a fault. */
-WRAP("store_verify", int wrapped_store_verify(const struct store_options *options))
+WRAP("store_verify", int wrapped_store_verify(const struct store_options *options,
+					      enum store_depth depth, struct store_summary *ret))
 {
 	struct stat status;
 
 	if (stat(path_in(options->folder, "data.mdb").s, &status) < 0 || status.st_size == 0)
 		return -ENOENT;
-	return store_verify_here(options, NULL);
+	return store_examine(options, depth, ret);
 }
 
 /* The free memory of the one heap says nothing about a peer, and measuring it is slow. */

@@ -1,6 +1,7 @@
 #include "tests/lib/unit.h"
 
 #include <fcntl.h>
+#include <stdio.h>
 #include <sys/stat.h>
 
 #include "daemon/spare.h"
@@ -9,6 +10,7 @@
 #include "store/restore.h"
 #include "tests/lib/store_fixture.h"
 #include "util/clock.h"
+#include "util/container.h"
 
 static void tick(struct store_fix *f, struct spare *s)
 {
@@ -55,11 +57,12 @@ static bool change_and_tick(struct store_fix *fix, struct spare *spare)
 }
 
 /* Gives the copy a last change that is @age_s before the present time. */
-static void set_age(const struct spare *spare, int64_t age_s)
+static void set_age(struct spare *spare, int64_t age_s)
 {
 	const int fd = open(path_in(spare->folder, "data.mdb").s, O_RDONLY | O_CLOEXEC);
 
 	assert_int_equal(0, path_set_mtime(fd, clock_now_ns() - age_s * NS_PER_S));
+	assert_int_equal(0, fstat(fd, &spare->known_file));
 	close(fd);
 }
 
@@ -68,17 +71,63 @@ STORE_TEST(changes_are_appended_until_the_pause_of_the_copy_is_over_also_after_a
 	struct store_fix *fix = *state;
 	struct path folder = path_in(fix->folder, SPARE_FOLDER);
 	struct spare spare = { .folder = folder.s, .data_folder = fix->folder };
+	struct store_info info = { 0 };
 
 	assert_true(change_and_tick(fix, &spare));
 	assert_false(change_and_tick(fix, &spare));
-	assert_int_equal(spare.copied_ns, store_increments_changed_ns(folder.s));
-	spare = (struct spare){ .folder = folder.s, .data_folder = fix->folder };
+	assert_int_equal(0, store_increments_advance(folder.s, &info));
+	assert_int_equal(spare.copied_ns, info.changed_ns);
+	assert_int_equal(2, info.revision);
+	spare = (struct spare){ .folder = folder.s, .origin = SPARE_OWN, .opened_revision = 2 };
 	set_age(&spare, 0);
 	assert_false(change_and_tick(fix, &spare));
 	set_age(&spare, 3600);
 	assert_true(change_and_tick(fix, &spare));
 	set_age(&spare, -3600); /* The clock was ahead. */
 	assert_true(change_and_tick(fix, &spare));
+}
+
+STORE_TEST(only_an_earlier_state_of_the_open_store_is_overwritten)
+{
+	static const struct {
+		enum spare_origin origin;
+		uint64_t of_copy, of_store;
+		bool is_kept;
+	} starts[] = {
+		{ SPARE_OWN, 5, 5, false },    { SPARE_OWN, 5, 4, true },
+		{ SPARE_FOREIGN, 1, 5, true }, { SPARE_FOREIGN, 0, 5, false },
+		{ SPARE_UNKNOWN, 0, 5, true },
+	};
+	struct store_fix *fix = *state;
+	struct path folder = path_in(fix->folder, SPARE_FOLDER);
+	struct spare spare = { .folder = folder.s, .is_raft = true };
+	unsigned n_kept = 0;
+	char kept[64];
+
+	change_and_tick(fix, &spare);
+	for (size_t i = 0; i < ARRAY_LEN(starts); i++) {
+		spare.may_update = false;
+		spare.origin = starts[i].origin;
+		spare.found.revision = starts[i].of_copy;
+		spare.opened_revision = starts[i].of_store;
+		change_and_tick(fix, &spare);
+		change_and_tick(fix, &spare);
+		snprintf(kept, sizeof(kept), SPARE_FOLDER ".old.%u/data.mdb", n_kept);
+		assert_int_equal(starts[i].is_kept, path_find(fix->folder, kept));
+		n_kept += starts[i].is_kept;
+	}
+}
+
+STORE_TEST(a_copy_that_appears_while_the_peer_runs_is_kept)
+{
+	struct store_fix *fix = *state;
+	struct path folder = path_in(fix->folder, SPARE_FOLDER);
+	struct spare spare = { .folder = folder.s };
+
+	change_and_tick(fix, &spare);
+	assert_int_equal(0, path_write_atomic(path_in(folder.s, "data.mdb").s, "x", 1, 0600, NULL));
+	change_and_tick(fix, &spare);
+	assert_true(path_has(fix->folder, SPARE_FOLDER ".old.0/data.mdb"));
 }
 
 STORE_TEST(each_update_writes_a_new_copy_in_raft_mode)

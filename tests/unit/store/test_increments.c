@@ -98,6 +98,15 @@ static bool update(struct store_fix *fix, bool replaces)
 	return status_of(copy_file(fix).s).st_ino != before.st_ino;
 }
 
+/* Returns the time of the last change in the intact increments, or 0 if there are none. */
+static int64_t last_increment_ns(const struct store_fix *fix)
+{
+	struct store_info info = { 0 };
+
+	assert_int_equal(0, store_increments_advance(copy_folder(fix).s, &info));
+	return info.changed_ns;
+}
+
 static void set_pins(struct store_fix *fix, unsigned first, unsigned n, const char *name)
 {
 	struct store_txn *txn = store_fix_write(fix);
@@ -346,7 +355,7 @@ STORE_TEST(the_increments_of_another_copy_are_ignored_whatever_their_name)
 	assert_true(update(fix, true));
 	assert_int_equal(0, rename(first.s, increments_of(fix).s));
 	assert_int_equal(hash_rows(fix->store), hash_restored(fix));
-	assert_int_equal(0, store_increments_changed_ns(copy_folder(fix).s));
+	assert_int_equal(0, last_increment_ns(fix));
 }
 
 STORE_TEST(increments_that_give_a_damaged_store_are_not_used)
@@ -365,7 +374,7 @@ STORE_TEST(increments_that_give_a_damaged_store_are_not_used)
 	assert_int_equal(0, increment_add_row(&file, &checksum, &no_counters));
 	assert_int_equal(0, increment_end(&file, &checksum, 7));
 	write_file(increments_of(fix).s, file.data, file.len);
-	assert_int_equal(7, store_increments_changed_ns(copy_folder(fix).s));
+	assert_int_equal(7, last_increment_ns(fix));
 	assert_int_equal(hash_rows(fix->store), hash_restored(fix));
 	assert_int_equal(hash_rows(fix->store), hash_backup(fix));
 	buf_deinit(&file);
@@ -416,7 +425,7 @@ STORE_TEST(a_pinset_that_was_replaced_gets_a_new_copy)
 	assert_true(update(fix, false));
 	set_pins(fix, 0, 1, "second");
 	assert_false(update(fix, false));
-	assert_int_not_equal(0, store_increments_changed_ns(copy_folder(fix).s));
+	assert_int_not_equal(0, last_increment_ns(fix));
 }
 
 STORE_TEST(an_increment_never_has_a_part_of_an_import)
