@@ -15,6 +15,7 @@
 #include "ipfs/kubo.h"
 #include "ipfs/kubo_damage.h"
 #include "store/checks.h"
+#include "types/problem_kinds.h"
 #include "util/clock.h"
 
 static int gauge(struct buf *out, const char *name, const char *help, int64_t value)
@@ -265,19 +266,37 @@ static uint64_t count_missing(const struct cluster *cluster, const uint64_t by_s
 	return n;
 }
 
-static int write_health(struct cluster *cluster, bool ready, const struct buf *problems,
+static int write_problems(const struct problems *problems, struct buf *out)
+{
+	size_t counts[PROBLEM_NR] = { 0 };
+	int r = gauge(out, "pinfs_problems", "Lines in health/problems", (int64_t)problems->n);
+
+	if (r < 0 || problems->n == 0)
+		return r;
+	for (size_t i = 0; i < problems->n; i++)
+		counts[problems->all[i].kind]++;
+	r = buf_str(out, "# HELP pinfs_problem Problems by kind\n# TYPE pinfs_problem gauge\n");
+	for (enum problem_kind kind = 0; r == 0 && kind < PROBLEM_NR; kind++) {
+		const struct problem_type *type = problem_type(kind);
+
+		if (counts[kind] > 0)
+			r = buf_printf(out, "pinfs_problem{kind=\"%s\",severity=\"%s\"} %zu\n",
+				       type->name, problem_severity_name(type->severity),
+				       counts[kind]);
+	}
+	return r;
+}
+
+static int write_health(struct cluster *cluster, bool ready, const struct problems *problems,
 			const uint64_t by_status[STATUS_NR], struct buf *out)
 {
 	struct cluster_replicas copies;
 	struct cluster_space space;
 	bool known = cluster_replicas(cluster, &copies);
-	uint64_t lines = 0;
 	int r = gauge(out, "pinfs_ready", "1 if health/ready is 1, else 0", ready);
 
-	for (size_t i = 0; i < problems->len; i++)
-		lines += problems->data[i] == '\n';
 	if (r == 0)
-		r = gauge(out, "pinfs_problems", "Lines in health/problems", (int64_t)lines);
+		r = write_problems(problems, out);
 	if (r == 0)
 		r = gauge(out, "pinfs_missing_copies",
 			  "Copies that do not exist on this peer and on those that are down",
@@ -295,7 +314,7 @@ static int write_health(struct cluster *cluster, bool ready, const struct buf *p
 }
 
 int cluster_write_prometheus(struct cluster *cluster, struct store_txn *txn, bool ready,
-			     const struct buf *problems, struct buf *out)
+			     const struct problems *problems, struct buf *out)
 {
 	struct tracker *tracker = cluster_tracker(cluster);
 	struct tracker_kubo kubo = { 0 };

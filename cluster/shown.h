@@ -15,6 +15,7 @@
 #include "store/store.h"
 #include "types/cid.h"
 #include "types/metric.h"
+#include "types/problem.h"
 #include "types/rpc_types.h"
 #include "util/buf.h"
 #include "util/err.h"
@@ -34,7 +35,7 @@ json_t *cluster_status_counts(const struct cluster *cluster, const struct store_
  * @txn is a read transaction. @ready and @problems are the contents of health/ready and
  * health/problems. Returns 0 or -errno. */
 int cluster_write_prometheus(struct cluster *cluster, struct store_txn *txn, bool ready,
-			     const struct buf *problems, struct buf *out);
+			     const struct problems *problems, struct buf *out);
 
 /* An iterator that lists the statuses of pins as JSON lines, in the format GlobalPinInfo of
  * ipfs-cluster-service. In each line, the JSON object peer_map maps peers to their status of the

@@ -45,6 +45,7 @@
 #include "types/cid.h"
 #include "types/peerid.h"
 #include "types/pin.h"
+#include "types/problem.h"
 #include "util/buf.h"
 #include "util/err.h"
 #include "util/list.h"
@@ -405,11 +406,10 @@ struct consensus_ops {
 
 	/* The methods from @problems to @remove are NULL in crdt mode, which has no peerset. */
 
-	/* Appends a line of text to @out for each problem of the peerset, such as an unreachable
-	 * voter. The members in @away are expected to be offline, and get no line. Returns 0 or
-	 * -errno. Any thread may call it. */
-	int (*problems)(struct consensus *consensus, const struct peerid *away, size_t n_away,
-			struct buf *out);
+	/* Reports the problems of the peerset. The members in @away are in maintenance, so their
+	 * absence is no problem. Any thread may call it. */
+	void (*problems)(struct consensus *consensus, const struct peerid *away, size_t n_away,
+			 struct problems *problems);
 	/* Copies the IDs of at most @max known members, including this peer, to @ret. Returns their
 	 * number, which is 0 if this peer belongs to no cluster. Any thread may call it. */
 	size_t (*members)(struct consensus *consensus, struct peerid *ret, size_t max);

@@ -32,6 +32,7 @@
 #include "ipfs/kubo.h"
 #include "store/store.h"
 #include "types/peerid.h"
+#include "types/problem.h"
 
 struct content;
 struct content_task;
@@ -225,7 +226,7 @@ int content_progress(struct content *content, struct buf *out);
 bool content_has_unstored(struct content *content, const char *name);
 
 /*
- * Appends lines about problems in files/ to @out, for the file health/problems of the mount. For
+ * Reports the changes in files/ that need the attention of a user. For
  * example, a name is listed once storing it has been failing or hanging for at least a minute. Does
  * not wait. Returns:
  *
@@ -233,11 +234,11 @@ bool content_has_unstored(struct content *content, const char *name);
  *   - -EAGAIN if another thread holds content.lock, or the redo log has not been replayed yet;
  *   - -EROFS if files/ is read-only.
  */
-int content_problems(struct content *content, struct buf *out);
+int content_problems(struct content *content, struct problems *problems);
 
-/* Appends a line for health/problems if an offline peer cannot show all unstored changes. Does not
- * wait. Returns 0 or -errno. */
-int content_offline_problems(struct content *content, struct buf *out);
+/* Reports that an offline peer cannot show all changes that are not stored. Any thread may call it.
+ */
+void content_offline_problems(struct content *content, struct problems *problems);
 
 /* ---- joining a cluster: call these while content_cluster.is_paused returns true ---- */
 

@@ -7,7 +7,6 @@
 #include "content/internal.h"
 #include "content/segments.h"
 #include "ipfs/kubo_disk.h"
-#include "util/quote.h"
 
 #define LOG_AREA "files"
 #include "util/log.h"
@@ -117,14 +116,11 @@ void offline_load_log(struct content *content)
 	atomic_store(&content->offline.has_problem, problem->code < 0);
 }
 
-int content_offline_problems(struct content *content, struct buf *out)
+void content_offline_problems(struct content *content, struct problems *problems)
 {
-	int r;
-
-	if (!atomic_load(&content->offline.has_problem))
-		return 0;
-	r = quote_append(out, content->offline.problem.msg);
-	return r < 0 ? r : buf_byte(out, '\n');
+	if (atomic_load(&content->offline.has_problem))
+		problems_add(problems, PROBLEM_LOG_FAILED,
+			     fact_text("reason", content->offline.problem.msg));
 }
 
 /* ---- blocks ---- */

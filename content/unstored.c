@@ -11,6 +11,7 @@
 #include "content/internal.h"
 #include "content/publish.h"
 #include "content/segments.h"
+#include "types/problem_text.h"
 #include "util/clock.h"
 #include "util/path.h"
 #include "util/quote.h"
@@ -31,20 +32,20 @@ static int add_line(struct buf *out, const char *line)
 	return r < 0 ? r : buf_byte(out, '\n');
 }
 
+static const char *const flaws[] = {
+	[DRAFT_SOUND] = "is unfinished, because a write failed or pinfs ended before it was closed",
+	[DRAFT_CUT] = "has been cut short, because a write to it failed",
+	[DRAFT_DAMAGED] = "may lack changes, because the log of this peer was damaged",
+};
+
 int unstored_explain_draft(struct content *content, const struct inode *draft, struct err *e)
 {
-	static const char *const causes[] = {
-		[DRAFT_SOUND] =
-		    "is unfinished, because a write failed or pinfs ended before it was closed",
-		[DRAFT_CUT] = "has been cut short, because a write to it failed",
-		[DRAFT_DAMAGED] = "may lack changes, because the log of this peer was damaged",
-	};
 	struct buf path = BUF_INIT(0);
 	const bool has_path = overlay_path(&content->overlay, draft, &path) == 0;
 
 	err_set(e, draft->draft.flaw == DRAFT_CUT ? -ENOSPC : -EIO,
 		"%.300s %s: write it again, remove it, or store it as it is with touch",
-		has_path ? (const char *)path.data : draft->name, causes[draft->draft.flaw]);
+		has_path ? (const char *)path.data : draft->name, flaws[draft->draft.flaw]);
 	buf_deinit(&path);
 	return e->code;
 }
@@ -69,21 +70,24 @@ static bool is_stuck_follower(struct content *content)
 	return overlay_each_draft(&content->overlay, DRAFTS_UNFINISHED, stop_at_draft, NULL) != 0;
 }
 
+static void report_follower(struct content *content, struct problems *problems)
+{
+	if (is_stuck_follower(content))
+		problems_add(
+		    problems, PROBLEM_FOLLOWER_HAS_CHANGES,
+		    fact_text("log", path_in(content->data_folder, "files/log").s),
+		    fact_text("discarded_log", path_in(content->data_folder, "discarded-log").s));
+}
+
 static int add_follower_advice(struct content *content, struct buf *out)
 {
-	char log[PATH_MAX], discarded[PATH_MAX];
+	struct problems problems = { .n = 0 };
+	int r;
 
-	if (!is_stuck_follower(content))
-		return 0;
-	return buf_printf(
-	    out,
-	    "this peer is a follower, so it cannot store its own changes in files/, and the names "
-	    "that status/files lists do not follow the other peers. To keep the changes, copy "
-	    "these names out of files/ with cp -a. To discard the changes and follow again, stop "
-	    "pinfs, run this command, and start pinfs: mv %s %s\n",
-	    quote_shell(path_in(content->data_folder, "files/log").s, log, sizeof(log)),
-	    quote_shell(path_in(content->data_folder, "discarded-log").s, discarded,
-			sizeof(discarded)));
+	report_follower(content, &problems);
+	r = problems_write_lines(&problems, out);
+	problems_deinit(&problems);
+	return r;
 }
 
 /* ---- status/files ---- */
@@ -116,11 +120,10 @@ void unstored_describe(struct content *content, const char *name, char *out, siz
 		 state && change->status < 0 && !change_is_safe(change) ? error_of(change) : "");
 }
 
-/* The text of status/files or health/problems while it is built. */
+/* The text of status/files while it is built. */
 struct report {
 	struct content *content;
 	struct buf *out;
-	int names; /* number of problems so far, including unlisted ones */
 };
 
 static int add_unfinished(void *arg, const struct change *change, const struct inode *draft)
@@ -251,7 +254,7 @@ static int add_progress(struct content *content, struct buf *out)
 		r = add_name_lines(content, out);
 	return r < 0 ? r
 		     : overlay_each_draft(&content->overlay, DRAFTS_UNFINISHED, add_unfinished,
-					  &(struct report){ content, out, 0 });
+					  &(struct report){ content, out });
 }
 
 int content_progress(struct content *content, struct buf *out)
@@ -295,84 +298,85 @@ static const char *why_stuck(struct content *content, const struct change *chang
 		   : NULL;
 }
 
-static int add_unfinished_problem(void *arg, const struct change *change, const struct inode *draft)
-{
-	struct report *report = arg;
-	char line[sizeof(struct err) + 8];
-	struct err e;
+struct problem_search {
+	struct content *content;
+	struct problems *problems;
+	int names; /* the number of affected names so far, including unlisted ones */
+};
 
-	if (report->names++ >= NAMED_MAX)
+static int report_unfinished(void *arg, const struct change *change, const struct inode *draft)
+{
+	struct problem_search *search = arg;
+	struct buf path = BUF_INIT(0);
+	bool has_path;
+
+	if (search->names++ >= NAMED_MAX)
 		return 0;
-	unstored_explain_draft(report->content, draft, &e);
-	snprintf(line, sizeof(line), "files/%s", e.msg);
-	return add_line(report->out, line);
+	has_path = overlay_path(&search->content->overlay, draft, &path) == 0;
+	problems_add(search->problems, PROBLEM_FILE_UNFINISHED,
+		     fact_text("path", has_path ? (const char *)path.data : draft->name),
+		     fact_text("reason", flaws[draft->draft.flaw]));
+	buf_deinit(&path);
+	return 0;
 }
 
-/* Appends a line about damage to the redo log, until the user removes SEGMENTS_DAMAGED. */
-static int add_damage(struct content *content, struct buf *out)
+/* Reports damage to the redo log, until the user removes SEGMENTS_DAMAGED. */
+static void report_damage(struct content *content, struct problems *problems)
 {
 	const struct path folder = path_in(content->data_folder, SEGMENTS_DAMAGED);
-	const struct buf *files = &content->log.damaged;
-	unsigned named = 0;
-	int r;
+	const struct buf *files = &content->log.damaged; /* one path in each line */
+	char path[PATH_MAX];
 
 	content->log.is_damaged = content->log.is_damaged && !path_lacks(folder.s, ".");
 	if (!content->log.is_damaged)
-		return 0;
-	r = buf_str(out, "the log of the changes in files/ was damaged, so some of them are lost. "
-			 "Known to be affected: ");
-	for (size_t i = 0; r == 0 && i + 1 < files->len; i++) {
-		if (files->data[i] == '\n' && ++named == NAMED_MAX)
-			break;
-		r = files->data[i] == '\n' ? buf_str(out, ", ") : buf_byte(out, files->data[i]);
+		return;
+	problems_add(problems, PROBLEM_LOG_DAMAGED, fact_text("path", folder.s));
+	for (size_t at = 0, named = 0; at < files->len && named < NAMED_MAX; named++) {
+		const char *line = (const char *)files->data + at;
+		const char *end = memchr(line, '\n', files->len - at);
+		const size_t len = end ? (size_t)(end - line) : files->len - at;
+
+		snprintf(path, sizeof(path), "%.*s", (int)len, line);
+		problems_add_item(problems, fact_text("files", path));
+		at += len + 1;
 	}
-	if (r == 0)
-		r = buf_printf(out,
-			       "%s. Check your last changes. Then remove the folder with the whole "
-			       "list and the damaged files: ",
-			       files->len == 0 ? "no file" : "");
-	return r < 0 ? r : add_line(out, folder.s);
 }
 
-/* Appends all lines for health/problems. Returns the number of affected names, or -errno. */
-static int add_problems(struct content *content, struct buf *out)
+static void report_failure(struct problem_search *search, enum problem_kind kind,
+			   const struct err *failure)
 {
-	const struct err *const failures[] = { &content->log.failure, &content->log.unconverted };
-	const int64_t now_ms = clock_mono_ms();
-	char line[NAME_MAX + sizeof(struct err) + 128];
-	struct report report = { content, out, 0 };
-	int r = add_damage(content, out);
+	if (failure->code >= 0)
+		return;
+	search->names++;
+	problems_add(search->problems, kind, fact_text("reason", failure->msg));
+}
 
-	if (r == 0)
-		r = add_follower_advice(content, out);
-	for (size_t i = 0; r == 0 && i < ARRAY_LEN(failures); i++) {
-		report.names += failures[i]->code < 0;
-		r = failures[i]->code < 0 ? add_line(out, failures[i]->msg) : 0;
-	}
+/* Returns the number of affected names, or -errno. */
+static int add_problems(struct content *content, struct problems *problems)
+{
+	struct problem_search search = { content, problems, 0 };
+	const int64_t now_ms = clock_mono_ms();
+
+	report_damage(content, problems);
+	report_follower(content, problems);
+	report_failure(&search, PROBLEM_LOG_FAILED, &content->log.failure);
+	report_failure(&search, PROBLEM_CHANGES_UNCONVERTED, &content->log.unconverted);
 	list_each_entry (const struct change, change, &content->overlay.changes.all, link) {
 		const char *why = why_stuck(content, change, now_ms);
 
-		if (!why || report.names++ >= NAMED_MAX || r < 0)
-			continue;
-		snprintf(
-		    line, sizeof(line),
-		    "files/%s cannot be stored in the cluster, so its changes are only on this "
-		    "peer, which retries: %s",
-		    change->name, why);
-		r = add_line(out, line);
+		if (why && search.names++ < NAMED_MAX)
+			problems_add(problems, PROBLEM_FOLDER_UNSTORED,
+				     fact_text("name", change->name), fact_text("reason", why));
 	}
-	if (r == 0)
-		r = overlay_each_draft(&content->overlay, DRAFTS_UNFINISHED, add_unfinished_problem,
-				       &report);
-	if (r == 0 && report.names > NAMED_MAX)
-		r = buf_printf(out,
-			       "%d more names in files/ cannot be stored in the cluster; see "
-			       "status/files\n",
-			       report.names - NAMED_MAX);
-	return r < 0 ? r : report.names;
+	problems_fail(problems, overlay_each_draft(&content->overlay, DRAFTS_UNFINISHED,
+						   report_unfinished, &search));
+	if (search.names > NAMED_MAX)
+		problems_add(problems, PROBLEM_MORE_UNSTORED,
+			     fact_number("name_count", search.names - NAMED_MAX));
+	return problems->status < 0 ? problems->status : search.names;
 }
 
-int content_problems(struct content *content, struct buf *out)
+int content_problems(struct content *content, struct problems *problems)
 {
 	int r;
 
@@ -380,7 +384,7 @@ int content_problems(struct content *content, struct buf *out)
 		return -EROFS;
 	if (pthread_mutex_trylock(&content->lock) != 0)
 		return -EAGAIN;
-	r = content->log.is_loaded ? add_problems(content, out) : -EAGAIN;
+	r = content->log.is_loaded ? add_problems(content, problems) : -EAGAIN;
 	pthread_mutex_unlock(&content->lock);
 	return r;
 }

@@ -130,12 +130,12 @@ static int log_warning(void *arg, const char *what, const char *text)
 	return 0;
 }
 
-static int show_problems(void *arg, struct buf *out)
+static void show_problems(void *arg, struct problems *problems)
 {
 	const struct daemon *daemon = arg;
-	int r = spare_problem(&daemon->spare, out);
 
-	return r < 0 ? r : http_front_problems(daemon->front, out);
+	spare_problems(&daemon->spare, problems);
+	http_front_problems(daemon->front, problems);
 }
 
 /* ---- starting ---- */
@@ -479,7 +479,7 @@ static int build_mount(struct daemon *daemon, struct err *e)
 	return fs_start_files(daemon->fs, e);
 }
 
-static int show_health(void *arg, bool *ret_ready, struct buf *problems)
+static int show_health(void *arg, bool *ret_ready, struct problems *problems)
 {
 	return fs_health(((struct daemon *)arg)->fs, ret_ready, problems);
 }

@@ -172,22 +172,19 @@ bool process_logs_to_journal(void)
 void process_notify_status(struct fs *fs, struct store *store)
 {
 	static char shown[128]; /* the last line that was sent */
-	struct buf problems = BUF_INIT(0);
+	struct problems problems = { .n = 0 };
 	struct store_info info;
 	char line[sizeof(shown)];
-	uint64_t lines = 0;
 	bool ready;
 
 	if (getenv("NOTIFY_SOCKET") && store_info_read(store, &info) == 0 &&
 	    fs_health(fs, &ready, &problems) == 0) {
-		for (size_t i = 0; i < problems.len; i++)
-			lines += problems.data[i] == '\n';
-		snprintf(line, sizeof(line), "STATUS=%s, %" PRIu64 " pin%s, %" PRIu64 " problem%s",
-			 ready ? "ready" : "not ready", info.pins, info.pins == 1 ? "" : "s", lines,
-			 lines == 1 ? "" : "s");
+		snprintf(line, sizeof(line), "STATUS=%s, %" PRIu64 " pin%s, %zu problem%s",
+			 ready ? "ready" : "not ready", info.pins, info.pins == 1 ? "" : "s",
+			 problems.n, problems.n == 1 ? "" : "s");
 		if (strcmp(line, shown) != 0)
 			process_notify(line);
 		memcpy(shown, line, sizeof(line));
 	}
-	buf_deinit(&problems);
+	problems_deinit(&problems);
 }

@@ -296,13 +296,9 @@ void spare_deinit(struct spare *spare)
 	free(spare->folder);
 }
 
-int spare_problem(const struct spare *spare, struct buf *out)
+void spare_problems(const struct spare *spare, struct problems *problems)
 {
-	if (path_find(spare->data_folder, "data.mdb.damaged") != 1)
-		return 0;
-	return buf_printf(out,
-			  "the data file was damaged: pinfs renamed it to %s/data.mdb.damaged, and "
-			  "continued with an earlier copy. Check the pins and the disk, then "
-			  "delete this file\n",
-			  spare->data_folder);
+	if (path_find(spare->data_folder, "data.mdb.damaged") == 1)
+		problems_add(problems, PROBLEM_STORE_DAMAGED,
+			     fact_text("path", path_in(spare->data_folder, "data.mdb.damaged").s));
 }

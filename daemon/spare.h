@@ -27,6 +27,7 @@
 
 #include "daemon/setback.h"
 #include "store/store.h"
+#include "types/problem.h"
 #include "util/buf.h"
 #include "util/err.h"
 
@@ -90,6 +91,5 @@ void spare_stop(struct spare *spare);
 /* Frees the contents of @spare. Call it after the event loop has ended. */
 void spare_deinit(struct spare *spare);
 
-/* Appends a line for health/problems to @out while the data folder contains data.mdb.damaged, the
- * damaged file that spare_recover has set aside. Any thread may call it. Returns 0 or -errno. */
-int spare_problem(const struct spare *spare, struct buf *out);
+/* Reports data.mdb.damaged while that file exists. Any thread may call it. */
+void spare_problems(const struct spare *spare, struct problems *problems);

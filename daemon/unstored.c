@@ -7,7 +7,6 @@
 #include "content/content.h"
 #include "folders/folders.h"
 #include "types/name.h"
-#include "util/quote.h"
 
 #define LOG_AREA "files"
 #include "util/log.h"
@@ -82,24 +81,25 @@ void unstored_log(const char *data_folder, struct store *store)
 	unstored_each(data_folder, store, log_sentence, NULL);
 }
 
-struct problems {
+struct report {
 	uint64_t names;
-	struct buf lines;
+	struct problems problems;
 };
 
 static void add_problem(void *arg, const char *sentence)
 {
-	struct problems *x = arg;
+	struct report *report = arg;
 
-	if (x->names++ < PROBLEMS_MAX && quote_append(&x->lines, sentence) == 0)
-		buf_byte(&x->lines, '\n');
+	if (report->names++ < PROBLEMS_MAX)
+		problems_add(&report->problems, PROBLEM_CHANGES_OFFLINE,
+			     fact_text("reason", sentence));
 }
 
 void unstored_report(const char *data_folder, struct folders *folders)
 {
-	struct problems x = { .lines = BUF_INIT(0) };
+	struct report report = { .names = 0 };
 
-	unstored_each(data_folder, NULL, add_problem, &x);
-	folders_set_unstored(folders, x.names, &x.lines);
-	buf_deinit(&x.lines);
+	unstored_each(data_folder, NULL, add_problem, &report);
+	folders_set_unstored(folders, report.names, &report.problems);
+	problems_deinit(&report.problems);
 }

@@ -20,6 +20,7 @@
 #include "store/history.h"
 #include "store/pinset.h"
 #include "types/name.h"
+#include "types/problem_text.h"
 #include "types/reach.h"
 #include "util/container.h"
 #include "util/path.h"
@@ -189,28 +190,36 @@ static void print_joined(struct welcome *welcome)
 		n_folders == 1 ? "folder" : "folders");
 }
 
+/* Prints the lines of @problems that were not printed before, and frees the list. */
+static void print_problems(struct welcome *welcome, const char *prefix, struct problems *problems)
+{
+	struct buf lines = BUF_INIT(0);
+
+	if (problems_write_lines(problems, &lines) == 0)
+		print_news(welcome, prefix, &lines);
+	buf_deinit(&lines);
+	problems_deinit(problems);
+}
+
 /* --join has said whom the members trust. */
 static void print_member_problems(struct welcome *welcome)
 {
-	struct buf text = BUF_INIT(0), named = BUF_INIT(0);
+	struct problems problems = { .n = 0 };
 
-	if (!welcome->opt.bootstrap->is_invited &&
-	    cluster_member_problems(welcome->opt.cluster, &text) == 0 &&
-	    cluster_add_peer_names(welcome->opt.cluster, &text, &named) == 0)
-		print_news(welcome, "", &named);
-	buf_deinit(&named);
-	buf_deinit(&text);
+	if (welcome->opt.bootstrap->is_invited)
+		return;
+	cluster_member_problems(welcome->opt.cluster, &problems);
+	cluster_name_peers(welcome->opt.cluster, &problems);
+	print_problems(welcome, "", &problems);
 }
 
 static void explain_delay(struct welcome *welcome)
 {
-	struct buf problems = BUF_INIT(0);
-	bool is_ready;
+	struct problems problems = { .n = 0 };
 
 	welcome->has_explained = true;
-	if (fs_health(welcome->opt.fs, &is_ready, &problems) == 0)
-		print_news(welcome, "this peer has not joined yet: ", &problems);
-	buf_deinit(&problems);
+	fs_health(welcome->opt.fs, NULL, &problems);
+	print_problems(welcome, "this peer has not joined yet: ", &problems);
 }
 
 static void on_timer(uv_timer_t *timer)

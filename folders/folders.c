@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "cluster/cluster.h"
+#include "cluster/report.h"
 #include "content/content.h"
 #include "folders/callbacks.h"
 #include "folders/copies/folder_copies.h"
@@ -28,29 +29,27 @@
 
 /* ---- problems ---- */
 
-void folders_set_unstored(struct folders *folders, uint64_t names, const struct buf *problems)
+void folders_set_unstored(struct folders *folders, uint64_t names, const struct problems *problems)
 {
 	atomic_store(&folders->unstored, names);
 	pthread_mutex_lock(&folders->lock);
-	buf_reset(&folders->unstored_problems);
-	buf_append(&folders->unstored_problems, problems->data, problems->len);
+	problems_deinit(&folders->unstored_problems);
+	problems_append(&folders->unstored_problems, problems);
 	pthread_mutex_unlock(&folders->lock);
 }
 
-int folders_problems(struct folders *folders, struct buf *out)
+void folders_report(struct folders *folders, struct problems *problems)
 {
-	int r;
+	struct content *content = folders_content(folders);
 
+	if (content)
+		content_offline_problems(content, problems);
 	pthread_mutex_lock(&folders->lock);
-	r = buf_append(out, folders->unstored_problems.data, folders->unstored_problems.len);
+	problems_append(problems, &folders->unstored_problems);
 	pthread_mutex_unlock(&folders->lock);
-	if (r < 0)
-		return r;
-	r = sweep_explain_removals(folders, out);
-	if (r < 0)
-		return r;
-	r = splits_problems(folders, out);
-	return r < 0 ? r : sweep_explain_eviction(folders, out);
+	sweep_problems(folders, problems);
+	splits_problems(folders, problems);
+	cluster_report(folders->cluster, problems);
 }
 
 /* ---- the modules ---- */
@@ -59,7 +58,7 @@ int folders_problems(struct folders *folders, struct buf *out)
  * metrics never wait for content/. */
 static void tree_tick(struct folders *folders)
 {
-	struct buf problems = BUF_INIT(0);
+	struct problems problems = { .n = 0 };
 	int names;
 
 	if (!folders->content || folders->is_frozen)
@@ -67,7 +66,7 @@ static void tree_tick(struct folders *folders)
 	names = content_problems(folders->content, &problems);
 	if (names >= 0)
 		folders_set_unstored(folders, (uint64_t)names, &problems);
-	buf_deinit(&problems);
+	problems_deinit(&problems);
 	content_check_open_files(folders->content);
 }
 
@@ -266,7 +265,7 @@ void folders_free(struct folders *folders)
 	for (size_t i = 0; i < ARRAY_LEN(modules); i++)
 		if (modules[i].free)
 			modules[i].free(folders);
-	buf_deinit(&folders->unstored_problems);
+	problems_deinit(&folders->unstored_problems);
 	pthread_mutex_destroy(&folders->lock);
 	free(folders);
 }

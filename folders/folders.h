@@ -20,6 +20,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "types/problem.h"
+
 struct buf;
 struct cid;
 struct cluster;
@@ -82,11 +84,12 @@ void folders_free(struct folders *folders);
 struct content *folders_content(const struct folders *folders);
 
 /* Records that the changes of some top-level names cannot be stored. @names is the number of these
- * names. @problems has their lines for health/problems, and is copied. */
-void folders_set_unstored(struct folders *folders, uint64_t names, const struct buf *problems);
+ * names. @problems is about them, and is copied. */
+void folders_set_unstored(struct folders *folders, uint64_t names, const struct problems *problems);
 
-/* Appends a line for health/problems for each problem of files/. Returns 0 or a negative errno. */
-int folders_problems(struct folders *folders, struct buf *out);
+/* Adds the problems of files/ and of all layers below it, and completes the list as cluster_report
+ * does. Any thread may call it. */
+void folders_report(struct folders *folders, struct problems *problems);
 
 /* Returns whether any pin was made or replaced by writing to files/. Reads the pinset through
  * @txn. */

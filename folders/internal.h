@@ -45,5 +45,5 @@ struct folders {
 	_Atomic uint64_t unstored; /* the number of names whose changes cannot be stored */
 	/* Protects @unstored_problems, and those parts of the modules' structs that say so. */
 	pthread_mutex_t lock;
-	struct buf unstored_problems; /* the lines for health/problems about these names */
+	struct problems unstored_problems; /* about these names */
 };

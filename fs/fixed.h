@@ -72,6 +72,8 @@ enum fixed {
 	FIXED_STATE_DELAYED,
 	FIXED_IPFS_SCRUB,
 	FIXED_DAMAGED,
+	FIXED_PROBLEMS_JSON,
+	FIXED_DISMISS,
 	FIXED_NR
 };
 
@@ -82,9 +84,9 @@ struct fixed_file {
 	enum node_class class; /* determines the file type, mode and group */
 	const struct node_ops *ops;
 	/* True if lookups find the file, but listings omit it. The flag is set for deprecated
-	 * names, secrets, and rsync's temporary folders. The root's entry "files" is a special
-	 * case: it has the flag, but is listed whenever files_is_listed (internal.h) returns
-	 * true. */
+	 * names, secrets, files that copies of the mount must not notice, and rsync's temporary
+	 * folders. The root's entry "files" is a special case: it has the flag, but is listed
+	 * whenever files_is_listed (internal.h) returns true. */
 	bool unlisted;
 };
 

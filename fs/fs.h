@@ -14,6 +14,7 @@
 
 #include "cluster/safety/rights.h"
 #include "fs/fs_config.h"
+#include "types/problem.h"
 #include "util/err.h"
 
 struct folders;
@@ -25,8 +26,8 @@ struct fs_source {
 	/* Appends the configuration file @name without its secrets. @name is service.json,
 	 * identity.json or peerstore. */
 	int (*config)(void *arg, const char *name, struct buf *out);
-	/* Appends a line for health/problems about each problem of the process and its folders. */
-	int (*problems)(void *arg, struct buf *out);
+	/* Reports the problems of the process and its folders. */
+	void (*problems)(void *arg, struct problems *problems);
 	/* Appends the text of peers/invite, with which another machine can join the cluster. */
 	int (*invitation)(void *arg, struct buf *out, struct err *e);
 	void *arg;
@@ -65,9 +66,9 @@ int fs_start_files(struct fs *fs, struct err *e);
 /* Starts the FUSE thread. Call it after fs_start_files. Returns 0 or -errno. */
 int fs_start(struct fs *fs, struct err *e);
 
-/* Sets *ret_ready to the value of health/ready, and appends the text of health/problems to
- * @problems. Returns 0 or -errno. Any thread may call it. */
-int fs_health(struct fs *fs, bool *ret_ready, struct buf *problems);
+/* Adds all problems of the peer to the empty list @problems. Sets *@ret_ready to the value of
+ * health/ready, unless it is NULL. Returns 0 or -errno. Any thread may call it. */
+int fs_health(struct fs *fs, bool *ret_ready, struct problems *problems);
 
 /* Does the periodic housekeeping of the mount. Call it once per second until fs_freeze. */
 void fs_tick(struct fs *fs);

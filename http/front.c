@@ -180,20 +180,13 @@ void http_front_free(struct http_front *front)
 
 /* ---- problems ---- */
 
-int http_front_problems(struct http_front *front, struct buf *out)
+void http_front_problems(struct http_front *front, struct problems *problems)
 {
-	int r = 0;
-
 	if (!front)
-		return 0;
+		return;
 	pthread_mutex_lock(&front->lock);
 	for (size_t i = 0; i < front->n_servers; i++)
-		for (size_t k = 0; r == 0 && k < front->servers[i].n_listeners; k++) {
-			const char *problem = front->servers[i].listeners[k].problem;
-
-			if (problem[0])
-				r = buf_printf(out, "%s\n", problem);
-		}
+		for (size_t k = 0; k < front->servers[i].n_listeners; k++)
+			http_listener_report(&front->servers[i].listeners[k], problems);
 	pthread_mutex_unlock(&front->lock);
-	return r;
 }

@@ -12,6 +12,7 @@
 #include <stdbool.h>
 
 #include "http/http_config.h"
+#include "types/problem.h"
 #include "util/buf.h"
 #include "util/err.h"
 
@@ -35,10 +36,10 @@ struct http_front_options {
 	 * interfaces without passwords may do everything. */
 	const struct rights *rights;
 	bool read_only; /* refuse all requests that change something */
-	/* Sets *ret_ready to whether the peer accepts changes and has the whole pinset. Appends a
-	 * line to @problems for each problem of the peer. Returns 0 or -errno. Must be
+	/* Sets *ret_ready, unless it is NULL, to whether the peer accepts changes and has the whole
+	 * pinset. Adds all problems of the peer to @problems. Returns 0 or -errno. Must be
 	 * thread-safe. */
-	int (*health)(void *arg, bool *ret_ready, struct buf *problems);
+	int (*health)(void *arg, bool *ret_ready, struct problems *problems);
 	/* Appends to @out the invitation with which another machine can join the cluster: the text
 	 * of the mount's file peers/invite. Returns 0 or -errno. Must be thread-safe. */
 	int (*invitation)(void *arg, struct buf *out, struct err *e);
@@ -58,8 +59,6 @@ void http_front_stop(struct http_front *front);
  * NULL. */
 void http_front_free(struct http_front *front);
 
-/* Appends a line for each listen address that is unusable or unsafe. An address is unsafe if other
- * machines can use it without a password, or send their passwords to it without TLS. The metrics
- * interface is public, and never reported as unsafe. Returns 0 or -errno. @front may be NULL. Any
- * thread may call this function. */
-int http_front_problems(struct http_front *front, struct buf *out);
+/* Reports the addresses that are unavailable or unsafe. @front may be NULL. Any thread may call it.
+ */
+void http_front_problems(struct http_front *front, struct problems *problems);

@@ -69,8 +69,12 @@ struct http_listener {
 	uv_timer_t check; /* looks for connections that have exceeded their time limit */
 	uv_poll_t poll;   /* polls the daemon's epoll descriptor */
 	uv_timer_t timer; /* for the daemon's next timeout, or the next attempt to listen */
-	/* Why the address is unavailable or unsafe, or "". Protected by http_front.lock. */
-	char problem[512];
+	/* Why the address is unavailable or unsafe. Protected by http_front.lock. */
+	struct listener_problem {
+		bool exists;
+		enum problem_kind kind;
+		char reason[101];
+	} problem;
 };
 
 /* A running interface. */
@@ -118,6 +122,9 @@ struct http_front {
 
 /* Returns the maximum size in bytes of a request line with its headers. */
 size_t http_head_max(const struct http_config *cfg);
+
+/* Adds the problem of @listener, if it has one. Other threads must hold http_front.lock. */
+void http_listener_report(const struct http_listener *listener, struct problems *problems);
 
 /* Starts listening on the address. After a failure, sets @listener->problem and retries
  * periodically. */

@@ -16,6 +16,7 @@
 
 #include "http/internal.h"
 #include "http/socket_user.h"
+#include "types/problem_text.h"
 #include "util/container.h"
 #include "util/path.h"
 
@@ -237,36 +238,56 @@ static bool is_reachable(int fd)
 	       strncmp(ip, "127.", 4) != 0 && strcmp(ip, "::1") != 0;
 }
 
-/* What is unsafe if other hosts can reach the address, and what to do; NULL: nothing. */
-static const char *find_risk(const struct http_listener *listener)
+/* Returns what is wrong with a listener that has the socket @fd, or PROBLEM_NR. */
+static enum problem_kind find_risk(const struct http_listener *listener, int fd)
 {
+	const struct http_interface *interface = listener->server->interface;
 	const struct http_config *cfg = listener->server->config;
 
 	/* A server that uses rights refuses clients on other hosts. */
-	if (listener->server->interface->is_public || http_uses_rights(listener->server))
-		return NULL;
-	if (listener->server->interface->is_proxy)
-		return "asks for no password: listen on 127.0.0.1";
-	if (cfg->credentials.n == 0)
-		return "asks for no password: set basic_auth_credentials, or listen on 127.0.0.1";
-	if (!cfg->ssl_key_file || !*cfg->ssl_key_file)
-		return "receives passwords without encryption: set ssl_cert_file and ssl_key_file, "
-		       "or listen on 127.0.0.1";
-	return NULL;
+	if (http_uses_rights(listener->server))
+		return interface->is_for_kubo || socket_users_are_known(fd)
+			   ? PROBLEM_NR
+			   : PROBLEM_HTTP_USERS_UNKNOWN;
+	if (interface->is_public || !is_reachable(fd))
+		return PROBLEM_NR;
+	if (interface->is_proxy || cfg->credentials.n == 0)
+		return PROBLEM_HTTP_WITHOUT_PASSWORD;
+	return cfg->ssl_key_file && *cfg->ssl_key_file ? PROBLEM_NR : PROBLEM_HTTP_WITHOUT_TLS;
 }
 
-static void listener_report(struct http_listener *listener, const struct err *e)
+void http_listener_report(const struct http_listener *listener, struct problems *problems)
 {
+	const struct http_interface *interface = listener->server->interface;
+
+	if (!listener->problem.exists)
+		return;
+	problems_add(problems, listener->problem.kind, fact_text("section", interface->section),
+		     fact_text("address", listener->text), fact_flag("proxy", interface->is_proxy));
+	if (listener->problem.kind != PROBLEM_HTTP_NOT_LISTENING)
+		return;
+	problems_add_fact(problems, fact_text("reason", listener->problem.reason));
+	problems_add_fact(problems, fact_number("seconds", RETRY_MS / 1000));
+}
+
+/* Sets the problem of @listener, or ends it with PROBLEM_NR. Logs a new one. */
+static void set_problem(struct http_listener *listener, enum problem_kind kind, const char *reason)
+{
+	const bool is_new = !listener->problem.exists || listener->problem.kind != kind;
 	struct http_front *front = listener->server->front;
-	bool is_new = !listener->problem[0];
+	struct problems problems = { .n = 0 };
+	struct err line;
 
 	pthread_mutex_lock(&front->lock);
-	snprintf(listener->problem, sizeof(listener->problem),
-		 "%s cannot listen on %s: %.100s; retrying every %d seconds",
-		 listener->server->interface->section, listener->text, e->msg, RETRY_MS / 1000);
+	listener->problem = (struct listener_problem){ .exists = kind != PROBLEM_NR, .kind = kind };
+	snprintf(listener->problem.reason, sizeof(listener->problem.reason), "%.100s", reason);
 	pthread_mutex_unlock(&front->lock);
-	if (is_new)
-		log_warn("%s", listener->problem);
+	if (!is_new || !listener->problem.exists)
+		return;
+	http_listener_report(listener, &problems);
+	problems_explain(&problems, 0, &line);
+	problems_deinit(&problems);
+	log_warn("%s", line.msg);
 }
 
 static void listener_try(uv_timer_t *timer);
@@ -274,33 +295,17 @@ static void listener_try(uv_timer_t *timer);
 /* @fd: its socket, or why there is none. */
 static void listener_listen(struct http_listener *listener, int fd, struct err *e)
 {
-	const char *risk;
 
 	if (fd >= 0)
 		listener->daemon = listener_begin(listener, fd, e);
 	else if (e->code == 0)
 		err_set(e, fd, "%s", strerror(-fd));
 	if (!listener->daemon) {
-		listener_report(listener, e);
+		set_problem(listener, PROBLEM_HTTP_NOT_LISTENING, e->msg);
 		uv_timer_start(&listener->timer, listener_try, RETRY_MS, 0);
 		return;
 	}
-	risk = is_reachable(fd) ? find_risk(listener) : NULL;
-	pthread_mutex_lock(&listener->server->front->lock);
-	listener->problem[0] = '\0';
-	if (risk)
-		snprintf(listener->problem, sizeof(listener->problem),
-			 "%s listens on %s, which other machines can reach, and %s",
-			 listener->server->interface->section, listener->text, risk);
-	else if (http_uses_rights(listener->server) && !listener->server->interface->is_for_kubo &&
-		 !socket_users_are_known(fd))
-		snprintf(listener->problem, sizeof(listener->problem),
-			 "%s refuses clients without a password, because the kernel does not tell "
-			 "who they are: load its module tcp_diag, or set basic_auth_credentials",
-			 listener->server->interface->section);
-	pthread_mutex_unlock(&listener->server->front->lock);
-	if (listener->problem[0])
-		log_warn("%s", listener->problem);
+	set_problem(listener, find_risk(listener, fd), "");
 	log_info("%s listens on %s", listener->server->interface->section, listener->text);
 	uv_poll_init(&listener->server->front->loop, &listener->poll,
 		     MHD_get_daemon_info(listener->daemon, MHD_DAEMON_INFO_EPOLL_FD)->epoll_fd);

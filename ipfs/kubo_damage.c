@@ -143,7 +143,7 @@ struct kubo_damage_counts kubo_damage_counts(void)
 	return counts;
 }
 
-int kubo_damage_problems(struct buf *out)
+void kubo_damage_problems(struct problems *problems)
 {
 	const struct kubo_damage_counts counts = kubo_damage_counts();
 	const size_t n = counts.wrong + counts.missing;
@@ -151,12 +151,9 @@ int kubo_damage_problems(struct buf *out)
 	struct cid cid;
 
 	if (n == 0 || !kubo_damage_at(0, &first))
-		return 0;
+		return;
 	kubo_damage_cid(&first, &cid);
-	return buf_printf(out,
-			  "damaged blocks in Kubo, whose files cannot be read on this peer: %zu%s, "
-			  "such as %s; status/damaged has the paths; %s\n",
-			  n, n == KUBO_DAMAGE_MAX ? " or more" : "", cid_text(&cid).s,
-			  counts.wrong > 0 ? WRONG_HELP ", which fetches them from the other peers"
-					   : MISSING_HELP);
+	problems_add(problems, PROBLEM_BLOCKS_DAMAGED, fact_number("blocks", n),
+		     fact_flag("more", n == KUBO_DAMAGE_MAX), fact_text("block", cid_text(&cid).s),
+		     fact_number("wrong_blocks", counts.wrong));
 }

@@ -10,6 +10,7 @@
 #pragma once
 
 #include "types/cid.h"
+#include "types/problem.h"
 
 #define KUBO_DAMAGE_MAX 1024
 #define KUBO_DAMAGE_CID_MAX 160 /* enough for the longest digest that Kubo accepts */
@@ -68,5 +69,5 @@ void kubo_damage_cid(const struct kubo_damage *damage, struct cid *ret);
 /* Counts the listed and the healed blocks. */
 struct kubo_damage_counts kubo_damage_counts(void);
 
-/* Appends a line for health/problems, unless the list is empty. Returns 0 or -errno. */
-int kubo_damage_problems(struct buf *out);
+/* Reports the listed blocks, if there are any. */
+void kubo_damage_problems(struct problems *problems);

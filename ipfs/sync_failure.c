@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "util/clock.h"
-#include "util/quote.h"
 
 #define LOG_AREA "kubo"
 #include "util/log.h"
@@ -181,19 +180,11 @@ void sync_failure_close(void)
 	log_info("the disk of Kubo works again, and content is stored there again");
 }
 
-int sync_failure_problems(struct buf *out)
+void sync_failure_problems(struct problems *problems)
 {
-	struct err reason;
-	int r;
-
 	if (!is_open)
-		return 0;
+		return;
 	pthread_mutex_lock(&explanation_lock);
-	reason = explanation;
+	problems_add(problems, PROBLEM_KUBO_DISK_FAILED, fact_text("reason", explanation.msg));
 	pthread_mutex_unlock(&explanation_lock);
-	r = buf_str(out, "the disk of Kubo has failed to write, so this peer pins nothing, and "
-			 "keeps changes of files/ in its log: ");
-	if (r == 0)
-		r = quote_append(out, reason.msg);
-	return r < 0 ? r : buf_byte(out, '\n');
 }

@@ -16,6 +16,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "types/problem.h"
 #include "util/buf.h"
 #include "util/err.h"
 #include "util/path.h"
@@ -51,5 +52,5 @@ void sync_failure_explain(const struct err *reason);
 /* Closes the open failure. */
 void sync_failure_close(void);
 
-/* Appends a line for health/problems while a failure is open. Returns 0 or -errno. */
-int sync_failure_problems(struct buf *out);
+/* Reports an open failure. */
+void sync_failure_problems(struct problems *problems);

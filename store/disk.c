@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "store/internal.h"
+#include "types/problem.h"
 #include "util/clock.h"
 #include "util/path.h"
 
@@ -250,4 +251,28 @@ int store_explain_refusal(const struct store *store, struct err *e)
 	}
 	return err_set(e, r, "cannot write to %s (%s): pins cannot be changed; %s", store->folder,
 		       strerror(-r), way);
+}
+
+#define DISK_LOW (256ull << 20) /* Fewer free bytes on the disk are a problem. */
+#define MAP_NEARLY 16           /* It is a problem if less than 1/16 of the maximum size is left. */
+
+void store_problems(struct store *store, struct problems *problems)
+{
+	const uint64_t limit = store_limit(store);
+	struct err why = { 0 };
+	const int refusal = store_explain_refusal(store, &why);
+	uint64_t free_bytes, used;
+
+	if (refusal < 0)
+		problems_add(problems, PROBLEM_STORE_UNWRITABLE, fact_text("reason", why.msg));
+	if (store_space(store, &free_bytes, &used) < 0)
+		return;
+	if (free_bytes < DISK_LOW)
+		problems_add(problems, PROBLEM_DISK_NEARLY_FULL,
+			     fact_number("free_mib", free_bytes >> 20));
+	/* The file must fit into the address space as a whole. */
+	if (used >= limit / MAP_NEARLY * (MAP_NEARLY - 1) && refusal != -EFBIG)
+		problems_add(problems, PROBLEM_STORE_NEARLY_FULL,
+			     fact_number("used_mib", used >> 20),
+			     fact_number("limit_mib", limit >> 20));
 }

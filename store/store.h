@@ -149,6 +149,11 @@ int store_writable(const struct store *store);
  * and the remedy. */
 int store_explain_refusal(const struct store *store, struct err *e);
 
+struct problems;
+
+/* Reports that the store refuses changes, or soon will for lack of space. */
+void store_problems(struct store *store, struct problems *problems);
+
 /* Returns true if another program has replaced, deleted or overwritten data.mdb. The pins can still
  * be read, but changes fail with -EIO, because the changes would be lost at the next start. */
 bool store_is_replaced(const struct store *store);

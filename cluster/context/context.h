@@ -90,6 +90,7 @@ struct cluster {
 	/* The state of each feature. Each struct is private to the module that defines it. */
 	struct balance *balance;
 	struct complete *complete;
+	struct dismissals *dismissals;
 	struct expiry *expiry;
 	struct gc_requests *gc_requests;
 	struct go_peers *go_peers;

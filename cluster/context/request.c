@@ -184,6 +184,7 @@ static void free_arguments(struct cluster_request *rq)
 	case CLUSTER_GC:
 	case CLUSTER_SCRUB:
 	case CLUSTER_REPIN:
+	case CLUSTER_DISMISS:
 	case CLUSTER_RECOVER_ALL:
 	case CLUSTER_GC_ALL:
 	case CLUSTER_REPO_STAT:

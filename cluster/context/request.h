@@ -177,6 +177,7 @@ struct cluster_request {
 		struct peer_remove_args peer_remove;
 		struct maintenance_args maintenance;
 		struct balance_args balance;
+		struct dismiss_args dismiss;
 		struct release_args release;
 		struct errors_result errors;
 		struct statuses_args statuses;

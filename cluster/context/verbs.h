@@ -11,6 +11,7 @@
 
 #include "types/cid.h"
 #include "types/peerid.h"
+#include "types/problem.h"
 
 struct burst_snapshot;
 
@@ -53,6 +54,8 @@ enum cluster_verb {
 	CLUSTER_REPIN,
 	/* Starts or stops moving content to the peers with emptier disks. */
 	CLUSTER_BALANCE,
+	/* Ends the report of a problem that is about the past. */
+	CLUSTER_DISMISS,
 	/* After a pin was reallocated to other peers, this peer normally keeps its copy until they
 	 * have the content. This verb unpins that copy from Kubo without waiting for them. */
 	CLUSTER_RELEASE,
@@ -143,6 +146,12 @@ struct maintenance_args {
 	/* "DURATION" for this peer, or "PEER DURATION" with an ID or a name, as the user wrote it.
 	 * A duration looks like "1h", and "0" ends the maintenance. */
 	char *announcement;
+};
+
+/* The arguments of CLUSTER_DISMISS. */
+struct dismiss_args {
+	enum problem_kind kind;
+	struct problem_period period;
 };
 
 /* The arguments of CLUSTER_BALANCE. */

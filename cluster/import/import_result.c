@@ -272,3 +272,18 @@ int cluster_import_result(struct cluster *cluster, bool check, struct buf *out)
 	pthread_mutex_unlock(&cluster->lock);
 	return import_write_result(cluster, &result, out);
 }
+
+void import_problems(struct cluster *cluster, struct problems *problems)
+{
+	struct import_result result;
+
+	for (int check = 0; check < 2; check++) {
+		if (!cluster_import_problem(cluster, check, &result))
+			continue;
+		problems_add(problems, PROBLEM_DUMP_REFUSED,
+			     fact_text("file", check ? "check" : "import"),
+			     fact_time("time", result.ended_ns), fact_text("reason", result.error));
+		problems_set_period(problems, result.ended_ns / NS_PER_MS,
+				    result.ended_ns / NS_PER_MS);
+	}
+}

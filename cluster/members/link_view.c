@@ -154,64 +154,41 @@ bool link_view_is_apart(const struct cluster *cluster)
 	return apart.found;
 }
 
-struct problems {
+struct fault_report {
 	const struct peerid *self;
 	bool are_own; /* This pass takes the faults between this peer and another one. */
-	struct buf *out;
+	struct problems *problems;
 	size_t n;
-	int r;
 };
-
-static int add_peer(const struct problems *problems, const char *before, const struct peerid *peer)
-{
-	if (peerid_equal(peer, problems->self))
-		return buf_printf(problems->out, "%sthis peer", before);
-	return buf_printf(problems->out, "%speer %s", before, peerid_text(peer).s);
-}
 
 static void add_problem(void *arg, const struct link_fault *fault)
 {
-	static const struct {
-		const char *program, *verb, *advice;
-	} texts[LINK_KINDS] = {
-		[LINK_CLUSTER] = { "", " cannot connect to ",
-				   "although both run: open this TCP port in the firewall of that "
-				   "machine; if both are behind NAT, forward the port on the "
-				   "router of one, and add the address of that router to its "
-				   "cluster.announce_multiaddress" },
-		[LINK_KUBO] = { "the Kubo of ", " cannot connect to the Kubo of ",
-				"so they exchange no content: open this TCP port in the firewall "
-				"of that machine, or forward it on its router if it is behind NAT, "
-				"and check that Addresses.Swarm of that Kubo has it; one direction "
-				"is enough" },
-	};
-	struct problems *problems = arg;
-	const bool is_own = concerns(fault, problems->self);
+	struct fault_report *report = arg;
 
-	if (problems->r < 0 || is_own != problems->are_own || ++problems->n > PROBLEM_LINES_MAX)
+	if (concerns(fault, report->self) != report->are_own || ++report->n > PROBLEM_LINES_MAX)
 		return;
-	problems->r = add_peer(problems, texts[fault->kind].program, fault->from);
-	if (problems->r == 0)
-		problems->r = add_peer(problems, texts[fault->kind].verb, fault->to);
-	if (problems->r == 0)
-		problems->r = buf_printf(problems->out, " at %s, %s\n", fault->place,
-					 texts[fault->kind].advice);
+	problems_add(report->problems,
+		     fault->kind == LINK_KUBO ? PROBLEM_KUBO_PORT_CLOSED : PROBLEM_PEER_PORT_CLOSED,
+		     fact_text("address", fault->place));
+	if (!peerid_equal(fault->from, report->self))
+		problems_add_fact(report->problems, fact_peer("from", fault->from));
+	if (!peerid_equal(fault->to, report->self))
+		problems_add_fact(report->problems, fact_peer("to", fault->to));
 }
 
-int link_view_problems(const struct cluster *cluster, struct buf *out)
+void link_view_problems(const struct cluster *cluster, struct problems *problems)
 {
-	struct problems problems = { .self = &cluster->opt.self, .are_own = true, .out = out };
+	struct fault_report report = { .self = &cluster->opt.self,
+				       .are_own = true,
+				       .problems = problems };
 	struct link_view view;
 
 	link_view_init(&view, cluster);
-	link_view_each_fault(&view, add_problem, &problems);
-	problems.are_own = false;
-	link_view_each_fault(&view, add_problem, &problems);
+	link_view_each_fault(&view, add_problem, &report);
+	report.are_own = false;
+	link_view_each_fault(&view, add_problem, &report);
 	link_view_deinit(&view);
-	if (problems.r == 0 && problems.n > PROBLEM_LINES_MAX)
-		problems.r = buf_printf(out,
-					"further connections between peers that fail: %zu; see "
-					"peers/list\n",
-					problems.n - PROBLEM_LINES_MAX);
-	return problems.r;
+	if (report.n > PROBLEM_LINES_MAX)
+		problems_add(problems, PROBLEM_MORE_PORTS_CLOSED,
+			     fact_number("connections", report.n - PROBLEM_LINES_MAX));
 }

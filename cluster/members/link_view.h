@@ -6,6 +6,7 @@
 #pragma once
 
 #include "cluster/members/link_report.h"
+#include "types/problem.h"
 #include "util/buf.h"
 
 struct cluster;
@@ -55,6 +56,5 @@ json_t *link_view_connected(const struct link_view *view, const struct peerid *m
  * harm that other peers cannot dial this one, as behind NAT. */
 bool link_view_is_apart(const struct cluster *cluster);
 
-/* Appends lines about unreachable ports to @out, for the mounted file health/problems. Returns 0 or
- * a negative errno. */
-int link_view_problems(const struct cluster *cluster, struct buf *out);
+/* Reports the unreachable ports. */
+void link_view_problems(const struct cluster *cluster, struct problems *problems);

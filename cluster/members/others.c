@@ -89,21 +89,22 @@ bool cluster_sync(const struct cluster *cluster, struct consensus_sync *ret)
 	return true;
 }
 
-int cluster_member_problems(struct cluster *cluster, struct buf *out)
+void cluster_member_problems(struct cluster *cluster, struct problems *problems)
 {
 	struct peerid *away = NULL;
 	size_t n = 0;
-	int r = 0;
 
-	if (!cluster_has_peerset(cluster))
-		return cluster->members ? trust_problems(cluster, out) : 0;
+	if (!cluster_has_peerset(cluster)) {
+		if (cluster->members)
+			trust_problems(cluster, problems);
+		return;
+	}
 	if (cluster->monitor)
-		r = monitor_members(cluster->monitor, MONITOR_AWAY, &cluster->opt.self,
-				    clock_now_ns(), &away, &n);
-	if (r == 0)
-		r = cluster->consensus->ops->problems(cluster->consensus, away, n, out);
+		problems_fail(problems,
+			      monitor_members(cluster->monitor, MONITOR_AWAY, &cluster->opt.self,
+					      clock_now_ns(), &away, &n));
+	cluster->consensus->ops->problems(cluster->consensus, away, n, problems);
 	free(away);
-	return r;
 }
 
 void kubo_activity_changed(struct cluster *cluster)

@@ -18,6 +18,7 @@
 #include "net/gossip/gossip.h"
 #include "net/host/host.h"
 #include "types/peerid.h"
+#include "types/problem.h"
 #include "util/buf.h"
 
 struct cluster;
@@ -138,13 +139,9 @@ bool cluster_heads_of(const struct cluster *cluster, const struct peerid *peer,
  * mode, or if this peer runs without a network (-o offline). */
 bool cluster_sync(const struct cluster *cluster, struct consensus_sync *ret);
 
-/* Appends lines for the mounted file health/problems to @out:
- * - In raft mode, the lines report problems of the peerset, such as an unreachable voter.
- * - In crdt mode, they name the members that do not trust this peer. They also name the peers that
- *   a user has taken out of service through peers/remove, but that are still trusted (trust.h).
- *
- * Returns 0 or a negative errno. */
-int cluster_member_problems(struct cluster *cluster, struct buf *out);
+/* Reports the problems with members: those of trust in crdt mode, and those of the peerset in raft
+ * mode. */
+void cluster_member_problems(struct cluster *cluster, struct problems *problems);
 
 /* Records that an operation in Kubo has started or ended. Such operations make this peer's metrics
  * stale. So every Nth call publishes the metrics early, where N is the setting

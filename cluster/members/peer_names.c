@@ -407,32 +407,13 @@ void cluster_peer_name(const struct cluster *cluster, const struct peerid *peer,
 	memcpy(ret, named.name, PEER_NAME_MAX);
 }
 
-static int add_name(const struct cluster *cluster, const char *word, size_t n, struct buf *out)
+static void name_of(const void *cluster, const struct peerid *peer, char ret[FACT_PEER_NAME_MAX])
 {
-	char name[PEER_NAME_MAX];
-	struct peerid peer;
-
-	if (n >= PEERID_TEXT_MAX || peerid_parse(word, n, &peer, NULL) < 0)
-		return 0;
-	cluster_peer_name(cluster, &peer, name);
-	return name[0] ? buf_printf(out, " (%s)", name) : 0;
+	_Static_assert(FACT_PEER_NAME_MAX >= PEER_NAME_MAX, "a name fits");
+	cluster_peer_name(cluster, peer, ret);
 }
 
-int cluster_add_peer_names(const struct cluster *cluster, const struct buf *text, struct buf *out)
+void cluster_name_peers(const struct cluster *cluster, struct problems *problems)
 {
-	const char *at = (const char *)text->data, *end = at + text->len;
-	int r = 0;
-
-	while (r == 0 && at < end) {
-		const char *word = at;
-
-		while (at < end && !strchr(" ,;:\n", *at))
-			at++;
-		r = buf_append(out, word, (size_t)(at - word));
-		if (r == 0)
-			r = add_name(cluster, word, (size_t)(at - word), out);
-		if (r == 0 && at < end)
-			r = buf_byte(out, (uint8_t)*at++);
-	}
-	return r;
+	problems_name_peers(problems, name_of, cluster);
 }

@@ -10,6 +10,7 @@
 #pragma once
 
 #include "types/pin.h"
+#include "types/problem.h"
 #include "util/buf.h"
 
 struct cluster;
@@ -47,10 +48,8 @@ int cluster_resolve_peer(const struct cluster *cluster, const char *text, size_t
  * error of cluster_resolve_peer. */
 int cluster_find_named(const struct cluster *cluster, const struct pin *pin, struct err *e);
 
-/* Appends @text to @out, and inserts each known peer name after that peer's ID: "12D3KooW..."
- * becomes "12D3KooW... (alice)". No name is inserted within an address or a path, so that commands
- * can be pasted. Returns 0 or a negative errno. */
-int cluster_add_peer_names(const struct cluster *cluster, const struct buf *text, struct buf *out);
+/* Gives the peers in the facts of @problems their names, as far as they are known. */
+void cluster_name_peers(const struct cluster *cluster, struct problems *problems);
 
 /* Allocates cluster.peer_names, and loads the saved names. Returns 0 or -ENOMEM. Runs on the loop's
  * thread. */

@@ -16,7 +16,6 @@
 #include "ipfs/kubo_disk.h"
 #include "util/clock.h"
 #include "util/program.h"
-#include "util/quote.h"
 #include "util/timer.h"
 
 #define LOG_AREA "privacy"
@@ -464,133 +463,66 @@ bool privacy_separates(struct cluster *cluster, const struct peerid *member)
 
 /* ---- health/problems ---- */
 
-/* Kubo's default settings use public services, so Kubo refuses to start with them and a key. */
-#define OTHER_KUBO_STEPS "run \"ipfs config profile apply autoconf-off\", and restart that Kubo"
-#define OWN_KUBO_STEPS "and restart Kubo if you have started it yourself"
-
-struct quoted_path {
-	char s[QUOTE_WORD_MAX];
-};
-
-static struct quoted_path key_file_in(const char *folder)
+static struct path key_file_in(const char *folder)
 {
-	struct quoted_path quoted;
-
-	quote_shell(folder[0] ? path_in(folder, SWARM_KEY_FILE).s : SWARM_KEY_FILE, quoted.s,
-		    sizeof(quoted.s));
-	return quoted;
+	return folder[0] ? path_in(folder, SWARM_KEY_FILE) : (struct path){ SWARM_KEY_FILE };
 }
 
-static int report_lacking_member(const struct privacy *privacy, const struct suspect *suspect,
-				 struct buf *out)
+static void report_suspect(const struct privacy *privacy, const struct suspect *suspect,
+			   struct problems *problems)
 {
 	const struct shown *own = &privacy->shown;
-	static const char *const faults[] = {
-		[SWARM_KEY_UNKNOWN] = "does not connect, and probably lacks the key",
-		[SWARM_KEY_NONE] = "lacks the key",
-		[SWARM_KEY_SET] = "has another key than the one",
-	};
-	int r = buf_printf(out,
-			   "the Kubo of peer %s %s of this private cluster, so the two exchange no "
-			   "content: copy %s to its repository (usually as ~/.ipfs/" SWARM_KEY_FILE
-			   "), " OTHER_KUBO_STEPS,
-			   peerid_text(&suspect->peer).s, faults[suspect->claim.key.state],
-			   key_file_in(own->repository.s).s);
-
-	if (r == 0 && suspect->claim.mode != PRIVACY_UNSAID &&
-	    privacy_keys_match(&own->claim.key, &privacy->derived))
-		r = buf_printf(out, "; if pinfs has created that repository, run there instead: %s",
-			       program_private_command());
-	return r < 0 ? r : buf_byte(out, '\n');
-}
-
-static int report_private_member(const struct privacy *privacy, const struct suspect *suspect,
-				 struct buf *out)
-{
-	const struct shown *own = &privacy->shown;
-	int r = buf_printf(out,
-			   "the Kubo of peer %s is in a private network, and that of this peer %s "
-			   "the key, so the two exchange no content: ",
-			   peerid_text(&suspect->peer).s,
-			   own->claim.key.state == SWARM_KEY_NONE ? "lacks" : "probably lacks");
-
-	/* Only that peer can know whether such a key is the user's, or a revoked one. */
-	if (r == 0 && !privacy_keys_match(&suspect->claim.key, &privacy->derived))
-		return buf_str(out, "its key is not that of the present cluster.secret; "
-				    "health/problems on that peer says what to do\n");
-	if (r == 0 && own->is_own)
-		r = buf_printf(out, "run here: %s, " OWN_KUBO_STEPS, program_private_command());
-	else if (r == 0)
-		r = buf_str(out, "copy its ~/.ipfs/" SWARM_KEY_FILE
-				 " to the repository of this peer's Kubo, " OTHER_KUBO_STEPS);
-	return r < 0 ? r
-		     : buf_printf(out, "; to open the cluster instead, run there: %s\n",
-				  program_public_command());
-}
-
-static int report_suspect(const struct privacy *privacy, const struct suspect *suspect,
-			  struct buf *out)
-{
-	const struct shown *own = &privacy->shown;
-	const int64_t patience_ms = privacy_keys_differ(&own->claim.key, &suspect->claim.key)
-					? DIFFERENT_MS
-					: UNCONNECTED_MS;
+	const struct swarm_key *here = &own->claim.key, *there = &suspect->claim.key;
+	const int64_t patience_ms =
+	    privacy_keys_differ(here, there) ? DIFFERENT_MS : UNCONNECTED_MS;
 
 	if (suspect->connected || clock_mono_ms() - suspect->since_ms < patience_ms)
-		return 0;
-	if (own->claim.key.state == SWARM_KEY_SET)
-		return report_lacking_member(privacy, suspect, out);
-	return report_private_member(privacy, suspect, out);
+		return;
+	if (here->state == SWARM_KEY_SET) {
+		problems_add(
+		    problems, PROBLEM_PEER_LACKS_KEY, fact_peer("peer", &suspect->peer),
+		    fact_flag("certain", there->state != SWARM_KEY_UNKNOWN),
+		    fact_flag("other_key", there->state == SWARM_KEY_SET),
+		    fact_text("kubo_key", key_file_in(own->repository.s).s),
+		    fact_flag("derived_key", suspect->claim.mode != PRIVACY_UNSAID &&
+						 privacy_keys_match(here, &privacy->derived)));
+		return;
+	}
+	/* Only that peer can know whether another key is the user's, or a revoked one. */
+	problems_add(problems, PROBLEM_PEER_IS_PRIVATE, fact_peer("peer", &suspect->peer),
+		     fact_flag("certain", here->state == SWARM_KEY_NONE),
+		     fact_flag("other_key", !privacy_keys_match(there, &privacy->derived)),
+		     fact_flag("own_kubo", own->is_own), fact_flag("other_kubo", !own->is_own));
 }
 
-static int report_own_kubo(const struct cluster *cluster, const struct shown *own, struct buf *out)
+static void report_own_kubo(const struct cluster *cluster, const struct shown *own,
+			    struct problems *problems)
 {
-	static const char *const faults[] = {
-		[PRIVACY_KEYLESS] =
-		    "the cluster is private, but the Kubo of this peer runs without "
-		    "the key, so any IPFS node can read its content: ",
-		[PRIVACY_REVOKED] =
-		    "the Kubo of this peer runs with the revoked key of an earlier "
-		    "cluster.secret, so machines that were shut out can still read its "
-		    "content: ",
-		[PRIVACY_OTHER_KEY] =
-		    "the Kubo of this peer runs with another key than the one of "
-		    "cluster.secret, so it exchanges no content with the peers that "
-		    "have that one: ",
+	static const enum problem_kind kinds[] = {
+		[PRIVACY_KEYLESS] = PROBLEM_KUBO_WITHOUT_KEY,
+		[PRIVACY_REVOKED] = PROBLEM_KUBO_KEY_REVOKED,
+		[PRIVACY_OTHER_KEY] = PROBLEM_KUBO_KEY_DIFFERS,
 	};
-	int r = buf_str(out, faults[own->fault]);
 
-	if (r == 0 && own->is_own && own->fault == PRIVACY_KEYLESS)
-		return buf_printf(out, "stop that Kubo, and start it with: %s\n",
-				  program_kubo_command());
-	if (r == 0 && own->is_own)
-		return buf_printf(out, "run here: %s, " OWN_KUBO_STEPS "\n",
-				  program_private_command());
-	return r < 0 ? r
-		     : buf_printf(out, "copy %s to %s, " OTHER_KUBO_STEPS "\n",
-				  key_file_in(cluster->opt.config_folder).s,
-				  key_file_in(own->repository.s).s);
+	problems_add(problems, kinds[own->fault], fact_flag("own_kubo", own->is_own),
+		     fact_text("cluster_key", key_file_in(cluster->opt.config_folder).s),
+		     fact_text("kubo_key", key_file_in(own->repository.s).s));
 }
 
-int privacy_problems(struct cluster *cluster, struct buf *out)
+void privacy_problems(struct cluster *cluster, struct problems *problems)
 {
 	const struct shown *own = &cluster->privacy->shown;
 	const struct suspect *all;
 	size_t n;
-	int r = 0;
 
 	pthread_mutex_lock(&cluster->lock);
 	all = suspects_in(&cluster->privacy->suspects, &n);
 	if (own->fault != PRIVACY_NO_FAULT && clock_mono_ms() - own->fault_since_ms >= DIFFERENT_MS)
-		r = report_own_kubo(cluster, own, out);
+		report_own_kubo(cluster, own, problems);
 	else if (own->fault == PRIVACY_NO_FAULT && own->claim.mode != PRIVACY_UNDECIDED)
-		for (size_t i = 0; r == 0 && i < n; i++)
-			r = report_suspect(cluster->privacy, &all[i], out);
-	if (r == 0 && own->pins_wait)
-		r = buf_printf(out,
-			       "pins wait for content that no peer sends (see "
-			       "status/by/pinning); " TRACKER_PRIVATE_HELP "\n",
-			       program_public_command());
+		for (size_t i = 0; i < n; i++)
+			report_suspect(cluster->privacy, &all[i], problems);
+	if (own->pins_wait)
+		problems_add(problems, PROBLEM_CONTENT_OUTSIDE);
 	pthread_mutex_unlock(&cluster->lock);
-	return r;
 }

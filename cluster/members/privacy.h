@@ -15,6 +15,7 @@
 #include <stdbool.h>
 
 #include "types/peerid.h"
+#include "types/problem.h"
 #include "util/buf.h"
 
 struct cluster;
@@ -33,9 +34,8 @@ bool privacy_separates(struct cluster *cluster, const struct peerid *member);
  * reach public IPFS nodes. */
 bool privacy_has_key(struct cluster *cluster);
 
-/* Appends lines for health/problems about missing or different swarm keys, and about pins whose
- * content the private network lacks. Returns 0 or a negative errno. */
-int privacy_problems(struct cluster *cluster, struct buf *out);
+/* Reports Kubos that a swarm key keeps apart, and pins that wait because the cluster is private. */
+void privacy_problems(struct cluster *cluster, struct problems *problems);
 
 /* ---- loop's thread ---- */
 

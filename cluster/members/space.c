@@ -158,3 +158,17 @@ void cluster_space_of(struct cluster *cluster, const struct peerid *peer, struct
 	ret->growth = (int64_t)(forecast.growth * (double)DAY_S);
 	ret->full_s = time_when_full(forecast.now_s, (double)ret->free, forecast.growth);
 }
+
+void space_problems(struct cluster *cluster, struct problems *problems)
+{
+	const int64_t now_s = clock_now_s(), day_s = 24 * 3600, warning_s = 30 * day_s;
+	struct cluster_space space;
+
+	cluster_space(cluster, &space);
+	/* After less than a day, the growth may be that of a restore. */
+	if (space.full_s == 0 || space.full_s - now_s > warning_s || now_s - space.since_s < day_s)
+		return;
+	problems_add(problems, PROBLEM_DISKS_FILLING,
+		     fact_number("days", space.full_s > now_s ? (space.full_s - now_s) / day_s : 0),
+		     fact_peer("peer", &space.first));
+}

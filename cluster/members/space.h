@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 #include "types/peerid.h"
+#include "types/problem.h"
 
 struct cluster;
 
@@ -51,3 +52,6 @@ void space_tick(struct cluster *cluster);
 
 /* Frees cluster.space, which may be NULL. */
 void space_free(struct cluster *cluster);
+
+/* Reports that the present growth fills the disks within 30 days. Any thread may call it. */
+void space_problems(struct cluster *cluster, struct problems *problems);

@@ -89,7 +89,7 @@ void trust_ask(struct cluster *cluster, const struct peerid *peer)
 		trust_forget(cluster, peer);
 }
 
-static int write_ignoring(const struct cluster *cluster, struct buf *out)
+static void report_ignoring(const struct cluster *cluster, struct problems *problems)
 {
 	const struct peer_entry *first = NULL;
 	size_t n = 0, n_asked;
@@ -101,13 +101,10 @@ static int write_ignoring(const struct cluster *cluster, struct buf *out)
 		first = first ? first : &entries[i];
 		n++;
 	}
-	if (n == 0)
-		return 0;
-	return buf_printf(out,
-			  "peers that ignore the pins of this peer, because they do not trust it: "
-			  "%zu, for instance %s; add %s to consensus.crdt.trusted_peers in "
-			  "service.json there, and restart them\n",
-			  n, peerid_text(&first->peer).s, peerid_text(&cluster->opt.self).s);
+	if (first)
+		problems_add(problems, PROBLEM_NOT_TRUSTED, fact_number("peer_count", n),
+			     fact_peer("peer", &first->peer),
+			     fact_peer("self", &cluster->opt.self));
 }
 
 /* ---- removed peers ---- */
@@ -126,8 +123,8 @@ static void check_alive(void *arg, const struct member *member)
 	*(bool *)arg = member->alive;
 }
 
-static int write_removed(const struct cluster *cluster, const struct peer_entry *entry,
-			 struct buf *out)
+static void report_removed(const struct cluster *cluster, const struct peer_entry *entry,
+			   struct problems *problems)
 {
 	bool alive = false;
 
@@ -137,29 +134,23 @@ static int write_removed(const struct cluster *cluster, const struct peer_entry 
 	    peerid_equal(&entry->peer, &cluster->opt.self) ||
 	    !marks_has(cluster->monitor, MARK_DECOMMISSIONED,
 		       &entry->peer)) /* it was added again */
-		return 0;
-	return buf_printf(out,
-			  "peer %s was removed, but can still change all pins: if others control "
-			  "that machine, set a new cluster.secret, or consensus.crdt.trusted_peers "
-			  "without it, on all peers (\"Shut out a machine\" in "
-			  "docs/machines.md)\n",
-			  peerid_text(&entry->peer).s);
+		return;
+	problems_add(problems, PROBLEM_REMOVED_PEER_TRUSTED, fact_peer("peer", &entry->peer));
 }
 
-int trust_problems(struct cluster *cluster, struct buf *out)
+void trust_problems(struct cluster *cluster, struct problems *problems)
 {
 	struct buf removed = BUF_INIT(0);
 	const struct peer_entry *entries;
 	size_t n;
-	int r;
 
 	pthread_mutex_lock(&cluster->lock);
-	r = write_ignoring(cluster, out);
-	buf_append(&removed, cluster->trust->removed.data, cluster->trust->removed.len);
+	report_ignoring(cluster, problems);
+	problems_fail(problems, buf_append(&removed, cluster->trust->removed.data,
+					   cluster->trust->removed.len));
 	pthread_mutex_unlock(&cluster->lock);
 	entries = peer_list(&removed, &n);
-	for (size_t i = 0; r == 0 && i < n; i++)
-		r = write_removed(cluster, &entries[i], out);
+	for (size_t i = 0; i < n; i++)
+		report_removed(cluster, &entries[i], problems);
 	buf_deinit(&removed);
-	return r;
 }

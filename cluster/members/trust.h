@@ -14,6 +14,7 @@
 #pragma once
 
 #include "types/peerid.h"
+#include "types/problem.h"
 #include "util/buf.h"
 
 struct cluster;
@@ -46,6 +47,6 @@ void trust_ask(struct cluster *cluster, const struct peerid *peer);
  * still trusted. Called after the pins of @peer have been reallocated. */
 void trust_note_removed(struct cluster *cluster, const struct peerid *peer);
 
-/* Appends a line for health/problems for each problem of trust. Returns 0 or a negative errno. Any
+/* Reports the peers that do not trust this one, and removed peers that this one still trusts. Any
  * thread may call it. */
-int trust_problems(struct cluster *cluster, struct buf *out);
+void trust_problems(struct cluster *cluster, struct problems *problems);

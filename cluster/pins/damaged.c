@@ -5,13 +5,11 @@
 #include <string.h>
 
 #include "cluster/tracker/tracker.h"
-#include "ipfs/kubo_damage.h"
 #include "store/pinset.h"
 #include "types/hash.h"
 #include "util/quote.h"
 
 #define FAILED_PINS_MAX 100000 /* limit of the failed pins whose error text is read */
-#define PROBLEMS_SEARCHED 5000 /* the same for health/problems, which is read more often */
 #define LINES_MAX_BYTES (16u << 20)
 
 struct lines {
@@ -92,29 +90,4 @@ int damaged_write_lines(struct tracker *tracker, const struct store_txn *txn, st
 		r = write_failed_pins(&lines, txn);
 	buf_deinit(&lines.listed);
 	return r;
-}
-
-int damaged_problems(struct store *store, struct buf *out)
-{
-	const struct kubo_damage_counts counts = kubo_damage_counts();
-	struct status_place place = { 0 };
-	struct status_row status;
-	struct store_txn *txn;
-	bool found = false;
-
-	if (counts.wrong + counts.missing > 0 || store_read(store, &txn) < 0)
-		return 0;
-	for (int i = 0; !found && i < PROBLEMS_SEARCHED; i++) {
-		if (status_next(txn, STATUS_PIN_ERROR, &place) < 0)
-			break;
-		found = status_get(txn, place.serial, &status) == 0 &&
-			status_failure(&status) == FAULT_DAMAGED;
-	}
-	store_read_end(txn);
-	return found
-		   ? buf_str(out,
-			     "copies on this peer have damaged blocks, and do not count until "
-			     "a retry has healed them; status/damaged has the paths; start a "
-			     "peer that has a copy, or copy the files from a backup with `cp -p`\n")
-		   : 0;
 }

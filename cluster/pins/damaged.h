@@ -17,10 +17,6 @@ struct tracker;
  * of the pin, or if it is unknown. @tracker may be NULL. Returns 0 or -errno. */
 int damaged_write_lines(struct tracker *tracker, const struct store_txn *txn, struct buf *out);
 
-/* Appends a line for health/problems if pins are damaged, unless kubo_damage_problems has one. That
- * function knows no block until a pin has been retried after a start. Returns 0 or -errno. */
-int damaged_problems(struct store *store, struct buf *out);
-
 /* Appends the line of status/damaged for the pin @cid, whose error text of @n bytes is @error.
  * Appends nothing if the text names no block. Returns 0 or an error of @out. */
 int damaged_write_stored(const struct cid *cid, const char *error, size_t n, struct buf *out);

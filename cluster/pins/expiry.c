@@ -426,3 +426,11 @@ void expiry_free(struct cluster *cluster)
 		clocks_clear(&cluster->expiry->clocks);
 	free(cluster->expiry);
 }
+
+void expiry_problems(struct cluster *cluster, struct problems *problems)
+{
+	const int64_t ahead_s = cluster_clock_ahead_s(cluster);
+
+	if (ahead_s > 0)
+		problems_add(problems, PROBLEM_CLOCK_AHEAD, fact_number("seconds", ahead_s));
+}

@@ -16,6 +16,7 @@
 #include <stdint.h>
 
 #include "cluster/members/clocks.h"
+#include "types/problem.h"
 
 struct cluster;
 struct pin;
@@ -100,3 +101,6 @@ int64_t expiry_now_s(const struct cluster *cluster);
 /* Returns how far this peer's clock is ahead of cluster time, or 0 if it is not. Any thread may
  * call it. */
 int64_t cluster_clock_ahead_s(const struct cluster *cluster);
+
+/* Reports that this peer's clock is ahead of the others. Any thread may call it. */
+void expiry_problems(struct cluster *cluster, struct problems *problems);

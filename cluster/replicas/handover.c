@@ -506,3 +506,16 @@ void release_start(struct cluster_request *rq)
 	release->batch.done = release_done;
 	tracker_submit(cluster->tracker, &release->batch);
 }
+
+void handover_problems(struct cluster *cluster, struct problems *problems)
+{
+	struct cluster_kept kept;
+
+	cluster_kept(cluster, &kept);
+	if (kept.refused > 0)
+		problems_add(problems, PROBLEM_HANDOVER_REFUSED,
+			     fact_number("copies", kept.refused), fact_peer("peer", &kept.refusing),
+			     fact_peer("self", &cluster->opt.self));
+	if (kept.late > 0)
+		problems_add(problems, PROBLEM_HANDOVER_LATE, fact_number("copies", kept.late));
+}

@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "types/peerid.h"
+#include "types/problem.h"
 
 struct cluster;
 
@@ -24,3 +25,7 @@ struct cluster_kept {
 
 /* Copies the counts of stalled handovers to *ret. Any thread may call it. */
 void cluster_kept(struct cluster *cluster, struct cluster_kept *ret);
+
+/* Reports the kept copies that other peers have not confirmed in the expected time. Any thread may
+ * call it. */
+void handover_problems(struct cluster *cluster, struct problems *problems);

@@ -58,17 +58,15 @@ static bool is_meeting_members(struct cluster *cluster)
 	return is_connected && seen_members(cluster, NULL, NULL) == 0;
 }
 
-int no_copies_problems(struct cluster *cluster, struct buf *out)
+void no_copies_problems(struct cluster *cluster, struct problems *problems)
 {
 	struct store_info info;
 
 	if (!cluster->opt.on_demand || cluster->opt.offline ||
 	    seen_holders(cluster, NULL, NULL) > 0 || is_meeting_members(cluster) ||
 	    store_info_read(cluster->opt.store, &info) < 0 || info.by_status[STATUS_REMOTE] == 0)
-		return 0;
-	return buf_str(out, "this peer holds no copies, and knows no peer that does, so it "
-			    "keeps only what was written here: add a machine, or set "
-			    "fuse.on_demand to false in service.json and restart\n");
+		return;
+	problems_add(problems, PROBLEM_NO_HOLDER);
 }
 
 void no_copies_tick(struct cluster *cluster)

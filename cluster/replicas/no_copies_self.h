@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "types/problem.h"
 #include "util/buf.h"
 #include "util/err.h"
 
@@ -37,13 +38,8 @@ int no_copies_keep(struct cluster *cluster, const struct store_txn *txn, uint64_
  * to no cluster, because it has left its cluster or has not joined one yet. */
 bool no_copies_is_out_of_service(const struct cluster *cluster);
 
-/* Appends to @out a line for the mounted file health/problems if all of the following are true:
- * - The setting fuse.on_demand is true, so this peer holds no copies.
- * - The pinset has pins that this peer expects other peers to store.
- * - This peer knows no member that holds copies.
- *
- * Returns 0 or -errno. */
-int no_copies_problems(struct cluster *cluster, struct buf *out);
+/* Reports that this peer holds no copies, and knows no peer that does. Any thread may call it. */
+void no_copies_problems(struct cluster *cluster, struct problems *problems);
 
 /* Tells the other members whether this peer holds copies. Also tells the tracker, the module that
  * asks the local Kubo to pin content. Call it on the loop thread, in cluster_join and then every

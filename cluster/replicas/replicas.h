@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #include "types/peerid.h"
+#include "types/problem.h"
 
 struct cluster;
 
@@ -55,3 +56,7 @@ struct cluster_replicas {
 /* Copies the result of the last scan to *ret. Returns false if no scan has finished, which is
  * always so in offline mode and follower mode. Any thread may call it. */
 bool cluster_replicas(struct cluster *cluster, struct cluster_replicas *ret);
+
+/* Reports pins whose content may be lost with the next failures of peers. Any thread may call it.
+ */
+void replicas_problems(struct cluster *cluster, struct problems *problems);

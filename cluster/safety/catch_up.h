@@ -7,17 +7,19 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "types/problem.h"
+
 /* A peer counts as far behind while at least this many CRDT blocks are expected to arrive. */
 #define CATCH_UP_BLOCKS_MIN 100
 
 /* Size of the buffer for the description. */
-#define CATCH_UP_TEXT_MAX 192
 
 struct cluster;
 
-/* Writes a sentence about the progress to @out, and returns true. Returns false if this peer is not
- * far behind. Any thread may call it. */
-bool catch_up_describe(const struct cluster *cluster, char out[CATCH_UP_TEXT_MAX]);
+/* If at least CATCH_UP_BLOCKS_MIN blocks are still to come, adds a problem of this @kind with the
+ * progress, and returns true. Any thread may call it. */
+bool catch_up_report(const struct cluster *cluster, enum problem_kind kind,
+		     struct problems *problems);
 
 /* Logs the progress every few seconds, and its end. Call it each second on the loop's thread.
  * *logged_ms is the loop's time of the last line, or 0 while this peer is not catching up. */

@@ -12,9 +12,9 @@
 #include "cluster/safety/catch_up.h"
 #include "cluster/safety/complete_ask.h"
 #include "cluster/tracker/tracker.h"
+#include "types/problem_text.h"
 #include "util/clock.h"
 #include "util/path.h"
-#include "util/quote.h"
 
 #define LOG_AREA "cluster"
 #include "util/log.h"
@@ -334,61 +334,74 @@ bool cluster_store_missing(const struct cluster *cluster)
 	       cluster_complete(cluster, NULL) < 0;
 }
 
-/* Returns the result of cluster_complete for an unreadable store-id. An offline peer shows the pins
- * that it has, because the user may need them to recover from a failing disk. */
-static int explain_unreadable(const struct cluster *cluster, const char *quoted_path,
-			      struct err *why)
+/* Returns whether the pinset may be incomplete, and sets *@ret_state. */
+static bool is_in_doubt(const struct complete *complete, enum complete_state *ret_state)
 {
-	const int error = cluster->complete->read_error;
+	*ret_state = atomic_load(&complete->state);
+	/* The file may have been written again since the state was read. */
+	return !is_complete(*ret_state) && !is_file_removed(complete) &&
+	       !is_complete(atomic_load(&complete->state));
+}
 
-	err_set(why, -ENODATA,
-		"the pinset of this peer may be missing: " CLUSTER_STORE_ID
-		", which identifies it, cannot be read "
-		"(%s). Check the disk and the rights, and start pinfs again. If %s has the right "
-		"pinset, first run: rm %s",
-		error == -EBADMSG || error == -EFBIG ? "it is damaged" : strerror(-error),
-		cluster->opt.data_folder, quoted_path);
-	return cluster->opt.offline && has_pins(cluster->opt.store) ? 0 : -ENODATA;
+static void report_doubt(const struct cluster *cluster, enum complete_state state,
+			 struct problems *problems)
+{
+	const struct complete *complete = cluster->complete;
+	const struct fact store_id = fact_text("store_id", complete->path);
+	const struct fact folder = fact_text("folder", cluster->opt.data_folder);
+	/* Removing store-id is no remedy in raft mode: only the members know what is missing. */
+	const bool is_raft = cluster_has_peerset(cluster);
+	const int error = complete->read_error;
+
+	if (state != COMPLETE_MISSING) {
+		if (!catch_up_report(cluster, PROBLEM_PINSET_AWAITED, problems))
+			problems_add(problems, PROBLEM_PINSET_AWAITED);
+		if (!is_raft)
+			problems_add_fact(problems, store_id);
+	} else if (error < 0) {
+		problems_add(problems, PROBLEM_STORE_ID_UNREADABLE, store_id, folder,
+			     fact_text("reason", error == -EBADMSG || error == -EFBIG
+						     ? "it is damaged"
+						     : strerror(-error)));
+	} else {
+		problems_add(problems, PROBLEM_PINSET_MISSING, store_id, folder,
+			     fact_text("former_folder", complete->missing_folder),
+			     fact_flag("moved", strcmp(complete->missing_folder,
+						       cluster->opt.data_folder) != 0),
+			     fact_flag("raft", is_raft));
+	}
+}
+
+void complete_problems(const struct cluster *cluster, struct problems *problems)
+{
+	enum complete_state state;
+
+	if (is_in_doubt(cluster->complete, &state))
+		report_doubt(cluster, state, problems);
+	if (!problems_find(problems, PROBLEM_PINSET_AWAITED))
+		catch_up_report(cluster, PROBLEM_CATCHING_UP, problems);
 }
 
 int cluster_complete(const struct cluster *cluster, struct err *why)
 {
-	const struct complete *complete = cluster->complete;
-	const enum complete_state state = atomic_load(&complete->state);
-	/* Removing store-id is no remedy in raft mode: only the members know what is missing. */
-	bool raft = cluster_has_peerset(cluster);
-	char quoted_path[PATH_MAX], progress[CATCH_UP_TEXT_MAX];
+	struct problems doubt = { .n = 0 };
+	enum complete_state state;
 
-	/* The file may have been written again since the state was read. */
-	if (is_complete(state) || is_file_removed(complete) ||
-	    is_complete(atomic_load(&complete->state)))
+	if (!is_in_doubt(cluster->complete, &state))
 		return 0;
-	quote_shell(complete->path, quoted_path, sizeof(quoted_path));
-	if (state != COMPLETE_MISSING) {
-		if (why && catch_up_describe(cluster, progress))
-			err_set(why, -ENODATA, COMPLETE_WIRE_NEW_PEER ", and is %s", progress);
-		else
-			err_set(
-			    why, -ENODATA,
-			    COMPLETE_WIRE_NEW_PEER
-			    " and does not have the pins of the other peers yet. If it stays so, "
-			    "start these peers, or see peers/ for what separates them%s%s",
-			    raft ? "" : ". To begin with the pins that are here, run: rm ",
-			    raft ? "" : quoted_path);
-		return state == COMPLETE_UNCOMPARED || has_only_own_pins(cluster) ? 0 : -ENODATA;
+	if (why) {
+		report_doubt(cluster, state, &doubt);
+		problems_explain(&doubt, -ENODATA, why);
+		problems_deinit(&doubt);
 	}
-	if (complete->read_error < 0)
-		return explain_unreadable(cluster, quoted_path, why);
-	return err_set(
-	    why, -ENODATA,
-	    "the pinset of this peer is missing: it was in %s, and %s has a new store. If a disk "
-	    "is not mounted, stop pinfs, mount the disk, and start pinfs again. To begin with a "
-	    "new pinset, copy a dump to state/import%s%s",
-	    complete->missing_folder,
-	    strcmp(complete->missing_folder, cluster->opt.data_folder) == 0
-		? "this folder now"
-		: cluster->opt.data_folder,
-	    raft ? "" : ", or run: rm ", raft ? "" : quoted_path);
+	if (state != COMPLETE_MISSING)
+		return state == COMPLETE_UNCOMPARED || has_only_own_pins(cluster) ? 0 : -ENODATA;
+	/* With an unreadable store-id, an offline peer shows the pins that it has, because the user
+	 * may need them to recover from a failing disk. */
+	return cluster->complete->read_error < 0 && cluster->opt.offline &&
+		       has_pins(cluster->opt.store)
+		   ? 0
+		   : -ENODATA;
 }
 
 bool cluster_caught_up(const struct cluster *cluster)

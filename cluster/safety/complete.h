@@ -22,6 +22,7 @@
 #include <stdbool.h>
 
 #include "store/store.h"
+#include "types/problem.h"
 #include "util/err.h"
 
 /* The file in the configuration folder that records which store has the pinset. */
@@ -139,3 +140,7 @@ bool complete_has_joined(struct cluster *cluster);
  *   started.
  */
 bool cluster_is_behind(const struct cluster *cluster, bool started);
+
+/* Reports that the pinset is missing or incomplete, or that this peer is catching up. Any thread
+ * may call it. */
+void complete_problems(const struct cluster *cluster, struct problems *problems);

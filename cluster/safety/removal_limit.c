@@ -25,6 +25,10 @@ struct recent_removal {
 	bool uncounted; /* the pin has been written again */
 };
 
+struct refused_removal {
+	uint64_t removed, pins, requested, limit, allowance;
+};
+
 struct removal_limit {
 	struct store *store;
 	int64_t max_unpins;
@@ -36,6 +40,7 @@ struct removal_limit {
 	int64_t begun_ms;     /* time of the first removal of the burst */
 	int64_t last_ms;      /* time of the last removal or refusal */
 	struct err refusal;   /* the last refusal in this burst; its code is 0 if there was none */
+	struct refused_removal refused; /* its numbers */
 
 	struct burst_snapshot *snapshot; /* NULL outside of a burst, or if it was taken */
 	bool is_snapshot_taken;          /* The snapshot of this burst was handed out for a dump. */
@@ -221,12 +226,14 @@ static int refuse(struct removal_limit *limit, const struct store_txn *txn, uint
 {
 	uint64_t left = store_info(txn)->pins; /* pins may have been added meanwhile */
 
+	limit->refused = (struct refused_removal){ limit->n_removed, limit->pins_before, n,
+						   max_removals(limit), left > n ? left : n };
 	err_set(&limit->refusal, -EPERM,
 		"mass-removal limit: %llu of %llu pins already removed in this burst, %llu more "
 		"requested, the limit is %llu; to allow it: echo %llu > state/allow",
 		(unsigned long long)limit->n_removed, (unsigned long long)limit->pins_before,
 		(unsigned long long)n, (unsigned long long)max_removals(limit),
-		(unsigned long long)(left > n ? left : n));
+		(unsigned long long)limit->refused.allowance);
 	return err_set(e, -EPERM, "%s", limit->refusal.msg);
 }
 
@@ -495,4 +502,19 @@ const char *removal_limit_check_invariants(struct removal_limit *limit)
 	violation = find_violation(limit);
 	pthread_mutex_unlock(&limit->lock);
 	return violation;
+}
+
+void removal_limit_problems(struct removal_limit *limit, struct problems *problems)
+{
+	const struct refused_removal *refused = &limit->refused;
+
+	pthread_mutex_lock(&limit->lock);
+	if (limit->refusal.code && !is_burst_over(limit, clock_mono_ms()))
+		problems_add(problems, PROBLEM_REMOVAL_REFUSED,
+			     fact_number("removed", refused->removed),
+			     fact_number("pins", refused->pins),
+			     fact_number("requested", refused->requested),
+			     fact_number("limit", refused->limit),
+			     fact_number("allowance", refused->allowance));
+	pthread_mutex_unlock(&limit->lock);
 }

@@ -35,6 +35,7 @@
 #include "consensus/consensus.h"
 #include "store/removed.h"
 #include "store/store.h"
+#include "types/problem.h"
 #include "util/err.h"
 
 /* If a removed CID is pinned again within this time, pinfs assumes that an editor has saved a file,
@@ -164,3 +165,6 @@ void removal_limit_tick(struct removal_limit *limit);
 
 /* Returns the text of the first invariant above that is violated, or NULL if all hold. */
 const char *removal_limit_check_invariants(struct removal_limit *limit);
+
+/* Reports the last refusal in the present burst. */
+void removal_limit_problems(struct removal_limit *limit, struct problems *problems);

@@ -173,7 +173,11 @@ static void explain_timeout(const struct op *op, struct err *e)
 	long long waited_s = (clock_mono_ms() - op->progress_ms) / 1000;
 
 	if (events->is_private && events->is_private(events->arg) && may_be_outside(op))
-		err_set(e, -ETIMEDOUT, "content not found within %lld s; " TRACKER_PRIVATE_HELP,
+		err_set(e, -ETIMEDOUT,
+			"content not found within %lld s; the cluster is private, so Kubo fetches "
+			"nothing from other nodes, not even from origins. Add the content to the "
+			"Kubo of a peer. To open the cluster to the public IPFS network, which "
+			"lets anyone read all files and pins, run on every machine: %s",
 			waited_s, program_public_command());
 	else if (op->progress == PROGRESS_FETCHING)
 		err_set(e, -ETIMEDOUT, "context canceled: no progress for %lld s%s", waited_s,

@@ -242,10 +242,3 @@ void disk_check_stop(struct tracker *tracker)
 		kubo_cancel(tracker->disk_check.call);
 	kubo_sync_unwatch();
 }
-
-int tracker_disk_problems(struct buf *out)
-{
-	const int r = sync_failure_problems(out);
-
-	return r < 0 ? r : kubo_damage_problems(out);
-}

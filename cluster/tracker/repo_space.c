@@ -13,7 +13,6 @@
 #include "types/version_info.h"
 #include "util/clock.h"
 #include "util/json_write.h"
-#include "util/quote.h"
 
 #define LOG_AREA "tracker"
 #include "util/log.h"
@@ -150,35 +149,26 @@ void tracker_delay_gc(struct tracker *tracker, bool delays)
 	atomic_fetch_add(&tracker->space.gc.n_delays, delays ? 1 : -1);
 }
 
-int tracker_gc_problems(struct tracker *tracker, struct buf *out)
+void repo_space_problems(struct tracker *tracker, struct problems *problems)
 {
+	const struct repo_gc *gc = &tracker->space.gc;
 	struct store_info info;
-	struct err failure;
 	int64_t since_ms;
-	int r = 0;
 
 	pthread_mutex_lock(&tracker->lock);
-	failure = tracker->space.gc.failure;
-	since_ms = tracker->space.gc.since_ms;
+	since_ms = gc->since_ms;
+	if (gc->failure.code != 0) {
+		problems_add(problems, PROBLEM_COLLECTION_FAILED,
+			     fact_error("error", gc->failure.msg));
+		problems_set_period(problems, gc->tried_ms, gc->tried_ms);
+	}
 	pthread_mutex_unlock(&tracker->lock);
 	if (since_ms != 0 && clock_mono_ms() >= since_ms + GC_NOTICED_MS &&
 	    store_info_read(tracker->opt.store, &info) == 0 &&
 	    info.by_status[STATUS_PIN_QUEUED] > 0)
-		r = buf_printf(
-		    out,
-		    "Kubo has been collecting garbage for %lld s, and pins nothing until it "
-		    "has finished; pins that wait: %llu\n",
-		    (long long)(clock_mono_ms() - since_ms) / 1000,
-		    (unsigned long long)info.by_status[STATUS_PIN_QUEUED]);
-	if (r < 0 || failure.code == 0)
-		return r;
-	r = buf_str(out, "the last garbage collection has failed, so space was not freed: ");
-	if (r == 0)
-		r = quote_append(out, failure.msg);
-	return r < 0
-		   ? r
-		   : buf_str(out, "; heal or remove the pins in status/damaged, if there are any, "
-				  "and write to ipfs/gc\n");
+		problems_add(problems, PROBLEM_COLLECTION_SLOW,
+			     fact_number("seconds", (clock_mono_ms() - since_ms) / 1000),
+			     fact_number("pins", info.by_status[STATUS_PIN_QUEUED]));
 }
 
 static void note_gc_start(struct tracker *tracker)
@@ -301,6 +291,7 @@ static int start_gc(struct tracker *tracker, struct err *e)
 	space->gc.keys.max = GC_KEYS_MAX;
 	buf_reset(&space->gc.keys);
 	space->gc.error = space->gc.failure = (struct err){ 0 };
+	space->gc.tried_ms = clock_now_ns() / NS_PER_MS;
 	pthread_mutex_unlock(&tracker->lock);
 	runtime_ref(tracker);
 	r = kubo_repo_gc(tracker->opt.kubo, on_gc_entry, on_gc_done, tracker, &space->gc.call);

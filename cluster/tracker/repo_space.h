@@ -24,6 +24,7 @@
 
 #include "cluster/tracker/ops.h"
 #include "cluster/tracker/room.h"
+#include "types/problem.h"
 #include "util/path.h"
 
 /* The maximum number of struct miss records. When all are in use, a new record overwrites an
@@ -63,8 +64,9 @@ struct repo_gc {
 	 * JSON array without its brackets, and the error if the collection failed. */
 	struct buf keys;
 	struct err error;
-	/* The next two fields are for health/problems, and are protected by tracker.lock too. */
+	/* The next three fields are for health/problems, and are protected by tracker.lock too. */
 	struct err failure;  /* Why the last collection has failed, or has removed nothing. */
+	int64_t tried_ms;    /* The Unix time at which that collection began. */
 	int64_t since_ms;    /* The monotonic time from which anybody's collection runs, or 0. */
 	atomic_int n_delays; /* The number of requests to postpone automatic collections. */
 };
@@ -173,3 +175,6 @@ void repo_space_forget_miss(struct tracker *tracker, uint64_t serial);
 
 /* Records that Kubo has unpinned something, so that a garbage collection can free space. */
 void repo_space_note_unpinned(struct tracker *tracker);
+
+/* Reports a garbage collection that delays pins, or has failed. Any thread may call it. */
+void repo_space_problems(struct tracker *tracker, struct problems *problems);

@@ -1,15 +1,12 @@
 /* Implements the functions tracker_room_* of tracker.h, through which other layers ask for space in
  * Kubo. repo_space.c does the work. */
 #include <errno.h>
-#include <string.h>
 
 #include "cluster/tracker/tracker_internal.h"
 #include "util/clock.h"
-#include "util/quote.h"
 
-#define USER_WAITS_MS 1500   /* A user who waits for space asks again within this time. */
-#define PATIENCE_MS 10000    /* Users wait for this time for a collection to begin. */
-#define ERRORS_SEARCHED 5000 /* The number of failed pins that health/problems looks at. */
+#define USER_WAITS_MS 1500 /* A user who waits for space asks again within this time. */
+#define PATIENCE_MS 10000  /* Users wait for this time for a collection to begin. */
 
 /* ---- making room by unpinning ---- */
 
@@ -96,27 +93,4 @@ uint64_t tracker_room_floor(struct tracker *tracker)
 	pthread_mutex_unlock(&tracker->lock);
 	return shares_disk && repo_space_measure(tracker, &room) && room.guarded ? room_floor(&room)
 										 : 0;
-}
-
-int tracker_room_problems(struct tracker *tracker, struct buf *out)
-{
-	struct status_place place = { 0 };
-	char reason[STATUS_ERROR_MAX] = "";
-	struct status_row row;
-	struct store_txn *txn;
-	unsigned n = 0;
-
-	if (store_read(tracker->opt.store, &txn) < 0)
-		return 0;
-	for (int i = 0; i < ERRORS_SEARCHED && status_next(txn, STATUS_PIN_ERROR, &place) == 0; i++)
-		if (status_get(txn, place.serial, &row) == 0 &&
-		    status_failure(&row) == FAULT_NO_ROOM && n++ == 0)
-			quote_line(row.error, row.error_len, reason, sizeof(reason));
-	store_read_end(txn);
-	if (n == 0)
-		return 0;
-	return buf_printf(out,
-			  "pinning has stopped for %u %s: %s. It resumes when there is "
-			  "room. To hold no copies here, start with --on-demand\n",
-			  n, n == 1 ? "pin" : "pins", reason);
 }

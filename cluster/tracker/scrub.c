@@ -81,7 +81,7 @@ void tracker_scrub_state(struct tracker *tracker, struct tracker_scrub *ret)
 	};
 }
 
-int tracker_scrub_problems(struct tracker *tracker, struct buf *out)
+void scrub_problems(struct tracker *tracker, struct problems *problems)
 {
 	struct tracker_scrub scrub;
 
@@ -90,13 +90,9 @@ int tracker_scrub_problems(struct tracker *tracker, struct buf *out)
 	if (!scrub.is_running || scrub.next_ns == 0 ||
 	    clock_now_ns() < scrub.began_ns + interval_ns(tracker) ||
 	    clock_now_ns() < scrub.began_ns + DAY_S * NS_PER_S)
-		return 0;
-	return buf_printf(
-	    out,
-	    "the scrub is overdue, so damage may go unnoticed: it began %lld days ago, "
-	    "and has not ended. Leave this machine and its Kubo running, or write "
-	    "\"fast\" to ipfs/scrub\n",
-	    (long long)((clock_now_ns() - scrub.began_ns) / NS_PER_S / DAY_S));
+		return;
+	problems_add(problems, PROBLEM_SCRUB_OVERDUE,
+		     fact_number("days", (clock_now_ns() - scrub.began_ns) / NS_PER_S / DAY_S));
 }
 
 /* ---- saving the state ---- */

@@ -20,6 +20,7 @@
 #include "cluster/tracker/recheck.h"
 #include "store/notes.h"
 #include "store/records.h"
+#include "types/problem.h"
 
 /* The values of scrub_record.stage. */
 enum scrub_stage {
@@ -77,3 +78,7 @@ bool scrub_claim_repo_verify(struct tracker *tracker);
 
 /* Returns whether a scrub has begun and not ended. */
 bool scrub_is_running(const struct tracker *tracker);
+
+/* Reports a scrub that has run for longer than its interval, and for over a day. Any thread may
+ * call it. */
+void scrub_problems(struct tracker *tracker, struct problems *problems);

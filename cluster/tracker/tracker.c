@@ -5,6 +5,8 @@
 
 #include "cluster/tracker/tracker_internal.h"
 #include "ipfs/kubo_damage.h"
+#include "ipfs/sync_failure.h"
+#include "util/program.h"
 
 /* command_watch.h mistakes a call that overtakes its poll for that of another program. So the tick
  * keeps its distance from the periodic calls of the other modules. */
@@ -313,4 +315,26 @@ const char *tracker_check_invariants(const struct tracker *tracker)
 	    lacks_retry(tracker, STATUS_UNEXPECTEDLY_UNPINNED))
 		return "8: each failed or lost pin has a retry";
 	return NULL;
+}
+
+void tracker_problems(struct tracker *tracker, struct problems *problems)
+{
+	struct tracker_kubo kubo;
+
+	sync_failure_problems(problems);
+	kubo_damage_problems(problems);
+	if (!tracker)
+		return;
+	scrub_problems(tracker, problems);
+	repo_space_problems(tracker, problems);
+	tracker_kubo(tracker, &kubo);
+	if (kubo.asked && !kubo.up)
+		problems_add(problems, PROBLEM_KUBO_DOWN, fact_error("error", kubo.error),
+			     fact_time("time", kubo.since_ns),
+			     fact_flag("started_by_run", program_started_by_run()));
+	else if (kubo.repo_ns && kubo.repo.storage_max > 0 &&
+		 kubo.repo.repo_size >= kubo.repo.storage_max)
+		problems_add(problems, PROBLEM_KUBO_REPOSITORY_FULL,
+			     fact_number("used_bytes", kubo.repo.repo_size),
+			     fact_number("limit_bytes", kubo.repo.storage_max));
 }

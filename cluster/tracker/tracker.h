@@ -74,6 +74,7 @@
 #include "store/status.h"
 #include "store/store.h"
 #include "types/peerid.h"
+#include "types/problem.h"
 
 /* The longest time that an unpin waits for changes of the pinset that other members have made, but
  * this peer has not received yet. The unpin waits because these changes may pin the CID again. An
@@ -137,9 +138,9 @@ struct tracker_options {
 	struct tracker_events events;
 };
 
-/* Appends the lines of health/problems about a failed sync of Kubo's disk, and about damaged
- * blocks. Any thread may call it, also without a tracker. Returns 0 or -errno. */
-int tracker_disk_problems(struct buf *out);
+/* Reports the problems of Kubo, its disk and its blocks. @tracker is NULL on an offline peer, whose
+ * reads can still find damaged blocks. Any thread may call it. */
+void tracker_problems(struct tracker *tracker, struct problems *problems);
 
 /* Creates a tracker, which starts to work on the stored queue. Returns 0 or -ENOMEM. */
 int tracker_new(const struct tracker_options *opt, struct tracker **ret, struct err *e);
@@ -214,13 +215,6 @@ bool tracker_pins_wait(struct tracker *tracker);
  * @skip of them, copies the CIDs of at most @max to @ret, and returns the number of those CIDs. */
 size_t tracker_stalled_pins(const struct tracker *tracker, int64_t ms, size_t skip, struct cid *ret,
 			    size_t max);
-
-/* The advice at the end of messages about pins whose content is not found in a private network. It
- * is a printf format. For its %s, pass the result of program_public_command: the command that
- * connects Kubo to the public network. */
-#define TRACKER_PRIVATE_HELP                                                                       \
-	"the cluster is private, so Kubo fetches nothing from other nodes, not even from "         \
-	"origins. To open the cluster to the public IPFS network, run on every machine: %s"
 
 /* Returns NULL if this peer may unpin in Kubo. With the setting unpin_disable, returns the error
  * text that each unpin shows with its status unpin_error. Any thread may call it. */
@@ -306,10 +300,6 @@ void tracker_scrub_state(struct tracker *tracker, struct tracker_scrub *ret);
 /* Starts a scrub, in place of a running one. With @is_fast, it does not rest. Returns 0, or
  * -ECANCELED if the tracker is closing. */
 int tracker_scrub(struct tracker *tracker, bool is_fast);
-
-/* Appends a line for health/problems if the scrub is overdue. Returns 0 or an error of @out. Any
- * thread may call it. */
-int tracker_scrub_problems(struct tracker *tracker, struct buf *out);
 
 /* ---- retries ---- */
 
@@ -448,10 +438,6 @@ int tracker_room_ask(struct tracker *tracker, uint64_t bytes, struct err *e);
  * created. Otherwise it is 0. */
 uint64_t tracker_room_floor(struct tracker *tracker);
 
-/* Appends a line for health/problems if pins have failed for lack of space. Returns 0 or an error
- * of @out. */
-int tracker_room_problems(struct tracker *tracker, struct buf *out);
-
 /* Returns how many bytes all pins together can have in Kubo's repository, or 0 if that is unknown.
  */
 uint64_t tracker_room_capacity(struct tracker *tracker);
@@ -517,7 +503,3 @@ void tracker_delay_gc(struct tracker *tracker, bool delays);
 /* Returns whether Kubo is collecting garbage, whoever has asked for that. Any thread may call it.
  */
 bool tracker_is_collecting(struct tracker *tracker);
-
-/* Appends the lines of health/problems about a collection that delays pins, or that has failed.
- * Returns 0 or an error of @out. Any thread may call it. */
-int tracker_gc_problems(struct tracker *tracker, struct buf *out);

@@ -7,8 +7,6 @@
 #include "consensus/raft/raft_node_internal.h"
 #include "util/clock.h"
 #include "util/path.h"
-#include "util/program.h"
-#include "util/quote.h"
 #include "util/timer.h"
 
 #define HEARD_MS 5000 /* time for which states of peers are shown */
@@ -373,117 +371,68 @@ static bool has_lost_quorum(const struct node_view *view)
 	return !view->leader[0] && silent > 0 && silent * 2 >= voters;
 }
 
-static int member_problem(const struct node_view *view, const struct member_view *member,
-			  struct buf *out)
+static void member_problem(const struct node_view *view, const struct member_view *member,
+			   struct problems *problems)
 {
 	const struct peer_report *report = recent_report(view, &member->peer, SILENT_MS);
-	int64_t ms = silent_ms(view, member);
-	char id[PEERID_TEXT_MAX];
+	const int64_t ms = silent_ms(view, member);
 
-	peerid_format(&member->peer, id);
 	if (report && report->state.disk_error)
-		return buf_printf(out, "peer %s cannot write to its disk: %s\n", id,
-				  strerror(report->state.disk_error));
-	if (member->role != RAFT_VOTER || ms < SILENT_MS ||
-	    peerid_is_among(view->foreign, view->n_foreign, &member->peer))
-		return 0;
-	buf_printf(out, "voter %s unreachable for %lld s", id, (long long)ms / 1000);
-	return has_lost_quorum(view)
-		   ? buf_str(out, "\n")
-		   : buf_printf(out,
-				"; if it is lost for good, rm peers/%s.json, or it keeps "
-				"counting towards the quorum\n",
-				id);
+		problems_add(problems, PROBLEM_RAFT_DISK_FAILED, fact_peer("peer", &member->peer),
+			     fact_text("reason", strerror(report->state.disk_error)));
+	else if (member->role == RAFT_VOTER && ms >= SILENT_MS &&
+		 !peerid_is_among(view->foreign, view->n_foreign, &member->peer))
+		problems_add(problems, PROBLEM_RAFT_VOTER_UNREACHABLE,
+			     fact_peer("peer", &member->peer), fact_number("seconds", ms / 1000),
+			     fact_flag("quorum", !has_lost_quorum(view)));
 }
 
-static int founding_problem(const struct raft_node *node, struct buf *out)
-{
-	char word[PATH_MAX];
-
-	return buf_printf(
-	    out,
-	    "to start a new raft cluster with the pins that are here, if this peer has none to "
-	    "return to, run: touch %s\n",
-	    quote_shell(path_in(node->opt.config_folder, RAFT_NEW_CLUSTER).s, word, sizeof(word)));
-}
-
-static int foreign_peer_problem(const struct peerid *peer, struct buf *out)
-{
-	return buf_printf(
-	    out,
-	    "peer %s belongs to another raft cluster, and neither gets the changes of the other; "
-	    "keep the one that has a leader and more pins (see state/info.json): on each peer of "
-	    "the other one, run rm -r state, then write the address of a kept peer to peers/add\n",
-	    peerid_text(peer).s);
-}
-
-static int takeover_problem(const struct former_cluster *takeover, struct buf *out)
+static void takeover_problem(const struct former_cluster *takeover, struct problems *problems)
 {
 	const struct founder_candidate *latest =
 	    founder_latest(&takeover->self, takeover->others, takeover->n);
-	struct buf missing = BUF_INIT(0); /* members that have not reported their logs */
-	int status;
+	bool are_all_known = true; /* All members have reported their logs. */
 
+	if (takeover->error[0]) {
+		problems_add(problems, PROBLEM_TAKEOVER_FAILED,
+			     fact_text("reason", takeover->error));
+		return;
+	}
+	for (size_t i = 0; i < takeover->n; i++)
+		are_all_known &= takeover->others[i].known;
+	if (are_all_known) {
+		problems_add(problems, PROBLEM_TAKEOVER_RUNNING, fact_peer("peer", &latest->peer));
+		return;
+	}
+	problems_add(problems, PROBLEM_TAKEOVER_WAITING);
 	for (size_t i = 0; i < takeover->n; i++)
 		if (!takeover->others[i].known)
-			buf_printf(&missing, "%s%s", missing.len > 0 ? ", " : "",
-				   peerid_text(&takeover->others[i].peer).s);
-	if (takeover->error[0])
-		status = buf_printf(out,
-				    "could not take over the pins of ipfs-cluster-service: %s; "
-				    "retrying\n",
-				    takeover->error);
-	else if (missing.len == 0)
-		status =
-		    buf_printf(out, "peer %s is taking over the pins of ipfs-cluster-service\n",
-			       peerid_text(&latest->peer).s);
-	else
-		status = buf_printf(out,
-				    "waiting to take over the pins of ipfs-cluster-service: start "
-				    "pinfs on %.*s, too; if it runs there, write the address to "
-				    "peers/add. ",
-				    (int)missing.len, (char *)missing.data);
-	if (status == 0 && !takeover->error[0] && missing.len > 0)
-		status = latest == &takeover->self
-			     ? buf_printf(out,
-					  "If a peer is lost for good, start the cluster here: "
-					  "stop pinfs, run %s --export > ~/pins.json, start "
-					  "pinfs, and run cp ~/pins.json state/import; the "
-					  "others then join it\n",
-					  program_command())
-			     : buf_printf(out,
-					  "If a peer is lost for good, see health/problems on %s, "
-					  "which has later changes than this peer\n",
-					  peerid_text(&latest->peer).s);
-	buf_deinit(&missing);
-	return status;
+			problems_add_item(problems, fact_peer("peers", &takeover->others[i].peer));
+	if (latest != &takeover->self)
+		problems_add_fact(problems, fact_peer("latest_peer", &latest->peer));
 }
 
-int node_status_problems(struct consensus *consensus, const struct peerid *away, size_t n_away,
-			 struct buf *out)
+void node_status_problems(struct consensus *consensus, const struct peerid *away, size_t n_away,
+			  struct problems *problems)
 {
 	struct raft_node *node = raft_node_of(consensus);
 	const struct node_view *view = &node->view;
-	int status = 0;
 
 	pthread_mutex_lock(&node->lock);
 	if (view->former.waiting)
-		status = takeover_problem(&view->former, out);
+		takeover_problem(&view->former, problems);
 	if (view->can_found)
-		status = founding_problem(node, out);
+		problems_add(
+		    problems, PROBLEM_RAFT_WITHOUT_CLUSTER,
+		    fact_text("path", path_in(node->opt.config_folder, RAFT_NEW_CLUSTER).s));
 	if (view->phase == PHASE_MEMBER && has_lost_quorum(view))
-		status = buf_str(
-		    out,
-		    "most voters are unreachable; if they are lost for good, start a new cluster "
-		    "on the remaining peer with the highest applied_index in state/info.json: cp "
-		    "state/export ~/pins.json; rm -r state; cp ~/pins.json state/import. Then run "
-		    "rm -r state on each other peer before it joins\n");
-	for (size_t i = 0; status == 0 && view->phase == PHASE_MEMBER && i < view->n_foreign; i++)
-		status = foreign_peer_problem(&view->foreign[i], out);
-	for (size_t i = 0; status == 0 && view->phase == PHASE_MEMBER && i < view->n_members; i++)
+		problems_add(problems, PROBLEM_RAFT_QUORUM_LOST);
+	for (size_t i = 0; view->phase == PHASE_MEMBER && i < view->n_foreign; i++)
+		problems_add(problems, PROBLEM_RAFT_FOREIGN_PEER,
+			     fact_peer("peer", &view->foreign[i]));
+	for (size_t i = 0; view->phase == PHASE_MEMBER && i < view->n_members; i++)
 		if (!peerid_equal(&view->members[i].peer, &node->opt.self) &&
 		    !peerid_is_among(away, n_away, &view->members[i].peer))
-			status = member_problem(view, &view->members[i], out);
+			member_problem(view, &view->members[i], problems);
 	pthread_mutex_unlock(&node->lock);
-	return status;
 }

@@ -739,8 +739,6 @@ int node_status_describe(struct consensus *consensus, const struct peerid *peer,
 /* Returns whether this peer is a voter that has caught up with the leader since libraft started. */
 bool node_status_complete(struct consensus *consensus);
 
-/* Appends lines that describe the node's current problems to @out, for the mounted file
- * health/problems. Members in @away are expected to be down, and are not reported. Returns 0 or
- * -errno. */
-int node_status_problems(struct consensus *consensus, const struct peerid *away, size_t n_away,
-			 struct buf *out);
+/* Reports the node's problems. Members in @away are expected to be down, and are not reported. */
+void node_status_problems(struct consensus *consensus, const struct peerid *away, size_t n_away,
+			  struct problems *problems);

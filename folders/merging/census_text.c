@@ -12,6 +12,7 @@
 #include "util/array.h"
 #include "util/clock.h"
 #include "util/order.h"
+#include "util/path.h"
 #include "util/quote.h"
 #include "util/timer.h"
 
@@ -224,65 +225,33 @@ void census_announce_conflicts(struct cluster *cluster, const struct census *old
 /* ---- health/problems ---- */
 
 struct problem_report {
-	struct buf *out;
+	struct problems *problems;
 	const char *config_folder;
 	size_t lines; /* number of lines, including those beyond PROBLEM_LINES_MAX */
 };
 
-/* The configuration file contains the cluster secret, so the suggested command preserves the file's
- * mode and owner. */
-static int add_setting(const char *config_folder, struct buf *out)
-{
-	char path[PATH_MAX], word[QUOTE_WORD_MAX];
-
-	snprintf(path, sizeof(path), "%s/service.json", config_folder);
-	quote_shell(path, word, sizeof(word));
-	return buf_printf(
-	    out,
-	    ". To have the changes of several peers merged in future, run this on each machine, "
-	    "and restart its peer: j=$(jq '.fuse.merge = true' %s) && printf '%%s\\n' \"$j\" > %s",
-	    word, word);
-}
-
-/* Appends the line for a name whose versions stay unmerged, with commands to rename or remove the
- * version @odd. */
-static int add_problem(struct problem_report *report, const struct census_pin *odd, size_t versions,
-		       const char *why)
+/* Reports a name whose versions stay unmerged. The remedies rename or remove the version @odd. */
+static void add_problem(struct problem_report *report, const struct census_pin *odd,
+			size_t versions, bool is_mergeable, const char *reason)
 {
 	const struct top_path name = path_of(odd, false), suffixed = path_of(odd, true);
+	/* rm -r would then have to read missing blocks, or to visit every path. */
 	const bool may_lack_blocks = odd->split && odd->split->progress.error.code < 0;
-	char other[sizeof(suffixed.s)], from[QUOTE_WORD_MAX], to[QUOTE_WORD_MAX];
-	struct buf line = BUF_INIT(0);
-	int r;
+	struct top_path renamed = suffixed;
 
 	if (++report->lines > PROBLEM_LINES_MAX)
-		return 0;
-	strcpy(other, suffixed.s);
-	other[strlen(name.s)] = '-';
-	quote_shell(suffixed.s, from, sizeof(from));
-	r = buf_printf(&line,
-		       "%s has %zu versions that %s. To keep one of them under another name: "
-		       "mv %s %s; to remove it: ",
-		       name.s, versions, why, from, quote_shell(other, to, sizeof(to)));
-	if (r < 0)
-		goto out;
-	if (may_lack_blocks) /* rm -r would have to read missing blocks, or to visit every path */
-		r = buf_printf(&line, "rm pins/%s.json", cid_text(&odd->vector.cid).s);
-	else
-		r = buf_printf(&line, "rm -r %s", from);
-	if (r < 0)
-		goto out;
-	if (report->config_folder) {
-		r = add_setting(report->config_folder, &line);
-		if (r < 0)
-			goto out;
-	}
-	r = buf_terminate(&line);
-	if (r == 0)
-		r = quote_append(report->out, (const char *)line.data);
-out:
-	buf_deinit(&line);
-	return r < 0 ? r : buf_byte(report->out, '\n');
+		return;
+	renamed.s[strlen(name.s)] = '-';
+	problems_add(report->problems, PROBLEM_VERSIONS_APART, fact_text("path", name.s),
+		     fact_number("versions", versions), fact_flag("mergeable", is_mergeable),
+		     fact_text("reason", reason), fact_text("version", suffixed.s),
+		     fact_text("new_path", renamed.s),
+		     fact_text("cid", cid_text(&odd->vector.cid).s),
+		     fact_flag("incomplete", may_lack_blocks));
+	if (report->config_folder)
+		problems_add_fact(
+		    report->problems,
+		    fact_text("config", path_in(report->config_folder, "service.json").s));
 }
 
 /* Returns whether @split is to be reported. The time is counted for each head, because one head can
@@ -324,18 +293,16 @@ static const struct census_pin *find_odd_head(const struct split *split)
 	return odd;
 }
 
-static int explain_split(struct problem_report *report, const struct split *split)
+static void report_split(struct problem_report *report, const struct split *split)
 {
 	const char *reason = split->progress.error.msg;
-	char why[sizeof(split->progress.error.msg) + 64];
 
 	if (report->config_folder)
 		reason = "fuse.merge is off on this peer";
 	else if (!*reason)
 		reason = "no peer that holds one of them has finished a merge; see "
 			 "health/problems on those peers";
-	snprintf(why, sizeof(why), "have not been merged: %s", reason);
-	return add_problem(report, find_odd_head(split), split->n_heads, why);
+	add_problem(report, find_odd_head(split), split->n_heads, true, reason);
 }
 
 /* Returns whether @pin represents a folder that will still have the pin's name after all merges. */
@@ -376,13 +343,13 @@ static int64_t time_of_origin(const struct census *census, const struct present_
 }
 
 /* Reports a name that several folders share. @first is the first key of the name in the index. */
-static int explain_name(struct problem_report *report, const struct census *census,
+static void report_name(struct problem_report *report, const struct census *census,
 			const struct present_key *first)
 {
 	const int64_t origin_s = time_of_origin(census, first);
 	size_t folders = 0, joining = 0, versions = 0, stamped = 0;
 	const struct census_pin *oldest = NULL;
-	const char *why = "cannot be merged, because they began as different folders";
+	const char *why = "they began as different folders";
 
 	for (const struct present_key *key = first; key; key = present_next(&census->index, key)) {
 		const struct census_pin *pin = census_find_pin(census, key->serial);
@@ -391,7 +358,7 @@ static int explain_name(struct problem_report *report, const struct census *cens
 		    (!pin->is_version && !pin->is_update && pin->timestamp <= origin_s))
 			continue;
 		if (pin->split && is_overdue(pin->split))
-			return 0; /* the name has a line already */
+			return; /* the name has a line already */
 		folders++;
 		joining += joins_namesakes(pin);
 		versions += pin->is_version;
@@ -400,15 +367,14 @@ static int explain_name(struct problem_report *report, const struct census *cens
 			oldest = pin;
 	}
 	if (folders < 2 || joining == folders || versions == 0)
-		return 0;
+		return;
 	if (versions < folders)
-		why = "cannot be merged, because one was not made in files/, or was made by a "
+		why = "one was not made in files/, or was made by a "
 		      "Go peer or an earlier release of pinfs";
 	else if (stamped < folders)
-		why =
-		    "cannot be merged, because one was stored while fuse.merge was off, or before "
-		    "its peer knew other peers";
-	return add_problem(report, oldest, folders, why);
+		why = "one was stored while fuse.merge was off, or before "
+		      "its peer knew other peers";
+	add_problem(report, oldest, folders, false, why);
 }
 
 /* Returns whether the key @i is the first of several keys with the same name. */
@@ -420,21 +386,18 @@ static bool begins_shared_name(const struct present_index *index, size_t i)
 	       (i == 0 || !present_next(index, key - 1));
 }
 
-int census_explain(const struct census *census, const char *config_folder, struct buf *out)
+void census_report(const struct census *census, const char *config_folder,
+		   struct problems *problems)
 {
-	struct problem_report report = { .out = out, .config_folder = config_folder };
-	int r = 0;
+	struct problem_report report = { .problems = problems, .config_folder = config_folder };
 
-	for (size_t i = 0; r == 0 && i < census->n_splits; i++)
+	for (size_t i = 0; i < census->n_splits; i++)
 		if (is_overdue(&census->splits[i]))
-			r = explain_split(&report, &census->splits[i]);
-	for (size_t i = 0; r == 0 && census->n_pins > 0 && i < census->index.n; i++)
+			report_split(&report, &census->splits[i]);
+	for (size_t i = 0; census->n_pins > 0 && i < census->index.n; i++)
 		if (begins_shared_name(&census->index, i))
-			r = explain_name(&report, census, &census->index.keys[i]);
-	if (r < 0 || report.lines <= PROBLEM_LINES_MAX)
-		return r;
-	return buf_printf(out,
-			  "%zu more names in files/ have versions that stay apart; list them with "
-			  "ls -d files/*~????????\n",
-			  report.lines - PROBLEM_LINES_MAX);
+			report_name(&report, census, &census->index.keys[i]);
+	if (report.lines > PROBLEM_LINES_MAX)
+		problems_add(problems, PROBLEM_MORE_VERSIONS_APART,
+			     fact_number("name_count", report.lines - PROBLEM_LINES_MAX));
 }

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "folders/merging/census.h"
+#include "types/problem.h"
 
 /* Appends the text of status/conflicts: the sorted paths of the conflict copies, one per line.
  * Returns 0 or a negative errno. */
@@ -28,8 +29,7 @@ int census_conflict_paths(const struct census *census, struct buf *out);
 void census_announce_conflicts(struct cluster *cluster, const struct census *old,
 			       const struct census *census, uint64_t first_serial);
 
-/* Appends a line for health/problems for each name whose versions cannot be merged, or have
- * remained unmerged for five minutes. After 20 lines, one more line gives the number of the
- * remaining names. If the setting fuse.merge is off, pass this peer's @config_folder, so that the
- * line can say how to turn merging on; otherwise pass NULL. Returns 0 or a negative errno. */
-int census_explain(const struct census *census, const char *config_folder, struct buf *out);
+/* Reports the names whose versions stay unmerged. @config_folder is NULL if fuse.merge is on, and
+ * otherwise the folder of the service.json in which users can turn it on. */
+void census_report(const struct census *census, const char *config_folder,
+		   struct problems *problems);

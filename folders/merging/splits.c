@@ -525,14 +525,12 @@ int folders_conflict_paths(struct folders *folders, struct buf *out)
 	return r;
 }
 
-int splits_problems(struct folders *folders, struct buf *out)
+void splits_problems(struct folders *folders, struct problems *problems)
 {
 	struct splits *splits = folders->splits;
-	int r;
 
 	pthread_mutex_lock(&splits->lock);
-	r = census_explain(&splits->census,
-			   folders->merge ? NULL : folders->cluster->opt.config_folder, out);
+	census_report(&splits->census, folders->merge ? NULL : folders->cluster->opt.config_folder,
+		      problems);
 	pthread_mutex_unlock(&splits->lock);
-	return r;
 }

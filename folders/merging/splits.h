@@ -14,6 +14,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "types/problem.h"
+
 struct buf;
 struct err;
 struct folders;
@@ -41,9 +43,8 @@ int splits_note_pin(struct folders *folders, uint64_t serial, bool may_be_versio
 
 /* ---- any thread ---- */
 
-/* Appends a line for health/problems for each name whose versions remain unmerged. Returns 0 or a
- * negative errno. */
-int splits_problems(struct folders *folders, struct buf *out);
+/* Reports the names whose versions stay unmerged. Any thread may call it. */
+void splits_problems(struct folders *folders, struct problems *problems);
 
 /* Claims a folder that this peer is to merge now. Returns false if no merge is due. Otherwise *ret
  * gets an array with the version vectors of at least two heads. The first of these heads is

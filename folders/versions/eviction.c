@@ -214,25 +214,15 @@ void eviction_decide(struct eviction *eviction, const struct eviction_survey *su
 	}
 }
 
-int eviction_explain(struct eviction *eviction, bool has_versions, struct buf *out)
+void eviction_report(struct eviction *eviction, bool has_versions, struct problems *problems)
 {
 	const uint64_t n_recorded = atomic_load(&eviction->n_recorded);
-	int r;
+	const uint64_t megabytes =
+	    atomic_load(&eviction->recorded_bytes) / 1000000 + (n_recorded > 0);
 
-	if ((!has_versions && n_recorded == 0) || !is_short_of_space(eviction->folders->cluster))
-		return 0;
-	r = buf_printf(
-	    out,
-	    "Kubo is short of space, so earlier versions of files/ end before their "
-	    "time, the brief ones first%s: raise Datastore.StorageMax, or remove what you "
-	    "do not need with rm -r files/NAME~versions; then write to ipfs/gc",
-	    eviction->folders->keeps_records ? ", down to one for each day" : "");
-	if (r == 0 && n_recorded > 0)
-		r = buf_printf(
-		    out,
-		    ". That write also deletes the %llu removed versions, of at most %llu "
-		    "MB, that only files/~versions of this machine still shows",
-		    (unsigned long long)n_recorded,
-		    (unsigned long long)(atomic_load(&eviction->recorded_bytes) / 1000000 + 1));
-	return r < 0 ? r : buf_byte(out, '\n');
+	if ((has_versions || n_recorded > 0) && is_short_of_space(eviction->folders->cluster))
+		problems_add(problems, PROBLEM_VERSIONS_EVICTED,
+			     fact_flag("keeps_days", eviction->folders->keeps_records),
+			     fact_number("removed_versions", n_recorded),
+			     fact_number("removed_mb", megabytes));
 }

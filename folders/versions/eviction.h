@@ -13,6 +13,7 @@
 #include <stdatomic.h>
 
 #include "folders/versions/pressure.h"
+#include "types/problem.h"
 
 struct folders;
 
@@ -65,6 +66,6 @@ void eviction_decide(struct eviction *eviction, const struct eviction_survey *su
  */
 void eviction_stop_pressing(struct eviction *eviction);
 
-/* Appends a line for health/problems if Kubo is short of space. @has_versions says whether the
- * pinset has any. Any thread may call it. Returns 0 or a negative errno. */
-int eviction_explain(struct eviction *eviction, bool has_versions, struct buf *out);
+/* Reports that versions end early because Kubo is short of space. @has_versions says whether the
+ * pinset has any. Any thread may call it. */
+void eviction_report(struct eviction *eviction, bool has_versions, struct problems *problems);

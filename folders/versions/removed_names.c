@@ -9,8 +9,8 @@
 #include "store/pinset.h"
 #include "types/name.h"
 #include "util/array.h"
+#include "util/clock.h"
 #include "util/order.h"
-#include "util/rfc3339.h"
 
 /* Removals that are less than BURST_GAP_S apart form a burst. A burst causes a warning if it
  * removes more than ALWAYS_MANY names, or more than FEW names that are also more than 1/MANY_PART
@@ -48,7 +48,8 @@ int removed_names_add(struct removed_names *names, const struct store_txn *txn,
 	char folder[NAME_FOLDER_MAX + 1];
 
 	if (info->end != VERSION_REMOVED || now - version_earlier_since(info) >= RETENTION_DAY_S ||
-	    removed_name_is_temporary(pin->name.p, pin->name.n))
+	    removed_name_is_temporary(pin->name.p, pin->name.n) ||
+	    dismissals_cover(names->dismissals, PROBLEM_NAMES_REMOVED, info->replaced * 1000))
 		return 0;
 	name_folder(pin->name.p, pin->name.n, folder);
 	if (strcmp(folder, names->folder) != 0) {
@@ -98,9 +99,8 @@ static bool is_many(const struct removed_names *names, size_t n)
 	return n > ALWAYS_MANY || (n > FEW && n > (names->present + n) / MANY_PART);
 }
 
-int removed_names_explain(const struct removed_names *names, struct buf *out)
+void removed_names_report(const struct removed_names *names, struct problems *problems)
 {
-	char since[RFC3339_LEN + 1] = "";
 	size_t first = 0, end = 0;
 
 	/* Find the first burst with many removals. */
@@ -111,16 +111,13 @@ int removed_names_explain(const struct removed_names *names, struct buf *out)
 		if (is_many(names, end - first))
 			break;
 	}
-	if (first == end || rfc3339_format(names->times[first], since) < 0)
-		return 0;
-	return buf_printf(out,
-			  "%zu names were removed in files/ since %s, and can be brought back "
-			  "until their earlier "
-			  "versions expire. One: mv files/NAME~versions/TIME files/NAME. All: "
-			  "jq -c 'select(.metadata[\"pinfs.end\"] == \"removed\" and "
-			  ".metadata.replaced >= \"%s\") "
-			  "| del(.metadata.replaced, .expire_at)' state/export | cat > batch\n",
-			  names->n - first, since, since);
+	/* Another peer has written the time, so it can be too large for nanoseconds. */
+	if (first == end || llabs(names->times[first]) > INT64_MAX / NS_PER_S)
+		return;
+	problems_add(problems, PROBLEM_NAMES_REMOVED, fact_number("name_count", names->n - first),
+		     fact_time("time", names->times[first] * NS_PER_S));
+	problems_set_period(problems, names->times[first] * 1000,
+			    names->times[names->n - 1] * 1000);
 }
 
 void removed_names_deinit(struct removed_names *names)

@@ -4,7 +4,8 @@
  * pinfs normally refuses to remove many pins in a short time (the mass-removal limit). That limit
  * does not apply to names that were created by writing to files/, so removing many of them
  * succeeds. To let users notice a mistake in time to restore the names, health/problems shows a
- * warning. The warning depends only on the pinset, so all members show it, also after a restart.
+ * warning. The warning depends only on the pinset, so all members show it, also after a restart,
+ * until their users dismiss it.
  *
  * Private to folders/. The caller owns the struct, which one thread at a time may use.
  */
@@ -13,16 +14,18 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "cluster/safety/dismissals.h"
 #include "store/store.h"
 #include "types/version_info.h"
 
 /* The recent removals that one scan has found among the earlier versions: the pins that are
  * retained for a while after their name was replaced or removed. Start with a zeroed struct. */
 struct removed_names {
-	int64_t *times; /* the Unix time of each of the @n removals */
+	const struct dismissals *dismissals; /* What these cover does not count. It may be NULL. */
+	int64_t *times;                      /* the Unix time of each of the @n removals */
 	size_t n;
 	/* The number of names that still exist. Counting stops when further names could not change
-	 * whether removed_names_explain warns. */
+	 * whether removed_names_report warns. */
 	size_t present;
 	/* removed_names_add looks up in the store whether a removed name exists again. @folder and
 	 * @has_returned cache the last such lookup: the name, and the result. */
@@ -50,14 +53,14 @@ int removed_names_add(struct removed_names *names, const struct store_txn *txn,
 int removed_names_count(struct removed_names *names, struct store *store);
 
 /*
- * Appends a warning for health/problems if many names were removed in a burst, which is a series of
+ * Adds a problem if many names were removed in a burst, which is a series of
  * removals less than a minute apart. A burst has many names in either of these cases:
  * - It has more than 100 names.
  * - It has at least three names, and these are more than a tenth of all names.
  *
- * Call it after removed_names_count. Returns 0 or a negative errno.
+ * Call it after removed_names_count.
  */
-int removed_names_explain(const struct removed_names *names, struct buf *out);
+void removed_names_report(const struct removed_names *names, struct problems *problems);
 
 /* Frees the recorded removals, and zeroes @names. */
 void removed_names_deinit(struct removed_names *names);

@@ -56,6 +56,7 @@ struct pass {
 	size_t n;
 	int64_t awaited_move;            /* see struct history */
 	uint64_t present_bytes, lacking; /* see struct eviction_survey */
+	struct dismissals dismissals;
 	struct removed_names removed;
 	struct record_rules rules;
 	struct record_scan records;
@@ -92,7 +93,7 @@ struct sweep {
 	_Atomic int64_t needed_since;
 	atomic_bool needs_more; /* @needed_since has moved back */
 	atomic_bool has_versions, stopping;
-	struct buf removal_problems; /* under folders.lock */
+	struct problems removal_problems; /* under folders.lock */
 };
 
 int sweep_new(struct folders *folders)
@@ -125,7 +126,7 @@ void sweep_free(struct folders *folders)
 		return;
 	buf_deinit(&sweep->pass.serials);
 	buf_deinit(&sweep->changed);
-	buf_deinit(&sweep->removal_problems);
+	problems_deinit(&sweep->removal_problems);
 	free(sweep);
 }
 
@@ -470,10 +471,11 @@ static void use_pass(struct sweep *sweep, struct pass *pass)
 	atomic_store(&sweep->has_versions, pass->serials.len > 0);
 	sweep->has_records = pass->records.n_closed > 0 || pass->records.vanished.has_others;
 	pthread_mutex_lock(&folders->lock);
-	buf_reset(&sweep->removal_problems);
-	removed_names_explain(&pass->removed, &sweep->removal_problems);
-	sweep->reports_vanished = vanished_explain(&pass->records.vanished, folders->versions_days,
-						   &sweep->removal_problems) == 1;
+	problems_deinit(&sweep->removal_problems);
+	removed_names_report(&pass->removed, &sweep->removal_problems);
+	vanished_report(&pass->records.vanished, folders->versions_days, &sweep->removal_problems);
+	sweep->reports_vanished = problems_find(&sweep->removal_problems, PROBLEM_FOLDERS_VANISHED);
+	sweep->search_due |= sweep->removal_problems.status < 0;
 	pthread_mutex_unlock(&folders->lock);
 	if (folders->cluster->opt.offline || folders->cluster->opt.config->follower_mode)
 		drop_pins(pass);
@@ -577,8 +579,11 @@ void sweep_tick(struct folders *folders)
 	*pass = (struct pass){ .searches_all = sweep->search_due,
 			       .serials = pass->serials,
 			       .rules = record_rules_of(folders),
+			       .removed.dismissals = &pass->dismissals,
+			       .records.vanished.dismissals = &pass->dismissals,
 			       .clock = clock,
 			       .began_ms = clock_mono_ms() };
+	dismissals_read(folders->cluster, &pass->dismissals);
 	if (buf_append(&pass->serials, sweep->changed.data, sweep->changed.len) < 0 ||
 	    uv_queue_work(folders->cluster->opt.loop, &pass->work, pass_work, pass_done) < 0)
 		return; /* the next tick tries again */
@@ -631,21 +636,14 @@ void sweep_set_needed(struct folders *folders, int64_t since)
 		atomic_store(&folders->sweep->needs_more, true);
 }
 
-int sweep_explain_removals(struct folders *folders, struct buf *out)
+void sweep_problems(struct folders *folders, struct problems *problems)
 {
-	const struct sweep *sweep = folders->sweep;
-	int r;
+	struct sweep *sweep = folders->sweep;
 
 	pthread_mutex_lock(&folders->lock);
-	r = buf_append(out, sweep->removal_problems.data, sweep->removal_problems.len);
+	problems_append(problems, &sweep->removal_problems);
 	pthread_mutex_unlock(&folders->lock);
-	return r;
-}
-
-int sweep_explain_eviction(struct folders *folders, struct buf *out)
-{
-	return eviction_explain(&folders->sweep->eviction,
-				atomic_load(&folders->sweep->has_versions), out);
+	eviction_report(&sweep->eviction, atomic_load(&sweep->has_versions), problems);
 }
 
 static int find_version(void *arg, const struct pin_row *row)

@@ -16,7 +16,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct buf;
+#include "types/problem.h"
+
 struct folders;
 
 /* Allocates folders.sweep, the state of this module. Also makes the expiry module
@@ -57,10 +58,6 @@ int64_t sweep_awaited_move(const struct folders *folders);
  * because unstored changes may need their blocks. INT64_MAX ends the protection. */
 void sweep_set_needed(struct folders *folders, int64_t since);
 
-/* Appends lines for health/problems if many names were removed, which removed_names.h and
- * vanished.h detect. Returns 0 or a negative errno. */
-int sweep_explain_removals(struct folders *folders, struct buf *out);
-
-/* Appends a line for health/problems if earlier versions are being evicted. Returns 0 or a negative
- * errno. */
-int sweep_explain_eviction(struct folders *folders, struct buf *out);
+/* Reports that many names were removed, which removed_names.h and vanished.h detect, and that
+ * earlier versions are being evicted. */
+void sweep_problems(struct folders *folders, struct problems *problems);

@@ -6,7 +6,7 @@
 #include "folders/versions/removed_names.h"
 #include "store/history.h"
 #include "types/time_name.h"
-#include "util/quote.h"
+#include "util/clock.h"
 
 #define FEW 2
 #define NAMES_LISTED 5
@@ -42,7 +42,8 @@ int vanished_add(struct vanished *vanished, const struct store_txn *txn,
 
 	vanished->has_others |= record->state == RECORD_OPEN;
 	if (record->state == RECORD_OPEN || record->state == RECORD_RESET ||
-	    record->closed_ms <= now_ms - TIMELINE_DAY_MS)
+	    record->closed_ms <= now_ms - TIMELINE_DAY_MS ||
+	    dismissals_cover(vanished->dismissals, PROBLEM_FOLDERS_VANISHED, record->closed_ms))
 		return 0;
 	record_folder(record, folder);
 	name_shown(record->folder, record->folder_len, shown);
@@ -53,32 +54,29 @@ int vanished_add(struct vanished *vanished, const struct store_txn *txn,
 		vanished->first_ms = record->closed_ms;
 	if (record->opened_ms > vanished->opened_ms)
 		vanished->opened_ms = record->opened_ms;
-	if (vanished->n > NAMES_LISTED)
-		return vanished->n == NAMES_LISTED + 1 ? buf_str(&vanished->names, ", ...") : 0;
-	r = vanished->n > 1 ? buf_str(&vanished->names, ", ") : 0;
-	return r < 0 ? r : quote_append(&vanished->names, shown);
+	if (record->closed_ms > vanished->last_ms)
+		vanished->last_ms = record->closed_ms;
+	return vanished->n > NAMES_LISTED ? 0
+					  : buf_append(&vanished->names, shown, strlen(shown) + 1);
 }
 
-int vanished_explain(const struct vanished *vanished, int32_t versions_days, struct buf *out)
+void vanished_report(const struct vanished *vanished, int32_t versions_days,
+		     struct problems *problems)
 {
 	const struct span before = { .record.opened_ms = vanished->opened_ms,
 				     .until_ms = vanished->first_ms };
-	char time[TIME_NAME_MAX];
-	int r;
+	char version[TIME_NAME_MAX];
 
 	if (vanished->n == 0 || (vanished->n <= FEW && vanished->has_others) ||
-	    time_name_format(span_last_time(&before), time) < 0)
-		return 0;
-	r = buf_printf(
-	    out,
-	    "%zu %s vanished from files/ without earlier versions: %.*s. This machine keeps "
-	    "its own copy in files/~versions/%s/ for %d days, unless you write to ipfs/gc, which "
-	    "also ends this report. If files were overwritten before that time, choose an earlier "
-	    "one from files/~versions/. To set all folders on all machines back: cp "
-	    "files/~versions/%s.json state/import\n",
-	    vanished->n, vanished->n == 1 ? "folder has" : "folders have", (int)vanished->names.len,
-	    (const char *)vanished->names.data, time, versions_days, time);
-	return r < 0 ? r : 1;
+	    time_name_format(span_last_time(&before), version) < 0)
+		return;
+	problems_add(problems, PROBLEM_FOLDERS_VANISHED, fact_number("name_count", vanished->n),
+		     fact_flag("more", vanished->n > NAMES_LISTED), fact_text("version", version),
+		     fact_time("time", span_last_time(&before) * NS_PER_MS),
+		     fact_number("days", versions_days));
+	buf_each_text (name, &vanished->names)
+		problems_add_item(problems, fact_text("names", name));
+	problems_set_period(problems, vanished->first_ms, vanished->last_ms);
 }
 
 void vanished_deinit(struct vanished *vanished)

@@ -8,14 +8,18 @@
  */
 #pragma once
 
+#include "cluster/safety/dismissals.h"
 #include "store/timeline.h"
+#include "types/problem.h"
 
 struct vanished {
-	size_t n;         /* the number of folders that have vanished */
-	struct buf names; /* the first few of their names, separated by commas */
+	const struct dismissals *dismissals; /* What these cover does not count. It may be NULL. */
+	size_t n;                            /* the number of folders that have vanished */
+	struct buf names; /* the first few of their names, each with its terminating zero */
 	/* The Unix time at which the first of them has vanished, and the latest time at which one
 	 * of their last states has begun, in milliseconds. */
 	int64_t first_ms, opened_ms;
+	int64_t last_ms; /* the time at which the last of them has vanished */
 	bool has_others; /* This peer still holds another folder. */
 };
 
@@ -23,9 +27,9 @@ struct vanished {
 int vanished_add(struct vanished *vanished, const struct store_txn *txn,
 		 const struct timeline *timeline, int64_t now_ms);
 
-/* Appends a line for health/problems if more than two folders have vanished, or all that this peer
- * has held. Returns 1 if it has appended the line, 0 if there is none, or -errno. */
-int vanished_explain(const struct vanished *vanished, int32_t versions_days, struct buf *out);
+/* Adds a problem if more than two folders have vanished, or all that this peer has held. */
+void vanished_report(const struct vanished *vanished, int32_t versions_days,
+		     struct problems *problems);
 
 /* Frees the names, and zeroes @vanished. */
 void vanished_deinit(struct vanished *vanished);

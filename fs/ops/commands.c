@@ -2,8 +2,8 @@
  * Files that take one line, whose write returns the result: peers/add connects to a multiaddress,
  * peers/remove removes a member, ipfs/release unpins the kept copy of a CID, state/allow permits
  * removals, peers/maintenance announces that this peer will be down, peers/balance moves content to
- * emptier disks. And ipfs/gc and peers/repin,
- * where writing anything starts an operation.
+ * emptier disks, health/dismiss ends the report of a problem. And ipfs/gc and peers/repin, where
+ * writing anything starts an operation.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -13,6 +13,7 @@
 #include "cluster/context/request.h"
 #include "cluster/members/others.h"
 #include "cluster/replicas/balance.h"
+#include "cluster/safety/dismissals.h"
 #include "cluster/safety/dumps.h"
 #include "fs/ops/views.h"
 #include "fs/waiting.h"
@@ -43,6 +44,17 @@ static struct cluster_request *allow_request(const char *text, size_t n, struct 
 	return NULL;
 }
 
+static struct cluster_request *dismiss_request(struct fs *fs, const char *kind, struct err *e)
+{
+	struct problems problems = { .n = 0 };
+	struct cluster_request *rq;
+
+	fs_health(fs, NULL, &problems);
+	rq = dismissals_request(&problems, kind, e);
+	problems_deinit(&problems);
+	return rq;
+}
+
 static struct cluster_request *take_line(struct handle *handle, bool late, struct err *e)
 {
 	char line[LINE_MAX_BYTES + 1] = "";
@@ -56,6 +68,8 @@ static struct cluster_request *take_line(struct handle *handle, bool late, struc
 		return allow_request(text, n, e);
 	if (n > 0)
 		snprintf(line, sizeof(line), "%.*s", (int)n, text);
+	if (fixed_of(handle->ino) == FIXED_DISMISS)
+		return dismiss_request(handle->fs, line, e);
 	return handle_request(constructors[fixed_of(handle->ino)](line), e);
 }
 

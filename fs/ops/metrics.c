@@ -123,7 +123,7 @@ TEXT_OPS(alerts);
 
 static int render_prom(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {
-	struct buf problems = BUF_INIT(0);
+	struct problems problems = { .n = 0 };
 	bool ready;
 	int r = fs_health(call->fs, &ready, &problems);
 
@@ -131,7 +131,7 @@ static int render_prom(struct call *call, uint64_t ino, struct buf *out, int64_t
 		r = call_view(call);
 	if (r == 0)
 		r = cluster_write_prometheus(call->fs->cluster, call->txn, ready, &problems, out);
-	buf_deinit(&problems);
+	problems_deinit(&problems);
 	return r;
 }
 TEXT_OPS(prom);

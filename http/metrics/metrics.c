@@ -12,7 +12,7 @@
 static int metrics_write(struct http_request *rq, struct buf *out)
 {
 	const struct http_front_options *opt = &rq->front->opt;
-	struct buf problems = BUF_INIT(0);
+	struct problems problems = { .n = 0 };
 	struct store_txn *txn;
 	bool ready;
 	int r = opt->health(opt->arg, &ready, &problems);
@@ -23,7 +23,7 @@ static int metrics_write(struct http_request *rq, struct buf *out)
 		r = cluster_write_prometheus(rq->cluster, txn, ready, &problems, out);
 		store_read_end(txn);
 	}
-	buf_deinit(&problems);
+	problems_deinit(&problems);
 	return r;
 }
 

@@ -10,6 +10,7 @@
 #include "cluster/members/others.h"
 #include "cluster/members/peer_names.h"
 #include "cluster/replicas/balance.h"
+#include "cluster/safety/dismissals.h"
 #include "http/guard.h"
 #include "http/internal.h"
 #include "http/rest/rest.h"
@@ -225,7 +226,7 @@ void rest_post_gc(struct http_request *rq)
 	http_ask(rq, peer_rq, http_reply_answer);
 }
 
-/* ---- equivalents of state/allow and peers/{balance,maintenance,remove,repin} ---- */
+/* ---- equivalents of state/allow, health/dismiss, and the commands in peers/ ---- */
 
 static void on_started(struct http_request *rq, struct cluster_request *peer_rq, int status)
 {
@@ -247,6 +248,24 @@ void rest_post_order(struct http_request *rq)
 		http_ask(rq, cluster_request_peer_remove(argument), on_started);
 	else
 		http_ask(rq, cluster_request_balance(argument), on_started);
+}
+
+void rest_post_dismissal(struct http_request *rq)
+{
+	const struct http_front_options *opt = &rq->front->opt;
+	struct problems problems = { .n = 0 };
+	struct cluster_request *peer_rq;
+	struct err e = { 0 };
+
+	opt->health(opt->arg, NULL, &problems);
+	peer_rq = dismissals_request(&problems, rq->vars[0], &e);
+	problems_deinit(&problems);
+	if (peer_rq)
+		http_ask(rq, peer_rq, on_started);
+	else if (e.code == -EINVAL || e.code == -ENOENT)
+		http_fail(rq, e.code == -EINVAL ? 400 : 404, "%s", e.msg);
+	else
+		http_fail_with(rq, e.code, &e);
 }
 
 void rest_post_repin(struct http_request *rq)

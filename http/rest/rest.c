@@ -48,6 +48,7 @@ static const struct http_route routes[] = {
 	{ "POST", "/ipfs/gc?local", rest_post_gc, HTTP_CHANGES },
 	{ "GET", "/health/graph", rest_get_graph },
 	{ "GET", "/health/alerts", rest_get_alerts, HTTP_SERIES },
+	{ "POST", "/health/dismiss/{kind}", rest_post_dismissal, HTTP_CHANGES },
 	{ "GET", "/health/bandwidth", rest_get_bandwidth },
 	{ "GET", "/monitor/metrics/{name}", rest_get_metric, HTTP_SERIES },
 	{ "GET", "/monitor/metrics", rest_get_metric_names },

@@ -42,6 +42,9 @@ void rest_delete_peer(struct http_request *rq);
 /* Handles GET /health/alerts: lists the alerts about members whose metrics have expired. */
 void rest_get_alerts(struct http_request *rq);
 
+/* Handles POST /health/dismiss/KIND, which has the effect of a write to health/dismiss. */
+void rest_post_dismissal(struct http_request *rq);
+
 /* Handles GET /health/bandwidth: replies with this peer's traffic statistics. */
 void rest_get_bandwidth(struct http_request *rq);
 

@@ -16,6 +16,7 @@
 #include "http/internal.h"
 #include "http/web/web.h"
 #include "store/pinset.h"
+#include "types/problem_text.h"
 
 #define EVENTS_BYTES (16u << 10) /* bytes per reply; the first reply has the latest events */
 
@@ -153,25 +154,41 @@ static bool web_has_files(struct http_request *rq)
 	return found;
 }
 
+/* Sets "problems" to the lines of health/problems, and "reports" to the same problems as values. */
+static int add_problems(const struct http_front_options *opt, json_t *state)
+{
+	struct buf lines = BUF_INIT(0), reports = BUF_INIT(0);
+	struct problems problems = { .n = 0 };
+	int r = opt->health ? opt->health(opt->arg, NULL, &problems) : 0;
+
+	if (r == 0 &&
+	    (problems_write_lines(&problems, &lines) < 0 || buf_terminate(&lines) < 0 ||
+	     problems_write_page(&problems, &reports) < 0 ||
+	     json_object_set_new(state, "problems", shown_lines((const char *)lines.data)) < 0 ||
+	     json_object_set_new(state, "reports",
+				 json_loadb((const char *)reports.data, reports.len, 0, NULL)) < 0))
+		r = -ENOMEM;
+	buf_deinit(&lines);
+	buf_deinit(&reports);
+	problems_deinit(&problems);
+	return r;
+}
+
 void web_get_state(struct http_request *rq)
 {
-	const struct http_front_options *opt = &rq->front->opt;
-	struct buf problems = BUF_INIT(0);
+	json_t *state = json_pack("{s:b,s:o,s:b}", "read_only", web_is_read_only(rq), "pins",
+				  web_own_pins(rq), "files", web_has_files(rq));
+	const int r = add_problems(&rq->front->opt, state);
 	json_int_t used, total;
-	bool ready;
-	json_t *j;
 
-	if ((opt->health && opt->health(opt->arg, &ready, &problems) < 0) ||
-	    buf_terminate(&problems) < 0)
-		buf_deinit(&problems);
-	j = json_pack("{s:b,s:o,s:o}", "read_only", web_is_read_only(rq), "problems",
-		      shown_lines(problems.data ? (const char *)problems.data : ""), "pins",
-		      web_own_pins(rq));
-	buf_deinit(&problems);
-	json_object_set_new(j, "files", json_boolean(web_has_files(rq)));
+	if (r < 0) {
+		json_decref(state);
+		http_fail_with(rq, r, NULL);
+		return;
+	}
 	if (web_own_space(rq, &used, &total) && total >= used)
-		json_object_set_new(j, "free", json_integer(total - used));
-	http_reply_value(rq, j);
+		json_object_set_new(state, "free", json_integer(total - used));
+	http_reply_value(rq, state);
 }
 
 /* ---- events ---- */

@@ -90,8 +90,8 @@ cluster/replicas/no_copies_self.h
 cluster/replicas/replicas.h
 cluster/rpc/query.h
 cluster/safety/backup.h
-cluster/safety/catch_up.h
 cluster/safety/complete.h
+cluster/safety/dismissals.h
 cluster/safety/dumps.h
 cluster/safety/rights.h
 cluster/shown.h

@@ -18,6 +18,7 @@
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/scheduler.h"
+#include "types/problem_text.h"
 #include "types/time_name.h"
 
 #define LARGE_BYTES 300000
@@ -528,11 +529,14 @@ int files_reset(struct machine *machine)
 	return files_request(machine, cluster_request_new(CLUSTER_CLEAN));
 }
 
-static int check_health(struct daemon *daemon, void *problems)
+static int check_health(struct daemon *daemon, void *lines)
 {
+	struct problems problems = { .n = 0 };
 	bool is_ready;
 
-	need(fs_health(daemon->fs, &is_ready, problems) == 0 && buf_terminate(problems) == 0);
+	need(fs_health(daemon->fs, &is_ready, &problems) == 0 &&
+	     problems_write_lines(&problems, lines) == 0 && buf_terminate(lines) == 0);
+	problems_deinit(&problems);
 	return is_ready;
 }
 

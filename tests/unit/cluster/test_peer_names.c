@@ -1,3 +1,4 @@
+#include "tests/lib/problems.h"
 #include "tests/lib/unit.h"
 
 #include <errno.h>
@@ -116,35 +117,47 @@ TEST(a_long_list_of_known_names_is_cut_between_names)
 }
 
 /* This peer is alice, and bob has sent a ping. Nothing is known about carol. */
-static void assert_named(const char *text, const char *expected)
+static void assert_named(struct problems *problems, const char *expected)
 {
 	char own[] = "alice";
 	struct cluster_config config = { .peername = own };
 	struct cluster c = { .opt.config = &config };
-	struct buf in = BUF_INIT(0), out = BUF_INIT(0);
 
 	assert_int_equal(0, peerid_parse(ALICE, strlen(ALICE), &c.opt.self, NULL));
 	assert_int_equal(0, monitor_new(NULL, NULL, &c.monitor));
 	ping_of(BOB, "{\"peer_name\":\"bob\\n\"}", false, c.monitor);
-	assert_int_equal(0, buf_str(&in, text));
-	assert_int_equal(0, cluster_add_peer_names(&c, &in, &out));
-	assert_int_equal(0, buf_terminate(&out));
-	assert_string_equal(expected, (const char *)out.data);
-	buf_deinit(&in);
-	buf_deinit(&out);
+	cluster_name_peers(&c, problems);
+	assert_true(lines_have(problems, expected));
 	monitor_free(c.monitor);
 }
 
-TEST(ids_in_a_text_are_followed_by_the_known_names)
+static struct fact peer_fact(const char *name, const char *id)
 {
-	assert_named("", "");
-	assert_named("no peer\n", "no peer\n");
-	assert_named("start " ALICE ", " BOB "; or " CAROL "\n" BOB,
-		     "start " ALICE " (alice), " BOB " (bob\\n); or " CAROL "\n" BOB " (bob\\n)");
+	struct peerid peer;
+
+	assert_int_equal(0, peerid_parse(id, strlen(id), &peer, NULL));
+	return fact_peer(name, &peer);
 }
 
-TEST(commands_with_ids_stay_as_they_are)
+TEST(peers_in_a_problem_are_followed_by_the_known_names)
 {
-	assert_named("rm peers/" BOB ".json; /ip4/10.0.0.1/tcp/9096/p2p/" BOB,
-		     "rm peers/" BOB ".json; /ip4/10.0.0.1/tcp/9096/p2p/" BOB);
+	struct problems problems = { .n = 0 };
+
+	problems_add(&problems, PROBLEM_TAKEOVER_WAITING);
+	problems_add_item(&problems, peer_fact("peers", ALICE));
+	problems_add_item(&problems, peer_fact("peers", BOB));
+	problems_add_item(&problems, peer_fact("peers", CAROL));
+	assert_named(&problems, "on " ALICE " (alice), " BOB " (bob\\n), " CAROL ", too");
+}
+
+TEST(commands_and_names_with_ids_stay_as_they_are)
+{
+	struct problems problems = { .n = 0 };
+
+	problems_add(&problems, PROBLEM_RAFT_VOTER_UNREACHABLE, peer_fact("peer", BOB),
+		     fact_number("seconds", 40), fact_flag("quorum", true));
+	assert_named(&problems, "rm peers/" BOB ".json,");
+	problems_add(&problems, PROBLEM_FOLDER_UNSTORED, fact_text("name", "of " BOB),
+		     fact_text("reason", "full"));
+	assert_named(&problems, "files/of " BOB " cannot");
 }

@@ -1,4 +1,5 @@
 /* Checks of copies that count already: scrub.h and recheck.h. */
+#include "tests/lib/problems.h"
 #include "tests/lib/unit.h"
 
 #include <errno.h>
@@ -200,7 +201,7 @@ VERSIONS_TEST(an_interval_of_zero_turns_scrubs_off)
 
 VERSIONS_TEST(a_scrub_that_lasts_longer_than_the_interval_is_a_problem)
 {
-	struct buf out = BUF_INIT(0);
+	struct problems problems = { .n = 0 };
 
 	f->config.scrub_interval_ms = 30 * DAY_S * 1000;
 	fix_run(f);
@@ -208,12 +209,11 @@ VERSIONS_TEST(a_scrub_that_lasts_longer_than_the_interval_is_a_problem)
 	kubo_fake_hold(f->kubo, KUBO_FAKE_CHECK, true);
 	tracker_scrub(f->t, true);
 	fix_pass(f, 29 * DAY_S);
-	assert_int_equal(0, tracker_scrub_problems(f->t, &out));
-	assert_int_equal(0, out.len);
+	tracker_problems(f->t, &problems);
+	assert_int_equal(0, problems.n);
 	fix_pass(f, 2 * DAY_S);
-	assert_int_equal(0, tracker_scrub_problems(f->t, &out));
-	assert_non_null(memmem(out.data, out.len, "overdue", strlen("overdue")));
-	buf_deinit(&out);
+	tracker_problems(f->t, &problems);
+	assert_true(lines_have(&problems, "overdue"));
 }
 
 VERSIONS_TEST(a_scrub_rests_four_times_as_long_as_it_works)

@@ -1,4 +1,5 @@
 /* When a copy counts: verified.h, and the steps of attempt.h. */
+#include "tests/lib/problems.h"
 #include "tests/lib/unit.h"
 
 #include <errno.h>
@@ -394,14 +395,10 @@ VERSIONS_TEST(a_collection_interrupts_a_fetch_that_makes_progress)
 
 static bool has_gc_problem(struct fix *f, const char *text)
 {
-	struct buf out = BUF_INIT(0);
-	bool has;
+	struct problems problems = { .n = 0 };
 
-	assert_int_equal(0, tracker_gc_problems(f->t, &out));
-	assert_int_equal(0, buf_terminate(&out));
-	has = strstr((const char *)out.data, text) != NULL;
-	buf_deinit(&out);
-	return has;
+	tracker_problems(f->t, &problems);
+	return lines_have(&problems, text);
 }
 
 VERSIONS_TEST(a_collection_is_a_problem_if_it_delays_a_pin_or_fails)

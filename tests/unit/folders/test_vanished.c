@@ -1,4 +1,5 @@
 /* Tests the report of folders that have left the pinset without an earlier version. */
+#include "tests/lib/problems.h"
 #include "tests/lib/unit.h"
 
 #include <errno.h>
@@ -9,16 +10,18 @@
 /* The result of looking at all records. @line is empty if nothing is reported. */
 struct report {
 	size_t n;
-	char line[1024];
+	struct problem_lines lines;
 };
+
+static struct dismissals dismissals;
 
 static struct report report_now(struct store_fix *f)
 {
 	struct store_txn *t = store_fix_read(f);
 	struct timeline timeline = { .n = 0 };
-	struct vanished vanished = { .n = 0 };
+	struct vanished vanished = { .dismissals = &dismissals };
 	struct report report = { .n = 0 };
-	struct buf line = BUF_INIT(0);
+	struct problems problems = { .n = 0 };
 	int r;
 
 	while ((r = timeline_read_next(t, &timeline)) == 0)
@@ -26,13 +29,9 @@ static struct report report_now(struct store_fix *f)
 	assert_int_equal(-ENOENT, r);
 	timeline_deinit(&timeline);
 	store_read_end(t);
-	r = vanished_explain(&vanished, 14, &line);
-	assert_int_equal(line.len > 0, r);
-	assert_true(line.len < sizeof(report.line));
-	if (line.len > 0)
-		memcpy(report.line, line.data, line.len);
+	vanished_report(&vanished, 14, &problems);
+	report.lines = take_lines(&problems);
 	report.n = vanished.n;
-	buf_deinit(&line);
 	vanished_deinit(&vanished);
 	return report;
 }
@@ -41,15 +40,15 @@ static void assert_reported(struct store_fix *f, const char *part)
 {
 	const struct report report = report_now(f);
 
-	if (!strstr(report.line, part))
-		fail_msg("\"%s\" lacks \"%s\"", report.line, part);
+	if (!strstr(report.lines.s, part))
+		fail_msg("\"%s\" lacks \"%s\"", report.lines.s, part);
 }
 
 static void assert_silent(struct store_fix *f)
 {
 	const struct report report = report_now(f);
 
-	assert_string_equal("", report.line);
+	assert_string_equal("", report.lines.s);
 }
 
 /* Holds a version for a minute, after which its pin is removed. */
@@ -189,7 +188,7 @@ static size_t count_names(struct store_fix *f)
 	const struct report report = report_now(f);
 	size_t n = 0;
 
-	for (const char *at = report.line; (at = strchr(at, '#')); at++)
+	for (const char *at = report.lines.s; (at = strchr(at, '#')); at++)
 		n++;
 	return n;
 }
@@ -204,4 +203,16 @@ RECORDS_TEST(the_report_lists_at_most_five_names)
 		assert_reported(f, i < 5 ? "#. This" : "#, .... This");
 	}
 	assert_reported(f, "7 folders have vanished");
+}
+
+RECORDS_TEST(after_a_dismissal_the_report_has_only_the_folders_that_vanish_later)
+{
+	vanish(f, 1, "photos");
+	dismissals =
+	    (struct dismissals){ 1, { { PROBLEM_FOLDERS_VANISHED, { fix_now_ms, fix_now_ms } } } };
+	assert_silent(f);
+	vanish(f, 2, "music");
+	assert_reported(f, "1 folder has vanished from files/ without earlier versions: music. ");
+	assert_reported(f, "files/~versions/2026-01-01T10-01-59Z.json");
+	dismissals.n = 0;
 }

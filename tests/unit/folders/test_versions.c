@@ -1,4 +1,5 @@
 /* The requests that make and remove versions of files/, and the passes over the earlier ones. */
+#include "tests/lib/problems.h"
 #include "tests/lib/unit.h"
 
 #include "cluster/context/request.h"
@@ -277,14 +278,10 @@ VERSIONS_TEST(a_laptop_that_is_cut_off_and_whose_clock_is_ahead_ends_no_version_
 
 static bool problems_have(struct fix *f, const char *text)
 {
-	struct buf out = BUF_INIT(0);
-	bool found;
+	struct problems problems = { .n = 0 };
 
-	assert_int_equal(0, folders_problems(folders, &out));
-	assert_int_equal(0, buf_terminate(&out));
-	found = strstr((const char *)out.data, text) != NULL;
-	buf_deinit(&out);
-	return found;
+	folders_report(folders, &problems);
+	return lines_have(&problems, text);
 }
 
 VERSIONS_TEST(the_removal_of_many_names_is_a_problem_for_a_day)

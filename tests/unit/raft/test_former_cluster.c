@@ -1,5 +1,6 @@
 /* Peers that replace those of a former cluster: one of them takes its pins over and starts a
  * cluster, the others join it. */
+#include "tests/lib/problems.h"
 #include "tests/lib/unit.h"
 
 #include <errno.h>
@@ -288,14 +289,10 @@ TAKEOVER_TEST(peers_that_are_told_to_join_each_other_take_over_all_the_same)
 
 static bool has_problem(struct member *m, const char *words)
 {
-	struct buf out = BUF_INIT(0);
-	bool found;
+	struct problems problems = { .n = 0 };
 
-	assert_int_equal(0, m->c->ops->problems(m->c, NULL, 0, &out));
-	assert_int_equal(0, buf_terminate(&out));
-	found = strstr((const char *)out.data, words) != NULL;
-	buf_deinit(&out);
-	return found;
+	m->c->ops->problems(m->c, NULL, 0, &problems);
+	return lines_have(&problems, words);
 }
 
 TAKEOVER_TEST(a_peer_says_whom_it_waits_for)

@@ -1,5 +1,6 @@
 /* Which peer without data starts a cluster: one that was just created, or that the user lets do so.
  */
+#include "tests/lib/problems.h"
 #include "tests/lib/unit.h"
 
 #include <stdio.h>
@@ -37,14 +38,10 @@ static void stays_blank(struct member *m)
 /* Whether health/problems has the command that starts a cluster. */
 static bool offers(struct member *m)
 {
-	struct buf out = BUF_INIT(0);
-	bool found;
+	struct problems problems = { .n = 0 };
 
-	assert_int_equal(0, m->c->ops->problems(m->c, NULL, 0, &out));
-	assert_int_equal(0, buf_terminate(&out));
-	found = strstr((const char *)out.data, "run: touch ") != NULL;
-	buf_deinit(&out);
-	return found;
+	m->c->ops->problems(m->c, NULL, 0, &problems);
+	return lines_have(&problems, "run: touch ");
 }
 
 TEST_WITH(the_first_start_after_init_begins_a_cluster_and_no_later_one, members_setup,

@@ -1,0 +1,143 @@
+/* The problems of Kubo, and of the copies that it holds. */
+#include "types/problem_kinds.h"
+
+/* clang-format off */
+const struct problem_type problem_types_of_content[PROBLEM_NR] = {
+	[PROBLEM_TOO_FEW_COPIES] = {
+		"too_few_copies", SEVERITY_WARNING,
+		"pins with fewer live copies than replication_factor_min: {pins}{if peer}; down "
+		"or unknown: {peer}{end}{if many_peers} and many more{end}{if other_peers} and "
+		"{other_peers} more{end}{if too_few_peers}; there are not enough live peers to "
+		"pin them{end}{if reallocating}; they are being reallocated{end}",
+		{ { ": ", "start or add peers", .when = "too_few_peers" },
+		  { "; ",
+		    "{if peer}start these peers, or reallocate the pins{end}{unless peer}to "
+		    "reallocate them{end}: {command}",
+		    .command = "echo 1 > peers/repin",
+		    .page = "{if peer}start these peers, or {end}replace the lost copies",
+		    .when = "needs_repin", .kind = REMEDY_REPIN } },
+		.page = "pins with too few copies: {pins}{if peer}; down or unknown: "
+			"{peer}{end}{if many_peers} and many more{end}{if other_peers} and "
+			"{other_peers} more{end}{if too_few_peers}; there are not enough live "
+			"peers to pin them{end}{if reallocating}; they are being "
+			"reallocated{end}",
+	},
+	[PROBLEM_NO_HOLDER] = {
+		"no_holder", SEVERITY_WARNING,
+		"this peer holds no copies, and knows no peer that does, so it keeps only what "
+		"was written here",
+		{ { ": ",
+		    "add a machine, or set fuse.on_demand to false in service.json and restart" } },
+	},
+	[PROBLEM_HANDOVER_REFUSED] = {
+		"handover_refused", SEVERITY_WARNING,
+		"copies kept in Kubo because the peers they are allocated to do not trust this "
+		"peer, and refuse to report whether they have pinned them: {copies}, for "
+		"instance by {peer}",
+		{ { "; ", "add {self} to trusted_peers there",
+		    .page = "add {self:word} to trusted_peers there" },
+		  { ", or ", "check ipfs/kept and write its CIDs to ipfs/release, which {harm}",
+		    DESTROYS("deletes these copies, even if they are the last ones") } },
+	},
+	[PROBLEM_HANDOVER_LATE] = {
+		"handover_late", SEVERITY_WARNING,
+		"copies kept in Kubo for a long time because the peers they are allocated to "
+		"have not pinned them yet: {copies}",
+		{ { "; ", "see ipfs/kept, and status/<cid>.json for the reason",
+		    .kind = REMEDY_SHOW_PEERS } },
+	},
+	[PROBLEM_KUBO_DOWN] = {
+		"kubo_down", SEVERITY_ERROR,
+		"Kubo does not answer, pins stay queued: {error} (since {time})",
+		{ { ". ",
+		    "Kubo is the IPFS node that stores the content: to start or install it, run "
+		    "{command}{unless started_by_run}, or start pinfs with ./run{end}",
+		    .command = "{@kubo}", .page = "To start or install it, run {command}" } },
+		.page = "Kubo does not answer. It stores the content. The error since {time} "
+			"is: {error}",
+	},
+	[PROBLEM_KUBO_REPOSITORY_FULL] = {
+		"kubo_repository_full", SEVERITY_ERROR,
+		"Kubo's repository is full: {used_bytes} of {limit_bytes} bytes",
+		{ { "; ", "raise Datastore.StorageMax" },
+		  { ", or ", "write to ipfs/gc, which {harm}", COLLECTS } },
+	},
+	[PROBLEM_PINS_DO_NOT_FIT] = {
+		"pins_do_not_fit", SEVERITY_ERROR,
+		"pinning has stopped for {pins} {pins|pin|pins}: {reason}. It resumes when "
+		"there is room",
+		{ { ". ", "To hold no copies here, start with --on-demand" } },
+	},
+	[PROBLEM_KUBO_DISK_FULL] = {
+		"kubo_disk_full", SEVERITY_ERROR,
+		"Kubo's disk is full, so pins fail",
+		{ { ": ",
+		    "free space on that disk, then restart Kubo, which may not write before; "
+		    "the pins are retried" } },
+	},
+	[PROBLEM_PINS_FAILED] = {
+		"pins_failed", SEVERITY_ERROR,
+		"pins in error: {pins}",
+		{ { "; ", "see status/errors", .kind = REMEDY_SHOW_FAILED_PINS } },
+		.page = "failed pins: {pins}",
+	},
+	[PROBLEM_DISKS_FILLING] = {
+		"disks_filling", SEVERITY_WARNING,
+		"the disks of the cluster are full in {days} days at the present growth, first "
+		"that of {peer}",
+		{ { ": ", "add a machine or a larger disk" },
+		  { ", or ", "remove pins; see status/summary",
+		    .page = "remove what you do not need",
+		    DESTROYS("deletes their content on all machines") } },
+	},
+	[PROBLEM_KUBO_DISK_FAILED] = {
+		"kubo_disk_failed", SEVERITY_ALARM,
+		"the disk of Kubo has failed to write, so this peer pins nothing, and keeps "
+		"changes of files/ in its log: {reason}",
+	},
+	[PROBLEM_BLOCKS_DAMAGED] = {
+		"blocks_damaged", SEVERITY_ALARM,
+		"damaged blocks in Kubo, whose files cannot be read on this peer: {blocks}{if "
+		"more} or more{end}, such as {block}",
+		{ { "; ", "status/damaged has the paths", .kind = REMEDY_SHOW_FAILED_PINS },
+		  { "; ",
+		    "start a peer that has a copy, or copy the file from a backup with `cp -p`",
+		    .unless = "wrong_blocks" },
+		  { "; ",
+		    "check Kubo's disk, and run `{command}`, which fetches them from the other "
+		    "peers. It first {harm}",
+		    .command = "ipfs repo verify --heal", .when = "wrong_blocks",
+		    DESTROYS("deletes the damaged blocks, even if no other peer has them") } },
+	},
+	[PROBLEM_COPIES_DAMAGED] = {
+		"copies_damaged", SEVERITY_ALARM,
+		"copies on this peer have damaged blocks, and do not count until a retry has "
+		"healed them",
+		{ { "; ", "status/damaged has the paths", .kind = REMEDY_SHOW_FAILED_PINS },
+		  { "; ",
+		    "start a peer that has a copy, or copy the files from a backup with `cp -p`" } },
+	},
+	[PROBLEM_SCRUB_OVERDUE] = {
+		"scrub_overdue", SEVERITY_WARNING,
+		"the scrub is overdue, so damage may go unnoticed: it began {days} days ago, "
+		"and has not ended",
+		{ { ". ", "Leave this machine and its Kubo running" },
+		  { ", or ", "write \"fast\" to ipfs/scrub",
+		    .command = "echo fast > ipfs/scrub", .page = "To speed it up: {command}" } },
+	},
+	[PROBLEM_COLLECTION_SLOW] = {
+		"collection_slow", SEVERITY_NOTICE,
+		"Kubo has been collecting garbage for {seconds} s, and pins nothing until it "
+		"has finished; pins that wait: {pins}",
+	},
+	[PROBLEM_COLLECTION_FAILED] = {
+		"collection_failed", SEVERITY_WARNING,
+		"the last garbage collection has failed, so space was not freed: {error}",
+		{ { NULL, "end this report: {command}", DISMISSES("collection_failed") },
+		  { "; ",
+		    "heal or remove the pins in status/damaged, if there are any, and write to "
+		    "ipfs/gc, which {harm}",
+		    .page = "heal the damaged pins, if there are any, and try again", COLLECTS } },
+	},
+};
+/* clang-format on */

@@ -1,0 +1,124 @@
+/* The problems of files/. */
+#include "types/problem_kinds.h"
+
+/* clang-format off */
+const struct problem_type problem_types_of_files[PROBLEM_NR] = {
+	[PROBLEM_LOG_DAMAGED] = {
+		"log_damaged", SEVERITY_ALARM,
+		"the log of the changes in files/ was damaged, so some of them are lost. Known "
+		"to be affected: {if files}{files}{end}{unless files}no file{end}",
+		{ { ". ", "Check your last changes" },
+		  { ". ",
+		    "Then remove the folder with the whole list and the damaged files: {path}",
+		    DESTROYS("deletes what is left of the lost changes") } },
+	},
+	[PROBLEM_FOLLOWER_HAS_CHANGES] = {
+		"follower_has_changes", SEVERITY_ERROR,
+		"this peer is a follower, so it cannot store its own changes in files/, and the "
+		"names that status/files lists do not follow the other peers",
+		{ { ". ", "To keep the changes, copy these names out of files/ with cp -a" },
+		  { ". ",
+		    "To discard the changes and follow again, stop pinfs, run this command, and "
+		    "start pinfs: {command}",
+		    .command = "mv {log:word} {discarded_log:word}",
+		    DESTROYS("discards the changes of this peer that are not stored") } },
+	},
+	[PROBLEM_LOG_FAILED] = {
+		"log_failed", SEVERITY_ERROR,
+		"{reason}",
+	},
+	[PROBLEM_CHANGES_UNCONVERTED] = {
+		"changes_unconverted", SEVERITY_ERROR,
+		"{reason}",
+	},
+	[PROBLEM_CHANGES_OFFLINE] = {
+		"changes_offline", SEVERITY_WARNING,
+		"{reason}",
+	},
+	[PROBLEM_FOLDER_UNSTORED] = {
+		"folder_unstored", SEVERITY_ERROR,
+		"files/{name} cannot be stored in the cluster, so its changes are only on this "
+		"peer, which retries: {reason}",
+	},
+	[PROBLEM_FILE_UNFINISHED] = {
+		"file_unfinished", SEVERITY_ERROR,
+		"files/{path} {reason}",
+		{ { ": ", "write it again, remove it, or store it as it is with touch" } },
+	},
+	[PROBLEM_MORE_UNSTORED] = {
+		"more_unstored", SEVERITY_ERROR,
+		"{name_count} more names in files/ cannot be stored in the cluster",
+		{ { "; ", "see status/files" } },
+	},
+	[PROBLEM_NAMES_REMOVED] = {
+		"names_removed", SEVERITY_ALARM,
+		"{name_count} names were removed in files/ since {time}, and can be brought "
+		"back until their earlier versions expire",
+		{ { ". ", "If that was intended, end this report with: {command}",
+		    DISMISSES("names_removed") },
+		  { ". ",
+		    "To bring back one: mv files/NAME~versions/TIME files/NAME. All: {command}",
+		    .command = "jq -c 'select(.metadata[\"pinfs.end\"] == \"removed\" and "
+			       ".metadata.replaced >= \"{time}\") | del(.metadata.replaced, "
+			       ".expire_at)' state/export | cat > batch",
+		    .kind = REMEDY_RESTORE_REMOVED } },
+		.page = "{name_count} folders or files were removed since {time}, and can be "
+			"brought back until their earlier versions expire",
+	},
+	[PROBLEM_FOLDERS_VANISHED] = {
+		"folders_vanished", SEVERITY_ALARM,
+		"{name_count} {name_count|folder has|folders have} vanished from files/ without "
+		"earlier versions: {names}{if more}, ...{end}. This machine keeps its own copy "
+		"in files/~versions/{version}/ for {days} days, unless you write to ipfs/gc, "
+		"which deletes it",
+		{ { ". ", "If that was intended, end this report with: {command}",
+		    DISMISSES("folders_vanished") },
+		  { ". ",
+		    "If files were overwritten before that time, choose an earlier one from "
+		    "files/~versions/. To set all folders on all machines back: {command}",
+		    .command = "cp files/~versions/{version}.json state/import",
+		    .kind = REMEDY_REWIND } },
+		.page = "{name_count} {name_count|folder has|folders have} vanished without "
+			"earlier versions: {names}{if more} and others{end}. This machine keeps "
+			"its own copy from {time} for {days} days",
+	},
+	/* service.json has the secret, so the first command keeps the mode and owner of that file. */
+	[PROBLEM_VERSIONS_APART] = {
+		"versions_apart", SEVERITY_ERROR,
+		"{path} has {versions} versions that {if mergeable}have not been merged: "
+		"{end}{unless mergeable}cannot be merged, because {end}{reason}",
+		{ { ". ",
+		    "To have the changes of several peers merged in future, run this on each "
+		    "machine, and restart its peer: {command}",
+		    .command = "j=$(jq '.fuse.merge = true' {config:word}) && printf '%s\\n' "
+			       "\"$j\" > {config:word}",
+		    .when = "config" },
+		  { ". ", "To keep one of them under another name: {command}",
+		    .command = "mv {version:word} {new_path:word}" },
+		  { "; ", "to remove it: {command}",
+		    .command = "{if incomplete}rm pins/{cid}.json{end}{unless incomplete}rm -r "
+			       "{version:word}{end}",
+		    DESTROYS("removes {version} from all machines, with the changes that only "
+			     "it has") } },
+	},
+	[PROBLEM_MORE_VERSIONS_APART] = {
+		"more_versions_apart", SEVERITY_ERROR,
+		"{name_count} more names in files/ have versions that stay apart",
+		{ { "; ", "list them with {command}", .command = "ls -d files/*~????????" } },
+	},
+	[PROBLEM_VERSIONS_EVICTED] = {
+		"versions_evicted", SEVERITY_WARNING,
+		"Kubo is short of space, so earlier versions of files/ end before their time, "
+		"the brief ones first{if keeps_days}, down to one for each day{end}",
+		{ { ": ", "raise Datastore.StorageMax" },
+		  { ", or ", "remove what you do not need with rm -r files/NAME~versions",
+		    DESTROYS("deletes these earlier versions on all machines") },
+		  { "; ",
+		    "then write to ipfs/gc{unless removed_versions}, which deletes all unpinned "
+		    "content here{end}{if removed_versions}. That write also deletes the "
+		    "{removed_versions} removed versions, of at most {removed_mb} MB, that only "
+		    "files/~versions of this machine still shows{end}",
+		    COLLECTS } },
+	},
+};
+/* clang-format on */

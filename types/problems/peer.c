@@ -1,0 +1,198 @@
+/* The problems of the process, its pinset, and the consensus. */
+#include "types/problem_kinds.h"
+
+/* clang-format off */
+const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
+	[PROBLEM_PINSET_MISSING] = {
+		"pinset_missing", SEVERITY_ALARM,
+		"the pinset of this peer is missing: it was in {former_folder}, and {if "
+		"moved}{folder}{end}{unless moved}this folder now{end} has a new store",
+		{ { ". ",
+		    "If a disk is not mounted, stop pinfs, mount the disk, and start pinfs "
+		    "again" },
+		  { ". ", "To begin with a new pinset, copy a dump to state/import",
+		    .kind = REMEDY_IMPORT },
+		  { ", or ", "give up the missing pins, and run: {command}",
+		    .command = "rm {store_id:word}", .unless = "raft",
+		    DESTROYS("gives up the pins that only the missing pinset has") } },
+	},
+	[PROBLEM_STORE_ID_UNREADABLE] = {
+		"store_id_unreadable", SEVERITY_ERROR,
+		"the pinset of this peer may be missing: store-id, which identifies it, cannot "
+		"be read ({reason})",
+		{ { ". ", "Check the disk and the rights, and start pinfs again" },
+		  { ". ", "If {folder} has the right pinset, first run: {command}",
+		    .command = "rm {store_id:word}" } },
+	},
+	/* Other peers get this text as an error, and rely on its first four words. */
+	[PROBLEM_PINSET_AWAITED] = {
+		"pinset_awaited", SEVERITY_NOTICE,
+		"this peer is new{if blocks_left}, and is catching up with the other peers: up "
+		"to about {blocks_left} blocks of the history are left, and {blocks_merged} "
+		"were merged since the start{end}{unless blocks_left} and does not have the "
+		"pins of the other peers yet{end}",
+		{ { ". ",
+		    "If it stays so, start these peers, or see peers/ for what separates them",
+		    .page = "If it stays so, start these peers", .unless = "blocks_left",
+		    .kind = REMEDY_SHOW_PEERS },
+		  { ". ", "To begin with the pins that are here, run: {command}",
+		    .command = "rm {store_id:word}", .when = "store_id",
+		    .unless = "blocks_left" } },
+	},
+	[PROBLEM_CATCHING_UP] = {
+		"catching_up", SEVERITY_NOTICE,
+		"catching up with the other peers: up to about {blocks_left} blocks of the "
+		"history are left, and {blocks_merged} were merged since the start",
+	},
+	[PROBLEM_STORE_DAMAGED] = {
+		"store_damaged", SEVERITY_ALARM,
+		"the data file was damaged: pinfs renamed it to {path}, and continued with an "
+		"earlier copy",
+		{ { ". ", "Check the pins and the disk" },
+		  { ", ", "then delete this file",
+		    DESTROYS("deletes the damaged file, which can have later changes than the "
+			     "copy") } },
+	},
+	[PROBLEM_HTTP_NOT_LISTENING] = {
+		"http_not_listening", SEVERITY_ERROR,
+		"{section} cannot listen on {address}: {reason}; retrying every {seconds} "
+		"seconds",
+	},
+	[PROBLEM_HTTP_WITHOUT_PASSWORD] = {
+		"http_without_password", SEVERITY_WARNING,
+		"{section} listens on {address}, which other machines can reach, and asks for "
+		"no password",
+		{ { ": ",
+		    "{unless proxy}set basic_auth_credentials, or {end}listen on 127.0.0.1" } },
+	},
+	[PROBLEM_HTTP_WITHOUT_TLS] = {
+		"http_without_tls", SEVERITY_WARNING,
+		"{section} listens on {address}, which other machines can reach, and receives "
+		"passwords without encryption",
+		{ { ": ", "set ssl_cert_file and ssl_key_file, or listen on 127.0.0.1" } },
+	},
+	[PROBLEM_HTTP_USERS_UNKNOWN] = {
+		"http_users_unknown", SEVERITY_ERROR,
+		"{section} refuses clients without a password, because the kernel does not tell "
+		"who they are",
+		{ { ": ", "load its module tcp_diag, or set basic_auth_credentials" } },
+	},
+	[PROBLEM_OFFLINE] = {
+		"offline", SEVERITY_NOTICE,
+		"offline (option offline): this peer contacts neither Kubo nor other peers",
+	},
+	[PROBLEM_CHANGES_BLOCKED] = {
+		"changes_blocked", SEVERITY_ERROR,
+		"pins cannot be changed: {reason}",
+	},
+	[PROBLEM_REMOVAL_REFUSED] = {
+		"removal_refused", SEVERITY_WARNING,
+		"a mass removal was refused: mass-removal limit: {removed} of {pins} pins "
+		"already removed in this burst, {requested} more requested, the limit is "
+		"{limit}",
+		{ { "; ", "to allow it: {command}", .command = "echo {allowance} > state/allow",
+		    .kind = REMEDY_ALLOW_REMOVALS,
+		    DESTROYS("lets any program remove up to {allowance} pins from all machines") } },
+		.page = "a mass removal was refused: {removed} of {pins} pins already removed "
+			"in this burst, {requested} more requested, the limit is {limit}",
+	},
+	[PROBLEM_TAKEOVER_FAILED] = {
+		"takeover_failed", SEVERITY_ERROR,
+		"could not take over the pins of ipfs-cluster-service: {reason}; retrying",
+	},
+	[PROBLEM_TAKEOVER_RUNNING] = {
+		"takeover_running", SEVERITY_NOTICE,
+		"peer {peer} is taking over the pins of ipfs-cluster-service",
+	},
+	[PROBLEM_TAKEOVER_WAITING] = {
+		"takeover_waiting", SEVERITY_ERROR,
+		"waiting to take over the pins of ipfs-cluster-service",
+		{ { ": ",
+		    "start pinfs on {peers}, too; if it runs there, write the address to "
+		    "peers/add" },
+		  { ". ",
+		    "If a peer is lost for good, see health/problems on {latest_peer}, which "
+		    "has later changes than this peer",
+		    .when = "latest_peer" },
+		  { ". ",
+		    "If a peer is lost for good, start the cluster here: stop pinfs, run "
+		    "{@pinfs} --export > ~/pins.json, start pinfs, and run cp ~/pins.json "
+		    "state/import; the others then join it. That {harm}",
+		    .unless = "latest_peer",
+		    DESTROYS("discards the changes that only the lost peers have") } },
+	},
+	[PROBLEM_RAFT_WITHOUT_CLUSTER] = {
+		"raft_without_cluster", SEVERITY_ERROR,
+		"",
+		{ { "",
+		    "to start a new raft cluster with the pins that are here, if this peer has "
+		    "none to return to, run: {command}",
+		    .command = "touch {path:word}" } },
+		.page = "this peer has pins, but belongs to no raft cluster",
+	},
+	[PROBLEM_RAFT_QUORUM_LOST] = {
+		"raft_quorum_lost", SEVERITY_ERROR,
+		"most voters are unreachable",
+		{ { NULL, "start these peers", .page = "start these peers",
+		    .kind = REMEDY_SHOW_PEERS },
+		  { "; ",
+		    "if they are lost for good, start a new cluster on the remaining peer with "
+		    "the highest applied_index in state/info.json: {command}. Then run rm -r "
+		    "state on each other peer before it joins. That {harm}",
+		    .command = "cp state/export ~/pins.json && rm -r state && cp ~/pins.json "
+			       "state/import",
+		    DESTROYS("discards the changes that the chosen peer lacks") } },
+	},
+	[PROBLEM_RAFT_FOREIGN_PEER] = {
+		"raft_foreign_peer", SEVERITY_ERROR,
+		"peer {peer} belongs to another raft cluster, and neither gets the changes of "
+		"the other",
+		{ { "; ",
+		    "keep the one that has a leader and more pins (see state/info.json): on "
+		    "each peer of the other one, run rm -r state, then write the address of a "
+		    "kept peer to peers/add. That {harm}, so first copy its state/export",
+		    DESTROYS("discards the pins that only the other cluster has") } },
+	},
+	[PROBLEM_RAFT_DISK_FAILED] = {
+		"raft_disk_failed", SEVERITY_ERROR,
+		"peer {peer} cannot write to its disk: {reason}",
+	},
+	[PROBLEM_RAFT_VOTER_UNREACHABLE] = {
+		"raft_voter_unreachable", SEVERITY_WARNING,
+		"voter {peer} unreachable for {seconds} s",
+		{ { "; ",
+		    "if it is lost for good, {command}, or it keeps counting towards the "
+		    "quorum. That {harm}",
+		    .command = "rm peers/{peer:word}.json",
+		    .page = "if it is lost for good, remove it, or it keeps counting towards "
+			    "the quorum",
+		    .when = "quorum", .kind = REMEDY_REMOVE_PEER,
+		    DESTROYS("removes {peer} from the cluster, and its copies no longer count") } },
+	},
+	[PROBLEM_DUMP_REFUSED] = {
+		"dump_refused", SEVERITY_ERROR,
+		"the dump written to state/{file} at {time} was refused, but the command may "
+		"have ended without an error",
+		{ { "; ", "repeat it when this is corrected: {reason}" },
+		  { NULL, "end this report: {command}", DISMISSES("dump_refused") } },
+	},
+	[PROBLEM_HISTORY_MISSING] = {
+		"history_missing", SEVERITY_ERROR,
+		"CRDT blocks are missing and currently unavailable: {blocks}; retrying",
+	},
+	[PROBLEM_STORE_UNWRITABLE] = {
+		"store_unwritable", SEVERITY_ERROR,
+		"{reason}",
+	},
+	[PROBLEM_DISK_NEARLY_FULL] = {
+		"disk_nearly_full", SEVERITY_WARNING,
+		"the disk of the data folder is nearly full: {free_mib} MiB are free",
+	},
+	[PROBLEM_STORE_NEARLY_FULL] = {
+		"store_nearly_full", SEVERITY_WARNING,
+		"data.mdb has reached {used_mib} of at most {limit_mib} MiB",
+		{ { ": ",
+		    "raise datastore.lmdb.map_size, or the address-space limit of the process" } },
+	},
+};
+/* clang-format on */
