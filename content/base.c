@@ -200,10 +200,10 @@ static int may_change(void *arg, const char *name, bool exists)
 	if (r < 0 || exists)
 		return r;
 	if (strcmp(name, NAME_VERSIONS) == 0)
-		return err_set(
-		    &task->error, -EROFS,
-		    "the past does not change: use cp -a to bring back a file or a subfolder, mv "
-		    "for a whole folder, and copy TIME.json to state/import for all folders");
+		return err_set(&task->error, -EROFS,
+			       "the past does not change: use cp -a to bring back a file or a "
+			       "subfolder, mv for a whole folder, and copy TIME.json to "
+			       "state/import to set all folders back on all machines");
 	if (earlier_is_folder(content, name))
 		return earlier_refuse(task);
 	r = name_check(name);

@@ -180,12 +180,12 @@ static int explain_consensus(const struct config *config, const char *folder, st
 		mine = "raft";
 		other = "crdt";
 	}
-	return err_set(e, -EEXIST,
-		       "%s is a store of ipfs-cluster-service in %s mode, but service.json has "
-		       "consensus.%s. To take over its pins, first run: %s --init --force "
-		       "--consensus %s%s. To start without them, add -o fresh",
-		       folder, other, mine, program_command(), other,
-		       config_option(config->folder, option));
+	return err_set(
+	    e, -EEXIST,
+	    "%s is a store of ipfs-cluster-service in %s mode, but service.json has consensus.%s. "
+	    "To take over its pins, first run: %s --init --force --consensus %s%s. That resets the "
+	    "secret and all settings. To start without them, add -o fresh",
+	    folder, other, mine, program_command(), other, config_option(config->folder, option));
 }
 
 /* Whether the present history of pinfs contains the one of the store, or a part of it. */

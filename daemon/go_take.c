@@ -177,9 +177,9 @@ int go_take_explain(int r, const struct gostore *from, struct err *e)
 		return r;
 	return err_set(
 	    e, r,
-	    "%s. %sipfs-cluster-service may be able to read it: run ipfs-cluster-service "
-	    "state export -f pins.json, start pinfs with -o fresh, and copy pins.json "
-	    "to state/import",
+	    "%s. %sipfs-cluster-service may be able to read it: run ipfs-cluster-service state "
+	    "export -f pins.json, start pinfs with -o fresh, and copy pins.json to state/import, "
+	    "which would set other peers back",
 	    why.msg,
 	    r == -EBADMSG && !from->salvage ? "To take over what is left, add -o salvage. " : "");
 }

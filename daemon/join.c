@@ -120,11 +120,12 @@ static void print_ways_out(const struct join *join)
 		    "To join without the files of that cluster, first rename %s, and also Kubo's "
 		    "repository, which is usually ~/.ipfs.",
 		    quote_shell(join->options->config, folder, sizeof(folder)));
-	quote_print(stderr,
-		    "To bring the files along, if the other peers are gone for good, first run: "
-		    "rm -f %s %s",
-		    quote_shell(path_in(join->data_folder, SEEN_FILE).s, seen, sizeof(seen)),
-		    quote_shell(join->config->peerstore, peerstore, sizeof(peerstore)));
+	quote_print(
+	    stderr,
+	    "If the other peers are gone for good, you can bring the files along, and all machines "
+	    "of the new cluster can then read them. For that, first run: rm -f %s %s",
+	    quote_shell(path_in(join->data_folder, SEEN_FILE).s, seen, sizeof(seen)),
+	    quote_shell(join->config->peerstore, peerstore, sizeof(peerstore)));
 }
 
 /* A cluster is also recognised by its members, because its secret can change. */
@@ -183,10 +184,12 @@ static int inspect_peer(struct join *join, struct err *e)
 	if (!join->data_folder)
 		return err_sys(e, -ENOMEM, "%s", folder);
 	if (peerid_equal(&join->config->identity.id, &join->invitation.peer))
-		return err_set(e, -EPERM,
-			       "this peer has made the invitation itself: run the command on the "
-			       "other machine. If that is a clone of this one, remove %s there",
-			       folder);
+		return err_set(
+		    e, -EPERM,
+		    "this peer has made the invitation itself: run the command on the other "
+		    "machine. If that is a clone of this one, move %s away there; it has the pins "
+		    "of the clone, and its changes that are not stored yet",
+		    folder);
 	mountpoint_wait_for_end(folder, join->data_folder);
 	r = lockfile_check(folder, e);
 	if (r < 0)

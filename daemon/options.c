@@ -354,9 +354,9 @@ static int take_source(struct options *options, const char *source, const char *
 		return 0;
 	log_quote(source, strlen(source), command, sizeof(command));
 	return err_set(e, -EINVAL,
-		       "%s is neither a command of pinfs nor a configuration folder. To export "
-		       "the pinset of a stopped peer, run %s --export > pins.json. To import "
-		       "or remove it, run %s -o offline ~/pinfs, and then cp pins.json "
+		       "%s is neither a command of pinfs nor a configuration folder. To export the "
+		       "pinset of a stopped peer, run %s --export > pins.json. To replace or "
+		       "remove all its pins, run %s -o offline ~/pinfs, and then cp pins.json "
 		       "~/pinfs/state/import, or rm -r ~/pinfs/state",
 		       command, program_command(), program_command());
 }

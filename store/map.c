@@ -20,6 +20,10 @@
 #define MAP_LEAST (64ull << 20)
 #define MAP_STEP (1ull << 20)
 
+#define MOVING_RISKS                                                                               \
+	". A dump lacks unstored changes, so first run sync files/. Skip the import if other "     \
+	"peers have the pins, because it would set them back"
+
 /* Allocates lock.mdb completely. LMDB writes to a mapping of it, and a write to a page without disk
  * space would raise SIGBUS. */
 static int reserve_lock(const struct store *store, unsigned readers, struct err *e)
@@ -86,7 +90,7 @@ static int check_version(struct err *e)
 	    "LMDB %s is installed, but this program was built for %d.%d and cannot read the files "
 	    "of other versions: install LMDB %d.%d again. To change to the new version: copy "
 	    "state/export while the old one is installed, rebuild pinfs, move the data folder "
-	    "away, start pinfs, and copy the dump to state/import",
+	    "away, start pinfs, and copy the dump to state/import" MOVING_RISKS,
 	    text, MDB_VERSION_MAJOR, MDB_VERSION_MINOR, MDB_VERSION_MAJOR, MDB_VERSION_MINOR);
 }
 
@@ -151,7 +155,7 @@ static int map_explain(const struct store *store, int code, struct err *e)
 		return err_set(e, -ENOTSUP,
 			       "%s/data.mdb was written by an LMDB version other than %s: copy "
 			       "state/export with the program that wrote it, move the data folder "
-			       "away, start pinfs, and copy the dump to state/import",
+			       "away, start pinfs, and copy the dump to state/import" MOVING_RISKS,
 			       store->folder, mdb_version(NULL, NULL, NULL));
 	return store_explain(store, lmdb_errno(code), "opening", e);
 }

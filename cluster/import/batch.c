@@ -197,8 +197,8 @@ static int take_entry(void *arg, const struct pin *pin, struct err *e)
 		return 0;
 	if (r == 0 && batch->changes == BATCH_CHANGES_MAX)
 		return err_set(e, -EFBIG,
-			       "line %llu: too many changes: the limit of a batch is %d; for more, "
-			       "write a dump to state/import",
+			       "line %llu: too many changes: the limit of a batch is %d; split it "
+			       "into several batches",
 			       (unsigned long long)batch->reader.start.line, BATCH_CHANGES_MAX);
 	if (r == 0)
 		r = keep_item(batch, pin);
@@ -215,8 +215,10 @@ static int refuse_options(const struct batch *batch, struct err *e)
 {
 	if (!batch->reader.options.given)
 		return 0;
-	return err_set(e, -EINVAL,
-		       "a batch cannot have import options: write this dump to state/import");
+	return err_set(
+	    e, -EINVAL,
+	    "a batch cannot have import options: remove them to add these pins, or write this dump "
+	    "to state/import, which removes all other pins unless the method is merge");
 }
 
 int batch_feed(struct batch *batch, const void *data, size_t n, struct err *e)
@@ -225,10 +227,10 @@ int batch_feed(struct batch *batch, const void *data, size_t n, struct err *e)
 
 	drop_fresh(batch, 0);
 	if (batch->text.len + n > BATCH_BYTES_MAX)
-		return err_set(e, -EFBIG,
-			       "the batch is too large: the limit is %u MiB; for more, write a "
-			       "dump to state/import",
-			       BATCH_BYTES_MAX >> 20);
+		return err_set(
+		    e, -EFBIG,
+		    "the batch is too large: the limit is %u MiB; split it into several batches",
+		    BATCH_BYTES_MAX >> 20);
 	r = pin_reader_feed(&batch->reader, data, n, take_entry, batch, e);
 	if (r == 0)
 		r = refuse_options(batch, e);

@@ -104,7 +104,8 @@ int raft_node_blocked(const struct raft_node *node, struct err *e)
 	if (node->phase == PHASE_OFFLINE)
 		return err_set(e, -EROFS,
 			       "offline: only the running cluster can change single pins of a raft "
-			       "peer; start the peer, or write a whole dump to state/import");
+			       "peer; start the peer, or write a whole dump to state/import, which "
+			       "replaces all pins and by default leaves the cluster");
 	if (node->phase == PHASE_FAILED)
 		return err_set(e, -EROFS,
 			       "raft failed: %s; start the peer again, which puts a damaged log "

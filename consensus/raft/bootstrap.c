@@ -297,11 +297,11 @@ static int archive_store(struct raft_node *node, const struct store_applied *app
 	    node->stored.begins || (of_raft && node->stored.id == 0) || node_may_found(node);
 	int status;
 
-	log_warn(
-	    "%s: moved the pins to %s.old.0; to import them, copy its pinset.json to state/import",
-	    of_raft ? "the reset of this peer was interrupted"
-		    : "the stored pins are those of a crdt peer",
-	    node->opt.folder);
+	log_warn("%s: moved the pins to %s.old.0; to add them to a cluster, copy its pinset.json "
+		 "to batch; to replace all pins by them, copy it to state/import",
+		 of_raft ? "the reset of this peer was interrupted"
+			 : "the stored pins are those of a crdt peer",
+		 node->opt.folder);
 	status = reset_archive(node, begins, e);
 	if (status == 0 && node->opt.n_join == 0)
 		start_replacement(node);

@@ -212,8 +212,9 @@ static int loader_commit(struct consensus_loader *base, struct consensus_load *l
 	    node_status_members(&loader->node->base, members, 2) != 1)
 		return err_set(
 		    e, -EINVAL,
-		    "\"peerset\": \"single\" is refused: this cluster has other peers; nothing "
-		    "was changed. For a cluster of this peer alone, first remove state/");
+		    "\"peerset\": \"single\" is refused: this cluster has other peers; nothing was "
+		    "changed. For a cluster of this peer alone, first remove state/, which empties "
+		    "this peer and leaves a dump in backups/");
 	r = load->method == CONSENSUS_MERGE ? merge_pinset(loader, load, e)
 					    : replace_pinset(loader, load, e);
 	if (r == 0 && store_info_read(loader->node->opt.store, &info) == 0)

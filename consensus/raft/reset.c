@@ -148,8 +148,9 @@ int raft_node_archive(const struct raft_node_options *opt, struct err *e)
 			       folder_is_blank(&identity) && folder_is_none(identity.founding)
 			   ? put_aside(&node, e)
 			   : 0;
-	log_warn("the stored pins are those of a raft peer: moved to %s.old.0; to import them, "
-		 "copy its pinset.json to state/import",
+	log_warn("the stored pins are those of a raft peer: moved to %s.old.0; to add them to a "
+		 "cluster, copy its pinset.json to batch; to replace all pins by them, copy it to "
+		 "state/import",
 		 opt->folder);
 	return raft_node_start_over(opt, e);
 }
@@ -257,9 +258,10 @@ int reset_if_empty(struct raft_node *node, void *none, struct err *e)
 
 int reset_refuse_join(struct err *e)
 {
-	return err_set(e, -EEXIST,
-		       "this peer already belongs to a cluster; to join another one, first reset "
-		       "this peer with rm -r state");
+	return err_set(
+	    e, -EEXIST,
+	    "this peer already belongs to a cluster; to join another one, first reset this peer "
+	    "with rm -r state, which removes its pins and folders and leaves a dump in backups/");
 }
 
 /* ---- before joining a cluster ---- */

@@ -555,7 +555,8 @@ back.
 
 The space becomes free on each peer when its records have ended and its Kubo has
 collected garbage. A write to _ipfs/gc_ does both, once that peer has learned of
-the removal.
+the removal. It deletes all removed versions there for good, also those of other
+folders.
 
 # RIGHTS
 

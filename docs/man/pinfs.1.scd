@@ -346,15 +346,16 @@ _files/_.
 
 Kubo fetches a block only after the wrong one is removed. In a repository that
 *pinfs* has created and can write to, it moves that block to _blocks/.damaged_.
-In others, run *ipfs repo verify --heal*, or set *heal_with_repo_verify*. While
-it knows of a wrong block, *pinfs* starts no garbage collection, which could
-delete intact blocks.
+In others, run *ipfs repo verify --heal*, or set *heal_with_repo_verify*; both
+also delete the wrong blocks of other programs. While it knows of a wrong block,
+*pinfs* starts no garbage collection, which could delete intact blocks.
 
 *Failed sync.* If Kubo's disk fails to write, no pin becomes _pinned_, *sync* in
 _files/_ fails with EIO, and the changes stay in the log. That lasts, also after
 a restart, until *pinfs* has read the new blocks back intact. If
 _health/problems_ reports damaged ones, repair the disk, and run *ipfs repo
-verify --drop*. *pinfs* then stores or fetches them again.
+verify --drop*, which deletes all damaged blocks of the repository. *pinfs* then
+stores or fetches them again.
 
 *Full or failing disk.* Changes fail with ENOSPC or EIO. On a full disk, reading
 works, and normally so does a restart. If _lmdb/data.mdb_ cannot be read, or its

@@ -12,7 +12,7 @@ static const char readme[] =
     "  cat files/site/index.html                the same on every machine\n"
     "  rsync -a --delete ~/site/ files/site/    a new version; earlier ones: ls "
     "files/site~versions/\n"
-    "  rm -r files/site\n"
+    "  rm -r files/site                         removes it on all machines\n"
     "  ls files/~versions/                      all folders in the past; to go back, import "
     "TIME.json\n"
     "  sync files/site                          waits until one peer has it; others: cat "
@@ -39,8 +39,9 @@ static const char readme[] =
     "  back up            cp state/export backup.json        (the list of pins; no backup of the "
     "content)\n"
     "  test a backup      cp backup.json state/check         (then: cat state/check.result)\n"
-    "  restore            cp backup.json state/import        (all or nothing)\n"
-    "  reset the peer     rm -r state                        (a dump stays in backups/)\n"
+    "  restore            cp backup.json state/import        (replaces all pins on all machines)\n"
+    "  reset the peer     rm -r state                        (empties it; a dump stays in "
+    "backups/)\n"
     "  undo               cp backups/NAME state/import       (an import, a reset, many removals)\n"
     "  undo rm            all pins removed within the last hour return with\n"
     "    jq -nc 'INDEX(inputs | select(.op == \"change\" and .time > (now - 3600 | todate)); "
@@ -53,7 +54,8 @@ static const char readme[] =
     "  other peers        cat peers/list; echo MULTIADDRESS > peers/add\n"
     "  is it healthy      cat health/ready health/problems\n"
     "  check all copies   echo 1 > ipfs/scrub; cat ipfs/scrub status/damaged\n"
-    "  Kubo               cat ipfs/repo.json; echo 1 > ipfs/gc\n";
+    "  Kubo               cat ipfs/repo.json; echo 1 > ipfs/gc   (deletes removed content for "
+    "good)\n";
 
 static int render_readme(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
 {

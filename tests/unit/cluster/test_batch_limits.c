@@ -75,8 +75,8 @@ TEST_WITH(a_million_changes_are_taken_and_one_more_is_refused_with_its_line, set
 	assert_int_equal(BATCH_CHANGES_MAX, batch_changes(*state));
 	assert_int_equal(-EFBIG,
 			 feed_numbered(*state, BATCH_CHANGES_MAX, BATCH_CHANGES_MAX + 1, &e));
-	assert_string_equal("line 1000002: too many changes: the limit of a batch is 1000000; for "
-			    "more, write a dump to state/import",
+	assert_string_equal("line 1000002: too many changes: the limit of a batch is 1000000; "
+			    "split it into several batches",
 			    e.msg);
 }
 
@@ -97,6 +97,5 @@ TEST_WITH(as_many_bytes_as_fit_are_kept_and_one_more_is_refused, setup, teardown
 	assert_int_equal(0, batch_changes(*state));
 	assert_int_equal(-EFBIG, batch_feed(*state, "\n", 1, &e));
 	assert_string_equal(
-	    "the batch is too large: the limit is 512 MiB; for more, write a dump to state/import",
-	    e.msg);
+	    "the batch is too large: the limit is 512 MiB; split it into several batches", e.msg);
 }
