@@ -8,7 +8,7 @@ folders_lib = static_library('folders',
   # Finding the folders that need a merge, and applying the rules of retention
   'merging/census.c', 'merging/census_text.c', 'merging/splits.c', 'versions/eviction.c', 'versions/sweep.c',
   # The copies of versions
-  'waits.c',
+  'listed.c', 'waits.c',
   'copies/copies_line.c', 'copies/folder_copies.c', 'copies/holder_space.c', 'copies/last_copy.c', 'copies/unshared.c',
   # Imports
   'import/restore.c', 'import/stamped_set.c', 'import/rollbacks.c', 'import/import_folders.c',

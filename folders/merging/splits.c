@@ -534,3 +534,14 @@ void splits_problems(struct folders *folders, struct problems *problems)
 		      problems);
 	pthread_mutex_unlock(&splits->lock);
 }
+
+int splits_list_present(struct folders *folders, struct buf *ret)
+{
+	struct splits *splits = folders->splits;
+	int r;
+
+	pthread_mutex_lock(&splits->lock);
+	r = present_all(&splits->census.index, ret);
+	pthread_mutex_unlock(&splits->lock);
+	return r;
+}

@@ -68,3 +68,7 @@ void splits_end_merge(struct folders *folders, const struct version_vector *own,
 /* Implements content_cluster.list_relatives. */
 int splits_list_relatives(struct folders *folders, const struct version_vector *vector,
 			  struct buf *ret);
+
+/* Fills the empty @ret with the sorted serials (uint64_t) of all pins in the index of present
+ * versions. Returns 0 or -ENOMEM. */
+int splits_list_present(struct folders *folders, struct buf *ret);

@@ -116,6 +116,16 @@ int present_notable(const struct present_index *index, struct buf *ret)
 	return r;
 }
 
+int present_all(const struct present_index *index, struct buf *ret)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < index->n; i++)
+		r = add_number(ret, index->keys[i].serial);
+	sort_unique(ret);
+	return r;
+}
+
 bool present_is_version(const struct pin *pin, const struct version_info *info)
 {
 	return version_is_made(info) ||

@@ -87,3 +87,6 @@ int present_relatives(const struct present_index *index, const struct version_ve
 /* Fills the empty @ret with the sorted serials (uint64_t) of the pins that share an actor or their
  * name with another pin, or that list conflict copies. Returns 0 or -ENOMEM. */
 int present_notable(const struct present_index *index, struct buf *ret);
+
+/* Fills the empty @ret with the sorted serials (uint64_t) of all pins. Returns 0 or -ENOMEM. */
+int present_all(const struct present_index *index, struct buf *ret);

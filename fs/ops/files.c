@@ -12,10 +12,10 @@
 #include "folders/copies/copies_line.h"
 #include "folders/copies/folder_copies.h"
 #include "folders/folders.h"
+#include "folders/listed.h"
 #include "fs/internal.h"
 #include "fs/text.h"
 #include "types/name.h"
-#include "types/version_info.h"
 #include "util/clock.h"
 #include "util/quote.h"
 
@@ -159,37 +159,32 @@ TEXT_OPS(files_conflicts);
 
 /* ---- status/copies ---- */
 
-#define COPIES_SHOWN 100 /* limit of the pins about which the members are queried */
 #define COPIES_INPUT_MAX (128u << 10)
 
-/* Adds the pin to the request, if it is the present version of a name, and is not sharded. */
-static int add_present(void *arg, const struct pin_row *row)
+/* Creates a status query for the listed names. Returns their number, or -errno. *ret is set only if
+ * there are any. */
+static int query_listed(struct call *call, struct cluster_request **ret)
 {
-	struct cluster_request *rq = arg;
-	struct pin pin;
+	struct cluster_request *rq = cluster_query_pins(LISTED_MAX);
+	int r = rq ? call_view(call) : -ENOMEM;
 
-	pin_init(&pin);
-	if (pinset_decode(row, &pin, NULL) == 0 && pin.name.n > 0 && pin.type == PIN_TYPE_DATA &&
-	    !version_pin_is_earlier(&pin))
-		cid_copy(&rq->statuses.cids[rq->statuses.n_cids++], &pin.cid);
-	pin_deinit(&pin);
-	return rq->statuses.n_cids == COPIES_SHOWN;
+	if (r == 0)
+		r = listed_find(call->fs->folders, call->txn, rq->statuses.cids);
+	if (r <= 0) {
+		cluster_request_free(rq);
+		return r;
+	}
+	rq->statuses.n_cids = (size_t)r;
+	*ret = rq;
+	return r;
 }
 
-/* Returns a status query for the newest pins, or NULL if there are none or after an error. */
 static struct cluster_request *ask_copies(struct call *call, struct handle *handle)
 {
-	struct cluster_request *rq = cluster_query_pins(COPIES_SHOWN);
-	uint64_t at = 0;
+	struct cluster_request *rq = NULL;
 
-	if (!rq)
-		return NULL;
-	rq->statuses.n_cids = 0;
-	if (call_view(call) == 0 && pinset_turn(call->txn, true, &at, add_present, rq) >= 0 &&
-	    rq->statuses.n_cids > 0)
-		return rq;
-	cluster_request_free(rq);
-	return NULL;
+	query_listed(call, &rq);
+	return rq;
 }
 
 static int write_copies(struct fs *fs, const struct store_txn *txn, struct cluster_request *rq,
@@ -227,9 +222,11 @@ static int write_copies(struct fs *fs, const struct store_txn *txn, struct clust
 static int render_files_copies(struct call *call, uint64_t ino, struct buf *out,
 			       int64_t *ret_mtime_ns)
 {
-	struct cluster_request *rq = ask_copies(call, NULL);
-	int r = rq ? write_copies(call->fs, call->txn, rq, out) : call_view(call);
+	struct cluster_request *rq = NULL;
+	int r = query_listed(call, &rq);
 
+	if (r > 0)
+		r = write_copies(call->fs, call->txn, rq, out);
 	cluster_request_free(rq);
 	return r;
 }

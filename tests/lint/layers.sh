@@ -69,6 +69,7 @@ cluster/context/request.h
 cluster/import/batch.h
 cluster/import/import.h
 cluster/journal/journal.h
+cluster/members/copy_rule.h
 cluster/members/link_view.h
 cluster/members/members_json.h
 cluster/members/monitor.h
@@ -100,6 +101,7 @@ folders/copies/copies_line.h
 folders/copies/folder_copies.h
 folders/folders.h
 folders/joining/newcomer_steps.h
+folders/listed.h
 '
 
 # HEADER (a regular expression): the folders that may include it.
