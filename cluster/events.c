@@ -17,6 +17,7 @@
 #include "cluster/pins/go_peers.h"
 #include "cluster/pins/latest.h"
 #include "cluster/pins/uploads.h"
+#include "cluster/rpc/spot_check.h"
 #include "cluster/safety/complete.h"
 #include "cluster/safety/removal_limit.h"
 #include "ipfs/kubo.h"
@@ -43,6 +44,7 @@ static void on_pin(struct cluster *cluster, const struct cid *cid, uint64_t seri
 
 static void on_pin_put(void *arg, const struct cid *cid, uint64_t serial)
 {
+	spot_check_note_pin(arg, serial);
 	on_pin(arg, cid, serial, false);
 }
 
@@ -246,6 +248,8 @@ static int add_to_ping(void *arg, json_t *ping)
 		r = cluster->hooks.add_to_ping(cluster->hooks.arg, ping);
 	if (r == 0)
 		r = privacy_add_to_ping(cluster, ping);
+	if (r == 0)
+		r = spot_check_add_to_ping(cluster, ping);
 	return r < 0 ? r : links_add_to_ping(cluster, ping);
 }
 

@@ -9,7 +9,9 @@
 #include "cluster/members/monitor.h"
 #include "cluster/members/others.h"
 #include "cluster/members/space.h"
+#include "cluster/pins/pin_status.h"
 #include "cluster/replicas/replicas.h"
+#include "cluster/rpc/spot_check.h"
 #include "cluster/shown.h"
 #include "cluster/tracker/tracker.h"
 #include "ipfs/kubo.h"
@@ -254,13 +256,21 @@ static int write_sync(struct cluster *cluster, struct buf *out)
 }
 
 /* Counts the copies that are missing on this peer, or on peers that are down without being in
- * maintenance. If every peer reports 0, all copies exist. */
-static uint64_t count_missing(const struct cluster *cluster, const uint64_t by_status[STATUS_NR],
+ * maintenance. A running holder whose copies do not count adds 1, since their number is unknown. If
+ * every peer reports 0, all copies exist. */
+static uint64_t count_missing(struct cluster *cluster, const uint64_t by_status[STATUS_NR],
 			      const struct cluster_replicas *found)
 {
-	uint64_t n = by_status[STATUS_PIN_QUEUED] + by_status[STATUS_PINNING] +
-		     by_status[STATUS_PIN_ERROR] + by_status[STATUS_UNEXPECTEDLY_UNPINNED];
+	const bool is_away = cluster_away_until(cluster, &cluster_options(cluster)->self) != 0;
+	uint64_t n = spot_check_watch(cluster);
 
+	for (unsigned status = 0; status < STATUS_NR; status++) {
+		const enum copy_state state = cluster_own_copy(cluster, (enum status)status);
+
+		if (state == COPY_COMING || state == COPY_FAILED ||
+		    (state == COPY_UNCONFIRMED && !is_away))
+			n += by_status[status];
+	}
 	for (size_t i = 0; i < found->n_down; i++)
 		n += cluster_away_until(cluster, &found->down[i].peer) ? 0 : found->down[i].pins;
 	return n;
@@ -299,7 +309,8 @@ static int write_health(struct cluster *cluster, bool ready, const struct proble
 		r = write_problems(problems, out);
 	if (r == 0)
 		r = gauge(out, "pinfs_missing_copies",
-			  "Copies that do not exist on this peer and on those that are down",
+			  "Copies that do not count on this peer and on those that are down, plus "
+			  "other holders whose copies do not count",
 			  (int64_t)count_missing(cluster, by_status, &copies));
 	cluster_space(cluster, &space);
 	if (r == 0 && space.full_s > 0)

@@ -11,9 +11,11 @@
 #include "cluster/pins/pin_status.h"
 #include "cluster/rpc/replies.h"
 #include "cluster/rpc/rpc_internal.h"
+#include "cluster/rpc/samples.h"
 #include "store/pinset.h"
 #include "store/status.h"
 #include "types/global_pin_json.h"
+#include "util/clock.h"
 
 /* ---- the status of pins ---- */
 
@@ -275,7 +277,7 @@ int cluster_holders(const struct cluster *cluster, const struct store_txn *txn,
 	int r;
 
 	if (replies)
-		replies_of_holders(replies, pin, &others);
+		replies_of_holders(replies, pin, false, &others);
 	*ret_statuses = others.statuses;
 	if (reason)
 		shown_set_reason(reason, failed->peername.n ? failed->peername.p : "",
@@ -292,25 +294,64 @@ int cluster_holders(const struct cluster *cluster, const struct store_txn *txn,
 	return 0;
 }
 
+/* Returns the enum copy_state of this peer's copy, or -errno. A scan of all pins takes the facts
+ * from its @replies, which needs no lock. */
+static int judge_own(const struct cluster *cluster, const struct store_txn *txn,
+		     const struct pin_row *row, const struct cluster_replies *replies,
+		     enum status *ret)
+{
+	const struct holder_facts *facts = replies_own_facts(replies);
+	struct status_row own = { .status = STATUS_PIN_QUEUED };
+	const int r = cluster_pin_status(cluster, txn, row->serial, &own);
+
+	if (r < 0 && r != -ENOENT)
+		return r;
+	*ret = own.status;
+	if (!facts)
+		return (int)cluster_own_copy(cluster, own.status);
+	return (int)copy_judge(facts, &(struct rpc_pin_info){ .status = own.status }, false);
+}
+
+int cluster_copy_on(const struct cluster *cluster, const struct store_txn *txn,
+		    const struct pin_row *row, const struct pin *pin,
+		    struct cluster_replies *replies, const struct peerid *holder,
+		    struct rpc_copy *ret)
+{
+	enum status status = STATUS_UNDEFINED;
+	int r = COPY_SILENT;
+
+	*ret = (struct rpc_copy){ .step = COPY_STEP_NONE };
+	if (peerid_equal(holder, &cluster->opt.self))
+		r = judge_own(cluster, txn, row, replies, &status);
+	else if (replies)
+		r = (int)replies_judge(replies, holder, &pin->cid,
+				       samples_is_recent(row, clock_now_ns()), ret);
+	if (status == STATUS_PINNING)
+		cluster_describe_copy(cluster, txn, &pin->cid, ret);
+	return r;
+}
+
 int cluster_copies(const struct cluster *cluster, const struct store_txn *txn,
 		   const struct pin_row *row, const struct pin *pin,
 		   struct cluster_replies *replies, struct cluster_copies *ret)
 {
 	bool own = cluster_is_holder(cluster, pin, &cluster->opt.self);
-	struct status_row status = { .status = STATUS_PIN_QUEUED };
 	unsigned min = pin->replication_min > 0 ? (unsigned)pin->replication_min : 0;
 	struct replies_holders others = { 0 };
-	int r = own ? cluster_pin_status(cluster, txn, row->serial, &status) : 0;
+	enum status status;
+	const int own_state = own ? judge_own(cluster, txn, row, replies, &status) : 0;
 
 	*ret = (struct cluster_copies){ 0 };
-	if (r < 0 && r != -ENOENT)
-		return r;
+	if (own_state < 0)
+		return own_state;
+	if (replies)
+		replies_of_holders(replies, pin, samples_is_recent(row, clock_now_ns()), &others);
+	memcpy(ret->by_state, others.copies, sizeof(ret->by_state));
+	ret->by_state[own_state] += own;
 	if (pin->type != PIN_TYPE_DATA)
 		return 0; /* The copies of sharded content are counted for each shard. */
-	if (replies)
-		replies_of_holders(replies, pin, &others);
 	ret->wanted = replies ? others.n : own;
-	ret->present = others.finished + (own && status.status == STATUS_PINNED);
+	ret->present = copy_sum(ret->by_state);
 	if (pin->n_allocations > 0)
 		ret->wanted = pin->n_allocations > min ? (unsigned)pin->n_allocations : min;
 	ret->too_few = ret->present < (min > 0 ? min : ret->wanted) || ret->present == 0;

@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "cluster/members/copy_rule.h"
 #include "store/store.h"
 #include "types/cid.h"
 #include "types/metric.h"
@@ -88,11 +89,19 @@ int cluster_holders(const struct cluster *cluster, const struct store_txn *txn,
 		    struct cluster_replies *replies, uint32_t *ret_statuses,
 		    char reason[CLUSTER_REASON_MAX]);
 
+/* Judges the copy of a pin on @holder, which may be this peer, and sets *ret to its progress.
+ * @replies is as for cluster_copies. Returns an enum copy_state, or -errno. */
+int cluster_copy_on(const struct cluster *cluster, const struct store_txn *txn,
+		    const struct pin_row *row, const struct pin *pin,
+		    struct cluster_replies *replies, const struct peerid *holder,
+		    struct rpc_copy *ret);
+
 /* The actual and the wanted number of copies of a pin. */
 struct cluster_copies {
-	unsigned present; /* Number of complete copies on members that are up. */
-	/* Number of copies that should exist. It is 0 for the pins that make up sharded content,
-	 * whose copies are not counted here. */
+	unsigned by_state[COPY_STATE_NR]; /* The copies on the holders that were asked. */
+	unsigned present;                 /* Number of copies that count. */
+	/* Number of copies that should exist. Like @present, it is 0 for the pins that make up
+	 * sharded content. */
 	unsigned wanted;
 	/* There is no copy, or there are fewer than replication_factor_min. For a pin that is
 	 * replicated on all peers, the minimum is @wanted instead. */
@@ -100,9 +109,8 @@ struct cluster_copies {
 };
 
 /* Counts the copies of a pin. If @replies is NULL, only this peer's copy is counted. Otherwise
- * @replies must come from a query for this pin, or for all pins that are not `pinned` yet. Replies
- * to the latter omit the complete copies. So a peer that should hold the pin, but does not mention
- * it, is assumed to have a copy. Returns 0 or -errno. */
+ * @replies must come from a query for this pin, or from cluster_query_copies. Returns 0 or -errno.
+ */
 int cluster_copies(const struct cluster *cluster, const struct store_txn *txn,
 		   const struct pin_row *row, const struct pin *pin,
 		   struct cluster_replies *replies, struct cluster_copies *ret);

@@ -1,11 +1,14 @@
 #include "folders/safe.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 
+#include "cluster/members/no_copies.h"
 #include "cluster/replicas/no_copies_self.h"
 #include "cluster/rpc/query.h"
 #include "cluster/shown.h"
+#include "cluster/tracker/tracker.h"
 #include "folders/blocking.h"
 #include "folders/internal.h"
 #include "folders/waits.h"
@@ -48,13 +51,26 @@ static bool lacks_holders(const struct pin *pin, uint32_t statuses)
 	return pin_is_for_all(pin) && (statuses & ~(1u << STATUS_CLUSTER_ERROR)) == 0;
 }
 
-/* Returns 1 if a peer to which the pin is allocated has pinned it, 0 if none has yet, or -errno.
+/* Returns whether this peer holds @pin, and is about to compare its pins with a running Kubo, as
+ * after each start. An unconfirmed copy is then no failure. */
+static bool confirms_soon(const struct cluster *cluster, const struct pin *pin)
+{
+	struct tracker_kubo kubo;
+
+	if (!cluster->tracker || !cluster_is_holder(cluster, pin, &cluster->opt.self))
+		return false;
+	tracker_kubo(cluster->tracker, &kubo);
+	return kubo.up || !kubo.asked;
+}
+
+/* Returns 1 if a holder of the pin has a confirmed copy, 0 if none has yet, or -errno.
  * @replies has the statuses of the other peers; with NULL, only this peer counts. With @may_keep,
  * this peer stores a version that lacks holders. */
 static int is_held(struct folders *folders, const struct cid *cid, struct cluster_replies *replies,
 		   bool may_keep, struct err *e)
 {
 	char reason[CLUSTER_REASON_MAX] = "";
+	struct cluster_copies copies = { 0 };
 	uint32_t statuses = 0;
 	struct store_txn *txn;
 	struct pin_row row;
@@ -69,6 +85,12 @@ static int is_held(struct folders *folders, const struct cid *cid, struct cluste
 		r = pinset_decode(&row, &pin, e);
 	if (r == 0)
 		r = cluster_holders(folders->cluster, txn, &row, &pin, replies, &statuses, reason);
+	if (r == 0)
+		r = cluster_copies(folders->cluster, txn, &row, &pin, replies, &copies);
+	if (!*reason && copies.by_state[COPY_UNCONFIRMED] > 0 &&
+	    !confirms_soon(folders->cluster, &pin))
+		snprintf(reason, sizeof(reason),
+			 "waiting for the Kubo of a holder to confirm its copy");
 	if (r == 0 && may_keep && replies && lacks_holders(&pin, statuses)) {
 		reason[0] = '\0';
 		r = no_copies_keep(folders->cluster, txn, row.serial, &pin, e);
@@ -79,7 +101,7 @@ static int is_held(struct folders *folders, const struct cid *cid, struct cluste
 		return 1;
 	if (r < 0)
 		return r;
-	if (r > 0 || statuses & 1u << STATUS_PINNED)
+	if (r > 0 || copies.by_state[COPY_CONFIRMED] > 0)
 		return 1;
 	return replies && *reason ? err_set(e, -EIO, "%s", reason) : 0;
 }

@@ -111,6 +111,7 @@ struct cluster {
 	struct repins *repins;
 	struct seen *seen;
 	struct space *space;
+	struct spot_check *spot_check;
 	struct trust *trust;
 	struct uploads *uploads;
 };

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster/context/context.h"
+#include "cluster/members/copy_rule.h"
 #include "cluster/members/monitor.h"
 #include "cluster/members/others.h"
 #include "cluster/members/own_check.h"
@@ -120,8 +121,6 @@ static void forget_times(struct confirms *all)
 
 /* ---- asking ---- */
 
-/* A peer adds an error to `pinned` while its Kubo is unavailable or has not been compared, and
- * while the check of its copy has not ended. */
 static void take_answer(struct confirm *question, const struct survey_peer *holder)
 {
 	struct bump bump = { .left = CONFIRM_ANSWER_MAX };
@@ -132,7 +131,7 @@ static void take_answer(struct confirm *question, const struct survey_peer *hold
 		     cid_equal(&info.cid, &question->cid);
 
 	bump_free_all(bump.chunks); /* the texts of @info are not valid any more */
-	if (known && info.status == STATUS_PINNED && info.error.n == 0) {
+	if (known && copy_judge_answer(&info) == COPY_CONFIRMED) {
 		question->pinned++;
 		question->shared |=
 		    info.ipfs_peer.len > 0 && peerid_equal(&info.ipfs_peer, &question->all->kubo);

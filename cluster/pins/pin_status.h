@@ -7,6 +7,7 @@
  */
 #pragma once
 
+#include "cluster/members/copy_rule.h"
 #include "store/status.h"
 #include "store/store.h"
 #include "types/status.h"
@@ -30,10 +31,12 @@ int cluster_next_pinning(const struct cluster *cluster, const struct store_txn *
 bool cluster_pin_waits(const struct cluster *cluster, enum status status,
 		       char out[STATUS_ERROR_MAX]);
 
-/* Returns whether the stored status `pinned` can be relied on. Returns false while Kubo is
- * unavailable. When Kubo is back, the result remains false until Kubo's pins have been compared
- * with the pinset. */
-bool cluster_confirms_pinned(const struct cluster *cluster);
+/* Returns the facts about this peer as a holder. It doubts its Kubo while that is unavailable or
+ * hangs, and afterwards until Kubo's pins have been compared with the pinset. */
+struct holder_facts cluster_own_facts(const struct cluster *cluster);
+
+/* Judges this peer's copy of a pin that has @status here. */
+enum copy_state cluster_own_copy(const struct cluster *cluster, enum status status);
 
 /* Describes this peer's copy of @cid: when it was checked if it counts, and otherwise how far it
  * has come. Zeroes @ret if neither is known. */

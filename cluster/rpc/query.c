@@ -54,6 +54,15 @@ struct cluster_request *cluster_query_filtered(uint32_t filter)
 	return rq;
 }
 
+struct cluster_request *cluster_query_copies(void)
+{
+	struct cluster_request *rq = cluster_query_unfinished();
+
+	if (rq)
+		cluster_query_of(rq)->counts_copies = true;
+	return rq;
+}
+
 struct cluster_request *cluster_query_recover_all(bool local_only)
 {
 	struct cluster_request *rq = query_new(CLUSTER_RECOVER_ALL);

@@ -18,6 +18,7 @@ struct cluster_query {
 	struct cluster_request rq;
 	/* The result, which the query owns, or NULL after a failure. */
 	struct cluster_replies *replies;
+	bool counts_copies; /* The query comes from cluster_query_copies. */
 };
 
 /* ---- constructors. They return NULL if memory is short ---- */
@@ -42,6 +43,10 @@ static inline struct cluster_request *cluster_query_unfinished(void)
 				      status_bit(STATUS_PINNING));
 }
 
+/* Creates a query by whose replies the copies of any pin can be counted. It asks for the unfinished
+ * pins, and makes a spot check (spot_check.h) for the others. */
+struct cluster_request *cluster_query_copies(void);
+
 /* Creates a query that makes all members, or only this peer, retry their failed pins. */
 struct cluster_request *cluster_query_recover_all(bool local_only);
 
@@ -63,15 +68,6 @@ void cluster_replies_free(struct cluster_replies *replies);
  * @cid. Returns false if there is none. @ret points into @replies. */
 bool cluster_replies_progress(struct cluster_replies *replies, const struct cid *cid,
 			      struct rpc_pin_info *ret);
-
-/* Returns the number of the answer of @peer, for cluster_replies_read. Returns -ENOENT if that peer
- * was not asked, has refused, or has not answered. */
-int cluster_replies_answer_of(const struct cluster_replies *replies, const struct peerid *peer);
-
-/* Reads what the answer with the number @answer says about @cid. Returns false if it does not
- * mention that CID. @ret points into @replies. */
-bool cluster_replies_read(struct cluster_replies *replies, int answer, const struct cid *cid,
-			  struct rpc_pin_info *ret);
 
 /* Returns false if the call to any member has failed. Members that refuse to answer because they do
  * not trust this peer are ignored. */

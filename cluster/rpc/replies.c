@@ -31,7 +31,8 @@ struct reply_peer {
 	struct multiaddr *addresses;
 	size_t n_addresses;
 	char error[256]; /* Why the call to the peer has failed, or "". */
-	bool named, dropped, no_copies;
+	bool named, dropped, no_copies, has_facts;
+	struct holder_facts facts;
 };
 
 struct cluster_replies {
@@ -149,6 +150,24 @@ void replies_no_copies(struct cluster_replies *replies, const struct peerid *pee
 
 	if (entry)
 		entry->no_copies = true;
+}
+
+void replies_set_facts(struct cluster_replies *replies, const struct peerid *peer,
+		       const struct holder_facts *facts)
+{
+	struct reply_peer *entry = replies_peer(replies, peer);
+
+	if (!entry)
+		return;
+	entry->facts = *facts;
+	entry->has_facts = true;
+}
+
+const struct holder_facts *replies_own_facts(const struct cluster_replies *replies)
+{
+	const struct reply_peer *self = replies ? &replies->peers[replies->self] : NULL;
+
+	return self && self->has_facts ? &self->facts : NULL;
 }
 
 /* Stores the peer's name and Kubo addresses from its first reply. Later replies repeat them. */
@@ -398,7 +417,35 @@ static int explains(const struct rpc_pin_info *info)
 	return info->status == STATUS_PIN_ERROR ? 2 : 1;
 }
 
-void replies_of_holders(struct cluster_replies *replies, const struct pin *pin,
+/* Judges the copy on @peer of the pin that replies_find has found. @ret gets its status, which is
+ * STATUS_UNDEFINED if the peer has not mentioned the pin. */
+static enum copy_state judge(struct cluster_replies *replies, size_t peer, bool is_recent,
+			     struct rpc_pin_info *ret)
+{
+	const struct reply_peer *entry = &replies->peers[peer];
+	const bool has_status = of_peer(replies, peer, ret);
+	struct holder_facts facts = entry->facts;
+
+	facts.is_silent |= entry->dropped || entry->error[0] || !(has_status || entry->has_facts);
+	return copy_judge(&facts, has_status ? ret : NULL, is_recent);
+}
+
+enum copy_state replies_judge(struct cluster_replies *replies, const struct peerid *peer,
+			      const struct cid *cid, bool is_recent, struct rpc_copy *ret)
+{
+	const struct reply_peer *entry = replies_peer(replies, peer);
+	struct rpc_pin_info info = { 0 };
+	enum copy_state state = COPY_SILENT;
+
+	if (entry) {
+		replies_find(replies, cid);
+		state = judge(replies, (size_t)(entry - replies->peers), is_recent, &info);
+	}
+	*ret = info.copy;
+	return state;
+}
+
+void replies_of_holders(struct cluster_replies *replies, const struct pin *pin, bool is_recent,
 			struct replies_holders *ret)
 {
 	*ret = (struct replies_holders){ 0 };
@@ -412,10 +459,8 @@ void replies_of_holders(struct cluster_replies *replies, const struct pin *pin,
 		ret->n++;
 		if (i == replies->self)
 			continue;
-		if (!of_peer(replies, i, &info))
-			info.status = STATUS_UNDEFINED;
+		ret->copies[judge(replies, i, is_recent, &info)]++;
 		ret->statuses |= 1u << info.status;
-		ret->finished += info.status == STATUS_UNDEFINED || info.status == STATUS_PINNED;
 		if (explains(&info) > explains(&ret->failed))
 			ret->failed = info;
 	}
@@ -435,21 +480,6 @@ bool cluster_replies_progress(struct cluster_replies *replies, const struct cid 
 		found = true;
 	}
 	return found;
-}
-
-int cluster_replies_answer_of(const struct cluster_replies *replies, const struct peerid *peer)
-{
-	const struct reply_peer *entry = replies_peer(replies, peer);
-
-	return !entry || entry->dropped || entry->error[0] ? -ENOENT
-							   : (int)(entry - replies->peers);
-}
-
-bool cluster_replies_read(struct cluster_replies *replies, int answer, const struct cid *cid,
-			  struct rpc_pin_info *ret)
-{
-	replies_find(replies, cid);
-	return of_peer(replies, (size_t)answer, ret);
 }
 
 bool cluster_replies_complete(const struct cluster_replies *replies)

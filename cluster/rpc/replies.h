@@ -7,6 +7,7 @@
  */
 #pragma once
 
+#include "cluster/members/copy_rule.h"
 #include "cluster/rpc/query.h"
 #include "types/rpc_types.h"
 
@@ -49,6 +50,14 @@ void replies_drop(struct cluster_replies *replies, const struct peerid *peer);
  * pins that are replicated to all peers. */
 void replies_no_copies(struct cluster_replies *replies, const struct peerid *peer);
 
+/* Records the @facts about @peer from a spot check, or about this peer. A copy is presumed only on
+ * a peer with such facts. */
+void replies_set_facts(struct cluster_replies *replies, const struct peerid *peer,
+		       const struct holder_facts *facts);
+
+/* Returns the recorded facts about this peer, or NULL. @replies may be NULL. */
+const struct holder_facts *replies_own_facts(const struct cluster_replies *replies);
+
 /* Sorts the rows, which the lookups below require. Call it after adding the last row. It can take
  * seconds for a large table. */
 void replies_sort(struct cluster_replies *replies);
@@ -64,11 +73,7 @@ int replies_next(struct cluster_replies *replies, const struct cid *cid,
 struct replies_holders {
 	unsigned n;        /* Number of holders, including this peer if it is one. */
 	uint32_t statuses; /* The statuses on the other holders, as bits (1 << status). */
-	/* Number of other holders that are assumed to have a complete copy. A holder counts if it
-	 * reports `pinned`, or if its reply omits the pin. An omission counts because a query may
-	 * ask only for the pins that are not `pinned` yet. A holder with a complete copy then
-	 * leaves the pin out of its reply. */
-	unsigned finished;
+	unsigned copies[COPY_STATE_NR]; /* The numbers of copies on the other holders, by state. */
 	/* The reply that best explains a problem with the pin. It is chosen among the replies of
 	 * other holders that have an error message: the first one with the status `pin_error`, or
 	 * else the first one with any status but `pinned`. If no reply qualifies, failed.error is
@@ -76,6 +81,11 @@ struct replies_holders {
 	struct rpc_pin_info failed;
 };
 
-/* Summarises in *ret what the holders of @pin have reported about it. */
-void replies_of_holders(struct cluster_replies *replies, const struct pin *pin,
+/* Summarises in *ret what the holders of @pin have reported about it. @is_recent is passed to
+ * copy_judge. */
+void replies_of_holders(struct cluster_replies *replies, const struct pin *pin, bool is_recent,
 			struct replies_holders *ret);
+
+/* Judges the copy of @cid on the other holder @peer, and sets *ret to its progress. */
+enum copy_state replies_judge(struct cluster_replies *replies, const struct peerid *peer,
+			      const struct cid *cid, bool is_recent, struct rpc_copy *ret);

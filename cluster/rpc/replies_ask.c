@@ -10,11 +10,14 @@
 
 #include "cluster/context/context.h"
 #include "cluster/members/no_copies.h"
+#include "cluster/members/others.h"
 #include "cluster/members/survey.h"
+#include "cluster/pins/pin_status.h"
 #include "cluster/rpc/query.h"
 #include "cluster/rpc/replies.h"
 #include "cluster/rpc/requests.h"
 #include "cluster/rpc/rpc_internal.h"
+#include "cluster/rpc/spot_check.h"
 
 #define ANSWER_MEMORY_MAX (256u << 10)
 #define ANSWER_MS 60000 /* Timeout for a peer to list all of its pins. */
@@ -28,10 +31,11 @@ struct status_query {
 	struct cluster_replies *replies;
 	struct buf peers; /* struct peerid: this peer is the first one */
 	int status;
+	size_t open;                      /* Number of pending surveys. */
 	struct tracker_recovery recovery; /* Retries this peer's failed pins. */
 
 	/* The remaining fields are used only by a query for given CIDs. */
-	size_t next, open; /* Index of the next CID to query, and number of pending queries. */
+	size_t next; /* Index of the next CID to query. */
 	bool starting;
 };
 
@@ -103,12 +107,35 @@ static void note_ends(struct status_query *query, const struct survey_peer *peer
 
 static void on_done(void *arg, struct survey_peer *peers, size_t n)
 {
-	note_ends(arg, peers, n);
-	finish(arg, 0);
+	struct status_query *query = arg;
+
+	note_ends(query, peers, n);
+	if (--query->open == 0)
+		finish(query, query->status);
 }
 
-static void ask_others(struct status_query *query)
+static void note_program(void *arg, const struct member *member)
 {
+	*(bool *)arg = member->agent[0] && !member_runs_another(member);
+}
+
+/* A copy that Kubo has lost must not be presumed. But to list such copies, a Go peer would read all
+ * pins of its Kubo. */
+static bool lists_lost_copies(const struct status_query *query, const struct peerid *peer)
+{
+	bool runs_pinfs = false;
+
+	if (cluster_query_of(query->rq)->counts_copies)
+		cluster_find_member(query->rq->cluster, peer, note_program, &runs_pinfs);
+	return runs_pinfs;
+}
+
+/* Calls the members for which lists_lost_copies is @with_lost. */
+static void ask_group(struct status_query *query, bool with_lost)
+{
+	const struct peerid *peers = (const void *)query->peers.data;
+	const uint32_t filter =
+	    query->wanted.filter | (with_lost ? status_bit(STATUS_UNEXPECTEDLY_UNPINNED) : 0);
 	bool recovers = query->rq->verb == CLUSTER_RECOVER_ALL;
 	struct survey_call call = { .service = recovers ? "Cluster" : "PinTracker",
 				    .method = recovers ? "RecoverAllLocal" : "StatusAll",
@@ -116,14 +143,41 @@ static void ask_others(struct status_query *query)
 				    .value = on_value,
 				    .done = on_done,
 				    .arg = query };
-	int r = recovers ? 0 : rpc_filter_encode(query->wanted.filter, &call.argument);
+	int r = recovers ? 0 : rpc_filter_encode(filter, &call.argument);
 
-	if (r == 0)
-		r = buf_append(&call.peers, query->peers.data + sizeof(struct peerid),
-			       query->peers.len - sizeof(struct peerid));
+	for (size_t i = 1; r == 0 && i < query->peers.len / sizeof(*peers); i++)
+		if (lists_lost_copies(query, &peers[i]) == with_lost)
+			r = buf_append(&call.peers, &peers[i], sizeof(*peers));
 	r = survey_start(query->rq->cluster->surveys, &call, r);
-	if (r < 0)
-		finish(query, r);
+	if (r < 0) {
+		query->status = r;
+		on_done(query, NULL, 0);
+	}
+}
+
+static void ask_others(struct status_query *query)
+{
+	query->open = 2;
+	ask_group(query, true);
+	ask_group(query, false);
+}
+
+static void on_checked(void *arg, int status)
+{
+	struct status_query *query = arg;
+	const struct peerid *peers = (const void *)query->peers.data;
+	struct holder_facts facts = cluster_own_facts(query->rq->cluster);
+
+	if (status < 0) {
+		finish(query, status);
+		return;
+	}
+	replies_set_facts(query->replies, &peers[0], &facts);
+	for (size_t i = 1; i < query->peers.len / sizeof(*peers); i++) {
+		spot_check_facts(query->rq->cluster, &peers[i], &facts);
+		replies_set_facts(query->replies, &peers[i], &facts);
+	}
+	ask_others(query);
 }
 
 /* ---- queries by CID: only the holders of each pin need to be called ---- */
@@ -320,6 +374,8 @@ void replies_ask_start(struct cluster_request *rq)
 		r = uv_queue_work(cluster->opt.loop, &rq->work, list_own, on_listed);
 		if (r < 0)
 			finish(query, r);
+	} else if (cluster_query_of(rq)->counts_copies) {
+		spot_check_start(cluster, on_checked, query);
 	} else {
 		ask_others(query);
 	}

@@ -13,6 +13,7 @@
 #include "cluster/members/peer_names.h"
 #include "cluster/members/survey.h"
 #include "cluster/rpc/query.h"
+#include "cluster/rpc/spot_check.h"
 #include "store/pinset.h"
 #include "types/rpc_types.h"
 #include "types/version_info.h"
@@ -39,7 +40,7 @@ void ask_add_members(const struct cluster *cluster, struct buf *peers)
 
 /* ---- CLUSTER_ERRORS, CLUSTER_MISSING: the pins in error, or not pinned yet, of the other members
  * as JSON lines, in the order of arrival, and a line without a CID for each member that did not
- * answer ---- */
+ * answer, or whose copies do not count ---- */
 
 /* Size limit of the answer to CLUSTER_MISSING. After an import, all pins of all members are
  * missing, and a sample is enough. */
@@ -131,6 +132,21 @@ static char *describe_members(const struct cluster *cluster, const struct survey
 	return ret;
 }
 
+/* Returns the error for a line about @member as a whole, or NULL if it needs none. */
+static const char *member_error(const struct cluster_request *rq, const struct survey_peer *member)
+{
+	struct holder_facts facts;
+
+	if (member->end == SURVEY_FAILED)
+		return cluster_away_until(rq->cluster, &member->peer) ||
+			       cluster_holds_no_copies(rq->cluster, &member->peer)
+			   ? NULL
+			   : member->error;
+	if (rq->verb != CLUSTER_MISSING || !spot_check_facts(rq->cluster, &member->peer, &facts))
+		return NULL;
+	return copy_doubt(&facts);
+}
+
 static void errors_on_done(void *arg, struct survey_peer *peers, size_t n)
 {
 	struct cluster_request *rq = arg;
@@ -138,17 +154,16 @@ static void errors_on_done(void *arg, struct survey_peer *peers, size_t n)
 
 	rq->errors.members_json = describe_members(rq->cluster, peers, n);
 	for (size_t i = 0; r == 0 && i < n; i++) {
+		const char *error = member_error(rq, &peers[i]);
 		char name[PEER_NAME_MAX];
 
-		if (peers[i].end != SURVEY_FAILED ||
-		    cluster_away_until(rq->cluster, &peers[i].peer) ||
-		    cluster_holds_no_copies(rq->cluster, &peers[i].peer))
+		if (!error)
 			continue;
 		cluster_peer_name(rq->cluster, &peers[i].peer, name);
 		r = json_print(&rq->answer,
 			       "{\"peer\":%s,\"peername\":%s,\"status\":\"cluster_error\","
 			       "\"error\":%s}\n",
-			       peerid_text(&peers[i].peer).s, name, peers[i].error);
+			       peerid_text(&peers[i].peer).s, name, error);
 	}
 	request_end(rq, r);
 }
@@ -168,6 +183,20 @@ void errors_ask_start(struct cluster_request *rq)
 	r = survey_start(rq->cluster->surveys, &call, rpc_filter_encode(filter, &call.argument));
 	if (r < 0)
 		request_end(rq, r);
+}
+
+static void missing_on_checked(void *rq, int status)
+{
+	if (status < 0)
+		request_end(rq, status);
+	else
+		errors_ask_start(rq);
+}
+
+/* The check comes first, so that a pin which arrives at a member meanwhile is in its list. */
+void missing_ask_start(struct cluster_request *rq)
+{
+	spot_check_start(rq->cluster, missing_on_checked, rq);
 }
 
 /* ---- CLUSTER_RECOVER: retries a pin here and on the other members to which it is allocated, like

@@ -9,9 +9,12 @@ struct buf;
 struct cluster;
 struct cluster_request;
 
-/* Starts CLUSTER_ERRORS or CLUSTER_MISSING, which list the failed or unfinished pins of the other
- * members. */
+/* Starts CLUSTER_ERRORS, which lists the failed pins of the other members. */
 void errors_ask_start(struct cluster_request *rq);
+
+/* Starts CLUSTER_MISSING, which lists the unfinished pins of the other members, and each member
+ * whose other copies do not count either. */
+void missing_ask_start(struct cluster_request *rq);
 
 /* Starts CLUSTER_RECOVER, which retries one pin on all peers that should hold it. */
 void recover_ask_start(struct cluster_request *rq);

@@ -38,7 +38,7 @@ static int encode_status(struct rpc_server *server, const struct cid *cid, bool 
 		r = rpc_status_of(&st, txn, cid, &info);
 	if (r == 0)
 		cluster_describe_copy(server->cluster, txn, cid, &info.copy);
-	if (r == 0 && info.status == STATUS_PINNED && !cluster_confirms_pinned(server->cluster))
+	if (r == 0 && cluster_own_copy(server->cluster, info.status) == COPY_UNCONFIRMED)
 		info.error = rpc_text(UNCONFIRMED);
 	else if (r == 0 && info.status == STATUS_PINNED && awaits_check)
 		info.error = rpc_text(UNCHECKED);

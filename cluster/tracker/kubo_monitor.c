@@ -211,12 +211,20 @@ static void set_unavailable(struct tracker *tracker, const struct err *e)
 	probe_in(tracker, monitor->backoff_ms);
 }
 
+static void set_checking(struct tracker *tracker, int64_t since_ms)
+{
+	pthread_mutex_lock(&tracker->lock);
+	tracker->monitor.known.checking_ms = since_ms;
+	pthread_mutex_unlock(&tracker->lock);
+}
+
 /* Ends a check of Kubo's availability, and drops the reference that ask_id has taken. */
 static void end_check(struct tracker *tracker, int status, const struct err *e)
 {
 	struct kubo_monitor *monitor = &tracker->monitor;
 
 	monitor->is_suspect = false;
+	set_checking(tracker, 0);
 	if (tracker->closing) {
 		runtime_unref(tracker);
 		return;
@@ -274,6 +282,7 @@ static void ask_id(struct tracker *tracker)
 	if (tracker->monitor.id_call)
 		return; /* on_id sets the timer when it ends */
 	runtime_ref(tracker);
+	set_checking(tracker, clock_mono_ms());
 	if (kubo_id(tracker->opt.kubo, on_id, tracker, &tracker->monitor.id_call) < 0) {
 		probe_in(tracker, BACKOFF_MAX_MS);
 		runtime_unref(tracker);

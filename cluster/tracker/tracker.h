@@ -389,6 +389,8 @@ struct tracker_kubo {
 	bool up;    /* Kubo is available. */
 	/* Since Kubo became available, a round has verified the pins with the status `pinned`. */
 	bool compared;
+	/* The monotonic time at which the running check of Kubo's availability began, or 0. */
+	int64_t checking_ms;
 	int64_t since_ns;             /* The Unix time at which @up last changed. */
 	char error[STATUS_ERROR_MAX]; /* Why Kubo is unavailable; empty while it is available. */
 	char id[PEERID_TEXT_MAX];     /* Kubo's peer ID; empty until Kubo has reported it. */

@@ -13,6 +13,7 @@
 #include "cluster/context/request.h"
 #include "cluster/members/others.h"
 #include "cluster/members/peer_names.h"
+#include "cluster/pins/pin_status.h"
 #include "cluster/replicas/replicas.h"
 #include "fs/ops/views.h"
 #include "types/version_info.h"
@@ -78,6 +79,29 @@ static int write_unpins(struct call *call, const char *self, struct buf *out)
 	return r == -ENOENT ? 0 : r;
 }
 
+/* Writes a line about all copies of @peer. */
+static int write_peer(struct call *call, const struct peerid *peer, const char *error,
+		      struct buf *out)
+{
+	char name[PEER_NAME_MAX];
+
+	cluster_peer_name(call->fs->cluster, peer, name);
+	return json_print(
+	    out, "{\"peer\":%s,\"peername\":%s,\"status\":\"cluster_error\",\"error\":%s}\n",
+	    peerid_text(peer).s, name, error);
+}
+
+/* Lists this peer if its pins with the status `pinned` do not count. */
+static int write_own_doubt(struct call *call, const struct store_info *info, struct buf *out)
+{
+	const struct holder_facts own = cluster_own_facts(call->fs->cluster);
+	const char *doubt = copy_doubt(&own);
+
+	if (!doubt || info->by_status[STATUS_PINNED] == 0)
+		return 0;
+	return write_peer(call, &cluster_options(call->fs->cluster)->self, doubt, out);
+}
+
 /* Lists the peers that have pins allocated to them, but are down or unknown. */
 static int write_down(struct call *call, struct buf *out)
 {
@@ -88,16 +112,12 @@ static int write_down(struct call *call, struct buf *out)
 		return 0;
 	for (size_t i = 0; r == 0 && i < replicas.n_down; i++) {
 		int64_t end_ns = cluster_away_until(call->fs->cluster, &replicas.down[i].peer);
-		char name[PEER_NAME_MAX], error[120];
+		char error[120];
 
-		cluster_peer_name(call->fs->cluster, &replicas.down[i].peer, name);
 		snprintf(error, sizeof(error), "%s%s; pins allocated to it: %llu",
 			 end_ns ? "in maintenance until " : "down or unknown", view_time(end_ns).s,
 			 (unsigned long long)replicas.down[i].pins);
-		r = json_print(out,
-			       "{\"peer\":%s,\"peername\":%s,\"status\":\"cluster_error\","
-			       "\"error\":%s}\n",
-			       peerid_text(&replicas.down[i].peer).s, name, error);
+		r = write_peer(call, &replicas.down[i].peer, error, out);
 	}
 	return r;
 }
@@ -121,6 +141,8 @@ static int render_own(struct call *call, bool missing, struct buf *out, uint64_t
 		r = write_pins(call, self, (enum status)s, max, &shown, out);
 	}
 	*ret_rest = shown < max ? 0 : total - shown;
+	if (r == 0 && missing)
+		r = write_own_doubt(call, info, out);
 	if (r < 0)
 		return r;
 	return missing ? write_down(call, out) : write_unpins(call, self, out);

@@ -49,7 +49,9 @@ static int match_status(struct pinsvc_selection *selection, const struct store_t
 			    &holders, NULL);
 	if (r < 0)
 		return r;
-	if (holders & 1u << STATUS_UNDEFINED) /* the replies name only pins that are not pinned */
+	/* The replies name only pins that are not pinned. This API reports statuses, and counts no
+	 * copies, so a pin stays `pinned` while a Kubo is stopped. */
+	if (holders & 1u << STATUS_UNDEFINED)
 		holders |= 1u << STATUS_PINNED;
 	return (selection->query->statuses & 1u << pinsvc_status_of(holders)) != 0;
 }

@@ -1,9 +1,8 @@
 /*
  * Counts what each machine lacks, and which folders have no second copy, for the overview.
  *
- * Invariant: a copy of a folder counts only if its holder has just reported it as pinned. Nothing
- * is presumed of a machine that is offline or silent. Other pins can be millions, so for them a
- * holder names only the unfinished ones, as for status/missing.
+ * The holders are asked about each folder, so that no copy of a folder is presumed. Other pins can
+ * be millions, so for them a holder names only the unfinished ones, as for status/missing.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -12,8 +11,8 @@
 #include "cluster/members/members_json.h"
 #include "cluster/members/no_copies.h"
 #include "cluster/members/seen.h"
-#include "cluster/pins/pin_status.h"
 #include "cluster/rpc/query.h"
+#include "cluster/shown.h"
 #include "content/content.h"
 #include "folders/folders.h"
 #include "http/web/job.h"
@@ -37,7 +36,6 @@ struct group {
 struct machine {
 	struct peerid id;
 	bool holds_no_copies;
-	int answer;        /* its number in tally.replies, or a negative errno if it has none */
 	bool is_silent;    /* It has not reported on a pin that it should hold. */
 	int64_t seen_ns;   /* the time of its last ping */
 	json_int_t wanted; /* the pins that it should hold */
@@ -121,11 +119,6 @@ static void use_replies(struct tally *tally, struct cluster_replies *replies)
 {
 	cluster_replies_free(tally->replies);
 	tally->replies = replies;
-	for (size_t i = 1; i < tally->n_machines; i++)
-		tally->machines[i].answer =
-		    tally->replies
-			? cluster_replies_answer_of(tally->replies, &tally->machines[i].id)
-			: -ENOENT;
 }
 
 /* ---- one pin ---- */
@@ -140,26 +133,6 @@ static void group_add(struct group *group, const struct pin *pin, bool is_folder
 	json_array_append_new(group->names, json_stringn(pin->name.p, pin->name.n));
 }
 
-/* Reads the status and the progress of the copy on @holder, which has answered. The status is
- * STATUS_UNDEFINED if its answer does not mention the pin. Returns 0 or -errno. */
-static int read_copy(struct tally *tally, const struct machine *holder, const struct pin_row *row,
-		     struct rpc_pin_info *ret)
-{
-	struct status_row own = { .status = STATUS_PIN_QUEUED };
-	int r;
-
-	if (holder != tally->machines) {
-		if (!cluster_replies_read(tally->replies, holder->answer, &tally->pin.cid, ret))
-			*ret = (struct rpc_pin_info){ .status = STATUS_UNDEFINED };
-		return 0;
-	}
-	r = cluster_pin_status(tally->job->cluster, tally->txn, row->serial, &own);
-	*ret = (struct rpc_pin_info){ .status = own.status };
-	if (own.status == STATUS_PINNING)
-		cluster_describe_copy(tally->job->cluster, tally->txn, &tally->pin.cid, &ret->copy);
-	return r == -ENOENT ? 0 : r;
-}
-
 /* Counts tally.pin, which is the value of @row, for each of its holders. */
 static int count_pin(struct tally *tally, const struct pin_row *row, bool is_folder)
 {
@@ -168,28 +141,28 @@ static int count_pin(struct tally *tally, const struct pin_row *row, bool is_fol
 
 	for (size_t i = 0; i < tally->n_machines; i++) {
 		struct machine *machine = &tally->machines[i];
-		struct rpc_pin_info info = { .status = STATUS_CLUSTER_ERROR };
+		struct rpc_copy progress;
 		int r;
 
 		if (pin_is_for_all(pin) ? machine->holds_no_copies : !pin_is_for(pin, &machine->id))
 			continue;
 		machine->wanted++;
-		r = machine->answer < 0 ? 0 : read_copy(tally, machine, row, &info);
+		r = cluster_copy_on(tally->job->cluster, tally->txn, row, pin, tally->replies,
+				    &machine->id, &progress);
 		if (r < 0)
 			return r;
-		if (info.status == STATUS_CLUSTER_ERROR) {
+		if (r == COPY_SILENT) {
 			machine->is_silent = true;
 			silent++;
 			if (row->changed_ns > machine->seen_ns &&
 			    !peerid_equal(&tally->version.author, &machine->id))
 				group_add(&machine->lacking, pin, is_folder);
-		} else if (info.status == STATUS_PINNED ||
-			   (!is_folder && info.status == STATUS_UNDEFINED)) {
+		} else if (copy_counts((enum copy_state)r)) {
 			copies++;
 		} else {
 			group_add(&machine->lacking, pin, is_folder);
-			machine->bytes += info.copy.bytes;
-			machine->bytes_left += info.copy.bytes_left;
+			machine->bytes += progress.bytes;
+			machine->bytes_left += progress.bytes_left;
 		}
 	}
 	if (is_folder && copies < 2) {
@@ -275,7 +248,7 @@ static int count_other(void *arg, const struct pin_row *row)
 
 static int count_others(struct tally *tally)
 {
-	use_replies(tally, job_query(tally->job, cluster_query_unfinished(), PATIENCE_MS));
+	use_replies(tally, job_query(tally->job, cluster_query_copies(), PATIENCE_MS));
 	return scan(tally, count_other);
 }
 

@@ -85,7 +85,7 @@ function figuresOf(state, all) {
 		['Pins', number(Math.max(state.pins.of - hidden, 0)), '#pins', '', hidden > 0 && `and ${count(hidden, 'earlier version')}`],
 		['Pinned', number(pinned + sharded), '#pins?status=pinned'],
 		['Waiting', number(queued + pinning), '#pins?status=queued,pinning'],
-		['Failed', number(failed + away), '#pins?status=error', failed > 0 ? 'bad' : '', away > 0 && `of which ${number(away)} only on offline machines`],
+		['Failed', number(failed + away), '#pins?status=error', failed > 0 ? 'bad' : '', away > 0 && `of which ${number(away)} only on machines that are offline or without Kubo`],
 	].map(([name, text, href, kind, remark]) => element('div', {}, element('dt', {}, name),
 		element('dd', {}, element('a', { href, class: kind, 'aria-label': `${name}: ${text}` }, text)), remark && element('dd', {}, remark)));
 }

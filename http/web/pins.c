@@ -38,7 +38,7 @@ enum order {
 };
 
 /* The statuses, the most urgent first. A pin gets the most urgent status that any of its peers
- * reports, or the last status in this list if none of its peers is up. */
+ * reports, or the last status in this list if none of its copies counts. */
 static const enum status urgency[] = { STATUS_PIN_ERROR, STATUS_PIN_QUEUED, STATUS_PINNING,
 				       STATUS_PINNED,    STATUS_SHARDED,    STATUS_CLUSTER_ERROR };
 
@@ -88,33 +88,30 @@ struct listing {
 
 /* ---- status ---- */
 
-/* Returns the index in urgency. @listing->pin is the value of @row. */
+/* Returns the index in urgency, and counts the copies. @listing->pin is the value of @row. */
 static int status_of(struct listing *listing, const struct pin_row *row,
-		     char reason[CLUSTER_REASON_MAX])
+		     char reason[CLUSTER_REASON_MAX], struct cluster_copies *ret)
 {
+	struct cluster_replies *replies = listing->view->unfinished;
+	const struct cluster *cluster = listing->rq->cluster;
 	uint32_t holders;
-	int r = cluster_holders(listing->rq->cluster, listing->txn, row, &listing->pin,
-				listing->view->unfinished, &holders, reason);
+	int r =
+	    cluster_holders(cluster, listing->txn, row, &listing->pin, replies, &holders, reason);
 
+	if (r == 0)
+		r = cluster_copies(cluster, listing->txn, row, &listing->pin, replies, ret);
 	if (r < 0)
 		return r;
-	if (holders & 1u << STATUS_UNDEFINED) /* members name only pins that are not pinned */
+	holders &= ~(1u << STATUS_PINNED);
+	if (copy_sum(ret->by_state) > 0)
 		holders |= 1u << STATUS_PINNED;
+	if (!replies) /* no member has replied yet */
+		*ret = (struct cluster_copies){ 0 };
 	if (holders & 1u << STATUS_UNEXPECTEDLY_UNPINNED) /* queued again */
 		holders |= 1u << STATUS_PIN_QUEUED;
 	while (r < (int)ARRAY_LEN(urgency) - 1 && !(holders & 1u << urgency[r]))
 		r++;
 	return r;
-}
-
-static int find_copies(struct listing *listing, const struct pin_row *row,
-		       struct cluster_copies *ret)
-{
-	*ret = (struct cluster_copies){ 0 };
-	if (!listing->view->unfinished)
-		return 0; /* no member has replied yet */
-	return cluster_copies(listing->rq->cluster, listing->txn, row, &listing->pin,
-			      listing->view->unfinished, ret);
 }
 
 /* ---- order ---- */
@@ -196,19 +193,14 @@ static int examine(void *arg, const struct pin_row *row)
 		r = web_search_finds(&listing->search, &listing->pin);
 		found.name = listing->order == BY_NAME ? (char *)listing->search.name.data : NULL;
 	}
-	if (r == 1 && (listing->filter || listing->order == BY_STATUS)) {
-		r = status_of(listing, row, NULL);
+	if (r == 1 && (listing->filter || listing->too_few || listing->order == BY_STATUS)) {
+		r = status_of(listing, row, NULL, &copies);
 		if (r < 0)
 			return r;
 		found.urgency = r;
-		r = !listing->filter || listing->filter & 1u << urgency[r];
-	}
-	if (r == 1 && (listing->too_few || listing->order == BY_STATUS)) {
-		r = find_copies(listing, row, &copies);
-		if (r < 0)
-			return r;
-		listing->with_too_few += copies.too_few && !hidden;
-		r = !listing->too_few || copies.too_few;
+		r = (!listing->filter || listing->filter & 1u << urgency[r]) &&
+		    (!listing->too_few || copies.too_few);
+		listing->with_too_few += r == 1 && copies.too_few && !hidden;
 	}
 	if (r != 1)
 		return r;
@@ -267,10 +259,7 @@ static int write_row(struct listing *listing, const struct pin_row *row)
 	cid_format(&pin->cid, cid);
 	if (listing->only_cids)
 		return json_print(&listing->out, "%r%s", comma, cid);
-	r = find_copies(listing, row, &copies);
-	if (r < 0)
-		return r;
-	r = status_of(listing, row, reason);
+	r = status_of(listing, row, reason, &copies);
 	if (r < 0)
 		return r;
 	status =
@@ -455,7 +444,7 @@ static void on_answer(void *arg, struct cluster_request *peer_rq, int status)
 /* The answer outlives the listing, because later listings reuse it. */
 static int ask_unfinished(struct http_request *rq, struct view *view)
 {
-	struct cluster_request *peer_rq = cluster_query_unfinished();
+	struct cluster_request *peer_rq = cluster_query_copies();
 
 	view->asked_ms = clock_mono_ms();
 	view->asked = http_ask_for(rq->front, peer_rq, on_answer, view);

@@ -57,11 +57,11 @@ static void only_the_holders_of_a_pin_determine_its_status(void **state)
 	add(r, 4, STATUS_PIN_ERROR, "no space");
 	replies_sort(r);
 	assert_true(cluster_replies_complete(r));
-	replies_of_holders(r, &pin, &others);
+	replies_of_holders(r, &pin, false, &others);
 	assert_int_equal(1u << STATUS_PINNED | 1u << STATUS_UNDEFINED, others.statuses);
 	assert_int_equal(0, others.failed.error.n);
 	pin.replication_min = pin.replication_max = -1;
-	replies_of_holders(r, &pin, &others);
+	replies_of_holders(r, &pin, false, &others);
 	assert_int_equal(1u << STATUS_PINNED | 1u << STATUS_PIN_ERROR | 1u << STATUS_UNDEFINED,
 			 others.statuses);
 	assert_int_equal(8, others.failed.error.n);
@@ -83,7 +83,7 @@ static void a_member_that_did_not_reply_is_a_cluster_error(void **state)
 	replies_drop(r, &stranger);
 	replies_sort(r);
 	assert_false(cluster_replies_complete(r));
-	replies_of_holders(r, &pin, &others);
+	replies_of_holders(r, &pin, false, &others);
 	assert_int_equal(1u << STATUS_PINNED | 1u << STATUS_CLUSTER_ERROR, others.statuses);
 	assert_int_equal(13, others.failed.error.n);
 	assert_memory_equal("not connected", others.failed.error.p, 13);
@@ -105,9 +105,29 @@ static void the_reason_of_a_failure_is_that_of_the_peer_that_failed(void **state
 	add(r, 4, STATUS_PIN_QUEUED, "waiting for Kubo");
 	add(r, 5, STATUS_PIN_ERROR, "not found");
 	replies_sort(r);
-	replies_of_holders(r, &pin, &others);
+	replies_of_holders(r, &pin, false, &others);
 	assert_int_equal(9, others.failed.error.n);
 	assert_memory_equal("not found", others.failed.error.p, 9);
+	cluster_replies_free(r);
+}
+
+static void an_omitted_copy_is_presumed_only_after_a_spot_check(void **state)
+{
+	struct cluster_replies *r = begin();
+	struct pin pin = { .replication_min = -1, .replication_max = -1 };
+	const struct peerid sound = peer(2), behind = peer(3), cut_off = peer(4);
+	struct replies_holders others;
+
+	cid_of_block(CODEC_RAW, "x", 1, &pin.cid);
+	replies_set_facts(r, &sound, &(struct holder_facts){ 0 });
+	replies_set_facts(r, &behind, &(struct holder_facts){ .lag = HOLDER_BEHIND });
+	replies_set_facts(r, &cut_off, &(struct holder_facts){ 0 });
+	replies_fail(r, &cut_off, "reset");
+	replies_sort(r);
+	replies_of_holders(r, &pin, false, &others);
+	assert_int_equal(1, others.copies[COPY_PRESUMED]);
+	assert_int_equal(1, others.copies[COPY_ABSENT]);
+	assert_int_equal(2, others.copies[COPY_SILENT]);
 	cluster_replies_free(r);
 }
 
@@ -198,6 +218,7 @@ int main(void)
 		cmocka_unit_test(only_the_holders_of_a_pin_determine_its_status),
 		cmocka_unit_test(a_member_that_did_not_reply_is_a_cluster_error),
 		cmocka_unit_test(the_reason_of_a_failure_is_that_of_the_peer_that_failed),
+		cmocka_unit_test(an_omitted_copy_is_presumed_only_after_a_spot_check),
 		cmocka_unit_test(each_pin_has_the_replies_of_all_peers),
 		cmocka_unit_test(replies_about_pins_not_read_yet_can_be_listed),
 	};

@@ -16,10 +16,12 @@
 #include "cluster/members/others.h"
 #include "cluster/members/peer_names.h"
 #include "cluster/members/survey.h"
+#include "cluster/pins/pin_status.h"
 #include "cluster/rpc/query.h"
 #include "cluster/rpc/replies.h"
 #include "cluster/rpc/requests.h"
 #include "cluster/rpc/rpc_internal.h"
+#include "cluster/rpc/spot_check.h"
 #include "cluster/tracker/tracker.h"
 #include "tests/lib/store_fixture.h"
 #include "types/rpc_types.h"
@@ -146,6 +148,28 @@ bool cluster_is_holder(const struct cluster *c, const struct pin *pin, const str
 int64_t cluster_away_until(const struct cluster *c, const struct peerid *peer)
 {
 	return 0;
+}
+
+bool cluster_find_member(const struct cluster *c, const struct peerid *peer,
+			 void (*fn)(void *arg, const struct member *member), void *arg)
+{
+	return false;
+}
+
+struct holder_facts cluster_own_facts(const struct cluster *c)
+{
+	return (struct holder_facts){ 0 };
+}
+
+void spot_check_start(struct cluster *c, spot_check_done done, void *arg)
+{
+	done(arg, 0);
+}
+
+bool spot_check_facts(const struct cluster *c, const struct peerid *peer, struct holder_facts *ret)
+{
+	*ret = (struct holder_facts){ 0 };
+	return true;
 }
 
 json_t *cluster_graph_json(const struct cluster *c)
@@ -407,7 +431,7 @@ TEST_WITH(a_long_list_of_missing_pins_ends_early_and_is_complete_then, setup, te
 	alive = 1u << 2;
 	f->query.rq = (struct cluster_request){ .cluster = &f->c, .verb = CLUSTER_MISSING };
 	ended = 1;
-	errors_ask_start(&f->query.rq);
+	missing_ask_start(&f->query.rq);
 	cid_copy(&info.cid, &f->pin.cid);
 	assert_int_equal(0, rpc_pin_info_encode(&info, &value));
 	while (ended == 1)
