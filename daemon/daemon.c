@@ -135,6 +135,7 @@ static void show_problems(void *arg, struct problems *problems)
 	const struct daemon *daemon = arg;
 
 	spare_problems(&daemon->spare, problems);
+	repo_dump_problems(&daemon->repo_dump, problems);
 	http_front_problems(daemon->front, problems);
 }
 
@@ -370,6 +371,24 @@ static int build_folders(struct daemon *daemon, struct err *e)
 	return folders_new(&options, &daemon->folders, e);
 }
 
+/* Lets the cluster offer the copy of another store, in case the pinset is missing. */
+static int offer_copy(struct daemon *daemon, struct err *e)
+{
+	const struct spare *spare = &daemon->spare;
+	const char *mountpoint = daemon->mountpoint.path;
+	struct complete_copy copy = { .pins = spare->found.pins,
+				      .changed_ns = spare->found.changed_ns };
+
+	if (spare->origin != SPARE_FOREIGN || copy.pins == 0 ||
+	    !realpath(spare->folder, copy.folder.s))
+		return 0;
+	copy.import =
+	    path_in(mountpoint && fs_connection(mountpoint) < 0 ? mountpoint : "MOUNTPOINT",
+		    "state/import");
+	copy.knows_others = network_knows_others(daemon->config);
+	return cluster_offer_copy(daemon->cluster, &copy) < 0 ? err_sys(e, -ENOMEM, "starting") : 0;
+}
+
 static int build_cluster(struct daemon *daemon, struct err *e)
 {
 	const struct config *config = daemon->config;
@@ -405,6 +424,9 @@ static int build_cluster(struct daemon *daemon, struct err *e)
 	}
 	options.kubo = daemon->kubo;
 	r = cluster_new(&options, &daemon->cluster, e);
+	if (r < 0)
+		return r;
+	r = offer_copy(daemon, e);
 	if (r < 0)
 		return r;
 	r = build_folders(daemon, e);

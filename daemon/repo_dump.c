@@ -273,3 +273,16 @@ void repo_dump_finish(struct repo_dump *dump)
 	if (is_due(dump, AT_STOP_BYTES_MAX))
 		update(dump);
 }
+
+void repo_dump_problems(const struct repo_dump *dump, struct problems *problems)
+{
+	const int failure = atomic_load(&dump->failure);
+	struct store_info info;
+
+	/* An empty pinset is never written, so no later attempt would end the report. */
+	if (failure == 0 || (store_info_read(dump->store, &info) == 0 && info.pins == 0))
+		return;
+	problems_add(problems, PROBLEM_REPOSITORY_DUMP_FAILED,
+		     fact_text("reason", strerror(-failure)),
+		     fact_flag("lacks_space", store_lacks_space(failure)));
+}

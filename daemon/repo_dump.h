@@ -18,6 +18,7 @@
 
 #include "ipfs/kubo.h"
 #include "store/store.h"
+#include "types/problem.h"
 #include "util/path.h"
 
 /* The name of each dump in the repository begins and ends with these strings. */
@@ -69,3 +70,6 @@ void repo_dump_stop(struct repo_dump *dump);
 /* Writes a pending change at once, unless the dump is so large that it would delay the shutdown.
  * Call it after the event loop has ended, and only if the pinset is complete. */
 void repo_dump_finish(struct repo_dump *dump);
+
+/* Reports a dump that is due, and that could not be written. Any thread may call it. */
+void repo_dump_problems(const struct repo_dump *dump, struct problems *problems);

@@ -62,3 +62,12 @@ void setback_tick(struct setback *setback, struct store *store, bool has_caught_
 	unlink(path_in(store_folder(store), SETBACK_FILE).s);
 	atomic_store(&setback->lasts, false);
 }
+
+void setback_problems(const struct setback *setback, struct problems *problems)
+{
+	if (!atomic_load(&setback->lasts))
+		return;
+	problems_add(problems, PROBLEM_PINSET_WENT_BACK,
+		     fact_time("time", setback->changed_ns / NS_PER_S * NS_PER_S));
+	problems_set_period(problems, setback->noticed_ms, setback->noticed_ms);
+}

@@ -3,7 +3,7 @@
  * its place. The file went-back in the data folder keeps that across restarts. A setback ends when
  * another peer or the raft log has supplied the later changes, or when the pinset is replaced.
  *
- * Threads: the main thread. After the start, any thread may read the struct.
+ * Threads: the main thread, unless a function says otherwise.
  * Ownership: the caller owns the struct, which starts zeroed and holds no resources.
  */
 #pragma once
@@ -11,6 +11,7 @@
 #include <stdatomic.h>
 
 #include "store/store.h"
+#include "types/problem.h"
 
 #define SETBACK_FILE "went-back"
 
@@ -32,3 +33,6 @@ void setback_begin(struct setback *setback, const struct store_options *opt,
 /* Ends the setback if its cause has ended. @has_caught_up says whether this peer has all changes
  * that another peer or the raft log has. Call it each second, unless @store is read-only. */
 void setback_tick(struct setback *setback, struct store *store, bool has_caught_up);
+
+/* Reports the setback while it lasts. Any thread may call it after the start. */
+void setback_problems(const struct setback *setback, struct problems *problems);

@@ -298,6 +298,15 @@ void spare_deinit(struct spare *spare)
 
 void spare_problems(const struct spare *spare, struct problems *problems)
 {
+	const int failure = atomic_load(&spare->failure);
+
+	setback_problems(&spare->setback, problems);
+	if (failure < 0)
+		problems_add(problems, PROBLEM_STORE_COPY_FAILED,
+			     fact_text("folder", spare->folder),
+			     fact_text("reason", failure == -EBADMSG ? "the store is damaged"
+								     : strerror(-failure)),
+			     fact_flag("lacks_space", store_lacks_space(failure)));
 	if (path_find(spare->data_folder, "data.mdb.damaged") == 1)
 		problems_add(problems, PROBLEM_STORE_DAMAGED,
 			     fact_text("path", path_in(spare->data_folder, "data.mdb.damaged").s));

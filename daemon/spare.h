@@ -91,5 +91,6 @@ void spare_stop(struct spare *spare);
 /* Frees the contents of @spare. Call it after the event loop has ended. */
 void spare_deinit(struct spare *spare);
 
-/* Reports data.mdb.damaged while that file exists. Any thread may call it. */
+/* Reports data.mdb.damaged while that file exists, a setback, and a copy that cannot be updated.
+ * Any thread may call it. */
 void spare_problems(const struct spare *spare, struct problems *problems);

@@ -238,6 +238,15 @@ int complete_new(struct cluster *cluster)
 	return complete->read_error == -ENOMEM ? -ENOMEM : 0;
 }
 
+int cluster_offer_copy(struct cluster *cluster, const struct complete_copy *copy)
+{
+	cluster->complete->copy = malloc(sizeof(*copy));
+	if (!cluster->complete->copy)
+		return -ENOMEM;
+	*cluster->complete->copy = *copy;
+	return 0;
+}
+
 void complete_confirm(struct cluster *cluster)
 {
 	handle_event(cluster, COMPLETE_ON_CONFIRMED);
@@ -323,6 +332,7 @@ void complete_free(struct cluster *cluster)
 		handle_event(cluster, COMPLETE_ON_STOP);
 	free(complete->path);
 	free(complete->missing_folder);
+	free(complete->copy);
 	free(complete);
 }
 
@@ -343,7 +353,24 @@ static bool is_in_doubt(const struct complete *complete, enum complete_state *re
 	       !is_complete(atomic_load(&complete->state));
 }
 
-static void report_doubt(const struct cluster *cluster, enum complete_state state,
+/* A brief report lacks the command, which would not fit into a struct err. */
+static void report_copy(const struct complete_copy *copy, bool is_brief, struct problems *problems)
+{
+	problems_add_fact(problems, fact_text("copy", copy->folder.s));
+	problems_add_fact(problems, fact_number("pins", copy->pins));
+	problems_add_fact(problems, fact_time("time", copy->changed_ns / NS_PER_S * NS_PER_S));
+	if (is_brief) {
+		problems_add_fact(problems, fact_flag("brief", true));
+		return;
+	}
+	problems_add_fact(problems, fact_text("import", copy->import.s));
+	/* A merge removes nothing, even if the pins have returned when the command runs. */
+	problems_add_fact(problems,
+			  fact_text("import_options", "{\"import\":{\"method\":\"merge\"}}"));
+	problems_add_fact(problems, fact_flag("other_peers", copy->knows_others));
+}
+
+static void report_doubt(const struct cluster *cluster, enum complete_state state, bool is_brief,
 			 struct problems *problems)
 {
 	const struct complete *complete = cluster->complete;
@@ -364,11 +391,14 @@ static void report_doubt(const struct cluster *cluster, enum complete_state stat
 						     ? "it is damaged"
 						     : strerror(-error)));
 	} else {
-		problems_add(problems, PROBLEM_PINSET_MISSING, store_id, folder,
+		problems_add(problems, PROBLEM_PINSET_MISSING, folder,
 			     fact_text("former_folder", complete->missing_folder),
 			     fact_flag("moved", strcmp(complete->missing_folder,
-						       cluster->opt.data_folder) != 0),
-			     fact_flag("raft", is_raft));
+						       cluster->opt.data_folder) != 0));
+		if (!is_raft)
+			problems_add_fact(problems, store_id);
+		if (complete->copy)
+			report_copy(complete->copy, is_brief, problems);
 	}
 }
 
@@ -377,7 +407,7 @@ void complete_problems(const struct cluster *cluster, struct problems *problems)
 	enum complete_state state;
 
 	if (is_in_doubt(cluster->complete, &state))
-		report_doubt(cluster, state, problems);
+		report_doubt(cluster, state, false, problems);
 	if (!problems_find(problems, PROBLEM_PINSET_AWAITED))
 		catch_up_report(cluster, PROBLEM_CATCHING_UP, problems);
 }
@@ -390,7 +420,7 @@ int cluster_complete(const struct cluster *cluster, struct err *why)
 	if (!is_in_doubt(cluster->complete, &state))
 		return 0;
 	if (why) {
-		report_doubt(cluster, state, &doubt);
+		report_doubt(cluster, state, true, &doubt);
 		problems_explain(&doubt, -ENODATA, why);
 		problems_deinit(&doubt);
 	}

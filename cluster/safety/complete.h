@@ -24,6 +24,7 @@
 #include "store/store.h"
 #include "types/problem.h"
 #include "util/err.h"
+#include "util/path.h"
 
 /* The file in the configuration folder that records which store has the pinset. */
 #define CLUSTER_STORE_ID "store-id"
@@ -64,6 +65,19 @@ bool cluster_caught_up(const struct cluster *cluster);
 bool cluster_is_in_step(const struct cluster *cluster);
 
 /* ---- at startup ---- */
+
+/* A copy of another store than the open one, from which a user can restore a missing pinset. */
+struct complete_copy {
+	struct path folder; /* Its absolute path. */
+	uint64_t pins;
+	int64_t changed_ns; /* The time of its last change. */
+	struct path import; /* The path of state/import. */
+	bool knows_others;  /* True if other peers may have a later state. */
+};
+
+/* Makes the report of a missing pinset offer @copy. Call it at most once, before cluster_start.
+ * Returns 0 or -ENOMEM. */
+int cluster_offer_copy(struct cluster *cluster, const struct complete_copy *copy);
 
 /*
  * Decides whether this peer must wait for the pins of other peers. If so, the pinset counts as

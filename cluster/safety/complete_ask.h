@@ -24,7 +24,8 @@ struct complete {
 	/* If store-id names another store than the open one: the data folder of that store.
 	 * Otherwise NULL. */
 	char *missing_folder;
-	int read_error; /* why store-id could not be read at the start, or 0 */
+	struct complete_copy *copy; /* What cluster_offer_copy has offered, or NULL. */
+	int read_error;             /* why store-id could not be read at the start, or 0 */
 	_Atomic enum complete_state state;
 	_Atomic enum complete_role role;
 	/* When this peer began to wait for the pins of other peers, or 0 if that was before this

@@ -114,7 +114,7 @@ repository_state() {
 }
 
 # bats test_tags=root
-@test "the dump does not fill a nearly full disk, which is logged once" {
+@test "the dump does not fill a nearly full disk, which is a problem until there is space" {
 	timers repo_dump_pause=100ms
 	mount -t tmpfs -o size=10M tmpfs "$IPFS_PATH"
 	make_repository
@@ -126,6 +126,8 @@ repository_state() {
 	wait_for 5 grep "cannot update the dump.*No space left on device" "$M.log"
 	stays 2 dumped 1
 	[ "$(grep -c "cannot update the dump" "$M.log")" -eq 1 ]
+	grep "dump of the pinset.*No space left on device" "$M/health/problems"
 	rm "$IPFS_PATH/filler"
 	wait_for 5 dumped 2
+	wait_for 5 fails grep "dump of the pinset" "$M/health/problems"
 }

@@ -137,3 +137,27 @@ dump_is_current() {
 	wait_for 20 prints alice 'cat ~/pinfs/files/photos/file' photos
 	wait_for 30 prints alice 'grep photos ~/pinfs/status/copies' '2/... photos'
 }
+
+@test "if the data folder is lost, the folders return from another machine, or else from store-copy" {
+	local line
+	timers store_copy_pause=1ms
+	store photos
+	invite alice bob
+
+	stage "a peer that has gone back to its copy reports that only until it has caught up"
+	stop alice
+	at alice 'rm ~/.ipfs-cluster/lmdb/data.mdb'
+	start alice ./run '...continuing with the copy...
+Your files: ...'
+	wait_for 30 at alice '! grep "gone back" ~/pinfs/health/problems'
+	wait_for 20 at alice "'$PINFS' --export ~/.ipfs-cluster/store-copy | grep photos"
+
+	stage "the report prefers the other machine"
+	stop bob
+	stop alice
+	at alice 'rm -r ~/.ipfs-cluster/lmdb'
+	start alice ./run 'Your files: ...'
+	line=$(at alice 'grep "start the other peers.*only if they are all lost" ~/pinfs/health/problems')
+	at alice "${line##*, run: }"
+	wait_for 20 prints alice 'cat ~/pinfs/files/photos/file' photos
+}

@@ -1,19 +1,30 @@
 /* The problems of the process, its pinset, and the consensus. */
 #include "types/problem_kinds.h"
 
+#define RESTORE_COPY "{@pinfs} --export {copy:word} | sed '1i {import_options}' > {import:word}"
+
 /* clang-format off */
 const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 	[PROBLEM_PINSET_MISSING] = {
 		"pinset_missing", SEVERITY_ALARM,
 		"the pinset of this peer is missing: it was in {former_folder}, and {if "
-		"moved}{folder}{end}{unless moved}this folder now{end} has a new store",
+		"moved}{folder}{end}{unless moved}this folder now{end} has a new store"
+		"{if copy}. The copy in {copy} has {pins} {pins|pin|pins}, as of {time}{end}",
+		/* A line ends with its command, so that users can paste it. */
 		{ { ". ",
 		    "If a disk is not mounted, stop pinfs, mount the disk, and start pinfs "
-		    "again" },
+		    "again{if brief}. Otherwise see health/problems{end}" },
+		  { ". ", "Otherwise, to restore the copy, run: {command}",
+		    .command = RESTORE_COPY, .when = "import", .unless = "other_peers" },
 		  { ". ", "To begin with a new pinset, copy a dump to state/import",
-		    .kind = REMEDY_IMPORT },
+		    .kind = REMEDY_IMPORT, .unless = "copy" },
+		  { ". ",
+		    "Otherwise start the other peers, which send the pins. Restoring the copy "
+		    "{harm}. So only if they are all lost, run: {command}",
+		    .command = RESTORE_COPY, .when = "other_peers",
+		    DESTROYS("gives up what the other peers have changed in these pins since") },
 		  { ", or ", "give up the missing pins, and run: {command}",
-		    .command = "rm {store_id:word}", .unless = "raft",
+		    .command = "rm {store_id:word}", .when = "store_id", .unless = "copy",
 		    DESTROYS("gives up the pins that only the missing pinset has") } },
 	},
 	[PROBLEM_STORE_ID_UNREADABLE] = {
@@ -47,11 +58,38 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 	[PROBLEM_STORE_DAMAGED] = {
 		"store_damaged", SEVERITY_ALARM,
 		"the data file was damaged: pinfs renamed it to {path}, and continued with an "
-		"earlier copy",
+		"earlier copy, if there was one",
 		{ { ". ", "Check the pins and the disk" },
 		  { ", ", "then delete this file",
 		    DESTROYS("deletes the damaged file, which can have later changes than the "
 			     "copy") } },
+	},
+	[PROBLEM_PINSET_WENT_BACK] = {
+		"pinset_went_back", SEVERITY_ALARM,
+		"the pinset of this peer has gone back to {time}, because the peer has started "
+		"from store-copy: any later changes of pins and folders are missing",
+		{ { ". ", "If other peers have them, start these peers" },
+		  { ". ",
+		    "Otherwise look for a later dump among your backups, in backups/ and in "
+		    "Kubo's repository, and see \"A damaged pinset or log\" in docs/recovery.md" },
+		  { ". ", "When you have checked the pins, end this report with: {command}",
+		    DISMISSES("pinset_went_back") } },
+	},
+	[PROBLEM_STORE_COPY_FAILED] = {
+		"store_copy_failed", SEVERITY_WARNING,
+		"the copy of the pinset in {folder} cannot be updated ({reason}), so a backup "
+		"of this peer or a repair of its store would lack the latest changes",
+		{ { ": ", "make room on that disk; pinfs keeps trying", .when = "lacks_space" },
+		  { ": ", "see the log, and check the folder and its disk; pinfs keeps trying",
+		    .unless = "lacks_space" } },
+	},
+	[PROBLEM_REPOSITORY_DUMP_FAILED] = {
+		"repository_dump_failed", SEVERITY_WARNING,
+		"the dump of the pinset in Kubo's repository cannot be updated ({reason}), so a "
+		"recovery from that repository would lack the latest changes",
+		{ { ": ", "make room on that disk; pinfs keeps trying", .when = "lacks_space" },
+		  { ": ", "see the log, and check the folder and its disk; pinfs keeps trying",
+		    .unless = "lacks_space" } },
 	},
 	[PROBLEM_HTTP_NOT_LISTENING] = {
 		"http_not_listening", SEVERITY_ERROR,
