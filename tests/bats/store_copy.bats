@@ -55,6 +55,7 @@ restore() {
 	rm -r "$C/lmdb"
 	pinfs_start "$M" "$C"
 	grep "store-copy has 201 pins" "$M/health/problems"
+	grep "store-copy has 201 pins" "$M.log"
 	[ "$(reported pinset_missing .facts.copy)" = "$C/store-copy" ]
 	reported pinset_missing 'all(.remedies[]; .effect == "safe")'
 	restore

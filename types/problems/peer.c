@@ -71,7 +71,7 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		{ { ". ", "If other peers have them, start these peers" },
 		  { ". ",
 		    "Otherwise look for a later dump among your backups, in backups/ and in "
-		    "Kubo's repository, and see \"A damaged pinset or log\" in docs/recovery.md" },
+		    "Kubo's repository, as docs/recovery.md describes" },
 		  { ". ", "When you have checked the pins, end this report with: {command}",
 		    DISMISSES("pinset_went_back") } },
 	},
