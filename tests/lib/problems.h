@@ -8,7 +8,7 @@
 #include "types/problem_text.h"
 
 struct problem_lines {
-	char s[8192];
+	char s[16384];
 };
 
 /* Returns the lines of @problems, and empties that list. */

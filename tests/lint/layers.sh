@@ -82,11 +82,9 @@ cluster/members/space.h
 cluster/pins/added.h
 cluster/pins/change.h
 cluster/pins/damaged.h
-cluster/pins/expiry.h
 cluster/pins/pin_status.h
 cluster/pins/uploads.h
 cluster/replicas/balance.h
-cluster/replicas/handover.h
 cluster/replicas/no_copies_self.h
 cluster/replicas/replicas.h
 cluster/rpc/query.h

@@ -1,4 +1,5 @@
 /* The requests for stamped versions and merges, and the passes that find the splits. */
+#include "tests/lib/problems.h"
 #include "tests/lib/unit.h"
 
 #include "cluster/context/request.h"
@@ -495,18 +496,26 @@ static unsigned count_in(struct fix *f, int (*write)(struct folders *layer, stru
 	return n;
 }
 
+static int write_problems(struct folders *of, struct buf *out)
+{
+	struct problems problems = { .n = 0 };
+
+	splits_problems(of, &problems);
+	return buf_str(out, take_lines(&problems).s);
+}
+
 VERSIONS_TEST(heads_that_stay_apart_for_five_minutes_are_a_problem)
 {
 	start(f);
 	split(f);
 	assert_true(is_due_after(f, 5 * MINUTE_MS - 1));
-	assert_int_equal(0, count_in(f, folders_problems, "\n"));
+	assert_int_equal(0, count_in(f, write_problems, "\n"));
 	wait_ms(f, 1);
-	assert_int_equal(1, count_in(f, folders_problems,
+	assert_int_equal(1, count_in(f, write_problems,
 				     "files/site has 2 versions that have not been merged: a block "
 				     "is missing."));
 	assert_int_equal(0, merge(f, NULL));
-	assert_int_equal(0, count_in(f, folders_problems, "\n"));
+	assert_int_equal(0, count_in(f, write_problems, "\n"));
 }
 
 VERSIONS_TEST(a_refused_merge_is_reported_at_once_and_waits_until_the_heads_change)
@@ -522,9 +531,9 @@ VERSIONS_TEST(a_refused_merge_is_reported_at_once_and_waits_until_the_heads_chan
 	err_set(&e, -E2BIG, "they exceed a limit");
 	splits_end_merge(folders, &own, &e);
 	version_vector_deinit(&own);
-	assert_int_equal(1, count_in(f, folders_problems,
+	assert_int_equal(1, count_in(f, write_problems,
 				     "have not been merged: they exceed a limit. To keep one"));
-	assert_int_equal(1, count_in(f, folders_problems, cid_text(&older).s));
+	assert_int_equal(1, count_in(f, write_problems, cid_text(&older).s));
 	for (int i = 0; i < 3; i++)
 		assert_false(is_due_after(f, 60 * MINUTE_MS));
 	store(f, 2, 5, "site", "a3");
@@ -537,7 +546,7 @@ VERSIONS_TEST(without_the_setting_a_peer_does_not_merge_and_says_how_to_turn_it_
 	folders->merge = false;
 	split(f);
 	assert_false(is_due_after(f, 5 * MINUTE_MS));
-	assert_int_equal(1, count_in(f, folders_problems, "jq '.fuse.merge = true'"));
+	assert_int_equal(1, count_in(f, write_problems, "jq '.fuse.merge = true'"));
 }
 
 VERSIONS_TEST(versions_that_can_never_be_merged_are_a_problem_at_once)
@@ -548,19 +557,19 @@ VERSIONS_TEST(versions_that_can_never_be_merged_are_a_problem_at_once)
 	store(f, NONE, 3, "photos", "a1");
 	store(f, NONE, 4, "photos", "b1");
 	store(f, NONE, 5, "site", "c1");
-	assert_int_equal(0, count_in(f, folders_problems, "\n"));
+	assert_int_equal(0, count_in(f, write_problems, "\n"));
 	assert_int_equal(0, run(f, foreign_pin("site", 6)));
-	assert_int_equal(1, count_in(f, folders_problems, "a Go peer"));
+	assert_int_equal(1, count_in(f, write_problems, "a Go peer"));
 	edit(f, "old", NONE, 7);
 	edit(f, "old", NONE, 8);
-	assert_int_equal(1, count_in(f, folders_problems, "while fuse.merge was off"));
+	assert_int_equal(1, count_in(f, write_problems, "while fuse.merge was off"));
 	store(f, NONE, 9, "joined", "d1");
 	store(f, NONE, 10, "joined", "_1 e2");
-	assert_int_equal(1, count_in(f, folders_problems, "began as different folders"));
+	assert_int_equal(1, count_in(f, write_problems, "began as different folders"));
 	edit(f, "site", 6, NONE);
 	edit(f, "old", 8, NONE);
 	edit(f, "old", NONE, 11); /* version 7 has a suffix */
-	assert_int_equal(1, count_in(f, folders_problems, "\n"));
+	assert_int_equal(1, count_in(f, write_problems, "\n"));
 }
 
 VERSIONS_TEST(the_lines_about_versions_that_stay_apart_are_limited)
@@ -572,8 +581,8 @@ VERSIONS_TEST(the_lines_about_versions_that_stay_apart_are_limited)
 		snprintf(name, sizeof(name), "name%u", i / 2);
 		edit(f, name, NONE, i + 1);
 	}
-	assert_int_equal(21, count_in(f, folders_problems, "\n"));
-	assert_int_equal(1, count_in(f, folders_problems, "5 more names"));
+	assert_int_equal(21, count_in(f, write_problems, "\n"));
+	assert_int_equal(1, count_in(f, write_problems, "5 more names"));
 }
 
 static int read_events(struct folders *layer, struct buf *out)
