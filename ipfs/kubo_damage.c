@@ -64,7 +64,7 @@ int kubo_damage_add(const struct cid *cid, enum kubo_damage_kind kind, struct er
 	is_new = !entry && list->n < KUBO_DAMAGE_MAX && cid->len <= KUBO_DAMAGE_CID_MAX;
 	if (is_new) {
 		entry = &list->entries[list->n++];
-		entry->cid_len = cid->len;
+		*entry = (struct kubo_damage){ .cid_len = cid->len };
 		memcpy(entry->cid, cid->bytes, cid->len);
 	}
 	if (entry) {
@@ -88,6 +88,17 @@ static void remove_entry(const struct cid *cid, bool is_healed)
 		*entry = list->entries[--list->n];
 		list->n_healed += is_healed;
 	}
+	pthread_mutex_unlock(&lock);
+}
+
+void kubo_damage_abandon(const struct cid *cid)
+{
+	struct kubo_damage *entry;
+
+	pthread_mutex_lock(&lock);
+	entry = find_entry(kubo_damage_list(), cid);
+	if (entry)
+		entry->is_abandoned = true;
 	pthread_mutex_unlock(&lock);
 }
 

@@ -27,7 +27,8 @@ enum kubo_damage_kind {
 
 struct kubo_damage {
 	enum kubo_damage_kind kind;
-	int64_t found_ms; /* the monotonic time at which the block was last found to be bad */
+	int64_t found_ms;  /* the monotonic time at which the block was last found to be bad */
+	bool is_abandoned; /* A copy that has needed the block is gone. */
 	uint16_t cid_len;
 	uint8_t cid[KUBO_DAMAGE_CID_MAX];
 };
@@ -53,6 +54,9 @@ int kubo_damage_check(const struct cid *cid, const void *data, size_t n, struct 
 
 /* Adds @cid to the list, or changes its kind. Returns -EIO with the message for such a block. */
 int kubo_damage_add(const struct cid *cid, enum kubo_damage_kind kind, struct err *e);
+
+/* Sets is_abandoned in the entry of @cid, if there is one. */
+void kubo_damage_abandon(const struct cid *cid);
 
 /* Removes @cid from the list, although it was not healed. */
 void kubo_damage_forget(const struct cid *cid);

@@ -1,10 +1,15 @@
 #include "cluster/tracker/damage.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "cluster/tracker/tracker_internal.h"
+#include "ipfs/kubo_damage.h"
+#include "store/notes.h"
+#include "store/pinset.h"
+#include "store/records.h"
 #include "util/quote.h"
 
 #define PATH_SHOWN 200 /* bytes of a path in an error text */
@@ -47,6 +52,39 @@ void damage_remove(struct tracker *tracker, const struct cid *cid)
 			return;
 		}
 	}
+}
+
+void damage_abandon(struct tracker *tracker, const struct cid *cid)
+{
+	const struct damaged_copy *copy = damage_find(tracker, cid);
+	struct kubo_damage entry;
+	struct cid block;
+
+	/* If the copy has more bad blocks than it lists, any block can be one of them. */
+	for (size_t i = 0; copy && kubo_damage_at(i, &entry); i++) {
+		kubo_damage_cid(&entry, &block);
+		if (copy->result.n_bad > copy->result.n_listed || damage_has_block(copy, &block))
+			kubo_damage_abandon(&block);
+	}
+	damage_remove(tracker, cid);
+}
+
+void damage_prune(struct tracker *tracker)
+{
+	struct store_txn *txn;
+	struct pin_row row;
+	struct note note;
+	struct cid cid;
+
+	if (tracker->damage.n_copies == 0 || store_read(tracker->opt.store, &txn) < 0)
+		return;
+	list_each_entry_safe (struct damaged_copy, copy, &tracker->damage.copies, link) {
+		cid_copy(&cid, &copy->cid);
+		if (pinset_find(txn, &cid, &row) == -ENOENT && !records_hold(txn, &cid).is_held &&
+		    !notes_find_kept(txn, &cid, &note))
+			damage_abandon(tracker, &cid);
+	}
+	store_read_end(txn);
 }
 
 void damage_add(struct tracker *tracker, const struct cid *cid, struct check_time checked,

@@ -46,6 +46,14 @@ void damage_add(struct tracker *tracker, const struct cid *cid, struct check_tim
 /* Removes the entry of @cid, if there is one. */
 void damage_remove(struct tracker *tracker, const struct cid *cid);
 
+/* Does the same for a copy that this peer no longer keeps. Its bad blocks stop being a problem once
+ * Kubo lacks them, unless another damaged copy needs them. */
+void damage_abandon(struct tracker *tracker, const struct cid *cid);
+
+/* Abandons the copies that nothing in the store keeps. A pin can leave without an unpin, as in a
+ * reset, and a check can end after the unpin. */
+void damage_prune(struct tracker *tracker);
+
 /* Returns whether @copy lists the block @cid. */
 bool damage_has_block(const struct damaged_copy *copy, const struct cid *cid);
 

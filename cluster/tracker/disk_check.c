@@ -29,6 +29,26 @@ static bool is_wanted(const struct tracker *tracker, const struct cid *block)
 	return false;
 }
 
+/* Forgets the lost blocks that nothing needs, from the present one of the pass up to the first that
+ * stays. Returns whether it has forgotten any. */
+static bool forget_unwanted(struct tracker *tracker)
+{
+	struct kubo_damage damage;
+	bool has_forgotten = false;
+	struct cid block;
+
+	while (kubo_damage_at(tracker->disk_check.next_block, &damage)) {
+		kubo_damage_cid(&damage, &block);
+		if (damage.kind != KUBO_DAMAGE_MISSING ||
+		    (!damage.is_abandoned && clock_mono_ms() < damage.found_ms + UNWANTED_MS) ||
+		    is_wanted(tracker, &block))
+			break;
+		kubo_damage_forget(&block);
+		has_forgotten = true;
+	}
+	return has_forgotten;
+}
+
 static bool has_healed_block(const struct damaged_copy *copy)
 {
 	struct cid block;
@@ -143,19 +163,15 @@ static void visit_next_block(struct tracker *tracker)
 	struct kubo_damage damage;
 	int r;
 
-	while (kubo_damage_at(check->next_block, &damage)) {
+	forget_unwanted(tracker);
+	if (kubo_damage_at(check->next_block, &damage)) {
 		kubo_damage_cid(&damage, &check->block);
 		check->is_fetching = damage.kind == KUBO_DAMAGE_MISSING;
-		if (!check->is_fetching || clock_mono_ms() < damage.found_ms + UNWANTED_MS ||
-		    is_wanted(tracker, &check->block))
-			break;
-		kubo_damage_forget(&check->block);
-	}
-	if (kubo_damage_at(check->next_block, &damage))
 		r = kubo_block_get(tracker->opt.kubo, &check->block, !check->is_fetching, FETCH_MS,
 				   on_block, tracker, &check->call);
-	else
+	} else {
 		r = end_pass(tracker);
+	}
 	if (r == 0)
 		runtime_ref(tracker);
 }
@@ -229,7 +245,10 @@ void disk_check_tick(struct tracker *tracker)
 	if (clock_mono_ms() < check->due_ms)
 		return;
 	check->due_ms = clock_mono_ms() + CHECK_MS;
-	if (!check->call && !must_yield)
+	damage_prune(tracker);
+	if (check->call && check->is_fetching && forget_unwanted(tracker))
+		kubo_cancel(check->call);
+	else if (!check->call && !must_yield)
 		visit_next_block(tracker);
 	if (!check->is_working && sync_failure_check(NULL) < 0)
 		start_work(tracker);

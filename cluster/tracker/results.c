@@ -402,10 +402,11 @@ static void on_committed(struct store_batch *batch, int status)
 	list_each_entry_safe (struct op, op, &group->ops, link) {
 		bool unpin = op->kind == OP_UNPIN;
 
-		if (op->result == STATUS_PINNED ||
-		    (op->result == STATUS_UNPINNED && !op->is_postponed) ||
-		    (op->result == STATUS_REMOTE && !op->is_obsolete))
+		if (op->result == STATUS_PINNED)
 			damage_remove(tracker, &op->cid);
+		else if ((op->result == STATUS_UNPINNED && !op->is_postponed) ||
+			 (op->result == STATUS_REMOTE && !op->is_obsolete))
+			damage_abandon(tracker, &op->cid);
 		op_move(op, OP_DONE); /* The event's callback must not see it as in progress. */
 		/* The state of a CID that is in the pinset again is that of its pin. */
 		if (op->is_stored && !tracker->closing &&

@@ -138,3 +138,24 @@ scrub() {
 	wait "$adder"
 	wait_for 60 test ! -s "$M/status/files"
 }
+
+@test "the report about damaged blocks ends when their pins and the blocks are gone" {
+	local way
+	for way in unpin import reset; do
+		stage "the pin leaves by $way"
+		pin_folder "$way"
+		grep -rlF "$BATS_TEST_NAME" "$R/blocks" | xargs truncate -s 5
+		echo fast >"$M/ipfs/scrub"
+		wait_for 20 status_is "$cid" pin_error
+		grep '^damaged blocks' "$M/health/problems"
+		case $way in
+		unpin) rm "$M/pins/$cid.json" ;;
+		import) echo '{"cid":"bafkqablimvwgy3y"}' >"$M/state/import" ;;
+		reset) rm -r "$M/state" ;;
+		esac
+		find "$R/blocks" -name '*.data' -size 5c -delete
+		wait_for 15 test ! -s "$M/health/problems"
+		[ ! -s "$M/status/damaged" ]
+		grep -x 'pinfs_damaged_blocks 0' "$M/health/pinfs.prom"
+	done
+}
