@@ -83,6 +83,11 @@ static bool has_own_keys(const struct pin *pin)
 	return entry && cid_defined(&pin->cid) && text_is(&entry->value, cid_text(&pin->cid).s);
 }
 
+bool version_has_any_keys(const struct pin *pin)
+{
+	return pin_find_metadata(pin, KEY_CID) || pin_find_metadata(pin, KEY_AUTHOR);
+}
+
 static void read_author(const struct pin *pin, struct version_info *ret)
 {
 	const struct pin_meta *entry = pin_find_metadata(pin, KEY_AUTHOR);

@@ -137,6 +137,10 @@ struct version_info {
 	int64_t dated;
 };
 
+/* Returns whether @pin has the metadata of a version, even if that does not fit its CID, as after
+ * damage to either. */
+bool version_has_any_keys(const struct pin *pin);
+
 /* Returns whether the pin was made by writing to files/, and not by another program. */
 static inline bool version_is_made(const struct version_info *info)
 {

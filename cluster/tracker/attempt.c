@@ -150,7 +150,7 @@ void attempt_supply_empty_block(struct tracker *tracker)
 /* Returns whether the public network could have the content. That of files/ comes from members. */
 static bool may_be_outside(const struct op *op)
 {
-	return op->kind == OP_PIN && op->folder == 0;
+	return op->kind == OP_PIN && !op->is_of_files;
 }
 
 bool tracker_pins_wait(struct tracker *tracker)

@@ -132,6 +132,7 @@ struct op {
 	struct cid cid;
 	/* What the pinset required of this peer's Kubo for @cid when the operation was created. */
 	enum want want;
+	bool is_of_files; /* The pin is, or claims to be, a version of files/. */
 	enum proof proof; /* What Kubo's pin would prove, for OP_PIN and OP_KEEP. */
 	/* For a version of files/: a hash of its name, and whether it is present. Otherwise 0. */
 	uint64_t folder;

@@ -100,6 +100,7 @@ static struct op *op_of_pin(struct tracker *tracker, const struct store_txn *txn
 	version_info_read(pin, &version);
 	if (version_is_made(&version))
 		op->folder = hash_short(pin->name.p, pin->name.n) | 1;
+	op->is_of_files = version_is_of_files(&version) || version_has_any_keys(pin);
 	op->is_present = !version_is_earlier(&version);
 	op->proof = verified_proof(tracker, txn, row->serial, pin, status);
 	checks_get(txn, &op->cid, &record);

@@ -126,15 +126,28 @@ connects() {
 }
 
 @test "pins of outside content say that the cluster is private, and arrive when it is opened" {
-	local cid process
+	local cid process version
 	new_member 4 '.ipfs_connector.ipfshttp.pin_timeout = "8s"'
 	run_both 4
 	process=$(pgrep -P "$(pid_of "$(mnt 4)")" -x pinfs)
 	outsider 5
 	cid=$(kubo_add 5 "content outside")
 	echo "{\"origins\": [\"/ip4/$(host_ip 5)/tcp/4001/p2p/$(kubo_on 5 id | jq -r .ID)\"]}" >"$(mnt 4)/pins/$cid.json"
-	wait_for 30 has_problem 4 "^pins wait .* the cluster is private.*: pinfs-kubo public$"
+	# One is a version whose CID was damaged, and the other one is the first state of an edited pin.
+	local -a versions=("$(cid_of damaged)" "$(cid_of earlier)")
+	cat >"$(mnt 4)/batch" <<-EOF
+		{"cid":"${versions[0]}","name":"a","metadata":{"pinfs.cid":"$cid","pinfs.writer":"$(peer_id 4)"}}
+		{"cid":"${versions[1]}","name":"b","expire_at":"$(date -ud tomorrow +%FT%TZ)","metadata":{"replaced":"$(date -u +%FT%TZ)"}}
+	EOF
+	wait_for 30 has_problem 4 "^pins wait .* the cluster is private.* lets anyone read .*: pinfs-kubo public$"
 	wait_for 30 grep "content not found within .* the cluster is private.*: pinfs-kubo public" "$(mnt 4)/status/errors"
+
+	stage "a version of files/ never gets that advice"
+	for version in "${versions[@]}"; do
+		wait_for 30 grep "$version.*content not found" "$(mnt 4)/status/errors"
+		fails grep "$version.*public" "$(mnt 4)/status/errors"
+		rm "$(mnt 4)/pins/$version.json"
+	done
 	fails grep "context canceled" "$(mnt 4)/status/errors"
 
 	switch 4 public | grep "On each of the others, run: pinfs-kubo public"
