@@ -352,7 +352,8 @@ static int describe_top(struct content_task *task, void *arg)
 	if (r == 0)
 		cid_copy(&top->pin, &pin.cid);
 	top->exists = entry ? entry_of(entry).child != 0 : r == 0;
-	unstored_describe(content, task->name, top->unstored, sizeof(top->unstored));
+	top->storing = unstored_describe(content, task->name, top->unstored, sizeof(top->unstored),
+					 &top->failure);
 	return 0;
 }
 

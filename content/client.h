@@ -117,6 +117,15 @@ int client_read(struct client *client, struct content_open *open, uint64_t offse
 /* Closes and frees a file that client_open has opened. */
 void client_close(struct client *client, struct content_open *open);
 
+/* How far storing the local changes of a top-level name has got. */
+enum storing {
+	STORING_DONE,
+	STORING_OPEN,    /* All is stored, but a program has a file open for writing. */
+	STORING_PENDING, /* Some changes are in no version yet. */
+	STORING_COPYING, /* No holder has all content of the version yet. */
+	STORING_FAILED,  /* The last attempt has failed. */
+};
+
 /* The state of a top-level name, which is a name directly in files/. */
 struct client_top {
 	bool exists;    /* The name is visible on this peer, whether it is pinned yet or not. */
@@ -124,6 +133,8 @@ struct client_top {
 	/* A text for the user that says how far storing the name's local changes has got, or "" if
 	 * there is nothing to report. The file status/files of the mount shows the same text. */
 	char unstored[600];
+	enum storing storing; /* the same as a value */
+	struct err failure;   /* the reason for STORING_FAILED */
 };
 
 /* Gets the state of the top-level @name. A name that does not exist is no error. */

@@ -44,7 +44,7 @@ int unstored_explain_draft(struct content *content, const struct inode *draft, s
 	const bool has_path = overlay_path(&content->overlay, draft, &path) == 0;
 
 	err_set(e, draft->draft.flaw == DRAFT_CUT ? -ENOSPC : -EIO,
-		"%.300s %s: write it again, remove it, or store it as it is with touch",
+		"%.300s %s: write it again, store it as it is with touch, or remove it",
 		has_path ? (const char *)path.data : draft->name, flaws[draft->draft.flaw]);
 	buf_deinit(&path);
 	return e->code;
@@ -97,27 +97,33 @@ static const char *error_of(const struct change *change)
 	return change->error ? change->error->msg : strerror(-change->status);
 }
 
-/* Returns the state of @change for status/files, or NULL if there is nothing to report. */
-static const char *state_of(struct content *content, const struct change *change)
+static enum storing state_of(struct content *content, const struct change *change)
 {
 	if (change_is_safe(change))
-		return change_is_written(&content->overlay, change)
-			   ? "stored, but a program has a file open for writing"
-			   : NULL;
+		return change_is_written(&content->overlay, change) ? STORING_OPEN : STORING_DONE;
 	if (change->status < 0)
-		return "not stored yet: ";
-	return change_is_pinned(change) && !change_is_dirty(change)
-		   ? "stored, but no peer has all of its content yet"
-		   : "not stored yet";
+		return STORING_FAILED;
+	return change_is_pinned(change) && !change_is_dirty(change) ? STORING_COPYING
+								    : STORING_PENDING;
 }
 
-void unstored_describe(struct content *content, const char *name, char *out, size_t cap)
+enum storing unstored_describe(struct content *content, const char *name, char *out, size_t cap,
+			       struct err *failure)
 {
+	static const char *const texts[] = {
+		[STORING_DONE] = "",
+		[STORING_OPEN] = "stored, but a program has a file open for writing",
+		[STORING_PENDING] = "not stored yet",
+		[STORING_COPYING] = "stored, but no peer has all of its content yet",
+		[STORING_FAILED] = "not stored yet: ",
+	};
 	const struct change *change = change_find(&content->overlay, name);
-	const char *state = change ? state_of(content, change) : NULL;
+	const enum storing state = change ? state_of(content, change) : STORING_DONE;
 
-	snprintf(out, cap, "%s%s", state ? state : "",
-		 state && change->status < 0 && !change_is_safe(change) ? error_of(change) : "");
+	snprintf(out, cap, "%s%s", texts[state], state == STORING_FAILED ? error_of(change) : "");
+	if (state == STORING_FAILED)
+		err_set(failure, change->status, "%s", error_of(change));
+	return state;
 }
 
 /* The text of status/files while it is built. */
@@ -210,8 +216,7 @@ static int add_name_line(struct content *content, const struct change *change,
 	struct buf line = BUF_INIT(0);
 	int r;
 
-	unstored_describe(content, change->name, state, sizeof(state));
-	if (!*state)
+	if (unstored_describe(content, change->name, state, sizeof(state), NULL) == STORING_DONE)
 		return 0;
 	r = buf_printf(&line, "%s: %s", change->name, state);
 	if (r == 0)

@@ -12,6 +12,8 @@
 
 #include <stddef.h>
 
+#include "content/client.h"
+
 struct content;
 struct err;
 struct inode;
@@ -21,9 +23,10 @@ struct inode;
  * -EIO. */
 int unstored_explain_draft(struct content *content, const struct inode *draft, struct err *e);
 
-/* Writes to @out the text that the file status/files shows for @name, an entry directly in files/.
- * Writes "" if it shows none. */
-void unstored_describe(struct content *content, const char *name, char *out, size_t cap);
+/* Returns how far storing the top-level @name has got, and writes the words of status/files for
+ * that to @out. For STORING_FAILED, also sets @failure. */
+enum storing unstored_describe(struct content *content, const char *name, char *out, size_t cap,
+			       struct err *failure);
 
 /* At shutdown, logs a warning for each entry directly in files/ that still has unstored changes,
  * and for each incompletely written file. Call this function after the threads of content/ have

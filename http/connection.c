@@ -164,6 +164,7 @@ static bool connection_admit(struct http_request *rq)
 	const struct http_config *cfg = rq->server->config;
 	const struct http_head head = http_request_head(rq);
 	enum http_auth auth = http_guard_auth(cfg, head.authorization, &rq->user);
+	struct err refusal;
 	const char *why;
 
 	if (rq->server->interface->is_public || rq->server->interface->is_proxy)
@@ -173,11 +174,16 @@ static bool connection_admit(struct http_request *rq)
 		return false;
 	}
 	why = http_guard_site(cfg, &head);
-	if (why && head.host && strcmp(rq->text, "/") == 0)
+	if (!why)
+		return true;
+	err_set(&refusal, -EACCES, "%s", why);
+	if (why == http_guard_claimable_host)
+		err_suggest(&refusal, ERR_SET_PASSWORD, 0);
+	if (head.host && strcmp(rq->text, "/") == 0)
 		web_refuse_page(rq);
-	else if (why)
-		http_fail(rq, 403, "%s", why);
-	return !why;
+	else
+		http_fail_as(rq, 403, &refusal);
+	return false;
 }
 
 static enum right connection_right(const struct http_route *route)

@@ -188,6 +188,9 @@ static bool is_own_page(const struct http_head *head, bool reads)
 	return head->own_page || (head->fetch_site && strcmp(head->fetch_site, "same-origin") == 0);
 }
 
+const char http_guard_claimable_host[] =
+    "this host name may belong to another site: set a password, or add it to cors_allowed_origins";
+
 const char *http_guard_site(const struct http_config *cfg, const struct http_head *head)
 {
 	bool reads = strcmp(head->method, "GET") == 0 || strcmp(head->method, "HEAD") == 0;
@@ -201,8 +204,7 @@ const char *http_guard_site(const struct http_config *cfg, const struct http_hea
 	if (cfg->credentials.n == 0 && head->host && !head->fetch_site &&
 	    (own || (reads && is_page(head) && !all_read)) &&
 	    !(is_trusted(cfg, head->host) && (!own || is_trusted(cfg, page_host(head)))))
-		return "this host name may belong to another site: set a password, or add it to "
-		       "cors_allowed_origins";
+		return http_guard_claimable_host;
 	if (reads || own || strcmp(head->method, "OPTIONS") == 0)
 		return NULL;
 	if (head->origin

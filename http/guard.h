@@ -65,6 +65,9 @@ enum http_auth http_guard_auth(const struct http_config *cfg, const char *author
  */
 const char *http_guard_site(const struct http_config *cfg, const struct http_head *head);
 
+/* The result of http_guard_site for a request that a password would make safe. */
+extern const char http_guard_claimable_host[];
+
 /* Returns whether the request comes from a page that anybody on the local network could have
  * served: no password is configured, and the page's host name has no dot, or ends in .local, .lan,
  * .internal or .home.arpa. http_guard_site allows such a page, but it must not get the cluster

@@ -8,6 +8,7 @@
 #include "http/guard.h"
 #include "http/headers.h"
 #include "http/internal.h"
+#include "util/json_write.h"
 
 /* After the first request, libmicrohttpd fills the whole buffer of a connection (POOL_BYTES). While
  * there are more connections than this, each is closed after its response, to save memory. */
@@ -152,22 +153,39 @@ static bool is_sending(const struct http_request *rq)
 	       !(length && strtoull(length, NULL, 10) <= SHORT_BYTES);
 }
 
-void http_fail(struct http_request *rq, unsigned status, const char *fmt, ...)
+/* Only the web page gets the remedy, so other clients get the errors of ipfs-cluster-service. */
+static int write_failure(const struct http_request *rq, unsigned status, const char *text,
+			 const struct err *e, struct buf *out)
+{
+	static const char *const remedies[] = {
+		[ERR_UNPACK] = "unpack",
+		[ERR_SAVE_AS_UTF8] = "save_as_utf8",
+		[ERR_CHOOSE_TEXT] = "choose_text",
+		[ERR_ADD_PEERS] = "add_peers",
+		[ERR_ALLOW_REMOVALS] = "allow_removals",
+		[ERR_SET_PASSWORD] = "set_password",
+	};
+	int r;
+
+	if (!e || e->remedy == ERR_NO_REMEDY || !http_request_head(rq).own_page)
+		return rq->server->interface->write_error(out, status, text);
+	r = json_print(out, "{\"code\":%u,\"message\":%s,\"remedy\":%s", status, text,
+		       remedies[e->remedy]);
+	return r < 0 ? r : buf_printf(out, ",\"amount\":%llu}\n", (unsigned long long)e->amount);
+}
+
+static void reply_failure(struct http_request *rq, unsigned status, const char *text,
+			  const struct err *e)
 {
 	const struct http_interface *interface = rq->server->interface;
 	const char *type = interface->error_type ? interface->error_type : "application/json";
 	struct buf body = BUF_INIT(0);
-	char text[1024];
-	va_list ap;
 
-	va_start(ap, fmt);
-	vsnprintf(text, sizeof(text), fmt, ap);
-	va_end(ap);
 	if (rq->live) { /* the status was sent already */
 		http_stream_abort(rq, text);
 		return;
 	}
-	if (interface->write_error(&body, status, text) < 0)
+	if (write_failure(rq, status, text, e, &body) < 0)
 		buf_reset(&body);
 	if (is_sending(rq))
 		http_refuse_rest(rq, status, type, &body);
@@ -176,10 +194,28 @@ void http_fail(struct http_request *rq, unsigned status, const char *fmt, ...)
 	buf_deinit(&body);
 }
 
+void http_fail(struct http_request *rq, unsigned status, const char *fmt, ...)
+{
+	char text[1024];
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(text, sizeof(text), fmt, ap);
+	va_end(ap);
+	reply_failure(rq, status, text, NULL);
+}
+
+void http_fail_as(struct http_request *rq, unsigned status, const struct err *e)
+{
+	const struct err copy = *e; /* @e can be the error of the stream, which an abort sets. */
+
+	reply_failure(rq, status, copy.msg, &copy);
+}
+
 void http_fail_with(struct http_request *rq, int r, const struct err *e)
 {
 	if (e && e->code)
-		http_fail(rq, e->cause == ERR_NOT_PINNED ? 404 : 500, "%s", e->msg);
+		http_fail_as(rq, e->cause == ERR_NOT_PINNED ? 404 : 500, e);
 	else
 		http_fail(rq, 500, "%s", strerror(-r));
 }

@@ -262,6 +262,9 @@ void http_reply_empty(struct http_request *rq, unsigned status);
 void http_fail(struct http_request *rq, unsigned status, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
+/* Replies with @status and the error @e. The web page also gets its remedy. */
+void http_fail_as(struct http_request *rq, unsigned status, const struct err *e);
+
 /* Replies with the message in @e, or with the text of the -errno @r if @e is NULL or unset. The
  * status is 404 for the cause ERR_NOT_PINNED, and otherwise 500. */
 void http_fail_with(struct http_request *rq, int r, const struct err *e);

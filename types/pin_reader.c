@@ -212,8 +212,11 @@ static int feed(struct pin_reader *reader, const void *data, size_t n, pin_reade
 			return ret;
 		text_pos_advance(&reader->pos, text, (size_t)ret);
 	}
-	if (decoded < 0 && why.cause == ERR_CONVERTIBLE)
-		return err_set(e, decoded, "%s > %s", why.msg, reader->target);
+	if (decoded < 0 && why.cause == ERR_CONVERTIBLE) {
+		err_set(e, decoded, "%s > %s", why.msg, reader->target);
+		err_suggest(e, why.remedy, 0);
+		return decoded;
+	}
 	if (decoded < 0)
 		return err_copy(e, decoded, &why);
 	ret = !data && reader->is_line ? end_part(reader, fn, arg, e) : 0;

@@ -12,6 +12,7 @@ __attribute__((format(printf, 4, 0))) static void set(struct err *e, int code, e
 	e->code = code;
 	e->cause = cause;
 	e->quoted_at = 0;
+	err_suggest(e, ERR_NO_REMEDY, 0);
 	vsnprintf(e->msg, sizeof(e->msg), fmt, ap);
 }
 
@@ -33,6 +34,14 @@ int err_set_cause(struct err *e, int code, enum err_cause cause, const char *fmt
 	set(e, code, cause, fmt, ap);
 	va_end(ap);
 	return code;
+}
+
+void err_suggest(struct err *e, enum err_remedy remedy, uint64_t amount)
+{
+	if (!e)
+		return;
+	e->remedy = remedy;
+	e->amount = amount;
 }
 
 int err_copy(struct err *e, int code, const struct err *from)

@@ -18,6 +18,8 @@
  */
 #pragma once
 
+#include <stdint.h>
+
 /* Tells apart errors with the same code, for callers that act on the difference. No caller may
  * search the message for that. */
 enum err_cause {
@@ -33,6 +35,18 @@ enum err_cause {
 	ERR_EXPIRED,      /* A new expiry is in the past. */
 };
 
+/* What a user can do about an error. The message says that for a shell, and the web page has its
+ * own words for each value. Unlike the cause, the remedy also holds for a larger operation. */
+enum err_remedy {
+	ERR_NO_REMEDY,
+	ERR_UNPACK,         /* The input is compressed. */
+	ERR_SAVE_AS_UTF8,   /* The input has another encoding. */
+	ERR_CHOOSE_TEXT,    /* The input is binary. */
+	ERR_ADD_PEERS,      /* @amount more peers have to take a copy. */
+	ERR_ALLOW_REMOVALS, /* The mass-removal limit needs an allowance of @amount pins. */
+	ERR_SET_PASSWORD,   /* The host name of a request may belong to another site. */
+};
+
 /* An error with a message for users. */
 struct err {
 	int code; /* a negative errno, or 0 if no error is set */
@@ -40,6 +54,8 @@ struct err {
 	enum err_cause cause;
 	/* If @msg quotes the error of another program, the offset of that text. Otherwise 0. */
 	unsigned quoted_at;
+	enum err_remedy remedy;
+	uint64_t amount;
 };
 
 /* Stores @code and the formatted message in @e, unless @e is NULL. Returns @code, so that callers
@@ -49,6 +65,9 @@ int err_set(struct err *e, int code, const char *fmt, ...) __attribute__((format
 /* Works like err_set, and also stores @cause. */
 int err_set_cause(struct err *e, int code, enum err_cause cause, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
+
+/* Gives the error in @e a remedy, unless @e is NULL. */
+void err_suggest(struct err *e, enum err_remedy remedy, uint64_t amount);
 
 /* Copies @from to @e, with @code in place of its code, unless @e is NULL. Returns @code. */
 int err_copy(struct err *e, int code, const struct err *from);

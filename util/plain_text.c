@@ -16,6 +16,7 @@ struct signature {
 	enum plain_encoding encoding; /* PLAIN_UNDECIDED rejects the file with @reason */
 	const char *reason;
 	const char *command; /* prints a rejected file as plain text; may be NULL */
+	enum err_remedy remedy;
 };
 
 #define WEB_PAGE "a web page: save the table in it as CSV"
@@ -23,18 +24,23 @@ struct signature {
 /* If one signature is a prefix of another, the longer one comes first. */
 static const struct signature signatures[] = {
 	{ "\xef\xbb\xbf", 3, PLAIN_UTF8, NULL, NULL },
-	{ "\xff\xfe\0\0", 4, PLAIN_UNDECIDED, "UTF-32 text: convert it", "iconv -t UTF-8 FILE" },
-	{ "\0\0\xfe\xff", 4, PLAIN_UNDECIDED, "UTF-32 text: convert it", "iconv -t UTF-8 FILE" },
+	{ "\xff\xfe\0\0", 4, PLAIN_UNDECIDED, "UTF-32 text: convert it", "iconv -t UTF-8 FILE",
+	  ERR_SAVE_AS_UTF8 },
+	{ "\0\0\xfe\xff", 4, PLAIN_UNDECIDED, "UTF-32 text: convert it", "iconv -t UTF-8 FILE",
+	  ERR_SAVE_AS_UTF8 },
 	{ "\xff\xfe", 2, PLAIN_UTF16_LE, NULL, NULL },
 	{ "\xfe\xff", 2, PLAIN_UTF16_BE, NULL, NULL },
-	{ "\x1f\x8b", 2, PLAIN_UNDECIDED, "gzip data: decompress it first", "gzip -dc FILE" },
-	{ "\x28\xb5\x2f\xfd", 4, PLAIN_UNDECIDED, "zstd data: decompress it first",
-	  "zstd -dc FILE" },
+	{ "\x1f\x8b", 2, PLAIN_UNDECIDED, "gzip data: decompress it first", "gzip -dc FILE",
+	  ERR_UNPACK },
+	{ "\x28\xb5\x2f\xfd", 4, PLAIN_UNDECIDED, "zstd data: decompress it first", "zstd -dc FILE",
+	  ERR_UNPACK },
 	{ "\xfd"
 	  "7zXZ\0",
-	  6, PLAIN_UNDECIDED, "xz data: decompress it first", "xz -dc FILE" },
-	{ "BZh91AY&SY", 10, PLAIN_UNDECIDED, "bzip2 data: decompress it first", "bzip2 -dc FILE" },
-	{ "\x04\x22\x4d\x18", 4, PLAIN_UNDECIDED, "lz4 data: decompress it first", "lz4 -dc FILE" },
+	  6, PLAIN_UNDECIDED, "xz data: decompress it first", "xz -dc FILE", ERR_UNPACK },
+	{ "BZh91AY&SY", 10, PLAIN_UNDECIDED, "bzip2 data: decompress it first", "bzip2 -dc FILE",
+	  ERR_UNPACK },
+	{ "\x04\x22\x4d\x18", 4, PLAIN_UNDECIDED, "lz4 data: decompress it first", "lz4 -dc FILE",
+	  ERR_UNPACK },
 	{ "PK\x03\x04", 4, PLAIN_UNDECIDED,
 	  "a ZIP archive: unpack it first, or save the spreadsheet as CSV", NULL },
 	{ "<!DOCTYPE", 9, PLAIN_UNDECIDED, WEB_PAGE, NULL },
@@ -60,6 +66,8 @@ static size_t detect_encoding(struct plain_text *decoder, const uint8_t *data, s
 			err_set(&decoder->failed, -EINVAL, "%s", signature->reason);
 		else if (n >= signature->n)
 			decoder->encoding = signature->encoding;
+		if (decoder->failed.code < 0)
+			err_suggest(&decoder->failed, signature->remedy, 0);
 		return decoder->encoding == PLAIN_UNDECIDED ? 0 : signature->n;
 	}
 	if (n < 2 && !last)
@@ -104,6 +112,7 @@ static void reject_byte(struct plain_text *decoder, uint8_t byte)
 {
 	err_set(&decoder->failed, -EINVAL,
 		"byte 0x%02x is not UTF-8: save the file as UTF-8, or convert it with iconv", byte);
+	err_suggest(&decoder->failed, ERR_SAVE_AS_UTF8, 0);
 }
 
 /* Rejects the file as binary, because text never contains a zero byte. */
@@ -113,6 +122,7 @@ static void reject_binary(struct plain_text *decoder)
 		"binary data, or UTF-16 after UTF-8 (>> of PowerShell). For the folder of a "
 		"stopped peer, or its unpacked archive: %s --export FOLDER",
 		program_command());
+	err_suggest(&decoder->failed, ERR_CHOOSE_TEXT, 0);
 }
 
 /* Returns the length of the complete characters at @data. */

@@ -234,7 +234,8 @@ static int refuse(struct removal_limit *limit, const struct store_txn *txn, uint
 		(unsigned long long)limit->n_removed, (unsigned long long)limit->pins_before,
 		(unsigned long long)n, (unsigned long long)max_removals(limit),
 		(unsigned long long)limit->refused.allowance);
-	return err_set(e, -EPERM, "%s", limit->refusal.msg);
+	err_suggest(&limit->refusal, ERR_ALLOW_REMOVALS, limit->refused.allowance);
+	return err_copy(e, -EPERM, &limit->refusal);
 }
 
 static int burst_begin(struct removal_limit *limit, const struct store_txn *txn, int64_t now)

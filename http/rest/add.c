@@ -127,7 +127,7 @@ static void add_reply(struct add *add)
 		return;
 	}
 	if (add->error.code) {
-		http_fail(rq, 500, "%s", add->error.msg);
+		http_fail_as(rq, 500, &add->error);
 		return;
 	}
 	http_reply_stream(rq, next_lines, false);

@@ -265,7 +265,7 @@ size_t web_take_dump(struct http_request *rq, const void *data, size_t n)
 	struct err e = { 0 };
 
 	if (dump->fd < 0 && import_feed(dump->import, data, n, &e) < 0)
-		http_fail(rq, 400, "%s", e.msg);
+		http_fail_as(rq, 400, &e);
 	return n;
 }
 
@@ -289,7 +289,7 @@ static void web_dump_ended(struct web_dump *dump)
 	struct cluster_request *peer_rq;
 
 	if (dump->status < 0) {
-		http_fail(dump->rq, 400, "%s", dump->error.msg);
+		http_fail_as(dump->rq, 400, &dump->error);
 		return;
 	}
 	peer_rq = cluster_import_new(dump->import, false);

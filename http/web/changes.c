@@ -46,7 +46,7 @@ size_t web_take_batch(struct http_request *rq, const void *data, size_t n)
 	struct err e = { 0 };
 
 	if (batch_feed(rq->arg, data, n, &e) < 0)
-		http_fail(rq, 400, "%s", e.msg);
+		http_fail_as(rq, 400, &e);
 	return n;
 }
 
@@ -105,7 +105,7 @@ void web_post_batch(struct http_request *rq)
 	struct err e = { 0 };
 
 	if (batch_finish(rq->arg, &e) < 0) {
-		http_fail(rq, 400, "%s", e.msg);
+		http_fail_as(rq, 400, &e);
 	} else if (batch_changes(rq->arg) == 0) {
 		http_fail(rq, 400, "there is no CID in the text");
 	} else {

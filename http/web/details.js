@@ -2,7 +2,7 @@
 import { CHANGED } from './changes.js';
 import { folder } from './folder.js';
 import { button, closeDialogs, contentLink, element, fail, identifier, openDialog, say, showRows, state, table, time, update } from './page.js';
-import { ignore, json, keep } from './peer.js';
+import { addFaults, ignore, json, keep } from './peer.js';
 import { editPins, retryPins, unpinAll } from './selection.js';
 import { canShare, followSharing, share, SHARE, SHARE_HINT } from './share.js';
 import { date, fromNow, moment, number, shortId, size } from './words.js';
@@ -40,6 +40,7 @@ export function details(cid, signal, closed) {
 
 		const { replaced, ...metadata } = stored.metadata || {};
 
+		await addFaults(Object.values(peers), here.signal);
 		pin = stored;
 		tools.hidden = false;
 		update(box.querySelector('h2'), pin.name || 'Pin without a name');
@@ -54,7 +55,7 @@ export function details(cid, signal, closed) {
 		}).filter(([, value]) => value).map(([name, value]) => [element('dt', {}, name), element('dd', {}, value)]));
 		showRows(holders.tBodies[0], Object.entries(peers).sort(([, a], [, b]) => a.peername.localeCompare(b.peername)),
 			([id]) => id, ([id, peer]) => [
-				['name', peer.peername || shortId(id)], ['status', state(peer.status, peer.error)], ['time', time(peer.timestamp)],
+				['name', peer.peername || shortId(id)], ['status', state(peer)], ['time', time(peer.timestamp)],
 				['time checked', time(peer.checked) || (peer.status === 'pinned' ? 'not known' : '')]]);
 	}
 

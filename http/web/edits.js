@@ -185,7 +185,8 @@ export async function restoreAll(versions, done = () => {}) {
 	}
 }
 
-function restoreEach(versions) {
+/** Restores these paths of earlier versions without a question, and offers to undo that. */
+export function restoreEach(versions) {
 	return changeEach(versions, {
 		change: restore,
 		undo: (steps) => steps.every(Boolean) && (() => inTurn([...steps].reverse(), (step) => step())),

@@ -126,6 +126,23 @@ struct tops {
 	json_t *objects;
 };
 
+static void add_storing(json_t *object, const struct client_top *top)
+{
+	static const char *const names[] = {
+		[STORING_OPEN] = "open",
+		[STORING_PENDING] = "pending",
+		[STORING_COPYING] = "copying",
+		[STORING_FAILED] = "failed",
+	};
+
+	if (top->storing == STORING_DONE)
+		return;
+	json_object_set_new(object, "unstored", shown_text(top->unstored));
+	json_object_set_new(object, "storing", json_string(names[top->storing]));
+	if (top->storing == STORING_FAILED)
+		json_object_set_new(object, "failure", shown_text(top->failure.msg));
+}
+
 static int describe_top(struct job *job, const char *name, const struct client_entry *entry,
 			json_t *object, struct tops *tops)
 {
@@ -136,8 +153,7 @@ static int describe_top(struct job *job, const char *name, const struct client_e
 
 	if (r < 0)
 		return r;
-	if (*top.unstored)
-		json_object_set_new(object, "unstored", shown_text(top.unstored));
+	add_storing(object, &top);
 	if (!cid_defined(&top.pin) || files_read_version(job, &top.pin, &version) < 0)
 		return 0;
 	files_set_version(object, &version);

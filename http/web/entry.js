@@ -1,9 +1,8 @@
 // One file or folder in the view "Files": its row, and what can be done with it.
-import { advice } from './advice.js';
+import { errorText } from './advice.js';
 import { openCopies } from './copies.js';
 import { removeAll, rename, restoreAll } from './edits.js';
 import { openHistory } from './history.js';
-import { storingFailure } from './listing.js';
 import { openMenu } from './menu.js';
 import { button, element, icon, isReadOnly, time, update } from './page.js';
 import { contentAddress, download, isPicture, join, shown, versionOf } from './paths.js';
@@ -12,15 +11,15 @@ import { canShare, SHARE, shareFile } from './share.js';
 import { transfer } from './transfer.js';
 import { copies, size } from './words.js';
 
+const STORING = { failed: ['bad', 'not stored'], open: ['wait', 'being written'], copying: ['wait', 'being copied'], pending: ['wait', 'being stored'] };
 const CONFLICT_COPY = /\.conflict-.+-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\dZ/s;
 
 /** Whether a name directly in files/ is stored in the cluster. */
 export function storingState(entry) {
-	const { unstored, unavailable } = entry;
-	const [kind, text] = storingFailure(entry) ? ['bad', 'not stored'] : /open for writing/.test(unstored) ? ['wait', 'being written']
-		: /^stored/.test(unstored) ? ['wait', 'being copied'] : unstored ? ['wait', 'being stored'] : unavailable ? ['wait', 'not here yet'] : ['good', 'stored'];
+	const { unstored, storing, unavailable } = entry;
+	const [kind, text] = STORING[storing] ?? (unavailable ? ['wait', 'not here yet'] : ['good', 'stored']);
 
-	return element('span', { class: `state ${kind}`, title: unstored && advice(unstored).text }, text);
+	return element('span', { class: `state ${kind}`, title: unstored && errorText(unstored) }, text);
 }
 
 /** "2 of 3" for a name directly in files/. @suffix follows the numbers. */

@@ -1,7 +1,7 @@
 // The event log of the peer, which the overview shows on request.
-import { advice } from './advice.js';
+import { statusText } from './advice.js';
 import { button, element, showRows, table, time } from './page.js';
-import { ignore, json } from './peer.js';
+import { addFaults, ignore, json } from './peer.js';
 import { count, number, shortId, stateText, visible } from './words.js';
 
 const READ_EVERY_MS = 10000;
@@ -46,6 +46,7 @@ export function eventLog(signal) {
 
 		if (fresh.some(({ peer, peername }) => peer && !peername && !names[peer]))
 			names = (await json('GET', 'health/graph', { signal })).id_to_peername || names;
+		await addFaults(fresh, signal);
 		if (after !== asked)
 			return; // Another call has added these events meanwhile.
 		for (const event of fresh)
@@ -77,6 +78,6 @@ function cells(event) {
 		['muted', time(event.time)],
 		['', kind(event)],
 		['', event.cid ? element('a', { href: `#pins?cid=${event.cid}` }, text) : text,
-			event.error ? element('span', { class: 'reason bad' }, advice(event.error).text) : null],
+			event.error ? element('span', { class: 'reason bad' }, statusText(event.error, event.fault)) : null],
 	];
 }

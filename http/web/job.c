@@ -148,7 +148,7 @@ static void reply_error(struct job *job)
 			  "installs it on the machine of the peer.",
 			  program_kubo_command());
 	else
-		http_fail(job->rq, status, "%s", job->client.error.msg);
+		http_fail_as(job->rq, status, &job->client.error);
 }
 
 static int next_bytes(struct http_request *rq, struct buf *out, struct err *e)

@@ -1,6 +1,6 @@
 // The names in one folder of files/ and their attributes, as they change. Of a large folder, only the attributes of the
 // rows in view are fetched.
-import { advice } from './advice.js';
+import { errorText } from './advice.js';
 import { route, shown } from './paths.js';
 import { ignore, json, keep, pause } from './peer.js';
 
@@ -48,9 +48,7 @@ export async function entriesOf(path, names, signal) {
 
 /** Why the changes of a name directly in files/ cannot be stored; "" if nothing has failed. */
 export function storingFailure(entry) {
-	const [, reason] = /not stored yet: (.*)/s.exec(entry?.unstored) || [];
-
-	return reason ? advice(reason).text : '';
+	return entry?.failure ? errorText(entry.failure) : '';
 }
 
 /** Without case and accents, for searching. */

@@ -1,6 +1,5 @@
 // The table of the overview, with a row for each machine: how far it is behind, its space, and its last check.
 import { element, showRows, table, time } from './page.js';
-import { isFailing } from './verdict.js';
 import { clock, count, listed, nameOf, number, size } from './words.js';
 
 const COLUMNS = ['Machine', 'State', 'Free space', 'Last check of all copies'];
@@ -38,13 +37,13 @@ function label(kind, text) {
 function stateOf({ peer, machine, noun }) {
 	if (!peer.up)
 		return offline(peer, machine?.lacking, noun);
-	if (isFailing(peer))
+	if (peer.failing)
 		return label('bad', 'has a problem');
 	if (!machine?.answered)
 		return label('', 'online, no report yet');
 	if (machine.lacking.count > 0)
 		return behind(peer, machine, noun);
-	return [label('good', 'up to date'), machine.wanted === 0 && note('It holds no copies.')];
+	return [label('good', 'up to date'), machine.wanted === 0 && note('Nothing is allocated to it.')];
 }
 
 function offline({ since, maintenance }, lacking, noun) {

@@ -1,12 +1,12 @@
 // The overview: whether the files are safe, the problems, the machines, the conflicts, and the latest changes.
-import { advice } from './advice.js';
 import { conflictList } from './conflicts.js';
 import { eventLog } from './events.js';
 import { addMachineButton } from './invite.js';
 import { latestChanges } from './latest.js';
 import { machineList } from './machines.js';
-import { element, remedies, update } from './page.js';
+import { element, update } from './page.js';
 import { json, keep } from './peer.js';
+import { problemList } from './problems.js';
 import { problemsOf, verdict } from './verdict.js';
 import { count, number } from './words.js';
 
@@ -68,13 +68,7 @@ export function show(main, query, signal) {
 }
 
 function banner({ kind, text }, problems) {
-	return element('div', { class: `verdict is-${kind}` }, element('p', {}, text), problems.length > 0 && element('ul', {}, problems.map(problem)));
-}
-
-function problem(line) {
-	const { text, ...help } = advice(line);
-
-	return element('li', {}, text, ' ', remedies(help));
+	return element('div', { class: `verdict is-${kind}` }, element('p', {}, text), problems.length > 0 && problemList(problems));
 }
 
 /** The pins are counted by their status in the whole cluster without earlier versions or, until that is known, on this peer. */

@@ -1,9 +1,9 @@
 // Elements, messages and dialogs.
 // Text from users and from other peers only ever becomes text nodes and attribute values. Marks that change
 // its direction are made visible here, so that no view can forget that.
-import { advice } from './advice.js';
+import { statusText } from './advice.js';
 import { request } from './peer.js';
-import { date, fromNow, shortId, stateKind, stateText, visible } from './words.js';
+import { count, date, fromNow, shortId, stateKind, stateText, visible } from './words.js';
 
 const MESSAGE_MS = 8000;
 const UNDO_MS = 60000;
@@ -78,14 +78,16 @@ export function fail(error, again, ...more) {
 	messagePlace().classList.add('failure');
 }
 
-/** The link and the buttons for what helps: an advice of the peer (see advice.js), or another attempt, { text, run }. */
-export function remedies({ link, action, retry }, again = () => say(`${action.text}: done.`)) {
+/** The buttons for what helps after a refusal: its remedy, or another attempt, { text, run }. */
+function remedies({ remedy, amount, retry }, again) {
+	async function allow() {
+		await request('POST', `state/allow/${amount}`);
+		await (again ? again() : say('The removal is allowed. Repeat it now.'));
+	}
+
 	return [
-		link && element('a', { href: link.href }, link.text),
-		action && button(action.text, '', async () => {
-			await request(action.method, action.path);
-			await again();
-		}),
+		remedy === 'allow_removals' && button('Allow the removal …', '', () => ask('Allow the removal?',
+			`This lets any program remove up to ${count(amount, 'pin')} from all machines.`, 'Allow the removal', allow)),
 		retry && button(retry.text, '', () => retry.run(again)),
 	].filter(Boolean);
 }
@@ -165,9 +167,9 @@ export function closeDialogs() {
 		dialog.close();
 }
 
-/** Asks before a change that cannot be undone by a button. */
-export function ask(title, text, answer, action) {
-	const box = openDialog(title, [element('p', {}, text), element('div', { class: 'row' }, button(answer, 'danger', async () => {
+/** Asks before a change that cannot be undone by a button. @details: further elements. */
+export function ask(title, text, answer, action, details = []) {
+	const box = openDialog(title, [element('p', {}, text), ...details, element('div', { class: 'row' }, button(answer, 'danger', async () => {
 		await action();
 		box.close();
 	}))]);
@@ -189,12 +191,10 @@ export function icon(name) {
 	return svg('svg', { class: name === 'folder' ? 'icon folder' : 'icon', viewBox: '0 0 24 24', 'aria-hidden': 'true' }, svg('path', { d: icons[name] }));
 }
 
-/** The status of a pin, and the reason if it failed. @isBrief: only the first sentence. */
-export function state(status, error, isBrief) {
-	const text = error && advice(error).text;
-
+/** The status of a pin, and the reason if it failed. @isBrief leaves out the advice. */
+export function state({ status, error, fault }, isBrief) {
 	return element('span', { class: `state ${stateKind(status)}` }, stateText(status),
-		error ? element('span', { class: 'reason' }, isBrief ? text.replace(/(?<=\.) .*/s, '') : text) : null);
+		error ? element('span', { class: 'reason' }, statusText(error, fault, isBrief)) : null);
 }
 
 /** A link to the content of a pin, or to a file at @path in it, which opens beside this page. */

@@ -1,7 +1,9 @@
 // Requests to the peer.
-import { advice } from './advice.js';
+import { refusalText } from './advice.js';
 
 const AT_ONCE = 4;
+const FAULTS_AT_ONCE = 200;
+const TOO_LARGE = 'This is too large for a program between this page and the peer, such as nginx. Its administrator can raise the limit.';
 
 /** Without a name and a password, as in http://ann:secret@host/, with which browsers send no requests. */
 export function address(path) {
@@ -32,22 +34,37 @@ export async function request(method, path, options = {}) {
 /** The error for an answer that is not 2xx. Other programs between browser and peer answer with pages. */
 function refusal(status, statusText, type, body) {
 	const isPage = type?.startsWith('text/html');
-	let answer = { message: (!isPage && body.trim()) || `The request was refused: ${status} ${statusText}` };
+	const byStatus = status === 413 ? TOO_LARGE : `The request was refused: ${status} ${statusText}`;
+	let answer = { message: (!isPage && body.trim()) || byStatus };
 
 	try {
 		answer = JSON.parse(answer.message);
 	} catch {
 		// not JSON: the text itself is the reason
 	}
-	const { text, ...help } = advice(answer.message);
+	const { allow, remedy, amount } = answer;
 
-	return Object.assign(new Error(text), help, { status, allow: answer.allow });
+	return Object.assign(new Error(refusalText(answer)), { status, allow, remedy, amount });
 }
 
 export async function json(method, path, options) {
 	const text = await (await request(method, path, options)).text();
 
 	return text ? JSON.parse(text) : null;
+}
+
+/** Gives each of these statuses or events that has an error its fault, which only the peer reads from that text. */
+export async function addFaults(items, signal) {
+	const failed = items.filter(({ error }) => error);
+
+	for (let start = 0; start < failed.length; start += FAULTS_AT_ONCE) {
+		const batch = failed.slice(start, start + FAULTS_AT_ONCE);
+		// Without its fault, an error is shown as it is.
+		const faults = await json('POST', 'web/faults', { body: JSON.stringify(batch.map(({ error }) => error)), signal }).catch(ignore);
+
+		signal.throwIfAborted();
+		batch.forEach((item, i) => { item.fault = faults?.[i]; });
+	}
 }
 
 /** Sends a large @body, and returns the text of the answer. @progress gets the bytes sent so far, which fetch does not report. */

@@ -18,6 +18,7 @@
 #include "http/internal.h"
 #include "http/web/web.h"
 #include "ipfs/kubo.h"
+#include "types/status_fault.h"
 #include "util/clock.h"
 #include "util/rfc3339.h"
 
@@ -92,9 +93,14 @@ static void web_add_member(struct cluster *cluster, struct web_peers *peers,
 	json_object_set(j, "version", json_object_get(member, "version"));
 	json_object_set_new(j, "self", json_boolean(self));
 	if (json_is_true(json_object_get(j, "up"))) {
+		json_t *error = web_error_of(member, json_is_integer(json_object_get(j, "used")));
+		const enum status_fault fault =
+		    status_fault(json_string_value(error), json_string_length(error));
+
 		json_object_set_new(j, "since", json_string(""));
-		json_object_set(j, "error",
-				web_error_of(member, json_is_integer(json_object_get(j, "used"))));
+		json_object_set(j, "error", error);
+		json_object_set_new(j, "failing",
+				    json_boolean(fault != FAULT_NONE && fault != FAULT_NOT_ASKED));
 		json_object_set_new(
 		    j, "connected",
 		    link_view_connected(links, peer, json_object_get(member, "cluster_peers")));

@@ -1,8 +1,9 @@
 // The peers of the cluster: their state, their space, and their connections as a picture.
-import { advice } from './advice.js';
+import { errorText } from './advice.js';
 import { addMachineButton } from './invite.js';
 import { ask, button, element, identifier, openDialog, say, showRows, svg, table, update } from './page.js';
 import { json, keep, request } from './peer.js';
+import { askToCollect } from './problems.js';
 import { clock, count, fromNow, nameOf as name, size } from './words.js';
 
 const LABELS_MAX = 40; // more would cover each other
@@ -29,7 +30,7 @@ export function show(main, query, signal) {
 			['connected', peer.up ? others(peer, peers) : ''],
 			['version', peer.version || ''],
 			['tools edits', toolOf(peer, 'Maintenance', maintain), peer.self
-				? toolOf(peer, 'Free up space', collect) : toolOf(peer, 'Take out of service', takeOut)],
+				? toolOf(peer, 'Free up space', askToCollect) : toolOf(peer, 'Take out of service', takeOut)],
 		]);
 		update(drawing, peers.length > 1 ? [element('h2', {}, 'Connections'), picture(peers)] : '');
 	}, signal);
@@ -81,14 +82,6 @@ function maintain(peer) {
 				maintenance ? choose('End it', 0, 'primary') : null)]);
 }
 
-function collect() {
-	ask('Free up space in Kubo?', 'The Kubo of this peer deletes all content that is not pinned. Pins that were removed lately cannot be brought back then, unless another peer has their content.',
-		'Free up space', async () => {
-			await request('POST', 'ipfs/gc?local=true');
-			say('Kubo has deleted what is not pinned.');
-		});
-}
-
 /** The button stays when the row changes, so that its action needs the present state of the peer. */
 function toolOf(peer, text, action) {
 	const present = async () => (await json('GET', 'web/peers')).find(({ id }) => id === peer.id);
@@ -101,7 +94,7 @@ function stateOf({ up, since, error, maintenance }) {
 
 	return element('span', { class: `state ${kind}` }, up ? 'online' : 'offline', up || !since ? '' : ` since ${clock(since)}`,
 		maintenance ? element('span', { class: 'reason muted' }, `in maintenance until ${clock(maintenance)}`) : null,
-		error ? element('span', { class: 'reason' }, advice(error).text) : null);
+		error ? element('span', { class: 'reason' }, errorText(error)) : null);
 }
 
 /** @all: bytes on all peers, of which the peer has a share. */

@@ -3,7 +3,7 @@ import { openAdd } from './add.js';
 import { CHANGED } from './changes.js';
 import { details } from './details.js';
 import { button, contentLink, element, icon, identifier, showRows, state, time, update } from './page.js';
-import { address, forEach, ignore, json, keep } from './peer.js';
+import { addFaults, address, forEach, ignore, json, keep } from './peer.js';
 import { actions, retryAllFailed } from './selection.js';
 import { copies, count, number, size } from './words.js';
 
@@ -108,6 +108,8 @@ export function show(main, query, signal) {
 			body.closest('table').ariaBusy = 'true';
 		try {
 			const answer = await json('GET', `web/pins?${parametersOf(view)}`, { signal: mine.signal });
+
+			await addFaults(answer.pins, mine.signal);
 			const place = new Map(pins.map(({ cid }, i) => [cid, i]));
 
 			({ pins } = answer);
@@ -142,7 +144,7 @@ export function show(main, query, signal) {
 			['name', element('a', { href: pin.href, class: pin.name ? '' : 'muted' }, name),
 				pin.replaced ? element('span', { class: 'reason muted' }, 'earlier version, replaced ', time(pin.replaced)) : null],
 			['cid', identifier(pin.cid, 'CID'), contentLink(pin.cid, pin.name, icon('open'), { class: 'open', 'aria-label': `Open the content of ${name}`, title: 'Open' })],
-			['status', state(pin.status, pin.error, true)],
+			['status', state(pin, true)],
 			['copies', copies(pin)],
 			['size', pin.size || ''],
 			['expires', time(pin.expire_at)],

@@ -71,8 +71,8 @@ async function rewind(time, report) {
 		}));
 }
 
-/** Opens the dialog, which previews each chosen time. */
-export function openRewind() {
+/** Opens the dialog, which previews each chosen time. It begins with the time @proposed, if there is one. */
+export function openRewind(proposed) {
 	// A typed second includes the changes within it, because the history shows whole seconds.
 	const field = element('input', { type: 'datetime-local', step: 1, max: '9999-12-31T00:00', input: () => {
 		times.value = '';
@@ -129,5 +129,9 @@ export function openRewind() {
 	}
 
 	box.classList.add('rewind');
+	if (proposed) {
+		field.value = localTime(proposed);
+		choose(proposed);
+	}
 	timesOfChanges().then((all) => times.append(...all.map((time, i) => element('option', { value: time }, labelOf(time, all[i - 1], all[i + 1])))), ignore);
 }

@@ -1,26 +1,24 @@
 // The sentence at the top of the overview: whether the files are safe, and each machine is up to date.
-import { count, listed, nameOf, number } from './words.js';
+import { errorText } from './advice.js';
+import { count, listed, nameOf } from './words.js';
 
-/** The line of health/problems that a peer has while all other machines are switched off. */
-const ALONE = /^not connected to any of the \d+ other trusted peers/;
-
-/** Whether a peer of web/peers, or its Kubo, reports an error. One that was only just asked has a placeholder there. */
-export function isFailing({ up, error }) {
-	return up && Boolean(error) && !error.endsWith('has not answered yet');
+function problem(kind, text, remedy) {
+	return { kind, severity: 'error', text, facts: {}, remedies: [{ kind: remedy, effect: 'safe', text: [] }] };
 }
 
 /**
- * Returns the problems of the cluster: the lines of health/problems, and the failures on other machines. A machine that
- * is offline is no problem in itself. @pins is undefined until the whole cluster was counted.
+ * Returns the problems of the cluster: those of this peer, and the failures on other machines. A machine that is offline
+ * is no problem in itself. @pins is undefined until the whole cluster was counted.
  */
 export function problemsOf(state, peers, pins) {
 	const isAnyOffline = peers.some(({ up }) => !up);
 	const failed = pins?.pin_error ?? 0;
 
 	return [
-		...state.problems.filter((line) => !(isAnyOffline && ALONE.test(line)) && !(failed > 0 && line.startsWith('pins in error'))),
-		...peers.filter((peer) => !peer.self && isFailing(peer)).map((peer) => `${nameOf(peer)}: ${peer.error}`),
-		...failed > 0 ? [`failed pins: ${number(failed)}; see status/errors`] : [],
+		...state.reports.filter(({ kind }) => !(isAnyOffline && kind === 'not_connected') && !(failed > 0 && kind === 'pins_failed')),
+		...peers.filter((peer) => !peer.self && peer.failing)
+			.map((peer) => problem('peer_failing', [{ text: nameOf(peer) }, ': ', { text: errorText(peer.error) }], 'show_peers')),
+		...failed > 0 ? [problem('pins_failed', ['Failed pins: ', { number: failed }], 'show_failed_pins')] : [],
 	];
 }
 

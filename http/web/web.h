@@ -289,3 +289,13 @@ size_t web_take_batch(struct http_request *rq, const void *data, size_t n);
 
 /* Commits the batch once the request body is complete, and replies with the result. */
 void web_post_batch(struct http_request *rq);
+
+/* ---- reports.c ---- */
+
+/* Handles POST /web/faults. The body is an array with the error texts of statuses. The reply has an
+ * entry for each: {"kind":"damaged","path":...}, {"kind":"awaits_kubo","error":...}, or null. */
+void web_post_faults(struct http_request *rq);
+
+/* Handles GET /web/files/garbage: names the folders whose records a garbage collection of the owner
+ * would end. Those in "last_states" are not in the pinset any more, unlike "earlier_states". */
+void web_get_garbage(struct http_request *rq);

@@ -43,7 +43,9 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 	[PROBLEM_FILE_UNFINISHED] = {
 		"file_unfinished", SEVERITY_ERROR,
 		"files/{path} {reason}",
-		{ { ": ", "write it again, remove it, or store it as it is with touch" } },
+		{ { ": ", "write it again, store it as it is with touch",
+		    .page = "write it again, or store it as it is with touch" },
+		  { ", or ", "remove it", DESTROYS("deletes what was written to that file") } },
 	},
 	[PROBLEM_MORE_UNSTORED] = {
 		"more_unstored", SEVERITY_ERROR,

@@ -29,4 +29,6 @@ if node.found()
   foreach name : ['advice', 'verdict']
     test('http/' + name, node, args: [files(name + '.mjs'), meson.project_source_root()], suite: one_thread)
   endforeach
+  test('http/problems', node, suite: one_thread, args: [files('problems.mjs'), meson.project_source_root(),
+    executable('all_problems', 'all_problems.c', dependencies: types_dep)])
 endif

@@ -1,0 +1,128 @@
+// The problems in the overview, each with its remedies. The kind of a remedy alone chooses its link or button, and its
+// effect decides whether the page asks first. types/problem_text.h describes the values.
+import { capitalized, simplified } from './advice.js';
+import { restoreEach } from './edits.js';
+import { ask, button, element, say } from './page.js';
+import { shown } from './paths.js';
+import { json, request } from './peer.js';
+import { openRewind } from './rewind.js';
+import { count, listed, moment, number } from './words.js';
+
+const SEVERITIES = ['alarm', 'error', 'warning', 'notice'];
+const NAMED_MAX = 100;
+
+const LINKS = {
+	show_failed_pins: ['Show the failed pins', '#pins?status=error'],
+	show_peers: ['Show the peers', '#peers'],
+	import: ['Show the backups', '#backup'],
+};
+
+/** For each kind of remedy, the name of its button, and what it does for a problem. @losses finds out what would go. */
+const ACTIONS = {
+	rewind: { name: 'Bring them back', run: ({ facts }) => openRewind(new Date(facts.time).toISOString()) },
+	restore_removed: { name: 'Bring them back', run: ({ facts }) => restoreRemoved(facts.time) },
+	dismiss: { name: 'Dismiss', run: ({ kind }) => send('POST', `health/dismiss/${kind}`, 'The report has ended on this machine. Nothing was deleted.') },
+	repin: { name: 'Replace lost copies', run: () => send('POST', 'peers/repin', 'The other peers make the missing copies.') },
+	allow_removals: { name: 'Allow the removal', run: ({ facts }) => send('POST', `state/allow/${facts.allowance}`, 'The removal is allowed. Repeat it now.') },
+	remove_peer: { name: 'Remove this peer', run: ({ facts }) => send('DELETE', `peers/${facts.peer.id}`, 'The peer was removed.') },
+	collect: { name: 'Free up space', losses: garbage, run: () => send('POST', 'ipfs/gc?local=true', 'Kubo has deleted what is not pinned.') },
+};
+
+async function send(method, path, done) {
+	await request(method, path);
+	say(done);
+}
+
+async function restoreRemoved(since) {
+	const { removed } = await json('GET', 'web/files/removed');
+	const wanted = removed.filter((one) => !one.moved && new Date(one.removed) >= new Date(since));
+
+	if (wanted.length === 0)
+		say('Nothing is left to bring back.');
+	else
+		await restoreEach(wanted.map(({ path }) => path));
+}
+
+/** Names the folders of which a collection deletes the copy that this machine has kept. */
+async function garbage() {
+	const { last_states: last, earlier_states: earlier } = await json('GET', 'web/files/garbage');
+
+	return [
+		last.length > 0 && element('div', { class: 'warning' }, `${count(last.length, 'removed folder')} can then no longer be brought back from this machine:`,
+			element('ul', {}, last.slice(0, NAMED_MAX).map((name) => element('li', {}, shown(name))),
+				last.length > NAMED_MAX && element('li', {}, `and ${number(last.length - NAMED_MAX)} more`))),
+		earlier.length > 0 && element('p', {}, `This machine also loses states in the history of ${listed(earlier.map(shown))}.`),
+		last.length + earlier.length === 0 && element('p', {}, 'No folder in "Files" loses anything.'),
+	];
+}
+
+/** Asks before an action that destroys or publishes something. @harm completes "This ...". */
+async function askFirst({ name, losses, run }, harm, problem) {
+	ask(`${name}?`, sentence(['This ', ...harm]), name, () => run(problem), await losses?.());
+}
+
+/** Asks whether the Kubo of this peer shall collect its garbage. */
+export function askToCollect() {
+	return askFirst(ACTIONS.collect, ['deletes all content in the Kubo of this peer that is not pinned. '
+		+ 'Pins that were removed lately cannot be brought back then, unless another peer has their content']);
+}
+
+function nodeOf(part, index) {
+	if (typeof part === 'string')
+		return index === 0 ? capitalized(part) : part;
+	if ('number' in part)
+		return number(part.number);
+	if ('time' in part)
+		return moment(part.time);
+	if ('code' in part)
+		return element('code', {}, part.code);
+	return 'error' in part ? simplified(part.error) : part.text;
+}
+
+/** A command at the end gets no full stop, which could be copied with it. */
+function sentence(parts) {
+	const nodes = parts.map(nodeOf);
+	const last = nodes.at(-1);
+	const whole = element('span', {}, nodes, typeof last === 'string' && !last.endsWith('.') && '.');
+
+	whole.normalize(); // Screen readers pause between text nodes.
+	return whole;
+}
+
+function wordsOf({ kind, text, harm }) {
+	return text.length > 0 && element('div', { class: 'remedy' }, sentence(text),
+		harm && !ACTIONS[kind] && [' ', element('strong', {}, sentence(['This ', ...harm]))]);
+}
+
+function controlOf({ kind, effect, harm }, problem) {
+	const action = ACTIONS[kind];
+
+	if (LINKS[kind])
+		return element('a', { href: LINKS[kind][1] }, LINKS[kind][0]);
+	if (!action)
+		return null;
+	if (effect !== 'safe')
+		return button(`${action.name} …`, 'edits', () => askFirst(action, harm, problem));
+	return button(action.name, kind === 'dismiss' ? 'edits' : 'primary edits', () => action.run(problem));
+}
+
+/** What helps comes before "Dismiss", and what does harm comes last. */
+function rank({ kind, effect }) {
+	return effect === 'safe' ? Number(kind === 'dismiss') : 2;
+}
+
+function itemOf(problem) {
+	const { kind, text, facts, remedies } = problem;
+	const controls = [...remedies].sort((a, b) => rank(a) - rank(b)).map((remedy) => controlOf(remedy, problem)).filter(Boolean);
+	const needsShell = remedies.some((remedy) => remedy.text.some((part) => part.code));
+
+	// The facts are in an attribute, so that update() replaces buttons whose facts have changed.
+	return element('li', { 'data-kind': kind, 'data-facts': JSON.stringify(facts) }, sentence(text), remedies.map(wordsOf),
+		needsShell && element('div', { class: 'remedy muted' }, 'Commands are for a terminal on the machine of the peer, in its mounted folder.'),
+		controls.length > 0 && element('div', { class: 'row' }, controls));
+}
+
+/** The list of @problems, the most severe ones first. */
+export function problemList(problems) {
+	return element('ul', {}, [...problems].sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity)).map(itemOf));
+}

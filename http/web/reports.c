@@ -1,0 +1,89 @@
+/* What the page needs to explain a failed pin, and to warn before a garbage collection. */
+#include <errno.h>
+#include <string.h>
+
+#include "cluster/context/options.h"
+#include "http/web/files.h"
+#include "http/web/web.h"
+#include "store/timeline.h"
+#include "types/name.h"
+#include "types/status_fault.h"
+
+/* ---- POST /web/faults ---- */
+
+static json_t *describe_fault(const json_t *text)
+{
+	const char *error = json_string_value(text);
+	const size_t n = json_string_length(text);
+	struct status_damage damage;
+
+	if (status_fault_damage(error, n, &damage))
+		return json_pack("{ssso?}", "kind", "damaged", "path",
+				 json_stringn(damage.path, damage.path_len));
+	if (status_fault(error, n) == FAULT_AWAITS_KUBO)
+		return json_pack("{ssss}", "kind", "awaits_kubo", "error",
+				 error + strlen(STATUS_AWAITS_KUBO));
+	return json_null();
+}
+
+void web_post_faults(struct http_request *rq)
+{
+	json_t *errors = json_loadb((const char *)rq->body.data, rq->body.len, 0, NULL), *faults;
+	int r = 0;
+
+	if (!json_is_array(errors) || json_array_size(errors) > FILES_NAMES_MAX) {
+		json_decref(errors);
+		http_fail(rq, 400, "The body must be a JSON array of at most %d errors.",
+			  FILES_NAMES_MAX);
+		return;
+	}
+	faults = json_array();
+	for (size_t i = 0; r == 0 && i < json_array_size(errors); i++)
+		r = json_array_append_new(faults, describe_fault(json_array_get(errors, i)));
+	http_reply_value(rq, r == 0 ? json_incref(faults) : NULL);
+	json_decref(faults);
+	json_decref(errors);
+}
+
+/* ---- GET /web/files/garbage ---- */
+
+/* Adds the name of @timeline to one list of @reply, if a collection would end any of its records.
+ */
+static int add_name(const struct store_txn *txn, const struct timeline *timeline, json_t *reply)
+{
+	const struct span *last = &timeline->spans[timeline->n - 1];
+	char folder[NAME_FOLDER_MAX + 1], name[NAME_FOLDER_MAX + 1];
+	const char *list = span_is_lost(txn, last) ? "last_states" : "earlier_states";
+
+	record_folder(&last->record, folder);
+	if (!records_have(txn, &(struct record_choice){ .folder = folder, .is_unallocated = true }))
+		return 0;
+	name_shown(folder, strlen(folder), name);
+	return json_array_append_new(json_object_get(reply, list), files_escape(name)) < 0 ? -ENOMEM
+											   : 0;
+}
+
+static int reply_garbage(struct job *job)
+{
+	json_t *reply = json_pack("{s[]s[]}", "last_states", "earlier_states");
+	struct timeline timeline = { .n = 0 };
+	struct store_txn *txn;
+	int r = 0;
+
+	while (r == 0 && (r = store_read(cluster_store(job->cluster), &txn)) == 0) {
+		r = timeline_read_next(txn, &timeline);
+		if (r == 0)
+			r = add_name(txn, &timeline, reply);
+		store_read_end(txn);
+	}
+	timeline_deinit(&timeline);
+	if (r == -ENOENT)
+		return job_reply_value(job, reply);
+	json_decref(reply);
+	return r;
+}
+
+void web_get_garbage(struct http_request *rq)
+{
+	job_start(rq, reply_garbage);
+}
