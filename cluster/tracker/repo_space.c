@@ -469,13 +469,14 @@ static void refuse(struct tracker *tracker, const struct room *room, char ret[ST
 		snprintf(ret, STATUS_ERROR_MAX,
 			 STATUS_NO_ROOM
 			 ": the content does not fit on Kubo's disk, of which %lld MB stay "
-			 "free; free space there, or remove pins",
+			 "free; free space there, or remove pins, which deletes their content",
 			 room_megabytes((int64_t)room_reserve(room)));
 	else
 		snprintf(ret, STATUS_ERROR_MAX,
 			 STATUS_NO_ROOM
 			 ": the content does not fit into Kubo's limit of %lld MB; raise "
-			 "Datastore.StorageMax and restart Kubo, or remove pins",
+			 "Datastore.StorageMax and restart Kubo, or remove pins, which deletes "
+			 "their content",
 			 room_megabytes((int64_t)room->repo_max));
 	if (!space->has_refused || room_for_pins(room) < space->least)
 		space->least = room_for_pins(room);

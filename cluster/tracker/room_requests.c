@@ -78,7 +78,7 @@ int tracker_room_ask(struct tracker *tracker, uint64_t bytes, struct err *e)
 		    "Kubo's disk is nearly full: try again when its garbage is collected");
 	return err_set(e, -ENOSPC,
 		       "Kubo's disk has only %lld MB left, of which %lld MB stay free: free space "
-		       "there, or remove pins",
+		       "there, or remove pins, which deletes their content",
 		       room_megabytes((int64_t)room.disk_free),
 		       room_megabytes((int64_t)room_floor(&room)));
 }

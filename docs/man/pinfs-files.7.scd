@@ -477,7 +477,7 @@ early:
 If a present version has left the pinset or lost its name, _NAME~versions/_
 lists its record. If more than two folders have vanished in that way, or all
 that this peer has held, _health/problems_ has the command that brings them
-back, for a day.
+back, for a day or until you write *folders_vanished* to _health/dismiss_.
 
 Records are not in _pins/_, _by-name/_, _ipfs/kept_ or a dump. They survive
 imports, *rm -r state* and a change of the consensus mode. While a CID has a
@@ -544,7 +544,8 @@ the history to days, but no further.
 make count for the MASS-REMOVAL LIMIT of *pinfs-tree*(7). Removing other names
 is not limited. But if one burst removes more than 100 names, or more than two
 that are over a tenth of all names, _health/problems_ has the command that
-brings them back, for a day. Hidden and temporary names do not count.
+brings them back, for a day or until you write *names_removed* to
+_health/dismiss_. Hidden and temporary names do not count.
 
 *rm -r* in _NAME~versions/_ removes earlier versions, without reading their
 content. If unstored changes need the version, the command waits until they are

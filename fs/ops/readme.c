@@ -53,6 +53,7 @@ static const char readme[] =
     "  add a machine      cat peers/invite\n"
     "  other peers        cat peers/list; echo MULTIADDRESS > peers/add\n"
     "  is it healthy      cat health/ready health/problems\n"
+    "  end an alarm       echo KIND > health/dismiss         (see health/problems.json)\n"
     "  check all copies   echo 1 > ipfs/scrub; cat ipfs/scrub status/damaged\n"
     "  Kubo               cat ipfs/repo.json; echo 1 > ipfs/gc   (deletes removed content for "
     "good)\n";
