@@ -109,7 +109,8 @@ static json_int_t count_missing_blocks(const struct cluster *cluster)
 
 	if (!cluster->consensus || !cluster_sync(cluster, &sync))
 		return 0;
-	return (json_int_t)(sync.lost + (sync.coming >= CATCH_UP_BLOCKS_MIN ? sync.coming : 0));
+	return (json_int_t)sync.lost +
+	       (sync.coming >= CATCH_UP_BLOCKS_MIN ? (json_int_t)sync.coming : 0);
 }
 
 int spot_check_add_to_ping(const struct cluster *cluster, json_t *ping)
