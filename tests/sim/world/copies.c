@@ -254,6 +254,22 @@ int copies_check_healed(struct machine *machine, struct err *e)
 
 /* ---- blocks of copies ---- */
 
+static void find_bad(void *arg, const struct cid *cid, const struct buf *bytes)
+{
+	struct search *search = arg;
+
+	search->n_found += node_copy(search->node, cid)->state != BLOCK_INTACT;
+}
+
+bool copies_are_intact(struct machine *machine)
+{
+	struct search search = { .node = node_of(machine) };
+
+	list_each_entry (struct node_pin, pin, &node_of(machine)->repository.pins, item)
+		blocks_visit_tree(&pin->cid, find_bad, &search);
+	return search.n_found == 0;
+}
+
 static void find_block(void *arg, const struct cid *cid, const struct buf *bytes)
 {
 	struct search *search = arg;

@@ -1,7 +1,7 @@
 /*
  * The judge knows only what users did and saw. It reads no pins and no stamps.
- * docs/dev/simulation.md states its seven rules. settle.c checks rule 3, which needs no history of
- * the writes. copies.c checks rule 6, the only one that looks into the peers.
+ * docs/dev/simulation.md states its rules. settle.c checks the rules 3, 9 and 10, which need no
+ * history of the writes. copies.c and reports.c check the rules 6 and 8, which look into the peers.
  *
  * A *period* lasts from one agreement of all machines (settle.h) to the next. The exceptions that
  * the manual makes hold until the end of the period in which their cause has occurred.

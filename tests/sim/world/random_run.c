@@ -9,6 +9,7 @@
 #include "tests/sim/world/kubo/commands.h"
 #include "tests/sim/world/memory.h"
 #include "tests/sim/world/peer.h"
+#include "tests/sim/world/reports.h"
 #include "tests/sim/world/settle.h"
 #include "tests/sim/world/story.h"
 #include "tests/sim/world/system/chance.h"
@@ -376,6 +377,16 @@ static void expect_quick_arrival(struct machine *machine)
 			expect_within(deadline - time_running(), other, path.s, write);
 }
 
+static void read_the_reports(struct machine *machine)
+{
+	reports_check(machine);
+}
+
+static void look_for_problems(struct machine *machine)
+{
+	expect_problem_if_stuck();
+}
+
 /* ---- backups, dumps and new machines ---- */
 
 /* The snapshot is taken in the middle of work on one folder. */
@@ -520,6 +531,8 @@ static const struct step {
 	{ let_hours_pass, 16, OPTIONAL | ANY_STATE },
 	{ stay_away, 6, OPTIONAL | ANY_STATE | COLLECTS },
 	{ expect_quick_arrival, 8, ANY_STATE },
+	{ read_the_reports, 40 },
+	{ look_for_problems, 15, ANY_STATE },
 	{ back_up_or_restore, 40, OPTIONAL | CRDT_ONLY },
 	{ export_or_import, 25, OPTIONAL },
 	{ reset, 10, OPTIONAL | CRDT_ONLY },
@@ -586,6 +599,7 @@ static void finish(void)
 {
 	set_clocks_right();
 	settle();
+	expect_no_problem_if_whole();
 	if (choose(3) == 0)
 		expect_versions_to_end(8 * DAY + (had_wrong_clock ? 2 * CLOCK_ERROR_MAX : 0));
 	each_machine (machine)

@@ -18,7 +18,8 @@ struct scenario {
 extern const struct scenario scenarios[];
 
 /* The scenarios of the other files, in the same form. */
-extern const struct scenario copy_scenarios[], keeping_scenarios[], forgetting_scenarios[];
+extern const struct scenario copy_scenarios[], keeping_scenarios[], forgetting_scenarios[],
+    report_scenarios[];
 
 /* The scenarios of unit_scenarios.c. */
 extern const struct scenario unit_scenarios[];

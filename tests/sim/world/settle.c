@@ -11,7 +11,9 @@
 #include "tests/sim/world/kubo/node.h"
 #include "tests/sim/world/peer.h"
 #include "tests/sim/world/places.h"
+#include "tests/sim/world/reports.h"
 #include "tests/sim/world/story.h"
+#include "tests/sim/world/system/network.h"
 
 #define POLL_TIME (2 * SECOND)
 #define QUIET_TIME (12 * SECOND) /* longer than a holder waits for its turn to merge */
@@ -23,6 +25,8 @@
 
 /* pinfs lets Kubo drop damaged blocks only once a day, and otherwise asks the user to do that. */
 #define VERIFY_PATIENCE MINUTE
+
+#define STUCK_TIME (5 * MINUTE) /* A machine is stuck if it cannot finish its work for so long. */
 
 static struct buf agreed_tree, agreed_tops;
 
@@ -362,4 +366,98 @@ void expect_versions_to_end(int64_t after)
 	sleep_for(after);
 	await_each_member(check_versions_ended, "earlier versions do not end");
 	tell("all earlier versions have ended");
+}
+
+/* ---- problems ---- */
+
+/* Returns the first problem of @machine, or NULL. */
+static const char *problem_of(struct machine *machine)
+{
+	static struct buf problems;
+
+	files_check_health(machine, &problems);
+	return problems.len > 0 ? (const char *)problems.data : NULL;
+}
+
+static int check_no_problem(struct machine *machine)
+{
+	const char *problem = problem_of(machine);
+
+	if (problem)
+		return err_set(&obstacle, -EAGAIN, "%s says: %s", machine->name, problem);
+	if (reports_miss_copies(machine))
+		return err_set(&obstacle, -EAGAIN, "status/missing of %s has lines", machine->name);
+	return 0;
+}
+
+/* The content of an earlier version or of a record can be lost for good, for example by a restore.
+ */
+bool expect_no_problem_if_whole(void)
+{
+	const int64_t deadline = time_running() + STUCK_TIME;
+
+	each_machine (machine) {
+		while (is_member(machine) &&
+		       !(reports_has_all_copies(machine) && copies_are_intact(machine))) {
+			if (time_running() > deadline) {
+				expect_problem_if_stuck();
+				return false;
+			}
+			wait_for(5 * POLL_TIME);
+		}
+	}
+	await_each_member(check_no_problem, "a whole cluster has a problem");
+	tell("the cluster is whole, and has no problem");
+	return true;
+}
+
+static bool is_running_member(const struct machine *machine)
+{
+	return is_member(machine) && peer_of(machine) && !machine->is_frozen;
+}
+
+/* Returns 0 if @machine has finished its work, and otherwise -EAGAIN. If two connected machines
+ * show different versions, a problem on either one suffices, so *ret_other gets the other one. */
+static int check_finished(struct machine *machine, struct machine **ret_other)
+{
+	static struct buf tops, other_tops;
+
+	if (node_of(machine)->run == 0)
+		return err_set(&obstacle, -EAGAIN, "%s has no Kubo", machine->name);
+	if (list_finished(machine, &tops) < 0)
+		return -EAGAIN;
+	if (!reports_has_all_copies(machine))
+		return err_set(&obstacle, -EAGAIN, "%s lacks a copy", machine->name);
+	each_machine (other) {
+		if (other == machine || !is_running_member(other) ||
+		    network_is_cut(machine, other) || list_finished(other, &other_tops) < 0 ||
+		    have_same_versions(&tops, &other_tops))
+			continue;
+		*ret_other = other;
+		return err_set(&obstacle, -EAGAIN, "%s and %s show different versions",
+			       machine->name, other->name);
+	}
+	return 0;
+}
+
+bool expect_problem_if_stuck(void)
+{
+	bool has_applied = false;
+
+	each_machine (machine) {
+		const int64_t deadline = time_running() + STUCK_TIME;
+		struct machine *other = machine;
+
+		while (is_running_member(machine) && check_finished(machine, &other) < 0) {
+			if (problem_of(machine) || problem_of(other)) {
+				tell("a problem shows that %s", obstacle.msg);
+				has_applied = true;
+				break;
+			}
+			if (time_running() > deadline)
+				give_up("a stuck machine has no problem");
+			wait_for(5 * POLL_TIME);
+		}
+	}
+	return has_applied;
 }

@@ -1,4 +1,5 @@
-/* Checks that wait for the machines: rule 3 of the judge, and what scenarios expect. */
+/* Checks that wait for the machines: the rules 3, 9 and 10 of the judge, and what scenarios expect.
+ */
 #pragma once
 
 #include "tests/sim/world/steps.h"
@@ -32,3 +33,11 @@ void expect_own_copy(struct machine *machine);
 /* Lets the time @after pass. Then no earlier version may be left, and each Kubo may pin only the
  * present versions. */
 void expect_versions_to_end(int64_t after);
+
+/* Rule 9. Call it after settle, with right clocks. If each member gets all its copies, all problems
+ * must end, and status/missing must become empty. Returns whether the rule has applied. */
+bool expect_no_problem_if_whole(void);
+
+/* Rule 10. Leaves the faults as they are, and waits. A running member that stays unable to finish
+ * its work must have a problem. Returns whether the rule has applied. */
+bool expect_problem_if_stuck(void);

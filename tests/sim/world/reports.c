@@ -1,0 +1,251 @@
+#include "tests/sim/world/reports.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/context/options.h"
+#include "cluster/members/no_copies.h"
+#include "cluster/members/others.h"
+#include "cluster/rpc/query.h"
+#include "cluster/shown.h"
+#include "cluster/tracker/tracker.h"
+#include "daemon/daemon_internal.h"
+#include "store/pinset.h"
+#include "store/status.h"
+#include "tests/sim/world/copies.h"
+#include "tests/sim/world/items.h"
+#include "tests/sim/world/peer.h"
+#include "tests/sim/world/steps.h"
+#include "tests/sim/world/story.h"
+#include "util/clock.h"
+
+/* A pin of the reader. The masks have a bit for each machine. */
+struct subject {
+	struct cid cid;
+	int64_t changed_ns;
+	bool is_settled; /* Its grace period was over before the reports. */
+	unsigned holders;
+	unsigned having;       /* the machines that had a copy at either look */
+	unsigned counted[2];   /* the holders that count, by enum query */
+	unsigned n_counted[2]; /* the number that the report shows */
+};
+
+enum query {
+	BY_CID,  /* for status/copies, and the folders on the page */
+	BY_LIST, /* for the other pins on the page */
+};
+
+static struct buf subjects;
+static struct peerid ids[MACHINES_MAX]; /* of the running members */
+
+static bool can_be_asked(const struct machine *machine)
+{
+	return peer_of(machine) && !machine->is_frozen && machine->syncs_until_freeze == 0;
+}
+
+/* ---- in a thread of a holder ---- */
+
+static int note_copies(struct daemon *daemon, void *arg)
+{
+	struct tracker_kubo kubo;
+	struct status_row status;
+	struct store_txn *txn;
+	struct pin_row row;
+
+	tracker_kubo(cluster_tracker(daemon->cluster), &kubo);
+	need(store_read(daemon->store, &txn) == 0);
+	each_item (struct subject, subject, &subjects)
+		if (kubo.up && pinset_find(txn, &subject->cid, &row) == 0 &&
+		    status_get(txn, row.serial, &status) == 0 && status.status == STATUS_PINNED)
+			subject->having |= 1u << fiber_machine()->index;
+	store_read_end(txn);
+	return 0;
+}
+
+static int has_all_copies(struct daemon *daemon, void *arg)
+{
+	struct store_info info;
+
+	need(store_info_read(daemon->store, &info) == 0);
+	return info.by_status[STATUS_PINNED] + info.by_status[STATUS_REMOTE] == info.pins;
+}
+
+/* ---- in a thread of the reader ---- */
+
+static int list_subjects(struct daemon *daemon, void *arg)
+{
+	struct pinset_iter iter;
+	struct store_txn *txn;
+	struct pin_row row;
+	struct pin pin;
+
+	pin_init(&pin);
+	need(store_read(daemon->store, &txn) == 0 && pinset_iter_serials(txn, 0, &iter) == 0);
+	while (pinset_next(&iter, &row) == 0) {
+		struct subject subject = { .changed_ns = row.changed_ns,
+					   .is_settled =
+					       clock_now_ns() - row.changed_ns >= REPORTS_GRACE };
+
+		need(pinset_decode(&row, &pin, NULL) == 0);
+		cid_copy(&subject.cid, &pin.cid);
+		for (unsigned i = 0; i < MACHINES_MAX; i++)
+			if (ids[i].len > 0 && cluster_is_holder(daemon->cluster, &pin, &ids[i]))
+				subject.holders |= 1u << i;
+		/* Nobody has to hold an expired pin. */
+		if (pin.expire_at == PIN_TIME_UNSET || pin.expire_at > clock_now_s())
+			item_add(&subjects, &subject);
+	}
+	pinset_iter_end(&iter);
+	store_read_end(txn);
+	pin_deinit(&pin);
+	return 0;
+}
+
+static void count(struct daemon *daemon, struct cluster_request *rq, enum query query)
+{
+	struct cluster_replies *replies;
+	struct cluster_copies copies;
+	struct rpc_copy progress;
+	struct store_txn *txn;
+	struct pin_row row;
+	struct pin pin;
+
+	need(peer_request(daemon, rq) == 0 && store_read(daemon->store, &txn) == 0);
+	replies = cluster_query_of(rq)->replies;
+	pin_init(&pin);
+	each_item (struct subject, subject, &subjects) {
+		if (pinset_find(txn, &subject->cid, &row) < 0 ||
+		    row.changed_ns != subject->changed_ns) {
+			subject->is_settled = false;
+			continue;
+		}
+		need(pinset_decode(&row, &pin, NULL) == 0);
+		need(cluster_folder_copies(daemon->cluster, txn, &row, &pin, replies, &copies) ==
+		     0);
+		subject->n_counted[query] = copies.present;
+		for (unsigned i = 0; i < MACHINES_MAX; i++)
+			if ((subject->holders >> i & 1) &&
+			    copy_counts(cluster_copy_on(daemon->cluster, txn, &row, &pin, replies,
+							&ids[i], &progress)))
+				subject->counted[query] |= 1u << i;
+	}
+	pin_deinit(&pin);
+	store_read_end(txn);
+	cluster_request_free(rq);
+}
+
+static void note_alive(void *is_alive, const struct member *member)
+{
+	*(bool *)is_alive = member->alive && member->present;
+}
+
+static unsigned find_alive(struct daemon *daemon)
+{
+	unsigned alive = 0;
+
+	for (unsigned i = 0; i < MACHINES_MAX; i++) {
+		bool is_alive = false;
+
+		cluster_find_member(daemon->cluster, &ids[i], note_alive, &is_alive);
+		alive |= (unsigned)is_alive << i;
+	}
+	return alive;
+}
+
+/* Returns whether the answer has lines. Sets the mask @unlisted to the other machines that are up,
+ * and have no line. */
+static int read_missing(struct daemon *daemon, void *unlisted)
+{
+	struct cluster_request *rq = cluster_request_new(CLUSTER_MISSING);
+	unsigned mask = find_alive(daemon);
+	bool has_lines;
+
+	need(peer_request(daemon, rq) == 0 && buf_terminate(&rq->answer) == 0);
+	for (unsigned i = 0; i < MACHINES_MAX; i++)
+		if ((mask >> i & 1) &&
+		    strstr((const char *)rq->answer.data, peerid_text(&ids[i]).s))
+			mask &= ~(1u << i);
+	*(unsigned *)unlisted = mask & find_alive(daemon);
+	has_lines = rq->answer.len > 0;
+	cluster_request_free(rq);
+	return has_lines;
+}
+
+static int read_reports(struct daemon *daemon, void *unlisted)
+{
+	const size_t n = item_count(struct subject, &subjects);
+	struct cluster_request *by_cid = cluster_query_pins(n);
+
+	need(by_cid);
+	for (size_t i = 0; i < n; i++)
+		cid_copy(&by_cid->statuses.cids[i], &item_at(struct subject, &subjects, i)->cid);
+	read_missing(daemon, unlisted);
+	count(daemon, by_cid, BY_CID);
+	count(daemon, cluster_query_copies(), BY_LIST);
+	return 0;
+}
+
+/* ---- the director ---- */
+
+static void look_at_holders(void)
+{
+	each_machine (machine)
+		if (can_be_asked(machine))
+			peer_call(machine, note_copies, NULL);
+}
+
+static void refute(const struct machine *reader, const char *report, const struct subject *subject,
+		   unsigned counted, unsigned n_counted)
+{
+	const unsigned false_copies = counted & subject->holders & ~subject->having;
+
+	if (false_copies)
+		wrong("%s of %s counts a copy of %s that %s knows to lack", report, reader->name,
+		      copies_block_text(&subject->cid).s,
+		      machines[__builtin_ctz(false_copies)].name);
+	if (n_counted > (unsigned)__builtin_popcount(subject->having))
+		wrong("%s of %s counts %u copies of %s, which is too many", report, reader->name,
+		      n_counted, copies_block_text(&subject->cid).s);
+}
+
+unsigned reports_check(struct machine *reader)
+{
+	unsigned unlisted = 0, n_lacking = 0;
+
+	each_machine (machine) {
+		if (peer_of(machine) && !can_be_asked(machine))
+			return 0;
+		ids[machine->index].len = 0;
+		if (peer_of(machine) && is_member(machine))
+			ids[machine->index] = cluster_options(peer_of(machine)->cluster)->self;
+	}
+	buf_reset(&subjects);
+	peer_call(reader, list_subjects, NULL);
+	look_at_holders();
+	peer_call(reader, read_reports, &unlisted);
+	look_at_holders();
+	each_item (const struct subject, subject, &subjects) {
+		refute(reader, "status/copies", subject, subject->counted[BY_CID],
+		       subject->n_counted[BY_CID]);
+		if (!subject->is_settled)
+			continue;
+		refute(reader, "the page", subject, subject->counted[BY_LIST],
+		       subject->n_counted[BY_LIST]);
+		refute(reader, "status/missing", subject, unlisted, 0);
+		n_lacking += (unsigned)__builtin_popcount(subject->holders & ~subject->having);
+	}
+	tell("%s reads the reports, which rightly leave out %u copies", reader->name, n_lacking);
+	return n_lacking;
+}
+
+bool reports_has_all_copies(struct machine *machine)
+{
+	return peer_call(machine, has_all_copies, NULL) == 1;
+}
+
+bool reports_miss_copies(struct machine *reader)
+{
+	unsigned unlisted;
+
+	return peer_call(reader, read_missing, &unlisted) == 1;
+}

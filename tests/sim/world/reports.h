@@ -1,0 +1,24 @@
+/*
+ * Rule 8 of the judge: no report counts a copy whose holder knows that it lacks it. A holder knows
+ * that if it has found its Kubo unavailable, or if its status of the pin is not `pinned`. A stopped
+ * pinfs has no copy that counts either.
+ *
+ * The judge looks into the holders before and after a report, and holds only that against the
+ * report which was so both times. A violation ends the run. Only the director calls the functions.
+ */
+#pragma once
+
+#include "tests/sim/world/system/machine.h"
+
+/* A report may take this long to notice that a holder has not received a pin, or has no Kubo. */
+#define REPORTS_GRACE (30 * SECOND)
+
+/* Makes the queries of status/copies, status/missing and the web page on the running @reader, and
+ * checks the rule. Returns the number of copies that rightly did not count. */
+unsigned reports_check(struct machine *reader);
+
+/* Returns whether the running @machine has all pins that it should hold as `pinned`. */
+bool reports_has_all_copies(struct machine *machine);
+
+/* Returns whether status/missing of the running @reader has a line about another machine. */
+bool reports_miss_copies(struct machine *reader);
