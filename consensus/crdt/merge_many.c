@@ -103,7 +103,7 @@ int merge_many_add(struct merge_many *many, const uint8_t *bytes, size_t n, stru
 		return 0;
 	}
 	if (r < 0)
-		return err_set(e, r, "%s", why.msg);
+		return err_copy(e, r, &why);
 	many->bytes += sizeof(*block) + n + merge_bytes(&block->merge);
 	many->set[many->n++] = &block->merge;
 	r = many->n == GROUP_BLOCKS_MAX || many->bytes >= GROUP_BYTES_MAX ? merge_group(many, e)

@@ -114,7 +114,7 @@ static int add_entry(struct sending *sending, struct buf *entry, unsigned limit,
 	sending->entry = entry;
 	sending->limit = limit;
 	r = loop_call(&sending->node->mbox, &sending->call);
-	return r < 0 ? err_set(e, r, "%s", sending->call.error.msg) : 0;
+	return r < 0 ? err_copy(e, r, &sending->call.error) : 0;
 }
 
 /* Part 0 has no changes. */

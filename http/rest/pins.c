@@ -260,7 +260,7 @@ int rest_write_stored(struct cluster *cluster, const struct cid *cid, struct buf
 	pin_init(&pin);
 	r = pinset_read(txn, cid, &pin, e);
 	if (r == -ENOENT)
-		err_set(e, r, REST_NOT_PINNED);
+		err_set_cause(e, r, ERR_NOT_PINNED, REST_NOT_PINNED);
 	if (r == 0)
 		r = pin_json_line(&pin, out);
 	if (r == 0)
