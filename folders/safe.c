@@ -63,6 +63,20 @@ static bool confirms_soon(const struct cluster *cluster, const struct pin *pin)
 	return kubo.up || !kubo.asked;
 }
 
+/* Returns whether this peer's Kubo has pinned the pin @serial since it has become available. A new
+ * version then need not wait for the comparison, which takes minutes for millions of pins. */
+static bool is_freshly_pinned(const struct cluster *cluster, const struct store_txn *txn,
+			      uint64_t serial)
+{
+	struct tracker_kubo kubo;
+	struct status_row status;
+
+	if (!cluster->tracker || status_get(txn, serial, &status) < 0)
+		return false;
+	tracker_kubo(cluster->tracker, &kubo);
+	return status.status == STATUS_PINNED && kubo.up && status.since_ns > kubo.since_ns;
+}
+
 /* Returns 1 if a holder of the pin has a confirmed copy, 0 if none has yet, or -errno.
  * @replies has the statuses of the other peers; with NULL, only this peer counts. With @may_keep,
  * this peer stores a version that lacks holders. */
@@ -91,6 +105,8 @@ static int is_held(struct folders *folders, const struct cid *cid, struct cluste
 	    !confirms_soon(folders->cluster, &pin))
 		snprintf(reason, sizeof(reason),
 			 "waiting for the Kubo of a holder to confirm its copy");
+	if (r == 0 && cluster_is_holder(folders->cluster, &pin, &folders->cluster->opt.self))
+		r = is_freshly_pinned(folders->cluster, txn, row.serial);
 	if (r == 0 && may_keep && replies && lacks_holders(&pin, statuses)) {
 		reason[0] = '\0';
 		r = no_copies_keep(folders->cluster, txn, row.serial, &pin, e);

@@ -747,3 +747,18 @@ no_copy() {
 	rm -r "$C/lmdb/files/damaged"
 	wait_for 20 fails grep damaged "$M/health/problems"
 }
+
+@test "sync does not wait until Kubo has listed all its pins after a start" {
+	local relay
+	python3 "$BATS_TEST_DIRNAME/lib/stall-listing.py" "$D/api" "$kubo_port" >"$D/stalled" 3>&- &
+	relay=$!
+	wait_for 10 test -S "$D/api"
+	pinfs_init "$(cfg 9)"
+	config_set "$(cfg 9)" ".ipfs_connector.ipfshttp.node_multiaddress = \"/unix$D/api\""
+	pinfs_start "$(mnt 9)" "$(cfg 9)"
+	wait_for 20 test -s "$D/stalled"
+	echo early >"$(mnt 9)/files/early"
+	timeout $((10 * PINFS_SLOW)) cat "$(mnt 9)/files/early~stored"
+	pinfs_stop "$(mnt 9)"
+	kill "$relay"
+}

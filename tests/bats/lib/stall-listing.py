@@ -1,0 +1,29 @@
+"""stall-listing.py SOCKET PORT: relays a Unix socket to the Kubo at that port, except requests that list all pins.
+
+It prints a line for each such request, which never gets an answer.
+"""
+import asyncio
+import re
+import sys
+
+
+async def copy(source, target):
+    while data := await source.read(65536):
+        if re.match(rb"POST /api/v0/pin/ls(?!\S*arg=)", data):
+            print("stalled", flush=True)
+            continue
+        target.write(data)
+        await target.drain()
+    target.close()
+
+
+async def relay(from_client, to_client):
+    from_kubo, to_kubo = await asyncio.open_connection("127.0.0.1", int(sys.argv[2]))
+    await asyncio.gather(copy(from_client, to_kubo), copy(from_kubo, to_client), return_exceptions=True)
+
+
+async def main():
+    await (await asyncio.start_unix_server(relay, sys.argv[1])).serve_forever()
+
+
+asyncio.run(main())
