@@ -16,6 +16,7 @@ export function details(cid, signal, closed) {
 	const holders = table('Status on each peer', COLUMNS);
 	const here = new AbortController();
 	let pin = { cid, name: '' };
+	let counted;
 
 	const open = element('span', {});
 	const content = element('div', {});
@@ -48,7 +49,7 @@ export function details(cid, signal, closed) {
 			CID: identifier(cid, 'CID'),
 			Changed: date(pin.timestamp),
 			[replaced ? 'Kept until' : 'Expires']: date(pin.expire_at),
-			Copies: copies(pin, Object.values(peers)),
+			Copies: copies(pin, counted),
 			Mode: pin.mode === 'direct' ? 'only this block, without what it links to' : '',
 			'Earlier version': replaced && `It was replaced or removed ${fromNow(replaced)}.`,
 			...metadata,
@@ -57,6 +58,17 @@ export function details(cid, signal, closed) {
 			([id]) => id, ([id, peer]) => [
 				['name', peer.peername || shortId(id)], ['status', state(peer)], ['time', time(peer.timestamp)],
 				['time checked', time(peer.checked) || (peer.status === 'pinned' ? 'not known' : '')]]);
+	}
+
+	/** The status "pinned" is not enough for a copy to count, so the peer decides. That can take long among many pins. */
+	async function countCopies() {
+		const { pins, known } = await json('GET', `web/pins?${new URLSearchParams({ search: cid })}`, { signal: here.signal });
+		const before = counted;
+
+		counted = known ? (pins.find((one) => one.cid === cid) ?? pins[0])?.copies[0] : undefined;
+		if (counted !== before)
+			await load();
+		return !known;
 	}
 
 	async function showContent() {
@@ -97,6 +109,7 @@ export function details(cid, signal, closed) {
 			showVersions().catch(ignore);
 	}, fail);
 	keep(follow, here.signal);
+	keep(countCopies, here.signal);
 	followSharing(here.signal, () => { sharing.hidden = !canShare(pin); });
 	addEventListener(CHANGED, () => follow().catch(ignore), { signal: here.signal });
 	return box;
@@ -106,8 +119,7 @@ function versionText({ replaced }) {
 	return replaced ? `earlier version, replaced on ${moment(replaced)}` : 'present version';
 }
 
-function copies({ replication_factor_min: min, replication_factor_max: max }, peers) {
-	const present = peers.filter(({ status }) => status === 'pinned').length;
-
-	return `${number(present)}, wanted: ${max <= 0 ? 'on every peer' : min === max ? max : `${min} to ${max}`}`;
+/** @counted: the copies that count, or undefined while the peer is counting them. */
+function copies({ replication_factor_min: min, replication_factor_max: max }, counted) {
+	return `${counted === undefined ? '…' : number(counted)}, wanted: ${max <= 0 ? 'on every peer' : min === max ? max : `${min} to ${max}`}`;
 }
