@@ -15,6 +15,7 @@
  * Invariants, which tests/unit/http/problems.mjs checks for all kinds:
  * - A remedy that destroys or publishes something comes after all safe ones.
  * - Such a remedy has a @harm, and its text says that something is lost or published.
+ * - No full stop follows a command, because users would paste it as a part of a path.
  */
 #pragma once
 

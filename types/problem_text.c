@@ -266,7 +266,7 @@ static int write_line(const struct problem *problem, struct buf *out)
 		if (!remedy->lead || !is_offered(problem, remedy))
 			continue;
 		writer.remedy = remedy;
-		put_words(&writer, remedy->lead, strlen(remedy->lead));
+		put_template(&writer, remedy->lead);
 		put_template(&writer, remedy->text);
 	}
 	check(&writer, quote_append(out, string_of(&writer, &line)));

@@ -122,7 +122,8 @@ overview() {
 		wait folders or files were removed since
 		shots alarm-removed
 		click button Bring them back
-		wait Restored
+		poll [ \$(cat "$M"/files/*/text | wc -l) = 3 ]
+		run sync "$M/files/"
 		gone attention
 	EOF
 	have_texts "$M/files"

@@ -52,7 +52,7 @@ run_advice() {
 	config_set "$(cfg)" 'del(.fuse.merge)'
 	pinfs_start "$M" "$(cfg)"
 	two_versions site
-	run_advice 's/.*and restart its peer: //p'
+	run_advice 's/.*and restart its peer: \(.*\); to keep one.*/\1/p'
 	jq -e .fuse.merge "$(cfg)/service.json"
 	[ "$(stat -c %a "$(cfg)/service.json")" = 600 ]
 }

@@ -61,7 +61,7 @@ has_cid_of_add() {
 # turn_on N: runs the command from health/problems of host N, and restarts the peer as that line says.
 turn_on() {
 	reports "$1" plan
-	(cd "$(mnt "$1")" && eval "$(reports "$1" plan | sed -n 's/.*and restart its peer: //p')")
+	(cd "$(mnt "$1")" && eval "$(reports "$1" plan | sed -n 's/.*and restart its peer: \(.*\); to keep one.*/\1/p')")
 	jq -e .fuse.merge "$(cfg "$1")/service.json"
 	pinfs_stop "$(mnt "$1")"
 	ours_start "$1"

@@ -58,8 +58,8 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 		"back until their earlier versions expire",
 		{ { ". ", "If that was intended, end this report with: {command}",
 		    DISMISSES("names_removed") },
-		  { ". ",
-		    "To bring back one: mv files/NAME~versions/TIME files/NAME. All: {command}",
+		  { "; ",
+		    "to bring back one: mv files/NAME~versions/TIME files/NAME. All: {command}",
 		    .command = "jq -c 'select(.metadata[\"pinfs.end\"] == \"removed\" and "
 			       ".metadata.replaced >= \"{time}\") | del(.metadata.replaced, "
 			       ".expire_at)' state/export | cat > batch",
@@ -75,8 +75,8 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 		"which deletes it",
 		{ { ". ", "If that was intended, end this report with: {command}",
 		    DISMISSES("folders_vanished") },
-		  { ". ",
-		    "If files were overwritten before that time, choose an earlier one from "
+		  { "; ",
+		    "if files were overwritten before that time, choose an earlier one from "
 		    "files/~versions/. To set all folders on all machines back: {command}",
 		    .command = "cp files/~versions/{version}.json state/import",
 		    .kind = REMEDY_REWIND } },
@@ -95,7 +95,10 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 		    .command = "j=$(jq '.fuse.merge = true' {config:word}) && printf '%s\\n' "
 			       "\"$j\" > {config:word}",
 		    .when = "config" },
-		  { ". ", "To keep one of them under another name: {command}",
+		  { "{if config}; {end}{unless config}. {end}",
+		    "{if config}to{end}{unless config}To{end} keep one of them under another "
+		    "name: {command}",
+		    .page = "To keep one of them under another name: {command}",
 		    .command = "mv {version:word} {new_path:word}" },
 		  { "; ", "to remove it: {command}",
 		    .command = "{if incomplete}rm pins/{cid}.json{end}{unless incomplete}rm -r "

@@ -14,10 +14,10 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		{ { ". ",
 		    "If a disk is not mounted, stop pinfs, mount the disk, and start pinfs "
 		    "again{if brief}. Otherwise see health/problems{end}" },
-		  { ". ", "Otherwise, to restore the copy, run: {command}",
-		    .command = RESTORE_COPY, .when = "import", .unless = "other_peers" },
 		  { ". ", "To begin with a new pinset, copy a dump to state/import",
 		    .kind = REMEDY_IMPORT, .unless = "copy" },
+		  { ". ", "Otherwise, to restore the copy, run: {command}",
+		    .command = RESTORE_COPY, .when = "import", .unless = "other_peers" },
 		  { ". ",
 		    "Otherwise start the other peers, which send the pins. Restoring the copy "
 		    "{harm}. So only if they are all lost, run: {command}",
@@ -175,7 +175,7 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		    .kind = REMEDY_SHOW_PEERS },
 		  { "; ",
 		    "if they are lost for good, start a new cluster on the remaining peer with "
-		    "the highest applied_index in state/info.json: {command}. Then run rm -r "
+		    "the highest applied_index in state/info.json: {command}; then run rm -r "
 		    "state on each other peer before it joins. That {harm}",
 		    .command = "cp state/export ~/pins.json && rm -r state && cp ~/pins.json "
 			       "state/import",

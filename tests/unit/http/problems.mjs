@@ -64,6 +64,7 @@ function checkShell(line, { remedies }) {
 
 	ownWords(line);
 	remedies.forEach(({ kind, effect, text, command = '', harm }, i) => {
+		assert(!command || !line.includes(`${command}.`), 'A full stop follows a command.');
 		if (effect === 'safe') {
 			assert(firstHarmful < 0 || i < firstHarmful, 'A safe remedy follows a harmful one.');
 			assert.doesNotMatch(ownWords(text + command), HARMFUL_COMMAND);
