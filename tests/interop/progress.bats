@@ -85,9 +85,8 @@ shows_progress() {
 	shows_progress "stored, but no peer has all of its content yet"
 }
 
-@test "the latest release understands the status of a checked copy" {
-	local cid commit
-	commit=$(<"$project/tests/peers/latest-release")
+@test "the release 87ba3579, which checks no copies, understands the status of a checked copy" {
+	local cid commit=87ba3579
 	skip_without_release "$commit"
 	PINFS=$(release_program "$commit") ours_init 2 "$connect_soon"
 	start_first .

@@ -8,13 +8,19 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 mkdir -p bin
 
+# These settings shorten the build. The Go code stays optimised, because the benchmarks compare with it; the C code is
+# zstd, which the default settings do not use.
+go_build() {
+	GOGC=400 CGO_CFLAGS=-O0 go build -mod=mod -gcflags=all=-dwarf=false -ldflags='-s -w' "$@"
+}
+
 # build PROGRAM PACKAGE
 build() {
 	if [ -x "bin/$1" ] && [ ! go.mod -nt "bin/$1" ]; then
 		return 0
 	fi
 	echo "building $1"
-	go build -mod=mod -o "$PWD/.new" "$2"
+	go_build -o "$PWD/.new" "$2"
 	mv .new "bin/$1"
 }
 
@@ -27,20 +33,20 @@ kubo() {
 
 go_peers() {
 	# Changes often and builds quickly, so it is always built.
-	(cd ../linear && go build -mod=mod -o ../peers/bin/linear .)
+	(cd ../linear && go_build -o ../peers/bin/linear .)
 	build ipfs-cluster-service github.com/ipfs-cluster/ipfs-cluster/cmd/ipfs-cluster-service
 	build ipfs-cluster-ctl github.com/ipfs-cluster/ipfs-cluster/cmd/ipfs-cluster-ctl
 }
 
 # compile_release COMMIT FILE: stores pinfs of that commit in FILE.
 compile_release() (
-	local source cc=gcc
+	local source
 	echo "building pinfs $1"
 	source=$(mktemp -d)
 	trap 'rm -rf "$source"' EXIT
-	! command -v ccache >/dev/null || cc="ccache $cc"
 	git -C ../.. archive "$1" | tar -x -C "$source"
-	CC=$cc meson setup -Doptimization=0 -Ddebug=false -Dtests=disabled "$source/build" "$source"
+	# Without ccache, which would only slow down the one build of each release.
+	CC=gcc meson setup -Doptimization=0 -Ddebug=false -Dtests=disabled "$source/build" "$source"
 	ninja -C "$source/build" daemon/pinfs
 	install -D "$source/build/daemon/pinfs" "$2.$$"
 	mv "$2.$$" "$2"
@@ -49,7 +55,7 @@ compile_release() (
 # The cache lets other clones reuse a build. A program that no longer starts has lost its libraries in an upgrade.
 releases() {
 	local commit kept
-	for commit in 8444df97 "$(<latest-release)"; do
+	for commit in 8444df97 87ba3579 "$(<latest-release)"; do
 		kept=${XDG_CACHE_HOME:-$HOME/.cache}/pinfs/releases/pinfs-$commit
 		if ! "$kept" --version >/dev/null 2>&1; then
 			git cat-file -e "$commit^{commit}" 2>/dev/null || {
