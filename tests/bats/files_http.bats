@@ -23,7 +23,7 @@ setup() {
 files() {
 	local separator='?'
 	[[ $2 != *\?* ]] || separator='&'
-	api "$1" "/web/files/$2${separator}path=$(jq -rn --arg path "$3" '$path | @uri')" "${@:4}"
+	api "$1" "/web/files/$2${separator}path=$(jq_remembered -r --arg path "$3" '$path | @uri' <<<null)" "${@:4}"
 }
 
 # answers STATUS METHOD ROUTE PATH [curl options]: the same, which must have this status.

@@ -51,7 +51,7 @@ person() {
 
 # port SECTION: prints the port of an interface.
 port() {
-	jq -r ".api.$1 | [.http_listen_multiaddress // .listen_multiaddress] | flatten[0] / \"/\" | .[4]" "$C/service.json"
+	jq_remembered -r ".api.$1 | [.http_listen_multiaddress // .listen_multiaddress] | flatten[0] / \"/\" | .[4]" "$C/service.json"
 }
 
 # request NAME METHOD SECTION PATH [curl options]: as this user; prints the status.

@@ -23,7 +23,7 @@ setup() {
 # page METHOD ROUTE [curl options]: a request to a route below /web/files/ of peer 1, which must succeed.
 page() {
 	local port
-	port=$(jq -r '[.api.restapi.http_listen_multiaddress] | flatten[0] / "/" | .[4]' "$(cfg 1)/service.json")
+	port=$(jq_remembered -r '[.api.restapi.http_listen_multiaddress] | flatten[0] / "/" | .[4]' "$(cfg 1)/service.json")
 	on 1 curl -s --fail-with-body -m $((30 * PINFS_SLOW)) -X "$1" "${@:3}" "http://127.0.0.1:$port/web/files/$2"
 }
 

@@ -17,7 +17,7 @@ setup() {
 }
 
 proxy_address() {
-	jq -r '.api.ipfsproxy.listen_multiaddress | if type == "array" then .[0] else . end' "$C/service.json"
+	jq_remembered -r '.api.ipfsproxy.listen_multiaddress | if type == "array" then .[0] else . end' "$C/service.json"
 }
 
 proxy_url() {

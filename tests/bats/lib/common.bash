@@ -33,6 +33,10 @@ esac
 # Factor for all deadlines: how much slower this build is than a plain one.
 : "${PINFS_SLOW:=1}"
 
+# shellcheck source=tests/bats/lib/tracing.bash
+. "$project/tests/bats/lib/tracing.bash"
+# shellcheck source=tests/bats/lib/jq.bash
+. "$project/tests/bats/lib/jq.bash"
 # shellcheck source=tests/lib/kubo.bash
 . "$project/tests/lib/kubo.bash"
 # shellcheck source=tests/bats/lib/accounts.bash
@@ -170,7 +174,7 @@ poll() {
 	local - end=$((SECONDS + $1 * PINFS_SLOW)) interval=5
 	shift
 	set +T # bats does not record a stack trace for each command of CMD, which takes longer than most commands
-	until "$@" >/dev/null 2>&1; do
+	until jq_remembering "$@" >/dev/null 2>&1; do
 		[ "$SECONDS" -lt "$end" ] || return 1
 		sleep "0.$((interval / 10))$((interval % 10))"
 		interval=$((interval * 3 / 2 < 40 ? interval * 3 / 2 : 40))
@@ -206,7 +210,7 @@ stays() {
 	local end=$((SECONDS + $1))
 	shift
 	while [ "$SECONDS" -le "$end" ]; do
-		"$@" >/dev/null || {
+		jq_remembering "$@" >/dev/null || {
 			echo "no longer: $*" >&2
 			return 1
 		}
@@ -479,7 +483,7 @@ dump_lines() {
 
 # cids: prints the CIDs of the dump on standard input.
 cids() {
-	sed 's/.*"cid":"\([^"]*\)".*/\1/'
+	LC_ALL=C sed 's/.*"cid":"\([^"]*\)".*/\1/'
 }
 
 # batch_lines N [PREFIX]: prints the lines for batch that pin the same CIDs as dump_lines.

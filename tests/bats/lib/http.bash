@@ -19,6 +19,6 @@ code() {
 }
 
 api_url() {
-	jq -r '.api.restapi.http_listen_multiaddress | if type == "array" then .[0] else . end
+	jq_remembered -r '.api.restapi.http_listen_multiaddress | if type == "array" then .[0] else . end
 		| split("/") | "http://\(.[2]):\(.[4])"' "$C/service.json"
 }

@@ -4,7 +4,7 @@
 # $BATS_FILE_TMPDIR/token. Load it after common.
 
 svc_url() {
-	jq -r '.api.pinsvcapi.http_listen_multiaddress | split("/") | "http://\(.[2]):\(.[4])"' "$C/service.json"
+	jq_remembered -r '.api.pinsvcapi.http_listen_multiaddress | split("/") | "http://\(.[2]):\(.[4])"' "$C/service.json"
 }
 
 # svc METHOD PATH [curl options]: prints the body of the answer; code then prints its status.

@@ -48,7 +48,7 @@ are_connected() {
 
 # present N NAME [FILTER]: prints the present pins with this name on host N, or a value of each.
 present() {
-	jq -rc --arg name "$2" "select(.name == \$name and .metadata.replaced == null) | ${3:-.}" "$(mnt "$1")/state/export"
+	jq_remembered -rc --arg name "$2" "select(.name == \$name and .metadata.replaced == null) | ${3:-.}" "$(mnt "$1")/state/export"
 }
 
 # has_versions COUNT NAME N...: whether these hosts have the same present pins with this name, and that many.
