@@ -26,8 +26,7 @@
 #include "util/container.h"
 
 #define USUAL_SEEDS 4
-#define SEEDS_REPEATED 20
-#define REAL_CIPHERS_ONE_IN 4 /* One of so many second runs has the real ciphers. */
+#define REPEAT_ONE_IN 4 /* One of so many seeds runs again, with the real ciphers. */
 #define CPU_SECONDS_MAX                                                                            \
 	300 /* Only an endless loop makes a run take longer, except for the year.                  \
 	     */
@@ -38,7 +37,7 @@ static const char usage[] =
     "Usage:\n"
     "  world RUN SEED [--logs]  prints the story of one run, and with --logs its details\n"
     "  world RUN SEED --ciphers prints the same story, with real signatures and ciphers\n"
-    "  world --test RUN         tests several seeds, the first 20 twice, and prints TAP\n"
+    "  world --test RUN         tests several seeds, every fourth twice, and prints TAP\n"
     "  world --scenarios        tests all scenarios, and prints TAP\n"
     "RUN is `random`, `disks`, `attack`, `raft`, `household`, `year`, or the name of a scenario.\n"
     "PINFS_SIM_KEEP=1 keeps the disks of the machines.\n"
@@ -184,9 +183,9 @@ static bool test(char *program, const struct scenario *scenario, uint64_t seed, 
 	const char *failure = find_failure(scenario, &first);
 
 	if (!failure && repeats) {
-		second = run_apart(program, scenario, seed, seed % REAL_CIPHERS_ONE_IN == 1);
+		second = run_apart(program, scenario, seed, true);
 		if (strcmp((char *)first.story.data, (char *)second.story.data) != 0)
-			failure = "a second run has another story or another trace";
+			failure = "a second run, with --ciphers, has another story or trace";
 	}
 	printf("%s %u - %s, seed %" PRIu64 "%s\n", failure ? "not ok" : "ok", ++n_tests,
 	       scenario->name, seed, scenario->known_fault ? " (a known fault)" : "");
@@ -216,7 +215,7 @@ static int test_seeds(char *program, const struct scenario *scenario)
 	bool have_passed = true;
 
 	for (uint64_t seed = first; seed < first + n; seed++)
-		have_passed &= test(program, scenario, seed, seed < first + SEEDS_REPEATED);
+		have_passed &= test(program, scenario, seed, (seed - first) % REPEAT_ONE_IN == 0);
 	printf("1..%" PRIu64 "\n", n);
 	return have_passed ? EXIT_SUCCESS : EXIT_FAILURE;
 }
