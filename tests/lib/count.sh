@@ -1,16 +1,16 @@
 # shellcheck shell=bash disable=SC2154 # work.sh has set work
 # Sourced by test: adds up the results of the test runners. Steps run in parallel processes, so each adds its
-# results to a file in $work.
+# results to a file in $work, or in $tally while a part runs (parts.sh).
 
 # count_add PASSED FAILED SKIPPED
 count_add() {
-	echo "$1 $2 $3" >>"$work/counts"
+	echo "$1 $2 $3" >>"${tally:-$work}/counts"
 }
 
 # count_sum: prints the totals as "PASSED FAILED SKIPPED".
 count_sum() {
-	touch "$work/counts"
-	awk '{ p += $1; f += $2; s += $3 } END { print p + 0, f + 0, s + 0 }' "$work/counts"
+	touch "${tally:-$work}/counts"
+	awk '{ p += $1; f += $2; s += $3 } END { print p + 0, f + 0, s + 0 }' "${tally:-$work}/counts"
 }
 
 # count_tap FILE: prints the results in a TAP stream as "PASSED FAILED SKIPPED".

@@ -44,6 +44,7 @@ late_add() {
 	kept=$(mktemp "$root/build-flaky/XXXXXX.log")
 	cat "$log" >"$kept"
 	echo "    missed a deadline, and is repeated alone at the end: $1"
+	touch "${tally:-$work}/was-late"
 	echo "${kept@Q} ${*@Q}" >>"$work/late"
 }
 
@@ -63,7 +64,12 @@ repeat_one() {
 	if [ "$number" -gt "$repeats_max" ]; then
 		log=$first
 	elif timed "again: $title" 2000 "$@" && grep -qE '^(ok |Ok: +[1-9])' "$log"; then
-		count_add 1 0 0
+		if [ -n "$strict" ]; then
+			red_add "$title has passed only when it was repeated: $repeat"
+			count_add 0 1 0
+		else
+			count_add 1 0 0
+		fi
 		log=$first
 		echo "$title; the stacks are in ${first#"$root"/}"$'\n'"$(what_failed)" >>"$work/flaky"
 		return 0

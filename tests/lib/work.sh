@@ -3,12 +3,18 @@
 # an empty file for each process to end: 1.PID for those that start others, 2.PID for the rest.
 
 work=
+in_memory=
 
 work_begin() {
 	work=$(mktemp -d "${TMPDIR:-/tmp}/pinfs-test.XXXXXX")
 	chmod 711 "$work" # journeys access mounts below it as other users
 	mkdir "$work/running"
 	export TMPDIR=$work
+	# Unit tests would wait for syncs during half of their time. A container often has only a small /dev/shm.
+	if [ -w /dev/shm ] && [ "$(df --block-size=1G --output=avail /dev/shm | tail -n 1)" -ge 4 ]; then
+		in_memory=$(mktemp -d /dev/shm/pinfs-test.XXXXXX)
+		ln -s "$in_memory" "$work/scratch"
+	fi
 	trap work_end EXIT
 	trap 'exit 130' INT
 	trap 'exit 143' TERM HUP
@@ -23,7 +29,7 @@ work_end() {
 	while IFS= read -r mount; do
 		fusermount3 -uz "$mount" 2>/dev/null || umount -l "$mount" || true
 	done < <(awk -v below="$work/" 'index($2, below) == 1 { print $2 }' /proc/self/mounts)
-	rm -rf "$work"
+	rm -rf "$work" ${in_memory:+"$in_memory"}
 }
 
 # work_stop KIND: signals all processes of that kind, then waits for them.

@@ -5,7 +5,7 @@ set -euo pipefail
 . tests/lib/files.sh
 need shellcheck
 
-# unseen FOLDER: reads names, and prints those whose current text was not clean before.
+# unseen FOLDER: reads names, and prints the entry of the cache and the name of each file that was not clean before.
 unseen() {
 	local common sum file
 	common=$({
@@ -15,8 +15,18 @@ unseen() {
 	} | sha256sum | cut -c 1-64)
 	mkdir -p "$1/$common"
 	xargs -r -d '\n' sha256sum | while read -r sum file; do
-		[ -e "$1/$common/$sum" ] || printf '%s %s\n' "$1/$common/$sum" "$file"
+		[ -e "$1/$common/$sum" ] || printf '%s\n' "$1/$common/$sum" "$file"
 	done
+}
+
+# check ENTRY FILE [ENTRY FILE...]: checks these files, and records their entries if all are clean.
+check() {
+	local -a entries=() files=()
+	while [ $# -gt 0 ]; do
+		entries+=("$1") files+=("$2")
+		shift 2
+	done
+	shellcheck -x "${files[@]}" && lint_record "$start" "${entries[@]}"
 }
 
 if [ -z "${BUILD_ROOT:-}" ]; then
@@ -24,7 +34,6 @@ if [ -z "${BUILD_ROOT:-}" ]; then
 	exit
 fi
 export start=$EPOCHSECONDS
-export -f lint_record project_files
-# shellcheck disable=SC2016 # it is expanded there
+export -f check lint_record project_files
 project_scripts | unseen "$(lint_cache shellcheck)" |
-	xargs -r -d '\n' -n 1 -P 2 bash -c 'shellcheck -x "${1#* }" && lint_record "$start" "${1%% *}"' _
+	xargs -r -d '\n' -n 16 -P 2 bash -c 'check "$@"' _

@@ -1,14 +1,17 @@
+# ./test leaves the suite long to ./test --all.
+long_sim = ['sim', 'long']
+
 test('alloc', executable('test_alloc_sim', 'sim_clock.c', 'test_alloc_sim.c', dependencies: [cluster_dep, sodium, cmocka, libm]),
   suite: 'sim', protocol: 'tap', env: test_env, timeout: 120)
 test('crdt', executable('test_crdt_sim', 'sim_clock.c', 'sim_disk.c', 'sim_net.c', 'sim_ops.c',
   'sim_oracle.c', 'sim_replica.c', 'sim_stranger.c', 'test_crdt_sim.c',
   dependencies: [consensus_dep, sodium, cmocka],
   link_args: ['-Wl,--wrap=store_submit,--wrap=store_submit_job,--wrap=store_commit,--wrap=merge_step,--wrap=writer_start,--wrap=writer_stop']),
-  suite: 'sim', protocol: 'tap', env: test_env, timeout: 120)
+  suite: long_sim, protocol: 'tap', env: test_env, timeout: 120)
 test('overlay', executable('test_overlay_sim', 'osim_cluster.c', 'osim_disk.c', 'osim_early.c', 'osim_model.c', 'osim_origins.c', 'osim_peers.c', 'osim_programs.c', 'osim_stamps.c',
   'sim_clock.c', '../../folders/versions/heads.c',
   'test_overlay_sim.c', dependencies: [overlay_dep, sodium, cmocka], link_args: '-Wl,--wrap=publish_state_move'),
-  suite: 'sim', protocol: 'tap', env: test_env, timeout: 120)
+  suite: long_sim, protocol: 'tap', env: test_env, timeout: 120)
 test('merge', executable('test_merge_sim', 'msim_blocks.c', 'msim_judge.c', 'msim_parts.c', 'msim_pinset.c', 'msim_users.c',
   'msim_versions.c', 'msim_vectors.c', 'sim_clock.c', 'test_merge_sim.c', dependencies: [folders_dep, overlay_dep, sodium, cmocka],
   link_args: '-Wl,--wrap=version_vector_forget'),

@@ -20,9 +20,9 @@ world = executable('world',
   'linearizable.c', 'pin_clients.c', 'pin_history.c', 'raft_run.c',
   dependencies: peer_dep, link_args: world_wraps, export_dynamic: true)
 
-test('world_scenarios', world, args: '--scenarios', suite: 'sim', protocol: 'tap', timeout: 300)
-test('world_random', world, args: ['--test', 'random'], suite: 'sim', protocol: 'tap', timeout: 300)
-test('world_attack', world, args: ['--test', 'attack'], env: { 'PINFS_SIM_SEEDS': '2' }, suite: 'sim', protocol: 'tap', timeout: 300)
+test('world_scenarios', world, args: '--scenarios', suite: long_sim, priority: 1, protocol: 'tap', timeout: 300)
+test('world_random', world, args: ['--test', 'random'], suite: long_sim, protocol: 'tap', timeout: 300)
+test('world_attack', world, args: ['--test', 'attack'], env: { 'PINFS_SIM_SEEDS': '2' }, suite: long_sim, protocol: 'tap', timeout: 300)
 test('world_raft', world, args: ['--test', 'raft'], suite: 'sim', protocol: 'tap', timeout: 300)
 
 # Only CI runs these, on the build without a sanitizer.
