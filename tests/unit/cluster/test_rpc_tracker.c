@@ -149,7 +149,8 @@ TEST_WITH(what_leaves_kubo_is_told_with_its_failure, fix_setup, fix_teardown)
 static void assert_metric(struct fix *f, const char *line)
 {
 	struct store_txn *t = store_fix_read(&f->s);
-	struct buf problems = BUF_INIT(0), out = BUF_INIT(0);
+	const struct problems problems = { .n = 0 };
+	struct buf out = BUF_INIT(0);
 
 	assert_int_equal(0, cluster_write_prometheus(f->cluster, t, true, &problems, &out));
 	assert_int_equal(0, buf_terminate(&out));
