@@ -1,4 +1,3 @@
-# ./test leaves the suite long to ./test --all.
 long_sim = ['sim', 'long']
 
 test('alloc', executable('test_alloc_sim', 'sim_clock.c', 'test_alloc_sim.c', dependencies: [cluster_dep, sodium, cmocka, libm]),

@@ -23,5 +23,5 @@ overlay_doubles = static_library('overlay_doubles', '../../sim/osim_cluster.c', 
 foreach name : ['drafts', 'foreign_files', 'foreign_folders', 'merging', 'overlay_invariants', 'rebase', 'relabel', 'repeats',
   'schedule']
   test(name, executable('test_' + name, 'test_' + name + '.c', link_whole: overlay_doubles, dependencies: [overlay_dep, sodium, unit]),
-    suite: one_thread, protocol: 'tap', env: test_env)
+    suite: name.startswith('foreign_') ? one_thread_long : one_thread, protocol: 'tap', env: test_env)
 endforeach
