@@ -11,9 +11,6 @@
 #include "types/rpc_types.h"
 #include "util/clock.h"
 
-/* Kubo hangs if a check takes this long. The timeout of that request is several minutes. */
-#define KUBO_HANGS_MS 10000
-
 int cluster_pin_status(const struct cluster *cluster, const struct store_txn *txn, uint64_t serial,
 		       struct status_row *row)
 {
@@ -60,13 +57,11 @@ bool cluster_pin_waits(const struct cluster *cluster, enum status status,
 struct holder_facts cluster_own_facts(const struct cluster *cluster)
 {
 	struct tracker_kubo kubo;
-	bool hangs;
 
 	if (!cluster->tracker)
 		return (struct holder_facts){ 0 };
 	tracker_kubo(cluster->tracker, &kubo);
-	hangs = kubo.checking_ms != 0 && clock_mono_ms() - kubo.checking_ms >= KUBO_HANGS_MS;
-	return (struct holder_facts){ .doubts_kubo = !kubo.compared || hangs };
+	return (struct holder_facts){ .doubts_kubo = !kubo.compared || kubo.hangs };
 }
 
 enum copy_state cluster_own_copy(const struct cluster *cluster, enum status status)

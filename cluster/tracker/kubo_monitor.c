@@ -14,6 +14,8 @@
 #define BACKOFF_MAX_MS 2000
 #define PROBE_MS 15000 /* Half the TTL of the metric freespace. */
 #define LOCKED_MS 1900 /* Slightly less than two seconds, since it is checked each second. */
+/* Kubo hangs if a check takes this long. The timeout of that request is several minutes. */
+#define HANGS_MS 10000
 
 /* ---- the cached information ---- */
 
@@ -24,6 +26,7 @@ void tracker_kubo(struct tracker *tracker, struct tracker_kubo *ret)
 	       offsetof(struct tracker_kubo, addresses) + strlen(tracker->monitor.known.addresses) +
 		   1);
 	pthread_mutex_unlock(&tracker->lock);
+	ret->hangs = ret->checking_ms != 0 && clock_mono_ms() - ret->checking_ms >= HANGS_MS;
 }
 
 void kubo_monitor_set_compared(struct tracker *tracker)

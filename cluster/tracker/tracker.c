@@ -6,6 +6,7 @@
 #include "cluster/tracker/tracker_internal.h"
 #include "ipfs/kubo_damage.h"
 #include "ipfs/sync_failure.h"
+#include "util/clock.h"
 #include "util/program.h"
 
 /* command_watch.h mistakes a call that overtakes its poll for that of another program. So the tick
@@ -332,6 +333,9 @@ void tracker_problems(struct tracker *tracker, struct problems *problems)
 		problems_add(problems, PROBLEM_KUBO_DOWN, fact_error("error", kubo.error),
 			     fact_time("time", kubo.since_ns),
 			     fact_flag("started_by_run", program_started_by_run()));
+	else if (kubo.hangs)
+		problems_add(problems, PROBLEM_KUBO_HANGS,
+			     fact_number("seconds", (clock_mono_ms() - kubo.checking_ms) / 1000));
 	else if (kubo.repo_ns && kubo.repo.storage_max > 0 &&
 		 kubo.repo.repo_size >= kubo.repo.storage_max)
 		problems_add(problems, PROBLEM_KUBO_REPOSITORY_FULL,

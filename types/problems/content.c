@@ -56,6 +56,12 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		.page = "Kubo does not answer. It stores the content. The error since {time} "
 			"is: {error}",
 	},
+	[PROBLEM_KUBO_HANGS] = {
+		"kubo_hangs", SEVERITY_ERROR,
+		"Kubo has left a request unanswered for {seconds} s, so the copies on this peer "
+		"do not count",
+		{ { ": ", "if that lasts, check its disk, and restart Kubo" } },
+	},
 	[PROBLEM_KUBO_REPOSITORY_FULL] = {
 		"kubo_repository_full", SEVERITY_ERROR,
 		"Kubo's repository is full: {used_bytes} of {limit_bytes} bytes",

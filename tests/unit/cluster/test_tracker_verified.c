@@ -1,4 +1,5 @@
 /* When a copy counts: verified.h, and the steps of attempt.h. */
+#include "cluster/tracker/kubo_monitor.h"
 #include "tests/lib/problems.h"
 #include "tests/lib/unit.h"
 
@@ -393,7 +394,7 @@ VERSIONS_TEST(a_collection_interrupts_a_fetch_that_makes_progress)
 	assert_int_equal(STATUS_PIN_QUEUED, fix_status(f, serial).status);
 }
 
-static bool has_gc_problem(struct fix *f, const char *text)
+static bool has_problem(struct fix *f, const char *text)
 {
 	struct problems problems = { .n = 0 };
 
@@ -407,13 +408,13 @@ VERSIONS_TEST(a_collection_is_a_problem_if_it_delays_a_pin_or_fails)
 	kubo_fake_hold(f->kubo, KUBO_FAKE_GC, true);
 	assert_int_equal(0, tracker_gc(f->t, NULL, NULL));
 	fix_pass(f, 5);
-	assert_false(has_gc_problem(f, "garbage"));
+	assert_false(has_problem(f, "garbage"));
 	fix_add(f, 1);
-	assert_true(has_gc_problem(f, "collecting garbage for 5 s"));
+	assert_true(has_problem(f, "collecting garbage for 5 s"));
 	kubo_fake_hold(f->kubo, KUBO_FAKE_GC, false);
 	fix_settle(f, 0);
-	assert_false(has_gc_problem(f, "collecting"));
-	assert_true(has_gc_problem(f, "has failed, so space was not freed: one \"bad\" block"));
+	assert_false(has_problem(f, "collecting"));
+	assert_true(has_problem(f, "has failed, so space was not freed: one \"bad\" block"));
 }
 
 VERSIONS_TEST(no_collection_starts_while_kubo_has_a_wrong_block)
@@ -426,4 +427,18 @@ VERSIONS_TEST(no_collection_starts_while_kubo_has_a_wrong_block)
 	assert_int_equal(-EIO, tracker_gc(f->t, NULL, &e));
 	assert_non_null(strstr(e.msg, KUBO_DAMAGE_COMMAND));
 	assert_int_equal(0, kubo_fake_calls(f->kubo, KUBO_FAKE_GC));
+}
+
+VERSIONS_TEST(a_kubo_that_hangs_is_a_problem_until_it_answers)
+{
+	fix_run(f);
+	kubo_fake_hold(f->kubo, KUBO_FAKE_ID, true);
+	kubo_monitor_suspect(f->t); /* This starts a check. */
+	fix_pass(f, 9);
+	assert_false(has_problem(f, "unanswered"));
+	fix_pass(f, 1);
+	assert_true(has_problem(f, "unanswered"));
+	kubo_fake_hold(f->kubo, KUBO_FAKE_ID, false);
+	fix_settle(f, 0);
+	assert_false(has_problem(f, "unanswered"));
 }
