@@ -75,7 +75,7 @@ answered() {
 
 	stage "health/problems has the commands that save the pins"
 	text=$(commands "Two of three peers are lost" | sed -n 's,~/pinfs/,,; s/^alice\$ //p' | paste -sd ';')
-	wait_for 40 grep -F "${text//;/; }" "$(mnt 1)/health/problems"
+	wait_for 40 grep -F "${text//;/ "&&" }" "$(mnt 1)/health/problems"
 
 	stage "the remaining member starts a new cluster with its pins"
 	commands "Two of three peers are lost" | type_as alice

@@ -419,6 +419,7 @@ TEST_WITH(the_estimate_works_without_runs_after_a_few_blocks, setup, teardown)
 	g->has_runs = false;
 	get_head(g, next--);
 	for (unsigned i = 0; i < DAG_ESTIMATE_AFTER; i++) {
+		engine_settle(g); /* A block that is being merged can count twice. */
 		assert_in_range(engine_sync(g).coming, 1, i + 2);
 		engine_give(g, next--);
 	}

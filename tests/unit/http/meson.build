@@ -29,6 +29,7 @@ if node.found()
   foreach name : ['advice', 'verdict']
     test('http/' + name, node, args: [files(name + '.mjs'), meson.project_source_root()], suite: one_thread)
   endforeach
-  test('http/problems', node, suite: one_thread, args: [files('problems.mjs'), meson.project_source_root(),
-    executable('all_problems', 'all_problems.c', dependencies: types_dep)])
+  all_problems = executable('all_problems', 'all_problems.c', dependencies: types_dep)
+  test('http/problems', node, suite: one_thread, depends: all_problems,
+    args: [files('problems.mjs'), meson.project_source_root(), all_problems.full_path()])
 endif
