@@ -93,9 +93,8 @@ static int unexpected(const struct scan *scan, const char *expected)
 	if (byte > ' ' && byte < 0x7f)
 		return scan_fail(scan, -EINVAL, scan->at, "expected %s, but found '%c'", expected,
 				 byte);
-	scan_fail(scan, -EINVAL, scan->at, "expected %s, but found byte 0x%02x", expected, byte);
-	err_suggest(scan->e, ERR_CHOOSE_TEXT, 0);
-	return -EINVAL;
+	return scan_fail(scan, -EINVAL, scan->at, "expected %s, but found byte 0x%02x", expected,
+			 byte);
 }
 
 enum scan_kind scan_peek(struct scan *scan)

@@ -60,6 +60,7 @@ static const struct http_route routes[] = {
 	{ "GET", "/web/machines", web_get_machines },
 	{ "GET", "/web/events?after", web_get_events, HTTP_SELECTS },
 	{ "GET", "/web/pins?search|status|sort|limit|cids|versions", web_get_pins, HTTP_LISTS },
+	{ "GET", "/web/pins/{cid}/copies", web_get_pin_copies },
 	{ "POST", "/web/faults", web_post_faults, 0, FILES_BODY_MAX },
 	{ "GET", "/web/peers", web_get_peers },
 	{ "GET", "/web/content/{cid}?name|path|list", web_get_content, HTTP_SELECTS },

@@ -16,7 +16,6 @@ export function details(cid, signal, closed) {
 	const holders = table('Status on each peer', COLUMNS);
 	const here = new AbortController();
 	let pin = { cid, name: '' };
-	let counted;
 
 	const open = element('span', {});
 	const content = element('div', {});
@@ -36,8 +35,8 @@ export function details(cid, signal, closed) {
 
 	async function load() {
 		const options = { signal: here.signal };
-		const [stored, { peer_map: peers }] = await Promise.all([
-			json('GET', `allocations/${cid}`, options), json('GET', `pins/${cid}`, options)]);
+		const [stored, { peer_map: peers }, counted] = await Promise.all([
+			json('GET', `allocations/${cid}`, options), json('GET', `pins/${cid}`, options), json('GET', `web/pins/${cid}/copies`, options)]);
 
 		const { replaced, ...metadata } = stored.metadata || {};
 
@@ -58,17 +57,6 @@ export function details(cid, signal, closed) {
 			([id]) => id, ([id, peer]) => [
 				['name', peer.peername || shortId(id)], ['status', state(peer)], ['time', time(peer.timestamp)],
 				['time checked', time(peer.checked) || (peer.status === 'pinned' ? 'not known' : '')]]);
-	}
-
-	/** The status "pinned" is not enough for a copy to count, so the peer decides. That can take long among many pins. */
-	async function countCopies() {
-		const { pins, known } = await json('GET', `web/pins?${new URLSearchParams({ search: cid })}`, { signal: here.signal });
-		const before = counted;
-
-		counted = known ? (pins.find((one) => one.cid === cid) ?? pins[0])?.copies[0] : undefined;
-		if (counted !== before)
-			await load();
-		return !known;
 	}
 
 	async function showContent() {
@@ -109,7 +97,6 @@ export function details(cid, signal, closed) {
 			showVersions().catch(ignore);
 	}, fail);
 	keep(follow, here.signal);
-	keep(countCopies, here.signal);
 	followSharing(here.signal, () => { sharing.hidden = !canShare(pin); });
 	addEventListener(CHANGED, () => follow().catch(ignore), { signal: here.signal });
 	return box;
@@ -119,7 +106,7 @@ function versionText({ replaced }) {
 	return replaced ? `earlier version, replaced on ${moment(replaced)}` : 'present version';
 }
 
-/** @counted: the copies that count, or undefined while the peer is counting them. */
+/** The status "pinned" is not enough for a copy to count, so the peer has @counted them. */
 function copies({ replication_factor_min: min, replication_factor_max: max }, counted) {
-	return `${counted === undefined ? '…' : number(counted)}, wanted: ${max <= 0 ? 'on every peer' : min === max ? max : `${min} to ${max}`}`;
+	return `${number(counted.copies)}, wanted: ${max <= 0 ? 'on every peer' : min === max ? max : `${min} to ${max}`}`;
 }

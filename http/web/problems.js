@@ -2,7 +2,7 @@
 // effect decides whether the page asks first. types/problem_text.h describes the values.
 import { capitalized, simplified } from './advice.js';
 import { restoreEach } from './edits.js';
-import { ask, button, element, say } from './page.js';
+import { ask, button, element, openDialog, say } from './page.js';
 import { shown } from './paths.js';
 import { json, request } from './peer.js';
 import { openRewind } from './rewind.js';
@@ -33,14 +33,36 @@ async function send(method, path, done) {
 	say(done);
 }
 
-async function restoreRemoved(since) {
-	const { removed } = await json('GET', 'web/files/removed');
-	const wanted = removed.filter((one) => !one.moved && new Date(one.removed) >= new Date(since));
+function nameList(names) {
+	return element('ul', {}, names.slice(0, NAMED_MAX).map((name) => element('li', {}, shown(name))),
+		names.length > NAMED_MAX && element('li', {}, `and ${number(names.length - NAMED_MAX)} more`));
+}
 
-	if (wanted.length === 0)
+/** Returns the latest names that were removed at @since or later, and whether there may be more of them. */
+async function removedSince(since) {
+	const { removed, more } = await json('GET', 'web/files/removed');
+	const recent = removed.filter((one) => new Date(one.removed) >= new Date(since));
+
+	return { wanted: recent.filter((one) => !one.moved), more: more && recent.length === removed.length };
+}
+
+/** Shows what would come back, since later removals can have been intended. The peer lists many names in parts. */
+async function restoreRemoved(since) {
+	const { wanted, more } = await removedSince(since);
+
+	if (wanted.length === 0) {
 		say('Nothing is left to bring back.');
-	else
-		await restoreEach(wanted.map(({ path }) => path));
+		return;
+	}
+	const box = openDialog('Bring them back?', [
+		element('p', {}, `These come back on all machines${more ? ', and further ones follow in the next step' : ''}. To choose single ones, see "Removed" in "Files".`),
+		nameList(wanted.map(({ name }) => name)),
+		element('div', { class: 'row' }, button(`Restore ${count(wanted.length, 'item')}`, 'primary', async () => {
+			await restoreEach(wanted.map(({ path }) => path));
+			box.close();
+			if (more)
+				await restoreRemoved(since);
+		}))]);
 }
 
 /** Names the folders of which a collection deletes the copy that this machine has kept. */
@@ -49,8 +71,7 @@ async function garbage() {
 
 	return [
 		last.length > 0 && element('div', { class: 'warning' }, `${count(last.length, 'removed folder')} can then no longer be brought back from this machine:`,
-			element('ul', {}, last.slice(0, NAMED_MAX).map((name) => element('li', {}, shown(name))),
-				last.length > NAMED_MAX && element('li', {}, `and ${number(last.length - NAMED_MAX)} more`))),
+			nameList(last)),
 		earlier.length > 0 && element('p', {}, `This machine also loses states in the history of ${listed(earlier.map(shown))}.`),
 		last.length + earlier.length === 0 && element('p', {}, 'No folder in "Files" loses anything.'),
 	];

@@ -1,13 +1,64 @@
-/* What the page needs to explain a failed pin, and to warn before a garbage collection. */
+/* What the page needs to explain the state of a pin, and to warn before a garbage collection. */
 #include <errno.h>
 #include <string.h>
 
 #include "cluster/context/options.h"
+#include "cluster/rpc/query.h"
+#include "cluster/shown.h"
 #include "http/web/files.h"
 #include "http/web/web.h"
+#include "store/pinset.h"
 #include "store/timeline.h"
 #include "types/name.h"
 #include "types/status_fault.h"
+
+/* ---- GET /web/pins/CID/copies ---- */
+
+static int count_copies(struct cluster *cluster, struct cluster_request *query,
+			struct cluster_copies *ret)
+{
+	struct store_txn *txn;
+	struct pin_row row;
+	struct pin pin;
+	int r = store_read(cluster_store(cluster), &txn);
+
+	if (r < 0)
+		return r;
+	pin_init(&pin);
+	r = pinset_find(txn, &query->statuses.cids[0], &row);
+	if (r == 0)
+		r = pinset_decode(&row, &pin, NULL);
+	if (r == 0)
+		r = cluster_copies(cluster, txn, &row, &pin, cluster_query_of(query)->replies, ret);
+	pin_deinit(&pin);
+	store_read_end(txn);
+	return r == -ENOENT ? 0 : r;
+}
+
+static void on_holders(struct http_request *rq, struct cluster_request *query, int status)
+{
+	struct cluster_copies copies = { 0 };
+	const int r = status < 0 ? status : count_copies(rq->cluster, query, &copies);
+
+	if (r < 0)
+		http_fail_with(rq, r, &query->error);
+	else
+		http_reply_value(
+		    rq, json_pack("{sI}", "copies", (json_int_t)copy_sum(copies.by_state)));
+}
+
+void web_get_pin_copies(struct http_request *rq)
+{
+	struct cluster_request *query;
+	struct cid cid;
+
+	if (!http_parse_cid(rq, "Cid", &cid))
+		return;
+	query = cluster_query_pins(1);
+	if (query)
+		cid_copy(&query->statuses.cids[0], &cid);
+	http_ask(rq, query, on_holders);
+}
 
 /* ---- POST /web/faults ---- */
 

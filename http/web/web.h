@@ -292,6 +292,10 @@ void web_post_batch(struct http_request *rq);
 
 /* ---- reports.c ---- */
 
+/* Handles GET /web/pins/CID/copies: asks the holders, and replies with the number of "copies" that
+ * count. It is 0 for a CID that is not pinned. */
+void web_get_pin_copies(struct http_request *rq);
+
 /* Handles POST /web/faults. The body is an array with the error texts of statuses. The reply has an
  * entry for each: {"kind":"damaged","path":...}, {"kind":"awaits_kubo","error":...}, or null. */
 void web_post_faults(struct http_request *rq);

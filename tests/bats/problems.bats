@@ -122,6 +122,7 @@ overview() {
 		wait folders or files were removed since
 		shots alarm-removed
 		click button Bring them back
+		click button Restore 3 items
 		poll [ \$(cat "$M"/files/*/text | wc -l) = 3 ]
 		run sync "$M/files/"
 		gone attention
