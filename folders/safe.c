@@ -74,7 +74,8 @@ static bool is_freshly_pinned(const struct cluster *cluster, const struct store_
 	if (!cluster->tracker || status_get(txn, serial, &status) < 0)
 		return false;
 	tracker_kubo(cluster->tracker, &kubo);
-	return status.status == STATUS_PINNED && kubo.up && status.since_ns > kubo.since_ns;
+	return status.status == STATUS_PINNED && kubo.up && !kubo.is_unreadable &&
+	       status.since_ns > kubo.since_ns;
 }
 
 /* Returns 1 if a holder of the pin has a confirmed copy, 0 if none has yet, or -errno.

@@ -5,6 +5,7 @@
 #include "cluster/context/context.h"
 #include "cluster/pins/pin_status.h"
 #include "cluster/tracker/tracker.h"
+#include "ipfs/sync_failure.h"
 #include "store/checks.h"
 #include "store/pinset.h"
 #include "store/status.h"
@@ -61,7 +62,9 @@ struct holder_facts cluster_own_facts(const struct cluster *cluster)
 	if (!cluster->tracker)
 		return (struct holder_facts){ 0 };
 	tracker_kubo(cluster->tracker, &kubo);
-	return (struct holder_facts){ .doubts_kubo = !kubo.compared || kubo.hangs };
+	return (struct holder_facts){ .doubts_kubo = !kubo.compared || kubo.hangs ||
+						     kubo.is_unreadable ||
+						     sync_failure_check(NULL) < 0 };
 }
 
 enum copy_state cluster_own_copy(const struct cluster *cluster, enum status status)

@@ -64,6 +64,15 @@ static void note_id(struct tracker *tracker, const struct kubo_id *id)
 	pthread_mutex_unlock(&tracker->lock);
 }
 
+/* Kubo keeps answering without its disk, but measuring the repository fails with Go's words for
+ * ENOENT or EIO. */
+static bool is_disk_error(int status, const struct err *e)
+{
+	return status == -EREMOTEIO &&
+	       (strstr(e->msg + e->quoted_at, "no such file or directory") ||
+		strstr(e->msg + e->quoted_at, "input/output error"));
+}
+
 static void on_repo(void *arg, int status, const struct kubo_repo *repo, const struct err *e)
 {
 	struct tracker *tracker = arg;
@@ -71,7 +80,9 @@ static void on_repo(void *arg, int status, const struct kubo_repo *repo, const s
 	bool due = status == 0 && monitor->known.up && monitor->repo_due;
 
 	monitor->stat_call = NULL;
+	monitor->n_disk_errors = is_disk_error(status, e) ? monitor->n_disk_errors + 1 : 0;
 	pthread_mutex_lock(&tracker->lock);
+	monitor->known.is_unreadable = monitor->n_disk_errors > 1;
 	if (status == 0) {
 		monitor->known.repo = *repo;
 		monitor->known.repo_ns = clock_now_ns();
@@ -81,6 +92,8 @@ static void on_repo(void *arg, int status, const struct kubo_repo *repo, const s
 		 status == 0 ? "" : e->msg);
 	pthread_mutex_unlock(&tracker->lock);
 	monitor->events->size_answered(tracker);
+	if (monitor->n_disk_errors == 1) /* Kubo may just have deleted the file itself. */
+		kubo_monitor_refresh_repo(tracker);
 	if (due) {
 		monitor->repo_due = false;
 		if (tracker->opt.events.repo)
@@ -188,7 +201,7 @@ static void set_availability(struct tracker *tracker, bool up, const char *error
 	monitor->known.up = up;
 	monitor->known.compared = false;
 	monitor->known.since_ns = clock_now_ns();
-	monitor->known.repo_known = false;
+	monitor->known.repo_known = monitor->known.is_unreadable = false;
 	monitor->known.repo_error[0] = '\0';
 	monitor->repo_due = true;
 	snprintf(monitor->known.error, sizeof(monitor->known.error), "%s", error);

@@ -54,6 +54,8 @@ struct kubo_monitor {
 	 * reports the size of its repository. That callback makes this peer announce its disk usage
 	 * to the other members. */
 	bool repo_due;
+	unsigned
+	    n_disk_errors; /* How many requests for the size have failed in a row at the disk. */
 
 	uv_timer_t probe;   /* Starts the next request for Kubo's ID. */
 	int64_t backoff_ms; /* The delay between requests for the ID while Kubo is unavailable. */

@@ -336,6 +336,9 @@ void tracker_problems(struct tracker *tracker, struct problems *problems)
 	else if (kubo.hangs)
 		problems_add(problems, PROBLEM_KUBO_HANGS,
 			     fact_number("seconds", (clock_mono_ms() - kubo.checking_ms) / 1000));
+	else if (kubo.is_unreadable)
+		problems_add(problems, PROBLEM_KUBO_UNREADABLE,
+			     fact_error("error", kubo.repo_error));
 	else if (kubo.repo_ns && kubo.repo.storage_max > 0 &&
 		 kubo.repo.repo_size >= kubo.repo.storage_max)
 		problems_add(problems, PROBLEM_KUBO_REPOSITORY_FULL,

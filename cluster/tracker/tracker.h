@@ -392,6 +392,7 @@ struct tracker_kubo {
 	/* The monotonic time at which the running check of Kubo's availability began, or 0. */
 	int64_t checking_ms;
 	bool hangs;                   /* That check has had no answer for 10 seconds. */
+	bool is_unreadable;           /* Kubo answers, but cannot read its repository. */
 	int64_t since_ns;             /* The Unix time at which @up last changed. */
 	char error[STATUS_ERROR_MAX]; /* Why Kubo is unavailable; empty while it is available. */
 	char id[PEERID_TEXT_MAX];     /* Kubo's peer ID; empty until Kubo has reported it. */

@@ -58,6 +58,7 @@ loses_kubo_and_pins() {
 	PINFS=$1 ours_start 2
 	loses_kubo
 	rest 1 web/pins | jq -e '.pins[0].copies == [1, 2]'
+	rest 1 "web/pins/$(cids <"$(mnt 1)/state/export")/copies" | jq -e '.copies == 1'
 	[ "$1" != "$PINFS" ] || reports 2 old Kubo
 
 	stage "the REST API keeps the status"
@@ -66,6 +67,16 @@ loses_kubo_and_pins() {
 	stage "the copy counts again with its Kubo"
 	host_kubo 2
 	wait_for 30 reports 1 old
+
+	if [ "$1" = "$PINFS" ]; then
+		stage "Kubo keeps running without its disk"
+		mv "$BATS_FILE_TMPDIR/kubo2"{,.away}
+		run wait_for 30 reports 1 old Kubo
+		cp "$(mnt 2)/health/problems" "$BATS_TEST_TMPDIR"
+		mv "$BATS_FILE_TMPDIR/kubo2"{.away,}
+		[ "$status" = 0 ]
+		grep '^Kubo cannot read its repository' "$BATS_TEST_TMPDIR/problems"
+	fi
 
 	stage "the holder does not receive a pin"
 	pinfs_stop "$(mnt 2)"

@@ -62,6 +62,11 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		"do not count",
 		{ { ": ", "if that lasts, check its disk, and restart Kubo" } },
 	},
+	[PROBLEM_KUBO_UNREADABLE] = {
+		"kubo_unreadable", SEVERITY_ALARM,
+		"Kubo cannot read its repository, so the copies on this peer do not count: {error}",
+		{ { "; ", "check that its disk works and is mounted, and then restart Kubo" } },
+	},
 	[PROBLEM_KUBO_REPOSITORY_FULL] = {
 		"kubo_repository_full", SEVERITY_ERROR,
 		"Kubo's repository is full: {used_bytes} of {limit_bytes} bytes",
