@@ -10,7 +10,7 @@
 #define LOG_AREA "kubo"
 #include "util/log.h"
 
-#define WRONG_HELP "check Kubo's disk, and run `" KUBO_DAMAGE_COMMAND "`"
+#define WRONG_HELP "check Kubo's disk, and run `" KUBO_DAMAGE_COMMAND "`, which " KUBO_DAMAGE_HARM
 #define MISSING_HELP "start a peer that has a copy, or copy the file from a backup with `cp -p`"
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;

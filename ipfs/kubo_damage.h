@@ -16,6 +16,8 @@
 #define KUBO_DAMAGE_CID_MAX 160 /* enough for the longest digest that Kubo accepts */
 /* The command that replaces damaged blocks in a repository whose files pinfs does not touch. */
 #define KUBO_DAMAGE_COMMAND "ipfs repo verify --heal"
+/* What that command and `ipfs repo verify --drop` destroy. Each advice to run them says so. */
+#define KUBO_DAMAGE_HARM "deletes the damaged blocks, even if no other peer has them"
 
 enum kubo_damage_kind {
 	/* Kubo has wrong bytes, and so does not fetch the right ones. A garbage collection can take

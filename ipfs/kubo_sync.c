@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "ipfs/address.h"
+#include "ipfs/kubo_damage.h"
 #include "ipfs/sync_failure.h"
 #include "util/clock.h"
 #include "util/container.h"
@@ -394,7 +395,8 @@ static int check_new_blocks(struct kubo_sync *kubo, const atomic_bool *stop,
 	if (!kubo_sync_find(kubo, &repository) || !kubo_disk_blocks(&repository, &blocks))
 		return err_set(e, -EIO,
 			       "pinfs cannot read the blocks of this repository itself. Check the "
-			       "disk, restart the machine, run `ipfs repo verify --drop`, and then "
+			       "disk, restart the machine, run `ipfs repo verify --drop`, "
+			       "which " KUBO_DAMAGE_HARM ", and then "
 			       "remove %s",
 			       sync_failure_file().s);
 	/* All blocks are read again only when the first damaged one has been dealt with. */
@@ -415,7 +417,8 @@ static int check_new_blocks(struct kubo_sync *kubo, const atomic_bool *stop,
 		return 0;
 	return err_set(e, -EIO,
 		       "repair the disk, and then run `ipfs repo verify --drop`, so that pinfs can "
-		       "store the content again. Damaged blocks: %llu, such as %s",
+		       "store the content again. That " KUBO_DAMAGE_HARM
+		       ". Damaged blocks: %llu, such as %s",
 		       (unsigned long long)read_back->n_damaged, read_back->first_damaged.s);
 }
 

@@ -71,6 +71,21 @@ static int save(const struct cluster *cluster, const struct dismissals *dismissa
 
 /* ---- dismissing ---- */
 
+/* Returns the period of @first and of all further problems of its kind. */
+static struct problem_period period_of(const struct problems *problems, const struct problem *first)
+{
+	struct problem_period period = first->period;
+
+	for (const struct problem *next = first;
+	     next < problems->all + problems->n && next->kind == first->kind; next++) {
+		if (next->period.first_ms < period.first_ms)
+			period.first_ms = next->period.first_ms;
+		if (next->period.last_ms > period.last_ms)
+			period.last_ms = next->period.last_ms;
+	}
+	return period;
+}
+
 struct cluster_request *dismissals_request(const struct problems *problems, const char *name,
 					   struct err *e)
 {
@@ -97,7 +112,7 @@ struct cluster_request *dismissals_request(const struct problems *problems, cons
 	else if (!(rq = cluster_request_new(CLUSTER_DISMISS)))
 		err_sys(e, -ENOMEM, "cannot dismiss the problem");
 	else
-		rq->dismiss = (struct dismiss_args){ kind, problem->period };
+		rq->dismiss = (struct dismiss_args){ kind, period_of(problems, problem) };
 	return rq;
 }
 

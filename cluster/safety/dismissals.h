@@ -24,7 +24,7 @@ struct dismissals {
 	} all[DISMISSALS_MAX]; /* the oldest one first */
 };
 
-/* Returns a request that dismisses the problem with the kind @name among the present @problems.
+/* Returns a request that dismisses all with the kind @name among the present @problems.
  * Otherwise returns NULL and sets @e: -EINVAL if that kind cannot be dismissed, -ENOENT if there is
  * no such problem, or another -errno. */
 struct cluster_request *dismissals_request(const struct problems *problems, const char *name,

@@ -123,7 +123,8 @@ int raft_node_blocked(const struct raft_node *node, struct err *e)
 		    e, -EHOSTUNREACH,
 		    "this peer belongs to no cluster%s%s; to join one, write the address of a "
 		    "peer to peers/add; to start one, write a dump to state/import, or "
-		    "{\"import\":{\"peerset\":\"single\"}} for an empty cluster",
+		    "{\"import\":{\"peerset\":\"single\"}} for an empty cluster; each of these "
+		    "replaces the pins that are here",
 		    node->peerset.lost ? ": " : "", node->peerset.lost ? node->peerset.lost : "");
 	if (node->apply_error < 0)
 		return err_set(e, node->apply_error, "%s", node->why);

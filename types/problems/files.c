@@ -77,12 +77,14 @@ const struct problem_type problem_types_of_files[PROBLEM_NR] = {
 		    DISMISSES("folders_vanished") },
 		  { "; ",
 		    "if files were overwritten before that time, choose an earlier one from "
-		    "files/~versions/. To set all folders on all machines back: {command}",
+		    "files/~versions/. To bring back one folder, move it from there to files/. "
+		    "To set all folders on all machines back, so that later changes remain only "
+		    "as earlier versions: {command}",
 		    .command = "cp files/~versions/{version}.json state/import",
 		    .kind = REMEDY_REWIND } },
 		.page = "{name_count} {name_count|folder has|folders have} vanished without "
 			"earlier versions: {names}{if more} and others{end}. This machine keeps "
-			"its own copy from {time} for {days} days",
+			"its own copy from {time} for {days} days, unless you free up space here",
 	},
 	/* service.json has the secret, so the first command keeps the mode and owner of that file. */
 	[PROBLEM_VERSIONS_APART] = {

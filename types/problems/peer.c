@@ -60,9 +60,8 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		"the data file was damaged: pinfs renamed it to {path}, and continued with an "
 		"earlier copy, if there was one",
 		{ { ". ", "Check the pins and the disk" },
-		  { ", ", "then delete this file",
-		    DESTROYS("deletes the damaged file, which can have later changes than the "
-			     "copy") } },
+		  { ", ", "then delete this file, which {harm}",
+		    DESTROYS("discards any later changes that are still in it") } },
 	},
 	[PROBLEM_PINSET_WENT_BACK] = {
 		"pinset_went_back", SEVERITY_ALARM,
@@ -164,9 +163,10 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		"",
 		{ { "",
 		    "to start a new raft cluster with the pins that are here, if this peer has "
-		    "none to return to, run: {command}",
-		    .command = "touch {path:word}" } },
-		.page = "this peer has pins, but belongs to no raft cluster",
+		    "none to return to, which {harm}, run: {command}",
+		    .command = "touch {path:word}",
+		    DESTROYS("gives up all pins that are not here") } },
+		.page = "this peer belongs to no raft cluster",
 	},
 	[PROBLEM_RAFT_QUORUM_LOST] = {
 		"raft_quorum_lost", SEVERITY_ERROR,
