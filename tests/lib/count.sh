@@ -2,6 +2,8 @@
 # Sourced by test: adds up the results of the test runners. Steps run in parallel processes, so each adds its
 # results to a file in $work, or in $tally while a part runs (parts.sh).
 
+unset tally # A part can start another ./test, which counts for itself.
+
 # count_add PASSED FAILED SKIPPED
 count_add() {
 	echo "$1 $2 $3" >>"${tally:-$work}/counts"
