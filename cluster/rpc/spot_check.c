@@ -50,7 +50,7 @@ struct spot_check {
 	uint64_t changed[CHANGED_MAX]; /* a ring of serials */
 	size_t n_changes;
 	struct buf queued;    /* struct waiter: they wait for the next check */
-	struct findings last; /* of the last complete check */
+	struct findings last; /* the result of the last complete check */
 	int64_t next_ms;      /* the earliest time of a repeated check */
 	_Atomic int64_t watched_until_ms;
 	atomic_uint n_doubted;

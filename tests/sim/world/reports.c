@@ -36,7 +36,7 @@ enum query {
 };
 
 static struct buf subjects;
-static struct peerid ids[MACHINES_MAX]; /* of the running members */
+static struct peerid ids[MACHINES_MAX]; /* the IDs of the running members */
 
 static bool can_be_asked(const struct machine *machine)
 {
