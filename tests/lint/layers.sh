@@ -17,9 +17,10 @@ consensus: store net types util
 cluster: consensus ipfs net store types util
 content: ipfs store types util
 folders: cluster content ipfs store types util
-fs: folders cluster content store types util
-http: folders cluster content ipfs store types util
-daemon: util types gostore store net ipfs consensus cluster content folders fs http
+archive: cluster content ipfs store types util
+fs: archive folders cluster content store types util
+http: archive folders cluster content ipfs store types util
+daemon: util types gostore store net ipfs consensus cluster content folders archive fs http
 '
 
 # The same for subfolders.
@@ -50,6 +51,8 @@ folders/versions: folders/copies folders/merging
 folders/merging: folders/versions
 folders/copies: folders/joining folders/versions
 folders/import: folders/versions
+archive/disk:
+archive/peer: archive/disk
 http/metrics:
 http/pinsvc:
 http/proxy:
@@ -116,7 +119,7 @@ microhttpd\.h: http
 gnutls/.*: types http
 '
 
-project_files 'util/*' 'types/*' 'gostore/*' 'store/*' 'net/*' 'ipfs/*' 'consensus/*' 'cluster/*' 'content/*' 'folders/*' 'fs/*' 'http/*' 'daemon/*' |
+project_files 'util/*' 'types/*' 'gostore/*' 'store/*' 'net/*' 'ipfs/*' 'consensus/*' 'cluster/*' 'content/*' 'folders/*' 'archive/*' 'fs/*' 'http/*' 'daemon/*' |
 	grep '\.[ch]$' | xargs -r -d '\n' awk -v may="$may_include$may_include_inside" -v homes="$homes" \
 	-v public="$public_headers" '
 	BEGIN {

@@ -1,0 +1,39 @@
+/*
+ * Opens the archive that the path of a job names: finds its folder, takes its lock, lists its
+ * snapshots, and reads the indexes of its packs. The command of the job decides which paths are
+ * allowed, and whether the archive must be writable.
+ *
+ * Only the worker of the job uses the folder, and owns it.
+ */
+#pragma once
+
+#include "archive/disk/packs.h"
+
+/* The largest number of snapshots in an archive. */
+#define ARCHIVE_SNAPSHOTS_MAX 100000
+
+struct archive_folder {
+	struct archive_job *job;
+	struct path path; /* without symbolic links */
+	/* The name of the snapshot's file that the user has chosen, or "". */
+	char chosen[NAME_MAX + 1];
+	/* The name or CID that follows the chosen snapshot in the path, or "". */
+	struct path selection;
+	char **snapshots; /* the names of all snapshots' files, with the newest last */
+	size_t n_snapshots;
+	struct packs *packs;
+
+	/* private */
+	int lock;
+};
+
+/* Opens the archive of @job. A save creates packs/ in an empty folder. A save and a prune delete
+ * the temporary files of earlier runs. Returns 0 or -errno; call archive_folder_close in both
+ * cases. */
+int archive_folder_open(struct archive_folder *folder, struct archive_job *job, struct err *e);
+
+/* Releases the lock and the memory. */
+void archive_folder_close(struct archive_folder *folder);
+
+/* Returns the name of the newest snapshot that is not named as incomplete, or NULL. */
+const char *archive_folder_newest_complete(const struct archive_folder *folder);

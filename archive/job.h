@@ -1,0 +1,176 @@
+/*
+ * A job is one run of a command of archive/. It has the command's input, its progress, and its
+ * result, which `archive/result` shows.
+ *
+ * One thread, the *worker*, carries the job out. Other threads read its progress and cancel it. A
+ * job has a reference count, since an open `archive/dump` can outlive the next command.
+ *
+ * The archive's disk can hang for good, and a stop of the peer must not wait for it. So the worker
+ * brackets each call to that disk (disk/io.h), and can be *abandoned* within such a call, from
+ * which it then never returns. Invariant: during a call to the archive's disk, the worker has no
+ * lock, no transaction of the store, and no unanswered request to the peer.
+ */
+#pragma once
+
+#include <pthread.h>
+#include <stdatomic.h>
+
+#include "types/pin.h"
+#include "util/path.h"
+#include "util/spool.h"
+
+/* The largest number of entries in each list of the result. */
+#define ARCHIVE_LISTED_MAX 1000
+
+enum archive_command {
+	ARCHIVE_SAVE,
+	ARCHIVE_RESTORE,
+	ARCHIVE_CHECK,
+	ARCHIVE_HEAL,
+	ARCHIVE_PRUNE,
+	ARCHIVE_COMMAND_NR
+};
+
+/* A job begins as ARCHIVE_RUNNING, and changes its state once. */
+enum archive_state {
+	ARCHIVE_NONE, /* No command has run. */
+	ARCHIVE_RUNNING,
+	ARCHIVE_DONE,
+	ARCHIVE_INCOMPLETE, /* The command has done all else, but some pins lack content. */
+	ARCHIVE_FAILED,
+};
+
+/* The numbers of the result. job.c has their keys. */
+enum archive_counter {
+	ARCHIVE_PINS,            /* the pins that the command is about */
+	ARCHIVE_PINS_DONE,       /* those that it has dealt with so far */
+	ARCHIVE_PINS_MISSING,    /* Only archive_job_add_missing counts these. */
+	ARCHIVE_PINS_ADDED,      /* the pins that a restore has added to the pinset */
+	ARCHIVE_PINS_EXPIRED,    /* the pins that a restore has skipped, since they have expired */
+	ARCHIVE_BYTES_DONE,      /* the bytes that were saved, sent to Kubo, hashed or rewritten */
+	ARCHIVE_BYTES_FREED,     /* by how much a prune has shrunk the archive */
+	ARCHIVE_BLOCKS_UNHASHED, /* the blocks used whose hash function pinfs cannot compute */
+	ARCHIVE_PACKS_DAMAGED,
+	ARCHIVE_COUNTER_NR
+};
+
+struct archive_job_options {
+	enum archive_command command;
+	const char *line;         /* the path that the user has written, without its line ending */
+	const char *mount_point;  /* the absolute path of this peer's mount, or NULL */
+	const char *spool_folder; /* a local folder for temporary files */
+};
+
+struct archive_job {
+	/* These do not change. @mount_point is empty without a mount. */
+	enum archive_command command;
+	struct path line, mount_point, spool_folder;
+	/* It is set when the job is cancelled, and suits blocking_kubo_init. */
+	atomic_bool is_cancelled;
+
+	/* private */
+	atomic_uint refs;
+	atomic_int place; /* enum worker_place in job.c */
+	_Atomic int64_t active_ms;
+	_Atomic uint64_t counters[ARCHIVE_COUNTER_NR];
+	pthread_mutex_t lock; /* guards the following fields */
+	enum archive_state state;
+	bool has_concluded;
+	const char *step;
+	struct err cancellation, error;
+	int64_t started_ns, ended_ns, started_ms, ended_ms;
+	struct path snapshot;
+	struct buf missing, earlier; /* the elements of JSON arrays */
+	uint64_t n_earlier;
+	char first_missing[128];
+	struct spool dump;
+};
+
+/* Returns the name of the file that starts @command, such as "save". */
+const char *archive_command_name(enum archive_command command);
+
+/* Returns the word for @state in the result, such as "done". */
+const char *archive_state_name(enum archive_state state);
+
+/* ---- any thread ---- */
+
+/* Creates a running job with one reference. Returns 0, -ENAMETOOLONG or -ENOMEM. */
+int archive_job_new(const struct archive_job_options *opt, struct archive_job **ret, struct err *e);
+
+/* Adds a reference, and returns @job. */
+struct archive_job *archive_job_ref(struct archive_job *job);
+
+/* Drops a reference, and frees the job with the last one. @job may be NULL. */
+void archive_job_unref(struct archive_job *job);
+
+/* Asks the worker to end. If the job then fails, the first @reason is its error. */
+void archive_job_cancel(struct archive_job *job, const struct err *reason);
+
+/* Abandons the worker, and returns true, if it is within a call to the archive's disk. */
+bool archive_job_abandon(struct archive_job *job);
+
+/* Returns for how many milliseconds the job has made no progress. */
+int64_t archive_job_idle_ms(const struct archive_job *job);
+
+/* Returns the value of a counter. */
+uint64_t archive_job_counter(const struct archive_job *job, enum archive_counter counter);
+
+/* Returns the state, and copies the error of a job that has ended with one to @e. */
+enum archive_state archive_job_state(struct archive_job *job, struct err *e);
+
+/* Appends the text of `archive/result`. @job is NULL if no command has run. Returns 0 or
+ * -ENOMEM. */
+int archive_job_render(struct archive_job *job, struct buf *out);
+
+/* Returns the dump of the job's snapshot, which stays unchanged until the job is freed. Returns
+ * NULL while the job runs, and if it has not had the whole dump. */
+const struct spool *archive_job_dump(struct archive_job *job);
+
+/* ---- the worker ---- */
+
+/* Returns 0, or the reason of archive_job_cancel. Each long loop calls it. */
+int archive_job_check(struct archive_job *job, struct err *e);
+
+/* Records progress that changes no counter. Counting and calls to the disk are progress too. */
+void archive_job_touch(struct archive_job *job);
+
+/* Adds @n to a counter. */
+void archive_job_count(struct archive_job *job, enum archive_counter counter, uint64_t n);
+
+/* Sets a counter to @n. */
+void archive_job_set(struct archive_job *job, enum archive_counter counter, uint64_t n);
+
+/* Says what the job is doing, by a static text such as "reading the archive". */
+void archive_job_step(struct archive_job *job, const char *step);
+
+/* Names the file of the snapshot that the job has read or written. */
+void archive_job_set_snapshot(struct archive_job *job, const char *path);
+
+/* Moves the content of @dump into the job, and leaves an empty spool. */
+void archive_job_take_dump(struct archive_job *job, struct spool *dump);
+
+/* Counts a pin that lacks content, and lists it while there is room. @cid is NULL for a folder
+ * whose changes were not stored. */
+void archive_job_add_missing(struct archive_job *job, const struct cid *cid,
+			     const struct pin_text *name);
+
+/* Lists a folder that a restore has brought back only as the earlier version @cid. @command is the
+ * line of shell that makes that version the present one. */
+void archive_job_add_earlier(struct archive_job *job, const struct cid *cid,
+			     const struct pin_text *name, const char *command);
+
+/* Gives the verdict of a command that has done all that it could. Returns 0 if no pin is missing.
+ * Otherwise returns -EIO with a message that begins with @what, such as "the snapshot lacks
+ * content", names the missing pins, and ends with @advice. The job then ends as incomplete. */
+int archive_job_conclude(struct archive_job *job, const char *what, const char *advice,
+			 struct err *e);
+
+/* Ends the job with the result of its command. Returns the final status, which is the reason of a
+ * cancellation if the command has failed after one. */
+int archive_job_end(struct archive_job *job, int status, const struct err *e);
+
+/* Begins a call to the archive's disk. */
+void archive_job_enter_disk(struct archive_job *job);
+
+/* Ends that call, and keeps errno. It does not return if the worker was abandoned. */
+void archive_job_leave_disk(struct archive_job *job);
