@@ -5,6 +5,7 @@ archive_lib = static_library('archive',
   # The files of an archive
   # The commands that need only those
   # Questions to the peer
+  'peer/ask.c',
   # Saving from the peer
   # Restoring and healing
   # The thread, and the record of the last save

@@ -11,6 +11,7 @@
 #include "content/task.h"
 #include "content/tree.h"
 #include "content/unstored.h"
+#include "types/name.h"
 #include "util/clock.h"
 
 /* How long writers wait for other peers to copy a version. Each MiB of live data in the redo log
@@ -74,6 +75,33 @@ static int await_stored(struct content_task *task, const char *name, bool spares
 	}
 	return waits ? CONTENT_WAIT
 		     : overlay_each_draft(overlay, DRAFTS_UNFINISHED, refuse_unfinished, &search);
+}
+
+static int is_draft_of(void *arg, const struct change *change, const struct inode *draft)
+{
+	return change == arg;
+}
+
+int sync_list_unstored(struct content_task *task, struct buf *names)
+{
+	struct overlay *overlay = &task->content->overlay;
+	const size_t before = names->len;
+	bool waits = false;
+
+	list_each_entry (struct change, change, &overlay->changes.all, link) {
+		const int r = sync_await_name(task, change);
+		char name[NAME_MAX + 1];
+
+		waits |= r == CONTENT_WAIT;
+		if (waits || (r == 0 &&
+			      !overlay_each_draft(overlay, DRAFTS_UNFINISHED, is_draft_of, change)))
+			continue;
+		if (buf_append(names, name, name_of_shown(change->name, name) + 1) < 0)
+			return -ENOMEM;
+	}
+	if (waits)
+		names->len = before;
+	return waits ? CONTENT_WAIT : 0;
 }
 
 /* Sets *@ret to the top-level name that contains the task's node, or to NULL for the root, which

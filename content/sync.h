@@ -29,6 +29,11 @@ struct node;
  * Returns 0, CONTENT_WAIT, or -errno if storing has failed. */
 int sync_await_name(struct content_task *task, struct change *change);
 
+/* Waits like sync_await_name for all top-level names. Then appends the zero-terminated pin name of
+ * each one that has failed, has an unfinished file, or was still awaited when the task was
+ * interrupted. Returns 0, CONTENT_WAIT or -ENOMEM. */
+int sync_list_unstored(struct content_task *task, struct buf *names);
+
 /* If the calling program is sync(1), waits until the top-level name that contains task->node is
  * safe. If task->node is files/ itself, waits for all names. Returns 0, CONTENT_WAIT or -EINTR. Any
  * other error is saved in @ret, so that the following fsync can report it. */
