@@ -94,6 +94,7 @@ void archive_job_unref(struct archive_job *job)
 		return;
 	buf_deinit(&job->missing);
 	buf_deinit(&job->earlier);
+	buf_deinit(&job->broken);
 	spool_deinit(&job->dump);
 	pthread_mutex_destroy(&job->lock);
 	free(job);
@@ -113,6 +114,14 @@ int archive_job_check(struct archive_job *job, struct err *e)
 {
 	/* The reason does not change once the flag is set. */
 	return job->is_cancelled ? err_copy(e, job->cancellation.code, &job->cancellation) : 0;
+}
+
+int archive_job_spool_failure(const struct archive_job *job, int r, struct err *e)
+{
+	return err_set(
+	    e, r,
+	    "cannot keep temporary data in %.250s: %s; make room there, and repeat the command",
+	    job->spool_folder.s, strerror(-r));
 }
 
 int archive_job_conclude(struct archive_job *job, const char *what, const char *advice,
@@ -282,6 +291,18 @@ void archive_job_add_earlier(struct archive_job *job, const struct cid *cid,
 	pthread_mutex_unlock(&job->lock);
 }
 
+void archive_job_add_broken(struct archive_job *job, const char *path)
+{
+	size_t before;
+
+	pthread_mutex_lock(&job->lock);
+	before = job->broken.len;
+	if (job->n_broken++ < ARCHIVE_LISTED_MAX &&
+	    json_print(&job->broken, "%r%s", before > 0 ? "," : "", path) < 0)
+		job->broken.len = before;
+	pthread_mutex_unlock(&job->lock);
+}
+
 enum archive_state archive_job_state(struct archive_job *job, struct err *e)
 {
 	enum archive_state state;
@@ -346,6 +367,7 @@ static int put_result(const struct archive_job *job, struct buf *out)
 	if (buf_printf(out, ",\"bytes_per_second\":%" PRIu64 ",\"folders_earlier\":%" PRIu64, rate,
 		       job->n_earlier) < 0 ||
 	    put_list(out, "earlier", &job->earlier) < 0 ||
+	    put_list(out, "broken", &job->broken) < 0 ||
 	    put_list(out, "missing", &job->missing) < 0)
 		return -ENOMEM;
 	return buf_byte(out, '}');

@@ -80,8 +80,8 @@ struct archive_job {
 	struct err cancellation, error;
 	int64_t started_ns, ended_ns, started_ms, ended_ms;
 	struct path snapshot;
-	struct buf missing, earlier; /* the elements of JSON arrays */
-	uint64_t n_earlier;
+	struct buf missing, earlier, broken; /* the elements of JSON arrays */
+	uint64_t n_earlier, n_broken;
 	char first_missing[128];
 	struct spool dump;
 };
@@ -158,6 +158,12 @@ void archive_job_add_missing(struct archive_job *job, const struct cid *cid,
  * line of shell that makes that version the present one. */
 void archive_job_add_earlier(struct archive_job *job, const struct cid *cid,
 			     const struct pin_text *name, const char *command);
+
+/* Lists a snapshot that is unreadable, or lacks more than it admits. */
+void archive_job_add_broken(struct archive_job *job, const char *path);
+
+/* Sets @e to the error @r of a spool in the job's folder. Returns @r. */
+int archive_job_spool_failure(const struct archive_job *job, int r, struct err *e);
 
 /* Gives the verdict of a command that has done all that it could. Returns 0 if no pin is missing.
  * Otherwise returns -EIO with a message that begins with @what, such as "the snapshot lacks

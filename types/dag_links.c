@@ -12,6 +12,7 @@
 enum cbor_type {
 	CBOR_BYTES = 2,
 	CBOR_TEXT = 3,
+	CBOR_LIST = 4,
 	CBOR_TAG = 6,
 };
 
@@ -122,4 +123,46 @@ int dag_links_next(struct dag_links *links, struct dag_link *ret)
 		return -EBADMSG;
 	ret->is_leaf |= cid_codec(&cid) == CODEC_RAW;
 	return 1;
+}
+
+int dag_links_count(uint64_t codec, const uint8_t *data, size_t n)
+{
+	struct dag_links links;
+	struct dag_link link;
+	int n_links = 0, r = dag_links_begin(&links, codec, data, n);
+
+	while (r >= 0 && (r = dag_links_next(&links, &link)) == 1)
+		n_links++;
+	return r < 0 ? r : n_links;
+}
+
+/* ---- writing dag-cbor ---- */
+
+/* dag-cbor requires the shortest form of the argument. */
+static int put_cbor_head(struct buf *out, enum cbor_type type, uint32_t argument)
+{
+	const unsigned power = (argument > UINT8_MAX) + (argument > UINT16_MAX);
+	uint8_t head[1 + sizeof(argument)] = { (uint8_t)(type << 5 | (CBOR_ONE_BYTE + power)) };
+
+	if (argument < CBOR_ONE_BYTE)
+		return buf_byte(out, (uint8_t)(type << 5 | argument));
+	for (unsigned i = 1u << power; i > 0; i--, argument >>= 8)
+		head[i] = (uint8_t)argument;
+	return buf_append(out, head, 1 + (1u << power));
+}
+
+int dag_links_put_list(struct buf *out, size_t n)
+{
+	return put_cbor_head(out, CBOR_LIST, (uint32_t)n);
+}
+
+int dag_links_put_link(struct buf *out, const uint8_t *cid, size_t n)
+{
+	int r = put_cbor_head(out, CBOR_TAG, CBOR_TAG_CID);
+
+	if (r == 0)
+		r = put_cbor_head(out, CBOR_BYTES, (uint32_t)n + 1);
+	if (r == 0)
+		r = buf_byte(out, 0);
+	return r < 0 ? r : buf_append(out, cid, n);
 }

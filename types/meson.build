@@ -3,7 +3,7 @@ types_lib = static_library('types',
   'json_scan.c', 'version_vector.c', 'version_vector_codec.c', 'metric.c', 'msgpack.c',
   'multiaddr.c', 'multiaddr_value.c', 'name.c', 'pb_wire.c', 'peer_texts.c', 'peerid.c', 'pin.c',
   'pin_field.c', 'pin_heading.c', 'pin_json.c', 'pin_json_canonical.c', 'pin_json_write.c', 'pin_option.c', 'pin_pb.c',
-  'pin_reader.c', 'pin_reader_line.c', 'pin_reader_value.c', 'reach.c', 'rpc_types.c', 'sqlite.c', 'stamp.c', 'status.c', 'status_fault.c', 'time_name.c', 'unixfs.c',
+  'pin_reader.c', 'pin_reader_line.c', 'pin_reader_value.c', 'reach.c', 'rpc_types.c', 'sha256_stream.c', 'sqlite.c', 'stamp.c', 'status.c', 'status_fault.c', 'time_name.c', 'unixfs.c',
   'problem.c', 'problem_kinds.c', 'problem_text.c', 'problems/content.c', 'problems/files.c', 'problems/network.c', 'problems/peer.c',
   'unixfs_cursor.c', 'unixfs_index.c', 'unixfs_names.c', 'unixfs_write.c', 'version_info.c',
   dependencies: [util_dep, sodium, gnutls], include_directories: root_inc)

@@ -24,6 +24,7 @@ struct archive_folder {
 	struct packs *packs;
 
 	/* private */
+	struct buf names; /* the memory of @snapshots */
 	int lock;
 };
 
@@ -32,8 +33,22 @@ struct archive_folder {
  * cases. */
 int archive_folder_open(struct archive_folder *folder, struct archive_job *job, struct err *e);
 
+/* Does the first half of archive_folder_open, which checks the path and changes nothing. */
+int archive_folder_find(struct archive_folder *folder, struct archive_job *job, struct err *e);
+
+/* Does the second half of archive_folder_open. */
+int archive_folder_load(struct archive_folder *folder, struct err *e);
+
 /* Releases the lock and the memory. */
 void archive_folder_close(struct archive_folder *folder);
 
 /* Returns the name of the newest snapshot that is not named as incomplete, or NULL. */
 const char *archive_folder_newest_complete(const struct archive_folder *folder);
+
+/* Returns the Unix time with which the name of a snapshot begins, or 0. */
+int64_t archive_folder_time_of(const char *name);
+
+/* Writes the file of a snapshot durably, and names it in the job. Its name has @time, or else the
+ * first time that sorts after all other snapshots. Returns 0, or -errno without such a file. */
+int archive_folder_add_snapshot(struct archive_folder *folder, int64_t time, bool is_complete,
+				const struct buf *bytes, struct err *e);

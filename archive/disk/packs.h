@@ -3,8 +3,8 @@
  * that says where each block is. Packs promise nothing about trees; see proof.h for those.
  *
  * A block can have several copies. Each is hashed before use, and a read tries the next one if a
- * copy is bad. A *damaged* pack, which has that suffix or a bad index, still supplies its intact
- * blocks, but none of them counts without a read.
+ * copy is bad. A *damaged* pack, which has that suffix, a bad index or a bad block, still supplies
+ * its intact blocks, but none of them counts without a read.
  *
  * Only the worker of the job uses the packs, and owns them. Each function can wait for the
  * archive's disk (job.h). Errors other than the documented ones end the command: the job was
@@ -21,7 +21,7 @@ struct packs;
  * an empty one. */
 struct packed_block {
 	struct buf data;
-	/* The dag-cbor list of its links, if dag_links.h does not know its codec. */
+	/* The dag-cbor list of its links, if dag_links.h cannot read them. */
 	struct buf link_list;
 };
 
@@ -37,8 +37,7 @@ int packs_open(struct archive_job *job, const char *path, struct packs **ret, st
 /* Frees @packs, which may be NULL. */
 void packs_free(struct packs *packs);
 
-/* Returns whether a pack that is not damaged lists @cid, and that copy has not been found bad. It
- * reads nothing. @ret may be NULL. */
+/* Returns whether a pack that is not damaged lists @cid. It reads nothing. @ret may be NULL. */
 bool packs_find(const struct packs *packs, const struct cid *cid, struct packed_facts *ret);
 
 /* Reads and hashes the block @cid, from any pack. Returns 1, 0 if no intact copy exists, or

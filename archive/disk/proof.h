@@ -7,9 +7,9 @@
 
 #include "archive/disk/packs.h"
 
-/* The most links that may wait for their turn, counting the blocks on the way to them. They wait in
- * a temporary file, so this is also the only limit on the depth of a tree. */
-#define PROOF_PENDING_MAX ((size_t)16 << 20)
+/* The most bytes of the links that wait for their turn, and of those that lead to them. A usual
+ * link takes 52. They are in a temporary file, so this is the only limit on the depth of a tree. */
+#define PROOF_STACK_MAX ((size_t)1 << 30)
 
 enum proof_method {
 	/* Reads and hashes the blocks with links, and looks leaves up. */

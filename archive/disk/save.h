@@ -10,9 +10,18 @@
  */
 #pragma once
 
-#include "archive/disk/packs.h"
+#include "archive/disk/pack_writer.h"
 
 struct archive_save;
+
+/* Where a copy looks for blocks. A save tries each of these for the pins that are still incomplete,
+ * so that content that is hard to get delays no other. */
+enum archive_reach {
+	ARCHIVE_FROM_FILES, /* the files of Kubo's repository */
+	ARCHIVE_FROM_KUBO,  /* Kubo's RPC, without the network */
+	ARCHIVE_FROM_PEERS,
+	ARCHIVE_REACH_NR
+};
 
 /* The callbacks return 0 or -errno, unless noted otherwise. An error ends the save. */
 struct archive_source {
@@ -21,16 +30,12 @@ struct archive_source {
 	int (*await_changes)(void *arg, struct buf *names, struct err *e);
 	/* Appends the dump of the pinset, which is not empty, and gives its Unix time. */
 	int (*dump)(void *arg, struct spool *out, int64_t *ret_time, struct err *e);
-	/* Walks the trees of the pins in @wanted, which is a part of the dump, with
-	 * archive_save_visit and archive_save_put. It continues after a block that it cannot get. A
-	 * first call takes only what this machine has, and a second one, with @fetches, the rest.
-	 */
-	int (*copy)(void *arg, struct archive_save *save, const struct spool *wanted, bool fetches,
-		    struct err *e);
+	/* Walks each tree that archive_save_next gives, with archive_save_visit and
+	 * archive_save_put. It continues after a block that it cannot get. */
+	int (*copy)(void *arg, struct archive_save *save, enum archive_reach reach, struct err *e);
 	/* Returns 1 if the pinset still has @cid, 0 if not, or -errno. */
 	int (*is_pinned)(void *arg, const struct cid *cid, struct err *e);
-	/* Returns how many bytes must stay free on the disk @device, which has @size bytes. */
-	uint64_t (*reserve)(void *arg, dev_t device, uint64_t size);
+	archive_reserve_fn reserve; /* It may be NULL. */
 	void *arg;
 };
 
@@ -38,6 +43,14 @@ struct archive_source {
 int archive_save_run(struct archive_job *job, const struct archive_source *source, struct err *e);
 
 /* ---- for archive_source.copy ---- */
+
+/* Gives the next pin that the archive lacks, and the root of its tree. Returns 1, 0 at the end, or
+ * -errno. */
+int archive_save_next(struct archive_save *save, struct cid *ret_pin, struct cid *ret_root,
+		      struct err *e);
+
+/* Says why the copy cannot get content, and what to do, in case the snapshot stays incomplete. */
+void archive_save_explain(struct archive_save *save, const struct err *obstacle);
 
 enum archive_visit {
 	ARCHIVE_VISIT_SKIP,   /* The block and all below it need nothing from this walk. */

@@ -6,30 +6,35 @@
  */
 #pragma once
 
+#include "archive/disk/dump.h"
 #include "archive/disk/folder.h"
 
 #define ARCHIVE_FORMAT 1
+
+/* The entries of a snapshot's folder. */
+#define ARCHIVE_CONTENT_NAME "content"
+#define ARCHIVE_INFO_NAME "info.json"
+#define ARCHIVE_DUMP_NAME "pins.json"
+
+#define ARCHIVE_INFO_END "]}\n"   /* the last line of info.json */
+#define ARCHIVE_FILE_DEPTH_MAX 16 /* the levels above the pages of the two files */
 
 struct archive_snapshot {
 	struct archive_folder *folder;
 	struct path path;
 	int64_t time;    /* when the dump was taken, in Unix seconds */
-	uint64_t n_pins; /* the number of pins that were saved */
+	uint64_t n_pins; /* the number of pins that were saved, or 0 if that is unknown */
 	/* The readable lines of the dump, one for each pin. With @lacks_pins, damage has taken
 	 * some. */
 	struct spool dump;
 	bool lacks_pins;
+	bool is_damaged; /* Its own file or info.json is damaged. */
 
-	/* private */
+	/* private to archive/disk/ */
 	struct cid content, info_file, dump_file;
 	struct spool info;
-	bool has_dump;
+	bool is_chosen;
 };
-
-/* Receives a pin, and its @line of @n bytes with the newline. The callback may change @pin, which
- * is valid during the call. A result other than 0 ends the listing. */
-typedef int (*archive_pin_fn)(void *arg, struct pin *pin, const char *line, size_t n,
-			      struct err *e);
 
 /* Reads the snapshot that the user has chosen, or else the newest one, with its dump, and names it
  * in the job. Returns 0, -ENOENT if there is none, -EIO if it is unreadable, -EINVAL for an unknown
@@ -47,17 +52,24 @@ int archive_snapshot_each_selected(struct archive_snapshot *snapshot, archive_pi
 				   struct err *e);
 
 /* Reports what the selection lacks besides the content of its pins. It adds each folder whose
- * changes were not stored to the missing ones of the job. Returns -EIO with a message if damage has
- * taken pins of the dump, and otherwise 0 or another -errno. */
+ * changes were not stored to the missing ones of the job. Returns -EIO with a message if the
+ * snapshot itself is damaged, and otherwise 0 or another -errno. */
 int archive_snapshot_report_gaps(struct archive_snapshot *snapshot, struct err *e);
 
-/* ---- dumps ---- */
+/* ---- for archive/disk/ ---- */
 
-/* Calls @fn for each line of @dump. Returns 0, -EIO for an invalid line, the reason for which @job
- * was cancelled, or the result of @fn. */
-int archive_dump_each(struct archive_job *job, const struct spool *dump, archive_pin_fn fn,
-		      void *arg, struct err *e);
+/* Receives a pin that lacks content, or without @cid, a folder whose changes were not stored. A
+ * result other than 0 ends the listing. */
+typedef int (*archive_missing_fn)(void *arg, const struct cid *cid, const struct pin_text *name,
+				  struct err *e);
 
-/* Finds the root of the tree that @pin keeps. That of a direct pin has the raw codec, so that its
- * links do not count. Returns false for the meta-pin of sharded content, whose shards have all. */
-bool archive_pin_root(const struct pin *pin, struct cid *ret);
+/* Works like archive_snapshot_open_chosen for the file @name, but does not read the dump. */
+int archive_snapshot_open(struct archive_snapshot *snapshot, struct archive_folder *folder,
+			  const char *name, struct err *e);
+
+/* Reads the dump. Returns 0, -EIO if no line is readable, or another -errno. */
+int archive_snapshot_read_dump(struct archive_snapshot *snapshot, struct err *e);
+
+/* Calls @fn for all that the snapshot admits to lack. Returns 0, -EIO, or the result of @fn. */
+int archive_snapshot_each_missing(struct archive_snapshot *snapshot, archive_missing_fn fn,
+				  void *arg, struct err *e);

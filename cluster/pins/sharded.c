@@ -6,10 +6,9 @@
 
 #include "store/status.h"
 #include "types/hash.h"
+#include "types/shard_name.h"
 #include "util/array.h"
 
-#define DAG_SUFFIX "-clusterDAG"
-#define SHARD_SUFFIX "-shard"
 #define TYPE_UPLOAD PIN_TYPE_BAD
 
 /* A meta-pin, a cluster DAG or a shard. An upload is what the names of its cluster DAG and of its
@@ -34,20 +33,11 @@ struct sharded {
 	struct cid found; /* by sharded_next */
 };
 
-/* The NAME of "NAME-clusterDAG", "NAME-shard" and "NAME-shard-7". */
 static uint64_t upload_of(const struct pin *pin)
 {
-	const char *suffix = pin->type == PIN_TYPE_CLUSTERDAG ? DAG_SUFFIX : SHARD_SUFFIX;
-	size_t n = pin->name.n, len = strlen(suffix);
+	struct pin_text name;
 
-	while (pin->type == PIN_TYPE_SHARD && n > 0 && pin->name.p[n - 1] >= '0' &&
-	       pin->name.p[n - 1] <= '9')
-		n--;
-	if (n > 0 && n < pin->name.n && pin->name.p[n - 1] == '-')
-		n--;
-	if (n < len || memcmp(pin->name.p + n - len, suffix, len) != 0)
-		return 0;
-	return hash_short(pin->name.p, n - len) | 1;
+	return shard_name_upload(pin, &name) ? hash_short(name.p, name.n) | 1 : 0;
 }
 
 static uint64_t key_of(const struct cid *cid)

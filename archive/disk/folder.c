@@ -1,0 +1,267 @@
+#include "archive/disk/folder.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <strings.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "archive/disk/io.h"
+#include "archive/disk/place.h"
+#include "types/time_name.h"
+#include "util/array.h"
+#include "util/container.h"
+
+#define PACKS_FOLDER "packs"
+#define LOCK_FILE "lock"
+#define SNAPSHOT_SUFFIX ".car"
+#define INCOMPLETE_SUFFIX ".incomplete.car"
+#define TIME_LEN (sizeof("2026-12-24T09-30-00Z") - 1)
+
+/* What each command may do with the archive. */
+static const struct {
+	bool writes;   /* It fails on a read-only archive. */
+	bool excludes; /* It changes files, so no other command may run. */
+	bool chooses;  /* Its path may name a snapshot. */
+} rules[ARCHIVE_COMMAND_NR] = {
+	[ARCHIVE_SAVE] = { .writes = true, .excludes = true },
+	[ARCHIVE_PRUNE] = { .writes = true, .excludes = true },
+	[ARCHIVE_CHECK] = { .excludes = true, .chooses = true },
+	[ARCHIVE_RESTORE] = { .chooses = true },
+};
+
+/* ---- the names of snapshots ---- */
+
+/* A snapshot that a user has renamed still counts. Hidden files belong to other programs. */
+static bool is_snapshot_name(const char *name)
+{
+	return name[0] != '.' && archive_io_has_suffix(name, SNAPSHOT_SUFFIX);
+}
+
+int64_t archive_folder_time_of(const char *name)
+{
+	int64_t time_ms;
+
+	if (strlen(name) < TIME_LEN || time_name_parse(name, TIME_LEN, &time_ms) < 0)
+		return 0;
+	return time_ms / 1000;
+}
+
+static int compare_snapshots(const void *a, const void *b)
+{
+	const char *first = *(char *const *)a, *second = *(char *const *)b;
+	const int64_t difference = archive_folder_time_of(first) - archive_folder_time_of(second);
+
+	if (difference != 0)
+		return difference < 0 ? -1 : 1;
+	return strcmp(first, second);
+}
+
+const char *archive_folder_newest_complete(const struct archive_folder *folder)
+{
+	for (size_t i = folder->n_snapshots; i-- > 0;)
+		if (!archive_io_has_suffix(folder->snapshots[i], INCOMPLETE_SUFFIX))
+			return folder->snapshots[i];
+	return NULL;
+}
+
+static int list_snapshots(struct archive_folder *folder, struct err *e)
+{
+	const int r = archive_io_list(folder->job, folder->path.s, &folder->names, e);
+	char *names = (char *)folder->names.data;
+
+	if (r < 0)
+		return r;
+	for (size_t at = 0; at < folder->names.len; at += strlen(names + at) + 1) {
+		if (!is_snapshot_name(names + at))
+			continue;
+		if (folder->n_snapshots == ARCHIVE_SNAPSHOTS_MAX)
+			return err_set(e, -EFBIG,
+				       "%.250s has more than %d snapshots; move old ones out of it",
+				       folder->path.s, ARCHIVE_SNAPSHOTS_MAX);
+		if (array_room(folder->snapshots, folder->n_snapshots) < 0)
+			return err_sys(e, -ENOMEM, "cannot read the archive");
+		folder->snapshots[folder->n_snapshots++] = names + at;
+	}
+	if (folder->n_snapshots > 0)
+		qsort(folder->snapshots, folder->n_snapshots, sizeof(char *), compare_snapshots);
+	return 0;
+}
+
+int archive_folder_add_snapshot(struct archive_folder *folder, int64_t time, bool is_complete,
+				const struct buf *bytes, struct err *e)
+{
+	const char *newest =
+	    folder->n_snapshots > 0 ? folder->snapshots[folder->n_snapshots - 1] : "";
+	const int64_t earliest = archive_folder_time_of(newest) + 1;
+	char time_name[TIME_NAME_MAX], name[TIME_NAME_MAX + sizeof(INCOMPLETE_SUFFIX)];
+	struct archive_job *job = folder->job;
+	struct archive_draft draft;
+	int r;
+
+	if (time_name_format((time > earliest ? time : earliest) * 1000, time_name) < 0)
+		return err_set(e, -EINVAL,
+			       "no time is later than that of the snapshot %s; rename it", newest);
+	snprintf(name, sizeof(name), "%s%s", time_name,
+		 is_complete ? SNAPSHOT_SUFFIX : INCOMPLETE_SUFFIX);
+	r = archive_draft_begin(job, folder->path.s, &draft, e);
+	if (r < 0)
+		return r;
+	r = ON_DISK(job, path_write_all(draft.fd, bytes->data, bytes->len));
+	r = r < 0 ? archive_io_fail(e, r, "write to", folder->path.s) : archive_job_check(job, e);
+	if (r < 0) {
+		archive_draft_drop(job, folder->path.s, &draft);
+		return r;
+	}
+	r = archive_draft_commit(job, folder->path.s, &draft, name, e);
+	if (r < 0)
+		return r;
+	r = archive_io_sync_folder(job, folder->path.s, e);
+	if (r < 0)
+		ON_DISK(job, unlink(path_in(folder->path.s, name).s));
+	else
+		archive_job_set_snapshot(job, path_in(folder->path.s, name).s);
+	return r;
+}
+
+/* ---- finding the archive ---- */
+
+/* Returns whether @name is one that systems put on a disk that has no files of a user. */
+static bool is_of_empty_disk(const char *name)
+{
+	static const char *const prefixes[] = {
+		"lost+found",   "System Volume Information",
+		"$RECYCLE.BIN", "@eaDir",
+		"#recycle",     ".Trash",
+		".Spotlight-",  ".fseventsd",
+		".DS_Store",    "._",
+		".stfolder",    ".zfs",
+		".snapshot",
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(prefixes); i++)
+		if (strncasecmp(name, prefixes[i], strlen(prefixes[i])) == 0)
+			return true;
+	return false;
+}
+
+static int check_empty(const struct archive_folder *folder, struct err *e)
+{
+	struct buf names = BUF_INIT(0);
+	int r = archive_io_list(folder->job, folder->path.s, &names, e);
+
+	buf_each_text (name, &names)
+		if (r == 0 && strcmp(name, LOCK_FILE) != 0 && !is_of_empty_disk(name))
+			r = err_set(e, -ENOTEMPTY,
+				    "%.250s is no archive, since it lacks packs/, and it has other "
+				    "files, such as %.80s; make an empty folder for the archive",
+				    folder->path.s, name);
+	buf_deinit(&names);
+	return r;
+}
+
+int archive_folder_find(struct archive_folder *folder, struct archive_job *job, struct err *e)
+{
+	int r;
+
+	*folder = (struct archive_folder){ .job = job, .lock = -1 };
+	archive_job_step(job, "reading the archive");
+	r = archive_place_find(job, &folder->path, folder->chosen, &folder->selection, e);
+	if (r < 0)
+		return r;
+	if (folder->chosen[0] && !(rules[job->command].chooses && is_snapshot_name(folder->chosen)))
+		return err_set(
+		    e, -EINVAL, "%.250s is a file; give archive/%s the folder of an archive%s",
+		    path_in(folder->path.s, folder->chosen).s, archive_command_name(job->command),
+		    rules[job->command].chooses ? ", or a snapshot TIME.car in it" : "");
+	r = ON_DISK(job, path_find(folder->path.s, PACKS_FOLDER));
+	if (r != 0)
+		return r < 0 ? archive_io_fail(e, r, "read", folder->path.s) : 0;
+	if (job->command == ARCHIVE_SAVE)
+		return check_empty(folder, e);
+	return err_set(
+	    e, -ENOENT,
+	    "%.250s is no archive, since it lacks packs/; check the path, and that its disk "
+	    "is mounted",
+	    folder->path.s);
+}
+
+/* ---- opening it ---- */
+
+/* A command that only reads does without a lock file that it cannot open. */
+static int take_lock(struct archive_folder *folder, struct err *e)
+{
+	const int flags = O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC;
+	const struct path path = path_in(folder->path.s, LOCK_FILE);
+	struct archive_job *job = folder->job;
+	int operation = rules[job->command].excludes ? LOCK_EX : LOCK_SH;
+
+	folder->lock = ON_DISK_ERRNO(job, open(path.s, O_RDWR | O_CREAT | flags, 0600));
+	if (folder->lock < 0 && rules[job->command].writes)
+		return archive_io_fail(e, folder->lock, "write to", path.s);
+	if (folder->lock < 0) {
+		folder->lock = ON_DISK(job, open(path.s, O_RDONLY | flags));
+		operation = LOCK_SH;
+	}
+	/* Any other error means that the file system has no locks. */
+	if (folder->lock >= 0 &&
+	    ON_DISK_ERRNO(job, flock(folder->lock, operation | LOCK_NB)) == -EWOULDBLOCK)
+		return err_set(
+		    e, -EBUSY,
+		    "another peer or program is using the archive, and has locked %.250s; "
+		    "repeat the command when it has ended",
+		    path.s);
+	return 0;
+}
+
+/* A snapshot must not outlive the name packs/, and one that a user has removed must not return
+ * after its packs have been pruned. So the listing that was just read is made durable. */
+static int prepare_writing(struct archive_folder *folder, const char *packs, struct err *e)
+{
+	struct archive_job *job = folder->job;
+	int r = ON_DISK_ERRNO(job, mkdir(packs, 0700));
+
+	if (r < 0 && r != -EEXIST)
+		return archive_io_fail(e, r, "create", packs);
+	r = archive_draft_drop_all(job, folder->path.s, e);
+	if (r == 0)
+		r = archive_draft_drop_all(job, packs, e);
+	if (r < 0)
+		return r;
+	/* The user may just have made the folder. Its parent need not be readable. */
+	if (folder->n_snapshots == 0)
+		ON_DISK(job, path_fsync_parent(folder->path.s));
+	return archive_io_sync_folder(job, folder->path.s, e);
+}
+
+int archive_folder_load(struct archive_folder *folder, struct err *e)
+{
+	const struct path packs = path_in(folder->path.s, PACKS_FOLDER);
+	int r;
+
+	archive_job_step(folder->job, "reading the archive");
+	r = take_lock(folder, e);
+	if (r < 0)
+		return r;
+	r = list_snapshots(folder, e);
+	if (r == 0 && rules[folder->job->command].writes)
+		r = prepare_writing(folder, packs.s, e);
+	return r < 0 ? r : packs_open(folder->job, packs.s, &folder->packs, e);
+}
+
+int archive_folder_open(struct archive_folder *folder, struct archive_job *job, struct err *e)
+{
+	const int r = archive_folder_find(folder, job, e);
+
+	return r < 0 ? r : archive_folder_load(folder, e);
+}
+
+void archive_folder_close(struct archive_folder *folder)
+{
+	packs_free(folder->packs);
+	if (folder->lock >= 0)
+		ON_DISK(folder->job, close(folder->lock));
+	free(folder->snapshots);
+	buf_deinit(&folder->names);
+}

@@ -1,0 +1,66 @@
+/*
+ * Calls to the disk of an archive, which can hang (job.h). They need no more than exFAT and network
+ * file systems offer: no links, no modes, and no names with special characters. Only the worker of
+ * the job makes them.
+ */
+#pragma once
+
+#include <errno.h>
+
+#include "archive/job.h"
+
+/* Returns the result of @call, which may wait for the archive's disk. */
+#define ON_DISK(job, call)                                                                         \
+	({                                                                                         \
+		archive_job_enter_disk(job);                                                       \
+		const int on_disk_ = (int)(call);                                                  \
+		archive_job_leave_disk(job);                                                       \
+		on_disk_;                                                                          \
+	})
+
+/* Does the same for a system call, and returns -errno if that fails. */
+#define ON_DISK_ERRNO(job, call)                                                                   \
+	({                                                                                         \
+		const int with_errno_ = ON_DISK(job, call);                                        \
+		with_errno_ < 0 ? -errno : with_errno_;                                            \
+	})
+
+/* A file that is being written under a temporary name. */
+struct archive_draft {
+	int fd; /* -1 if there is no such file */
+	char name[32];
+};
+
+/* Sets @e to the error @r of an attempt to @action the file @path, with advice. Returns @r. */
+int archive_io_fail(struct err *e, int r, const char *action, const char *path);
+
+/* Returns whether the error @r of a read says that the file is damaged. */
+bool archive_io_is_damage(int r);
+
+/* Returns whether @name ends with @suffix, in upper or lower case. */
+bool archive_io_has_suffix(const char *name, const char *suffix);
+
+/* Opens a file for reading, and gives its size. Returns the descriptor, -EBADMSG if it is not a
+ * regular file, or another -errno. */
+int archive_io_open(struct archive_job *job, const char *path, uint64_t *ret_size);
+
+/* Appends the names in @folder to @names, each with a terminating zero. Returns 0 or -errno. */
+int archive_io_list(struct archive_job *job, const char *folder, struct buf *names, struct err *e);
+
+/* Makes the names in @folder durable. Returns 0 or -errno. */
+int archive_io_sync_folder(struct archive_job *job, const char *folder, struct err *e);
+
+/* Creates a draft in @folder. Returns 0 or -errno. */
+int archive_draft_begin(struct archive_job *job, const char *folder, struct archive_draft *draft,
+			struct err *e);
+
+/* Syncs and closes the draft, and renames it to @name. It does not sync the folder. Returns 0, or
+ * -errno after deleting the draft. */
+int archive_draft_commit(struct archive_job *job, const char *folder, struct archive_draft *draft,
+			 const char *name, struct err *e);
+
+/* Deletes the draft, if there is one. */
+void archive_draft_drop(struct archive_job *job, const char *folder, struct archive_draft *draft);
+
+/* Deletes the drafts that interrupted commands have left in @folder. Returns 0 or -errno. */
+int archive_draft_drop_all(struct archive_job *job, const char *folder, struct err *e);

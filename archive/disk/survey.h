@@ -1,0 +1,19 @@
+/*
+ * Proves all snapshots of an archive, for a check and a prune. A snapshot is *broken* if it is
+ * unreadable, or lacks more than it admits. Only the worker of the job calls it.
+ */
+#pragma once
+
+#include "archive/disk/folder.h"
+
+/* The mark of a pin that is among the missing ones of the job. */
+#define PACK_MARK_REPORTED PACK_MARK_COMMAND
+
+/* Adds @pin to the missing ones of the job, unless another snapshot has had it. Returns 0 or
+ * -errno. */
+int archive_survey_report(struct archive_folder *folder, const struct pin *pin, struct err *e);
+
+/* Proves each snapshot, and reports the pins that it lacks without admitting it. Returns 0 if no
+ * snapshot is broken; each block that one of them reaches then has PACK_MARK_VISITED. Otherwise
+ * returns -EIO with a message that names the broken ones, or another -errno. */
+int archive_survey_run(struct archive_folder *folder, struct err *e);
