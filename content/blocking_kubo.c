@@ -98,8 +98,25 @@ static void on_block(void *arg, int status, struct buf *data, const struct err *
 int blocking_kubo_get_block(struct blocking_kubo *kubo, const struct cid *cid, struct buf *ret)
 {
 	kubo->block = ret;
+	uv_update_time(&kubo->loop);
 	return wait_for(kubo, kubo_block_get(kubo->client, cid, !ret, kubo->block_timeout_ms,
 					     on_block, kubo, &kubo->call));
+}
+
+int blocking_kubo_get_local(struct blocking_kubo *kubo, const struct cid *cid, struct buf *ret)
+{
+	kubo->block = ret;
+	uv_update_time(&kubo->loop);
+	return wait_for(
+	    kubo, kubo_block_get(kubo->client, cid, true, TIMEOUT_MS, on_block, kubo, &kubo->call));
+}
+
+int blocking_kubo_get_as_cbor(struct blocking_kubo *kubo, const struct cid *cid, struct buf *ret)
+{
+	kubo->block = ret;
+	uv_update_time(&kubo->loop);
+	return wait_for(kubo,
+			kubo_block_get_as_cbor(kubo->client, cid, on_block, kubo, &kubo->call));
 }
 
 int blocking_kubo_put_block(struct blocking_kubo *kubo, const struct cid *cid, const void *data,
@@ -187,7 +204,9 @@ static int on_root(void *arg, const struct kubo_added *added)
 int blocking_kubo_import_begin(struct blocking_kubo *kubo, const char *type, bool pins)
 {
 	static const struct kubo_add_ops ops = { on_read, on_root, on_done };
-	const struct kubo_add_options opt = { .type = type, .car = true, .pin = pins };
+	const struct kubo_add_options opt = {
+		.type = type, .car = true, .pin = pins, .allows_big_blocks = kubo->allows_big_blocks
+	};
 	int r;
 
 	kubo->n_unsent = 0;

@@ -17,6 +17,7 @@ struct blocking_kubo {
 	/* ---- the caller may set these after blocking_kubo_init ---- */
 
 	int64_t block_timeout_ms; /* timeout of blocking_kubo_get_block */
+	bool allows_big_blocks;   /* see kubo_add_options */
 	/* An optional callback that returns 0 if Kubo has disk space for @bytes more, and otherwise
 	 * -errno. Every 100 ms, blocking_kubo_walk calls @check_room to ask
 	 * for another 8 MiB. If @check_room returns an error, blocking_kubo_walk fails with
@@ -58,6 +59,12 @@ void blocking_kubo_deinit(struct blocking_kubo *kubo);
 /* Replaces the contents of @ret by the block @cid, which Kubo may fetch from other IPFS nodes. If
  * @ret is NULL, only checks that Kubo has the block locally, and returns -ENOENT if not. */
 int blocking_kubo_get_block(struct blocking_kubo *kubo, const struct cid *cid, struct buf *ret);
+
+/* Like blocking_kubo_get_block, but Kubo asks no other node. */
+int blocking_kubo_get_local(struct blocking_kubo *kubo, const struct cid *cid, struct buf *ret);
+
+/* Replaces the contents of @ret by the local block @cid, converted to dag-cbor. */
+int blocking_kubo_get_as_cbor(struct blocking_kubo *kubo, const struct cid *cid, struct buf *ret);
 
 /* Begins a request that imports CAR files. With @pins, it pins their roots, and excludes garbage
  * collections from its start to its end. The body is a multipart form with the content type @type.

@@ -246,3 +246,8 @@ void content_free(struct content *content)
 		unstored_end(content);
 	free_parts(content);
 }
+
+const struct content_cluster *content_callbacks(const struct content *content)
+{
+	return &content->cluster;
+}

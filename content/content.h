@@ -146,10 +146,11 @@ struct content_cluster {
 	 * start. */
 	int (*list_relatives)(void *arg, const struct version_vector *vector, struct buf *ret);
 
-	struct peerid self; /* the ID of this peer */
-	const char *host;   /* the name of this peer */
-	bool is_follower;   /* This peer only follows others, so @may_change always refuses. */
-	void *arg;          /* the first argument of all callbacks */
+	struct peerid self;    /* the ID of this peer */
+	const char *host;      /* the name of this peer */
+	bool is_follower;      /* This peer only follows others, so @may_change always refuses. */
+	int32_t versions_days; /* the setting fuse.versions_days */
+	void *arg;             /* the first argument of all callbacks */
 };
 
 struct content_options {
@@ -189,6 +190,9 @@ void content_stop(struct content *content);
 /* Ends the threads, closes the files that are still open, and frees @content. Call it after the
  * last content_post. NULL is allowed. */
 void content_free(struct content *content);
+
+/* Returns the callbacks with which @content was created. */
+const struct content_cluster *content_callbacks(const struct content *content);
 
 /* ---- tasks and events ---- */
 

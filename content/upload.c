@@ -152,6 +152,13 @@ int upload_block(struct upload *upload, const struct cid *cid, const void *data,
 	return r < 0 ? r : put_in_car(upload, cid, data, n);
 }
 
+int upload_keep_block(struct upload *upload, const struct cid *cid, size_t n)
+{
+	const int r = upload->entries.len == 0 ? begin(upload) : 0;
+
+	return r < 0 ? r : add_entry(upload, cid, n);
+}
+
 /* Adds the folder of all blocks. @time_ns makes it differ from those of other uploads. Returns 1
  * with its CID in @ret, or 0 if there are no blocks. */
 static int add_root_folder(struct upload *upload, int64_t time_ns, struct cid *ret)

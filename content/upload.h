@@ -47,6 +47,10 @@ struct upload {
  * -errno. */
 int upload_block(struct upload *upload, const struct cid *cid, const void *data, size_t n);
 
+/* Includes the block @cid of @n bytes in the hold, without sending it, because Kubo has it. Returns
+ * 0 or -errno. */
+int upload_keep_block(struct upload *upload, const struct cid *cid, size_t n);
+
 /*
  * Completes the upload, and waits until Kubo has its blocks. With @syncs, also waits until
  * they are on Kubo's disk, unless Kubo runs on another machine, whose disk cannot be synced.

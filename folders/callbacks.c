@@ -323,5 +323,6 @@ struct content_cluster callbacks_for_content(struct folders *folders)
 					 .self = options->self,
 					 .host = options->config->peername,
 					 .is_follower = options->config->follower_mode,
+					 .versions_days = folders->versions_days,
 					 .arg = folders };
 }

@@ -84,6 +84,8 @@ static void add_set_path(struct kubo_call *call, const struct kubo_add_options *
 
 	if (opt->car) {
 		kubo_call_path_raw(call, add_bool(opt->pin));
+		if (opt->allows_big_blocks)
+			kubo_call_path_raw(call, "&allow-big-block=true");
 		return;
 	}
 	snprintf(path, sizeof(path),

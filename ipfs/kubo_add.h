@@ -14,7 +14,8 @@ struct kubo_add_options {
 	/* True if the files are CAR archives. The fields from @trickle to @hash are then
 	 * ignored. */
 	bool car;
-	bool pin; /* pins each top-level file or folder, or each root of a CAR file */
+	bool pin;               /* pins each top-level file or folder, or each root of a CAR file */
+	bool allows_big_blocks; /* A CAR file may have blocks that are too large for other nodes. */
 	/* The remaining fields are the options of `ipfs add` with the same names. */
 	bool trickle, raw_leaves, nocopy, progress;
 	int cid_version;

@@ -8,7 +8,7 @@
 #include "cluster/context/options.h"
 #include "cluster/pins/pin_status.h"
 #include "cluster/rpc/replies.h"
-#include "cluster/shown.h"
+#include "cluster/tracker/tracker.h"
 #include "content/content.h"
 #include "content/sync.h"
 #include "store/pinset.h"
@@ -17,6 +17,7 @@
 #include "util/timer.h"
 
 #define CANCEL_CHECK_MS 100
+#define RETRIES_AT_ONCE 16 /* A member accepts only a limited number of calls at a time. */
 #define CHANGES_MS timer_ms("archive_changes", 60000)
 
 /* ---- requests ---- */
@@ -47,7 +48,36 @@ static void on_answer(struct cluster_request *rq, int status)
 	question_release(question);
 }
 
-static int await_answer(struct archive_job *job, struct question *question, struct err *e)
+/* Posts @rq, which may be NULL, and takes ownership of it. Returns NULL if memory is short. */
+static struct question *question_post(const struct archive_peer *peer, struct cluster_request *rq)
+{
+	struct question *question = rq ? calloc(1, sizeof(*question)) : NULL;
+
+	if (!question) {
+		cluster_request_free(rq);
+		return NULL;
+	}
+	sem_init(&question->answered, 0, 0);
+	atomic_init(&question->references, 2);
+	question->rq = rq;
+	rq->who = peer->who;
+	rq->done = on_answer;
+	rq->arg = question;
+	cluster_post(peer->cluster, rq);
+	return question;
+}
+
+/* Like archive_job_check. A collection, which has a timeout of its own, counts as progress. */
+static int check_while_waiting(const struct archive_peer *peer, struct err *e)
+{
+	struct tracker *tracker = cluster_tracker(peer->cluster);
+
+	if (tracker && tracker_is_collecting(tracker))
+		archive_job_touch(peer->job);
+	return archive_job_check(peer->job, e);
+}
+
+static int await_answer(const struct archive_peer *peer, struct question *question, struct err *e)
 {
 	for (;;) {
 		const struct timespec until =
@@ -56,7 +86,7 @@ static int await_answer(struct archive_job *job, struct question *question, stru
 
 		if (sem_timedwait(&question->answered, &until) == 0)
 			break;
-		r = archive_job_check(job, e);
+		r = check_while_waiting(peer, e);
 		if (r < 0) {
 			cluster_request_cancel(question->rq);
 			return r;
@@ -68,27 +98,56 @@ static int await_answer(struct archive_job *job, struct question *question, stru
 int archive_ask(const struct archive_peer *peer, struct cluster_request *rq,
 		struct cluster_request **ret, struct err *e)
 {
+	struct question *question;
 	int r = archive_job_check(peer->job, e);
-	struct question *question = rq && r == 0 ? calloc(1, sizeof(*question)) : NULL;
 
-	if (!question) {
+	if (r < 0) {
 		cluster_request_free(rq);
-		return r < 0 ? r : err_sys(e, -ENOMEM, "cannot ask the peer");
+		return r;
 	}
-	sem_init(&question->answered, 0, 0);
-	atomic_init(&question->references, 2);
-	question->rq = rq;
-	rq->who = peer->who;
-	rq->done = on_answer;
-	rq->arg = question;
-	cluster_post(peer->cluster, rq);
-	r = await_answer(peer->job, question, e);
+	question = question_post(peer, rq);
+	if (!question) {
+		err_sys(e, -ENOMEM, "cannot ask the peer");
+		return -ENOMEM;
+	}
+	r = await_answer(peer, question, e);
 	if (r == 0 && ret) {
 		*ret = rq;
 		question->rq = NULL;
 	}
 	question_release(question);
 	return r;
+}
+
+int archive_ask_retries(const struct archive_peer *peer, const struct cid *cids, size_t n,
+			struct err *e)
+{
+	for (size_t first = 0; first < n && !peer->job->is_cancelled; first += RETRIES_AT_ONCE) {
+		struct question *questions[RETRIES_AT_ONCE] = { NULL };
+
+		for (size_t i = 0; i < RETRIES_AT_ONCE && first + i < n; i++) {
+			struct cluster_request *rq = cluster_request_recover(&cids[first + i]);
+
+			if (rq)
+				rq->recover.has_content = true;
+			questions[i] = question_post(peer, rq);
+		}
+		for (size_t i = 0; i < RETRIES_AT_ONCE; i++) {
+			if (!questions[i])
+				continue;
+			if (!peer->job->is_cancelled)
+				await_answer(peer, questions[i], NULL);
+			question_release(questions[i]);
+		}
+	}
+	return archive_job_check(peer->job, e);
+}
+
+int archive_pause(const struct archive_peer *peer, int64_t ms, struct err *e)
+{
+	for (; ms > 0 && !peer->job->is_cancelled; ms -= CANCEL_CHECK_MS)
+		uv_sleep((unsigned)(ms < CANCEL_CHECK_MS ? ms : CANCEL_CHECK_MS));
+	return check_while_waiting(peer, e);
 }
 
 /* ---- the changes in files/ ---- */
@@ -144,79 +203,120 @@ int archive_await_changes(const struct archive_peer *peer, struct buf *names, st
 
 /* ---- copies ---- */
 
-/* Returns whether the status of a holder suggests that some member has blocks of the pin. */
-static bool suggests_blocks(const struct rpc_pin_info *info)
+/* Adds the status of one member to @report. */
+static void note_status(struct archive_report *report, const struct rpc_pin_info *info)
 {
 	const enum status_fault fault = status_fault(info->error.p, info->error.n);
 
-	if (info->status == STATUS_PIN_ERROR)
-		return fault == FAULT_DAMAGED || fault == FAULT_NO_ROOM || fault == FAULT_DISK_FULL;
-	return info->status == STATUS_UNEXPECTEDLY_UNPINNED;
+	report->is_damaged |= fault == FAULT_DAMAGED;
+	if (fault == FAULT_DAMAGED || fault == FAULT_NO_ROOM || fault == FAULT_DISK_FULL ||
+	    info->status == STATUS_UNEXPECTEDLY_UNPINNED)
+		report->copy = ARCHIVE_COPY_PARTIAL;
+	if (copy_judge_answer(info) != COPY_COMING || fault == FAULT_AWAITS_KUBO)
+		return;
+	report->is_coming = true;
+	report->is_busy |= info->copy.step == COPY_STEP_COLLECTING ||
+			   (info->status == STATUS_PINNING && info->copy.step == COPY_STEP_NONE);
+	report->bytes += info->copy.bytes;
 }
 
-/* Returns the enum archive_copy of @cid, or -errno. It decodes the pin into @pin. */
+/* Reports about @cid, and decodes its pin into @pin. Without @replies, it only finds out whether
+ * the pin is gone, or is whole on this peer. Returns 0 or -errno. */
 static int judge(struct cluster *cluster, const struct store_txn *txn,
-		 struct cluster_replies *replies, const struct cid *cid, struct pin *pin)
+		 struct cluster_replies *replies, const struct cid *cid, struct pin *pin,
+		 struct archive_report *ret)
 {
 	struct status_row status = { 0 };
 	struct cluster_copies copies;
 	struct rpc_pin_info own, info;
 	struct pin_row row;
+	uint32_t statuses;
 	int r = pinset_find(txn, cid, &row);
 
+	*ret = (struct archive_report){ .copy = ARCHIVE_COPY_UNPINNED };
 	if (r < 0)
-		return r == -ENOENT ? ARCHIVE_COPY_UNPINNED : r;
+		return r == -ENOENT ? 0 : r;
 	r = pinset_decode(&row, pin, NULL);
 	if (r < 0)
 		return r;
 	r = cluster_copies(cluster, txn, &row, pin, replies, &copies);
 	if (r < 0)
 		return r;
-	if (copy_sum(copies.by_state) > 0)
-		return ARCHIVE_COPY_WHOLE;
+	ret->copy = copy_sum(copies.by_state) > 0 ? ARCHIVE_COPY_WHOLE : ARCHIVE_COPY_NONE;
+	if (ret->copy == ARCHIVE_COPY_WHOLE || !replies)
+		return 0;
 	r = cluster_pin_status(cluster, txn, row.serial, &status);
 	if (r < 0 && r != -ENOENT)
 		return r;
-	if (status.held || copies.by_state[COPY_UNCONFIRMED] > 0 ||
-	    copies.by_state[COPY_COMING] > 0 || copies.by_state[COPY_ABSENT] > 0)
-		return ARCHIVE_COPY_PARTIAL;
+	ret->is_coming = copies.by_state[COPY_ABSENT] > 0;
+	if (status.held || ret->is_coming || copies.by_state[COPY_UNCONFIRMED] > 0 ||
+	    copies.by_state[COPY_COMING] > 0)
+		ret->copy = ARCHIVE_COPY_PARTIAL;
 	own = (struct rpc_pin_info){ .status = status.status,
 				     .error = { status.error, status.error_len } };
+	cluster_describe_copy(cluster, txn, cid, &own.copy);
 	for (size_t at = 0; replies_next(replies, cid, &own, &at, &info);)
-		if (suggests_blocks(&info))
-			return ARCHIVE_COPY_PARTIAL;
-	return ARCHIVE_COPY_NONE;
+		note_status(ret, &info);
+	return cluster_holders(cluster, txn, &row, pin, replies, &statuses, ret->reason);
+}
+
+/* Judges the pins whose reports say ARCHIVE_COPY_NONE. Returns how many still do, or -errno. */
+static int judge_open(struct cluster *cluster, struct cluster_replies *replies,
+		      const struct cid *cids, size_t n, struct archive_report *reports,
+		      struct err *e)
+{
+	struct store_txn *txn;
+	struct pin pin;
+	int n_open = 0, r = store_read(cluster_store(cluster), &txn);
+
+	if (r < 0)
+		return err_sys(e, r, "cannot read the pinset");
+	pin_init(&pin);
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		if (reports[i].copy == ARCHIVE_COPY_NONE)
+			r = judge(cluster, txn, replies, &cids[i], &pin, &reports[i]);
+		n_open += reports[i].copy == ARCHIVE_COPY_NONE;
+	}
+	pin_deinit(&pin);
+	store_read_end(txn);
+	return r < 0 ? err_sys(e, r, "cannot read the statuses of the pins") : n_open;
+}
+
+int archive_ask_reports(const struct archive_peer *peer, const struct cid *cids, size_t n,
+			struct archive_report *ret, struct err *e)
+{
+	struct cluster_request *rq;
+	int r;
+
+	assert(n <= ARCHIVE_ASK_MAX);
+	for (size_t i = 0; i < n; i++)
+		ret[i].copy = ARCHIVE_COPY_NONE;
+	r = judge_open(peer->cluster, NULL, cids, n, ret, e);
+	if (r <= 0)
+		return r;
+	rq = cluster_query_pins((size_t)r);
+	for (size_t i = 0, n_asked = 0; rq && i < n; i++)
+		if (ret[i].copy == ARCHIVE_COPY_NONE)
+			cid_copy(&rq->statuses.cids[n_asked++], &cids[i]);
+	r = archive_ask(peer, rq, &rq, e);
+	if (r != 0)
+		return r;
+	r = judge_open(peer->cluster, cluster_query_of(rq)->replies, cids, n, ret, e);
+	cluster_request_free(rq);
+	return r < 0 ? r : 0;
 }
 
 int archive_ask_copies(const struct archive_peer *peer, const struct cid *cids, size_t n,
 		       enum archive_copy *ret, struct err *e)
 {
-	struct cluster_request *rq;
-	struct store_txn *txn;
-	struct pin pin;
+	struct archive_report *reports = calloc(n + 1, sizeof(*reports));
 	int r;
 
-	assert(n <= ARCHIVE_ASK_MAX);
-	if (n == 0)
-		return 0;
-	rq = cluster_query_pins(n);
-	for (size_t i = 0; rq && i < n; i++)
-		cid_copy(&rq->statuses.cids[i], &cids[i]);
-	r = archive_ask(peer, rq, &rq, e);
-	if (r < 0)
-		return r;
-	r = store_read(cluster_store(peer->cluster), &txn);
-	if (r < 0)
-		goto out;
-	pin_init(&pin);
-	for (size_t i = 0; r >= 0 && i < n; i++) {
-		r = judge(peer->cluster, txn, cluster_query_of(rq)->replies, &cids[i], &pin);
-		if (r >= 0)
-			ret[i] = (enum archive_copy)r;
-	}
-	pin_deinit(&pin);
-	store_read_end(txn);
-out:
-	cluster_request_free(rq);
-	return r < 0 ? err_sys(e, r, "cannot read the statuses of the pins") : 0;
+	if (!reports)
+		return err_sys(e, -ENOMEM, "cannot ask the peer");
+	r = archive_ask_reports(peer, cids, n, reports, e);
+	for (size_t i = 0; r == 0 && i < n; i++)
+		ret[i] = reports[i].copy;
+	free(reports);
+	return r;
 }

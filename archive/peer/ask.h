@@ -5,6 +5,7 @@
 #pragma once
 
 #include "archive/peer/commands.h"
+#include "cluster/shown.h"
 
 /* The most CIDs of one question. */
 #define ARCHIVE_ASK_MAX 1024
@@ -14,6 +15,14 @@
  * can outlast a cancelled wait, so it must borrow nothing. */
 int archive_ask(const struct archive_peer *peer, struct cluster_request *rq,
 		struct cluster_request **ret, struct err *e);
+
+/* Asks the holders of @n pins to retry them, because this peer's Kubo has got their content. A
+ * holder that cannot be asked is no error. Returns 0 or -errno. */
+int archive_ask_retries(const struct archive_peer *peer, const struct cid *cids, size_t n,
+			struct err *e);
+
+/* Waits for @ms milliseconds. Returns 0, or the reason of a cancellation. */
+int archive_pause(const struct archive_peer *peer, int64_t ms, struct err *e);
 
 /* Waits for up to a minute until the changes that this peer's files/ has now are stored. Appends
  * the pin name of each folder where that has failed to @names, with a terminating zero. Returns 0
@@ -33,3 +42,19 @@ enum archive_copy {
 /* Asks the holders of @n pins for their copies, and fills the array @ret. Returns 0 or -errno. */
 int archive_ask_copies(const struct archive_peer *peer, const struct cid *cids, size_t n,
 		       enum archive_copy *ret, struct err *e);
+
+/* The copies of a pin, and what its holders are doing unless one is whole. */
+struct archive_report {
+	enum archive_copy copy;
+	bool is_damaged; /* A holder has all but some blocks. */
+	bool is_coming;  /* A holder has yet to receive the pin, has queued it, or is pinning it. */
+	/* A holder works without a measure of its progress: it collects garbage, or is a Go peer
+	 * that pins. Its own timeouts end that. */
+	bool is_busy;
+	uint64_t bytes;                  /* how far the running fetches and checks have come */
+	char reason[CLUSTER_REASON_MAX]; /* the error of a holder, or "" */
+};
+
+/* Like archive_ask_copies, with a report about each pin. */
+int archive_ask_reports(const struct archive_peer *peer, const struct cid *cids, size_t n,
+			struct archive_report *ret, struct err *e);

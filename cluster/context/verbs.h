@@ -93,7 +93,8 @@ enum cluster_verb {
 /* The arguments of CLUSTER_RECOVER. */
 struct recover_args {
 	struct cid cid;
-	bool is_retried; /* Private: at least one peer that should hold the pin has retried it. */
+	bool has_content; /* Kubo has just imported the content (tracker_restart_fetch). */
+	bool is_retried;  /* Private: at least one peer that should hold the pin has retried it. */
 };
 
 /* The result of CLUSTER_CLEAN. */

@@ -92,6 +92,9 @@ struct cluster_change {
 	/* Before each unpin, ask the hook retain_pin for a pin to store in place of the removal
 	 * (cluster/context/hooks.h). A folder of files/ then becomes an earlier version. */
 	bool retains;
+	/* If this static text is set, the audit log gets one line with it as the operation, in
+	 * place of a line for each pin. */
+	const char *summary;
 	/* Result: the request has failed because of an item, and not because of a full disk or a
 	 * timeout. */
 	bool refused;

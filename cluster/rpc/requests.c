@@ -244,6 +244,8 @@ static int recover_here(struct cluster_request *rq, struct survey_call *call)
 			r = buf_append(&call->peers, &pin.allocations[i], sizeof(struct peerid));
 	rq->recover.is_retried = cluster_is_holder(cluster, &pin, &cluster->opt.self);
 	pin_deinit(&pin);
+	if (r == 0 && rq->recover.has_content)
+		tracker_restart_fetch(cluster->tracker, cid);
 	if (r == 0)
 		tracker_recover(cluster->tracker, cid);
 	return r;

@@ -491,11 +491,23 @@ void ops_end_turns(struct tracker *tracker)
 	}
 }
 
+static void restart_if_fetching(struct op *op)
+{
+	if (op->state == OP_PINNING && op->call && op->interrupt == INTERRUPT_NONE)
+		interrupt_call(op, INTERRUPT_RESTART);
+}
+
 void ops_restart_fetches(struct tracker *tracker)
 {
 	list_each_entry (struct op, op, &tracker->ops.running, link)
-		if (op->state == OP_PINNING && op->call && op->interrupt == INTERRUPT_NONE)
-			interrupt_call(op, INTERRUPT_RESTART);
+		restart_if_fetching(op);
+}
+
+void tracker_restart_fetch(struct tracker *tracker, const struct cid *cid)
+{
+	list_each_entry (struct op, op, &tracker->ops.running, link)
+		if (cid_equal(&op->cid, cid))
+			restart_if_fetching(op);
 }
 
 size_t tracker_stalled_pins(const struct tracker *tracker, int64_t ms, size_t skip, struct cid *ret,

@@ -316,6 +316,10 @@ void tracker_round(struct tracker *tracker);
  */
 void tracker_recover(struct tracker *tracker, const struct cid *cid);
 
+/* Restarts the running fetch of @cid, if there is one. Kubo continues to wait for a block that it
+ * has imported meanwhile. */
+void tracker_restart_fetch(struct tracker *tracker, const struct cid *cid);
+
 /* A request to retry pins, with a completion callback. The caller embeds it, zeroes it before the
  * first use, and keeps it valid until @done is called. */
 struct tracker_recovery {

@@ -1,0 +1,242 @@
+#include "archive/peer/parcel.h"
+
+#include <errno.h>
+#include <sys/statvfs.h>
+
+#include "archive/peer/ask.h"
+#include "cluster/context/options.h"
+#include "cluster/pins/uploads.h"
+#include "cluster/tracker/room.h"
+#include "cluster/tracker/tracker.h"
+#include "ipfs/kubo_disk.h"
+#include "types/car.h"
+#include "types/cid_block.h"
+#include "util/clock.h"
+
+#define PARCEL_BYTES ((size_t)26 << 20) /* With the largest block, the buffer stays below 32 MiB.  \
+					 */
+#define PARCEL_BLOCKS 2048              /* The hold is then one block. */
+#define FILE_BYTES 4096                 /* what a block takes on a disk beyond its size */
+#define CROWDED_HOLDS 4096
+#define CROWDED_BYTES_MIN ((uint64_t)8 << 20)
+#define ATTEMPTS_MAX 8
+#define UNPIN_MS 30000
+#define CHECK_MS 50
+#define GC_ANSWER_MAX 4096 /* The list of the collected blocks is not needed. */
+
+enum block_action {
+	BLOCK_SEND,
+	BLOCK_KEEP,
+	BLOCK_DROP, /* Kubo has found it damaged, with a hash function that pinfs lacks. */
+};
+
+int parcel_init(struct parcel *parcel, const struct archive_peer *peer, struct err *e)
+{
+	const struct kubo_config *config = cluster_options(peer->cluster)->kubo_config;
+	int r;
+
+	*parcel = (struct parcel){ .peer = peer,
+				   .upload.cluster = content_callbacks(peer->content),
+				   .holds.folder = peer->job->spool_folder.s };
+	parcel->has_repository = kubo_disk_find(config, &parcel->repository) == KUBO_DISK_RUNNING;
+	r = blocking_kubo_init(&parcel->upload.kubo, config, &peer->job->is_cancelled);
+	parcel->upload.kubo.allows_big_blocks = true;
+	return r < 0 ? err_copy(e, r, &parcel->upload.kubo.error) : 0;
+}
+
+void parcel_deinit(struct parcel *parcel)
+{
+	parcel_release(parcel);
+	blocking_kubo_deinit(&parcel->upload.kubo);
+	buf_deinit(&parcel->car);
+	buf_deinit(&parcel->actions);
+}
+
+/* ---- sending ---- */
+
+/* Finds out which blocks Kubo has after a failed attempt. The reads also correct Kubo's cache,
+ * which keeps it from writing a block whose file has vanished. */
+static int examine_blocks(struct parcel *parcel)
+{
+	struct pb_reader car = pb_reader_of(parcel->car.data, parcel->car.len);
+	struct blocking_kubo *kubo = &parcel->upload.kubo;
+	struct car_block block;
+
+	for (uint8_t *action = parcel->actions.data; car_next(&car, &block) == 1; action++) {
+		const int r = blocking_kubo_get_local(kubo, &block.cid, NULL);
+
+		if (r < 0 && r != -ENOENT && r != -EIO && r != -EREMOTEIO)
+			return r;
+		*action = r == 0 ? BLOCK_KEEP : BLOCK_SEND;
+		if (r < 0 && !cid_block_can_check(&block.cid) &&
+		    blocking_kubo_put_block(kubo, &block.cid, block.p, block.n) == -EBADMSG)
+			*action = BLOCK_DROP;
+	}
+	kubo->error.code = 0;
+	return 0;
+}
+
+/* Uploads and pins the blocks. Returns 0, -ENOENT if Kubo lacks one afterwards, as after a
+ * collection, or another -errno. */
+static int upload_blocks(struct parcel *parcel)
+{
+	struct pb_reader car = pb_reader_of(parcel->car.data, parcel->car.len);
+	struct upload *upload = &parcel->upload;
+	struct car_block block;
+	struct hold hold;
+	struct cid held;
+	int r = spool_reserve(&parcel->holds, sizeof(hold));
+
+	for (const uint8_t *action = parcel->actions.data; r == 0 && car_next(&car, &block) == 1;
+	     action++) {
+		if (*action == BLOCK_SEND)
+			r = upload_block(upload, &block.cid, block.p, block.n);
+		else if (*action == BLOCK_KEEP)
+			r = upload_keep_block(upload, &block.cid, block.n);
+	}
+	if (r < 0)
+		return r;
+	r = upload_commit(upload, false, &hold);
+	if (r <= 0)
+		return r;
+	spool_append(&parcel->holds, &hold, sizeof(hold));
+	hold_cid(&hold, &held);
+	/* The upload leaves its hold unpinned during a collection. */
+	r = blocking_kubo_pin(&upload->kubo, &held);
+	return r < 0 ? r : blocking_kubo_walk(&upload->kubo, KUBO_WALK_FIND, &held, NULL, 0);
+}
+
+static int try_to_send(struct parcel *parcel, bool has_failed, struct err *e)
+{
+	struct upload *upload = &parcel->upload;
+	int r = 0;
+
+	while (r == 0 && tracker_is_collecting(cluster_tracker(parcel->peer->cluster)))
+		r = archive_pause(parcel->peer, CHECK_MS, e);
+	if (r < 0)
+		return r;
+	upload->kubo.error.code = 0;
+	r = has_failed ? examine_blocks(parcel) : 0;
+	if (r == 0)
+		r = upload_blocks(parcel);
+	if (r < 0)
+		*e = upload->kubo.error;
+	upload_reset(upload);
+	return r;
+}
+
+int parcel_send(struct parcel *parcel, struct err *e)
+{
+	struct err reason = { 0 };
+	int r;
+
+	if (parcel->actions.len == 0)
+		return 0;
+	r = try_to_send(parcel, false, &reason);
+	for (unsigned i = 1; i < ATTEMPTS_MAX && (r == -ENOENT || r == -EREMOTEIO); i++)
+		r = try_to_send(parcel, true, &reason);
+	if (r < 0)
+		return err_set(e, r == -ENOENT ? -EIO : r,
+			       "Kubo has not stored the content (%.350s): check Kubo and its disk, "
+			       "and repeat the command",
+			       reason.code < 0 ? reason.msg : strerror(-r));
+	archive_job_touch(parcel->peer->job);
+	buf_reset(&parcel->car);
+	buf_reset(&parcel->actions);
+	parcel->unsent_bytes = 0;
+	parcel->has_collected = false;
+	return 0;
+}
+
+/* Unlike tracker_room_ask, this does not make the peer end earlier versions for the restore. */
+static bool has_room(const struct parcel *parcel, uint64_t bytes)
+{
+	struct statvfs disk;
+	struct room room = { .guarded = true };
+
+	if (!parcel->has_repository ||
+	    statvfs(path_in(parcel->repository.s, "blocks").s, &disk) < 0 || disk.f_blocks == 0)
+		return true;
+	room.disk_size = (uint64_t)disk.f_blocks * disk.f_frsize;
+	room.disk_free = (uint64_t)disk.f_bavail * disk.f_frsize;
+	return room_for_users(&room) >= (int64_t)bytes;
+}
+
+int parcel_put(struct parcel *parcel, const struct cid *cid, const void *data, size_t n,
+	       bool is_in_kubo, struct err *e)
+{
+	const uint64_t bytes = is_in_kubo ? 0 : n + FILE_BYTES;
+	size_t hash_len;
+	const uint8_t *hash = cid_multihash(cid, &hash_len);
+	struct cid raw = { .len = (uint16_t)(2 + hash_len), .bytes = { 1, CODEC_RAW } };
+
+	if (bytes > 0 && !has_room(parcel, parcel->unsent_bytes + bytes))
+		return PARCEL_NO_ROOM;
+	/* Kubo stores a block under its hash alone, and would refuse a codec that it cannot decode.
+	 */
+	memcpy(raw.bytes + 2, hash, hash_len);
+	if (car_put_block(&parcel->car, &raw, data, n) < 0 ||
+	    buf_byte(&parcel->actions, is_in_kubo ? BLOCK_KEEP : BLOCK_SEND) < 0)
+		return err_sys(e, -ENOMEM, "cannot collect the blocks for Kubo");
+	parcel->unsent_bytes += bytes;
+	parcel->held_bytes += bytes;
+	parcel->n_blocks++;
+	archive_job_count(parcel->peer->job, ARCHIVE_BYTES_DONE, is_in_kubo ? 0 : n);
+	return parcel->car.len < PARCEL_BYTES && parcel->actions.len < PARCEL_BLOCKS
+		   ? 0
+		   : parcel_send(parcel, e);
+}
+
+/* ---- space ---- */
+
+bool parcel_is_crowded(const struct parcel *parcel)
+{
+	struct tracker_kubo kubo;
+
+	if (parcel->holds.len >= CROWDED_HOLDS * sizeof(struct hold))
+		return true;
+	if (parcel->held_bytes < CROWDED_BYTES_MIN)
+		return false;
+	tracker_kubo(cluster_tracker(parcel->peer->cluster), &kubo);
+	return kubo.repo_known &&
+	       kubo.repo.repo_size + kubo.beyond_disk + parcel->held_bytes > kubo.repo.storage_max;
+}
+
+void parcel_release(struct parcel *parcel)
+{
+	const struct content_cluster *cluster = parcel->upload.cluster;
+	const struct hold *holds = (const void *)parcel->holds.data;
+
+	for (size_t i = 0; i < parcel->holds.len / sizeof(*holds); i++) {
+		hold_cid(&holds[i], &parcel->last_released);
+		cluster->release(cluster->arg, &parcel->last_released);
+	}
+	spool_deinit(&parcel->holds);
+	parcel->n_blocks = parcel->held_bytes = 0;
+}
+
+int parcel_make_room(struct parcel *parcel, struct err *e)
+{
+	const struct archive_peer *peer = parcel->peer;
+	const int64_t until_ms = clock_mono_ms() + UNPIN_MS;
+	struct cluster_request *rq;
+
+	if (parcel->has_collected || !parcel->has_repository ||
+	    !kubo_disk_is_own(&parcel->repository))
+		return 0;
+	while (cid_defined(&parcel->last_released) &&
+	       uploads_owns(peer->cluster, &parcel->last_released) && clock_mono_ms() < until_ms) {
+		const int r = archive_pause(peer, CHECK_MS, e);
+
+		if (r < 0)
+			return r;
+	}
+	rq = cluster_request_new(CLUSTER_GC_ALL);
+	if (rq) {
+		rq->gc_all.local_only = true;
+		rq->answer.max = GC_ANSWER_MAX;
+	}
+	archive_ask(peer, rq, NULL, NULL); /* The next block shows whether there is room now. */
+	parcel->has_collected = true;
+	return archive_job_check(peer->job, e);
+}

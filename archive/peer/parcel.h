@@ -1,0 +1,59 @@
+/*
+ * Gives blocks to this peer's Kubo. They are collected in memory, and each *parcel* is then one
+ * upload (content/upload.h), whose temporary pin, the *hold*, protects them from collections. So no
+ * request to Kubo is open while the archive is read.
+ *
+ * Invariant: after parcel_send, Kubo has each block that was put, until parcel_release. A hold has
+ * a CID of its own, so its end removes no pin that anyone else has made.
+ *
+ * Only the worker of the job uses the struct, which must not move.
+ */
+#pragma once
+
+#include "archive/peer/commands.h"
+#include "content/upload.h"
+
+/* The result of parcel_put for a block that does not fit on Kubo's disk. */
+#define PARCEL_NO_ROOM 1
+
+struct parcel {
+	const struct archive_peer *peer;
+	struct upload upload; /* Its client is free between the calls of this module. */
+	bool has_repository;  /* Kubo runs with @repository, whose files pinfs can read. */
+	struct path repository;
+	/* The blocks that were put since parcel_release, and the space that the new ones take. */
+	uint64_t n_blocks, held_bytes;
+
+	/* private */
+	struct buf car;     /* the collected blocks, with the raw codec */
+	struct buf actions; /* an enum block_action for each of them, as a byte */
+	uint64_t unsent_bytes;
+	struct spool holds; /* struct hold */
+	struct cid last_released;
+	bool has_collected; /* Nothing was sent since parcel_make_room. */
+};
+
+/* Prepares an empty parcel. Returns 0 or -errno; call parcel_deinit only after a success. */
+int parcel_init(struct parcel *parcel, const struct archive_peer *peer, struct err *e);
+
+/* Releases the holds, and drops the blocks that were not sent. */
+void parcel_deinit(struct parcel *parcel);
+
+/* Adds the block @cid, and sends the parcel if it is full. A block that @is_in_kubo only gets a
+ * hold. Returns 0, PARCEL_NO_ROOM or -errno. */
+int parcel_put(struct parcel *parcel, const struct cid *cid, const void *data, size_t n,
+	       bool is_in_kubo, struct err *e);
+
+/* Sends the collected blocks. Returns 0 or -errno. */
+int parcel_send(struct parcel *parcel, struct err *e);
+
+/* Returns whether the holds should end before further pins are supplied: they are many, or take
+ * more space than Kubo has left. */
+bool parcel_is_crowded(const struct parcel *parcel);
+
+/* Ends all holds. */
+void parcel_release(struct parcel *parcel);
+
+/* Collects garbage after parcel_release, if pinfs has created the repository. Returns 0 or -errno.
+ */
+int parcel_make_room(struct parcel *parcel, struct err *e);

@@ -1,0 +1,276 @@
+#include "archive/peer/supply.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "archive/disk/proof.h"
+#include "ipfs/kubo_damage.h"
+#include "ipfs/kubo_disk.h"
+#include "types/cid_block.h"
+
+#define FETCH_MS 5000
+#define FAILED_FETCHES_MAX 3
+
+/* A block that waits for its turn, or for the end of the blocks below it. */
+struct step {
+	uint32_t n_lacking; /* supply.n_lacking before the blocks below it */
+	uint16_t cid_len;
+	bool is_entered;
+	bool is_leaf;
+	/* Kubo has its parent. Asking the RPC for other blocks would cost more than sending them.
+	 */
+	bool is_expected;
+};
+
+/* Where the bytes in supply.block come from. */
+enum origin {
+	FROM_NOWHERE,
+	FROM_CID, /* an identity CID, which Kubo does not store */
+	FROM_KUBO,
+	FROM_ARCHIVE,
+	FROM_ARCHIVE_IN_VAIN, /* Kubo keeps wrong bytes. */
+};
+
+int supply_init(struct supply *supply, const struct archive_peer *peer, struct packs *packs,
+		struct err *e)
+{
+	int r;
+
+	*supply = (struct supply){ .packs = packs, .steps.folder = peer->job->spool_folder.s };
+	r = parcel_init(&supply->parcel, peer, e);
+	supply->parcel.upload.kubo.block_timeout_ms = FETCH_MS;
+	return r;
+}
+
+void supply_deinit(struct supply *supply)
+{
+	parcel_deinit(&supply->parcel);
+	packed_block_deinit(&supply->block);
+	spool_deinit(&supply->steps);
+}
+
+void supply_forget(struct supply *supply)
+{
+	packs_unmark_all(supply->packs, SUPPLY_MARK_VISITED | SUPPLY_MARK_LACKING);
+}
+
+/* ---- finding a block ---- */
+
+static int set_block(struct supply *supply, const void *data, size_t n)
+{
+	buf_reset(&supply->block.data);
+	return buf_append(&supply->block.data, data, n);
+}
+
+/* Reads and hashes Kubo's copy. Returns 0, -ENOENT, -EIO if a damaged copy stays, or another
+ * -errno. */
+static int read_from_kubo(struct supply *supply, const struct cid *cid, bool is_expected)
+{
+	struct parcel *parcel = &supply->parcel;
+	uint8_t *data;
+	size_t n;
+	int r = parcel->has_repository
+		    ? kubo_disk_read_or_discard(&parcel->repository, cid, &data, &n)
+		    : -ENOENT;
+
+	if (r == 0) {
+		r = set_block(supply, data, n);
+		free(data);
+		return r;
+	}
+	if (!is_expected && packs_find(supply->packs, cid, NULL) &&
+	    kubo_damage_find(cid, NULL) == 0)
+		return -ENOENT;
+	r = blocking_kubo_get_local(&parcel->upload.kubo, cid, &supply->block.data);
+	return r == -EREMOTEIO || r == -EFBIG ? -ENOENT : r;
+}
+
+/* Reads the block into supply.block. Returns an enum origin, or -errno. */
+static int find_block(struct supply *supply, const struct cid *cid, const struct step *step,
+		      struct err *e)
+{
+	struct blocking_kubo *kubo = &supply->parcel.upload.kubo;
+	size_t n;
+	const uint8_t *known = cid_block(cid, &n);
+	bool is_wrong;
+	int r =
+	    known ? set_block(supply, known, n) : read_from_kubo(supply, cid, step->is_expected);
+
+	buf_reset(&supply->block.link_list);
+	if (r == -ENOMEM)
+		return err_sys(e, r, "cannot read a block");
+	if (known)
+		return *cid_multihash(cid, &n) == MULTIHASH_IDENTITY ? FROM_CID : FROM_ARCHIVE;
+	if (r == 0)
+		return FROM_KUBO;
+	if (r != -ENOENT && r != -EIO)
+		return err_set(
+		    e, r, "cannot ask Kubo (%.350s): check that it runs, and repeat the command",
+		    kubo->error.msg);
+	is_wrong = r == -EIO;
+	r = packs_read(supply->packs, cid, &supply->block, e);
+	if (r == 1)
+		return is_wrong ? FROM_ARCHIVE_IN_VAIN : FROM_ARCHIVE;
+	if (r < 0 || step->is_leaf || supply->fetches_left == 0)
+		return r < 0 ? r : FROM_NOWHERE;
+	/* The damaged copy of another member can lead to blocks that the archive has. */
+	if (blocking_kubo_get_block(kubo, cid, &supply->block.data) == 0)
+		return FROM_KUBO;
+	supply->fetches_left--;
+	return FROM_NOWHERE;
+}
+
+/* Begins to list the links of supply.block. Returns false if they cannot be read. */
+static bool find_links(struct supply *supply, const struct cid *cid, enum origin origin,
+		       struct dag_links *ret)
+{
+	struct buf *list = &supply->block.link_list;
+
+	if (dag_links_knows(cid_codec(cid)) || origin >= FROM_ARCHIVE)
+		return packed_block_links(&supply->block, cid, ret) == 0;
+	return blocking_kubo_get_as_cbor(&supply->parcel.upload.kubo, cid, list) == 0 &&
+	       dag_links_begin(ret, CODEC_DAG_CBOR, list->data, list->len) == 0;
+}
+
+/* ---- the stack ---- */
+
+static int push(struct supply *supply, const struct cid *cid, struct step step)
+{
+	const int r = spool_append(&supply->steps, cid->bytes, cid->len);
+
+	step.cid_len = cid->len;
+	supply->n_steps++;
+	return r < 0 ? r : spool_append(&supply->steps, &step, sizeof(step));
+}
+
+static void pop(struct supply *supply, struct cid *ret_cid, struct step *ret)
+{
+	struct spool *steps = &supply->steps;
+
+	steps->len -= sizeof(*ret);
+	memcpy(ret, steps->data + steps->len, sizeof(*ret));
+	steps->len -= ret->cid_len;
+	ret_cid->len = ret->cid_len;
+	memcpy(ret_cid->bytes, steps->data + steps->len, ret->cid_len);
+	supply->n_steps--;
+}
+
+/* Pushes @links with the first one on top, so that packs are read from front to back. Returns 0,
+ * -EBADMSG if they are invalid or too many, or another -errno. */
+static int push_links(struct supply *supply, struct dag_links links, bool is_expected)
+{
+	struct dag_links counted = links;
+	struct dag_link link;
+	size_t bytes = 0, n = 0, at;
+	int r;
+
+	for (; (r = dag_links_next(&counted, &link)) == 1; n++)
+		bytes += link.cid_len + sizeof(struct step);
+	if (r < 0 || supply->n_steps + n > PROOF_PENDING_MAX)
+		return -EBADMSG;
+	r = spool_reserve(&supply->steps, bytes);
+	if (r < 0)
+		return r;
+	supply->n_steps += n;
+	supply->steps.len += bytes;
+	for (at = supply->steps.len; dag_links_next(&links, &link) == 1;) {
+		const struct step step = { .cid_len = (uint16_t)link.cid_len,
+					   .is_leaf = link.is_leaf,
+					   .is_expected = is_expected };
+
+		at -= link.cid_len + sizeof(step);
+		memcpy(supply->steps.data + at, link.cid, link.cid_len);
+		memcpy(supply->steps.data + at + link.cid_len, &step, sizeof(step));
+	}
+	return 0;
+}
+
+/* ---- the walk ---- */
+
+static int fail_spool(const struct supply *supply, int code, struct err *e)
+{
+	return err_sys(e, code, "cannot write a temporary file in %s", supply->steps.folder);
+}
+
+/* Supplies one block, and pushes its links. Returns 0, SUPPLY_NO_ROOM or -errno. */
+static int enter(struct supply *supply, const struct cid *cid, const struct step *step,
+		 struct err *e)
+{
+	const struct buf *data = &supply->block.data;
+	struct dag_links links;
+	int origin, r = push(supply, cid,
+			     (struct step){ .n_lacking = supply->n_lacking, .is_entered = true });
+
+	if (r < 0)
+		return fail_spool(supply, r, e);
+	r = packs_mark(supply->packs, cid, SUPPLY_MARK_VISITED, e);
+	if (r < 0)
+		return r;
+	origin = find_block(supply, cid, step, e);
+	if (origin < 0)
+		return origin;
+	archive_job_touch(supply->parcel.peer->job);
+	supply->has_wrong_block |= origin == FROM_ARCHIVE_IN_VAIN;
+	supply->n_lacking += origin == FROM_NOWHERE || origin == FROM_ARCHIVE_IN_VAIN;
+	if (origin == FROM_KUBO || origin == FROM_ARCHIVE)
+		r = parcel_put(&supply->parcel, cid, data->len > 0 ? (const void *)data->data : "",
+			       data->len, origin == FROM_KUBO, e);
+	if (r != 0 || origin == FROM_NOWHERE)
+		return r;
+	r = find_links(supply, cid, (enum origin)origin, &links)
+		? push_links(supply, links, origin != FROM_ARCHIVE)
+		: -EBADMSG;
+	supply->n_lacking += r == -EBADMSG;
+	return r < 0 && r != -EBADMSG ? fail_spool(supply, r, e) : 0;
+}
+
+/* Empties the stack, so that a later walk enters the unfinished blocks again. */
+static void abandon(struct supply *supply)
+{
+	struct step step;
+	struct cid cid;
+
+	while (supply->n_steps > 0) {
+		pop(supply, &cid, &step);
+		if (step.is_entered)
+			packs_unmark(supply->packs, &cid, SUPPLY_MARK_VISITED);
+	}
+}
+
+int supply_tree(struct supply *supply, const struct cid *root, const struct archive_report *report,
+		struct err *e)
+{
+	struct packed_facts facts = { .has_links = true };
+	struct step step = { .is_leaf = cid_codec(root) == CODEC_RAW };
+	struct cid cid;
+	int r;
+
+	packs_find(supply->packs, root, &facts);
+	step.is_expected =
+	    report->is_damaged || (facts.has_links && !supply->parcel.has_repository);
+	supply->steps.len = supply->n_steps = supply->n_lacking = 0;
+	supply->fetches_left = report->is_damaged ? FAILED_FETCHES_MAX : 0;
+	r = push(supply, root, step);
+	if (r < 0)
+		return fail_spool(supply, r, e);
+	while (supply->n_steps > 0) {
+		unsigned marks;
+
+		r = archive_job_check(supply->parcel.peer->job, e);
+		if (r < 0)
+			return r;
+		pop(supply, &cid, &step);
+		marks = packs_marks(supply->packs, &cid);
+		if (step.is_entered && supply->n_lacking != step.n_lacking)
+			r = packs_mark(supply->packs, &cid, SUPPLY_MARK_LACKING, e);
+		else if (marks & SUPPLY_MARK_LACKING)
+			supply->n_lacking++;
+		else if (!(marks & SUPPLY_MARK_VISITED))
+			r = enter(supply, &cid, &step, e);
+		if (r == SUPPLY_NO_ROOM)
+			abandon(supply);
+		if (r != 0)
+			return r;
+	}
+	return supply->n_lacking > 0 ? SUPPLY_LACKING : SUPPLY_WHOLE;
+}

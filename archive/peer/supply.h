@@ -1,0 +1,49 @@
+/*
+ * Walks the tree of a pin, and puts its blocks into parcels. A block comes from Kubo if that has an
+ * intact copy, and otherwise from the archive. So the walk also repairs a tree that is newer than
+ * the archive. It continues after a block that neither has, and visits a shared subtree once.
+ *
+ * Only the worker of the job uses the struct, which must not move.
+ */
+#pragma once
+
+#include "archive/disk/packs.h"
+#include "archive/peer/ask.h"
+#include "archive/peer/parcel.h"
+
+#define SUPPLY_MARK_VISITED PACK_MARK_COMMAND
+#define SUPPLY_MARK_LACKING (PACK_MARK_COMMAND << 1) /* The block, or one below it, is lacking. */
+
+enum supply_result {
+	SUPPLY_WHOLE,
+	SUPPLY_NO_ROOM = PARCEL_NO_ROOM, /* The walk has ended early. */
+	SUPPLY_LACKING,
+};
+
+struct supply {
+	struct parcel parcel;
+	bool has_wrong_block; /* Kubo keeps a damaged file, which pinfs may not replace. */
+
+	/* private */
+	struct packs *packs;
+	struct packed_block block;
+	struct spool steps; /* a stack; each struct step follows its CID */
+	size_t n_steps;
+	uint32_t n_lacking;
+	unsigned fetches_left; /* how many fetches of this walk may still fail */
+};
+
+/* Prepares walks of @packs. Returns 0 or -errno; call supply_deinit only after a success. */
+int supply_init(struct supply *supply, const struct archive_peer *peer, struct packs *packs,
+		struct err *e);
+
+/* Releases the holds and the memory. */
+void supply_deinit(struct supply *supply);
+
+/* Supplies the tree @root of a pin with this @report. Its last blocks stay in the parcel. Returns
+ * an enum supply_result, or -errno. */
+int supply_tree(struct supply *supply, const struct cid *root, const struct archive_report *report,
+		struct err *e);
+
+/* Forgets which blocks were supplied, because some may be neither held nor pinned any more. */
+void supply_forget(struct supply *supply);
