@@ -121,13 +121,12 @@ static int find_block(struct supply *supply, const struct cid *cid, const struct
 }
 
 /* Begins to list the links of supply.block. Returns false if they cannot be read. */
-static bool find_links(struct supply *supply, const struct cid *cid, enum origin origin,
-		       struct dag_links *ret)
+static bool find_links(struct supply *supply, const struct cid *cid, struct dag_links *ret)
 {
 	struct buf *list = &supply->block.link_list;
 
-	if (dag_links_knows(cid_codec(cid)) || origin >= FROM_ARCHIVE)
-		return packed_block_links(&supply->block, cid, ret) == 0;
+	if (packed_block_links(&supply->block, cid, ret) == 0)
+		return true;
 	return blocking_kubo_get_as_cbor(&supply->parcel.upload.kubo, cid, list) == 0 &&
 	       dag_links_begin(ret, CODEC_DAG_CBOR, list->data, list->len) == 0;
 }
@@ -139,7 +138,6 @@ static int push(struct supply *supply, const struct cid *cid, struct step step)
 	const int r = spool_append(&supply->steps, cid->bytes, cid->len);
 
 	step.cid_len = cid->len;
-	supply->n_steps++;
 	return r < 0 ? r : spool_append(&supply->steps, &step, sizeof(step));
 }
 
@@ -152,7 +150,6 @@ static void pop(struct supply *supply, struct cid *ret_cid, struct step *ret)
 	steps->len -= ret->cid_len;
 	ret_cid->len = ret->cid_len;
 	memcpy(ret_cid->bytes, steps->data + steps->len, ret->cid_len);
-	supply->n_steps--;
 }
 
 /* Pushes @links with the first one on top, so that packs are read from front to back. Returns 0,
@@ -161,17 +158,16 @@ static int push_links(struct supply *supply, struct dag_links links, bool is_exp
 {
 	struct dag_links counted = links;
 	struct dag_link link;
-	size_t bytes = 0, n = 0, at;
+	size_t bytes = 0, at;
 	int r;
 
-	for (; (r = dag_links_next(&counted, &link)) == 1; n++)
+	while ((r = dag_links_next(&counted, &link)) == 1)
 		bytes += link.cid_len + sizeof(struct step);
-	if (r < 0 || supply->n_steps + n > PROOF_PENDING_MAX)
+	if (r < 0 || supply->steps.len + bytes > PROOF_STACK_MAX)
 		return -EBADMSG;
 	r = spool_reserve(&supply->steps, bytes);
 	if (r < 0)
 		return r;
-	supply->n_steps += n;
 	supply->steps.len += bytes;
 	for (at = supply->steps.len; dag_links_next(&links, &link) == 1;) {
 		const struct step step = { .cid_len = (uint16_t)link.cid_len,
@@ -217,9 +213,8 @@ static int enter(struct supply *supply, const struct cid *cid, const struct step
 			       data->len, origin == FROM_KUBO, e);
 	if (r != 0 || origin == FROM_NOWHERE)
 		return r;
-	r = find_links(supply, cid, (enum origin)origin, &links)
-		? push_links(supply, links, origin != FROM_ARCHIVE)
-		: -EBADMSG;
+	r = find_links(supply, cid, &links) ? push_links(supply, links, origin != FROM_ARCHIVE)
+					    : -EBADMSG;
 	supply->n_lacking += r == -EBADMSG;
 	return r < 0 && r != -EBADMSG ? fail_spool(supply, r, e) : 0;
 }
@@ -230,7 +225,7 @@ static void abandon(struct supply *supply)
 	struct step step;
 	struct cid cid;
 
-	while (supply->n_steps > 0) {
+	while (supply->steps.len > 0) {
 		pop(supply, &cid, &step);
 		if (step.is_entered)
 			packs_unmark(supply->packs, &cid, SUPPLY_MARK_VISITED);
@@ -248,12 +243,12 @@ int supply_tree(struct supply *supply, const struct cid *root, const struct arch
 	packs_find(supply->packs, root, &facts);
 	step.is_expected =
 	    report->is_damaged || (facts.has_links && !supply->parcel.has_repository);
-	supply->steps.len = supply->n_steps = supply->n_lacking = 0;
+	supply->steps.len = supply->n_lacking = 0;
 	supply->fetches_left = report->is_damaged ? FAILED_FETCHES_MAX : 0;
 	r = push(supply, root, step);
 	if (r < 0)
 		return fail_spool(supply, r, e);
-	while (supply->n_steps > 0) {
+	while (supply->steps.len > 0) {
 		unsigned marks;
 
 		r = archive_job_check(supply->parcel.peer->job, e);

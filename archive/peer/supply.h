@@ -28,7 +28,6 @@ struct supply {
 	struct packs *packs;
 	struct packed_block block;
 	struct spool steps; /* a stack; each struct step follows its CID */
-	size_t n_steps;
 	uint32_t n_lacking;
 	unsigned fetches_left; /* how many fetches of this walk may still fail */
 };
