@@ -5,18 +5,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "ipfs/kubo_call.h"
 #include "ipfs/kubo_damage.h"
-#include "ipfs/kubo_disk.h"
-#include "ipfs/window.h"
+#include "ipfs/kubo_walk_internal.h"
 #include "types/cid_block.h"
 #include "util/array.h"
 #include "util/clock.h"
 #include "util/container.h"
 
 #define STEPS_MAX 256 /* The blocks that one walk has taken at a time. */
-/* All walks of a client together have this many jobs in libuv's pool, which others need too. */
-#define JOBS_MAX 2
 #define JOB_BLOCKS 64
 #define JOB_BYTES ((uint64_t)4 << 20)
 #define LOCAL_REQUESTS_MAX 8
@@ -26,6 +22,9 @@
  * soon if the other copies are unreachable. */
 #define FAILURES_MAX 8
 #define FAILURES_PAUSE_MS 60000
+/* A copy asks for each block, however many are lost. So after giving one up, it asks for many at
+ * once, and with only this much patience, until one arrives. */
+#define SEARCH_PATIENCE_MS 3000
 /* A fetch asks for so many small blocks with one request. If that fails, each gets a request of its
  * own.
  */
@@ -34,72 +33,10 @@
 #define BATCHED_BYTES_MAX ((uint64_t)64 << 10) /* Larger blocks gain nothing. */
 #define REPORT_MS 500                          /* pin/add reports its progress equally often. */
 
-/* Where a block is looked for. */
-enum source {
-	SOURCE_FILE,
-	SOURCE_LOCAL,
-	SOURCE_REMOTE,
-	SOURCE_NR
-};
-
-/* A block that was taken from the walk. */
-struct step {
-	struct list link;
-	struct walk_call *owner;
-	struct walk_block *block;
-	enum source source;
-	struct kubo_call *request;
-	unsigned n_requests;       /* for other nodes */
-	int64_t first_ms, last_ms; /* the monotonic times of the first and the last of these */
-	bool was_lost;             /* Kubo's block was damaged or missing during this step. */
-	/* The result of a job. @data is NULL if the job has only found the file. */
-	int status;
-	uint8_t *data;
-	size_t n;
-};
-
-/* Steps whose files a thread reads. It uses nothing else but the options of the walk. */
-struct job {
-	uv_work_t work;
-	struct list steps;
-	bool is_running;
-	struct walk_call *owner;
-};
-
-struct walk_call {
-	struct kubo_group group;
-	kubo_walk_done done;
-	struct kubo_walk_options opt;
-	struct path repository;
-	struct walk walk;
-
-	struct list queued[SOURCE_NR], requested; /* struct step */
-	unsigned n_steps, n_local, n_remote;
-	struct job jobs[JOBS_MAX];
-	bool is_paused;
-	bool has_ended; /* Its callback is running, and may still use the call. */
-
-	struct window window;
-	int64_t arrived_ms; /* the monotonic time at which another node last sent a block */
-	unsigned n_failures;
-	int64_t failed_ms;
-
-	struct kubo_progress_report progress;
-	uint64_t reported_blocks;
-	int64_t reported_ms, active_ms;
-	int status;
-	struct kubo_walk_result result;
-};
-
-static bool is_check(const struct walk_call *call)
-{
-	return call->opt.purpose != KUBO_WALK_FIND;
-}
-
 /* Returns whether it is enough to know that Kubo has the block. */
 static bool needs_no_bytes(const struct step *step)
 {
-	return !is_check(step->owner) && !step->block->is_of_base &&
+	return step->owner->opt.purpose == KUBO_WALK_FIND && !step->block->is_of_base &&
 	       (step->block->is_leaf || step->owner->opt.is_direct);
 }
 
@@ -184,7 +121,8 @@ static int list_bad_block(struct kubo_walk_result *result, const struct walk_blo
 	return 0;
 }
 
-/* Ends a step whose block is damaged (-EIO), or could not be got. @e may be NULL in a check. */
+/* Ends a step whose block is damaged (-EIO), or could not be got. @e may be NULL in a check or a
+ * copy. */
 static void give_up(struct step *step, int status, const struct err *e)
 {
 	struct walk_call *call = step->owner;
@@ -201,6 +139,11 @@ static void give_up(struct step *step, int status, const struct err *e)
 				     "the block %.200s is wrong or lost on this peer",
 				     cid_text(&cid).s),
 			     &stale);
+		end_without_links(step);
+		return;
+	}
+	if (call->opt.sink) {
+		call->result.n_bad++;
 		end_without_links(step);
 		return;
 	}
@@ -259,6 +202,63 @@ static void note_request(struct step *step, int r)
 	}
 }
 
+/* Ends a step of a copy with the @n bytes of its block. Its links are those of @converted, which
+ * is dag-cbor, unless that is NULL. */
+static void pass_block(struct step *step, const uint8_t *data, size_t n,
+		       const struct buf *converted)
+{
+	struct walk_call *call = step->owner;
+	struct kubo_walk_sink *sink = call->opt.sink;
+	struct dag_links links;
+	struct err e = { 0 };
+	struct cid cid;
+	int r;
+
+	walk_block_cid(step->block, &cid);
+	r = converted ? dag_links_begin(&links, CODEC_DAG_CBOR, converted->data, converted->len)
+		      : dag_links_begin(&links, cid_codec(&cid), data, n);
+	if (r == 0)
+		r = sink->receive(sink, &cid, data, n, &links, &e);
+	sink->active_ms = clock_mono_ms();
+	if (r == 0)
+		r = walk_end_block(&call->walk, step->block, &links, n);
+	if (r < 0)
+		fail(call, r, e.code < 0 ? &e : NULL);
+	free_step(step);
+}
+
+static void on_converted_for_copy(void *arg, int status, struct buf *data, const struct err *e)
+{
+	struct step *step = arg;
+	struct walk_call *call = step->owner;
+
+	if (end_request(step)) {
+		if (status == 0 && dag_links_count(CODEC_DAG_CBOR, data->data, data->len) >= 0)
+			pass_block(step, step->data, step->n, data);
+		else
+			give_up(step, -EILSEQ, NULL);
+	}
+	advance(call);
+}
+
+/* Keeps the bytes of a block while Kubo lists the links that pinfs cannot read. */
+static void convert_for_copy(struct step *step, const struct cid *cid, const uint8_t *data,
+			     size_t n)
+{
+	if (step->owner->opt.reads_only_files) {
+		give_up(step, -EILSEQ, NULL);
+		return;
+	}
+	if (!step->data && (step->data = malloc(n + 1)) && n > 0)
+		memcpy(step->data, data, n);
+	step->n = n;
+	step->source = SOURCE_LOCAL;
+	note_request(step, step->data
+			       ? kubo_block_get_as_cbor(step->owner->group.call.kubo, cid,
+							on_converted_for_copy, step, &step->request)
+			       : -ENOMEM);
+}
+
 static void on_converted(void *arg, int status, struct buf *data, const struct err *e)
 {
 	struct step *step = arg;
@@ -290,7 +290,11 @@ static void take_block(struct step *step, bool has_bytes, const uint8_t *data, s
 		call->result.n_healed++;
 		walk_mark(&call->walk, step->block, false);
 	}
-	if (!has_bytes || call->opt.is_direct) {
+	if (call->opt.sink && dag_links_count(cid_codec(&cid), data, n) >= 0) {
+		pass_block(step, data, n, NULL);
+	} else if (call->opt.sink) {
+		convert_for_copy(step, &cid, data, n);
+	} else if (!has_bytes || call->opt.is_direct) {
 		end_without_links(step);
 	} else if (dag_links_knows(cid_codec(&cid)) || step->block->is_of_base) {
 		end_with_links(step, cid_codec(&cid), data, n);
@@ -306,18 +310,25 @@ static void take_block(struct step *step, bool has_bytes, const uint8_t *data, s
 static bool may_fetch(const struct walk_call *call)
 {
 	return call->opt.patience_ms > 0 &&
-	       (call->n_failures < FAILURES_MAX ||
+	       (call->n_failures < FAILURES_MAX || call->opt.sink ||
 		clock_mono_ms() >= call->failed_ms + FAILURES_PAUSE_MS);
+}
+
+static bool is_searching(const struct walk_call *call)
+{
+	return call->opt.sink && call->n_failures > 0;
 }
 
 /* Returns how long a step may still wait for other nodes. */
 static int64_t patience_left(const struct step *step)
 {
 	const struct walk_call *call = step->owner;
-	const int64_t since_ms =
-	    step->first_ms > call->arrived_ms ? step->first_ms : call->arrived_ms;
+	const int64_t active_ms = call->opt.sink ? call->opt.sink->active_ms : call->arrived_ms;
+	const int64_t since_ms = step->first_ms > active_ms ? step->first_ms : active_ms;
+	const bool hurries = is_searching(call) && call->opt.patience_ms > SEARCH_PATIENCE_MS;
 
-	return call->opt.patience_ms - (clock_mono_ms() - since_ms);
+	return (hurries ? SEARCH_PATIENCE_MS : call->opt.patience_ms) -
+	       (clock_mono_ms() - since_ms);
 }
 
 static void note_arrival(struct step *step)
@@ -342,7 +353,8 @@ static void take_failure(struct step *step, int status, const struct err *e)
 		window_note_timeout(&call->window);
 	if ((is_late && patience_left(step) > 0) || (is_absent && may_fetch(call))) {
 		queue_step(step, SOURCE_REMOTE);
-	} else if (is_late || status == -ENOENT || status == -EIO || step->block->is_of_base) {
+	} else if (is_late || status == -ENOENT || status == -EIO || step->block->is_of_base ||
+		   (call->opt.sink && (status == -EFBIG || status == -EREMOTEIO))) {
 		call->n_failures += is_late;
 		call->failed_ms = is_late ? clock_mono_ms() : call->failed_ms;
 		give_up(step, status, e);
@@ -504,8 +516,8 @@ static void start_requests(struct walk_call *call)
 	while (call->n_local < LOCAL_REQUESTS_MAX && (step = first_queued(call, SOURCE_LOCAL)))
 		request_block(step, true, kubo->cfg.ipfs_request_timeout_ms);
 	while ((step = first_queued(call, SOURCE_REMOTE)) &&
-	       (call->n_remote == 0 ||
-		(kubo->n_remote_requests < REMOTE_REQUESTS_MAX && !window_is_full(&call->window))))
+	       (call->n_remote == 0 || (kubo->n_remote_requests < REMOTE_REQUESTS_MAX &&
+					(!window_is_full(&call->window) || is_searching(call)))))
 		if (!request_batch(call))
 			request_remote(step);
 }
@@ -522,39 +534,6 @@ static enum source source_after_files(const struct step *step)
 
 /* ---- files ---- */
 
-/* A file that is as large as its whole subtree has no links. */
-static void read_file(struct step *step, const struct path *repository)
-{
-	const struct walk_block *block = step->block;
-	struct cid cid;
-
-	walk_block_cid(block, &cid);
-	if (!is_check(step->owner) && !block->is_of_base && block->size > 0 &&
-	    kubo_disk_size(repository, &cid) == (int64_t)block->size) {
-		step->status = 0;
-		step->n = block->size;
-		return;
-	}
-	step->status = kubo_disk_read_or_discard(repository, &cid, &step->data, &step->n);
-	step->was_lost = step->status == -ENOENT && kubo_damage_find(&cid, NULL) < 0;
-}
-
-/* Runs on a thread of the pool. */
-static void run_job(uv_work_t *work)
-{
-	struct job *job = container_of(work, struct job, work);
-	const struct walk_call *call = job->owner;
-	struct cid cid;
-
-	list_each_entry (const struct step, step, &job->steps, link) {
-		walk_block_cid(step->block, &cid);
-		if (is_check(call) && !step->block->is_of_base)
-			kubo_disk_reload(&call->repository, &cid);
-	}
-	list_each_entry (struct step, step, &job->steps, link)
-		read_file(step, &call->repository);
-}
-
 static void on_job_done(uv_work_t *work, int cancelled)
 {
 	struct job *job = container_of(work, struct job, work);
@@ -568,8 +547,8 @@ static void on_job_done(uv_work_t *work, int cancelled)
 			free_step(step);
 		else if (step->status == 0)
 			take_block(step, step->data != NULL, step->data, step->n);
-		else if (step->status == -EIO)
-			give_up(step, -EIO, NULL);
+		else if (step->status == -EIO || call->opt.reads_only_files)
+			give_up(step, step->status, NULL);
 		else
 			queue_step(step, source_after_files(step));
 	}
@@ -598,7 +577,7 @@ static void start_job(struct walk_call *call, struct job *job)
 	}
 	job->is_running = true;
 	kubo->n_jobs++;
-	uv_queue_work(kubo->loop, &job->work, run_job, on_job_done);
+	uv_queue_work(kubo->loop, &job->work, kubo_walk_run_job, on_job_done);
 }
 
 /* ---- the walk ---- */
@@ -611,13 +590,35 @@ static bool is_busy(const struct walk_call *call)
 	return !list_empty(&call->requested);
 }
 
+/* Returns whether a copy has ended @block without Kubo, or has failed. */
+static bool is_spared(struct walk_call *call, struct walk_block *block)
+{
+	struct dag_links links;
+	struct err e = { 0 };
+	struct cid cid;
+	int r;
+
+	walk_block_cid(block, &cid);
+	r = call->opt.sink->has(call->opt.sink, &cid, &links, &e);
+	if (r == 0)
+		return false;
+	if (r > 0)
+		r = walk_end_block(&call->walk, block, &links, 0);
+	if (r < 0)
+		fail(call, r, e.code < 0 ? &e : NULL);
+	return true;
+}
+
 static void take_steps(struct walk_call *call)
 {
 	struct walk_block *block;
 
 	while (call->status == 0 && call->n_steps < STEPS_MAX && (block = walk_next(&call->walk))) {
-		struct step *step = calloc(1, sizeof(*step));
+		struct step *step;
 
+		if (call->opt.sink && is_spared(call, block))
+			continue;
+		step = calloc(1, sizeof(*step));
 		if (!step) {
 			fail(call, -ENOMEM, NULL);
 			return;
@@ -665,7 +666,7 @@ static void finish(struct walk_call *call)
 
 	if (call->status == 0 && result->n_bad + result->n_healed > 0)
 		result->has_marks = walk_export_marks(&call->walk, &result->marks) == 0;
-	if (call->status == 0 && result->n_bad > 0)
+	if (call->status == 0 && result->n_bad > 0 && !call->opt.sink)
 		call->status = -EIO;
 	call->has_ended = true;
 	call->done(call->group.call.arg, call->status, result,
@@ -720,6 +721,7 @@ int kubo_walk(struct kubo *kubo, const struct kubo_walk_options *opt, kubo_walk_
 	static const struct kubo_call_ops ops = { .cancel = cancel };
 	struct walk_call *call = calloc(1, sizeof(*call));
 
+	assert((opt->purpose == KUBO_WALK_COPY) == (opt->sink != NULL));
 	if (!call)
 		return -ENOMEM;
 	kubo_group_begin(kubo, &call->group, &ops, arg);

@@ -1,6 +1,6 @@
 /*
  * Walks a tree in Kubo (walk.h), as one call that consists of many. The same walk fetches, checks,
- * scrubs and heals. Use it on the loop's thread, like the calls of kubo.h.
+ * scrubs, heals and copies. Use it on the loop's thread, like the calls of kubo.h.
  *
  * Each block comes from the first of these that has it:
  *   1. its file, if pinfs can read the repository. Threads of libuv's pool read and hash the files.
@@ -36,6 +36,25 @@ enum kubo_walk_purpose {
 	KUBO_WALK_CHECK,
 	/* Like KUBO_WALK_CHECK, but the first bad block ends the walk. */
 	KUBO_WALK_CHECK_UNTIL_BAD,
+	/* Hashes each block that a sink lacks, and passes it on. The walk has no base. It only
+	 * counts the bad blocks, and ends with 0 despite them. A block that Kubo lacks is no
+	 * damage. */
+	KUBO_WALK_COPY,
+};
+
+/* Receives the blocks of copies. Several walks can share a sink, which must outlive them. The
+ * callbacks can run within kubo_walk, and an error of theirs ends the walk. */
+struct kubo_walk_sink {
+	/* Returns 0 if the walk is to get the block @cid. Otherwise returns 1, with the links that
+	 * the walk is to follow in @ret, or -errno. */
+	int (*has)(struct kubo_walk_sink *sink, const struct cid *cid, struct dag_links *ret,
+		   struct err *e);
+	/* Takes a block with its @links. Returns 0 or -errno. */
+	int (*receive)(struct kubo_walk_sink *sink, const struct cid *cid, const void *data,
+		       size_t n, const struct dag_links *links, struct err *e);
+	/* The monotonic time from which the patience of all its walks counts. They set it after
+	 * each block, and the owner sets it after keeping the loop from running. */
+	int64_t active_ms;
 };
 
 struct kubo_walk_options {
@@ -48,6 +67,8 @@ struct kubo_walk_options {
 	int64_t patience_ms;
 	/* It is called at most twice a second while blocks end, and may be NULL. */
 	kubo_progress progress;
+	struct kubo_walk_sink *sink; /* for KUBO_WALK_COPY, and otherwise NULL */
+	bool reads_only_files;       /* A copy asks Kubo nothing. That needs @repository. */
 };
 
 struct kubo_bad_block {
@@ -74,9 +95,9 @@ struct kubo_walk_result {
 typedef void (*kubo_walk_done)(void *arg, int status, struct kubo_walk_result *result,
 			       const struct err *e);
 
-/* Starts a walk, which keeps no pointer to the options. It ends with -EILSEQ if a block has the
- * right hash, but is not valid for its codec. It ends with -ESTALE if a block of the base is wrong
- * or missing, since nothing may be skipped then. Returns 0 or -ENOMEM. */
+/* Starts a walk, which keeps no pointer to the options, except for the sink. It ends with -EILSEQ
+ * if a block has the right hash, but is not valid for its codec. It ends with -ESTALE if a block of
+ * the base is wrong or missing, since nothing may be skipped then. Returns 0 or -ENOMEM. */
 int kubo_walk(struct kubo *kubo, const struct kubo_walk_options *opt, kubo_walk_done done,
 	      void *arg, struct kubo_call **ret_call);
 

@@ -304,7 +304,8 @@ static int add_to_tree(struct walk *walk, struct walk_block *parent, const struc
 
 	if (resumes && index < walk->resume.indexes[parent->depth])
 		return 0;
-	note_link(walk, &key, link->is_leaf, MARK_IN_TREE);
+	if (!walk->gives_repeats)
+		note_link(walk, &key, link->is_leaf, MARK_IN_TREE);
 	if (is_covered(marks))
 		return 0;
 	/* A block knows only its first parent, so the others are marked in case it is bad. */
@@ -458,7 +459,8 @@ int walk_init(struct walk *walk, const struct walk_options *opt)
 	struct walk_block *root;
 	int r = 0;
 
-	*walk = (struct walk){ .has_base = opt->base && cid_defined(opt->base) };
+	*walk = (struct walk){ .has_base = opt->base && cid_defined(opt->base),
+			       .gives_repeats = opt->gives_repeats };
 	list_init(&walk->ready);
 	list_init(&walk->base_taken);
 	if (opt->resume && opt->resume->n <= WALK_POSITION_MAX && !walk->has_base)

@@ -38,6 +38,8 @@ struct walk_options {
 	const struct cid *base;             /* It may be NULL or undefined. */
 	const struct block_marks *marks;    /* from walk_export_marks for @base, or NULL */
 	const struct walk_position *resume; /* from walk_position for @root, or NULL */
+	/* The caller recognises repeated blocks itself, so the walk needs no memory for that. */
+	bool gives_repeats;
 };
 
 /* A block that the caller is to read. */
@@ -81,7 +83,7 @@ struct walk {
 	struct list base_taken; /* The blocks of the base that the caller is reading. */
 	uint64_t base_cost;     /* The bytes that were spent on the base. */
 	uint64_t sweep_cost;    /* The @base_cost at which @undecided is swept next. */
-	bool has_base;
+	bool has_base, gives_repeats;
 };
 
 /* Begins a walk, which keeps no pointer to the options. Returns 0 or -ENOMEM; call walk_deinit in
