@@ -10,6 +10,7 @@ archive_lib = static_library('archive',
   # Questions to the peer
   'peer/ask.c',
   # Saving from the peer
+  'peer/fetch.c', 'peer/source.c',
   # Restoring and healing
   'peer/restore_rules.c', 'peer/adding.c', 'peer/parcel.c', 'peer/supply.c', 'peer/holders.c',
   'peer/delivery.c', 'peer/restore.c',

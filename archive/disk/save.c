@@ -127,17 +127,17 @@ int archive_save_visit(struct archive_save *save, const struct cid *cid, struct 
 
 	if (packs_marks(packs, cid) & (PACK_MARK_PROVEN | MARK_CLAIMED) ||
 	    (packs_find(packs, cid, &facts) && !facts.has_links))
-		return ARCHIVE_VISIT_SKIP;
+		return dag_links_begin(ret, CODEC_RAW, NULL, 0) == 0;
 	r = packs_mark(packs, cid, MARK_CLAIMED, e);
 	if (r == 0)
 		r = packs_read(packs, cid, &save->block, e);
 	if (r <= 0)
-		return r < 0 ? r : ARCHIVE_VISIT_FETCH;
+		return r;
 	r = packed_block_links(&save->block, cid, ret);
 	if (r == 0 && !packs_find(packs, cid, NULL))
 		r = archive_save_put(save, cid, save->block.data.data, save->block.data.len, ret,
 				     e);
-	return r < 0 ? r : ARCHIVE_VISIT_FOLLOW;
+	return r < 0 ? r : 1;
 }
 
 void archive_save_explain(struct archive_save *save, const struct err *obstacle)

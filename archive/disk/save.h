@@ -52,14 +52,9 @@ int archive_save_next(struct archive_save *save, struct cid *ret_pin, struct cid
 /* Says why the copy cannot get content, and what to do, in case the snapshot stays incomplete. */
 void archive_save_explain(struct archive_save *save, const struct err *obstacle);
 
-enum archive_visit {
-	ARCHIVE_VISIT_SKIP,   /* The block and all below it need nothing from this walk. */
-	ARCHIVE_VISIT_FOLLOW, /* The archive has the block. The walk continues with its links. */
-	ARCHIVE_VISIT_FETCH,  /* The walk gets the block, puts it, and continues with its links. */
-};
-
-/* Decides what a walk does with the block @cid. For ARCHIVE_VISIT_FOLLOW, @ret lists the links
- * until the next call. Returns an enum archive_visit or -errno. */
+/* Decides what a walk does with the block @cid. Returns 0 if it is to get the block, put it, and
+ * continue with its links. Otherwise returns 1, or -errno. With 1, @ret lists the links that the
+ * walk still has to follow, until the next call. */
 int archive_save_visit(struct archive_save *save, const struct cid *cid, struct dag_links *ret,
 		       struct err *e);
 

@@ -645,6 +645,21 @@ static void note_usable(struct tracker *tracker)
 	kubo_monitor_set_beyond_disk(tracker, beyond > 0 ? (uint64_t)beyond : 0);
 }
 
+/* Reduces the passing bytes by what the repository has lost, whoever has collected it. The caller
+ * holds tracker.lock. */
+static void forget_collected(struct tracker *tracker)
+{
+	struct tracker_kubo *known = &tracker->monitor.known;
+	const struct repo_space *space = &tracker->space;
+	const uint64_t before = space->state.repo_size;
+	const uint64_t lost = before > known->repo.repo_size ? before - known->repo.repo_size : 0;
+
+	known->passing -= lost < known->passing ? lost : known->passing;
+	/* The growth during a collection hides a part of the loss. */
+	if (space->is_collecting && !space->gc.call && !space->state.has_unpinned)
+		known->passing = 0;
+}
+
 void repo_space_note_size(struct tracker *tracker)
 {
 	struct repo_space *space = &tracker->space;
@@ -656,6 +671,7 @@ void repo_space_note_size(struct tracker *tracker)
 	}
 	space->awaits_size = false;
 	pthread_mutex_lock(&tracker->lock);
+	forget_collected(tracker);
 	space->state.repo_size = tracker->monitor.known.repo.repo_size;
 	space->state.repo_max = tracker->monitor.known.repo.storage_max;
 	if (space->state.repo_size < space->state.collected_size ||

@@ -32,6 +32,14 @@ uint64_t room_floor(const struct room *room)
 	return lesser(room->disk_size / FLOOR_PART, FLOOR_MAX);
 }
 
+uint64_t room_to_leave(const struct room *room)
+{
+	const uint64_t short_below =
+	    room->repo_max > 0 ? 0 : room->repo_size / (ROOM_SHORT_PART - 1);
+
+	return greater(room_reserve(room), short_below) + room_reserve(room) / 2;
+}
+
 static int64_t on_disk(const struct room *room)
 {
 	return (int64_t)room->disk_free - (int64_t)room_reserve(room);

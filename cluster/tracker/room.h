@@ -47,6 +47,14 @@ uint64_t room_reserve(const struct room *room);
  * tenth of the disk, and at most 256 MiB. */
 uint64_t room_floor(const struct room *room);
 
+/* Kubo is *short of space* if less than this part of its limit is free, or without a limit, of what
+ * it could have of the disk. Earlier versions then end gradually. */
+#define ROOM_SHORT_PART 20
+
+/* Returns the bytes that other files, such as an archive, must leave free on the disk, so that Kubo
+ * neither comes near its reserve nor is short of space. */
+uint64_t room_to_leave(const struct room *room);
+
 /*
  * Returns the monotonic time at which the next garbage collection is due, or INT64_MAX if none is
  * needed. The caller sets @is_wanted if a pin or a user lacks space.

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "cluster/tracker/tracker_internal.h"
+#include "ipfs/kubo_damage.h"
 #include "util/clock.h"
 
 #define USER_WAITS_MS 1500 /* A user who waits for space asks again within this time. */
@@ -48,31 +49,82 @@ void tracker_expect_room(struct tracker *tracker, bool expects_room, bool hurrie
 
 /* ---- requests of users: any thread ---- */
 
+static void note_request(struct repo_space *space)
+{
+	atomic_store(&space->asked_ms, clock_mono_ms());
+	atomic_fetch_add(&space->user_requests, 1);
+}
+
+/* Requests a garbage collection. Returns whether waiting can help: because of one that begins
+ * before the monotonic time @until_ms, or with @expects_room. */
+static bool want_room(struct tracker *tracker, const struct room *room, int64_t until_ms,
+		      bool expects_room)
+{
+	struct repo_space *space = &tracker->space;
+	bool may_get_room;
+
+	atomic_store(&space->is_wanted, true);
+	pthread_mutex_lock(&tracker->lock);
+	may_get_room =
+	    tracker->monitor.known.up &&
+	    (space->is_collecting || expects_room ||
+	     space->state.collected_ms != room->collected_ms ||
+	     /* The size of the repository is not up to date yet. */
+	     clock_now_ns() - tracker->monitor.known.repo_ns > ROOM_ASKED_MS * NS_PER_MS ||
+	     room_collect_ms(room, true) < until_ms);
+	may_get_room &= !tracker->monitor.known.repo_error[0];
+	pthread_mutex_unlock(&tracker->lock);
+	return may_get_room;
+}
+
+int tracker_room_pass(struct tracker *tracker, uint64_t fetched, struct err *e)
+{
+	struct room room;
+
+	pthread_mutex_lock(&tracker->lock);
+	tracker->monitor.known.passing += fetched;
+	/* Kubo's size may not show the new garbage yet. */
+	tracker->space.state.has_unpinned |= fetched > 0 && tracker->space.state.guarded;
+	pthread_mutex_unlock(&tracker->lock);
+	if (!repo_space_measure(tracker, &room))
+		return 0;
+	note_request(&tracker->space);
+	/* Pins that lack room get it from a collection, which new garbage must not outrun. */
+	if (room.disk_free >= (room_floor(&room) + room_reserve(&room)) / 2 &&
+	    !(room.guarded && room_for_pins(&room) <= 0 && tracker_is_collecting(tracker)))
+		return 0;
+	if (room.guarded && kubo_damage_counts().wrong == 0 &&
+	    want_room(tracker, &room, INT64_MAX, false))
+		return err_set(e, -EAGAIN,
+			       "Kubo's disk is nearly full, and its garbage is being collected");
+	return err_set(
+	    e, -ENOSPC,
+	    "Kubo's disk has only %lld MB left, so it cannot fetch more; free space there, or "
+	    "use a machine that holds this content",
+	    room_megabytes((int64_t)room.disk_free));
+}
+
+bool tracker_room_folder(struct tracker *tracker, struct path *ret)
+{
+	pthread_mutex_lock(&tracker->lock);
+	*ret = tracker->space.blocks;
+	pthread_mutex_unlock(&tracker->lock);
+	return ret->s[0] != '\0';
+}
+
 int tracker_room_ask(struct tracker *tracker, uint64_t bytes, struct err *e)
 {
 	struct repo_space *space = &tracker->space;
 	struct room room;
-	bool may_get_room;
 
 	if (!repo_space_measure(tracker, &room) || !room.guarded)
 		return 0;
-	atomic_store(&space->asked_ms, clock_mono_ms());
-	atomic_fetch_add(&space->user_requests, 1);
+	note_request(space);
 	if (room_for_users(&room) >= (int64_t)bytes)
 		return 0;
-	atomic_store(&space->is_wanted, true);
 	atomic_store(&space->lacked_ms, clock_mono_ms());
-	pthread_mutex_lock(&tracker->lock);
-	may_get_room =
-	    tracker->monitor.known.up &&
-	    (space->is_collecting || atomic_load(&space->expects_room) ||
-	     space->state.collected_ms != room.collected_ms ||
-	     /* The size of the repository is not up to date yet. */
-	     clock_now_ns() - tracker->monitor.known.repo_ns > ROOM_ASKED_MS * NS_PER_MS ||
-	     room_collect_ms(&room, true) < clock_mono_ms() + PATIENCE_MS);
-	may_get_room &= !tracker->monitor.known.repo_error[0];
-	pthread_mutex_unlock(&tracker->lock);
-	if (may_get_room)
+	if (want_room(tracker, &room, clock_mono_ms() + PATIENCE_MS,
+		      atomic_load(&space->expects_room)))
 		return err_set(
 		    e, -EAGAIN,
 		    "Kubo's disk is nearly full: try again when its garbage is collected");

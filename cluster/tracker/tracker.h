@@ -87,6 +87,7 @@
 
 struct bloom;
 struct pace;
+struct path;
 struct tracker;
 
 /* The tracker's callbacks, which run on the loop's thread. Each may be NULL; a predicate that is
@@ -412,6 +413,8 @@ struct tracker_kubo {
 	/* The part of repo.storage_max, in bytes, that pins cannot use because the disk fills up
 	 * first. It is 0 unless pinfs created the repository. */
 	uint64_t beyond_disk;
+	/* About this many bytes of the repository only pass through it (tracker_room_pass). */
+	uint64_t passing;
 	int64_t repo_ns; /* The Unix time at which @repo was read. */
 	/* Why the last refresh of @repo failed; empty if it succeeded. */
 	char repo_error[STATUS_ERROR_MAX];
@@ -440,6 +443,15 @@ bool tracker_is_present(const struct bloom *present, const struct cid *cid);
  * 0 if so, -EAGAIN if the user should retry after the garbage collection that this call requests,
  * or -ENOSPC. Only a repository that pinfs created is limited. */
 int tracker_room_ask(struct tracker *tracker, uint64_t bytes, struct err *e);
+
+/* Records that Kubo has @fetched further bytes that nothing will pin, as for a backup, and checks
+ * whether it may continue. Such content never makes versions end, and leaves room for users, in any
+ * repository whose disk pinfs can measure. Returns 0, -EAGAIN or -ENOSPC, as tracker_room_ask does.
+ */
+int tracker_room_pass(struct tracker *tracker, uint64_t fetched, struct err *e);
+
+/* Copies the path of the folder with Kubo's blocks to @ret. Returns false if that is unknown. */
+bool tracker_room_folder(struct tracker *tracker, struct path *ret);
 
 /* Returns how many bytes must remain free on the disk of pinfs's data folder, when pinfs saves
  * users' writes there. This is room_floor if that disk also holds a Kubo repository that pinfs

@@ -1,12 +1,11 @@
 #include "folders/versions/eviction.h"
 
 #include "cluster/safety/complete.h"
+#include "cluster/tracker/room.h"
 #include "cluster/tracker/tracker.h"
 #include "folders/internal.h"
 #include "util/clock.h"
 
-/* Kubo is short of space if less than 1/SPACE_PART of its limit is free. */
-#define SPACE_PART 20
 /* Space is freed only when Kubo collects garbage, which it does once an hour. So versions are
  * evicted in steps: one for each new version, and 1/STEP_PART of them each hour. */
 #define STEP_PART 10
@@ -34,17 +33,19 @@ void eviction_note_new_version(struct eviction *eviction)
 static bool is_short_of_space(struct cluster *cluster)
 {
 	struct tracker_kubo kubo = { 0 };
-	uint64_t free_bytes, used;
+	uint64_t free_bytes, used, size;
 
 	if (cluster->tracker)
 		tracker_kubo(cluster->tracker, &kubo);
 	if (kubo.repo_ns == 0 || kubo.repo.storage_max == 0)
 		return false;
+	/* What a backup has fetched is garbage, for which no version ends. */
+	size = kubo.repo.repo_size -
+	       (kubo.passing < kubo.repo.repo_size ? kubo.passing : kubo.repo.repo_size);
 	if (kubo.repo.storage_max != KUBO_NO_LIMIT)
-		return kubo.repo.repo_size >
-		       kubo.repo.storage_max - kubo.repo.storage_max / SPACE_PART;
+		return size > kubo.repo.storage_max - kubo.repo.storage_max / ROOM_SHORT_PART;
 	return store_space(cluster->opt.store, &free_bytes, &used) == 0 &&
-	       free_bytes < (free_bytes + kubo.repo.repo_size) / SPACE_PART;
+	       free_bytes + kubo.passing < (free_bytes + kubo.repo.repo_size) / ROOM_SHORT_PART;
 }
 
 static bool must_evict(const struct eviction *eviction)
