@@ -15,6 +15,7 @@ archive_lib = static_library('archive',
   'peer/restore_rules.c', 'peer/adding.c', 'peer/parcel.c', 'peer/supply.c', 'peer/holders.c',
   'peer/delivery.c', 'peer/restore.c',
   # The thread, and the record of the last save
+  'last_save.c', 'archive.c',
   dependencies: [cluster_dep, content_dep, jansson, threads], include_directories: root_inc)
 archive_dep = declare_dependency(link_with: archive_lib, include_directories: root_inc,
   dependencies: [cluster_dep, content_dep])

@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "archive/archive.h"
 #include "cluster/cluster.h"
 #include "cluster/context/options.h"
 #include "cluster/safety/complete.h"
@@ -136,6 +137,7 @@ static void show_problems(void *arg, struct problems *problems)
 
 	spare_problems(&daemon->spare, problems);
 	repo_dump_problems(&daemon->repo_dump, problems);
+	archive_problems(daemon->archive, problems);
 	http_front_problems(daemon->front, problems);
 }
 
@@ -432,6 +434,9 @@ static int build_cluster(struct daemon *daemon, struct err *e)
 	r = build_folders(daemon, e);
 	if (r < 0)
 		return r;
+	r = archive_new(daemon->cluster, &daemon->archive, e);
+	if (r < 0)
+		return r;
 	r = bootstrap_read(daemon->opt, daemon->config, &daemon->bootstrap, e);
 	if (r < 0)
 		return r;
@@ -474,6 +479,7 @@ static int build_mount(struct daemon *daemon, struct err *e)
 		.debug = daemon->opt->debug,
 		.cluster = daemon->cluster,
 		.folders = daemon->folders,
+		.archive = daemon->archive,
 		.peername = daemon->config->cluster.peername,
 		.commit = daemon->opt->commit,
 		.source = { .config = show_config,
@@ -523,6 +529,7 @@ static int build_http(struct daemon *daemon, struct err *e)
 	const struct http_front_options options = {
 		.cluster = daemon->cluster,
 		.folders = daemon->folders,
+		.archive = daemon->archive,
 		.folder = daemon->config->folder,
 		.restapi = daemon->opt->offline ? NULL : &daemon->config->restapi,
 		.pinsvcapi = daemon->opt->offline ? NULL : &daemon->config->pinsvcapi,

@@ -41,6 +41,7 @@ struct daemon {
 	struct kubo *kubo;
 	struct cluster *cluster;
 	struct folders *folders;
+	struct archive *archive;
 	struct consensus *consensus;
 	struct network *network; /* The libp2p network, or NULL with -o offline. */
 	struct fs *fs;

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "archive/archive.h"
 #include "cluster/cluster.h"
 #include "cluster/safety/complete.h"
 #include "daemon/daemon.h"
@@ -79,13 +80,14 @@ static void *watchdog(void *arg)
 	_exit(EXIT_RUNTIME);
 }
 
-/* The peer keeps running until files/ is stored. */
+/* The peer keeps running until the command of archive/ has ended, and files/ is stored. */
 static void on_drain_check(uv_timer_t *timer)
 {
 	struct daemon *daemon = container_of(timer, struct daemon, tick.timer);
+	const bool has_command = daemon->archive && !archive_drain(daemon->archive);
 
 	pace_note_work(&daemon->pace);
-	if (daemon->folders && !folders_drain(daemon->folders)) {
+	if ((daemon->folders && !folders_drain(daemon->folders)) || has_command) {
 		uv_timer_start(timer, on_drain_check, DRAIN_CHECK_MS, 0);
 		return;
 	}
@@ -138,6 +140,7 @@ void daemon_close(struct daemon *daemon)
 		uv_loop_close(&daemon->loop);
 	}
 	http_front_free(daemon->front);
+	archive_free(daemon->archive);
 	atomic_store(&daemon->stopped, true);
 	if (daemon->watched)
 		pthread_join(daemon->watchdog, NULL);

@@ -17,6 +17,7 @@
 #include "types/problem.h"
 #include "util/err.h"
 
+struct archive;
 struct folders;
 struct fs;
 
@@ -45,6 +46,7 @@ struct fs_options {
 	bool debug; /* libfuse logs every request */
 	struct cluster *cluster;
 	struct folders *folders;
+	struct archive *archive;
 	struct fs_source source;
 	const char *peername;
 	/* state/info.json shows this commit of the build. With NULL, it lacks that key. */

@@ -16,6 +16,7 @@
 #include "util/buf.h"
 #include "util/err.h"
 
+struct archive;
 struct cluster;
 struct folders;
 struct http_front;
@@ -26,6 +27,7 @@ struct http_front_options {
 	/* Gives the web page access to the mount's folder files/. Its tree must live until
 	 * http_front_stop. */
 	struct folders *folders;
+	struct archive *archive; /* HTTP only reports the last save, and starts no command. */
 	/* The configuration folder. Relative paths of TLS files and access logs start there. */
 	const char *folder;
 	/* The settings of each interface. NULL disables the interface. */

@@ -77,6 +77,6 @@ http_lib = static_library('http',
   'web/search.c',
   'web/sharing.c',
   'web/state.c',
-  dependencies: [folders_dep, cluster_dep, content_dep, gnutls, jansson, microhttpd, threads], include_directories: root_inc)
+  dependencies: [archive_dep, folders_dep, cluster_dep, content_dep, gnutls, jansson, microhttpd, threads], include_directories: root_inc)
 http_dep = declare_dependency(link_with: http_lib, include_directories: root_inc,
-  dependencies: [folders_dep, cluster_dep, content_dep, jansson, microhttpd])
+  dependencies: [archive_dep, folders_dep, cluster_dep, content_dep, jansson, microhttpd])

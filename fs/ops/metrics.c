@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "archive/archive.h"
 #include "cluster/context/cluster_config.h"
 #include "cluster/context/options.h"
 #include "cluster/members/members_json.h"
@@ -132,7 +133,7 @@ static int render_prom(struct call *call, uint64_t ino, struct buf *out, int64_t
 	if (r == 0)
 		r = cluster_write_prometheus(call->fs->cluster, call->txn, ready, &problems, out);
 	problems_deinit(&problems);
-	return r;
+	return r < 0 ? r : archive_write_prometheus(call->fs->opt.archive, out);
 }
 TEXT_OPS(prom);
 

@@ -3,6 +3,7 @@
  * ipfs-cluster 1.1.6 observations/setup.go; format 0.0.4 of Prometheus.
  */
 
+#include "archive/archive.h"
 #include "cluster/context/options.h"
 #include "cluster/shown.h"
 #include "http/internal.h"
@@ -24,7 +25,7 @@ static int metrics_write(struct http_request *rq, struct buf *out)
 		store_read_end(txn);
 	}
 	problems_deinit(&problems);
-	return r;
+	return r < 0 ? r : archive_write_prometheus(opt->archive, out);
 }
 
 static void metrics_get(struct http_request *rq)

@@ -61,9 +61,11 @@ http/rest: http/web
 consensus/raft: consensus consensus/raft/entries consensus/raft/libraft consensus/raft/messages consensus/raft/storage
 '
 
-# The public headers of cluster/ and folders/. fs/ and http/ may include no other header of these two layers, and daemon/
-# no other header of folders/.
+# The public headers of archive/, cluster/ and folders/. fs/ and http/ may include no other header of these layers, and
+# daemon/ no other header of archive/ and folders/.
 public_headers='
+archive/archive.h
+archive/job.h
 cluster/cluster.h
 cluster/context/cluster_config.h
 cluster/context/log_events.h
@@ -171,8 +173,8 @@ project_files 'util/*' 'types/*' 'gostore/*' 'store/*' 'net/*' 'ipfs/*' 'consens
 			refuse(from_inside " may not include " to_inside)
 		if ((from == "fs" || from == "http") && to == "cluster" && !is_public(path))
 			refuse(from " may include only the public headers of cluster/")
-		if (from != "folders" && to == "folders" && !is_public(path))
-			refuse(from " may include only the public headers of folders/")
+		if (from != to && (to == "archive" || to == "folders") && !is_public(path))
+			refuse(from " may include only the public headers of " to "/")
 		if (is_public(FILENAME) && path ~ /^(cluster\/(context\/context|.*_internal)|folders\/internal)\.h$/)
 			refuse("a public header must not show the private state of the peer")
 		if (from != "consensus" && from != "daemon" && path ~ /^consensus\/(crdt|raft)\//)

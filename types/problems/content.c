@@ -150,5 +150,16 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		    "ipfs/gc, which {harm}",
 		    .page = "heal the damaged pins, if there are any, and try again", COLLECTS } },
 	},
+	[PROBLEM_SAVE_FAILED] = {
+		"save_failed", SEVERITY_WARNING,
+		"the save to an archive at {time} {if incomplete}lacks some content{end}{if "
+		"interrupted}was interrupted{end}{if reason}has failed ({reason}){end}{if "
+		"last_complete}; the last complete one was at {last_complete}{end}",
+		{ { ". ",
+		    "Save again with `echo FOLDER > archive/save`; if that fails, archive/result "
+		    "says why" },
+		  { ". ", "If you do not need that backup, end this report with: {command}",
+		    DISMISSES("save_failed") } },
+	},
 };
 /* clang-format on */
