@@ -130,6 +130,36 @@ void kubo_add_abort(struct kubo_call *call)
 	http_continue(call->req);
 }
 
+/* --- refs --- */
+
+/* {"Ref":"bafy...","Err":""} for each block below the root. */
+static int tree_value(struct kubo_call *call, json_t *value, struct err *e)
+{
+	const char *error = json_string_value(json_object_get(value, "Err"));
+
+	http_touch(call->req);
+	if (!error || !*error)
+		return 0;
+	if (strstr(error, "failed to fetch all nodes"))
+		return err_set(e, -ENOENT, "Kubo lacks a block of the tree");
+	err_set(&call->error, -EREMOTEIO, "%s", error);
+	return 0;
+}
+
+int kubo_has_tree(struct kubo *kubo, const struct cid *cid, kubo_done done, void *arg,
+		  struct kubo_call **ret_call)
+{
+	static const struct kubo_call_ops ops = { .stream = true, .value = tree_value };
+	struct kubo_call *call = kubo_call_new(
+	    kubo, sizeof(*call), &ops, "refs?recursive=true&unique=true&offline=true&arg=", arg);
+
+	if (!call)
+		return -ENOMEM;
+	call->done = done;
+	kubo_call_path_cid(call, cid);
+	return kubo_call_start(call, 0, kubo->cfg.ipfs_request_timeout_ms, ret_call);
+}
+
 /* --- files/stat --- */
 
 struct size_call {

@@ -57,6 +57,11 @@ void kubo_add_continue(struct kubo_call *call);
  * pinned so far. The callback `done` runs when Kubo has responded, or when that time is up. */
 void kubo_add_abort(struct kubo_call *call);
 
+/* Asks whether Kubo has all blocks of the tree @cid, without using the network (refs). The call
+ * ends with -ENOENT if one is missing. */
+int kubo_has_tree(struct kubo *kubo, const struct cid *cid, kubo_done done, void *arg,
+		  struct kubo_call **ret_call);
+
 /* Receives the length of a file, or the total size of a folder with its contents, in bytes. */
 typedef void (*kubo_size_done)(void *arg, int status, uint64_t size, bool folder,
 			       const struct err *e);

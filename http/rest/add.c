@@ -439,7 +439,9 @@ static int add_start(struct http_request *rq, const struct add_options *opt, str
 	add->opt = *opt;
 	add->form = *form;
 	*form = (struct add_form){ 0 };
-	add->pins = (struct add_pins){ .cluster = rq->cluster, .kubo = add->kubo };
+	add->pins = (struct add_pins){ .cluster = rq->cluster,
+				       .kubo = add->kubo,
+				       .may_be_partial = opt->kubo.car };
 	add_lines_init(&add->lines, cluster->data_folder, !opt->stream);
 	rq->arg = add;
 	rq->free_arg = add_detach;

@@ -167,6 +167,7 @@ void add_form_deinit(struct add_form *form)
 	buf_deinit(&form->cars);
 	buf_deinit(&form->path);
 	buf_deinit(&form->folder);
+	add_car_deinit(&form->stream);
 }
 
 static void form_consume(struct add_form *form, size_t n)
@@ -185,12 +186,24 @@ static const uint8_t *form_find_delimiter(const struct add_form *form)
 static int form_pass(struct add_form *form, size_t n, struct buf *out)
 {
 	size_t passed = n < form->left ? n : (size_t)form->left;
-	int r = buf_append(out, form->in.data, passed);
+	int r = form->in_sections ? add_car_pass(&form->stream, form->in.data, passed, out)
+				  : buf_append(out, form->in.data, passed);
 
 	if (form->left != NO_LIMIT)
 		form->left -= passed;
 	form_consume(form, n);
 	return r;
+}
+
+/* Adds a file to the form, with the guard of the CAR file that has ended. */
+static int form_end_car(struct add_form *form, struct buf *out)
+{
+	form->in_sections = false;
+	if (buf_printf(out, "%s\r\n%s form-data; name=\"file\"; filename=\"%s\"\r\n\r\n",
+		       form->delimiter, DISPOSITION, form->secret) < 0 ||
+	    add_car_end(&form->stream, out) < 0)
+		return -ENOMEM;
+	return buf_append(&form->cars, &form->stream.car, sizeof(form->stream.car));
 }
 
 /* The handler of each state returns 1 if there is more to do, and 0 if it needs more bytes. */
@@ -204,6 +217,8 @@ static int form_content(struct add_form *form, struct buf *out, struct err *e)
 		return form_pass(form, form->in.len - kept, out);
 	r = form_pass(form, (size_t)(at - form->in.data), out);
 	form->left = NO_LIMIT;
+	if (r == 0 && form->in_sections)
+		r = form_end_car(form, out);
 	if (r == 0)
 		r = form_pass(form, n, out);
 	form->state = ADD_FORM_HEAD;
@@ -313,7 +328,7 @@ static int form_reject_car(struct add_form *form, uint64_t header)
 static int form_replace_root(struct add_form *form, size_t n, bool complete, struct buf *out,
 			     struct err *e)
 {
-	struct add_car car;
+	struct cid root;
 	uint64_t len = 0;
 	int head = varint_get(form->in.data, n, 0, &len), r;
 
@@ -324,15 +339,14 @@ static int form_replace_root(struct add_form *form, size_t n, bool complete, str
 	len += (uint64_t)head;
 	if (len > n)
 		return complete ? form_reject_car(form, len) : 0;
-	r = add_car_read(form->in.data + head, (size_t)len - (size_t)head, &car.root, e);
+	r = add_car_read(form->in.data + head, (size_t)len - (size_t)head, &root, e);
 	if (r == -EBADMSG || (r == 0 && form->left < len))
 		return form_reject_car(form, len);
 	if (r == 0)
-		r = add_car_write(&car, form->secret, out);
-	if (r == 0)
-		r = buf_append(&form->cars, &car, sizeof(car));
+		r = add_car_begin(&form->stream, &root, form->secret, out);
 	if (r < 0)
 		return r;
+	form->in_sections = true;
 	form->left -= form->left == NO_LIMIT ? 0 : len;
 	form_consume(form, (size_t)len);
 	form->state = ADD_FORM_CONTENT;

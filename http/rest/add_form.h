@@ -9,7 +9,7 @@
  * Each top-level file or folder of the upload has its own guard, because Kubo builds and pins each
  * one separately. The guards are named by numbers. For example, if the folder "a" has the guard
  * "1", the file a/b is sent as 1/SECRET/a/b. SECRET is a random name that makes the guard unique. A
- * CAR file gets a guard as its new root (add_car.h).
+ * CAR file is followed by another one with its guard (add_car.h).
  *
  * The caller owns the struct, and uses it on one thread.
  */
@@ -31,7 +31,7 @@ enum add_form_state {
 
 struct add_form {
 	char name[ADD_FORM_NAME_MAX]; /* path of the first file in the form */
-	struct buf cars;              /* array of struct add_car: one for each CAR file so far */
+	struct buf cars;              /* array of struct add_car: one for each ended CAR file */
 
 	/* private */
 	bool car;
@@ -59,6 +59,8 @@ struct add_form {
 	 * CARv1 file still to forward. */
 	uint64_t skip, left;
 	bool is_v2;
+	bool in_sections; /* The content is that of a CAR file, and passes through @stream. */
+	struct add_car_stream stream;
 };
 
 /* Prepares to rewrite a form with the Content-Type @type. @car says that its files are CAR files,

@@ -5,6 +5,7 @@
 #include "cluster/context/options.h"
 #include "cluster/pins/uploads.h"
 #include "http/internal.h"
+#include "ipfs/kubo_add.h"
 
 #define UNPIN_MS 3000 /* for one call, which a shutdown waits for */
 
@@ -74,6 +75,21 @@ static void on_direct(void *arg, int status, enum kubo_pin_kind kind, const stru
 		add_pins_pin(pins, kind == KUBO_UNPINNED);
 }
 
+static void on_tree(void *arg, int status, const struct err *e)
+{
+	struct add_pins *pins = arg;
+
+	if (status == -ENOENT) {
+		on_pinned(pins, 0, NULL);
+		return;
+	}
+	if (status == 0)
+		status = kubo_pin_ls_one(pins->kubo, &add_pins_next(pins)->cid, KUBO_DIRECT,
+					 on_direct, pins, NULL);
+	if (status < 0)
+		pins->done(pins->arg, status, e);
+}
+
 static void on_recursive(void *arg, int status, enum kubo_pin_kind kind, const struct err *e)
 {
 	struct add_pins *pins = arg;
@@ -87,7 +103,9 @@ static void on_recursive(void *arg, int status, enum kubo_pin_kind kind, const s
 		on_pinned(pins, 0, NULL);
 		return;
 	}
-	if (status == 0)
+	if (status == 0 && pins->may_be_partial)
+		status = kubo_has_tree(pins->kubo, &root->cid, on_tree, pins, NULL);
+	else if (status == 0)
 		status =
 		    kubo_pin_ls_one(pins->kubo, &root->cid, KUBO_DIRECT, on_direct, pins, NULL);
 	if (status < 0)

@@ -31,8 +31,9 @@ struct add_root {
 struct add_pins {
 	struct cluster *cluster;
 	struct kubo *kubo;
-	struct buf guards; /* array of struct cid */
-	struct buf roots;  /* array of struct add_root */
+	struct buf guards;   /* array of struct cid */
+	struct buf roots;    /* array of struct add_root */
+	bool may_be_partial; /* The upload can lack blocks of its trees, as a CAR file can. */
 
 	size_t next; /* index of the root being pinned, or of the guard being unpinned */
 	/* @done is the callback of add_pins_secure, and @ended that of add_pins_end_guards. Each
@@ -54,7 +55,7 @@ int add_pins_add_root(struct add_pins *pins, const struct cid *root);
 size_t add_pins_roots(const struct add_pins *pins, const struct add_root **ret);
 
 /* Pins all roots recursively in Kubo. Calls @done, possibly before it returns, with 0 or the first
- * error. */
+ * error. It skips a root whose tree is incomplete, and leaves fetching the rest to the tracker. */
 void add_pins_secure(struct add_pins *pins, kubo_done done, void *arg);
 
 /* Takes an extra reference to the temporary pin of each root that has add_root.ours set. Call it

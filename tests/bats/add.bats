@@ -314,3 +314,16 @@ uploads_until_end() {
 		jq -e --arg cid "$cid" '.cid == $cid'
 	rm "$M/pins/$cid.json"
 }
+
+# bats test_tags=extended
+@test "no garbage collection deletes a block of a complete CAR file" {
+	python3 "$BATS_TEST_DIRNAME/lib/car-part.py" 4000 1 4000 >tree.car
+	while [ ! -e answer ]; do kubo_rpc repo/gc >/dev/null || true; done 3>&- &
+	api POST '/add?format=car' -m 120 -F file=@tree.car >reply || true
+	mv reply answer
+	wait $!
+	cid=$(jq -er .cid answer)
+	kubo_pinned "$cid" recursive
+	[ "$(kubo_rpc "refs?recursive=true&arg=$cid" | grep -c '"Err":""')" = 4000 ]
+	rm "$M/pins/$cid.json"
+}

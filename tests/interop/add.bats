@@ -108,6 +108,22 @@ same() {
 	ours_has 2 "$cid"
 }
 
+# add_part LEAVES FROM TO: uploads these leaves of a tree with its root to pinfs, and prints the root.
+add_part() {
+	python3 "$BATS_TEST_DIRNAME/../bats/lib/car-part.py" "$@" >"$BATS_TEST_TMPDIR/part.car"
+	ctl_text 2 add --quieter --format car "$BATS_TEST_TMPDIR/part.car"
+}
+
+@test "a CAR file with a part of a tree is answered when its blocks are stored, and the pin waits for the rest" {
+	cid=$(add_part 3 1 2)
+	kubo_on 2 "block/stat?offline=true&arg=$(cid_of "leaf 2 of 3")"
+	[ -e "$(mnt 2)/pins/$cid.json" ]
+	fails status_is "$cid" pinned "$(mnt 2)"
+	[ "$(add_part 3 3 3)" = "$cid" ]
+	kubo_on 2 "pin/ls?type=recursive&arg=$cid"
+	wait_for 30 status_is "$cid" pinned "$(mnt 2)"
+}
+
 @test "damaged CAR files have the same errors as in a Go peer" {
 	cd "$BATS_FILE_TMPDIR/content"
 	cid=$(ctl_text 2 add --quieter --no-pin big)

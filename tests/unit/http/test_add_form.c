@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "http/rest/add_form.h"
+#include "types/car.h"
+#include "types/dag_links.h"
 
 #define TYPE "multipart/form-data; boundary=B"
 #define DISPOSITION "Content-Disposition: form-data; "
@@ -185,6 +187,19 @@ static int feed_car(struct add_form *f, const char *car, size_t n, size_t step, 
 	return r;
 }
 
+#define NO_ROOTS "\x11\xa2\x65roots\x80" VERSION
+
+/* Returns the content of the next file in the form, and moves @form behind it. */
+static struct pb_reader next_file(struct pb_reader *form)
+{
+	const uint8_t *head = memmem(form->p, (size_t)(form->end - form->p), "\r\n\r\n", 4);
+
+	assert_non_null(head);
+	form->p = memmem(head, (size_t)(form->end - head), "\r\n--B", 5);
+	assert_non_null(form->p);
+	return (struct pb_reader){ .p = head + 4, .end = form->p };
+}
+
 static void assert_car(const char *car, size_t n)
 {
 	for (size_t step = 1; step < 200; step += 33) {
@@ -192,34 +207,78 @@ static void assert_car(const char *car, size_t n)
 		struct err e = { 0 };
 		struct add_form f;
 		const struct add_car *found;
-		const uint8_t *at;
+		struct pb_reader form, file;
 		struct cid guard;
 
 		assert_int_equal(feed_car(&f, car, n, step, &out, &e), 0);
 		assert_int_equal(f.cars.len, sizeof(*found));
 		found = (const void *)f.cars.data;
 		assert_memory_equal(found->root.bytes, "\x01\x55\0\0", 4);
-		at = memmem(out.data, out.len, "\r\n\r\n", 4);
-		assert_memory_equal(at + 4, "\x3a\xa2\x65roots\x81\xd8\x2a\x58\x25\0", 14);
-		assert_memory_equal(at + 18, found->guard.bytes, found->guard.len);
-		assert_memory_equal(at + 54, VERSION, 9);
-		assert_int_equal(at[63], found->guard.len + found->added);
-		cid_of_block(CODEC_DAG_PB, at + 64 + found->guard.len, found->added, &guard);
+		form = (struct pb_reader){ .p = out.data, .end = out.data + out.len };
+		file = next_file(&form);
+		assert_int_equal(file.end - file.p, sizeof(NO_ROOTS BLOCK) - 1);
+		assert_memory_equal(file.p, NO_ROOTS BLOCK, sizeof(NO_ROOTS BLOCK) - 1);
+		file = next_file(&form);
+		assert_int_equal(add_car_read(file.p + 1, file.p[0], &guard, &e), 0);
 		assert_true(cid_equal(&guard, &found->guard));
-		at += 64 + found->guard.len + found->added;
-		assert_memory_equal(at, BLOCK END, sizeof(BLOCK END) - 1);
-		assert_int_equal(out.data + out.len - at, sizeof(BLOCK END) - 1);
+		cid_of_block(CODEC_DAG_CBOR, file.end - found->added, found->added, &guard);
+		assert_true(cid_equal(&guard, &found->guard));
+		assert_int_equal(form.end - form.p, strlen(END));
 		buf_deinit(&out);
 		add_form_deinit(&f);
 	}
 }
 
-TEST(a_car_file_gets_a_new_root_with_a_link_to_the_old_one)
+TEST(a_car_file_loses_its_root_and_is_followed_by_its_guard)
 {
 	static const char car[] = HEADER BLOCK, reversed[] = "\x19\xa2" VERSION ROOTS BLOCK;
 
 	assert_car(car, sizeof(car) - 1);
 	assert_car(reversed, sizeof(reversed) - 1);
+}
+
+TEST(the_guard_is_a_chain_that_links_to_each_block_but_not_to_its_children)
+{
+	const uint32_t n_blocks = 8000;
+	struct buf car = BUF_INIT(0), out = BUF_INIT(0);
+	uint32_t n_linked = 0, n_lists = 0;
+	struct car_block block;
+	struct cid cid, list;
+	struct pb_reader form;
+	struct dag_links links;
+	struct dag_link link;
+	struct add_form f;
+
+	buf_append(&car, HEADER, sizeof(HEADER) - 1);
+	for (uint32_t i = 0; i < n_blocks; i++) {
+		cid_of_block(CODEC_DAG_PB, &i, sizeof(i), &cid);
+		assert_int_equal(car_put_block(&car, &cid, &i, sizeof(i)), 0);
+	}
+	assert_int_equal(feed_car(&f, (const char *)car.data, car.len, 1000, &out, NULL), 0);
+	form = (struct pb_reader){ .p = out.data, .end = out.data + out.len };
+	for (int i = 0; i < 2; i++) {
+		for (struct pb_reader file = next_file(&form); car_next(&file, &block) == 1;) {
+			if (cid_codec(&block.cid) != CODEC_DAG_CBOR)
+				continue;
+			assert_int_equal(dag_links_begin(&links, CODEC_DAG_CBOR, block.p, block.n),
+					 0);
+			if (n_lists++ > 0) {
+				assert_int_equal(dag_links_next(&links, &link), 1);
+				assert_memory_equal(link.cid, list.bytes, list.len);
+			}
+			for (; dag_links_next(&links, &link) == 1; n_linked++) {
+				cid_of_block(CODEC_RAW, &n_linked, sizeof(n_linked), &cid);
+				assert_memory_equal(link.cid, cid.bytes, cid.len);
+			}
+			list = block.cid;
+		}
+	}
+	assert_int_equal(n_linked, n_blocks);
+	assert_int_equal(n_lists, 3);
+	assert_true(cid_equal(&list, &((const struct add_car *)(void *)f.cars.data)->guard));
+	buf_deinit(&car);
+	buf_deinit(&out);
+	add_form_deinit(&f);
 }
 
 TEST(a_car_file_of_version_2_is_unwrapped)
