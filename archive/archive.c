@@ -74,28 +74,21 @@ static struct archive_saves saves_after(struct archive *archive, enum archive_st
 
 static int run_command(const struct archive_peer *peer, struct err *e)
 {
-	const struct cluster_options *options = cluster_options(peer->cluster);
-	const enum archive_command command = peer->job->command;
-
-	if (command == ARCHIVE_CHECK)
-		return archive_check_run(peer->job, e);
-	if (command == ARCHIVE_PRUNE)
-		return archive_prune_run(peer->job, e);
-	if (options->offline)
-		return err_set(
-		    e, -EROFS,
-		    "archive/%s needs Kubo, but this peer runs offline; start it without "
-		    "the option offline",
-		    archive_command_name(command));
-	if (command == ARCHIVE_SAVE)
+	switch (peer->job->command) {
+	case ARCHIVE_SAVE:
 		return archive_peer_save(peer, e);
-	if (command == ARCHIVE_HEAL)
+	case ARCHIVE_RESTORE:
+		return archive_peer_restore(peer, e);
+	case ARCHIVE_CHECK:
+		return archive_check_run(peer->job, e);
+	case ARCHIVE_HEAL:
 		return archive_peer_heal(peer, e);
-	if (options->config->follower_mode)
-		return err_set(e, -EROFS,
-			       "a restore adds pins, but this peer has follower_mode; restore on a "
-			       "peer that may change pins, or use archive/heal for content alone");
-	return archive_peer_restore(peer, e);
+	case ARCHIVE_PRUNE:
+		return archive_prune_run(peer->job, e);
+	case ARCHIVE_COMMAND_NR:
+		break;
+	}
+	abort();
 }
 
 static void record_save(struct archive *archive, enum archive_state verdict, int status)
