@@ -48,6 +48,33 @@ static const struct signature signatures[] = {
 	{ "<html", 5, PLAIN_UNDECIDED, WEB_PAGE, NULL },
 };
 
+/* Rejects a CAR file, which begins with the length of its header as a varint, and then that header
+ * in CBOR. Returns whether the bytes are such a beginning, or further ones can make them one. */
+static bool detect_car(struct plain_text *decoder, const uint8_t *data, size_t n, bool last)
+{
+	static const char *const headers[] = { "\xa2\x65roots", "\xa2\x67version",
+					       "\xa1\x67version" };
+	const size_t at = n > 0 && data[0] >= 0x80 ? 2 : 1;
+
+	if (n < at || data[at - 1] == 0 || data[at - 1] >= 0x80)
+		return false;
+	for (size_t i = 0; i < ARRAY_LEN(headers); i++) {
+		const size_t length = strlen(headers[i]), known = n - at < length ? n - at : length;
+
+		if (memcmp(data + at, headers[i], known) != 0)
+			continue;
+		if (known < length)
+			return !last;
+		err_set(
+		    &decoder->failed, -EINVAL,
+		    "this is a CAR file, not text. If it belongs to an archive, run `echo FOLDER "
+		    "> archive/restore` in the mount, with the absolute path of that archive. "
+		    "Otherwise run `ipfs dag import FILE`, and pin the CID that it prints");
+		return true;
+	}
+	return false;
+}
+
 /* Detects the encoding from the first bytes, and returns the length of the byte-order mark. The
  * encoding stays undecided if the file is rejected, or if more bytes are needed and @last is
  * false. */
@@ -70,7 +97,7 @@ static size_t detect_encoding(struct plain_text *decoder, const uint8_t *data, s
 			err_suggest(&decoder->failed, signature->remedy, 0);
 		return decoder->encoding == PLAIN_UNDECIDED ? 0 : signature->n;
 	}
-	if (n < 2 && !last)
+	if ((n < 2 && !last) || detect_car(decoder, data, n, last))
 		return 0;
 	/* Every format we read begins with an ASCII character, which UTF-16 writes with a zero
 	 * byte. Text in UTF-8 contains none. */

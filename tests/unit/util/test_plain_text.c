@@ -58,6 +58,10 @@ static const struct sample refused[] = {
 	{ TEXT("BZh91AY&SY\0"), "bzip2 -dc FILE" },
 	{ TEXT("PK\x03\x04\0"), "as CSV" },
 	{ TEXT("<!DOCTYPE html>\n<html>"), "a web page" },
+	{ TEXT("\x11\xa2\x65roots\x80\x67version\x01"), "archive/restore" },
+	{ TEXT("\x8c\x01\xa2\x67version\x01\x65roots"), "archive/restore" },
+	{ TEXT("\x0a\xa1\x67version\x02"), "archive/restore" },
+	{ TEXT("5\xa2\x65uro"), "line 1, column 2: byte 0xa2 is not UTF-8" },
 	{ TEXT("<html><head>"), "a web page" },
 };
 
