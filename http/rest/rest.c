@@ -90,6 +90,7 @@ static const struct http_route routes[] = {
 	{ "POST", "/web/files/resolve?path|keep", web_post_resolve, HTTP_CHANGES },
 	{ "POST", "/web/invitation", web_post_invitation },
 	{ "GET", "/web/sharing", web_get_sharing },
+	{ "GET", "/web/saves", web_get_saves },
 	{ "GET", "/web/backups", web_get_backups, HTTP_BACKUP },
 	{ "POST", "/web/backups", web_post_backup, HTTP_BACKUP },
 	{ "GET", "/web/changes?limit|before", web_get_changes, HTTP_LISTS | HTTP_BACKUP },

@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "archive/archive.h"
 #include "cluster/context/options.h"
 #include "cluster/context/request.h"
 #include "cluster/import/import.h"
@@ -38,6 +39,25 @@ static int web_open_backup(struct http_request *rq, const char *name)
 	else if (r < 0)
 		http_fail_with(rq, r, NULL);
 	return r < 0 ? -1 : r;
+}
+
+/* ---- the last saves to an archive ---- */
+
+static json_t *time_or_null(int64_t unix_ms)
+{
+	char text[RFC3339_LEN + 1] = "";
+
+	rfc3339_format(unix_ms / 1000, text);
+	return unix_ms > 0 ? json_string(text) : json_null();
+}
+
+void web_get_saves(struct http_request *rq)
+{
+	const struct archive_saves saves = archive_saves(rq->front->opt.archive);
+
+	http_reply_value(rq, json_pack("{s:o,s:o,s:s}", "complete", time_or_null(saves.complete_ms),
+				       "attempt", time_or_null(saves.attempt_ms), "verdict",
+				       archive_state_name(saves.verdict)));
 }
 
 /* ---- the list, and new backups ---- */

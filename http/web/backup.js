@@ -1,10 +1,31 @@
-// Download, check and restore backups: those that the peer has made, and files.
-import { button, element, filePicker, openDialog, say, showRows, table, time } from './page.js';
+// Show the last save to an archive. Download, check and restore lists of pins: those that the peer has made, and files.
+import { button, element, filePicker, openDialog, say, showRows, table, time, update } from './page.js';
 import { ignore, json, keep } from './peer.js';
 import { count, date, number, shortId, size } from './words.js';
 
 const COLUMNS = ['Time', 'Pins', 'Size', 'Actions'];
 const OPEN_MAX = 20; // longer lists of names are opened with a click
+const VERDICTS = { incomplete: 'lacks some content', failed: 'has failed' };
+
+/** The section about archives. Only a shell can name their paths, so it shows the commands. */
+function archiveSection(signal) {
+	const saves = element('div');
+
+	keep(async () => {
+		const { complete, attempt, verdict } = await json('GET', 'web/saves', { signal });
+
+		update(saves,
+			complete ? element('p', {}, `Last complete backup by this peer: ${date(complete)} (`, time(complete), ').')
+				: element('p', {}, 'This peer has no record of a complete backup.'),
+			...VERDICTS[verdict] ? [element('p', { class: 'warning' },
+				`The latest attempt (${date(attempt)}) ${VERDICTS[verdict]}. Save again. If that fails, ~/pinfs/archive/result says why.`)] : []);
+	}, signal, 10000);
+	return element('section', {}, element('div', { class: 'bar' }, element('h2', {}, 'Complete backup')), saves,
+		element('p', { class: 'muted' }, 'An archive has all pins with their content and earlier versions. Create an empty folder on another disk, and run this on the machine of the peer:'),
+		element('pre', {}, 'echo /mnt/usb/pinfs > ~/pinfs/archive/save'),
+		element('p', { class: 'muted' }, 'This brings everything back, on the same or a new cluster, and removes nothing:'),
+		element('pre', {}, 'echo /mnt/usb/pinfs > ~/pinfs/archive/restore'));
+}
 
 export function show(main, query, signal) {
 	const backups = table('Backups', COLUMNS);
@@ -20,18 +41,18 @@ export function show(main, query, signal) {
 	const files = element('section', { hidden: true },
 		element('div', { class: 'bar' }, element('h2', {}, 'Files'),
 			element('a', { class: 'button primary', href: 'web/files/content?path=', download: 'files.tar' }, 'Download all files')),
-		element('p', { class: 'muted' }, 'You get one tar archive with the present state of all folders. For regular backups, run this on one of the machines, with the slashes:'),
+		element('p', { class: 'muted' }, 'You get one tar file with the present state of all folders, without earlier versions and pins that have no name. For a regular copy, run this on one of the machines, with the slashes:'),
 		element('pre', {}, 'rsync -a ~/pinfs/files/ ~/files-backup/'));
 
 	json('GET', 'web/state', { signal }).then((state) => { files.hidden = !state.files; }, ignore);
-	main.append(files, element('div', { class: 'bar' }, element('h2', {}, 'List of pins'),
+	main.append(archiveSection(signal), files, element('div', { class: 'bar' }, element('h2', {}, 'List of pins'),
 		element('a', { class: 'button', href: 'web/backup', download: true }, 'Download the list'),
 		button('Save the list on this peer', '', async () => {
 			await json('POST', 'web/backups');
 			await load();
 			say('The list of pins was saved. It is kept until you delete its file.');
 		})),
-	element('p', { class: 'muted' }, 'These backups say what the cluster stores, but contain no files. The peer makes one before every large change.'),
+	element('p', { class: 'muted' }, 'These lists say what the cluster stores, but contain no files or other content. The peer makes one before every large change.'),
 	backups,
 	element('div', { class: 'row' }, filePicker('Restore the list from a file', { accept: '.json,.ndjson,.txt,.csv,.gz,application/json' },
 		async ([file]) => checkBackup(file.name, {}, { body: await unpack(file) }))));

@@ -207,6 +207,9 @@ void web_get_peers(struct http_request *rq);
 
 /* ---- backups ---- */
 
+/* Handles GET /web/saves: the times and the verdict of this peer's last saves to an archive. */
+void web_get_saves(struct http_request *rq);
+
 /* Handles GET /web/backups: lists the dumps in the folder backups/ of the mount. A dump is a JSON
  * file with all pins of the pinset. */
 void web_get_backups(struct http_request *rq);
