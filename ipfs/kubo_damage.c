@@ -11,7 +11,9 @@
 #include "util/log.h"
 
 #define WRONG_HELP "check Kubo's disk, and run `" KUBO_DAMAGE_COMMAND "`, which " KUBO_DAMAGE_HARM
-#define MISSING_HELP "start a peer that has a copy, or copy the file from a backup with `cp -p`"
+#define MISSING_HELP                                                                               \
+	"start a peer that has a copy, run `echo FOLDER > archive/heal`, or copy the file from a " \
+	"backup with `cp -p`"
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 

@@ -111,8 +111,10 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		"damaged blocks in Kubo, whose files cannot be read on this peer: {blocks}{if "
 		"more} or more{end}, such as {block}",
 		{ { "; ", "status/damaged has the paths", .kind = REMEDY_SHOW_FAILED_PINS },
+		  { "; ", "if you have an archive, run `echo FOLDER > archive/heal`" },
 		  { "; ",
-		    "start a peer that has a copy, or copy the file from a backup with `cp -p`",
+		    "otherwise start a peer that has a copy, or copy the file from a backup "
+		    "with `cp -p`",
 		    .unless = "wrong_blocks" },
 		  { "; ",
 		    "check Kubo's disk, and run `{command}`, which fetches them from the other "
@@ -126,7 +128,8 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		"healed them",
 		{ { "; ", "status/damaged has the paths", .kind = REMEDY_SHOW_FAILED_PINS },
 		  { "; ",
-		    "start a peer that has a copy, or copy the files from a backup with `cp -p`" } },
+		    "start a peer that has a copy, run `echo FOLDER > archive/heal` if you have an "
+		    "archive, or copy the files from a backup with `cp -p`" } },
 	},
 	[PROBLEM_SCRUB_OVERDUE] = {
 		"scrub_overdue", SEVERITY_WARNING,

@@ -69,8 +69,9 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		"from store-copy: any later changes of pins and folders are missing",
 		{ { ". ", "If other peers have them, start these peers" },
 		  { ". ",
-		    "Otherwise look for a later dump among your backups, in backups/ and in "
-		    "Kubo's repository, as docs/recovery.md describes" },
+		    "Otherwise use archive/restore if you have a later archive, or look for a "
+		    "later dump among your backups, in backups/ and in Kubo's repository, as "
+		    "docs/recovery.md describes" },
 		  { ". ", "When you have checked the pins, end this report with: {command}",
 		    DISMISSES("pinset_went_back") } },
 	},
