@@ -341,8 +341,8 @@ restart. _ipfs/scrub_ shows and starts it.
 a wrong one, and fetches wrong or lost blocks from other peers. If none has the
 block, a read fails with EIO, the pin gets the status _pin_error_, and
 _status/damaged_ names the path. The pin is retried until a peer with a copy is
-up, or until the same block is written again, as by *cp -p* of the good file to
-_files/_.
+up, or until the same block is written again, as by _archive/heal_, or by
+*cp -p* of the good file to _files/_.
 
 Kubo fetches a block only after the wrong one is removed. In a repository that
 *pinfs* has created and can write to, it moves that block to _blocks/.damaged_.
@@ -418,6 +418,9 @@ _cluster.lock_
 
 _lmdb/data.mdb_, _lmdb/lock.mdb_
 	This database has the pinset, its history, and the status of each pin.
+
+_lmdb/last-save_
+	This file has the time and the verdict of the last _archive/save_.
 
 _lmdb/backups/_, _lmdb/audit_, _lmdb/events_
 	The mount shows these under the same names. Older lines are in _audit.old_
