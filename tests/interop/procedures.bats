@@ -71,11 +71,78 @@ forget() {
 	at "$1" 'rm -r ~/.ipfs-cluster ~/.ipfs ~/.local/share/pinfs'
 }
 
-@test "files and pins are backed up, and restored to their cluster and to a new one" {
+@test "an archive brings back a folder, a pin, the files before ransomware, and a whole cluster" {
 	two_machines
-	wait_for 30 at alice 'echo 1 photos >~/pinfs/status/copies'
 	at alice 'touch ~/pinfs/pins/bafkqablimvwgy3y.json'
 	follow recovery.md Backup
+	follow recovery.md "Check an archive"
+
+	at alice 'cd ~/pinfs; rm -r files/photos pins/bafkqablimvwgy3y.json; sync files/; rm -r files/photos~versions; cd'
+	wait_for 30 prints bob 'ls ~/pinfs/files/' ''
+	follow recovery.md "Restore one folder or pin"
+	wait_for 30 prints bob 'cat ~/pinfs/files/photos/hello.txt' hello
+	wait_for 30 at bob 'test -e ~/pinfs/pins/bafkqablimvwgy3y.json'
+
+	stage "the files are encrypted, their versions end, and a later snapshot has only the damage"
+	at bob 'echo ENCRYPTED >~/pinfs/files/photos/hello.txt; sync ~/pinfs/files/; rm -r ~/pinfs/files/photos~versions'
+	wait_for 30 at alice 'grep ENCRYPTED ~/pinfs/files/photos/hello.txt; test ! -e ~/pinfs/files/photos~versions'
+	at alice "echo $disks/usb/pinfs >~/pinfs/archive/save"
+	follow recovery.md "Ransomware that is noticed late"
+	wait_for 30 prints bob 'cat ~/pinfs/files/photos/hello.txt' hello
+
+	wait_for 30 at alice 'echo 1 photos >~/pinfs/status/copies'
+	at alice "echo $disks/usb/pinfs >~/pinfs/archive/save; rm \"\$SNAPSHOT\"; jq .cid ~/pinfs/archive/dump >~/saved"
+	follow recovery.md "Remove old snapshots"
+	follow recovery.md "Carry an archive further"
+
+	stage "all machines and the first disk are lost"
+	forget alice
+	forget bob
+	rm -r "$disks/usb"
+	mv "$disks/nas" "$disks/usb"
+	at alice 'ipfs init --empty-repo --profile=autoconf-off,test'
+	follow recovery.md "Open an archive without pinfs"
+	prints alice 'cat ~/photos/hello.txt; rm -r ~/.ipfs' hello
+
+	page_open docs/machines.md "A second machine"
+	type_until mkdir
+	follow recovery.md "Restore to a new cluster"
+	at alice 'jq .cid ~/pinfs/state/export | diff ~/saved -'
+	wait_for 30 prints bob 'cat ~/pinfs/files/photos/hello.txt' hello
+	wait_for 30 has_copies bob 1/1 photos
+}
+
+@test "after the loss of their only holder, an archive heals one folder, and replaces one that has changed since" {
+	start alice ./run ''
+	invitation=$(at alice "sed -n 's/.*--join //p' ~/pinfs/peers/invite")
+	join carol
+	store_only_on carol photos
+	follow recovery.md Backup
+	wait_for 30 at alice 'ipfs repo gc'
+	stop carol
+	at alice 'echo carol-pc >~/pinfs/peers/remove'
+	has_copies alice 0/1 photos
+	follow recovery.md "Folders that have lost all copies"
+	wait_for 30 has_copies alice 1/1 photos
+	prints alice 'cat ~/pinfs/files/photos/file' photos
+
+	stage "the folder changes, and Kubo's repository is lost"
+	at alice 'echo later >~/pinfs/files/photos/file; sync ~/pinfs/files/'
+	wait_for 30 has_copies alice 1/1 photos
+	stop alice
+	at alice 'rm -r ~/.ipfs ~/.local/share/pinfs'
+	start alice ./run ''
+	wait_for 30 has_copies alice 0/1 photos
+	page_open docs/recovery.md "Restore one folder or pin"
+	type_until archive/check
+	at alice 'jq -r ".earlier[].command" ~/pinfs/archive/result | bash; sync ~/pinfs/files/'
+	prints alice 'cat ~/pinfs/files/photos/file' photos
+}
+
+@test "a dump and a copy of the files are restored to their cluster and to a new one" {
+	two_machines
+	at alice 'touch ~/pinfs/pins/bafkqablimvwgy3y.json'
+	follow recovery.md "Without an archive"
 
 	at alice 'rm ~/pinfs/files/photos/hello.txt; echo new >~/pinfs/files/photos/new; sync ~/pinfs/files/'
 	follow recovery.md "Restore files"
@@ -93,13 +160,12 @@ forget() {
 	type_until mkdir
 	follow recovery.md "From the backup of the files"
 	wait_for 30 prints bob 'cat ~/pinfs/files/photos/hello.txt' hello
-	wait_for 30 has_copies bob 1/1 photos
 	wait_for 30 at bob 'test -e ~/pinfs/pins/bafkqablimvwgy3y.json'
 }
 
 @test "a folder that is lost with all its versions returns from the backup" {
 	two_machines
-	follow recovery.md Backup
+	follow recovery.md "Without an archive"
 	at alice 'rm -r ~/pinfs/files/photos; sync ~/pinfs/files/; rm -r ~/pinfs/files/photos~versions'
 	wait_for 30 prints bob 'ls ~/pinfs/files/' ''
 	follow recovery.md "Restore files"
@@ -181,9 +247,8 @@ commands_in_item() {
 
 @test "a pin with a name is restored to a new cluster beside its copy, and the user keeps one of them" {
 	start alice ./run ''
-	at alice 'cd ~/pinfs; echo "{\"name\":\"hello\"}" >pins/bafkqablimvwgy3y.json; mkdir "files/My Photos"; sync files/
-		echo "1 My Photos" >status/copies; cd'
-	follow recovery.md Backup
+	at alice 'cd ~/pinfs; echo "{\"name\":\"hello\"}" >pins/bafkqablimvwgy3y.json; cd'
+	follow recovery.md "Without an archive"
 	choices=("$(commands_in_item "To keep the copy")" "$(commands_in_item "Keep the pin")")
 	for choice in 0 1; do
 		forget alice
@@ -271,12 +336,12 @@ as_neighbour() {
 	invitation=$(at alice "sed -n 's/.*--join //p' ~/pinfs/peers/invite")
 	join carol
 	store_only_on carol photos
-	follow recovery.md Backup
+	follow recovery.md "Without an archive"
 	wait_for 30 at alice 'ipfs repo gc'
 	stop carol
 	at alice 'echo carol-pc >~/pinfs/peers/remove'
 	has_copies alice 0/1 photos
-	page_open docs/recovery.md "Folders that have lost all copies"
+	page_open docs/recovery.md "Replace a folder that cannot be healed"
 	type_until '~versions'
 	wait_for 30 at alice 'jq -es "length > 0 and all(.name == \"photos\" and .earlier_version)" ~/pinfs/status/missing'
 	type_rest

@@ -29,7 +29,7 @@ setup_file() {
 	removed=$(cid_of "pin 1")
 	rm "$(mnt 1)/pins/$removed.json"
 	page=$project/docs/recovery.md
-	commands Backup | type_as alice
+	commands "Without an archive" | type_as alice
 	commands "Bring back removed pins" | type_as alice
 	[ -s "$(mnt 1)/pins/$removed.json" ]
 	wait_for 10 agree 1 2 3

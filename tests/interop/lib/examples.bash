@@ -9,6 +9,7 @@
 # - A command is repeated until it has that output only if its comment says "few seconds".
 # - ./run gets a terminal of its own in the source folder, where each of its lines must appear. ./test is not run.
 # - The shortened invitation of ./run --join stands for the one that a command has printed last.
+# - /mnt stands for $disks, in which alice can write to the folders usb and nas.
 
 declare -gA machine_of=([alice]=1 [bob]=2) account_of=([alice]=user [bob]=other)
 
@@ -33,6 +34,8 @@ users_make() {
 		chown -hR "${account_of[$who]}:" "$(home "$who")"
 	done
 	PATH=$path
+	disks=$BATS_FILE_TMPDIR/$BATS_TEST_NUMBER-mnt
+	install -d -o "${account_of[alice]}" "$disks"/{usb,nas}
 }
 
 # entering WHO: sets $becoming to the words that run a command as that user, in the source folder.
@@ -116,6 +119,7 @@ page_open() {
 	local line inside='' begun='' prompt='^(alice|bob|carol|dave)\$ (.*)'
 	typists=() commands=() outputs=() next=0
 	while IFS= read -r line; do
+		line=${line//\/mnt\//${disks:-/mnt}/}
 		if [[ $line == '```'* ]]; then
 			inside=$((!inside)) begun=
 		elif [ "$inside" != 1 ] || [ -z "$line" ]; then
