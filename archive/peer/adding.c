@@ -103,6 +103,7 @@ static int yield_to_rivals(const struct adding *adding, const struct store_txn *
 static int decide(const struct adding *adding, const struct store_txn *txn,
 		  const struct pin *stored, struct pin *pin)
 {
+	const struct restore_times times = times_of(adding);
 	const bool is_stored = cid_defined(&stored->cid);
 	struct version_info info;
 	int r;
@@ -116,7 +117,11 @@ static int decide(const struct adding *adding, const struct store_txn *txn,
 	if (pin->name.n == 0 || version_is_earlier(&info) || !(is_stored || version_is_made(&info)))
 		return 1;
 	r = yield_to_rivals(adding, txn, pin);
-	return r < 0 ? r : !(is_stored && r == 1);
+	if (r < 0)
+		return r;
+	if (r == 0 || !is_stored)
+		return 1;
+	return pin_copy(pin, stored) < 0 ? -ENOMEM : restore_prolong(pin, &times);
 }
 
 /* Fills @item with @pin and new allocations. The item is skipped if the pinset no longer has

@@ -1,22 +1,21 @@
 #include "archive/peer/parcel.h"
 
 #include <errno.h>
-#include <sys/statvfs.h>
 
 #include "archive/peer/ask.h"
 #include "cluster/context/options.h"
 #include "cluster/pins/uploads.h"
-#include "cluster/tracker/room.h"
+#include "cluster/tracker/repo_space.h"
 #include "cluster/tracker/tracker.h"
-#include "ipfs/kubo_disk.h"
 #include "types/car.h"
 #include "types/cid_block.h"
 #include "util/clock.h"
 
-#define PARCEL_BYTES ((size_t)26 << 20) /* With the largest block, the buffer stays below 32 MiB.  \
-					 */
-#define PARCEL_BLOCKS 2048              /* The hold is then one block. */
-#define FILE_BYTES 4096                 /* what a block takes on a disk beyond its size */
+#define PARCEL_BYTES                                                                               \
+	((size_t)26 << 20) /* With the largest block, the buffer stays below 32 MiB.               \
+			    */
+#define PARCEL_BLOCKS 2048 /* The hold is then one block. */
+#define FILE_BYTES 4096    /* what a block takes on a disk beyond its size */
 #define CROWDED_HOLDS 4096
 #define CROWDED_BYTES_MIN ((uint64_t)8 << 20)
 #define ATTEMPTS_MAX 8
@@ -38,7 +37,6 @@ int parcel_init(struct parcel *parcel, const struct archive_peer *peer, struct e
 	*parcel = (struct parcel){ .peer = peer,
 				   .upload.cluster = content_callbacks(peer->content),
 				   .holds.folder = peer->job->spool_folder.s };
-	parcel->has_repository = kubo_disk_find(config, &parcel->repository) == KUBO_DISK_RUNNING;
 	r = blocking_kubo_init(&parcel->upload.kubo, config, &peer->job->is_cancelled);
 	parcel->upload.kubo.allows_big_blocks = true;
 	return r < 0 ? err_copy(e, r, &parcel->upload.kubo.error) : 0;
@@ -151,14 +149,11 @@ int parcel_send(struct parcel *parcel, struct err *e)
 /* Unlike tracker_room_ask, this does not make the peer end earlier versions for the restore. */
 static bool has_room(const struct parcel *parcel, uint64_t bytes)
 {
-	struct statvfs disk;
-	struct room room = { .guarded = true };
+	struct room room;
 
-	if (!parcel->has_repository ||
-	    statvfs(path_in(parcel->repository.s, "blocks").s, &disk) < 0 || disk.f_blocks == 0)
+	if (!repo_space_measure(cluster_tracker(parcel->peer->cluster), &room))
 		return true;
-	room.disk_size = (uint64_t)disk.f_blocks * disk.f_frsize;
-	room.disk_free = (uint64_t)disk.f_bavail * disk.f_frsize;
+	room.guarded = true; /* A restore fills no disk, whoever has created the repository. */
 	return room_for_users(&room) >= (int64_t)bytes;
 }
 
@@ -220,9 +215,10 @@ int parcel_make_room(struct parcel *parcel, struct err *e)
 	const struct archive_peer *peer = parcel->peer;
 	const int64_t until_ms = clock_mono_ms() + UNPIN_MS;
 	struct cluster_request *rq;
+	struct room room;
 
-	if (parcel->has_collected || !parcel->has_repository ||
-	    !kubo_disk_is_own(&parcel->repository))
+	if (parcel->has_collected || !repo_space_measure(cluster_tracker(peer->cluster), &room) ||
+	    !room.guarded)
 		return 0;
 	while (cid_defined(&parcel->last_released) &&
 	       uploads_owns(peer->cluster, &parcel->last_released) && clock_mono_ms() < until_ms) {

@@ -19,8 +19,6 @@
 struct parcel {
 	const struct archive_peer *peer;
 	struct upload upload; /* Its client is free between the calls of this module. */
-	bool has_repository;  /* Kubo runs with @repository, whose files pinfs can read. */
-	struct path repository;
 	/* The blocks that were put since parcel_release, and the space that the new ones take. */
 	uint64_t n_blocks, held_bytes;
 

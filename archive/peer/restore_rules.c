@@ -44,6 +44,15 @@ int restore_renew(struct pin *pin, const struct restore_times *times, bool is_ch
 	return version_info_write(pin, &info) < 0 ? -ENOMEM : 1;
 }
 
+bool restore_prolong(struct pin *stored, const struct restore_times *times)
+{
+	if (stored->expire_at == PIN_TIME_UNSET ||
+	    stored->expire_at >= times->now + times->period_s / 2)
+		return false;
+	stored->expire_at = later_by(times->now, times->period_s);
+	return true;
+}
+
 /* ---- folders ---- */
 
 bool restore_may_revive(const struct pin *saved, const struct pin *stored)

@@ -3,7 +3,7 @@
  * arguments, so any thread may call them.
  *
  * Invariant: a restore removes nothing and sets nothing back. The only stored pin that it changes
- * is an earlier version whose folder is gone.
+ * is an earlier version that the snapshot has as a present one.
  */
 #pragma once
 
@@ -21,6 +21,10 @@ struct restore_times {
  * that has expired loses its expiry if the user has named it (@is_chosen). Returns 1, 0 if the pin
  * stays expired, or -ENOMEM. */
 int restore_renew(struct pin *pin, const struct restore_times *times, bool is_chosen);
+
+/* Gives the earlier version @stored a new period if it has less than half of one left, so that the
+ * user has time to make it present. Returns whether @stored has changed. */
+bool restore_prolong(struct pin *stored, const struct restore_times *times);
 
 /* Returns whether @saved may replace @stored, which has the same CID, if its folder is gone. */
 bool restore_may_revive(const struct pin *saved, const struct pin *stored);

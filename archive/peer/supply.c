@@ -39,6 +39,8 @@ int supply_init(struct supply *supply, const struct archive_peer *peer, struct p
 	*supply = (struct supply){ .packs = packs, .steps.folder = peer->job->spool_folder.s };
 	r = parcel_init(&supply->parcel, peer, e);
 	supply->parcel.upload.kubo.block_timeout_ms = FETCH_MS;
+	supply->has_repository = kubo_disk_find(supply->parcel.upload.kubo.config,
+						&supply->repository) == KUBO_DISK_RUNNING;
 	return r;
 }
 
@@ -66,11 +68,10 @@ static int set_block(struct supply *supply, const void *data, size_t n)
  * -errno. */
 static int read_from_kubo(struct supply *supply, const struct cid *cid, bool is_expected)
 {
-	struct parcel *parcel = &supply->parcel;
 	uint8_t *data;
 	size_t n;
-	int r = parcel->has_repository
-		    ? kubo_disk_read_or_discard(&parcel->repository, cid, &data, &n)
+	int r = supply->has_repository
+		    ? kubo_disk_read_or_discard(&supply->repository, cid, &data, &n)
 		    : -ENOENT;
 
 	if (r == 0) {
@@ -81,7 +82,7 @@ static int read_from_kubo(struct supply *supply, const struct cid *cid, bool is_
 	if (!is_expected && packs_find(supply->packs, cid, NULL) &&
 	    kubo_damage_find(cid, NULL) == 0)
 		return -ENOENT;
-	r = blocking_kubo_get_local(&parcel->upload.kubo, cid, &supply->block.data);
+	r = blocking_kubo_get_local(&supply->parcel.upload.kubo, cid, &supply->block.data);
 	return r == -EREMOTEIO || r == -EFBIG ? -ENOENT : r;
 }
 
@@ -241,8 +242,7 @@ int supply_tree(struct supply *supply, const struct cid *root, const struct arch
 	int r;
 
 	packs_find(supply->packs, root, &facts);
-	step.is_expected =
-	    report->is_damaged || (facts.has_links && !supply->parcel.has_repository);
+	step.is_expected = report->is_damaged || (facts.has_links && !supply->has_repository);
 	supply->steps.len = supply->n_lacking = 0;
 	supply->fetches_left = report->is_damaged ? FAILED_FETCHES_MAX : 0;
 	r = push(supply, root, step);

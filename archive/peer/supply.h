@@ -26,6 +26,8 @@ struct supply {
 
 	/* private */
 	struct packs *packs;
+	bool has_repository; /* Kubo runs with @repository, whose files pinfs can read. */
+	struct path repository;
 	struct packed_block block;
 	struct spool steps; /* a stack; each struct step follows its CID */
 	uint32_t n_lacking;

@@ -1,0 +1,194 @@
+#!/usr/bin/env bats
+# Restores through and to unusual peers. Each test has new peers on two hosts with a real Kubo each.
+# shellcheck disable=SC2154,SC2030,SC2031 # what the libraries set
+# bats file_tags=root
+load ../bats/lib/common
+load ../bats/lib/archive
+load lib/hosts
+load lib/merge
+load lib/healing
+load lib/restoring
+load lib/raft
+
+setup_file() {
+	journey_begin
+	have_kubo || return 0
+	timers heal=1s
+	kubo_hosts 1 2
+}
+
+setup() {
+	restoring_setup
+}
+
+teardown() {
+	restoring_log
+}
+
+# start_on_demand: starts host 1 as a peer that holds no copies, and host 2.
+start_on_demand() {
+	config_set "$(cfg 1)" '.fuse.on_demand = true'
+	cluster_start
+}
+
+@test "an archive moves from crdt to raft and back, also to fewer peers and a Kubo that has only its RPC" {
+	skip_without_raft
+	cluster_start
+	share photos text:crdt
+	twice=$(pin_noise twice 600000 '{"replication_factor_min":2,"replication_factor_max":2}')
+	save_all
+	lose_all
+	peers_remove 1 2
+	raft_init 1 "$connect_soon"
+	raft_init 2 "$connect_soon"
+	raft_cluster 2 1
+	archive_do restore "$B"
+	becomes photos text:crdt
+	change 1 photos text:raft
+	save_all
+
+	stage "one crdt peer, which cannot read the files of its Kubo"
+	lose_all
+	ours_start 1
+	archive_do restore "$B"
+	diff <(options_in "$D/saved") <(options_in "$M/state/export")
+	counts 1 "$twice"
+	kubo_holds 1 "$twice" twice
+	holds "$F1/photos" text:raft
+}
+
+@test "a Go peer gets restored and healed content from a peer that holds no copies" {
+	skip_without_go
+	members=(1)
+	holders_start
+	once=$(pin_noise once 600000 '{"replication_factor_min":1,"replication_factor_max":1}')
+	all=$(pin_noise all 100)
+	save_all
+	lose_all
+	peers_remove 2
+	go_init 2 "$connect_soon"' | .cluster.pin_recover_interval = "1h"'
+	config_set "$(cfg 1)" '.fuse.on_demand = true'
+	peers_know 1 2
+	go_start 2
+	holders_start
+	archive_do restore "$B"
+	kubo_pins 2 "$all"
+	kubo_holds 2 "$once" once
+
+	stage "the Kubo of the Go peer loses everything"
+	wait_for 30 has_only_pins 1
+	empty_kubo 1
+	empty_kubo 2
+	archive_do heal "$B"
+	kubo_pins 2 "$all"
+	kubo_holds 2 "$once" once
+}
+
+# bats test_tags=extended
+@test "a holder that is down fails the restore, and an interrupted restore is repeated" {
+	cluster_start
+	cid=$(pin_noise file 1000)
+	save_all
+	lose_all
+	(timers archive_retry=1s archive_stall=10s && start_on_demand)
+	kubo_end 2
+	refused "Input/output error" archive_do restore "$B"
+	lists_missing "$cid"
+	why_says "when a holder can take the content"
+
+	stage "the peer is killed during a restore"
+	wait_for 30 has_only_pins 1
+	archive_do restore "$B" 3>&- &
+	wait_for 30 fails has_only_pins 1
+	kill -KILL "$(pid_of "$M")"
+	fails wait $!
+	host_kubo 2
+	holder_start 1
+	wait_for 60 are_connected 1 2
+	archive_do restore "$B"
+	counts 2 "$cid"
+	wait_for 60 has_only_pins 1
+}
+
+# bats test_tags=extended
+@test "a restore sends again what collections delete, and takes blocks of 3 MB" {
+	members=(1)
+	holders_start
+	cid=$(pin_noise file 60000000)
+	noise "$D/block" 3000000
+	block=$(kubo_on 1 'block/put?allow-big-block=true' -F "file=@$D/block" | cut -d '"' -f 4)
+	touch "$M/pins/$block.json"
+	save_all
+	lose_all
+	holders_start
+	archive_do restore "$B" 3>&- &
+	wait_for 30 archive_is running
+	while archive_is running; do
+		kubo_on 1 repo/gc >/dev/null
+	done
+	wait $!
+	kubo_holds 1 "$cid" file
+	kubo_holds 1 "$block" block
+}
+
+# bats test_tags=extended
+@test "a peer without copies heals a newer version on its holder" {
+	start_on_demand
+	noise "$F1/notes/lost" 1000
+	store notes
+	save_all
+	noise "$F1/notes/new" 1000
+	newer=$(store notes)
+	rm -r "$F1/notes~versions"
+	lost=$(block_at "$newer/lost")
+	wait_for 30 has_only_pins 1
+	empty_kubo 1
+	damage 2 missing "$lost"
+	scrub 2
+	wait_for 30 fails counts 2 "$newer"
+	archive_do heal "$B"
+	counts 2 "$newer"
+	is_intact 2 "$lost"
+}
+
+# bats test_tags=extended
+@test "heal names the command for a damaged file that pinfs may not replace" {
+	members=(1)
+	rm "$(repository 1)/created-by-pinfs"
+	holders_start
+	cid=$(pin_noise file 1000)
+	save_all
+	damage 1 flipped "$cid"
+	scrub 1
+	wait_for 30 fails counts 1 "$cid"
+	refused "Input/output error" archive_do heal "$B"
+	why_says "ipfs repo verify --drop"
+	ipfs_on 1 repo verify --drop
+	archive_do heal "$B"
+	is_intact 1 "$cid"
+}
+
+# This test is the last one, because it leaves host 1 with a small disk.
+@test "a small peer waits for room, and restores each pin that fits on its disk" {
+	cluster_start
+	for name in a b c d; do
+		pin_noise "$name" 3000000
+	done >"$D/cids"
+	large=$(pin_noise large 9000000)
+	save_all
+	lose_all
+	kubo_end 1
+	mv "$(repository 1)" "$D/kubo"
+	mkdir "$(repository 1)"
+	mount -t tmpfs -o size=8m none "$(repository 1)"
+	cp -a "$D/kubo/." "$(repository 1)"
+	host_kubo 1
+	start_on_demand
+
+	refused "Input/output error" archive_do restore "$B"
+	lists_missing "$large"
+	why_says "Kubo is too full"
+	mapfile -t cids <"$D/cids"
+	counts 2 "${cids[@]}"
+	wait_for 30 has_only_pins 1
+}
