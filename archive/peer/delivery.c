@@ -95,9 +95,7 @@ static int postpone(struct delivery *delivery, const struct pin *pin, struct err
 	if (pin_json_line(pin, &line) == 0 && buf_byte(&line, '\n') == 0)
 		r = spool_append(&delivery->postponed, line.data, line.len);
 	buf_deinit(&line);
-	return r < 0 ? err_sys(e, r, "cannot write a temporary file in %s",
-			       delivery->postponed.folder)
-		     : 0;
+	return r < 0 ? archive_job_spool_failure(delivery->peer->job, r, e) : 0;
 }
 
 static int await_pin(struct delivery *delivery, size_t index, struct err *e)
@@ -290,7 +288,7 @@ void delivery_advise(const struct delivery *delivery, char *out, size_t cap)
 		snprintf(out, cap,
 			 "Kubo keeps damaged blocks that pinfs cannot replace: repeat the command "
 			 "after `ipfs repo verify --drop`, which " KUBO_DAMAGE_HARM);
-	else if (delivery->holders.reason[0])
+	else if (delivery->holders.reason[0] && !delivery->supply.parcel.has_dropped)
 		snprintf(out, cap, "repeat the command when a holder can take the content (%.220s)",
 			 delivery->holders.reason);
 }

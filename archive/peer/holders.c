@@ -57,7 +57,7 @@ int holders_add(struct holders *holders, const struct pin *pin, enum holders_hop
 	if (r == 0)
 		r = spool_append(&holders->awaited, &awaited, sizeof(awaited));
 	if (r < 0)
-		return err_sys(e, r, "cannot write a temporary file in %s", holders->texts.folder);
+		return archive_job_spool_failure(holders->peer->job, r, e);
 	spool_append(&holders->texts, pin->cid.bytes, pin->cid.len);
 	spool_append(&holders->texts, pin->name.n > 0 ? pin->name.p : "", pin->name.n);
 	holders->n_awaited++;

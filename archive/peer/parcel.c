@@ -69,6 +69,7 @@ static int examine_blocks(struct parcel *parcel)
 		if (r < 0 && !cid_block_can_check(&block.cid) &&
 		    blocking_kubo_put_block(kubo, &block.cid, block.p, block.n) == -EBADMSG)
 			*action = BLOCK_DROP;
+		parcel->has_dropped |= *action == BLOCK_DROP;
 	}
 	kubo->error.code = 0;
 	return 0;

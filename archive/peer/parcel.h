@@ -3,8 +3,8 @@
  * upload (content/upload.h), whose temporary pin, the *hold*, protects them from collections. So no
  * request to Kubo is open while the archive is read.
  *
- * Invariant: after parcel_send, Kubo has each block that was put, until parcel_release. A hold has
- * a CID of its own, so its end removes no pin that anyone else has made.
+ * Invariant: after parcel_send, Kubo has each intact block that was put, until parcel_release. A
+ * hold has a CID of its own, so its end removes no pin that anyone else has made.
  *
  * Only the worker of the job uses the struct, which must not move.
  */
@@ -21,6 +21,7 @@ struct parcel {
 	struct upload upload; /* Its client is free between the calls of this module. */
 	/* The blocks that were put since parcel_release, and the space that the new ones take. */
 	uint64_t n_blocks, held_bytes;
+	bool has_dropped; /* Kubo has found a block damaged that pinfs cannot hash. */
 
 	/* private */
 	struct buf car;     /* the collected blocks, with the raw codec */

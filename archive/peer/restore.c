@@ -5,12 +5,13 @@
 #include "archive/disk/snapshot.h"
 #include "archive/peer/ask.h"
 #include "archive/peer/delivery.h"
-#include "cluster/context/options.h"
+#include "cluster/context/context.h"
 #include "cluster/pins/change.h"
 #include "cluster/safety/complete.h"
 #include "store/pinset.h"
 #include "types/version_info.h"
 #include "util/clock.h"
+#include "util/quote.h"
 #include "util/timer.h"
 
 #define CATCH_UP_MS timer_ms("archive_catch_up", 30000)
@@ -61,6 +62,24 @@ static int selection_add(struct selection *selection, const struct pin *pin, con
 
 /* ---- the steps of both commands ---- */
 
+/* Refuses a peer that has lost its pinset, or belongs to no raft cluster. Only the user knows
+ * whether the pinset will return. */
+static int refuse_without_pinset(const struct archive_peer *peer, struct err *e)
+{
+	const bool is_raft = cluster_has_peerset(peer->cluster);
+	const struct path file =
+	    is_raft ? path_in(peer->job->mount_point.s, "state/import")
+		    : path_in(cluster_options(peer->cluster)->config_folder, CLUSTER_STORE_ID);
+	char word[256];
+
+	return err_set(e, -ENODATA,
+		       "this peer lacks its pinset: mount its disk or start the other peers, see "
+		       "health/problems. If the pinset is lost for good, begin an empty one before "
+		       "archive/restore, with: %s %s",
+		       is_raft ? "echo '{\"import\":{\"peerset\":\"single\"}}' >" : "rm",
+		       quote_shell(file.s, word, sizeof(word)));
+}
+
 /* Refuses a peer that cannot carry the command out. One that lacks pins of the cluster would
  * overwrite their options, or would not heal them. */
 static int check_peer(const struct archive_peer *peer, struct err *e)
@@ -74,6 +93,8 @@ static int check_peer(const struct archive_peer *peer, struct err *e)
 		return err_set(e, -EROFS,
 			       "this peer runs offline or read-only, so it cannot give content to "
 			       "Kubo: start it normally, or use another peer");
+	if (!cluster_has_peerset(peer->cluster) && cluster_store_missing(peer->cluster))
+		return refuse_without_pinset(peer, e);
 	if (peer->job->command == ARCHIVE_RESTORE)
 		r = change_check_peer(peer->cluster, CHANGE_INPUT_PINS, e);
 	archive_job_step(peer->job, "waiting for the pinset");
@@ -83,6 +104,8 @@ static int check_peer(const struct archive_peer *peer, struct err *e)
 	if (r < 0)
 		return r;
 	r = cluster_complete(peer->cluster, &reason);
+	if (r < 0 && cluster_is_blank(peer->cluster))
+		return refuse_without_pinset(peer, e);
 	return r < 0 ? err_copy(e, r, &reason) : 0;
 }
 
@@ -214,7 +237,7 @@ static int select_saved(void *arg, struct pin *pin, const char *line, size_t n, 
 	if (r >= 0)
 		r = selection_add(selection, pin, line, n);
 	if (r < 0)
-		return err_sys(e, r, "cannot list the pins in %s", selection->job->spool_folder.s);
+		return archive_job_spool_failure(selection->job, r, e);
 	return pin->name.n == 0 || version_is_earlier(&info)
 		   ? 0
 		   : packs_mark(selection->packs, &pin->cid, ADDING_MARK_PRESENT, e);

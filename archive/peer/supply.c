@@ -184,11 +184,6 @@ static int push_links(struct supply *supply, struct dag_links links, bool is_exp
 
 /* ---- the walk ---- */
 
-static int fail_spool(const struct supply *supply, int code, struct err *e)
-{
-	return err_sys(e, code, "cannot write a temporary file in %s", supply->steps.folder);
-}
-
 /* Supplies one block, and pushes its links. Returns 0, SUPPLY_NO_ROOM or -errno. */
 static int enter(struct supply *supply, const struct cid *cid, const struct step *step,
 		 struct err *e)
@@ -199,7 +194,7 @@ static int enter(struct supply *supply, const struct cid *cid, const struct step
 			     (struct step){ .n_lacking = supply->n_lacking, .is_entered = true });
 
 	if (r < 0)
-		return fail_spool(supply, r, e);
+		return archive_job_spool_failure(supply->parcel.peer->job, r, e);
 	r = packs_mark(supply->packs, cid, SUPPLY_MARK_VISITED, e);
 	if (r < 0)
 		return r;
@@ -217,7 +212,8 @@ static int enter(struct supply *supply, const struct cid *cid, const struct step
 	r = find_links(supply, cid, &links) ? push_links(supply, links, origin != FROM_ARCHIVE)
 					    : -EBADMSG;
 	supply->n_lacking += r == -EBADMSG;
-	return r < 0 && r != -EBADMSG ? fail_spool(supply, r, e) : 0;
+	return r < 0 && r != -EBADMSG ? archive_job_spool_failure(supply->parcel.peer->job, r, e)
+				      : 0;
 }
 
 /* Empties the stack, so that a later walk enters the unfinished blocks again. */
@@ -247,7 +243,7 @@ int supply_tree(struct supply *supply, const struct cid *root, const struct arch
 	supply->fetches_left = report->is_damaged ? FAILED_FETCHES_MAX : 0;
 	r = push(supply, root, step);
 	if (r < 0)
-		return fail_spool(supply, r, e);
+		return archive_job_spool_failure(supply->parcel.peer->job, r, e);
 	while (supply->steps.len > 0) {
 		unsigned marks;
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Pins and content return from an archive. Each test has new peers on two hosts with a real Kubo each.
-# shellcheck disable=SC2154,SC2030,SC2031 # what the libraries set
+# shellcheck disable=SC2154,SC2030,SC2031,SC2034 # what the libraries set and use
 # bats file_tags=root
 load ../bats/lib/common
 load ../bats/lib/archive
@@ -239,6 +239,24 @@ collects() {
 	[ "$(archive_value bytes_done)" = 262144 ]
 	counts 1 "$large"
 	kubo_holds 1 "$large" large
+}
+
+# bats test_tags=extended
+@test "a damaged block that only Kubo can hash costs no other pin" {
+	members=(1)
+	timers archive_retry=500ms archive_stall=$((5 * PINFS_SLOW))s
+	holders_start
+	large=$(add_noise large 2000000 hash=blake3) small=$(add_noise small 100 hash=blake3)
+	touch "$M/pins/$large.json" "$M/pins/$small.json"
+	other=$(pin_noise other 100)
+	save_all
+	printf 'bit rot!' | dd of="$(archive_largest_pack "$B")" bs=1 seek=1000000 conv=notrunc status=none
+	lose_all
+	holders_start
+	refused "Input/output error" archive_do restore "$B"
+	lists_missing "$large"
+	why_says "another copy of the archive"
+	counts 1 "$small" "$other"
 }
 
 # bats test_tags=extended

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Restores through and to unusual peers. Each test has new peers on two hosts with a real Kubo each.
-# shellcheck disable=SC2154,SC2030,SC2031 # what the libraries set
+# shellcheck disable=SC2154,SC2030,SC2031,SC2034 # what the libraries set and use
 # bats file_tags=root
 load ../bats/lib/common
 load ../bats/lib/archive
@@ -166,6 +166,74 @@ start_on_demand() {
 	ipfs_on 1 repo verify --drop
 	archive_do heal "$B"
 	is_intact 1 "$cid"
+}
+
+# restores_after_advice CID: checks that host 1 refuses a restore, and restores that pin after the advised command.
+restores_after_advice() {
+	local error
+	refused "No data available" archive_do restore "$B"
+	error=$(jq -r .error "$M/archive/result")
+	bash -exc "${error##*: }"
+	wait_for 30 is_ready 1
+	archive_do restore "$B"
+	counts 1 "$1"
+}
+
+# lose_store: restarts host 1 with nothing but its configuration.
+lose_store() {
+	pinfs_stop "$M"
+	find "$(cfg 1)" -mindepth 1 -maxdepth 1 -type d -exec rm -r {} +
+	empty_kubo 1
+	holder_start 1
+}
+
+@test "a peer that lacks its pinset refuses a restore, and names the next step" {
+	members=(1)
+	holders_start
+	cid=$(pin_noise file 1000)
+	save_all
+	timers archive_catch_up=1s
+	lose_store
+	restores_after_advice "$cid"
+
+	stage "a new peer whose others are gone"
+	lose_all
+	peers_know 1 2
+	holder_start 1
+	restores_after_advice "$cid"
+
+	stage "a follower can only heal"
+	pinfs_stop "$M"
+	empty_kubo 1
+	config_set "$(cfg 1)" '.cluster.follower_mode = true'
+	holder_start 1
+	refused "Read-only file system" archive_do restore "$B"
+	archive_do heal "$B"
+	kubo_holds 1 "$cid" file
+
+	has_raft || return 0
+	stage "a raft peer"
+	peers_remove 1
+	raft_cluster 1
+	archive_do restore "$B"
+	lose_store
+	restores_after_advice "$cid"
+}
+
+# bats test_tags=extended
+@test "a holder that is full fails the restore with its own error" {
+	cluster_start
+	cid=$(pin_noise file 1000)
+	save_all
+	lose_all
+	limit=$(ipfs_on 2 config Datastore.StorageMax)
+	ipfs_on 2 config Datastore.StorageMax 1kB
+	timers archive_retry=200ms
+	start_on_demand
+	refused "Input/output error" archive_do restore "$B"
+	ipfs_on 2 config Datastore.StorageMax "$limit"
+	lists_missing "$cid"
+	why_says "host2: not enough space"
 }
 
 # This test is the last one, because it leaves host 1 with a small disk.
