@@ -1,5 +1,5 @@
 # The files from the lowest to the highest. Each calls only files that are listed before it.
-archive_lib = static_library('archive',
+archive_disk_lib = static_library('archive_disk',
   # One run of a command
   'job.c',
   # The files of an archive
@@ -7,6 +7,10 @@ archive_lib = static_library('archive',
   'disk/place.c', 'disk/folder.c', 'disk/dump.c', 'disk/snapshot.c', 'disk/snapshot_writer.c',
   # The commands that need only those
   'disk/survey.c', 'disk/check.c', 'disk/prune.c', 'disk/save.c',
+  dependencies: [types_dep, jansson, threads], include_directories: root_inc)
+archive_disk_dep = declare_dependency(link_with: archive_disk_lib, dependencies: [types_dep, jansson, threads])
+
+archive_lib = static_library('archive',
   # Questions to the peer
   'peer/ask.c',
   # Saving from the peer
@@ -16,6 +20,6 @@ archive_lib = static_library('archive',
   'peer/delivery.c', 'peer/restore.c',
   # The thread, and the record of the last save
   'last_save.c', 'archive.c',
-  dependencies: [cluster_dep, content_dep, jansson, threads], include_directories: root_inc)
+  dependencies: [archive_disk_dep, cluster_dep, content_dep, jansson, threads], include_directories: root_inc)
 archive_dep = declare_dependency(link_with: archive_lib, include_directories: root_inc,
-  dependencies: [cluster_dep, content_dep])
+  dependencies: [archive_disk_dep, cluster_dep, content_dep])
