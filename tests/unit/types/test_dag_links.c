@@ -127,3 +127,36 @@ TEST(malformed_links_and_unknown_codecs_are_errors)
 			fail_msg("%s: the result is %d", cases[i].why, r);
 	}
 }
+
+TEST(the_head_of_a_list_has_its_shortest_form)
+{
+	static const size_t lengths[] = { 0, 23, 24, 255, 256, 65535, 65536 };
+	static const char heads[] =
+	    "\x80\x97\x98\x18\x98\xff\x99\x01\x00\x99\xff\xff\x9a\x00\x01\x00\x00";
+	struct buf out = BUF_INIT(0);
+
+	for (size_t i = 0; i < sizeof(lengths) / sizeof(*lengths); i++)
+		assert_int_equal(0, dag_links_put_list(&out, lengths[i]));
+	assert_int_equal(sizeof(heads) - 1, out.len);
+	assert_memory_equal(heads, out.data, out.len);
+	buf_deinit(&out);
+}
+
+TEST(written_links_are_counted_unless_one_is_unreadable)
+{
+	static const uint8_t shortest[] = { 1, CODEC_RAW, MULTIHASH_IDENTITY, 0 };
+	static const uint8_t longest[CID_BYTES_MAX] = { 1, CODEC_RAW, MULTIHASH_IDENTITY, 0xfb, 7 };
+	struct buf out = BUF_INIT(2 * CID_BYTES_MAX);
+
+	assert_int_equal(0, dag_links_put_list(&out, 2));
+	assert_int_equal(0, dag_links_put_link(&out, shortest, sizeof(shortest)));
+	assert_int_equal(0, dag_links_put_link(&out, longest, sizeof(longest)));
+	assert_memory_equal("\x82\xd8\x2a\x45\x00\x01\x55\x00\x00\xd8\x2a\x59\x04\x01\x00\x01",
+			    out.data, 16);
+	assert_int_equal(2, dag_links_count(CODEC_DAG_CBOR, out.data, out.len));
+	assert_int_equal(0, dag_links_count(CODEC_RAW, out.data, out.len));
+	assert_int_equal(-EBADMSG, dag_links_count(CODEC_DAG_CBOR, out.data, out.len - 1));
+	assert_int_equal(-EBADMSG, dag_links_count(CODEC_LIBP2P_KEY, out.data, out.len));
+	assert_int_equal(-EFBIG, dag_links_put_link(&out, longest, sizeof(longest)));
+	buf_deinit(&out);
+}
