@@ -44,7 +44,7 @@ void block_table_deinit(struct block_table *table);
 /* Returns the first row of @cid, or NULL. */
 struct block_row *block_table_find(const struct block_table *table, const struct cid *cid);
 
-/* Returns the next row of the same block, or NULL. */
+/* Returns the next row of the same block, or NULL. The newest row follows the first one. */
 struct block_row *block_table_next(const struct block_table *table, const struct block_row *row);
 
 /* Returns the row @index of all rows, or NULL beyond the last one. */

@@ -167,8 +167,9 @@ int archive_check_run(struct archive_job *job, struct err *e)
 	} else if (r == 0) {
 		r = check_folder(&check, e);
 	}
-	/* The verdict on a selection depends only on its own blocks. */
-	if (packs && packs->n_found_bad > 0) {
+	/* The verdict on a selection depends only on its own blocks. Packs of an unknown format
+	 * only seem damaged. */
+	if (packs && packs->n_found_bad > 0 && r != -EINVAL) {
 		const bool decides = !check.folder.chosen[0] && (r == 0 || r == -EIO);
 		const int damage = report_damage(packs, decides ? e : NULL);
 

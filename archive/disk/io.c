@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #define DRAFT_PREFIX "pinfs-"
+#define DRAFT_DIGITS 16
 #define DRAFT_SUFFIX ".tmp"
 #define LISTING_MAX ((size_t)80 << 20) /* enough for the names of PACKS_MAX packs */
 
@@ -102,7 +103,8 @@ int archive_draft_begin(struct archive_job *job, const char *folder, struct arch
 	/* Where locks do not work, two machines must still not write into one file. */
 	if (getrandom(&random, sizeof(random), 0) != sizeof(random))
 		return err_sys(e, -EIO, "cannot get a random name");
-	snprintf(draft->name, sizeof(draft->name), DRAFT_PREFIX "%016llx" DRAFT_SUFFIX, random);
+	snprintf(draft->name, sizeof(draft->name), DRAFT_PREFIX "%0*llx" DRAFT_SUFFIX, DRAFT_DIGITS,
+		 random);
 	r = ON_DISK_ERRNO(job, open(path_in(folder, draft->name).s,
 				    O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
 	if (r < 0)
@@ -137,6 +139,15 @@ void archive_draft_drop(struct archive_job *job, const char *folder, struct arch
 	draft->fd = -1;
 }
 
+static bool is_draft_name(const char *name)
+{
+	const size_t n = strlen(DRAFT_PREFIX);
+
+	return strncmp(name, DRAFT_PREFIX, n) == 0 &&
+	       strspn(name + n, "0123456789abcdef") == DRAFT_DIGITS &&
+	       strcmp(name + n + DRAFT_DIGITS, DRAFT_SUFFIX) == 0;
+}
+
 int archive_draft_drop_all(struct archive_job *job, const char *folder, struct err *e)
 {
 	struct buf names = BUF_INIT(0);
@@ -144,8 +155,7 @@ int archive_draft_drop_all(struct archive_job *job, const char *folder, struct e
 
 	/* A draft that cannot be deleted costs only space. */
 	buf_each_text (name, &names)
-		if (strncmp(name, DRAFT_PREFIX, strlen(DRAFT_PREFIX)) == 0 &&
-		    archive_io_has_suffix(name, DRAFT_SUFFIX))
+		if (is_draft_name(name))
 			ON_DISK(job, unlink(path_in(folder, name).s));
 	buf_deinit(&names);
 	return r;

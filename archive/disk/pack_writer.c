@@ -12,9 +12,7 @@
 #include "types/car.h"
 #include "types/sha256_stream.h"
 
-#define WRITE_BYTES                                                                                \
-	((size_t)256 << 10) /* A write has at least this size, unless it is the last.              \
-			     */
+#define WRITE_BYTES ((size_t)256 << 10)   /* Blocks are collected for a write of this size. */
 #define MEASURE_BYTES ((uint64_t)4 << 20) /* The free space is measured again after this much. */
 
 /* A pack that is being written, if its draft exists. */

@@ -115,7 +115,7 @@ static int compare_with_name(struct packs *packs, uint32_t pack, struct err *e)
 {
 	const uint64_t size = packs->all[pack].size;
 	struct sha256_stream *hash = sha256_stream_new();
-	uint8_t *data = malloc(READ_BYTES);
+	uint8_t *data = malloc(size < READ_BYTES ? size : READ_BYTES);
 	char digits[SHA256_TEXT_MAX];
 	int r = hash && data ? 1 : err_sys(e, -ENOMEM, "cannot read the archive");
 
@@ -242,6 +242,17 @@ int packs_add_copy(void *arg, uint32_t pack, const struct pack_entry *entry, str
 	return 0;
 }
 
+/* A block that a pack repeats gets no further row, since each lookup would go through them all. */
+static int load_copy(void *arg, uint32_t pack, const struct pack_entry *entry, struct err *e)
+{
+	const struct block_table *table = &((struct packs *)arg)->table;
+	const struct block_row *latest = block_table_find(table, &entry->cid);
+
+	if (latest && block_table_next(table, latest))
+		latest = block_table_next(table, latest);
+	return latest && latest->pack == pack ? 0 : packs_add_copy(arg, pack, entry, e);
+}
+
 /* Other files, such as those of an rsync that is running, are left alone. */
 static bool is_pack_name(const char *name)
 {
@@ -278,7 +289,7 @@ int packs_open(struct archive_job *job, const char *path, struct packs **ret, st
 	if (packs->n > 0)
 		qsort(packs->all, packs->n, sizeof(*packs->all), compare_packs);
 	for (uint32_t pack = 0; r == 0 && pack < packs->n; pack++)
-		r = packs_each_entry(packs, pack, packs_add_copy, packs, e);
+		r = packs_each_entry(packs, pack, load_copy, packs, e);
 	if (r < 0)
 		packs_free(packs);
 	else
@@ -305,8 +316,7 @@ void packs_free(struct packs *packs)
 struct block_row *packs_row_of(const struct packs *packs, uint32_t pack,
 			       const struct pack_entry *entry)
 {
-	each_copy(copy, packs, &entry->cid)
-	{
+	each_copy (copy, packs, &entry->cid) {
 		if (copy->pack == pack && copy->offset == entry->offset)
 			return copy;
 	}
@@ -315,8 +325,7 @@ struct block_row *packs_row_of(const struct packs *packs, uint32_t pack,
 
 static struct block_row *find_sound(const struct packs *packs, const struct cid *cid)
 {
-	each_copy(copy, packs, cid)
-	{
+	each_copy (copy, packs, cid) {
 		if (packs->all[copy->pack].health == PACK_SOUND)
 			return copy;
 	}
@@ -421,8 +430,7 @@ int packs_read_copy(struct packs *packs, const struct cid *cid, struct block_row
 static int read_among(struct packs *packs, const struct cid *cid, bool are_sound,
 		      struct packed_block *block, struct err *e)
 {
-	each_copy(copy, packs, cid)
-	{
+	each_copy (copy, packs, cid) {
 		const struct pack *pack = &packs->all[copy->pack];
 		const bool is_tried = (pack->health == PACK_SOUND) == are_sound &&
 				      !(pack->is_new && copy->offset > pack->size);

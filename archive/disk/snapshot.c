@@ -6,6 +6,7 @@
 #include "archive/disk/io.h"
 #include "archive/disk/packs_internal.h"
 #include "types/car.h"
+#include "types/cid_block.h"
 #include "util/clock.h"
 #include "util/rfc3339.h"
 
@@ -18,7 +19,7 @@ struct file_reader {
 	struct packs *packs;
 	struct spool *out;
 	/* No block occurs twice in a file, so it cannot be larger than the packs. */
-	uint64_t bytes_left;
+	struct block_table seen;
 	bool has_holes;
 	/* The blocks on the way to the next page, with their remaining links. */
 	unsigned depth;
@@ -30,18 +31,18 @@ struct file_reader {
 static int read_part(struct file_reader *reader, const struct cid *cid, struct err *e)
 {
 	struct packed_block *block = &reader->blocks[reader->depth];
-	int r = packs_read(reader->packs, cid, block, e);
+	struct block_row *row;
+	int r = 0;
 
+	if (cid_block_can_check(cid) && !block_table_find(&reader->seen, cid))
+		r = packs_read(reader->packs, cid, block, e);
 	if (r <= 0) {
 		reader->has_holes = true;
 		return r;
 	}
-	if (block->data.len + block->link_list.len >= reader->bytes_left) {
-		reader->has_holes = true;
-		reader->depth = 0;
-		return 0;
-	}
-	reader->bytes_left -= block->data.len + block->link_list.len + 1;
+	r = block_table_add(&reader->seen, cid, &row);
+	if (r < 0)
+		return archive_job_spool_failure(reader->packs->job, r, e);
 	if (cid_codec(cid) == CODEC_RAW) {
 		r = spool_append(reader->out, block->data.data, block->data.len);
 		return r < 0 ? archive_job_spool_failure(reader->packs->job, r, e) : 0;
@@ -62,9 +63,7 @@ static int read_file(struct packs *packs, const struct cid *root, struct spool *
 	struct cid cid;
 	int r;
 
-	for (uint32_t pack = 0; pack < packs->n; pack++)
-		reader.bytes_left +=
-		    packs->all[pack].size < PACK_BYTES_MAX ? packs->all[pack].size : PACK_BYTES_MAX;
+	block_table_init(&reader.seen, packs->job->spool_folder.s);
 	r = read_part(&reader, root, e);
 	while (r == 0 && reader.depth > 0) {
 		if (dag_links_next(&reader.links[reader.depth - 1], &link) == 1 &&
@@ -75,6 +74,7 @@ static int read_file(struct packs *packs, const struct cid *root, struct spool *
 	}
 	for (unsigned i = 0; i <= ARCHIVE_FILE_DEPTH_MAX; i++)
 		packed_block_deinit(&reader.blocks[i]);
+	block_table_deinit(&reader.seen);
 	return r < 0 ? r : !reader.has_holes;
 }
 
@@ -144,7 +144,16 @@ static size_t line_length(const struct spool *text, size_t offset)
 	return end ? (size_t)(end + 1 - text->data) - offset : text->len - offset;
 }
 
-/* Reads the first line. Returns 0, or -EINVAL for another format. */
+/* Gives the value of @text, or NULL if it is invalid. Returns 0 or -ENOMEM. Only errno tells these
+ * two failures of jansson apart. */
+static int parse_json(const char *text, size_t n, json_t **ret, struct err *e)
+{
+	errno = 0;
+	*ret = json_loadb(text, n, JSON_ALLOW_NUL | JSON_DISABLE_EOF_CHECK, NULL);
+	return !*ret && errno == ENOMEM ? err_sys(e, -ENOMEM, "cannot read the snapshot") : 0;
+}
+
+/* Reads the first line. Returns 0, -ENOMEM, or -EINVAL for another format. */
 static int parse_info_head(struct archive_snapshot *snapshot, struct err *e)
 {
 	const size_t n = line_length(&snapshot->info, 0);
@@ -156,7 +165,8 @@ static int parse_info_head(struct archive_snapshot *snapshot, struct err *e)
 	if (n > 0 && n <= INFO_HEAD_MAX) {
 		memcpy(text, snapshot->info.data, n);
 		memcpy(text + n, ARCHIVE_INFO_END, sizeof(ARCHIVE_INFO_END));
-		head = json_loads(text, JSON_DISABLE_EOF_CHECK, NULL);
+		if (parse_json(text, strlen(text), &head, e) < 0)
+			return -ENOMEM;
 	}
 	format = json_integer_value(json_object_get(head, "format"));
 	n_pins = json_integer_value(json_object_get(head, "pins"));
@@ -201,14 +211,13 @@ int archive_snapshot_each_missing(struct archive_snapshot *snapshot, archive_mis
 	for (size_t n, offset = line_length(info, 0); r == 0 && offset < info->len; offset += n) {
 		const char *line = (const char *)info->data + offset;
 		const size_t comma = line[0] == ',';
-		json_t *entry;
+		json_t *entry = NULL;
 
 		if (line[0] == ARCHIVE_INFO_END[0])
 			break;
 		n = line_length(info, offset);
-		entry = n <= PIN_BYTES_MAX
-			    ? json_loadb(line + comma, n - comma, JSON_ALLOW_NUL, NULL)
-			    : NULL;
+		if (n <= PIN_BYTES_MAX && parse_json(line + comma, n - comma, &entry, e) < 0)
+			return -ENOMEM;
 		r = pass_missing(entry, fn, arg, e);
 		json_decref(entry);
 	}

@@ -1,0 +1,12 @@
+archive_fixture = declare_dependency(dependencies: [archive_disk_dep, unit],
+  link_with: static_library('archive_fixture', 'archive_fixture.c', dependencies: [archive_disk_dep, cmocka]))
+archive_crafted = declare_dependency(dependencies: archive_disk_dep,
+  link_with: static_library('archive_crafted', 'crafted.c', dependencies: archive_disk_dep))
+foreach name, link_args : {
+  'check': [], 'folder': [], 'limits': '-Wl,--wrap=path_list', 'prune': [], 'sample': [],
+  'save': '-Wl,--wrap=path_read_at',
+}
+  exe = executable('test_' + name, 'test_' + name + '.c', dependencies: [archive_fixture, archive_crafted],
+    link_args: link_args)
+  test('archive_' + name, exe, suite: one_thread, protocol: 'tap', env: test_env, timeout: 120)
+endforeach
