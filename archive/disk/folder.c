@@ -229,9 +229,11 @@ static int prepare_writing(struct archive_folder *folder, const char *packs, str
 		r = archive_draft_drop_all(job, packs, e);
 	if (r < 0)
 		return r;
-	/* The user may just have made the folder. Its parent need not be readable. */
+	/* The user may just have made the folder. Its parent need not be readable or writable. */
 	if (folder->n_snapshots == 0)
-		ON_DISK(job, path_fsync_parent(folder->path.s));
+		r = archive_io_sync_folder(job, path_in(folder->path.s, "..").s, NULL);
+	if (path_error_is_failure(r) && r != -EROFS)
+		return archive_io_fail(e, r, "sync the parent of", folder->path.s);
 	return archive_io_sync_folder(job, folder->path.s, e);
 }
 

@@ -238,10 +238,20 @@ static int move_blocks(struct prune *prune, struct usage *usage, struct err *e)
 	return r == 0 && usage->kept > 0 ? refuse_changing_disk(prune, e) : r;
 }
 
-/* Rewrites the packs below the rank *@end that together keep about one pack of blocks, so that
- * little free space is needed. The emptiest ones go first. */
+/* Returns how many bytes may be moved before the old packs are deleted: those of one pack, or less
+ * on a disk that is nearly full. */
+static uint64_t measure_batch(const struct packs *packs)
+{
+	struct archive_disk disk = { .size = 0 };
+
+	ON_DISK(packs->job, archive_disk_measure(packs->path.s, &disk));
+	return disk.size > 0 && disk.free / 2 < PACK_BYTES_MAX ? disk.free / 2 : PACK_BYTES_MAX;
+}
+
+/* Rewrites one batch of the packs below the rank *@end. The emptiest ones go first. */
 static int rewrite_some(struct prune *prune, uint32_t *end, struct err *e)
 {
+	const uint64_t batch = measure_batch(prune->packs);
 	const uint32_t until = *end;
 	uint64_t moved = 0;
 	int r = 0;
@@ -251,7 +261,7 @@ static int rewrite_some(struct prune *prune, uint32_t *end, struct err *e)
 
 		if (!usage->is_rewritten)
 			continue;
-		if (moved > 0 && moved + usage->kept > PACK_BYTES_MAX)
+		if (moved > 0 && moved + usage->kept > batch)
 			break;
 		moved += usage->kept;
 		r = move_blocks(prune, usage, e);
