@@ -166,3 +166,21 @@ int dag_links_put_link(struct buf *out, const uint8_t *cid, size_t n)
 		r = buf_byte(out, 0);
 	return r < 0 ? r : buf_append(out, cid, n);
 }
+
+int dag_links_put_text(struct buf *out, const char *text)
+{
+	const int r = put_cbor_head(out, CBOR_TEXT, (uint32_t)strlen(text));
+
+	return r < 0 ? r : buf_str(out, text);
+}
+
+void dag_links_exclude(struct cid *cid)
+{
+	size_t n;
+	const uint8_t *multihash = cid_multihash(cid, &n);
+
+	memmove(cid->bytes + 2, multihash, n);
+	cid->bytes[0] = 1;
+	cid->bytes[1] = CODEC_RAW;
+	cid->len = (uint16_t)(2 + n);
+}

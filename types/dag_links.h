@@ -44,8 +44,14 @@ int dag_links_next(struct dag_links *links, struct dag_link *ret);
 /* Returns the number of links in the @n bytes at @data, or -EBADMSG unless all can be read. */
 int dag_links_count(uint64_t codec, const uint8_t *data, size_t n);
 
-/* Appends the head of a dag-cbor list that has @n links. Returns 0 or an error of @out. */
+/* Appends the head of a dag-cbor list that has @n items. Returns 0 or an error of @out. */
 int dag_links_put_list(struct buf *out, size_t n);
 
 /* Appends a dag-cbor link to the binary CID of @n bytes. Returns 0 or an error of @out. */
 int dag_links_put_link(struct buf *out, const uint8_t *cid, size_t n);
+
+/* Appends @text as a dag-cbor string. Returns 0 or an error of @out. */
+int dag_links_put_text(struct buf *out, const char *text);
+
+/* Gives @cid the raw codec. It then names the same block, without the blocks below it. */
+void dag_links_exclude(struct cid *cid);

@@ -3,6 +3,7 @@
 #include <errno.h>
 
 #include "types/cid_set.h"
+#include "types/dag_links.h"
 #include "types/name.h"
 #include "types/pin_json.h"
 #include "types/shard_name.h"
@@ -47,20 +48,10 @@ int archive_dump_each(struct archive_job *job, const struct spool *dump, archive
 
 bool archive_pin_root(const struct pin *pin, struct cid *ret)
 {
-	size_t n;
-	const uint8_t *multihash = cid_multihash(&pin->cid, &n);
-
-	if (pin->type == PIN_TYPE_META)
-		return false;
-	if (pin_mode(pin) == PIN_MODE_RECURSIVE) {
-		cid_copy(ret, &pin->cid);
-		return true;
-	}
-	ret->bytes[0] = 1;
-	ret->bytes[1] = CODEC_RAW;
-	memcpy(ret->bytes + 2, multihash, n);
-	ret->len = (uint16_t)(2 + n);
-	return true;
+	cid_copy(ret, &pin->cid);
+	if (pin_mode(pin) == PIN_MODE_DIRECT)
+		dag_links_exclude(ret);
+	return pin->type != PIN_TYPE_META;
 }
 
 /* ---- selections ---- */

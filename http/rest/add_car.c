@@ -1,6 +1,5 @@
 #include "http/rest/add_car.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <string.h>
 
@@ -58,39 +57,10 @@ int add_car_read(const uint8_t *data, size_t n, struct cid *ret, struct err *e)
 
 /* ---- the guard ---- */
 
-enum cbor_type {
-	CBOR_BYTES = 0x40,
-	CBOR_TEXT = 0x60,
-	CBOR_LIST = 0x80,
-	CBOR_TAG = 0xc0,
-};
-
-#define CBOR_TAG_CID 42
-
-/* Begins a value of CBOR, in the shortest form for its number @n. */
-static int put_cbor(struct buf *out, enum cbor_type type, size_t n)
+static int add_link(struct add_car_stream *stream, const struct cid *cid)
 {
-	assert(n <= UINT16_MAX);
-	if (n < 24)
-		return buf_byte(out, (uint8_t)(type | n));
-	if (n <= UINT8_MAX)
-		return buf_append(out, (uint8_t[]){ (uint8_t)(type | 24), (uint8_t)n }, 2);
-	return buf_append(out, (uint8_t[]){ (uint8_t)(type | 25), (uint8_t)(n >> 8), (uint8_t)n },
-			  3);
-}
-
-static int add_link(struct add_car_stream *stream, uint8_t codec, const struct cid *cid)
-{
-	const uint8_t prefix[] = { 0, 1, codec }; /* the multibase of binary CIDs, and version 1 */
-	size_t n;
-	const uint8_t *hash = cid_multihash(cid, &n);
-
 	stream->n_links++;
-	if (put_cbor(&stream->links, CBOR_TAG, CBOR_TAG_CID) < 0 ||
-	    put_cbor(&stream->links, CBOR_BYTES, sizeof(prefix) + n) < 0 ||
-	    buf_append(&stream->links, prefix, sizeof(prefix)) < 0)
-		return -ENOMEM;
-	return buf_append(&stream->links, hash, n);
+	return dag_links_put_link(&stream->links, cid->bytes, cid->len);
 }
 
 /* Appends the list as a section, after a header if it @is_root. The next list links to it. */
@@ -100,9 +70,8 @@ static int put_list(struct add_car_stream *stream, bool is_root, struct buf *out
 	struct buf block = BUF_INIT(0);
 	int r = -ENOMEM;
 
-	if (put_cbor(&block, CBOR_LIST, 1 + stream->n_links) < 0 ||
-	    put_cbor(&block, CBOR_TEXT, strlen(stream->secret)) < 0 ||
-	    buf_str(&block, stream->secret) < 0 ||
+	if (dag_links_put_list(&block, 1 + stream->n_links) < 0 ||
+	    dag_links_put_text(&block, stream->secret) < 0 ||
 	    buf_append(&block, stream->links.data, stream->links.len) < 0)
 		goto out;
 	cid_of_block(CODEC_DAG_CBOR, block.data, block.len, cid);
@@ -112,7 +81,7 @@ static int put_list(struct add_car_stream *stream, bool is_root, struct buf *out
 	stream->car.added += block.len;
 	buf_reset(&stream->links);
 	stream->n_links = 0;
-	r = add_link(stream, CODEC_DAG_CBOR, cid);
+	r = add_link(stream, cid);
 out:
 	buf_deinit(&block);
 	return r;
@@ -145,7 +114,8 @@ static int take_section(struct add_car_stream *stream, const uint8_t *data, size
 	stream->n_head = 0;
 	if (length <= 0 || cid_from_bytes(stream->head, (size_t)length, &cid, NULL) < 0)
 		return 0;
-	r = add_link(stream, CODEC_RAW, &cid);
+	dag_links_exclude(&cid);
+	r = add_link(stream, &cid);
 	return r < 0 || stream->links.len < LIST_BYTES ? r : put_list(stream, false, out);
 }
 
