@@ -2,6 +2,7 @@
 # Host 2 has a disk of 60 MiB for its data folder and for a Kubo repository that pinfs created. Host 1 has enough space.
 # bats file_tags=root,long
 load ../bats/lib/common
+load ../bats/lib/archive
 load lib/hosts
 load lib/merge
 load lib/raft
@@ -243,4 +244,28 @@ rewrite() {
 		'http://127.0.0.1:9094/add?stream-channels=false'
 	grep "Kubo's disk" "$BATS_TEST_TMPDIR/reply"
 	wait_for 30 has_free 40
+}
+
+@test "a save passes more than its disk holds through Kubo, stops before it fills that disk, and ends no version" {
+	local cid elsewhere
+	start_crdt
+	video notes 1
+	echo later >"$F1/notes/text"
+	sync "$F1/notes"
+	wait_for 30 has_status notes pinned
+	cid=$(head -c 80M /dev/urandom | ipfs_on 1 add -Q --pin=false)
+	echo "{\"replication_factor_min\":1,\"replication_factor_max\":1,\"user_allocations\":[\"$(peer_id 1)\"]}" >"$(mnt 2)/pins/$cid.json"
+	wait_for 60 status_is "$cid" pinned "$(mnt 1)"
+	cids <"$(mnt 2)/state/export" >"$BATS_TEST_TMPDIR/before"
+	elsewhere=$(archive_folder)
+	while_free 1 archive_do save "$elsewhere" "$(mnt 2)"
+	archive_do check "$elsewhere" "$(mnt 2)"
+
+	echo 1 >"$(mnt 2)/ipfs/gc"
+	wait_for 30 has_free 50
+	mkdir "$disk/own"
+	refused 'No space left' archive_do save "$disk/own" "$(mnt 2)"
+	why_says 'shares its disk with Kubo' "$(mnt 2)"
+	[ -z "$(archive_snapshots "$disk/own")" ]
+	cids <"$(mnt 2)/state/export" | cmp - "$BATS_TEST_TMPDIR/before"
 }
