@@ -179,6 +179,16 @@ alice_pins_content() {
 		timeout 60 sh -c "until [ -e ~/pinfs/status/by/pinned/$1.json ]; do sleep 0.1; done"' "$cid"
 }
 
+# alice_loses_all_and_restores: the services save an archive outside the home folder, and restore it as a new peer.
+alice_loses_all_and_restores() {
+	root_booted install -d -o alice /mnt/usb
+	alice 'mkdir ~/pinfs/files/notes; echo milk >~/pinfs/files/notes/list; echo /mnt/usb >~/pinfs/archive/save'
+	root_booted systemctl stop pinfs-kubo@alice pinfs@alice
+	alice 'rm -r ~/.ipfs-cluster ~/.ipfs ~/.local/share/pinfs/repository; pinfs --init'
+	root_booted systemctl start pinfs-kubo@alice pinfs@alice
+	alice 'test ! -e ~/pinfs/files/notes; echo /mnt/usb >~/pinfs/archive/restore; grep -x milk ~/pinfs/files/notes/list'
+}
+
 @test "the service for Kubo runs the Kubo that a user has installed by one command, unless another one is used" {
 	local at=$BATS_TEST_TMPDIR/site unit=pinfs-kubo@alice
 	[ -n "$kubo" ] || skip "Kubo is not installed in tests/peers/bin"
@@ -199,6 +209,7 @@ alice_pins_content() {
 	root_booted systemd-run --unit=busy --socket-property=ListenStream=127.0.0.1:5001 sleep infinity
 	root_booted systemctl enable --now pinfs-kubo@alice pinfs@alice
 	alice_pins_content /home/alice/.local/share/pinfs/ipfs
+	alice_loses_all_and_restores
 	root_booted systemctl disable --now pinfs-kubo@alice pinfs@alice
 	root_halt
 	kill "$server"
