@@ -93,6 +93,10 @@ int tracker_room_pass(struct tracker *tracker, uint64_t fetched, struct err *e)
 	if (room.disk_free >= (room_floor(&room) + room_reserve(&room)) / 2 &&
 	    !(room.guarded && room_for_pins(&room) <= 0 && tracker_is_collecting(tracker)))
 		return 0;
+	/* The usual pause between two collections could be longer than the caller waits. */
+	pthread_mutex_lock(&tracker->lock);
+	tracker->space.state.took_ms = 0;
+	pthread_mutex_unlock(&tracker->lock);
 	if (room.guarded && kubo_damage_counts().wrong == 0 &&
 	    want_room(tracker, &room, INT64_MAX, false))
 		return err_set(e, -EAGAIN,
