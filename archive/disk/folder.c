@@ -61,7 +61,8 @@ static int compare_snapshots(const void *a, const void *b)
 const char *archive_folder_newest_complete(const struct archive_folder *folder)
 {
 	for (size_t i = folder->n_snapshots; i-- > 0;)
-		if (!archive_io_has_suffix(folder->snapshots[i], INCOMPLETE_SUFFIX))
+		if (archive_folder_time_of(folder->snapshots[i]) != 0 &&
+		    !archive_io_has_suffix(folder->snapshots[i], INCOMPLETE_SUFFIX))
 			return folder->snapshots[i];
 	return NULL;
 }
@@ -92,17 +93,16 @@ static int list_snapshots(struct archive_folder *folder, struct err *e)
 int archive_folder_add_snapshot(struct archive_folder *folder, int64_t time, bool is_complete,
 				const struct buf *bytes, struct err *e)
 {
-	const char *newest =
-	    folder->n_snapshots > 0 ? folder->snapshots[folder->n_snapshots - 1] : "";
-	const int64_t earliest = archive_folder_time_of(newest) + 1;
 	char time_name[TIME_NAME_MAX], name[TIME_NAME_MAX + sizeof(INCOMPLETE_SUFFIX)];
 	struct archive_job *job = folder->job;
 	struct archive_draft draft;
 	int r;
 
-	if (time_name_format((time > earliest ? time : earliest) * 1000, time_name) < 0)
+	if (time_name_format(time * 1000, time_name) < 0)
 		return err_set(e, -EINVAL,
-			       "no time is later than that of the snapshot %s; rename it", newest);
+			       "a snapshot in %.250s has the last possible time, so none can "
+			       "follow it; rename that file",
+			       folder->path.s);
 	snprintf(name, sizeof(name), "%s%s", time_name,
 		 is_complete ? SNAPSHOT_SUFFIX : INCOMPLETE_SUFFIX);
 	r = archive_draft_begin(job, folder->path.s, &draft, e);

@@ -19,7 +19,8 @@ struct archive_folder {
 	char chosen[NAME_MAX + 1];
 	/* The name or CID that follows the chosen snapshot in the path, or "". */
 	struct path selection;
-	char **snapshots; /* the names of all snapshots' files, with the newest last */
+	/* The names of all snapshots' files, in the order of archive_folder_time_of. */
+	char **snapshots;
 	size_t n_snapshots;
 	struct packs *packs;
 
@@ -42,13 +43,13 @@ int archive_folder_load(struct archive_folder *folder, struct err *e);
 /* Releases the lock and the memory. */
 void archive_folder_close(struct archive_folder *folder);
 
-/* Returns the name of the newest snapshot that is not named as incomplete, or NULL. */
+/* Returns the name of the newest snapshot whose name says that it is complete, or NULL. */
 const char *archive_folder_newest_complete(const struct archive_folder *folder);
 
 /* Returns the Unix time with which the name of a snapshot begins, or 0. */
 int64_t archive_folder_time_of(const char *name);
 
-/* Writes the file of a snapshot durably, and names it in the job. Its name has @time, or else the
- * first time that sorts after all other snapshots. Returns 0, or -errno without such a file. */
+/* Writes the file of a snapshot durably, and names it in the job. Its name has @time.
+ * Returns 0, or -errno without such a file. */
 int archive_folder_add_snapshot(struct archive_folder *folder, int64_t time, bool is_complete,
 				const struct buf *bytes, struct err *e);

@@ -300,6 +300,8 @@ static int conclude(struct archive_save *save, struct err *e)
 static int run(struct archive_save *save, struct buf *file, struct err *e)
 {
 	const struct archive_source *source = save->source;
+	const char *newest;
+	int64_t newest_time;
 	int r = archive_folder_find(&save->folder, save->job, e);
 
 	if (r < 0)
@@ -314,14 +316,19 @@ static int run(struct archive_save *save, struct buf *file, struct err *e)
 	r = archive_folder_load(&save->folder, e);
 	if (r < 0)
 		return r;
+	r = archive_snapshot_find_newest(&save->folder, &newest, &newest_time, e);
+	if (r < 0)
+		return r;
 	r = pack_writer_new(save->folder.packs, source->reserve, source->arg, &save->writer, e);
 	if (r < 0)
 		return r;
 	r = store_blocks(save, file, e);
 	if (r < 0)
 		return r;
+	/* The snapshot is the newest one even if the clock was set back. */
 	r = archive_folder_add_snapshot(
-	    &save->folder, save->time, count_wanted(save) == 0 && save->unstored.len == 0, file, e);
+	    &save->folder, save->time > newest_time ? save->time : newest_time + 1,
+	    count_wanted(save) == 0 && save->unstored.len == 0, file, e);
 	return r < 0 ? r : conclude(save, e);
 }
 

@@ -277,21 +277,58 @@ int archive_snapshot_read_dump(struct archive_snapshot *snapshot, struct err *e)
 	return snapshot->dump.len == 0 ? refuse_unreadable(snapshot, e) : 0;
 }
 
+/* Gives the time of the snapshot @name, or 0 if neither its name nor its content has one. */
+static int find_time(struct archive_folder *folder, const char *name, int64_t *ret, struct err *e)
+{
+	struct archive_snapshot snapshot;
+	struct err failure = { 0 };
+	int r;
+
+	*ret = archive_folder_time_of(name);
+	if (*ret != 0)
+		return 0;
+	r = archive_snapshot_open(&snapshot, folder, name, &failure);
+	if (snapshot.n_pins > 0)
+		*ret = snapshot.time;
+	archive_snapshot_close(&snapshot);
+	return r == 0 || r == -EIO || r == -EINVAL ? 0 : err_copy(e, r, &failure);
+}
+
+int archive_snapshot_find_newest(struct archive_folder *folder, const char **ret_name,
+				 int64_t *ret_time, struct err *e)
+{
+	*ret_name = NULL;
+	*ret_time = 0;
+	for (size_t i = 0; i < folder->n_snapshots; i++) {
+		int64_t time;
+		const int r = find_time(folder, folder->snapshots[i], &time, e);
+
+		if (r < 0)
+			return r;
+		if (*ret_name && time < *ret_time)
+			continue;
+		*ret_name = folder->snapshots[i];
+		*ret_time = time;
+	}
+	return 0;
+}
+
 int archive_snapshot_open_chosen(struct archive_snapshot *snapshot, struct archive_folder *folder,
 				 struct err *e)
 {
-	int r;
+	const char *name = folder->chosen;
+	int64_t time;
+	int r = name[0] ? 0 : archive_snapshot_find_newest(folder, &name, &time, e);
 
-	if (!folder->chosen[0] && folder->n_snapshots == 0) {
-		init(snapshot, folder);
+	init(snapshot, folder);
+	if (r < 0)
+		return r;
+	if (!name)
 		return err_set(e, -ENOENT,
 			       "%.250s has no snapshot, so no save to it has ended; use another "
 			       "archive, or write its path to archive/save",
 			       folder->path.s);
-	}
-	r = archive_snapshot_open(
-	    snapshot, folder,
-	    folder->chosen[0] ? folder->chosen : folder->snapshots[folder->n_snapshots - 1], e);
+	r = archive_snapshot_open(snapshot, folder, name, e);
 	snapshot->is_chosen = true;
 	archive_job_set_snapshot(folder->job, snapshot->path.s);
 	return r < 0 ? r : archive_snapshot_read_dump(snapshot, e);

@@ -67,6 +67,11 @@ typedef int (*archive_missing_fn)(void *arg, const struct cid *cid, const struct
 int archive_snapshot_open(struct archive_snapshot *snapshot, struct archive_folder *folder,
 			  const char *name, struct err *e);
 
+/* Finds the name and the Unix time of the newest snapshot, or NULL and 0 if there is none. One that
+ * a user has renamed has the time of its dump. Returns 0 or -errno. */
+int archive_snapshot_find_newest(struct archive_folder *folder, const char **ret_name,
+				 int64_t *ret_time, struct err *e);
+
 /* Reads the dump. Returns 0, -EIO if no line is readable, or another -errno. */
 int archive_snapshot_read_dump(struct archive_snapshot *snapshot, struct err *e);
 

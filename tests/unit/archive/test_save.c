@@ -321,6 +321,21 @@ ARCHIVE_TEST(a_save_takes_up_to_three_dumps_if_pins_are_removed_and_collected_me
 	round_trip(f);
 }
 
+ARCHIVE_TEST(a_snapshot_that_is_renamed_stays_the_newest_until_the_next_save)
+{
+	model_pin_file(f, "first", 1, 100);
+	fixture_save(f);
+	model_pin_file(f, "second", 1, 100);
+	assert_int_equal(0, rename(fixture_save(f).s, path_in(f->folder.s, "kept.car").s));
+	assert_run(f, ARCHIVE_CHECK, 0);
+	assert_true(fixture_dump_is(f, &f->dump));
+	model_pin_file(f, "third", 1, 100);
+	f->time = FIXTURE_START;
+	fixture_save(f);
+	assert_run(f, ARCHIVE_CHECK, 0);
+	assert_true(fixture_dump_is(f, &f->dump));
+}
+
 ARCHIVE_TEST(a_new_snapshot_is_the_newest_also_if_the_clock_was_set_back)
 {
 	model_pin_file(f, "first", 1, 100);
