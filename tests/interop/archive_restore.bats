@@ -124,7 +124,7 @@ collects() {
 	cp "$M/archive/dump" "$M/state/import"
 	becomes photos text:saved
 	grep saved "$M/pins/$single.json"
-	fails ours_has 1 "$later"
+	fails grep "$later" "$M/state/export"
 }
 
 @test "ransomware that is noticed after the week of history is undone by the commands in the result" {

@@ -168,6 +168,21 @@ start_on_demand() {
 	is_intact 1 "$cid"
 }
 
+# bats test_tags=extended
+@test "heal sends only the lost block to a Kubo that has only its RPC" {
+	members=(1)
+	ours_start 1
+	cid=$(pin_noise file 600000)
+	save_all
+	lost=$(tree_of "$cid" | sed -n 2p)
+	damage 1 missing "$lost"
+	scrub 1
+	wait_for 30 fails counts 1 "$cid"
+	archive_do heal "$B"
+	[ "$(archive_value bytes_done)" = 262144 ]
+	is_intact 1 "$lost"
+}
+
 # restores_after_advice CID: checks that host 1 refuses a restore, and restores that pin after the advised command.
 restores_after_advice() {
 	local error
@@ -187,6 +202,7 @@ lose_store() {
 	holder_start 1
 }
 
+# bats test_tags=extended
 @test "a peer that lacks its pinset refuses a restore, and names the next step" {
 	members=(1)
 	holders_start

@@ -10,3 +10,5 @@ foreach name, link_args : {
     link_args: link_args)
   test('archive_' + name, exe, suite: one_thread, protocol: 'tap', env: test_env, timeout: 120)
 endforeach
+test('archive_restore_rules', executable('test_restore_rules', 'test_restore_rules.c', dependencies: [archive_dep, unit]),
+  suite: one_thread, protocol: 'tap', env: test_env)
