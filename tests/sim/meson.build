@@ -9,7 +9,7 @@ foreach name : ['access', 'close', 'fsync', 'mkdir', 'open64', 'pread64', 'readd
 endforeach
 test('archive', executable('test_archive_sim', 'asim_disk.c', 'sim_clock.c', 'test_archive_sim.c',
   dependencies: [archive_fixture, uv], link_args: archive_link),
-  suite: long_sim, protocol: 'tap', env: test_env, timeout: 120)
+  suite: long_sim, protocol: 'tap', env: test_env, timeout: 300)
 test('crdt', executable('test_crdt_sim', 'sim_clock.c', 'sim_disk.c', 'sim_net.c', 'sim_ops.c',
   'sim_oracle.c', 'sim_replica.c', 'sim_stranger.c', 'test_crdt_sim.c',
   dependencies: [consensus_dep, sodium, cmocka],

@@ -354,6 +354,14 @@ SCENARIO(a_prune_survives_each_fault_at_each_call)
 	try_each_call(ARCHIVE_PRUNE);
 }
 
+SCENARIO(what_a_prune_has_deleted_does_not_return_after_a_power_failure)
+{
+	prepare_prune();
+	succeed(ARCHIVE_PRUNE);
+	cut_power(ASIM_ALL_NAMES);
+	assert_int_equal(2, fixture_list(f->packs.s, "").n);
+}
+
 SCENARIO(a_prune_of_a_damaged_pack_survives_each_fault_at_each_call)
 {
 	struct path pack;
