@@ -209,6 +209,7 @@ alice_loses_all_and_restores() {
 	root_booted systemd-run --unit=busy --socket-property=ListenStream=127.0.0.1:5001 sleep infinity
 	root_booted systemctl enable --now pinfs-kubo@alice pinfs@alice
 	alice_pins_content /home/alice/.local/share/pinfs/ipfs
+	root_booted systemctl stop busy.socket busy.service # A port that never answers delays a first start.
 	alice_loses_all_and_restores
 	root_booted systemctl disable --now pinfs-kubo@alice pinfs@alice
 	root_halt
