@@ -157,6 +157,13 @@ int blocking_kubo_pin(struct blocking_kubo *kubo, const struct cid *cid)
 	return wait_for(kubo, kubo_pin_root(kubo->client, cid, 0, on_done, kubo, &kubo->call));
 }
 
+int blocking_kubo_unpin(struct blocking_kubo *kubo, const struct cid *cid)
+{
+	const int r = wait_for(kubo, kubo_pin_rm(kubo->client, cid, on_done, kubo, &kubo->call));
+
+	return r == -ENOENT ? 0 : r;
+}
+
 static void on_pin_kind(void *arg, int status, enum kubo_pin_kind kind, const struct err *e)
 {
 	on_done(arg, status < 0 ? status : kind == KUBO_RECURSIVE, e);

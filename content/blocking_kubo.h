@@ -93,6 +93,9 @@ int blocking_kubo_pin(struct blocking_kubo *kubo, const struct cid *cid);
  * three cases. */
 int blocking_kubo_pin_unless_busy(struct blocking_kubo *kubo, const struct cid *cid);
 
+/* Unpins @cid, if it is pinned. */
+int blocking_kubo_unpin(struct blocking_kubo *kubo, const struct cid *cid);
+
 /* Syncs Kubo's repository to disk (ipfs/kubo_sync.h). Does nothing and returns 0 if Kubo runs on
  * another machine. */
 int blocking_kubo_sync(struct blocking_kubo *kubo);

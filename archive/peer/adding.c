@@ -96,88 +96,196 @@ static int yield_to_rivals(const struct adding *adding, const struct store_txn *
 	return restore_reshape(pin, (enum restore_form)form, rival_time, &times) < 0 ? -ENOMEM : 1;
 }
 
-/* ---- one change ---- */
+/* ---- what the pinset gets ---- */
 
-/* Turns the saved @pin into what the pinset gets. The CID of @stored is undefined if the pinset
- * lacks the pin. Returns 1, 0 if the pinset stays as it is, or -errno. */
-static int decide(const struct adding *adding, const struct store_txn *txn,
-		  const struct pin *stored, struct pin *pin)
+/* Turns the saved @pin, which the pinset lacks, into what it gets. Returns 1, 0 if the pin stays
+ * expired, or -errno. */
+static int decide_new(const struct adding *adding, const struct store_txn *txn, struct pin *pin)
 {
 	const struct restore_times times = times_of(adding);
-	const bool is_stored = cid_defined(&stored->cid);
 	struct version_info info;
-	int r;
+	int r = adding_renew(adding, pin);
 
-	if (is_stored && !restore_may_revive(pin, stored))
-		return 0;
-	r = adding_renew(adding, pin);
 	if (r <= 0)
 		return r;
+	if (adding->offered && cid_equal(adding->offered, &pin->cid))
+		restore_prolong(pin, &times);
 	version_info_read(pin, &info);
-	if (pin->name.n == 0 || version_is_earlier(&info) || !(is_stored || version_is_made(&info)))
-		return 1;
-	r = yield_to_rivals(adding, txn, pin);
-	if (r < 0)
-		return r;
-	if (r == 0 || !is_stored)
-		return 1;
-	return pin_copy(pin, stored) < 0 ? -ENOMEM : restore_prolong(pin, &times);
+	if (pin->name.n > 0 && !version_is_earlier(&info) && version_is_made(&info))
+		r = yield_to_rivals(adding, txn, pin);
+	return r < 0 ? r : 1;
 }
 
-/* Fills @item with @pin and new allocations. The item is skipped if the pinset no longer has
- * @stored by then. Returns 0, -ENOSPC if no member can hold the pin, or -ENOMEM. */
-static int fill_item(const struct candidates_view *members, const struct pin *stored,
-		     struct pin *pin, struct cluster_item *item)
+/* Turns the saved @pin into what takes the place of @stored. Returns 1 if that differs from
+ * @stored, 0 if it is a copy, or -errno. */
+static int decide_stored(const struct adding *adding, const struct store_txn *txn,
+			 const struct pin *stored, struct pin *pin)
 {
+	const struct restore_times times = times_of(adding);
+	int r = adding_renew(adding, pin);
+	const bool may_revive = r == 1 && restore_may_revive(pin, stored);
+	const int64_t expiry = pin->expire_at;
+	struct version_info info;
+
+	if (may_revive)
+		r = pin->name.n > 0 ? yield_to_rivals(adding, txn, pin) : 0;
+	if (r < 0 || (may_revive && r == 0))
+		return r < 0 ? r : 1;
+	if (pin_copy(pin, stored) < 0)
+		return -ENOMEM;
+	version_info_read(stored, &info);
+	if (info.replaced == 0)
+		return 0;
+	if (may_revive || (adding->offered && cid_equal(adding->offered, &pin->cid)))
+		return restore_prolong(pin, &times);
+	/* A chosen version stays for as long as if it had been added. */
+	if (adding->is_chosen && pin->expire_at != PIN_TIME_UNSET && pin->expire_at < expiry)
+		pin->expire_at = expiry;
+	return pin->expire_at != stored->expire_at;
+}
+
+/* ---- allocations ---- */
+
+/* A change whose first @n_items items are filled. */
+struct filling {
+	const struct adding *adding;
+	struct candidates_view *members;
+	struct store_txn *txn;
+	struct cluster_item *items;
+	size_t n_items;
+	struct pin stored, pin, sibling; /* of the pin in question */
+};
+
+static bool is_sibling(const struct filling *filling, const struct pin *other)
+{
+	return pin_text_compare(&other->name, &filling->pin.name) == 0 &&
+	       other->n_allocations > 0 && !candidates_is_stranded(filling->members, other);
+}
+
+/* Finds another version of filling->pin that has a live holder, a present one if possible. Sets
+ * *@ret only if there is one. Returns 0 or -errno. */
+static int find_sibling(struct filling *filling, const struct pin **ret)
+{
+	struct resolved resolved = { 0 };
 	int r;
 
-	item->as_it_was = item->reverts = true;
-	item->left = change_state(cid_defined(&stored->cid) ? stored : NULL);
+	for (size_t i = 0; i < filling->n_items; i++) {
+		if (is_sibling(filling, &filling->items[i].pin)) {
+			*ret = &filling->items[i].pin;
+			return 0;
+		}
+	}
+	r = history_resolve_name(filling->txn, filling->pin.name.p, filling->pin.name.n, NULL,
+				 &resolved);
+	for (size_t i = 0; r == 0 && i < resolved.n_present + resolved.history.n; i++) {
+		struct cid cid;
+
+		history_cid(&resolved.history,
+			    i < resolved.n_present
+				? resolved.present[i]
+				: &resolved.history.entries[i - resolved.n_present],
+			    &cid);
+		pin_reset(&filling->sibling);
+		r = pinning_stored(filling->txn, &cid, &filling->sibling);
+		if (r == 0 && is_sibling(filling, &filling->sibling)) {
+			*ret = &filling->sibling;
+			break;
+		}
+	}
+	resolved_deinit(&resolved);
+	return r;
+}
+
+/* Copies filling->pin to @ret with its allocations. The versions of a folder share most blocks, so
+ * they get the same holders. Returns 0, -ENOSPC if no member can hold the pin, or another -errno.
+ */
+static int allocate(struct filling *filling, struct pin *ret)
+{
+	struct pin *pin = &filling->pin;
+	const struct pin *model = &filling->stored;
+	struct version_info info;
+	int r = 0;
+
 	pin->n_allocations = pin->n_user_allocations = 0;
 	if (!pin_factors_agree(pin->replication_min, pin->replication_max) &&
 	    pin->type != PIN_TYPE_META)
 		pin->replication_min = pin->replication_max = -1;
 	if (!pinning_has_copies(pin))
-		return pin_copy(&item->pin, pin);
-	r = pinning_place(members, NULL, stored, pin, &item->pin, NULL);
-	return r == 0 && item->pin.n_allocations == 0 ? -ENOSPC : r;
+		return pin_copy(ret, pin);
+	version_info_read(pin, &info);
+	if (model->n_allocations == 0 && pin->name.n > 0 && version_is_of_files(&info))
+		r = find_sibling(filling, &model);
+	if (r < 0)
+		return r;
+	pin->allocations = model->allocations;
+	pin->n_allocations = model->n_allocations;
+	r = pinning_place(filling->members, NULL, &filling->stored, pin, ret, NULL);
+	return r == 0 && ret->n_allocations == 0 ? -ENOSPC : r;
+}
+
+/* ---- one change ---- */
+
+/* Fills the next item if the pinset has to change for @entry. The peer skips the item if the stored
+ * pin changes meanwhile. Returns 0 or -errno. */
+static int fill_item(struct filling *filling, struct adding_pin *entry)
+{
+	struct cluster_item *item = &filling->items[filling->n_items];
+	struct pin *stored = &filling->stored;
+	bool is_stored, moves;
+	int r;
+
+	pin_reset(stored);
+	r = pin_copy(&filling->pin, entry->saved) < 0
+		? -ENOMEM
+		: pinning_stored(filling->txn, &entry->saved->cid, stored);
+	is_stored = cid_defined(&stored->cid);
+	entry->is_written = false;
+	entry->has_vanished = entry->had_copy && !is_stored;
+	if (r < 0 || entry->has_vanished)
+		return r;
+	moves = is_stored && entry->is_supplied && candidates_is_stranded(filling->members, stored);
+	r = is_stored ? decide_stored(filling->adding, filling->txn, stored, &filling->pin)
+		      : decide_new(filling->adding, filling->txn, &filling->pin);
+	if (r < 0 || (r == 0 && !moves))
+		return r;
+	entry->is_written = item->as_it_was = item->reverts = true;
+	item->left = change_state(is_stored ? stored : NULL);
+	if (moves)
+		stored->n_allocations = 0;
+	r = allocate(filling, &item->pin);
+	filling->n_items++;
+	return r;
 }
 
 /* Fills the first items of @rq, which has one for each of the @pins. Returns their number, or
  * -errno. */
-static int fill_items(const struct adding *adding, const struct pin *const *pins,
+static int fill_items(const struct adding *adding, struct adding_pin *pins,
 		      struct cluster_request *rq)
 {
-	struct candidates_view *members;
-	struct store_txn *txn;
-	struct pin stored, pin;
-	int n = 0, r = cluster_candidates(adding->peer->cluster, &members);
+	struct filling filling = { .adding = adding, .items = rq->items };
+	int r = cluster_candidates(adding->peer->cluster, &filling.members);
 
 	if (r < 0)
 		return r;
-	r = store_read(cluster_store(adding->peer->cluster), &txn);
+	r = store_read(cluster_store(adding->peer->cluster), &filling.txn);
 	if (r < 0)
 		goto out;
-	pin_init(&stored);
-	pin_init(&pin);
-	for (size_t i = 0; r == 0 && i < rq->n_items; i++) {
-		pin_reset(&stored);
-		r = pin_copy(&pin, pins[i]) < 0 ? -ENOMEM : pinning_stored(txn, &pin.cid, &stored);
-		if (r == 0)
-			r = decide(adding, txn, &stored, &pin);
-		if (r == 1)
-			r = fill_item(members, &stored, &pin, &rq->items[n++]);
-	}
-	pin_deinit(&pin);
-	pin_deinit(&stored);
-	store_read_end(txn);
+	pin_init(&filling.stored);
+	pin_init(&filling.pin);
+	pin_init(&filling.sibling);
+	for (size_t i = 0; r == 0 && i < rq->n_items; i++)
+		if (pins[i].saved)
+			r = fill_item(&filling, &pins[i]);
+	pin_deinit(&filling.sibling);
+	pin_deinit(&filling.pin);
+	pin_deinit(&filling.stored);
+	store_read_end(filling.txn);
 out:
-	candidates_view_free(members);
-	return r < 0 ? r : n;
+	candidates_view_free(filling.members);
+	return r < 0 ? r : (int)filling.n_items;
 }
 
-int adding_commit(const struct adding *adding, const struct pin *const *pins, size_t n,
-		  struct err *e)
+int adding_commit(const struct adding *adding, struct adding_pin *pins, size_t n, struct err *e)
 {
 	const struct archive_peer *peer = adding->peer;
 	const int64_t until_ms = clock_mono_ms() + START_MS;

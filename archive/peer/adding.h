@@ -17,6 +17,19 @@ struct adding {
 	const struct packs *packs;
 	int64_t saved;  /* the Unix time of the snapshot */
 	bool is_chosen; /* The user has selected a name or a CID. */
+	/* If the user has selected only earlier versions, the one that the result offers. Else
+	 * NULL. */
+	const struct cid *offered;
+};
+
+/* A saved pin on its way to the pinset. */
+struct adding_pin {
+	const struct pin *saved; /* NULL if the entry is to be skipped */
+	bool had_copy;           /* Nothing was supplied, because a copy counted. */
+	bool is_supplied;        /* Kubo has all of it, so it can leave holders that are gone. */
+	bool is_written;         /* Result: the pin was added or changed. */
+	bool has_vanished;       /* Result: it @had_copy, but has left the pinset since, and was not
+				    added. */
 };
 
 /* Calls restore_renew with the present time, and returns its result. */
@@ -24,8 +37,7 @@ int adding_renew(const struct adding *adding, struct pin *pin);
 
 /* Adds those of the @n @pins that the pinset lacks, in one change. Returns
  * 0 or -errno. */
-int adding_commit(const struct adding *adding, const struct pin *const *pins, size_t n,
-		  struct err *e);
+int adding_commit(const struct adding *adding, struct adding_pin *pins, size_t n, struct err *e);
 
 /* Lists @saved in the result if the pinset has it only as an earlier version, or with a suffix.
  * Returns 0 or -errno. */

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "cluster/context/options.h"
+#include "cluster/pins/candidates.h"
 #include "cluster/pins/pin_status.h"
 #include "cluster/rpc/replies.h"
 #include "cluster/tracker/tracker.h"
@@ -210,7 +211,7 @@ static void note_status(struct archive_report *report, const struct rpc_pin_info
 
 	report->is_damaged |= fault == FAULT_DAMAGED;
 	if (fault == FAULT_DAMAGED || fault == FAULT_NO_ROOM || fault == FAULT_DISK_FULL ||
-	    info->status == STATUS_UNEXPECTEDLY_UNPINNED)
+	    info->status == STATUS_UNEXPECTEDLY_UNPINNED || info->copy.bytes > 0)
 		report->copy = ARCHIVE_COPY_PARTIAL;
 	if (copy_judge_answer(info) != COPY_COMING || fault == FAULT_AWAITS_KUBO)
 		return;
@@ -249,9 +250,10 @@ static int judge(struct cluster *cluster, const struct store_txn *txn,
 	if (r < 0 && r != -ENOENT)
 		return r;
 	ret->is_coming = copies.by_state[COPY_ABSENT] > 0;
-	if (status.held || ret->is_coming || copies.by_state[COPY_UNCONFIRMED] > 0 ||
-	    copies.by_state[COPY_COMING] > 0)
+	if (status.held || copies.by_state[COPY_UNCONFIRMED] > 0)
 		ret->copy = ARCHIVE_COPY_PARTIAL;
+	else if (ret->is_coming || copies.by_state[COPY_COMING] > 0)
+		ret->copy = ARCHIVE_COPY_COMING;
 	own = (struct rpc_pin_info){ .status = status.status,
 				     .error = { status.error, status.error_len } };
 	cluster_describe_copy(cluster, txn, cid, &own.copy);
@@ -265,20 +267,31 @@ static int judge_open(struct cluster *cluster, struct cluster_replies *replies,
 		      const struct cid *cids, size_t n, struct archive_report *reports,
 		      struct err *e)
 {
+	struct candidates_view *members;
 	struct store_txn *txn;
 	struct pin pin;
-	int n_open = 0, r = store_read(cluster_store(cluster), &txn);
+	int n_open = 0, r = cluster_candidates(cluster, &members);
 
 	if (r < 0)
-		return err_sys(e, r, "cannot read the pinset");
+		return err_sys(e, r, "cannot list the members");
+	r = store_read(cluster_store(cluster), &txn);
+	if (r < 0)
+		goto out;
 	pin_init(&pin);
 	for (size_t i = 0; r == 0 && i < n; i++) {
-		if (reports[i].copy == ARCHIVE_COPY_NONE)
-			r = judge(cluster, txn, replies, &cids[i], &pin, &reports[i]);
-		n_open += reports[i].copy == ARCHIVE_COPY_NONE;
+		struct archive_report *report = &reports[i];
+
+		if (report->copy != ARCHIVE_COPY_NONE)
+			continue;
+		r = judge(cluster, txn, replies, &cids[i], &pin, report);
+		report->is_stranded =
+		    report->copy < ARCHIVE_COPY_WHOLE && candidates_is_stranded(members, &pin);
+		n_open += report->copy == ARCHIVE_COPY_NONE;
 	}
 	pin_deinit(&pin);
 	store_read_end(txn);
+out:
+	candidates_view_free(members);
 	return r < 0 ? err_sys(e, r, "cannot read the statuses of the pins") : n_open;
 }
 

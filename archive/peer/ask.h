@@ -32,8 +32,9 @@ int archive_await_changes(const struct archive_peer *peer, struct buf *names, st
 /* What the reachable members, including this peer, report about the content of a pin. */
 enum archive_copy {
 	ARCHIVE_COPY_NONE,
-	/* A member may have blocks: a copy is damaged, unconfirmed or still coming, or a holder has
-	 * no room, so that the former holder keeps its copy. */
+	ARCHIVE_COPY_COMING, /* Holders only look for the content, which may be nowhere. */
+	/* A member may have blocks: a copy is damaged, unconfirmed or being fetched, or a holder
+	 * has no room, so that the former holder keeps its copy. */
 	ARCHIVE_COPY_PARTIAL,
 	ARCHIVE_COPY_WHOLE,    /* The copy of a holder counts. */
 	ARCHIVE_COPY_UNPINNED, /* The pinset lacks the CID. */
@@ -46,8 +47,9 @@ int archive_ask_copies(const struct archive_peer *peer, const struct cid *cids, 
 /* The copies of a pin, and what its holders are doing unless one is whole. */
 struct archive_report {
 	enum archive_copy copy;
-	bool is_damaged; /* A holder has all but some blocks. */
-	bool is_coming;  /* A holder has yet to receive the pin, has queued it, or is pinning it. */
+	bool is_stranded; /* see candidates_is_stranded */
+	bool is_damaged;  /* A holder has all but some blocks. */
+	bool is_coming; /* A holder has yet to receive the pin, has queued it, or is pinning it. */
 	/* A holder works without a measure of its progress: it collects garbage, or is a Go peer
 	 * that pins. Its own timeouts end that. */
 	bool is_busy;

@@ -8,7 +8,12 @@
 #include "archive/disk/snapshot.h"
 #include "archive/peer/holders.h"
 #include "archive/peer/supply.h"
+#include "cluster/context/context.h"
+#include "cluster/members/no_copies.h"
 #include "ipfs/kubo_damage.h"
+#include "types/cid_set.h"
+#include "types/hash.h"
+#include "types/version_info.h"
 
 #define BATCH_LINE_BYTES (512u << 10) /* limits the size of one change of the pinset */
 /* After this much content, its pins are handed over, so that the holders fetch it meanwhile. */
@@ -16,11 +21,14 @@
 /* The holders get no further new pins while so many are awaited. */
 #define AWAITED_MAX ((size_t)2 * ARCHIVE_ASK_MAX)
 
+#define SIZE_STEPS 16 /* Sizes are compared by their first four bits. */
+
 /* What a pin of the batch needs after its content was supplied. */
 enum need {
 	NEED_NO_COPY, /* A copy counts, or the pin has no content of its own. */
 	NEED_COPY,
 	NEED_CONTENT, /* Kubo lacks blocks of it. */
+	NEED_HOLDER,  /* It is stranded, and the command changes no pin. */
 };
 
 struct delivery {
@@ -33,16 +41,19 @@ struct delivery {
 	struct spool postponed;
 	bool is_finishing;
 	bool has_waiting_pins; /* The pinset had pins without a copy. */
-	bool has_lacked_room;
-	bool has_loose_blocks; /* Some held blocks belong to no whole tree. */
-	uint64_t n_missing;    /* the job's missing pins when the holds last ended */
-	uint64_t handed_bytes; /* the job's bytes at the last handover */
+	struct spool vanished; /* the lines of the pins to deliver again; see struct adding_pin */
+	bool has_lacked_room, has_stranded_pins;
+	struct cid_set too_large; /* the keys (find_size_key) of the versions that did not fit */
+	uint64_t n_failed;        /* holders.n_failed when the holds last ended */
+	uint64_t handed_bytes;    /* the job's bytes at the last handover */
 
 	/* The batch. Its first @n_handed pins were handed over. */
 	size_t n, n_handed, line_bytes;
 	struct pin pins[ARCHIVE_ASK_MAX];
 	struct archive_report reports[ARCHIVE_ASK_MAX];
 	enum need needs[ARCHIVE_ASK_MAX];
+	uint64_t sizes[ARCHIVE_ASK_MAX]; /* what each has added to parcel.held_bytes */
+	struct adding_pin added[ARCHIVE_ASK_MAX];
 	struct cid cids[ARCHIVE_ASK_MAX]; /* the argument of a question */
 };
 
@@ -61,7 +72,8 @@ int delivery_new(const struct archive_peer *peer, struct packs *packs, const str
 	}
 	delivery->peer = peer;
 	delivery->adding = adding;
-	delivery->postponed.folder = peer->job->spool_folder.s;
+	cid_set_init(&delivery->too_large);
+	delivery->postponed.folder = delivery->vanished.folder = peer->job->spool_folder.s;
 	holders_init(&delivery->holders, peer);
 	*ret = delivery;
 	return 0;
@@ -76,6 +88,8 @@ void delivery_free(struct delivery *delivery)
 	holders_deinit(&delivery->holders);
 	supply_deinit(&delivery->supply);
 	spool_deinit(&delivery->postponed);
+	spool_deinit(&delivery->vanished);
+	cid_set_deinit(&delivery->too_large);
 	free(delivery);
 }
 
@@ -87,13 +101,14 @@ static bool is_postponed(const struct delivery *delivery, size_t index)
 	       delivery->reports[index].copy == ARCHIVE_COPY_UNPINNED;
 }
 
-static int postpone(struct delivery *delivery, const struct pin *pin, struct err *e)
+static int postpone(struct delivery *delivery, struct spool *lines, const struct pin *pin,
+		    struct err *e)
 {
 	struct buf line = BUF_INIT(0);
 	int r = -ENOMEM;
 
 	if (pin_json_line(pin, &line) == 0 && buf_byte(&line, '\n') == 0)
-		r = spool_append(&delivery->postponed, line.data, line.len);
+		r = spool_append(lines, line.data, line.len);
 	buf_deinit(&line);
 	return r < 0 ? archive_job_spool_failure(delivery->peer->job, r, e) : 0;
 }
@@ -114,29 +129,79 @@ static int await_pin(struct delivery *delivery, size_t index, struct err *e)
 	return holders_add(&delivery->holders, pin, hope, needed_until, e);
 }
 
+static bool is_allocated_here(struct cluster *cluster, const struct cid *cid)
+{
+	struct pin pin;
+	bool is_here;
+
+	pin_init(&pin);
+	is_here = cluster_read_pin(cluster, cid, &pin) == 0 &&
+		  cluster_is_holder(cluster, &pin, &cluster->opt.self);
+	pin_deinit(&pin);
+	return is_here;
+}
+
+static int add_pins(struct delivery *delivery, size_t end, struct err *e)
+{
+	const size_t first = delivery->n_handed;
+
+	for (size_t i = first; i < end; i++)
+		delivery->added[i] = (struct adding_pin){
+			.saved = is_postponed(delivery, i) ? NULL : &delivery->pins[i],
+			.had_copy = delivery->reports[i].copy == ARCHIVE_COPY_WHOLE,
+			.is_supplied = delivery->needs[i] == NEED_COPY,
+		};
+	return delivery->adding && first < end
+		   ? adding_commit(delivery->adding, &delivery->added[first], end - first, e)
+		   : 0;
+}
+
+/* Ends, postpones or awaits a pin after add_pins. Returns 1 if its holders are to retry it, 0 if
+ * not, or -errno. */
+static int follow_up(struct delivery *delivery, size_t index, struct err *e)
+{
+	const struct adding_pin *added = &delivery->added[index];
+	const struct pin *pin = &delivery->pins[index];
+	const enum need need = delivery->needs[index];
+	int r;
+
+	if (added->has_vanished)
+		return postpone(delivery, &delivery->vanished, pin, e);
+	if (is_postponed(delivery, index))
+		return postpone(delivery, &delivery->postponed, pin, e);
+	if (added->had_copy && added->is_written)
+		return await_pin(delivery, index, e);
+	if (need == NEED_HOLDER) {
+		delivery->has_stranded_pins = true;
+		archive_job_add_missing(delivery->peer->job, &pin->cid, &pin->name);
+	}
+	if (need == NEED_HOLDER || need == NEED_NO_COPY) {
+		archive_job_count(delivery->peer->job, ARCHIVE_PINS_DONE, 1);
+		return 0;
+	}
+	if (need == NEED_COPY && is_allocated_here(delivery->peer->cluster, &pin->cid))
+		delivery->supply.parcel.staying_bytes += delivery->sizes[index];
+	r = await_pin(delivery, index, e);
+	if (r < 0)
+		return r;
+	return delivery->reports[index].copy != ARCHIVE_COPY_UNPINNED &&
+	       !delivery->reports[index].is_stranded;
+}
+
 /* Sends the last blocks of the pins before the index @end, and adds or retries these pins. */
 static int hand_over(struct delivery *delivery, size_t end, struct err *e)
 {
 	const struct archive_peer *peer = delivery->peer;
-	const struct pin *added[ARCHIVE_ASK_MAX];
-	size_t n_added = 0, n_retried = 0;
+	size_t n_retried = 0;
 	int r = parcel_send(&delivery->supply.parcel, e);
 
 	if (r < 0)
 		return r;
-	for (size_t i = delivery->n_handed; delivery->adding && i < end; i++)
-		if (!is_postponed(delivery, i))
-			added[n_added++] = &delivery->pins[i];
-	r = n_added > 0 ? adding_commit(delivery->adding, added, n_added, e) : 0;
-	for (size_t i = delivery->n_handed; r == 0 && i < end; i++) {
-		if (delivery->needs[i] == NEED_NO_COPY) {
-			archive_job_count(peer->job, ARCHIVE_PINS_DONE, 1);
-			continue;
-		}
-		if (delivery->reports[i].copy != ARCHIVE_COPY_UNPINNED)
+	r = add_pins(delivery, end, e);
+	for (size_t i = delivery->n_handed; r >= 0 && i < end; i++) {
+		r = follow_up(delivery, i, e);
+		if (r == 1)
 			cid_copy(&delivery->cids[n_retried++], &delivery->pins[i].cid);
-		r = is_postponed(delivery, i) ? postpone(delivery, &delivery->pins[i], e)
-					      : await_pin(delivery, i, e);
 	}
 	if (r < 0)
 		return r;
@@ -152,8 +217,7 @@ static int hand_over(struct delivery *delivery, size_t end, struct err *e)
 	    delivery->has_waiting_pins || delivery->is_finishing ? SIZE_MAX : AWAITED_MAX, e);
 }
 
-/* Hands the pins before @end over, waits for all holders, and ends the holds. Later pins skip the
- * blocks that were supplied, which is right only if a holder has them. */
+/* Hands the pins before @end over, waits for all holders, and ends the holds. */
 static int drain(struct delivery *delivery, size_t end, struct err *e)
 {
 	struct archive_job *job = delivery->peer->job;
@@ -166,12 +230,8 @@ static int drain(struct delivery *delivery, size_t end, struct err *e)
 	if (r < 0)
 		return r;
 	assert(delivery->holders.n_awaited == 0);
-	parcel_release(&delivery->supply.parcel);
-	if (delivery->has_loose_blocks ||
-	    delivery->n_missing != archive_job_counter(job, ARCHIVE_PINS_MISSING))
-		supply_forget(&delivery->supply);
-	delivery->has_loose_blocks = false;
-	delivery->n_missing = archive_job_counter(job, ARCHIVE_PINS_MISSING);
+	supply_release(&delivery->supply, delivery->n_failed != delivery->holders.n_failed);
+	delivery->n_failed = delivery->holders.n_failed;
 	return 0;
 }
 
@@ -187,28 +247,48 @@ static int make_room(struct delivery *delivery, size_t end, struct err *e)
 	return parcel_make_room(&delivery->supply.parcel, e);
 }
 
+/* Returns whether @pin is a version with a known size. @ret is then a key that it shares with the
+ * versions of its folder that have about that size. */
+static bool find_size_key(const struct pin *pin, struct cid *ret)
+{
+	struct version_info info;
+	uint64_t key[2], unit = 1;
+
+	version_info_read(pin, &info);
+	if (info.size == 0 || pin->name.n == 0)
+		return false;
+	while (info.size / unit >= SIZE_STEPS)
+		unit *= 2;
+	key[0] = hash_short(pin->name.p, pin->name.n);
+	key[1] = info.size / unit * unit;
+	cid_of_block(CODEC_RAW, key, sizeof(key), ret);
+	return true;
+}
+
 /* Supplies the content of one pin. Returns its enum need, or -errno. */
 static int supply_pin(struct delivery *delivery, size_t index, struct err *e)
 {
 	const struct archive_report *report = &delivery->reports[index];
-	struct cid root;
+	struct cid root, key;
+	const bool has_key = find_size_key(&delivery->pins[index], &key);
 
 	if (report->copy == ARCHIVE_COPY_WHOLE ||
 	    !archive_pin_root(&delivery->pins[index], &root) ||
 	    (report->copy == ARCHIVE_COPY_UNPINNED && !delivery->adding))
 		return NEED_NO_COPY;
-	if (delivery->is_finishing)
+	if (report->is_stranded && !delivery->adding)
+		return NEED_HOLDER;
+	if (delivery->is_finishing || (has_key && cid_set_has(&delivery->too_large, &key)))
 		return NEED_CONTENT;
 	for (unsigned attempt = 0; attempt < 2; attempt++) {
+		const uint64_t held_before = delivery->supply.parcel.held_bytes;
 		int r;
 
 		archive_job_step(delivery->peer->job, "sending content to Kubo");
 		r = supply_tree(&delivery->supply, &root, report, e);
 		if (r < 0)
 			return r;
-		delivery->has_loose_blocks |=
-		    r == SUPPLY_LACKING ||
-		    (r == SUPPLY_NO_ROOM && delivery->supply.parcel.n_blocks > 0);
+		delivery->sizes[index] = delivery->supply.parcel.held_bytes - held_before;
 		if (r != SUPPLY_NO_ROOM)
 			return r == SUPPLY_WHOLE ? NEED_COPY : NEED_CONTENT;
 		r = make_room(delivery, index, e);
@@ -216,6 +296,8 @@ static int supply_pin(struct delivery *delivery, size_t index, struct err *e)
 			return r;
 	}
 	delivery->has_lacked_room = true;
+	if (has_key && cid_set_add(&delivery->too_large, &key) < 0)
+		return err_sys(e, -ENOMEM, "cannot supply the content");
 	return NEED_CONTENT;
 }
 
@@ -258,11 +340,25 @@ static int add_to_batch(void *arg, struct pin *pin, const char *line, size_t n, 
 		   : deliver_batch(delivery, e);
 }
 
-int delivery_run(struct delivery *delivery, const struct spool *dump, struct err *e)
+static int deliver_lines(struct delivery *delivery, const struct spool *dump, struct err *e)
 {
 	const int r = archive_dump_each(delivery->peer->job, dump, add_to_batch, delivery, e);
 
 	return r < 0 ? r : deliver_batch(delivery, e);
+}
+
+int delivery_run(struct delivery *delivery, const struct spool *dump, struct err *e)
+{
+	int r = deliver_lines(delivery, dump, e);
+
+	while (r == 0 && delivery->vanished.len > 0) {
+		struct spool again = delivery->vanished;
+
+		delivery->vanished = (struct spool){ .folder = again.folder };
+		r = deliver_lines(delivery, &again, e);
+		spool_deinit(&again);
+	}
+	return r;
 }
 
 int delivery_finish(struct delivery *delivery, struct err *e)
@@ -280,10 +376,14 @@ int delivery_finish(struct delivery *delivery, struct err *e)
 
 void delivery_advise(const struct delivery *delivery, char *out, size_t cap)
 {
-	if (delivery->has_lacked_room)
+	if (delivery->has_stranded_pins)
 		snprintf(out, cap,
-			 "the disk of this peer's Kubo is too full: free space there, or use a "
-			 "larger peer, and repeat the command");
+			 "all holders are down or gone: start one, or write 1 to peers/repin, "
+			 "which chooses others, and repeat the command");
+	else if (delivery->has_lacked_room)
+		snprintf(out, cap,
+			 "this peer's Kubo is too full: free space on its disk, raise "
+			 "Datastore.StorageMax, or use a larger peer, and repeat the command");
 	else if (delivery->supply.has_wrong_block)
 		snprintf(out, cap,
 			 "Kubo keeps damaged blocks that pinfs cannot replace: repeat the command "

@@ -13,6 +13,9 @@
 
 #define WALKS_MAX 64
 #define LOCAL_WALKS_MAX 4 /* Each of these keeps a disk or Kubo busy. */
+/* After so many pins in a row that only wait for their content, and have none, further such pins
+ * are skipped. Each would cost a share of PATIENCE_MS. */
+#define FRUITLESS_MAX 256
 #define TICK_MS 100
 /* Content is given up when no block has arrived for this time. */
 #define PATIENCE_MS timer_ms("archive_patience", 15000)
@@ -35,8 +38,9 @@ struct fetch {
 	struct walk_slot {
 		struct fetch *fetch;
 		struct kubo_call *call; /* NULL if the slot is free */
+		bool is_coming;         /* Its pin is ARCHIVE_COPY_COMING. */
 	} slots[WALKS_MAX];
-	unsigned n_walks;
+	unsigned n_walks, n_fruitless;
 
 	/* The next pins. Those from @n_started on have no walk yet. */
 	struct cid pins[WALKS_MAX], roots[WALKS_MAX];
@@ -100,6 +104,9 @@ static void on_walked(void *arg, int status, struct kubo_walk_result *result, co
 
 	slot->call = NULL;
 	fetch->n_walks--;
+	if (slot->is_coming)
+		fetch->n_fruitless =
+		    result->bytes == 0 && result->n_bad > 0 ? fetch->n_fruitless + 1 : 0;
 	if (status == 0 && result->n_bad == 0)
 		archive_job_count(fetch->peer->job, ARCHIVE_PINS_DONE, 1);
 	if (status == 0 || status == -ECANCELED || fetch->status < 0)
@@ -133,7 +140,14 @@ static int take_pins(struct fetch *fetch)
 	return r < 0 ? r : (int)fetch->n_pins;
 }
 
-static int start_walk(struct fetch *fetch, const struct cid *root)
+static bool is_worth_a_walk(const struct fetch *fetch, enum archive_copy copy)
+{
+	if (copy == ARCHIVE_COPY_COMING)
+		return fetch->n_fruitless < FRUITLESS_MAX;
+	return copy == ARCHIVE_COPY_WHOLE || copy == ARCHIVE_COPY_PARTIAL;
+}
+
+static int start_walk(struct fetch *fetch, const struct cid *root, enum archive_copy copy)
 {
 	const struct kubo_walk_options opt = {
 		.purpose = KUBO_WALK_COPY,
@@ -149,6 +163,7 @@ static int start_walk(struct fetch *fetch, const struct cid *root)
 	while (slot->call)
 		slot++;
 	slot->fetch = fetch;
+	slot->is_coming = copy == ARCHIVE_COPY_COMING;
 	r = kubo_walk(fetch->kubo, &opt, on_walked, slot, &slot->call);
 	fetch->n_walks += r == 0;
 	return r < 0 ? err_sys(fetch->error, r, "cannot read a pin") : fetch->status;
@@ -165,9 +180,8 @@ static int start_walks(struct fetch *fetch)
 		if (r <= 0)
 			return r;
 		fetch->n_started++;
-		if (fetch->copies[next] == ARCHIVE_COPY_WHOLE ||
-		    fetch->copies[next] == ARCHIVE_COPY_PARTIAL)
-			r = start_walk(fetch, &fetch->roots[next]);
+		if (is_worth_a_walk(fetch, fetch->copies[next]))
+			r = start_walk(fetch, &fetch->roots[next], fetch->copies[next]);
 		if (r < 0)
 			return r;
 	}

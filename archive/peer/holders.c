@@ -126,7 +126,7 @@ static void give_up(struct holders *holders, const struct awaited *awaited,
 	copy_cid(holders, awaited, &cid);
 	archive_job_add_missing(holders->peer->job, &cid,
 				&(struct pin_text){ text + cid.len, awaited->name_len });
-	if (awaited->hope == HOPE_SUPPLIED && !holders->reason[0])
+	if (awaited->hope == HOPE_SUPPLIED && holders->n_failed++ == 0)
 		snprintf(holders->reason, sizeof(holders->reason), "%s", explain(report));
 }
 

@@ -21,7 +21,8 @@ enum holders_hope {
 struct holders {
 	const struct archive_peer *peer;
 	size_t n_awaited;
-	/* Why the first missing pin with HOPE_SUPPLIED has no copy, or "" if there is none. */
+	uint64_t n_failed; /* the missing pins with HOPE_SUPPLIED */
+			   /* Why the first of them has no copy, or "" if there is none. */
 	char reason[CLUSTER_REASON_MAX];
 
 	/* private */

@@ -4,6 +4,7 @@
 
 #include "archive/peer/ask.h"
 #include "cluster/context/options.h"
+#include "cluster/members/no_copies.h"
 #include "cluster/pins/uploads.h"
 #include "cluster/tracker/repo_space.h"
 #include "cluster/tracker/tracker.h"
@@ -20,6 +21,8 @@
 #define CROWDED_BYTES_MIN ((uint64_t)8 << 20)
 #define ATTEMPTS_MAX 8
 #define UNPIN_MS 30000
+#define LAST_UNPINS_MS 2000 /* for those of a job that was cancelled */
+#define SIZE_MS 5000
 #define CHECK_MS 50
 #define GC_ANSWER_MAX 4096 /* The list of the collected blocks is not needed. */
 
@@ -131,6 +134,7 @@ int parcel_send(struct parcel *parcel, struct err *e)
 
 	if (parcel->actions.len == 0)
 		return 0;
+	tracker_room_hold(cluster_tracker(parcel->peer->cluster), parcel->held_bytes);
 	r = try_to_send(parcel, false, &reason);
 	for (unsigned i = 1; i < ATTEMPTS_MAX && (r == -ENOENT || r == -EREMOTEIO); i++)
 		r = try_to_send(parcel, true, &reason);
@@ -147,15 +151,18 @@ int parcel_send(struct parcel *parcel, struct err *e)
 	return 0;
 }
 
-/* Unlike tracker_room_ask, this does not make the peer end earlier versions for the restore. */
+/* A holder stays within the room for pins, because a pin that lacks room ends earlier versions. */
 static bool has_room(const struct parcel *parcel, uint64_t bytes)
 {
+	struct cluster *cluster = parcel->peer->cluster;
 	struct room room;
 
-	if (!repo_space_measure(cluster_tracker(parcel->peer->cluster), &room))
+	if (!repo_space_measure(cluster_tracker(cluster), &room) ||
+	    room_for_pins(&room) >= (int64_t)bytes)
 		return true;
-	room.guarded = true; /* A restore fills no disk, whoever has created the repository. */
-	return room_for_users(&room) >= (int64_t)bytes;
+	return room.disk_free >= room_floor(&room) + bytes &&
+	       (parcel->is_repair ||
+		cluster_holds_no_copies(cluster, &cluster_options(cluster)->self));
 }
 
 int parcel_put(struct parcel *parcel, const struct cid *cid, const void *data, size_t n,
@@ -176,7 +183,7 @@ int parcel_put(struct parcel *parcel, const struct cid *cid, const void *data, s
 		return err_sys(e, -ENOMEM, "cannot collect the blocks for Kubo");
 	parcel->unsent_bytes += bytes;
 	parcel->held_bytes += bytes;
-	parcel->n_blocks++;
+
 	archive_job_count(parcel->peer->job, ARCHIVE_BYTES_DONE, is_in_kubo ? 0 : n);
 	return parcel->car.len < PARCEL_BYTES && parcel->actions.len < PARCEL_BLOCKS
 		   ? 0
@@ -198,17 +205,69 @@ bool parcel_is_crowded(const struct parcel *parcel)
 	       kubo.repo.repo_size + kubo.beyond_disk + parcel->held_bytes > kubo.repo.storage_max;
 }
 
+/* Unpins the holds in place of a tracker with unpin_disable, which is meant for the pins of users.
+ * Returns how many of the @n @holds are gone. */
+static size_t unpin_holds(const struct parcel *parcel, const struct hold *holds, size_t n)
+{
+	static const atomic_bool never;
+	const struct archive_peer *peer = parcel->peer;
+	const bool is_cancelled = peer->job->is_cancelled;
+	const int64_t until_ms = is_cancelled ? clock_mono_ms() + LAST_UNPINS_MS : INT64_MAX;
+	struct kubo_config config = *parcel->upload.kubo.config;
+	struct blocking_kubo kubo;
+	size_t i = 0;
+
+	config.unpin_disable = false;
+	if (is_cancelled)
+		config.unpin_timeout_ms = LAST_UNPINS_MS;
+	if (blocking_kubo_init(&kubo, &config, is_cancelled ? &never : &peer->job->is_cancelled) <
+	    0)
+		return 0;
+	for (; i < n && clock_mono_ms() < until_ms; i++) {
+		struct cid held;
+
+		hold_cid(&holds[i], &held);
+		if (blocking_kubo_unpin(&kubo, &held) < 0)
+			break;
+		uploads_forget(peer->cluster, &held, 1);
+	}
+	blocking_kubo_deinit(&kubo);
+	return i;
+}
+
 void parcel_release(struct parcel *parcel)
 {
 	const struct content_cluster *cluster = parcel->upload.cluster;
+	struct tracker *tracker = cluster_tracker(parcel->peer->cluster);
 	const struct hold *holds = (const void *)parcel->holds.data;
+	const size_t n = parcel->holds.len / sizeof(*holds);
 
-	for (size_t i = 0; i < parcel->holds.len / sizeof(*holds); i++) {
+	for (size_t i = n > 0 && tracker_unpin_refusal(tracker) ? unpin_holds(parcel, holds, n) : 0;
+	     i < n; i++) {
 		hold_cid(&holds[i], &parcel->last_released);
 		cluster->release(cluster->arg, &parcel->last_released);
 	}
 	spool_deinit(&parcel->holds);
-	parcel->n_blocks = parcel->held_bytes = 0;
+	tracker_room_pass(tracker,
+			  parcel->held_bytes - parcel->unsent_bytes - parcel->staying_bytes, NULL);
+	tracker_room_hold(tracker, 0);
+	parcel->held_bytes = parcel->staying_bytes = 0;
+}
+
+/* Waits until the tracker has asked Kubo for its size again. */
+static int await_size(const struct archive_peer *peer, struct err *e)
+{
+	const int64_t began_ns = clock_now_ns(), until_ms = clock_mono_ms() + SIZE_MS;
+	struct tracker *tracker = cluster_tracker(peer->cluster);
+	struct tracker_kubo kubo;
+	int r;
+
+	do {
+		tracker_room_hold(tracker, 0);
+		r = archive_pause(peer, CHECK_MS, e);
+		tracker_kubo(tracker, &kubo);
+	} while (r == 0 && kubo.repo_ns <= began_ns && clock_mono_ms() < until_ms);
+	return r;
 }
 
 int parcel_make_room(struct parcel *parcel, struct err *e)
@@ -235,5 +294,5 @@ int parcel_make_room(struct parcel *parcel, struct err *e)
 	}
 	archive_ask(peer, rq, NULL, NULL); /* The next block shows whether there is room now. */
 	parcel->has_collected = true;
-	return archive_job_check(peer->job, e);
+	return await_size(peer, e);
 }

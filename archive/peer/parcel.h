@@ -19,8 +19,11 @@
 struct parcel {
 	const struct archive_peer *peer;
 	struct upload upload; /* Its client is free between the calls of this module. */
-	/* The blocks that were put since parcel_release, and the space that the new ones take. */
-	uint64_t n_blocks, held_bytes;
+	uint64_t held_bytes;  /* the space that the new blocks since parcel_release take */
+	/* The caller adds those of @held_bytes whose pins are allocated to this peer. */
+	uint64_t staying_bytes;
+	/* The caller sets this for the blocks of a damaged copy, which even a full peer takes. */
+	bool is_repair;
 	bool has_dropped; /* Kubo has found a block damaged that pinfs cannot hash. */
 
 	/* private */

@@ -285,6 +285,8 @@ static int restore_snapshot(const struct archive_peer *peer, struct archive_snap
 	r = archive_snapshot_each_selected(snapshot, select_saved, &selection, e);
 	if (r < 0)
 		goto out;
+	if (selection.present.len == 0 && cid_defined(&selection.latest.cid))
+		adding.offered = &selection.latest.cid;
 	/* The pinset must know of a folder that was just removed. Changes that stay unstored are no
 	 * obstacle, since they may be waiting for the content of this restore. */
 	archive_job_step(peer->job, "waiting for the changes in files/");
@@ -294,7 +296,7 @@ static int restore_snapshot(const struct archive_peer *peer, struct archive_snap
 	r = deliver(peer, &selection, advice, e);
 	if (r < 0)
 		goto out;
-	if (selection.present.len == 0 && cid_defined(&selection.latest.cid))
+	if (adding.offered)
 		r = adding_report(&adding, &selection.latest, e);
 	else
 		r = archive_dump_each(peer->job, &selection.present, report_folder, &adding, e);

@@ -2,8 +2,8 @@
  * Decides in which form a saved pin returns to the pinset. The functions depend only on their
  * arguments, so any thread may call them.
  *
- * Invariant: a restore removes nothing and sets nothing back. The only stored pin that it changes
- * is an earlier version that the snapshot has as a present one.
+ * Invariant: a restore removes nothing and sets nothing back. A stored pin keeps its options,
+ * unless it is an earlier version, which can stay longer or become present.
  */
 #pragma once
 

@@ -13,7 +13,7 @@
 
 /* A block that waits for its turn, or for the end of the blocks below it. */
 struct step {
-	uint32_t n_lacking; /* supply.n_lacking before the blocks below it */
+	uint32_t n_lacking, n_unsafe; /* those of struct supply before the blocks below it */
 	uint16_t cid_len;
 	bool is_entered;
 	bool is_leaf;
@@ -37,6 +37,7 @@ int supply_init(struct supply *supply, const struct archive_peer *peer, struct p
 	int r;
 
 	*supply = (struct supply){ .packs = packs, .steps.folder = peer->job->spool_folder.s };
+	supply->loose.folder = supply->steps.folder;
 	r = parcel_init(&supply->parcel, peer, e);
 	supply->parcel.upload.kubo.block_timeout_ms = FETCH_MS;
 	supply->has_repository = kubo_disk_find(supply->parcel.upload.kubo.config,
@@ -49,11 +50,7 @@ void supply_deinit(struct supply *supply)
 	parcel_deinit(&supply->parcel);
 	packed_block_deinit(&supply->block);
 	spool_deinit(&supply->steps);
-}
-
-void supply_forget(struct supply *supply)
-{
-	packs_unmark_all(supply->packs, SUPPLY_MARK_VISITED | SUPPLY_MARK_LACKING);
+	spool_deinit(&supply->loose);
 }
 
 /* ---- finding a block ---- */
@@ -134,18 +131,16 @@ static bool find_links(struct supply *supply, const struct cid *cid, struct dag_
 
 /* ---- the stack ---- */
 
-static int push(struct supply *supply, const struct cid *cid, struct step step)
+static int push(struct spool *steps, const struct cid *cid, struct step step)
 {
-	const int r = spool_append(&supply->steps, cid->bytes, cid->len);
+	const int r = spool_append(steps, cid->bytes, cid->len);
 
 	step.cid_len = cid->len;
-	return r < 0 ? r : spool_append(&supply->steps, &step, sizeof(step));
+	return r < 0 ? r : spool_append(steps, &step, sizeof(step));
 }
 
-static void pop(struct supply *supply, struct cid *ret_cid, struct step *ret)
+static void pop(struct spool *steps, struct cid *ret_cid, struct step *ret)
 {
-	struct spool *steps = &supply->steps;
-
 	steps->len -= sizeof(*ret);
 	memcpy(ret, steps->data + steps->len, sizeof(*ret));
 	steps->len -= ret->cid_len;
@@ -190,12 +185,16 @@ static int enter(struct supply *supply, const struct cid *cid, const struct step
 {
 	const struct buf *data = &supply->block.data;
 	struct dag_links links;
-	int origin, r = push(supply, cid,
-			     (struct step){ .n_lacking = supply->n_lacking, .is_entered = true });
+	const struct step entered = { .n_lacking = supply->n_lacking,
+				      .n_unsafe = supply->n_unsafe,
+				      .is_entered = true };
+	int origin, r = push(&supply->steps, cid, entered);
 
+	if (r == 0)
+		r = push(&supply->loose, cid, entered);
 	if (r < 0)
 		return archive_job_spool_failure(supply->parcel.peer->job, r, e);
-	r = packs_mark(supply->packs, cid, SUPPLY_MARK_VISITED, e);
+	r = packs_mark(supply->packs, cid, SUPPLY_MARK_VISITED | SUPPLY_MARK_SAFE, e);
 	if (r < 0)
 		return r;
 	origin = find_block(supply, cid, step, e);
@@ -223,40 +222,50 @@ static void abandon(struct supply *supply)
 	struct cid cid;
 
 	while (supply->steps.len > 0) {
-		pop(supply, &cid, &step);
+		pop(&supply->steps, &cid, &step);
 		if (step.is_entered)
-			packs_unmark(supply->packs, &cid, SUPPLY_MARK_VISITED);
+			packs_unmark(supply->packs, &cid, SUPPLY_MARK_VISITED | SUPPLY_MARK_SAFE);
 	}
 }
 
-int supply_tree(struct supply *supply, const struct cid *root, const struct archive_report *report,
+/* Records what the walk has found below a block. */
+static int leave(struct supply *supply, const struct cid *cid, const struct step *step,
+		 struct err *e)
+{
+	if (supply->n_unsafe != step->n_unsafe)
+		packs_unmark(supply->packs, cid, SUPPLY_MARK_SAFE);
+	return supply->n_lacking == step->n_lacking
+		   ? 0
+		   : packs_mark(supply->packs, cid, SUPPLY_MARK_LACKING, e);
+}
+
+/* Walks from @root, which has the @step, and skips the blocks with the mark @skipped. Returns an
+ * enum supply_result, or -errno. */
+static int walk(struct supply *supply, const struct cid *root, struct step step, unsigned skipped,
 		struct err *e)
 {
-	struct packed_facts facts = { .has_links = true };
-	struct step step = { .is_leaf = cid_codec(root) == CODEC_RAW };
+	struct archive_job *job = supply->parcel.peer->job;
 	struct cid cid;
-	int r;
+	int r = push(&supply->steps, root, step);
 
-	packs_find(supply->packs, root, &facts);
-	step.is_expected = report->is_damaged || (facts.has_links && !supply->has_repository);
-	supply->steps.len = supply->n_lacking = 0;
-	supply->fetches_left = report->is_damaged ? FAILED_FETCHES_MAX : 0;
-	r = push(supply, root, step);
 	if (r < 0)
-		return archive_job_spool_failure(supply->parcel.peer->job, r, e);
+		return archive_job_spool_failure(job, r, e);
+	supply->n_lacking = supply->n_unsafe = 0;
 	while (supply->steps.len > 0) {
 		unsigned marks;
 
-		r = archive_job_check(supply->parcel.peer->job, e);
+		r = archive_job_check(job, e);
 		if (r < 0)
 			return r;
-		pop(supply, &cid, &step);
+		pop(&supply->steps, &cid, &step);
 		marks = packs_marks(supply->packs, &cid);
-		if (step.is_entered && supply->n_lacking != step.n_lacking)
-			r = packs_mark(supply->packs, &cid, SUPPLY_MARK_LACKING, e);
+		if (step.is_entered)
+			r = leave(supply, &cid, &step, e);
 		else if (marks & SUPPLY_MARK_LACKING)
 			supply->n_lacking++;
-		else if (!(marks & SUPPLY_MARK_VISITED))
+		else if (marks & skipped)
+			supply->n_unsafe += !(marks & SUPPLY_MARK_SAFE);
+		else
 			r = enter(supply, &cid, &step, e);
 		if (r == SUPPLY_NO_ROOM)
 			abandon(supply);
@@ -264,4 +273,39 @@ int supply_tree(struct supply *supply, const struct cid *root, const struct arch
 			return r;
 	}
 	return supply->n_lacking > 0 ? SUPPLY_LACKING : SUPPLY_WHOLE;
+}
+
+int supply_tree(struct supply *supply, const struct cid *root, const struct archive_report *report,
+		struct err *e)
+{
+	const size_t loose_before = supply->loose.len;
+	struct packed_facts facts = { .has_links = true };
+	struct step step = { .is_leaf = cid_codec(root) == CODEC_RAW };
+	int r;
+
+	packs_find(supply->packs, root, &facts);
+	step.is_expected = report->is_damaged || (facts.has_links && !supply->has_repository);
+	supply->fetches_left = report->is_damaged ? FAILED_FETCHES_MAX : 0;
+	supply->parcel.is_repair = report->is_damaged;
+	r = walk(supply, root, step, SUPPLY_MARK_VISITED, e);
+	/* Only a whole tree is worth supplying again what a collection may have taken. */
+	if (r == SUPPLY_WHOLE && supply->n_unsafe > 0)
+		r = walk(supply, root, step, SUPPLY_MARK_SAFE, e);
+	if (r == SUPPLY_WHOLE)
+		supply->loose.len = loose_before;
+	return r;
+}
+
+void supply_release(struct supply *supply, bool has_failures)
+{
+	struct step step;
+	struct cid cid;
+
+	parcel_release(&supply->parcel);
+	while (supply->loose.len > 0) {
+		pop(&supply->loose, &cid, &step);
+		packs_unmark(supply->packs, &cid, SUPPLY_MARK_SAFE);
+	}
+	if (has_failures)
+		packs_unmark_all(supply->packs, SUPPLY_MARK_SAFE);
 }

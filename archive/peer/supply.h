@@ -13,6 +13,8 @@
 
 #define SUPPLY_MARK_VISITED PACK_MARK_COMMAND
 #define SUPPLY_MARK_LACKING (PACK_MARK_COMMAND << 1) /* The block, or one below it, is lacking. */
+/* The block and all below it are held, or belong to a pin that a holder has. */
+#define SUPPLY_MARK_SAFE (PACK_MARK_COMMAND << 3)
 
 enum supply_result {
 	SUPPLY_WHOLE,
@@ -30,7 +32,10 @@ struct supply {
 	struct path repository;
 	struct packed_block block;
 	struct spool steps; /* a stack; each struct step follows its CID */
-	uint32_t n_lacking;
+	/* The blocks that walks have entered without getting a whole tree, in the same form. */
+	struct spool loose;
+	/* How often the walk has met a lacking block, and has skipped one that is not safe. */
+	uint32_t n_lacking, n_unsafe;
 	unsigned fetches_left; /* how many fetches of this walk may still fail */
 };
 
@@ -46,5 +51,6 @@ void supply_deinit(struct supply *supply);
 int supply_tree(struct supply *supply, const struct cid *root, const struct archive_report *report,
 		struct err *e);
 
-/* Forgets which blocks were supplied, because some may be neither held nor pinned any more. */
-void supply_forget(struct supply *supply);
+/* Ends the holds, after the holders have pinned each whole tree. With @has_failures, they have not.
+ */
+void supply_release(struct supply *supply, bool has_failures);

@@ -108,6 +108,14 @@ int tracker_room_pass(struct tracker *tracker, uint64_t fetched, struct err *e)
 	    room_megabytes((int64_t)room.disk_free));
 }
 
+void tracker_room_hold(struct tracker *tracker, uint64_t bytes)
+{
+	pthread_mutex_lock(&tracker->lock);
+	tracker->monitor.known.restoring = bytes;
+	pthread_mutex_unlock(&tracker->lock);
+	note_request(&tracker->space);
+}
+
 bool tracker_room_folder(struct tracker *tracker, struct path *ret)
 {
 	pthread_mutex_lock(&tracker->lock);

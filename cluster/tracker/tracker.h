@@ -415,7 +415,8 @@ struct tracker_kubo {
 	uint64_t beyond_disk;
 	/* About this many bytes of the repository only pass through it (tracker_room_pass). */
 	uint64_t passing;
-	int64_t repo_ns; /* The Unix time at which @repo was read. */
+	uint64_t restoring; /* see tracker_room_hold */
+	int64_t repo_ns;    /* The Unix time at which @repo was read. */
 	/* Why the last refresh of @repo failed; empty if it succeeded. */
 	char repo_error[STATUS_ERROR_MAX];
 	/* Kubo's multiaddresses, one per line. This must be the last field, because the function
@@ -449,6 +450,10 @@ int tracker_room_ask(struct tracker *tracker, uint64_t bytes, struct err *e);
  * repository whose disk pinfs can measure. Returns 0, -EAGAIN or -ENOSPC, as tracker_room_ask does.
  */
 int tracker_room_pass(struct tracker *tracker, uint64_t fetched, struct err *e);
+
+/* Sets how many @bytes a restore holds in Kubo for now, for which no version ends. It also has the
+ * size of the repository read again soon. */
+void tracker_room_hold(struct tracker *tracker, uint64_t bytes);
 
 /* Copies the path of the folder with Kubo's blocks to @ret. Returns false if that is unknown. */
 bool tracker_room_folder(struct tracker *tracker, struct path *ret);

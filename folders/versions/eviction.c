@@ -39,7 +39,8 @@ static bool is_short_of_space(struct cluster *cluster)
 		tracker_kubo(cluster->tracker, &kubo);
 	if (kubo.repo_ns == 0 || kubo.repo.storage_max == 0)
 		return false;
-	/* What a backup has fetched is garbage, for which no version ends. */
+	/* No version ends for what passes through Kubo to or from an archive. */
+	kubo.passing += kubo.restoring;
 	size = kubo.repo.repo_size -
 	       (kubo.passing < kubo.repo.repo_size ? kubo.passing : kubo.repo.repo_size);
 	if (kubo.repo.storage_max != KUBO_NO_LIMIT)

@@ -306,3 +306,76 @@ collects() {
 	make_present photos
 	becomes photos text:good
 }
+
+@test "the versions of a folder get one holder, and another one when that is lost" {
+	members=(1)
+	holders_start
+	share photos text:0
+	echo "1 photos" >"$M/status/copies"
+	for i in 1 2 3 4 5 6 7 8; do
+		change 1 photos "text:$i"
+	done
+	save_all
+	members=(1 2)
+	lose_all
+	cluster_start
+	wait_for 30 grep -q "$(peer_id 2)" "$M/health/metrics/freespace.json"
+	archive_do restore "$B"
+	holder=$(jq -r '.allocations[]' "$M/state/export" | sort -u)
+	[ "$(wc -w <<<"$holder")" = 1 ]
+
+	stage "the holder is lost"
+	wait_for 60 is_complete
+	wait_for 30 has_only_pins 1
+	lost=1 left=2
+	[ "$holder" = "$(peer_id 1)" ] || lost=2 left=1
+	pinfs_stop "$(mnt "$lost")"
+	empty_kubo 1
+	empty_kubo 2
+	M=$(mnt "$left")
+	wait_for 60 grep "^host$lost  *down" "$M/peers/list"
+	refused "Input/output error" archive_do heal "$B"
+	why_says peers/repin
+	[ "$(archive_value bytes_done)" = 0 ]
+	newest=$(present "$left" photos .cid)
+	archive_do restore "$snapshot/$newest"
+	counts "$left" "$newest"
+
+	stage "heal works after the advised command"
+	echo 1 >"$M/peers/repin"
+	archive_do heal "$B"
+	grep -x 3 "$M"/files/photos~versions/*/text
+}
+
+# bats test_tags=extended
+@test "a pin that is removed while a restore is busy returns with its content" {
+	members=(1)
+	holders_start
+	early=$(pin_noise early 100) late=$(pin_noise late 100)
+	save_all
+	rm "$M/pins/$early.json"
+	wait_for 30 collects "$early"
+	kill -STOP "$(<"$(repository 1).pid")"
+	archive_do restore "$B" 3>&- &
+	poll 30 grep "sending content" "$M/archive/result" && rm "$M/pins/$late.json" && damage 1 missing "$late"
+	kill -CONT "$(<"$(repository 1).pid")"
+	wait $!
+	[ "$(archive_value pins_added)" = 2 ]
+	is_intact 1 "$early" "$late"
+}
+
+# bats test_tags=extended
+@test "an earlier version that is restored by its CID stays for a week" {
+	members=(1)
+	holders_start
+	share photos text:first
+	first=$(store photos)
+	change 1 photos text:second
+	jq '.expire_at = (now + 1800 | todate)' "$M/pins/$first.json" >"$D/pin"
+	cp "$D/pin" "$M/pins/$first.json"
+	save_all
+	archive_do restore "$snapshot/$first"
+	jq -e '.expire_at | fromdate > now + 6 * 86400' "$M/pins/$first.json"
+	make_present photos
+	becomes photos text:first
+}

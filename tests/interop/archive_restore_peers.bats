@@ -242,14 +242,67 @@ lose_store() {
 	cid=$(pin_noise file 1000)
 	save_all
 	lose_all
-	limit=$(ipfs_on 2 config Datastore.StorageMax)
 	ipfs_on 2 config Datastore.StorageMax 1kB
 	timers archive_retry=200ms
 	start_on_demand
 	refused "Input/output error" archive_do restore "$B"
-	ipfs_on 2 config Datastore.StorageMax "$limit"
 	lists_missing "$cid"
 	why_says "host2: not enough space"
+}
+
+# limit_kubo BYTES: lets the Kubo of host 1 grow by that much.
+limit_kubo() {
+	kubo_on 1 "config?arg=Datastore.StorageMax&arg=$(($(kubo_on 1 repo/stat | jq .RepoSize) + $1))B"
+}
+
+# bats test_tags=extended
+@test "what many versions share is read once, also if it is damaged or does not fit" {
+	members=(1)
+	timers archive_retry=200ms
+	holders_start
+	noise "$F1/films/film" 12000000
+	for i in 1 2 3 4 5 6; do
+		change 1 films "text:$i"
+	done
+	save_all
+	lose_all
+	limit_kubo 6000000
+	holders_start
+	refused "Input/output error" archive_do restore "$B"
+	why_says Datastore.StorageMax
+	[ "$(archive_value bytes_done)" -lt 14000000 ]
+
+	stage "a damaged block"
+	printf 'bit rot!' | dd of="$(archive_largest_pack "$B")" bs=1 seek=1000000 conv=notrunc status=none
+	lose_all
+	rm "$(repository 1)/created-by-pinfs"
+	holders_start
+	refused "Input/output error" archive_do restore "$B"
+	[ "$(process_read "$(pid_of "$M")")" -lt 20000000 ]
+}
+
+# bats test_tags=extended
+@test "no version ends because content has passed through, and no hold stays with unpin_disable" {
+	cluster_start
+	share photos text:earlier
+	change 1 photos text:present
+	remote=$(pin_noise remote 4000000 '{"replication_factor_min":1,"replication_factor_max":1,"user_allocations":["host2"]}')
+	save_all
+	wait_for 30 has_only_pins 1
+	pinfs_stop "$M"
+	pinfs_stop "$M2"
+	kubo_on 1 repo/gc >/dev/null
+	empty_kubo 2
+	rm "$(repository 1)/created-by-pinfs" # Nobody collects its garbage.
+	limit_kubo 3000000
+	config_set "$(cfg 1)" '.ipfs_connector.ipfshttp.unpin_disable = true'
+	config_set "$(cfg 2)" '.ipfs_connector.ipfshttp.pin_timeout = "5s"'
+	cluster_start
+	archive_do heal "$B"
+	counts 2 "$remote"
+	wait_for 30 jq -e '.repo_size > .storage_max' "$M/ipfs/repo.json"
+	fails grep versions_evicted "$M/health/problems.json"
+	has_only_pins 1
 }
 
 # This test is the last one, because it leaves host 1 with a small disk.

@@ -226,3 +226,15 @@ is_over_limit() {
 	wait_for 30 grep versions_evicted "$M/health/problems.json"
 	kubo_on 1 'config?arg=Datastore.StorageMax&arg=10GB'
 }
+
+# bats test_tags=extended
+@test "thousands of pins that wait for content do not hold up a save" {
+	timers archive_patience=$((2 * PINFS_SLOW))s
+	cluster_start
+	remote=$(pin_elsewhere remote 1000)
+	batch_lines 4000 >"$D/batch"
+	cp "$D/batch" "$M/batch"
+	refused 'Input/output error' archive_do save "$B"
+	[ "$(archive_value pins_missing)" = 4000 ]
+	archive_do check "$(archive_value snapshot)/$remote"
+}

@@ -7,6 +7,9 @@ restoring_setup() {
 	skip_without_kubo
 	D=$BATS_TEST_TMPDIR M=$(mnt 1) M2=$(mnt 2) F1=$(files 1) F2=$(files 2) B=$(archive_folder)
 	lose_all
+	for n in "${members[@]}"; do
+		kubo_on "$n" 'config?arg=Datastore.StorageMax&arg=10GB' >/dev/null
+	done
 }
 
 restoring_log() {
