@@ -32,14 +32,20 @@ enum block_action {
 	BLOCK_DROP, /* Kubo has found it damaged, with a hash function that pinfs lacks. */
 };
 
+static void delay_nothing(void *arg, bool delays)
+{
+}
+
 int parcel_init(struct parcel *parcel, const struct archive_peer *peer, struct err *e)
 {
 	const struct kubo_config *config = cluster_options(peer->cluster)->kubo_config;
 	int r;
 
 	*parcel = (struct parcel){ .peer = peer,
-				   .upload.cluster = content_callbacks(peer->content),
+				   .callbacks = *content_callbacks(peer->content),
+				   .upload.cluster = &parcel->callbacks,
 				   .holds.folder = peer->job->spool_folder.s };
+	parcel->callbacks.delay_gc = delay_nothing;
 	r = blocking_kubo_init(&parcel->upload.kubo, config, &peer->job->is_cancelled);
 	parcel->upload.kubo.allows_big_blocks = true;
 	return r < 0 ? err_copy(e, r, &parcel->upload.kubo.error) : 0;
@@ -47,6 +53,7 @@ int parcel_init(struct parcel *parcel, const struct archive_peer *peer, struct e
 
 void parcel_deinit(struct parcel *parcel)
 {
+	upload_reset(&parcel->upload);
 	parcel_release(parcel);
 	blocking_kubo_deinit(&parcel->upload.kubo);
 	buf_deinit(&parcel->car);
@@ -78,24 +85,35 @@ static int examine_blocks(struct parcel *parcel)
 	return 0;
 }
 
-/* Uploads and pins the blocks. Returns 0, -ENOENT if Kubo lacks one afterwards, as after a
- * collection, or another -errno. */
-static int upload_blocks(struct parcel *parcel)
+static int upload_one(struct parcel *parcel, const struct car_block *block,
+		      enum block_action action)
+{
+	if (action == BLOCK_SEND)
+		return upload_block(&parcel->upload, &block->cid, block->p, block->n);
+	return action == BLOCK_KEEP ? upload_keep_block(&parcel->upload, &block->cid, block->n) : 0;
+}
+
+static int upload_again(struct parcel *parcel)
 {
 	struct pb_reader car = pb_reader_of(parcel->car.data, parcel->car.len);
-	struct upload *upload = &parcel->upload;
 	struct car_block block;
+	int r = examine_blocks(parcel);
+
+	for (const uint8_t *action = parcel->actions.data; r == 0 && car_next(&car, &block) == 1;
+	     action++)
+		r = upload_one(parcel, &block, *action);
+	return r;
+}
+
+/* Ends the upload, and pins its blocks. Returns 0, -ENOENT if Kubo lacks one afterwards, as after a
+ * collection, or another -errno. */
+static int hold_blocks(struct parcel *parcel)
+{
+	struct upload *upload = &parcel->upload;
 	struct hold hold;
 	struct cid held;
 	int r = spool_reserve(&parcel->holds, sizeof(hold));
 
-	for (const uint8_t *action = parcel->actions.data; r == 0 && car_next(&car, &block) == 1;
-	     action++) {
-		if (*action == BLOCK_SEND)
-			r = upload_block(upload, &block.cid, block.p, block.n);
-		else if (*action == BLOCK_KEEP)
-			r = upload_keep_block(upload, &block.cid, block.n);
-	}
 	if (r < 0)
 		return r;
 	r = upload_commit(upload, false, &hold);
@@ -111,16 +129,19 @@ static int upload_blocks(struct parcel *parcel)
 static int try_to_send(struct parcel *parcel, bool has_failed, struct err *e)
 {
 	struct upload *upload = &parcel->upload;
+	struct tracker *tracker = cluster_tracker(parcel->peer->cluster);
 	int r = 0;
 
-	while (r == 0 && tracker_is_collecting(cluster_tracker(parcel->peer->cluster)))
+	while (r == 0 && tracker_is_collecting(tracker))
 		r = archive_pause(parcel->peer, CHECK_MS, e);
 	if (r < 0)
 		return r;
-	upload->kubo.error.code = 0;
-	r = has_failed ? examine_blocks(parcel) : 0;
+	tracker_delay_gc(tracker, true);
+	r = has_failed ? upload_again(parcel) : parcel->upload_status;
 	if (r == 0)
-		r = upload_blocks(parcel);
+		r = hold_blocks(parcel);
+	tracker_delay_gc(tracker, false);
+	parcel->upload_status = 0;
 	if (r < 0)
 		*e = upload->kubo.error;
 	upload_reset(upload);
@@ -134,7 +155,6 @@ int parcel_send(struct parcel *parcel, struct err *e)
 
 	if (parcel->actions.len == 0)
 		return 0;
-	tracker_room_hold(cluster_tracker(parcel->peer->cluster), parcel->held_bytes);
 	r = try_to_send(parcel, false, &reason);
 	for (unsigned i = 1; i < ATTEMPTS_MAX && (r == -ENOENT || r == -EREMOTEIO); i++)
 		r = try_to_send(parcel, true, &reason);
@@ -146,7 +166,7 @@ int parcel_send(struct parcel *parcel, struct err *e)
 	archive_job_touch(parcel->peer->job);
 	buf_reset(&parcel->car);
 	buf_reset(&parcel->actions);
-	parcel->unsent_bytes = 0;
+	parcel->new_bytes = 0;
 	parcel->has_collected = false;
 	return 0;
 }
@@ -155,12 +175,11 @@ int parcel_send(struct parcel *parcel, struct err *e)
 static bool has_room(const struct parcel *parcel, uint64_t bytes)
 {
 	struct cluster *cluster = parcel->peer->cluster;
-	struct room room;
+	const struct room *room = &parcel->room;
 
-	if (!repo_space_measure(cluster_tracker(cluster), &room) ||
-	    room_for_pins(&room) >= (int64_t)bytes)
+	if (!parcel->has_measured || room_for_pins(room) >= (int64_t)bytes)
 		return true;
-	return room.disk_free >= room_floor(&room) + bytes &&
+	return room->disk_free >= room_floor(room) + bytes &&
 	       (parcel->is_repair ||
 		cluster_holds_no_copies(cluster, &cluster_options(cluster)->self));
 }
@@ -171,19 +190,25 @@ int parcel_put(struct parcel *parcel, const struct cid *cid, const void *data, s
 	const uint64_t bytes = is_in_kubo ? 0 : n + FILE_BYTES;
 	size_t hash_len;
 	const uint8_t *hash = cid_multihash(cid, &hash_len);
-	struct cid raw = { .len = (uint16_t)(2 + hash_len), .bytes = { 1, CODEC_RAW } };
+	const enum block_action action = is_in_kubo ? BLOCK_KEEP : BLOCK_SEND;
+	struct car_block raw = { { (uint16_t)(2 + hash_len), { 1, CODEC_RAW } }, data, n };
 
-	if (bytes > 0 && !has_room(parcel, parcel->unsent_bytes + bytes))
+	if (parcel->actions.len == 0)
+		parcel->has_measured =
+		    repo_space_measure(cluster_tracker(parcel->peer->cluster), &parcel->room);
+	if (bytes > 0 && !has_room(parcel, parcel->new_bytes + bytes))
 		return PARCEL_NO_ROOM;
 	/* Kubo stores a block under its hash alone, and would refuse a codec that it cannot decode.
 	 */
-	memcpy(raw.bytes + 2, hash, hash_len);
-	if (car_put_block(&parcel->car, &raw, data, n) < 0 ||
-	    buf_byte(&parcel->actions, is_in_kubo ? BLOCK_KEEP : BLOCK_SEND) < 0)
+	memcpy(raw.cid.bytes + 2, hash, hash_len);
+	if (car_put_block(&parcel->car, &raw.cid, data, n) < 0 ||
+	    buf_byte(&parcel->actions, (uint8_t)action) < 0)
 		return err_sys(e, -ENOMEM, "cannot collect the blocks for Kubo");
-	parcel->unsent_bytes += bytes;
+	parcel->new_bytes += bytes;
 	parcel->held_bytes += bytes;
-
+	tracker_room_hold(cluster_tracker(parcel->peer->cluster), parcel->held_bytes);
+	if (parcel->upload_status == 0)
+		parcel->upload_status = upload_one(parcel, &raw, action);
 	archive_job_count(parcel->peer->job, ARCHIVE_BYTES_DONE, is_in_kubo ? 0 : n);
 	return parcel->car.len < PARCEL_BYTES && parcel->actions.len < PARCEL_BLOCKS
 		   ? 0
@@ -248,8 +273,7 @@ void parcel_release(struct parcel *parcel)
 		cluster->release(cluster->arg, &parcel->last_released);
 	}
 	spool_deinit(&parcel->holds);
-	tracker_room_pass(tracker,
-			  parcel->held_bytes - parcel->unsent_bytes - parcel->staying_bytes, NULL);
+	tracker_room_pass(tracker, parcel->held_bytes - parcel->staying_bytes, NULL);
 	tracker_room_hold(tracker, 0);
 	parcel->held_bytes = parcel->staying_bytes = 0;
 }

@@ -1,7 +1,8 @@
 /*
- * Gives blocks to this peer's Kubo. They are collected in memory, and each *parcel* is then one
- * upload (content/upload.h), whose temporary pin, the *hold*, protects them from collections. So no
- * request to Kubo is open while the archive is read.
+ * Gives blocks to this peer's Kubo. Each *parcel* of them is one upload (content/upload.h), whose
+ * temporary pin, the *hold*, protects them from collections. Kubo stores a block while the next is
+ * read. The archive's disk can hang meanwhile, so the upload neither excludes nor delays
+ * collections. Its blocks stay in memory, and are sent again if one was lost.
  *
  * Invariant: after parcel_send, Kubo has each intact block that was put, until parcel_release. A
  * hold has a CID of its own, so its end removes no pin that anyone else has made.
@@ -11,6 +12,7 @@
 #pragma once
 
 #include "archive/peer/commands.h"
+#include "cluster/tracker/room.h"
 #include "content/upload.h"
 
 /* The result of parcel_put for a block that does not fit on Kubo's disk. */
@@ -18,8 +20,7 @@
 
 struct parcel {
 	const struct archive_peer *peer;
-	struct upload upload; /* Its client is free between the calls of this module. */
-	uint64_t held_bytes;  /* the space that the new blocks since parcel_release take */
+	uint64_t held_bytes; /* the space that the new blocks since parcel_release take */
 	/* The caller adds those of @held_bytes whose pins are allocated to this peer. */
 	uint64_t staying_bytes;
 	/* The caller sets this for the blocks of a damaged copy, which even a full peer takes. */
@@ -27,9 +28,14 @@ struct parcel {
 	bool has_dropped; /* Kubo has found a block damaged that pinfs cannot hash. */
 
 	/* private */
-	struct buf car;     /* the collected blocks, with the raw codec */
-	struct buf actions; /* an enum block_action for each of them, as a byte */
-	uint64_t unsent_bytes;
+	struct upload upload;
+	struct content_cluster callbacks; /* those of @upload */
+	int upload_status;                /* the first error of the running upload */
+	struct buf car;                   /* the collected blocks, with the raw codec */
+	struct buf actions;               /* an enum block_action for each of them, as a byte */
+	uint64_t new_bytes;               /* their part of @held_bytes */
+	bool has_measured;
+	struct room room;   /* Kubo's space before the first of them, if @has_measured */
 	struct spool holds; /* struct hold */
 	struct cid last_released;
 	bool has_collected; /* Nothing was sent since parcel_make_room. */
@@ -46,7 +52,7 @@ void parcel_deinit(struct parcel *parcel);
 int parcel_put(struct parcel *parcel, const struct cid *cid, const void *data, size_t n,
 	       bool is_in_kubo, struct err *e);
 
-/* Sends the collected blocks. Returns 0 or -errno. */
+/* Completes the upload of the blocks so far. Returns 0 or -errno. */
 int parcel_send(struct parcel *parcel, struct err *e);
 
 /* Returns whether the holds should end before further pins are supplied: they are many, or take

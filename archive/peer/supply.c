@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "archive/disk/proof.h"
+#include "cluster/context/options.h"
 #include "ipfs/kubo_damage.h"
 #include "ipfs/kubo_disk.h"
 #include "types/cid_block.h"
@@ -38,16 +39,23 @@ int supply_init(struct supply *supply, const struct archive_peer *peer, struct p
 
 	*supply = (struct supply){ .packs = packs, .steps.folder = peer->job->spool_folder.s };
 	supply->loose.folder = supply->steps.folder;
+	r = blocking_kubo_init(&supply->kubo, cluster_options(peer->cluster)->kubo_config,
+			       &peer->job->is_cancelled);
+	if (r < 0)
+		return err_copy(e, r, &supply->kubo.error);
+	supply->kubo.block_timeout_ms = FETCH_MS;
+	supply->has_repository =
+	    kubo_disk_find(supply->kubo.config, &supply->repository) == KUBO_DISK_RUNNING;
 	r = parcel_init(&supply->parcel, peer, e);
-	supply->parcel.upload.kubo.block_timeout_ms = FETCH_MS;
-	supply->has_repository = kubo_disk_find(supply->parcel.upload.kubo.config,
-						&supply->repository) == KUBO_DISK_RUNNING;
+	if (r < 0)
+		blocking_kubo_deinit(&supply->kubo);
 	return r;
 }
 
 void supply_deinit(struct supply *supply)
 {
 	parcel_deinit(&supply->parcel);
+	blocking_kubo_deinit(&supply->kubo);
 	packed_block_deinit(&supply->block);
 	spool_deinit(&supply->steps);
 	spool_deinit(&supply->loose);
@@ -79,7 +87,7 @@ static int read_from_kubo(struct supply *supply, const struct cid *cid, bool is_
 	if (!is_expected && packs_find(supply->packs, cid, NULL) &&
 	    kubo_damage_find(cid, NULL) == 0)
 		return -ENOENT;
-	r = blocking_kubo_get_local(&supply->parcel.upload.kubo, cid, &supply->block.data);
+	r = blocking_kubo_get_local(&supply->kubo, cid, &supply->block.data);
 	return r == -EREMOTEIO || r == -EFBIG ? -ENOENT : r;
 }
 
@@ -87,7 +95,7 @@ static int read_from_kubo(struct supply *supply, const struct cid *cid, bool is_
 static int find_block(struct supply *supply, const struct cid *cid, const struct step *step,
 		      struct err *e)
 {
-	struct blocking_kubo *kubo = &supply->parcel.upload.kubo;
+	struct blocking_kubo *kubo = &supply->kubo;
 	size_t n;
 	const uint8_t *known = cid_block(cid, &n);
 	bool is_wrong;
@@ -125,7 +133,7 @@ static bool find_links(struct supply *supply, const struct cid *cid, struct dag_
 
 	if (packed_block_links(&supply->block, cid, ret) == 0)
 		return true;
-	return blocking_kubo_get_as_cbor(&supply->parcel.upload.kubo, cid, list) == 0 &&
+	return blocking_kubo_get_as_cbor(&supply->kubo, cid, list) == 0 &&
 	       dag_links_begin(ret, CODEC_DAG_CBOR, list->data, list->len) == 0;
 }
 

@@ -28,6 +28,7 @@ struct supply {
 
 	/* private */
 	struct packs *packs;
+	struct blocking_kubo kubo;
 	bool has_repository; /* Kubo runs with @repository, whose files pinfs can read. */
 	struct path repository;
 	struct packed_block block;
