@@ -19,6 +19,10 @@
 #define TICK_MS 100
 /* Content is given up when no block has arrived for this time. */
 #define PATIENCE_MS timer_ms("archive_patience", 15000)
+/* If a holder has the content, the peer also needs time to replace a connection that delivers
+ * nothing (cluster/members/links_stall.h). It hears of the wait after SILENCE_MS. */
+#define HELD_PATIENCE_MS (2 * PATIENCE_MS)
+#define SILENCE_MS 1000
 /* A Kubo that has answered neither the tracker nor the save for this time is given up. */
 #define HANGING_MS (4 * PATIENCE_MS)
 #define ROOM_BYTES ((uint64_t)1 << 20) /* Kubo's space is checked after fetching this much. */
@@ -38,7 +42,8 @@ struct fetch {
 	struct walk_slot {
 		struct fetch *fetch;
 		struct kubo_call *call; /* NULL if the slot is free */
-		bool is_coming;         /* Its pin is ARCHIVE_COPY_COMING. */
+		enum archive_copy copy;
+		struct cid pin;
 	} slots[WALKS_MAX];
 	unsigned n_walks, n_fruitless;
 
@@ -81,8 +86,10 @@ static int receive_block(struct kubo_walk_sink *sink, const struct cid *cid, con
 
 	if (fetch->status == 0)
 		fetch->status = archive_save_put(fetch->save, cid, data, n, links, fetch->error);
-	if (fetch->reach == ARCHIVE_FROM_PEERS)
+	if (fetch->reach == ARCHIVE_FROM_PEERS) {
 		fetch->fetched += n;
+		tracker_note_awaited(fetch->tracker, NULL, 0);
+	}
 	fetch->answered_ms = clock_mono_ms();
 	uv_update_time(&fetch->loop);
 	return fetch->status;
@@ -104,7 +111,7 @@ static void on_walked(void *arg, int status, struct kubo_walk_result *result, co
 
 	slot->call = NULL;
 	fetch->n_walks--;
-	if (slot->is_coming)
+	if (slot->copy == ARCHIVE_COPY_COMING)
 		fetch->n_fruitless =
 		    result->bytes == 0 && result->n_bad > 0 ? fetch->n_fruitless + 1 : 0;
 	if (status == 0 && result->n_bad == 0)
@@ -147,13 +154,15 @@ static bool is_worth_a_walk(const struct fetch *fetch, enum archive_copy copy)
 	return copy == ARCHIVE_COPY_WHOLE || copy == ARCHIVE_COPY_PARTIAL;
 }
 
-static int start_walk(struct fetch *fetch, const struct cid *root, enum archive_copy copy)
+static int start_walk(struct fetch *fetch, size_t index)
 {
+	const enum archive_copy copy = fetch->copies[index];
+	const int64_t patience_ms = copy == ARCHIVE_COPY_WHOLE ? HELD_PATIENCE_MS : PATIENCE_MS;
 	const struct kubo_walk_options opt = {
 		.purpose = KUBO_WALK_COPY,
-		.tree = { .root = root, .gives_repeats = true },
+		.tree = { .root = &fetch->roots[index], .gives_repeats = true },
 		.repository = fetch->has_repository ? &fetch->repository : NULL,
-		.patience_ms = fetch->reach == ARCHIVE_FROM_PEERS ? PATIENCE_MS : 0,
+		.patience_ms = fetch->reach == ARCHIVE_FROM_PEERS ? patience_ms : 0,
 		.sink = &fetch->sink,
 		.reads_only_files = fetch->reach == ARCHIVE_FROM_FILES,
 	};
@@ -163,7 +172,8 @@ static int start_walk(struct fetch *fetch, const struct cid *root, enum archive_
 	while (slot->call)
 		slot++;
 	slot->fetch = fetch;
-	slot->is_coming = copy == ARCHIVE_COPY_COMING;
+	slot->copy = copy;
+	cid_copy(&slot->pin, &fetch->pins[index]);
 	r = kubo_walk(fetch->kubo, &opt, on_walked, slot, &slot->call);
 	fetch->n_walks += r == 0;
 	return r < 0 ? err_sys(fetch->error, r, "cannot read a pin") : fetch->status;
@@ -181,7 +191,7 @@ static int start_walks(struct fetch *fetch)
 			return r;
 		fetch->n_started++;
 		if (is_worth_a_walk(fetch, fetch->copies[next]))
-			r = start_walk(fetch, &fetch->roots[next], fetch->copies[next]);
+			r = start_walk(fetch, next);
 		if (r < 0)
 			return r;
 	}
@@ -217,6 +227,23 @@ static void check_room(struct fetch *fetch)
 	fetch->is_paused = pauses;
 }
 
+/* Names some of the waiting pins, first those that a holder has. */
+static void report_silence(struct fetch *fetch)
+{
+	static const enum archive_copy order[] = { ARCHIVE_COPY_WHOLE, ARCHIVE_COPY_PARTIAL };
+	struct cid pins[TRACKER_AWAITED_MAX];
+	size_t n = 0;
+
+	if (clock_mono_ms() - fetch->sink.active_ms < SILENCE_MS)
+		return;
+	for (size_t rank = 0; rank < ARRAY_LEN(order); rank++)
+		for (size_t i = 0; i < WALKS_MAX && n < ARRAY_LEN(pins); i++)
+			if (fetch->slots[i].call && fetch->slots[i].copy == order[rank])
+				cid_copy(&pins[n++], &fetch->slots[i].pin);
+	if (n > 0)
+		tracker_note_awaited(fetch->tracker, pins, n);
+}
+
 static void check_kubo(struct fetch *fetch)
 {
 	struct tracker_kubo kubo;
@@ -224,8 +251,10 @@ static void check_kubo(struct fetch *fetch)
 	fetch->is_check_due = false;
 	if (fetch->reach == ARCHIVE_FROM_FILES)
 		return;
-	if (fetch->reach == ARCHIVE_FROM_PEERS)
+	if (fetch->reach == ARCHIVE_FROM_PEERS) {
 		check_room(fetch);
+		report_silence(fetch);
+	}
 	tracker_kubo(fetch->tracker, &kubo);
 	if (kubo.up && !kubo.hangs)
 		fetch->answered_ms = clock_mono_ms();

@@ -15,6 +15,8 @@
 #define STALL_FETCHING_MS 10000 /* Replaces STALL_MS once content arrives, for slow sources. */
 #define RATE_MS 5000            /* The rate of a transfer is an average over about this time. */
 #define SLOW_MS 1000            /* A pin/ls that takes longer can mean that Kubo is overloaded. */
+/* The pins of tracker_note_awaited count for this time. */
+#define AWAITED_MS 120000
 
 void ops_init(struct tracker *tracker)
 {
@@ -510,7 +512,21 @@ void tracker_restart_fetch(struct tracker *tracker, const struct cid *cid)
 			restart_if_fetching(op);
 }
 
-size_t tracker_stalled_pins(const struct tracker *tracker, int64_t ms, size_t skip, struct cid *ret,
+void tracker_note_awaited(struct tracker *tracker, const struct cid *cids, size_t n)
+{
+	struct tracker_awaited *awaited = &tracker->awaited;
+	const int64_t now = clock_mono_ms();
+
+	pthread_mutex_lock(&tracker->lock);
+	if (awaited->n == 0 || now >= awaited->until_ms)
+		awaited->since_ms = now;
+	awaited->until_ms = now + AWAITED_MS;
+	for (awaited->n = 0; awaited->n < n && awaited->n < TRACKER_AWAITED_MAX; awaited->n++)
+		cid_copy(&awaited->cids[awaited->n], &cids[awaited->n]);
+	pthread_mutex_unlock(&tracker->lock);
+}
+
+size_t tracker_stalled_pins(struct tracker *tracker, int64_t ms, size_t skip, struct cid *ret,
 			    size_t max)
 {
 	const int64_t now = clock_mono_ms();
@@ -524,5 +540,10 @@ size_t tracker_stalled_pins(const struct tracker *tracker, int64_t ms, size_t sk
 		else if (n < max)
 			cid_copy(&ret[n++], &op->cid);
 	}
+	pthread_mutex_lock(&tracker->lock);
+	if (now < tracker->awaited.until_ms && now - tracker->awaited.since_ms >= ms)
+		for (size_t i = skip; i < tracker->awaited.n && n < max; i++)
+			cid_copy(&ret[n++], &tracker->awaited.cids[i]);
+	pthread_mutex_unlock(&tracker->lock);
 	return n;
 }

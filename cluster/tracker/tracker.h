@@ -212,9 +212,17 @@ int tracker_next_pinning(struct tracker *tracker, uint64_t after, uint64_t *ret_
  * were made by writing to files/, because their content comes from members of the cluster. */
 bool tracker_pins_wait(struct tracker *tracker);
 
+/* The most pins of tracker_note_awaited. */
+#define TRACKER_AWAITED_MAX 8
+
+/* Records that another user of Kubo, such as a save, gets no content for these @n pins, or with 0,
+ * that content arrives again. They count as stalled pins for two minutes after the last call, so
+ * that a connection is also mended for the next attempt. Any thread may call it. */
+void tracker_note_awaited(struct tracker *tracker, const struct cid *cids, size_t n);
+
 /* Lists the pins that Kubo is fetching and that have made no progress for @ms. Skips the first
  * @skip of them, copies the CIDs of at most @max to @ret, and returns the number of those CIDs. */
-size_t tracker_stalled_pins(const struct tracker *tracker, int64_t ms, size_t skip, struct cid *ret,
+size_t tracker_stalled_pins(struct tracker *tracker, int64_t ms, size_t skip, struct cid *ret,
 			    size_t max);
 
 /* Returns NULL if this peer may unpin in Kubo. With the setting unpin_disable, returns the error

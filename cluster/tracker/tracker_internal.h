@@ -45,6 +45,13 @@ struct tracker {
 	/* Kubo's disk has failed to write, and no scrub has followed, so Kubo may pin trees that
 	 * lack blocks. scrub.c sets it, and any thread may read it. */
 	atomic_bool doubts_disk;
+	/* The pins of tracker_note_awaited, with the monotonic times between which they count.
+	 * @lock protects them. */
+	struct tracker_awaited {
+		struct cid cids[TRACKER_AWAITED_MAX];
+		size_t n;
+		int64_t since_ms, until_ms;
+	} awaited;
 
 	struct tracker_runtime runtime;
 	struct tracker_ops ops;

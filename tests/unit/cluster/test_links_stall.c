@@ -93,6 +93,8 @@ static void tick(struct fix *f)
 {
 	list_each_entry (struct op, op, &f->cluster->tracker->ops.running, link)
 		op->progress_ms -= 1000;
+	f->cluster->tracker->awaited.since_ms -= 1000;
+	f->cluster->tracker->awaited.until_ms -= 1000;
 	list_each_entry (struct member_link, link, &f->cluster->links->all, item) {
 		link->called_ms = 0;
 		if (link->stall.due_ms != 0)
@@ -140,6 +142,26 @@ TEST_WITH(a_silent_member_that_has_a_waiting_pin_gets_a_new_connection, fix_setu
 	f->cluster->links->poll_ms = 0;
 	tick(f);
 	assert_int_equal(dials + 1, kubo_fake_calls(f->kubo, KUBO_FAKE_CONNECT));
+}
+
+TEST_WITH(a_pin_that_a_save_awaits_counts_until_content_arrives_or_for_two_minutes, fix_setup,
+	  fix_teardown)
+{
+	struct fix *f = *state;
+	unsigned before;
+	struct cid cid;
+
+	meet(f, &f->friend, true);
+	store_fix_cid(1, &cid);
+	tracker_note_awaited(f->cluster->tracker, &cid, 1);
+	assert_disconnects_after(f, 11);
+	tracker_note_awaited(f->cluster->tracker, NULL, 0);
+	before = disconnections(f);
+	pass(f, 30, 0, 1);
+	tracker_note_awaited(f->cluster->tracker, &cid, 1);
+	pass(f, 120, 0, NO_PIN);
+	pass(f, 30, 0, 1);
+	assert_int_equal(before, disconnections(f));
 }
 
 TEST_WITH(the_pause_between_new_connections_doubles_up_to_a_limit, fix_setup, fix_teardown)
