@@ -409,6 +409,8 @@ void archive_problems(struct archive *archive, struct problems *problems)
 		problems_add_fact(problems, fact_flag("interrupted", true));
 	else
 		problems_add_fact(problems, fact_text("reason", strerror(-saves.status)));
+	if (saves.status == -ENODATA)
+		problems_add_fact(problems, fact_flag("lacks_pins", true));
 	if (saves.complete_ms > 0)
 		problems_add_fact(problems,
 				  fact_time("last_complete", saves.complete_ms * 1000000));

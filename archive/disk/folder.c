@@ -168,6 +168,13 @@ int archive_folder_find(struct archive_folder *folder, struct archive_job *job, 
 	*folder = (struct archive_folder){ .job = job, .lock = -1 };
 	archive_job_step(job, "reading the archive");
 	r = archive_place_find(job, &folder->path, folder->chosen, &folder->selection, e);
+	if (r == -ENOENT && rules[job->command].chooses &&
+	    ON_DISK(job, path_has(folder->path.s, PACKS_FOLDER)))
+		return err_set(
+		    e, r,
+		    "the archive %.200s has no snapshot '%.100s'; ls lists its snapshots, and the "
+		    "path of one folder or pin is ARCHIVE/TIME.car/NAME",
+		    folder->path.s, folder->chosen);
 	if (r < 0)
 		return r;
 	if (folder->chosen[0] && !(rules[job->command].chooses && is_snapshot_name(folder->chosen)))

@@ -12,8 +12,8 @@
 #define STALL_MS timer_ms("archive_stall", 300000)
 #define PAUSE_MIN_MS 50
 #define PAUSE_MAX_MS 2000
-#define PAUSE_SHARE                                                                                \
-	8 /* A pause is so many times as long as its question, which burdens the holders. */
+/* A pause is so many times as long as its question, which burdens the holders. */
+#define PAUSE_SHARE 8
 
 struct awaited {
 	size_t text_at;

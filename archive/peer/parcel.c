@@ -12,9 +12,8 @@
 #include "types/cid_block.h"
 #include "util/clock.h"
 
-#define PARCEL_BYTES                                                                               \
-	((size_t)26 << 20) /* With the largest block, the buffer stays below 32 MiB.               \
-			    */
+/* With the largest block, the buffer stays below 32 MiB. */
+#define PARCEL_BYTES ((size_t)26 << 20)
 #define PARCEL_BLOCKS 2048 /* The hold is then one block. */
 #define FILE_BYTES 4096    /* what a block takes on a disk beyond its size */
 #define CROWDED_HOLDS 4096

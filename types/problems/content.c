@@ -159,8 +159,9 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		"interrupted}was interrupted{end}{if reason}has failed ({reason}){end}{if "
 		"last_complete}; the last complete one was at {last_complete}{end}",
 		{ { ". ",
-		    "Save again with `echo FOLDER > archive/save`; if that fails, archive/result "
-		    "says why" },
+		    "{if lacks_pins}If the cluster has lost its pins, first bring them back with `echo "
+		    "FOLDER > archive/restore`. {end}Save again with `echo FOLDER > archive/save`; if "
+		    "that fails, archive/result says why" },
 		  { ". ", "If you do not need that backup, end this report with: {command}",
 		    DISMISSES("save_failed") } },
 	},

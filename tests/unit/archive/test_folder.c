@@ -198,3 +198,11 @@ ARCHIVE_TEST(a_sharded_pin_is_selected_with_its_parts_also_after_a_rename)
 	assert_run(f, ARCHIVE_CHECK, 0);
 	assert_counter(f, ARCHIVE_PINS_DONE, 6);
 }
+
+ARCHIVE_TEST(a_name_without_its_snapshot_is_refused_with_the_form_of_the_path)
+{
+	model_pin_file(f, "photos", 1, 100);
+	fixture_save(f);
+	assert_run_at(f, ARCHIVE_CHECK, path_in(f->folder.s, "photos").s, -ENOENT);
+	assert_non_null(strstr(f->error.msg, "ARCHIVE/TIME.car/NAME"));
+}
