@@ -340,6 +340,18 @@ int kubo_walk(struct kubo *k, const struct kubo_walk_options *opt, kubo_walk_don
 	return -ENOSYS;
 }
 
+int kubo_block_get_as_cbor(struct kubo *k, const struct cid *cid, kubo_data_done done, void *arg,
+			   struct kubo_call **ret_call)
+{
+	return -ENOSYS;
+}
+
+int kubo_pin_rm(struct kubo *k, const struct cid *cid, kubo_done done, void *arg,
+		struct kubo_call **ret_call)
+{
+	return -ENOSYS;
+}
+
 int kubo_pin_root(struct kubo *k, const struct cid *cid, int64_t patience_ms, kubo_done done,
 		  void *arg, struct kubo_call **ret_call)
 {
