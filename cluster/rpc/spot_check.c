@@ -205,7 +205,8 @@ static void on_ids(void *arg, struct survey_peer *peers, size_t n)
 	for (size_t i = 0; i < n; i++) {
 		struct finding *finding = find(&check->found, &peers[i].peer);
 
-		finding->facts.is_silent = !finding->has_shown_kubo;
+		if (finding)
+			finding->facts.is_silent = !finding->has_shown_kubo;
 	}
 	end_survey(check);
 }
