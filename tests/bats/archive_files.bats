@@ -186,7 +186,8 @@ reported() {
 }
 
 @test "if the disk of the archive hangs, the mount works, and Ctrl-C and a stop end the command" {
-	start
+	# The search for leaks at the exit must suspend each thread, which one that waits for the disk prevents.
+	ASAN_OPTIONS=${ASAN_OPTIONS:-}:detect_leaks=0 start
 	disk_hangs
 	save_begins "$hanging"
 	pin two

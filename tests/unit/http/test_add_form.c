@@ -179,7 +179,7 @@ static int feed_car(struct add_form *f, const char *car, size_t n, size_t step, 
 	int r;
 
 	assert_int_equal(add_form_init(f, TYPE, true, false, e), 0);
-	buf_str(&form, FILE("a", "") + 2);
+	buf_str(&form, &FILE("a", "")[2]);
 	buf_append(&form, car, n);
 	buf_str(&form, END);
 	r = feed(f, (char *)form.data, form.len, step, out, e);
