@@ -16,6 +16,7 @@ void tracker_room_state(struct tracker *tracker, struct tracker_room *ret)
 	const struct repo_space *space = &tracker->space;
 	const int64_t lacked_ms = atomic_load(&space->lacked_ms);
 
+	pthread_mutex_lock(&tracker->lock); /* tracker_room_pass changes the state on any thread. */
 	*ret = (struct tracker_room){
 		.is_guarded = space->state.guarded,
 		.user_waits = lacked_ms != 0 && clock_mono_ms() < lacked_ms + USER_WAITS_MS,
@@ -25,6 +26,7 @@ void tracker_room_state(struct tracker *tracker, struct tracker_room *ret)
 		.n_collections = space->gc.n_ended,
 		.n_refusals = space->n_refusals,
 	};
+	pthread_mutex_unlock(&tracker->lock);
 }
 
 uint64_t tracker_room_capacity(struct tracker *tracker)
