@@ -10,6 +10,7 @@
 #include "cluster/tracker/tracker.h"
 #include "types/car.h"
 #include "types/cid_block.h"
+#include "types/dag_links.h"
 #include "util/clock.h"
 
 /* With the largest block, the buffer stays below 32 MiB. */
@@ -187,10 +188,8 @@ int parcel_put(struct parcel *parcel, const struct cid *cid, const void *data, s
 	       bool is_in_kubo, struct err *e)
 {
 	const uint64_t bytes = is_in_kubo ? 0 : n + FILE_BYTES;
-	size_t hash_len;
-	const uint8_t *hash = cid_multihash(cid, &hash_len);
 	const enum block_action action = is_in_kubo ? BLOCK_KEEP : BLOCK_SEND;
-	struct car_block raw = { { (uint16_t)(2 + hash_len), { 1, CODEC_RAW } }, data, n };
+	struct car_block raw = { .p = data, .n = n };
 
 	if (parcel->actions.len == 0)
 		parcel->has_measured =
@@ -199,7 +198,8 @@ int parcel_put(struct parcel *parcel, const struct cid *cid, const void *data, s
 		return PARCEL_NO_ROOM;
 	/* Kubo stores a block under its hash alone, and would refuse a codec that it cannot decode.
 	 */
-	memcpy(raw.cid.bytes + 2, hash, hash_len);
+	cid_copy(&raw.cid, cid);
+	dag_links_exclude(&raw.cid);
 	if (car_put_block(&parcel->car, &raw.cid, data, n) < 0 ||
 	    buf_byte(&parcel->actions, (uint8_t)action) < 0)
 		return err_sys(e, -ENOMEM, "cannot collect the blocks for Kubo");
