@@ -315,7 +315,7 @@ static void on_posted(struct mbox_msg *msg)
 {
 	struct archive_request *rq = container_of(msg, struct archive_request, msg);
 
-	watch_job(rq->archive); /* Its user may have given up since the timer last fired. */
+	watch_job(rq->archive); /* Its user may have cancelled since the timer last fired. */
 	admit(rq->archive, rq);
 }
 

@@ -43,7 +43,7 @@ enum archive_state {
 /* The numbers of the result. job.c has their keys. */
 enum archive_counter {
 	ARCHIVE_PINS,            /* the pins that the command is about */
-	ARCHIVE_PINS_DONE,       /* those that it has dealt with so far */
+	ARCHIVE_PINS_DONE,       /* the pins that it has finished so far */
 	ARCHIVE_PINS_MISSING,    /* Only archive_job_add_missing counts these. */
 	ARCHIVE_PINS_ADDED,      /* the pins that a restore has added to the pinset */
 	ARCHIVE_PINS_EXPIRED,    /* the pins that a restore has skipped, since they have expired */

@@ -21,7 +21,7 @@
 
 /* A block in a pack. */
 struct pack_entry {
-	uint32_t offset, size; /* of the block itself, without its prefix */
+	uint32_t offset, size; /* They exclude the prefix of the block. */
 	bool has_links;
 	struct cid cid;
 };

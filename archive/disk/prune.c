@@ -23,7 +23,7 @@ struct usage {
 	bool is_rewritten;
 	enum pack_kind kind;
 	uint64_t listed;  /* all its blocks */
-	uint64_t reached; /* those that a snapshot reaches */
+	uint64_t reached; /* the blocks that a snapshot reaches */
 	uint64_t kept;    /* those whose chosen copy is here */
 };
 

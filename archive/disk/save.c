@@ -168,7 +168,7 @@ static int copy_from(struct archive_save *save, enum archive_reach reach, struct
 	return r < 0 ? r : prove_wanted(save, e);
 }
 
-/* Copies what the pins of the dump lack. Those that stay incomplete are then the wanted ones. */
+/* Copies what the pins of the dump lack. Incomplete pins remain in save->wanted. */
 static int copy_content(struct archive_save *save, struct err *e)
 {
 	int r = want_all(save, e);

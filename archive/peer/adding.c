@@ -153,7 +153,7 @@ struct filling {
 	struct store_txn *txn;
 	struct cluster_item *items;
 	size_t n_items;
-	struct pin stored, pin, sibling; /* of the pin in question */
+	struct pin stored, pin, sibling; /* They belong to the item that is being filled. */
 };
 
 static bool is_sibling(const struct filling *filling, const struct pin *other)

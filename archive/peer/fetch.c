@@ -17,13 +17,13 @@
  * are skipped. Each would cost a share of PATIENCE_MS. */
 #define FRUITLESS_MAX 256
 #define TICK_MS 100
-/* Content is given up when no block has arrived for this time. */
+/* A fetch times out when no block has arrived for this time. */
 #define PATIENCE_MS timer_ms("archive_patience", 15000)
 /* If a holder has the content, the peer also needs time to replace a connection that delivers
  * nothing (cluster/members/links_stall.h). It hears of the wait after SILENCE_MS. */
 #define HELD_PATIENCE_MS (2 * PATIENCE_MS)
 #define SILENCE_MS 1000
-/* A Kubo that has answered neither the tracker nor the save for this time is given up. */
+/* The walks end if Kubo has answered neither the tracker nor the save for this time. */
 #define HANGING_MS (4 * PATIENCE_MS)
 #define ROOM_BYTES ((uint64_t)1 << 20) /* Kubo's space is checked after fetching this much. */
 

@@ -27,7 +27,7 @@ struct selection {
 	struct spool present, earlier;
 	struct pin pin; /* the pin in question */
 	struct buf line;
-	/* Of a chosen name or CID, the latest earlier version, and when it was stored. */
+	/* The latest earlier version of a chosen name or CID, and when it was stored. */
 	struct pin latest;
 	int64_t latest_time;
 };

@@ -19,7 +19,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
 struct reading {
 	struct packs *packs;
 	struct packed_block block;
-	uint64_t end; /* of the previous block */
+	uint64_t end; /* The previous block ends here. */
 };
 
 static int read_entry(void *arg, uint32_t pack, const struct pack_entry *entry, struct err *e)
