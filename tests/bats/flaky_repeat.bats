@@ -30,6 +30,17 @@ inner() {
 	[ "${lines[0]}" = 1..1 ]
 }
 
+@test "a wait in the browser can miss its deadline, but an exception of the page fails the run" {
+	command -v chromium >/dev/null || skip "chromium is not installed"
+	local browse='load "$project/tests/bats/lib/http"; PINFS_SLOW=0 python3 "$project/tests/bats/lib/browse.py" "$(api_url)" "$BATS_TEST_TMPDIR/chromium"'
+	journey waits "$browse <<<'check false'"
+	run -0 late_tests "$log"
+	[ "$output" = waits ]
+	journey throws "$browse <<<'check reportError(new Error())'"
+	grep -F 'not shown: ' "$log"
+	run -1 late_tests "$log"
+}
+
 @test "a file that hangs is repeated as a whole" {
 	inner_deadline=3 journey hangs 'sleep 600'
 	run -0 late_tests "$log"

@@ -51,6 +51,7 @@ KEYS = {'Tab': (9, ''), 'Enter': (13, '\r'), 'Escape': (27, ''), 'Space': (32, '
         'ArrowUp': (38, ''), 'ArrowRight': (39, ''), 'ArrowDown': (40, ''), 'End': (35, ''), 'Home': (36, '')}
 PROGRAM = os.environ.get('JOURNEY_BROWSER') or shutil.which('chromium-headless-shell') or 'chromium'
 PATIENCE_S = 10 * float(os.environ.get('PINFS_SLOW', 1))
+MISSED_DEADLINE = 124 # This is the exit status of timeout(1), by which tests/lib/flaky.sh knows a missed deadline.
 # Hides the events of the next click from the page unless they hit this element. endMissedClick() tells whether it has missed.
 GUARD_CLICK = '''function () {
     const element = this instanceof Element ? this : this.parentElement;
@@ -184,7 +185,7 @@ class Browser:
             if time.monotonic() > end:
                 print(f'not shown: {what}', *self.console, *self.exceptions, sep='\n', file=sys.stderr, flush=True)
                 self.tree('')
-                sys.exit(1)
+                sys.exit(1 if self.exceptions else MISSED_DEADLINE)
             time.sleep(0.1)
         return result
 
