@@ -87,6 +87,8 @@ static const struct http_route routes[] = {
 	{ "POST", "/web/files/rewind/check?time", web_post_rewind_check, HTTP_BACKUP },
 	{ "POST", "/web/files/remove?path", web_post_remove, HTTP_CHANGES, FILES_BODY_MAX },
 	{ "POST", "/web/files/restore?path", web_post_restore, HTTP_CHANGES },
+	{ "POST", "/web/files/restore/names?path", web_post_restore_names, HTTP_CHANGES,
+	  FILES_BODY_MAX },
 	{ "POST", "/web/files/resolve?path|keep", web_post_resolve, HTTP_CHANGES },
 	{ "POST", "/web/invitation", web_post_invitation },
 	{ "GET", "/web/sharing", web_get_sharing },

@@ -225,6 +225,44 @@ void web_post_restore(struct http_request *rq)
 	job_start(rq, restore_path);
 }
 
+static int restore_name(struct client *client, const char *folder, const char *name,
+			struct buf *undo)
+{
+	const size_t savepoint = client_savepoint(client);
+	struct buf source = BUF_INIT(0), path = BUF_INIT(0);
+	int r = buf_printf(&source, "%s/%s%c", folder, name, 0);
+
+	if (r == 0)
+		r = client_restore(client, (const char *)source.data, &path, undo);
+	client_release(client, savepoint);
+	buf_deinit(&path);
+	buf_deinit(&source);
+	return r;
+}
+
+static int restore_names(struct job *job)
+{
+	struct buf folder = BUF_INIT(0), names = BUF_INIT(0), undo = BUF_INIT(0);
+	int r = files_read_path(job, "path", &folder);
+
+	if (r == 0)
+		r = files_read_names(job, &names);
+	buf_each_text (name, &names)
+		if (r == 0)
+			r = restore_name(&job->client, (const char *)folder.data, name, &undo);
+	if (r == 0)
+		r = reply_undo(job, &undo);
+	buf_deinit(&undo);
+	buf_deinit(&names);
+	buf_deinit(&folder);
+	return r;
+}
+
+void web_post_restore_names(struct http_request *rq)
+{
+	job_start(rq, restore_names);
+}
+
 static int resolve_conflict(struct job *job)
 {
 	const char *keep = http_query_given(&job->query, "keep", "");

@@ -7,6 +7,7 @@ import { count, listed, number } from './words.js';
 
 const NAME_BYTES_MAX = 255;
 const REPORT_MS = 3000;
+const RESTORED_AT_ONCE = 100; // The peer syncs each name, so more would delay the report of progress on a slow disk.
 const UNASKED_MAX = 100; // names that are deleted without a question
 
 /** Sends a change, and lets the views show it. */
@@ -26,22 +27,38 @@ export function undoButton(action) {
 	});
 }
 
-/** Calls @action for one item after the other. If that takes long, a message shows the progress. */
-export async function inTurn(items, action) {
+/**
+ * Calls @action for one of the @steps after the other. If that takes long, a message shows the progress. @itemsOf returns how
+ * many items a step changes.
+ */
+export async function inTurn(steps, action, itemsOf = () => 1) {
+	const total = steps.reduce((sum, step) => sum + itemsOf(step), 0);
 	let reported = Date.now();
+	let done = 0;
 
-	for (const [done, item] of items.entries()) {
+	for (const step of steps) {
 		if (Date.now() - reported > REPORT_MS) {
 			reported = Date.now();
-			say(`${number(done)} of ${count(items.length, 'item')} are done. Keep this page open.`);
+			say(`${number(done)} of ${count(total, 'item')} are done. Keep this page open.`);
 		}
-		await action(item);
+		await action(step);
+		done += itemsOf(step);
 	}
 }
 
-/** Undoes a change for which the peer has named these paths in earlier versions. */
+/** Undoes a change for which the peer has named these paths in earlier versions. Paths in one folder share their requests. */
 export function bringBack(paths) {
-	return inTurn(paths, (path) => post('restore', path));
+	const requests = [];
+
+	for (const path of paths) {
+		const last = requests.at(-1);
+
+		if (last?.folder === parentOf(path) && last.names.length < RESTORED_AT_ONCE)
+			last.names.push(lastName(path));
+		else
+			requests.push({ folder: parentOf(path), names: [lastName(path)] });
+	}
+	return inTurn(requests, ({ folder, names }) => post('restore/names', folder, {}, names), ({ names }) => names.length);
 }
 
 /**

@@ -14,7 +14,8 @@ const kinds = {
 	},
 	Copy: {
 		route: 'copy', past: 'Copied',
-		undo: (from, to, pairs) => inTurn(batches(pairs.map(([, fresh]) => fresh)), (names) => post('remove', to, {}, names)),
+		undo: (from, to, pairs) => inTurn(batches(pairs.map(([, fresh]) => fresh)), (names) => post('remove', to, {}, names),
+			(names) => names.length),
 	},
 };
 

@@ -166,6 +166,10 @@ void web_post_remove(struct http_request *rq);
  * The content of SUBPATH in that version replaces files/NAME/SUBPATH. */
 void web_post_restore(struct http_request *rq);
 
+/* Handles POST /web/files/restore/names: does the same for each entry of the folder "path" that the
+ * body names, and stops at the first failure. */
+void web_post_restore_names(struct http_request *rq);
+
 /* Handles POST /web/files/resolve: resolves a conflict between the changes of two peers, by keeping
  * either the conflict copy or the original. */
 void web_post_resolve(struct http_request *rq);

@@ -251,6 +251,23 @@ start_upload() {
 	api GET /web/files/removed | jq -e 'all(.removed[]; .name != "tree")'
 }
 
+@test "one request restores many names of a folder, up to the first one that fails" {
+	local version reply
+	mkdir "$F/many"
+	echo old | tee "$F"/many/{a,b,c,100%}
+	version=$(files POST remove many -d '["a", "b", "c", "100%25"]' | jq -er '.undo[0] | rtrimstr("/a")')
+	put many/a new
+	reply=$(answers 200 POST restore/names "$version" -d '["a", "100%25"]')
+	has_text "$F/many/a" old
+	has_text "$F/many/100%" old
+	restore_all "$reply"
+	has_text "$F/many/a" new
+	answers 400 POST restore/names "$version" -d '["c", "../c"]'
+	answers 400 POST restore/names many -d '["a"]'
+	answers 404 POST restore/names "$version" -d '["b", "none", "c"]'
+	[ "$(cd "$F/many" && echo *)" = '100% a b' ]
+}
+
 @test "a database is restored together with its journals, and a text with such a name is not" {
 	put base/data.db old
 	put base/data.db-journal journal

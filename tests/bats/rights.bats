@@ -333,6 +333,7 @@ present() {
 	[ "$(request writer "${upload[@]}" '/web/files/content?path=guest/sub/file' -d 1)" = 200 ]
 	[ "$(person owner stat -c %a "$F"/guest/sub{,/file} | xargs)" = '775 664' ]
 	[ "$(request writer POST restapi /web/files/remove -d '["guest"]')" = 200 ]
+	[ "$(request reader POST restapi '/web/files/restore/names?path=guest~versions' -d '["any"]')" = 403 ]
 	[ "$(person owner jq -r 'select(.after.name == "guest").uid' "$M/audit" | sort -u)" = "$(id -u writer)" ]
 }
 
