@@ -143,6 +143,8 @@ static void give_up(struct step *step, int status, const struct err *e)
 		return;
 	}
 	if (call->opt.sink) {
+		if (e && status != -ENOENT && status != -ETIMEDOUT && status != -EIO)
+			err_copy(&call->opt.sink->refusal, status, e);
 		call->result.n_bad++;
 		end_without_links(step);
 		return;
@@ -236,7 +238,7 @@ static void on_converted_for_copy(void *arg, int status, struct buf *data, const
 		if (status == 0 && dag_links_count(CODEC_DAG_CBOR, data->data, data->len) >= 0)
 			pass_block(step, step->data, step->n, data);
 		else
-			give_up(step, -EILSEQ, NULL);
+			give_up(step, status < 0 ? status : -EILSEQ, status < 0 ? e : NULL);
 	}
 	advance(call);
 }

@@ -55,6 +55,9 @@ struct kubo_walk_sink {
 	/* The monotonic time from which the patience of all its walks counts. They set it after
 	 * each block, and the owner sets it after keeping the loop from running. */
 	int64_t active_ms;
+	/* The walks put here why a block was bad, unless it was missing or damaged. The code is
+	 * -EFBIG if it exceeds KUBO_BLOCK_MAX. */
+	struct err refusal;
 };
 
 struct kubo_walk_options {

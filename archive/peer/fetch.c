@@ -104,6 +104,27 @@ static void blame_kubo(struct fetch *fetch, const char *reason)
 	archive_save_explain(fetch->save, &obstacle);
 }
 
+/* Starting other machines would not help with such a block. */
+static void explain_refusal(struct fetch *fetch)
+{
+	const struct err *refusal = &fetch->sink.refusal;
+	struct err obstacle;
+
+	if (refusal->code == -EFBIG)
+		err_set(
+		    &obstacle, -EIO,
+		    "an archive cannot hold a block of more than %d MiB; add that content again "
+		    "with smaller blocks, or keep it with `ipfs dag export`, and then remove its "
+		    "pin",
+		    KUBO_BLOCK_MAX >> 20);
+	else
+		err_set(&obstacle, -EIO,
+			"Kubo has refused a block (%.200s); save on another machine, or remove the "
+			"pin if its content is invalid",
+			refusal->msg);
+	archive_save_explain(fetch->save, &obstacle);
+}
+
 static void on_walked(void *arg, int status, struct kubo_walk_result *result, const struct err *e)
 {
 	struct walk_slot *slot = arg;
@@ -280,6 +301,8 @@ static void run_walks(struct fetch *fetch)
 			break;
 		uv_run(&fetch->loop, UV_RUN_ONCE);
 	}
+	if (fetch->sink.refusal.code < 0 && !fetch->is_given_up)
+		explain_refusal(fetch);
 	if (fetch->fetched > 0)
 		tracker_room_pass(fetch->tracker, fetch->fetched, NULL);
 }

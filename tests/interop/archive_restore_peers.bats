@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Restores through and to unusual peers. Each test has new peers on two hosts with a real Kubo each.
+# Saves and restores with unusual peers and blocks. Each test has new peers on two hosts with a real Kubo each.
 # shellcheck disable=SC2154,SC2030,SC2031,SC2034 # what the libraries set and use
 # bats file_tags=root
 load ../bats/lib/common
@@ -328,4 +328,25 @@ limit_kubo() {
 	mapfile -t cids <"$D/cids"
 	counts 2 "${cids[@]}"
 	wait_for 30 has_only_pins 1
+}
+
+@test "a save names the cause if a block is too large, or if Kubo refuses it, and has all the rest" {
+	members=(1)
+	holders_start
+	cid=$(pin_noise file 1000)
+	noise "$D/block" 5000000
+	block=$(kubo_on 1 'block/put?allow-big-block=true' -F "file=@$D/block" | cut -d '"' -f 4)
+	touch "$M/pins/$block.json"
+	refused "Input/output error" archive_do save "$B"
+	why_says "cannot hold a block of more than 4 MiB"
+	lists_missing "$block"
+	archive_do check "$(archive_value snapshot)/$cid"
+	rm "$M/pins/$block.json"
+
+	stage "Kubo cannot list the links of a block"
+	block=$(kubo_on 1 'block/put?cid-codec=dag-json' -F file=@- <<<'no JSON' | cut -d '"' -f 4)
+	touch "$M/pins/$block.json"
+	refused "Input/output error" archive_do save "$B"
+	why_says "Kubo has refused a block"
+	lists_missing "$block"
 }
