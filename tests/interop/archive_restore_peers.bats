@@ -84,6 +84,35 @@ start_on_demand() {
 	kubo_holds 2 "$once" once
 }
 
+@test "content that a Go peer has sharded returns to a new cluster by its name" {
+	skip_without_go
+	members=(1)
+	peers_remove 2
+	go_init 2 "$connect_soon"
+	peers_know 1 2
+	go_start 2
+	holders_start
+	noise "$D/file" 2500000
+	options="shard=true&shard-size=1000000&name=big&replication-min=1&replication-max=1&user-allocations=$(peer_id 2)"
+	wait_for 30 rest 2 "add?$options" -F "file=@$D/file"
+	wait_for 30 grep meta-pin "$M/state/export"
+	cid=$(jq -r 'select(.type == "meta-pin").cid' "$M/state/export")
+	archive_do save "$B"
+	snapshot=$(archive_value snapshot)
+	cp "$M/archive/dump" "$D/saved"
+	[ "$(grep -c shard-pin "$D/saved")" -gt 2 ]
+	members=(1 2)
+	lose_all
+	members=(1)
+	holders_start
+	archive_do restore "$snapshot/big"
+	diff <(options_in "$D/saved") <(options_in "$M/state/export")
+	wait_for 30 has_only_pins 1
+	kubo_on 1 repo/gc >/dev/null
+	kubo_holds 1 "$cid" file
+	cmp "$F1/big" "$D/file"
+}
+
 # bats test_tags=extended
 @test "a holder that is down fails the restore, and an interrupted restore is repeated" {
 	cluster_start
