@@ -161,10 +161,10 @@ static int explain_stop(struct err *e)
 static const char *find_spool_folder(const struct cluster_options *options)
 {
 	const char *const places[] = { options->read_only ? NULL : options->data_folder,
-				       getenv("TMPDIR"), "/var/tmp", "/tmp", "/dev/shm" };
+				       PATH_TEMPORARY_FOLDERS };
 
 	for (size_t i = 0; i < ARRAY_LEN(places); i++)
-		if (places[i] && path_try_write(places[i]) == 0)
+		if (places[i] && places[i][0] && path_try_write(places[i]) == 0)
 			return places[i];
 	return options->data_folder; /* A spool of moderate size then stays on the heap. */
 }

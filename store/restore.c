@@ -286,8 +286,7 @@ static int open_assembled(const struct store_options *opt, const char *place, st
 int store_open_copy(const struct store_options *opt, struct mbox *loop, struct store **ret,
 		    struct err *e)
 {
-	/* A machine whose disk has become read-only can still write to memory. */
-	const char *const places[] = { getenv("TMPDIR"), "/var/tmp", "/tmp", "/dev/shm" };
+	const char *const places[] = { PATH_TEMPORARY_FOLDERS };
 	int r = increments_exist(opt->folder, INT64_MIN);
 
 	assert(opt->read_only);

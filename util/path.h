@@ -139,6 +139,10 @@ void path_redirty(int fd, uint64_t from);
  * descriptor or -errno. */
 int path_unnamed(const char *dir);
 
+/* The elements of an array with the folders for large temporary files, best first. The first can be
+ * NULL or empty. A machine whose disk has become read-only can still write to the last. */
+#define PATH_TEMPORARY_FOLDERS getenv("TMPDIR"), "/var/tmp", "/tmp", "/dev/shm"
+
 #define PATH_TRY_BYTES (128u << 10) /* size of the test file of path_try_write */
 
 /* Tests whether @dir is writable and has free space, by writing a temporary file. Returns 0, or an

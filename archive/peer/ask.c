@@ -9,6 +9,7 @@
 #include "cluster/pins/candidates.h"
 #include "cluster/pins/pin_status.h"
 #include "cluster/rpc/replies.h"
+#include "cluster/safety/complete.h"
 #include "cluster/tracker/tracker.h"
 #include "content/content.h"
 #include "content/sync.h"
@@ -19,6 +20,8 @@
 
 #define CANCEL_CHECK_MS 100
 #define RETRIES_AT_ONCE 16 /* A member accepts only a limited number of calls at a time. */
+#define CATCH_UP_MS timer_ms("archive_catch_up", 30000)
+#define CATCH_UP_CHECK_MS 20
 #define CHANGES_MS timer_ms("archive_changes", 60000)
 
 /* ---- requests ---- */
@@ -149,6 +152,21 @@ int archive_pause(const struct archive_peer *peer, int64_t ms, struct err *e)
 	for (; ms > 0 && !peer->job->is_cancelled; ms -= CANCEL_CHECK_MS)
 		uv_sleep((unsigned)(ms < CANCEL_CHECK_MS ? ms : CANCEL_CHECK_MS));
 	return check_while_waiting(peer, e);
+}
+
+/* ---- the pinset ---- */
+
+int archive_await_pinset(const struct archive_peer *peer, struct err *e)
+{
+	const int64_t until_ms = clock_mono_ms() + CATCH_UP_MS;
+
+	while (cluster_complete(peer->cluster, NULL) < 0 || !cluster_caught_up(peer->cluster)) {
+		const int r = archive_pause(peer, CATCH_UP_CHECK_MS, e);
+
+		if (r < 0 || clock_mono_ms() >= until_ms)
+			return r;
+	}
+	return 1;
 }
 
 /* ---- the changes in files/ ---- */

@@ -24,6 +24,10 @@ int archive_ask_retries(const struct archive_peer *peer, const struct cid *cids,
 /* Waits for @ms milliseconds. Returns 0, or the reason of a cancellation. */
 int archive_pause(const struct archive_peer *peer, int64_t ms, struct err *e);
 
+/* Waits for up to 30 seconds until this peer has the pinset, with the changes that are on their way
+ * to it. Returns 1 if it has, 0 if not, or the reason of a cancellation. */
+int archive_await_pinset(const struct archive_peer *peer, struct err *e);
+
 /* Waits for up to a minute until the changes that this peer's files/ has now are stored. Appends
  * the pin name of each folder where that has failed to @names, with a terminating zero. Returns 0
  * or -errno. */

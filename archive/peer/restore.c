@@ -10,12 +10,8 @@
 #include "cluster/safety/complete.h"
 #include "store/pinset.h"
 #include "types/version_info.h"
-#include "util/clock.h"
 #include "util/quote.h"
-#include "util/timer.h"
 
-#define CATCH_UP_MS timer_ms("archive_catch_up", 30000)
-#define CATCH_UP_CHECK_MS 100
 #define ADVICE_MAX 400
 #define LACKS "the cluster still lacks content"
 
@@ -80,12 +76,12 @@ static int refuse_without_pinset(const struct archive_peer *peer, struct err *e)
 		       quote_shell(file.s, word, sizeof(word)));
 }
 
-/* Refuses a peer that cannot carry the command out. One that lacks pins of the cluster would
- * overwrite their options, or would not heal them. */
+/* Refuses a peer that cannot carry the command out. One that lacks the pinset would
+ * overwrite the options of its pins, or would not heal them. One that has only failed to catch up
+ * continues, since the other peers may be lost. */
 static int check_peer(const struct archive_peer *peer, struct err *e)
 {
 	const struct cluster_options *options = cluster_options(peer->cluster);
-	const int64_t until_ms = clock_mono_ms() + CATCH_UP_MS;
 	struct err reason = { 0 };
 	int r = 0;
 
@@ -98,9 +94,8 @@ static int check_peer(const struct archive_peer *peer, struct err *e)
 	if (peer->job->command == ARCHIVE_RESTORE)
 		r = change_check_peer(peer->cluster, CHANGE_INPUT_PINS, e);
 	archive_job_step(peer->job, "waiting for the pinset");
-	while (r == 0 && clock_mono_ms() < until_ms &&
-	       (cluster_complete(peer->cluster, NULL) < 0 || !cluster_caught_up(peer->cluster)))
-		r = archive_pause(peer, CATCH_UP_CHECK_MS, e);
+	if (r == 0)
+		r = archive_await_pinset(peer, e);
 	if (r < 0)
 		return r;
 	r = cluster_complete(peer->cluster, &reason);

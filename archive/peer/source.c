@@ -12,11 +12,7 @@
 #include "store/export.h"
 #include "store/pinset.h"
 #include "util/clock.h"
-#include "util/timer.h"
 
-/* A save waits this long for changes of the pinset that are on their way to this peer. */
-#define CATCH_UP_MS timer_ms("archive_catch_up", 30000)
-#define POLL_MS 20
 #define DUMP_PART_BYTES ((size_t)64 << 10)
 /* Two file systems share a pool if their free space differs by less than this part. */
 #define SAME_POOL_PART 4096
@@ -28,20 +24,18 @@ struct peer_source {
 
 static int await_pinset(const struct archive_peer *peer, struct err *e)
 {
-	const int64_t deadline_ms = clock_mono_ms() + CATCH_UP_MS;
 	struct err why = { 0 };
 
-	while (!cluster_store_missing(peer->cluster) && !cluster_caught_up(peer->cluster)) {
-		const int r = archive_job_check(peer->job, e);
+	if (!cluster_store_missing(peer->cluster)) {
+		const int r = archive_await_pinset(peer, e);
 
 		if (r < 0)
 			return r;
-		if (clock_mono_ms() >= deadline_ms)
+		if (r == 0)
 			return err_set(
 			    e, -ENODATA,
 			    "this peer has not caught up with the cluster, so a snapshot could "
 			    "lack pins; see health/problems, and save later or on another machine");
-		uv_sleep(POLL_MS);
 	}
 	/* Even a warning says that pins may be lacking. */
 	if (cluster_complete(peer->cluster, &why) < 0 || why.msg[0])
