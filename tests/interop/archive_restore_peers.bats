@@ -113,6 +113,27 @@ start_on_demand() {
 	cmp "$F1/big" "$D/file"
 }
 
+@test "a save names the cause if a block is too large, or if Kubo refuses it, and has all the rest" {
+	members=(1)
+	holders_start
+	cid=$(pin_noise file 1000)
+	noise "$D/block" 5000000
+	block=$(kubo_on 1 'block/put?allow-big-block=true' -F "file=@$D/block" | cut -d '"' -f 4)
+	touch "$M/pins/$block.json"
+	refused "Input/output error" archive_do save "$B"
+	why_says "cannot hold a block of more than 4 MiB"
+	lists_missing "$block"
+	archive_do check "$(archive_value snapshot)/$cid"
+	rm "$M/pins/$block.json"
+
+	stage "Kubo cannot list the links of a block"
+	block=$(kubo_on 1 'block/put?cid-codec=dag-json' -F file=@- <<<'no JSON' | cut -d '"' -f 4)
+	touch "$M/pins/$block.json"
+	refused "Input/output error" archive_do save "$B"
+	why_says "Kubo has refused a block"
+	lists_missing "$block"
+}
+
 # bats test_tags=extended
 @test "a holder that is down fails the restore, and an interrupted restore is repeated" {
 	cluster_start
@@ -357,25 +378,4 @@ limit_kubo() {
 	mapfile -t cids <"$D/cids"
 	counts 2 "${cids[@]}"
 	wait_for 30 has_only_pins 1
-}
-
-@test "a save names the cause if a block is too large, or if Kubo refuses it, and has all the rest" {
-	members=(1)
-	holders_start
-	cid=$(pin_noise file 1000)
-	noise "$D/block" 5000000
-	block=$(kubo_on 1 'block/put?allow-big-block=true' -F "file=@$D/block" | cut -d '"' -f 4)
-	touch "$M/pins/$block.json"
-	refused "Input/output error" archive_do save "$B"
-	why_says "cannot hold a block of more than 4 MiB"
-	lists_missing "$block"
-	archive_do check "$(archive_value snapshot)/$cid"
-	rm "$M/pins/$block.json"
-
-	stage "Kubo cannot list the links of a block"
-	block=$(kubo_on 1 'block/put?cid-codec=dag-json' -F file=@- <<<'no JSON' | cut -d '"' -f 4)
-	touch "$M/pins/$block.json"
-	refused "Input/output error" archive_do save "$B"
-	why_says "Kubo has refused a block"
-	lists_missing "$block"
 }
