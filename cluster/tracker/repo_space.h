@@ -72,7 +72,8 @@ struct repo_gc {
 };
 
 struct repo_space {
-	/* Other threads read the next four fields under tracker.lock. */
+	/* Other threads read the next four fields under tracker.lock. They also write
+	 * state.has_unpinned and state.took_ms, so the loop too needs the lock to read those. */
 	/* The input for the functions of room.h. Its disk_size and disk_free are not set here,
 	 * because they are measured for each use. */
 	struct room state;
