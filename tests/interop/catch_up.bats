@@ -55,6 +55,9 @@ catches_up() {
 	stage "a peer that was offline does the same"
 	pinfs_stop "$(mnt 2)"
 	make_history 1 second
+	# Gossip offers its messages for some seconds, and announced blocks do not come in runs. A restart drops them.
+	pinfs_stop "$(mnt 1)"
+	ours_start 1
 	slow_link 1
 	ours_start 2
 	wait_for 20 grep "^$progress" "$(mnt 2)/health/problems"
