@@ -39,12 +39,32 @@ kubo_is_alone() {
 	[ "$(kubo_on "$1" swarm/peers | jq '.Peers | length')" = 0 ]
 }
 
-# pinned_from N M TEXT: pins content on host N that only the Kubo of host M has.
+# has_own_metric N: whether the peer on host N knows its free space, so that it can allocate a pin to itself.
+has_own_metric() {
+	rest "$1" monitor/metrics/freespace | grep -F "$(peer_id "$1")"
+}
+
+# pinned_from N M TEXT: pins content on host N that only the Kubo of host M has. No other host pins it, so the block
+# can only come from M.
 pinned_from() {
 	local cid
 	cid=$(kubo_add "$2" "$3")
-	echo '{}' >"$(mnt "$1")/pins/$cid.json"
+	wait_for 30 has_own_metric "$1"
+	echo "{\"replication_factor_min\":1,\"replication_factor_max\":1,\"user_allocations\":[\"$(peer_id "$1")\"]}" \
+		>"$(mnt "$1")/pins/$cid.json"
 	wait_for 30 kubo_pins "$1" "$cid"
+}
+
+# kubo_socket N M: prints the inode of the socket by which the Kubo of host N is connected to that of host M.
+kubo_socket() {
+	on "$1" ss -Htne state established "( sport = :4001 or dport = :4001 ) and dst $(host_ip "$2")" |
+		grep -o 'ino:[0-9]*'
+}
+
+# has_other_socket N M SOCKET: whether the Kubo nodes are connected, but no longer by this socket.
+has_other_socket() {
+	local sockets
+	sockets=$(kubo_socket "$1" "$2") && ! grep -xF -- "$3" <<<"$sockets"
 }
 
 @test "the Kubo nodes of members are connected, also a new one and a restarted one" {
@@ -69,21 +89,8 @@ pinned_from() {
 	host_kubo 2
 	wait_for 40 kubo_knows 2 1
 	wait_for 40 kubo_knows 2 3
-}
 
-# kubo_socket N M: prints the inode of the socket by which the Kubo of host N is connected to that of host M.
-kubo_socket() {
-	on "$1" ss -Htne state established "( sport = :4001 or dport = :4001 ) and dst $(host_ip "$2")" |
-		grep -o 'ino:[0-9]*'
-}
-
-# has_other_socket N M SOCKET: whether the Kubo nodes are connected, but no longer by this socket.
-has_other_socket() {
-	local sockets
-	sockets=$(kubo_socket "$1" "$2") && ! grep -xF -- "$3" <<<"$sockets"
-}
-
-@test "a connection that may be older than Kubo's Bitswap is renewed, unless a block has arrived over it" {
+	stage "a connection that may be older than Kubo's Bitswap is renewed, unless a block has arrived over it"
 	local unused used
 	pinned_from 2 3 "of the third"
 	unused=$(kubo_socket 2 1) used=$(kubo_socket 2 3)
