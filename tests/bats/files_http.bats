@@ -258,10 +258,12 @@ start_upload() {
 	version=$(files POST remove many -d '["a", "b", "c", "100%25"]' | jq -er '.undo[0] | rtrimstr("/a")')
 	put many/a new
 	reply=$(answers 200 POST restore/names "$version" -d '["a", "100%25"]')
-	has_text "$F/many/a" old
+	[ "$(files GET content many/a)" = old ]
+	wait_for 5 has_text "$F/many/a" old
 	has_text "$F/many/100%" old
 	restore_all "$reply"
-	has_text "$F/many/a" new
+	[ "$(files GET content many/a)" = new ]
+	wait_for 5 has_text "$F/many/a" new
 	answers 400 POST restore/names "$version" -d '["c", "../c"]'
 	answers 400 POST restore/names many -d '["a"]'
 	answers 404 POST restore/names "$version" -d '["b", "none", "c"]'
