@@ -181,7 +181,9 @@ static int reply_undo(struct job *job, const struct buf *undo)
 	return job_reply_value(job, json_pack("{so}", "undo", files_escape_all(undo)));
 }
 
-static int remove_names(struct job *job)
+/* Calls @act with the folder "path" and the names in the body, and replies with its undo paths. */
+static int change_names(struct job *job, int (*act)(struct client *client, const char *folder,
+						    const struct buf *names, struct buf *undo))
 {
 	struct buf path = BUF_INIT(0), names = BUF_INIT(0), undo = BUF_INIT(0);
 	int r = files_read_path(job, "path", &path);
@@ -189,13 +191,18 @@ static int remove_names(struct job *job)
 	if (r == 0)
 		r = files_read_names(job, &names);
 	if (r == 0)
-		r = client_delete(&job->client, (const char *)path.data, &names, &undo);
+		r = act(&job->client, (const char *)path.data, &names, &undo);
 	if (r == 0)
 		r = reply_undo(job, &undo);
 	buf_deinit(&undo);
 	buf_deinit(&names);
 	buf_deinit(&path);
 	return r;
+}
+
+static int remove_names(struct job *job)
+{
+	return change_names(job, client_delete);
 }
 
 void web_post_remove(struct http_request *rq)
@@ -225,37 +232,29 @@ void web_post_restore(struct http_request *rq)
 	job_start(rq, restore_path);
 }
 
-static int restore_name(struct client *client, const char *folder, const char *name,
+static int restore_each(struct client *client, const char *folder, const struct buf *names,
 			struct buf *undo)
 {
 	const size_t savepoint = client_savepoint(client);
-	struct buf source = BUF_INIT(0), path = BUF_INIT(0);
-	int r = buf_printf(&source, "%s/%s%c", folder, name, 0);
 
-	if (r == 0)
-		r = client_restore(client, (const char *)source.data, &path, undo);
-	client_release(client, savepoint);
-	buf_deinit(&path);
-	buf_deinit(&source);
-	return r;
+	buf_each_text (name, names) {
+		struct buf source = BUF_INIT(0), path = BUF_INIT(0);
+		int r = buf_printf(&source, "%s/%s%c", folder, name, 0);
+
+		if (r == 0)
+			r = client_restore(client, (const char *)source.data, &path, undo);
+		client_release(client, savepoint);
+		buf_deinit(&path);
+		buf_deinit(&source);
+		if (r != 0)
+			return r;
+	}
+	return 0;
 }
 
 static int restore_names(struct job *job)
 {
-	struct buf folder = BUF_INIT(0), names = BUF_INIT(0), undo = BUF_INIT(0);
-	int r = files_read_path(job, "path", &folder);
-
-	if (r == 0)
-		r = files_read_names(job, &names);
-	buf_each_text (name, &names)
-		if (r == 0)
-			r = restore_name(&job->client, (const char *)folder.data, name, &undo);
-	if (r == 0)
-		r = reply_undo(job, &undo);
-	buf_deinit(&undo);
-	buf_deinit(&names);
-	buf_deinit(&folder);
-	return r;
+	return change_names(job, restore_each);
 }
 
 void web_post_restore_names(struct http_request *rq)
