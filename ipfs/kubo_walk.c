@@ -237,8 +237,10 @@ static void on_converted_for_copy(void *arg, int status, struct buf *data, const
 	if (end_request(step)) {
 		if (status == 0 && dag_links_count(CODEC_DAG_CBOR, data->data, data->len) >= 0)
 			pass_block(step, step->data, step->n, data);
+		else if (status < 0)
+			give_up(step, status, e);
 		else
-			give_up(step, status < 0 ? status : -EILSEQ, status < 0 ? e : NULL);
+			give_up(step, -EILSEQ, NULL);
 	}
 	advance(call);
 }

@@ -25,6 +25,13 @@ teardown() {
 	restoring_log
 }
 
+# pin_big_block BYTES: pins the new file $D/block as a single block, and sets $block to its CID.
+pin_big_block() {
+	noise "$D/block" "$1"
+	block=$(kubo_on 1 'block/put?allow-big-block=true' -F "file=@$D/block" | cut -d '"' -f 4)
+	touch "$M/pins/$block.json"
+}
+
 # start_on_demand: starts host 1 as a peer that holds no copies, and host 2.
 start_on_demand() {
 	config_set "$(cfg 1)" '.fuse.on_demand = true'
@@ -117,9 +124,7 @@ start_on_demand() {
 	members=(1)
 	holders_start
 	cid=$(pin_noise file 1000)
-	noise "$D/block" 5000000
-	block=$(kubo_on 1 'block/put?allow-big-block=true' -F "file=@$D/block" | cut -d '"' -f 4)
-	touch "$M/pins/$block.json"
+	pin_big_block 5000000
 	refused "Input/output error" archive_do save "$B"
 	why_says "cannot hold a block of more than 4 MiB"
 	lists_missing "$block"
@@ -165,9 +170,7 @@ start_on_demand() {
 	members=(1)
 	holders_start
 	cid=$(pin_noise file 60000000)
-	noise "$D/block" 3000000
-	block=$(kubo_on 1 'block/put?allow-big-block=true' -F "file=@$D/block" | cut -d '"' -f 4)
-	touch "$M/pins/$block.json"
+	pin_big_block 3000000
 	save_all
 	lose_all
 	holders_start
