@@ -8,10 +8,8 @@
 const struct problem_type *problem_type(enum problem_kind kind)
 {
 	static const struct problem_type *const tables[] = {
-		problem_types_of_peer,
-		problem_types_of_network,
-		problem_types_of_content,
-		problem_types_of_files,
+		problem_types_of_peer, problem_types_of_network, problem_types_of_content,
+		problem_types_of_kubo, problem_types_of_files,
 	};
 	size_t i = 0;
 

@@ -92,7 +92,7 @@ const char *problem_severity_name(enum problem_severity severity);
 /* Each kind has its row in one of these. */
 extern const struct problem_type problem_types_of_peer[PROBLEM_NR],
     problem_types_of_network[PROBLEM_NR], problem_types_of_content[PROBLEM_NR],
-    problem_types_of_files[PROBLEM_NR];
+    problem_types_of_kubo[PROBLEM_NR], problem_types_of_files[PROBLEM_NR];
 
 /* The fields of remedies that several kinds have. */
 #define DESTROYS(words) .effect = EFFECT_DESTROYS, .harm = (words)

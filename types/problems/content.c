@@ -1,4 +1,4 @@
-/* The problems of Kubo, and of the copies that it holds. */
+/* The problems of the copies in Kubo, of their checks, and of the space for them. */
 #include "types/problem_kinds.h"
 
 /* clang-format off */
@@ -46,27 +46,6 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		{ { "; ", "see ipfs/kept, and status/<cid>.json for the reason",
 		    .kind = REMEDY_SHOW_PEERS } },
 	},
-	[PROBLEM_KUBO_DOWN] = {
-		"kubo_down", SEVERITY_ERROR,
-		"Kubo does not answer, pins stay queued: {error} (since {time})",
-		{ { ". ",
-		    "Kubo is the IPFS node that stores the content: to start or install it, run "
-		    "{command}{unless started_by_run}, or start pinfs with ./run{end}",
-		    .command = "{@kubo}", .page = "To start or install it, run {command}" } },
-		.page = "Kubo does not answer. It stores the content. The error since {time} "
-			"is: {error}",
-	},
-	[PROBLEM_KUBO_HANGS] = {
-		"kubo_hangs", SEVERITY_ERROR,
-		"Kubo has left a request unanswered for {seconds} s, so the copies on this peer "
-		"do not count",
-		{ { ": ", "if that lasts, check its disk, and restart Kubo" } },
-	},
-	[PROBLEM_KUBO_UNREADABLE] = {
-		"kubo_unreadable", SEVERITY_ALARM,
-		"Kubo cannot read its repository, so the copies on this peer do not count: {error}",
-		{ { "; ", "check that its disk works and is mounted, and then restart Kubo" } },
-	},
 	[PROBLEM_KUBO_REPOSITORY_FULL] = {
 		"kubo_repository_full", SEVERITY_ERROR,
 		"Kubo's repository is full: {used_bytes} of {limit_bytes} bytes",
@@ -78,13 +57,6 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		"pinning has stopped for {pins} {pins|pin|pins}: {reason}. It resumes when "
 		"there is room",
 		{ { ". ", "To hold no copies here, start with --on-demand" } },
-	},
-	[PROBLEM_KUBO_DISK_FULL] = {
-		"kubo_disk_full", SEVERITY_ERROR,
-		"Kubo's disk is full, so pins fail",
-		{ { ": ",
-		    "free space on that disk, then restart Kubo, which may not write before; "
-		    "the pins are retried" } },
 	},
 	[PROBLEM_PINS_FAILED] = {
 		"pins_failed", SEVERITY_ERROR,
@@ -131,6 +103,14 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		    "start a peer that has a copy, run `echo FOLDER > archive/heal` if you have an "
 		    "archive, or copy the files from a backup with `cp -p`" } },
 	},
+	[PROBLEM_KUBO_TOO_OLD] = {
+		"kubo_too_old", SEVERITY_WARNING,
+		"Kubo is older than the supported versions",
+	},
+	[PROBLEM_SCRUB_FAILED] = {
+		"scrub_failed", SEVERITY_WARNING,
+		"the scrub could not check some copies",
+	},
 	[PROBLEM_SCRUB_OVERDUE] = {
 		"scrub_overdue", SEVERITY_WARNING,
 		"the scrub is overdue, so damage may go unnoticed: it began {days} days ago, "
@@ -143,6 +123,10 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		"collection_slow", SEVERITY_NOTICE,
 		"Kubo has been collecting garbage for {seconds} s, and pins nothing until it "
 		"has finished; pins that wait: {pins}",
+	},
+	[PROBLEM_KUBO_LOST_PINS] = {
+		"kubo_lost_pins", SEVERITY_WARNING,
+		"Kubo has lost pins",
 	},
 	[PROBLEM_COLLECTION_FAILED] = {
 		"collection_failed", SEVERITY_WARNING,

@@ -63,6 +63,10 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		  { ", ", "then delete this file, which {harm}",
 		    DESTROYS("discards any later changes that are still in it") } },
 	},
+	[PROBLEM_PINSET_DAMAGED] = {
+		"pinset_damaged", SEVERITY_ALARM,
+		"the pinset has damaged rows",
+	},
 	[PROBLEM_PINSET_WENT_BACK] = {
 		"pinset_went_back", SEVERITY_ALARM,
 		"the pinset of this peer has gone back to {time}, because the peer has started "
