@@ -160,8 +160,10 @@ int checks_save_limits(struct store_txn *txn)
 
 void checks_get_scrub(const struct store_txn *txn, struct scrub_record *ret)
 {
+	*ret = (struct scrub_record){ .began_ns = 0 };
 	if (!read_entry(txn, META_SCRUB, ret, sizeof(*ret)))
-		*ret = (struct scrub_record){ .began_ns = 0 };
+		read_entry(txn, META_SCRUB, ret, offsetof(struct scrub_record, n_unchecked));
+	ret->failure[sizeof(ret->failure) - 1] = '\0';
 }
 
 int checks_put_scrub(struct store_txn *txn, const struct scrub_record *scrub)

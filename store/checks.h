@@ -67,13 +67,15 @@ struct check_limits {
 /* Returns the limits, which do not change while the store is open. */
 const struct check_limits *checks_limits(const struct store *store);
 
+#define SCRUB_FAILURE_MAX 512
+
 /* The state of the scrub. Times are Unix times, and 0 means never. */
 struct scrub_record {
 	/* The start of the running or the last scrub. It is running unless this equals
 	 * @ended_began_ns. */
 	int64_t began_ns;
 	int64_t ended_ns;        /* the end of the last complete scrub */
-	int64_t ended_began_ns;  /* the start of that scrub */
+	int64_t ended_began_ns;  /* the start of the last scrub that has ended, complete or not */
 	int64_t repo_verify_ns;  /* the last time that Kubo was asked to verify its repository */
 	int64_t disk_failed_ns;  /* the last time that a failed sync was open */
 	uint64_t n_pins, bytes;  /* what the scrub has checked */
@@ -87,6 +89,14 @@ struct scrub_record {
 	uint8_t cid_hash[16];
 	int64_t pin_began_ns;
 	uint32_t depth, indexes[SCRUB_POSITION_MAX], unused;
+
+	/* The record of release 0.2.0 ends here. The other fields are then zero. */
+	uint64_t n_unchecked; /* the copies whose check has failed without a result */
+	/* The same number for the last scrub that has ended. That scrub is complete if this is 0.
+	 * Otherwise, @complete_began_ns is the start of the last complete one. */
+	uint64_t ended_unchecked;
+	int64_t complete_began_ns;
+	char failure[SCRUB_FAILURE_MAX]; /* why the last of those checks has failed */
 };
 
 /* Reads the state of the scrub, which is zeroed if there is none, or it cannot be read. */

@@ -300,6 +300,10 @@ struct tracker_scrub {
 	 * blocks that it has healed, the pins that it has left damaged, and the blocks that it
 	 * could only find, since their hash function is unknown. */
 	uint64_t n_pins, bytes, n_healed, n_damaged, n_unhashed;
+	/* The copies that it could not check, and the reason for the last of them. A scrub with
+	 * such copies is not complete. */
+	uint64_t n_unchecked;
+	struct err failure;
 	uint64_t total_bytes; /* what all checks of this process have hashed, also outside scrubs */
 };
 

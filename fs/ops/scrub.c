@@ -24,7 +24,8 @@ static void read_stored(const struct store_txn *txn, struct tracker_scrub *ret)
 				       .bytes = stored.bytes,
 				       .n_healed = stored.n_healed,
 				       .n_damaged = stored.n_damaged,
-				       .n_unhashed = stored.n_unhashed };
+				       .n_unhashed = stored.n_unhashed,
+				       .n_unchecked = stored.n_unchecked };
 }
 
 static int render_scrub(struct call *call, uint64_t ino, struct buf *out, int64_t *ret_mtime_ns)
@@ -39,18 +40,20 @@ static int render_scrub(struct call *call, uint64_t ino, struct buf *out, int64_
 	if (view_kubo(call->fs, &kubo)) {
 		tracker_scrub_state(cluster_tracker(call->fs->cluster), &scrub);
 		error = scrub.is_running ? kubo.error : "";
+		if (!error[0] && scrub.n_unchecked > 0)
+			error = scrub.failure.msg;
 	} else {
 		read_stored(call->txn, &scrub);
 	}
 	return text_json_new(
-	    out,
-	    json_pack("{s:b,s:b,s:s,s:s,s:s,s:I,s:I,s:I,s:I,s:I,s:I,s:o}", "running",
-		      scrub.is_running, "fast", scrub.is_fast, "began", view_time(scrub.began_ns).s,
-		      "ended", view_time(scrub.ended_ns).s, "next", view_time(scrub.next_ns).s,
-		      "pins", (json_int_t)scrub.n_pins, "pins_held",
-		      (json_int_t)info->by_status[STATUS_PINNED], "bytes", (json_int_t)scrub.bytes,
-		      "healed", (json_int_t)scrub.n_healed, "damaged", (json_int_t)scrub.n_damaged,
-		      "unhashed", (json_int_t)scrub.n_unhashed, "error", shown_text(error)));
+	    out, json_pack("{s:b,s:b,s:s,s:s,s:s,s:I,s:I,s:I,s:I,s:I,s:I,s:I,s:o}", "running",
+			   scrub.is_running, "fast", scrub.is_fast, "began",
+			   view_time(scrub.began_ns).s, "ended", view_time(scrub.ended_ns).s,
+			   "next", view_time(scrub.next_ns).s, "pins", (json_int_t)scrub.n_pins,
+			   "pins_held", (json_int_t)info->by_status[STATUS_PINNED], "bytes",
+			   (json_int_t)scrub.bytes, "healed", (json_int_t)scrub.n_healed, "damaged",
+			   (json_int_t)scrub.n_damaged, "unhashed", (json_int_t)scrub.n_unhashed,
+			   "unchecked", (json_int_t)scrub.n_unchecked, "error", shown_text(error)));
 }
 
 static int open_scrub(struct call *call, uint64_t ino, struct handle *handle)
