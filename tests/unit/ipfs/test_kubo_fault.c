@@ -1,0 +1,33 @@
+#include "tests/lib/unit.h"
+
+#include "ipfs/kubo_fault.h"
+
+#define CORRUPTION                                                                                 \
+	"leveldb/table: corruption on data-block (pos=0): checksum mismatch [file=000004.ldb]"
+#define NO_SPACE ": no space left on device"
+
+TEST(corruption_is_recognised_at_the_start_and_in_a_call)
+{
+	assert_int_equal(KUBO_FAULT_CORRUPT, kubo_fault_of(CORRUPTION));
+	assert_int_equal(KUBO_FAULT_CORRUPT, kubo_fault_of("pin: " CORRUPTION));
+	assert_int_equal(KUBO_FAULT_CORRUPT,
+			 kubo_fault_of("Error: function \"node\".Pinning failed: " CORRUPTION));
+}
+
+TEST(names_and_other_errors_are_no_corruption)
+{
+	assert_int_equal(KUBO_FAULT_NONE, kubo_fault_of(""));
+	assert_int_equal(KUBO_FAULT_NONE, kubo_fault_of("leveldb: closed"));
+	assert_int_equal(KUBO_FAULT_NONE, kubo_fault_of("no link named \"a " CORRUPTION "\""));
+	assert_int_equal(KUBO_FAULT_NONE, kubo_fault_of("open /leveldb/corrupt/config" NO_SPACE));
+}
+
+TEST(only_a_failed_write_to_a_journal_needs_a_restart)
+{
+	assert_int_equal(KUBO_FAULT_STUCK,
+			 kubo_fault_of("pin: write /a b/datastore/000005.log" NO_SPACE));
+	assert_int_equal(KUBO_FAULT_STUCK,
+			 kubo_fault_of("write /r/datastore/MANIFEST-000009: input/output error"));
+	assert_int_equal(KUBO_FAULT_NONE, kubo_fault_of("write /r/datastore/000011.ldb" NO_SPACE));
+	assert_int_equal(KUBO_FAULT_NONE, kubo_fault_of("write /r/blocks/.temp/temp-2" NO_SPACE));
+}
