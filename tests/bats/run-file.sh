@@ -3,11 +3,11 @@
 # seen outside, and no process outlives it. TAP on standard output.
 #
 #   PINFS=path/to/pinfs [JOURNEY_AS=user|root] [JOURNEY_WITHOUT=tag] [BATS_DEADLINE=seconds] \
-#       tests/bats/run-file.sh FILE [bats options]
+#       [JOURNEY_KUBO=path/to/ipfs] tests/bats/run-file.sh FILE [bats options]
 #
 # The tests run as an ordinary user with a home folder of its own; those with the tag "root" follow as
 # root, in new namespaces. JOURNEY_AS=user runs the first alone, JOURNEY_AS=root runs all as root.
-# JOURNEY_WITHOUT leaves out the tests with that tag.
+# JOURNEY_WITHOUT leaves out the tests with that tag. JOURNEY_KUBO takes the place of tests/peers/bin/ipfs.
 # If the caller is not root, there is only one user ID, and all tests run as root of a user namespace.
 set -euo pipefail
 
@@ -51,7 +51,7 @@ show_project() {
 	for entry in "$project"/*; do
 		[ ! -d "$entry" ] || mkdir "$at/${entry##*/}"
 		[ ! -f "$entry" ] || touch "$at/${entry##*/}"
-		mount --bind "$entry" "$at/${entry##*/}"
+		mount --rbind "$entry" "$at/${entry##*/}"
 	done
 	file=${file/#"$project"/"$at"} PINFS=${PINFS/#"$project"/"$at"}
 	cd "$at"
@@ -90,6 +90,7 @@ fi
 as=$2 file=$3
 shift 3
 ip link set lo up
+[ -z "${JOURNEY_KUBO:-}" ] || mount --bind "$JOURNEY_KUBO" "$here/../peers/bin/ipfs"
 # shellcheck source=tests/bats/lib/accounts.bash
 . "$here/lib/accounts.bash"
 becoming=()

@@ -106,6 +106,21 @@ tests() {
 	tests 0 "2 passed, 0 failed"
 }
 
+@test "./test --release and ./test kubo run journeys with each supported Kubo, and fail if one cannot be built" {
+	stand_in tests/peers/build.sh '[ "$1" != kubo-versions ] || echo 1.0 2.0; [ ! -e "$S/no-${2:-}" ]'
+	echo 'echo "$name ${JOURNEY_KUBO##*/}" >>"$S/kubos"' >>tests/bats/run-file.sh
+	run -0 ./test --release 3>&-
+	[ "$(grep '^small_disk ' "$S/kubos")" = $'small_disk ipfs-1.0\nsmall_disk ipfs-2.0' ]
+
+	once first 'echo "not ok 1 it works"; exit 1'
+	tests 1 "0 passed, 1 failed" kubo 3.0 first.bats
+	[[ $output == *"(asan, Kubo 3.0): ./test --build asan kubo 3.0 tests/bats/first.bats"* ]]
+
+	touch "$S/no-1.0"
+	run -1 ./test --release 3>&-
+	[[ $output == *"tests/peers/build.sh kubo-module 1.0"* ]]
+}
+
 @test "a simulation that fails beside the journeys fails the run" {
 	echo '[[ $* != *--no-rebuild*"--suite sim" ]]' >>"$S/bin/meson"
 	tests 1 "3 passed, 1 failed" --all

@@ -4,9 +4,12 @@
 # Does nothing if they are up to date.
 #
 #   tests/peers/build.sh [kubo|go|releases]
+#   tests/peers/build.sh kubo-module VERSION    builds that Kubo from its Go module, as bin/ipfs-VERSION
+#   tests/peers/build.sh kubo-versions          prints the oldest and the newest supported version of Kubo
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 mkdir -p bin
+cache=${XDG_CACHE_HOME:-$HOME/.cache}/pinfs/releases # It lets other clones reuse a build.
 
 # These settings shorten the build. The Go code stays optimised, because the benchmarks compare with it; the C code is
 # zstd, which the default settings do not use.
@@ -24,11 +27,42 @@ build() {
 	mv .new "bin/$1"
 }
 
+# The time of the file counts, and not the version, which is an older one if only conda-forge is reachable.
 kubo() {
 	[ bin/ipfs -nt ../../packages/kubo.sha512 ] && return
 	rm -f bin/ipfs
 	../../packages/pinfs-kubo install "$PWD/bin/ipfs"
 	touch bin/ipfs
+}
+
+kubo_versions() {
+	sed -n 's/^#define KUBO_VERSION_OLDEST "\(.*\)"$/\1/p' ../../ipfs/kubo_version.h | grep .
+	sed -n 's/^[0-9a-f]*  kubo_v\(.*\)_linux-amd64.*/\1/p' ../../packages/kubo.sha512 | grep .
+}
+
+# compile_kubo VERSION FILE: stores Kubo in FILE. Without the tag, a dependency refuses a Go that is newer than it.
+compile_kubo() (
+	local module=github.com/ipfs/kubo@v$1 libp2p=github.com/libp2p/go-libp2p source work
+	echo "building Kubo $1"
+	work=$(mktemp -d)
+	trap 'rm -rf "$work"' EXIT
+	cd "$work"
+	go mod download "$module"
+	source=$(go env GOMODCACHE)/$module
+	install -m 644 "$source"/go.{mod,sum} .
+	# This version uses a fork of go-libp2p 0.49 for a newer QUIC. Not every module proxy has the fork, so the build takes
+	# the first release with that QUIC.
+	[ "$1" != 0.43.1 ] || go mod edit -dropreplace="$libp2p" -require="$libp2p@v0.50.0"
+	cd "$source"
+	CGO_ENABLED=0 go_build -modfile="$work/go.mod" -buildvcs=false -tags untested_go_version -o "$2.$$" ./cmd/ipfs
+	mv "$2.$$" "$2"
+)
+
+# kubo_module VERSION
+kubo_module() {
+	local cached=$cache/ipfs-$1
+	[ "$("$cached" version --number 2>/dev/null)" = "$1" ] || compile_kubo "$1" "$cached"
+	cmp -s "$cached" "bin/ipfs-$1" || install "$cached" bin/
 }
 
 go_peers() {
@@ -52,24 +86,26 @@ compile_release() (
 	mv "$2.$$" "$2"
 )
 
-# The cache lets other clones reuse a build. A program that no longer starts has lost its libraries in an upgrade.
+# A program that no longer starts has lost its libraries in an upgrade.
 releases() {
-	local commit kept
+	local commit cached
 	for commit in 8444df97 87ba3579 "$(<latest-release)"; do
-		kept=${XDG_CACHE_HOME:-$HOME/.cache}/pinfs/releases/pinfs-$commit
-		if ! "$kept" --version >/dev/null 2>&1; then
+		cached=$cache/pinfs-$commit
+		if ! "$cached" --version >/dev/null 2>&1; then
 			git cat-file -e "$commit^{commit}" 2>/dev/null || {
 				echo "skipped: the git history lacks the release $commit"
 				continue
 			}
-			compile_release "$commit" "$kept"
+			compile_release "$commit" "$cached"
 		fi
-		cmp -s "$kept" "bin/pinfs-$commit" || install "$kept" bin/
+		cmp -s "$cached" "bin/pinfs-$commit" || install "$cached" bin/
 	done
 }
 
 case ${1:-} in
 kubo) kubo ;;
+kubo-module) kubo_module "${2:?kubo-module needs a version, such as 0.42.0}" ;;
+kubo-versions) kubo_versions ;;
 go) go_peers ;;
 releases) releases ;;
 '')
