@@ -5,12 +5,13 @@
 #define MAKE_PRIVATE                                                                               \
 	": ", "run here: {command}, and restart Kubo if you have started it yourself",             \
 	    .command = "{@private}", .when = "own_kubo"
-/* Kubo's default settings use public services, so Kubo refuses to start with them and a key. */
+/* Since 0.37, Kubo's default settings use public services, so Kubo refuses to start with them and a
+ * key. Earlier versions lack the profile. The version of another peer's Kubo can be unknown. */
+#define RESTART_WITH_KEY                                                                           \
+	"run \"ipfs config profile apply autoconf-off\" (only with Kubo 0.37 or later), and "      \
+	"restart that Kubo"
 #define COPY_KEY                                                                                   \
-	": ",                                                                                      \
-	    "copy {cluster_key:word} to {kubo_key:word}, run \"ipfs config profile apply "         \
-	    "autoconf-off\", and restart that Kubo",                                               \
-	    .unless = "own_kubo"
+	": ", "copy {cluster_key:word} to {kubo_key:word}, " RESTART_WITH_KEY, .unless = "own_kubo"
 
 /* clang-format off */
 const struct problem_type problem_types_of_network[PROBLEM_NR] = {
@@ -145,8 +146,8 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		"{end}{unless other_key}lacks the key{end}{if other_key}has another key than "
 		"the one{end} of this private cluster, so the two exchange no content",
 		{ { ": ",
-		    "copy {kubo_key:word} to its repository (usually as ~/.ipfs/swarm.key), run "
-		    "\"ipfs config profile apply autoconf-off\", and restart that Kubo" },
+		    "copy {kubo_key:word} to its repository (usually as ~/.ipfs/swarm.key), "
+		    RESTART_WITH_KEY },
 		  { "; ", "if pinfs has created that repository, run there instead: {@private}",
 		    .when = "derived_key" } },
 	},
@@ -160,8 +161,8 @@ const struct problem_type problem_types_of_network[PROBLEM_NR] = {
 		    .when = "other_key" },
 		  { MAKE_PRIVATE, .unless = "other_key" },
 		  { ": ",
-		    "copy its ~/.ipfs/swarm.key to the repository of this peer's Kubo, run "
-		    "\"ipfs config profile apply autoconf-off\", and restart that Kubo",
+		    "copy its ~/.ipfs/swarm.key to the repository of this peer's Kubo, "
+		    RESTART_WITH_KEY,
 		    .when = "other_kubo", .unless = "other_key" },
 		  { "; ", "to open the cluster instead, which {harm}, run there: {@public}",
 		    .unless = "other_key", PUBLISHES } },
