@@ -156,7 +156,7 @@ static int write_checks(struct cluster *cluster, struct buf *out)
 				       : checks_limits(cluster_store(cluster))->since_ns);
 	const struct row now[] = {
 		{ "pinfs_damaged_blocks", "Blocks that are known to be wrong or lost on this peer",
-		  damage.wrong + damage.missing },
+		  damage.wrong + damage.missing + damage.unreadable },
 		{ "pinfs_oldest_check_age_seconds",
 		  "Time since the start of the last complete scrub",
 		  age_ns > 0 ? (uint64_t)(age_ns / NS_PER_S) : 0 },

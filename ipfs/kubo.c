@@ -48,6 +48,7 @@ int kubo_new(uv_loop_t *loop, const struct kubo_config *cfg, struct kubo **ret, 
 	kubo->cfg = *cfg;
 	kubo->loop = loop;
 	list_init(&kubo->walks);
+	list_init(&kubo->inquiries);
 	r = kubo_address_parse(&cfg->node_multiaddress, &at, e);
 	if (r == 0 && cfg->auth_secret && *cfg->auth_secret)
 		r = write_authorization(cfg->auth_secret, &authorization, e);
@@ -77,7 +78,7 @@ static void free_if_closed(struct kubo *kubo)
 	void (*closed)(void *arg) = kubo->closed;
 	void *closed_arg = kubo->closed_arg;
 
-	if (!kubo->is_closed || !list_empty(&kubo->walks))
+	if (!kubo->is_closed || !list_empty(&kubo->walks) || !list_empty(&kubo->inquiries))
 		return;
 	free(kubo->base);
 	free(kubo);
@@ -99,14 +100,16 @@ void kubo_close(struct kubo *kubo, void (*closed)(void *arg), void *arg)
 	kubo->closed_arg = arg;
 	list_each_entry (struct kubo_group, group, &kubo->walks, link)
 		kubo_cancel(&group->call);
+	list_each_entry (struct kubo_group, group, &kubo->inquiries, link)
+		kubo_cancel(&group->call);
 	http_close(kubo->http, on_http_closed, kubo);
 }
 
-void kubo_group_begin(struct kubo *kubo, struct kubo_group *group, const struct kubo_call_ops *ops,
-		      void *arg)
+void kubo_group_begin(struct kubo *kubo, struct list *list, struct kubo_group *group,
+		      const struct kubo_call_ops *ops, void *arg)
 {
 	group->call = (struct kubo_call){ .kubo = kubo, .ops = ops, .arg = arg };
-	list_add_tail(&kubo->walks, &group->link);
+	list_add_tail(list, &group->link);
 }
 
 void kubo_group_end(struct kubo_group *group)

@@ -50,7 +50,8 @@ struct kubo_config {
 	 * extra publishing. */
 	int32_t informer_trigger_interval;
 	bool unpin_disable; /* makes kubo_pin_rm fail */
-	/* pinfs may call kubo_repo_verify to heal a repository whose files it does not touch. */
+	/* pinfs may let Kubo delete wrong blocks, to heal a repository whose files it does not
+	 * touch. */
 	bool heal_with_repo_verify;
 };
 
@@ -307,8 +308,15 @@ typedef void (*kubo_gc_each)(void *arg, const char *key, const char *error);
 int kubo_repo_gc(struct kubo *kubo, kubo_gc_each each, kubo_done done, void *arg,
 		 struct kubo_call **ret_call);
 
-/* Makes Kubo hash all its blocks, and delete the damaged ones (repo/verify with drop=true). */
+/* Makes Kubo hash all its blocks, and delete the damaged ones (repo/verify with drop=true).
+ * A Kubo before KUBO_VERSION_VERIFY_DROP deletes nothing. */
 int kubo_repo_verify(struct kubo *kubo, kubo_done done, void *arg, struct kubo_call **ret_call);
+
+/* Makes Kubo delete the listed blocks (kubo_damage.h) for which kubo_damage_needs_block_rm is true,
+ * although they are pinned (block/rm). Kubo first reads the links of all pins, and fails if it
+ * cannot. Returns 0, -ENOENT if there is no such block, or another -errno. */
+int kubo_block_rm_damaged(struct kubo *kubo, kubo_done done, void *arg,
+			  struct kubo_call **ret_call);
 
 /* ---- proxying ---- */
 
@@ -334,8 +342,9 @@ unsigned kubo_port(const struct kubo *kubo);
 typedef void (*kubo_data_done)(void *arg, int status, struct buf *data, const struct err *e);
 
 /* Reads the block @cid (block/get), and checks its hash. The call ends with -EIO if the block is
- * damaged (kubo_damage.h), and @data then has the wrong bytes. With @local, Kubo does not ask other
- * nodes for it. */
+ * damaged (kubo_damage.h), and @data then has the wrong bytes, if Kubo has sent them. A lasting
+ * error of Kubo for this one block is damage too. Errors other than -EIO and -ENOENT say nothing
+ * about the block. With @local, Kubo does not ask other nodes for it. */
 int kubo_block_get(struct kubo *kubo, const struct cid *cid, bool local, int64_t timeout_ms,
 		   kubo_data_done done, void *arg, struct kubo_call **ret_call);
 

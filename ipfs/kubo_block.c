@@ -1,4 +1,6 @@
 /* Calls that read content: block/get, dag/get and dag/export, whose responses are not JSON. */
+#include "ipfs/kubo_block.h"
+
 #include <errno.h>
 
 #include "ipfs/kubo_call.h"
@@ -10,6 +12,7 @@ struct block_call {
 	kubo_part part; /* NULL: @done gets all @data at the end */
 	struct buf data;
 	kubo_data_done done;
+	kubo_block_answered answered; /* It replaces @done, unless it is NULL. */
 	struct cid checked; /* the block that @data must be; undefined for other responses */
 };
 
@@ -34,7 +37,12 @@ static void block_done(struct kubo_call *call, int status, const struct err *e)
 		status = damage.code;
 		e = &damage;
 	}
-	block_call->done(call->arg, status, &block_call->data, e);
+	if (block_call->answered)
+		block_call->answered(call->arg, status, &block_call->data, e,
+				     status == -EREMOTEIO && !call->is_refused ? call->error.msg
+									       : NULL);
+	else
+		block_call->done(call->arg, status, &block_call->data, e);
 	buf_deinit(&block_call->data);
 }
 
@@ -54,26 +62,21 @@ static struct block_call *block_call_new(struct kubo *kubo, const char *path, co
 	return block_call;
 }
 
-int kubo_block_get(struct kubo *kubo, const struct cid *cid, bool local, int64_t timeout_ms,
-		   kubo_data_done done, void *arg, struct kubo_call **ret_call)
+int kubo_block_request(struct kubo *kubo, enum kubo_block_command command, const struct cid *cid,
+		       bool local, int64_t timeout_ms, kubo_block_answered answered, void *arg,
+		       struct kubo_call **ret_call)
 {
-	struct block_call *block_call = block_call_new(kubo, "block/get?arg=", cid, done, arg);
+	struct block_call *block_call = block_call_new(
+	    kubo, command == KUBO_BLOCK_GET ? "block/get?arg=" : "block/stat?arg=", cid, NULL, arg);
 
 	if (!block_call)
 		return -ENOMEM;
-	cid_copy(&block_call->checked, cid);
+	block_call->answered = answered;
+	if (command == KUBO_BLOCK_GET)
+		cid_copy(&block_call->checked, cid);
 	if (local)
 		kubo_call_path_raw(&block_call->call, "&offline=true");
 	return kubo_call_start(&block_call->call, timeout_ms, 0, ret_call);
-}
-
-int kubo_block_stat(struct kubo *kubo, const struct cid *cid, bool local, int64_t timeout_ms,
-		    kubo_data_done done, void *arg, struct kubo_call **ret_call)
-{
-	struct block_call *block_call = block_call_new(
-	    kubo, local ? "block/stat?offline=true&arg=" : "block/stat?arg=", cid, done, arg);
-
-	return block_call ? kubo_call_start(&block_call->call, timeout_ms, 0, ret_call) : -ENOMEM;
 }
 
 int kubo_block_get_as_cbor(struct kubo *kubo, const struct cid *cid, kubo_data_done done, void *arg,

@@ -102,7 +102,7 @@ static int on_body(void *arg, int code, const void *data, size_t n, struct err *
 
 /* The error text of a response without status 200: Kubo's message, or else the body itself ("404
  * page not found"). */
-static void read_error_body(struct kubo_call *call)
+static void read_error_body(struct kubo_call *call, int code)
 {
 	json_t *value =
 	    json_loadb((const char *)call->error_body.data, call->error_body.len, 0, NULL);
@@ -111,6 +111,7 @@ static void read_error_body(struct kubo_call *call)
 	char text[257];
 
 	json_decref(value);
+	call->is_refused = !parsed || code != 500;
 	if (parsed)
 		return;
 	while (n > 0 && isspace(call->error_body.data[n - 1]))
@@ -161,7 +162,7 @@ static int read_result(struct kubo_call *call, const struct http_answer *answer,
 	int r;
 
 	if (answer->code != 200)
-		read_error_body(call);
+		read_error_body(call, answer->code);
 	else if (answer->stream_error)
 		err_set(&call->error, -EREMOTEIO, "%s", answer->stream_error);
 	if (call->error.code) {

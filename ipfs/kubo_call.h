@@ -58,7 +58,8 @@ struct kubo {
 	 * requests for blocks of other nodes, and their jobs in libuv's pool. */
 	struct list walks;
 	unsigned n_remote_requests, n_jobs;
-	bool is_closed; /* @http is closed, and the client waits for @walks to end. */
+	struct list inquiries; /* struct kubo_group: the calls of kubo_evidence.c */
+	bool is_closed;        /* @http is closed, and the client waits for the groups to end. */
 	void (*closed)(void *arg);
 	void *closed_arg;
 };
@@ -105,18 +106,20 @@ struct kubo_call {
 	bool answered;
 	/* The error that Kubo has reported: as a JSON value, in a trailer, or in @error_body. */
 	struct err error;
+	bool
+	    is_refused; /* @error is from a proxy or a check of access, and not from the command. */
 };
 
 /* A call that can outlast the HTTP requests of its client. kubo_close cancels it, and waits for
  * it. */
 struct kubo_group {
 	struct kubo_call call;
-	struct list link; /* in kubo.walks */
+	struct list link; /* in kubo.walks or kubo.inquiries */
 };
 
-/* Registers a zeroed @group, whose @ops have the function cancel. */
-void kubo_group_begin(struct kubo *kubo, struct kubo_group *group, const struct kubo_call_ops *ops,
-		      void *arg);
+/* Registers a zeroed @group, whose @ops have the function cancel, in a @list of @kubo. */
+void kubo_group_begin(struct kubo *kubo, struct list *list, struct kubo_group *group,
+		      const struct kubo_call_ops *ops, void *arg);
 
 /* Unregisters @group. That can free a client that is closing. */
 void kubo_group_end(struct kubo_group *group);

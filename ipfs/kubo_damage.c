@@ -4,13 +4,15 @@
 #include <pthread.h>
 #include <string.h>
 
+#include "ipfs/kubo_version.h"
 #include "types/cid_block.h"
+#include "types/problem_kinds.h"
 #include "util/clock.h"
+#include "util/quote.h"
 
 #define LOG_AREA "kubo"
 #include "util/log.h"
 
-#define WRONG_HELP "check Kubo's disk, and run `" KUBO_DAMAGE_COMMAND "`, which " KUBO_DAMAGE_HARM
 #define MISSING_HELP                                                                               \
 	"start a peer that has a copy, run `echo FOLDER > archive/heal`, or copy the file from a " \
 	"backup with `cp -p`"
@@ -31,7 +33,7 @@ void kubo_damage_cid(const struct kubo_damage *damage, struct cid *ret)
 }
 
 /* Returns the entry of @cid, or NULL. Kubo stores a block under its multihash alone, which is the
- * end of a CID. The caller holds the lock. */
+ * end of a CID. The caller has the lock. */
 static struct kubo_damage *find_entry(struct kubo_damage_list *list, const struct cid *cid)
 {
 	size_t len;
@@ -44,10 +46,40 @@ static struct kubo_damage *find_entry(struct kubo_damage_list *list, const struc
 	return NULL;
 }
 
+void kubo_damage_note_agent(const char *agent)
+{
+	atomic_store(&kubo_damage_list()->lacks_verify_drop,
+		     kubo_version_is_before(agent, KUBO_VERSION_VERIFY_DROP));
+}
+
+static bool lacks_verify_drop(void)
+{
+	return atomic_load(&kubo_damage_list()->lacks_verify_drop);
+}
+
+bool kubo_damage_needs_block_rm(enum kubo_damage_kind kind)
+{
+	return kind == KUBO_DAMAGE_CHANGED || (kind == KUBO_DAMAGE_WRONG && lacks_verify_drop());
+}
+
+const char *kubo_damage_command(bool fetches)
+{
+	if (lacks_verify_drop())
+		return COMMAND_OLD_VERIFY_DROP;
+	return fetches ? KUBO_DAMAGE_COMMAND : "ipfs repo verify --drop";
+}
+
 static int explain(const struct cid *cid, enum kubo_damage_kind kind, struct err *e)
 {
 	if (kind == KUBO_DAMAGE_WRONG)
-		return err_set(e, -EIO, "Kubo's copy of the block %.160s is damaged: " WRONG_HELP,
+		return err_set(e, -EIO,
+			       "Kubo's copy of the block %.160s is damaged: check Kubo's disk, and "
+			       "run `%s`, which " KUBO_DAMAGE_HARM,
+			       cid_text(cid).s, kubo_damage_command(true));
+	if (kind != KUBO_DAMAGE_MISSING)
+		return err_set(e, -EIO,
+			       "Kubo's copy of the block %.160s is damaged or unreadable; "
+			       "health/problems says why, and what to do",
 			       cid_text(cid).s);
 	return err_set(e, -EIO,
 		       "Kubo's copy of the block %.160s is damaged or lost, and no other peer has "
@@ -70,13 +102,68 @@ int kubo_damage_add(const struct cid *cid, enum kubo_damage_kind kind, struct er
 		memcpy(entry->cid, cid->bytes, cid->len);
 	}
 	if (entry) {
+		if (is_new || kind != entry->kind || kind == KUBO_DAMAGE_MISSING)
+			entry->found_ms = clock_mono_ms();
 		entry->kind = kind;
-		entry->found_ms = clock_mono_ms();
 	}
 	pthread_mutex_unlock(&lock);
 	if (is_new && kind == KUBO_DAMAGE_WRONG)
 		log_err("the block %s is damaged: check Kubo's disk", cid_text(cid).s);
 	return explain(cid, kind, e);
+}
+
+/* Sources: the packages blockstore, filestore and verifcid of boxo 0.20 to 0.39, and Go's texts for
+ * errno. The name of a block's file ends with ".data". */
+bool kubo_damage_classify(const char *words, enum kubo_damage_kind *ret)
+{
+	static const char *const other_causes[] = {
+		"too many open files",
+		"cannot allocate memory",
+		"temporarily unavailable",
+		"no space left on device",
+		"deadline exceeded",
+		"insecure hash",
+		"hashes must be",
+		"digest too",
+		NULL,
+	};
+
+	for (const char *const *cause = other_causes; *cause; cause++)
+		if (strstr(words, *cause))
+			return false;
+	if (strstr(words, "data in file did not match"))
+		*ret = KUBO_DAMAGE_CHANGED;
+	else if (strstr(words, "different hash than requested") ||
+		 (strstr(words, "/blocks/") && (strstr(words, ".data: input/output error") ||
+						strstr(words, ".data: bad message"))))
+		*ret = KUBO_DAMAGE_WRONG;
+	else
+		*ret = KUBO_DAMAGE_UNREADABLE;
+	return true;
+}
+
+int kubo_damage_add_error(const struct cid *cid, enum kubo_damage_kind kind, const char *words,
+			  struct err *e)
+{
+	struct kubo_damage_list *list = kubo_damage_list();
+
+	pthread_mutex_lock(&lock);
+	if (kind != KUBO_DAMAGE_WRONG)
+		quote_line(words, strlen(words), list->words, sizeof(list->words));
+	pthread_mutex_unlock(&lock);
+	return kubo_damage_add(cid, kind, e);
+}
+
+bool kubo_damage_is(const struct cid *cid, enum kubo_damage_kind kind)
+{
+	const struct kubo_damage *entry;
+	bool matches;
+
+	pthread_mutex_lock(&lock);
+	entry = find_entry(kubo_damage_list(), cid);
+	matches = entry && entry->kind == kind;
+	pthread_mutex_unlock(&lock);
+	return matches;
 }
 
 static void remove_entry(const struct cid *cid, bool is_healed)
@@ -148,9 +235,11 @@ struct kubo_damage_counts kubo_damage_counts(void)
 	struct kubo_damage_counts counts = { 0 };
 
 	pthread_mutex_lock(&lock);
-	for (size_t i = 0; i < list->n; i++)
+	for (size_t i = 0; i < list->n; i++) {
 		counts.wrong += list->entries[i].kind == KUBO_DAMAGE_WRONG;
-	counts.missing = list->n - counts.wrong;
+		counts.missing += list->entries[i].kind == KUBO_DAMAGE_MISSING;
+	}
+	counts.unreadable = list->n - counts.wrong - counts.missing;
 	counts.healed = list->n_healed;
 	pthread_mutex_unlock(&lock);
 	return counts;
@@ -159,7 +248,8 @@ struct kubo_damage_counts kubo_damage_counts(void)
 void kubo_damage_problems(struct problems *problems)
 {
 	const struct kubo_damage_counts counts = kubo_damage_counts();
-	const size_t n = counts.wrong + counts.missing;
+	const size_t n = counts.wrong + counts.missing + counts.unreadable;
+	char words[KUBO_DAMAGE_WORDS_MAX];
 	struct kubo_damage first;
 	struct cid cid;
 
@@ -168,5 +258,13 @@ void kubo_damage_problems(struct problems *problems)
 	kubo_damage_cid(&first, &cid);
 	problems_add(problems, PROBLEM_BLOCKS_DAMAGED, fact_number("blocks", n),
 		     fact_flag("more", n == KUBO_DAMAGE_MAX), fact_text("block", cid_text(&cid).s),
-		     fact_number("wrong_blocks", counts.wrong));
+		     fact_number("wrong_blocks", counts.wrong),
+		     fact_flag("old_kubo", lacks_verify_drop()));
+	if (counts.unreadable == 0)
+		return;
+	pthread_mutex_lock(&lock);
+	memcpy(words, kubo_damage_list()->words, sizeof(words));
+	pthread_mutex_unlock(&lock);
+	problems_add_fact(problems, fact_number("unreadable_blocks", counts.unreadable));
+	problems_add_fact(problems, fact_text("reason", words));
 }

@@ -9,14 +9,17 @@
  */
 #pragma once
 
+#include <stdatomic.h>
+
 #include "types/cid.h"
 #include "types/problem.h"
 
 #define KUBO_DAMAGE_MAX 1024
-#define KUBO_DAMAGE_CID_MAX 160 /* enough for the longest digest that Kubo accepts */
-/* The command that replaces damaged blocks in a repository whose files pinfs does not touch. */
+#define KUBO_DAMAGE_CID_MAX 160   /* enough for the longest digest that Kubo accepts */
+#define KUBO_DAMAGE_WORDS_MAX 200 /* bytes of an error of Kubo that a message quotes */
+/* The command of a supported Kubo that replaces wrong blocks. Messages use kubo_damage_command. */
 #define KUBO_DAMAGE_COMMAND "ipfs repo verify --heal"
-/* What that command and `ipfs repo verify --drop` destroy. Each advice to run them says so. */
+/* What the commands of kubo_damage_command destroy. Each advice to run them says so. */
 #define KUBO_DAMAGE_HARM "deletes the damaged blocks, even if no other peer has them"
 
 enum kubo_damage_kind {
@@ -25,19 +28,26 @@ enum kubo_damage_kind {
 	KUBO_DAMAGE_WRONG,
 	/* Kubo lacks a block that it should have, and can fetch it. */
 	KUBO_DAMAGE_MISSING,
+	/* Kubo has a lasting error for the block, and so does not fetch it. The bytes may be
+	 * intact, as in a file that Kubo may not open, so pinfs never has such a block deleted. */
+	KUBO_DAMAGE_UNREADABLE,
+	/* The block is a part of a file of `ipfs add --nocopy`, which now has other bytes. It
+	 * counts as unreadable. */
+	KUBO_DAMAGE_CHANGED,
 };
 
 struct kubo_damage {
 	enum kubo_damage_kind kind;
-	int64_t found_ms;  /* the monotonic time at which the block was last found to be bad */
+	/* The monotonic time at which the block got its kind, or was last found to be missing. */
+	int64_t found_ms;
 	bool is_abandoned; /* A copy that has needed the block is gone. */
 	uint16_t cid_len;
 	uint8_t cid[KUBO_DAMAGE_CID_MAX];
 };
 
 struct kubo_damage_counts {
-	size_t wrong, missing; /* the listed blocks of each kind */
-	uint64_t healed;       /* since the start of the process */
+	size_t wrong, missing, unreadable; /* the listed blocks of each kind */
+	uint64_t healed;                   /* since the start of the process */
 };
 
 /* The list. Its fields are private. */
@@ -45,6 +55,8 @@ struct kubo_damage_list {
 	struct kubo_damage entries[KUBO_DAMAGE_MAX];
 	size_t n;
 	uint64_t n_healed;
+	char words[KUBO_DAMAGE_WORDS_MAX]; /* Kubo's last error for an unreadable block */
+	atomic_bool lacks_verify_drop;     /* Kubo is older than KUBO_VERSION_VERIFY_DROP. */
 };
 
 /* Returns the list of this process. A program with several peers defines this function itself. */
@@ -56,6 +68,17 @@ int kubo_damage_check(const struct cid *cid, const void *data, size_t n, struct 
 
 /* Adds @cid to the list, or changes its kind. Returns -EIO with the message for such a block. */
 int kubo_damage_add(const struct cid *cid, enum kubo_damage_kind kind, struct err *e);
+
+/* Finds the kind of damage that the @words of Kubo mean, if they last and concern only one block.
+ * Returns false if they name a cause outside the block, such as a lack of memory. */
+bool kubo_damage_classify(const char *words, enum kubo_damage_kind *ret);
+
+/* Works like kubo_damage_add for a block that Kubo answers with the error @words. */
+int kubo_damage_add_error(const struct cid *cid, enum kubo_damage_kind kind, const char *words,
+			  struct err *e);
+
+/* Returns whether @cid is listed with @kind. */
+bool kubo_damage_is(const struct cid *cid, enum kubo_damage_kind kind);
 
 /* Sets is_abandoned in the entry of @cid, if there is one. */
 void kubo_damage_abandon(const struct cid *cid);
@@ -77,3 +100,15 @@ struct kubo_damage_counts kubo_damage_counts(void);
 
 /* Reports the listed blocks, if there are any. */
 void kubo_damage_problems(struct problems *problems);
+
+/* ---- repairs, which depend on the version of Kubo ---- */
+
+/* Remembers the version in Kubo's @agent. Until then, a supported version is assumed. */
+void kubo_damage_note_agent(const char *agent);
+
+/* Returns whether blocks of @kind are known to be wrong, but repo/verify does not delete them. */
+bool kubo_damage_needs_block_rm(enum kubo_damage_kind kind);
+
+/* Returns the shell command that makes this Kubo delete its wrong blocks. With @fetches, the
+ * command also fetches them again, if Kubo can do that. */
+const char *kubo_damage_command(bool fetches);

@@ -5,6 +5,8 @@
 
 #include "ipfs/kubo.h"
 #include "ipfs/kubo_call.h"
+#include "ipfs/kubo_damage.h"
+#include "types/dag_links.h"
 #include "util/container.h"
 #include "util/path.h"
 #include "util/varint.h"
@@ -159,6 +161,47 @@ int kubo_repo_verify(struct kubo *kubo, kubo_done done, void *arg, struct kubo_c
 		return -ENOMEM;
 	call->done = done;
 	return kubo_call_start(call, 0, kubo->cfg.repogc_timeout_ms, ret_call);
+}
+
+/* --- block/rm --- */
+
+#define CODEC_CBOR 0x51
+
+/* Kubo answers {"Hash":"bafi...","Error":"..."} for each block. */
+static int rm_value(struct kubo_call *call, json_t *value, struct err *e)
+{
+	const char *error = json_string_value(json_object_get(value, "Error"));
+
+	http_touch(call->req);
+	return error && *error ? err_set(e, -EREMOTEIO, "%.256s", error) : 0;
+}
+
+/* Kubo protects a pinned CID, but stores its block by the multihash. So the request names each
+ * block with a codec that pins hardly ever have. */
+int kubo_block_rm_damaged(struct kubo *kubo, kubo_done done, void *arg, struct kubo_call **ret_call)
+{
+	static const struct kubo_call_ops ops = { .stream = true, .value = rm_value };
+	struct kubo_call *call = NULL;
+	struct kubo_damage damage;
+	struct cid cid;
+
+	for (size_t i = 0; kubo_damage_at(i, &damage); i++) {
+		if (!kubo_damage_needs_block_rm(damage.kind))
+			continue;
+		if (!call)
+			call = kubo_call_new(kubo, sizeof(*call), &ops, "block/rm?force=true", arg);
+		if (!call)
+			return -ENOMEM;
+		kubo_damage_cid(&damage, &cid);
+		dag_links_exclude(&cid);
+		cid.bytes[1] = CODEC_CBOR;
+		kubo_call_path_raw(call, "&arg=");
+		kubo_call_path_cid(call, &cid);
+	}
+	if (!call)
+		return -ENOENT;
+	call->done = done;
+	return kubo_call_start(call, 0, kubo->cfg.ipfs_request_timeout_ms, ret_call);
 }
 
 /* --- block/put, block/stat --- */

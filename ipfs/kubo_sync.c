@@ -395,10 +395,10 @@ static int check_new_blocks(struct kubo_sync *kubo, const atomic_bool *stop,
 	if (!kubo_sync_find(kubo, &repository) || !kubo_disk_blocks(&repository, &blocks))
 		return err_set(e, -EIO,
 			       "pinfs cannot read the blocks of this repository itself. Check the "
-			       "disk, restart the machine, run `ipfs repo verify --drop`, "
+			       "disk, restart the machine, run `%s`, "
 			       "which " KUBO_DAMAGE_HARM ", and then "
 			       "remove %s",
-			       sync_failure_file().s);
+			       kubo_damage_command(false), sync_failure_file().s);
 	/* All blocks are read again only when the first damaged one has been dealt with. */
 	if (read_back->n_damaged == 0 || kubo_disk_read_back_file(&read_back->first_damaged) != 1) {
 		err_set(e, -EIO, "pinfs is reading the new blocks back from the disk");
@@ -416,10 +416,11 @@ static int check_new_blocks(struct kubo_sync *kubo, const atomic_bool *stop,
 	if (read_back->n_damaged == 0)
 		return 0;
 	return err_set(e, -EIO,
-		       "repair the disk, and then run `ipfs repo verify --drop`, so that pinfs can "
+		       "repair the disk, and then run `%s`, so that pinfs can "
 		       "store the content again. That " KUBO_DAMAGE_HARM
 		       ". Damaged blocks: %llu, such as %s",
-		       (unsigned long long)read_back->n_damaged, read_back->first_damaged.s);
+		       kubo_damage_command(false), (unsigned long long)read_back->n_damaged,
+		       read_back->first_damaged.s);
 }
 
 /* While the failure is open, no other sync runs. So a write that fails after the sync here is

@@ -8,7 +8,6 @@
 #include "ipfs/kubo_damage.h"
 #include "ipfs/kubo_walk_internal.h"
 #include "types/cid_block.h"
-#include "util/array.h"
 #include "util/clock.h"
 #include "util/container.h"
 
@@ -40,6 +39,14 @@ static bool needs_no_bytes(const struct step *step)
 	       (step->block->is_leaf || step->owner->opt.is_direct);
 }
 
+static bool may_have_links(const struct step *step)
+{
+	struct cid cid;
+
+	walk_block_cid(step->block, &cid);
+	return !step->block->is_leaf && !step->owner->opt.is_direct && cid_codec(&cid) != CODEC_RAW;
+}
+
 /* The first failure ends all requests. @e can be NULL. */
 static void fail(struct walk_call *call, int status, const struct err *e)
 {
@@ -68,7 +75,7 @@ static void queue_step(struct step *step, enum source source)
 {
 	step->source = source;
 	list_del(&step->link);
-	/* A repeated request keeps its place, so that it can be given up in time. */
+	/* A repeated request stays in front, so that it can be given up in time. */
 	if (step->n_requests > 0)
 		list_add(&step->owner->queued[source], &step->link);
 	else
@@ -81,19 +88,11 @@ static void end_with_links(struct step *step, uint64_t codec, const uint8_t *dat
 	struct walk_call *call = step->owner;
 	const bool is_of_base = step->block->is_of_base;
 	struct dag_links links;
-	struct cid cid;
-	struct err e;
 	int r = dag_links_begin(&links, codec, data, n);
 
-	walk_block_cid(step->block, &cid);
 	if (r == 0 || is_of_base)
 		r = walk_end_block(&call->walk, step->block, r == 0 ? &links : NULL, n);
-	if (r == -EBADMSG)
-		fail(call,
-		     err_set(&e, -EILSEQ, "the block %.200s is not valid for its codec",
-			     cid_text(&cid).s),
-		     &e);
-	else if (r < 0)
+	if (r < 0)
 		fail(call, r, NULL);
 	free_step(step);
 }
@@ -101,24 +100,6 @@ static void end_with_links(struct step *step, uint64_t codec, const uint8_t *dat
 static void end_without_links(struct step *step)
 {
 	end_with_links(step, CODEC_RAW, NULL, 0);
-}
-
-static int list_bad_block(struct kubo_walk_result *result, const struct walk_block *block)
-{
-	struct buf path = BUF_INIT(0);
-	struct cid cid;
-	char *text;
-
-	walk_block_cid(block, &cid);
-	text = strdup(cid_text(&cid).s);
-	if (!text || walk_block_path(block, &path) < 0 || buf_terminate(&path) < 0 ||
-	    array_room(result->listed, result->n_listed) < 0) {
-		free(text);
-		buf_deinit(&path);
-		return -ENOMEM;
-	}
-	result->listed[result->n_listed++] = (struct kubo_bad_block){ text, (char *)path.data };
-	return 0;
 }
 
 /* Ends a step whose block is damaged (-EIO), or could not be got. @e may be NULL in a check or a
@@ -149,14 +130,8 @@ static void give_up(struct step *step, int status, const struct err *e)
 		end_without_links(step);
 		return;
 	}
-	if (is_check(call) || status == -EIO) {
-		kubo_damage_add(&cid, status == -EIO ? KUBO_DAMAGE_WRONG : KUBO_DAMAGE_MISSING,
-				call->result.n_bad++ == 0 ? reason : NULL);
-		walk_mark(&call->walk, step->block, true);
-		if (call->result.n_listed < KUBO_WALK_LISTED_MAX &&
-		    list_bad_block(&call->result, step->block) < 0)
-			fail(call, -ENOMEM, NULL);
-	}
+	if ((is_check(call) || status == -EIO) && kubo_walk_note_bad(step, status) < 0)
+		fail(call, -ENOMEM, NULL);
 	if (call->opt.purpose != KUBO_WALK_CHECK)
 		fail(call, is_check(call) ? -EIO : status, call->result.n_bad > 0 ? reason : e);
 	end_without_links(step);
@@ -245,7 +220,7 @@ static void on_converted_for_copy(void *arg, int status, struct buf *data, const
 	advance(call);
 }
 
-/* Keeps the bytes of a block while Kubo lists the links that pinfs cannot read. */
+/* Saves the bytes of a block while Kubo lists the links that pinfs cannot read. */
 static void convert_for_copy(struct step *step, const struct cid *cid, const uint8_t *data,
 			     size_t n)
 {
@@ -263,15 +238,30 @@ static void convert_for_copy(struct step *step, const struct cid *cid, const uin
 			       : -ENOMEM);
 }
 
+/* Ends a step whose block is intact, but has unknown links. A check first reads all else. */
+static void end_undecoded(struct step *step, int status, const char *reason)
+{
+	kubo_walk_note_unchecked(step, status, reason);
+	if (!is_check(step->owner))
+		fail(step->owner, status, &step->owner->unchecked);
+	end_without_links(step);
+}
+
 static void on_converted(void *arg, int status, struct buf *data, const struct err *e)
 {
 	struct step *step = arg;
 	struct walk_call *call = step->owner;
 
-	if (status < 0)
+	if (status < 0 && status != -EREMOTEIO && status != -EFBIG)
 		fail(call, status, e);
-	if (end_request(step))
-		end_with_links(step, CODEC_DAG_CBOR, data->data, data->len);
+	if (end_request(step)) {
+		if (status < 0)
+			end_undecoded(step, status, e->msg);
+		else if (dag_links_count(CODEC_DAG_CBOR, data->data, data->len) < 0)
+			end_undecoded(step, -EILSEQ, "a link is not valid, or too long for pinfs");
+		else
+			end_with_links(step, CODEC_DAG_CBOR, data->data, data->len);
+	}
 	advance(call);
 }
 
@@ -300,7 +290,7 @@ static void take_block(struct step *step, bool has_bytes, const uint8_t *data, s
 		convert_for_copy(step, &cid, data, n);
 	} else if (!has_bytes || call->opt.is_direct) {
 		end_without_links(step);
-	} else if (dag_links_knows(cid_codec(&cid)) || step->block->is_of_base) {
+	} else if (step->block->is_of_base || dag_links_count(cid_codec(&cid), data, n) >= 0) {
 		end_with_links(step, cid_codec(&cid), data, n);
 	} else {
 		step->source = SOURCE_LOCAL;
@@ -363,7 +353,12 @@ static void take_failure(struct step *step, int status, const struct err *e)
 		call->failed_ms = is_late ? clock_mono_ms() : call->failed_ms;
 		give_up(step, status, e);
 	} else if (status == -EFBIG && is_check(call)) {
+		call->result.n_oversized += may_have_links(step);
 		take_block(step, false, NULL, 0);
+	} else if (status == -EREMOTEIO && is_check(call) && (is_remote || step->was_lost)) {
+		/* The block is known to be missing, and only its repair has failed. */
+		fail(call, status, e);
+		give_up(step, -ENOENT, NULL);
 	} else {
 		free_step(step);
 		fail(call, status, e);
@@ -672,6 +667,8 @@ static void finish(struct walk_call *call)
 		result->has_marks = walk_export_marks(&call->walk, &result->marks) == 0;
 	if (call->status == 0 && result->n_bad > 0 && !call->opt.sink)
 		call->status = -EIO;
+	if (call->unchecked.code < 0)
+		fail(call, call->unchecked.code, &call->unchecked);
 	call->has_ended = true;
 	call->done(call->group.call.arg, call->status, result,
 		   call->status < 0 ? &call->group.call.error : NULL);
@@ -728,7 +725,7 @@ int kubo_walk(struct kubo *kubo, const struct kubo_walk_options *opt, kubo_walk_
 	assert((opt->purpose == KUBO_WALK_COPY) == (opt->sink != NULL));
 	if (!call)
 		return -ENOMEM;
-	kubo_group_begin(kubo, &call->group, &ops, arg);
+	kubo_group_begin(kubo, &kubo->walks, &call->group, &ops, arg);
 	call->done = done;
 	call->opt = *opt;
 	if (opt->repository) {
@@ -773,6 +770,8 @@ void kubo_walk_state(const struct kubo_call *any, struct kubo_walk_state *ret)
 	ret->bytes = call->result.bytes;
 	ret->active_ms = is_busy(call) ? clock_mono_ms() : call->active_ms;
 	ret->is_fetching = call->n_remote > 0 || !list_empty(&call->queued[SOURCE_REMOTE]);
-	ret->has_position = call->status == 0 && call->result.n_bad + call->result.n_healed == 0 &&
-			    walk_position(&call->walk, &ret->position);
+	ret->has_position =
+	    call->status == 0 && call->unchecked.code == 0 &&
+	    call->result.n_bad + call->result.n_healed + call->result.n_oversized == 0 &&
+	    walk_position(&call->walk, &ret->position);
 }

@@ -81,10 +81,11 @@ struct kubo_bad_block {
 
 /* It owns its memory. A zeroed struct is an empty result. */
 struct kubo_walk_result {
-	uint64_t bytes;      /* the size of the tree's blocks that were read or found */
-	uint64_t n_healed;   /* the blocks of a check that had to be fetched again */
-	uint64_t n_unhashed; /* the blocks that a check could not hash */
-	uint64_t n_bad;
+	uint64_t bytes;       /* the size of the tree's blocks that were read or found */
+	uint64_t n_healed;    /* the blocks of a check that had to be fetched again */
+	uint64_t n_unhashed;  /* the blocks that a check could not hash */
+	uint64_t n_oversized; /* those of them that exceed KUBO_BLOCK_MAX, and may have links */
+	uint64_t n_bad; /* Only this is evidence of damage, whatever the status of the walk. */
 	struct kubo_bad_block *listed; /* the first of the bad blocks */
 	size_t n_listed;
 	/* If @has_marks is set, a check has reached its end with healed or bad blocks. The tree can
@@ -98,9 +99,10 @@ struct kubo_walk_result {
 typedef void (*kubo_walk_done)(void *arg, int status, struct kubo_walk_result *result,
 			       const struct err *e);
 
-/* Starts a walk, which keeps no pointer to the options, except for the sink. It ends with -EILSEQ
- * if a block has the right hash, but is not valid for its codec. It ends with -ESTALE if a block of
- * the base is wrong or missing, since nothing may be skipped then. Returns 0 or -ENOMEM. */
+/* Starts a walk, which stores no pointer to the options, except for the sink. Kubo decodes the
+ * blocks that pinfs cannot. If that fails too, the walk ends with an error, but the block is not
+ * bad. It ends with -ESTALE if a block of the base is wrong or missing, since nothing may be
+ * skipped then. Returns 0 or -ENOMEM. */
 int kubo_walk(struct kubo *kubo, const struct kubo_walk_options *opt, kubo_walk_done done,
 	      void *arg, struct kubo_call **ret_call);
 

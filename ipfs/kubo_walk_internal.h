@@ -1,4 +1,4 @@
-/* The state of a walk (kubo_walk.h), which kubo_walk.c shares with kubo_walk_files.c. */
+/* The state of a walk (kubo_walk.h), which kubo_walk.c shares with kubo_walk_*.c. */
 #pragma once
 
 #include "ipfs/kubo_call.h"
@@ -62,6 +62,8 @@ struct walk_call {
 	uint64_t reported_blocks;
 	int64_t reported_ms, active_ms;
 	int status;
+	struct err
+	    unchecked; /* why the links of an intact block are unknown, for the first such block */
 	struct kubo_walk_result result;
 };
 
@@ -73,3 +75,10 @@ static inline bool is_check(const struct walk_call *call)
 
 /* Reads the files of the steps of a job. It runs on a thread of libuv's pool. */
 void kubo_walk_run_job(uv_work_t *work);
+
+/* Records that the block of @step is damaged if @status is -EIO, and otherwise that it is missing.
+ * Returns 0 or -ENOMEM. */
+int kubo_walk_note_bad(struct step *step, int status);
+
+/* Records that the blocks below that of @step are unknown, because of @status and @reason. */
+void kubo_walk_note_unchecked(struct step *step, int status, const char *reason);

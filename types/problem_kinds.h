@@ -65,7 +65,7 @@ struct remedy {
 	const char *when, *unless;
 };
 
-#define PROBLEM_REMEDIES_MAX 5
+#define PROBLEM_REMEDIES_MAX 6
 
 struct problem_type {
 	const char *name; /* Scripts rely on it. */
@@ -86,6 +86,12 @@ bool problem_is_dismissible(enum problem_kind kind);
 
 /* Returns "notice", "warning", "error" or "alarm". */
 const char *problem_severity_name(enum problem_severity severity);
+
+/* The end of a pipeline that makes any version of Kubo delete pinned blocks, in the same way as
+ * kubo_block_rm_damaged. */
+#define COMMAND_BLOCK_RM "ipfs cid format -v 1 --mc cbor | xargs -r ipfs block rm -f"
+/* This replaces `ipfs repo verify --drop` in a Kubo that lacks the option. */
+#define COMMAND_OLD_VERIFY_DROP "ipfs repo verify | grep -o 'baf[a-z2-7]*' | " COMMAND_BLOCK_RM
 
 /* ---- for the tables ---- */
 

@@ -384,10 +384,15 @@ void delivery_advise(const struct delivery *delivery, char *out, size_t cap)
 		snprintf(out, cap,
 			 "this peer's Kubo is too full: free space on its disk, raise "
 			 "Datastore.StorageMax, or use a larger peer, and repeat the command");
+	else if (delivery->supply.has_wrong_block && kubo_damage_counts().unreadable > 0)
+		snprintf(out, cap,
+			 "Kubo has unreadable blocks that pinfs cannot replace: follow "
+			 "health/problems, and repeat the command");
 	else if (delivery->supply.has_wrong_block)
 		snprintf(out, cap,
 			 "Kubo keeps damaged blocks that pinfs cannot replace: repeat the command "
-			 "after `ipfs repo verify --drop`, which " KUBO_DAMAGE_HARM);
+			 "after `%s`, which " KUBO_DAMAGE_HARM,
+			 kubo_damage_command(false));
 	else if (delivery->holders.reason[0] && !delivery->supply.parcel.has_dropped)
 		snprintf(out, cap, "repeat the command when a holder can take the content (%.220s)",
 			 delivery->holders.reason);

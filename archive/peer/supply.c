@@ -29,7 +29,7 @@ enum origin {
 	FROM_CID, /* an identity CID, which Kubo does not store */
 	FROM_KUBO,
 	FROM_ARCHIVE,
-	FROM_ARCHIVE_IN_VAIN, /* Kubo keeps wrong bytes. */
+	FROM_ARCHIVE_IN_VAIN, /* Kubo still has wrong bytes. */
 };
 
 int supply_init(struct supply *supply, const struct archive_peer *peer, struct packs *packs,
@@ -88,6 +88,9 @@ static int read_from_kubo(struct supply *supply, const struct cid *cid, bool is_
 	    kubo_damage_find(cid, NULL) == 0)
 		return -ENOENT;
 	r = blocking_kubo_get_local(&supply->kubo, cid, &supply->block.data);
+	/* Kubo can overwrite a file that it cannot read. */
+	if (r == -EIO && kubo_damage_is(cid, KUBO_DAMAGE_UNREADABLE))
+		return -ENOENT;
 	return r == -EREMOTEIO || r == -EFBIG ? -ENOENT : r;
 }
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "cluster/tracker/tracker_internal.h"
+#include "ipfs/kubo_damage.h"
 #include "ipfs/sync_failure.h"
 #include "types/cid_block.h"
 #include "util/clock.h"
@@ -496,6 +497,7 @@ static void on_added(void *arg, int status, const struct err *e)
 {
 	struct op *op = arg;
 	struct kubo_walk_options opt = copy_check_walk_options(op->tracker, &op->cid, NULL);
+	enum kubo_damage_kind kind;
 
 	if (status != -EREMOTEIO || op->proof != PROOF_NONE) {
 		on_pinned(op, status, e);
@@ -505,6 +507,9 @@ static void on_added(void *arg, int status, const struct err *e)
 		return;
 	snprintf(op->error, sizeof(op->error), "%s", e->msg);
 	opt.is_direct = is_direct(op);
+	/* In the files, the walk would compare only the sizes of leaves. */
+	if (kubo_damage_classify(e->msg + e->quoted_at, &kind) && kind == KUBO_DAMAGE_WRONG)
+		opt.repository = NULL;
 	if (kubo_walk(op->tracker->opt.kubo, &opt, on_searched, op, &op->call) < 0)
 		fail_with_text(op);
 }

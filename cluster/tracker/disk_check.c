@@ -6,6 +6,7 @@
 
 #include "cluster/tracker/tracker_internal.h"
 #include "ipfs/kubo_damage.h"
+#include "ipfs/kubo_version.h"
 #include "ipfs/sync_failure.h"
 #include "util/clock.h"
 #include "util/timer.h"
@@ -18,6 +19,10 @@
 /* A lost block that no pin needs stays in the list for this time, for the reads that wait for it.
  */
 #define UNWANTED_MS timer_ms("unwanted_block", 120000)
+/* Kubo pins nothing during a block/rm. So the next one waits this many times as long as the last
+ * has taken, or for a day after a failure. */
+#define RM_REST_FACTOR 20
+#define RM_RETRY_MS ((int64_t)24 * 60 * 60 * 1000)
 
 /* ---- damaged blocks ---- */
 
@@ -29,8 +34,8 @@ static bool is_wanted(const struct tracker *tracker, const struct cid *block)
 	return false;
 }
 
-/* Forgets the lost blocks that nothing needs, from the present one of the pass up to the first that
- * stays. Returns whether it has forgotten any. */
+/* Forgets the lost and unreadable blocks that nothing needs, from the present one of the pass up to
+ * the first that stays. Returns whether it has forgotten any. */
 static bool forget_unwanted(struct tracker *tracker)
 {
 	struct kubo_damage damage;
@@ -39,7 +44,7 @@ static bool forget_unwanted(struct tracker *tracker)
 
 	while (kubo_damage_at(tracker->disk_check.next_block, &damage)) {
 		kubo_damage_cid(&damage, &block);
-		if (damage.kind != KUBO_DAMAGE_MISSING ||
+		if (damage.kind == KUBO_DAMAGE_WRONG ||
 		    (!damage.is_abandoned && clock_mono_ms() < damage.found_ms + UNWANTED_MS) ||
 		    is_wanted(tracker, &block))
 			break;
@@ -99,6 +104,21 @@ static void on_verified(void *arg, int status, const struct err *e)
 	runtime_unref(tracker);
 }
 
+static void on_removed(void *arg, int status, const struct err *e)
+{
+	struct tracker *tracker = arg;
+	struct disk_check *check = &tracker->disk_check;
+	const int64_t now = clock_mono_ms();
+
+	check->call = NULL;
+	check->rm_due_ms =
+	    now + (status < 0 ? RM_RETRY_MS : RM_REST_FACTOR * (now - check->rm_began_ms));
+	if (status < 0 && !tracker->closing)
+		log_warn("Kubo could not delete its damaged blocks: %s; see health/problems",
+			 e->msg);
+	runtime_unref(tracker);
+}
+
 static int save_wrong_block(const struct tracker *tracker, const struct buf *data, struct err *e)
 {
 	const struct path folder = path_in(store_folder(tracker->opt.store), DISK_CHECK_SAVED);
@@ -126,6 +146,12 @@ static void on_block(void *arg, int status, struct buf *data, const struct err *
 	if (status == -ENOENT && !check->is_fetching) {
 		kubo_damage_add(&check->block, KUBO_DAMAGE_MISSING, NULL);
 		goes_on = true;
+	} else if (status == -EIO && !kubo_damage_is(&check->block, KUBO_DAMAGE_WRONG)) {
+		/* The pass hurries only if its end can heal something. */
+		goes_on = tracker->opt.kubo_config->heal_with_repo_verify &&
+			  clock_mono_ms() >= check->rm_due_ms &&
+			  kubo_damage_is(&check->block, KUBO_DAMAGE_CHANGED);
+		check->next_block += goes_on;
 	} else if (status == -EIO && tracker->space.state.guarded) {
 		goes_on = kubo_disk_discard(&tracker->space.repository, &check->block);
 	} else if (status == -EIO && tracker->opt.kubo_config->heal_with_repo_verify) {
@@ -146,12 +172,19 @@ static void on_block(void *arg, int status, struct buf *data, const struct err *
 static int end_pass(struct tracker *tracker)
 {
 	struct disk_check *check = &tracker->disk_check;
-	const bool has_saved_all =
-	    check->n_saved > 0 && check->n_saved >= kubo_damage_counts().wrong;
+	const size_t n_wrong = kubo_damage_counts().wrong;
+	const bool has_saved_all = check->n_saved >= n_wrong;
 
 	check->next_block = check->n_saved = 0;
 	check->is_fetching = false;
-	if (!has_saved_all || !scrub_claim_repo_verify(tracker))
+	if (!has_saved_all || !tracker->opt.kubo_config->heal_with_repo_verify)
+		return -ENOENT;
+	check->rm_began_ms = clock_mono_ms();
+	if (check->rm_began_ms >= check->rm_due_ms &&
+	    kubo_block_rm_damaged(tracker->opt.kubo, on_removed, tracker, &check->call) == 0)
+		return 0;
+	if (n_wrong == 0 || kubo_damage_needs_block_rm(KUBO_DAMAGE_WRONG) ||
+	    !scrub_claim_repo_verify(tracker))
 		return -ENOENT;
 	log_info("Kubo reads its whole repository, to drop the damaged blocks");
 	return kubo_repo_verify(tracker->opt.kubo, on_verified, tracker, &check->call);
@@ -223,6 +256,26 @@ void disk_check_watch(struct tracker *tracker)
 	results_describe_kubo(tracker, &kubo);
 	if (!tracker->closing)
 		kubo_sync_watch(&kubo);
+}
+
+void disk_check_note_version(struct tracker *tracker)
+{
+	const char *agent = tracker->monitor.known.agent;
+
+	kubo_damage_note_agent(agent);
+	if (kubo_version_is_before(agent, KUBO_VERSION_OLDEST))
+		log_warn("this Kubo (%s) is older than " KUBO_VERSION_OLDEST
+			 ", the oldest supported version. It stores content, but cannot repair "
+			 "every damaged block: upgrade Kubo",
+			 agent);
+}
+
+void disk_check_problems(const char *agent, struct problems *problems)
+{
+	if (kubo_version_is_before(agent, KUBO_VERSION_OLDEST) &&
+	    (kubo_damage_counts().wrong > 0 || sync_failure_check(NULL) < 0))
+		problems_add(problems, PROBLEM_KUBO_TOO_OLD, fact_text("agent", agent),
+			     fact_text("oldest", KUBO_VERSION_OLDEST));
 }
 
 void disk_check_tick(struct tracker *tracker)

@@ -31,6 +31,8 @@ struct disk_check {
 	size_t n_saved;    /* The wrong blocks whose bytes this pass over the list has saved. */
 	size_t next_block; /* The index of the next block in the list of damaged blocks. */
 	uint64_t n_healed; /* kubo_damage_counts.healed at the last retry of the damaged pins. */
+	/* The monotonic times at which the last block/rm began, and at which the next one may. */
+	int64_t rm_began_ms, rm_due_ms;
 
 	/* Reads blocks back after a failed sync, on a thread of libuv's pool. While @is_working is
 	 * set, only that thread uses the next three fields. */
@@ -47,6 +49,13 @@ void disk_check_init(struct tracker *tracker);
 
 /* Watches the file systems of Kubo's repository (kubo_sync_watch), until Kubo is unavailable. */
 void disk_check_watch(struct tracker *tracker);
+
+/* Chooses the repairs for the Kubo that has become available, and logs if it is too old. */
+void disk_check_note_version(struct tracker *tracker);
+
+/* Reports that the Kubo with @agent is too old, but only while it needs a repair. So a peer that
+ * works with such a Kubo raises no alert. Any thread may call it. */
+void disk_check_problems(const char *agent, struct problems *problems);
 
 /* Starts the checks that are due. Call it each second. */
 void disk_check_tick(struct tracker *tracker);

@@ -43,7 +43,7 @@ static bool is_working(struct tracker *tracker)
 	return !tracker->monitor.known.up || !list_empty(&tracker->ops.all) ||
 	       tracker->rounds.is_deferred || !list_empty(&tracker->rechecks.running) ||
 	       scrub_is_running(tracker) || repo_space_is_collecting(tracker) ||
-	       damage.wrong + damage.missing > 0;
+	       damage.wrong + damage.missing + damage.unreadable > 0;
 }
 
 void tracker_tick(struct tracker *tracker)
@@ -78,6 +78,7 @@ static void on_kubo_available(struct tracker *tracker)
 {
 	command_watch_reset(tracker);
 	results_reset_sync_target(tracker);
+	disk_check_note_version(tracker);
 	disk_check_watch(tracker);
 	repo_space_locate(tracker);
 	tracker_round(tracker);
@@ -329,6 +330,7 @@ void tracker_problems(struct tracker *tracker, struct problems *problems)
 	scrub_problems(tracker, problems);
 	repo_space_problems(tracker, problems);
 	tracker_kubo(tracker, &kubo);
+	disk_check_problems(kubo.agent, problems);
 	if (kubo.asked && !kubo.up)
 		problems_add(problems, PROBLEM_KUBO_DOWN, fact_error("error", kubo.error),
 			     fact_time("time", kubo.since_ns),

@@ -9,7 +9,9 @@
 #include <string.h>
 
 #include "ipfs/http.h"
-#include "ipfs/kubo.h"
+#include "ipfs/kubo_block.h"
+#include "ipfs/kubo_damage.h"
+#include "ipfs/kubo_version.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n);
 
@@ -125,6 +127,7 @@ static void on_id(void *arg, int status, const struct kubo_id *id, const struct 
 	check((status == 0) == (id != NULL));
 	for (size_t i = 0; id && i < id->n_addresses; i++)
 		r->number += strlen(id->addresses[i]);
+	check(!id || !kubo_version_is_before(id->agent, "0.0.0"));
 	r->each = id ? strlen(id->id) + strlen(id->agent) : 0;
 }
 
@@ -162,11 +165,21 @@ static void on_data(void *arg, int status, struct buf *data, const struct err *e
 	r->number = data->len;
 }
 
+static void on_stat(void *arg, int status, struct buf *data, const struct err *e, const char *words)
+{
+	enum kubo_damage_kind kind;
+
+	check(!words || !kubo_damage_classify(words, &kind) ||
+	      (status == -EREMOTEIO && kind != KUBO_DAMAGE_MISSING));
+	on_data(arg, status, data, e);
+}
+
 /* Only the content of the CID "hi" passes as that block. */
-static void on_block(void *arg, int status, struct buf *data, const struct err *e)
+static void on_block(void *arg, int status, struct buf *data, const struct err *e,
+		     const char *words)
 {
 	check(status < 0 || (data->len == 2 && memcmp(data->data, "hi", 2) == 0));
-	on_data(arg, status, data, e);
+	on_stat(arg, status, data, e, words);
 }
 
 static void on_pin(void *arg, const struct cid *cid)
@@ -238,9 +251,9 @@ static int start(struct kubo *k, uint8_t call, struct result *r)
 	case 10:
 		return kubo_has_received(k, &node, on_done, r, NULL);
 	case 11:
-		return kubo_block_get(k, &cid, true, 1, on_block, r, NULL);
+		return kubo_block_request(k, KUBO_BLOCK_GET, &cid, true, 1, on_block, r, NULL);
 	case 12:
-		return kubo_block_stat(k, &cid, true, 1, on_data, r, NULL);
+		return kubo_block_request(k, KUBO_BLOCK_STAT, &cid, true, 1, on_stat, r, NULL);
 	case 13:
 		return kubo_block_get_as_cbor(k, &cid, on_data, r, NULL);
 	case 14:

@@ -81,8 +81,12 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 	[PROBLEM_BLOCKS_DAMAGED] = {
 		"blocks_damaged", SEVERITY_ALARM,
 		"damaged blocks in Kubo, whose files cannot be read on this peer: {blocks}{if "
-		"more} or more{end}, such as {block}",
+		"more} or more{end}, such as {block}{if unreadable_blocks}; Kubo says: {reason}{end}",
 		{ { "; ", "status/damaged has the paths", .kind = REMEDY_SHOW_FAILED_PINS },
+		  { "; ",
+		    "make the file that Kubo reads available again, with its former content if it "
+		    "was added with --nocopy",
+		    .when = "unreadable_blocks" },
 		  { "; ", "if you have an archive, run `echo FOLDER > archive/heal`" },
 		  { "; ",
 		    "otherwise start a peer that has a copy, or copy the file from a backup "
@@ -91,7 +95,15 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 		  { "; ",
 		    "check Kubo's disk, and run `{command}`, which fetches them from the other "
 		    "peers. It first {harm}",
-		    .command = "ipfs repo verify --heal", .when = "wrong_blocks",
+		    .command = "{if old_kubo}" COMMAND_OLD_VERIFY_DROP "{end}"
+			       "{unless old_kubo}ipfs repo verify --heal{end}",
+		    .when = "wrong_blocks",
+		    DESTROYS("deletes the damaged blocks, even if no other peer has them") },
+		  { "; ",
+		    "Kubo may accept another copy of an unreadable block only after `{command}`, "
+		    "which {harm}",
+		    .command = "cut -d ' ' -f 2 status/damaged | " COMMAND_BLOCK_RM,
+		    .when = "unreadable_blocks",
 		    DESTROYS("deletes the damaged blocks, even if no other peer has them") } },
 	},
 	[PROBLEM_COPIES_DAMAGED] = {
@@ -105,11 +117,18 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 	},
 	[PROBLEM_KUBO_TOO_OLD] = {
 		"kubo_too_old", SEVERITY_WARNING,
-		"Kubo is older than the supported versions",
+		"this Kubo ({agent}) is older than {oldest}, the oldest supported version, and "
+		"cannot repair every damaged block",
+		{ { ": ", "if the damage stays, upgrade Kubo, and read this report again" } },
 	},
 	[PROBLEM_SCRUB_FAILED] = {
 		"scrub_failed", SEVERITY_WARNING,
-		"the scrub could not check some copies",
+		"the scrub could not check {copies} {copies|copy|copies}, so damage may go "
+		"unnoticed: {reason}",
+		{ { "; ",
+		    "if API.Authorizations or a proxy limits Kubo's RPC, allow /api/v0/block and "
+		    "/api/v0/dag/get, and otherwise see Kubo's log" },
+		  { "; ", "then scrub again: {command}", .command = "echo 1 > ipfs/scrub" } },
 	},
 	[PROBLEM_SCRUB_OVERDUE] = {
 		"scrub_overdue", SEVERITY_WARNING,

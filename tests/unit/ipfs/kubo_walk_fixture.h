@@ -23,7 +23,7 @@ static struct kubo *kubo;
 static bool is_closing, is_closed;
 static struct path repository;
 static bool has_files; /* The walks can read the repository. */
-static int local_error;
+static int local_error, remote_error;
 
 /* ---- Kubo ---- */
 
@@ -89,6 +89,8 @@ static inline int serve(enum request_kind kind, const struct cid *cid, bool is_l
 	node->n_reads++;
 	if (is_local && local_error < 0)
 		return local_error;
+	if (!is_local && remote_error < 0)
+		return remote_error;
 	if (has_files && access(file_of(node).s, F_OK) < 0)
 		node->local = LOCAL_NONE;
 	if (node->local == LOCAL_NONE && kind != REQUEST_PUT) {
@@ -100,7 +102,8 @@ static inline int serve(enum request_kind kind, const struct cid *cid, bool is_l
 	if (node->local == LOCAL_NONE)
 		store(node);
 	if (kind == REQUEST_CBOR)
-		return buf_append(data, node->as_cbor->data, node->as_cbor->n);
+		return node->as_cbor ? buf_append(data, node->as_cbor->data, node->as_cbor->n)
+				     : -EREMOTEIO;
 	if (kind != REQUEST_GET)
 		return 0;
 	if (node->local == LOCAL_WRONG)
@@ -153,7 +156,7 @@ static inline int setup_rpc(void **state)
 	requests_fake = (struct requests_fake){ .serve = serve, .now_ms = 1000000 };
 	memset(kubo_damage_list(), 0, sizeof(struct kubo_damage_list));
 	has_files = false;
-	local_error = 0;
+	local_error = remote_error = 0;
 	open_client();
 	return 0;
 }

@@ -241,9 +241,9 @@ TEST_WITH(a_block_that_is_invalid_for_its_codec_fails_a_tree_but_no_base, setup_
 	struct node *cbor = tree_block(CODEC_DAG_CBOR, "\xd8\x2a\x01", 3);
 	const struct got got = walk(KUBO_WALK_CHECK, stored(FOLDER(sample(), pb)), NULL);
 
-	assert_int_equal(-EILSEQ, got.status);
+	assert_int_equal(-EREMOTEIO, got.status);
 	assert_non_null(strstr(got.error.msg, cid_text(&pb->cid).s));
-	assert_int_equal(-EILSEQ, walk(KUBO_WALK_FIND, cbor, NULL).status);
+	assert_int_equal(-EREMOTEIO, walk(KUBO_WALK_FIND, cbor, NULL).status);
 	assert_int_equal(0, walk(KUBO_WALK_CHECK, sample(), pb).status);
 	assert_int_equal(0, walk(KUBO_WALK_CHECK, sample(), stored(cbor)).status);
 }
@@ -399,6 +399,35 @@ TEST_WITH(a_block_that_is_too_large_to_read_counts_as_unhashed, setup_rpc, teard
 	got = walk(KUBO_WALK_CHECK, stored(tree_block(CODEC_RAW, "large", 5)), NULL);
 	assert_int_equal(0, got.status);
 	assert_int_equal(1, got.result.n_unhashed);
+}
+
+TEST_WITH(a_check_tells_when_a_large_block_may_hide_links, setup_rpc, teardown)
+{
+	local_error = -EFBIG;
+	assert_int_equal(1, walk(KUBO_WALK_CHECK, stored(sample()), NULL).result.n_oversized);
+}
+
+TEST_WITH(a_block_that_nobody_can_decode_is_no_damage_and_hides_none, setup_rpc, teardown)
+{
+	struct node *leaf = tree_leaf(1);
+	struct node *root =
+	    stored(FOLDER(tree_block(CODEC_DAG_PB, "\xff", 1), FOLDER(FOLDER(FOLDER(leaf)))));
+
+	assert_int_equal(0, walk(KUBO_WALK_CHECK_UNTIL_BAD, root, NULL).result.n_bad);
+	damage(leaf, "wrong");
+	assert_int_equal(1, walk(KUBO_WALK_CHECK_UNTIL_BAD, root, NULL).result.n_bad);
+}
+
+TEST_WITH(a_lost_or_discarded_block_is_bad_even_if_its_repair_is_refused, setup_own, teardown)
+{
+	struct node *root = stored(sample());
+
+	remote_error = -EREMOTEIO;
+	lose(root->children[0]);
+	assert_int_equal(1, walk(KUBO_WALK_CHECK, root, NULL).result.n_bad);
+	local_error = -EREMOTEIO;
+	damage(root, "wrong");
+	assert_int_equal(1, walk(KUBO_WALK_CHECK, root, NULL).result.n_bad);
 }
 
 TEST_WITH(a_kubo_that_is_down_fails_a_check_without_any_damage, setup_rpc, teardown)

@@ -1,0 +1,59 @@
+/* The part of a walk that records its findings: bad blocks, and blocks that it could not check. */
+#include <errno.h>
+#include <string.h>
+
+#include "ipfs/kubo_damage.h"
+#include "ipfs/kubo_walk_internal.h"
+#include "util/array.h"
+
+static int list_bad_block(struct kubo_walk_result *result, const struct walk_block *block)
+{
+	struct buf path = BUF_INIT(0);
+	struct cid cid;
+	char *text;
+
+	walk_block_cid(block, &cid);
+	text = strdup(cid_text(&cid).s);
+	if (!text || walk_block_path(block, &path) < 0 || buf_terminate(&path) < 0 ||
+	    array_room(result->listed, result->n_listed) < 0) {
+		free(text);
+		buf_deinit(&path);
+		return -ENOMEM;
+	}
+	result->listed[result->n_listed++] = (struct kubo_bad_block){ text, (char *)path.data };
+	return 0;
+}
+
+int kubo_walk_note_bad(struct step *step, int status)
+{
+	struct walk_call *call = step->owner;
+	const bool is_first = call->result.n_bad++ == 0 && call->status == 0;
+	struct err *reason = is_first ? &call->group.call.error : NULL;
+	struct cid cid;
+
+	walk_block_cid(step->block, &cid);
+	/* The reader of a damaged block has listed it with its kind, unless the list is full. */
+	if (status != -EIO)
+		kubo_damage_add(&cid, KUBO_DAMAGE_MISSING, reason);
+	else if (kubo_damage_find(&cid, reason) == 0)
+		err_set(
+		    reason, -EIO,
+		    "Kubo's copy of the block %.160s is damaged; health/problems says what to do",
+		    cid_text(&cid).s);
+	walk_mark(&call->walk, step->block, true);
+	return call->result.n_listed < KUBO_WALK_LISTED_MAX
+		   ? list_bad_block(&call->result, step->block)
+		   : 0;
+}
+
+void kubo_walk_note_unchecked(struct step *step, int status, const char *reason)
+{
+	struct walk_call *call = step->owner;
+	struct cid cid;
+
+	walk_block_cid(step->block, &cid);
+	if (call->unchecked.code == 0)
+		err_set(&call->unchecked, status, "cannot follow the links of the block %.160s: %s",
+			cid_text(&cid).s, reason);
+	walk_mark(&call->walk, step->block, true);
+}
