@@ -32,6 +32,13 @@ struct kubo_walk_options copy_check_walk_options(const struct tracker *tracker,
 	return opt;
 }
 
+/* Without a bad block, -ENOSPC and -EIO mean that a repair has not reached the disk. */
+bool copy_check_has_evidence(const struct copy_check *check, int status)
+{
+	return check->result.n_bad > 0 || status == -ENOSPC ||
+	       (status == -EIO && check->n_healed > 0);
+}
+
 void copy_check_error(const struct copy_check *check, const struct err *e,
 		      char ret[STATUS_ERROR_MAX])
 {
@@ -87,6 +94,7 @@ static void on_walked(void *arg, int status, struct kubo_walk_result *result, co
 	check->bytes += result->bytes;
 	check->n_healed += result->n_healed;
 	check->n_unhashed += check->n_walks == 1 ? result->n_unhashed : 0;
+	check->n_oversized += result->n_oversized;
 	atomic_fetch_add(&check->tracker->checked_bytes, result->bytes);
 	kubo_walk_result_deinit(&check->result);
 	check->result = *result;

@@ -36,7 +36,7 @@ struct copy_check {
 	/* All blocks that are not bad were hashed at this time or later; checked.ns is 0 if the
 	 * base was never hashed. To resume a check, the owner sets checked.ns to its start. */
 	struct check_time checked;
-	uint64_t bytes, n_healed, n_unhashed;
+	uint64_t bytes, n_healed, n_unhashed, n_oversized;
 	bool has_failed_sync;
 	/* This is the result of the last walk. The owner frees it. */
 	struct kubo_walk_result result;
@@ -65,6 +65,10 @@ static inline void copy_check_cancel(struct copy_check *check)
 	if (check->lock_call)
 		kubo_cancel(check->lock_call);
 }
+
+/* Returns whether a check that has ended with @status has seen a block that is wrong or missing,
+ * and has not healed it. Any other failure says nothing about the copy. */
+bool copy_check_has_evidence(const struct copy_check *check, int status);
 
 /* Writes the error text for a pin whose check has ended with the reason @e. */
 void copy_check_error(const struct copy_check *check, const struct err *e,

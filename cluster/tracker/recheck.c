@@ -94,6 +94,8 @@ static void on_outcome_written(struct store_batch *batch, int status)
 			 cid_text(&outcome->cid).s, strerror(-status));
 		tracker->rechecks.n_reported = 0;
 		result = RECHECK_ABORTED;
+		if (outcome->waiting)
+			err_sys(&outcome->waiting->failure, status, "could not save the result");
 	} else {
 		results_publish(tracker, (const void *)outcome->changed.data,
 				(unsigned)(outcome->changed.len / sizeof(uint64_t)));
@@ -155,8 +157,22 @@ static bool is_inconclusive(const struct recheck *recheck, int status)
 {
 	if (status == -ECANCELED)
 		return recheck->fetching_s < FETCHING_MAX_S;
-	return status == -ESTALE || kubo_monitor_is_connection_error(status) ||
-	       status == -ETIMEDOUT || status == -ENOMEM;
+	if (status == 0)
+		return recheck->check.n_oversized > 0;
+	return !copy_check_has_evidence(&recheck->check, status);
+}
+
+static void note_failure(struct recheck *recheck, int status, const struct err *e)
+{
+	if (status < 0)
+		err_copy(&recheck->failure, status, e);
+	else if (recheck->check.n_oversized > 0)
+		err_set(&recheck->failure, -EFBIG,
+			"pinfs cannot follow the links of a block of more than %d MiB; add that "
+			"content again with smaller blocks",
+			KUBO_BLOCK_MAX >> 20);
+	else
+		err_sys(&recheck->failure, -ENOMEM, "could not save the result");
 }
 
 static void on_checked(struct copy_check *check, int status, const struct err *e)
@@ -172,6 +188,7 @@ static void on_checked(struct copy_check *check, int status, const struct err *e
 	if (status == -ESTALE)
 		recheck_report_base(tracker, &check->base, e);
 	if (!outcome) {
+		note_failure(recheck, status, e);
 		end_recheck(recheck, RECHECK_ABORTED);
 		return;
 	}
@@ -422,7 +439,7 @@ static bool is_news(struct tracker *tracker, const struct cid *cid, const struct
 }
 
 /* A block that is only missing may belong to another tree, such as that of a file that is still
- * open. So the copy keeps its status while it is checked. */
+ * open. So the status of the copy stays while it is checked. */
 void tracker_report_damage(struct tracker *tracker, const struct cid *cid, const struct cid *block)
 {
 	const bool is_certain = kubo_damage_find(block, NULL) < 0;

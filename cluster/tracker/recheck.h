@@ -1,6 +1,6 @@
 /*
  * Checks copies that count already, for the scrub (scrub.h) and for peers that hand a copy over.
- * The pin keeps its status meanwhile, so a recheck is no operation (ops.h), and delays none.
+ * The status of the pin stays meanwhile, so a recheck is no operation (ops.h), and delays none.
  *
  * A recheck heals what it finds. If a block does not arrive, or healing takes long, it records the
  * damage (verified.h) and ends. The copy then stops counting, and the tracker retries its pin.
@@ -17,7 +17,7 @@
 enum recheck_result {
 	RECHECK_WHOLE,
 	RECHECK_DAMAGED,
-	RECHECK_ABORTED, /* The copy was unpinned, Kubo is unavailable, or the tracker is closing.
+	RECHECK_ABORTED, /* The check was cancelled or has failed, and says nothing about the copy.
 			  */
 };
 
@@ -30,6 +30,7 @@ struct recheck {
 	struct copy_check check;
 	struct cid cid;
 	bool is_running;
+	struct err failure; /* the reason for RECHECK_ABORTED */
 
 	/* private */
 	struct list link; /* in tracker_rechecks.running */

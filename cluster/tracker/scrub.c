@@ -1,6 +1,7 @@
 #include "cluster/tracker/scrub.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,7 +17,7 @@
 #define REST_FACTOR 4 /* It rests this many times as long as it has worked. */
 #define SAVE_MS timer_ms("scrub_save", 60000)
 #define ROWS_AT_ONCE 1000       /* The pins that one search passes, so that other work can run. */
-#define ABORTS_MAX 3            /* After this many failed checks, a copy counts as damaged. */
+#define ABORTS_MAX 3            /* After this many failed checks, a copy is left unchecked. */
 #define BACKDATED_AT_ONCE 20000 /* The records that one batch passes. */
 #define DAY_S (24 * 60 * 60)
 #define INTERVAL_MAX_MS (INT64_MAX / 4 / NS_PER_MS) /* It keeps the sums of times in range. */
@@ -26,6 +27,12 @@ _Static_assert(SCRUB_POSITION_MAX == WALK_POSITION_MAX, "the store has room for 
 static bool is_running(const struct scrub_record *state)
 {
 	return state->began_ns != state->ended_began_ns;
+}
+
+/* Returns the start of the last scrub that has checked all copies. */
+static int64_t all_checked_ns(const struct scrub_record *state)
+{
+	return state->ended_unchecked > 0 ? state->complete_began_ns : state->ended_began_ns;
 }
 
 /* ---- the schedule: any thread ---- */
@@ -71,20 +78,39 @@ void tracker_scrub_state(struct tracker *tracker, struct tracker_scrub *ret)
 		.began_ns = state.began_ns,
 		.ended_ns = state.ended_ns,
 		.next_ns = due_ns(tracker, &state),
-		.all_checked_ns = state.ended_began_ns,
+		.all_checked_ns = all_checked_ns(&state),
 		.n_pins = state.n_pins,
 		.bytes = state.bytes + pin_bytes,
 		.n_healed = state.n_healed,
 		.n_damaged = state.n_damaged,
 		.n_unhashed = state.n_unhashed,
+		.n_unchecked = state.n_unchecked,
 		.total_bytes = atomic_load(&tracker->checked_bytes),
 	};
+	if (state.n_unchecked > 0)
+		err_set(&ret->failure, -EIO, "%s", state.failure);
+}
+
+/* The problem lasts until a later scrub has ended. */
+static void report_unchecked(struct tracker *tracker, struct problems *problems)
+{
+	const struct scrub_record *state = &tracker->scrub.state;
+	uint64_t n;
+
+	pthread_mutex_lock(&tracker->lock);
+	n = state->n_unchecked > state->ended_unchecked ? state->n_unchecked
+							: state->ended_unchecked;
+	if (n > 0)
+		problems_add(problems, PROBLEM_SCRUB_FAILED, fact_number("copies", n),
+			     fact_text("reason", state->failure));
+	pthread_mutex_unlock(&tracker->lock);
 }
 
 void scrub_problems(struct tracker *tracker, struct problems *problems)
 {
 	struct tracker_scrub scrub;
 
+	report_unchecked(tracker, problems);
 	tracker_scrub_state(tracker, &scrub);
 	/* A scrub that is due begins at once, so only a running one can be late. */
 	if (!scrub.is_running || scrub.next_ns == 0 ||
@@ -283,12 +309,13 @@ static enum search consider_pin(struct tracker *tracker, const struct store_txn 
 		return SEARCH_GOES_ON;
 	cid_copy(&cid, &pin->cid);
 	recheck_prepare(tracker, txn, &scrub->recheck, pin, scrub->state.began_ns);
-	if (verified_is_version(pin) && pin->name.n > 0 &&
+	if (verified_is_version(pin) && pin->name.n > 0 && !scrub->avoids_substitutes &&
 	    !cid_defined(&scrub->recheck.check.base.cid)) {
 		choose_lasting(tracker, txn);
 		recheck_prepare(tracker, txn, &scrub->recheck, pin, scrub->state.began_ns);
 	}
-	scrub->serial = cid_equal(&cid, &pin->cid) ? row->serial : row->serial - 1;
+	scrub->is_substitute = !cid_equal(&cid, &pin->cid);
+	scrub->serial = row->serial - scrub->is_substitute;
 	return SEARCH_FOUND;
 }
 
@@ -412,7 +439,7 @@ static void publish_disk_doubt(struct tracker *tracker)
 {
 	const struct scrub_record *state = &tracker->scrub.state;
 
-	atomic_store(&tracker->doubts_disk, state->disk_failed_ns > state->ended_began_ns);
+	atomic_store(&tracker->doubts_disk, state->disk_failed_ns > all_checked_ns(state));
 }
 
 static void end_stage(struct tracker *tracker)
@@ -421,8 +448,13 @@ static void end_stage(struct tracker *tracker)
 
 	pthread_mutex_lock(&tracker->lock);
 	state->after = 0;
+	if (state->stage == SCRUB_UNHASHED) /* The next stage tries these copies again. */
+		state->n_unchecked = 0;
 	if (state->stage++ >= SCRUB_RECORDED) {
-		state->ended_ns = clock_now_ns();
+		if (state->n_unchecked == 0)
+			state->ended_ns = clock_now_ns();
+		state->complete_began_ns = all_checked_ns(state);
+		state->ended_unchecked = state->n_unchecked;
 		state->ended_began_ns = state->began_ns;
 	}
 	pthread_mutex_unlock(&tracker->lock);
@@ -436,6 +468,9 @@ static void end_stage(struct tracker *tracker)
 	    "%llu pins damaged",
 	    (unsigned long long)state->n_pins, (unsigned long long)state->bytes / 1000000,
 	    (unsigned long long)state->n_healed, (unsigned long long)state->n_damaged);
+	if (state->n_unchecked > 0)
+		log_warn("the scrub could not check %llu pins: %s",
+			 (unsigned long long)state->n_unchecked, state->failure);
 }
 
 static void on_timer(uv_timer_t *timer);
@@ -511,18 +546,26 @@ static void on_timer(uv_timer_t *timer)
 	work(tracker);
 }
 
-/* Returns whether the checks of one copy keep failing although Kubo stays available. */
+/* Returns whether the checks of one copy fail repeatedly although Kubo stays available. One
+ * check is enough if the previous copy has failed in the same way, since all copies may. */
 static bool gives_up(struct tracker *tracker, enum recheck_result result)
 {
 	struct scrub *scrub = &tracker->scrub;
 
 	if (result != RECHECK_ABORTED || scrub->recheck.check.is_cancelled ||
-	    scrub->kubo_changes != tracker->monitor.n_changes)
+	    scrub->kubo_changes != tracker->monitor.n_changes) {
 		scrub->n_aborted = 0;
-	else
+		scrub->given_up_code = 0;
+	} else {
 		scrub->n_aborted++;
+	}
 	scrub->kubo_changes = tracker->monitor.n_changes;
-	return scrub->n_aborted > 0 && scrub->n_aborted % ABORTS_MAX == 0;
+	if (scrub->n_aborted == 0 ||
+	    (scrub->n_aborted < ABORTS_MAX && scrub->recheck.failure.code != scrub->given_up_code))
+		return false;
+	scrub->n_aborted = 0;
+	scrub->given_up_code = scrub->recheck.failure.code;
+	return true;
 }
 
 static void on_checked(struct recheck *recheck, enum recheck_result result)
@@ -530,22 +573,23 @@ static void on_checked(struct recheck *recheck, enum recheck_result result)
 	struct tracker *tracker = container_of(recheck, struct tracker, scrub.recheck);
 	struct scrub *scrub = &tracker->scrub;
 	struct scrub_record *state = &scrub->state;
-	bool counts;
-
-	if (gives_up(tracker, result)) {
-		recheck_report(
-		    tracker, &recheck->cid,
-		    "Kubo does not deliver all blocks of the copy for its check; see Kubo's log");
-		result = RECHECK_DAMAGED;
-	}
+	const bool is_unchecked = gives_up(tracker, result);
 	/* A check from before a new start does not count for the new scrub. */
-	counts = result != RECHECK_ABORTED && !scrub->is_restarted;
+	const bool counts = (result != RECHECK_ABORTED || is_unchecked) && !scrub->is_restarted;
+
 	pthread_mutex_lock(&tracker->lock);
 	scrub->pin_bytes = 0;
 	state->bytes += scrub->is_restarted ? 0 : recheck->check.bytes;
 	state->n_healed += recheck->check.n_healed;
+	/* A substitute is counted when the search reaches it. */
+	if (counts && is_unchecked && !scrub->is_substitute) {
+		state->n_unchecked++;
+		snprintf(state->failure, sizeof(state->failure), "%.120s: %.380s",
+			 cid_text(&recheck->cid).s, recheck->failure.msg);
+	}
 	if (counts) {
-		state->n_pins++;
+		scrub->avoids_substitutes = is_unchecked;
+		state->n_pins += !is_unchecked;
 		state->n_damaged += result == RECHECK_DAMAGED;
 		state->n_unhashed += recheck->check.n_unhashed;
 		state->after = scrub->serial;
@@ -556,6 +600,7 @@ static void on_checked(struct recheck *recheck, enum recheck_result result)
 		scrub->note = scrub->passed;
 	if (counts && state->stage > SCRUB_KEPT)
 		scrub->record = scrub->passed_record;
+	scrub->is_substitute = false;
 	scrub->active_ms = clock_mono_ms();
 	if (!counts && !scrub->is_restarted)
 		return; /* The next tick tries again. */
@@ -568,6 +613,7 @@ static void on_checked(struct recheck *recheck, enum recheck_result result)
 static void begin(struct tracker *tracker, bool is_fast)
 {
 	struct scrub *scrub = &tracker->scrub;
+	const struct scrub_record last = scrub->state;
 	struct store_info info;
 
 	scrub->is_restarted = scrub->recheck.is_running;
@@ -575,17 +621,21 @@ static void begin(struct tracker *tracker, bool is_fast)
 		copy_check_cancel(&scrub->recheck.check);
 	scrub->first_new =
 	    store_info_read(tracker->opt.store, &info) == 0 ? info.next_serial : UINT64_MAX;
+	scrub->given_up_code = 0;
 	scrub->is_backdating = true;
 	scrub->backdated = (struct check_place){ { 0 } };
 	scrub->note = (struct note_place){ .key = { 0 } };
 	scrub->record = (struct record_key){ { 0 } };
 	pthread_mutex_lock(&tracker->lock);
 	scrub->state = (struct scrub_record){ .began_ns = clock_now_ns(),
-					      .ended_ns = scrub->state.ended_ns,
-					      .ended_began_ns = scrub->state.ended_began_ns,
-					      .repo_verify_ns = scrub->state.repo_verify_ns,
-					      .disk_failed_ns = scrub->state.disk_failed_ns,
+					      .ended_ns = last.ended_ns,
+					      .ended_began_ns = last.ended_began_ns,
+					      .ended_unchecked = last.ended_unchecked,
+					      .complete_began_ns = last.complete_began_ns,
+					      .repo_verify_ns = last.repo_verify_ns,
+					      .disk_failed_ns = last.disk_failed_ns,
 					      .is_fast = is_fast };
+	memcpy(scrub->state.failure, last.failure, sizeof(last.failure));
 	scrub->state.began_ns += !is_running(&scrub->state);
 	pthread_mutex_unlock(&tracker->lock);
 	log_info("the scrub begins to check all copies of this peer");

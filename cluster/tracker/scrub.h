@@ -11,6 +11,9 @@
  * back, earlier checks can have later times. So a scrub first backdates those to before its start.
  * The same happens to a running check when its result is stored (check_time in store/checks.h).
  *
+ * A copy whose check fails without evidence of damage still counts. The scrub goes on, reports a
+ * problem, and does not count as complete.
+ *
  * Unless a user asks for a fast scrub, it rests four times as long as it works. Its state is saved
  * every minute, with its place inside a large pin, so that it continues after a restart. Call the
  * functions on the loop's thread.
@@ -49,7 +52,11 @@ struct scrub {
 	 * the value @kubo_changes. */
 	unsigned n_aborted;
 	uint64_t kubo_changes;
-	bool is_restarted; /* The running check belongs to an earlier scrub. */
+	int given_up_code;  /* the error of the previous copy if it was left unchecked, or 0 */
+	bool is_substitute; /* The running check reads another version than the search has found. */
+	bool avoids_substitutes; /* The previous copy was left unchecked, and must not be chosen
+				    again. */
+	bool is_restarted;       /* The running check belongs to an earlier scrub. */
 
 	uv_timer_t timer; /* Ends a turn of work, or a rest. */
 	bool is_resting;
@@ -79,6 +86,6 @@ bool scrub_claim_repo_verify(struct tracker *tracker);
 /* Returns whether a scrub has begun and not ended. */
 bool scrub_is_running(const struct tracker *tracker);
 
-/* Reports a scrub that has run for longer than its interval, and for over a day. Any thread may
- * call it. */
+/* Reports unchecked copies, and a scrub that has run for longer than its interval, and for over a
+ * day. Any thread may call it. */
 void scrub_problems(struct tracker *tracker, struct problems *problems);

@@ -168,8 +168,60 @@ VERSIONS_TEST(a_copy_whose_checks_keep_timing_out_does_not_stop_the_scrub)
 	fix_pinned(f, 2);
 	kubo_fake_fail(f->kubo, KUBO_FAKE_CHECK, -ETIMEDOUT, "context canceled");
 	scrub_now(f);
-	assert_int_equal(2, scrub_state(f).n_damaged);
-	assert_int_equal(0, fix_count(f, STATUS_PINNED));
+	assert_int_equal(0, scrub_state(f).n_damaged);
+	assert_int_equal(2, scrub_state(f).n_unchecked);
+	assert_int_equal(2, fix_count(f, STATUS_PINNED));
+}
+
+static bool reports(struct fix *f, const char *text)
+{
+	struct problems problems = { .n = 0 };
+
+	tracker_problems(f->t, &problems);
+	return lines_have(&problems, text);
+}
+
+VERSIONS_TEST(a_scrub_with_refused_checks_is_incomplete_also_after_a_restart)
+{
+	int64_t complete_ns;
+
+	fix_run(f);
+	fix_version(f, 1, false);
+	f->pin.expire_at = fix_now_ns / NS_PER_S + 600;
+	fix_put(f);
+	fix_put_version(f, 2, true);
+	fix_settle(f, 0);
+	scrub_now(f);
+	complete_ns = scrub_state(f).all_checked_ns;
+	kubo_fake_fail(f->kubo, KUBO_FAKE_CHECK, -EREMOTEIO, "access denied");
+	scrub_now(f);
+	scrub_now(f);
+	fix_close(f);
+	f->closed = false;
+	fix_run(f);
+	assert_int_equal(2, fix_count(f, STATUS_PINNED));
+	assert_int_equal(complete_ns, scrub_state(f).all_checked_ns);
+	assert_true(reports(f, "could not check 2 copies") && reports(f, "access denied"));
+
+	kubo_fake_fail(f->kubo, KUBO_FAKE_CHECK, 0, "");
+	scrub_now(f);
+	assert_int_equal(scrub_state(f).began_ns, scrub_state(f).all_checked_ns);
+	assert_false(reports(f, "could not check"));
+}
+
+VERSIONS_TEST(an_old_kubo_is_a_problem_only_while_it_needs_a_repair)
+{
+	struct cid wrong;
+
+	fix_run(f);
+	strcpy(f->t->monitor.known.agent, "kubo/0.29.0/");
+	disk_check_note_version(f->t);
+	assert_false(reports(f, "0.29.0"));
+	cid_of_block(CODEC_RAW, "old", 3, &wrong);
+	kubo_damage_add(&wrong, KUBO_DAMAGE_WRONG, NULL);
+	assert_true(reports(f, "0.29.0") && reports(f, "ipfs block rm"));
+	assert_false(reports(f, "--heal"));
+	kubo_damage_forget(&wrong);
 }
 
 VERSIONS_TEST(scrubs_begin_by_themselves_at_least_every_interval)
