@@ -21,6 +21,7 @@
 #include "daemon/warnings.h"
 #include "fs/fs.h"
 #include "store/store.h"
+#include "store/verify.h"
 #include "util/path.h"
 #include "util/quote.h"
 
@@ -209,6 +210,39 @@ static int check_store(const struct options *options, const struct config *confi
 	return r;
 }
 
+/* Reads the whole store, which a start does only after a crash. */
+static bool check_pinset(const struct config *config, const char *data, struct err *e)
+{
+	const struct store_options store_options = { .folder = data,
+						     .map_size = config->store.map_size,
+						     .max_readers = 1 };
+	struct store_summary summary;
+	char text[160];
+	int r = store_verify(&store_options, STORE_WHOLE, &summary);
+
+	if (r == -ENOENT)
+		return true;
+	if (r == -EBADMSG)
+		err_set(e, r,
+			"%s/data.mdb is damaged. Check the disk. Then rename that file, and start "
+			"the peer, which continues with store-copy",
+			data);
+	else if (r < 0)
+		err_sys(e, r, "cannot read %s/data.mdb", data);
+	else if (summary.has_damaged_pins)
+		r = err_set(e, -EUCLEAN,
+			    "%s/data.mdb has damaged pins. Check the disk, and start the peer, "
+			    "which repairs them",
+			    data);
+	if (r < 0 || summary.n_lost == 0)
+		return verdict(r, "pinset", "", e);
+	snprintf(text, sizeof(text),
+		 "damage has cost %llu of the pins. Start the peer, and see health/problems",
+		 (unsigned long long)summary.n_lost);
+	line("warn", "pinset", text);
+	return true;
+}
+
 /* ---- the mount ---- */
 
 static int check_mount(const struct options *options, const struct config *config, struct err *e)
@@ -274,6 +308,8 @@ static bool check_start(const struct options *options, const struct config *conf
 	if (r == 0 && pid == 0)
 		r = check_store(options, config, data, &old, e);
 	good = verdict(r, "data folder", data, e) && old;
+	if (r == 0 && pid == 0)
+		good &= check_pinset(config, data, e);
 	if (pid > 0)
 		snprintf(text, sizeof(text), "the peer is running as process %ld", (long)pid);
 	if (pid != 0)

@@ -9,7 +9,9 @@
 #include <unistd.h>
 
 #include "cluster/safety/complete.h"
+#include "consensus/raft/storage/folder.h"
 #include "daemon/daemon.h"
+#include "daemon/go_raft.h"
 #include "daemon/go_store.h"
 #include "daemon/go_take.h"
 #include "daemon/lockfile.h"
@@ -17,6 +19,7 @@
 #include "daemon/unstored.h"
 #include "store/copy.h"
 #include "store/export.h"
+#include "store/pinset_check.h"
 #include "store/restore.h"
 #include "util/path.h"
 #include "util/quote.h"
@@ -25,15 +28,24 @@
 #include "util/log.h"
 #include "util/program.h"
 
-static int print(struct store *store, struct err *e)
+static int print(const struct config *config, struct store *store, struct err *e)
 {
-	struct store_txn *txn;
-	int r = store_read(store, &txn);
+	char *raft = go_raft_own_folder(config);
+	const int r = raft ? export_write_repaired(store, path_in(config->folder, SPARE_FOLDER).s,
+						   path_in(raft, FOLDER_DISK).s, STDOUT_FILENO)
+			   : -ENOMEM;
 
-	if (r == 0) {
-		r = export_write(txn, STDOUT_FILENO, NULL);
-		store_read_end(txn);
-	}
+	free(raft);
+	if (r == -ENODATA)
+		return err_set(
+		    e, r,
+		    "the dump lacks the damaged pins that are named above. It has all other pins");
+	if (r == -EUCLEAN)
+		return err_set(
+		    e, r,
+		    "the dump is incomplete, because %s/data.mdb has damaged pins. Start the peer, "
+		    "which repairs them, or export its folder " SPARE_FOLDER,
+		    store_folder(store));
 	return r < 0 ? err_sys(e, r, "writing the dump") : 0;
 }
 
@@ -188,11 +200,14 @@ static int take_and_print(const struct gostore *from, const struct config *confi
 	if (r < 0)
 		return err_sys(e, r, "cannot start the event loop");
 	r = store_open(&store_options, &mbox, &store, e);
+	if (r == 0 && pinset_check_start(store, path_in(config->folder, SPARE_FOLDER).s, NULL,
+					 UINT64_MAX) < 0)
+		r = err_sys(e, -ENOMEM, "checking the pinset");
 	if (r == 0)
 		r = go_take(from, store, e);
 	*ret_printed = r >= 0;
 	if (r >= 0)
-		r = print(store, e);
+		r = print(config, store, e);
 	store_close(store);
 	mbox_drain(&mbox);
 	mbox_close(&mbox);
@@ -287,14 +302,14 @@ static int print_both(const struct options *options, const struct config *config
 		r = print_taken(options, config, plan.folder, own, &printed, e);
 	} else if (r >= 0 && own) {
 		note_other(own, plan.folder);
-		r = print(own, e);
+		r = print(config, own, e);
 		printed = true;
 	} else if (r >= 0) {
 		r = explain_nothing(config, damaged, NULL, e);
 	}
 	if (r < 0 && own && !printed && !is_empty(own)) {
 		log_warn("printing only the pins of pinfs");
-		print(own, NULL);
+		print(config, own, NULL);
 	}
 	free(plan.folder);
 	return r;

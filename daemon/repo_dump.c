@@ -14,6 +14,7 @@
 #include "store/bulk.h"
 #include "store/copy.h"
 #include "store/export.h"
+#include "store/pinset_check.h"
 #include "util/clock.h"
 #include "util/container.h"
 #include "util/timer.h"
@@ -56,18 +57,18 @@ int repo_dump_name(struct store *store, char ret[REPO_DUMP_NAME_MAX])
  */
 static int set_aside(const char *file, int64_t changed_ns)
 {
-	char kept[sizeof(struct path) + REPO_DUMP_NAME_MAX];
+	char renamed[sizeof(struct path) + REPO_DUMP_NAME_MAX];
 
-	snprintf(kept, sizeof(kept), "%.*s-%lld" REPO_DUMP_SUFFIX,
+	snprintf(renamed, sizeof(renamed), "%.*s-%lld" REPO_DUMP_SUFFIX,
 		 (int)(strlen(file) - strlen(REPO_DUMP_SUFFIX)), file,
 		 (long long)(changed_ns / NS_PER_S));
-	if (rename(file, kept) < 0)
+	if (rename(file, renamed) < 0)
 		return -errno;
 	log_warn(
 	    "this peer has started with a pinset that is older than its last dump, as after a "
 	    "restore from a backup. That dump may have pins that this peer lacks, so it is kept "
 	    "as %s",
-	    kept);
+	    renamed);
 	return 0;
 }
 
@@ -197,6 +198,9 @@ static void update(struct repo_dump *dump)
 	dump->pause_ms = PAUSE_MS;
 	r = repo_dump_folder(dump->kubo, &folder) ? update_in(dump, folder.s) : 0;
 	if (r == -ECANCELED || r == -EINPROGRESS)
+		return;
+	if (r == -EUCLEAN &&
+	    pinset_check_is_running(dump->store)) /* The pins are being repaired. */
 		return;
 	if (r == -ENOENT) /* Other parts report a repository that has disappeared. */
 		r = 0;

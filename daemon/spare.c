@@ -6,8 +6,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "consensus/raft/storage/folder.h"
 #include "daemon/wear.h"
 #include "store/copy.h"
+#include "store/pinset_check.h"
 #include "store/restore.h"
 #include "store/verify.h"
 #include "util/clock.h"
@@ -24,6 +26,7 @@
  */
 #define PAUSE_MS timer_ms("store_copy_pause", 60000)
 #define READ_BYTES_PER_MS 1000
+#define ROWS_BEFORE_START 10000 /* The rest of the pinset is checked while the peer runs. */
 
 /* ---- the start ---- */
 
@@ -162,6 +165,16 @@ int spare_recover(struct spare *spare, const char *config_folder,
 	return r;
 }
 
+int spare_check_pinset(const struct spare *spare, struct store *store, const char *raft_folder,
+		       struct err *e)
+{
+	const struct path raft_log = path_in(raft_folder ? raft_folder : "", FOLDER_DISK);
+	const int r = pinset_check_start(store, spare->folder, spare->is_raft ? raft_log.s : NULL,
+					 ROWS_BEFORE_START);
+
+	return r < 0 ? err_sys(e, r, "checking the pinset") : 0;
+}
+
 /* ---- copies that must not be overwritten ---- */
 
 static bool is_known_file(const struct spare *spare, const struct stat *file)
@@ -186,21 +199,22 @@ static bool was_earlier_state(const struct spare *spare)
 /* Renames the folder of the copy to the first unused name of the form store-copy.old.N. */
 static int set_aside(const struct spare *spare, struct err *e)
 {
-	char kept[sizeof(struct path) + 16], word[QUOTE_WORD_MAX];
+	char renamed[sizeof(struct path) + 16], word[QUOTE_WORD_MAX];
 	struct stat st;
 	unsigned n = 0;
 
 	do
-		snprintf(kept, sizeof(kept), "%s.old.%u", spare->folder, n++);
-	while (lstat(kept, &st) == 0);
-	if (errno != ENOENT || rename(spare->folder, kept) < 0)
+		snprintf(renamed, sizeof(renamed), "%s.old.%u", spare->folder, n++);
+	while (lstat(renamed, &st) == 0);
+	if (errno != ENOENT || rename(spare->folder, renamed) < 0)
 		return err_set(e, -errno,
 			       "%s may have pins that this peer lacks, and cannot be renamed: %s. "
 			       "Move its files to another folder",
 			       spare->folder, strerror(errno));
 	log_warn("%s is not known to be an earlier state of this pinset, and may have pins that "
 		 "this peer lacks, so it is kept as %s. To print them, run: %s --export %s",
-		 SPARE_FOLDER, kept, program_command(), quote_shell(kept, word, sizeof(word)));
+		 SPARE_FOLDER, renamed, program_command(),
+		 quote_shell(renamed, word, sizeof(word)));
 	return 0;
 }
 
@@ -249,6 +263,9 @@ static void copy_work(uv_work_t *work)
 		stat(path_in(spare->folder, "data.mdb").s, &spare->known_file);
 		spare->may_update = true;
 	}
+	/* The store repairs damaged pins at once, so only a second refusal is a failure. */
+	if (r == -EUCLEAN && spare->status == 0)
+		r = -EINPROGRESS;
 	spare->status = r;
 	if (r == -ECANCELED || r == -EINPROGRESS)
 		return;
@@ -275,8 +292,8 @@ void spare_tick(struct spare *spare, struct store *store, uv_loop_t *loop)
 {
 	struct store_info info;
 
-	if (spare->busy || store_info_read_settled(store, &info) < 0 ||
-	    info.changed_ns == spare->copied_ns ||
+	if (spare->busy || (spare->status < 0 && pinset_check_is_running(store)) ||
+	    store_info_read_settled(store, &info) < 0 || info.changed_ns == spare->copied_ns ||
 	    (info.generation == spare->generation && clock_mono_ms() < spare->next_ms))
 		return;
 	spare->store = store;
@@ -304,8 +321,9 @@ void spare_problems(const struct spare *spare, struct problems *problems)
 	if (failure < 0)
 		problems_add(problems, PROBLEM_STORE_COPY_FAILED,
 			     fact_text("folder", spare->folder),
-			     fact_text("reason", failure == -EBADMSG ? "the store is damaged"
-								     : strerror(-failure)),
+			     fact_text("reason", failure == -EBADMSG || failure == -EUCLEAN
+						     ? "the store is damaged"
+						     : strerror(-failure)),
 			     fact_flag("lacks_space", store_lacks_space(failure)));
 	if (path_find(spare->data_folder, "data.mdb.damaged") == 1)
 		problems_add(problems, PROBLEM_STORE_DAMAGED,

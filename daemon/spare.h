@@ -1,6 +1,6 @@
 /*
  * Maintains a spare copy of the main store, which is the file data.mdb in the data folder. The copy
- * is kept in the configuration folder and updated periodically. If a start finds the main store
+ * is in the configuration folder, and is updated periodically. If a start finds the main store
  * deleted or damaged, pinfs replaces the main store with the copy. Damage can occur, for example,
  * if data.mdb was restored from a backup that was made while pins were changing.
  *
@@ -31,7 +31,7 @@
 #include "util/buf.h"
 #include "util/err.h"
 
-/* The subfolder of the configuration folder that holds the copy. */
+/* The subfolder of the configuration folder that has the copy. */
 #define SPARE_FOLDER "store-copy"
 
 /* What the start has found in the folder of the copy. */
@@ -79,6 +79,11 @@ struct spare {
  * it before any thread exists. Returns 0 or -errno. */
 int spare_recover(struct spare *spare, const char *config_folder,
 		  const struct store_options *store_options, struct err *e);
+
+/* Starts the checks of the pinset in the open @store, which restore damaged pins from the copy and
+ * from the log in @raft_folder. Call it before anything reads pins. Returns 0 or -errno. */
+int spare_check_pinset(const struct spare *spare, struct store *store, const char *raft_folder,
+		       struct err *e);
 
 /* Starts updating the copy if the store has changed and an update is due. Call this function
  * periodically, but not while the peer lacks the cluster's pins, as a new peer does at first

@@ -14,11 +14,12 @@ static int attr_of(struct call *call, const struct node_ops *ops, uint64_t ino, 
 
 static void reply_attr(struct call *call, int r, const struct stat *st, double timeout)
 {
+	if (r < 0) {
+		call_finish(call, r);
+		return;
+	}
 	call_end(call);
-	if (r < 0)
-		fuse_reply_err(call->req, -r);
-	else
-		fuse_reply_attr(call->req, st, timeout);
+	fuse_reply_attr(call->req, st, timeout);
 }
 
 /* Returns how many seconds the kernel may cache the attributes. Folders are cached too, because the

@@ -17,6 +17,7 @@
 #include "store/notes.h"
 #include "store/records.h"
 #include "store/sortkey.h"
+#include "store/sums.h"
 #include "types/cid.h"
 
 #define LOG_AREA "store"
@@ -32,6 +33,7 @@ struct filler {
 	MDB_cursor *cursors[TABLE_NR]; /* cursors of the current transaction */
 	size_t dirty;                  /* bytes written in the present transaction, approximately */
 	uint64_t next_number, next_block, first_block;
+	struct row_sum sums[SUMS_PER_GROUP]; /* The group of the latest row, until it is stored. */
 };
 
 /* ---- transactions ---- */
@@ -151,6 +153,20 @@ static int fill_names(struct filler *filler)
 
 /* ---- rows ---- */
 
+static int fill_sum(struct filler *filler, uint64_t serial, const MDB_val *row)
+{
+	const uint64_t end = filler->plan->base + filler->plan->counts.pins;
+	int r;
+
+	filler->sums[serial % SUMS_PER_GROUP] = sums_of_row(row);
+	if ((serial + 1) % SUMS_PER_GROUP != 0 && serial + 1 != end)
+		return 0;
+	r = sums_put_group(filler->txn, serial, filler->sums);
+	filler->dirty += sizeof(filler->sums);
+	memset(filler->sums, 0, sizeof(filler->sums));
+	return r;
+}
+
 static int fill_pin(struct filler *filler, uint64_t serial, const struct bulk_row *row,
 		    const struct bulk_view *view)
 {
@@ -169,7 +185,7 @@ static int fill_pin(struct filler *filler, uint64_t serial, const struct bulk_ro
 	data = val.mv_data;
 	memcpy(data, &head, sizeof(head));
 	memcpy(data + sizeof(head), view->cid, tail);
-	return 0;
+	return fill_sum(filler, serial, &val);
 }
 
 static int fill_element(struct filler *filler, uint64_t kid, uint64_t block)
@@ -338,12 +354,12 @@ static int fill_all(struct filler *filler)
 {
 	int r = fill_names(filler);
 
+	if (r == 0) /* The checksums of the rows follow in the same table. */
+		r = fill_due(filler);
 	if (r == 0)
 		r = fill_rows(filler);
 	for (unsigned i = 0; r == 0 && i < STATUS_NR; i++)
 		r = fill_by_status(filler, (enum status)i);
-	if (r == 0)
-		r = fill_due(filler);
 	if (r == 0)
 		r = fill_gone(filler);
 	return r < 0 ? r : fill_blocks(filler);

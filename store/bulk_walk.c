@@ -101,8 +101,13 @@ static int take_old(struct walk *walk, struct bulk_step *step)
 {
 	int r = pinset_raw(walk->txn, walk->old_row.serial, &step->old);
 
+	if (r == -ENOENT || (r == 0 && step->old.kid != walk->old_row.kid))
+		return pinset_check_note_damage(walk->txn->store);
+	/* The pin of a damaged key would seem to be missing from the new pinset, and be removed. */
+	if (r == 0 && !step->is_new)
+		r = key_row_check(walk->txn, &walk->old_key, &walk->old_row);
 	if (r < 0)
-		return r == -ENOENT ? -EBADMSG : r;
+		return r;
 	step->is_old = !(step->old.flags & PIN_ROW_UNREADABLE);
 	return next_old(walk, MDB_NEXT);
 }

@@ -97,6 +97,11 @@ static int explain(struct store *store, const char *folder, int r, struct err *e
 		return err_set(e, -ECANCELED, "the copy of the store was cancelled");
 	if (r == -EBADMSG)
 		return store_explain(store, r, "copying", e);
+	if (r == -EUCLEAN)
+		return err_set(
+		    e, pinset_check_note_damage(store),
+		    "%s stays as it is until the damaged pins in %s/data.mdb are repaired", folder,
+		    store->folder);
 	if (r == -EINPROGRESS)
 		return err_set(e, r,
 			       "%s/data.mdb stays as it is until an import or a large batch is "
@@ -122,7 +127,7 @@ int store_copy(struct store *store, const char *folder, struct err *e)
 	if (r < 0)
 		goto out_remove;
 	r = store_verify_here(&copy, &store->no_copies);
-	if (r == -EINPROGRESS && store->read_only)
+	if ((r == -EINPROGRESS || r == -EUCLEAN) && store->read_only)
 		r = 0;
 	if (r < 0)
 		goto out_remove;
@@ -183,10 +188,12 @@ int store_copy_update(struct store *store, const char *folder, bool replaces, st
 
 	if (is_changing(store))
 		return explain(store, folder, -EINPROGRESS, e);
+	if (store->check.failure < 0)
+		return explain(store, folder, -EUCLEAN, e);
 	has_copy = increments_sum_copy(folder, -1, &store->no_copies, &of_copy) == 0;
 	if (has_copy && !replaces) {
 		r = increments_append(store, folder, of_copy);
-		if (r == 0 || r == -EINPROGRESS)
+		if (r == 0 || r == -EINPROGRESS || r == -EUCLEAN)
 			return explain(store, folder, r, e);
 	}
 	/* A new copy repairs whatever has prevented the increment, or fails with the reason. */

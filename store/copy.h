@@ -22,7 +22,8 @@
  *
  * Returns 0 or -errno. -ENOSPC means that the copy would use more than half of the free space.
  * -EINPROGRESS means that a large change is only partly applied. Such a change is an import, or a
- * long list of changes that a user wrote to the mounted file named "batch".
+ * long list of changes that a user wrote to the mounted file named "batch". -EUCLEAN means that
+ * pins are damaged. A read-only store is copied in both cases.
  */
 int store_copy(struct store *store, const char *folder, struct err *e);
 

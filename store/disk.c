@@ -263,6 +263,7 @@ void store_problems(struct store *store, struct problems *problems)
 	const int refusal = store_explain_refusal(store, &why);
 	uint64_t free_bytes, used;
 
+	pinset_check_problems(store, problems);
 	if (refusal < 0)
 		problems_add(problems, PROBLEM_STORE_UNWRITABLE, fact_text("reason", why.msg));
 	if (store_space(store, &free_bytes, &used) < 0)

@@ -12,6 +12,7 @@
 
 #include "store/internal.h"
 #include "util/clock.h"
+#include "util/container.h"
 #include "util/path.h"
 
 #define LOG_AREA "store"
@@ -334,6 +335,8 @@ void store_close(struct store *store)
 	pthread_cond_destroy(&store->queue_ready);
 	pthread_mutex_destroy(&store->queue_lock);
 	pthread_mutex_destroy(&store->lock);
+	for (size_t i = 0; i < ARRAY_LEN(store->check.sources); i++)
+		free(store->check.sources[i]);
 	free(store->folder);
 	free(store);
 }

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "store/internal.h"
 #include "store/pinset.h"
 #include "store/removed.h"
 #include "types/peer_texts.h"
@@ -86,6 +87,8 @@ static int next_row(struct export *export, struct pin_row *row)
 {
 	int r = export->ended ? -ENOENT : pinset_next(&export->iter, row);
 
+	if (r == -ENOENT && export->next != store_info(export->t)->export_bytes)
+		return pinset_check_note_damage(export->t->store);
 	if (r == -ENOENT)
 		export->ended = true;
 	if (r < 0)

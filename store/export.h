@@ -30,3 +30,11 @@ ssize_t export_read(struct export *export, uint64_t offset, void *out, size_t n)
 /* Writes the whole dump of @txn to @fd, without syncing it. @abort may be NULL. Returns 0,
  * -ECANCELED if another thread has set *abort, or another -errno. */
 int export_write(const struct store_txn *txn, int fd, const atomic_bool *abort);
+
+/*
+ * Writes the dump of a @store that nobody changes to @fd, and warns of lost pins (lost.h). At a
+ * damaged pin, it continues with a repaired, temporary copy of the store. @copy and @raft_log are
+ * the arguments of pinset_check_start. Returns 0, -ENODATA if it has written all pins except some
+ * that it could not restore, -EUCLEAN if damage has ended the dump early, or another -errno.
+ */
+int export_write_repaired(struct store *store, const char *copy, const char *raft_log, int fd);

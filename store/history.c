@@ -79,10 +79,11 @@ static int read_pin(const struct store_txn *txn, uint64_t serial, bool is_viewed
 	const size_t at = ret->n;
 	struct status_row status = { 0 };
 	struct pin_row row;
-	int r;
+	int r = pinset_row(txn, serial, &row);
 
-	if (pinset_row(txn, serial, &row) < 0 ||
-	    (status_get(txn, serial, &status) < 0 && !is_viewed))
+	if (r == -EUCLEAN && !is_viewed) /* The damaged pin may be the present version. */
+		return r;
+	if (r < 0 || (status_get(txn, serial, &status) < 0 && !is_viewed))
 		return 0;
 	pin_reset(pin);
 	r = pinset_decode(&row, pin, NULL);

@@ -19,7 +19,7 @@
  * - -ENOENT if the copy has no file for increments, so it may be damaged;
  * - -ESTALE if the copy has other tables than the store;
  * - -EFBIG if the increments would be too many, or be larger than the store;
- * - -EBADMSG if the store is damaged;
+ * - -EBADMSG if the store is damaged, or -EUCLEAN if single pins are;
  * - -ECANCELED after store_stop_copy, or another -errno.
  */
 int increments_append(struct store *store, const char *folder, uint64_t of_copy);

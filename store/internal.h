@@ -23,6 +23,7 @@
 #include "store/changed.h"
 #include "store/checks.h"
 #include "store/names_later.h"
+#include "store/pinset_check.h"
 #include "store/store.h"
 #include "util/list.h"
 
@@ -72,7 +73,8 @@ enum table {
 	TABLE_STATUS,    /* serial -> struct status_head, error text */
 	/* Status, rank, serial -> nothing. The rank orders the pins that have the same status. */
 	TABLE_BY_STATUS,
-	/* Enum due_kind, Unix time, serial -> nothing. Says when pins expire or are retried. */
+	/* Enum due_kind, Unix time, serial -> nothing. Says when pins expire or are retried. The
+	 * table also has the checksums of the pins (sums.h). */
 	TABLE_DUE,
 	TABLE_PENDING, /* sequence number -> pin or unpin that is not in a CRDT block yet */
 	/* Sequence number -> CID. Lists the CIDs whose pins an import has removed. bulk_settle
@@ -184,6 +186,7 @@ struct store {
 	atomic_bool told_costly; /* @costly_msg was posted and has not been handled yet */
 
 	struct changed changed;
+	struct pinset_check check;
 	/* State of the background indexing of names. Only the writer thread uses it. */
 	struct later_names names;
 	/* Pins with a serial above this value may be missing from the name index; 0 if all names
@@ -202,8 +205,8 @@ struct store {
 	atomic_size_t tried_commit; /* @last_commit when the disk check last wrote its test file */
 	_Atomic int64_t try_ms;     /* monotonic time of the next disk check */
 	/* The last results, 0 or -errno, of deleting obsolete generations (generation_sweep) and
-	 * obsolete staged parts (staged_sweep). They are kept so that a repeated error is logged
-	 * only once. */
+	 * obsolete staged parts (staged_sweep). They are remembered so that a repeated error is
+	 * logged only once. */
 	int drop_status, unstage_status;
 	/* Monotonic time at which the writer last deleted obsolete data between two batches. */
 	int64_t swept_ms;
@@ -276,6 +279,20 @@ static inline int table_get(const struct store_txn *txn, enum table table, MDB_v
 static inline int table_put(struct store_txn *txn, enum table table, MDB_val key, MDB_val val)
 {
 	return lmdb_errno(mdb_put(txn->txn, txn->gen->dbi[table], &key, &val, 0));
+}
+
+/* Opens a cursor on @table, which the caller closes. Returns 0 or -errno. */
+static inline int table_cursor(const struct store_txn *txn, enum table table, MDB_cursor **ret)
+{
+	return lmdb_errno(mdb_cursor_open(txn->txn, txn->gen->dbi[table], ret));
+}
+
+/* Moves @cursor like mdb_cursor_get. Returns 0, or -ENOENT if there is no such row. */
+static inline int cursor_move(MDB_cursor *cursor, MDB_val *key, MDB_val *val, MDB_cursor_op op)
+{
+	const int code = mdb_cursor_get(cursor, key, val, op);
+
+	return code == 0 ? 0 : lmdb_errno(code);
 }
 
 /* Stores a row like table_put, but is faster if @key is greater than all keys of the table. @flags
@@ -431,6 +448,9 @@ bool staged_sweep(struct store *store);
 
 /* Starts the writer thread. Returns 0 or -errno. */
 int writer_start(struct store *store);
+
+/* Makes a waiting writer thread look for background work. Any thread may call it. */
+void writer_wake(struct store *store);
 
 /* Lets the writer thread finish the queued batches, and waits until it has ended. */
 void writer_stop(struct store *store);

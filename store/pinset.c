@@ -2,21 +2,19 @@
 #include "store/pinset.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "store/lost.h"
 #include "store/notes.h"
 #include "store/records.h"
-#include "store/rows.h"
+#include "store/row_check.h"
 #include "store/status.h"
 #include "types/name.h"
 #include "types/pin_json.h"
 #include "types/pin_pb.h"
 #include "util/clock.h"
+#include "util/order.h"
 
-/* The limit for the JSON of one pin. An escaped byte takes six characters, and a byte of an address
- * can take more. */
-#define TEXT_BYTES_MAX (16 * PIN_BYTES_MAX)
 #define RECORD_BYTES_MAX (4u << 20)
 
 /* ---- times ---- */
@@ -74,30 +72,48 @@ static void row_times(const struct pin_row_head *head, struct pin_row *ret)
 
 /* ---- reading ---- */
 
-static int row_parse(uint64_t serial, const MDB_val *val, struct pin_row *ret)
+/* Turns a result of row_check into 0 or -errno. */
+static int accept_verdict(const struct store_txn *txn, int verdict)
 {
-	struct pin_row_head head;
-	const uint8_t *data = val->mv_data;
+	if (verdict == ROW_INTACT || verdict == ROW_PLAUSIBLE)
+		return 0;
+	return verdict > 0 || verdict == -EBADMSG ? pinset_check_note_damage(txn->store) : verdict;
+}
 
-	if (val->mv_size < sizeof(head))
-		return -EBADMSG;
-	memcpy(&head, data, sizeof(head));
-	if (val->mv_size - sizeof(head) < head.cid_len)
-		return -EBADMSG;
+/* All readers get their rows from this function, so none of them sees a damaged row. */
+static int row_parse(const struct store_txn *txn, uint64_t serial, const MDB_val *val,
+		     struct sums_cache *cache, struct pin_row *ret)
+{
+	struct stored_row row;
+	const int r = accept_verdict(txn, row_check(txn, serial, val, ROW_QUICKLY, cache, &row));
+
+	if (r < 0)
+		return r;
+	if (row.head.flags & PIN_ROW_UNREADABLE)
+		lost_note(txn, &row);
 	*ret = (struct pin_row){ .serial = serial,
-				 .kid = head.kid,
-				 .priority = head.priority,
-				 .timestamp = head.timestamp,
-				 .name = head.name,
-				 .document_len = head.document_len,
-				 .line_len = head.line_len,
-				 .flags = head.flags,
-				 .cid = data + sizeof(head),
-				 .cid_len = head.cid_len,
-				 .value = data + sizeof(head) + head.cid_len,
-				 .value_len = val->mv_size - sizeof(head) - head.cid_len };
-	row_times(&head, ret);
+				 .kid = row.head.kid,
+				 .priority = row.head.priority,
+				 .timestamp = row.head.timestamp,
+				 .name = row.head.name,
+				 .document_len = row.head.document_len,
+				 .line_len = row.head.line_len,
+				 .flags = row.head.flags,
+				 .cid = row.body,
+				 .cid_len = row.head.cid_len,
+				 .value = row.body + row.head.cid_len,
+				 .value_len = row.body_len - row.head.cid_len };
+	row_times(&row.head, ret);
 	return 0;
+}
+
+/* Completes the result @r of reading @row, to which the @entry of a key points. */
+static int accept_entry(const struct store_txn *txn, const struct key_row *entry, int r,
+			const struct pin_row *row)
+{
+	if (r == -ENOENT || (r == 0 && row->kid != entry->kid))
+		return pinset_check_note_damage(txn->store);
+	return r == 0 && (row->flags & PIN_ROW_UNREADABLE) ? -ENOENT : r;
 }
 
 int pinset_raw(const struct store_txn *txn, uint64_t serial, struct pin_row *ret)
@@ -105,7 +121,7 @@ int pinset_raw(const struct store_txn *txn, uint64_t serial, struct pin_row *ret
 	MDB_val val;
 	int r = table_get(txn, TABLE_PINS, val_u64(&serial), &val);
 
-	return r < 0 ? r : row_parse(serial, &val, ret);
+	return r < 0 ? r : row_parse(txn, serial, &val, NULL, ret);
 }
 
 int pinset_row(const struct store_txn *txn, uint64_t serial, struct pin_row *ret)
@@ -115,17 +131,65 @@ int pinset_row(const struct store_txn *txn, uint64_t serial, struct pin_row *ret
 	return r == 0 && (ret->flags & PIN_ROW_UNREADABLE) ? -ENOENT : r;
 }
 
+int key_row_check(const struct store_txn *txn, const MDB_val *key, const struct key_row *entry)
+{
+	struct stored_row row;
+	struct sortkey right;
+	int r;
+
+	if (entry->serial == 0)
+		return 0;
+	r = accept_verdict(txn, row_check_serial(txn, entry->serial, &row));
+	if (r < 0)
+		return r == -ENOENT ? pinset_check_note_damage(txn->store) : r;
+	sortkey_of_cid(row.body, row.head.cid_len, &right);
+	if (row.head.kid != entry->kid ||
+	    (right.len > 0 &&
+	     bytes_compare(right.bytes, right.len, key->mv_data, key->mv_size) != 0))
+		return pinset_check_note_damage(txn->store);
+	return 0;
+}
+
 int pinset_key(const struct store_txn *txn, const struct sortkey *key, struct key_row *ret)
 {
+	const MDB_val bytes = val_of(key->bytes, key->len);
+	const int r = key_row_read(txn, key, ret);
+
+	return r < 0 ? r : key_row_check(txn, &bytes, ret);
+}
+
+static int check_neighbour(const struct store_txn *txn, MDB_cursor *cursor, MDB_val key,
+			   MDB_cursor_op op)
+{
+	struct key_row entry;
 	MDB_val val;
-	int r = table_get(txn, TABLE_KEYS, val_of(key->bytes, key->len), &val);
+	const int r = cursor_move(cursor, &key, &val, op);
 
 	if (r < 0)
 		return r;
-	if (val.mv_size != sizeof(*ret))
+	if (val.mv_size != sizeof(entry))
 		return -EBADMSG;
-	memcpy(ret, val.mv_data, sizeof(*ret));
-	return 0;
+	memcpy(&entry, val.mv_data, sizeof(entry));
+	return key_row_check(txn, &key, &entry);
+}
+
+/* A binary search that a damaged key has misled ends next to that key. */
+int pinset_confirm_absence(const struct store_txn *txn, const struct cid *cid)
+{
+	struct sortkey sortkey;
+	MDB_cursor *cursor;
+	MDB_val key;
+	int r = table_cursor(txn, TABLE_KEYS, &cursor);
+
+	if (r < 0)
+		return r;
+	sortkey_of_cid(cid->bytes, cid->len, &sortkey);
+	key = val_of(sortkey.bytes, sortkey.len);
+	r = check_neighbour(txn, cursor, key, MDB_SET_RANGE);
+	if (r == 0 || r == -ENOENT)
+		r = check_neighbour(txn, cursor, key, r == 0 ? MDB_PREV : MDB_LAST);
+	mdb_cursor_close(cursor);
+	return r == -ENOENT ? 0 : r;
 }
 
 int pinset_find(const struct store_txn *txn, const struct cid *cid, struct pin_row *ret)
@@ -135,18 +199,23 @@ int pinset_find(const struct store_txn *txn, const struct cid *cid, struct pin_r
 	int r;
 
 	sortkey_of_cid(cid->bytes, cid->len, &key);
-	r = pinset_key(txn, &key, &key_row);
+	r = key_row_read(txn, &key, &key_row);
 	if (r < 0)
 		return r;
-	return key_row.serial ? pinset_row(txn, key_row.serial, ret) : -ENOENT;
+	if (key_row.serial == 0)
+		return -ENOENT;
+	return accept_entry(txn, &key_row, pinset_raw(txn, key_row.serial, ret), ret);
 }
 
 int pinset_decode(const struct pin_row *row, struct pin *ret, struct err *e)
 {
 	int r = pin_pb_decode(row->value, row->value_len, ret, e);
 
+	if (r < 0 || (row->cid_len > 0 && ret->cid.len == row->cid_len &&
+		      memcmp(ret->cid.bytes, row->cid, row->cid_len) == 0))
+		return r;
 	/* The CID of the row's key overrides the CID in the encoded value. */
-	return r < 0 ? r : cid_from_bytes(row->cid, row->cid_len, &ret->cid, e);
+	return cid_from_bytes(row->cid, row->cid_len, &ret->cid, e);
 }
 
 int pinset_read(const struct store_txn *txn, const struct cid *cid, struct pin *ret, struct err *e)
@@ -162,7 +231,7 @@ int pinset_read(const struct store_txn *txn, const struct cid *cid, struct pin *
 static int cursor_open(const struct store_txn *txn, enum table table, void **ret)
 {
 	MDB_cursor *cur;
-	int r = lmdb_errno(mdb_cursor_open(txn->txn, txn->gen->dbi[table], &cur));
+	int r = table_cursor(txn, table, &cur);
 
 	if (r == 0)
 		*ret = cur;
@@ -199,7 +268,7 @@ int pinset_iter_keys(const struct store_txn *txn, const struct sortkey *from,
 	if (!from)
 		return 0;
 	key = val_of(from->bytes, from->len);
-	r = lmdb_errno(mdb_cursor_get(ret->cursor, &key, &val, MDB_SET_RANGE));
+	r = cursor_move(ret->cursor, &key, &val, MDB_SET_RANGE);
 	if (r < 0 && r != -ENOENT) {
 		pinset_iter_end(ret);
 		return r;
@@ -216,14 +285,14 @@ static int step_back(struct pinset_iter *iter, MDB_val *key, MDB_val *val)
 	int r;
 
 	if (iter->started)
-		return lmdb_errno(mdb_cursor_get(iter->cursor, key, val, MDB_PREV));
+		return cursor_move(iter->cursor, key, val, MDB_PREV);
 	if (iter->after == 0)
-		return lmdb_errno(mdb_cursor_get(iter->cursor, key, val, MDB_LAST));
+		return cursor_move(iter->cursor, key, val, MDB_LAST);
 	*key = val_u64(&iter->after);
-	r = lmdb_errno(mdb_cursor_get(iter->cursor, key, val, MDB_SET_RANGE));
+	r = cursor_move(iter->cursor, key, val, MDB_SET_RANGE);
 	if (r < 0 && r != -ENOENT)
 		return r;
-	return lmdb_errno(mdb_cursor_get(iter->cursor, key, val, r < 0 ? MDB_LAST : MDB_PREV));
+	return cursor_move(iter->cursor, key, val, r < 0 ? MDB_LAST : MDB_PREV);
 }
 
 static int next_by_serial(struct pinset_iter *iter, struct pin_row *ret)
@@ -236,14 +305,20 @@ static int next_by_serial(struct pinset_iter *iter, struct pin_row *ret)
 		if (iter->back)
 			r = step_back(iter, &key, &val);
 		else
-			r = lmdb_errno(mdb_cursor_get(iter->cursor, &key, &val,
-						      iter->started ? MDB_NEXT : MDB_SET_RANGE));
+			r = cursor_move(iter->cursor, &key, &val,
+					iter->started ? MDB_NEXT : MDB_SET_RANGE);
 		if (r < 0)
 			return r;
 		iter->started = true;
-		iter->after = get_u64(&key);
-		r = row_parse(iter->after, &val, ret);
-	} while (r == 0 && (ret->flags & PIN_ROW_UNREADABLE));
+		serial = get_u64(&key);
+		/* A listing that continued after a damaged serial would never end, or end early. */
+		if (serial >= iter->txn->info.next_serial || (!iter->back && serial <= iter->after))
+			r = pinset_check_note_damage(iter->txn->store);
+		else
+			r = row_parse(iter->txn, serial, &val, &iter->sums, ret);
+		if (r == 0)
+			iter->after = serial;
+	} while (r == -EUCLEAN || (r == 0 && (ret->flags & PIN_ROW_UNREADABLE)));
 	return r;
 }
 
@@ -255,15 +330,15 @@ static int row_at(struct pinset_iter *iter, uint64_t serial, struct pin_row *ret
 	int r = -ENOENT;
 
 	if (serial == iter->row + 1)
-		r = lmdb_errno(mdb_cursor_get(iter->rows, &key, &val, MDB_NEXT));
+		r = cursor_move(iter->rows, &key, &val, MDB_NEXT);
 	if (r < 0 || get_u64(&key) != serial) {
 		key = val_u64(&serial);
-		r = lmdb_errno(mdb_cursor_get(iter->rows, &key, &val, MDB_SET));
+		r = cursor_move(iter->rows, &key, &val, MDB_SET);
 	}
 	if (r == 0)
-		r = row_parse(serial, &val, ret);
+		r = row_parse(iter->txn, serial, &val, &iter->sums, ret);
 	iter->row = r == 0 ? serial : 0;
-	return r == 0 && (ret->flags & PIN_ROW_UNREADABLE) ? -ENOENT : r;
+	return r;
 }
 
 static MDB_cursor_op next_key_op(struct pinset_iter *iter)
@@ -283,7 +358,9 @@ static int next_by_key(struct pinset_iter *iter, struct pin_row *ret)
 	if (!iter->started && iter->after == 2)
 		return -ENOENT;
 	for (;;) {
-		r = lmdb_errno(mdb_cursor_get(iter->cursor, &key, &val, next_key_op(iter)));
+		r = cursor_move(iter->cursor, &key, &val, next_key_op(iter));
+		if (r == -ENOENT && iter->after == 0 && iter->n_rows != iter->txn->info.pins)
+			return pinset_check_note_damage(iter->txn->store);
 		if (r < 0)
 			return r;
 		if (val.mv_size != sizeof(key_row))
@@ -291,7 +368,8 @@ static int next_by_key(struct pinset_iter *iter, struct pin_row *ret)
 		memcpy(&key_row, val.mv_data, sizeof(key_row));
 		if (key_row.serial == 0)
 			continue;
-		r = row_at(iter, key_row.serial, ret);
+		r = accept_entry(iter->txn, &key_row, row_at(iter, key_row.serial, ret), ret);
+		iter->n_rows += r == 0;
 		if (r != -ENOENT)
 			return r;
 	}
@@ -308,6 +386,7 @@ void pinset_iter_end(struct pinset_iter *iter)
 	if (iter->rows)
 		mdb_cursor_close(iter->rows);
 	iter->cursor = iter->rows = NULL;
+	sums_cache_deinit(&iter->sums);
 }
 
 int pinset_turn(const struct store_txn *txn, bool back, uint64_t *at,
@@ -359,50 +438,6 @@ int pinset_key_make(struct store_txn *txn, const struct sortkey *key, struct key
 	return pinset_key_save(txn, key, ret);
 }
 
-int pin_row_describe(const struct cid *cid, const uint8_t *value, size_t len, struct pin *pin,
-		     struct pin_row_head *head)
-{
-	struct buf text = BUF_INIT(TEXT_BYTES_MAX);
-	int r = cid_defined(cid) ? pin_pb_decode(value, len, pin, NULL) : -EBADMSG;
-
-	if (r == -ENOMEM)
-		return r;
-	if (r < 0) {
-		head->flags |= PIN_ROW_UNREADABLE;
-		return 0;
-	}
-	cid_copy(&pin->cid, cid);
-	r = pin_json_line(pin, &text);
-	head->line_len = (uint32_t)text.len + 1;
-	head->document_len = (uint32_t)pin_json_document_len(pin, text.len);
-	head->timestamp = pin->timestamp;
-	head->expire_at = pin->expire_at;
-	buf_deinit(&text);
-	if (r == -ERANGE) { /* a dump cannot represent this time */
-		head->flags |= PIN_ROW_UNREADABLE;
-		return 0;
-	}
-	return r;
-}
-
-static int row_write(struct store_txn *txn, uint64_t serial, const struct pin_row_head *head,
-		     const struct cid *cid, const uint8_t *value, size_t len)
-{
-	MDB_val key = val_u64(&serial), val = { sizeof(*head) + head->cid_len + len, NULL };
-	uint8_t *data;
-	/* The serial is usually new, so appending is fastest. */
-	int r = table_append(txn, TABLE_PINS, key, &val, MDB_RESERVE);
-
-	if (r < 0)
-		return r;
-	data = val.mv_data;
-	memcpy(data, head, sizeof(*head));
-	memcpy(data + sizeof(*head), cid->bytes, head->cid_len);
-	if (len > 0)
-		memcpy(data + sizeof(*head) + head->cid_len, value, len);
-	return 0;
-}
-
 int pinset_name_number(const struct store_txn *txn, const struct pin_row *row, uint64_t *ret)
 {
 	char folder[NAME_FOLDER_MAX + 1];
@@ -440,7 +475,7 @@ static int row_unindex(struct store_txn *txn, uint64_t serial, struct pin_row *r
 	int r = table_get(txn, TABLE_PINS, val_u64(&serial), &val);
 
 	if (r == 0)
-		r = row_parse(serial, &val, ret);
+		r = row_parse(txn, serial, &val, NULL, ret);
 	if (r < 0)
 		return r;
 	memcpy(&head, val.mv_data, sizeof(head));
@@ -481,17 +516,16 @@ static int row_index(struct store_txn *txn, uint64_t serial, bool is_new, const 
 
 /* If the row already has @value, updates only its priority and flags, and returns 1. Returns 0 if
  * the value differs, or -errno. */
-static int same_value(struct store_txn *txn, uint64_t serial, const struct cid *cid,
-		      const uint8_t *value, size_t len, uint64_t priority, uint32_t flags)
+static int same_value(struct store_txn *txn, uint64_t serial, const uint8_t *value, size_t len,
+		      uint64_t priority, uint32_t flags)
 {
 	struct pin_row_head head;
 	struct pin_row row;
-	uint8_t *copy;
 	MDB_val val;
 	int r = table_get(txn, TABLE_PINS, val_u64(&serial), &val);
 
 	if (r == 0)
-		r = row_parse(serial, &val, &row);
+		r = row_parse(txn, serial, &val, NULL, &row);
 	if (r != 0)
 		return r;
 	if (row.value_len != len || (len > 0 && memcmp(row.value, value, len) != 0))
@@ -499,13 +533,7 @@ static int same_value(struct store_txn *txn, uint64_t serial, const struct cid *
 	memcpy(&head, val.mv_data, sizeof(head));
 	head.priority = priority;
 	head.flags = (uint16_t)((head.flags & ~PIN_ROW_PENDING) | flags);
-	copy = malloc(len + 1); /* @value may point into the row that is rewritten */
-	if (!copy)
-		return -ENOMEM;
-	if (len > 0)
-		memcpy(copy, value, len);
-	r = row_write(txn, serial, &head, cid, copy, len);
-	free(copy);
+	r = pin_row_write_head(txn, serial, &head);
 	return r < 0 ? r : 1;
 }
 
@@ -586,8 +614,7 @@ int pinset_set(struct store_txn *txn, const struct sortkey *key, struct key_row 
 	bool is_new = key_row->serial == 0;
 	struct pin_row old;
 	struct pin pin;
-	int r = key_row->serial ? same_value(txn, key_row->serial, cid, value, len, priority, flags)
-				: 0;
+	int r = key_row->serial ? same_value(txn, key_row->serial, value, len, priority, flags) : 0;
 
 	if (r != 0)
 		return r < 0 ? r : 0;
@@ -622,7 +649,7 @@ int pinset_set(struct store_txn *txn, const struct sortkey *key, struct key_row 
 	if (r < 0)
 		goto out_pin;
 	pin_row_date(&head, is_new ? NULL : &old, false, clock_now_ns());
-	r = row_write(txn, key_row->serial, &head, cid, value, len);
+	r = pin_row_write(txn, key_row->serial, &head, cid, value, len);
 	if (r < 0)
 		goto out_pin;
 	store_touch(txn);
@@ -672,12 +699,7 @@ static int row_delete(struct store_txn *txn, uint64_t serial)
 			return r;
 	}
 	r = row_unindex(txn, serial, &row);
-	if (r < 0)
-		return r;
-	r = status_del(txn, serial);
-	if (r < 0)
-		return r;
-	return table_del(txn, TABLE_PINS, val_u64(&serial));
+	return r < 0 ? r : pin_row_erase(txn, serial);
 }
 
 int pinset_unset(struct store_txn *txn, const struct sortkey *key, struct key_row *key_row)

@@ -15,6 +15,9 @@
  * - A folder name is the name of a pin as name_folder (types/name.h) encodes it for the folder
  *   by-name/ of the mount. A name number identifies each folder name in the name index.
  *
+ * No function returns a damaged row. An iteration by serial skips it, and all other functions fail
+ * with -EUCLEAN. Either makes the store repair the row (pinset_check.h).
+ *
  * Any thread may read; only the writer thread writes. Returned pointers are valid until the
  * transaction ends or makes its next change.
  */
@@ -79,6 +82,10 @@ struct pin_row {
  * unreadable. */
 int pinset_find(const struct store_txn *txn, const struct cid *cid, struct pin_row *ret);
 
+/* Checks that no damaged key hides the pin of @cid, which was not found. Call it where a wrong
+ * -ENOENT would do harm. Returns 0, -EUCLEAN or another -errno. */
+int pinset_confirm_absence(const struct store_txn *txn, const struct cid *cid);
+
 /* Reads the row with @serial. Returns 0, or -ENOENT if the row does not exist or is unreadable. */
 int pinset_row(const struct store_txn *txn, uint64_t serial, struct pin_row *ret);
 
@@ -94,6 +101,15 @@ int pinset_read(const struct store_txn *txn, const struct cid *cid, struct pin *
  * milliseconds. A longer transaction would prevent the reuse of freed pages, and delay other
  * requests that the same thread serves. */
 #define PINSET_TURN_ROWS 2000
+
+/* The groups of checksums that an iteration has found. The fields are private to sums.c. */
+struct sums_cache {
+	struct sums_group {
+		uint64_t number;
+		const uint8_t *bytes;
+	} last, *table;
+	unsigned n_steps_back;
+};
 
 /* An iterator over the readable rows of the pinset. Its fields are private. */
 struct pinset_iter {
@@ -113,7 +129,9 @@ struct pinset_iter {
 	 *   and 2 nowhere, because no key is left.
 	 */
 	uint64_t after;
-	uint64_t row; /* serial at which the cursor @rows stands; 0 if unknown */
+	uint64_t row;    /* serial at which the cursor @rows stands; 0 if unknown */
+	uint64_t n_rows; /* The number of rows that were returned in key order. */
+	struct sums_cache sums;
 };
 
 /* Begins to iterate over the rows with a serial above @after, in ascending order. Returns 0 or

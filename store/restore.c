@@ -183,7 +183,8 @@ static int assemble(const struct store_options *opt, const char *from, bool with
 						       .map_size = opt->map_size,
 						       .max_readers = 1 },
 			      &never);
-	return r == -EINPROGRESS ? 0 : r; /* Earlier releases have copied unfinished imports. */
+	/* Earlier releases have copied unfinished imports, and single pins can be repaired. */
+	return r == -EINPROGRESS || r == -EUCLEAN ? 0 : r;
 }
 
 static void warn_without_increments(const char *folder, int r, const char *advice)

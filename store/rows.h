@@ -46,6 +46,31 @@ struct pin_row_head {
  */
 void pin_row_date(struct pin_row_head *head, const struct pin_row *old, bool equal, int64_t now_ns);
 
+/* Returns the key number in the bytes of a row, without checking the row. */
+static inline uint64_t pin_row_kid(const MDB_val *row)
+{
+	return get_u64(row);
+}
+
+/* Writes the row @serial and its checksums. The caller must know that the arguments are undamaged,
+ * and they must not point into the store. Returns 0 or -errno. */
+int pin_row_write(struct store_txn *txn, uint64_t serial, const struct pin_row_head *head,
+		  const struct cid *cid, const uint8_t *value, size_t len);
+
+/* Replaces the head and the checksums of the row @serial, which the caller has checked in this
+ * transaction. Returns 0 or -errno. */
+int pin_row_write_head(struct store_txn *txn, uint64_t serial, const struct pin_row_head *head);
+
+/* Deletes the row @serial with its checksums and its status. Returns 0 or -errno. */
+int pin_row_erase(struct store_txn *txn, uint64_t serial);
+
+/* Works like pinset_key, but does not compare the entry with its row. */
+int key_row_read(const struct store_txn *txn, const struct sortkey *key, struct key_row *ret);
+
+/* Checks the row to which the @entry of @key points, and that it belongs to @key. Returns 0,
+ * -EUCLEAN or another -errno. */
+int key_row_check(const struct store_txn *txn, const MDB_val *key, const struct key_row *entry);
+
 struct pin;
 
 /* Decodes @value into the initialized @pin. From that pin, sets the fields document_len, line_len,

@@ -1,5 +1,6 @@
 #include "store/sortkey.h"
 
+#include <errno.h>
 #include <string.h>
 
 #include "types/hash.h"
@@ -9,14 +10,13 @@
 #define SORTKEY_PLAIN_MAX 400
 #define SORTKEY_PREFIX 368
 
-/* Five bytes hold eight groups of five bits; adds 6 to each group, modulo 32. */
+/* Five bytes have eight groups of five bits; adds 6 to each group, modulo 32. */
 static uint64_t shift_groups(uint64_t group)
 {
-	uint64_t out = 0;
+	const uint64_t ones = 0x0842108421, tops = ones << 4;
 
-	for (int bit = 35; bit >= 0; bit -= 5)
-		out |= (((group >> bit) + 6) & 31) << bit;
-	return out;
+	/* Without its top bit, no group carries into the next one. */
+	return ((group & ~tops) + 6 * ones) ^ (group & tops);
 }
 
 /* Writes the shifted groups of @n bytes, up to SORTKEY_PLAIN_MAX; returns the full length. */
@@ -57,6 +57,26 @@ void sortkey_of_cid(const uint8_t *cid, size_t n, struct sortkey *ret)
 	memcpy(ret->bytes, key, SORTKEY_PREFIX);
 	hash_blake2b(ret->bytes + SORTKEY_PREFIX, 32, cid, n);
 	ret->len = SORTKEY_PREFIX + 32;
+}
+
+int sortkey_to_cid(const uint8_t *key, size_t n, struct cid *ret)
+{
+	uint8_t bytes[SORTKEY_PLAIN_MAX + 5] = { 0 };
+	struct sortkey again;
+
+	if (n < 2 || n >= SORTKEY_PLAIN_MAX)
+		return -EINVAL;
+	memcpy(bytes, key, n);
+	/* After 15 more shifts by 6, each group has gone round three times. */
+	for (int i = 0; i < 15; i++)
+		sortkey_encode(bytes, (n + 4) / 5 * 5, bytes);
+	for (size_t len = n - 1; len <= n; len++) {
+		sortkey_of_cid(bytes, len, &again);
+		if (bytes_compare(again.bytes, again.len, key, n) == 0 &&
+		    cid_from_bytes(bytes, len, ret, NULL) == 0)
+			return 0;
+	}
+	return -EINVAL;
 }
 
 static int is_cid_key(const char *key, size_t n, struct cid *ret_cid)

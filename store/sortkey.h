@@ -31,6 +31,10 @@ struct sortkey {
  * its first 368 bytes, followed by the BLAKE2b-256 hash of the CID. */
 void sortkey_of_cid(const uint8_t *cid, size_t n, struct sortkey *ret);
 
+/* Finds the CID whose sort key is the @n bytes at @key. Returns 0, or -EINVAL if the key was
+ * shortened, or is not that of a CID. */
+int sortkey_to_cid(const uint8_t *key, size_t n, struct cid *ret);
+
 /*
  * Computes the sort key for @key, the text by which a CRDT block identifies a pin.
  * - Normally @key consists of a slash followed by the canonical base32 of a CID. The function then

@@ -28,7 +28,8 @@
  * transaction ends or makes its next change.
  *
  * Errors: any function of store/ that takes a transaction can return negative errno values that its
- * comment does not list, such as -EBADMSG for damaged data or -ENOSPC.
+ * comment does not list, such as -EBADMSG for damaged data or -ENOSPC. -EUCLEAN means that a
+ * pin is damaged, and lasts until the store has repaired it (pinset_check.h).
  */
 #pragma once
 
@@ -151,7 +152,7 @@ int store_explain_refusal(const struct store *store, struct err *e);
 
 struct problems;
 
-/* Reports that the store refuses changes, or soon will for lack of space. */
+/* Reports damaged pins, and that the store refuses changes, or soon will for lack of space. */
 void store_problems(struct store *store, struct problems *problems);
 
 /* Returns true if another program has replaced, deleted or overwritten data.mdb. The pins can still
@@ -188,9 +189,9 @@ void store_read_end(struct store_txn *txn);
 enum store_need {
 	/* The snapshot may stay open. */
 	STORE_NEED_NONE,
-	/* The holder should copy the data that it still needs to a file, and end the snapshot. */
+	/* The reader should copy the data that it still needs to a file, and end the snapshot. */
 	STORE_NEED_SOON,
-	/* The disk is full or nearly full. The holder must end the snapshot at once, and report an
+	/* The disk is full or nearly full. The reader must end the snapshot at once, and report an
 	 * error to its clients. */
 	STORE_NEED_NOW,
 };

@@ -4,7 +4,6 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -14,22 +13,34 @@
 
 #include "store/blocks.h"
 #include "store/bulk.h"
-#include "store/export.h"
 #include "store/increments_file.h"
 #include "store/internal.h"
 #include "types/hash.h"
 #include "util/path.h"
 
-#define CHUNK_BYTES (1u << 20)
+/* More rows than this that contradict the other tables mean that whole pages are wrong. */
+#define CONTRADICTED_MAX 8
 
 static int check_end(const atomic_bool *end)
 {
 	return end && atomic_load_explicit(end, memory_order_relaxed) ? -ECANCELED : 0;
 }
 
-/* Checks the order and the number of the rows, to detect a mix of pages from different commits. */
-static int verify_table(MDB_txn *txn, MDB_dbi dbi, const atomic_bool *end)
+/* Returns whether a repair of the pinset can correct a key of the table @dbi. */
+static bool is_repairable(const struct store_txn *txn, MDB_dbi dbi)
 {
+	const MDB_dbi *tables = txn->gen->dbi;
+
+	return dbi == tables[TABLE_KEYS] || dbi == tables[TABLE_PINS] ||
+	       dbi == tables[TABLE_NAMES] || dbi == tables[TABLE_NAME_IDS] ||
+	       dbi == tables[TABLE_NAME_PINS];
+}
+
+/* Checks the order and the number of the rows, to detect a mix of pages from different commits. */
+static int verify_table(const struct store_txn *snapshot, MDB_dbi dbi, const atomic_bool *end)
+{
+	bool allows_wrong_key = is_repairable(snapshot, dbi);
+	MDB_txn *txn = snapshot->txn;
 	MDB_val key, val, last;
 	MDB_cursor *cur;
 	MDB_stat st;
@@ -41,8 +52,11 @@ static int verify_table(MDB_txn *txn, MDB_dbi dbi, const atomic_bool *end)
 	if (r < 0)
 		return r;
 	while ((r = lmdb_errno(mdb_cursor_get(cur, &key, &val, n ? MDB_NEXT : MDB_FIRST))) == 0) {
-		if (n == st.ms_entries || (n > 0 && mdb_cmp(txn, dbi, &last, &key) >= 0))
+		const bool is_in_order = n == 0 || mdb_cmp(txn, dbi, &last, &key) < 0;
+
+		if (n == st.ms_entries || (!is_in_order && !allows_wrong_key))
 			break;
+		allows_wrong_key &= is_in_order;
 		last = key;
 		n++;
 		r = check_end(end);
@@ -60,14 +74,14 @@ static int verify_tables(const struct store_txn *txn, const atomic_bool *end)
 	MDB_cursor *cur;
 	MDB_val key, val;
 	MDB_dbi all, dbi;
-	int r = verify_table(txn->txn, 0, end); /* the free pages */
+	int r = verify_table(txn, 0, end); /* the free pages */
 
 	if (r < 0)
 		return r;
 	r = lmdb_errno(mdb_dbi_open(txn->txn, NULL, 0, &all));
 	if (r < 0)
 		return r;
-	r = verify_table(txn->txn, all, end);
+	r = verify_table(txn, all, end);
 	if (r < 0)
 		return r;
 	r = lmdb_errno(mdb_cursor_open(txn->txn, all, &cur));
@@ -79,38 +93,22 @@ static int verify_tables(const struct store_txn *txn, const atomic_bool *end)
 		snprintf(name, sizeof(name), "%.*s", (int)key.mv_size, (const char *)key.mv_data);
 		r = lmdb_errno(mdb_dbi_open(txn->txn, name, 0, &dbi));
 		if (r == 0)
-			r = verify_table(txn->txn, dbi, end);
+			r = verify_table(txn, dbi, end);
 	}
 	mdb_cursor_close(cur);
 	return r == -ENOENT ? 0 : r;
 }
 
-static int verify_pins(const struct store_txn *txn, const atomic_bool *end)
+/* Returns -EBADMSG only for damage that goes beyond single rows and keys. */
+static int verify_pins(const struct store_txn *txn, const atomic_bool *end, struct pinset_scan *ret)
 {
-	uint8_t *chunk = malloc(CHUNK_BYTES);
-	struct export *dump;
-	uint64_t length = 0;
-	ssize_t n = 0;
-	int r = chunk ? export_new(txn, &dump) : -ENOMEM;
+	const int r = pinset_scan_all(txn, end, ret);
 
 	if (r < 0)
-		goto out_chunk;
-	while ((n = export_read(dump, length, chunk, CHUNK_BYTES)) > 0) {
-		length += (uint64_t)n;
-		r = check_end(end);
-		if (r < 0)
-			goto out_dump;
-	}
-	if (n < 0)
-		r = (int)n;
-	else if (length != store_info(txn)->export_bytes)
-		r = -EBADMSG;
-
-out_dump:
-	export_free(dump);
-out_chunk:
-	free(chunk);
-	return r;
+		return r;
+	if (ret->n_contradicted > 0 || ret->n_wrong_bodies > 0)
+		return ret->n_contradicted > CONTRADICTED_MAX ? -EBADMSG : 0;
+	return ret->n_unreachable == 0 && pinset_scan_fits_counters(txn, ret) ? 0 : -EBADMSG;
 }
 
 static int verify_blocks(const struct store_txn *txn, const atomic_bool *end)
@@ -132,24 +130,27 @@ static int verify_blocks(const struct store_txn *txn, const atomic_bool *end)
 
 int store_verify_snapshot(const struct store_txn *txn, const atomic_bool *end)
 {
+	struct pinset_scan scan;
 	int r = 0;
 
 	for (unsigned number = 1; r == 0 && number <= INCREMENT_TABLES; number++) {
 		const MDB_dbi table = increments_table(txn, number);
 
-		r = table != 0 ? verify_table(txn->txn, table, end) : 0;
+		r = table != 0 ? verify_table(txn, table, end) : 0;
 	}
 	if (r == 0)
-		r = verify_pins(txn, end);
+		r = verify_pins(txn, end, &scan);
+	if (r == 0 && pinset_scan_found_damage(&scan))
+		return -EUCLEAN;
 	return r < 0 ? r : verify_blocks(txn, end);
 }
 
-static int verify_all(const struct store_txn *txn, const atomic_bool *end)
+static int verify_all(const struct store_txn *txn, const atomic_bool *end, struct pinset_scan *ret)
 {
 	int r = verify_tables(txn, end);
 
 	if (r == 0)
-		r = verify_pins(txn, end);
+		r = verify_pins(txn, end, ret);
 	return r < 0 ? r : verify_blocks(txn, end);
 }
 
@@ -182,12 +183,15 @@ static void close_snapshot(struct store_txn *txn)
 int store_verify_here(const struct store_options *opt, const atomic_bool *end)
 {
 	struct bulk_progress progress;
+	struct pinset_scan scan;
 	struct store_txn *txn;
 	int r = open_snapshot(opt, &txn);
 
 	if (r < 0)
 		return r;
-	r = verify_all(txn, end);
+	r = verify_all(txn, end, &scan);
+	if (r == 0 && pinset_scan_found_damage(&scan))
+		r = -EUCLEAN;
 	if (r == 0 && bulk_progress_get(txn, &progress) == 0)
 		r = -EINPROGRESS;
 	close_snapshot(txn);
@@ -197,6 +201,7 @@ int store_verify_here(const struct store_options *opt, const atomic_bool *end)
 int store_examine(const struct store_options *opt, enum store_depth depth,
 		  struct store_summary *ret)
 {
+	struct pinset_scan scan = { 0 };
 	struct store_txn *txn;
 	bool is_unclean;
 	MDB_val val;
@@ -205,12 +210,14 @@ int store_examine(const struct store_options *opt, enum store_depth depth,
 	if (r < 0)
 		return r;
 	is_unclean = meta_get(txn, META_RUNNING, &val) != -ENOENT;
-	if (is_unclean && depth == STORE_WHOLE_IF_UNCLEAN)
-		r = verify_all(txn, NULL);
+	if (depth == STORE_WHOLE || (is_unclean && depth == STORE_WHOLE_IF_UNCLEAN))
+		r = verify_all(txn, NULL, &scan);
 	if (r == 0) {
 		/* LMDB writes a compact copy as the transaction 1. In any other store, that
 		 * transaction has only created the tables, without META_RUNNING. */
 		*ret = (struct store_summary){ .info = txn->info,
+					       .has_damaged_pins = pinset_scan_found_damage(&scan),
+					       .n_lost = scan.n_lost,
 					       .is_copy = is_unclean && mdb_txn_id(txn->txn) == 1 };
 		if (meta_get(txn, "id", &val) == 0 && val.mv_size == sizeof(ret->id))
 			memcpy(ret->id, val.mv_data, sizeof(ret->id));

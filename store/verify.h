@@ -15,11 +15,16 @@ struct store_summary {
 	struct store_info info;
 	/* True if store_copy has written the file without free pages, and no peer has run on it. */
 	bool is_copy;
+	/* The next two are set only if the whole file was read. Single damaged pins do not make the
+	 * file count as damaged, because a peer repairs them (pinset_check.h). */
+	bool has_damaged_pins;
+	uint64_t n_lost; /* The number of lost pins (lost.h). */
 };
 
 enum store_depth {
 	STORE_SUMMARY_ONLY,     /* Only test that the file can be opened. */
 	STORE_WHOLE_IF_UNCLEAN, /* Also read all of it, unless its last writer closed it cleanly. */
+	STORE_WHOLE,            /* Always read all of it. */
 };
 
 /*
@@ -44,6 +49,7 @@ int store_examine(const struct store_options *opt, enum store_depth depth,
  *
  * It always reads the whole file, even after a clean shutdown, and can also return:
  * - -ECANCELED if another thread sets *@end to true.
+ * - -EUCLEAN if single pins are damaged.
  * - -EINPROGRESS if the file is intact, but an import or a large batch (a long list of pins and
  *   unpins) is only partly applied. That can happen because such a change takes several
  *   transactions.
@@ -51,5 +57,6 @@ int store_examine(const struct store_options *opt, enum store_depth depth,
 int store_verify_here(const struct store_options *opt, const atomic_bool *end);
 
 /* Checks the rows that an increment can have (increments.h), in the snapshot @txn of an open store.
- * Returns 0, -EBADMSG, -ECANCELED if another thread sets *@end to true, or another -errno. */
+ * Returns 0, -EBADMSG, -EUCLEAN, -ECANCELED if another thread sets *@end to true, or another
+ * -errno. */
 int store_verify_snapshot(const struct store_txn *txn, const atomic_bool *end);

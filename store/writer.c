@@ -216,6 +216,7 @@ static bool idle_work(struct store *store, bool quiet)
 	if (generation_sweep(store) || staged_sweep(store))
 		return true;
 	disk_try(store); /* more important than the names */
+	pinset_check_step(store);
 	return quiet && names_step(store);
 }
 
@@ -224,6 +225,7 @@ static bool idle_work(struct store *store, bool quiet)
 static bool wait_for_work(struct store *store, bool *ret_quiet)
 {
 	int64_t names = names_wait(store), ms = disk_wait(store);
+	const int64_t check_ms = pinset_check_wait(store);
 	struct timespec until;
 
 	if (store->read_only || store_broken(store)) {
@@ -232,6 +234,8 @@ static bool wait_for_work(struct store *store, bool *ret_quiet)
 	}
 	if (names >= 0 && names < ms)
 		ms = names;
+	if (check_ms >= 0 && check_ms < ms)
+		ms = check_ms;
 	*ret_quiet = ms == names;
 	ms += clock_mono_ms();
 	until = (struct timespec){ .tv_sec = ms / 1000, .tv_nsec = ms % 1000 * NS_PER_MS };
@@ -257,6 +261,7 @@ static void writer_run(struct store *store, struct store_batch *group)
 	if (clock_mono_ms() - store->swept_ms > SWEEP_MS) {
 		if (!generation_sweep(store))
 			staged_sweep(store);
+		pinset_check_step(store);
 		store->swept_ms = clock_mono_ms();
 	}
 }
@@ -277,8 +282,12 @@ static void *writer_main(void *arg)
 			group = queue_take(store);
 		stop = !group && store->stopping;
 		pthread_mutex_unlock(&store->queue_lock);
-		if (stop)
+		if (stop) {
+			/* Damage that has made a start fail must not do so again. */
+			if (store->check.is_damaged && store->check.failure == 0)
+				pinset_check_step(store);
 			return NULL;
+		}
 		if (!group) {
 			tidying = idle_work(store, quiet);
 			continue;
@@ -296,6 +305,13 @@ static void writer_submit(struct store *store, struct store_batch *batch, bool j
 	pthread_mutex_lock(&store->queue_lock);
 	*store->queue_tail = batch;
 	store->queue_tail = &batch->next;
+	pthread_cond_signal(&store->queue_ready);
+	pthread_mutex_unlock(&store->queue_lock);
+}
+
+void writer_wake(struct store *store)
+{
+	pthread_mutex_lock(&store->queue_lock);
 	pthread_cond_signal(&store->queue_ready);
 	pthread_mutex_unlock(&store->queue_lock);
 }

@@ -131,7 +131,14 @@ int set_tombstone(struct store_txn *txn, const struct delta_entry *entry)
 
 	sortkey_of_delta_key(entry->key, entry->key_len, &sortkey, &cid);
 	block_id_of_text(entry->id, entry->id_len, &id);
-	r = pinset_key_make(txn, &sortkey, &row);
+	r = pinset_key(txn, &sortkey, &row);
+	if (r == -ENOENT) {
+		r = cid_defined(&cid) ? pinset_confirm_absence(txn, &cid) : 0;
+		if (r < 0)
+			return r;
+		pinset_key_new(txn, &row);
+		r = pinset_key_save(txn, &sortkey, &row);
+	}
 	if (r == 0)
 		r = blocks_number(txn, &id, &number);
 	return r < 0 ? r : tombstones_add(txn, row.kid, number);

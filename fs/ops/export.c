@@ -325,9 +325,17 @@ static int open_export(struct call *call, uint64_t ino, struct handle *handle)
 /* To be called under the dump's lock, like the next one. */
 static ssize_t read_view(struct dump *dump, void *out, size_t n, uint64_t off)
 {
-	int r = dump->cursor ? 0 : export_new(dump->view, &dump->cursor);
+	ssize_t r = dump->cursor ? 0 : export_new(dump->view, &dump->cursor), more;
 
-	return r < 0 ? r : export_read(dump->cursor, off, out, n);
+	if (r == 0)
+		r = export_read(dump->cursor, off, out, n);
+	if (r <= 0 || (size_t)r == n)
+		return r;
+	/* If an error has made the result short, the next read returns it. */
+	more = export_read(dump->cursor, off + (size_t)r, (char *)out + r, n - (size_t)r);
+	if (more < 0)
+		return more == -EUCLEAN ? more : r;
+	return r + more;
 }
 
 static ssize_t read_source(struct dump *dump, void *out, size_t n, uint64_t off)
@@ -367,6 +375,11 @@ static ssize_t read_export(struct call *call, struct handle *handle, void *out, 
 	handle->dump->read_ms = clock_mono_ms();
 	r = read_dump(handle->dump, out, n, off);
 	pthread_mutex_unlock(&handle->dump->lock);
+	if (r == -EUCLEAN)
+		return call_refuse(
+		    call, -EIO,
+		    "the dump is incomplete, because a pin in the store is damaged. pinfs repairs "
+		    "it: read the dump again, and see health/problems");
 	return r;
 }
 

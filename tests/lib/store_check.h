@@ -7,13 +7,13 @@
 #include <string.h>
 
 #include "store/blocks.h"
-#include "store/rows.h"
+#include "store/row_check.h"
 #include "store/status.h"
 #include "types/name.h"
 #include "types/pin_json.h"
 
 struct store_sums {
-	uint64_t pins, bytes, retries, expiries, named;
+	uint64_t pins, bytes, retries, expiries, named, times, checksums;
 	uint64_t by_status[STATUS_NR];
 };
 
@@ -184,10 +184,33 @@ static inline void store_check_block_id(const struct store_txn *t, const MDB_val
 	assert_true(row.number < store_info(t)->next_block);
 }
 
+static inline void store_check_due(const struct store_txn *t, const MDB_val *key,
+				   const MDB_val *val, struct store_sums *sums)
+{
+	struct row_sum sum;
+
+	sums->times += *(const uint8_t *)key->mv_data != SUMS_KIND;
+	for (size_t at = 0; at < val->mv_size; at += sizeof(sum)) {
+		memcpy(&sum, (const uint8_t *)val->mv_data + at, sizeof(sum));
+		sums->checksums += sum.size != 0;
+	}
+}
+
+/* An earlier release writes the same rows without checksums, and they must not seem damaged. */
+static inline void store_check_plausible(const struct store_txn *t, const MDB_val *key,
+					 const MDB_val *val, struct store_sums *sums)
+{
+	struct stored_row row;
+
+	assert_true(row_check(t, get_u64(key), val, ROW_QUICKLY, NULL, &row) >= 0);
+	assert_int_equal(ROW_PLAUSIBLE, row_check_unsealed(t, &row, ROW_THOROUGHLY));
+}
+
 static inline void store_check(const struct store_txn *t)
 {
 	const struct store_info *info = store_info(t);
 	struct store_sums rows = { 0 }, keys = { 0 };
+	struct pinset_scan scan;
 	uint64_t all = store_check_each(t, TABLE_PINS, store_check_pin, &rows);
 	uint64_t statuses = store_check_each(t, TABLE_STATUS, store_check_status, &rows);
 
@@ -199,7 +222,12 @@ static inline void store_check(const struct store_txn *t)
 	for (unsigned i = 0; i < STATUS_NR; i++)
 		assert_int_equal(rows.by_status[i], info->by_status[i]);
 	assert_int_equal(statuses, store_check_each(t, TABLE_BY_STATUS, NULL, NULL));
-	assert_int_equal(rows.expiries + rows.retries, store_check_each(t, TABLE_DUE, NULL, NULL));
+	store_check_each(t, TABLE_DUE, store_check_due, &rows);
+	assert_int_equal(rows.expiries + rows.retries, rows.times);
+	assert_int_equal(all, rows.checksums);
+	store_check_each(t, TABLE_PINS, store_check_plausible, NULL);
+	assert_int_equal(0, pinset_scan_all(t, NULL, &scan));
+	assert_false(pinset_scan_found_damage(&scan));
 	assert_int_equal(rows.named, store_check_each(t, TABLE_NAME_PINS, NULL, NULL));
 	assert_int_equal(store_check_each(t, TABLE_NAME_IDS, store_check_folder, NULL),
 			 store_check_each(t, TABLE_NAMES, NULL, NULL));

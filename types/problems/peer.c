@@ -65,7 +65,26 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 	},
 	[PROBLEM_PINSET_DAMAGED] = {
 		"pinset_damaged", SEVERITY_ALARM,
-		"the pinset has damaged rows",
+		"{if lost}this peer has lost {lost} {lost|pin|pins} to damage in its data file, so "
+		"its listings and dumps are incomplete; no content was unpinned{end}"
+		"{if cids} ({cids}){end}"
+		"{unless lost}pins in {path} are damaged, and cannot be repaired ({reason}), so "
+		"dumps fail, and store-copy is not updated{end}",
+		{ { ". ",
+		    "Check the disk. If other peers have these pins, start those peers, and pinfs "
+		    "restores the pins. Otherwise pin them again, for example from a dump in "
+		    "backups/",
+		    .when = "lost" },
+		  { ". ", "To do without them, end this report with: {command}",
+		    DISMISSES("pinset_damaged"), .when = "lost" },
+		  { ". ",
+		    "Let pinfs write to that file, and it repairs the pins. To get a repaired dump "
+		    "without that, stop the peer and run: {@pinfs} --export",
+		    .when = "is_retried" },
+		  { ". ",
+		    "Check the disk. Then stop the peer, rename that file, and start the peer, "
+		    "which continues with store-copy",
+		    .when = "needs_copy" } },
 	},
 	[PROBLEM_PINSET_WENT_BACK] = {
 		"pinset_went_back", SEVERITY_ALARM,

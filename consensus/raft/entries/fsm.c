@@ -8,6 +8,7 @@
 
 #include "consensus/consensus.h"
 #include "consensus/raft/entries/fsm_internal.h"
+#include "store/lost.h"
 #include "store/pinset.h"
 #include "util/array.h"
 
@@ -76,6 +77,13 @@ static int is_stale(const struct store_txn *txn, struct entry_reader reader)
 		uint64_t base;
 		int status = present_base(txn, &change.cid, &base);
 
+		if (status == 0 && base == 0 && change.base != 0) {
+			/* The base of a lost pin is unknown, and nearly all operations are current.
+			 */
+			if (lost_has(txn, &change.cid))
+				continue;
+			status = pinset_confirm_absence(txn, &change.cid);
+		}
 		if (status < 0 || base != change.base)
 			return status < 0 ? status : 1;
 	}
@@ -92,7 +100,7 @@ int fsm_change(struct store_txn *txn, const struct entry_change *change, uint64_
 	sortkey_of_cid(change->cid.bytes, change->cid.len, &sortkey);
 	r = change->unpin ? pinset_key(txn, &sortkey, &key) : pinset_key_make(txn, &sortkey, &key);
 	if (r < 0)
-		return r == -ENOENT ? 0 : r;
+		return r == -ENOENT ? pinset_confirm_absence(txn, &change->cid) : r;
 	*ret_serial = key.serial;
 	if (change->unpin && key.serial == 0)
 		return 0;

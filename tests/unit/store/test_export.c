@@ -243,8 +243,8 @@ STORE_TEST(a_damaged_row_ends_the_dump_before_it_each_time)
 	for (int i = 0; i < 2; i++) {
 		assert_int_equal(before, export_read(x, 0, got, sizeof(got)));
 		assert_memory_equal(want.data, got, before);
-		assert_int_equal(-EBADMSG, export_read(x, before, got, sizeof(got)));
-		assert_int_equal(-EBADMSG, export_read(x, before, got, 1));
+		assert_int_equal(-EUCLEAN, export_read(x, before, got, sizeof(got)));
+		assert_int_equal(-EUCLEAN, export_read(x, before, got, 1));
 	}
 	export_free(x);
 	store_read_end(t);
@@ -252,7 +252,7 @@ STORE_TEST(a_damaged_row_ends_the_dump_before_it_each_time)
 	buf_deinit(&want);
 }
 
-STORE_TEST(a_key_whose_row_is_gone_is_left_out)
+STORE_TEST(a_key_whose_row_is_gone_ends_the_dump)
 {
 	struct store_fix *f = *state;
 	struct buf want = BUF_INIT(0);
@@ -261,7 +261,7 @@ STORE_TEST(a_key_whose_row_is_gone_is_left_out)
 	struct store_txn *t;
 	struct pin_row row;
 	struct export *x;
-	size_t before, after;
+	size_t before;
 	struct pin p;
 
 	fill_in_order(f, &want);
@@ -269,16 +269,15 @@ STORE_TEST(a_key_whose_row_is_gone_is_left_out)
 	pin_init(&p);
 	decode_line(&l, 5, &p);
 	before = (size_t)(l.p[5] - l.p[0]);
-	after = want.len - before - l.len[5] - 1;
 	t = store_fix_write(f);
 	assert_int_equal(0, pinset_find(t, &p.cid, &row));
 	assert_int_equal(0, table_del(t, TABLE_PINS, val_u64(&row.serial)));
 	assert_int_equal(0, store_commit(t));
 	t = store_fix_read(f);
 	assert_int_equal(0, export_new(t, &x));
-	assert_int_equal(before + after, export_read(x, 0, got, sizeof(got)));
+	assert_int_equal(before, export_read(x, 0, got, sizeof(got)));
 	assert_memory_equal(want.data, got, before);
-	assert_memory_equal(want.data + want.len - after, got + before, after);
+	assert_int_equal(-EUCLEAN, export_read(x, before, got, sizeof(got)));
 	export_free(x);
 	store_read_end(t);
 	pin_deinit(&p);

@@ -274,7 +274,7 @@ STORE_TEST(an_increment_has_only_what_has_changed_since_the_previous_one)
 	store_fix_open(fix);
 	set_pins(fix, PINS, 1, "later");
 	assert_false(update(fix, false));
-	assert_in_range(status_of(increments_of(fix).s).st_size - size, 100, 1000);
+	assert_in_range(status_of(increments_of(fix).s).st_size - size, 100, 1500);
 	assert_int_equal(hash_rows(fix->store), hash_backup(fix));
 }
 
