@@ -30,6 +30,36 @@ void rpc_cluster_version(void *arg, struct gorpc_call *call, const uint8_t *data
 	rpc_answer(call, rpc_version_encode(PINFS_VERSION, &out), &out);
 }
 
+void rpc_cluster_pin_value(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n)
+{
+	const struct rpc_server *server = arg;
+	struct buf out = BUF_INIT(0);
+	struct rpc_node value = { 0 };
+	struct err e = { 0 };
+	struct store_txn *txn;
+	struct pin_row row;
+	int r;
+
+	if (rpc_cid_decode(data, n, &value.cid, &e) < 0) {
+		rpc_bad_argument(call, &e);
+		return;
+	}
+	r = cid_defined(&value.cid) ? store_read(server->cluster->opt.store, &txn) : -ENOENT;
+	if (r == 0) {
+		r = pinset_find(txn, &value.cid, &row);
+		if (r == 0) {
+			value.data = row.value;
+			value.len = row.value_len;
+			r = rpc_node_encode(&value, &out);
+		}
+		store_read_end(txn);
+	}
+	if (r == -ENOENT)
+		rpc_fail(call, "pin is not part of the pinset");
+	else
+		rpc_answer(call, r, &out);
+}
+
 /* ---- Peers: this peer as it describes itself, and the IDs of the members. The reference draws its
  * graph of the cluster from these IDs, and leaves out members whose ID has an error. ---- */
 

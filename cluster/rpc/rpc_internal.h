@@ -181,6 +181,9 @@ void rpc_cluster_peer_add(void *arg, struct gorpc_call *call, const uint8_t *dat
 /* Serves Cluster.Peers: streams this peer's description and the IDs of the other members. */
 void rpc_cluster_peers(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
 
+/* Serves Cluster.PinValue: replies with the stored protobuf of a pin that the caller has lost. */
+void rpc_cluster_pin_value(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
+
 /* Serves Cluster.Version: replies with the version of pinfs. */
 void rpc_cluster_version(void *arg, struct gorpc_call *call, const uint8_t *data, size_t n);
 

@@ -24,6 +24,7 @@ static const struct gorpc_method methods[] = {
 	UNARY("Cluster", "Join", rpc_cluster_join, RPC_MEMBERS),
 	UNARY("Cluster", "PeerAdd", rpc_cluster_peer_add, RPC_OPEN),
 	STREAM("Cluster", "Peers", rpc_cluster_peers, RPC_TRUSTED),
+	UNARY("Cluster", "PinValue", rpc_cluster_pin_value, RPC_TRUSTED),
 	STREAM("Cluster", "RecoverAllLocal", rpc_cluster_recover_all_local, RPC_TRUSTED),
 	UNARY("Cluster", "RepoGCLocal", rpc_cluster_repo_gc_local, RPC_TRUSTED),
 	UNARY("Cluster", "Version", rpc_cluster_version, RPC_OPEN),
