@@ -174,7 +174,7 @@ int kubo_pin_rm(struct kubo *kubo, const struct cid *cid, kubo_done done, void *
 int kubo_pin_lock(struct kubo *kubo, kubo_done done, void *arg, struct kubo_call **ret_call);
 
 /* Tests whether Kubo answers queries about pins. The call ends with -ECONNABORTED while Kubo shuts
- * down. A shutdown can take hours, and kubo_id cannot detect it, because Kubo keeps answering the
+ * down. A shutdown can take hours, and kubo_id cannot detect it, because Kubo still answers the
  * RPC call "id". */
 int kubo_pins_ready(struct kubo *kubo, kubo_done done, void *arg, struct kubo_call **ret_call);
 
@@ -336,7 +336,7 @@ unsigned kubo_port(const struct kubo *kubo);
  * allow for the blocks that they exchange. */
 #define KUBO_BLOCK_MAX (4 << 20)
 
-/* Receives the whole body of a response. @data is freed after the callback. To keep the bytes, the
+/* Receives the whole body of a response. @data is freed after the callback. To take the bytes, the
  * callback copies the struct buf and leaves an empty one in *@data. @status is -ENOENT if Kubo does
  * not have the block. */
 typedef void (*kubo_data_done)(void *arg, int status, struct buf *data, const struct err *e);

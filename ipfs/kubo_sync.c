@@ -42,7 +42,7 @@ static bool is_out_of_reach(int r)
 	       r == -ENOKEY;
 }
 
-/* A running Kubo holds a POSIX lock on this file of its repository. Returns 1, 0 or -errno. */
+/* A running Kubo has a POSIX lock on this file of its repository. Returns 1, 0 or -errno. */
 static int is_in_use(const char *repository)
 {
 	struct flock lock = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
@@ -110,7 +110,7 @@ struct file_systems {
 		int fd;
 	} all[FILE_SYSTEMS_MAX];
 	size_t n;
-	bool are_all; /* They hold all data of the repository. */
+	bool are_all; /* They contain all data of the repository. */
 };
 
 /* Linux reports a failed write to each descriptor that was open at that time. But it reports it to
@@ -124,7 +124,7 @@ static void close_file_systems(struct file_systems *systems)
 		close(systems->all[--systems->n].fd);
 }
 
-/* Takes ownership of @fd, and keeps it unless its file system is in the list. */
+/* Takes ownership of @fd, and stores it unless its file system is in the list. */
 static void add_file_system(struct file_systems *systems, dev_t device, int fd)
 {
 	size_t i = 0;
@@ -151,7 +151,7 @@ static int add_datastore(struct file_systems *systems, const char *repository, j
 	struct stat st;
 	int fd, r;
 
-	if (!name) { /* a plugin keeps the data in a place of its own */
+	if (!name) { /* a plugin stores the data in a place of its own */
 		systems->are_all = false;
 		return 0;
 	}
@@ -337,7 +337,7 @@ static void sync_machine(struct kubo_sync *kubo, bool has_repository)
 		sync();
 }
 
-/* The caller holds @sync_lock. An error of syncfs opens a failure. */
+/* The caller has @sync_lock. An error of syncfs opens a failure. */
 static int sync_locked(struct kubo_sync *kubo, struct err *e)
 {
 	const int64_t began_s = clock_now_s();

@@ -53,7 +53,7 @@ struct kubo_walk_sink {
 	int (*receive)(struct kubo_walk_sink *sink, const struct cid *cid, const void *data,
 		       size_t n, const struct dag_links *links, struct err *e);
 	/* The monotonic time from which the patience of all its walks counts. They set it after
-	 * each block, and the owner sets it after keeping the loop from running. */
+	 * each block, and the owner sets it after blocking the loop. */
 	int64_t active_ms;
 	/* The walks put here why a block was bad, unless it was missing or damaged. The code is
 	 * -EFBIG if it exceeds KUBO_BLOCK_MAX. */
@@ -94,7 +94,7 @@ struct kubo_walk_result {
 	struct block_marks marks;
 };
 
-/* @result is freed after the callback. To keep it, the callback copies the struct and zeroes the
+/* @result is freed after the callback. To take it, the callback copies the struct and zeroes the
  * original. */
 typedef void (*kubo_walk_done)(void *arg, int status, struct kubo_walk_result *result,
 			       const struct err *e);

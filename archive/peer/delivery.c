@@ -44,7 +44,7 @@ struct delivery {
 	struct spool vanished; /* the lines of the pins to deliver again; see struct adding_pin */
 	bool has_lacked_room, has_stranded_pins;
 	struct cid_set too_large; /* the keys (find_size_key) of the versions that did not fit */
-	uint64_t n_failed;        /* holders.n_failed when the holds last ended */
+	uint64_t n_failed;        /* holders.n_failed when the temporary pins last ended */
 	uint64_t handed_bytes;    /* the job's bytes at the last handover */
 
 	/* The batch. Its first @n_handed pins were handed over. */
@@ -217,7 +217,7 @@ static int hand_over(struct delivery *delivery, size_t end, struct err *e)
 	    delivery->has_waiting_pins || delivery->is_finishing ? SIZE_MAX : AWAITED_MAX, e);
 }
 
-/* Hands the pins before @end over, waits for all holders, and ends the holds. */
+/* Hands the pins before @end over, waits for all holders, and ends the temporary pins. */
 static int drain(struct delivery *delivery, size_t end, struct err *e)
 {
 	struct archive_job *job = delivery->peer->job;

@@ -7,7 +7,7 @@
  * is healed meanwhile. So the check waits for a running collection before each sync.
  *
  * Call the functions on the loop's thread. The owner embeds the struct, zeroes it before each
- * check, and keeps it valid until @done is called.
+ * check, and must not free it before @done is called.
  */
 #pragma once
 

@@ -38,7 +38,7 @@ struct outcome {
 };
 
 /* A copy that has stopped counting meanwhile is left to the attempt that checks it. A version that
- * only a note or a record holds gets no attempts. */
+ * only a note or a record keeps gets no attempts. */
 static int write_whole(struct store_txn *txn, const struct outcome *outcome)
 {
 	struct check_record record;

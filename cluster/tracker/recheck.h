@@ -44,7 +44,7 @@ struct tracker_rechecks {
 	size_t n_requests;
 	struct recheck requested;
 	/* Hashes of the blocks that tracker_report_damage has handled since the last block was
-	 * healed, so that a read that keeps failing causes one check. */
+	 * healed, so that a read that fails repeatedly causes one check. */
 	uint64_t reported[64];
 	size_t n_reported;
 	uint64_t n_healed;

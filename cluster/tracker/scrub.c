@@ -20,7 +20,7 @@
 #define ABORTS_MAX 3            /* After this many failed checks, a copy is left unchecked. */
 #define BACKDATED_AT_ONCE 20000 /* The records that one batch passes. */
 #define DAY_S (24 * 60 * 60)
-#define INTERVAL_MAX_MS (INT64_MAX / 4 / NS_PER_MS) /* It keeps the sums of times in range. */
+#define INTERVAL_MAX_MS (INT64_MAX / 4 / NS_PER_MS) /* So sums of times stay in range. */
 
 _Static_assert(SCRUB_POSITION_MAX == WALK_POSITION_MAX, "the store has room for a position");
 
@@ -153,7 +153,7 @@ static void on_state_written(struct store_batch *batch, int status)
 
 	if (status < 0)
 		log_warn("could not save the progress of the scrub: %s", strerror(-status));
-	/* A store that cannot be written must not keep the scrub from checking copies. */
+	/* A store that cannot be written must not stop the scrub from checking copies. */
 	if (saved->backdates && saved->state.began_ns == scrub->state.began_ns) {
 		scrub->is_backdating &= status == 0 && saved->has_more;
 		scrub->backdated = saved->to;

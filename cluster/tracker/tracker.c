@@ -10,7 +10,7 @@
 #include "util/program.h"
 
 /* command_watch.h mistakes a call that overtakes its poll for that of another program. So the tick
- * keeps its distance from the periodic calls of the other modules. */
+ * stays apart from the periodic calls of the other modules. */
 #define TICK_LAG_MS 250
 
 /* ---- timers ---- */
