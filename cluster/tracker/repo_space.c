@@ -276,8 +276,8 @@ int tracker_check_gc(const struct tracker *tracker, struct err *e)
 		return err_set(
 		    e, -EIO,
 		    "Kubo has damaged blocks, so a garbage collection could delete the intact "
-		    "ones below them: run `" KUBO_DAMAGE_COMMAND
-		    "` first, which " KUBO_DAMAGE_HARM);
+		    "ones below them: run `%s` first, which " KUBO_DAMAGE_HARM,
+		    kubo_damage_command(true));
 	return 0;
 }
 
