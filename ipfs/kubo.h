@@ -15,7 +15,6 @@
 #include <uv.h>
 
 #include "ipfs/http.h"
-#include "ipfs/kubo_fault.h"
 #include "types/cid.h"
 #include "types/multiaddr.h"
 #include "util/buf.h"
@@ -84,12 +83,6 @@ void kubo_close(struct kubo *kubo, void (*closed)(void *arg), void *arg);
 
 /* Cancels a call, which then ends with -ECANCELED. */
 void kubo_cancel(struct kubo_call *call);
-
-/* Receives an error of Kubo's list of pins, with Kubo's own @message. */
-typedef void (*kubo_fault_fn)(void *arg, enum kubo_fault fault, const char *message);
-
-/* Makes the client call @on_fault before a call ends with such an error. */
-void kubo_observe_faults(struct kubo *kubo, kubo_fault_fn on_fault, void *arg);
 
 /* Statistics since the client was created. */
 struct kubo_counts {

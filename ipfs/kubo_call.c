@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "ipfs/kubo_fault.h"
 #include "util/base_enc.h"
-#include "util/container.h"
 #include "util/quote.h"
 
 #define PATH_SHOWN 200 /* bytes of a path in error texts */
@@ -137,25 +137,6 @@ static bool is_unavailable(const struct kubo_call *call, int code)
 	       strstr(call->error.msg, "pinner closed");
 }
 
-void kubo_observe_faults(struct kubo *kubo, kubo_fault_fn on_fault, void *arg)
-{
-	kubo->on_fault = on_fault;
-	kubo->fault_arg = arg;
-}
-
-/* Only the calls that use the list of pins count. The errors of others can repeat a user's path. */
-static void report_fault(const struct kubo_call *call)
-{
-	static const char *const commands[] = { "pin/", "block/put", "repo/gc" };
-	const enum kubo_fault fault = kubo_fault_of(call->error.msg);
-
-	if (fault == KUBO_FAULT_NONE || !call->kubo->on_fault)
-		return;
-	for (size_t i = 0; i < ARRAY_LEN(commands); i++)
-		if (strncmp((const char *)call->path.data, commands[i], strlen(commands[i])) == 0)
-			call->kubo->on_fault(call->kubo->fault_arg, fault, call->error.msg);
-}
-
 /* Converts a complete response to the result of the call. */
 static int read_result(struct kubo_call *call, const struct http_answer *answer, struct err *e)
 {
@@ -166,7 +147,7 @@ static int read_result(struct kubo_call *call, const struct http_answer *answer,
 	else if (answer->stream_error)
 		err_set(&call->error, -EREMOTEIO, "%s", answer->stream_error);
 	if (call->error.code) {
-		report_fault(call);
+		kubo_fault_note((const char *)call->path.data, call->error.msg);
 		if (says_missing(call))
 			r = -ENOENT;
 		else if (is_unavailable(call, answer->code))

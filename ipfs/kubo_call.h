@@ -48,8 +48,6 @@ enum kubo_count {
 
 struct kubo {
 	struct http *http;
-	kubo_fault_fn on_fault; /* It may be NULL. */
-	void *fault_arg;
 	struct kubo_config cfg;
 	char *base; /* the base URL: "http://host:port/api/v0/" */
 	atomic_uint_fast64_t counts[KUBO_COUNTS];

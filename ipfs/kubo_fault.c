@@ -1,10 +1,16 @@
 #include "ipfs/kubo_fault.h"
 
 #include <fnmatch.h>
+#include <pthread.h>
 #include <stdbool.h>
+#include <stdio.h>
 #include <string.h>
 
+#include "util/clock.h"
 #include "util/container.h"
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static struct kubo_fault_report noted;
 
 static bool is_quoted(const char *message, const char *at)
 {
@@ -28,4 +34,56 @@ enum kubo_fault kubo_fault_of(const char *message)
 			    fnmatch(known[i].rest, at + strlen(known[i].words), 0) == 0)
 				return known[i].fault;
 	return KUBO_FAULT_NONE;
+}
+
+struct kubo_fault_report kubo_fault_describe(const char *message)
+{
+	struct kubo_fault_report report = { kubo_fault_of(message), clock_now_ns() };
+	const size_t n = strlen(message), max = sizeof(report.error) - 1;
+
+	snprintf(report.error, sizeof(report.error), "%s", n > max ? message + n - max : message);
+	return report;
+}
+
+/* Only the calls that use the list of pins count. The error of an upload can repeat the name of a
+ * file, which must never cost that list. */
+static bool can_prove(const char *command, enum kubo_fault fault)
+{
+	static const struct {
+		const char *prefix;
+		enum kubo_fault worst;
+	} known[] = {
+		{ "pin/", KUBO_FAULT_CORRUPT },
+		{ "block/put", KUBO_FAULT_CORRUPT },
+		{ "repo/gc", KUBO_FAULT_CORRUPT },
+		{ "add?", KUBO_FAULT_STUCK },
+	};
+
+	for (size_t i = 0; i < ARRAY_LEN(known); i++)
+		if (strncmp(command, known[i].prefix, strlen(known[i].prefix)) == 0)
+			return fault <= known[i].worst;
+	return false;
+}
+
+void kubo_fault_note(const char *command, const char *message)
+{
+	const enum kubo_fault fault = kubo_fault_of(message);
+
+	if (fault == KUBO_FAULT_NONE || !can_prove(command, fault))
+		return;
+	pthread_mutex_lock(&lock);
+	if (fault >= noted.kind)
+		noted = kubo_fault_describe(message);
+	pthread_mutex_unlock(&lock);
+}
+
+struct kubo_fault_report kubo_fault_take(void)
+{
+	struct kubo_fault_report report;
+
+	pthread_mutex_lock(&lock);
+	report = noted;
+	noted.kind = KUBO_FAULT_NONE;
+	pthread_mutex_unlock(&lock);
+	return report;
 }

@@ -3,9 +3,12 @@
  * its repository. Kubo goes on answering after these errors, but does not get over them.
  * Source: goleveldb (journal.Writer, errors.ErrCorrupted).
  *
- * The function is pure, so any thread may call it.
+ * A process has several clients but one Kubo, so it has one report. Any thread may call the
+ * functions.
  */
 #pragma once
+
+#include <stdint.h>
 
 /* A later value is more severe. */
 enum kubo_fault {
@@ -19,3 +22,18 @@ enum kubo_fault {
 /* Classifies an error @message of Kubo. Words in quotation marks do not count, because Kubo quotes
  * names and content in that way. */
 enum kubo_fault kubo_fault_of(const char *message);
+
+struct kubo_fault_report {
+	enum kubo_fault kind;
+	int64_t time_ns; /* The Unix time at which the report was made. */
+	char error[400]; /* The end of Kubo's message, where Go puts the cause. */
+};
+
+/* Returns the report for any error @message of Kubo. */
+struct kubo_fault_report kubo_fault_describe(const char *message);
+
+/* Notes that the RPC call @command, such as "pin/rm?arg=CID", has failed with @message. */
+void kubo_fault_note(const char *command, const char *message);
+
+/* Returns the most severe fault that was noted since the last call of this function. */
+struct kubo_fault_report kubo_fault_take(void);

@@ -31,3 +31,14 @@ TEST(only_a_failed_write_to_a_journal_needs_a_restart)
 	assert_int_equal(KUBO_FAULT_NONE, kubo_fault_of("write /r/datastore/000011.ldb" NO_SPACE));
 	assert_int_equal(KUBO_FAULT_NONE, kubo_fault_of("write /r/blocks/.temp/temp-2" NO_SPACE));
 }
+
+TEST(the_most_severe_fault_of_a_call_for_pins_is_taken_once)
+{
+	kubo_fault_note("resolve?arg=x", CORRUPTION);
+	kubo_fault_note("add?pin=true", CORRUPTION);
+	assert_int_equal(KUBO_FAULT_NONE, kubo_fault_take().kind);
+	kubo_fault_note("pin/rm?arg=x", CORRUPTION);
+	kubo_fault_note("pin/rm?arg=x", "write /r/datastore/000005.log" NO_SPACE);
+	assert_int_equal(KUBO_FAULT_CORRUPT, kubo_fault_take().kind);
+	assert_int_equal(KUBO_FAULT_NONE, kubo_fault_take().kind);
+}
