@@ -292,6 +292,8 @@ static int open_store(struct daemon *daemon, struct err *e)
 	} else {
 		r = store_open(&options, &daemon->mbox, &daemon->store, e);
 	}
+	if (r == 0)
+		r = spare_check_pinset(&daemon->spare, daemon->store, daemon->raft_folder, e);
 	if (r < 0)
 		return r;
 	if (!daemon->opt->offline && !daemon->opt->read_only)

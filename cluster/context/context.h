@@ -108,6 +108,7 @@ struct cluster {
 	 * pins/change.c remembers recently unpinned parts here, and restores them when the editor
 	 * creates the file again. */
 	struct removed_parts *removed_parts;
+	struct repairs *repairs;
 	struct repins *repins;
 	struct seen *seen;
 	struct space *space;

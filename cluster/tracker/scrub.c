@@ -7,6 +7,7 @@
 
 #include "cluster/tracker/tracker_internal.h"
 #include "store/history.h"
+#include "store/pinset_check.h"
 #include "types/hash.h"
 #include "util/clock.h"
 
@@ -488,6 +489,8 @@ static void work(struct tracker *tracker)
 		save_state(tracker);
 		return;
 	}
+	if (pinset_check_is_running(tracker->opt.store))
+		return; /* The search would skip a damaged row. The next tick tries again. */
 	if (scrub->recheck.is_running || scrub->is_resting || !tracker->monitor.known.compared ||
 	    tracker->monitor.path_call || tracker->monitor.is_suspect ||
 	    store_read(tracker->opt.store, &txn) < 0)
@@ -638,6 +641,7 @@ static void begin(struct tracker *tracker, bool is_fast)
 	memcpy(scrub->state.failure, last.failure, sizeof(last.failure));
 	scrub->state.began_ns += !is_running(&scrub->state);
 	pthread_mutex_unlock(&tracker->lock);
+	pinset_check_request(tracker->opt.store);
 	log_info("the scrub begins to check all copies of this peer");
 	save_state(tracker);
 	uv_timer_start(&scrub->timer, on_timer, 0, 0);
