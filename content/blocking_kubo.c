@@ -231,7 +231,8 @@ int blocking_kubo_import_send(struct blocking_kubo *kubo, const void *data, size
 		kubo_add_continue(kubo->call);
 	while (!kubo->ended && kubo->n_unsent > 0)
 		uv_run(&kubo->loop, UV_RUN_ONCE);
-	if (!kubo->ended)
+	/* Kubo answers when it has the last boundary of the form, which can be in these bytes. */
+	if (!kubo->ended || (kubo->status == 0 && kubo->n_unsent == 0))
 		return 0;
 	return kubo->status < 0
 		   ? kubo->status
