@@ -1,4 +1,5 @@
 #include "daemon/conf_tables.h"
+#include "daemon/kubo_memory.h"
 
 #include <errno.h>
 #include <string.h>
@@ -8,7 +9,7 @@
 
 static const struct conf_key ipfshttp_keys[] = {
 	FIELD("node_multiaddress", CONF_VALUE, CONF_NOT_EMPTY, kubo_config, node_multiaddress,
-	      .codec = &conf_multiaddr, .def = "\"/ip4/127.0.0.1/tcp/5001\""),
+	      .codec = &conf_multiaddr, .def = "\"" KUBO_DEFAULT_ADDRESS "\""),
 	FIELD("auth_secret", CONF_STRING, CONF_OPTIONAL | CONF_SECRET, kubo_config, auth_secret),
 	FIELD("connect_swarms_delay", CONF_DURATION, 0, kubo_config, connect_swarms_delay_ms,
 	      .range = &conf_not_negative, .def = "\"30s\""),

@@ -137,6 +137,7 @@ static void show_problems(void *arg, struct problems *problems)
 
 	spare_problems(&daemon->spare, problems);
 	repo_dump_problems(&daemon->repo_dump, problems);
+	kubo_watch_problems(daemon->kubo_watch, problems);
 	archive_problems(daemon->archive, problems);
 	http_front_problems(daemon->front, problems);
 }
@@ -245,6 +246,7 @@ static void on_tick(uv_timer_t *timer)
 		setback_tick(&daemon->spare.setback, daemon->store,
 			     cluster_is_in_step(daemon->cluster));
 	}
+	kubo_watch_tick(daemon->kubo_watch);
 	fs_tick(daemon->fs);
 	if (daemon->ticks++ % TICKS_OF_REST == 0) {
 		process_notify_status(daemon->fs, daemon->store);
@@ -252,7 +254,7 @@ static void on_tick(uv_timer_t *timer)
 		if (daemon->network)
 			network_tick(daemon->network);
 	}
-	/* The kernel ends the FUSE connection only when nothing holds the mount any more, such as a
+	/* The kernel ends the FUSE connection only when nothing uses the mount any more, such as a
 	 * container that has a copy of it, or a program that works there. */
 	if (poll(&mounts, 1, 0) > 0 && !fs_is_attached(daemon->fs))
 		unmounted(daemon);
@@ -332,7 +334,7 @@ static struct raft_node_options raft_options(struct daemon *daemon)
 					   .former = daemon->go.former };
 }
 
-/* A peer that cannot join in this run keeps its pins where they are. */
+/* A peer that cannot join in this run leaves its pins where they are. */
 static bool can_join(const struct daemon *daemon)
 {
 	return !daemon->opt->offline && !daemon->opt->read_only;
@@ -467,6 +469,9 @@ static int build_network(struct daemon *daemon, struct err *e)
 	if (daemon->go.has_run)
 		cluster_compare_pins(daemon->cluster);
 	cluster_expect_pins(daemon->cluster, daemon->go.lacks_pins);
+	r = kubo_watch_new(daemon->cluster, daemon->opt->read_only, &daemon->kubo_watch);
+	if (r < 0)
+		return err_sys(e, r, "starting");
 	r = newcomer_start(daemon->folders);
 	return r < 0 ? err_sys(e, r, "cannot start the network") : 0;
 }

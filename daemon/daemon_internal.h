@@ -11,6 +11,7 @@
 #include "daemon/bootstrap.h"
 #include "daemon/brought.h"
 #include "daemon/go_store.h"
+#include "daemon/kubo_watch.h"
 #include "daemon/lockfile.h"
 #include "daemon/mountpoint.h"
 #include "daemon/repo_dump.h"
@@ -39,6 +40,7 @@ struct daemon {
 	struct pace pace;
 	struct store *store;
 	struct kubo *kubo;
+	struct kubo_watch *kubo_watch; /* It is NULL with -o offline. */
 	struct cluster *cluster;
 	struct folders *folders;
 	struct archive *archive;

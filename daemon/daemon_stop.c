@@ -80,7 +80,7 @@ static void *watchdog(void *arg)
 	_exit(EXIT_RUNTIME);
 }
 
-/* The peer keeps running until the command of archive/ has ended, and files/ is stored. */
+/* The peer runs until the command of archive/ has ended, and files/ is stored. */
 static void on_drain_check(uv_timer_t *timer)
 {
 	struct daemon *daemon = container_of(timer, struct daemon, tick.timer);
@@ -113,6 +113,7 @@ void daemon_stop(struct daemon *daemon)
 	pace_timer_stop(&daemon->tick);
 	spare_stop(&daemon->spare);
 	repo_dump_stop(&daemon->repo_dump);
+	kubo_watch_tick(daemon->kubo_watch); /* A short run also remembers its Kubo. */
 	welcome_stop(&daemon->welcome);
 	brought_stop(&daemon->brought);
 	r = pthread_create(&daemon->watchdog, NULL, watchdog, daemon);
@@ -140,6 +141,7 @@ void daemon_close(struct daemon *daemon)
 		uv_loop_close(&daemon->loop);
 	}
 	http_front_free(daemon->front);
+	kubo_watch_free(daemon->kubo_watch);
 	archive_free(daemon->archive);
 	atomic_store(&daemon->stopped, true);
 	if (daemon->watched)

@@ -6,15 +6,14 @@
 #include <unistd.h>
 
 #include "daemon/kubo_key.h"
+#include "daemon/kubo_rules.h"
+#include "daemon/kubo_tell.h"
 #include "daemon/probe.h"
 #include "util/path.h"
 #include "util/program.h"
 #include "util/quote.h"
 
-/* Limits for Kubo's answer: short while a person waits for the mount; long before ./run replaces
- * what listens there. A refused connection is an answer, too. */
-#define SHOW_MS 2000
-#define TELL_MS 30000
+#define SHOW_MS 2000 /* Kubo has so long to answer while a person waits for the mount. */
 
 bool first_start_is_by_run(void)
 {
@@ -58,38 +57,6 @@ static bool is_for_existing(const struct options *options)
 	       !has_reader(options);
 }
 
-/* Probes the Kubo node of the configuration, for at most @ms. */
-static void probe_briefly(const struct config *config, int32_t ms, struct kubo_answer *ret)
-{
-	struct kubo_config kc = config->kubo;
-
-	if (kc.ipfs_request_timeout_ms <= 0 || kc.ipfs_request_timeout_ms > ms)
-		kc.ipfs_request_timeout_ms = ms;
-	probe_kubo(&kc, ret);
-}
-
-/* Prints for ./run whether Kubo answers, whether the configuration is new, and Kubo's address. */
-static void tell_kubo(const char *folder, bool is_new, unsigned invitation_words)
-{
-	struct buf address = BUF_INIT(0);
-	struct kubo_answer answer;
-	struct config *config;
-
-	if (config_peek(folder, &config, NULL) < 0)
-		return;
-	probe_briefly(config, TELL_MS, &answer);
-	if (multiaddr_format(&config->kubo.node_multiaddress, &address) == 0 &&
-	    buf_terminate(&address) == 0) {
-		printf("%s %s %s", answer.up ? "up" : "down", is_new ? "new" : "kept",
-		       (const char *)address.data);
-		if (invitation_words > 0)
-			printf(" %u", invitation_words);
-		putchar('\n');
-	}
-	buf_deinit(&address);
-	config_free(config);
-}
-
 int first_start_init(const struct options *options, struct err *e)
 {
 	char *by_default = options->config ? NULL : config_default_folder();
@@ -100,11 +67,15 @@ int first_start_init(const struct options *options, struct err *e)
 	bool is_new;
 	int r = 0;
 
+	if (question && strcmp(question, "obstacle") == 0) {
+		free(by_default);
+		exit(kubo_tell_obstacle() ? EXIT_FAILURE : EXIT_SUCCESS);
+	}
 	is_new = io.folder && !is_for_existing(options) &&
 		 (first_start_is_by_run() ? lacks_config(io.folder) : is_vacant(io.folder));
 	if (question && strcmp(question, "key") != 0) {
 		if (io.folder && !options->offline && (is_new || path_has(io.folder, CONFIG_FILE)))
-			tell_kubo(io.folder, is_new, options->invitation_words);
+			kubo_tell_choice(io.folder, is_new, options->invitation_words);
 		free(by_default);
 		exit(EXIT_SUCCESS);
 	}
@@ -129,14 +100,25 @@ int first_start_init(const struct options *options, struct err *e)
 
 void first_start_check_kubo(const struct options *options, const struct config *config)
 {
+	struct kubo_repository repository;
+	struct kubo_memory memory;
 	struct kubo_answer answer;
 
 	if (options->offline || !has_reader(options))
 		return;
-	probe_briefly(config, SHOW_MS, &answer);
+	probe_kubo_within(&config->kubo, SHOW_MS, &answer);
 	if (answer.up)
 		return;
 	quote_print(stderr, "No Kubo node found: %s", answer.text);
+	kubo_local_repository(NULL, &repository);
+	if (kubo_memory_load(config->folder, &memory) == 0 &&
+	    kubo_rules_must_wait(&memory, &repository)) {
+		quote_print(stderr,
+			    "Pins are stored and stay queued until the Kubo %s runs again; see "
+			    "health/problems",
+			    memory.home.id);
+		return;
+	}
 	fprintf(stderr,
 		"Pins are stored and stay queued until a node runs. To install and start one: %s\n"
 		"Other ways: https://docs.ipfs.tech/install/command-line/\n",

@@ -6,7 +6,7 @@
  * If a service, mount(8) or another script starts pinfs, a missing configuration is an error. The
  * configuration may exist on a disk that is not mounted, so creating a new one would be wrong.
  *
- * Call these functions on the main thread during startup. They keep no state.
+ * Call these functions on the main thread during startup. They have no state.
  */
 #pragma once
 
@@ -28,19 +28,15 @@
  * the path of the configuration folder, and writes the key for Kubo's private network to a file in
  * that folder (kubo_key.h).
  *
- * If the variable has any other value, the function writes no file. It prints one line with the
- * following fields, separated by spaces:
- * - "up" if Kubo answers, otherwise "down";
- * - "new" if a start would create the configuration, otherwise "kept";
- * - Kubo's address;
- * - with --join, the number of command-line arguments that make up the invitation.
+ * If the variable is "obstacle", the process fails if kubo_tell_obstacle finds one. Any other value
+ * gets the answer of kubo_tell_choice.
  */
 int first_start_init(const struct options *options, struct err *e);
 
 /* Probes Kubo during an interactive start, and prints advice to standard error if it is down. */
 void first_start_check_kubo(const struct options *options, const struct config *config);
 
-/* Prints to @out which files config_init has created, replaced and kept in @folder. */
+/* Prints to @out which files config_init has created, replaced and left in @folder. */
 void first_start_report(FILE *out, const char *folder, const struct init_result *res);
 
 /* Returns true if the environment variable PINFS_CREATE is set. ./run sets it to have a missing

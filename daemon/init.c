@@ -12,6 +12,7 @@
 #include "consensus/raft/raft_node.h"
 #include "daemon/config_internal.h"
 #include "daemon/init_service.h"
+#include "daemon/kubo_memory.h"
 #include "daemon/lockfile.h"
 #include "daemon/secret.h"
 #include "net/host/peerstore.h"
@@ -20,18 +21,18 @@
 #include "util/path.h"
 #include "util/rfc3339.h"
 
-#define KEPT_AT_ONCE 100 /* limit of copies with the same time in their names */
-#define KEPT_BYTES_MAX (64u << 20)
+#define COPIES_AT_ONCE 100 /* limit of copies with the same time in their names */
+#define COPY_BYTES_MAX (64u << 20)
 #define TEXT_MAX (2 * CONFIG_BYTES_MAX)
 
-/* ---- files: all or none are written, and replaced ones are kept under dated names ---- */
+/* ---- files: all or none are written, and replaced ones are copied to dated names ---- */
 
 struct init_file {
 	const char *name;
 	const struct buf *text;
 	mode_t mode;
 	/* Receives the name of the replaced file's copy, or "" if no file was replaced. */
-	char kept[INIT_KEPT_MAX];
+	char backup[INIT_KEPT_MAX];
 };
 
 /* A file that the disk fails to look up counts as existing, so that it is not replaced. */
@@ -50,40 +51,40 @@ static bool has_content(const char *folder, const char *name)
 							: path_error_is_failure(-errno);
 }
 
-/* Copies a file to the dated name file->kept. Returns -EEXIST if that name is taken. */
+/* Copies a file to the dated name file->backup. Returns -EEXIST if that name is taken. */
 static int copy(const char *folder, const struct init_file *file, mode_t mode)
 {
 	struct buf text = BUF_INIT(0);
-	int r = exists(folder, file->kept) ? -EEXIST : 0;
+	int r = exists(folder, file->backup) ? -EEXIST : 0;
 
 	if (r == 0)
-		r = path_read(path_in(folder, file->name).s, KEPT_BYTES_MAX, &text, NULL);
+		r = path_read(path_in(folder, file->name).s, COPY_BYTES_MAX, &text, NULL);
 	if (r == 0)
-		r = path_write_atomic(path_in(folder, file->kept).s, text.data, text.len, mode,
+		r = path_write_atomic(path_in(folder, file->backup).s, text.data, text.len, mode,
 				      NULL);
 	buf_wipe(&text);
 	return r;
 }
 
-static int keep(const char *folder, struct init_file *file, struct err *e)
+static int back_up(const char *folder, struct init_file *file, struct err *e)
 {
 	char time[RFC3339_LEN + 1] = "";
 	struct stat st;
 	int r = stat(path_in(folder, file->name).s, &st) < 0 ? -errno : 0;
 
-	file->kept[0] = '\0';
+	file->backup[0] = '\0';
 	if (r == -ENOENT || (r == 0 && st.st_size == 0))
 		return 0;
 	if (r == 0)
 		r = rfc3339_format(clock_now_s(), time);
 	if (r == 0)
 		r = -EEXIST;
-	for (unsigned k = 0; r == -EEXIST && k < KEPT_AT_ONCE; k++) {
+	for (unsigned k = 0; r == -EEXIST && k < COPIES_AT_ONCE; k++) {
 		char more[8] = "";
 
 		if (k > 0)
 			snprintf(more, sizeof(more), "-%u", k);
-		r = snprintf(file->kept, INIT_KEPT_MAX, "%s.%s%s", file->name, time, more) >=
+		r = snprintf(file->backup, INIT_KEPT_MAX, "%s.%s%s", file->name, time, more) >=
 			    INIT_KEPT_MAX
 			? -ENAMETOOLONG
 			: copy(folder, file, st.st_mode & 0777);
@@ -94,7 +95,7 @@ static int keep(const char *folder, struct init_file *file, struct err *e)
 static bool has_text(const char *path, const struct buf *text)
 {
 	struct buf found = BUF_INIT(0);
-	const bool is_same = path_read(path, KEPT_BYTES_MAX, &found, NULL) == 0 &&
+	const bool is_same = path_read(path, COPY_BYTES_MAX, &found, NULL) == 0 &&
 			     found.len == text->len &&
 			     (found.len == 0 || memcmp(found.data, text->data, found.len) == 0);
 
@@ -105,19 +106,20 @@ static bool has_text(const char *path, const struct buf *text)
 /* Restores a file from its copy. If that fails, the copy stays. */
 static void undo(const char *folder, const struct init_file *file)
 {
-	const struct path path = path_in(folder, file->name), kept = path_in(folder, file->kept);
+	const struct path path = path_in(folder, file->name),
+			  backup = path_in(folder, file->backup);
 	struct buf text = BUF_INIT(0);
 	struct stat st;
 	bool is_link = lstat(path.s, &st) == 0 && S_ISLNK(st.st_mode);
 
-	if (!file->kept[0]) {
+	if (!file->backup[0]) {
 		if (!is_link)
 			unlink(path.s);
-	} else if (is_link || rename(kept.s, path.s) < 0) { /* rename fails on a mount point. */
-		if (path_read(kept.s, KEPT_BYTES_MAX, &text, NULL) == 0 &&
+	} else if (is_link || rename(backup.s, path.s) < 0) { /* rename fails on a mount point. */
+		if (path_read(backup.s, COPY_BYTES_MAX, &text, NULL) == 0 &&
 		    (has_text(path.s, &text) ||
 		     path_rewrite(path.s, text.data, text.len, 0600, NULL) == 0))
-			unlink(kept.s);
+			unlink(backup.s);
 		buf_wipe(&text);
 	}
 }
@@ -132,7 +134,7 @@ static int write_files(const char *folder, struct init_file *files, size_t n, st
 	for (i = 0; i < n && r == 0; i++) {
 		const struct init_file *file = &files[i];
 
-		r = keep(folder, &files[i], e);
+		r = back_up(folder, &files[i], e);
 		if (r < 0)
 			break;
 		r = path_rewrite(path_in(folder, file->name).s, file->text->data, file->text->len,
@@ -273,20 +275,20 @@ int init_find_identity(const char *folder, struct identity *ret, bool *ret_is_ne
 {
 	bool there = exists(folder, CONFIG_IDENTITY_FILE);
 	json_t *old = NULL, *cluster;
-	bool kept;
+	bool existed;
 	int r = there ? 0 : service_load(folder, false, &old, e);
 
 	if (r < 0)
 		return r;
 	cluster = conf_get(old, "cluster"); /* old files contain the identity themselves */
-	kept = there || conf_get(cluster, "private_key");
-	if (kept || is_set("CLUSTER_ID") || is_set("CLUSTER_PRIVATEKEY"))
+	existed = there || conf_get(cluster, "private_key");
+	if (existed || is_set("CLUSTER_ID") || is_set("CLUSTER_PRIVATEKEY"))
 		r = config_identity_load(folder, cluster, ret, e);
 	else
 		r = identity_generate(ret, e);
 	json_decref(old);
 	if (ret_is_new)
-		*ret_is_new = !kept;
+		*ret_is_new = !existed;
 	return r;
 }
 
@@ -365,7 +367,7 @@ static int edit_service(const struct init_options *options, struct plan *plan, j
 
 /* Without --force, an existing service.json stays, except for what is asked for: a missing
  * identity is created, ports are chosen again, or the secret or the rights are replaced. */
-static int plan_keep(const struct init_options *options, struct plan *plan, struct init_result *ret,
+static int plan_edit(const struct init_options *options, struct plan *plan, struct init_result *ret,
 		     struct err *e)
 {
 	json_t *doc;
@@ -416,7 +418,7 @@ static int plan_make(const struct init_options *options, struct plan *plan, stru
 
 	plan->there = find_existing(options, plan);
 	if (plan->there.service && !options->force)
-		return plan_keep(options, plan, ret, e);
+		return plan_edit(options, plan, ret, e);
 	if (options->ask_secret) {
 		r = secret_ask(options->ask_secret, plan->secret, e);
 		if (r < 0)
@@ -518,7 +520,7 @@ static int plan_write(const struct init_options *options, const struct plan *pla
 		      struct init_result *ret, struct err *e)
 {
 	static const struct buf empty;
-	struct init_file files[7], *peerstore = NULL, *service = NULL;
+	struct init_file files[8], *peerstore = NULL, *service = NULL;
 	size_t n = 0;
 	int r;
 
@@ -535,6 +537,11 @@ static int plan_write(const struct init_options *options, const struct plan *pla
 	if (plan->founds)
 		files[n++] =
 		    (struct init_file){ .name = RAFT_NEW_CLUSTER, .text = &empty, .mode = 0600 };
+	/* A peer that has existed before may have its content in any Kubo at the default address.
+	 */
+	if (!plan->there.service && !plan->there.identity && !is_set(KUBO_ADDRESS_VARIABLE))
+		files[n++] =
+		    (struct init_file){ .name = KUBO_DEFAULT_FILE, .text = &empty, .mode = 0600 };
 	if (plan->service.len > 0) {
 		service = &files[n++];
 		*service =
@@ -548,7 +555,7 @@ static int plan_write(const struct init_options *options, const struct plan *pla
 		files[n++] = (struct init_file){ .name = NEWCOMER_FILE,
 						 .text = &plan->inviter,
 						 .mode = 0600 };
-	/* Keep a dump that an unfinished join has left: its pins must still be imported. */
+	/* Preserve a dump that an unfinished join has left: its pins must still be imported. */
 	if (options->join && options->join->sets_pins_aside &&
 	    !exists(options->folder, NEWCOMER_PINS_FILE))
 		files[n++] =
@@ -557,9 +564,9 @@ static int plan_write(const struct init_options *options, const struct plan *pla
 	if (r < 0)
 		return r;
 	if (service)
-		memcpy(ret->kept_service, service->kept, sizeof(ret->kept_service));
+		memcpy(ret->kept_service, service->backup, sizeof(ret->kept_service));
 	if (peerstore)
-		memcpy(ret->kept_peerstore, peerstore->kept, sizeof(ret->kept_peerstore));
+		memcpy(ret->kept_peerstore, peerstore->backup, sizeof(ret->kept_peerstore));
 	return 0;
 }
 

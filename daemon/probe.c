@@ -94,8 +94,9 @@ static void on_answer(void *arg, int status, const struct kubo_id *id, const str
 	kubo_close(question->kubo, closed, NULL);
 }
 
-void probe_kubo(const struct kubo_config *config, struct kubo_answer *ret)
+void probe_kubo_within(const struct kubo_config *config, int64_t ms, struct kubo_answer *ret)
 {
+	struct kubo_config limited = *config;
 	struct question question = { .answer = ret };
 	struct err e = { 0 };
 	uv_loop_t loop;
@@ -106,10 +107,17 @@ void probe_kubo(const struct kubo_config *config, struct kubo_answer *ret)
 		snprintf(ret->text, sizeof(ret->text), "%s", strerror(-r));
 		return;
 	}
-	if (kubo_new(&loop, config, &question.kubo, &e) < 0)
+	if (limited.ipfs_request_timeout_ms <= 0 || limited.ipfs_request_timeout_ms > ms)
+		limited.ipfs_request_timeout_ms = ms;
+	if (kubo_new(&loop, &limited, &question.kubo, &e) < 0)
 		snprintf(ret->text, sizeof(ret->text), "%s", e.msg);
 	else if (kubo_id(question.kubo, on_answer, &question, NULL) < 0)
 		kubo_close(question.kubo, closed, NULL);
 	uv_run(&loop, UV_RUN_DEFAULT);
 	uv_loop_close(&loop);
+}
+
+void probe_kubo(const struct kubo_config *config, struct kubo_answer *ret)
+{
+	probe_kubo_within(config, PROBE_KUBO_MS, ret);
 }

@@ -1,6 +1,6 @@
 /*
  * Checks whether the peer's ports are free and Kubo is running. The functions block, so call them
- * before the event loop runs. They keep no state.
+ * before the event loop runs. They have no state.
  */
 #pragma once
 
@@ -21,6 +21,11 @@ struct kubo_answer {
 	char text[512]; /* Kubo's version if @up is true, otherwise the error message. */
 };
 
-/* Asks Kubo for its version, and blocks for at most the configured ipfs_request_timeout. It runs
+#define PROBE_KUBO_MS 10000 /* A running peer also reports that Kubo hangs after this time. */
+
+/* Asks Kubo for its version, and blocks for at most @ms, or a shorter ipfs_request_timeout. It runs
  * its own event loop. Initialise libcurl with kubo_global_init first. */
+void probe_kubo_within(const struct kubo_config *config, int64_t ms, struct kubo_answer *ret);
+
+/* Calls probe_kubo_within with PROBE_KUBO_MS. */
 void probe_kubo(const struct kubo_config *config, struct kubo_answer *ret);

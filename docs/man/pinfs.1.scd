@@ -461,6 +461,18 @@ _kubo-network_, _swarm.key_, _revoked-keys_
 	These have the word *private* or *open*, the key of PRIVACY, and the
 	fingerprints of earlier keys.
 
+_kubo-id_
+	This file names the Kubo that has the content of this peer, in whose place
+	*pinfs-kubo* starts no other. Delete it if that Kubo is gone for good.
+
+_kubo-by-default_
+	This file of *--init* says that nobody has chosen Kubo's default address, so
+	*pinfs-kubo* avoids another person's Kubo there.
+
+_kubo-start_, _kubo-request_
+	While *pinfs-kubo* runs Kubo, these have the result of the last start, and
+	the request of *pinfs* for another one.
+
 _joining_, _joining.pins_
 	Until *--join* is complete, these have the inviting peer, and the pins that
 	this peer brings to a cluster in raft mode.

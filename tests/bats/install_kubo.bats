@@ -246,6 +246,40 @@ kubo_ended() {
 	[ ! -e "$repository/created-by-pinfs" ]
 }
 
+@test "a peer waits for the Kubo that has its content, reports a changed one, and gets a new one on request" {
+	local problems=$HOME/pinfs/health/problems
+	real_kubo
+	ln -s "$PINFS" "$project/packages/pinfs-kubo" "$programs"
+	(kubo_repo "$HOME/first" 127.0.0.1 5001)
+	(kubo_repo "$HOME/second" 127.0.0.1 5001)
+	IPFS_PATH=$HOME/first start_kubo
+	run_both
+	IPFS_PATH=$HOME/first pins_content
+	stop_both
+	stop_pid "$(cat "$log.other")"
+
+	stage "that Kubo is late"
+	fails pinfs-kubo needed
+	fails pinfs-kubo
+	run_both
+	wait_for 30 grep "in the Kubo $(jq -r .Identity.PeerID "$HOME/first/config"), so start that one" "$problems"
+	[ ! -e "$repository" ]
+
+	stage "another one answers in its place"
+	IPFS_PATH=$HOME/second start_kubo
+	wait_for 30 grep "^Kubo has changed" "$problems"
+	echo kubo_changed >"$HOME/pinfs/health/dismiss"
+	fails grep "^Kubo has changed" "$problems"
+	stop_pid "$(cat "$log.other")"
+
+	stage "both are gone for good"
+	wait_for 30 grep "gone for good" "$problems"
+	bash -c "$(sed -n 's/.*gone for good.*, run //p' "$problems" | sed 's/&& /&exec /')" >"$log.kubo" 2>&1 3>&- &
+	echo $! >"$log.other"
+	wait_for 60 grep "^Kubo is private" "$log.kubo"
+	wait_for 30 grep "$(jq -r .Identity.PeerID "$repository/config")" "$HOME/.ipfs-cluster/kubo-id"
+}
+
 # runs_for SECONDS PID: whether the process has been running for so long.
 runs_for() {
 	[ "$(ps -o etimes= -p "$2")" -ge "$1" ]
@@ -376,9 +410,21 @@ other_kubo() {
 	stop_both
 	grep "^The Kubo at /ip4/127.0.0.1/tcp/5001 belongs to the user other, and is not used" "$log"
 	[ "$(kubo_address)" = /ip4/127.0.0.1/tcp/5002 ]
-	rm -r "$HOME/.ipfs" "$HOME/.ipfs-cluster"
+
+	stage "the default address of --init is no choice of the user"
+	rm -r "$HOME/.ipfs" "$HOME/.ipfs-cluster" "$HOME/.local/share/pinfs/repository"
 	"$PINFS" --init
 	run_both
+	pins_content
+	stop_both
+	grep "^pinfs expects Kubo at /ip4/127.0.0.1/tcp/5002" "$log"
+
+	stage "the configuration is of an earlier release"
+	rm -r "$HOME/.ipfs" "$HOME"/.ipfs-cluster/kubo-{id,by-default}
+	run_both
+	wait_for 30 grep "^Kubo belongs to the user other" "$HOME/pinfs/health/problems"
+	echo kubo_of_other_user >"$HOME/pinfs/health/dismiss"
+	fails grep "^Kubo belongs" "$HOME/pinfs/health/problems"
 	stop_both
 	grep "^Using the Kubo of the user other at /ip4/127.0.0.1/tcp/5001" "$log"
 	[ ! -e "$HOME/.ipfs" ]

@@ -7,9 +7,19 @@ const struct problem_type problem_types_of_kubo[PROBLEM_NR] = {
 		"kubo_down", SEVERITY_ERROR,
 		"Kubo does not answer, pins stay queued: {error} (since {time})",
 		{ { ". ",
+		    "Its start has failed, and is repeated until it works. If that lasts, correct "
+		    "this: {start_error}",
+		    .when = "start_error" },
+		  { ". ",
 		    "Kubo is the IPFS node that stores the content: to start or install it, run "
 		    "{command}{unless started_by_run}, or start pinfs with ./run{end}",
-		    .command = "{@kubo}", .page = "To start or install it, run {command}" } },
+		    .command = "{@kubo}", .page = "To start or install it, run {command}",
+		    .when = "can_start", .unless = "awaited" },
+		  { ". ",
+		    "The content of this peer is in the Kubo {awaited}, so start that one. If it is "
+		    "gone for good, another one can fetch what the other peers have: to start or "
+		    "install it, run {command}",
+		    .command = "rm {memory:word} && {@kubo}", .when = "awaited" } },
 		.page = "Kubo does not answer. It stores the content. The error since {time} "
 			"is: {error}",
 	},
@@ -29,19 +39,42 @@ const struct problem_type problem_types_of_kubo[PROBLEM_NR] = {
 		"Kubo's disk is full, so pins fail",
 		{ { ": ",
 		    "free space on that disk, then restart Kubo, which may not write before; "
-		    "the pins are retried" } },
+		    "the pins are retried. A Kubo that pinfs has started restarts by itself" } },
 	},
 	[PROBLEM_KUBO_PINS_DAMAGED] = {
 		"kubo_pins_damaged", SEVERITY_ERROR,
-		"Kubo's list of pins is damaged",
+		"Kubo's list of pins in {folder} is damaged: {error}",
+		{ { ". ",
+		    "First bring back the pinset of this peer, from which the list is rebuilt",
+		    .when = "pinset_missing" },
+		  { ". ",
+		    "pinfs sets the list aside and rebuilds it; if this report stays, free space on "
+		    "that disk",
+		    .when = "automatic", .unless = "pinset_missing" },
+		  { ". ",
+		    "pinfs pins its content again if you set the list aside, which {harm}. Stop "
+		    "Kubo, run `{command}`{unless located} in its repository{end}, and start Kubo "
+		    "without --enable-gc",
+		    .command = "mv -T --backup=numbered {folder:word} {folder:word}.damaged",
+		    DESTROYS("removes the pins and MFS files that were made in Kubo directly"),
+		    .when = "manual", .unless = "pinset_missing" } },
 	},
 	[PROBLEM_KUBO_CHANGED] = {
 		"kubo_changed", SEVERITY_WARNING,
-		"another Kubo answers than before",
+		"Kubo has changed: {id} answers since {time}, but the content of this peer was in "
+		"{replaced}. pinfs fills the new Kubo with what other peers have",
+		{ { ". ", "If that is a mistake, stop the new Kubo, and start the former one" },
+		  { ". ", "Otherwise, end this report with: {command}", DISMISSES("kubo_changed") } },
 	},
 	[PROBLEM_KUBO_OF_OTHER_USER] = {
 		"kubo_of_other_user", SEVERITY_WARNING,
-		"Kubo belongs to another user",
+		"Kubo belongs to the user {user}, who can read and delete the content of this peer",
+		{ { ". ",
+		    "For a Kubo of your own, make a backup, stop pinfs, set node_multiaddress in "
+		    "service.json to a free port, and run `{command}`",
+		    .command = "rm {memory:word} && {@kubo}" },
+		  { ". ", "If you trust that user, end this report with: {command}",
+		    DISMISSES("kubo_of_other_user") } },
 	},
 };
 /* clang-format on */

@@ -75,7 +75,7 @@ static void force_replaces_the_configuration_and_keeps_the_old_one(void **state)
 	assert_text(*state, CONFIG_IDENTITY_FILE, identity);
 	assert_string_equal(ret.kept_peerstore, "");
 	assert_text(*state, CONFIG_PEERSTORE_FILE, OTHER_PEER "\n");
-	assert_int_equal(files(*state), 4);
+	assert_int_equal(files(*state), 5);
 	config_free(c);
 	free(identity);
 	free(new);
@@ -118,7 +118,7 @@ static void force_needs_nothing_to_replace(void **state)
 	assert_int_equal(config_init(&o, &ret, NULL), 0);
 	assert_true(ret.new_identity);
 	assert_string_equal(ret.kept_service, "");
-	assert_int_equal(files(*state), 3);
+	assert_int_equal(files(*state), 4);
 }
 
 static void a_peerstore_is_not_replaced_without_force(void **state)
@@ -181,7 +181,7 @@ static void a_failure_leaves_everything_as_it_was(void **state)
 	assert_true(config_init(&o, &ret, NULL) < 0);
 	assert_text(*state, CONFIG_FILE, old);
 	assert_text(*state, CONFIG_PEERSTORE_FILE, OTHER_PEER "\n");
-	assert_int_equal(files(*state), 4); /* the folder with the temporary name is an entry too */
+	assert_int_equal(files(*state), 5); /* the folder with the temporary name is an entry too */
 	free(trap);
 	free(old);
 }
@@ -199,7 +199,7 @@ static void a_failure_leaves_files_behind_symbolic_links_as_they_were(void **sta
 	assert_text(*state, CONFIG_FILE ".target", old);
 	assert_text(*state, CONFIG_PEERSTORE_FILE ".target", OTHER_PEER "\n");
 	assert_text(*state, CONFIG_PEERSTORE_FILE, OTHER_PEER "\n");
-	assert_int_equal(files(*state), 6); /* two links, their targets, the identity, the trap */
+	assert_int_equal(files(*state), 7); /* 2 links, their targets, identity, mark and trap */
 	free(trap);
 	free(old);
 }

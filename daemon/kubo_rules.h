@@ -1,0 +1,102 @@
+/*
+ * Decides which Kubo a peer uses, and when pinfs-kubo starts, restarts or repairs one. kubo_tell.h
+ * and kubo_watch.h collect the facts, and pinfs-kubo carries the decisions out.
+ *
+ * Invariants:
+ * - While the peer remembers a Kubo, no repository that it has never used is started in its place.
+ * - Only a repository that pinfs-kubo has created loses its list of pins, only after Kubo has
+ *   reported corruption, and only while the peer has its pinset.
+ *
+ * The functions are pure, so any thread may call them.
+ */
+#pragma once
+
+#include "daemon/kubo_local.h"
+#include "ipfs/kubo_fault.h"
+
+/* Returns whether @owner is the account of another person than @self, and not that of a service. */
+bool kubo_rules_is_other_person(uid_t owner, uid_t self);
+
+/* ---- which Kubo has the content ---- */
+
+struct kubo_sighting {
+	struct kubo_known kubo; /* This Kubo answers. */
+	int64_t since_ms;       /* The Unix time since which it answers. */
+	bool is_borrowed;       /* It is another person's, and no variable has selected it. */
+	bool has_pins;          /* The pinset is not empty. */
+	bool is_filled;         /* It has all that is allocated to the peer. */
+};
+
+/* Updates @memory. Another Kubo becomes the home of the content only when it is filled, so that a
+ * Kubo that has answered by accident does not lock the right one out. */
+void kubo_rules_remember(struct kubo_memory *memory, const struct kubo_sighting *sighting);
+
+/* Returns whether the peer waits for its remembered Kubo in place of starting @repository. */
+bool kubo_rules_must_wait(const struct kubo_memory *memory,
+			  const struct kubo_repository *repository);
+
+/* ---- which Kubo is used ---- */
+
+struct kubo_situation {
+	bool is_local;    /* The configured address is a TCP port of the loopback interface. */
+	bool answers;     /* A Kubo answers there. */
+	uid_t owner;      /* The account that listens there, or KUBO_NO_OWNER. */
+	uid_t self;       /* The account of the peer. */
+	bool is_named;    /* KUBO_ADDRESS_VARIABLE has set the address. */
+	bool is_default;  /* The configuration is new, or KUBO_DEFAULT_FILE applies to it. */
+	int memory_error; /* The result of kubo_memory_load. */
+	struct kubo_memory memory;
+	struct kubo_repository repository; /* pinfs-kubo would use or create this one. */
+};
+
+enum kubo_choice {
+	KUBO_USE_CONFIGURED, /* The peer uses the Kubo at the configured address. */
+	KUBO_USE_RUNNING,    /* The peer uses the Kubo that runs with the repository. */
+	KUBO_START,          /* pinfs-kubo starts Kubo with the repository. */
+	KUBO_WAIT,           /* The peer waits for its remembered Kubo. */
+};
+
+/* Returns whether the peer must not use the configured port, because another person has it. */
+bool kubo_rules_avoids_port(const struct kubo_situation *situation);
+
+/* Decides what a start by pinfs-kubo does. */
+enum kubo_choice kubo_rules_choose(const struct kubo_situation *situation);
+
+/* ---- what no further attempt to start Kubo can overcome ---- */
+
+enum kubo_obstacle {
+	KUBO_NO_OBSTACLE,
+	KUBO_REPOSITORY_MISSING, /* Its disk may not be mounted. */
+	KUBO_CANNOT_CREATE,      /* The program lacks the settings of a new repository. */
+	KUBO_NEEDS_MIGRATION,    /* pinfs-kubo migrates only its own repositories. */
+	KUBO_REPOSITORY_TOO_NEW,
+};
+
+/* The installed `ipfs`. */
+struct kubo_program {
+	const char *version;         /* The output of `ipfs version --number`. */
+	unsigned repository_version; /* The output of `ipfs version --repo`, or 0. */
+};
+
+/* Finds the obstacle. @was_used says that the last start has used the path of @repository. */
+enum kubo_obstacle kubo_rules_obstacle(const struct kubo_repository *repository, bool was_used,
+				       const struct kubo_program *program);
+
+/* ---- what helps a Kubo that pinfs-kubo runs ---- */
+
+struct kubo_ailment {
+	enum kubo_fault fault;
+	bool is_up;
+	bool is_own;     /* pinfs-kubo has created its repository, and the blocks are in files. */
+	bool has_pinset; /* The pinset of the peer is complete. */
+};
+
+/* A later value includes the earlier ones. */
+enum kubo_cure {
+	KUBO_NO_CURE,
+	KUBO_RESTART,
+	KUBO_REBUILD, /* Kubo restarts without its list of pins, which is set aside. */
+};
+
+/* Chooses the cure. pinfs-kubo repeats a failed start without a request. */
+enum kubo_cure kubo_rules_cure(const struct kubo_ailment *ailment);

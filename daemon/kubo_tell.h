@@ -1,0 +1,23 @@
+/*
+ * Answers the questions that packages/pinfs-kubo asks before it starts Kubo (first_start.h), by the
+ * rules of kubo_rules.h. The functions block, and write no file. Call them on the main thread.
+ */
+#pragma once
+
+#include <stdbool.h>
+
+/*
+ * Prints which Kubo the peer in @folder is to use. The lines of the answer are:
+ * 1. "up" if Kubo answers, or "down"; "new" if a start would create the configuration (@is_new), or
+ *    "kept"; the configured address; and @invitation_words, unless that is 0. The scripts of
+ * earlier releases read only this line.
+ * 2. "use", "start" or "wait", and the address at which the peer is to look for Kubo.
+ * 3. @folder.
+ * Any further lines are for the user.
+ */
+void kubo_tell_choice(const char *folder, bool is_new, unsigned invitation_words);
+
+/* Returns whether an obstacle prevents the start of Kubo, and explains it on standard error. The
+ * script passes the facts in variables: PINFS_IPFS is the program, PINFS_IPFS_VERSIONS the output
+ * of its `version --all`, and PINFS_USED the file with the path of the last start's repository. */
+bool kubo_tell_obstacle(void);
