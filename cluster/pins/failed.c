@@ -28,7 +28,7 @@ static void report_causes(const struct store_txn *txn, struct problems *problems
 	if (n_without_room > 0)
 		problems_add(problems, PROBLEM_PINS_DO_NOT_FIT, fact_number("pins", n_without_room),
 			     fact_text("reason", reason));
-	if (is_disk_full)
+	if (is_disk_full && !problems_find(problems, PROBLEM_KUBO_DISK_FULL))
 		problems_add(problems, PROBLEM_KUBO_DISK_FULL);
 	if (is_damaged && !problems_find(problems, PROBLEM_BLOCKS_DAMAGED))
 		problems_add(problems, PROBLEM_COPIES_DAMAGED);

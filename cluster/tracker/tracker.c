@@ -7,7 +7,6 @@
 #include "ipfs/kubo_damage.h"
 #include "ipfs/sync_failure.h"
 #include "util/clock.h"
-#include "util/program.h"
 
 /* command_watch.h mistakes a call that overtakes its poll for that of another program. So the tick
  * stays apart from the periodic calls of the other modules. */
@@ -332,10 +331,8 @@ void tracker_problems(struct tracker *tracker, struct problems *problems)
 	tracker_kubo(tracker, &kubo);
 	disk_check_problems(kubo.agent, problems);
 	if (kubo.asked && !kubo.up)
-		problems_add(problems, PROBLEM_KUBO_DOWN, fact_error("error", kubo.error),
-			     fact_time("time", kubo.since_ns),
-			     fact_flag("started_by_run", program_started_by_run()));
-	else if (kubo.hangs)
+		return; /* daemon/kubo_watch.h reports that, because it knows what helps. */
+	if (kubo.hangs)
 		problems_add(problems, PROBLEM_KUBO_HANGS,
 			     fact_number("seconds", (clock_mono_ms() - kubo.checking_ms) / 1000));
 	else if (kubo.is_unreadable)
