@@ -192,22 +192,38 @@ int notes_unpin(struct store_txn *txn, const struct note *note, int64_t due_ns)
 	return r < 0 ? r : unpin_add(txn, note->cid.bytes, note->cid.len, due_ns);
 }
 
-bool notes_find_kept(const struct store_txn *txn, const struct cid *cid, struct note *ret)
+/* The search compares only the ends of the keys. So it is fast, and no other note can make it fail.
+ */
+int notes_find_last_version(const struct store_txn *txn, const struct cid *cid, struct note *ret)
 {
-	struct note_place place = { 0 };
+	uint8_t start[NOTE_KEY_BYTES], hash[HASH_BYTES];
+	MDB_val key = val_of(start, key_start(NOTE_KEPT, NULL, start)), val;
+	MDB_cursor *cursor;
+	int r = lmdb_errno(mdb_cursor_open(txn->txn, txn->store->meta, &cursor));
 
-	while (notes_next(txn, NOTE_KEPT, NULL, &place, ret) == 0)
-		if (cid_equal(&ret->cid, cid))
-			return true;
-	return false;
+	if (r < 0)
+		return r;
+	hash_blake2b(hash, sizeof(hash), cid->bytes, cid->len);
+	r = lmdb_errno(mdb_cursor_get(cursor, &key, &val, MDB_SET_RANGE));
+	while (r == 0) {
+		if (key.mv_size != NOTE_KEY_BYTES || memcmp(key.mv_data, start, KIND_END) != 0)
+			r = -ENOENT;
+		else if (memcmp((const uint8_t *)key.mv_data + NAME_END, hash, sizeof(hash)) == 0)
+			break;
+		else
+			r = lmdb_errno(mdb_cursor_get(cursor, &key, &val, MDB_NEXT));
+	}
+	mdb_cursor_close(cursor);
+	return r < 0 ? r : parse(NOTE_KEPT, &val, ret);
 }
 
 int notes_release(struct store_txn *txn, const struct cid *cid)
 {
 	struct note note;
 
-	return notes_find_kept(txn, cid, &note) ? notes_unpin(txn, &note, UNPIN_RELEASED_NS)
-						: -ENOENT;
+	return notes_find_last_version(txn, cid, &note) == 0
+		   ? notes_unpin(txn, &note, UNPIN_RELEASED_NS)
+		   : -ENOENT;
 }
 
 static int format_kept(const struct pin *pin, const struct version_info *version,

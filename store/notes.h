@@ -54,8 +54,9 @@ struct note_place {
 int notes_next(const struct store_txn *txn, enum note_kind kind, const char *folder,
 	       struct note_place *place, struct note *ret);
 
-/* Finds the NOTE_KEPT of @cid, whatever its name is. Returns false if there is none. */
-bool notes_find_kept(const struct store_txn *txn, const struct cid *cid, struct note *ret);
+/* Finds a NOTE_KEPT of @cid, whatever its name is. Returns 0, -ENOENT if there is none, or another
+ * -errno. */
+int notes_find_last_version(const struct store_txn *txn, const struct cid *cid, struct note *ret);
 
 /*
  * Reads the version vector of the version @cid of @folder into *ret. A peer needs it to merge

@@ -349,8 +349,8 @@ static bool has_taken_name(const struct store_txn *txn, const struct dumping *du
 	if (pin->name.n == 0 || dumping->names.n == 0)
 		return false;
 	name = key_of_name(pin->name.p, pin->name.n);
-	return cid_set_has(&dumping->names, &name) &&
-	       (pin->timestamp >= dumping->time_ms / 1000 || records_hold(txn, &pin->cid).is_held);
+	return cid_set_has(&dumping->names, &name) && (pin->timestamp >= dumping->time_ms / 1000 ||
+						       records_of_cid(txn, &pin->cid).may_exist);
 }
 
 /* Writes the pin of @row if the import is to leave it as it is. An import keeps earlier versions

@@ -1,4 +1,4 @@
-/* The records are rows of the table meta, like notes. A second kind of row, the *hold*, leads from
+/* The records are rows of the table meta, like notes. A second kind of row, the *tally*, leads from
  * a CID to its open record, and counts the records of that CID. */
 #include "store/records.h"
 
@@ -19,9 +19,9 @@
 #define RECORD_PREFIX "record/"
 #define PREFIX_END (sizeof(RECORD_PREFIX) - 1)
 #define NAME_END (PREFIX_END + HASH_BYTES)
-/* The key of a hold has this prefix, and a hash of the CID. */
-#define HOLD_PREFIX "recorded/"
-#define HOLD_KEY_BYTES (sizeof(HOLD_PREFIX) - 1 + HASH_BYTES)
+/* The key of a tally has this prefix, and a hash of the CID. */
+#define TALLY_PREFIX "recorded/"
+#define TALLY_KEY_BYTES (sizeof(TALLY_PREFIX) - 1 + HASH_BYTES)
 
 _Static_assert(NAME_END + sizeof(uint64_t) == RECORD_KEY_BYTES, "the parts fill the key");
 
@@ -33,7 +33,7 @@ struct record_head {
 	uint32_t state;
 };
 
-struct hold_row {
+struct tally_row {
 	uint64_t n_records;
 	struct record_key open; /* It is zeroed if no record is open. */
 	uint8_t is_postponed;
@@ -55,67 +55,71 @@ static int seek(const struct store_txn *txn, size_t prefix_len, MDB_val *key, MD
 	return r;
 }
 
-/* ---- holds ---- */
+/* ---- tallies ---- */
 
-static MDB_val hold_key(const uint8_t *cid, size_t n, uint8_t key[HOLD_KEY_BYTES])
+static MDB_val tally_key(const uint8_t *cid, size_t n, uint8_t key[TALLY_KEY_BYTES])
 {
-	memcpy(key, HOLD_PREFIX, HOLD_KEY_BYTES - HASH_BYTES);
-	hash_blake2b(key + HOLD_KEY_BYTES - HASH_BYTES, HASH_BYTES, cid, n);
-	return val_of(key, HOLD_KEY_BYTES);
+	memcpy(key, TALLY_PREFIX, TALLY_KEY_BYTES - HASH_BYTES);
+	hash_blake2b(key + TALLY_KEY_BYTES - HASH_BYTES, HASH_BYTES, cid, n);
+	return val_of(key, TALLY_KEY_BYTES);
 }
 
-/* A CID without a hold gets a zeroed one. */
-static int hold_get(const struct store_txn *txn, const uint8_t *cid, size_t n, struct hold_row *ret)
+/* A CID without a tally gets a zeroed one. */
+static int tally_get(const struct store_txn *txn, const uint8_t *cid, size_t n,
+		     struct tally_row *ret)
 {
-	uint8_t bytes[HOLD_KEY_BYTES];
-	MDB_val key = hold_key(cid, n, bytes), val;
+	uint8_t bytes[TALLY_KEY_BYTES];
+	MDB_val key = tally_key(cid, n, bytes), val;
 	const int r = lmdb_errno(mdb_get(txn->txn, txn->store->meta, &key, &val));
 
-	*ret = (struct hold_row){ .n_records = 0 };
+	*ret = (struct tally_row){ .n_records = 0 };
 	if (r == 0 && val.mv_size >= sizeof(*ret))
 		memcpy(ret, val.mv_data, sizeof(*ret));
 	return r == -ENOENT ? 0 : r;
 }
 
-/* Stores @hold, or deletes it if it counts no records. */
-static int hold_put(struct store_txn *txn, const struct cid *cid, const struct hold_row *hold)
+/* Stores @tally, or deletes it if it counts no records. */
+static int tally_put(struct store_txn *txn, const struct cid *cid, const struct tally_row *tally)
 {
-	uint8_t bytes[HOLD_KEY_BYTES];
-	MDB_val key = hold_key(cid->bytes, cid->len, bytes), val = val_of(hold, sizeof(*hold));
+	uint8_t bytes[TALLY_KEY_BYTES];
+	MDB_val key = tally_key(cid->bytes, cid->len, bytes), val = val_of(tally, sizeof(*tally));
 	const int r =
-	    lmdb_errno(hold->n_records > 0 ? mdb_put(txn->txn, txn->store->meta, &key, &val, 0)
-					   : mdb_del(txn->txn, txn->store->meta, &key, NULL));
+	    lmdb_errno(tally->n_records > 0 ? mdb_put(txn->txn, txn->store->meta, &key, &val, 0)
+					    : mdb_del(txn->txn, txn->store->meta, &key, NULL));
 
 	return r == -ENOENT ? 0 : r;
 }
 
-static bool has_open(const struct hold_row *hold)
+static bool has_open(const struct tally_row *tally)
 {
-	return hold->open.bytes[0] != 0;
+	return tally->open.bytes[0] != 0;
 }
 
-struct record_hold records_hold(const struct store_txn *txn, const struct cid *cid)
+struct cid_records records_of_cid(const struct store_txn *txn, const struct cid *cid)
 {
-	struct hold_row hold;
-	const int r = hold_get(txn, cid->bytes, cid->len, &hold);
+	struct tally_row tally;
+	int r = tally_get(txn, cid->bytes, cid->len, &tally);
 
-	return (struct record_hold){ .is_held = r < 0 || hold.n_records > 0,
-				     .is_open = has_open(&hold),
-				     .is_postponed = hold.is_postponed };
+	if (r == 0 && tally.n_records == 0)
+		r = -ENOENT;
+	return (struct cid_records){ .status = r,
+				     .may_exist = r != -ENOENT,
+				     .is_open = has_open(&tally),
+				     .is_postponed = tally.is_postponed };
 }
 
 uint64_t records_count_postponed(const struct store_txn *txn, uint64_t max)
 {
-	uint8_t after[HOLD_KEY_BYTES + 1] = HOLD_PREFIX;
-	MDB_val key = val_of(after, sizeof(HOLD_PREFIX) - 1), val;
-	struct hold_row hold;
+	uint8_t after[TALLY_KEY_BYTES + 1] = TALLY_PREFIX;
+	MDB_val key = val_of(after, sizeof(TALLY_PREFIX) - 1), val;
+	struct tally_row tally;
 	uint64_t n = 0;
 
-	while (n < max && seek(txn, sizeof(HOLD_PREFIX) - 1, &key, &val) == 0 &&
-	       key.mv_size == HOLD_KEY_BYTES && val.mv_size >= sizeof(hold)) {
-		memcpy(&hold, val.mv_data, sizeof(hold));
-		n += hold.is_postponed != 0;
-		memcpy(after, key.mv_data, HOLD_KEY_BYTES);
+	while (n < max && seek(txn, sizeof(TALLY_PREFIX) - 1, &key, &val) == 0 &&
+	       key.mv_size == TALLY_KEY_BYTES && val.mv_size >= sizeof(tally)) {
+		memcpy(&tally, val.mv_data, sizeof(tally));
+		n += tally.is_postponed != 0;
+		memcpy(after, key.mv_data, TALLY_KEY_BYTES);
 		key = val_of(after, sizeof(after));
 	}
 	return n;
@@ -123,13 +127,13 @@ uint64_t records_count_postponed(const struct store_txn *txn, uint64_t max)
 
 int records_postpone_unpin(struct store_txn *txn, const struct cid *cid)
 {
-	struct hold_row hold;
-	const int r = hold_get(txn, cid->bytes, cid->len, &hold);
+	struct tally_row tally;
+	const int r = tally_get(txn, cid->bytes, cid->len, &tally);
 
-	if (r < 0 || hold.n_records == 0)
+	if (r < 0 || tally.n_records == 0)
 		return r < 0 ? r : -ENOENT;
-	hold.is_postponed = true;
-	return hold_put(txn, cid, &hold);
+	tally.is_postponed = true;
+	return tally_put(txn, cid, &tally);
 }
 
 /* ---- reading records ---- */
@@ -284,20 +288,20 @@ static int open_record(struct store_txn *txn, const struct pin_row *row, const s
 					 .value = row->value,
 					 .value_len = row->value_len };
 	struct status_row status;
-	struct hold_row hold;
+	struct tally_row tally;
 	int r = status_get(txn, row->serial, &status);
 
 	if (r < 0 || status.status != STATUS_PINNED)
 		return r == -ENOENT ? 0 : r;
-	r = hold_get(txn, row->cid, row->cid_len, &hold);
-	if (r < 0 || has_open(&hold))
+	r = tally_get(txn, row->cid, row->cid_len, &tally);
+	if (r < 0 || has_open(&tally))
 		return r;
 	record.opened_ms = status.since_ns / NS_PER_MS;
 	key_start(folder, &record.key);
 	put_be64(record.key.bytes + NAME_END, store_info_edit(txn)->next_serial++);
-	hold = (struct hold_row){ .n_records = hold.n_records + 1, .open = record.key };
+	tally = (struct tally_row){ .n_records = tally.n_records + 1, .open = record.key };
 	r = record_put(txn, &record);
-	return r < 0 ? r : hold_put(txn, &pin->cid, &hold);
+	return r < 0 ? r : tally_put(txn, &pin->cid, &tally);
 }
 
 int records_open(struct store_txn *txn, uint64_t serial)
@@ -343,30 +347,30 @@ static int close_record(struct store_txn *txn, struct version_record *record,
 			enum record_state state)
 {
 	const int64_t now_ms = clock_now_ns() / NS_PER_MS;
-	struct hold_row hold;
+	struct tally_row tally;
 	struct cid cid;
-	int r = hold_get(txn, record->cid, record->cid_len, &hold);
+	int r = tally_get(txn, record->cid, record->cid_len, &tally);
 
 	if (r < 0)
 		return r;
 	record_cid(record, &cid);
 	record->state = state;
 	record->closed_ms = now_ms > record->opened_ms ? now_ms : record->opened_ms + 1;
-	hold.open = (struct record_key){ { 0 } };
+	tally.open = (struct record_key){ { 0 } };
 	r = record_put(txn, record);
-	return r < 0 ? r : hold_put(txn, &cid, &hold);
+	return r < 0 ? r : tally_put(txn, &cid, &tally);
 }
 
 /* Reads the open record of a CID. Returns 0, or -ENOENT if there is none. */
 static int find_open(const struct store_txn *txn, const uint8_t *cid, size_t n,
 		     struct version_record *ret)
 {
-	struct hold_row hold;
-	const int r = hold_get(txn, cid, n, &hold);
+	struct tally_row tally;
+	const int r = tally_get(txn, cid, n, &tally);
 
 	if (r < 0)
 		return r;
-	return has_open(&hold) ? records_get(txn, &hold.open, ret) : -ENOENT;
+	return has_open(&tally) ? records_get(txn, &tally.open, ret) : -ENOENT;
 }
 
 int records_close(struct store_txn *txn, const uint8_t *cid, size_t n, const struct pin *after)
@@ -476,7 +480,7 @@ static int pass_on_removal(struct store_txn *txn, const struct version_record *e
 int records_end(struct store_txn *txn, const struct record_key *key)
 {
 	MDB_val name = val_of(key->bytes, sizeof(key->bytes));
-	struct hold_row hold;
+	struct tally_row tally;
 	struct version_record record;
 	struct note kept;
 	struct cid cid;
@@ -487,17 +491,18 @@ int records_end(struct store_txn *txn, const struct record_key *key)
 	record_cid(&record, &cid);
 	r = pass_on_removal(txn, &record);
 	if (r == 0)
-		r = hold_get(txn, cid.bytes, cid.len, &hold);
+		r = tally_get(txn, cid.bytes, cid.len, &tally);
 	if (r < 0)
 		return r;
-	hold.n_records -= hold.n_records > 0;
+	tally.n_records -= tally.n_records > 0;
 	if (record.state == RECORD_OPEN)
-		hold.open = (struct record_key){ { 0 } };
+		tally.open = (struct record_key){ { 0 } };
 	r = lmdb_errno(mdb_del(txn->txn, txn->store->meta, &name, NULL));
 	if (r == 0)
-		r = hold_put(txn, &cid, &hold);
+		r = tally_put(txn, &cid, &tally);
 	/* A version that has become a kept one meanwhile is unpinned when that note ends. */
-	if (r < 0 || hold.n_records > 0 || !hold.is_postponed || notes_find_kept(txn, &cid, &kept))
+	if (r < 0 || tally.n_records > 0 || !tally.is_postponed ||
+	    notes_find_last_version(txn, &cid, &kept) == 0)
 		return r;
 	return unpin_add(txn, cid.bytes, cid.len, UNPIN_RELEASED_NS);
 }

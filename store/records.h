@@ -91,14 +91,15 @@ void record_folder(const struct version_record *record, char ret[NAME_FOLDER_MAX
 int record_decode(const struct version_record *record, struct pin *ret);
 
 /* What the records say about one CID. */
-struct record_hold {
-	bool is_held;      /* The CID has a record. */
+struct cid_records {
+	int status;        /* 0 if the CID has a record, -ENOENT if not, or the error of reading */
+	bool may_exist;    /* @status is not -ENOENT. */
 	bool is_open;      /* One of its records is open. */
 	bool is_postponed; /* Kubo would have unpinned the CID if it had no record. */
 };
 
-/* Returns what the records say about @cid. If they cannot be read, the CID counts as held. */
-struct record_hold records_hold(const struct store_txn *txn, const struct cid *cid);
+/* Returns what the records say about @cid. */
+struct cid_records records_of_cid(const struct store_txn *txn, const struct cid *cid);
 
 /* Returns whether the pinset lacks the pin of the open @record, or has it with another value. */
 bool records_is_outdated(const struct store_txn *txn, const struct version_record *record);

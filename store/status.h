@@ -141,8 +141,20 @@ struct unpin_row {
 	char error[STATUS_ERROR_MAX]; /* why the last attempt failed, or an empty string */
 };
 
-/* Reads the first entry of the unpin queue with a sequence number above @after. Returns 0, or
- * -ENOENT at the end. */
+/* Returns whether @row stands for the temporary pin of an upload. */
+static inline bool unpin_is_temporary(const struct unpin_row *row)
+{
+	return row->due_ns == UNPIN_UPLOAD_NS;
+}
+
+/* Returns whether the space of @row is wanted back, even if an unfinished pin could reuse it. */
+static inline bool unpin_is_urgent(const struct unpin_row *row)
+{
+	return row->due_ns == UNPIN_RELEASED_NS;
+}
+
+/* Reads the first entry of the unpin queue with a sequence number above @after. Returns 0, -ENOENT
+ * at the end, or another -errno. It sets ret->sequence even if the entry cannot be decoded. */
 int unpin_next(const struct store_txn *txn, uint64_t after, struct unpin_row *ret);
 
 /*
@@ -159,6 +171,9 @@ int unpin_find(const struct store_txn *txn, const struct cid *cid, struct unpin_
 /* Appends the binary CID @cid to the unpin queue, replacing an earlier entry for it. @due_ns is the
  * earliest Unix time of the unpin, or UNPIN_UPLOAD_NS or UNPIN_RELEASED_NS. Returns 0 or -errno. */
 int unpin_add(struct store_txn *txn, const uint8_t *cid, size_t n, int64_t due_ns);
+
+/* Like unpin_add, for the temporary pin of an upload. */
+int unpin_add_temporary(struct store_txn *txn, const struct cid *cid);
 
 /* Like unpin_add, for a pin that leaves the pinset or becomes a direct pin. @was_pinned is what
  * status_was_pinned says about that pin. The unpin is needed in any case, since Kubo may have

@@ -26,6 +26,7 @@ static int unpin_parse(uint64_t sequence, const MDB_val *val, struct unpin_row *
 	const uint8_t *data = val->mv_data;
 	struct unpin_head head;
 
+	ret->sequence = sequence;
 	if (val->mv_size < sizeof(head))
 		return -EBADMSG;
 	memcpy(&head, data, sizeof(head));
@@ -195,6 +196,11 @@ int unpin_add(struct store_txn *txn, const uint8_t *cid, size_t n, int64_t due_n
 	int r = take_place(txn, cid, n, sequence);
 
 	return r < 0 ? r : unpin_write(txn, sequence, &head, cid, "");
+}
+
+int unpin_add_temporary(struct store_txn *txn, const struct cid *cid)
+{
+	return unpin_add(txn, cid->bytes, cid->len, UNPIN_UPLOAD_NS);
 }
 
 bool unpin_was_pinned(const struct store_txn *txn, const struct cid *cid)

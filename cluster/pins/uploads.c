@@ -6,6 +6,7 @@
  */
 #include "cluster/pins/uploads.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +15,7 @@
 #include "cluster/members/no_copies.h"
 #include "cluster/pins/candidates.h"
 #include "cluster/pins/pinning.h"
-#include "cluster/tracker/tracker.h"
+#include "cluster/tracker/keep.h"
 #include "store/pinset.h"
 #include "store/status.h"
 #include "types/hash.h"
@@ -89,6 +90,8 @@ static int uploads_release(struct store_txn *txn, const struct cluster *cluster,
 	struct pin_row pin;
 	int r;
 
+	assert(!cluster->tracker || !is_kept(txn, cluster, cid) ||
+	       keep_stored_reasons(cluster->tracker, txn, cid) & (KEEP_ALLOCATED | KEEP_HANDOVER));
 	if (is_kept(txn, cluster, cid))
 		return uploads_delete(txn, cid);
 	r = pinset_find(txn, cid, &pin);
@@ -112,7 +115,7 @@ static int uploads_write(struct store_txn *txn, struct tracker_batch *write)
 		else if (batch->ends)
 			r = uploads_release(txn, batch->cluster, cid);
 		else
-			r = unpin_add(txn, cid->bytes, cid->len, UNPIN_UPLOAD_NS);
+			r = unpin_add_temporary(txn, cid);
 	}
 	return r;
 }

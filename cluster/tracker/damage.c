@@ -80,8 +80,9 @@ void damage_prune(struct tracker *tracker)
 		return;
 	list_each_entry_safe (struct damaged_copy, copy, &tracker->damage.copies, link) {
 		cid_copy(&cid, &copy->cid);
-		if (pinset_find(txn, &cid, &row) == -ENOENT && !records_hold(txn, &cid).is_held &&
-		    !notes_find_kept(txn, &cid, &note))
+		if (pinset_find(txn, &cid, &row) == -ENOENT &&
+		    !records_of_cid(txn, &cid).may_exist &&
+		    notes_find_last_version(txn, &cid, &note) < 0)
 			damage_abandon(tracker, &cid);
 	}
 	store_read_end(txn);

@@ -20,21 +20,16 @@
 /* The numbers of entries that one pass visits, so that other work can run in between. */
 #define UNPINS_AT_ONCE 256
 #define CHECKS_AT_ONCE 256
-#define SCAN_PINS 5000 /* The number of pins in one step of the scan for pin_update. */
-#define SCAN_MS 100    /* The pause between two steps of that scan. */
 /* The search for first attempts pauses for PAUSE_MS, plus PAUSE_SHARE times its own duration. */
 #define PAUSE_MS 500
 #define PAUSE_SHARE 20
-#define UPDATES_MAX 65536 /* The content of further CIDs in pin_update is not protected. */
 #define CLOCK_SET_MS 2000 /* A clock that was set back by less only delays retries slightly. */
 
-void queue_init(struct tracker *tracker, uint64_t next_serial)
+void queue_init(struct tracker *tracker)
 {
 	struct tracker_queue *queue = &tracker->queue;
 
 	backlogs_init(&queue->backlogs);
-	queue->first_sequence = next_serial;
-	queue->started_ms = clock_mono_ms();
 	queue->clock_ahead_ms = clock_now_ns() / NS_PER_MS - clock_mono_ms();
 	queue->local[1].rank = RANK_LATE;
 	for (unsigned i = 0; i < ARRAY_LEN(queue->retries); i++)
@@ -44,8 +39,6 @@ void queue_init(struct tracker *tracker, uint64_t next_serial)
 void queue_deinit(struct tracker *tracker)
 {
 	backlogs_deinit(&tracker->queue.backlogs);
-	buf_deinit(&tracker->queue.updates.found);
-	buf_deinit(&tracker->queue.updates.known);
 }
 
 /* Returns whether another operation can start in @lane. */
@@ -327,71 +320,6 @@ static void start_checks(struct tracker *tracker, const struct store_txn *txn)
 	}
 }
 
-/* ---- CIDs that unfinished pins have in pin_update ---- */
-
-/* An earlier version is fetched on top of the next newer one (backlog.h), so it needs no older one.
- */
-static void add_update(struct tracker *tracker, const struct store_txn *txn, uint64_t serial)
-{
-	const struct cid *from = &tracker->pin.pin_update;
-	struct buf *found = &tracker->queue.updates.found;
-	struct pin_row row;
-	uint64_t hash;
-
-	if (pinset_row(txn, serial, &row) < 0 || pinset_decode(&row, &tracker->pin, NULL) < 0 ||
-	    !cid_defined(from) || version_pin_is_earlier(&tracker->pin) ||
-	    found->len >= UPDATES_MAX * sizeof(hash))
-		return;
-	hash = hash_short(from->bytes, from->len);
-	buf_append(found, &hash, sizeof(hash));
-}
-
-/* Does one step of the scan of the unfinished pins, of which there can be many. */
-static void find_updates(struct tracker *tracker, const struct store_txn *txn)
-{
-	static const enum status unfinished[] = { STATUS_PIN_QUEUED, STATUS_PIN_ERROR };
-	struct update_scan *scan = &tracker->queue.updates;
-	struct buf old = scan->known;
-
-	if (scan->begun == 0)
-		scan->begun = store_info(txn)->next_serial;
-	for (unsigned i = 0; i < SCAN_PINS; i++) {
-		if (status_next(txn, unfinished[scan->list], &scan->place) == 0) {
-			add_update(tracker, txn, scan->place.serial);
-			continue;
-		}
-		scan->place = (struct status_place){ 0 };
-		if (++scan->list < ARRAY_LEN(unfinished))
-			continue;
-		scan->known = scan->found;
-		scan->found = old;
-		buf_reset(&scan->found);
-		if (scan->known.len > 0)
-			qsort(scan->known.data, scan->known.len / sizeof(uint64_t),
-			      sizeof(uint64_t), uint64_compare);
-		scan->before = scan->begun;
-		scan->begun = scan->list = 0;
-		return;
-	}
-}
-
-bool queue_awaits_update(struct tracker *tracker, const struct store_txn *txn,
-			 const struct unpin_row *unpin)
-{
-	struct update_scan *scan = &tracker->queue.updates;
-	uint64_t hash = hash_short(unpin->cid.bytes, unpin->cid.len);
-	int64_t now = clock_mono_ms();
-
-	if (scan->next_ms <= now) {
-		scan->next_ms = now + SCAN_MS;
-		find_updates(tracker, txn);
-	}
-	return unpin->sequence >= scan->before ||
-	       (scan->known.len > 0 &&
-		bsearch(&hash, scan->known.data, scan->known.len / sizeof(hash), sizeof(hash),
-			uint64_compare));
-}
-
 /* ---- unpins ---- */
 
 /* Returns whether the pinset allows the unpin: the copy of a remote pin must be released first. */
@@ -424,13 +352,13 @@ static void start_unpin(struct tracker *tracker, const struct store_txn *txn,
 		want = pin_state_want(tracker, &pin, &tracker->pin);
 	if (!may_unpin(tracker, txn, want, &row->cid) ||
 	    (want == WANT_NOTHING && row->due_ns != UNPIN_RELEASED_NS &&
-	     queue_awaits_update(tracker, txn, row)))
+	     keep_awaits_update(tracker, txn, row)))
 		return;
 	op = op_new(tracker, OP_UNPIN, row->sequence, row->cid.bytes, row->cid.len);
 	if (!op)
 		return;
 	op->want = want;
-	op->is_postponed = want != WANT_RECURSIVE && records_hold(txn, &row->cid).is_held;
+	op->is_postponed = want != WANT_RECURSIVE && records_of_cid(txn, &row->cid).may_exist;
 	if (op->want == WANT_RECURSIVE || op->is_postponed) {
 		op_finish(op, STATUS_UNPINNED, NULL);
 		return;
@@ -451,8 +379,8 @@ static bool is_abandoned(const struct tracker *tracker, const struct unpin_row *
 {
 	const struct tracker_events *events = &tracker->opt.events;
 
-	return row->sequence < tracker->queue.first_sequence &&
-	       (clock_mono_ms() < tracker->queue.started_ms + TRACKER_BEHIND_MS ||
+	return row->sequence < tracker->keep.first_sequence &&
+	       (clock_mono_ms() < tracker->keep.started_ms + TRACKER_BEHIND_MS ||
 		!events->is_behind || !events->is_behind(events->arg, false));
 }
 
@@ -473,12 +401,40 @@ static bool awaits_members(const struct tracker *tracker, const struct unpin_row
 			   int64_t now_ns)
 {
 	const struct tracker_events *events = &tracker->opt.events;
-	bool is_old = row->sequence < tracker->queue.first_sequence;
-	int64_t waited_ms = is_old ? clock_mono_ms() - tracker->queue.started_ms
+	bool is_old = row->sequence < tracker->keep.first_sequence;
+	int64_t waited_ms = is_old ? clock_mono_ms() - tracker->keep.started_ms
 				   : (now_ns - row->since_ns) / NS_PER_MS;
 
 	return waited_ms < TRACKER_BEHIND_MS && events->is_behind &&
 	       events->is_behind(events->arg, is_old);
+}
+
+/* Asserts that keep_reasons gives the decision of start_unpins about @row. The query also knows the
+ * last versions, which that decision overlooks. */
+static void assert_agreement(struct tracker *tracker, const struct store_txn *txn,
+			     const struct unpin_row *row, bool is_due)
+{
+	const struct tracker_events *events = &tracker->opt.events;
+	const unsigned all = keep_reasons(tracker, txn, &row->cid);
+	const unsigned reasons = all & ~(KEEP_LAST_VERSION | KEEP_EXCEPT_FOR_DIRECT_PIN);
+	enum want want = WANT_NOTHING;
+	struct pin_row pin;
+	bool waits;
+
+	if (!is_due && !unpin_is_temporary(row))
+		return;
+	assert(!!(reasons & KEEP_BEHIND) ==
+	       (is_due && awaits_members(tracker, row, clock_now_ns())));
+	if (pinset_find(txn, &row->cid, &pin) == 0)
+		want = pin_state_want(tracker, &pin, &tracker->pin);
+	waits = !is_due || reasons & KEEP_BEHIND ||
+		(events->is_uploading && events->is_uploading(events->arg, &row->cid)) ||
+		!may_unpin(tracker, txn, want, &row->cid) ||
+		(want == WANT_NOTHING && !unpin_is_urgent(row) &&
+		 keep_awaits_update(tracker, txn, row));
+	assert(waits == !!(reasons & ~(KEEP_ALLOCATED | KEEP_RECORD)));
+	assert((want == WANT_RECURSIVE) == !!(reasons & KEEP_ALLOCATED));
+	assert(all != KEEP_LAST_VERSION);
 }
 
 static void start_unpins(struct tracker *tracker, const struct store_txn *txn)
@@ -496,6 +452,7 @@ static void start_unpins(struct tracker *tracker, const struct store_txn *txn)
 		if (unpin_next(txn, tracker->queue.unpin_after, &row) < 0)
 			return;
 		due = is_due(tracker, &row, now);
+		assert_agreement(tracker, txn, &row, due);
 		if (!due && row.attempts == 0 && row.due_ns != UNPIN_UPLOAD_NS) {
 			/* This pin was just removed, as were the pins of later entries. */
 			runtime_schedule_in(tracker, (row.due_ns - now) / NS_PER_MS + 1);

@@ -33,23 +33,6 @@
 #include "cluster/tracker/backlog.h"
 #include "cluster/tracker/pin_state.h"
 
-/* An incremental scan that reads the queued and failed pins, and collects the CIDs that they name
- * in their option pin_update. The unpins of these CIDs have to wait (case 2 above). */
-struct update_scan {
-	struct buf found; /* The hashes (uint64_t) of the CIDs that the running scan has found. */
-	unsigned list;    /* The list being scanned: 0 for queued pins, 1 for failed pins. */
-	struct status_place place; /* The cursor in the list being scanned. */
-	/* The store numbers pins and unpins with one counter. This was its next number when the
-	 * scan began; 0 if no scan is running. */
-	uint64_t begun;
-	int64_t next_ms; /* The earliest monotonic time of the scan's next step. */
-
-	struct buf known; /* The sorted hashes from the last complete scan. */
-	/* The value of @begun for the last complete scan. Unpins with a lower sequence number were
-	 * queued before that scan, and @known is valid only for them. */
-	uint64_t before;
-};
-
 struct tracker_queue {
 	/* The next first attempt takes the oldest queued pin, rather than the newest. */
 	bool oldest_next;
@@ -69,22 +52,16 @@ struct tracker_queue {
 	uint64_t checked_after; /* The cursor in the unchecked copies: the last serial visited. */
 	uint64_t unpin_after;   /* The cursor in the unpins: the last sequence number visited. */
 
-	/* Unpins with a lower sequence number were queued before the tracker started. */
-	uint64_t first_sequence;
-	int64_t started_ms; /* The monotonic time at which the tracker started. */
-	struct update_scan updates;
-
 	struct store_batch due; /* The batch that calls pin_state_retry for due retries. */
 	bool due_busy;          /* The batch @due is submitted, and has not ended. */
 	/* The wall clock minus the monotonic clock at the last tick, to detect a clock change. */
 	int64_t clock_ahead_ms;
 };
 
-/* Initializes the cursors. @next_serial is the next number that the store gives to a pin
- * or unpin. */
-void queue_init(struct tracker *tracker, uint64_t next_serial);
+/* Initializes the cursors. */
+void queue_init(struct tracker *tracker);
 
-/* Frees the backlogs, and the buffers of the scan for pin_update. */
+/* Frees the backlogs. */
 void queue_deinit(struct tracker *tracker);
 
 /* Starts as many operations as the lanes allow. */
@@ -99,10 +76,3 @@ void queue_tick(struct tracker *tracker);
  * already. */
 void queue_check_kept(struct tracker *tracker, const struct store_txn *txn,
 		      const struct pin_row *row, const struct status_row *status);
-
-/* Returns whether @unpin must wait because a queued or failed pin names, or might name, the CID of
- * @unpin in its option pin_update. Earlier versions do not count. Advances the scan (struct
- * update_scan). Only a scan that began after @unpin was queued can rule out such a pin. Until that
- * scan is complete, the result is true. */
-bool queue_awaits_update(struct tracker *tracker, const struct store_txn *txn,
-			 const struct unpin_row *unpin);

@@ -1,5 +1,6 @@
 #include "cluster/tracker/recheck.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -50,9 +51,11 @@ static int write_whole(struct store_txn *txn, const struct outcome *outcome)
 				status_was_pinned(&status);
 	const int64_t checked_ns = verified_time_to_store(txn, outcome->checked);
 
+	assert(!(is_tracked || records_of_cid(txn, &outcome->cid).may_exist) ||
+	       keep_stored_reasons(outcome->tracker, txn, &outcome->cid) != 0);
 	checks_get(txn, &outcome->cid, &record);
-	if (!is_tracked && !records_hold(txn, &outcome->cid).is_held &&
-	    !notes_find_kept(txn, &outcome->cid, &note))
+	if (!is_tracked && !records_of_cid(txn, &outcome->cid).may_exist &&
+	    notes_find_last_version(txn, &outcome->cid, &note) < 0)
 		return 0;
 	if (record.is_doubted && (is_tracked || record.damaged_ns > checked_ns))
 		return 0;

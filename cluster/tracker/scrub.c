@@ -401,7 +401,7 @@ static enum search search_records(struct tracker *tracker, const struct store_tx
 			return SEARCH_ENDED;
 		record_cid(&record, &cid);
 		checks_get(txn, &cid, &check);
-		if (records_hold(txn, &cid).is_postponed && !is_done(tracker, &check) &&
+		if (records_of_cid(txn, &cid).is_postponed && !is_done(tracker, &check) &&
 		    prepare_record(tracker, txn, &record, &previous) == SEARCH_FOUND)
 			return SEARCH_FOUND;
 		scrub->record = record.key;

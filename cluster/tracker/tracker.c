@@ -157,6 +157,7 @@ static void on_last_reference(struct tracker *tracker)
 	round_deinit(tracker);
 	repo_space_deinit(tracker);
 	queue_deinit(tracker);
+	keep_deinit(tracker);
 	pin_deinit(&tracker->pin);
 	pthread_mutex_destroy(&tracker->lock);
 	free(tracker);
@@ -179,6 +180,7 @@ int tracker_new(const struct tracker_options *opt, struct tracker **ret, struct 
 	store_info_read(opt->store, &info);
 
 	runtime_init(tracker, on_work, repo_space_forget_miss, on_last_reference);
+	keep_init(tracker, info.next_serial);
 	ops_init(tracker);
 	results_init(tracker);
 	damage_init(tracker);
@@ -188,7 +190,7 @@ int tracker_new(const struct tracker_options *opt, struct tracker **ret, struct 
 	recheck_init(tracker);
 	scrub_init(tracker);
 	attempt_init(tracker);
-	queue_init(tracker, info.next_serial);
+	queue_init(tracker);
 
 	runtime_open_timer(tracker, &tracker->tick.timer);
 	runtime_open_timer(tracker, &tracker->recover);

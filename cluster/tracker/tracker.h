@@ -8,6 +8,7 @@
  * The files, from the lowest to the highest. Each calls only files that are listed before it:
  *   runtime.c        reference count, scheduling, and the delivery of events
  *   pin_state.c      the stored states of a pin, and their transitions
+ *   keep.c           why Kubo must go on pinning a CID
  *   ops.c            the operations in progress: their states, and how many may run
  *   kubo_monitor.c   whether Kubo is available, and what it reports about itself
  *   damage.c         the copies that have bad blocks

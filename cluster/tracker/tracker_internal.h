@@ -16,6 +16,7 @@
 #include "cluster/tracker/command_watch.h"
 #include "cluster/tracker/damage.h"
 #include "cluster/tracker/disk_check.h"
+#include "cluster/tracker/keep.h"
 #include "cluster/tracker/kubo_monitor.h"
 #include "cluster/tracker/ops.h"
 #include "cluster/tracker/queue.h"
@@ -54,6 +55,7 @@ struct tracker {
 	} awaited;
 
 	struct tracker_runtime runtime;
+	struct tracker_keep keep;
 	struct tracker_ops ops;
 	struct kubo_monitor monitor;
 	struct tracker_damage damage;

@@ -187,7 +187,7 @@ static int suspend_copy(struct store_txn *txn, struct tracker *tracker, const st
 	if (r < 0 && r != -ENOENT)
 		return r;
 	if (r == 0 && status.status == STATUS_REMOTE && !status.held &&
-	    !records_hold(txn, cid).is_held)
+	    !records_of_cid(txn, cid).may_exist)
 		return 0;
 	checks_get(txn, cid, &record);
 	record.is_doubted = true;
@@ -221,12 +221,12 @@ int verified_record_damage(struct store_txn *txn, struct tracker *tracker, const
 
 	pin_init(&pin);
 	r = pinset_read(txn, cid, &pin, NULL);
-	is_kept = r == -ENOENT && notes_find_kept(txn, cid, &note);
+	is_kept = r == -ENOENT && notes_find_last_version(txn, cid, &note) == 0;
 	if (is_kept)
 		history_read(txn, note.folder, &history);
 	else if (r == 0 && pin.name.n > 0)
 		history_read_name(txn, pin.name.p, pin.name.n, &history);
-	if (r == 0 || is_kept || records_hold(txn, cid).is_held)
+	if (r == 0 || is_kept || records_of_cid(txn, cid).may_exist)
 		r = suspend_copy(txn, tracker, cid, error, changed);
 	if (!is_kept && !has_versions(&history))
 		history.n = 0;

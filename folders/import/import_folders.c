@@ -259,7 +259,7 @@ static int note_new(struct folder_scan *scan, const struct store_txn *txn)
 
 	version_info_read(&scan->dumped, &version);
 	if (version_is_earlier(&version) || !is_folder(scan, &scan->dumped, &version) ||
-	    records_hold(txn, &scan->dumped.cid).is_held)
+	    records_of_cid(txn, &scan->dumped.cid).may_exist)
 		return 0;
 	return report(&import_folders_of(import)->expired, &import->result.expired,
 		      &scan->dumped.name);

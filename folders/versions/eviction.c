@@ -103,7 +103,7 @@ static bool has_pending_unpins(struct cluster *cluster)
 		return true;
 	for (int i = 0;
 	     !is_pending && i < UNPINS_SEARCHED && unpin_next(txn, row.sequence, &row) == 0; i++)
-		is_pending = row.due_ns != UNPIN_UPLOAD_NS && row.attempts == 0;
+		is_pending = !unpin_is_temporary(&row) && row.attempts == 0;
 	store_read_end(txn);
 	return is_pending;
 }

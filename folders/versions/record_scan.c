@@ -70,7 +70,7 @@ static bool is_over(const struct store_txn *txn, const struct span *span,
 	/* The period of the last complete version begins only when its successor is complete. */
 	record_cid(record, &cid);
 	return record->state != RECORD_REPLACED || span->is_replaced ||
-	       records_hold(txn, &cid).is_postponed;
+	       records_of_cid(txn, &cid).is_postponed;
 }
 
 static int add_span(struct record_scan *scan, const struct store_txn *txn, const struct span *span,
@@ -94,7 +94,7 @@ static int add_span(struct record_scan *scan, const struct store_txn *txn, const
 		.rank = span->rank,
 		.until_s = span->until_ms / 1000,
 		.size = record->size,
-		.is_postponed = records_hold(txn, &cid).is_postponed,
+		.is_postponed = records_of_cid(txn, &cid).is_postponed,
 	};
 	return 0;
 }

@@ -172,7 +172,7 @@ static int note_present(struct pass *pass, const struct store_txn *txn, uint64_t
 		pass->lacking = serial;
 	if (!pass->rules.keeps_records || pin->name.n == 0 ||
 	    history_copy_of(pin, status) != HISTORY_COMPLETE ||
-	    records_hold(txn, &pin->cid).is_open)
+	    records_of_cid(txn, &pin->cid).is_open)
 		return 0;
 	return buf_append(&pass->records.opening, &serial, sizeof(serial));
 }

@@ -83,9 +83,9 @@ static bool is_replaced(struct fix *f)
 	store_fix_cid(1, &row.cid);
 	assert_int_equal(0, store_read(f->s.store, &t));
 	row.sequence = store_info(t)->next_serial - 1;
-	while (ret && (steps == 0 || f->t->queue.updates.before <= row.sequence)) {
+	while (ret && (steps == 0 || f->t->keep.updates.before <= row.sequence)) {
 		fix_mono_ms += 1000;
-		ret = queue_awaits_update(f->t, t, &row);
+		ret = keep_awaits_update(f->t, t, &row);
 		assert_true(++steps < 9);
 	}
 	store_read_end(t);

@@ -67,11 +67,11 @@ static void end_oldest(struct store_fix *f, const char *folder)
 	end_key(f, oldest(f, folder).key);
 }
 
-static struct record_hold hold_of(struct store_fix *f, unsigned number)
+static struct cid_records records_of(struct store_fix *f, unsigned number)
 {
 	const struct cid cid = fix_cid(number);
 	struct store_txn *t = store_fix_read(f);
-	const struct record_hold hold = records_hold(t, &cid);
+	const struct cid_records hold = records_of_cid(t, &cid);
 
 	store_read_end(t);
 	return hold;
@@ -86,12 +86,12 @@ RECORDS_TEST(a_record_opens_only_with_the_status_pinned)
 		if (status != STATUS_PINNED)
 			fix_status(f, 1, (enum status)status);
 	assert_records(f, "");
-	assert_false(hold_of(f, 1).is_held);
+	assert_false(records_of(f, 1).may_exist);
 	fix_status(f, 1, STATUS_PINNED);
 	assert_records(f, "1 open");
-	assert_true(hold_of(f, 1).is_held);
-	assert_true(hold_of(f, 1).is_open);
-	assert_false(hold_of(f, 1).is_postponed);
+	assert_true(records_of(f, 1).may_exist);
+	assert_true(records_of(f, 1).is_open);
+	assert_false(records_of(f, 1).is_postponed);
 }
 
 RECORDS_TEST(only_a_named_present_version_that_files_has_made_opens_a_record)
@@ -221,8 +221,8 @@ RECORDS_TEST(other_options_close_a_record_as_edited_and_the_next_pinning_opens_a
 	fix_hold(f, PIN(1, "photos"));
 	fix_put(f, PIN(1, "photos", .expire_at = EXPIRY));
 	assert_records(f, "1 edited");
-	assert_true(hold_of(f, 1).is_held);
-	assert_false(hold_of(f, 1).is_open);
+	assert_true(records_of(f, 1).may_exist);
+	assert_false(records_of(f, 1).is_open);
 	fix_status(f, 1, STATUS_PINNED);
 	assert_records(f, "1 edited, 1 open");
 }
@@ -332,13 +332,13 @@ RECORDS_TEST(only_the_unpin_of_a_cid_with_a_record_can_be_postponed)
 	for (unsigned i = 1; i <= 4; i++)
 		hold_and_pass_on(f, i);
 	assert_int_equal(-ENOENT, postpone(f, 5));
-	assert_false(hold_of(f, 5).is_held);
+	assert_false(records_of(f, 5).may_exist);
 	assert_int_equal(0, count_postponed(f, 9));
 	for (unsigned i = 1; i <= 3; i++)
 		assert_int_equal(0, postpone(f, i));
 	assert_int_equal(0, postpone(f, 1));
-	assert_true(hold_of(f, 1).is_postponed);
-	assert_false(hold_of(f, 4).is_postponed);
+	assert_true(records_of(f, 1).is_postponed);
+	assert_false(records_of(f, 4).is_postponed);
 	assert_int_equal(3, count_postponed(f, 9));
 	assert_int_equal(2, count_postponed(f, 2));
 }
@@ -349,10 +349,10 @@ RECORDS_TEST(the_end_of_the_last_record_queues_a_postponed_unpin)
 	hold_and_pass_on(f, 1);
 	assert_int_equal(0, postpone(f, 1));
 	end_oldest(f, "photos");
-	assert_true(hold_of(f, 1).is_held);
+	assert_true(records_of(f, 1).may_exist);
 	assert_int_equal(0, unpin_due(f, 1));
 	end_oldest(f, "photos");
-	assert_false(hold_of(f, 1).is_held);
+	assert_false(records_of(f, 1).may_exist);
 	assert_int_equal(UNPIN_RELEASED_NS, unpin_due(f, 1));
 	assert_int_equal(0, count_postponed(f, 9));
 }
@@ -370,7 +370,7 @@ RECORDS_TEST(a_version_that_is_pinned_again_has_no_postponed_unpin)
 	hold_and_pass_on(f, 1);
 	assert_int_equal(0, postpone(f, 1));
 	fix_status(f, 1, STATUS_PINNED);
-	assert_false(hold_of(f, 1).is_postponed);
+	assert_false(records_of(f, 1).is_postponed);
 	end_oldest(f, "photos");
 	end_oldest(f, "photos");
 	assert_int_equal(0, unpin_due(f, 1));
@@ -404,8 +404,8 @@ RECORDS_TEST(a_record_ends_only_once)
 	end_key(f, key);
 	end_key(f, key);
 	assert_records(f, "1 open");
-	assert_true(hold_of(f, 1).is_held);
-	assert_true(hold_of(f, 1).is_open);
+	assert_true(records_of(f, 1).may_exist);
+	assert_true(records_of(f, 1).is_open);
 }
 
 RECORDS_TEST(a_version_whose_open_record_has_ended_can_open_another)
@@ -421,7 +421,7 @@ RECORDS_TEST(a_version_whose_open_record_has_ended_can_open_another)
 	store_read_end(t);
 	end_key(f, second.key);
 	assert_records(f, "1 edited");
-	assert_false(hold_of(f, 1).is_open);
+	assert_false(records_of(f, 1).is_open);
 	fix_status(f, 1, STATUS_PINNED);
 	assert_records(f, "1 edited, 1 open");
 }
@@ -436,8 +436,8 @@ RECORDS_TEST(records_survive_store_clean_and_the_open_ones_close_as_reset)
 	fix_hold(f, PIN(3, "music"));
 	assert_int_equal(0, store_clean(f->store));
 	assert_records(f, "1 edited, 2 reset, 3 reset");
-	assert_true(hold_of(f, 1).is_postponed);
-	assert_true(hold_of(f, 2).is_held);
+	assert_true(records_of(f, 1).is_postponed);
+	assert_true(records_of(f, 2).may_exist);
 	fix_hold(f, PIN(2, "photos"));
 	assert_records(f, "1 edited, 2 reset, 2 open, 3 reset");
 }
