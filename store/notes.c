@@ -219,11 +219,14 @@ int notes_find_last_version(const struct store_txn *txn, const struct cid *cid, 
 
 int notes_release(struct store_txn *txn, const struct cid *cid)
 {
+	bool has_released = false;
 	struct note note;
+	int r;
 
-	return notes_find_last_version(txn, cid, &note) == 0
-		   ? notes_unpin(txn, &note, UNPIN_RELEASED_NS)
-		   : -ENOENT;
+	while ((r = notes_find_last_version(txn, cid, &note)) == 0 &&
+	       (r = notes_unpin(txn, &note, UNPIN_RELEASED_NS)) == 0)
+		has_released = true;
+	return r == -ENOENT && has_released ? 0 : r;
 }
 
 static int format_kept(const struct pin *pin, const struct version_info *version,

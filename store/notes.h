@@ -78,7 +78,7 @@ int notes_del(struct store_txn *txn, const struct note *note);
  * -ENOENT if there is no such note. */
 int notes_unpin(struct store_txn *txn, const struct note *note, int64_t due_ns);
 
-/* Deletes the NOTE_KEPT of @cid, and queues the CID to be unpinned in Kubo at once. Call it when a
+/* Deletes each NOTE_KEPT of @cid, and queues the CID to be unpinned in Kubo at once. Call it when a
  * user asks to drop that version. Returns 0, or -ENOENT if there is no such note. */
 int notes_release(struct store_txn *txn, const struct cid *cid);
 

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "store/internal.h"
-#include "store/notes.h"
 #include "store/status.h"
 #include "types/hash.h"
 #include "types/pin_pb.h"
@@ -482,7 +481,6 @@ int records_end(struct store_txn *txn, const struct record_key *key)
 	MDB_val name = val_of(key->bytes, sizeof(key->bytes));
 	struct tally_row tally;
 	struct version_record record;
-	struct note kept;
 	struct cid cid;
 	int r = records_get(txn, key, &record);
 
@@ -500,9 +498,7 @@ int records_end(struct store_txn *txn, const struct record_key *key)
 	r = lmdb_errno(mdb_del(txn->txn, txn->store->meta, &name, NULL));
 	if (r == 0)
 		r = tally_put(txn, &cid, &tally);
-	/* A version that has become a kept one meanwhile is unpinned when that note ends. */
-	if (r < 0 || tally.n_records > 0 || !tally.is_postponed ||
-	    notes_find_last_version(txn, &cid, &kept) == 0)
+	if (r < 0 || tally.n_records > 0 || !tally.is_postponed)
 		return r;
 	return unpin_add(txn, cid.bytes, cid.len, UNPIN_RELEASED_NS);
 }

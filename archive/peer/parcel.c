@@ -251,7 +251,8 @@ static size_t unpin_holds(const struct parcel *parcel, const struct hold *holds,
 		struct cid held;
 
 		hold_cid(&holds[i], &held);
-		if (blocking_kubo_unpin(&kubo, &held) < 0)
+		if (!uploads_may_unpin(peer->cluster, &held) ||
+		    blocking_kubo_unpin(&kubo, &held) < 0)
 			break;
 		uploads_forget(peer->cluster, &held, 1);
 	}

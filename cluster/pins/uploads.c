@@ -1,12 +1,10 @@
 /*
  * Each upload is recorded as an entry in the store's list of unpins that is not due yet.
  * uploads_end deletes the entry if the CID is allocated to this peer, and otherwise makes it due.
- * Before an unpin, the tracker checks the pinset: it keeps the copy of a pin that is allocated to
- * other peers until handover.c releases it.
+ * The tracker then unpins it, unless there is another reason to keep it (tracker/keep.h).
  */
 #include "cluster/pins/uploads.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +13,7 @@
 #include "cluster/members/no_copies.h"
 #include "cluster/pins/candidates.h"
 #include "cluster/pins/pinning.h"
+#include "cluster/safety/complete.h"
 #include "cluster/tracker/keep.h"
 #include "store/pinset.h"
 #include "store/status.h"
@@ -26,11 +25,16 @@
 #define LOG_AREA "cluster"
 #include "util/log.h"
 
+/* A change that has timed out is decided once this peer has been up to date for this time, which is
+ * longer than it takes to notice the loss of a leader. */
+#define DECIDED_MS 60000
+
 struct uploads {
 	/* A struct running_upload for each CID. One client can upload thousands of CIDs. */
 	struct hash_table running;
-	struct list failed; /* struct upload_batch: the ends that could not be recorded yet */
-	atomic_int delays;  /* the number of requests to postpone the unpins */
+	struct list failed;    /* struct upload_batch: the ends that could not be recorded yet */
+	struct list undecided; /* the same: the ends that wait for the outcome of a change */
+	atomic_int delays;     /* the number of requests to postpone the unpins */
 };
 
 /* The CIDs of one call, on their way to the loop and then to the writer. */
@@ -38,7 +42,9 @@ struct upload_batch {
 	struct cluster *cluster;
 	struct mbox_msg msg;
 	struct tracker_batch write;
-	struct list link; /* in uploads.failed */
+	struct list link; /* in uploads.failed or uploads.undecided */
+	/* For an undecided change: the last monotonic time at which it could still take effect. */
+	int64_t open_ms;
 	bool is_retried;
 	bool ends;     /* the uploads end; otherwise they begin */
 	bool unpinned; /* Kubo no longer pins the CIDs */
@@ -47,32 +53,6 @@ struct upload_batch {
 };
 
 /* ---- writer's thread ---- */
-
-static bool is_here(const struct cluster *cluster, const struct pin_row *row)
-{
-	struct pin pin;
-	bool here;
-
-	pin_init(&pin);
-	here = pinset_decode(row, &pin, NULL) == 0 && pin.max_depth == PIN_DEPTH_RECURSIVE &&
-	       cluster_is_holder(cluster, &pin, &cluster->opt.self);
-	pin_deinit(&pin);
-	return here;
-}
-
-/* Returns whether Kubo is to keep @cid: this peer is a holder, or keeps a copy until the holders
- * have theirs. */
-static bool is_kept(const struct store_txn *txn, const struct cluster *cluster,
-		    const struct cid *cid)
-{
-	struct status_row status;
-	struct pin_row row;
-
-	if (pinset_find(txn, cid, &row) < 0)
-		return false;
-	return is_here(cluster, &row) || (status_get(txn, row.serial, &status) == 0 &&
-					  status.status == STATUS_REMOTE && status.held);
-}
 
 static int uploads_delete(struct store_txn *txn, const struct cid *cid)
 {
@@ -90,9 +70,7 @@ static int uploads_release(struct store_txn *txn, const struct cluster *cluster,
 	struct pin_row pin;
 	int r;
 
-	assert(!cluster->tracker || !is_kept(txn, cluster, cid) ||
-	       keep_stored_reasons(cluster->tracker, txn, cid) & (KEEP_ALLOCATED | KEEP_HANDOVER));
-	if (is_kept(txn, cluster, cid))
+	if (keep_stored_reasons(cluster->tracker, txn, cid) & (KEEP_ALLOCATED | KEEP_HANDOVER))
 		return uploads_delete(txn, cid);
 	r = pinset_find(txn, cid, &pin);
 	if (r == 0)
@@ -182,6 +160,7 @@ int uploads_new(struct cluster *cluster)
 	if (!cluster->uploads)
 		return -ENOMEM;
 	list_init(&cluster->uploads->failed);
+	list_init(&cluster->uploads->undecided);
 	return 0;
 }
 
@@ -193,6 +172,8 @@ void uploads_free(struct cluster *cluster)
 		free(upload);
 	hash_table_deinit(&cluster->uploads->running);
 	list_each_entry_safe (struct upload_batch, batch, &cluster->uploads->failed, link)
+		free(batch);
+	list_each_entry_safe (struct upload_batch, batch, &cluster->uploads->undecided, link)
 		free(batch);
 	free(cluster->uploads);
 }
@@ -265,8 +246,21 @@ static void uploads_start(struct mbox_msg *msg)
 	uploads_submit(batch);
 }
 
+static void end_decided(struct cluster *cluster)
+{
+	list_each_entry_safe (struct upload_batch, batch, &cluster->uploads->undecided, link) {
+		if (cluster_is_behind(cluster, false)) {
+			batch->open_ms = clock_mono_ms();
+		} else if (clock_mono_ms() >= batch->open_ms + DECIDED_MS) {
+			list_del(&batch->link);
+			uploads_start(&batch->msg);
+		}
+	}
+}
+
 void uploads_tick(struct cluster *cluster)
 {
+	end_decided(cluster);
 	drop_outdated_ends(cluster);
 	list_each_entry_safe (struct upload_batch, batch, &cluster->uploads->failed, link) {
 		batch->is_retried = true;
@@ -416,7 +410,11 @@ void uploads_end_request(struct cluster_request *rq, int status)
 	for (size_t i = 0; i < rq->n_items; i++)
 		if (rq->items[i].uploaded)
 			cid_copy(&batch->cids[batch->n++], &rq->items[i].pin.cid);
-	uploads_start(&batch->msg);
+	batch->open_ms = clock_mono_ms();
+	if (status == -ETIMEDOUT)
+		list_add_tail(&rq->cluster->uploads->undecided, &batch->link);
+	else
+		uploads_start(&batch->msg);
 }
 
 void uploads_delay_unpins(struct cluster *cluster, bool delays)
@@ -427,6 +425,18 @@ void uploads_delay_unpins(struct cluster *cluster, bool delays)
 bool uploads_are_awaited(const struct cluster *cluster)
 {
 	return atomic_load(&cluster->uploads->delays) > 0;
+}
+
+bool uploads_may_unpin(struct cluster *cluster, const struct cid *cid)
+{
+	struct store_txn *txn;
+	unsigned reasons;
+
+	if (!cluster->tracker || store_read(cluster->opt.store, &txn) < 0)
+		return false;
+	reasons = keep_stored_reasons(cluster->tracker, txn, cid);
+	store_read_end(txn);
+	return reasons == 0;
 }
 
 bool uploads_owns(struct cluster *cluster, const struct cid *cid)

@@ -50,9 +50,14 @@ void uploads_await_start(struct cluster_request *rq);
 void uploads_end(struct cluster *cluster, const struct cid *cids, size_t n);
 
 /* Ends the upload of each item of @rq whose content Kubo has pinned for a client (the flag
- * cluster_item.uploaded). @status, the result of @rq, is ignored, so the uploads also end after a
- * failure. Every CLUSTER_CHANGE calls this at its end, on the loop's thread. */
+ * cluster_item.uploaded). The uploads also end if @status, the result of @rq, is an error. But
+ * after -ETIMEDOUT, raft can still commit the pins, so the uploads last until the outcome is known.
+ * Every CLUSTER_CHANGE calls this at its end, on the loop's thread. */
 void uploads_end_request(struct cluster_request *rq, int status);
+
+/* Returns whether the owner of an upload may remove its temporary pin from Kubo by itself, because
+ * the store has no reason to keep @cid. */
+bool uploads_may_unpin(struct cluster *cluster, const struct cid *cid);
 
 /* Ends the uploads of @cids, but never has Kubo unpin them. Use this function in place of
  * uploads_end if Kubo no longer pins these CIDs. */
@@ -80,8 +85,8 @@ bool uploads_are_awaited(const struct cluster *cluster);
 /* Allocates cluster.uploads, the table of running uploads. Returns 0 or -ENOMEM. */
 int uploads_new(struct cluster *cluster);
 
-/* Records the ends of uploads that the store has refused before, as on a full disk. Called each
- * second. */
+/* Records the ends of uploads that have waited for a change, or for a store that can write. Called
+ * each second. */
 void uploads_tick(struct cluster *cluster);
 
 /* Frees cluster.uploads, which may be NULL. */

@@ -450,16 +450,15 @@ struct release {
 /* Returns 0, or -ENOENT if @cid is neither a kept copy nor a kept version. */
 static int release_kept(struct store_txn *txn, const struct cid *cid)
 {
-	uint64_t kept = 0;
+	const int of_notes = notes_release(txn, cid);
+	uint64_t serial = 0;
 	struct pin_row row;
-	int r = pinset_find(txn, cid, &row);
+	int r = of_notes < 0 && of_notes != -ENOENT ? of_notes : pinset_find(txn, cid, &row);
 
 	if (r == 0)
-		r = tracker_next_kept(txn, row.serial - 1, &kept);
-	if (r == 0 && kept != row.serial)
-		r = -ENOENT;
-	if (r == -ENOENT)
-		return notes_release(txn, cid);
+		r = tracker_next_kept(txn, row.serial - 1, &serial);
+	if (r == -ENOENT || (r == 0 && serial != row.serial))
+		return of_notes;
 	return r < 0 ? r : tracker_release(txn, row.serial, cid, true);
 }
 

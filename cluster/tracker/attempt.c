@@ -331,6 +331,7 @@ static void fail_incomplete(struct op *op, const struct err *e)
 	if (op->check.result.n_bad > 0)
 		damage_add(op->tracker, &op->cid, op->check.checked, &op->check.result);
 	if (!op->owns_pin ||
+	    keep_forbids_unpin(op->tracker, &op->cid, KEEP_EXCEPT_FOR_WITHDRAWAL) ||
 	    kubo_pin_rm(op->tracker->opt.kubo, &op->cid, on_pin_withdrawn, op, &op->call) < 0)
 		fail_with_text(op);
 }
@@ -427,6 +428,12 @@ static void on_unpinned(void *arg, int status, const struct err *e)
 
 static void pin_rm(struct op *op)
 {
+	/* The writer's thread can have added a reason since the queue has asked. */
+	if (keep_forbids_unpin(op->tracker, &op->cid,
+			       op->requeues_pin ? KEEP_EXCEPT_FOR_DIRECT_PIN : 0)) {
+		end_attempt(op, STATUS_UNDEFINED, NULL);
+		return;
+	}
 	op_move(op, OP_UNPINNING);
 	op_reset_stall_clock(op);
 	check_started(op, kubo_pin_rm(op->tracker->opt.kubo, &op->cid, on_unpinned, op, &op->call));

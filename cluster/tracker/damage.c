@@ -7,9 +7,6 @@
 
 #include "cluster/tracker/tracker_internal.h"
 #include "ipfs/kubo_damage.h"
-#include "store/notes.h"
-#include "store/pinset.h"
-#include "store/records.h"
 #include "util/quote.h"
 
 #define PATH_SHOWN 200 /* bytes of a path in an error text */
@@ -72,17 +69,13 @@ void damage_abandon(struct tracker *tracker, const struct cid *cid)
 void damage_prune(struct tracker *tracker)
 {
 	struct store_txn *txn;
-	struct pin_row row;
-	struct note note;
 	struct cid cid;
 
 	if (tracker->damage.n_copies == 0 || store_read(tracker->opt.store, &txn) < 0)
 		return;
 	list_each_entry_safe (struct damaged_copy, copy, &tracker->damage.copies, link) {
 		cid_copy(&cid, &copy->cid);
-		if (pinset_find(txn, &cid, &row) == -ENOENT &&
-		    !records_of_cid(txn, &cid).may_exist &&
-		    notes_find_last_version(txn, &cid, &note) < 0)
+		if (keep_stored_reasons(tracker, txn, &cid) == 0)
 			damage_abandon(tracker, &cid);
 	}
 	store_read_end(txn);

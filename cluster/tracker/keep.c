@@ -36,19 +36,15 @@ static unsigned if_found(int r, enum keep_reason reason)
 	return r < 0 ? KEEP_UNREADABLE : reason;
 }
 
-static unsigned reason_of_remote_pin(const struct store_txn *txn, const struct cid *cid,
-				     uint64_t serial)
+static unsigned reason_of_remote_pin(const struct store_txn *txn, uint64_t serial)
 {
 	struct status_row status;
-	struct unpin_row unpin;
 
 	if (status_get(txn, serial, &status) < 0)
 		return KEEP_UNREADABLE;
 	if (status_was_pinned(&status))
 		return KEEP_HANDOVER;
-	if (pin_state_of(&status) == PIN_STATE_RELEASED)
-		return 0;
-	return if_found(unpin_find(txn, cid, &unpin), KEEP_POSSIBLE_COPY);
+	return pin_state_of(&status) == PIN_STATE_RELEASED ? 0 : KEEP_POSSIBLE_COPY;
 }
 
 static unsigned reason_of_pinset(const struct tracker *tracker, const struct store_txn *txn,
@@ -70,7 +66,7 @@ static unsigned reason_of_pinset(const struct tracker *tracker, const struct sto
 	case WANT_DIRECT:
 		return KEEP_ALLOCATED_ROOT;
 	case WANT_REMOTE:
-		return reason_of_remote_pin(txn, cid, row.serial);
+		return reason_of_remote_pin(txn, row.serial);
 	case WANT_SHARDED:
 		return 0;
 	default:
@@ -138,8 +134,8 @@ static void find_updates(struct tracker *tracker, const struct store_txn *txn)
 }
 
 /* Only a scan that began after @unpin was queued can rule out a pin that updates its CID. */
-bool keep_awaits_update(struct tracker *tracker, const struct store_txn *txn,
-			const struct unpin_row *unpin)
+static bool awaits_update(struct tracker *tracker, const struct store_txn *txn,
+			  const struct unpin_row *unpin)
 {
 	struct update_scan *scan = &tracker->keep.updates;
 	uint64_t hash = hash_short(unpin->cid.bytes, unpin->cid.len);
@@ -164,9 +160,9 @@ static bool is_behind(const struct tracker *tracker, bool since_start)
 	return events->is_behind && events->is_behind(events->arg, since_start);
 }
 
-/* Returns the reasons for which the entry @unpin of the queue waits. */
-static unsigned reasons_of_unpin(struct tracker *tracker, const struct store_txn *txn,
-				 const struct unpin_row *unpin)
+/* Returns a reason that depends on when and why the entry @unpin was queued, or 0. */
+static unsigned reason_of_entry(struct tracker *tracker, const struct store_txn *txn,
+				const struct unpin_row *unpin)
 {
 	const bool is_old = unpin->sequence < tracker->keep.first_sequence;
 	const int64_t waited_ms = is_old ? clock_mono_ms() - tracker->keep.started_ms
@@ -182,25 +178,34 @@ static unsigned reasons_of_unpin(struct tracker *tracker, const struct store_txn
 	if (unpin_is_temporary(unpin) && is_behind(tracker, false))
 		return KEEP_TEMPORARY;
 	if (!unpin_is_urgent(unpin) && pinset_find(txn, &unpin->cid, &row) < 0 &&
-	    keep_awaits_update(tracker, txn, unpin))
+	    awaits_update(tracker, txn, unpin))
 		return KEEP_UPDATE_SOURCE;
 	return 0;
 }
 
-unsigned keep_reasons(struct tracker *tracker, const struct store_txn *txn, const struct cid *cid)
+static unsigned reasons_of_cid(const struct tracker *tracker, const struct store_txn *txn,
+			       const struct cid *cid)
 {
 	const struct tracker_events *events = &tracker->opt.events;
-	unsigned reasons = keep_stored_reasons(tracker, txn, cid);
+	const bool is_uploading = events->is_uploading && events->is_uploading(events->arg, cid);
+
+	return keep_stored_reasons(tracker, txn, cid) | (is_uploading ? KEEP_TEMPORARY : 0);
+}
+
+unsigned keep_reasons_of_unpin(struct tracker *tracker, const struct store_txn *txn,
+			       const struct unpin_row *unpin)
+{
+	return reasons_of_cid(tracker, txn, &unpin->cid) | reason_of_entry(tracker, txn, unpin);
+}
+
+unsigned keep_reasons(struct tracker *tracker, const struct store_txn *txn, const struct cid *cid)
+{
 	struct unpin_row unpin;
 	const int r = unpin_find(txn, cid, &unpin);
 
 	if (r == 0)
-		reasons |= reasons_of_unpin(tracker, txn, &unpin);
-	else if (r != -ENOENT)
-		reasons |= KEEP_UNREADABLE;
-	if (events->is_uploading && events->is_uploading(events->arg, cid))
-		reasons |= KEEP_TEMPORARY;
-	return reasons;
+		return keep_reasons_of_unpin(tracker, txn, &unpin);
+	return reasons_of_cid(tracker, txn, cid) | (r == -ENOENT ? 0 : KEEP_UNREADABLE);
 }
 
 bool keep_forbids_unpin(struct tracker *tracker, const struct cid *cid, unsigned exceptions)

@@ -6,7 +6,7 @@
  * An entry of the unpin queue only means "look again". Whoever ends a reason adds one, regardless
  * of the other reasons.
  *
- * Invariant: Kubo is asked to unpin a CID only if keep_forbids_unpin has just found no reason,
+ * Invariant: Kubo is asked to unpin a CID only if this module has just found no reason,
  * apart from the exceptions that are named below. An error of reading is a reason.
  *
  * Call the functions on the loop's thread, except where noted.
@@ -22,7 +22,8 @@ enum keep_reason {
 	KEEP_ALLOCATED_ROOT = 1 << 1, /* It is a holder of a direct pin. */
 	/* The pin is for other peers, and this peer has not released the copy that it has. */
 	KEEP_HANDOVER = 1 << 2,
-	/* The pin is for other peers, and Kubo has yet to say whether there is a copy here. */
+	/* The pin is for other peers, and this peer knows of no copy here. If Kubo pins the CID all
+	 * the same, that is to become a handover copy. */
 	KEEP_POSSIBLE_COPY = 1 << 3,
 	KEEP_LAST_VERSION = 1 << 4, /* see store/history.h */
 	KEEP_RECORD = 1 << 5,       /* see store/records.h */
@@ -40,6 +41,8 @@ enum keep_reason {
 #define KEEP_FOR_PINSET (KEEP_ALLOCATED | KEEP_ALLOCATED_ROOT | KEEP_HANDOVER)
 /* These reasons belong to this peer's own history of files/. */
 #define KEEP_FOR_HISTORY (KEEP_LAST_VERSION | KEEP_RECORD)
+/* With these reasons, it matters whether the copy is whole. */
+#define KEEP_AS_COPY (KEEP_FOR_PINSET | KEEP_FOR_HISTORY | KEEP_UNREADABLE)
 
 /* Exception: Kubo refuses a direct pin beside a recursive one, which therefore has to go. */
 #define KEEP_EXCEPT_FOR_DIRECT_PIN KEEP_ALLOCATED_ROOT
@@ -79,6 +82,10 @@ void keep_deinit(struct tracker *tracker);
 /* Returns all reasons to keep @cid, or 0. It overwrites tracker->pin. */
 unsigned keep_reasons(struct tracker *tracker, const struct store_txn *txn, const struct cid *cid);
 
+/* Does the same for the CID of an entry of the unpin queue. */
+unsigned keep_reasons_of_unpin(struct tracker *tracker, const struct store_txn *txn,
+			       const struct unpin_row *unpin);
+
 /* Returns only the reasons that follow from the store. Any thread may call it. */
 unsigned keep_stored_reasons(const struct tracker *tracker, const struct store_txn *txn,
 			     const struct cid *cid);
@@ -109,7 +116,3 @@ struct keep_place {
  * decoded. Returns 0, -ENOENT at the end, or an error of the store. */
 int keep_next(const struct store_txn *txn, enum keep_list list, struct keep_place *place,
 	      struct cid *ret);
-
-/* Returns whether an unfinished pin may name the CID of @unpin in pin_update. */
-bool keep_awaits_update(struct tracker *tracker, const struct store_txn *txn,
-			const struct unpin_row *unpin);

@@ -148,7 +148,7 @@ struct op {
 	 * unpin. This happens if a direct pin replaces a recursive one, or if the CID is pinned
 	 * again while the unpin runs. */
 	bool requeues_pin;
-	/* For OP_UNPIN: the CID has a record (store/records.h), so Kubo is not called. */
+	/* For OP_UNPIN: the CID is kept for the history (keep.h), so Kubo is not called. */
 	bool is_postponed;
 
 	/* The current state, which only op_move changes. */

@@ -7,11 +7,9 @@
 
 #include "cluster/tracker/tracker_internal.h"
 #include "ipfs/sync_failure.h"
-#include "store/records.h"
 #include "types/hash.h"
 #include "types/version_info.h"
 #include "util/clock.h"
-#include "util/order.h"
 
 #define LOG_AREA "tracker"
 #include "util/log.h"
@@ -322,48 +320,33 @@ static void start_checks(struct tracker *tracker, const struct store_txn *txn)
 
 /* ---- unpins ---- */
 
-/* Returns whether the pinset allows the unpin: the copy of a remote pin must be released first. */
-static bool may_unpin(struct tracker *tracker, const struct store_txn *txn, enum want want,
-		      const struct cid *cid)
+/* With any other reason to keep its CID, an entry of the unpin queue waits. */
+#define ENDS_ENTRY (KEEP_ALLOCATED | KEEP_FOR_HISTORY | KEEP_EXCEPT_FOR_DIRECT_PIN)
+
+/* Unpins the CID of @row, or only removes the entry, as the @reasons to keep the CID demand. */
+static void start_unpin(struct tracker *tracker, const struct store_txn *txn,
+			const struct unpin_row *row, unsigned reasons)
 {
 	struct status_row status;
-	struct pin_row row;
-
-	if (want != WANT_REMOTE)
-		return true;
-	if (pinset_find(txn, cid, &row) < 0 || status_get(txn, row.serial, &status) < 0)
-		return false;
-	if (pin_state_of(&status) == PIN_STATE_RELEASED)
-		return true;
-	/* The pin became remote before this unpin was known, so its state is decided again. */
-	if (status.status == STATUS_REMOTE)
-		tracker_recover(tracker, cid);
-	return false;
-}
-
-static void start_unpin(struct tracker *tracker, const struct store_txn *txn,
-			const struct unpin_row *row)
-{
-	enum want want = WANT_NOTHING; /* what the pinset requires of the CID now */
 	struct pin_row pin;
+	const bool has_pin = pinset_find(txn, &row->cid, &pin) == 0;
 	struct op *op;
 
-	if (pinset_find(txn, &row->cid, &pin) == 0)
-		want = pin_state_want(tracker, &pin, &tracker->pin);
-	if (!may_unpin(tracker, txn, want, &row->cid) ||
-	    (want == WANT_NOTHING && row->due_ns != UNPIN_RELEASED_NS &&
-	     keep_awaits_update(tracker, txn, row)))
+	/* The pin became remote before this unpin was known, so its state is decided again. */
+	if ((reasons & (KEEP_HANDOVER | KEEP_POSSIBLE_COPY)) && has_pin &&
+	    status_get(txn, pin.serial, &status) == 0 && status.status == STATUS_REMOTE)
+		tracker_recover(tracker, &row->cid);
+	if (reasons & ~ENDS_ENTRY)
 		return;
 	op = op_new(tracker, OP_UNPIN, row->sequence, row->cid.bytes, row->cid.len);
 	if (!op)
 		return;
-	op->want = want;
-	op->is_postponed = want != WANT_RECURSIVE && records_of_cid(txn, &row->cid).may_exist;
-	if (op->want == WANT_RECURSIVE || op->is_postponed) {
+	op->want = has_pin ? pin_state_want(tracker, &pin, &tracker->pin) : WANT_NOTHING;
+	if (reasons & ~KEEP_EXCEPT_FOR_DIRECT_PIN) {
+		op->is_postponed = !(reasons & KEEP_ALLOCATED);
 		op_finish(op, STATUS_UNPINNED, NULL);
 		return;
 	}
-	/* The CID was pinned again, as a direct pin: Kubo refuses it beside the recursive one. */
 	op->requeues_pin = op->want == WANT_DIRECT;
 	ops_drop_base(tracker, &op->cid);
 	recheck_cancel(tracker, &op->cid);
@@ -371,77 +354,22 @@ static void start_unpin(struct tracker *tracker, const struct store_txn *txn,
 	attempt_start(op);
 }
 
-/* Returns whether the upload @row was left by an earlier process, and can end. That process may
- * have proposed a pin for it, which raft can commit at any later time, and Kubo has the only copy.
- * So the upload stays for as long as this peer is behind: at first by awaits_members, and then
- * without delaying other unpins. */
-static bool is_abandoned(const struct tracker *tracker, const struct unpin_row *row)
-{
-	const struct tracker_events *events = &tracker->opt.events;
-
-	return row->sequence < tracker->keep.first_sequence &&
-	       (clock_mono_ms() < tracker->keep.started_ms + TRACKER_BEHIND_MS ||
-		!events->is_behind || !events->is_behind(events->arg, false));
-}
-
 /* A due time that is farther away than any delay comes from a clock that was ahead. */
 static bool is_due(const struct tracker *tracker, const struct unpin_row *row, int64_t now_ns)
 {
 	int64_t delay_s = pin_state_retry_delay_s(tracker, row->attempts);
 
-	if (row->due_ns == UNPIN_UPLOAD_NS)
-		return is_abandoned(tracker, row);
 	if (delay_s < TRACKER_RETRY_MIN_S)
 		delay_s = TRACKER_RETRY_MIN_S;
-	return row->due_ns <= now_ns || row->due_ns > now_ns + delay_s * NS_PER_S;
-}
-
-/* Returns whether other members can have pinned the CID again, as far as this peer knows. */
-static bool awaits_members(const struct tracker *tracker, const struct unpin_row *row,
-			   int64_t now_ns)
-{
-	const struct tracker_events *events = &tracker->opt.events;
-	bool is_old = row->sequence < tracker->keep.first_sequence;
-	int64_t waited_ms = is_old ? clock_mono_ms() - tracker->keep.started_ms
-				   : (now_ns - row->since_ns) / NS_PER_MS;
-
-	return waited_ms < TRACKER_BEHIND_MS && events->is_behind &&
-	       events->is_behind(events->arg, is_old);
-}
-
-/* Asserts that keep_reasons gives the decision of start_unpins about @row. The query also knows the
- * last versions, which that decision overlooks. */
-static void assert_agreement(struct tracker *tracker, const struct store_txn *txn,
-			     const struct unpin_row *row, bool is_due)
-{
-	const struct tracker_events *events = &tracker->opt.events;
-	const unsigned all = keep_reasons(tracker, txn, &row->cid);
-	const unsigned reasons = all & ~(KEEP_LAST_VERSION | KEEP_EXCEPT_FOR_DIRECT_PIN);
-	enum want want = WANT_NOTHING;
-	struct pin_row pin;
-	bool waits;
-
-	if (!is_due && !unpin_is_temporary(row))
-		return;
-	assert(!!(reasons & KEEP_BEHIND) ==
-	       (is_due && awaits_members(tracker, row, clock_now_ns())));
-	if (pinset_find(txn, &row->cid, &pin) == 0)
-		want = pin_state_want(tracker, &pin, &tracker->pin);
-	waits = !is_due || reasons & KEEP_BEHIND ||
-		(events->is_uploading && events->is_uploading(events->arg, &row->cid)) ||
-		!may_unpin(tracker, txn, want, &row->cid) ||
-		(want == WANT_NOTHING && !unpin_is_urgent(row) &&
-		 keep_awaits_update(tracker, txn, row));
-	assert(waits == !!(reasons & ~(KEEP_ALLOCATED | KEEP_RECORD)));
-	assert((want == WANT_RECURSIVE) == !!(reasons & KEEP_ALLOCATED));
-	assert(all != KEEP_LAST_VERSION);
+	return unpin_is_temporary(row) || row->due_ns <= now_ns ||
+	       row->due_ns > now_ns + delay_s * NS_PER_S;
 }
 
 static void start_unpins(struct tracker *tracker, const struct store_txn *txn)
 {
-	const struct tracker_events *events = &tracker->opt.events;
-	int64_t now = clock_now_ns();
+	const int64_t now = clock_now_ns();
 	struct unpin_row row;
+	unsigned reasons;
 	bool due;
 
 	for (unsigned n = 0; can_start(tracker, LANE_LOCAL); n++) {
@@ -452,19 +380,18 @@ static void start_unpins(struct tracker *tracker, const struct store_txn *txn)
 		if (unpin_next(txn, tracker->queue.unpin_after, &row) < 0)
 			return;
 		due = is_due(tracker, &row, now);
-		assert_agreement(tracker, txn, &row, due);
-		if (!due && row.attempts == 0 && row.due_ns != UNPIN_UPLOAD_NS) {
+		if (!due && row.attempts == 0) {
 			/* This pin was just removed, as were the pins of later entries. */
 			runtime_schedule_in(tracker, (row.due_ns - now) / NS_PER_MS + 1);
 			return;
 		}
-		if (due && awaits_members(tracker, &row, now))
-			return; /* later entries wait, too; the next tick tries again */
+		reasons = due ? keep_reasons_of_unpin(tracker, txn, &row) : 0;
+		if (reasons & KEEP_BEHIND)
+			return; /* Later entries wait too, and the next tick tries again. */
 		tracker->queue.unpin_after = row.sequence;
-		if (due && !ops_find(tracker, true, row.sequence) &&
-		    !has_running_call(tracker, &row.cid) &&
-		    !(events->is_uploading && events->is_uploading(events->arg, &row.cid)))
-			start_unpin(tracker, txn, &row);
+		if (due && !(reasons & KEEP_TEMPORARY) && !ops_find(tracker, true, row.sequence) &&
+		    !has_running_call(tracker, &row.cid))
+			start_unpin(tracker, txn, &row, reasons);
 	}
 }
 

@@ -18,15 +18,10 @@
  *     tracker requests it.
  *   - The earlier versions of folders that have yet to be fetched or checked (backlog.h).
  *
- * The tracker unpins only the CIDs in the store's list of unpins. It unpins a CID 0.5 s after the
- * CID was removed from the pinset, unless the CID is in the pinset again by then. The unpin waits
- * longer in two cases:
- *   1. This peer has not received all changes of other members, and a missing change may pin the
- *      CID again. This wait lasts up to 10 minutes.
- *   2. A queued or failed pin is an update of the CID: it names the CID in its option pin_update.
- *      Kubo can probably reuse most of the CID's blocks for that pin. There is no such wait if the
- *      CID is an old version of a folder in files/, and a user has asked to delete that version.
- *      The due time of such an unpin is UNPIN_RELEASED_NS.
+ * The tracker unpins only the CIDs in the store's list of unpins, normally 0.5 s after their
+ * removal from the pinset. If there is a reason to keep the CID (keep.h), the entry waits. But it
+ * is removed if the end of that reason adds a new entry, as for a CID that is allocated here or has
+ * a record.
  */
 #pragma once
 

@@ -1,6 +1,5 @@
 #include "cluster/tracker/recheck.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,7 +7,6 @@
 
 #include "cluster/tracker/tracker_internal.h"
 #include "ipfs/kubo_damage.h"
-#include "store/records.h"
 #include "types/hash.h"
 #include "util/clock.h"
 
@@ -39,23 +37,20 @@ struct outcome {
 };
 
 /* A copy that has stopped counting meanwhile is left to the attempt that checks it. A version that
- * only a note or a record keeps gets no attempts. */
+ * is kept only for the history gets no attempts. */
 static int write_whole(struct store_txn *txn, const struct outcome *outcome)
 {
 	struct check_record record;
 	struct status_row status;
-	struct note note;
 	struct pin_row row;
 	const bool is_tracked = pinset_find(txn, &outcome->cid, &row) == 0 &&
 				status_get(txn, row.serial, &status) == 0 &&
 				status_was_pinned(&status);
 	const int64_t checked_ns = verified_time_to_store(txn, outcome->checked);
 
-	assert(!(is_tracked || records_of_cid(txn, &outcome->cid).may_exist) ||
-	       keep_stored_reasons(outcome->tracker, txn, &outcome->cid) != 0);
 	checks_get(txn, &outcome->cid, &record);
-	if (!is_tracked && !records_of_cid(txn, &outcome->cid).may_exist &&
-	    notes_find_last_version(txn, &outcome->cid, &note) < 0)
+	if (!is_tracked &&
+	    !(keep_stored_reasons(outcome->tracker, txn, &outcome->cid) & KEEP_FOR_HISTORY))
 		return 0;
 	if (record.is_doubted && (is_tracked || record.damaged_ns > checked_ns))
 		return 0;

@@ -204,13 +204,14 @@ static int requeue_pin(struct store_txn *txn, struct op *op, struct pin *pin)
 	return r == -ENOENT ? 0 : r;
 }
 
-/* If the last record has ended meanwhile, the entry stays in the list, and is taken again. */
+/* If the reasons have ended meanwhile, the entry stays in the list, and is taken again. */
 static int save_postponed(struct store_txn *txn, struct op *op)
 {
-	const int r = records_postpone_unpin(txn, &op->cid);
+	const unsigned reasons = keep_stored_reasons(op->tracker, txn, &op->cid);
+	const int r = reasons & KEEP_RECORD ? records_postpone_unpin(txn, &op->cid) : 0;
 
-	if (r < 0)
-		return r == -ENOENT ? 0 : r;
+	if (r < 0 || !(reasons & KEEP_FOR_HISTORY))
+		return r;
 	op->is_stored = true;
 	return unpin_del(txn, op->serial);
 }

@@ -245,7 +245,6 @@ static int find_old_kept(struct store_txn *txn, struct round *round, uint64_t se
 static int next_unpin(struct store_txn *txn, struct round *round)
 {
 	struct unpin_row row;
-	struct pin_row pin;
 	bool refused = tracker_unpin_refusal(round->tracker);
 	int r = round->retries || refused ? unpin_next(txn, round->place.serial, &row) : -ENOENT;
 
@@ -259,8 +258,7 @@ static int next_unpin(struct store_txn *txn, struct round *round)
 		return round->only_reads ? NEEDS_WRITE : unpin_put(txn, &row);
 	}
 	/* With unpin_disable no other code processes the list of unpins. */
-	if (pinset_find(txn, &row.cid, &pin) < 0 ||
-	    pin_state_want(round->tracker, &pin, &round->pin) != WANT_RECURSIVE)
+	if (!(keep_stored_reasons(round->tracker, txn, &row.cid) & KEEP_ALLOCATED))
 		return 0;
 	return round->only_reads ? NEEDS_WRITE : unpin_del(txn, row.sequence);
 }

@@ -202,6 +202,7 @@ static void save_state(struct tracker *tracker)
 		return;
 	saved->tracker = tracker;
 	saved->state = tracker->scrub.state;
+	saved->state.after = tracker->scrub.place.serial;
 	saved->state.bytes += tracker->scrub.pin_bytes;
 	saved->backdates = tracker->scrub.is_backdating;
 	saved->from = tracker->scrub.backdated;
@@ -286,23 +287,24 @@ static bool has_earlier_check(const struct tracker *tracker, uint64_t serial)
 }
 
 static enum search consider_pin(struct tracker *tracker, const struct store_txn *txn,
-				const struct pin_row *row)
+				uint64_t serial)
 {
 	struct scrub *scrub = &tracker->scrub;
 	struct pin *pin = &tracker->pin;
 	struct check_record record;
 	struct status_row status;
+	struct pin_row row;
 	struct cid cid;
 
-	if (has_earlier_check(tracker, row->serial))
+	if (has_earlier_check(tracker, serial))
 		return SEARCH_WAITS;
-	if (status_get(txn, row->serial, &status) < 0 || !status_was_pinned(&status) ||
-	    pinset_decode(row, pin, NULL) < 0)
+	if (pin_state_read(txn, serial, &row, &status) < 0 || !status_was_pinned(&status) ||
+	    pinset_decode(&row, pin, NULL) < 0)
 		return SEARCH_GOES_ON;
 	checks_get(txn, &pin->cid, &record);
 	if (is_done(tracker, &record) || (record.is_doubted && status.status != STATUS_PINNED) ||
 	    (scrub->state.stage == SCRUB_UNHASHED && record.checked_ns != 0) ||
-	    (row->serial >= scrub->first_new && !verified_is_version(pin)))
+	    (serial >= scrub->first_new && !verified_is_version(pin)))
 		return SEARCH_GOES_ON;
 	if (status.status == STATUS_PIN_QUEUED && status.attempts == 0)
 		return SEARCH_WAITS;
@@ -316,106 +318,80 @@ static enum search consider_pin(struct tracker *tracker, const struct store_txn 
 		recheck_prepare(tracker, txn, &scrub->recheck, pin, scrub->state.began_ns);
 	}
 	scrub->is_substitute = !cid_equal(&cid, &pin->cid);
-	scrub->serial = row->serial - scrub->is_substitute;
+	if (scrub->is_substitute)
+		scrub->passed = scrub->place; /* The pin itself is considered again. */
 	return SEARCH_FOUND;
 }
 
-static enum search search_pins(struct tracker *tracker, const struct store_txn *txn)
+/* Sets tracker->pin to the pin of the record at scrub.passed. The record before it is the likeliest
+ * base. */
+static int describe_record(struct tracker *tracker, const struct store_txn *txn)
 {
-	struct scrub_record *state = &tracker->scrub.state;
-	enum search result = SEARCH_GOES_ON;
-	uint64_t after = state->after;
-	struct pinset_iter iter;
-	struct pin_row row;
+	const struct scrub *scrub = &tracker->scrub;
+	struct version_record record;
+	int r = records_get(txn, &scrub->passed.record, &record);
 
-	if (pinset_iter_serials(txn, after, &iter) < 0)
-		return SEARCH_WAITS;
-	for (int i = 0; result == SEARCH_GOES_ON && i < ROWS_AT_ONCE; i++) {
-		const int r = pinset_next(&iter, &row);
-
-		if (r < 0)
-			result = r == -ENOENT ? SEARCH_ENDED : SEARCH_WAITS;
-		else
-			result = consider_pin(tracker, txn, &row);
-		if (result == SEARCH_GOES_ON)
-			after = row.serial;
-	}
-	pinset_iter_end(&iter);
-	pthread_mutex_lock(&tracker->lock);
-	state->after = after;
-	pthread_mutex_unlock(&tracker->lock);
-	return result;
+	if (r == 0)
+		r = record_decode(&record, &tracker->pin);
+	if (r == 0 && record_keys_share_name(&scrub->place.record, &record.key) &&
+	    records_get(txn, &scrub->place.record, &record) == 0)
+		record_cid(&record, &tracker->pin.pin_update);
+	return r;
 }
 
-static enum search search_kept(struct tracker *tracker, const struct store_txn *txn)
+/* Considers a version that may be kept only for the history. */
+static enum search consider_version(struct tracker *tracker, const struct store_txn *txn,
+				    enum keep_list list, const struct cid *cid)
 {
 	struct scrub *scrub = &tracker->scrub;
+	struct pin *pin = &tracker->pin;
 	struct check_record record;
-	struct note note;
-	struct pin pin;
-	int r;
 
-	scrub->passed = scrub->note;
-	r = notes_next(txn, NOTE_KEPT, NULL, &scrub->passed, &note);
-	if (r < 0)
-		return SEARCH_ENDED;
-	checks_get(txn, &note.cid, &record);
-	if (is_done(tracker, &record)) {
-		scrub->note = scrub->passed;
+	checks_get(txn, cid, &record);
+	if (is_done(tracker, &record) || (keep_stored_reasons(tracker, txn, cid) & KEEP_FOR_PINSET))
 		return SEARCH_GOES_ON;
+	/* A user may have cleaned up Kubo after a reset, which leaves records, but no unpins. */
+	if (list == KEEP_LIST_RECORDS && !records_of_cid(txn, cid).is_postponed)
+		return SEARCH_GOES_ON;
+	if (list != KEEP_LIST_RECORDS || describe_record(tracker, txn) < 0) {
+		pin_reset(pin);
+		cid_copy(&pin->cid, cid);
+		pin->max_depth = PIN_DEPTH_RECURSIVE;
 	}
-	pin_init(&pin);
-	cid_copy(&pin.cid, &note.cid);
-	pin.max_depth = PIN_DEPTH_RECURSIVE;
-	recheck_prepare(tracker, txn, &scrub->recheck, &pin, scrub->state.began_ns);
-	pin_deinit(&pin);
+	recheck_prepare(tracker, txn, &scrub->recheck, pin, scrub->state.began_ns);
 	return SEARCH_FOUND;
 }
 
-/* Prepares the check of @record. @previous is the record before it, which is the likeliest base. */
-static enum search prepare_record(struct tracker *tracker, const struct store_txn *txn,
-				  const struct version_record *record,
-				  const struct version_record *previous)
+static enum keep_list list_of_stage(uint32_t stage)
 {
-	struct scrub *scrub = &tracker->scrub;
-
-	if (record_decode(record, &tracker->pin) < 0)
-		return SEARCH_GOES_ON;
-	if (record_keys_share_name(&previous->key, &record->key))
-		record_cid(previous, &tracker->pin.pin_update);
-	scrub->passed_record = record->key;
-	recheck_prepare(tracker, txn, &scrub->recheck, &tracker->pin, scrub->state.began_ns);
-	return SEARCH_FOUND;
-}
-
-static enum search search_records(struct tracker *tracker, const struct store_txn *txn)
-{
-	struct scrub *scrub = &tracker->scrub;
-	struct check_record check;
-	struct version_record record, previous = { .state = RECORD_OPEN };
-	struct cid cid;
-
-	records_get(txn, &scrub->record, &previous);
-	for (int i = 0; i < ROWS_AT_ONCE; i++) {
-		if (records_next(txn, NULL, &scrub->record, &record) < 0)
-			return SEARCH_ENDED;
-		record_cid(&record, &cid);
-		checks_get(txn, &cid, &check);
-		if (records_of_cid(txn, &cid).is_postponed && !is_done(tracker, &check) &&
-		    prepare_record(tracker, txn, &record, &previous) == SEARCH_FOUND)
-			return SEARCH_FOUND;
-		scrub->record = record.key;
-		previous = record;
-	}
-	return SEARCH_GOES_ON;
+	if (stage < SCRUB_KEPT)
+		return KEEP_LIST_PINS;
+	return stage == SCRUB_KEPT ? KEEP_LIST_LAST_VERSIONS : KEEP_LIST_RECORDS;
 }
 
 static enum search search(struct tracker *tracker, const struct store_txn *txn)
 {
-	if (tracker->scrub.state.stage < SCRUB_KEPT)
-		return search_pins(tracker, txn);
-	return tracker->scrub.state.stage == SCRUB_KEPT ? search_kept(tracker, txn)
-							: search_records(tracker, txn);
+	struct scrub *scrub = &tracker->scrub;
+	const enum keep_list list = list_of_stage(scrub->state.stage);
+	enum search result = SEARCH_GOES_ON;
+	struct cid cid;
+
+	for (int i = 0; i < ROWS_AT_ONCE; i++) {
+		int r;
+
+		scrub->passed = scrub->place;
+		r = keep_next(txn, list, &scrub->passed, &cid);
+		if (r < 0)
+			return r == -ENOENT ? SEARCH_ENDED : SEARCH_WAITS;
+		if (list == KEEP_LIST_PINS)
+			result = consider_pin(tracker, txn, scrub->passed.serial);
+		else if (cid_defined(&cid))
+			result = consider_version(tracker, txn, list, &cid);
+		if (result != SEARCH_GOES_ON)
+			break;
+		scrub->place = scrub->passed;
+	}
+	return result;
 }
 
 /* ---- working ---- */
@@ -448,7 +424,7 @@ static void end_stage(struct tracker *tracker)
 	struct scrub_record *state = &tracker->scrub.state;
 
 	pthread_mutex_lock(&tracker->lock);
-	state->after = 0;
+	tracker->scrub.place = (struct keep_place){ .serial = 0 };
 	if (state->stage == SCRUB_UNHASHED) /* The next stage tries these copies again. */
 		state->n_unchecked = 0;
 	if (state->stage++ >= SCRUB_RECORDED) {
@@ -595,14 +571,10 @@ static void on_checked(struct recheck *recheck, enum recheck_result result)
 		state->n_pins += !is_unchecked;
 		state->n_damaged += result == RECHECK_DAMAGED;
 		state->n_unhashed += recheck->check.n_unhashed;
-		state->after = scrub->serial;
+		scrub->place = scrub->passed;
 		memset(state->cid_hash, 0, sizeof(state->cid_hash));
 	}
 	pthread_mutex_unlock(&tracker->lock);
-	if (counts && state->stage == SCRUB_KEPT)
-		scrub->note = scrub->passed;
-	if (counts && state->stage > SCRUB_KEPT)
-		scrub->record = scrub->passed_record;
 	scrub->is_substitute = false;
 	scrub->active_ms = clock_mono_ms();
 	if (!counts && !scrub->is_restarted)
@@ -627,8 +599,7 @@ static void begin(struct tracker *tracker, bool is_fast)
 	scrub->given_up_code = 0;
 	scrub->is_backdating = true;
 	scrub->backdated = (struct check_place){ { 0 } };
-	scrub->note = (struct note_place){ .key = { 0 } };
-	scrub->record = (struct record_key){ { 0 } };
+	scrub->place = (struct keep_place){ .serial = 0 };
 	pthread_mutex_lock(&tracker->lock);
 	scrub->state = (struct scrub_record){ .began_ns = clock_now_ns(),
 					      .ended_ns = last.ended_ns,
@@ -709,6 +680,7 @@ void scrub_init(struct tracker *tracker)
 	if (store_read(tracker->opt.store, &txn) < 0)
 		return;
 	checks_get_scrub(txn, &scrub->state);
+	scrub->place.serial = scrub->state.after;
 	scrub->is_backdating = is_running(&scrub->state) && scrub->state.n_pins == 0;
 	scrub->first_new = store_info(txn)->next_serial;
 	store_read_end(txn);

@@ -20,9 +20,8 @@
  */
 #pragma once
 
+#include "cluster/tracker/keep.h"
 #include "cluster/tracker/recheck.h"
-#include "store/notes.h"
-#include "store/records.h"
 #include "types/problem.h"
 
 /* The values of scrub_record.stage. */
@@ -42,11 +41,9 @@ struct scrub {
 	struct check_place backdated;
 
 	struct recheck recheck;
-	uint64_t serial;    /* The stage has passed this pin once the running check has ended. */
-	uint64_t first_new; /* Ordinary pins from this serial on wait for the next scrub. */
-	struct note_place note;                  /* The cursor of SCRUB_KEPT. */
-	struct note_place passed;                /* Like @serial, for @note. */
-	struct record_key record, passed_record; /* The same two for SCRUB_RECORDED. */
+	uint64_t first_new;       /* Ordinary pins from this serial on wait for the next scrub. */
+	struct keep_place place;  /* The cursor of the present stage. */
+	struct keep_place passed; /* The cursor moves here once the running check has ended. */
 
 	/* The checks in a row that have failed without a result, while kubo_monitor.n_changes had
 	 * the value @kubo_changes. */

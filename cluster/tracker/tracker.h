@@ -62,7 +62,7 @@
  *   9. A copy that is in doubt, or a version that was never checked, becomes `pinned` only by a
  *      check (verified.h).
  *  10. No operation that has yet to pin its CID has a base that is being unpinned.
- *  11. No unpin of a CID that has a record (store/records.h) begins in Kubo.
+ *  11. No unpin of a kept CID begins in Kubo, apart from the exceptions in keep.h.
  */
 #pragma once
 

@@ -6,7 +6,6 @@
 
 #include "cluster/tracker/tracker_internal.h"
 #include "store/history.h"
-#include "store/records.h"
 #include "util/clock.h"
 
 #define LOG_AREA "tracker"
@@ -28,12 +27,13 @@ bool verified_since(const struct check_record *record, int64_t since_ns)
 							 record->checked_ns <= clock_now_ns()));
 }
 
-/* Returns whether a copy without a record counts. @is_held says that Kubo has probably pinned it.
+/* Returns whether a copy without a record counts. @was_pinned says that Kubo has probably pinned
+ * it.
  */
 static bool counts_unrecorded(const struct tracker *tracker, uint64_t serial, bool is_version,
-			      bool is_held)
+			      bool was_pinned)
 {
-	return is_held &&
+	return was_pinned &&
 	       (!is_version || serial < checks_limits(tracker->opt.store)->unrecorded_below);
 }
 
@@ -186,8 +186,7 @@ static int suspend_copy(struct store_txn *txn, struct tracker *tracker, const st
 		r = status_get(txn, serial, &status);
 	if (r < 0 && r != -ENOENT)
 		return r;
-	if (r == 0 && status.status == STATUS_REMOTE && !status.held &&
-	    !records_of_cid(txn, cid).may_exist)
+	if (!(keep_stored_reasons(tracker, txn, cid) & KEEP_AS_COPY))
 		return 0;
 	checks_get(txn, cid, &record);
 	record.is_doubted = true;
@@ -214,21 +213,20 @@ int verified_record_damage(struct store_txn *txn, struct tracker *tracker, const
 			   const char *error, struct buf *changed)
 {
 	struct history history = { .n = 0 };
-	bool is_kept;
+	bool is_last_version;
 	struct note note;
 	struct pin pin;
 	int r;
 
 	pin_init(&pin);
 	r = pinset_read(txn, cid, &pin, NULL);
-	is_kept = r == -ENOENT && notes_find_last_version(txn, cid, &note) == 0;
-	if (is_kept)
+	is_last_version = r == -ENOENT && notes_find_last_version(txn, cid, &note) == 0;
+	if (is_last_version)
 		history_read(txn, note.folder, &history);
 	else if (r == 0 && pin.name.n > 0)
 		history_read_name(txn, pin.name.p, pin.name.n, &history);
-	if (r == 0 || is_kept || records_of_cid(txn, cid).may_exist)
-		r = suspend_copy(txn, tracker, cid, error, changed);
-	if (!is_kept && !has_versions(&history))
+	r = suspend_copy(txn, tracker, cid, error, changed);
+	if (!is_last_version && !has_versions(&history))
 		history.n = 0;
 	for (size_t i = 0; r == 0 && i < history.n; i++) {
 		struct cid other;

@@ -194,7 +194,7 @@ static void next_guard(struct add_pins *pins)
 
 	if (pins->front->stopping)
 		n = pins->next; /* the others remain in the list of unpins */
-	if (pins->next < n &&
+	if (pins->next < n && uploads_may_unpin(pins->cluster, &guards[pins->next]) &&
 	    kubo_pin_rm(pins->kubo, &guards[pins->next], on_unpinned, pins, NULL) == 0)
 		return;
 	if (pins->next < n)

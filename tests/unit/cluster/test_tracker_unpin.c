@@ -85,7 +85,7 @@ static bool is_replaced(struct fix *f)
 	row.sequence = store_info(t)->next_serial - 1;
 	while (ret && (steps == 0 || f->t->keep.updates.before <= row.sequence)) {
 		fix_mono_ms += 1000;
-		ret = keep_awaits_update(f->t, t, &row);
+		ret = keep_reasons_of_unpin(f->t, t, &row) & KEEP_UPDATE_SOURCE;
 		assert_true(++steps < 9);
 	}
 	store_read_end(t);
