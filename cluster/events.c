@@ -19,6 +19,7 @@
 #include "cluster/pins/uploads.h"
 #include "cluster/rpc/spot_check.h"
 #include "cluster/safety/complete.h"
+#include "cluster/safety/dismissals.h"
 #include "cluster/safety/removal_limit.h"
 #include "ipfs/kubo.h"
 #include "util/clock.h"
@@ -151,6 +152,14 @@ static bool is_behind(void *arg, bool started)
 	return cluster_is_behind(arg, started) || uploads_are_awaited(arg);
 }
 
+static bool is_dismissed(void *arg, enum problem_kind kind, int64_t time_ms)
+{
+	struct dismissals dismissals;
+
+	dismissals_read(arg, &dismissals);
+	return dismissals_cover(&dismissals, kind, time_ms);
+}
+
 static bool is_private(void *arg)
 {
 	return privacy_has_key(arg);
@@ -164,6 +173,7 @@ struct tracker_events events_of_tracker(struct cluster *cluster)
 					.worked = on_worked,
 					.is_uploading = on_unpin,
 					.is_behind = is_behind,
+					.is_dismissed = is_dismissed,
 					.is_private = is_private,
 					.arg = cluster };
 }

@@ -18,6 +18,8 @@
 #define FLAG_DOUBTED 1
 #define FLAG_TRANSIENT 2
 #define FLAG_PROVISIONAL 4
+#define FLAG_LOST_PIN 8
+#define FLAG_GONE 16
 
 struct check_row {
 	int64_t checked_ns, damaged_ns;
@@ -48,6 +50,8 @@ int checks_get(const struct store_txn *txn, const struct cid *cid, struct check_
 				      .damaged_ns = row.damaged_ns,
 				      .is_doubted = row.flags & FLAG_DOUBTED,
 				      .is_provisional = row.flags & FLAG_PROVISIONAL,
+				      .has_lost_pin = row.flags & FLAG_LOST_PIN,
+				      .is_gone = row.flags & FLAG_GONE,
 				      .is_transient = row.flags & FLAG_TRANSIENT };
 	return 0;
 }
@@ -58,6 +62,8 @@ int checks_put(struct store_txn *txn, const struct cid *cid, const struct check_
 				       .damaged_ns = record->damaged_ns,
 				       .flags = (record->is_doubted ? FLAG_DOUBTED : 0) |
 						(record->is_provisional ? FLAG_PROVISIONAL : 0) |
+						(record->has_lost_pin ? FLAG_LOST_PIN : 0) |
+						(record->is_gone ? FLAG_GONE : 0) |
 						(record->is_transient ? FLAG_TRANSIENT : 0) };
 	uint8_t bytes[KEY_BYTES];
 	MDB_val key = key_of(cid, bytes), val = val_of(&row, sizeof(row));

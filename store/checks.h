@@ -27,6 +27,8 @@ struct check_record {
 	bool is_provisional;
 	/* This peer has had the copy only to pass it on, and never as a holder. */
 	bool is_transient;
+	/* Since the last check, Kubo has lost only its pin of the copy, or the blocks too. */
+	bool has_lost_pin, is_gone;
 };
 
 /* Reads the record of @cid. Returns 0, or -errno with a zeroed record: -ENOENT if there is none. */

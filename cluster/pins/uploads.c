@@ -25,7 +25,7 @@
 #define LOG_AREA "cluster"
 #include "util/log.h"
 
-/* A change that has timed out is decided once this peer has been up to date for this time, which is
+/* A change that has timed out is decided once this peer has had a leader for this time, which is
  * longer than it takes to notice the loss of a leader. */
 #define DECIDED_MS 60000
 
@@ -249,7 +249,8 @@ static void uploads_start(struct mbox_msg *msg)
 static void end_decided(struct cluster *cluster)
 {
 	list_each_entry_safe (struct upload_batch, batch, &cluster->uploads->undecided, link) {
-		if (cluster_is_behind(cluster, false)) {
+		if (cluster_blocked(cluster, &(struct err){ 0 }) < 0 ||
+		    cluster_is_behind(cluster, false)) {
 			batch->open_ms = clock_mono_ms();
 		} else if (clock_mono_ms() >= batch->open_ms + DECIDED_MS) {
 			list_del(&batch->link);

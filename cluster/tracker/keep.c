@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster/tracker/tracker_internal.h"
+#include "store/lost.h"
 #include "types/hash.h"
 #include "types/version_info.h"
 #include "util/clock.h"
@@ -55,8 +56,10 @@ static unsigned reason_of_pinset(const struct tracker *tracker, const struct sto
 	enum want want;
 	const int r = pinset_find(txn, cid, &row);
 
+	if (r == -ENOENT && pinset_confirm_absence(txn, cid) == 0 && !lost_has(txn, cid))
+		return 0;
 	if (r < 0)
-		return r == -ENOENT ? 0 : KEEP_UNREADABLE;
+		return KEEP_UNREADABLE;
 	pin_init(&pin);
 	want = pin_state_want(tracker, &row, &pin);
 	pin_deinit(&pin);

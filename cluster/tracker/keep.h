@@ -95,7 +95,7 @@ bool keep_forbids_unpin(struct tracker *tracker, const struct cid *cid, unsigned
 
 /* ---- passing over all that is kept; any thread ---- */
 
-/* Each CID that is kept is in at least one of these lists. */
+/* Each CID that is kept is in at least one of these lists, unless its row is damaged. */
 enum keep_list {
 	KEEP_LIST_PINS,
 	KEEP_LIST_LAST_VERSIONS,

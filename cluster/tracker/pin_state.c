@@ -327,6 +327,22 @@ int pin_state_mark_unchecked(struct store_txn *txn, uint64_t serial)
 	return put_rank(txn, serial, &row, RANK_UNCHECKED);
 }
 
+int pin_state_mark_lost(struct store_txn *txn, uint64_t serial)
+{
+	const struct status_row missing = { .status = STATUS_UNEXPECTEDLY_UNPINNED,
+					    .since_ns = clock_now_ns(),
+					    .retry_s = clock_now_s(),
+					    .error = TRACKER_MISSING,
+					    .error_len = strlen(TRACKER_MISSING) };
+	struct status_row old;
+	int r = status_get(txn, serial, &old);
+
+	if (r < 0 || old.status != STATUS_PINNED)
+		return pin_state_mark_unchecked(txn, serial);
+	r = pin_state_move(txn, serial, PIN_STATE_PINNED, &missing);
+	return r < 0 ? r : 1;
+}
+
 int pin_state_record_check(struct store_txn *txn, uint64_t serial, const struct status_row *old,
 			   enum status result, const char *error)
 {

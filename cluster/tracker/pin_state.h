@@ -106,6 +106,10 @@ int pin_state_requeue(struct store_txn *txn, struct tracker *tracker, uint64_t s
  * attempt ends; any other pin is queued. */
 int pin_state_retry(struct store_txn *txn, const struct tracker *tracker, uint64_t serial);
 
+/* Records that Kubo lacks the pin @serial: a pinned pin becomes missing, and a kept copy unchecked.
+ * Returns 1 if users see another status now, 0 if not, or an error of the store. */
+int pin_state_mark_lost(struct store_txn *txn, uint64_t serial);
+
 /* ---- kept copies ---- */
 
 /* Returns whether @row is the status of a kept copy, checked or not. */

@@ -57,7 +57,7 @@ static bool has_running_call(struct tracker *tracker, const struct cid *cid)
 	list_each_entry (struct op, op, &tracker->ops.running, link)
 		if (cid_equal(&op->cid, cid))
 			return true;
-	return false;
+	return rescue_has(tracker, cid);
 }
 
 /* ---- pins ---- */
@@ -277,7 +277,8 @@ void queue_check_kept(struct tracker *tracker, const struct store_txn *txn,
 	op->want = want;
 	op->is_direct_copy = tracker->pin.max_depth == PIN_DEPTH_DIRECT;
 	op->lane = op->attempts > 0 ? LANE_LATER : LANE_LOCAL;
-	if (op->proof == PROOF_NONE && ops_folder_is_busy(op, false))
+	if (rescue_has(tracker, &op->cid) ||
+	    (op->proof == PROOF_NONE && ops_folder_is_busy(op, false)))
 		op_free(op);
 	else
 		attempt_start(op);

@@ -54,8 +54,9 @@ static int write_whole(struct store_txn *txn, const struct outcome *outcome)
 		return 0;
 	if (record.is_doubted && (is_tracked || record.damaged_ns > checked_ns))
 		return 0;
-	record =
-	    (struct check_record){ .checked_ns = checked_ns, .is_transient = record.is_transient };
+	record = (struct check_record){ .checked_ns = checked_ns,
+					.is_transient = record.is_transient,
+					.has_lost_pin = record.is_gone };
 	return checks_put(txn, &outcome->cid, &record);
 }
 

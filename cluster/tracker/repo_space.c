@@ -60,6 +60,7 @@ bool repo_space_measure(struct tracker *tracker, struct room *ret)
 	*ret = tracker->space.state;
 	strcpy(blocks.s, tracker->space.blocks.s);
 	pthread_mutex_unlock(&tracker->lock);
+	ret->collections_wait = tracker_collections_wait(tracker);
 	if (!blocks.s[0] || statvfs(blocks.s, &disk) < 0 || disk.f_blocks == 0)
 		return false;
 	ret->disk_size = (uint64_t)disk.f_blocks * disk.f_frsize;
@@ -92,6 +93,7 @@ void repo_space_locate(struct tracker *tracker)
 				     stat(store_folder(tracker->opt.store), &own) == 0 &&
 				     own.st_dev == theirs.st_dev;
 	pthread_mutex_unlock(&tracker->lock);
+	lost_pins_locate(tracker, tracker->space.state.guarded ? &repository : NULL);
 }
 
 bool repo_space_is_unknown(const struct tracker *tracker)
@@ -112,7 +114,7 @@ static void await_size(struct tracker *tracker)
 
 bool repo_space_is_collecting(const struct tracker *tracker)
 {
-	return tracker->space.gc.call || tracker->monitor.is_locked;
+	return tracker->space.gc.is_running || tracker->monitor.is_locked;
 }
 
 void repo_space_note_unpinned(struct tracker *tracker)
@@ -235,7 +237,7 @@ static void end_watches(struct list *watches, int status, const struct err *e)
 	}
 }
 
-static int start_gc(struct tracker *tracker, struct err *e);
+static int start_gc(struct tracker *tracker, enum rescue_occasion occasion, struct err *e);
 
 static void on_gc_done(void *arg, int status, const struct err *e)
 {
@@ -249,6 +251,7 @@ static void on_gc_done(void *arg, int status, const struct err *e)
 	list_move_all(&space->gc.watches, &ended);
 	pthread_mutex_lock(&tracker->lock);
 	space->gc.call = NULL;
+	space->gc.is_running = false;
 	if (status < 0 && e)
 		space->gc.error = *e;
 	if (status < 0 && status != -ECANCELED && e && space->gc.failure.code == 0)
@@ -257,7 +260,7 @@ static void on_gc_done(void *arg, int status, const struct err *e)
 	note_gc_end(tracker);
 	if (!list_empty(&space->gc.waiting)) {
 		list_move_all(&space->gc.waiting, &space->gc.watches);
-		r = start_gc(tracker, &failed);
+		r = start_gc(tracker, RESCUE_BEFORE_REQUESTED_GC, &failed);
 	}
 	end_watches(&ended, status, e);
 	if (r < 0)
@@ -266,10 +269,8 @@ static void on_gc_done(void *arg, int status, const struct err *e)
 	runtime_unref(tracker);
 }
 
-int tracker_check_gc(const struct tracker *tracker, struct err *e)
+static int check_gc_is_safe(const struct tracker *tracker, struct err *e)
 {
-	if (tracker->space.gc.call)
-		return err_set(e, -EBUSY, "Kubo is already collecting garbage");
 	if (tracker->closing)
 		return err_sys(e, -ECANCELED, "starting garbage collection");
 	if (kubo_damage_counts().wrong > 0)
@@ -281,7 +282,50 @@ int tracker_check_gc(const struct tracker *tracker, struct err *e)
 	return 0;
 }
 
-static int start_gc(struct tracker *tracker, struct err *e)
+int tracker_check_gc(const struct tracker *tracker, struct err *e)
+{
+	if (tracker->space.gc.is_running)
+		return err_set(e, -EBUSY, "Kubo is already collecting garbage");
+	return check_gc_is_safe(tracker, e);
+}
+
+static void start_rescue(struct tracker *tracker);
+
+static void on_rescued(struct rescue *rescue, int status, const struct err *e)
+{
+	struct tracker *tracker = container_of(rescue, struct tracker, space.gc.rescue);
+	struct repo_gc *gc = &tracker->space.gc;
+	struct err why = *e;
+
+	if (status == 0)
+		status = check_gc_is_safe(tracker, &why);
+	if (status == 0 && gc->kubo_changes != tracker->monitor.n_changes) {
+		start_rescue(tracker); /* Kubo may have restarted, and lost further pins. */
+		return;
+	}
+	if (status == 0 && gc->occasion == RESCUE_BEFORE_AUTOMATIC_GC &&
+	    tracker_collections_wait(tracker))
+		status = err_set(&why, -ECANCELED, "Kubo has lost pins; see health/problems");
+	if (status == 0) {
+		status =
+		    kubo_repo_gc(tracker->opt.kubo, on_gc_entry, on_gc_done, tracker, &gc->call);
+		if (status == 0)
+			return;
+		err_sys(&why, status, "starting garbage collection");
+	}
+	repo_space_note_unpinned(tracker); /* The garbage is still there. */
+	on_gc_done(tracker, status, &why);
+}
+
+static void start_rescue(struct tracker *tracker)
+{
+	struct repo_gc *gc = &tracker->space.gc;
+
+	gc->kubo_changes = tracker->monitor.n_changes;
+	rescue_start(tracker, &gc->rescue, gc->occasion, NULL, on_rescued);
+}
+
+static int start_gc(struct tracker *tracker, enum rescue_occasion occasion, struct err *e)
 {
 	struct repo_space *space = &tracker->space;
 	int r = tracker_check_gc(tracker, e);
@@ -295,23 +339,22 @@ static int start_gc(struct tracker *tracker, struct err *e)
 	space->gc.tried_ms = clock_now_ns() / NS_PER_MS;
 	pthread_mutex_unlock(&tracker->lock);
 	runtime_ref(tracker);
-	r = kubo_repo_gc(tracker->opt.kubo, on_gc_entry, on_gc_done, tracker, &space->gc.call);
-	if (r < 0)
-		runtime_unref(tracker);
-	else
-		note_gc_start(tracker);
-	return r < 0 ? err_sys(e, r, "starting garbage collection") : 0;
+	space->gc.is_running = true;
+	space->gc.occasion = occasion;
+	note_gc_start(tracker);
+	start_rescue(tracker);
+	return 0;
 }
 
 int tracker_gc(struct tracker *tracker, struct tracker_gc_watch *watch, struct err *e)
 {
 	int r;
 
-	if (tracker->space.gc.call && watch) {
+	if (tracker->space.gc.is_running && watch) {
 		list_add_tail(&tracker->space.gc.waiting, &watch->item);
 		return 0;
 	}
-	r = start_gc(tracker, e);
+	r = start_gc(tracker, RESCUE_BEFORE_REQUESTED_GC, e);
 	if (r == 0 && watch)
 		list_add_tail(&tracker->space.gc.watches, &watch->item);
 	return r;
@@ -321,10 +364,12 @@ void tracker_gc_cancel(struct tracker *tracker)
 {
 	struct repo_space *space = &tracker->space;
 
-	if (!space->gc.call)
+	if (!space->gc.is_running)
 		return;
 	list_move_all(&space->gc.waiting, &space->gc.watches);
-	kubo_cancel(space->gc.call);
+	rescue_cancel(&space->gc.rescue);
+	if (space->gc.call)
+		kubo_cancel(space->gc.call);
 }
 
 /* Appends the keys, the end of their array, and the error. The caller holds tracker.lock. */
@@ -381,13 +426,13 @@ static bool would_lose_work(const struct tracker *tracker, const struct room *ro
 static void collect_if_due(struct tracker *tracker, const struct room *room, bool is_wanted)
 {
 	if (!tracker->monitor.known.up || !tracker->monitor.known.repo_known ||
-	    tracker->space.awaits_size || tracker->space.gc.call ||
+	    tracker->space.awaits_size || tracker->space.gc.is_running ||
 	    room_collect_ms(room, is_wanted) > clock_mono_ms() || kubo_damage_counts().wrong > 0 ||
 	    would_lose_work(tracker, room))
 		return;
 	log_info("Kubo has %lld MB left for pins: collecting garbage",
 		 room_megabytes(room_for_pins(room)));
-	tracker_gc(tracker, NULL, NULL); /* after a failure, the next measurement tries again */
+	start_gc(tracker, RESCUE_BEFORE_AUTOMATIC_GC, NULL);
 }
 
 /* ---- pins that did not fit ---- */
@@ -509,7 +554,7 @@ enum admission repo_space_admit(struct op *op)
 	    (verdict == ROOM_NONE ||
 	     (!cid_defined(&op->check.base.cid) && (int64_t)op->room.size > room_for_pins(&room))))
 		collect_if_due(tracker, &room, true);
-	if (room.guarded && (space->gc.call || repo_space_is_unknown(tracker)))
+	if (room.guarded && (space->gc.is_running || repo_space_is_unknown(tracker)))
 		return ADMIT_LATER;
 	if (verdict == ROOM_NONE) {
 		refuse(tracker, &room, op->error);
@@ -656,7 +701,7 @@ static void forget_collected(struct tracker *tracker)
 
 	known->passing -= lost < known->passing ? lost : known->passing;
 	/* The growth during a collection hides a part of the loss. */
-	if (space->is_collecting && !space->gc.call && !space->state.has_unpinned)
+	if (space->is_collecting && !space->gc.is_running && !space->state.has_unpinned)
 		known->passing = 0;
 }
 
@@ -675,9 +720,9 @@ void repo_space_note_size(struct tracker *tracker)
 	space->state.repo_size = tracker->monitor.known.repo.repo_size;
 	space->state.repo_max = tracker->monitor.known.repo.storage_max;
 	if (space->state.repo_size < space->state.collected_size ||
-	    (space->is_collecting && !tracker->space.gc.call))
+	    (space->is_collecting && !tracker->space.gc.is_running))
 		space->state.collected_size = space->state.repo_size;
-	space->is_collecting = tracker->space.gc.call != NULL;
+	space->is_collecting = tracker->space.gc.is_running;
 	pthread_mutex_unlock(&tracker->lock);
 	note_usable(tracker);
 	note_misses(tracker, space->state.repo_size);

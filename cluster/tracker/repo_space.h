@@ -23,6 +23,7 @@
 #include <stdatomic.h>
 
 #include "cluster/tracker/ops.h"
+#include "cluster/tracker/rescue.h"
 #include "cluster/tracker/room.h"
 #include "types/problem.h"
 #include "util/path.h"
@@ -54,9 +55,13 @@ struct miss {
 
 /* The garbage collections that the tracker starts in Kubo. */
 struct repo_gc {
-	struct kubo_call *call; /* The running collection, or NULL. */
-	int64_t began_ms;       /* The monotonic time at which the last collection began. */
-	uint64_t n_ended;       /* The number of collections that have ended. */
+	bool is_running; /* The @rescue is running, or the @call that follows it. */
+	struct rescue rescue;
+	struct kubo_call *call;
+	enum rescue_occasion occasion;
+	uint64_t kubo_changes; /* kubo_monitor.n_changes at the start of the rescue */
+	int64_t began_ms;      /* The monotonic time at which the last collection began. */
+	uint64_t n_ended;      /* The number of collections that have ended. */
 	/* Lists of struct tracker_gc_watch. @watches observe the running collection, and @waiting
 	 * will observe the next one. */
 	struct list watches, waiting;

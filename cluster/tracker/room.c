@@ -80,7 +80,7 @@ int64_t room_collect_ms(const struct room *room, bool is_wanted)
 	const int64_t least_ms = is_wanted ? REST_WANTED_MS : REST_MS;
 	const int64_t share_ms = REST_SHARE * room->took_ms;
 
-	if (!room->guarded || (margin == 0 && !is_wanted))
+	if (!room->guarded || room->collections_wait || (margin == 0 && !is_wanted))
 		return INT64_MAX;
 	if (grown >= greater(NOISE, (margin > 0 ? margin : room_reserve(room) / 2) / 2))
 		return 0;

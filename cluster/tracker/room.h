@@ -21,7 +21,8 @@
 
 /* The measurements that the rules depend on. All sizes are in bytes. */
 struct room {
-	bool guarded; /* pinfs created the repository, so all limits apply. */
+	bool guarded;          /* pinfs created the repository, so all limits apply. */
+	bool collections_wait; /* see tracker_collections_wait */
 	uint64_t disk_size, disk_free;
 	uint64_t repo_size, repo_max; /* @repo_max is Datastore.StorageMax; 0 means no limit. */
 

@@ -18,7 +18,7 @@ void tracker_room_state(struct tracker *tracker, struct tracker_room *ret)
 
 	pthread_mutex_lock(&tracker->lock); /* tracker_room_pass changes the state on any thread. */
 	*ret = (struct tracker_room){
-		.is_guarded = space->state.guarded,
+		.is_guarded = space->state.guarded && !tracker_collections_wait(tracker),
 		.user_waits = lacked_ms != 0 && clock_mono_ms() < lacked_ms + USER_WAITS_MS,
 		.has_garbage = space->state.has_unpinned || space->awaits_size,
 		.is_retrying = space->is_retry_due || tracker->rounds.current,

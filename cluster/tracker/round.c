@@ -10,8 +10,9 @@
  *   3. pin/ls lists all recursive, then all direct pins. Queued pins among them become pinned, so
  *      that an import of pins that Kubo has makes no call per pin. Copies that need a
  *      check (verified.h) stay queued.
- *   4. Pinned CIDs that pin/ls did not list become unexpectedly_unpinned, and are pinned again.
- *      So are kept copies (pin_state.h).
+ *   4. A rescue (rescue.h) restores the lost pins of all that is kept. Pinned CIDs that pin/ls did
+ *      not list in their mode become unexpectedly_unpinned, and get an attempt. So do kept copies
+ *      (pin_state.h).
  *   5. Once after a start: older releases stored kept copies of pins without allocations like other
  *      remote pins, so these are searched.
  *
@@ -61,6 +62,7 @@ enum step {
 	STEP_CLASSIFY,     /* Makes queued pins remote or sharded. */
 	STEP_LS_RECURSIVE, /* Lists Kubo's recursive pins. */
 	STEP_LS_DIRECT,    /* Lists Kubo's direct pins. */
+	STEP_RESCUE,       /* Restores the pins that Kubo has lost. */
 	STEP_COMPARE,      /* Finds pinned pins that Kubo has not listed. */
 	STEP_COMPARE_KEPT, /* Finds kept copies that Kubo has not listed. */
 	STEP_OLD_KEPT,     /* Converts the kept copies of older releases. */
@@ -80,12 +82,13 @@ struct round {
 	bool dropped;               /* Listed CIDs were dropped for lack of memory. */
 	bool failed;                /* A pin/ls, or the batch of a page, has failed. */
 	bool listed;                /* Both pin/ls calls were complete. */
-	bool busy;                  /* The batch of a step, or a pin/ls, is running. */
+	bool busy;                  /* The batch of a step, a pin/ls or the rescue is running. */
 	bool restart;    /* A new epoch began before pin/ls, so the round begins again. */
 	bool retries;    /* Failed pins and unpins are retried before they are due. */
 	bool adapts;     /* The round includes STEP_UNWANTED or STEP_WANTED. */
 	bool only_reads; /* The batches of steps get a read transaction. */
 	struct kubo_call *call;
+	struct rescue rescue;
 	/* The request of tracker_recover_all, which runs only two steps. NULL in a full round. */
 	struct tracker_recovery *recovery;
 
@@ -206,11 +209,7 @@ static bool is_newer(const struct status_row *status, int64_t said_ns)
 /* Checks that pin/ls has listed a pinned pin or a kept copy. */
 static int compare_one(struct store_txn *txn, struct round *round, uint64_t serial)
 {
-	struct status_row old, missing = { .status = STATUS_UNEXPECTEDLY_UNPINNED,
-					   .since_ns = clock_now_ns(),
-					   .retry_s = clock_now_s(),
-					   .error = TRACKER_MISSING,
-					   .error_len = strlen(TRACKER_MISSING) };
+	struct status_row old;
 	bool kept = round->step == STEP_COMPARE_KEPT;
 	struct pin_row row;
 	enum want want;
@@ -227,12 +226,10 @@ static int compare_one(struct store_txn *txn, struct round *round, uint64_t seri
 		return 0;
 	if (round->only_reads)
 		return NEEDS_WRITE;
-	if (kept)
-		return pin_state_mark_unchecked(txn, serial);
-	if (old.status != STATUS_PINNED) /* Only a damaged index lists such a pin. */
-		return 0;
-	round->changed[round->n_changed++] = serial;
-	return pin_state_move(txn, serial, PIN_STATE_PINNED, &missing);
+	r = pin_state_mark_lost(txn, serial);
+	if (r == 1)
+		round->changed[round->n_changed++] = serial;
+	return r < 0 ? r : 0;
 }
 
 static int find_old_kept(struct store_txn *txn, struct round *round, uint64_t serial)
@@ -536,6 +533,17 @@ static void start_ls(struct round *round)
 
 /* ---- the order of steps ---- */
 
+static void on_rescued(struct rescue *rescue, int status, const struct err *e)
+{
+	struct round *round = container_of(rescue, struct round, rescue);
+
+	if (status < 0 && !round->tracker->closing)
+		log_warn("%s; the next comparison with Kubo tries again", e->msg);
+	round->busy = false;
+	go_to(round, STEP_COMPARE);
+	advance(round);
+}
+
 static void round_free(struct round *round)
 {
 	page_free(round->page);
@@ -602,12 +610,16 @@ static void advance(struct round *round)
 		go_to(round, STEP_END);
 	if (round->step == STEP_OLD_KEPT && round->tracker->rounds.old_kept_found)
 		go_to(round, STEP_END);
-	if (round->step == STEP_COMPARE && round->n_pages > 0)
+	if (round->step == STEP_RESCUE && round->n_pages > 0)
 		return; /* the last page calls this function again */
 	if (round->step == STEP_END && round->n_pages == 0) {
 		finish(round);
 	} else if (round->step == STEP_LS_RECURSIVE || round->step == STEP_LS_DIRECT) {
 		start_ls(round);
+	} else if (round->step == STEP_RESCUE) {
+		round->busy = true;
+		rescue_start(round->tracker, &round->rescue, RESCUE_IN_ROUND, round->seen,
+			     on_rescued);
 	} else if (round->step != STEP_END) {
 		round->batch.done = step_done;
 		round->busy = true;
@@ -758,8 +770,13 @@ void round_init(struct tracker *tracker, uint64_t generation)
 
 void round_stop(struct tracker *tracker)
 {
-	if (tracker->rounds.current && tracker->rounds.current->call)
-		kubo_cancel(tracker->rounds.current->call);
+	struct round *round = tracker->rounds.current;
+
+	if (!round)
+		return;
+	if (round->call)
+		kubo_cancel(round->call);
+	rescue_cancel(&round->rescue);
 }
 
 void round_deinit(struct tracker *tracker)

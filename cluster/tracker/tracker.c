@@ -19,6 +19,7 @@ static void on_work(uv_timer_t *timer)
 	struct tracker *tracker = timer->data;
 
 	results_commit(tracker);
+	rescue_continue(tracker);
 	queue_start_next(tracker);
 	results_commit(tracker); /* pins that ended without a call to Kubo */
 }
@@ -47,7 +48,8 @@ static bool is_working(struct tracker *tracker)
 
 void tracker_tick(struct tracker *tracker)
 {
-	kubo_monitor_probe_lock(tracker, tracker->space.gc.call != NULL);
+	kubo_monitor_probe_lock(tracker, tracker->space.gc.is_running);
+	lost_pins_tick(tracker);
 	repo_space_enforce(tracker);
 	attempt_supply_empty_block(tracker);
 	interrupt_stalled_pins(tracker);
@@ -185,6 +187,7 @@ int tracker_new(const struct tracker_options *opt, struct tracker **ret, struct 
 	results_init(tracker);
 	damage_init(tracker);
 	disk_check_init(tracker);
+	rescue_init(tracker);
 	round_init(tracker, info.generation);
 	repo_space_init(tracker);
 	recheck_init(tracker);
@@ -218,6 +221,7 @@ void tracker_close(struct tracker *tracker, void (*closed)(void *arg), void *arg
 	command_watch_stop(tracker);
 	disk_check_stop(tracker);
 	repo_space_stop(tracker);
+	rescue_continue(tracker);
 	runtime_close_timer(&tracker->runtime.work);
 	pace_timer_stop(&tracker->tick);
 	runtime_close_timer(&tracker->tick.timer);
@@ -329,6 +333,7 @@ void tracker_problems(struct tracker *tracker, struct problems *problems)
 	if (!tracker)
 		return;
 	scrub_problems(tracker, problems);
+	lost_pins_problems(tracker, problems);
 	repo_space_problems(tracker, problems);
 	tracker_kubo(tracker, &kubo);
 	disk_check_problems(kubo.agent, problems);

@@ -14,6 +14,8 @@
  *   damage.c         the copies that have bad blocks
  *   verified.c       which copies count without a check, and which can be the base of a walk
  *   results.c        syncs Kubo's disk, and commits the results of operations to the store
+ *   lost_pins.c      remembers that Kubo's list of pins was lost
+ *   rescue.c         restores the pins of all that is kept
  *   round.c          compares the whole pinset with Kubo
  *   repo_space.c     keeps Kubo from filling the disk, and collects garbage
  *   room_requests.c  answers those who ask for space
@@ -63,6 +65,7 @@
  *      check (verified.h).
  *  10. No operation that has yet to pin its CID has a base that is being unpinned.
  *  11. No unpin of a kept CID begins in Kubo, apart from the exceptions in keep.h.
+ *  12. The tracker lets Kubo collect garbage only right after a successful rescue (rescue.h).
  */
 #pragma once
 
@@ -118,6 +121,8 @@ struct tracker_events {
 	 * start.
 	 */
 	bool (*is_behind)(void *arg, bool started);
+	/* Returns whether a user has dismissed the problem about an event at this Unix time. */
+	bool (*is_dismissed)(void *arg, enum problem_kind kind, int64_t time_ms);
 	/* Returns whether Kubo is in a private IPFS network. */
 	bool (*is_private)(void *arg);
 	void *arg;
@@ -515,9 +520,9 @@ struct tracker_gc_watch {
 
 /*
  * Starts a garbage collection in Kubo, which @watch observes unless it is NULL. It interrupts the
- * running fetches. Returns 0, -EIO with the reason in @e while Kubo has a damaged block that could
- * make it delete intact ones, or another -errno. If a collection is running already, the effect
- * depends on @watch:
+ * running fetches, and first restores the pins that Kubo has lost. Returns 0, -EIO with the reason
+ * in @e while Kubo has a damaged block that could make it delete intact ones, or another -errno. If
+ * a collection is running already, the effect depends on @watch:
  *   - Without @watch, the function returns -EBUSY.
  *   - With @watch, it schedules a second collection, which removes what has become garbage
  *     meanwhile. @watch observes only that second collection.
@@ -526,6 +531,10 @@ int tracker_gc(struct tracker *tracker, struct tracker_gc_watch *watch, struct e
 
 /* Returns the error with which tracker_gc would refuse a collection without a watch, or 0. */
 int tracker_check_gc(const struct tracker *tracker, struct err *e);
+
+/* Returns whether automatic collections wait for the owner, because Kubo has lost pins. Unpinning
+ * then frees no space. Any thread may call it. */
+bool tracker_collections_wait(const struct tracker *tracker);
 
 /* Cancels the running garbage collection, and the one that waits to follow it. */
 void tracker_gc_cancel(struct tracker *tracker);

@@ -18,9 +18,11 @@
 #include "cluster/tracker/disk_check.h"
 #include "cluster/tracker/keep.h"
 #include "cluster/tracker/kubo_monitor.h"
+#include "cluster/tracker/lost_pins.h"
 #include "cluster/tracker/ops.h"
 #include "cluster/tracker/queue.h"
 #include "cluster/tracker/repo_space.h"
+#include "cluster/tracker/rescue.h"
 #include "cluster/tracker/results.h"
 #include "cluster/tracker/round.h"
 #include "cluster/tracker/runtime.h"
@@ -60,6 +62,8 @@ struct tracker {
 	struct kubo_monitor monitor;
 	struct tracker_damage damage;
 	struct tracker_results results;
+	struct lost_pins lost_pins;
+	struct tracker_rescues rescues;
 	struct tracker_rounds rounds;
 	struct repo_space space;
 	struct tracker_rechecks rechecks;

@@ -35,7 +35,8 @@ static bool is_short_of_space(struct cluster *cluster)
 	struct tracker_kubo kubo = { 0 };
 	uint64_t free_bytes, used, size;
 
-	if (cluster->tracker)
+	/* No version ends while its space would not be freed. */
+	if (cluster->tracker && !tracker_collections_wait(cluster->tracker))
 		tracker_kubo(cluster->tracker, &kubo);
 	if (kubo.repo_ns == 0 || kubo.repo.storage_max == 0)
 		return false;

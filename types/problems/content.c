@@ -145,7 +145,14 @@ const struct problem_type problem_types_of_content[PROBLEM_NR] = {
 	},
 	[PROBLEM_KUBO_LOST_PINS] = {
 		"kubo_lost_pins", SEVERITY_WARNING,
-		"Kubo has lost pins",
+		"Kubo has lost pins, as noticed at {time}. pinfs restores those of the cluster and "
+		"of its history, but not the pins and MFS files that were made in Kubo "
+		"directly{if collections_wait}, so it collects no garbage by itself for now{end}",
+		{ { ". ", "If you have made any, pin them again with `ipfs pin add CID`" },
+		  { ". ",
+		    "Then end this report{if collections_wait}, so that unpinned content is "
+		    "collected again{end}: {command}",
+		    DISMISSES("kubo_lost_pins") } },
 	},
 	[PROBLEM_COLLECTION_FAILED] = {
 		"collection_failed", SEVERITY_WARNING,

@@ -8,6 +8,7 @@
 #include "cluster/context/options.h"
 #include "cluster/import/import.h"
 #include "cluster/pins/change.h"
+#include "cluster/safety/dismissals.h"
 #include "content/client.h"
 #include "daemon/daemon_internal.h"
 #include "folders/folders.h"
@@ -544,4 +545,27 @@ int files_check_health(struct machine *machine, struct buf *ret_problems)
 {
 	buf_reset(ret_problems);
 	return call(machine, check_health, ret_problems);
+}
+
+static int dismiss(struct daemon *daemon, void *kind)
+{
+	struct problems problems = { .n = 0 };
+	struct cluster_request *rq;
+	struct err e = { 0 };
+	bool is_ready;
+	int r;
+
+	need(fs_health(daemon->fs, &is_ready, &problems) == 0);
+	rq = dismissals_request(&problems, *(const char **)kind, &e);
+	problems_deinit(&problems);
+	if (!rq)
+		return e.code;
+	r = peer_request(daemon, rq);
+	cluster_request_free(rq);
+	return r;
+}
+
+int files_dismiss(struct machine *machine, const char *kind)
+{
+	return call(machine, dismiss, &kind);
 }

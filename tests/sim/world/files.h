@@ -115,3 +115,6 @@ int files_reset(struct machine *machine);
 /* Returns whether health/ready is 1, and replaces the contents of @ret_problems by the text of
  * health/problems, with a zero. */
 int files_check_health(struct machine *machine, struct buf *ret_problems);
+
+/* Writes @kind to health/dismiss. Returns 0, or -ENOENT if there is no such problem. */
+int files_dismiss(struct machine *machine, const char *kind);

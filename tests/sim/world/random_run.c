@@ -36,6 +36,7 @@ static struct machine *backed_up; /* whose backup is not restored yet, or NULL *
 static int64_t dump_time;         /* the time_passed of a dump that is not imported yet, or 0 */
 static struct buf made_twice;     /* the names that two users have given to new folders */
 static bool had_wrong_clock, may_collect_garbage, has_long_absences, has_bad_disks;
+static bool had_lost_pins;
 
 /* Returns a duration from @shortest to @longest. Each doubling is equally likely. */
 static int64_t choose_duration(int64_t shortest, int64_t longest)
@@ -277,6 +278,21 @@ static void run_a_collection(struct machine *machine)
 		collect_slowly(machine, choose_duration(100 * MILLISECOND, MINUTE));
 	if (peer_of(machine) && choose(3) == 0)
 		edit(machine);
+}
+
+/* Only pinfs can restore the pins before a collection, so the next one is its own. */
+static void lose_pins_of_kubo(struct machine *machine)
+{
+	if (machine->is_disk_full)
+		return;
+	had_lost_pins = true;
+	lose_pins(machine, choose(2));
+	if (choose(3) == 0) {
+		wait_for(choose_duration(MILLISECOND, 4 * SECOND));
+		kill_pinfs(machine);
+		start(machine);
+	}
+	collect_through_peer(machine);
 }
 
 static bool has_damage(const struct machine *machine)
@@ -523,6 +539,7 @@ static const struct step {
 	{ restart, 20, OPTIONAL },
 	{ lose_kubo, 20, OPTIONAL },
 	{ run_a_collection, 60, OPTIONAL | ANY_STATE | DISKS | COLLECTS },
+	{ lose_pins_of_kubo, 12, OPTIONAL | DISKS | COLLECTS },
 	{ damage_a_block, 60, OPTIONAL | DISKS | COLLECTS },
 	{ scrub, 10, OPTIONAL | DISKS },
 	{ fill_the_disk, 15, OPTIONAL },
@@ -599,6 +616,14 @@ static void finish(void)
 {
 	set_clocks_right();
 	settle();
+	/* These reports are true, and last until a user has read them. */
+	each_machine (machine) {
+		if (!is_member(machine))
+			continue;
+		files_dismiss(machine, "names_removed");
+		if (had_lost_pins)
+			files_dismiss(machine, "kubo_lost_pins");
+	}
 	expect_no_problem_if_whole();
 	if (choose(3) == 0)
 		expect_versions_to_end(8 * DAY + (had_wrong_clock ? 2 * CLOCK_ERROR_MAX : 0));

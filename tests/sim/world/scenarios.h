@@ -19,7 +19,7 @@ extern const struct scenario scenarios[];
 
 /* The scenarios of the other files, in the same form. */
 extern const struct scenario copy_scenarios[], keeping_scenarios[], forgetting_scenarios[],
-    report_scenarios[];
+    report_scenarios[], rescue_scenarios[];
 
 /* The scenarios of unit_scenarios.c. */
 extern const struct scenario unit_scenarios[];

@@ -426,6 +426,31 @@ void stop_kubo(struct machine *machine)
 	node_stop(node_of(machine));
 }
 
+void lose_pins(struct machine *machine, bool loses_all)
+{
+	struct node *node = node_of(machine);
+
+	tell("the Kubo of %s restarts without %s of its pins", machine->name,
+	     loses_all ? "any" : "some");
+	judge_note_trouble();
+	node_stop(node);
+	list_each_entry_safe (struct node_pin, pin, &node->repository.pins, item)
+		if (loses_all || one_in(DICE_SYSTEM, 2))
+			node_unpin(pin);
+	node_start(node);
+}
+
+void collect_through_peer(struct machine *machine)
+{
+	struct cluster_request *rq = cluster_request_new(CLUSTER_GC_ALL);
+
+	need(rq);
+	tell("%s lets pinfs collect garbage", machine->name);
+	judge_note_trouble();
+	rq->gc_all.local_only = true;
+	files_request(machine, rq);
+}
+
 void block_kubo(struct machine *machine)
 {
 	tell("a firewall blocks the Kubo of %s", machine->name);

@@ -112,6 +112,12 @@ void start(struct machine *machine);
 
 void stop_kubo(struct machine *machine);
 
+/* Restarts the Kubo of the machine without its pins, or without those that the seed chooses. */
+void lose_pins(struct machine *machine, bool loses_all);
+
+/* Lets the running peer collect garbage, without ending records, and waits for that. */
+void collect_through_peer(struct machine *machine);
+
 /* Lets the Kubo of the machine exchange no blocks. plug_in ends that. */
 void block_kubo(struct machine *machine);
 

@@ -203,14 +203,12 @@ TEST_WITH(a_round_finds_what_kubo_lost_and_pins_it_again, fix_setup, fix_teardow
 	fix_now_ns += NS_PER_S;
 	fix_set_kubo(f, 99, KUBO_UNPINNED);
 	fix_set_kubo(f, 98, KUBO_RECURSIVE); /* another kind than the pin requires */
-	kubo_fake_hold(f->kubo, KUBO_FAKE_LS_ONE, true);
 	tracker_round(f->t);
 	fix_settle(f, 0);
 	assert_int_equal(2, f->changed[STATUS_UNEXPECTEDLY_UNPINNED]);
 	assert_int_equal(STATUS_UNEXPECTEDLY_UNPINNED, fix_status(f, serial).status);
 	assert_string_equal("the item should be pinned but it is not", f->error);
 	assert_int_equal(98, fix_count(f, STATUS_PINNED));
-	kubo_fake_hold(f->kubo, KUBO_FAKE_LS_ONE, false);
 	fix_after(f, 0);
 	assert_int_equal(STATUS_PINNED, fix_status(f, serial).status);
 	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 99));

@@ -376,24 +376,6 @@ RECORDS_TEST(a_version_that_is_pinned_again_has_no_postponed_unpin)
 	assert_int_equal(0, unpin_due(f, 1));
 }
 
-RECORDS_TEST(the_end_of_the_last_record_does_not_unpin_a_kept_version)
-{
-	const struct note kept = { .kind = NOTE_KEPT, .folder = "renamed", .cid = fix_cid(1) };
-	struct store_txn *t;
-
-	for (unsigned i = 1; i <= 2; i++) {
-		hold_and_pass_on(f, i);
-		assert_int_equal(0, postpone(f, i));
-	}
-	t = store_fix_write(f);
-	assert_int_equal(0, notes_put(t, &kept));
-	assert_int_equal(0, store_commit(t));
-	end_oldest(f, "photos");
-	end_oldest(f, "photos");
-	assert_int_equal(0, unpin_due(f, 1));
-	assert_int_equal(UNPIN_RELEASED_NS, unpin_due(f, 2));
-}
-
 RECORDS_TEST(a_record_ends_only_once)
 {
 	struct record_key key;

@@ -1,0 +1,190 @@
+/* Scenarios in which Kubo loses pins, or a temporary pin has to outlast a change. */
+#include <errno.h>
+
+#include "cluster/pins/change.h"
+#include "cluster/pins/uploads.h"
+#include "daemon/daemon_internal.h"
+#include "tests/sim/world/keeping.h"
+#include "tests/sim/world/peer.h"
+#include "tests/sim/world/scenarios.h"
+#include "tests/sim/world/settle.h"
+#include "tests/sim/world/story.h"
+#include "tests/sim/world/system/replace.h"
+#include "types/cid_block.h"
+
+/* Gives the Kubo of the machine a block that pinfs does not know. */
+static struct cid store_a_block(struct machine *machine)
+{
+	static const char text[] = "of a user";
+	struct cid cid;
+
+	cid_of_block(CODEC_RAW, text, sizeof(text), &cid);
+	need(node_store(node_of(machine), &cid, text, sizeof(text)));
+	return cid;
+}
+
+static void expect_block(struct machine *machine, const struct cid *block, bool is_there)
+{
+	if ((node_block(node_of(machine), block) != NULL) != is_there)
+		wrong("the Kubo of %s should %s the block", machine->name,
+		      is_there ? "have" : "lack");
+}
+
+static void leave_a_folder_only_in_the_history(void)
+{
+	keeping_watch(bob);
+	share_a_folder(2);
+	unpin_all(alice);
+	settle();
+	unplug(bob);
+}
+
+static void expect_history_to_last_a_week(void)
+{
+	if (keeping_check() != 1)
+		wrong("bob should be promised the folder");
+	settle();
+	expect_versions_to_end(8 * DAY);
+}
+
+static void the_history_is_pinned_again_each_time_that_kubo_loses_its_pins(void)
+{
+	leave_a_folder_only_in_the_history();
+	for (int i = 0; i < 2; i++) {
+		lose_pins(bob, true);
+		wait_for(MINUTE);
+		collect_garbage(bob);
+	}
+	expect_history_to_last_a_week();
+}
+
+static void a_collection_restores_lost_pins_that_the_peer_has_not_noticed_yet(void)
+{
+	struct cid garbage;
+
+	leave_a_folder_only_in_the_history();
+	garbage = store_a_block(bob);
+	lose_pins(bob, true);
+	collect_through_peer(bob);
+	expect_block(bob, &garbage, false);
+	expect_history_to_last_a_week();
+}
+
+static void a_damaged_copy_gets_its_lost_pin_back_and_does_not_count(void)
+{
+	struct cid bad, good;
+
+	share_a_folder(2);
+	save(alice, "trip/hotel.txt");
+	settle();
+	unplug(bob);
+	good = spoil(bob, "trip/hotel.txt", BLOCK_INTACT);
+	bad = spoil(bob, "trip/plan.txt", BLOCK_MISSING);
+	lose_pins(bob, true);
+	wait_for(10 * MINUTE);
+	expect_copies(0, bob, &bad, 0);
+	collect_garbage(bob);
+	expect_block(bob, &good, true);
+	settle();
+	expect_own_copy(bob);
+}
+
+static void after_a_loss_of_pins_automatic_collections_wait_for_the_dismissal(void)
+{
+	struct cid own;
+	int versions;
+
+	share_a_folder(2);
+	for (int i = 0; i < FILES_LARGE_EVERY; i++) {
+		save(alice, "trip/plan.txt");
+		wait_for(STORE_TIME);
+	}
+	settle();
+	versions = files_read_versions(bob, "trip", NULL);
+	own = store_a_block(bob);
+	node_pin(node_of(bob), &own, true);
+	lose_pins(bob, true);
+	wait_for(MINUTE);
+	set_kubo_limit(bob, node_size(node_of(bob)));
+	wait_for(5 * MINUTE);
+	expect_block(bob, &own, true);
+	if (files_read_versions(bob, "trip", NULL) != versions)
+		wrong("versions have ended, although their space is not freed");
+	if (files_dismiss(bob, "kubo_lost_pins") < 0)
+		wrong("bob does not report the loss");
+	wait_for(15 * MINUTE);
+	expect_block(bob, &own, false);
+}
+
+static void an_empty_kubo_is_filled_again_and_is_no_loss_of_pins(void)
+{
+	share_a_folder(2);
+	stop(bob);
+	lose_pins(bob, true);
+	collect_garbage(bob);
+	start(bob);
+	wait_for(MINUTE);
+	settle();
+	if (files_dismiss(bob, "kubo_lost_pins") != -ENOENT)
+		wrong("bob reports a loss, although there is nothing to protect");
+	expect_own_copy(bob);
+}
+
+/* ---- temporary pins ---- */
+
+static int begin_upload(struct daemon *daemon, void *cid)
+{
+	uploads_begin(daemon->cluster, cid, 1);
+	node_pin(node_of(fiber_machine()), cid, true);
+	return 0;
+}
+
+static void a_collection_restores_a_lost_temporary_pin(void)
+{
+	struct cid added;
+
+	share_a_folder(1);
+	added = store_a_block(alice);
+	peer_call(alice, begin_upload, &added);
+	wait_for(SECOND);
+	lose_pins(alice, true);
+	collect_through_peer(alice);
+	expect_block(alice, &added, true);
+}
+
+static void content_that_was_added_stays_until_raft_has_decided_about_its_pin(void)
+{
+	struct cluster_request *rq = cluster_change_new(1);
+	struct cid added;
+
+	peers_use_raft();
+	share_a_folder(2);
+	added = store_a_block(alice);
+	need(rq);
+	cid_copy(&rq->items[0].pin.cid, &added);
+	rq->items[0].uploaded = true;
+	peer_call(alice, begin_upload, &added);
+	unplug(bob);
+	if (files_request(alice, rq) != -ETIMEDOUT)
+		wrong("the change should time out");
+	wait_for(20 * MINUTE);
+	collect_garbage(alice);
+	expect_block(alice, &added, true);
+	plug_in(bob);
+	wait_for(5 * MINUTE);
+	unpin_all(alice);
+	wait_for(MINUTE);
+	collect_garbage(alice);
+	expect_block(alice, &added, false);
+}
+
+const struct scenario rescue_scenarios[] = {
+	SCENARIO(the_history_is_pinned_again_each_time_that_kubo_loses_its_pins),
+	SCENARIO(a_collection_restores_lost_pins_that_the_peer_has_not_noticed_yet),
+	SCENARIO(a_damaged_copy_gets_its_lost_pin_back_and_does_not_count),
+	SCENARIO(after_a_loss_of_pins_automatic_collections_wait_for_the_dismissal),
+	SCENARIO(an_empty_kubo_is_filled_again_and_is_no_loss_of_pins),
+	SCENARIO(a_collection_restores_a_lost_temporary_pin),
+	SCENARIO(content_that_was_added_stays_until_raft_has_decided_about_its_pin),
+	{ NULL },
+};
