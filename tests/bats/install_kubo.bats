@@ -92,8 +92,29 @@ install() {
 	[ "$status" -eq 0 ]
 }
 
-@test "conda-forge is preferred if one of its clients is installed, and the archive is the second choice" {
+@test "the archive comes from GitHub if Kubo's site fails, or has another one" {
 	site
+	cat >"$programs/curl" <<-END
+		#!/bin/bash
+		set -- "\${@/#https:\/\/dist.ipfs.tech/$PINFS_KUBO_SITE/first}"
+		exec $(type -P curl) "\${@/#https:\/\/github.com\/ipfs\/kubo\/releases\/download/$PINFS_KUBO_SITE/kubo}"
+	END
+	chmod +x "$programs/curl"
+	PINFS_KUBO_SITE='' install
+	[ "$("$HOME/new/ipfs")" = "$version" ]
+	rm "$HOME/new/ipfs"
+	mkdir -p "$BATS_TEST_TMPDIR/site/first/kubo/v$version"
+	echo forged >"$BATS_TEST_TMPDIR/site/first/kubo/v$version/${archive##*/}"
+	PINFS_KUBO_SITE='' install
+	[[ $output == *"has a wrong checksum"*"Downloading https://github.com/"* ]]
+	[ "$("$HOME/new/ipfs")" = "$version" ]
+}
+
+@test "without an archive, the newest Kubo of conda-forge is used, and an upgrade is tried once a week" {
+	local own=$HOME/.local/share/pinfs/ipfs
+	site
+	ln -s "$PINFS" "$programs/pinfs"
+	mv "$archive" "$archive.away"
 	cat >"$programs/conda" <<-'END'
 		#!/bin/bash
 		echo "$*" >"${0%/*}/arguments"
@@ -103,16 +124,24 @@ install() {
 		chmod +x "$2/bin/ipfs"
 	END
 	chmod +x "$programs/conda"
-	install
-	[ "$status" -eq 0 ]
-	[ "$("$HOME/new/ipfs")" = 0.0.1 ]
-	[[ $(<"$programs/arguments") == *"--override-channels -c conda-forge "*" kubo=$version" ]]
+	"$BATS_TEST_TMPDIR/packages/pinfs-kubo" install
+	[ "$("$own")" = 0.0.1 ]
+	[[ $(<"$programs/arguments") == *"--override-channels -c conda-forge "*" kubo" ]]
+	sed -i s/0.0.1/0.0.2/ "$own"
+	"$BATS_TEST_TMPDIR/packages/pinfs-kubo" install "$own"
+	[ "$("$own")" = 0.0.2 ]
 
 	printf '#!/bin/sh\necho Error: offline\nexit 1\n' >"$programs/conda"
-	install # replaces the earlier version
-	[ "$status" -eq 0 ]
+	install
+	[ "$status" -eq 1 ]
 	[[ $output == *"conda failed: Error: offline"* ]]
-	[ "$("$HOME/new/ipfs")" = "$version" ]
+
+	mv "$archive.away" "$archive"
+	"$BATS_TEST_TMPDIR/packages/pinfs-kubo" install
+	[ "$("$own")" = 0.0.2 ]
+	touch -d '8 days ago' "$own"
+	"$BATS_TEST_TMPDIR/packages/pinfs-kubo" install
+	[ "$("$own")" = "$version" ]
 }
 
 # --- with pinfs --------------------------------------------------------------------------
