@@ -58,7 +58,7 @@ unit_has() {
 install_services() {
 	local unit
 	if [ "$kind" = user ]; then
-		machine_run loginctl enable-linger alice
+		machine_run systemd-run --wait loginctl enable-linger alice
 		alice '/opt/src/run --install'
 		return
 	fi
