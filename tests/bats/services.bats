@@ -72,8 +72,8 @@ install_services() {
 	ctl enable --now "$kubo" "$peer"
 }
 
-# first_boot system|user: installs that kind of units. They note their stops in ~/stops, and the start of each one takes
-# as long as ~/UNIT.slow exists.
+# first_boot system|user [CMD...]: runs CMD, and installs that kind of units. They note their stops in ~/stops, and the
+# start of each one takes as long as ~/UNIT.slow exists.
 first_boot() {
 	local slow='ExecStartPre=/bin/sh -c "while [ -e ~/%N.slow ]; do sleep 0.1; done"'
 	kind=$1 peer=pinfs kubo=pinfs-kubo
@@ -81,6 +81,7 @@ first_boot() {
 	drop_in "$peer" "$slow" RestartSec=100ms 'ExecStopPost=/bin/sh -c "echo pinfs has ended: $$SERVICE_RESULT >>~/stops"'
 	drop_in "$kubo" "$slow" RestartSec=100ms 'ExecStop=/bin/sh -c "echo Kubo begins to stop >>~/stops"'
 	machine_boot
+	"${@:2}"
 	install_services
 	alice 'mkdir pinfs/files/work'
 	stores first
@@ -99,7 +100,7 @@ log_in() {
 	local name
 	rm -f "$home"/*.{runs,ends,may-save,saved}
 	machine_run systemd-run -p PAMName=login -p User=alice sh -c \
-		'systemd-run --user editor service; systemd-run --user --scope editor scope & editor session & wait'
+		'systemd-run --user editor service; systemd-run --user --scope -p TimeoutStopSec=1h editor scope & editor session & wait'
 	for name in session service scope; do
 		wait_for 30 test -e "$home/$name.runs"
 	done
@@ -157,10 +158,13 @@ life_of_a_machine() {
 	stores rebooted
 	alice 'for name in session service scope; do grep -x $name pinfs/files/work/$name; done'
 
-	stage "the machine crashes"
+	stage "the machine crashes, and Kubo cannot start at first"
 	alice 'echo unstored | dd of=pinfs/files/work/unstored conv=fsync'
 	machine_crash
+	chmod 0 "$home/.ipfs/blocks"
 	machine_boot
+	wait_for 60 alice 'grep "permission denied" pinfs/health/problems'
+	chmod 700 "$home/.ipfs/blocks"
 	stores after-machine
 	alice 'grep -x unstored pinfs/files/work/unstored'
 
@@ -181,6 +185,62 @@ life_of_a_machine() {
 
 	stage "the programs save their work at a shutdown"
 	editors_save_at poweroff 0
+}
+
+# start_system_kubo: starts a Kubo of root at the default port, in a unit that those of pinfs do not know.
+start_system_kubo() {
+	[ -e "$machine/var/kubo" ] || (kubo_init_at "$machine/var/kubo" 5001)
+	machine_run systemd-run --service-type=notify -E IPFS_PATH=/var/kubo -E HOME=/var/kubo ipfs daemon --offline
+}
+
+# late_system_kubo system|user
+late_system_kubo() {
+	first_boot "$1" start_system_kubo
+	wait_for 30 test -s "$home/.ipfs-cluster/kubo-id"
+	machine_run systemctl reboot
+	machine_await_end
+	machine_boot
+	wait_for 60 unit_has "$peer" ActiveState active
+	unit_has "$kubo" ActiveState inactive
+	start_system_kubo
+	stores late
+	[ ! -e "$home/.ipfs" ]
+}
+
+# damaged_list_of_pins system|user
+damaged_list_of_pins() {
+	local table
+	first_boot "$1"
+	ctl restart "$kubo" # A start moves the pins from Kubo's log into a table.
+	machine_crash
+	for table in "$home"/.ipfs/datastore/*.ldb; do
+		printf '\377' | dd of="$table" bs=1 seek=20 conv=notrunc status=none
+	done
+	machine_boot
+	stores repaired
+	[ -d "$home/.ipfs/datastore.damaged.1" ]
+	alice 'ipfs shutdown'
+	wait_for 30 unit_has "$kubo" ActiveState inactive
+	unit_has "$peer" ActiveState active
+}
+
+@test "the units of the system wait for a system's Kubo that is late at boot" {
+	late_system_kubo system
+}
+
+# bats test_tags=extended
+@test "the units of ./run --install wait for a system's Kubo that is late at boot" {
+	late_system_kubo user
+}
+
+# bats test_tags=extended
+@test "the units of the system replace a damaged list of pins at boot, and leave a stopped Kubo stopped" {
+	damaged_list_of_pins system
+}
+
+# bats test_tags=extended
+@test "the units of ./run --install replace a damaged list of pins at boot, and leave a stopped Kubo stopped" {
+	damaged_list_of_pins user
 }
 
 @test "the units of the system come back after a reboot and after crashes, delay no login, and stop after the user's programs" {

@@ -225,6 +225,7 @@ alice_loses_all_and_restores() {
 	[ "$(root_booted systemctl show -P ActiveState "$unit")" = inactive ]
 	alice_pins_content "$kubo" --api=/ip4/127.0.0.1/tcp/5001
 	root_booted systemctl stop other pinfs@alice
+	alice 'rm -f ~/.ipfs-cluster/kubo-id' # The other Kubo is gone for good.
 
 	mv "$R/home/alice/.local/share/pinfs/ipfs" "$R/home/alice/program"
 	echo PINFS_KUBO_SITE=http://127.0.0.1:21599 >"$R/etc/default/pinfs-alice" # the server has ended
