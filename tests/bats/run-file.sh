@@ -74,7 +74,7 @@ if [ "${1:-}" != --inside ]; then
 	fi
 	accounts=$(mktemp -d "${TMPDIR:-/tmp}/journey.XXXXXX")
 	chmod 755 "$accounts"
-	# A failed test can keep files there. Unlike a clone that CI has made, this folder outlasts the run.
+	# A failed test can leave files there. Unlike a clone that CI has made, this folder outlasts the run.
 	JOURNEY_FAILURES=${XDG_CACHE_HOME:-~/.cache}/pinfs/failures
 	# The system's programs come first: the wrapper of a version manager, such as pyenv, makes each start slow.
 	PATH=/usr/bin:$PATH

@@ -13,16 +13,16 @@ project=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
 . "$project/packages/root.sh"
 
 setup_file() {
-	export R=$BATS_FILE_TMPDIR/root kubo='' CCACHE_NOHASHDIR=1 kept
+	export R=$BATS_FILE_TMPDIR/root kubo='' CCACHE_NOHASHDIR=1 cached
 	local release
 	cd "$project" || return
 	release=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
-	kept=${XDG_CACHE_HOME:-$HOME/.cache}/pinfs/$release-installed
-	root_keep "$kept" "$release" packages/debian-installed || {
+	cached=${XDG_CACHE_HOME:-$HOME/.cache}/pinfs/$release-installed
+	root_keep "$cached" "$release" packages/debian-installed || {
 		[ "$?" -ne 77 ] || skip "the archive of Debian's packages does not answer"
 		return 1
 	}
-	cp -a "$kept" "$R"
+	cp -a "$cached" "$R"
 	packages/build-deb >"$BATS_FILE_TMPDIR/build.log" 2>&1 || {
 		tail -n 40 "$BATS_FILE_TMPDIR/build.log"
 		return 1
@@ -44,7 +44,7 @@ download() {
 }
 
 teardown_file() {
-	cp -u "$R"/var/cache/apt/archives/*.deb "$kept/var/cache/apt/archives" # so that the next run need not download them
+	cp -u "$R"/var/cache/apt/archives/*.deb "$cached/var/cache/apt/archives" # so that the next run need not download them
 }
 
 teardown() {
