@@ -87,7 +87,7 @@ int first_start_init(const struct options *options, struct err *e)
 		}
 	} else if (options->on_demand && io.folder && path_has(io.folder, CONFIG_FILE)) {
 		r = config_init(&io, &res, e);
-		if (r == 0 && !res.kept_config)
+		if (r == 0 && !res.is_config_unchanged)
 			first_start_report(stderr, io.folder, &res);
 	}
 	if (question && io.folder)
@@ -131,15 +131,15 @@ void first_start_check_kubo(const struct options *options, const struct config *
 void first_start_report(FILE *out, const char *folder, const struct init_result *res)
 {
 	quote_print(out, "configuration %s %s/service.json",
-		    res->kept_config ? "kept:" : "written to", folder);
-	if (res->kept_service[0])
+		    res->is_config_unchanged ? "kept:" : "written to", folder);
+	if (res->service_backup[0])
 		quote_print(out, "the previous version is kept as %s/%s", folder,
-			    res->kept_service);
+			    res->service_backup);
 	if (res->n_peers > 0)
 		quote_print(out, "peerstore written with %zu entries", res->n_peers);
-	if (res->kept_peerstore[0])
+	if (res->peerstore_backup[0])
 		quote_print(out, "the previous version is kept as %s/%s", folder,
-			    res->kept_peerstore);
+			    res->peerstore_backup);
 	if (res->id[0])
 		quote_print(out, "peer ID %s (%s identity)", res->id,
 			    res->new_identity ? "new" : "present");

@@ -32,7 +32,7 @@ struct init_file {
 	const struct buf *text;
 	mode_t mode;
 	/* Receives the name of the replaced file's copy, or "" if no file was replaced. */
-	char backup[INIT_KEPT_MAX];
+	char backup[INIT_BACKUP_MAX];
 };
 
 /* A file that the disk fails to look up counts as existing, so that it is not replaced. */
@@ -84,8 +84,8 @@ static int back_up(const char *folder, struct init_file *file, struct err *e)
 
 		if (k > 0)
 			snprintf(more, sizeof(more), "-%u", k);
-		r = snprintf(file->backup, INIT_KEPT_MAX, "%s.%s%s", file->name, time, more) >=
-			    INIT_KEPT_MAX
+		r = snprintf(file->backup, INIT_BACKUP_MAX, "%s.%s%s", file->name, time, more) >=
+			    INIT_BACKUP_MAX
 			? -ENAMETOOLONG
 			: copy(folder, file, st.st_mode & 0777);
 	}
@@ -387,7 +387,7 @@ static int plan_edit(const struct init_options *options, struct plan *plan, stru
 	r = edit_service(options, plan, doc, e);
 	if (r < 0)
 		goto out;
-	ret->kept_config = json_equal(before, doc);
+	ret->is_config_unchanged = json_equal(before, doc);
 	if (config_doc_text(doc, &plan->service) < 0) {
 		r = err_sys(e, -ENOMEM, "%s", CONFIG_FILE);
 		goto out;
@@ -397,7 +397,7 @@ static int plan_edit(const struct init_options *options, struct plan *plan, stru
 		if (r < 0)
 			goto out;
 	}
-	if (ret->kept_config)
+	if (ret->is_config_unchanged)
 		buf_wipe(&plan->service);
 	if (!has_key) {
 		r = identity_make(options, plan, ret, e);
@@ -564,9 +564,9 @@ static int plan_write(const struct init_options *options, const struct plan *pla
 	if (r < 0)
 		return r;
 	if (service)
-		memcpy(ret->kept_service, service->backup, sizeof(ret->kept_service));
+		memcpy(ret->service_backup, service->backup, sizeof(ret->service_backup));
 	if (peerstore)
-		memcpy(ret->kept_peerstore, peerstore->backup, sizeof(ret->kept_peerstore));
+		memcpy(ret->peerstore_backup, peerstore->backup, sizeof(ret->peerstore_backup));
 	return 0;
 }
 

@@ -17,7 +17,7 @@
 /* The buffer size for a secret that the user enters, including the terminating zero. */
 #define INIT_SECRET_MAX 128
 /* The buffer size for the name of a backup file, including the terminating zero. */
-#define INIT_KEPT_MAX 300
+#define INIT_BACKUP_MAX 300
 
 /* The peer's relation to the cluster that has invited it. */
 enum init_join_state {
@@ -63,15 +63,15 @@ struct init_options {
 
 /* Describes what config_init has done, for the report to the user. */
 struct init_result {
-	bool new_identity; /* True if an identity was created, false if one existed. */
-	bool kept_config;  /* True if an existing service.json was left unchanged. */
+	bool new_identity;        /* True if an identity was created, false if one existed. */
+	bool is_config_unchanged; /* True if an existing service.json was left unchanged. */
 	/* True if the peerstore file was written. */
 	bool new_peerstore;
 	size_t n_peers; /* The number of addresses written to the peerstore. */
 	char id[PEERID_TEXT_MAX];
 	/* The file names of the backups of service.json and the peerstore. A name is "" if that
 	 * file was not replaced. */
-	char kept_service[INIT_KEPT_MAX], kept_peerstore[INIT_KEPT_MAX];
+	char service_backup[INIT_BACKUP_MAX], peerstore_backup[INIT_BACKUP_MAX];
 };
 
 /*

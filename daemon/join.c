@@ -249,9 +249,9 @@ static void print_result(const struct join *join, const struct init_result *resu
 
 	if (join->plan.state == INIT_JOIN_IS_MEMBER)
 		fputs("This peer belongs to that cluster already.\n", stderr);
-	if (result->kept_service[0])
+	if (result->service_backup[0])
 		quote_print(stderr, "The previous configuration is kept as %s/%s",
-			    join->options->config, result->kept_service);
+			    join->options->config, result->service_backup);
 	if (join->plan.state == INIT_JOIN_IS_NEW && !invitation->is_raft &&
 	    !invitation->trusts_all &&
 	    !peerid_is_among(invitation->trusted, invitation->n_trusted, &join->identity.id))

@@ -107,7 +107,7 @@ struct bulk_check {
  *   replication and allocations are unchanged.
  * - Every other pin of @bulk gets the status "pin_queued".
  * - Removed CIDs are queued to be unpinned, except for versions of folders in files/ whose content
- *   the local Kubo has (NOTE_KEPT in notes.h).
+ *   the local Kubo has (NOTE_LAST_VERSION in notes.h).
  *
  * Call bulk_seal first. Call bulk_load from a job on the writer thread (store_submit_job), outside
  * any transaction.

@@ -98,11 +98,11 @@ int bulk_walk(const struct bulk *bulk, const struct store_txn *txn, const atomic
 struct bulk_row {
 	uint64_t record;  /* offset of the pin in bulk.records */
 	int64_t since_ns; /* Unix time of the last change of the pin's status */
-	/* @status is STATUS_PINNED or STATUS_PIN_QUEUED. @held is true if the pin had the status
-	 * "pinned" before it was changed, for example by new allocations. Such a change can reset
-	 * the status to STATUS_PIN_QUEUED; @held then says that Kubo probably still has the
-	 * content. */
-	uint8_t status, held;
+	/* @status is STATUS_PINNED or STATUS_PIN_QUEUED. @was_pinned is true if the pin had the
+	 * status "pinned" before it was changed, for example by new allocations. Such a change can
+	 * reset the status to STATUS_PIN_QUEUED; @was_pinned then says that Kubo probably still has
+	 * the content. */
+	uint8_t status, was_pinned;
 	/* The low 3 bits are the row's PIN_ROW_* flags. The high 13 bits are a fraction of a
 	 * second, in units of 1/8192 s, that is added to the time @changed_s. */
 	uint16_t flags;
@@ -126,9 +126,9 @@ struct bulk_plan {
 	/* The pins that the load removes from the pinset, but does not unpin in Kubo. Each of them
 	 * stores a version (the state at one moment) of a folder in the mount's files/, and the
 	 * local Kubo has its content. That content may be this peer's last copy of the folder. Each
-	 * entry is an encoded NOTE_KEPT: the record by which the store remembers such a pin
+	 * entry is an encoded NOTE_LAST_VERSION: the record by which the store remembers such a pin
 	 * (notes.h). */
-	struct spool kept;
+	struct spool last_versions;
 	/* For each row, the number that identifies its name in the name index, as a uint64_t. */
 	struct spool name_of;
 	struct sorter names, due; /* the entries of the name index and of the expiry index */

@@ -210,9 +210,10 @@ static int fill_key(struct filler *filler, uint64_t serial, const struct bulk_vi
 
 static int fill_status(struct filler *filler, uint64_t serial, const struct bulk_row *row)
 {
-	struct status_head head = {
-		.since_ns = row->since_ns, .status = row->status, .rank = 1, .held = row->held
-	};
+	struct status_head head = { .since_ns = row->since_ns,
+				    .status = row->status,
+				    .rank = 1,
+				    .was_pinned = row->was_pinned };
 	MDB_val val = val_of(&head, sizeof(head));
 
 	return bulk_load_append(filler, TABLE_STATUS, val_u64(&serial), &val, 0);
@@ -394,7 +395,7 @@ static int make_current(struct filler *filler, struct bulk_counts *ret)
 	plan->counts.revision_after = info->revision;
 	r = bulk_progress_clear(txn);
 	if (r == 0)
-		r = notes_put_kept(txn, plan->kept.data, plan->kept.len);
+		r = notes_put_last_versions(txn, plan->last_versions.data, plan->last_versions.len);
 	txn->gen = filler->gen;
 	if (r == 0)
 		r = records_close_outdated(txn);

@@ -64,12 +64,12 @@ static int plan_status(struct planner *planner, const struct bulk_step *step,
 	r = status_get(planner->plan->txn, step->old.serial, &old);
 	if (r < 0)
 		return r == -ENOENT ? 0 : r;
-	row->held = status_was_pinned(&old);
+	row->was_pinned = status_was_pinned(&old);
 	if (old.status != STATUS_PINNED || !same_work(planner, step, view))
 		return 0;
 	row->status = STATUS_PINNED;
 	row->since_ns = old.since_ns;
-	row->held = old.held;
+	row->was_pinned = old.was_pinned;
 	return 0;
 }
 
@@ -130,7 +130,7 @@ static int plan_step(void *arg, const struct bulk_step *step)
 		return plan_row(planner, step);
 	r = step->is_old ? notes_keeps(planner->plan->txn, &step->old, &note) : 0;
 	if (r == 1) {
-		r = spool_append(&planner->plan->kept, note.data, note.len);
+		r = spool_append(&planner->plan->last_versions, note.data, note.len);
 		buf_deinit(&note);
 		return r;
 	}
@@ -149,7 +149,8 @@ int bulk_plan(struct bulk *bulk, const struct store_txn *txn, const atomic_bool 
 	plan->base = store_info(txn)->next_serial;
 	pin_init(&planner.a);
 	pin_init(&planner.b);
-	plan->rows.folder = plan->gone.folder = plan->kept.folder = plan->name_of.folder = folder;
+	plan->rows.folder = plan->gone.folder = plan->last_versions.folder = plan->name_of.folder =
+	    folder;
 	sorter_init(&plan->names, folder, BULK_NAMES_BYTES);
 	sorter_init(&plan->due, folder, BULK_DUE_BYTES);
 	r = bulk_walk(bulk, txn, abort, plan_step, &planner, &plan->counts);
@@ -167,7 +168,7 @@ void bulk_plan_clear(struct bulk_plan *plan)
 {
 	spool_deinit(&plan->rows);
 	spool_deinit(&plan->gone);
-	spool_deinit(&plan->kept);
+	spool_deinit(&plan->last_versions);
 	spool_deinit(&plan->name_of);
 	sorter_deinit(&plan->names);
 	sorter_deinit(&plan->due);

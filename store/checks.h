@@ -59,7 +59,7 @@ struct check_time {
 
 /* What the serial of a pin says about a copy without a record. */
 struct check_limits {
-	/* Pins with lower serials are from a release that kept no records. */
+	/* Pins with lower serials are from a release that wrote no records. */
 	uint64_t unrecorded_below;
 	/* Pins with lower serials existed at a crash, which may have interrupted their fetch. */
 	uint64_t interrupted_below;

@@ -37,16 +37,17 @@ void history_cid(const struct history *history, const struct history_entry *entr
 }
 
 /* The store queues a pin again whenever the pin changes. So a complete version has the state
- * HISTORY_HELD for a moment after it has become an earlier version. */
+ * HISTORY_PROBABLE for a moment after it has become an earlier version. */
 enum history_copy history_copy_of(const struct pin *pin, const struct status_row *status)
 {
 	if (pin->type != PIN_TYPE_DATA || pin->max_depth != PIN_DEPTH_RECURSIVE)
 		return HISTORY_NO_COPY;
 	if (status->status == STATUS_PINNED)
 		return HISTORY_COMPLETE;
-	if (status->held && (status->status == STATUS_PIN_QUEUED ||
-			     status->status == STATUS_REMOTE || status->status == STATUS_PIN_ERROR))
-		return HISTORY_HELD;
+	if (status->was_pinned &&
+	    (status->status == STATUS_PIN_QUEUED || status->status == STATUS_REMOTE ||
+	     status->status == STATUS_PIN_ERROR))
+		return HISTORY_PROBABLE;
 	return HISTORY_NO_COPY;
 }
 
@@ -115,16 +116,16 @@ static int read_pins(const struct store_txn *txn, const char *folder, bool is_vi
 	return r == -ENOENT ? 0 : r;
 }
 
-static int read_kept(const struct store_txn *txn, const char *folder, struct history *ret)
+static int read_last_versions(const struct store_txn *txn, const char *folder, struct history *ret)
 {
 	struct note_place place = { 0 };
 	struct note note;
 	int r = 0;
 
-	while (r == 0 && (r = notes_next(txn, NOTE_KEPT, folder, &place, &note)) == 0) {
-		const struct history_entry entry = { .state = HISTORY_KEPT,
+	while (r == 0 && (r = notes_next(txn, NOTE_LAST_VERSION, folder, &place, &note)) == 0) {
+		const struct history_entry entry = { .state = HISTORY_LAST_VERSION,
 						     .copy = note.verified ? HISTORY_COMPLETE
-									   : HISTORY_HELD,
+									   : HISTORY_PROBABLE,
 						     .stored = note.stored,
 						     .removed = note.removed };
 
@@ -139,7 +140,7 @@ int history_read(const struct store_txn *txn, const char *folder, struct history
 
 	history_deinit(ret);
 	r = read_pins(txn, folder, false, ret);
-	return r < 0 ? r : read_kept(txn, folder, ret);
+	return r < 0 ? r : read_last_versions(txn, folder, ret);
 }
 
 int history_read_name(const struct store_txn *txn, const char *name, size_t n, struct history *ret)
@@ -228,7 +229,7 @@ static int read_vector(const struct store_txn *txn, const char *folder,
 	int r;
 
 	version_vector_deinit(ret);
-	if (entry->state == HISTORY_KEPT) {
+	if (entry->state == HISTORY_LAST_VERSION) {
 		history_cid(history, entry, &cid);
 		r = notes_read_vector(txn, folder, &cid, ret);
 		return r == -ENOMEM ? r : 0;
@@ -305,7 +306,7 @@ int history_find_fallback(const struct store_txn *txn, const char *folder,
 	uint64_t wanted = 0;
 	int r;
 
-	if (!best || resolved->lacks_kept || !resolved->shown ||
+	if (!best || resolved->lacks_last_versions || !resolved->shown ||
 	    resolved->shown->copy != HISTORY_NO_COPY)
 		return -ENOENT;
 	r = read_vector(txn, folder, history, resolved->shown, &shown);
@@ -332,18 +333,18 @@ static bool is_awaited(const struct history_entry *entry)
 /* @vectors belong to the entries of @history. Of two complete versions with the same edits, only
  * the one that supersedes the other is needed. */
 static bool is_needed(const struct history *history, const struct version_vector *vectors,
-		      size_t kept)
+		      size_t last)
 {
 	bool is_included = false;
 
 	for (size_t i = 0; i < history->n; i++) {
 		const struct history_entry *entry = &history->entries[i];
 
-		if (i == kept || !version_vector_covers(&vectors[i], &vectors[kept]))
+		if (i == last || !version_vector_covers(&vectors[i], &vectors[last]))
 			continue;
 		if (entry->copy == HISTORY_COMPLETE &&
-		    (entry->state != HISTORY_KEPT ||
-		     version_vector_supersedes(&vectors[i], &vectors[kept])))
+		    (entry->state != HISTORY_LAST_VERSION ||
+		     version_vector_supersedes(&vectors[i], &vectors[last])))
 			return false;
 		is_included |= is_awaited(entry);
 	}
@@ -366,7 +367,7 @@ int history_mark_needed(const struct store_txn *txn, const char *folder, struct 
 	for (size_t i = 0; r == 0 && i < history->n; i++)
 		r = read_vector(txn, folder, history, &history->entries[i], &vectors[i]);
 	for (size_t i = 0; r == 0 && i < history->n; i++)
-		if (history->entries[i].state == HISTORY_KEPT)
+		if (history->entries[i].state == HISTORY_LAST_VERSION)
 			history->entries[i].is_needed = is_needed(history, vectors, i);
 	for (size_t i = 0; i < history->n; i++)
 		version_vector_deinit(&vectors[i]);
@@ -374,46 +375,46 @@ int history_mark_needed(const struct store_txn *txn, const char *folder, struct 
 	return r;
 }
 
-/* Returns whether @kept, a version of a folder that is gone, may be the last copy of files that
+/* Returns whether @last, a version of a folder that is gone, may be the last copy of files that
  * were moved to another folder. It cannot be if a later version is complete, or was removed. */
-static bool is_moving(const struct history *history, const struct history_entry *kept)
+static bool is_moving(const struct history *history, const struct history_entry *last)
 {
-	if (kept->removed || history->awaited_move == 0 || kept->stored > history->awaited_move)
+	if (last->removed || history->awaited_move == 0 || last->stored > history->awaited_move)
 		return false;
 	for (size_t i = 0; i < history->n; i++) {
 		const struct history_entry *entry = &history->entries[i];
 
 		if ((entry->removed || entry->copy == HISTORY_COMPLETE) &&
-		    is_stored_later(history, entry, kept))
+		    is_stored_later(history, entry, last))
 			return false;
 	}
 	return true;
 }
 
-/* Returns whether a later version than @kept is complete, or its own CID has returned to the pinset
+/* Returns whether a later version than @last is complete, or its own CID has returned to the pinset
  * and is complete. */
-static bool has_complete_successor(const struct history *history, const struct history_entry *kept)
+static bool has_complete_successor(const struct history *history, const struct history_entry *last)
 {
 	for (size_t i = 0; i < history->n; i++) {
 		const struct history_entry *entry = &history->entries[i];
 
-		if (entry != kept && entry->copy == HISTORY_COMPLETE &&
-		    ((is_version(entry) && is_stored_later(history, entry, kept)) ||
-		     compare_cids(history, entry, kept) == 0))
+		if (entry != last && entry->copy == HISTORY_COMPLETE &&
+		    ((is_version(entry) && is_stored_later(history, entry, last)) ||
+		     compare_cids(history, entry, last) == 0))
 			return true;
 	}
 	return false;
 }
 
-enum history_fate history_fate(const struct history *history, const struct history_entry *kept)
+enum history_fate history_fate(const struct history *history, const struct history_entry *last)
 {
 	const struct history_entry *present = find_newest(history);
 
-	assert(kept->state == HISTORY_KEPT);
+	assert(last->state == HISTORY_LAST_VERSION);
 	if (!present || present->suffixed)
-		return is_moving(history, kept) ? HISTORY_KEEP : HISTORY_UNPIN;
-	if (!kept->is_needed &&
-	    (present->copy == HISTORY_COMPLETE || has_complete_successor(history, kept)))
+		return is_moving(history, last) ? HISTORY_KEEP : HISTORY_UNPIN;
+	if (!last->is_needed &&
+	    (present->copy == HISTORY_COMPLETE || has_complete_successor(history, last)))
 		return HISTORY_UNPIN;
 	return present->remote ? HISTORY_HAND_OVER : HISTORY_KEEP;
 }
@@ -528,10 +529,10 @@ int history_resolve(const struct store_txn *txn, const char *folder,
 	r = read_pins(txn, folder, viewer != NULL, &ret->history);
 	if (r < 0)
 		goto fail;
-	r = read_kept(txn, folder, &ret->history);
+	r = read_last_versions(txn, folder, &ret->history);
 	if (r < 0 && !viewer)
 		goto fail;
-	ret->lacks_kept = r < 0;
+	ret->lacks_last_versions = r < 0;
 	r = list_present(ret);
 	if (r < 0)
 		goto fail;

@@ -5,7 +5,7 @@
  * - "present" until a newer version replaces it, or the folder is removed;
  * - "earlier" after that, while its pin remains in the pinset, normally until the pin expires;
  * - "complete" if the local Kubo has all its content;
- * - "kept" if it has left the pinset, but is still pinned in Kubo (NOTE_KEPT in notes.h).
+ * - "last" if it has left the pinset, but is still pinned in Kubo (NOTE_LAST_VERSION in notes.h).
  *
  * Invariant: once a peer has all the content of a version, that peer goes on storing at least one
  * complete version of the folder for as long as the folder exists. Otherwise all content could be
@@ -13,7 +13,7 @@
  * 1. Peer A pins a new version.
  * 2. A leaves the cluster before any other peer has copied the new version.
  * 3. The earlier versions expire, and the other peers unpin them.
- * So each complete version that leaves the pinset becomes a kept version, until history_fate allows
+ * So each complete version that leaves the pinset becomes a last version, until history_fate allows
  * unpinning it.
  *
  * history_resolve is the only rule for which of several pins has the name.
@@ -49,16 +49,16 @@ enum history_copy {
 	 * for example renamed. Since that change, the pin either waits for this peer to pin it in
 	 * Kubo again, or is allocated only to other peers. A copy that has failed a check has this
 	 * value too while Kubo pins it, since most of it is intact. */
-	HISTORY_HELD,
+	HISTORY_PROBABLE,
 	/* Kubo has pinned all of the content. */
 	HISTORY_COMPLETE,
 };
 
 /* The stage of a version in its life cycle. */
 enum history_state {
-	HISTORY_PRESENT, /* the version has not been replaced or removed */
-	HISTORY_EARLIER, /* the version was replaced or removed, but is still in the pinset */
-	HISTORY_KEPT,    /* the version has left the pinset, but Kubo still pins it */
+	HISTORY_PRESENT,      /* the version has not been replaced or removed */
+	HISTORY_EARLIER,      /* the version was replaced or removed, but is still in the pinset */
+	HISTORY_LAST_VERSION, /* the version has left the pinset, but Kubo still pins it */
 };
 
 /* One version in a history. */
@@ -83,7 +83,7 @@ struct history_entry {
 	bool made;    /* the pin was created through files/, not by another program */
 	bool removed; /* this was the folder's last version when a user removed the folder */
 	bool remote;  /* the pin is allocated only to other peers */
-	/* For a kept version, after history_mark_needed: a present version that is not complete
+	/* For a last version, after history_mark_needed: a present version that is not complete
 	 * includes this one, and no complete version does. */
 	bool is_needed;
 	int64_t untimed; /* see version_info.untimed */
@@ -102,7 +102,7 @@ struct history {
 	 *
 	 * Suppose that a user moves files from folder A to folder B. The move is "awaited" until
 	 * the local Kubo has fetched the new version of B. Meanwhile, this peer's only copy of
-	 * those files may be in a kept version of A that was stored before the move.
+	 * those files may be in a last version of A that was stored before the move.
 	 *
 	 * The value covers the moves between all folders, so it is the same for every history:
 	 * - the time at which the latest awaited move was made, in Unix seconds;
@@ -115,7 +115,7 @@ struct history {
 /* Frees the entries and leaves an empty history. */
 void history_deinit(struct history *history);
 
-/* Replaces the contents of *ret, which must be initialized, by the pins and kept versions of one
+/* Replaces the contents of *ret, which must be initialized, by the pins and last versions of one
  * name. @folder is that name, escaped for use as a file name by name_folder (types/name.h). Returns
  * 0, even if there are no versions, or -errno. */
 int history_read(const struct store_txn *txn, const char *folder, struct history *ret);
@@ -165,7 +165,7 @@ struct resolved {
 	/* The pin that has the plain name: the first head, or NULL if there is none or if that head
 	 * is suffixed. */
 	const struct history_entry *shown;
-	bool lacks_kept; /* a kept version is damaged, so @history may lack some */
+	bool lacks_last_versions; /* a last version is damaged, so @history may lack some */
 };
 
 /*
@@ -174,9 +174,9 @@ struct resolved {
  * pins, or -errno. After an error, *ret is empty.
  *
  * - For a decision that enters the pinset, pass NULL as @viewer, so that all peers agree. A pin
- *   or a kept version that cannot be decoded is then an error.
+ *   or a last version that cannot be decoded is then an error.
  * - To show the name, pass the peer as @viewer. Such damage then hides no other pin: the pin is
- *   skipped, and a damaged kept version only means that there is no fallback.
+ *   skipped, and a damaged last version only means that there is no fallback.
  */
 int history_resolve(const struct store_txn *txn, const char *folder,
 		    const struct history_viewer *viewer, struct resolved *ret);
@@ -191,8 +191,8 @@ void resolved_deinit(struct resolved *resolved);
 /* ---- the last complete version ---- */
 
 /*
- * Returns the latest version that the local Kubo has (HISTORY_HELD or HISTORY_COMPLETE), or NULL.
- * If the folder was removed and then created again, versions from before the removal are not
+ * Returns the latest version that the local Kubo has (HISTORY_PROBABLE or HISTORY_COMPLETE), or
+ * NULL. If the folder was removed and then created again, versions from before the removal are not
  * considered.
  */
 const struct history_entry *history_last_complete(const struct history *history);
@@ -214,7 +214,7 @@ int history_find_fallback(const struct store_txn *txn, const char *folder,
 			  const struct history_viewer *viewer, const struct resolved *resolved,
 			  const struct history_entry **ret);
 
-/* Sets history_entry.is_needed in the kept versions of @history, which belongs to @folder. Returns
+/* Sets history_entry.is_needed in the last versions of @history, which belongs to @folder. Returns
  * 0 or -errno. */
 int history_mark_needed(const struct store_txn *txn, const char *folder, struct history *history);
 
@@ -222,7 +222,7 @@ int history_mark_needed(const struct store_txn *txn, const char *folder, struct 
 enum history_fate {
 	/* Keep the version, because it may be the last complete one. */
 	HISTORY_KEEP,
-	/* The present version is allocated only to other peers. Unpin the kept version once those
+	/* The present version is allocated only to other peers. Unpin the last version once those
 	 * peers have the present one. */
 	HISTORY_HAND_OVER,
 	/* Unpin the version, because it is no longer needed. */
@@ -230,16 +230,16 @@ enum history_fate {
 };
 
 /*
- * Returns whether to keep or unpin @kept, an entry of @history in the state HISTORY_KEPT. The
- * present version is the newest one. The folder is "gone" if there is no present
- * version, or if that version is listed only as NAME~CID. The first matching rule decides:
- * 1. The folder is gone, but @kept may be the only copy of files that were moved to another folder,
+ * Returns whether to keep or unpin @last, an entry of @history in the state HISTORY_LAST_VERSION.
+ * The present version is the newest one. The folder is "gone" if there is no present version, or if
+ * that version is listed only as NAME~CID. The first matching rule decides:
+ * 1. The folder is gone, but @last may be the only copy of files that were moved to another folder,
  *    as described at history.awaited_move: HISTORY_KEEP.
  * 2. The folder is gone: HISTORY_UNPIN.
- * 3. The present version is complete, or another complete version was stored after @kept or has
- *    the same CID: HISTORY_UNPIN. This does not apply if @kept is_needed, as one side of a merge
+ * 3. The present version is complete, or another complete version was stored after @last or has
+ *    the same CID: HISTORY_UNPIN. This does not apply if @last is_needed, as one side of a merge
  *    that cannot be fetched.
  * 4. The present version is allocated only to other peers: HISTORY_HAND_OVER.
  * 5. Otherwise: HISTORY_KEEP.
  */
-enum history_fate history_fate(const struct history *history, const struct history_entry *kept);
+enum history_fate history_fate(const struct history *history, const struct history_entry *last);

@@ -146,7 +146,7 @@ struct store {
 	struct check_limits check_limits;
 	/* True once META_RUNNING is on disk. While this field is false, each write transaction
 	 * stores META_RUNNING. store_commit sets the field after the commit, when LMDB's write lock
-	 * is no longer held. So no lock guards the field, and it has to be atomic. */
+	 * is unlocked. So no lock guards the field, and it has to be atomic. */
 	atomic_bool marked;
 	/* True if TABLE_GONE may contain CIDs that an import has removed, and that bulk_settle
 	 * still has to move to the unpin queue. */
@@ -176,7 +176,7 @@ struct store {
 	int copy_fd;
 	atomic_bool no_copies; /* store_stop_copy was called */
 
-	/* A list of struct store_keeper. Each is the callback of a module that holds long-lived
+	/* A list of struct store_keeper. Each is the callback of a module that has long-lived
 	 * snapshots, and is called when a snapshot retains too much disk space. Only the loop
 	 * thread uses the list. */
 	struct list keepers;
@@ -331,7 +331,7 @@ int meta_del(struct store_txn *txn, const char *name);
 /* ---- generations: generation.c ---- */
 
 /* Returns the generation with @number, or NULL if there is none. The number 0 finds an unused slot.
- * The caller holds store.lock, unless no other thread runs yet. */
+ * The caller has locked store.lock, unless no other thread runs yet. */
 struct generation *generation_find(struct store *store, uint64_t number);
 
 /* Opens the tables of the generation @number, and creates missing ones if @create is set. Returns

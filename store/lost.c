@@ -12,7 +12,7 @@ static bool parse(const uint8_t *value, size_t len, struct lost_value *ret)
 	return true;
 }
 
-/* Returns the lowest remembered serial above @after, or 0. The caller holds store.lock. */
+/* Returns the lowest remembered serial above @after, or 0. The caller has locked store.lock. */
 static uint64_t serial_after(const struct pinset_check *check, uint64_t after)
 {
 	uint64_t lowest = 0;

@@ -39,7 +39,7 @@ static size_t key_start(enum note_kind kind, const char *folder, uint8_t key[NOT
 {
 	memset(key, 0, NOTE_KEY_BYTES);
 	memcpy(key, KEY_PREFIX, KIND_END);
-	key[KIND_END - 1] = kind == NOTE_KEPT ? 'k' : 'u';
+	key[KIND_END - 1] = kind == NOTE_LAST_VERSION ? 'k' : 'u';
 	if (!folder)
 		return KIND_END;
 	hash_blake2b(key + KIND_END, HASH_BYTES, folder, strlen(folder));
@@ -100,7 +100,7 @@ int notes_next(const struct store_txn *txn, enum note_kind kind, const char *fol
 int notes_read_vector(const struct store_txn *txn, const char *folder, const struct cid *cid,
 		      struct version_vector *ret)
 {
-	struct note note = { .kind = NOTE_KEPT };
+	struct note note = { .kind = NOTE_LAST_VERSION };
 	uint8_t bytes[NOTE_KEY_BYTES];
 	struct note_head head;
 	MDB_val key, val;
@@ -111,7 +111,7 @@ int notes_read_vector(const struct store_txn *txn, const char *folder, const str
 	key = key_of(&note, bytes);
 	r = lmdb_errno(mdb_get(txn->txn, txn->store->meta, &key, &val));
 	if (r == 0)
-		r = parse(NOTE_KEPT, &val, &note);
+		r = parse(NOTE_LAST_VERSION, &val, &note);
 	if (r < 0)
 		return r;
 	memcpy(&head, val.mv_data, sizeof(head));
@@ -159,7 +159,7 @@ int notes_put(struct store_txn *txn, const struct note *note)
 	return r;
 }
 
-int notes_put_kept(struct store_txn *txn, const uint8_t *data, size_t n)
+int notes_put_last_versions(struct store_txn *txn, const uint8_t *data, size_t n)
 {
 	struct note_head head;
 	struct note note;
@@ -170,7 +170,7 @@ int notes_put_kept(struct store_txn *txn, const uint8_t *data, size_t n)
 
 		memcpy(&head, data + at, sizeof(head));
 		val = val_of(data + at, value_len(&head));
-		r = parse(NOTE_KEPT, &val, &note);
+		r = parse(NOTE_LAST_VERSION, &val, &note);
 		if (r == 0)
 			r = put_value(txn, &note, val);
 	}
@@ -197,7 +197,7 @@ int notes_unpin(struct store_txn *txn, const struct note *note, int64_t due_ns)
 int notes_find_last_version(const struct store_txn *txn, const struct cid *cid, struct note *ret)
 {
 	uint8_t start[NOTE_KEY_BYTES], hash[HASH_BYTES];
-	MDB_val key = val_of(start, key_start(NOTE_KEPT, NULL, start)), val;
+	MDB_val key = val_of(start, key_start(NOTE_LAST_VERSION, NULL, start)), val;
 	MDB_cursor *cursor;
 	int r = lmdb_errno(mdb_cursor_open(txn->txn, txn->store->meta, &cursor));
 
@@ -214,7 +214,7 @@ int notes_find_last_version(const struct store_txn *txn, const struct cid *cid, 
 			r = lmdb_errno(mdb_cursor_get(cursor, &key, &val, MDB_NEXT));
 	}
 	mdb_cursor_close(cursor);
-	return r < 0 ? r : parse(NOTE_KEPT, &val, ret);
+	return r < 0 ? r : parse(NOTE_LAST_VERSION, &val, ret);
 }
 
 int notes_release(struct store_txn *txn, const struct cid *cid)
@@ -229,10 +229,10 @@ int notes_release(struct store_txn *txn, const struct cid *cid)
 	return r == -ENOENT && has_released ? 0 : r;
 }
 
-static int format_kept(const struct pin *pin, const struct version_info *version,
-		       enum history_copy copy, struct buf *out)
+static int format_last_version(const struct pin *pin, const struct version_info *version,
+			       enum history_copy copy, struct buf *out)
 {
-	struct note note = { .kind = NOTE_KEPT,
+	struct note note = { .kind = NOTE_LAST_VERSION,
 			     .stored = version->stored,
 			     .verified = copy == HISTORY_COMPLETE,
 			     .removed = version->end == VERSION_REMOVED };
@@ -270,7 +270,7 @@ int notes_keeps(const struct store_txn *txn, const struct pin_row *row, struct b
 		copy = history_copy_of(&pin, &status);
 		if (pin.name.n > 0 && copy != HISTORY_NO_COPY &&
 		    (version_is_made(&version) || version_is_earlier(&version)))
-			r = format_kept(&pin, &version, copy, ret);
+			r = format_last_version(&pin, &version, copy, ret);
 	}
 	pin_deinit(&pin);
 	return r == -ENOENT ? 0 : r;
@@ -281,7 +281,7 @@ int notes_clear(struct store_txn *txn)
 	struct note note;
 	int r = 0;
 
-	for (enum note_kind kind = NOTE_KEPT; r == 0 && kind <= NOTE_UNSHARED; kind++) {
+	for (enum note_kind kind = NOTE_LAST_VERSION; r == 0 && kind <= NOTE_UNSHARED; kind++) {
 		struct note_place place = { 0 };
 
 		while (r == 0 && (r = notes_next(txn, kind, NULL, &place, &note)) == 0)

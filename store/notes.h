@@ -18,7 +18,7 @@
 enum note_kind {
 	/* The version has left the pinset, but stays pinned in Kubo, because it may be this peer's
 	 * last complete copy of the folder (history.h). */
-	NOTE_KEPT,
+	NOTE_LAST_VERSION,
 	/* This peer has created the version, and no other member is known to have a copy of its
 	 * content. */
 	NOTE_UNSHARED,
@@ -32,9 +32,9 @@ struct note {
 	/* Time in Unix seconds at which the version was first stored in the cluster, as recorded in
 	 * its pin. This time orders the versions of a name. */
 	int64_t stored;
-	/* Used only in a NOTE_KEPT. True if the version had the status "pinned" when it left the
-	 * pinset, which means that Kubo has all its content. If false, Kubo probably has the
-	 * content, but has not confirmed that since the pin last changed. */
+	/* Used only in a NOTE_LAST_VERSION. True if the version had the status "pinned" when it
+	 * left the pinset, which means that Kubo has all its content. If false, Kubo probably has
+	 * the content, but has not confirmed that since the pin last changed. */
 	bool verified;
 	/* True if this was the folder's last version when a user removed the folder. */
 	bool removed;
@@ -54,16 +54,16 @@ struct note_place {
 int notes_next(const struct store_txn *txn, enum note_kind kind, const char *folder,
 	       struct note_place *place, struct note *ret);
 
-/* Finds a NOTE_KEPT of @cid, whatever its name is. Returns 0, -ENOENT if there is none, or another
- * -errno. */
+/* Finds a NOTE_LAST_VERSION of @cid, whatever its name is. Returns 0, -ENOENT if there is none, or
+ * another -errno. */
 int notes_find_last_version(const struct store_txn *txn, const struct cid *cid, struct note *ret);
 
 /*
  * Reads the version vector of the version @cid of @folder into *ret. A peer needs it to merge
  * changes that were made on top of that version.
  *
- * The vector is stored with the version's NOTE_KEPT, although struct note has no field for it.
- * Returns 0, or -ENOENT if there is no such note or the version had no vector.
+ * The vector is stored with the version's NOTE_LAST_VERSION, although struct note has no field for
+ * it. Returns 0, or -ENOENT if there is no such note or the version had no vector.
  */
 int notes_read_vector(const struct store_txn *txn, const char *folder, const struct cid *cid,
 		      struct version_vector *ret);
@@ -78,8 +78,8 @@ int notes_del(struct store_txn *txn, const struct note *note);
  * -ENOENT if there is no such note. */
 int notes_unpin(struct store_txn *txn, const struct note *note, int64_t due_ns);
 
-/* Deletes each NOTE_KEPT of @cid, and queues the CID to be unpinned in Kubo at once. Call it when a
- * user asks to drop that version. Returns 0, or -ENOENT if there is no such note. */
+/* Deletes each NOTE_LAST_VERSION of @cid, and queues the CID to be unpinned in Kubo at once. Call
+ * it when a user asks to drop that version. Returns 0, or -ENOENT if there is no such note. */
 int notes_release(struct store_txn *txn, const struct cid *cid);
 
 /* ---- private to store/ ---- */
@@ -89,13 +89,13 @@ int notes_release(struct store_txn *txn, const struct cid *cid);
  * remain if it is a version of a folder, and history_copy_of says that the local Kubo has, or
  * probably has, its content.
  *
- * If the pin must remain, appends an encoded NOTE_KEPT to @ret and returns 1. Returns 0 if the pin
- * may be unpinned, or -errno.
+ * If the pin must remain, appends an encoded NOTE_LAST_VERSION to @ret and returns 1. Returns 0 if
+ * the pin may be unpinned, or -errno.
  */
 int notes_keeps(const struct store_txn *txn, const struct pin_row *row, struct buf *ret);
 
 /* Stores the encoded notes at @data, which are the output of notes_keeps. Returns 0 or -errno. */
-int notes_put_kept(struct store_txn *txn, const uint8_t *data, size_t n);
+int notes_put_last_versions(struct store_txn *txn, const uint8_t *data, size_t n);
 
 /* Deletes all notes. Returns 0 or -errno. */
 int notes_clear(struct store_txn *txn);

@@ -42,7 +42,7 @@ static int read_version(const struct pin_row *row, struct pin *pin)
 
 /* ---- the names ---- */
 
-/* Hashes a name, so that a struct cid_set can hold it. */
+/* Hashes a name, so that a struct cid_set can contain it. */
 static struct cid key_of_name(const char *name, size_t n)
 {
 	struct cid key;

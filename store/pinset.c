@@ -501,7 +501,7 @@ static int row_index(struct store_txn *txn, uint64_t serial, bool is_new, const 
 
 	if (r < 0 && r != -ENOENT)
 		return r;
-	status.held = !is_new && r == 0 && status_was_pinned(&old);
+	status.was_pinned = !is_new && r == 0 && status_was_pinned(&old);
 	r = 0;
 	if (is_new && txn->names_later)
 		names_postpone(txn, serial);
@@ -672,7 +672,7 @@ static int end_copy(struct store_txn *txn, const struct pin_row *row)
 	memcpy(cid, row->cid, row->cid_len); /* the next write invalidates row->cid */
 	changed_note(txn, cid, row->cid_len);
 	if (r == 1)
-		r = notes_put_kept(txn, note.data, note.len);
+		r = notes_put_last_versions(txn, note.data, note.len);
 	else
 		r = unpin_add_pin(txn, cid, row->cid_len, clock_now_ns() + UNPIN_DELAY_NS,
 				  was_pinned(txn, row->serial));

@@ -259,7 +259,8 @@ int pinset_set(struct store_txn *txn, const struct sortkey *key, struct key_row 
  *
  * Normally the function also queues the CID to be unpinned in Kubo. It queues no unpin if the pin
  * stores a version of a folder in files/, and the local Kubo has the content. That content may be
- * this peer's last copy of the folder, so the function records it in a NOTE_KEPT (notes.h) instead.
+ * this peer's last copy of the folder, so the function records it in a NOTE_LAST_VERSION (notes.h)
+ * instead.
  */
 int pinset_unset(struct store_txn *txn, const struct sortkey *key, struct key_row *key_row);
 

@@ -91,7 +91,7 @@ struct status_head {
 	uint32_t attempts;
 	uint8_t status;
 	uint8_t rank;
-	uint8_t held;
+	uint8_t was_pinned;
 	/* True if this peer could not pin the content, and therefore reallocated the pin to another
 	 * peer. pinfs 0.1.0 ignores this field, and writes 0. */
 	uint8_t passed_on;

@@ -31,7 +31,7 @@ int status_get(const struct store_txn *txn, uint64_t serial, struct status_row *
 		return r;
 	*ret = (struct status_row){ .status = (enum status)head.status,
 				    .rank = head.rank,
-				    .held = head.held,
+				    .was_pinned = head.was_pinned,
 				    .passed_on = head.passed_on,
 				    .attempts = head.attempts,
 				    .since_ns = head.since_ns,
@@ -101,7 +101,7 @@ int status_put(struct store_txn *txn, uint64_t serial, const struct status_row *
 				    .attempts = row->attempts,
 				    .status = (uint8_t)row->status,
 				    .rank = row->rank,
-				    .held = row->held };
+				    .was_pinned = row->was_pinned };
 	uint8_t bytes[sizeof(head) + STATUS_ERROR_MAX], key_bytes[BY_STATUS_KEY];
 	MDB_val val;
 	bool passed_on = false;
@@ -147,7 +147,7 @@ static bool any_status_was_pinned(const struct store_txn *txn)
 	       val.mv_size >= sizeof(head)) {
 		memcpy(&head, val.mv_data, sizeof(head));
 		if (status_was_pinned(&(struct status_row){ .status = (enum status)head.status,
-							    .held = head.held }))
+							    .was_pinned = head.was_pinned }))
 			break;
 	}
 	mdb_cursor_close(cur);

@@ -5,8 +5,7 @@
  * A pin is identified by its serial, the number of its row (pinset.h). Pins with the same status
  * are ordered by their rank, lowest first, and then by serial. For pins that wait to be pinned in
  * Kubo, the rank is the priority: 0 for a recently requested pin, or else a combination of the
- * RANK_* bits below. For pins with the status "remote", cluster/tracker/pin_state.c defines ranks
- * of its own.
+ * RANK_* bits below. Pins with the status "remote" have the state of their handover in its place.
  *
  * Any thread may read; only the writer thread writes.
  */
@@ -32,10 +31,13 @@
 /* The status of one pin on this peer. */
 struct status_row {
 	enum status status;
-	uint8_t rank; /* RANK_* bits; pins with a lower rank are listed first */
+	union {
+		uint8_t rank;     /* RANK_* bits; pins with a lower rank are listed first */
+		uint8_t handover; /* for STATUS_REMOTE: an enum handover_state of the tracker */
+	};
 	/* True if the pin had the status "pinned" before it was changed, for example renamed. Each
 	 * change resets the status to "pin_queued", but Kubo probably still has the content. */
-	bool held;
+	bool was_pinned;
 	/* True if this peer could not pin the content, and therefore reallocated the pin to another
 	 * peer. The flag stays set until the content is pinned here. */
 	bool passed_on;
@@ -51,7 +53,7 @@ struct status_row {
  * copy. Kubo may have lost its pin since. */
 static inline bool status_was_pinned(const struct status_row *row)
 {
-	return row->held || row->status == STATUS_PINNED ||
+	return row->was_pinned || row->status == STATUS_PINNED ||
 	       row->status == STATUS_UNEXPECTEDLY_UNPINNED;
 }
 
@@ -64,7 +66,9 @@ static inline enum status_fault status_failure(const struct status_row *row)
 
 /* A cursor among the pins with one status. A zeroed cursor is before the first pin. */
 struct status_place {
-	uint8_t rank;
+	union {
+		uint8_t rank, handover;
+	};
 	uint64_t serial;
 };
 
@@ -112,8 +116,8 @@ int status_set_history_lost(struct store_txn *txn, bool is_lost);
 #define UNPIN_UPLOAD_NS INT64_MAX
 
 /*
- * Special value of unpin_row.due_ns for a kept version that a user has asked to drop
- * (notes_release), and for a version whose last record has ended (records.h). A kept version is a
+ * Special value of unpin_row.due_ns for a last version that a user has asked to drop
+ * (notes_release), and for a version whose last record has ended (records.h). A last version is a
  * version of a folder in files/ that has left the pinset, but is still pinned in Kubo. The unpin is
  * due at once.
  *

@@ -68,11 +68,11 @@ void timeline_judge(struct timeline *timeline)
 		day_ms = round_down(follower ? span->until_ms - 1 : span->record.opened_ms,
 				    TIMELINE_DAY_MS);
 		if (!follower || day_ms > last_day_ms || covers_multiple_of(span, TIMELINE_DAY_MS))
-			span->rank = RANK_DAILY;
+			span->tier = TIER_DAILY;
 		else if (!span->is_replaced || covers_multiple_of(span, TIMELINE_HOUR_MS))
-			span->rank = RANK_HOURLY;
+			span->tier = TIER_HOURLY;
 		else
-			span->rank = RANK_BRIEF;
+			span->tier = TIER_BRIEF;
 		last_day_ms = day_ms;
 	}
 }
@@ -82,7 +82,7 @@ int64_t span_end_ms(const struct span *span, int32_t versions_days)
 	if (span->record.state == RECORD_OPEN)
 		return INT64_MAX;
 	return span->until_ms +
-	       (span->rank == RANK_BRIEF ? TIMELINE_HOUR_MS : versions_days * TIMELINE_DAY_MS);
+	       (span->tier == TIER_BRIEF ? TIMELINE_HOUR_MS : versions_days * TIMELINE_DAY_MS);
 }
 
 int64_t span_first_time(const struct span *span, int64_t now_ms)

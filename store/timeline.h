@@ -6,9 +6,9 @@
  *   1. A span lasts from the opening of its record to the closing. If the version was replaced or
  *      edited, it lasts until the next state is complete here. So the span before a record that has
  *      ended takes over its time, and its removal.
- *   2. The first state of each day (in UTC), and the last state of the name, are RANK_DAILY.
- *   3. Any other state at a full hour, and the state before a removal, are RANK_HOURLY.
- *   4. All other states are RANK_BRIEF.
+ *   2. The first state of each day (in UTC), and the last state of the name, are TIER_DAILY.
+ *   3. Any other state at a full hour, and the state before a removal, are TIER_HOURLY.
+ *   4. All other states are TIER_BRIEF.
  *   5. A brief record ends an hour after its span, and any other one fuse.versions_days after it. A
  *      full disk ends brief records early, and then hourly ones, but never daily ones. A replaced
  *      version that Kubo keeps for lack of a complete successor keeps its record too.
@@ -24,11 +24,11 @@
 #define TIMELINE_DAY_MS (24 * TIMELINE_HOUR_MS)
 
 /* How much is promised for a state, in ascending order. */
-enum span_rank {
-	RANK_UNKNOWN,
-	RANK_BRIEF,
-	RANK_HOURLY,
-	RANK_DAILY,
+enum span_tier {
+	TIER_UNKNOWN,
+	TIER_BRIEF,
+	TIER_HOURLY,
+	TIER_DAILY,
 };
 
 /* One state of a name. */
@@ -38,7 +38,7 @@ struct span {
 	struct version_record record;
 	int64_t until_ms; /* the first time after the span, or INT64_MAX */
 	bool is_replaced; /* A later state has taken the place of this one. */
-	enum span_rank rank;
+	enum span_tier tier;
 };
 
 /* The spans of one name, the oldest first. A zeroed struct is an empty timeline. */

@@ -207,6 +207,6 @@ void problems_deinit(struct problems *problems);
 typedef void (*problem_name_fn)(const void *arg, const struct peerid *peer,
 				char ret[FACT_PEER_NAME_MAX]);
 
-/* Gives the peers in all facts their names. Modules report only IDs, because they hold locks that a
- * search for names needs, or do not know names. */
+/* Gives the peers in all facts their names. Modules report only IDs, because they have taken locks
+ * that a search for names needs, or do not know names. */
 void problems_name_peers(struct problems *problems, problem_name_fn name_of, const void *arg);

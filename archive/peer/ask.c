@@ -268,7 +268,7 @@ static int judge(struct cluster *cluster, const struct store_txn *txn,
 	if (r < 0 && r != -ENOENT)
 		return r;
 	ret->is_coming = copies.by_state[COPY_ABSENT] > 0;
-	if (status.held || copies.by_state[COPY_UNCONFIRMED] > 0)
+	if (status.was_pinned || copies.by_state[COPY_UNCONFIRMED] > 0)
 		ret->copy = ARCHIVE_COPY_PARTIAL;
 	else if (ret->is_coming || copies.by_state[COPY_COMING] > 0)
 		ret->copy = ARCHIVE_COPY_COMING;

@@ -52,7 +52,7 @@ struct delivery {
 	struct pin pins[ARCHIVE_ASK_MAX];
 	struct archive_report reports[ARCHIVE_ASK_MAX];
 	enum need needs[ARCHIVE_ASK_MAX];
-	uint64_t sizes[ARCHIVE_ASK_MAX]; /* what each has added to parcel.held_bytes */
+	uint64_t sizes[ARCHIVE_ASK_MAX]; /* what each has added to parcel.pinned_bytes */
 	struct adding_pin added[ARCHIVE_ASK_MAX];
 	struct cid cids[ARCHIVE_ASK_MAX]; /* the argument of a question */
 };
@@ -281,14 +281,14 @@ static int supply_pin(struct delivery *delivery, size_t index, struct err *e)
 	if (delivery->is_finishing || (has_key && cid_set_has(&delivery->too_large, &key)))
 		return NEED_CONTENT;
 	for (unsigned attempt = 0; attempt < 2; attempt++) {
-		const uint64_t held_before = delivery->supply.parcel.held_bytes;
+		const uint64_t pinned_before = delivery->supply.parcel.pinned_bytes;
 		int r;
 
 		archive_job_step(delivery->peer->job, "sending content to Kubo");
 		r = supply_tree(&delivery->supply, &root, report, e);
 		if (r < 0)
 			return r;
-		delivery->sizes[index] = delivery->supply.parcel.held_bytes - held_before;
+		delivery->sizes[index] = delivery->supply.parcel.pinned_bytes - pinned_before;
 		if (r != SUPPLY_NO_ROOM)
 			return r == SUPPLY_WHOLE ? NEED_COPY : NEED_CONTENT;
 		r = make_room(delivery, index, e);

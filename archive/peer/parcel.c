@@ -15,9 +15,9 @@
 
 /* With the largest block, the buffer stays below 32 MiB. */
 #define PARCEL_BYTES ((size_t)26 << 20)
-#define PARCEL_BLOCKS 2048 /* The hold is then one block. */
+#define PARCEL_BLOCKS 2048 /* The temporary pin is then one block. */
 #define FILE_BYTES 4096    /* what a block takes on a disk beyond its size */
-#define CROWDED_HOLDS 4096
+#define CROWDED_PINS 4096
 #define CROWDED_BYTES_MIN ((uint64_t)8 << 20)
 #define ATTEMPTS_MAX 8
 #define UNPIN_MS 30000
@@ -44,7 +44,7 @@ int parcel_init(struct parcel *parcel, const struct archive_peer *peer, struct e
 	*parcel = (struct parcel){ .peer = peer,
 				   .callbacks = *content_callbacks(peer->content),
 				   .upload.cluster = &parcel->callbacks,
-				   .holds.folder = peer->job->spool_folder.s };
+				   .pins.folder = peer->job->spool_folder.s };
 	parcel->callbacks.delay_gc = delay_nothing;
 	r = blocking_kubo_init(&parcel->upload.kubo, config, &peer->job->is_cancelled);
 	parcel->upload.kubo.allows_big_blocks = true;
@@ -107,23 +107,23 @@ static int upload_again(struct parcel *parcel)
 
 /* Ends the upload, and pins its blocks. Returns 0, -ENOENT if Kubo lacks one afterwards, as after a
  * collection, or another -errno. */
-static int hold_blocks(struct parcel *parcel)
+static int pin_blocks(struct parcel *parcel)
 {
 	struct upload *upload = &parcel->upload;
-	struct hold hold;
-	struct cid held;
-	int r = spool_reserve(&parcel->holds, sizeof(hold));
+	struct hold pin;
+	struct cid cid;
+	int r = spool_reserve(&parcel->pins, sizeof(pin));
 
 	if (r < 0)
 		return r;
-	r = upload_commit(upload, false, &hold);
+	r = upload_commit(upload, false, &pin);
 	if (r <= 0)
 		return r;
-	spool_append(&parcel->holds, &hold, sizeof(hold));
-	hold_cid(&hold, &held);
-	/* The upload leaves its hold unpinned during a collection. */
-	r = blocking_kubo_pin(&upload->kubo, &held);
-	return r < 0 ? r : blocking_kubo_walk(&upload->kubo, KUBO_WALK_FIND, &held, NULL, 0);
+	spool_append(&parcel->pins, &pin, sizeof(pin));
+	hold_cid(&pin, &cid);
+	/* The upload leaves its temporary pin unpinned during a collection. */
+	r = blocking_kubo_pin(&upload->kubo, &cid);
+	return r < 0 ? r : blocking_kubo_walk(&upload->kubo, KUBO_WALK_FIND, &cid, NULL, 0);
 }
 
 static int try_to_send(struct parcel *parcel, bool has_failed, struct err *e)
@@ -139,7 +139,7 @@ static int try_to_send(struct parcel *parcel, bool has_failed, struct err *e)
 	tracker_delay_gc(tracker, true);
 	r = has_failed ? upload_again(parcel) : parcel->upload_status;
 	if (r == 0)
-		r = hold_blocks(parcel);
+		r = pin_blocks(parcel);
 	tracker_delay_gc(tracker, false);
 	parcel->upload_status = 0;
 	if (r < 0)
@@ -204,8 +204,8 @@ int parcel_put(struct parcel *parcel, const struct cid *cid, const void *data, s
 	    buf_byte(&parcel->actions, (uint8_t)action) < 0)
 		return err_sys(e, -ENOMEM, "cannot collect the blocks for Kubo");
 	parcel->new_bytes += bytes;
-	parcel->held_bytes += bytes;
-	tracker_room_hold(cluster_tracker(parcel->peer->cluster), parcel->held_bytes);
+	parcel->pinned_bytes += bytes;
+	tracker_room_restore(cluster_tracker(parcel->peer->cluster), parcel->pinned_bytes);
 	if (parcel->upload_status == 0)
 		parcel->upload_status = upload_one(parcel, &raw, action);
 	archive_job_count(parcel->peer->job, ARCHIVE_BYTES_DONE, is_in_kubo ? 0 : n);
@@ -220,18 +220,18 @@ bool parcel_is_crowded(const struct parcel *parcel)
 {
 	struct tracker_kubo kubo;
 
-	if (parcel->holds.len >= CROWDED_HOLDS * sizeof(struct hold))
+	if (parcel->pins.len >= CROWDED_PINS * sizeof(struct hold))
 		return true;
-	if (parcel->held_bytes < CROWDED_BYTES_MIN)
+	if (parcel->pinned_bytes < CROWDED_BYTES_MIN)
 		return false;
 	tracker_kubo(cluster_tracker(parcel->peer->cluster), &kubo);
-	return kubo.repo_known &&
-	       kubo.repo.repo_size + kubo.beyond_disk + parcel->held_bytes > kubo.repo.storage_max;
+	return kubo.repo_known && kubo.repo.repo_size + kubo.beyond_disk + parcel->pinned_bytes >
+				      kubo.repo.storage_max;
 }
 
-/* Unpins the holds in place of a tracker with unpin_disable, which is meant for the pins of users.
- * Returns how many of the @n @holds are gone. */
-static size_t unpin_holds(const struct parcel *parcel, const struct hold *holds, size_t n)
+/* Unpins the temporary pins in place of a tracker with unpin_disable, which is meant for the pins
+ * of users. Returns how many of the @n @pins are gone. */
+static size_t unpin_directly(const struct parcel *parcel, const struct hold *pins, size_t n)
 {
 	static const atomic_bool never;
 	const struct archive_peer *peer = parcel->peer;
@@ -248,13 +248,12 @@ static size_t unpin_holds(const struct parcel *parcel, const struct hold *holds,
 	    0)
 		return 0;
 	for (; i < n && clock_mono_ms() < until_ms; i++) {
-		struct cid held;
+		struct cid cid;
 
-		hold_cid(&holds[i], &held);
-		if (!uploads_may_unpin(peer->cluster, &held) ||
-		    blocking_kubo_unpin(&kubo, &held) < 0)
+		hold_cid(&pins[i], &cid);
+		if (!uploads_may_unpin(peer->cluster, &cid) || blocking_kubo_unpin(&kubo, &cid) < 0)
 			break;
-		uploads_forget(peer->cluster, &held, 1);
+		uploads_forget(peer->cluster, &cid, 1);
 	}
 	blocking_kubo_deinit(&kubo);
 	return i;
@@ -264,18 +263,19 @@ void parcel_release(struct parcel *parcel)
 {
 	const struct content_cluster *cluster = parcel->upload.cluster;
 	struct tracker *tracker = cluster_tracker(parcel->peer->cluster);
-	const struct hold *holds = (const void *)parcel->holds.data;
-	const size_t n = parcel->holds.len / sizeof(*holds);
+	const struct hold *pins = (const void *)parcel->pins.data;
+	const size_t n = parcel->pins.len / sizeof(*pins);
 
-	for (size_t i = n > 0 && tracker_unpin_refusal(tracker) ? unpin_holds(parcel, holds, n) : 0;
+	for (size_t i = n > 0 && tracker_unpin_refusal(tracker) ? unpin_directly(parcel, pins, n)
+								: 0;
 	     i < n; i++) {
-		hold_cid(&holds[i], &parcel->last_released);
+		hold_cid(&pins[i], &parcel->last_released);
 		cluster->release(cluster->arg, &parcel->last_released);
 	}
-	spool_deinit(&parcel->holds);
-	tracker_room_pass(tracker, parcel->held_bytes - parcel->staying_bytes, NULL);
-	tracker_room_hold(tracker, 0);
-	parcel->held_bytes = parcel->staying_bytes = 0;
+	spool_deinit(&parcel->pins);
+	tracker_room_pass(tracker, parcel->pinned_bytes - parcel->staying_bytes, NULL);
+	tracker_room_restore(tracker, 0);
+	parcel->pinned_bytes = parcel->staying_bytes = 0;
 }
 
 /* Waits until the tracker has asked Kubo for its size again. */
@@ -287,7 +287,7 @@ static int await_size(const struct archive_peer *peer, struct err *e)
 	int r;
 
 	do {
-		tracker_room_hold(tracker, 0);
+		tracker_room_restore(tracker, 0);
 		r = archive_pause(peer, CHECK_MS, e);
 		tracker_kubo(tracker, &kubo);
 	} while (r == 0 && kubo.repo_ns <= began_ns && clock_mono_ms() < until_ms);

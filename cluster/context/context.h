@@ -32,9 +32,9 @@ struct request_queue {
 	/* Runs whenever a request or other work ends, so that a shutdown can continue once @running
 	 * is 0. */
 	void (*idle)(struct cluster *cluster);
-	struct list held; /* The requests that wait, for example for the end of an import. */
-	/* True while the requests in @held are being started. It prevents a recursive start. */
-	bool starting_held;
+	struct list waiting; /* The requests that wait, for example for the end of an import. */
+	/* True while the requests in @waiting are being started. It prevents a recursive start. */
+	bool is_starting_waiting;
 	/* Number of unfinished requests, plus other work that work_begin has registered. */
 	unsigned running;
 };

@@ -265,15 +265,15 @@ static int request_ready(struct cluster_request *rq)
 }
 
 /* Requests start in the order of arrival, so a large batch can make later requests wait again. */
-void request_start_held(struct cluster *cluster)
+void request_start_waiting(struct cluster *cluster)
 {
-	struct list *at = cluster->requests.held.next;
+	struct list *at = cluster->requests.waiting.next;
 
 	/* Re-entered by a request that ended at once, or by draining the mailbox. */
-	if (cluster->requests.starting_held)
+	if (cluster->requests.is_starting_waiting)
 		return;
-	cluster->requests.starting_held = true;
-	while (at != &cluster->requests.held) {
+	cluster->requests.is_starting_waiting = true;
+	while (at != &cluster->requests.waiting) {
 		struct cluster_request *rq = container_of(at, struct cluster_request, held);
 		struct list *before = at->prev;
 		int r = request_ready(rq);
@@ -289,7 +289,7 @@ void request_start_held(struct cluster *cluster)
 			cluster->requests.handlers[rq->verb].start(rq);
 		at = before->next;
 	}
-	cluster->requests.starting_held = false;
+	cluster->requests.is_starting_waiting = false;
 }
 
 void request_start_own(struct cluster *cluster, struct cluster_request *rq)
@@ -328,7 +328,7 @@ void request_end(struct cluster_request *rq, int status)
 	/* The audit must be readable when the caller gets the result. */
 	journal_flush(cluster->audit);
 	rq->done(rq, status);
-	request_start_held(cluster);
+	request_start_waiting(cluster);
 	work_end(cluster);
 }
 
@@ -350,8 +350,8 @@ static void request_start(struct mbox_msg *msg)
 	struct cluster *cluster = rq->cluster;
 
 	work_begin(cluster);
-	list_add_tail(&cluster->requests.held, &rq->held);
-	request_start_held(cluster);
+	list_add_tail(&cluster->requests.waiting, &rq->held);
+	request_start_waiting(cluster);
 }
 
 void cluster_post(struct cluster *cluster, struct cluster_request *rq)

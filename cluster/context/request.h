@@ -267,7 +267,7 @@ int request_begin(struct cluster_request *rq, struct err *e);
 void request_start_own(struct cluster *cluster, struct cluster_request *rq);
 
 /* Starts the waiting requests that may start now, and ends those that were cancelled. */
-void request_start_held(struct cluster *cluster);
+void request_start_waiting(struct cluster *cluster);
 
 /* Ends the request by calling its @done. If @status is negative and rq->error is not set, a message
  * for @status is stored there first. */

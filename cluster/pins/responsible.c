@@ -5,8 +5,8 @@
 #include "cluster/pins/candidates.h"
 #include "cluster/pins/go_peers.h"
 
-unsigned responsible_rank(struct cluster *cluster, const struct candidates_view *view,
-			  bool only_pinfs, const struct cid *cid)
+unsigned responsible_position(struct cluster *cluster, const struct candidates_view *view,
+			      bool only_pinfs, const struct cid *cid)
 {
 	unsigned rank = 0;
 
@@ -24,7 +24,7 @@ unsigned responsible_rank(struct cluster *cluster, const struct candidates_view 
 bool responsible_is_self(struct cluster *cluster, const struct candidates_view *view,
 			 bool only_pinfs, const struct cid *cid, int64_t due_s, int64_t now_s)
 {
-	const int64_t wait_s = responsible_rank(cluster, view, only_pinfs, cid) *
+	const int64_t wait_s = responsible_position(cluster, view, only_pinfs, cid) *
 			       (2 * cluster->opt.config->state_sync_interval_ms / 1000);
 
 	return wait_s == 0 || due_s <= now_s - wait_s;

@@ -31,5 +31,5 @@ bool responsible_is_self(struct cluster *cluster, const struct candidates_view *
 
 /* Returns how many trusted members in @view are closer to @cid than this peer, and so have their
  * turn first. With @only_pinfs, members that run ipfs-cluster-service are ignored. */
-unsigned responsible_rank(struct cluster *cluster, const struct candidates_view *view,
-			  bool only_pinfs, const struct cid *cid);
+unsigned responsible_position(struct cluster *cluster, const struct candidates_view *view,
+			      bool only_pinfs, const struct cid *cid);

@@ -374,7 +374,7 @@ static void forget_released(struct cluster *cluster, const struct store_txn *txn
 		    status_get(txn, balance->kept[i], &status) == 0 &&
 		    pinset_decode(&row, &balance->pin, NULL) == 0 &&
 		    !pin_is_for(&balance->pin, &cluster->opt.self) &&
-		    (status.held || status.status == STATUS_PINNED))
+		    (status.was_pinned || status.status == STATUS_PINNED))
 			balance->kept[n++] = balance->kept[i];
 	}
 	balance->n_kept = n;

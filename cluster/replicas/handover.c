@@ -5,12 +5,12 @@
  * CONFIRM_ATTEMPTS times counts like one that is down. On a member that holds no copies, the same
  * applies to pins for all peers, of whose holders at least one has to report `pinned`.
  *
- * A holder's `pinned` counts only if it has hashed its copy since the copy here became a kept one
- * (confirm.h). A version that this peer has written, but has never had as a holder, is exempt: each
- * holder checks it before reporting `pinned`, and a second check would read the whole folder for
- * each change.
+ * A holder's `pinned` counts only if it has hashed its copy since the copy here became a handover
+ * copy (confirm.h). A version that this peer has written, but has never had as a holder, is exempt:
+ * each holder checks it before reporting `pinned`, and a second check would read the whole folder
+ * for each change.
  *
- * Normal path: each pass reads the kept copies from the store, in groups (handover_tick,
+ * Normal path: each pass reads the handover copies from the store, in groups (handover_tick,
  * ask_some); asks the present allocations for the status of the pin
  * (confirm.c); and releases the copies that enough of them have confirmed, if the pin has
  * not changed since (handover_release). The store keeps the list, so a restart forgets none.
@@ -60,7 +60,7 @@
 #define REST_SHARE 20
 /* A copy is reported after this many times pin_recover_interval, by default a day. */
 #define LATE_INTERVALS 120
-#define READ_MAX 4096 /* Maximum number of kept copies that one transaction reads. */
+#define READ_MAX 4096 /* Maximum number of handover copies that one transaction reads. */
 
 /* The steps of a peer that has lost its statuses. */
 enum lost_step {
@@ -89,8 +89,8 @@ struct handover {
 	 * milliseconds for which it has been kept. */
 	struct confirms group;
 	struct confirm_times times;
-	struct cluster_kept found;     /* The counts of the current pass. */
-	struct cluster_kept published; /* The counts of the last pass, under cluster.lock. */
+	struct cluster_handovers found;     /* The counts of the current pass. */
+	struct cluster_handovers published; /* The counts of the last pass, under cluster.lock. */
 	struct tracker_batch batch;
 	struct pin pin; /* scratch memory, used by one thread at a time */
 	struct lost_statuses lost;
@@ -158,7 +158,7 @@ static int write_lost(struct store_txn *txn, struct tracker_batch *batch)
 	lost->last = n > 0 ? serials[n - 1] : 0;
 	r = 0;
 	for (size_t i = 0; r == 0 && i < n; i++)
-		r = pin_state_assume_held(txn, serials[i]);
+		r = pin_state_assume_pinned(txn, serials[i]);
 	return r;
 }
 
@@ -219,7 +219,7 @@ static void check_lost(struct handover *handover)
 	tracker_submit(cluster->tracker, &lost->batch);
 }
 
-void cluster_kept(struct cluster *cluster, struct cluster_kept *ret)
+void cluster_handovers(struct cluster *cluster, struct cluster_handovers *ret)
 {
 	pthread_mutex_lock(&cluster->lock);
 	*ret = cluster->handover->published;
@@ -229,7 +229,7 @@ void cluster_kept(struct cluster *cluster, struct cluster_kept *ret)
 static void handover_count(struct handover *handover, const struct confirm *question)
 {
 	int64_t interval_ms = handover->cluster->opt.config->pin_recover_interval_ms;
-	struct cluster_kept *found = &handover->found;
+	struct cluster_handovers *found = &handover->found;
 
 	if (is_replaced(question))
 		return;
@@ -249,7 +249,7 @@ static void handover_publish(struct handover *handover)
 	pthread_mutex_lock(&handover->cluster->lock);
 	handover->published = handover->found;
 	pthread_mutex_unlock(&handover->cluster->lock);
-	handover->found = (struct cluster_kept){ 0 };
+	handover->found = (struct cluster_handovers){ 0 };
 }
 
 static void end_pass(struct handover *handover)
@@ -333,14 +333,14 @@ static bool is_only_passed_on(const struct cluster *cluster, const struct store_
 	r = checks_get(txn, &pin->cid, &record);
 	if (r == 0 && (!record.is_doubted || record.checked_ns != 0 || record.damaged_ns != 0))
 		return record.is_transient;
-	/* The copy has not passed a check, so it has never counted. But an earlier release kept no
+	/* The copy has not passed a check, so it has never counted. But an earlier release wrote no
 	 * records, and a decommissioned peer may have lost them with its statuses. */
 	return (r == 0 || r == -ENOENT) &&
 	       serial >= checks_limits(cluster->opt.store)->unrecorded_below &&
 	       !marks_has(cluster->monitor, MARK_DECOMMISSIONED, &cluster->opt.self);
 }
 
-/* Reads the next kept copy, and adds it to the group if it has enough holders. Returns -ENOENT
+/* Reads the next handover copy, and adds it to the group if it has enough holders. Returns -ENOENT
  * after the last copy. */
 static int next_copy(struct handover *handover, const struct store_txn *txn)
 {
@@ -348,7 +348,7 @@ static int next_copy(struct handover *handover, const struct store_txn *txn)
 	struct pin *pin = &handover->pin;
 	struct status_row status;
 	struct pin_row row;
-	int r = tracker_next_kept(txn, handover->after, &handover->after);
+	int r = tracker_next_handover(txn, handover->after, &handover->after);
 
 	if (r < 0)
 		return r;
@@ -447,7 +447,7 @@ struct release {
 	struct cid cid;
 };
 
-/* Returns 0, or -ENOENT if @cid is neither a kept copy nor a kept version. */
+/* Returns 0, or -ENOENT if @cid is neither a handover copy nor a last version. */
 static int release_kept(struct store_txn *txn, const struct cid *cid)
 {
 	const int of_notes = notes_release(txn, cid);
@@ -456,7 +456,7 @@ static int release_kept(struct store_txn *txn, const struct cid *cid)
 	int r = of_notes < 0 && of_notes != -ENOENT ? of_notes : pinset_find(txn, cid, &row);
 
 	if (r == 0)
-		r = tracker_next_kept(txn, row.serial - 1, &serial);
+		r = tracker_next_handover(txn, row.serial - 1, &serial);
 	if (r == -ENOENT || (r == 0 && serial != row.serial))
 		return of_notes;
 	return r < 0 ? r : tracker_release(txn, row.serial, cid, true);
@@ -508,13 +508,13 @@ void release_start(struct cluster_request *rq)
 
 void handover_problems(struct cluster *cluster, struct problems *problems)
 {
-	struct cluster_kept kept;
+	struct cluster_handovers counts;
 
-	cluster_kept(cluster, &kept);
-	if (kept.refused > 0)
-		problems_add(problems, PROBLEM_HANDOVER_REFUSED,
-			     fact_number("copies", kept.refused), fact_peer("peer", &kept.refusing),
-			     fact_peer("self", &cluster->opt.self));
-	if (kept.late > 0)
-		problems_add(problems, PROBLEM_HANDOVER_LATE, fact_number("copies", kept.late));
+	cluster_handovers(cluster, &counts);
+	if (counts.refused > 0)
+		problems_add(
+		    problems, PROBLEM_HANDOVER_REFUSED, fact_number("copies", counts.refused),
+		    fact_peer("peer", &counts.refusing), fact_peer("self", &cluster->opt.self));
+	if (counts.late > 0)
+		problems_add(problems, PROBLEM_HANDOVER_LATE, fact_number("copies", counts.late));
 }

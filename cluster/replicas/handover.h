@@ -13,7 +13,7 @@
 struct cluster;
 
 /* Counts the local copies whose handover has stalled, as of the last check. */
-struct cluster_kept {
+struct cluster_handovers {
 	/* Number of copies that are kept because new holders do not trust this peer, and so refuse
 	 * to tell it whether they have pinned the content. A copy is counted if the other holders
 	 * are too few to confirm the pin's minimum number of copies. */
@@ -24,8 +24,8 @@ struct cluster_kept {
 };
 
 /* Copies the counts of stalled handovers to *ret. Any thread may call it. */
-void cluster_kept(struct cluster *cluster, struct cluster_kept *ret);
+void cluster_handovers(struct cluster *cluster, struct cluster_handovers *ret);
 
-/* Reports the kept copies that other peers have not confirmed in the expected time. Any thread may
- * call it. */
+/* Reports the handover copies that other peers have not confirmed in the expected time. Any thread
+ * may call it. */
 void handover_problems(struct cluster *cluster, struct problems *problems);

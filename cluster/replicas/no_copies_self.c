@@ -19,15 +19,15 @@ int no_copies_keep(struct cluster *cluster, const struct store_txn *txn, uint64_
 
 	if (r < 0 || status.status != STATUS_REMOTE)
 		return r;
-	switch (tracker_kept_state(&status)) {
-	case KEPT_NEVER:
+	switch (tracker_handover_state(&status)) {
+	case HANDOVER_NONE:
 		uploads_end(cluster, &pin->cid, 1); /* the tracker keeps it like added content */
 		return 0;
-	case KEPT_UNCHECKED:
+	case HANDOVER_UNCHECKED:
 		return 0;
-	case KEPT_COMPLETE:
+	case HANDOVER_COMPLETE:
 		return 1;
-	case KEPT_RELEASED:
+	case HANDOVER_RELEASED:
 		break;
 	}
 	return err_set(e, -EIO,

@@ -527,7 +527,7 @@ static void pin_add(struct op *op)
 	op_reset_stall_clock(op);
 	check_started(op, kubo_pin_add(op->tracker->opt.kubo, &op->cid,
 				       is_direct(op) ? PIN_DEPTH_DIRECT : PIN_DEPTH_RECURSIVE,
-				       op->kind == OP_KEEP, NULL, on_add_progress, on_added, op,
+				       op->kind == OP_HANDOVER, NULL, on_add_progress, on_added, op,
 				       &op->call));
 }
 
@@ -622,7 +622,7 @@ static void start_pinning(struct op *op)
 	}
 	/* pin/add fetches missing blocks even with offline=true, so only a walk can stay local. */
 	op->is_local = admission == ADMIT_LOCAL ||
-		       (op->kind == OP_KEEP && atomic_load(&op->tracker->no_copies));
+		       (op->kind == OP_HANDOVER && atomic_load(&op->tracker->no_copies));
 	walks = op->is_local || op->folder != 0 || cid_defined(&op->check.base.cid);
 	if (walks) {
 		verified_expect_pin(op->tracker, &op->cid);

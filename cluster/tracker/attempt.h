@@ -32,8 +32,8 @@
  *     removes that pin, since an incomplete pin prevents all garbage collections.
  *   - The operation becomes obsolete, since the pinset changed: its result is dropped. But Kubo may
  *     have pinned the CID by then. So if the CID is still in the pinset, results.c sets the flag
- *     `held` in the pin's stored status. The flag tells the tracker that Kubo may have a pin to
- *     remove once this peer no longer needs the content.
+ *     `was_pinned` in the pin's stored status. The flag tells the tracker that Kubo may have a pin
+ * to remove once this peer no longer needs the content.
  */
 #pragma once
 

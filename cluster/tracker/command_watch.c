@@ -53,8 +53,8 @@ static void on_command(void *arg, const struct kubo_command *command)
 		note_unpinned(tracker, command->argument);
 }
 
-/* Compares unpinned CIDs with Kubo if they should be pinned, here or as kept copies. If Kubo may
- * have pinned a CID before, and that is not saved yet, the CID stays for the next answer. */
+/* Compares unpinned CIDs with Kubo if they should be pinned, here or as handover copies. If Kubo
+ * may have pinned a CID before, and that is not saved yet, the CID stays for the next answer. */
 static void check_unpinned(struct tracker *tracker)
 {
 	struct command_watch *watch = &tracker->watch;
@@ -76,8 +76,8 @@ static void check_unpinned(struct tracker *tracker)
 			cid_copy(&watch->unpinned[watch->n_unpinned++], &watch->unpinned[i]);
 		else if (status.status == STATUS_PINNED)
 			tracker_recover(tracker, &watch->unpinned[i]);
-		else if (status.status == STATUS_REMOTE && status.held)
-			queue_check_kept(tracker, txn, &row, &status);
+		else if (status.status == STATUS_REMOTE && status.was_pinned)
+			queue_check_handover(tracker, txn, &row, &status);
 	}
 	store_read_end(txn);
 }

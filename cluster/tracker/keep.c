@@ -247,7 +247,7 @@ static int next_last_version(const struct store_txn *txn, struct note_place *pla
 {
 	const struct note_place before = *place;
 	struct note note;
-	const int r = notes_next(txn, NOTE_KEPT, NULL, place, &note);
+	const int r = notes_next(txn, NOTE_LAST_VERSION, NULL, place, &note);
 
 	if (r == 0)
 		cid_copy(ret, &note.cid);

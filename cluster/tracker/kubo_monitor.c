@@ -329,14 +329,14 @@ void kubo_monitor_note_restart(struct tracker *tracker)
 	ask_id(tracker);
 }
 
-/* ---- the lock that Kubo holds while it collects garbage ---- */
+/* ---- the lock that Kubo has while it collects garbage ---- */
 
 static void on_lock(void *arg, int status, const struct err *e)
 {
 	struct tracker *tracker = arg;
 
 	tracker->monitor.lock_call = NULL;
-	/* After a timeout, Kubo still holds the lock, and the next call waits for it. */
+	/* After a timeout, Kubo still has the lock, and the next call waits for it. */
 	if (tracker->monitor.is_locked && status != -ETIMEDOUT) {
 		log_info("Kubo has finished its garbage collection");
 		tracker->monitor.is_locked = false;

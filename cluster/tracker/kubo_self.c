@@ -21,19 +21,19 @@ static bool is_reachable(const char *line, const struct multiaddr *address)
 	return reach_of(address) >= REACH_NETWORK && !is_link_local;
 }
 
-/* Returns the rank of address @i; lower is better. Public addresses come first, then the first
- * address of each IP, then the second ones. */
-static unsigned rank_of(const struct multiaddr *addresses, size_t i)
+/* Returns the preference of address @i; lower is better. Public addresses come first, then the
+ * first address of each IP, then the second ones. */
+static unsigned preference_of(const struct multiaddr *addresses, size_t i)
 {
 	uint8_t ip[16], other[16];
 	size_t n = multiaddr_ip(&addresses[i], ip);
-	unsigned rank = 1;
+	unsigned preference = 1;
 
 	if (reach_of(&addresses[i]) == REACH_WORLD)
 		return 0;
 	for (size_t k = 0; k < i; k++)
-		rank += multiaddr_ip(&addresses[k], other) == n && memcmp(ip, other, n) == 0;
-	return rank;
+		preference += multiaddr_ip(&addresses[k], other) == n && memcmp(ip, other, n) == 0;
+	return preference;
 }
 
 /* Replaces the array @addresses by its @max best entries. */
@@ -44,9 +44,9 @@ static int keep_best(struct multiaddr **addresses, size_t n, size_t max)
 
 	if (!best)
 		return -ENOMEM;
-	for (unsigned rank = 0; n_best < max; rank++)
+	for (unsigned preference = 0; n_best < max; preference++)
 		for (size_t i = 0; i < n && n_best < max; i++)
-			if (rank_of(*addresses, i) == rank)
+			if (preference_of(*addresses, i) == preference)
 				best[n_best++] = (*addresses)[i];
 	free(*addresses);
 	*addresses = best;

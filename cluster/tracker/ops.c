@@ -241,7 +241,7 @@ int tracker_next_pinning(struct tracker *tracker, uint64_t after, uint64_t *ret_
 	return r;
 }
 
-/* The rate fades while no report arrives. The caller holds tracker.lock. */
+/* The rate fades while no report arrives. The caller has locked tracker.lock. */
 static struct tracker_transfer transfer_of(const struct op *op)
 {
 	const int64_t silent_ms = clock_mono_ms() - op->measured_ms;

@@ -51,9 +51,9 @@ enum op_kind {
 	 * status. */
 	OP_PIN,
 	OP_CHECK, /* Checks that Kubo still has a pin with the status `pinned`. */
-	/* Checks that Kubo still has a kept copy, and pins it again if not. A kept copy is content
-	 * that has moved to other peers, and stays here until they have it. */
-	OP_KEEP,
+	/* Checks that Kubo still has a handover copy, and pins it again if not. A handover copy is
+	 * content that has moved to other peers, and stays here until they have it. */
+	OP_HANDOVER,
 	/* Makes Kubo unpin a CID that is in the list of unpins, the store's queue of CIDs to
 	 * unpin. */
 	OP_UNPIN
@@ -133,16 +133,16 @@ struct op {
 	/* What the pinset required of this peer's Kubo for @cid when the operation was created. */
 	enum want want;
 	bool is_of_files; /* The pin is, or claims to be, a version of files/. */
-	enum proof proof; /* What Kubo's pin would prove, for OP_PIN and OP_KEEP. */
+	enum proof proof; /* What Kubo's pin would prove, for OP_PIN and OP_HANDOVER. */
 	/* For a version of files/: a hash of its name, and whether it is present. Otherwise 0. */
 	uint64_t folder;
 	bool is_present;
 	struct cid neighbour; /* The version before it in its backlog, if any: a likely base. */
 	int64_t damaged_ns;   /* check_record.damaged_ns when the operation was created. */
 	uint64_t disk_epoch;  /* sync_failure_epoch at that time. */
-	uint32_t attempts;    /* The number of failed attempts, for OP_PIN and OP_KEEP. */
+	uint32_t attempts;    /* The number of failed attempts, for OP_PIN and OP_HANDOVER. */
 	bool is_retry;        /* The stored status is pin_error, and stays so during the attempt. */
-	/* The copy that an OP_KEEP checks is a direct pin, not a recursive one. */
+	/* The copy that an OP_HANDOVER checks is a direct pin, not a recursive one. */
 	bool is_direct_copy;
 	/* For OP_UNPIN: the CID is in the pinset again, and its pin is to be queued after the
 	 * unpin. This happens if a direct pin replaces a recursive one, or if the CID is pinned
@@ -231,8 +231,8 @@ void op_free(struct op *op);
  * forbids the move. For OP_COMMITTING, the caller itself must then add @op to the list of the batch
  * that commits the result.
  *
- * A running operation holds a reference to the tracker, and a move out of the running states drops
- * that reference. During such a move, the caller must hold a reference of its own, or a closing
+ * A running operation has a reference to the tracker, and a move out of the running states drops
+ * that reference. During such a move, the caller must have a reference of its own, or a closing
  * tracker could be freed.
  */
 void op_move(struct op *op, enum op_state to);
@@ -260,7 +260,7 @@ bool ops_folder_is_busy(const struct op *op, bool only_checks);
  * store. */
 void op_finish(struct op *op, enum status result, const char *error);
 
-/* Returns the result that @op has if it fails: STATUS_PIN_ERROR for OP_PIN and OP_KEEP, and
+/* Returns the result that @op has if it fails: STATUS_PIN_ERROR for OP_PIN and OP_HANDOVER, and
  * STATUS_UNPIN_ERROR for OP_UNPIN. For OP_CHECK it is STATUS_UNDEFINED, so a failed check leaves
  * the pin's status unchanged. */
 enum status op_failure_status(const struct op *op);

@@ -7,12 +7,6 @@
 #include "cluster/tracker/tracker_internal.h"
 #include "util/clock.h"
 
-/* The ranks of remote pins. The store's index has two bits for them, so kept copies are found
- * without reading all remote pins, also after a restart. */
-#define RANK_UNCHECKED 1
-#define RANK_KEPT 2
-#define RANK_RELEASED 3
-
 /* ---- states and transitions ---- */
 
 #define TO(state) (1u << PIN_STATE_##state)
@@ -26,15 +20,15 @@ static const unsigned transitions[PIN_STATE_NR] = {
 	[PIN_STATE_QUEUED] = ALWAYS | TO(REMOTE) | TO(UNCHECKED) | TO(FAILED),
 	[PIN_STATE_FAILED] = ALWAYS | TO(REMOTE) | TO(UNCHECKED) | TO(RETRYING),
 	[PIN_STATE_RETRYING] = ALWAYS | TO(REMOTE) | TO(UNCHECKED) | TO(FAILED),
-	/* Pinned content that moves to other peers always becomes a kept copy. A damaged copy is
-	 * retried at once. */
+	/* Pinned content that moves to other peers always becomes a handover copy. A damaged copy
+	 * is retried at once. */
 	[PIN_STATE_PINNED] = ALWAYS | TO(UNCHECKED) | TO(MISSING) | TO(RETRYING),
 	[PIN_STATE_MISSING] = ALWAYS | TO(REMOTE) | TO(UNCHECKED),
 	[PIN_STATE_SHARDED] = ALWAYS | TO(REMOTE) | TO(UNCHECKED),
-	/* Older releases stored some kept copies as remote pins with the flag `held`. */
+	/* Older releases stored some handover copies as remote pins with the flag `was_pinned`. */
 	[PIN_STATE_REMOTE] = ALWAYS | TO(UNCHECKED),
-	[PIN_STATE_UNCHECKED] = ALWAYS | TO(KEPT) | TO(RELEASED),
-	[PIN_STATE_KEPT] = ALWAYS | TO(UNCHECKED) | TO(RELEASED),
+	[PIN_STATE_UNCHECKED] = ALWAYS | TO(HANDOVER) | TO(RELEASED),
+	[PIN_STATE_HANDOVER] = ALWAYS | TO(UNCHECKED) | TO(RELEASED),
 	[PIN_STATE_RELEASED] = ALWAYS | TO(REMOTE) | TO(UNCHECKED),
 	[PIN_STATE_UNKNOWN] = ALWAYS | TO(REMOTE) | TO(UNCHECKED),
 };
@@ -53,11 +47,11 @@ enum pin_state pin_state_of(const struct status_row *row)
 	case STATUS_SHARDED:
 		return PIN_STATE_SHARDED;
 	case STATUS_REMOTE:
-		if (row->held && row->rank == RANK_UNCHECKED)
+		if (row->was_pinned && row->handover == HANDOVER_UNCHECKED)
 			return PIN_STATE_UNCHECKED;
-		if (row->held && row->rank == RANK_KEPT)
-			return PIN_STATE_KEPT;
-		return row->rank == RANK_RELEASED ? PIN_STATE_RELEASED : PIN_STATE_REMOTE;
+		if (row->was_pinned && row->handover == HANDOVER_COMPLETE)
+			return PIN_STATE_HANDOVER;
+		return row->handover == HANDOVER_RELEASED ? PIN_STATE_RELEASED : PIN_STATE_REMOTE;
 	default:
 		return PIN_STATE_UNKNOWN;
 	}
@@ -157,7 +151,7 @@ static int requeue(struct store_txn *txn, const struct tracker *tracker, uint64_
 	if (r < 0)
 		return r;
 	from = pin_state_of(&row);
-	row.held = status_was_pinned(&row);
+	row.was_pinned = status_was_pinned(&row);
 	row.status = STATUS_PIN_QUEUED;
 	row.rank = is_urgent ? 0 : rank_of(tracker, &row, &pin);
 	row.since_ns = clock_now_ns();
@@ -184,8 +178,8 @@ int pin_state_requeue(struct store_txn *txn, struct tracker *tracker, uint64_t s
 	struct cid cid;
 	int r = pin_state_read(txn, serial, &pin, &status);
 
-	/* Kubo can tell now whether it has a CID whose unpin waits. So the CID becomes a kept copy,
-	 * which is checked, even if it never had the status `pinned`. */
+	/* Kubo can tell now whether it has a CID whose unpin waits. So the CID becomes a handover
+	 * copy, which is checked, even if it never had the status `pinned`. */
 	if (r == 0 && pin_state_of(&status) == PIN_STATE_REMOTE && is_kubo_up(tracker) &&
 	    cid_from_bytes(pin.cid, pin.cid_len, &cid, NULL) == 0)
 		r = unpin_assume_pinned(txn, &cid);
@@ -210,26 +204,26 @@ int pin_state_retry(struct store_txn *txn, const struct tracker *tracker, uint64
 	return requeue_row(txn, serial, from, &row);
 }
 
-/* ---- kept copies ---- */
+/* ---- handover copies ---- */
 
-bool pin_state_is_kept(const struct status_row *row)
+bool pin_state_is_handover(const struct status_row *row)
 {
 	const enum pin_state state = pin_state_of(row);
 
-	return state == PIN_STATE_UNCHECKED || state == PIN_STATE_KEPT;
+	return state == PIN_STATE_UNCHECKED || state == PIN_STATE_HANDOVER;
 }
 
-enum kept_state tracker_kept_state(const struct status_row *row)
+enum handover_state tracker_handover_state(const struct status_row *row)
 {
 	switch (pin_state_of(row)) {
 	case PIN_STATE_UNCHECKED:
-		return KEPT_UNCHECKED;
-	case PIN_STATE_KEPT:
-		return KEPT_COMPLETE;
+		return HANDOVER_UNCHECKED;
+	case PIN_STATE_HANDOVER:
+		return HANDOVER_COMPLETE;
 	case PIN_STATE_RELEASED:
-		return KEPT_RELEASED;
+		return HANDOVER_RELEASED;
 	default:
-		return KEPT_NEVER;
+		return HANDOVER_NONE;
 	}
 }
 
@@ -239,32 +233,32 @@ int pin_state_set_elsewhere(struct store_txn *txn, uint64_t serial, const struct
 	struct status_row row = { .since_ns = clock_now_ns() };
 	struct check_record record;
 	struct unpin_row unpin;
-	bool held;
+	bool has_copy;
 	int r;
 
 	checks_get(txn, cid, &record);
-	held = status_was_pinned(old) || record.is_provisional;
+	has_copy = status_was_pinned(old) || record.is_provisional;
 	if (want == WANT_SHARDED) {
 		row.status = STATUS_SHARDED;
-		r = held ? unpin_add(txn, cid->bytes, cid->len, clock_now_ns()) : 0;
+		r = has_copy ? unpin_add(txn, cid->bytes, cid->len, clock_now_ns()) : 0;
 		return r < 0 ? r : pin_state_move(txn, serial, pin_state_of(old), &row);
 	}
 	r = unpin_find(txn, cid, &unpin);
 	/* The CID was pinned again before its unpin, so Kubo still has what it had. If that is
 	 * nothing, as far as this peer knows, the unpin waits until Kubo can be asked. */
-	if (r == 0 && (held || unpin_was_pinned(txn, cid))) {
+	if (r == 0 && (has_copy || unpin_was_pinned(txn, cid))) {
 		r = unpin_del(txn, unpin.sequence);
-		held = true;
+		has_copy = true;
 	}
 	if (r < 0 && r != -ENOENT)
 		return r;
 	row.status = STATUS_REMOTE;
-	row.held = held;
-	row.rank = held ? RANK_UNCHECKED : 0;
+	row.was_pinned = has_copy;
+	row.handover = has_copy ? HANDOVER_UNCHECKED : HANDOVER_NONE;
 	return pin_state_move(txn, serial, pin_state_of(old), &row);
 }
 
-int pin_state_assume_held(struct store_txn *txn, uint64_t serial)
+int pin_state_assume_pinned(struct store_txn *txn, uint64_t serial)
 {
 	struct status_row row;
 	enum pin_state from;
@@ -275,20 +269,21 @@ int pin_state_assume_held(struct store_txn *txn, uint64_t serial)
 	from = pin_state_of(&row);
 	if (status_was_pinned(&row) || from == PIN_STATE_SHARDED || from == PIN_STATE_RELEASED)
 		return 0;
-	row.held = true;
+	row.was_pinned = true;
 	if (from == PIN_STATE_REMOTE)
-		row.rank = RANK_UNCHECKED;
+		row.handover = HANDOVER_UNCHECKED;
 	return pin_state_move(txn, serial, from, &row);
 }
 
-/* Moves a remote pin with the status @row to the state that @rank encodes. */
-static int put_rank(struct store_txn *txn, uint64_t serial, struct status_row *row, uint8_t rank)
+/* Moves a remote pin with the status @row to the state that @handover encodes. */
+static int put_handover(struct store_txn *txn, uint64_t serial, struct status_row *row,
+			uint8_t handover)
 {
 	const enum pin_state from = pin_state_of(row);
 
-	if (rank == RANK_RELEASED)
-		row->held = false;
-	row->rank = rank;
+	if (handover == HANDOVER_RELEASED)
+		row->was_pinned = false;
+	row->handover = handover;
 	row->attempts = 0;
 	row->error_len = 0;
 	return pin_state_move(txn, serial, from, row);
@@ -299,9 +294,9 @@ int tracker_release(struct store_txn *txn, uint64_t serial, const struct cid *ci
 	struct status_row row;
 	int r = status_get(txn, serial, &row);
 
-	if (r < 0 || !pin_state_is_kept(&row))
+	if (r < 0 || !pin_state_is_handover(&row))
 		return r == -ENOENT ? 0 : r;
-	r = put_rank(txn, serial, &row, RANK_RELEASED);
+	r = put_handover(txn, serial, &row, HANDOVER_RELEASED);
 	if (r < 0)
 		return r;
 	return unpin ? unpin_add(txn, cid->bytes, cid->len, clock_now_ns()) : checks_del(txn, cid);
@@ -314,7 +309,7 @@ int tracker_reclaim(struct store_txn *txn, uint64_t serial)
 
 	if (r < 0 || pin_state_of(&row) != PIN_STATE_RELEASED)
 		return r == -ENOENT ? 0 : r;
-	return put_rank(txn, serial, &row, 0);
+	return put_handover(txn, serial, &row, HANDOVER_NONE);
 }
 
 int pin_state_mark_unchecked(struct store_txn *txn, uint64_t serial)
@@ -322,9 +317,10 @@ int pin_state_mark_unchecked(struct store_txn *txn, uint64_t serial)
 	struct status_row row;
 	int r = status_get(txn, serial, &row);
 
-	if (r < 0 || row.status != STATUS_REMOTE || !row.held || row.rank == RANK_UNCHECKED)
+	if (r < 0 || row.status != STATUS_REMOTE || !row.was_pinned ||
+	    row.handover == HANDOVER_UNCHECKED)
 		return r == -ENOENT ? 0 : r;
-	return put_rank(txn, serial, &row, RANK_UNCHECKED);
+	return put_handover(txn, serial, &row, HANDOVER_UNCHECKED);
 }
 
 int pin_state_mark_lost(struct store_txn *txn, uint64_t serial)
@@ -348,9 +344,9 @@ int pin_state_record_check(struct store_txn *txn, uint64_t serial, const struct 
 {
 	struct status_row row = *old;
 
-	if (result == STATUS_PINNED && pin_state_of(old) == PIN_STATE_KEPT)
+	if (result == STATUS_PINNED && pin_state_of(old) == PIN_STATE_HANDOVER)
 		return 0;
-	row.rank = result == STATUS_PINNED ? RANK_KEPT : RANK_UNCHECKED;
+	row.handover = result == STATUS_PINNED ? HANDOVER_COMPLETE : HANDOVER_UNCHECKED;
 	row.attempts = result == STATUS_PIN_ERROR ? row.attempts + 1 : 0;
 	if (row.attempts > 0)
 		row.since_ns = clock_now_ns(); /* The delay of the next check counts from here. */
@@ -359,13 +355,13 @@ int pin_state_record_check(struct store_txn *txn, uint64_t serial, const struct 
 	return pin_state_move(txn, serial, pin_state_of(old), &row);
 }
 
-static int next_of_rank(const struct store_txn *txn, uint8_t rank, uint64_t after,
-			uint64_t *ret_serial)
+static int next_in_state(const struct store_txn *txn, uint8_t handover, uint64_t after,
+			 uint64_t *ret_serial)
 {
-	struct status_place place = { .rank = rank, .serial = after };
+	struct status_place place = { .handover = handover, .serial = after };
 	int r = status_next(txn, STATUS_REMOTE, &place);
 
-	if (r < 0 || place.rank != rank)
+	if (r < 0 || place.handover != handover)
 		return r < 0 ? r : -ENOENT;
 	*ret_serial = place.serial;
 	return 0;
@@ -373,20 +369,20 @@ static int next_of_rank(const struct store_txn *txn, uint8_t rank, uint64_t afte
 
 int pin_state_next_unchecked(const struct store_txn *txn, uint64_t after, uint64_t *ret_serial)
 {
-	return next_of_rank(txn, RANK_UNCHECKED, after, ret_serial);
+	return next_in_state(txn, HANDOVER_UNCHECKED, after, ret_serial);
 }
 
-int tracker_next_kept(const struct store_txn *txn, uint64_t after, uint64_t *ret_serial)
+int tracker_next_handover(const struct store_txn *txn, uint64_t after, uint64_t *ret_serial)
 {
-	uint64_t kept = UINT64_MAX, unchecked = UINT64_MAX;
-	int r = next_of_rank(txn, RANK_KEPT, after, &kept);
+	uint64_t complete = UINT64_MAX, unchecked = UINT64_MAX;
+	int r = next_in_state(txn, HANDOVER_COMPLETE, after, &complete);
 
 	if (r == 0 || r == -ENOENT)
-		r = next_of_rank(txn, RANK_UNCHECKED, after, &unchecked);
+		r = next_in_state(txn, HANDOVER_UNCHECKED, after, &unchecked);
 	if (r < 0 && r != -ENOENT)
 		return r;
-	if (kept == UINT64_MAX && unchecked == UINT64_MAX)
+	if (complete == UINT64_MAX && unchecked == UINT64_MAX)
 		return -ENOENT;
-	*ret_serial = kept < unchecked ? kept : unchecked;
+	*ret_serial = complete < unchecked ? complete : unchecked;
 	return 0;
 }

@@ -3,15 +3,15 @@
  * which asserts that the table of transitions in pin_state.c allows the change. The store itself
  * queues a pin whenever the pin is added or changed.
  *
- * When a pin is reallocated to other peers, its content remains pinned here as a *kept copy* until
- * these peers have pinned it (cluster/replicas/handover.c asks them). The copy is also kept while
- * the pin is allocated to no peer, which can happen after the import of a dump.
+ * When a pin is reallocated to other peers, its content remains pinned here as a *handover copy*
+ * until these peers have pinned it (cluster/replicas/handover.c asks them). The copy is also kept
+ * while the pin is allocated to no peer, which can happen after the import of a dump.
  *
- * A *check* asks Kubo whether a kept copy is still pinned. Each new kept copy is checked, and the
- * check is repeated when another peer or program that shares this Kubo may have unpinned the CID.
- * If Kubo has lost the pin, the tracker tries to pin the CID again. If that fails because Kubo does
- * not find all of the content, the copy is *released*: this peer gives it up. A check that was
- * cancelled to let other pins run is repeated.
+ * A *check* asks Kubo whether a handover copy is still pinned. Each new handover copy is checked,
+ * and the check is repeated when another peer or program that shares this Kubo may have unpinned
+ * the CID. If Kubo has lost the pin, the tracker tries to pin the CID again. If that fails because
+ * Kubo does not find all of the content, the copy is *released*: this peer gives it up. A check
+ * that was cancelled to let other pins run is repeated.
  *
  * The module keeps nothing in memory. Functions that take a writable transaction run on the
  * writer's thread, and return 0 or an error of the store. Any thread may call the other functions.
@@ -47,8 +47,8 @@ static inline bool want_is_here(enum want want)
 	return want == WANT_RECURSIVE || want == WANT_DIRECT;
 }
 
-/* The state of a pin. It is stored as a combination of the fields `status`, `rank` and `held` of
- * struct status_row. */
+/* The state of a pin. It is stored as a combination of the fields `status`, `rank`, `handover` and
+ * `was_pinned` of struct status_row. */
 enum pin_state {
 	PIN_STATE_QUEUED,   /* The pin waits for an attempt, or the attempt is running. */
 	PIN_STATE_FAILED,   /* The last attempt has failed, and the retry is not due yet. */
@@ -58,8 +58,8 @@ enum pin_state {
 	PIN_STATE_MISSING,   /* The content was pinned, but Kubo has lost the pin. */
 	PIN_STATE_SHARDED,   /* The pin only describes shards, so Kubo pins nothing for it. */
 	PIN_STATE_REMOTE,    /* The pin is for other peers, and no copy is kept here. */
-	PIN_STATE_UNCHECKED, /* The pin is for other peers, and the kept copy awaits a check. */
-	PIN_STATE_KEPT,      /* The pin is for other peers, and Kubo has the kept copy. */
+	PIN_STATE_UNCHECKED, /* The pin is for other peers, and the handover copy awaits a check. */
+	PIN_STATE_HANDOVER,  /* The pin is for other peers, and Kubo has the handover copy. */
 	PIN_STATE_RELEASED,  /* The pin is for other peers, and the copy is or will be unpinned. */
 	PIN_STATE_UNKNOWN,   /* The row has a status that the tracker never stores. */
 	PIN_STATE_NR
@@ -106,37 +106,37 @@ int pin_state_requeue(struct store_txn *txn, struct tracker *tracker, uint64_t s
  * attempt ends; any other pin is queued. */
 int pin_state_retry(struct store_txn *txn, const struct tracker *tracker, uint64_t serial);
 
-/* Records that Kubo lacks the pin @serial: a pinned pin becomes missing, and a kept copy unchecked.
- * Returns 1 if users see another status now, 0 if not, or an error of the store. */
+/* Records that Kubo lacks the pin @serial: a pinned pin becomes missing, and a handover copy
+ * unchecked. Returns 1 if users see another status now, 0 if not, or an error of the store. */
 int pin_state_mark_lost(struct store_txn *txn, uint64_t serial);
 
-/* ---- kept copies ---- */
+/* ---- handover copies ---- */
 
-/* Returns whether @row is the status of a kept copy, checked or not. */
-bool pin_state_is_kept(const struct status_row *row);
+/* Returns whether @row is the status of a handover copy, checked or not. */
+bool pin_state_is_handover(const struct status_row *row);
 
 /*
  * Stores the status of a pin that this Kubo need not pin: `remote` if @want is WANT_REMOTE, or
  * `sharded` if @want is WANT_SHARDED. @old is the pin's stored status. Do not call the function if
  * @old has the new status already. If the store shows that Kubo still has @cid pinned from before,
  * the function also does this:
- *   - For WANT_REMOTE, it records the content as a kept copy.
+ *   - For WANT_REMOTE, it records the content as a handover copy.
  *   - For WANT_SHARDED, it queues the unpin of @cid.
  */
 int pin_state_set_elsewhere(struct store_txn *txn, uint64_t serial, const struct cid *cid,
 			    enum want want, const struct status_row *old);
 
 /* Treats the pin @serial as if Kubo had pinned it before, for a peer that has lost its statuses. A
- * remote pin becomes an unchecked kept copy. Any other pin becomes one when it moves to other
+ * remote pin becomes an unchecked handover copy. Any other pin becomes one when it moves to other
  * peers. */
-int pin_state_assume_held(struct store_txn *txn, uint64_t serial);
+int pin_state_assume_pinned(struct store_txn *txn, uint64_t serial);
 
-/* Moves a kept copy that Kubo may have lost to PIN_STATE_UNCHECKED, so that it is checked again.
- * Older releases of pinfs stored some kept copies as PIN_STATE_REMOTE with the flag `held`; such a
- * copy is moved too. Does nothing if the pin has no kept copy. */
+/* Moves a handover copy that Kubo may have lost to PIN_STATE_UNCHECKED, so that it is checked
+ * again. Older releases of pinfs stored some handover copies as PIN_STATE_REMOTE with the flag
+ * `was_pinned`; such a copy is moved too. Does nothing if the pin has no handover copy. */
 int pin_state_mark_unchecked(struct store_txn *txn, uint64_t serial);
 
-/* Stores the @result of a check of a kept copy. @old is the pin's stored status. The result
+/* Stores the @result of a check of a handover copy. @old is the pin's stored status. The result
  * STATUS_PINNED confirms the copy. Any other result leaves it unchecked, and STATUS_PIN_ERROR also
  * delays the next check. */
 int pin_state_record_check(struct store_txn *txn, uint64_t serial, const struct status_row *old,

@@ -245,14 +245,14 @@ void tracker_pin_put(struct tracker *tracker, uint64_t serial)
 	if (pin_state_read(txn, serial, &row, &status) < 0)
 		goto out;
 	want = pin_state_want(tracker, &row, &tracker->pin);
-	if (status.held || !want_is_here(want) || !version_pin_is_earlier(&tracker->pin))
+	if (status.was_pinned || !want_is_here(want) || !version_pin_is_earlier(&tracker->pin))
 		memset(tracker->queue.paused_until_ms, 0, sizeof(tracker->queue.paused_until_ms));
 	if (op && op_is_running(op) && want != op->want)
 		op_cancel(op);
 	/* Other pins wait for their turn while Kubo is available. But this peer must not be stopped
 	 * while it has copies that others need, so they are shown at once. */
 	if (op || status.status != STATUS_PIN_QUEUED || !tracker->monitor.known.asked ||
-	    want_is_here(want) || (tracker->monitor.known.up && !status.held))
+	    want_is_here(want) || (tracker->monitor.known.up && !status.was_pinned))
 		goto out;
 	if (tracker->ops.n_uncommitted < 2 * UNCOMMITTED_MAX)
 		finish_without_call(tracker, &row, want);
@@ -262,15 +262,15 @@ out:
 	store_read_end(txn);
 }
 
-/* ---- checks of kept copies ---- */
+/* ---- checks of handover copies ---- */
 
-void queue_check_kept(struct tracker *tracker, const struct store_txn *txn,
-		      const struct pin_row *row, const struct status_row *status)
+void queue_check_handover(struct tracker *tracker, const struct store_txn *txn,
+			  const struct pin_row *row, const struct status_row *status)
 {
 	const enum want want = pin_state_want(tracker, row, &tracker->pin);
 	struct op *op = want == WANT_NOTHING || ops_find(tracker, false, row->serial)
 			    ? NULL
-			    : op_of_pin(tracker, txn, OP_KEEP, row, status);
+			    : op_of_pin(tracker, txn, OP_HANDOVER, row, status);
 
 	if (!op)
 		return; /* if memory is short, the next round finds the copy */
@@ -291,7 +291,7 @@ static bool begin_check(struct tracker *tracker, const struct store_txn *txn, ui
 	struct status_row status;
 	struct pin_row row;
 
-	if (pin_state_read(txn, serial, &row, &status) < 0 || !pin_state_is_kept(&status) ||
+	if (pin_state_read(txn, serial, &row, &status) < 0 || !pin_state_is_handover(&status) ||
 	    ops_find(tracker, false, serial))
 		return true;
 	if (status.attempts > 0 && status.since_ns <= now &&
@@ -299,7 +299,7 @@ static bool begin_check(struct tracker *tracker, const struct store_txn *txn, ui
 		return true;
 	if (!can_start(tracker, status.attempts > 0 ? LANE_LATER : LANE_LOCAL))
 		return false;
-	queue_check_kept(tracker, txn, &row, &status);
+	queue_check_handover(tracker, txn, &row, &status);
 	return true;
 }
 

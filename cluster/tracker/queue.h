@@ -4,7 +4,8 @@
  * with 0 as the highest (store/status.h). Operations run in *lanes*, which are groups with separate
  * concurrency limits (ops.h). While these limits allow, the queue starts, in this order:
  *
- *   - Unpins, and checks of kept copies (content that stays here until its new holders have it).
+ *   - Unpins, and checks of handover copies (content that stays here until its new holders have
+ * it).
  *   - First attempts of pins, alternating between the newest and the oldest. Pins that were
  *     requested on this peer (rank 0) precede pins from an import or another member (rank 1). Kubo
  *     may already have most pins of rank 1, so they wait until the whole pinset has been compared
@@ -67,7 +68,7 @@ void queue_start_next(struct tracker *tracker);
  * this function each second. */
 void queue_tick(struct tracker *tracker);
 
-/* Starts a check of the kept copy in @row, which has @status, unless the pin has an operation
+/* Starts a check of the handover copy in @row, which has @status, unless the pin has an operation
  * already. */
-void queue_check_kept(struct tracker *tracker, const struct store_txn *txn,
-		      const struct pin_row *row, const struct status_row *status);
+void queue_check_handover(struct tracker *tracker, const struct store_txn *txn,
+			  const struct pin_row *row, const struct status_row *status);

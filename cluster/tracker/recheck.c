@@ -432,7 +432,7 @@ static bool is_news(struct tracker *tracker, const struct cid *cid, const struct
 	checks_get(txn, cid, &record);
 	counts = pinset_find(txn, cid, &row) == 0 && status_get(txn, row.serial, &status) == 0 &&
 		 !pin_state_is_direct(&row, &tracker->pin) &&
-		 (status.status == STATUS_PINNED || (status.held && !record.is_doubted));
+		 (status.status == STATUS_PINNED || (status.was_pinned && !record.is_doubted));
 	store_read_end(txn);
 	return counts;
 }

@@ -372,7 +372,7 @@ void tracker_gc_cancel(struct tracker *tracker)
 		kubo_cancel(space->gc.call);
 }
 
-/* Appends the keys, the end of their array, and the error. The caller holds tracker.lock. */
+/* Appends the keys, the end of their array, and the error. The caller has locked tracker.lock. */
 static int write_gc_outcome(const struct repo_gc *gc, struct buf *out)
 {
 	int r = buf_append(out, gc->keys.data, gc->keys.len);
@@ -691,7 +691,7 @@ static void note_usable(struct tracker *tracker)
 }
 
 /* Reduces the passing bytes by what the repository has lost, whoever has collected it. The caller
- * holds tracker.lock. */
+ * has locked tracker.lock. */
 static void forget_collected(struct tracker *tracker)
 {
 	struct tracker_kubo *known = &tracker->monitor.known;

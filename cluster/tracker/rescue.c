@@ -244,12 +244,13 @@ static enum former_pin former_pin_of(const struct status_row *status,
 {
 	const enum pin_state state = pin_state_of(status);
 
-	if (state == PIN_STATE_PINNED || state == PIN_STATE_MISSING || state == PIN_STATE_KEPT)
+	if (state == PIN_STATE_PINNED || state == PIN_STATE_MISSING || state == PIN_STATE_HANDOVER)
 		return FORMER_PIN_CERTAIN;
-	if (status->held && !record->is_provisional &&
+	if (status->was_pinned && !record->is_provisional &&
 	    (record->damaged_ns != 0 || (record->checked_ns != 0 && !record->is_doubted)))
 		return FORMER_PIN_CERTAIN;
-	return status->held || record->checked_ns != 0 ? FORMER_PIN_POSSIBLE : FORMER_PIN_NONE;
+	return status->was_pinned || record->checked_ns != 0 ? FORMER_PIN_POSSIBLE
+							     : FORMER_PIN_NONE;
 }
 
 /* Fills in what the store says about facts->cid. */

@@ -40,7 +40,8 @@ static int put_state(struct store_txn *txn, struct op *op, const struct status_r
 static int save_error(struct store_txn *txn, struct op *op, const struct status_row *old)
 {
 	struct status_row row = { .status = STATUS_PIN_ERROR,
-				  .held = (old->held && !op->is_unpinned) || op->is_unsynced,
+				  .was_pinned =
+				      (old->was_pinned && !op->is_unpinned) || op->is_unsynced,
 				  .attempts = old->attempts + 1,
 				  .error = op->error,
 				  .error_len = strlen(op->error) };
@@ -58,7 +59,7 @@ static int save_queued(struct store_txn *txn, struct op *op, const struct status
 {
 	struct status_row row = { .status = STATUS_PIN_QUEUED,
 				  .rank = op->error[0] ? RANK_FAILED : 0,
-				  .held = old->held,
+				  .was_pinned = old->was_pinned,
 				  .attempts = op->attempts,
 				  .error = op->error,
 				  .error_len = strlen(op->error) };
@@ -103,7 +104,7 @@ static int save_result(struct store_txn *txn, struct op *op, const struct status
 }
 
 /* Records that Kubo has pinned the CID for an earlier value of its pin. */
-static int save_held(struct store_txn *txn, const struct cid *cid)
+static int save_was_pinned(struct store_txn *txn, const struct cid *cid)
 {
 	struct status_row status;
 	struct pin_row row;
@@ -112,10 +113,10 @@ static int save_held(struct store_txn *txn, const struct cid *cid)
 
 	if (r == 0)
 		r = status_get(txn, row.serial, &status);
-	if (r < 0 || status.held)
+	if (r < 0 || status.was_pinned)
 		return r == -ENOENT ? 0 : r;
 	from = pin_state_of(&status);
-	status.held = true;
+	status.was_pinned = true;
 	if (status.status == STATUS_REMOTE || status.status == STATUS_SHARDED)
 		status.status = STATUS_PIN_QUEUED; /* decided before Kubo had it: decide again */
 	return pin_state_move(txn, row.serial, from, &status);
@@ -152,8 +153,8 @@ static int save_record(struct store_txn *txn, struct op *op)
 	} else if (op->is_verified) {
 		record = (struct check_record){
 			.checked_ns = verified_time_to_store(txn, op->check.checked),
-			.is_transient =
-			    op->kind == OP_KEEP && (record.is_transient || record.checked_ns == 0),
+			.is_transient = op->kind == OP_HANDOVER &&
+					(record.is_transient || record.checked_ns == 0),
 		};
 	} else if (op->kind == OP_PIN && record.is_transient) {
 		record.is_transient = false;
@@ -173,15 +174,15 @@ static int save_pin(struct store_txn *txn, struct op *op, struct pin *pin)
 		return save_result(txn, op, &old);
 	if (r < 0 && r != -ENOENT)
 		return r;
-	return op->result == STATUS_PINNED || op->is_unsynced ? save_held(txn, &op->cid) : 0;
+	return op->result == STATUS_PINNED || op->is_unsynced ? save_was_pinned(txn, &op->cid) : 0;
 }
 
-static int save_kept(struct store_txn *txn, const struct op *op)
+static int save_handover(struct store_txn *txn, const struct op *op)
 {
 	struct status_row old;
 	int r = status_get(txn, op->serial, &old);
 
-	if (r < 0 || !pin_state_is_kept(&old))
+	if (r < 0 || !pin_state_is_handover(&old))
 		return r == -ENOENT ? 0 : r;
 	/* Kubo has neither the pin nor all of the content, so there is no copy to keep. */
 	if (op->result == STATUS_PIN_ERROR && op->has_tried_pin && op->not_found &&
@@ -252,11 +253,11 @@ static int save_group(struct store_txn *txn, struct store_batch *batch)
 	pin_init(&pin);
 	list_each_entry (struct op, op, &group->ops, link) {
 		op->is_stored = false;
-		r = op->kind == OP_PIN || op->kind == OP_KEEP ? save_record(txn, op) : 0;
+		r = op->kind == OP_PIN || op->kind == OP_HANDOVER ? save_record(txn, op) : 0;
 		if (r < 0)
 			break;
-		if (op->kind == OP_KEEP)
-			r = save_kept(txn, op);
+		if (op->kind == OP_HANDOVER)
+			r = save_handover(txn, op);
 		else if (op->is_postponed)
 			r = save_postponed(txn, op);
 		else if (op->kind == OP_UNPIN)

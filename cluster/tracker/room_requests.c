@@ -110,7 +110,7 @@ int tracker_room_pass(struct tracker *tracker, uint64_t fetched, struct err *e)
 	    room_megabytes((int64_t)room.disk_free));
 }
 
-void tracker_room_hold(struct tracker *tracker, uint64_t bytes)
+void tracker_room_restore(struct tracker *tracker, uint64_t bytes)
 {
 	pthread_mutex_lock(&tracker->lock);
 	tracker->monitor.known.restoring = bytes;

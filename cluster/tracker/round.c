@@ -11,10 +11,10 @@
  *      that an import of pins that Kubo has makes no call per pin. Copies that need a
  *      check (verified.h) stay queued.
  *   4. A rescue (rescue.h) restores the lost pins of all that is kept. Pinned CIDs that pin/ls did
- *      not list in their mode become unexpectedly_unpinned, and get an attempt. So do kept copies
- *      (pin_state.h).
- *   5. Once after a start: older releases stored kept copies of pins without allocations like other
- *      remote pins, so these are searched.
+ *      not list in their mode become unexpectedly_unpinned, and get an attempt. So do handover
+ * copies (pin_state.h).
+ *   5. Once after a start: older releases stored handover copies of pins without allocations like
+ * other remote pins, so these are searched.
  *
  * Listed CIDs are stored in a Bloom filter of 2 MiB, since a table would grow with the pinset. A
  * CID that is not in the filter is certainly missing in Kubo, unless its state changed during the
@@ -54,18 +54,18 @@
 
 /* The steps of a round, in their order. */
 enum step {
-	STEP_ERRORS,       /* Retries failed pins. */
-	STEP_MISSING,      /* Queues pins that Kubo has lost. */
-	STEP_UNPINS,       /* Retries failed unpins. */
-	STEP_UNWANTED,     /* Queues pinned pins that this peer is not to hold. */
-	STEP_WANTED,       /* Queues remote pins that this peer is to hold. */
-	STEP_CLASSIFY,     /* Makes queued pins remote or sharded. */
-	STEP_LS_RECURSIVE, /* Lists Kubo's recursive pins. */
-	STEP_LS_DIRECT,    /* Lists Kubo's direct pins. */
-	STEP_RESCUE,       /* Restores the pins that Kubo has lost. */
-	STEP_COMPARE,      /* Finds pinned pins that Kubo has not listed. */
-	STEP_COMPARE_KEPT, /* Finds kept copies that Kubo has not listed. */
-	STEP_OLD_KEPT,     /* Converts the kept copies of older releases. */
+	STEP_ERRORS,            /* Retries failed pins. */
+	STEP_MISSING,           /* Queues pins that Kubo has lost. */
+	STEP_UNPINS,            /* Retries failed unpins. */
+	STEP_UNWANTED,          /* Queues pinned pins that this peer is not to hold. */
+	STEP_WANTED,            /* Queues remote pins that this peer is to hold. */
+	STEP_CLASSIFY,          /* Makes queued pins remote or sharded. */
+	STEP_LS_RECURSIVE,      /* Lists Kubo's recursive pins. */
+	STEP_LS_DIRECT,         /* Lists Kubo's direct pins. */
+	STEP_RESCUE,            /* Restores the pins that Kubo has lost. */
+	STEP_COMPARE,           /* Finds pinned pins that Kubo has not listed. */
+	STEP_COMPARE_HANDOVERS, /* Finds handover copies that Kubo has not listed. */
+	STEP_OLD_HANDOVERS,     /* Converts the handover copies of older releases. */
 	STEP_END
 };
 
@@ -95,7 +95,7 @@ struct round {
 	/* One batch runs at a time. It has a cursor in a list, and the pins that it changed. */
 	struct store_batch batch;
 	struct pin pin;            /* A scratch buffer for the writer's thread. */
-	struct status_place place; /* Unpins and kept copies use only the serial. */
+	struct status_place place; /* Unpins and handover copies use only the serial. */
 	uint64_t changed[TRACKER_PAGE];
 	unsigned n_changed;
 };
@@ -206,18 +206,18 @@ static bool is_newer(const struct status_row *status, int64_t said_ns)
 	return status->since_ns > said_ns && status->since_ns <= clock_now_ns();
 }
 
-/* Checks that pin/ls has listed a pinned pin or a kept copy. */
+/* Checks that pin/ls has listed a pinned pin or a handover copy. */
 static int compare_one(struct store_txn *txn, struct round *round, uint64_t serial)
 {
 	struct status_row old;
-	bool kept = round->step == STEP_COMPARE_KEPT;
+	bool is_handover = round->step == STEP_COMPARE_HANDOVERS;
 	struct pin_row row;
 	enum want want;
 	int r = pin_state_read(txn, serial, &row, &old);
 
 	if (r < 0)
 		return r;
-	if (kept)
+	if (is_handover)
 		want = pin_state_is_direct(&row, &round->pin) ? WANT_DIRECT : WANT_RECURSIVE;
 	else
 		want = pin_state_want(round->tracker, &row, &round->pin);
@@ -232,9 +232,9 @@ static int compare_one(struct store_txn *txn, struct round *round, uint64_t seri
 	return r < 0 ? r : 0;
 }
 
-static int find_old_kept(struct store_txn *txn, struct round *round, uint64_t serial)
+static int find_old_handover(struct store_txn *txn, struct round *round, uint64_t serial)
 {
-	if (round->place.rank != 0)
+	if (round->place.handover != HANDOVER_NONE)
 		return 0;
 	return round->only_reads ? NEEDS_WRITE : pin_state_mark_unchecked(txn, serial);
 }
@@ -273,15 +273,15 @@ static int next_row(struct store_txn *txn, struct round *round)
 		[STEP_WANTED] = { STATUS_REMOTE, adapt_one },
 		[STEP_CLASSIFY] = { STATUS_PIN_QUEUED, classify_one },
 		[STEP_COMPARE] = { STATUS_PINNED, compare_one },
-		[STEP_COMPARE_KEPT] = { STATUS_REMOTE, compare_one },
-		[STEP_OLD_KEPT] = { STATUS_REMOTE, find_old_kept },
+		[STEP_COMPARE_HANDOVERS] = { STATUS_REMOTE, compare_one },
+		[STEP_OLD_HANDOVERS] = { STATUS_REMOTE, find_old_handover },
 	};
 	int r;
 
 	if (round->step == STEP_UNPINS)
 		return next_unpin(txn, round);
-	r = round->step == STEP_COMPARE_KEPT
-		? tracker_next_kept(txn, round->place.serial, &round->place.serial)
+	r = round->step == STEP_COMPARE_HANDOVERS
+		? tracker_next_handover(txn, round->place.serial, &round->place.serial)
 		: status_next(txn, steps[round->step].list, &round->place);
 	if (r < 0)
 		return r;
@@ -350,7 +350,7 @@ static void step_done(struct store_batch *batch, int status)
 		kubo_monitor_set_compared(tracker);
 	tracker->rounds.next_adapts |=
 	    status < 0 && (round->step == STEP_UNWANTED || round->step == STEP_WANTED);
-	tracker->rounds.old_kept_found |= status == 0 && round->step == STEP_OLD_KEPT;
+	tracker->rounds.old_handovers_found |= status == 0 && round->step == STEP_OLD_HANDOVERS;
 	if (status <= 0)
 		go_to(round, round->step + 1);
 	runtime_schedule(tracker);
@@ -608,7 +608,7 @@ static void advance(struct round *round)
 		go_to(round, STEP_CLASSIFY);
 	if (round->step > STEP_CLASSIFY && !round->tracker->monitor.known.up)
 		go_to(round, STEP_END);
-	if (round->step == STEP_OLD_KEPT && round->tracker->rounds.old_kept_found)
+	if (round->step == STEP_OLD_HANDOVERS && round->tracker->rounds.old_handovers_found)
 		go_to(round, STEP_END);
 	if (round->step == STEP_RESCUE && round->n_pages > 0)
 		return; /* the last page calls this function again */

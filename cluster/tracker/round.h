@@ -30,11 +30,11 @@ struct tracker_rounds {
 	/* The next round also adapts the stored states to the setting tracker.no_copies.
 	 * round_adapt_next sets this flag, and explains the adaptation. */
 	bool next_adapts;
-	/* A kept copy is content that Kubo still pins after its pin has moved to other peers. Older
-	 * releases of pinfs stored some kept copies in another format. This flag is true once a
-	 * round has converted all of them. Later rounds then skip the conversion, until pinfs
-	 * restarts. */
-	bool old_kept_found;
+	/* A handover copy is content that Kubo still pins after its pin has moved to other peers.
+	 * Older releases of pinfs stored some handover copies in another format. This flag is true
+	 * once a round has converted all of them. Later rounds then skip the conversion, until
+	 * pinfs restarts. */
+	bool old_handovers_found;
 
 	uint64_t generation;    /* The store's generation of the pinset, as last seen. */
 	uint64_t n_generations; /* How many generations the tracker has seen; at least 1. */

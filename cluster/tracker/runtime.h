@@ -26,13 +26,13 @@ void runtime_init(struct tracker *tracker, uv_timer_cb on_work,
 		  void (*on_pinned)(struct tracker *tracker, uint64_t serial),
 		  void (*release)(struct tracker *tracker));
 
-/* Takes a reference to the tracker. Each piece of asynchronous work holds one until it ends. */
+/* Takes a reference to the tracker. Each piece of asynchronous work has one until it ends. */
 void runtime_ref(struct tracker *tracker);
 
 /* Drops a reference. Dropping the last one frees a tracker that is closing. */
 void runtime_unref(struct tracker *tracker);
 
-/* Initializes @timer with the tracker as its data. The timer holds a reference until it
+/* Initializes @timer with the tracker as its data. The timer has a reference until it
  * is closed. */
 void runtime_open_timer(struct tracker *tracker, uv_timer_t *timer);
 

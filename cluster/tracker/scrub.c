@@ -308,7 +308,7 @@ static enum search consider_pin(struct tracker *tracker, const struct store_txn 
 		return SEARCH_GOES_ON;
 	if (status.status == STATUS_PIN_QUEUED && status.attempts == 0)
 		return SEARCH_WAITS;
-	if (status.status != STATUS_PINNED && !pin_state_is_kept(&status))
+	if (status.status != STATUS_PINNED && !pin_state_is_handover(&status))
 		return SEARCH_GOES_ON;
 	cid_copy(&cid, &pin->cid);
 	recheck_prepare(tracker, txn, &scrub->recheck, pin, scrub->state.began_ns);
@@ -364,9 +364,9 @@ static enum search consider_version(struct tracker *tracker, const struct store_
 
 static enum keep_list list_of_stage(uint32_t stage)
 {
-	if (stage < SCRUB_KEPT)
+	if (stage < SCRUB_LAST_VERSIONS)
 		return KEEP_LIST_PINS;
-	return stage == SCRUB_KEPT ? KEEP_LIST_LAST_VERSIONS : KEEP_LIST_RECORDS;
+	return stage == SCRUB_LAST_VERSIONS ? KEEP_LIST_LAST_VERSIONS : KEEP_LIST_RECORDS;
 }
 
 static enum search search(struct tracker *tracker, const struct store_txn *txn)

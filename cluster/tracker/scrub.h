@@ -26,10 +26,10 @@
 
 /* The values of scrub_record.stage. */
 enum scrub_stage {
-	SCRUB_UNHASHED, /* The copies that were never hashed. */
-	SCRUB_HASHED,   /* The other copies in the pinset. */
-	SCRUB_KEPT,     /* The versions that have left the pinset (NOTE_KEPT). */
-	SCRUB_RECORDED, /* The versions that Kubo pins only for their records. */
+	SCRUB_UNHASHED,      /* The copies that were never hashed. */
+	SCRUB_HASHED,        /* The other copies in the pinset. */
+	SCRUB_LAST_VERSIONS, /* The versions that have left the pinset (NOTE_LAST_VERSION). */
+	SCRUB_RECORDED,      /* The versions that Kubo pins only for their records. */
 };
 
 struct scrub {

@@ -34,20 +34,21 @@
  *   serial     the number that identifies a pin in this peer's store
  *   operation  one attempt to pin, check or unpin a CID (ops.h has its states)
  *   round      one comparison of the whole pinset with the pins that Kubo has
- *   held       describes a copy that Kubo still pins from before a change of the pin. For example,
- *              this peer has pinned a CID, and the pin is then allocated to other peers
- *   kept       a held copy of a pin that is allocated to other peers. Kubo continues to pin the
+ *   hold       a peer holds a copy of each pin that is allocated to it
+ *   keep       this peer keeps a CID while Kubo must go on pinning it, for any reason (keep.h)
+ *   rank       the priority of a pin in the queue
+ *   handover   describes a copy of a pin that is allocated to other peers. This peer keeps the
  *              copy until those peers have the content
- *   released   a former kept copy that this peer no longer keeps. Kubo may unpin it
+ *   released   a former handover copy that this peer no longer keeps. Kubo may unpin it
  *   uploading  Kubo pins the CID for a client that adds content (POST /add). The tracker does not
  *              unpin the CID during the upload. Afterwards, the CID stays pinned here only if its
- *              pin is allocated to this peer, or as a kept copy
- *   check      hashing the blocks of a copy. For a kept copy, and as OP_CHECK, the word also means
- *              asking Kubo whether it has the pin
- *   base       a complete copy, whose blocks a fetch or a check of a similar one skips
- *   origins    the addresses, listed in a pin, of IPFS nodes that have its content
+ *              pin is allocated to this peer, or as a handover copy
+ *   check      hashing the blocks of a copy. For a handover copy, and as OP_CHECK, the word also
+ * means asking Kubo whether it has the pin base       a complete copy, whose blocks a fetch or a
+ * check of a similar one skips origins    the addresses, listed in a pin, of IPFS nodes that have
+ * its content
  *
- * Invariants, which hold between two callbacks of the loop:
+ * Invariants, which are true between two callbacks of the loop:
  *   1. Each operation is in the list that belongs to its state, and each uncommitted result is
  *      counted in tracker_ops.n_uncommitted.
  *   2. An operation has a call to Kubo only in a running state, and always in those other than
@@ -156,8 +157,8 @@ int tracker_new(const struct tracker_options *opt, struct tracker **ret, struct 
  * tracker and calls @closed, which may be NULL. */
 void tracker_close(struct tracker *tracker, void (*closed)(void *arg), void *arg);
 
-/* Returns the text of the first violated invariant, or NULL if all hold. It reads all failed pins,
- * and is meant for tests. */
+/* Returns the text of the first violated invariant, or NULL if there is none. It reads all failed
+ * pins, and is meant for tests. */
 const char *tracker_check_invariants(const struct tracker *tracker);
 
 /* ---- changes of the pinset ---- */
@@ -367,38 +368,40 @@ int tracker_recover_cid(struct tracker *tracker, const struct cid *cid,
  * 0, -ENOMEM, or -ECANCELED if the tracker is closing. */
 int tracker_recover_all(struct tracker *tracker, struct tracker_recovery *recovery);
 
-/* ---- kept copies ---- */
+/* ---- handover copies ---- */
 
-/* Whether this peer's Kubo still has a copy of a pin that is allocated to other peers. */
-enum kept_state {
+/* Whether this peer's Kubo still has a copy of a pin that is allocated to other peers. The values
+ * are stored in status_row.handover, so handover copies are found without reading all remote pins.
+ */
+enum handover_state {
 	/* This peer keeps no copy, and has not given one up either. */
-	KEPT_NEVER,
+	HANDOVER_NONE,
 	/* The copy is kept, but a check has yet to confirm that Kubo has it. */
-	KEPT_UNCHECKED,
-	KEPT_COMPLETE, /* A check has shown that Kubo has the copy. */
+	HANDOVER_UNCHECKED,
+	HANDOVER_COMPLETE, /* A check has shown that Kubo has the copy. */
 	/* This peer no longer keeps the copy, because the copy is not needed or was incomplete.
 	 * Kubo may have unpinned it already. */
-	KEPT_RELEASED,
+	HANDOVER_RELEASED,
 };
 
 /* Returns the state of this peer's copy of a pin with the status `remote`. Any thread may
  * call it. */
-enum kept_state tracker_kept_state(const struct status_row *row);
+enum handover_state tracker_handover_state(const struct status_row *row);
 
-/* Finds the kept copy, checked or not, with the lowest serial above @after. Returns 0, -ENOENT if
- * there is none, or an error of the store. Any thread may call it. */
-int tracker_next_kept(const struct store_txn *txn, uint64_t after, uint64_t *ret_serial);
+/* Finds the handover copy, checked or not, with the lowest serial above @after. Returns 0, -ENOENT
+ * if there is none, or an error of the store. Any thread may call it. */
+int tracker_next_handover(const struct store_txn *txn, uint64_t after, uint64_t *ret_serial);
 
-/* Releases the kept copy of a pin, if there is one. With @unpin, also queues its unpin; pass false
- * if another peer that shares this Kubo needs the content. Call it on the writer's thread. Returns
- * 0 or an error of the store. */
+/* Releases the handover copy of a pin, if there is one. With @unpin, also queues its unpin; pass
+ * false if another peer that shares this Kubo needs the content. Call it on the writer's thread.
+ * Returns 0 or an error of the store. */
 int tracker_release(struct store_txn *txn, uint64_t serial, const struct cid *cid, bool unpin);
 
 /*
- * Changes the state of the pin @serial from KEPT_RELEASED to KEPT_NEVER; does nothing in any other
- * state. Call it when a client has uploaded the pin's content to this peer again. In the state
- * KEPT_RELEASED, the tracker would unpin the uploaded content. In the state KEPT_NEVER, the tracker
- * turns that content into a new kept copy instead.
+ * Changes the state of the pin @serial from HANDOVER_RELEASED to HANDOVER_NONE; does nothing in any
+ * other state. Call it when a client has uploaded the pin's content to this peer again. In the
+ * state HANDOVER_RELEASED, the tracker would unpin the uploaded content. In the state
+ * HANDOVER_NONE, the tracker turns that content into a new handover copy instead.
  *
  * Call it on the writer's thread. Returns 0 or an error of the store.
  */
@@ -433,7 +436,7 @@ struct tracker_kubo {
 	uint64_t beyond_disk;
 	/* About this many bytes of the repository only pass through it (tracker_room_pass). */
 	uint64_t passing;
-	uint64_t restoring; /* see tracker_room_hold */
+	uint64_t restoring; /* see tracker_room_restore */
 	int64_t repo_ns;    /* The Unix time at which @repo was read. */
 	/* Why the last refresh of @repo failed; empty if it succeeded. */
 	char repo_error[STATUS_ERROR_MAX];
@@ -469,15 +472,15 @@ int tracker_room_ask(struct tracker *tracker, uint64_t bytes, struct err *e);
  */
 int tracker_room_pass(struct tracker *tracker, uint64_t fetched, struct err *e);
 
-/* Sets how many @bytes a restore holds in Kubo for now, for which no version ends. It also has the
- * size of the repository read again soon. */
-void tracker_room_hold(struct tracker *tracker, uint64_t bytes);
+/* Sets how many @bytes a restore has pinned in Kubo for now, for which no version ends. It also has
+ * the size of the repository read again soon. */
+void tracker_room_restore(struct tracker *tracker, uint64_t bytes);
 
 /* Copies the path of the folder with Kubo's blocks to @ret. Returns false if that is unknown. */
 bool tracker_room_folder(struct tracker *tracker, struct path *ret);
 
 /* Returns how many bytes must remain free on the disk of pinfs's data folder, when pinfs saves
- * users' writes there. This is room_floor if that disk also holds a Kubo repository that pinfs
+ * users' writes there. This is room_floor if that disk also has a Kubo repository that pinfs
  * created. Otherwise it is 0. */
 uint64_t tracker_room_floor(struct tracker *tracker);
 

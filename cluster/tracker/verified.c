@@ -162,7 +162,7 @@ static int fail_pin(struct store_txn *txn, uint64_t serial, const char *error)
 {
 	const struct status_row row = { .status = STATUS_PIN_ERROR,
 					.rank = RANK_FAILED,
-					.held = true,
+					.was_pinned = true,
 					.attempts = 1,
 					.since_ns = clock_now_ns(),
 					.error = error,
@@ -286,7 +286,7 @@ static bool update_counts(const struct store_txn *txn, const struct pin *pin)
 	if (pinset_find(txn, &pin->pin_update, &row) < 0)
 		return !verified_is_version(pin);
 	return status_get(txn, row.serial, &status) == 0 &&
-	       (status.status == STATUS_PINNED || (status.held && !verified_is_version(pin)));
+	       (status.status == STATUS_PINNED || (status.was_pinned && !verified_is_version(pin)));
 }
 
 /* Raises @since_ns to the latest time at which damage was found in a copy that is still in doubt.
@@ -315,7 +315,7 @@ static void find_nearest(struct tracker *tracker, const struct store_txn *txn,
 					      : (uint64_t)version.stored - (uint64_t)entry->stored;
 		const bool counts = entry->copy == HISTORY_COMPLETE ||
 				    counts_unrecorded(tracker, entry->serial, entry->made,
-						      entry->copy == HISTORY_HELD);
+						      entry->copy == HISTORY_PROBABLE);
 
 		if (distance >= nearest)
 			continue;

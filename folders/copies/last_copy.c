@@ -3,7 +3,7 @@
  * elsewhere, and moves the notes that are not needed to the list of unpins (end_notes). end_notes
  * checks each note again in its transaction, because the pinset can change meanwhile.
  *
- * If this peer has had the kept version as a holder, the new holders must check their copy of the
+ * If this peer has had the last version as a holder, the new holders must check their copy of the
  * present version first (cluster/members/confirm.h).
  */
 #include "folders/copies/last_copy.h"
@@ -78,7 +78,7 @@ static int read_fate(const struct store_txn *txn, const struct note *note, struc
 		reading->rows += history->n;
 		history->awaited_move = reading->awaited_move;
 	}
-	for (size_t i = history->n; i-- > 0 && history->entries[i].state == HISTORY_KEPT;) {
+	for (size_t i = history->n; i-- > 0 && history->entries[i].state == HISTORY_LAST_VERSION;) {
 		history_cid(history, &history->entries[i], &cid);
 		if (cid_equal(&cid, &note->cid)) {
 			*ret = history_fate(history, &history->entries[i]);
@@ -242,7 +242,7 @@ static void collect(struct last_copy *last_copy, const struct store_txn *txn)
 	int r = 0;
 
 	while (r == 0 && last_copy->n < NOTES_AT_ONCE && reading.rows < ROWS_AT_ONCE &&
-	       (r = notes_next(txn, NOTE_KEPT, NULL, &last_copy->place, &note)) == 0) {
+	       (r = notes_next(txn, NOTE_LAST_VERSION, NULL, &last_copy->place, &note)) == 0) {
 		struct confirm *question;
 
 		if (read_fate(txn, &note, &reading, &fate) < 0 || fate == HISTORY_KEEP)

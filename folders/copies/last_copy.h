@@ -1,7 +1,7 @@
 /*
  * Unpins old versions of the folders in files/ from Kubo. A version that leaves the pinset may be
  * this peer's last complete copy of the folder. So it stays pinned in Kubo, and the store records
- * it as a "kept version". This module queues the unpin when the version is no longer needed.
+ * it as a "last version". This module queues the unpin when the version is no longer needed.
  * Usually that happens at once, because this peer has a later complete version. The exact rules are
  * in store/history.h (history_fate).
  *
@@ -18,6 +18,6 @@ int last_copy_new(struct folders *folders);
 /* Frees folders.last_copy, which may be NULL. */
 void last_copy_free(struct folders *folders);
 
-/* Checks the next batch of kept versions, and queues unpins for those that are no longer needed.
+/* Checks the next batch of last versions, and queues unpins for those that are no longer needed.
  * Called each second, and after a pin was removed. */
 void last_copy_tick(struct folders *folders);

@@ -47,7 +47,7 @@ struct addition {
 	uint16_t cid_len;
 };
 
-/* Hashes a name to a CID, so that a cid_set can hold names. */
+/* Hashes a name to a CID, so that a cid_set can contain names. */
 static struct cid name_key(const struct pin_text *name)
 {
 	struct cid key;
@@ -376,7 +376,7 @@ static int add_versions(struct folder_scan *scan)
 		r = read_staying(scan, txn, &cid, addition.how);
 		if (r == 0)
 			r = import_load_pin(import, &scan->stored, 0);
-		import->kept += r == 0;
+		import->n_retained += r == 0;
 		import->preserved.overridden += r == 0 && addition.overrides;
 		r = r == -ENOENT ? 0 : r; /* during a check, a user can remove the pin */
 	}

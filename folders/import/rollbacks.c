@@ -191,7 +191,7 @@ int rollbacks_add(struct rollbacks *rollbacks)
 		memcpy(pin.cid.bytes, rollbacks->pins.data + at, head.cid_len);
 		if (r == 0)
 			r = import_load_pin(import, &pin, 0);
-		import->kept += r == 0;
+		import->n_retained += r == 0;
 		import->preserved.overridden += r == 0;
 	}
 	pin_deinit(&pin);

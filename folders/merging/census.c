@@ -234,7 +234,7 @@ static int rank_holders(struct split *split, struct reading *reading)
 		}
 	}
 	if (r >= 0)
-		split->rank = responsible_rank(reading->cluster, &holders, true, &key);
+		split->rank = responsible_position(reading->cluster, &holders, true, &key);
 	free(holders.members);
 	return r < 0 ? r : 0;
 }

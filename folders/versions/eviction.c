@@ -121,7 +121,7 @@ static bool pin_waits(struct eviction *eviction, const struct eviction_survey *s
 	       survey->present_bytes <= tracker_room_capacity(tracker);
 }
 
-static enum span_rank apply_pressure(struct eviction *eviction,
+static enum span_tier apply_pressure(struct eviction *eviction,
 				     const struct eviction_survey *survey,
 				     const struct tracker_room *room, size_t n_yielding)
 {
@@ -137,13 +137,13 @@ static enum span_rank apply_pressure(struct eviction *eviction,
 		.n_collections = room->n_collections,
 		.n_yielding = n_yielding,
 	};
-	const enum span_rank rank = pressure_update(&eviction->pressure, &input);
+	const enum span_tier tier = pressure_update(&eviction->pressure, &input);
 	const bool can_make_room = pressure_can_make_room(&eviction->pressure, input.now_ms);
 
 	if (has_waiting_pin && !can_make_room)
 		eviction->ignores_pins_ms = input.now_ms + STEP_MS;
 	tracker_expect_room(cluster->tracker, can_make_room, is_waiting && can_make_room);
-	return rank;
+	return tier;
 }
 
 /* ---- passes ---- */
@@ -191,23 +191,23 @@ void eviction_decide(struct eviction *eviction, const struct eviction_survey *su
 		     struct retention_demand *ret)
 {
 	const struct tracker_room room = room_of(eviction);
-	size_t n_of_rank[RANK_DAILY + 1] = { 0 }, n_yielding;
+	size_t n_of_tier[TIER_DAILY + 1] = { 0 }, n_yielding;
 	uint64_t n_recorded = 0, recorded_bytes = 0;
 
 	for (size_t i = 0; i < survey->n; i++) {
 		const struct retention_entry *entry = &survey->entries[i];
 
-		n_of_rank[retention_rank(entry)] += retention_will_free_space(entry);
+		n_of_tier[retention_tier(entry)] += retention_will_free_space(entry);
 		n_recorded += entry->is_only_recorded;
 		recorded_bytes += entry->is_only_recorded ? entry->info.size : 0;
 	}
 	atomic_store(&eviction->n_recorded, n_recorded);
 	atomic_store(&eviction->recorded_bytes, recorded_bytes);
-	n_yielding = n_of_rank[RANK_BRIEF] + n_of_rank[RANK_HOURLY];
+	n_yielding = n_of_tier[TIER_BRIEF] + n_of_tier[TIER_HOURLY];
 	ret->spares_days = eviction->folders->keeps_records;
 	ret->evict =
-	    count_to_evict(eviction, n_yielding + (ret->spares_days ? 0 : n_of_rank[RANK_DAILY]));
-	ret->awaits_collection = awaits_collection(eviction, n_of_rank[RANK_BRIEF] > 0, &room);
+	    count_to_evict(eviction, n_yielding + (ret->spares_days ? 0 : n_of_tier[TIER_DAILY]));
+	ret->awaits_collection = awaits_collection(eviction, n_of_tier[TIER_BRIEF] > 0, &room);
 	eviction->n_refusals = room.n_refusals;
 	if (can_press(eviction, survey, &room)) {
 		eviction->can_press = true;

@@ -1,6 +1,6 @@
 #include "folders/versions/pressure.h"
 
-enum span_rank pressure_update(struct pressure *pressure, const struct pressure_input *input)
+enum span_tier pressure_update(struct pressure *pressure, const struct pressure_input *input)
 {
 	const bool begins = !pressure->is_waiting;
 	const bool has_shrunk = input->n_yielding < pressure->n_yielding;
@@ -14,14 +14,14 @@ enum span_rank pressure_update(struct pressure *pressure, const struct pressure_
 	if (begins || has_shrunk || input->is_collecting || input->is_freeing)
 		pressure->active_ms = input->now_ms;
 	if (!input->is_waiting)
-		return RANK_UNKNOWN;
+		return TIER_UNKNOWN;
 	if (input->now_ms < pressure->active_ms + PRESSURE_REST_MS &&
 	    input->n_collections < pressure->n_collections + PRESSURE_COLLECTIONS)
-		return RANK_BRIEF;
+		return TIER_BRIEF;
 	pressure->n_collections = input->n_collections;
 	if (input->n_yielding > 0)
 		pressure->active_ms = input->now_ms;
-	return RANK_HOURLY;
+	return TIER_HOURLY;
 }
 
 /* The last observation can have missed the latest version. And after the last version has ended,

@@ -2,7 +2,7 @@
  * Decides when earlier versions have to make room at once. That is so while present data *waits for
  * room*: a user's write, or a present version that this peer has to hold. The history then yields
  * in steps, each of which is followed by unpins and a garbage collection:
- *   1. All brief versions end (store/timeline.h has the ranks).
+ *   1. All brief versions end (store/timeline.h has the tiers).
  *   2. If the data still waits when Kubo has come to rest, the older half of the hourly versions
  *      ends. That is repeated until none are left.
  *
@@ -42,9 +42,9 @@ struct pressure {
 	size_t n_yielding;
 };
 
-/* Takes an observation. Returns the highest rank of the versions that have to end now, or
- * RANK_UNKNOWN if none have to. */
-enum span_rank pressure_update(struct pressure *pressure, const struct pressure_input *input);
+/* Takes an observation. Returns the highest tier of the versions that have to end now, or
+ * TIER_UNKNOWN if none have to. */
+enum span_tier pressure_update(struct pressure *pressure, const struct pressure_input *input);
 
 /* Returns whether a writer that lacks space should wait for the history to make room. That is so
  * until its wait has been observed, and has turned out to be in vain. */

@@ -91,7 +91,7 @@ static int add_span(struct record_scan *scan, const struct store_txn *txn, const
 	scan->closed[scan->n_closed++] = (struct scanned_record){
 		.cid_hash = record_scan_hash(record->cid, record->cid_len),
 		.key = record->key,
-		.rank = span->rank,
+		.tier = span->tier,
 		.until_s = span->until_ms / 1000,
 		.size = record->size,
 		.is_postponed = records_of_cid(txn, &cid).is_postponed,
@@ -141,22 +141,22 @@ static size_t first_of(const struct record_scan *scan, uint64_t cid_hash)
 	return low;
 }
 
-enum span_rank record_scan_rank(const struct record_scan *scan, uint64_t cid_hash)
+enum span_tier record_scan_tier(const struct record_scan *scan, uint64_t cid_hash)
 {
-	enum span_rank rank = RANK_UNKNOWN;
+	enum span_tier tier = TIER_UNKNOWN;
 
 	for (size_t i = first_of(scan, cid_hash);
 	     i < scan->n_closed && scan->closed[i].cid_hash == cid_hash; i++)
-		if (scan->closed[i].rank > rank)
-			rank = scan->closed[i].rank;
-	return rank;
+		if (scan->closed[i].tier > tier)
+			tier = scan->closed[i].tier;
+	return tier;
 }
 
 void record_scan_evict(struct record_scan *scan, uint64_t cid_hash)
 {
 	for (size_t i = first_of(scan, cid_hash);
 	     i < scan->n_closed && scan->closed[i].cid_hash == cid_hash; i++) {
-		assert(scan->closed[i].rank != RANK_DAILY);
+		assert(scan->closed[i].tier != TIER_DAILY);
 		scan->closed[i].ends = true;
 	}
 }

@@ -14,7 +14,7 @@
 struct scanned_record {
 	uint64_t cid_hash; /* the result of record_scan_hash; it comes first, for uint64_compare */
 	struct record_key key;
-	enum span_rank rank;
+	enum span_tier tier;
 	int64_t until_s;   /* the end of its span */
 	uint64_t size;     /* see version_info.size */
 	bool is_postponed; /* Kubo pins its CID only because of records. */
@@ -67,10 +67,10 @@ int record_scan_read(struct record_scan *scan, struct store *store,
 /* Returns the number that stands for a CID in a scan. */
 uint64_t record_scan_hash(const uint8_t *cid, size_t n);
 
-/* Returns the highest rank among the closed records of a CID, or RANK_UNKNOWN if it has none. */
-enum span_rank record_scan_rank(const struct record_scan *scan, uint64_t cid_hash);
+/* Returns the highest tier among the closed records of a CID, or TIER_UNKNOWN if it has none. */
+enum span_tier record_scan_tier(const struct record_scan *scan, uint64_t cid_hash);
 
-/* Lets the closed records of a CID end. None of them may be RANK_DAILY. */
+/* Lets the closed records of a CID end. None of them may be TIER_DAILY. */
 void record_scan_evict(struct record_scan *scan, uint64_t cid_hash);
 
 /* Returns whether record_scan_apply would change anything. */

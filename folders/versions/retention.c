@@ -162,8 +162,8 @@ static bool may_date(const struct version_info *info, const struct retention_clo
 	return clock->confirmed || clock->now - info->replaced >= wait_s;
 }
 
-/* Returns the rank that the pin alone suggests. */
-static enum span_rank rank_of_pin(const struct retention_entry *entry)
+/* Returns the tier that the pin alone suggests. */
+static enum span_tier tier_of_pin(const struct retention_entry *entry)
 {
 	const struct version_info *info = &entry->info;
 	const bool is_short = info->pending_s > 0
@@ -172,18 +172,18 @@ static enum span_rank rank_of_pin(const struct retention_entry *entry)
 
 	if (info->end != VERSION_REPLACED ||
 	    (!is_short && info->stored / RETENTION_DAY_S != info->replaced / RETENTION_DAY_S))
-		return RANK_DAILY;
-	return is_short ? RANK_BRIEF : RANK_HOURLY;
+		return TIER_DAILY;
+	return is_short ? TIER_BRIEF : TIER_HOURLY;
 }
 
 /* Only the records know for certain which states are daily ones. */
-enum span_rank retention_rank(const struct retention_entry *entry)
+enum span_tier retention_tier(const struct retention_entry *entry)
 {
-	if (entry->recorded == RANK_UNKNOWN)
-		return rank_of_pin(entry);
-	if (entry->recorded == RANK_BRIEF && !entry->is_only_recorded &&
-	    rank_of_pin(entry) != RANK_BRIEF)
-		return RANK_HOURLY;
+	if (entry->recorded == TIER_UNKNOWN)
+		return tier_of_pin(entry);
+	if (entry->recorded == TIER_BRIEF && !entry->is_only_recorded &&
+	    tier_of_pin(entry) != TIER_BRIEF)
+		return TIER_HOURLY;
 	return entry->recorded;
 }
 
@@ -209,24 +209,24 @@ static size_t evictable_end(const struct retention_entry *entries, size_t n,
 	return n;
 }
 
-/* Returns the highest rank that may be evicted gradually. */
-static enum span_rank highest_evictable(const struct retention_entry *entries, size_t n,
+/* Returns the highest tier that may be evicted gradually. */
+static enum span_tier highest_evictable(const struct retention_entry *entries, size_t n,
 					const struct retention_demand *demand)
 {
 	for (size_t i = 0; i < n; i++)
 		if (retention_will_free_space(&entries[i]) &&
-		    retention_rank(&entries[i]) == RANK_BRIEF)
-			return RANK_BRIEF;
+		    retention_tier(&entries[i]) == TIER_BRIEF)
+			return TIER_BRIEF;
 	if (demand->awaits_collection)
-		return RANK_BRIEF;
-	return demand->spares_days ? RANK_HOURLY : RANK_DAILY;
+		return TIER_BRIEF;
+	return demand->spares_days ? TIER_HOURLY : TIER_DAILY;
 }
 
 static void evict_gradually(struct retention_entry *entries, size_t n,
 			    const struct retention_demand *demand,
 			    const struct retention_clock *clock)
 {
-	const enum span_rank highest = highest_evictable(entries, n, demand);
+	const enum span_tier highest = highest_evictable(entries, n, demand);
 	const size_t end = evictable_end(entries, n, clock);
 	size_t evicted = 0;
 
@@ -234,19 +234,19 @@ static void evict_gradually(struct retention_entry *entries, size_t n,
 		struct retention_entry *entry = &entries[i];
 
 		if (entry->action != RETENTION_NOTHING || is_needed(&entry->info, demand) ||
-		    !is_evictable(entry, clock) || retention_rank(entry) > highest)
+		    !is_evictable(entry, clock) || retention_tier(entry) > highest)
 			continue;
 		entry->action = clock->confirmed ? RETENTION_EVICT : RETENTION_REMOVE;
 		evicted++;
 	}
 }
 
-/* Returns whether removing the version would free space, and it has the @rank. */
+/* Returns whether removing the version would free space, and it has the @tier. */
 static bool can_yield(const struct retention_entry *entry, const struct retention_demand *demand,
-		      enum span_rank rank)
+		      enum span_tier tier)
 {
 	return retention_will_free_space(entry) && !is_needed(&entry->info, demand) &&
-	       retention_rank(entry) == rank;
+	       retention_tier(entry) == tier;
 }
 
 static void evict_at_once(struct retention_entry *entries, size_t n,
@@ -254,14 +254,14 @@ static void evict_at_once(struct retention_entry *entries, size_t n,
 {
 	size_t n_hourly = 0;
 
-	for (size_t i = 0; demand->pressure >= RANK_HOURLY && i < n; i++)
-		n_hourly += can_yield(&entries[i], demand, RANK_HOURLY);
+	for (size_t i = 0; demand->pressure >= TIER_HOURLY && i < n; i++)
+		n_hourly += can_yield(&entries[i], demand, TIER_HOURLY);
 	n_hourly = (n_hourly + 1) / 2;
 	for (size_t i = 0; i < n; i++) {
-		const bool is_due = n_hourly > 0 && can_yield(&entries[i], demand, RANK_HOURLY);
+		const bool is_due = n_hourly > 0 && can_yield(&entries[i], demand, TIER_HOURLY);
 
 		n_hourly -= is_due;
-		if (is_due || can_yield(&entries[i], demand, RANK_BRIEF))
+		if (is_due || can_yield(&entries[i], demand, TIER_BRIEF))
 			entries[i].action = RETENTION_REMOVE;
 	}
 }
@@ -282,7 +282,7 @@ void retention_plan(struct retention_entry *entries, size_t n,
 			 entry->expire_at < clock->now + NEEDED_MARGIN_S)
 			entry->action = RETENTION_EXTEND;
 	}
-	if (demand->pressure != RANK_UNKNOWN)
+	if (demand->pressure != TIER_UNKNOWN)
 		evict_at_once(entries, n, demand);
 	else
 		evict_gradually(entries, n, demand, clock);
@@ -407,7 +407,7 @@ static const char *check_eviction(const struct transition *change,
 {
 	if (change->new_expiry != INT64_MIN && !clock->confirmed)
 		return "3: an unconfirmed clock has set the expiry of an evicted version";
-	if (!demand || (demand->evict == 0 && demand->pressure == RANK_UNKNOWN))
+	if (!demand || (demand->evict == 0 && demand->pressure == TIER_UNKNOWN))
 		return "8: a version was evicted although Kubo has space";
 	if (change->before.dated == 0 && change->before.pending_s == 0)
 		return "8: a version without a retention period was evicted";

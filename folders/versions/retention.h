@@ -141,8 +141,8 @@ struct retention_entry {
 	struct version_info info;
 	int64_t expire_at; /* Unix seconds, or PIN_TIME_UNSET */
 	bool is_here;      /* the version takes space in this peer's Kubo */
-	/* The highest rank of this peer's records of the version, or RANK_UNKNOWN. */
-	enum span_rank recorded;
+	/* The highest tier of this peer's records of the version, or TIER_UNKNOWN. */
+	enum span_tier recorded;
 	/* The version has left the pinset, and only its records keep it here. @info then has no
 	 * more than the end of their last span as the fields `replaced` and `dated`. */
 	bool is_only_recorded;
@@ -164,7 +164,7 @@ static inline bool retention_will_free_space(const struct retention_entry *entry
 }
 
 /* Returns how much is promised for the version, by its pin or by this peer's records. */
-enum span_rank retention_rank(const struct retention_entry *entry);
+enum span_tier retention_tier(const struct retention_entry *entry);
 
 /* This peer's reasons to keep versions longer, or to end them early. */
 struct retention_demand {
@@ -179,10 +179,10 @@ struct retention_demand {
 	 * evicted. */
 	bool awaits_collection;
 	bool spares_days; /* No daily version is evicted. */
-	/* The result of pressure_update. From RANK_BRIEF on, all brief versions are removed at
-	 * once. With RANK_HOURLY, so is the older half of the hourly ones. @evict is then ignored.
+	/* The result of pressure_update. From TIER_BRIEF on, all brief versions are removed at
+	 * once. With TIER_HOURLY, so is the older half of the hourly ones. @evict is then ignored.
 	 */
-	enum span_rank pressure;
+	enum span_tier pressure;
 };
 
 /* Sets the action of each of the @n @entries. Also sorts the entries by the time at which their

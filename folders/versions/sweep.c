@@ -212,7 +212,7 @@ static int read_version(struct pass *pass, const struct store_txn *txn, uint64_t
 		return r < 0 ? r : present_is_version(pin, &entry.info);
 	}
 	entry.cid_hash = record_scan_hash(row.cid, row.cid_len);
-	entry.recorded = record_scan_rank(&pass->records, entry.cid_hash);
+	entry.recorded = record_scan_tier(&pass->records, entry.cid_hash);
 	entry.expire_at = pin->expire_at;
 	entry.changed_ns = row.changed_ns;
 	entry.is_here = history_copy_of(pin, &status) != HISTORY_NO_COPY;
@@ -230,7 +230,7 @@ static int read_versions(struct sweep *sweep)
 	const size_t n = pass->serials.len / sizeof(*serials);
 	struct store_txn *txn;
 	struct pin pin;
-	size_t kept = 0;
+	size_t n_left = 0;
 	int r = 0;
 
 	if (n > 1)
@@ -246,12 +246,12 @@ static int read_versions(struct sweep *sweep)
 			r = serials[i] == last ? 0 : read_version(pass, txn, serials[i], &pin);
 			last = serials[i];
 			if (r == 1)
-				serials[kept++] = last;
+				serials[n_left++] = last;
 		}
 		store_read_end(txn);
 	}
 	pin_deinit(&pin);
-	pass->serials.len = kept * sizeof(*serials);
+	pass->serials.len = n_left * sizeof(*serials);
 	return r < 0 ? r : 0;
 }
 
@@ -272,7 +272,7 @@ static int add_recorded(struct pass *pass)
 						  .dated = record->until_s },
 					.expire_at = INT64_MAX,
 					.is_here = true,
-					.recorded = record_scan_rank(scan, record->cid_hash),
+					.recorded = record_scan_tier(scan, record->cid_hash),
 					.is_only_recorded = true,
 					.cid_hash = record->cid_hash });
 	}
@@ -355,12 +355,13 @@ static void on_changed(struct cluster_request *rq, int status)
 
 /* Returns whether this peer applies the action of @entry now; if not, schedules another pass. Any
  * member with a confirmed clock can set a pending expiry, but one is enough. So the members take
- * turns by @rank, counted from the arrival of the version. */
-static bool is_own_turn(struct sweep *sweep, const struct retention_entry *entry, unsigned rank)
+ * turns by @position, counted from the arrival of the version. */
+static bool is_own_turn(struct sweep *sweep, const struct retention_entry *entry, unsigned position)
 {
 	const int64_t waited_s = (clock_now_ns() - entry->changed_ns) / NS_PER_S;
 
-	if (entry->action != RETENTION_DATE || rank == 0 || llabs(waited_s) >= rank * TURN_S)
+	if (entry->action != RETENTION_DATE || position == 0 ||
+	    llabs(waited_s) >= position * TURN_S)
 		return true;
 	sweep->is_due = true;
 	return false;
@@ -373,18 +374,18 @@ static void post_changes(struct sweep *sweep, struct pass *pass)
 	struct candidates_view *members;
 	struct sweep_changes *changes;
 	struct cluster_request *rq;
-	unsigned rank;
+	unsigned position;
 	size_t first = 0, n = 0;
 
 	while (first < pass->n && pass->entries[first].action == RETENTION_NOTHING)
 		first++;
 	if (first == pass->n || cluster_candidates(sweep->folders->cluster, &members) < 0)
 		return;
-	rank = responsible_rank(sweep->folders->cluster, members, true, &any);
+	position = responsible_position(sweep->folders->cluster, members, true, &any);
 	candidates_view_free(members);
 	for (size_t i = first; i < pass->n && n < CHANGES_AT_ONCE; i++)
 		if (pass->entries[i].action != RETENTION_NOTHING &&
-		    is_own_turn(sweep, &pass->entries[i], rank))
+		    is_own_turn(sweep, &pass->entries[i], tier))
 			pass->entries[n++] = pass->entries[i];
 	changes = n > 0 ? calloc(1, sizeof(*changes) + n * sizeof(changes->entries[0])) : NULL;
 	if (!changes)

@@ -57,11 +57,12 @@ static int render_kept(struct call *call, uint64_t ino, struct buf *out, int64_t
 	struct cid cid;
 	int i = 0, r = call_info(call) ? 0 : -EMFILE;
 
-	for (; r == 0 && i < KEPT_MAX && notes_next(call->txn, NOTE_KEPT, NULL, &place, &note) == 0;
+	for (; r == 0 && i < KEPT_MAX &&
+	       notes_next(call->txn, NOTE_LAST_VERSION, NULL, &place, &note) == 0;
 	     i++)
 		r = buf_printf(out, "%s\n", cid_text(&note.cid).s);
 	for (; r == 0 && i < KEPT_MAX; i++) {
-		if (tracker_next_kept(call->txn, serial, &serial) < 0)
+		if (tracker_next_handover(call->txn, serial, &serial) < 0)
 			break;
 		if (pinset_row(call->txn, serial, &row) < 0 ||
 		    cid_from_bytes(row.cid, row.cid_len, &cid, NULL) < 0)

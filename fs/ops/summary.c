@@ -166,9 +166,10 @@ static int render_summary(struct call *call, uint64_t ino, struct buf *out, int6
 
 	if (r < 0)
 		return r;
-	while (kept < KEPT_MAX && tracker_next_kept(call->txn, serial, &serial) == 0)
+	while (kept < KEPT_MAX && tracker_next_handover(call->txn, serial, &serial) == 0)
 		kept++;
-	while (kept < KEPT_MAX && notes_next(call->txn, NOTE_KEPT, NULL, &place, &note) == 0)
+	while (kept < KEPT_MAX &&
+	       notes_next(call->txn, NOTE_LAST_VERSION, NULL, &place, &note) == 0)
 		kept++;
 	peerid_format(&cluster_options(call->fs->cluster)->self, self);
 	return text_json_new(

@@ -108,12 +108,12 @@ static void list_copies(const struct store_txn *txn, struct buf *ret)
 		need(cid_from_bytes(row.cid, row.cid_len, &copy.root, NULL) == 0);
 		need(status_get(txn, row.serial, &status) == 0);
 		copy.counts =
-		    status.status == STATUS_PINNED || pin_state_of(&status) == PIN_STATE_KEPT;
-		if (status.status != STATUS_REMOTE || pin_state_is_kept(&status))
+		    status.status == STATUS_PINNED || pin_state_of(&status) == PIN_STATE_HANDOVER;
+		if (status.status != STATUS_REMOTE || pin_state_is_handover(&status))
 			item_add(ret, &copy);
 	}
 	pinset_iter_end(&iter);
-	while (notes_next(txn, NOTE_KEPT, NULL, &place, &note) == 0) {
+	while (notes_next(txn, NOTE_LAST_VERSION, NULL, &place, &note) == 0) {
 		checks_get(txn, &note.cid, &record);
 		cid_copy(&copy.root, &note.cid);
 		copy.counts = note.verified && !record.is_doubted;

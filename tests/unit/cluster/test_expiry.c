@@ -344,7 +344,7 @@ TEST_WITH(expired_pins_are_removed_after_an_import, setup, teardown)
 	monitor_forget(f->monitor, &other);
 	f->cluster->large_changes = 1;
 	expiry_tick(f->cluster);
-	while (list_empty(&f->cluster->requests.held))
+	while (list_empty(&f->cluster->requests.waiting))
 		uv_run(&f->store.loop, UV_RUN_ONCE);
 	assert_true(pinned(f, 1));
 	f->cluster->large_changes = 0;

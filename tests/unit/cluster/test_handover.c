@@ -213,7 +213,7 @@ static void until_released(struct fix *f)
 	do {
 		fix_step(f);
 		t = store_fix_read(&f->s);
-		r = tracker_next_kept(t, 0, &serial);
+		r = tracker_next_handover(t, 0, &serial);
 		store_read_end(t);
 	} while (r == 0);
 	fix_after(f, 1);
@@ -394,7 +394,7 @@ TEST_WITH(a_copy_stays_where_the_others_cannot_be_asked, setup, teardown)
 /* Copies of pins without allocations, as after an import while no other peer was there. */
 static void keep_unallocated(struct fix *f, unsigned n)
 {
-	const struct status_row kept = { .status = STATUS_REMOTE, .rank = 2, .held = true };
+	const struct status_row kept = { .status = STATUS_REMOTE, .rank = 2, .was_pinned = true };
 	struct store_txn *t = store_fix_write(&f->s);
 
 	for (unsigned i = 1; i <= n; i++) {
@@ -435,23 +435,23 @@ TEST_WITH(answers_for_allocations_of_before_release_nothing, setup, teardown)
 }
 
 /* Peer 3 has the pin; peer 2 does not trust this peer. */
-static struct cluster_kept pass_refused(struct fix *f)
+static struct cluster_handovers pass_refused(struct fix *f)
 {
 	size_t first = n_requests;
-	struct cluster_kept k;
+	struct cluster_handovers k;
 
 	pass(f);
 	assert_int_equal(first + 2, n_requests);
 	refuse(f, first);
 	answer(f, first + 1, STATUS_PINNED);
-	cluster_kept(&cluster, &k);
+	cluster_handovers(&cluster, &k);
 	return k;
 }
 
 TEST_WITH(copies_that_others_refuse_to_tell_about_are_counted_after_a_while, setup, teardown)
 {
 	struct fix *f = *state;
-	struct cluster_kept k;
+	struct cluster_handovers k;
 
 	move_away(f, 1);
 	assert_int_equal(0, pass_refused(f).refused);
@@ -466,21 +466,21 @@ TEST_WITH(copies_that_others_refuse_to_tell_about_are_counted_after_a_while, set
 	answer(f, 5, STATUS_PINNED);
 	until_released(f);
 	pass(f);
-	cluster_kept(&cluster, &k);
+	cluster_handovers(&cluster, &k);
 	assert_int_equal(0, k.refused);
 }
 
 TEST_WITH(copies_that_others_do_not_pin_are_counted_after_a_day, setup, teardown)
 {
 	struct fix *f = *state;
-	struct cluster_kept k;
+	struct cluster_handovers k;
 
 	move_away(f, 1);
 	for (size_t i = 0; i < 4; i += 2) {
 		pass(f);
 		answer(f, i, STATUS_PIN_ERROR);
 		answer(f, i + 1, STATUS_PINNED);
-		cluster_kept(&cluster, &k);
+		cluster_handovers(&cluster, &k);
 		assert_int_equal(i / 2, k.late);
 		fix_after(f, 120 * INTERVAL_S);
 	}

@@ -10,7 +10,9 @@
 /* Makes the CID @i, which Kubo pins, the last version of @folder, and queues its unpin. */
 static struct note add_last_version(struct fix *f, unsigned i, const char *folder)
 {
-	struct note note = { .kind = NOTE_KEPT, .verified = true, .cid = fix_pin(f, i)->cid };
+	struct note note = { .kind = NOTE_LAST_VERSION,
+			     .verified = true,
+			     .cid = fix_pin(f, i)->cid };
 	struct store_txn *txn = store_fix_write(&f->s);
 
 	snprintf(note.folder, sizeof(note.folder), "%s", folder);
@@ -47,7 +49,7 @@ TEST_WITH(an_unreadable_note_keeps_its_cid_and_no_other, fix_setup, fix_teardown
 	struct note_place place = { { 0 } };
 	MDB_val key = val_of(place.key, sizeof(place.key)), cut_off = val_of("x", 1);
 
-	assert_int_equal(0, notes_next(txn, NOTE_KEPT, NULL, &place, &note));
+	assert_int_equal(0, notes_next(txn, NOTE_LAST_VERSION, NULL, &place, &note));
 	assert_int_equal(0, mdb_put(txn->txn, txn->store->meta, &key, &cut_off, 0));
 	assert_int_equal(0, store_commit(txn));
 	fix_run(f);

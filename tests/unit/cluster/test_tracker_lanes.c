@@ -220,9 +220,9 @@ TEST_WITH(a_kept_copy_is_not_given_up_for_others, fix_setup, fix_teardown)
 	kubo_fake_hold(f->kubo, KUBO_FAKE_ADD, true);
 	for (unsigned i = 1; i <= 100; i++)
 		fix_add(f, i);
-	while (fix_status(f, serial).attempts == 1 && fix_status(f, serial).held)
+	while (fix_status(f, serial).attempts == 1 && fix_status(f, serial).was_pinned)
 		pass(f, 1);
-	assert_true(fix_status(f, serial).held);
+	assert_true(fix_status(f, serial).was_pinned);
 	kubo_fake_hold(f->kubo, KUBO_FAKE_ADD, false);
 	settle(f);
 }

@@ -130,7 +130,7 @@ TEST_WITH(a_changed_pinset_causes_no_retries_of_what_has_failed, fix_setup, fix_
 
 TEST_WITH(many_pins_that_move_away_cause_no_retries_of_what_has_failed, fix_setup, fix_teardown)
 {
-	const struct status_row held = { .status = STATUS_PIN_QUEUED, .held = true };
+	const struct status_row held = { .status = STATUS_PIN_QUEUED, .was_pinned = true };
 	struct fix *f = *state;
 	uint64_t serials[MANY];
 	struct store_txn *t;
@@ -258,7 +258,7 @@ TEST_WITH(a_late_answer_of_kubo_does_not_bring_back_a_pin_that_this_peer_gave_up
 	kubo_fake_hold(f->kubo, KUBO_FAKE_LS_ONE, false);
 	fix_settle(f, 0);
 	assert_int_equal(STATUS_REMOTE, fix_status(f, serial).status);
-	assert_true(fix_status(f, serial).held);
+	assert_true(fix_status(f, serial).was_pinned);
 }
 
 TEST_WITH(pins_are_not_compared_again_at_once_while_the_disk_is_full, fix_setup, fix_teardown)

@@ -14,11 +14,11 @@ static int violated(const struct fix *f)
 TEST(a_copy_is_kept_before_it_is_released)
 {
 	assert_true(pin_state_may_move(PIN_STATE_PINNED, PIN_STATE_UNCHECKED));
-	assert_true(pin_state_may_move(PIN_STATE_KEPT, PIN_STATE_RELEASED));
+	assert_true(pin_state_may_move(PIN_STATE_HANDOVER, PIN_STATE_RELEASED));
 	assert_false(pin_state_may_move(PIN_STATE_PINNED, PIN_STATE_REMOTE));
 	assert_false(pin_state_may_move(PIN_STATE_PINNED, PIN_STATE_RELEASED));
-	assert_false(pin_state_may_move(PIN_STATE_KEPT, PIN_STATE_REMOTE));
-	assert_false(pin_state_may_move(PIN_STATE_RELEASED, PIN_STATE_KEPT));
+	assert_false(pin_state_may_move(PIN_STATE_HANDOVER, PIN_STATE_REMOTE));
+	assert_false(pin_state_may_move(PIN_STATE_RELEASED, PIN_STATE_HANDOVER));
 }
 
 TEST_WITH(broken_operations_violate_invariants, fix_setup, fix_teardown)

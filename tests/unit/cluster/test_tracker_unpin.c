@@ -320,11 +320,11 @@ static void others_have_it(struct fix *f, uint64_t serial)
 	assert_int_equal(STATUS_REMOTE, fix_status(f, serial).status);
 	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
 	t = store_fix_write(&f->s);
-	assert_int_equal(0, tracker_next_kept(t, 0, &kept));
+	assert_int_equal(0, tracker_next_handover(t, 0, &kept));
 	assert_int_equal(serial, kept);
-	assert_int_equal(-ENOENT, tracker_next_kept(t, kept, &kept));
+	assert_int_equal(-ENOENT, tracker_next_handover(t, kept, &kept));
 	assert_int_equal(0, tracker_release(t, serial, &f->pin.cid, true));
-	assert_int_equal(-ENOENT, tracker_next_kept(t, 0, &kept));
+	assert_int_equal(-ENOENT, tracker_next_handover(t, 0, &kept));
 	assert_int_equal(0, store_commit(t));
 	fix_after(f, 1);
 	assert_int_equal(STATUS_REMOTE, fix_status(f, serial).status);
@@ -365,7 +365,7 @@ static bool any_is_kept(struct fix *f)
 {
 	struct store_txn *t = store_fix_read(&f->s);
 	uint64_t kept;
-	int r = tracker_next_kept(t, 0, &kept);
+	int r = tracker_next_handover(t, 0, &kept);
 
 	store_read_end(t);
 	return r == 0;
@@ -403,7 +403,7 @@ TEST_WITH(a_pin_that_nobody_is_to_have_stays_in_kubo, fix_setup, fix_teardown)
 
 TEST_WITH(a_copy_that_an_older_release_kept_for_nobody_is_counted, fix_setup, fix_teardown)
 {
-	const struct status_row kept = { .status = STATUS_REMOTE, .held = true };
+	const struct status_row kept = { .status = STATUS_REMOTE, .was_pinned = true };
 	struct fix *f = *state;
 	struct store_txn *t;
 	uint64_t serial;
@@ -453,7 +453,7 @@ static bool keeps_a_copy(struct fix *f)
 {
 	struct store_txn *t = store_fix_read(&f->s);
 	uint64_t serial;
-	const int r = tracker_next_kept(t, 0, &serial);
+	const int r = tracker_next_handover(t, 0, &serial);
 
 	store_read_end(t);
 	return r == 0;

@@ -294,7 +294,8 @@ VERSIONS_TEST(a_damaged_copy_stays_in_kubo_and_does_not_count_even_after_a_resta
 	txn = store_fix_read(&f->s);
 	assert_int_equal(0, history_read(txn, "photos", &history));
 	store_read_end(txn);
-	assert_int_equal(HISTORY_HELD, history.entries[0].copy); /* So it outlasts its expiry. */
+	assert_int_equal(HISTORY_PROBABLE,
+			 history.entries[0].copy); /* So it outlasts its expiry. */
 	history_deinit(&history);
 }
 

@@ -113,7 +113,7 @@ static bool is_kept(struct fix *f, uint64_t serial)
 {
 	struct store_txn *t = store_fix_read(&f->s);
 	uint64_t kept = 0;
-	int r = tracker_next_kept(t, serial - 1, &kept);
+	int r = tracker_next_handover(t, serial - 1, &kept);
 
 	store_read_end(t);
 	return r == 0 && kept == serial;

@@ -93,7 +93,7 @@ static void track(struct store_txn *t)
 				  .status = STATUS_PIN_ERROR,
 				  .error = "why",
 				  .error_len = 3,
-				  .held = below(2),
+				  .was_pinned = below(2),
 				  .retry_s = below(3) };
 	struct pin_row pin;
 	struct cid cid;

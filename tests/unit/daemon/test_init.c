@@ -167,7 +167,7 @@ static void a_configuration_that_lacks_the_identity_gets_one_and_is_kept(void **
 
 	folder_put(*state, CONFIG_FILE, service);
 	assert_int_equal(config_init(&o, &ret, NULL), 0);
-	assert_true(ret.new_identity && ret.kept_config);
+	assert_true(ret.new_identity && ret.is_config_unchanged);
 	text = folder_get(*state, CONFIG_FILE);
 	assert_string_equal(text, service);
 	assert_int_equal(config_load(*state, &c, NULL), 0);
@@ -220,7 +220,7 @@ static void random_ports_change_nothing_else_in_a_file_that_is_there(void **stat
 	    json_equal(json_object_get(before, "cluster"), json_object_get(after, "cluster")));
 	assert_true(
 	    json_equal(json_object_get(before, "consensus"), json_object_get(after, "consensus")));
-	assert_true(ret.kept_service[0] != '\0');
+	assert_true(ret.service_backup[0] != '\0');
 	json_decref(after);
 	json_decref(before);
 	free(text);
@@ -383,8 +383,8 @@ static void a_given_secret_changes_nothing_else_in_a_file_that_is_there(void **s
 	    json_equal(json_object_get(before, "cluster"), json_object_get(after, "cluster")));
 	assert_true(
 	    json_equal(json_object_get(before, "consensus"), json_object_get(after, "consensus")));
-	assert_true(ret.kept_service[0] != '\0');
-	assert_false(ret.kept_config);
+	assert_true(ret.service_backup[0] != '\0');
+	assert_false(ret.is_config_unchanged);
 	json_decref(after);
 	json_decref(before);
 	free(text);

@@ -65,7 +65,7 @@ static void force_replaces_the_configuration_and_keeps_the_old_one(void **state)
 	struct config *c;
 
 	assert_int_equal(config_init(&o, &ret, NULL), 0);
-	assert_string_equal(ret.kept_service, "service.json." NOW_TEXT);
+	assert_string_equal(ret.service_backup, "service.json." NOW_TEXT);
 	assert_text(*state, "service.json." NOW_TEXT, old);
 	assert_int_equal(folder_mode(*state, "service.json." NOW_TEXT), 0600);
 	new = folder_get(*state, CONFIG_FILE);
@@ -73,7 +73,7 @@ static void force_replaces_the_configuration_and_keeps_the_old_one(void **state)
 	assert_int_equal(config_load(*state, &c, NULL), 0);
 	assert_false(ret.new_identity);
 	assert_text(*state, CONFIG_IDENTITY_FILE, identity);
-	assert_string_equal(ret.kept_peerstore, "");
+	assert_string_equal(ret.peerstore_backup, "");
 	assert_text(*state, CONFIG_PEERSTORE_FILE, OTHER_PEER "\n");
 	assert_int_equal(files(*state), 5);
 	config_free(c);
@@ -89,7 +89,7 @@ static void force_with_peers_keeps_the_old_peerstore(void **state)
 
 	free(make_first(*state));
 	assert_int_equal(config_init(&o, &ret, NULL), 0);
-	assert_string_equal(ret.kept_peerstore, "peerstore." NOW_TEXT);
+	assert_string_equal(ret.peerstore_backup, "peerstore." NOW_TEXT);
 	assert_text(*state, "peerstore." NOW_TEXT, OTHER_PEER "\n");
 	assert_text(*state, CONFIG_PEERSTORE_FILE, PEER "\n");
 }
@@ -103,7 +103,7 @@ static void what_is_kept_within_one_second_has_names_of_its_own(void **state)
 	assert_int_equal(config_init(&o, &ret, NULL), 0);
 	second = folder_get(*state, CONFIG_FILE);
 	assert_int_equal(config_init(&o, &ret, NULL), 0);
-	assert_string_equal(ret.kept_service, "service.json." NOW_TEXT "-1");
+	assert_string_equal(ret.service_backup, "service.json." NOW_TEXT "-1");
 	assert_text(*state, "service.json." NOW_TEXT, first);
 	assert_text(*state, "service.json." NOW_TEXT "-1", second);
 	free(first);
@@ -117,7 +117,7 @@ static void force_needs_nothing_to_replace(void **state)
 
 	assert_int_equal(config_init(&o, &ret, NULL), 0);
 	assert_true(ret.new_identity);
-	assert_string_equal(ret.kept_service, "");
+	assert_string_equal(ret.service_backup, "");
 	assert_int_equal(files(*state), 4);
 }
 
@@ -136,7 +136,7 @@ static void a_peerstore_is_not_replaced_without_force(void **state)
 	folder_put(*state, CONFIG_PEERSTORE_FILE, "");
 	assert_int_equal(config_init(&o, &ret, NULL), 0);
 	assert_text(*state, CONFIG_PEERSTORE_FILE, PEER "\n");
-	assert_string_equal(ret.kept_peerstore, "");
+	assert_string_equal(ret.peerstore_backup, "");
 }
 
 /* Replaces the file by a symbolic link to it, which has the name "NAME.target" then. */
@@ -161,8 +161,8 @@ static void files_behind_symbolic_links_are_kept(void **state)
 	put_behind_link(*state, CONFIG_FILE);
 	put_behind_link(*state, CONFIG_PEERSTORE_FILE);
 	assert_int_equal(config_init(&o, &ret, NULL), 0);
-	assert_text(*state, ret.kept_service, old);
-	assert_text(*state, ret.kept_peerstore, OTHER_PEER "\n");
+	assert_text(*state, ret.service_backup, old);
+	assert_text(*state, ret.peerstore_backup, OTHER_PEER "\n");
 	new = folder_get(*state, CONFIG_FILE ".target");
 	assert_string_not_equal(new, old);
 	assert_text(*state, CONFIG_PEERSTORE_FILE ".target", PEER "\n");

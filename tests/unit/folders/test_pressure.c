@@ -21,7 +21,7 @@ static void start(struct peer *peer)
 
 #define PEER_TEST(name) TEST_ON(name, struct peer, peer, start(peer), (void)0)
 
-static enum span_rank observe_after(struct peer *peer, int64_t ms)
+static enum span_tier observe_after(struct peer *peer, int64_t ms)
 {
 	peer->input.now_ms += ms;
 	return pressure_update(&peer->pressure, &peer->input);
@@ -35,8 +35,8 @@ static bool can_make_room_after(const struct peer *peer, int64_t ms)
 /* The last observation has begun the time of rest. */
 static void assert_hourly_after_rest(struct peer *peer)
 {
-	assert_int_equal(RANK_BRIEF, observe_after(peer, PRESSURE_REST_MS - 1));
-	assert_int_equal(RANK_HOURLY, observe_after(peer, 1));
+	assert_int_equal(TIER_BRIEF, observe_after(peer, PRESSURE_REST_MS - 1));
+	assert_int_equal(TIER_HOURLY, observe_after(peer, 1));
 }
 
 /* ---- the steps ---- */
@@ -44,14 +44,14 @@ static void assert_hourly_after_rest(struct peer *peer)
 PEER_TEST(no_version_ends_while_no_data_waits)
 {
 	peer->input.is_waiting = false;
-	assert_int_equal(RANK_UNKNOWN, observe_after(peer, 0));
+	assert_int_equal(TIER_UNKNOWN, observe_after(peer, 0));
 	peer->input.n_collections += PRESSURE_COLLECTIONS;
-	assert_int_equal(RANK_UNKNOWN, observe_after(peer, PRESSURE_PATIENCE_MS));
+	assert_int_equal(TIER_UNKNOWN, observe_after(peer, PRESSURE_PATIENCE_MS));
 }
 
 PEER_TEST(brief_versions_end_at_once_and_hourly_ones_each_time_that_kubo_has_come_to_rest)
 {
-	assert_int_equal(RANK_BRIEF, observe_after(peer, 0));
+	assert_int_equal(TIER_BRIEF, observe_after(peer, 0));
 	assert_hourly_after_rest(peer);
 	assert_hourly_after_rest(peer);
 }
@@ -60,7 +60,7 @@ PEER_TEST(kubo_is_not_at_rest_while_it_frees_space)
 {
 	observe_after(peer, 0);
 	peer->input.is_freeing = true;
-	assert_int_equal(RANK_BRIEF, observe_after(peer, PRESSURE_REST_MS));
+	assert_int_equal(TIER_BRIEF, observe_after(peer, PRESSURE_REST_MS));
 	peer->input.is_freeing = false;
 	assert_hourly_after_rest(peer);
 }
@@ -69,7 +69,7 @@ PEER_TEST(kubo_is_not_at_rest_while_it_collects_garbage)
 {
 	observe_after(peer, 0);
 	peer->input.is_collecting = true;
-	assert_int_equal(RANK_BRIEF, observe_after(peer, PRESSURE_REST_MS));
+	assert_int_equal(TIER_BRIEF, observe_after(peer, PRESSURE_REST_MS));
 	peer->input.is_collecting = false;
 	assert_hourly_after_rest(peer);
 }
@@ -78,7 +78,7 @@ PEER_TEST(a_history_that_shrinks_delays_the_next_step_and_one_that_grows_does_no
 {
 	observe_after(peer, 0);
 	peer->input.n_yielding--;
-	assert_int_equal(RANK_BRIEF, observe_after(peer, PRESSURE_REST_MS));
+	assert_int_equal(TIER_BRIEF, observe_after(peer, PRESSURE_REST_MS));
 	peer->input.n_yielding++;
 	assert_hourly_after_rest(peer);
 }
@@ -89,7 +89,7 @@ PEER_TEST(hourly_versions_end_after_some_collections_if_kubo_never_rests)
 	observe_after(peer, 0);
 	for (unsigned i = 1; i <= 2 * PRESSURE_COLLECTIONS; i++) {
 		peer->input.n_collections++;
-		assert_int_equal(i % PRESSURE_COLLECTIONS == 0 ? RANK_HOURLY : RANK_BRIEF,
+		assert_int_equal(i % PRESSURE_COLLECTIONS == 0 ? TIER_HOURLY : TIER_BRIEF,
 				 observe_after(peer, PRESSURE_REST_MS));
 	}
 }
@@ -98,10 +98,10 @@ PEER_TEST(each_wait_begins_with_the_brief_versions)
 {
 	observe_after(peer, 0);
 	peer->input.is_waiting = false;
-	assert_int_equal(RANK_UNKNOWN, observe_after(peer, PRESSURE_REST_MS));
+	assert_int_equal(TIER_UNKNOWN, observe_after(peer, PRESSURE_REST_MS));
 	peer->input.is_waiting = true;
 	peer->input.n_collections += PRESSURE_COLLECTIONS;
-	assert_int_equal(RANK_BRIEF, observe_after(peer, PRESSURE_PATIENCE_MS));
+	assert_int_equal(TIER_BRIEF, observe_after(peer, PRESSURE_PATIENCE_MS));
 	assert_true(can_make_room_after(peer, 0));
 	assert_hourly_after_rest(peer);
 }
@@ -123,7 +123,7 @@ PEER_TEST(a_writer_waits_until_its_wait_has_been_observed_even_if_no_version_cou
 PEER_TEST(writers_give_up_if_the_history_does_not_shrink_even_if_unpins_are_pending)
 {
 	observe_after(peer, 0);
-	assert_int_equal(RANK_HOURLY, observe_after(peer, PRESSURE_REST_MS));
+	assert_int_equal(TIER_HOURLY, observe_after(peer, PRESSURE_REST_MS));
 	peer->input.is_freeing = true;
 	observe_after(peer, PRESSURE_PATIENCE_MS - PRESSURE_REST_MS - 1);
 	assert_true(can_make_room_after(peer, 0));

@@ -1,4 +1,4 @@
-/* Tests in which order earlier versions are evicted if they have different ranks. */
+/* Tests in which order earlier versions are evicted if they have different tiers. */
 #include "tests/lib/unit.h"
 
 #include <string.h>
@@ -33,25 +33,25 @@ static struct retention_entry replaced_at(int64_t time, int64_t period_s)
 	};
 }
 
-/* @ranks has the first letter of the recorded rank of each version. They were replaced in the
+/* @tiers has the first letter of the recorded tier of each version. They were replaced in the
  * minutes after TEN. */
-static void start(struct versions *v, const char *ranks)
+static void start(struct versions *v, const char *tiers)
 {
 	static const char letters[] = "?bhd";
 
 	*v = (struct versions){
-		.n = strlen(ranks),
+		.n = strlen(tiers),
 		.demand = { .needed_since = INT64_MAX, .spares_days = true },
 		.clock = { .now = TEN + 20 * MINUTE, .confirmed = true, .run = 1, .days = 7 },
 	};
 	for (size_t i = 0; i < v->n; i++) {
 		v->entries[i] =
-		    replaced_at(TEN + (int64_t)i * MINUTE, ranks[i] == 'b' ? HOUR : WEEK);
-		v->entries[i].recorded = (enum span_rank)(strchr(letters, ranks[i]) - letters);
+		    replaced_at(TEN + (int64_t)i * MINUTE, tiers[i] == 'b' ? HOUR : WEEK);
+		v->entries[i].recorded = (enum span_tier)(strchr(letters, tiers[i]) - letters);
 	}
 }
 
-#define VERSIONS_TEST(name, ranks) TEST_ON(name, struct versions, v, start(v, ranks), (void)0)
+#define VERSIONS_TEST(name, tiers) TEST_ON(name, struct versions, v, start(v, tiers), (void)0)
 
 /* @want has an 'x' for each version that is evicted, and an 'r' for each one that is removed. */
 static void assert_plan(const char *want, struct versions *v)
@@ -69,23 +69,23 @@ static void assert_plan(const char *want, struct versions *v)
 	assert_string_equal(want, got);
 }
 
-/* ---- the rank of a version ---- */
+/* ---- the tier of a version ---- */
 
 TEST(without_a_record_a_version_with_a_period_of_an_hour_is_brief)
 {
 	struct retention_entry entry = replaced_at(TEN, HOUR);
 
-	assert_int_equal(RANK_BRIEF, retention_rank(&entry));
+	assert_int_equal(TIER_BRIEF, retention_tier(&entry));
 	entry.expire_at += RETENTION_STEP_S - 1; /* The expiry was rounded up. */
-	assert_int_equal(RANK_BRIEF, retention_rank(&entry));
+	assert_int_equal(TIER_BRIEF, retention_tier(&entry));
 	entry.expire_at++;
-	assert_int_equal(RANK_HOURLY, retention_rank(&entry));
+	assert_int_equal(TIER_HOURLY, retention_tier(&entry));
 	entry.expire_at = PIN_TIME_UNSET;
 	entry.info.dated = 0;
 	entry.info.pending_s = HOUR;
-	assert_int_equal(RANK_BRIEF, retention_rank(&entry));
+	assert_int_equal(TIER_BRIEF, retention_tier(&entry));
 	entry.info.pending_s = WEEK;
-	assert_int_equal(RANK_HOURLY, retention_rank(&entry));
+	assert_int_equal(TIER_HOURLY, retention_tier(&entry));
 }
 
 TEST(without_a_record_the_state_at_midnight_and_the_last_state_are_daily)
@@ -93,11 +93,11 @@ TEST(without_a_record_the_state_at_midnight_and_the_last_state_are_daily)
 	struct retention_entry entry = replaced_at(TEN, WEEK);
 
 	entry.info.stored = TEN - 10 * HOUR - 1;
-	assert_int_equal(RANK_DAILY, retention_rank(&entry));
+	assert_int_equal(TIER_DAILY, retention_tier(&entry));
 	for (unsigned end = VERSION_REMOVED; end <= VERSION_DISPLACED; end++) {
 		entry = replaced_at(TEN, WEEK);
 		entry.info.end = (enum version_end)end;
-		assert_int_equal(RANK_DAILY, retention_rank(&entry));
+		assert_int_equal(TIER_DAILY, retention_tier(&entry));
 	}
 }
 
@@ -105,27 +105,27 @@ TEST(the_records_alone_decide_whether_a_version_is_daily)
 {
 	struct retention_entry entry = replaced_at(TEN, HOUR);
 
-	entry.recorded = RANK_DAILY;
-	assert_int_equal(RANK_DAILY, retention_rank(&entry));
+	entry.recorded = TIER_DAILY;
+	assert_int_equal(TIER_DAILY, retention_tier(&entry));
 	entry = replaced_at(TEN, WEEK);
 	entry.info.end = VERSION_REMOVED;
-	entry.recorded = RANK_HOURLY;
-	assert_int_equal(RANK_HOURLY, retention_rank(&entry));
+	entry.recorded = TIER_HOURLY;
+	assert_int_equal(TIER_HOURLY, retention_tier(&entry));
 }
 
 TEST(a_version_with_a_brief_record_is_hourly_while_its_pin_has_a_long_period)
 {
 	struct retention_entry entry = replaced_at(TEN, WEEK);
 
-	entry.recorded = RANK_BRIEF;
-	assert_int_equal(RANK_HOURLY, retention_rank(&entry));
+	entry.recorded = TIER_BRIEF;
+	assert_int_equal(TIER_HOURLY, retention_tier(&entry));
 	entry.is_only_recorded = true;
-	assert_int_equal(RANK_BRIEF, retention_rank(&entry));
+	assert_int_equal(TIER_BRIEF, retention_tier(&entry));
 }
 
 /* ---- gradually; the newest version is spared for an hour ---- */
 
-VERSIONS_TEST(brief_versions_are_evicted_before_older_ones_of_a_higher_rank, "dhbhbbh")
+VERSIONS_TEST(brief_versions_are_evicted_before_older_ones_of_a_higher_tier, "dhbhbbh")
 {
 	v->demand.evict = 2;
 	assert_plan("--x-x--", v);
@@ -168,17 +168,17 @@ VERSIONS_TEST(only_a_peer_that_keeps_records_spares_daily_versions, "dhdhh")
 VERSIONS_TEST(pressure_removes_all_brief_versions_whatever_the_number_to_evict_is, "dhbhbb")
 {
 	v->entries[2].expire_at = v->clock.now + RETENTION_EVICTED_S;
-	v->demand.pressure = RANK_BRIEF;
+	v->demand.pressure = TIER_BRIEF;
 	assert_plan("--r-rr", v);
 	v->demand.evict = 9;
 	for (size_t i = 0; i < v->n; i++)
-		v->entries[i].is_here = v->entries[i].recorded != RANK_BRIEF;
+		v->entries[i].is_here = v->entries[i].recorded != TIER_BRIEF;
 	assert_plan("------", v);
 }
 
 VERSIONS_TEST(more_pressure_also_removes_the_older_half_of_the_hourly_versions, "dhdhbhh")
 {
-	v->demand.pressure = RANK_HOURLY;
+	v->demand.pressure = TIER_HOURLY;
 	v->demand.awaits_collection = true;
 	assert_plan("-r-rr--", v);
 	v->entries[1].is_here = false;
@@ -187,7 +187,7 @@ VERSIONS_TEST(more_pressure_also_removes_the_older_half_of_the_hourly_versions, 
 
 VERSIONS_TEST(pressure_removes_the_last_hourly_version_but_no_daily_one, "dhd")
 {
-	v->demand.pressure = RANK_HOURLY;
+	v->demand.pressure = TIER_HOURLY;
 	assert_plan("-r-", v);
 	v->entries[1].is_here = false;
 	assert_plan("---", v);
@@ -195,7 +195,7 @@ VERSIONS_TEST(pressure_removes_the_last_hourly_version_but_no_daily_one, "dhd")
 
 VERSIONS_TEST(pressure_spares_the_versions_that_unstored_changes_need, "hhbhhb")
 {
-	v->demand.pressure = RANK_HOURLY;
+	v->demand.pressure = TIER_HOURLY;
 	v->demand.needed_since = TEN + 3 * MINUTE;
 	v->clock.cut_off = true; /* so that no expiry is extended */
 	v->clock.confirmed = false;
@@ -204,7 +204,7 @@ VERSIONS_TEST(pressure_spares_the_versions_that_unstored_changes_need, "hhbhhb")
 
 VERSIONS_TEST(pressure_spares_a_version_without_a_retention_period, "hh")
 {
-	v->demand.pressure = RANK_HOURLY;
+	v->demand.pressure = TIER_HOURLY;
 	v->entries[0].info.dated = 0;
 	v->entries[0].expire_at = PIN_TIME_UNSET;
 	assert_plan("-r", v);

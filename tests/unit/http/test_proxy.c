@@ -237,7 +237,7 @@ TEST_OF(an_update_removes_the_old_pin_after_the_new_one_was_made, struct front_f
 	f->front.servers[0].interface = &http_proxy;
 	f->cluster.opt.mbox = &f->store.mbox;
 	f->cluster.requests.handlers = handlers;
-	list_init(&f->cluster.requests.held);
+	list_init(&f->cluster.requests.waiting);
 	assert_update(f, "/api/v0/pin/update?arg=" A "&arg=" B, "", "+" B ";-" A ";");
 	assert_update(f, "/api/v0/pin/update/" A "?arg=" B, "", "+" B ";-" A ";");
 	assert_update(f, "/api/v0/pin/update?unpin=false&arg=" A "&arg=" B, "", "+" B ";");

@@ -81,7 +81,7 @@ TEST_OF(pins_counted_before_the_members_answer_have_an_unknown_status, struct fr
 	f->cluster.opt.config = &config;
 	f->cluster.opt.mbox = &f->store.mbox;
 	f->cluster.requests.handlers = handlers;
-	list_init(&f->cluster.requests.held);
+	list_init(&f->cluster.requests.waiting);
 	store_pins(&f->store);
 	listing = front_fix_get(f, path);
 	while (list_empty(&f->front.in_turn)) /* until it does not wait for the members any more */

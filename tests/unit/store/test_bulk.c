@@ -255,7 +255,7 @@ static void expect_status(struct store_fix *f, unsigned i, enum status status, b
 	t = store_fix_read(f);
 	assert_int_equal(0, status_get(t, pin.serial, &row));
 	assert_int_equal(status, row.status);
-	assert_int_equal(held, row.held);
+	assert_int_equal(held, row.was_pinned);
 	store_read_end(t);
 }
 

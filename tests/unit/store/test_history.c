@@ -156,7 +156,7 @@ static void assert_left(struct store_fix *f, const char *kept, const char *unpin
 		count[number_of(&row.cid)]++;
 	store_read_end(t);
 	assert_numbers(unpinned, count);
-	assert_notes(f, NOTE_KEPT, NULL, kept);
+	assert_notes(f, NOTE_LAST_VERSION, NULL, kept);
 }
 
 static struct note kept_of(struct store_fix *f, const char *folder)
@@ -165,7 +165,7 @@ static struct note kept_of(struct store_fix *f, const char *folder)
 	struct note_place place = { 0 };
 	struct note note;
 
-	assert_int_equal(0, notes_next(t, NOTE_KEPT, folder, &place, &note));
+	assert_int_equal(0, notes_next(t, NOTE_LAST_VERSION, folder, &place, &note));
 	store_read_end(t);
 	assert_string_equal(folder, note.folder);
 	return note;
@@ -206,7 +206,7 @@ STORE_TEST(an_unpin_keeps_complete_versions_and_no_other_pins)
 	assert_left(*state, "", "");
 	unpin_up_to(*state, 8);
 	assert_left(*state, "1234", "5678");
-	assert_notes(*state, NOTE_KEPT, "photos", "12");
+	assert_notes(*state, NOTE_LAST_VERSION, "photos", "12");
 }
 
 STORE_TEST(an_import_keeps_complete_versions_and_no_other_pins)
@@ -272,17 +272,17 @@ STORE_TEST(a_note_is_identified_by_kind_name_and_cid)
 
 	memset(longest, 'a', NAME_FOLDER_MAX);
 	for (unsigned i = 0; i < 2; i++) {
-		assert_int_equal(0, change_note(f, notes_put, NOTE_KEPT, "a", 1));
-		assert_int_equal(0, change_note(f, notes_put, NOTE_KEPT, "a", 2));
-		assert_int_equal(0, change_note(f, notes_put, NOTE_KEPT, longest, 1));
+		assert_int_equal(0, change_note(f, notes_put, NOTE_LAST_VERSION, "a", 1));
+		assert_int_equal(0, change_note(f, notes_put, NOTE_LAST_VERSION, "a", 2));
+		assert_int_equal(0, change_note(f, notes_put, NOTE_LAST_VERSION, longest, 1));
 		assert_int_equal(0, change_note(f, notes_put, NOTE_UNSHARED, "a", 1));
 	}
-	assert_notes(f, NOTE_KEPT, "a", "12");
-	assert_notes(f, NOTE_KEPT, "aa", "");
-	assert_int_equal(0, change_note(f, notes_del, NOTE_KEPT, "a", 1));
-	assert_int_equal(-ENOENT, change_note(f, notes_del, NOTE_KEPT, "a", 1));
-	assert_notes(f, NOTE_KEPT, "a", "2");
-	assert_notes(f, NOTE_KEPT, kept_of(f, longest).folder, "1");
+	assert_notes(f, NOTE_LAST_VERSION, "a", "12");
+	assert_notes(f, NOTE_LAST_VERSION, "aa", "");
+	assert_int_equal(0, change_note(f, notes_del, NOTE_LAST_VERSION, "a", 1));
+	assert_int_equal(-ENOENT, change_note(f, notes_del, NOTE_LAST_VERSION, "a", 1));
+	assert_notes(f, NOTE_LAST_VERSION, "a", "2");
+	assert_notes(f, NOTE_LAST_VERSION, kept_of(f, longest).folder, "1");
 	assert_notes(f, NOTE_UNSHARED, NULL, "1");
 }
 
@@ -344,7 +344,7 @@ STORE_TEST(a_holder_shows_its_last_complete_version_until_it_has_a_later_one)
 	put(*state, 2, "photos", FOLDER, STATUS_PINNED);
 	read_photos(*state, &h);
 	assert_int_equal(HISTORY_UNPIN,
-			 history_fate(&h, &h.entries[h.entries[1].state == HISTORY_KEPT]));
+			 history_fate(&h, &h.entries[h.entries[1].state == HISTORY_LAST_VERSION]));
 	history_deinit(&h);
 }
 
@@ -383,17 +383,17 @@ HISTORY_TEST(the_fallback_is_the_last_version_that_is_here)
 	add(h, 5, HISTORY_PRESENT, HISTORY_NO_COPY);
 	add(h, 4, HISTORY_EARLIER, HISTORY_NO_COPY);
 	assert_null(history_last_complete(h));
-	add(h, 2, HISTORY_KEPT, HISTORY_COMPLETE);
+	add(h, 2, HISTORY_LAST_VERSION, HISTORY_COMPLETE);
 	add(h, 1, HISTORY_EARLIER, HISTORY_COMPLETE);
 	h->entries[3].timestamp = 9; /* its options were changed later */
 	assert_int_equal(2, number_in(h, history_last_complete(h)));
-	add(h, 3, HISTORY_EARLIER, HISTORY_HELD);
+	add(h, 3, HISTORY_EARLIER, HISTORY_PROBABLE);
 	assert_int_equal(3, number_in(h, history_last_complete(h)));
 }
 
 HISTORY_TEST(what_a_name_had_before_its_removal_does_not_return)
 {
-	add(h, 1, HISTORY_KEPT, HISTORY_COMPLETE);
+	add(h, 1, HISTORY_LAST_VERSION, HISTORY_COMPLETE);
 	add(h, 2, HISTORY_EARLIER, HISTORY_NO_COPY);
 	h->entries[1].removed = true;
 	assert_null(history_last_complete(h));
@@ -407,7 +407,7 @@ HISTORY_TEST(what_a_name_had_before_its_removal_does_not_return)
 
 HISTORY_TEST(a_pin_of_another_program_with_the_same_name_is_no_version)
 {
-	add(h, 1, HISTORY_KEPT, HISTORY_COMPLETE);
+	add(h, 1, HISTORY_LAST_VERSION, HISTORY_COMPLETE);
 	add(h, 2, HISTORY_PRESENT, HISTORY_COMPLETE);
 	add(h, 3, HISTORY_PRESENT, HISTORY_NO_COPY);
 	h->entries[1].made = false;
@@ -417,10 +417,10 @@ HISTORY_TEST(a_pin_of_another_program_with_the_same_name_is_no_version)
 
 HISTORY_TEST(a_kept_version_goes_only_for_a_later_one_that_is_known_to_be_complete)
 {
-	add(h, 2, HISTORY_KEPT, HISTORY_COMPLETE);
-	add(h, 1, HISTORY_KEPT, HISTORY_COMPLETE);
-	add(h, 3, HISTORY_EARLIER, HISTORY_HELD);
-	add(h, 4, HISTORY_PRESENT, HISTORY_HELD);
+	add(h, 2, HISTORY_LAST_VERSION, HISTORY_COMPLETE);
+	add(h, 1, HISTORY_LAST_VERSION, HISTORY_COMPLETE);
+	add(h, 3, HISTORY_EARLIER, HISTORY_PROBABLE);
+	add(h, 4, HISTORY_PRESENT, HISTORY_PROBABLE);
 	assert_int_equal(HISTORY_KEEP, history_fate(h, &h->entries[0]));
 	assert_int_equal(HISTORY_UNPIN, history_fate(h, &h->entries[1]));
 	h->entries[2].copy = HISTORY_COMPLETE;
@@ -429,15 +429,15 @@ HISTORY_TEST(a_kept_version_goes_only_for_a_later_one_that_is_known_to_be_comple
 
 HISTORY_TEST(a_kept_version_goes_if_an_older_one_is_present_again_and_complete)
 {
-	add(h, 2, HISTORY_KEPT, HISTORY_COMPLETE);
+	add(h, 2, HISTORY_LAST_VERSION, HISTORY_COMPLETE);
 	add(h, 1, HISTORY_PRESENT, HISTORY_COMPLETE);
 	assert_int_equal(HISTORY_UNPIN, history_fate(h, &h->entries[0]));
 }
 
 HISTORY_TEST(one_of_two_kept_versions_of_the_same_second_stays_and_is_shown)
 {
-	add(h, 1, HISTORY_KEPT, HISTORY_COMPLETE);
-	add(h, 2, HISTORY_KEPT, HISTORY_COMPLETE);
+	add(h, 1, HISTORY_LAST_VERSION, HISTORY_COMPLETE);
+	add(h, 2, HISTORY_LAST_VERSION, HISTORY_COMPLETE);
 	add(h, 3, HISTORY_PRESENT, HISTORY_NO_COPY);
 	h->entries[0].stored = h->entries[1].stored;
 	assert_int_not_equal(history_fate(h, &h->entries[0]), history_fate(h, &h->entries[1]));
@@ -446,7 +446,7 @@ HISTORY_TEST(one_of_two_kept_versions_of_the_same_second_stays_and_is_shown)
 
 HISTORY_TEST(a_kept_version_ends_with_its_name)
 {
-	add(h, 2, HISTORY_KEPT, HISTORY_COMPLETE);
+	add(h, 2, HISTORY_LAST_VERSION, HISTORY_COMPLETE);
 	add(h, 3, HISTORY_EARLIER, HISTORY_NO_COPY);
 	assert_int_equal(HISTORY_UNPIN, history_fate(h, &h->entries[0]));
 	/* A pin that keeps its suffix does not have the name. */
@@ -457,7 +457,7 @@ HISTORY_TEST(a_kept_version_ends_with_its_name)
 
 HISTORY_TEST(a_note_ends_when_its_version_is_complete_in_the_pinset_again)
 {
-	add(h, 1, HISTORY_KEPT, HISTORY_COMPLETE);
+	add(h, 1, HISTORY_LAST_VERSION, HISTORY_COMPLETE);
 	add(h, 1, HISTORY_EARLIER, HISTORY_NO_COPY);
 	add(h, 2, HISTORY_PRESENT, HISTORY_NO_COPY);
 	assert_int_equal(HISTORY_KEEP, history_fate(h, &h->entries[0]));
@@ -490,7 +490,7 @@ static void put_stamped(struct store_fix *f, unsigned i)
 	put_pin(f, &p, STATUS_PINNED);
 }
 
-/* The number of the stamp that a kept version has, or the error. */
+/* The number of the stamp that a last version has, or the error. */
 static int64_t kept_stamp(struct store_fix *f, unsigned i)
 {
 	struct store_txn *t = store_fix_read(f);
@@ -713,7 +713,7 @@ static unsigned fallback_of_alice(struct store_fix *f)
 	return number;
 }
 
-/* Returns the fate of the kept version @number. */
+/* Returns the fate of the last version @number. */
 static enum history_fate fate_of(struct store_fix *f, unsigned number)
 {
 	struct store_txn *t = store_fix_read(f);

@@ -286,7 +286,7 @@ STORE_TEST(the_same_value_changes_nothing_but_its_priority)
 	assert_int_equal(revision + 1, store_info(t)->revision);
 	assert_int_equal(0, status_get(t, serial, &status));
 	assert_int_equal(STATUS_PIN_QUEUED, status.status);
-	assert_true(status.held);
+	assert_true(status.was_pinned);
 	store_abort(t);
 	pin_deinit(&p);
 }

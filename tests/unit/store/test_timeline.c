@@ -74,13 +74,13 @@ static bool covers(struct name *name, int64_t time_ms)
 	return false;
 }
 
-/* @want has the first letter of the rank of each span. */
-static void assert_ranks(const char *want, const struct name *name)
+/* @want has the first letter of the tier of each span. */
+static void assert_tiers(const char *want, const struct name *name)
 {
 	char got[SPANS_MAX + 1] = "";
 
 	for (size_t i = 0; i < name->n; i++)
-		got[i] = "?bhd"[name->spans[i].rank];
+		got[i] = "?bhd"[name->spans[i].tier];
 	assert_string_equal(want, got);
 }
 
@@ -125,7 +125,7 @@ NAME_TEST(concurrent_versions_both_last_until_their_merge_is_complete)
 {
 	add(name, TEN, TEN + 5 * MINUTE, RECORD_REPLACED);
 	add(name, TEN + MINUTE, TEN + 5 * MINUTE + 20, RECORD_REPLACED);
-	assert_ranks("dd", name);
+	assert_tiers("dd", name);
 	add_open(name, TEN + 9 * MINUTE);
 	assert_int_equal(TEN + 9 * MINUTE, name->spans[0].until_ms);
 	assert_int_equal(TEN + 9 * MINUTE, name->spans[1].until_ms);
@@ -141,7 +141,7 @@ NAME_TEST(the_span_before_a_record_that_has_ended_takes_over_its_time)
 	assert_int_equal(TEN + 2 * MINUTE, name->spans[0].until_ms);
 }
 
-/* ---- rules 2 to 4: ranks ---- */
+/* ---- rules 2 to 4: tiers ---- */
 
 NAME_TEST(the_first_and_the_last_state_are_daily_and_those_between_them_brief)
 {
@@ -151,7 +151,7 @@ NAME_TEST(the_first_and_the_last_state_are_daily_and_those_between_them_brief)
 		add_next(name, TEN + 3 * MINUTE);
 		add(name, TEN + 3 * MINUTE, TEN + 4 * MINUTE, RECORD_EDITED);
 		add(name, TEN + 4 * MINUTE, TEN + 5 * MINUTE, (enum record_state)why);
-		assert_ranks("dbbd", name);
+		assert_tiers("dbbd", name);
 	}
 }
 
@@ -161,7 +161,7 @@ NAME_TEST(an_open_record_is_daily_even_if_others_follow_it)
 	add_open(name, TEN + 2 * MINUTE);
 	add(name, TEN + 3 * MINUTE, TEN + 4 * MINUTE, RECORD_REPLACED);
 	add_open(name, TEN + 4 * MINUTE);
-	assert_ranks("ddbd", name);
+	assert_tiers("ddbd", name);
 }
 
 NAME_TEST(the_state_at_midnight_is_the_first_one_of_its_day)
@@ -178,7 +178,7 @@ NAME_TEST(the_state_at_midnight_is_the_first_one_of_its_day)
 		add_next(name, midnights[i] + DAY + MINUTE);
 		add_next(name, midnights[i] + DAY + 2 * MINUTE);
 		add_open(name, midnights[i] + DAY + 2 * MINUTE);
-		assert_ranks("dbdhdbd", name);
+		assert_tiers("dbdhdbd", name);
 	}
 }
 
@@ -188,7 +188,7 @@ NAME_TEST(a_day_that_begins_without_the_name_has_a_first_state_too)
 	add(name, TEN + DAY + MINUTE, TEN + DAY + 2 * MINUTE, RECORD_REPLACED);
 	add_next(name, TEN + DAY + 3 * MINUTE);
 	add_open(name, TEN + DAY + 3 * MINUTE);
-	assert_ranks("ddbd", name);
+	assert_tiers("ddbd", name);
 }
 
 NAME_TEST(the_state_at_a_full_hour_is_hourly_however_short_it_is)
@@ -198,7 +198,7 @@ NAME_TEST(the_state_at_a_full_hour_is_hourly_however_short_it_is)
 	add_next(name, TEN + 1);
 	add_next(name, TEN + HOUR);
 	add_open(name, TEN + HOUR);
-	assert_ranks("dbhbd", name);
+	assert_tiers("dbhbd", name);
 }
 
 NAME_TEST(a_full_hour_counts_for_the_state_whose_successor_is_not_complete_yet)
@@ -206,7 +206,7 @@ NAME_TEST(a_full_hour_counts_for_the_state_whose_successor_is_not_complete_yet)
 	add(name, TEN - 3 * MINUTE, TEN - 2 * MINUTE, RECORD_REPLACED);
 	add_next(name, TEN - MINUTE);
 	add_open(name, TEN + MINUTE);
-	assert_ranks("dhd", name);
+	assert_tiers("dhd", name);
 }
 
 NAME_TEST(the_state_before_a_removal_is_hourly)
@@ -216,7 +216,7 @@ NAME_TEST(the_state_before_a_removal_is_hourly)
 	add(name, TEN + 4 * MINUTE, TEN + 5 * MINUTE, RECORD_VANISHED);
 	add(name, TEN + 6 * MINUTE, TEN + 7 * MINUTE, RECORD_RESET);
 	add_open(name, TEN + 8 * MINUTE);
-	assert_ranks("dhhhd", name);
+	assert_tiers("dhhhd", name);
 }
 
 /* ---- rule 5: the end of a record ---- */
@@ -227,7 +227,7 @@ NAME_TEST(a_brief_record_ends_an_hour_after_its_span_and_others_versions_days_af
 	add_next(name, TEN + MINUTE);
 	add_next(name, TEN + 2 * MINUTE);
 	add_open(name, TEN + 3 * MINUTE);
-	assert_ranks("dhbd", name);
+	assert_tiers("dhbd", name);
 	assert_int_equal(TEN - MINUTE + 7 * DAY, span_end_ms(&name->spans[0], 7));
 	assert_int_equal(TEN + MINUTE + 3650 * DAY, span_end_ms(&name->spans[1], 3650));
 	assert_int_equal(TEN + 3 * MINUTE + HOUR, span_end_ms(&name->spans[2], 7));
@@ -304,15 +304,15 @@ static void make_random(struct name *name)
 	}
 }
 
-/* Ends some records up to the @highest rank, one at a time. Returns their number. */
-static size_t end_some(struct name *name, enum span_rank highest)
+/* Ends some records up to the @highest tier, one at a time. Returns their number. */
+static size_t end_some(struct name *name, enum span_tier highest)
 {
 	const size_t before = name->n;
 
 	for (size_t tries = seed_word() % (3 * before); tries > 0 && name->n > 0; tries--) {
 		const size_t i = seed_word() % name->n;
 
-		if (name->spans[i].rank <= highest)
+		if (name->spans[i].tier <= highest)
 			end_record(name, i);
 	}
 	return before - name->n;
@@ -329,12 +329,12 @@ static uint64_t states_at(const struct name *name, int64_t time_ms)
 	return states;
 }
 
-static enum span_rank rank_of(const struct name *name, const struct span *state)
+static enum span_tier tier_of(const struct name *name, const struct span *state)
 {
 	for (size_t i = 0; i < name->n; i++)
 		if (name->spans[i].record.size == state->record.size)
-			return name->spans[i].rank;
-	return RANK_UNKNOWN;
+			return name->spans[i].tier;
+	return TIER_UNKNOWN;
 }
 
 /* Returns a time after the last change of @name. */
@@ -352,7 +352,7 @@ TEST_WITH(each_full_hour_keeps_its_state_when_brief_records_end, seed_start, NUL
 
 		make_random(&before);
 		after = before;
-		n_ended += end_some(&after, RANK_BRIEF);
+		n_ended += end_some(&after, TIER_BRIEF);
 		for (int64_t time_ms = TEN; time_ms < horizon(&before); time_ms += HOUR)
 			assert_int_equal(states_at(&before, time_ms), states_at(&after, time_ms));
 	}
@@ -379,15 +379,15 @@ TEST_WITH(the_first_state_of_each_day_and_the_last_state_stay_daily_when_other_r
 
 		make_random(&before);
 		after = before;
-		end_some(&after, RANK_BRIEF);
-		n_ended += end_some(&after, RANK_HOURLY);
+		end_some(&after, TIER_BRIEF);
+		n_ended += end_some(&after, TIER_HOURLY);
 		for (int64_t day_ms = MIDNIGHT; day_ms < horizon(&before); day_ms += DAY) {
 			const struct span *first = first_of_day(&before, day_ms);
 
 			if (first)
-				assert_int_equal(RANK_DAILY, rank_of(&after, first));
+				assert_int_equal(TIER_DAILY, tier_of(&after, first));
 		}
-		assert_int_equal(RANK_DAILY, rank_of(&after, &before.spans[before.n - 1]));
+		assert_int_equal(TIER_DAILY, tier_of(&after, &before.spans[before.n - 1]));
 	}
 	assert_true(n_ended > ROUNDS);
 }
