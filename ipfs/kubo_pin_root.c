@@ -4,7 +4,6 @@
 
 #include "ipfs/kubo_call.h"
 #include "ipfs/kubo_walk.h"
-#include "types/hash.h"
 #include "util/container.h"
 
 struct root_call {
@@ -57,14 +56,6 @@ static void on_block(void *arg, int status, struct buf *data, const struct err *
 		      NULL);
 }
 
-static bool is_sha2_256(const struct cid *cid)
-{
-	size_t n;
-	const uint8_t *hash = cid_multihash(cid, &n);
-
-	return n == 2 + HASH_SHA256_BYTES && hash[0] == MULTIHASH_SHA2_256;
-}
-
 /* A block/put that is cancelled while it waits for the lock can still pin later. The probe of the
  * lock changes nothing, so it does the waiting. */
 static void on_unlocked(void *arg, int status, const struct err *e)
@@ -76,7 +67,7 @@ static void on_unlocked(void *arg, int status, const struct err *e)
 
 	if (end_if_failed(root, status, e))
 		return;
-	if (is_sha2_256(&root->cid))
+	if (!kubo_pin_root_fetches(&root->cid))
 		r = kubo_block_get(kubo, &root->cid, is_local,
 				   is_local ? kubo->cfg.ipfs_request_timeout_ms : root->patience_ms,
 				   on_block, root, &root->request);

@@ -22,6 +22,7 @@
 
 #include "ipfs/kubo.h"
 #include "ipfs/walk.h"
+#include "types/hash.h"
 #include "util/path.h"
 
 /* The largest number of bad blocks that a result lists. */
@@ -133,6 +134,15 @@ struct kubo_walk_state {
 
 /* Describes a running walk. */
 void kubo_walk_state(const struct kubo_call *call, struct kubo_walk_state *ret);
+
+/* Returns whether kubo_pin_root has to use pin/add for @cid, which fetches the missing blocks. */
+static inline bool kubo_pin_root_fetches(const struct cid *cid)
+{
+	size_t n;
+	const uint8_t *hash = cid_multihash(cid, &n);
+
+	return n != 2 + HASH_SHA256_BYTES || hash[0] != MULTIHASH_SHA2_256;
+}
 
 /* Pins @cid recursively without reading its tree, which the caller has fetched. The call first
  * waits for a garbage collection. If that has deleted the root, Kubo fetches it within

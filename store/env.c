@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "store/internal.h"
+#include "store/notes.h"
 #include "util/clock.h"
 #include "util/container.h"
 #include "util/path.h"
@@ -198,8 +199,10 @@ static int write_at_start(struct store *store, struct err *e)
 
 	if (r == 0)
 		r = mark_running(store);
-	if (r == 0)
+	if (r == 0) {
 		unpins_index(store);
+		notes_index(store);
+	}
 	if (r == 0)
 		r = bulk_settle(store);
 	if (store_broken(store))

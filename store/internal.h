@@ -130,6 +130,7 @@ struct store {
 	/* The index of @unpins by CID, or 0 if that table does not exist. A store from pinfs 0.1.0
 	 * lacks it until unpins_index has succeeded. */
 	MDB_dbi unpin_keys;
+	bool has_note_index; /* see notes_index */
 	/* The table with the staged parts of raft loads (applied.h), or 0 if it does not exist.
 	 * Only a raft peer creates it. */
 	MDB_dbi staged;

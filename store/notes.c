@@ -53,6 +53,26 @@ static MDB_val key_of(const struct note *note, uint8_t key[NOTE_KEY_BYTES])
 	return val_of(key, NOTE_KEY_BYTES);
 }
 
+/* The index has an empty row for each last version. Its key has the kind 'c', and the two hashes in
+ * the other order. This function converts such a key and that of its note, in either direction. */
+static MDB_val swap_key(const uint8_t key[NOTE_KEY_BYTES], uint8_t ret[NOTE_KEY_BYTES])
+{
+	memcpy(ret, key, KIND_END);
+	ret[KIND_END - 1] = key[KIND_END - 1] == 'k' ? 'c' : 'k';
+	memcpy(ret + KIND_END, key + NAME_END, HASH_BYTES);
+	memcpy(ret + NAME_END, key + KIND_END, HASH_BYTES);
+	return val_of(ret, NOTE_KEY_BYTES);
+}
+
+static int index_put(struct store_txn *txn, const uint8_t note_key[NOTE_KEY_BYTES])
+{
+	uint8_t bytes[NOTE_KEY_BYTES];
+	MDB_val key = swap_key(note_key, bytes), val = val_of("", 0);
+	const int r = mdb_put(txn->txn, txn->store->meta, &key, &val, MDB_NOOVERWRITE);
+
+	return r == MDB_KEYEXIST ? 0 : lmdb_errno(r);
+}
+
 static int parse(enum note_kind kind, const MDB_val *val, struct note *ret)
 {
 	const uint8_t *data = val->mv_data;
@@ -72,29 +92,51 @@ static int parse(enum note_kind kind, const MDB_val *val, struct note *ret)
 	return cid_from_bytes(data + sizeof(head) + head.folder_len, head.cid_len, &ret->cid, NULL);
 }
 
-int notes_next(const struct store_txn *txn, enum note_kind kind, const char *folder,
-	       struct note_place *place, struct note *ret)
+/* Advances @key to the next one of a note or of the index that has the same first @prefix_len
+ * bytes. Returns 0, or -ENOENT at the end. */
+static int next_key(const struct store_txn *txn, size_t prefix_len, uint8_t key[NOTE_KEY_BYTES])
 {
-	uint8_t start[NOTE_KEY_BYTES], after[NOTE_KEY_BYTES + 1] = { 0 };
-	const size_t start_len = key_start(kind, folder, start);
-	MDB_val key = val_of(start, start_len), val;
+	uint8_t after[NOTE_KEY_BYTES + 1] = { 0 };
+	MDB_val found = val_of(after, sizeof(after)), val;
 	MDB_cursor *cursor;
 	int r = lmdb_errno(mdb_cursor_open(txn->txn, txn->store->meta, &cursor));
 
 	if (r < 0)
 		return r;
-	if (place->key[0]) {
-		memcpy(after, place->key, NOTE_KEY_BYTES);
-		key = val_of(after, sizeof(after));
-	}
-	r = lmdb_errno(mdb_cursor_get(cursor, &key, &val, MDB_SET_RANGE));
+	memcpy(after, key, NOTE_KEY_BYTES);
+	r = lmdb_errno(mdb_cursor_get(cursor, &found, &val, MDB_SET_RANGE));
 	mdb_cursor_close(cursor);
 	if (r < 0)
 		return r;
-	if (key.mv_size != NOTE_KEY_BYTES || memcmp(key.mv_data, start, start_len) != 0)
+	if (found.mv_size != NOTE_KEY_BYTES || memcmp(found.mv_data, key, prefix_len) != 0)
 		return -ENOENT;
-	memcpy(place->key, key.mv_data, NOTE_KEY_BYTES);
-	return parse(kind, &val, ret);
+	memcpy(key, found.mv_data, NOTE_KEY_BYTES);
+	return 0;
+}
+
+static int get(const struct store_txn *txn, enum note_kind kind,
+	       const uint8_t bytes[NOTE_KEY_BYTES], struct note *ret)
+{
+	MDB_val key = val_of(bytes, NOTE_KEY_BYTES), val;
+	const int r = lmdb_errno(mdb_get(txn->txn, txn->store->meta, &key, &val));
+
+	return r < 0 ? r : parse(kind, &val, ret);
+}
+
+int notes_next(const struct store_txn *txn, enum note_kind kind, const char *folder,
+	       struct note_place *place, struct note *ret)
+{
+	struct note_place next;
+	const size_t prefix_len = key_start(kind, folder, next.key);
+	int r;
+
+	if (place->key[0])
+		next = *place;
+	r = next_key(txn, prefix_len, next.key);
+	if (r < 0)
+		return r;
+	*place = next;
+	return get(txn, kind, next.key, ret);
 }
 
 int notes_read_vector(const struct store_txn *txn, const char *folder, const struct cid *cid,
@@ -144,8 +186,9 @@ static int put_value(struct store_txn *txn, const struct note *note, MDB_val val
 {
 	uint8_t bytes[NOTE_KEY_BYTES];
 	MDB_val key = key_of(note, bytes);
+	const int r = lmdb_errno(mdb_put(txn->txn, txn->store->meta, &key, &val, 0));
 
-	return lmdb_errno(mdb_put(txn->txn, txn->store->meta, &key, &val, 0));
+	return r == 0 && note->kind == NOTE_LAST_VERSION ? index_put(txn, bytes) : r;
 }
 
 int notes_put(struct store_txn *txn, const struct note *note)
@@ -179,10 +222,15 @@ int notes_put_last_versions(struct store_txn *txn, const uint8_t *data, size_t n
 
 int notes_del(struct store_txn *txn, const struct note *note)
 {
-	uint8_t bytes[NOTE_KEY_BYTES];
+	uint8_t bytes[NOTE_KEY_BYTES], swapped[NOTE_KEY_BYTES];
 	MDB_val key = key_of(note, bytes);
+	int r = lmdb_errno(mdb_del(txn->txn, txn->store->meta, &key, NULL));
 
-	return lmdb_errno(mdb_del(txn->txn, txn->store->meta, &key, NULL));
+	if (r < 0 || note->kind != NOTE_LAST_VERSION)
+		return r;
+	key = swap_key(bytes, swapped);
+	r = lmdb_errno(mdb_del(txn->txn, txn->store->meta, &key, NULL));
+	return r == -ENOENT ? 0 : r;
 }
 
 int notes_unpin(struct store_txn *txn, const struct note *note, int64_t due_ns)
@@ -192,29 +240,40 @@ int notes_unpin(struct store_txn *txn, const struct note *note, int64_t due_ns)
 	return r < 0 ? r : unpin_add(txn, note->cid.bytes, note->cid.len, due_ns);
 }
 
-/* The search compares only the ends of the keys. So it is fast, and no other note can make it fail.
- */
-int notes_find_last_version(const struct store_txn *txn, const struct cid *cid, struct note *ret)
+void notes_index(struct store *store)
 {
-	uint8_t start[NOTE_KEY_BYTES], hash[HASH_BYTES];
-	MDB_val key = val_of(start, key_start(NOTE_LAST_VERSION, NULL, start)), val;
-	MDB_cursor *cursor;
-	int r = lmdb_errno(mdb_cursor_open(txn->txn, txn->store->meta, &cursor));
+	uint8_t key[NOTE_KEY_BYTES];
+	struct store_txn *txn;
+	int r = store_write(store, &txn);
 
 	if (r < 0)
-		return r;
-	hash_blake2b(hash, sizeof(hash), cid->bytes, cid->len);
-	r = lmdb_errno(mdb_cursor_get(cursor, &key, &val, MDB_SET_RANGE));
-	while (r == 0) {
-		if (key.mv_size != NOTE_KEY_BYTES || memcmp(key.mv_data, start, KIND_END) != 0)
-			r = -ENOENT;
-		else if (memcmp((const uint8_t *)key.mv_data + NAME_END, hash, sizeof(hash)) == 0)
+		return;
+	key_start(NOTE_LAST_VERSION, NULL, key);
+	while (r == 0 && (r = next_key(txn, KIND_END, key)) == 0)
+		r = index_put(txn, key);
+	store->has_note_index = store_write_end(txn, r == -ENOENT ? 0 : r) == 0;
+}
+
+/* Each candidate is checked, since an earlier release deletes notes without their entries in the
+ * index. Without the index, all notes are candidates. */
+int notes_find_last_version(const struct store_txn *txn, const struct cid *cid, struct note *ret)
+{
+	const bool has_index = txn->store->has_note_index;
+	uint8_t wanted[NOTE_KEY_BYTES], place[NOTE_KEY_BYTES];
+	int r;
+
+	key_start(NOTE_LAST_VERSION, NULL, wanted);
+	memcpy(place, wanted, sizeof(place));
+	hash_blake2b(wanted + NAME_END, HASH_BYTES, cid->bytes, cid->len);
+	if (has_index)
+		swap_key(wanted, place);
+	while ((r = next_key(txn, has_index ? NAME_END : KIND_END, place)) == 0) {
+		memcpy(wanted + KIND_END, place + (has_index ? NAME_END : KIND_END), HASH_BYTES);
+		r = get(txn, NOTE_LAST_VERSION, wanted, ret);
+		if (r != -ENOENT)
 			break;
-		else
-			r = lmdb_errno(mdb_cursor_get(cursor, &key, &val, MDB_NEXT));
 	}
-	mdb_cursor_close(cursor);
-	return r < 0 ? r : parse(NOTE_LAST_VERSION, &val, ret);
+	return r;
 }
 
 int notes_release(struct store_txn *txn, const struct cid *cid)

@@ -99,3 +99,7 @@ int notes_put_last_versions(struct store_txn *txn, const uint8_t *data, size_t n
 
 /* Deletes all notes. Returns 0 or -errno. */
 int notes_clear(struct store_txn *txn);
+
+/* Adds the notes of earlier releases to the index by CID, at the start. After a failure, searches
+ * by CID are only slower. */
+void notes_index(struct store *store);

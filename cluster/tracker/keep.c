@@ -266,6 +266,18 @@ static int next_record(const struct store_txn *txn, struct record_key *key, stru
 	return 0;
 }
 
+static int next_lost_row(const struct store_txn *txn, uint64_t *serial, struct cid *ret)
+{
+	struct lost_pin pin = { .serial = *serial };
+	const int r = lost_next(txn, &pin);
+
+	if (r < 0)
+		return r;
+	*serial = pin.serial;
+	cid_copy(ret, &pin.cid);
+	return 0;
+}
+
 static int next_unpin(const struct store_txn *txn, uint64_t *sequence, struct cid *ret)
 {
 	struct unpin_row row = { .sequence = *sequence };
@@ -290,6 +302,8 @@ int keep_next(const struct store_txn *txn, enum keep_list list, struct keep_plac
 		return next_last_version(txn, &place->note, ret);
 	case KEEP_LIST_RECORDS:
 		return next_record(txn, &place->record, ret);
+	case KEEP_LIST_LOST_ROWS:
+		return next_lost_row(txn, &place->serial, ret);
 	default:
 		return next_unpin(txn, &place->serial, ret);
 	}

@@ -95,18 +95,20 @@ bool keep_forbids_unpin(struct tracker *tracker, const struct cid *cid, unsigned
 
 /* ---- passing over all that is kept; any thread ---- */
 
-/* Each CID that is kept is in at least one of these lists, unless its row is damaged. */
+/* Each CID that is kept is in at least one of these lists, unless its row is just being repaired.
+ */
 enum keep_list {
 	KEEP_LIST_PINS,
 	KEEP_LIST_LAST_VERSIONS,
 	KEEP_LIST_RECORDS,
+	KEEP_LIST_LOST_ROWS, /* see store/lost.h */
 	KEEP_LIST_UNPINS,
 	KEEP_LIST_NR
 };
 
 /* A cursor in one of the lists. A zeroed cursor is before the first entry. */
 struct keep_place {
-	uint64_t serial; /* for pins and unpins */
+	uint64_t serial; /* for pins, lost rows and unpins */
 	struct note_place note;
 	struct record_key record;
 };

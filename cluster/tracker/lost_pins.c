@@ -10,6 +10,7 @@
 #define LOG_AREA "tracker"
 #include "util/log.h"
 
+#define RETRY_MS 30000
 #define EXPLANATION                                                                                \
 	"Kubo has lost pins, so pinfs collects no garbage by itself. See health/problems.\n"
 
@@ -50,6 +51,11 @@ void lost_pins_note(struct tracker *tracker)
 	save(lost);
 }
 
+void lost_pins_note_failure(struct tracker *tracker)
+{
+	tracker->lost_pins.retry_ms = clock_mono_ms() + RETRY_MS;
+}
+
 void lost_pins_tick(struct tracker *tracker)
 {
 	const struct tracker_events *events = &tracker->opt.events;
@@ -72,7 +78,9 @@ void lost_pins_tick(struct tracker *tracker)
 
 bool tracker_collections_wait(const struct tracker *tracker)
 {
-	return tracker->lost_pins.time_ms != 0 && tracker->lost_pins.is_own;
+	const struct lost_pins *lost = &tracker->lost_pins;
+
+	return (lost->time_ms != 0 && lost->is_own) || clock_mono_ms() < lost->retry_ms;
 }
 
 void lost_pins_problems(struct tracker *tracker, struct problems *problems)

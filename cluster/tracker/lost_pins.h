@@ -17,10 +17,11 @@
 #define LOST_PINS_FILE "pins-lost"
 
 struct lost_pins {
-	_Atomic int64_t time_ms; /* the Unix time of the loss, or 0 */
-	atomic_bool is_own;      /* pinfs has created the repository. */
-	struct path file;        /* It is valid with @is_own. */
-	bool is_saved;           /* The file has the loss. */
+	_Atomic int64_t time_ms;  /* the Unix time of the loss, or 0 */
+	atomic_bool is_own;       /* pinfs has created the repository. */
+	struct path file;         /* It is valid with @is_own. */
+	_Atomic int64_t retry_ms; /* Automatic collections wait until this monotonic time. */
+	bool is_saved;            /* The file has the loss. */
 };
 
 /* Reads the file in Kubo's @repository, which is NULL unless pinfs has created it. */
@@ -28,6 +29,9 @@ void lost_pins_locate(struct tracker *tracker, const struct path *repository);
 
 /* Records that Kubo has lost pins. */
 void lost_pins_note(struct tracker *tracker);
+
+/* Makes automatic collections wait for a while, because a rescue has failed. */
+void lost_pins_note_failure(struct tracker *tracker);
 
 /* Forgets a loss that was dismissed, and saves one that the disk has refused. Call it each second.
  */

@@ -102,6 +102,19 @@ static struct op *op_of_pin(struct tracker *tracker, const struct store_txn *txn
 	return op;
 }
 
+/* Returns whether Kubo may have lost its pin of a copy, and the rescue has yet to look at it. An
+ * attempt would pin only a complete copy again. */
+static bool awaits_rescue(const struct op *op, const struct store_txn *txn,
+			  const struct status_row *status)
+{
+	struct check_record record;
+
+	if (round_has_surveyed(op->tracker) || !status_was_pinned(status))
+		return false;
+	checks_get(txn, &op->cid, &record);
+	return !record.has_lost_pin && !record.is_gone;
+}
+
 /* What became of a pin whose turn it was. */
 enum turn {
 	TURN_USED,       /* Its operation has begun or exists already, or it needs none. */
@@ -144,6 +157,7 @@ static enum turn start_pin(struct tracker *tracker, const struct store_txn *txn,
 		turn = TURN_IN_BACKLOG;
 	/* If the CID is being unpinned, the end of the unpin schedules the pin. */
 	else if (has_running_call(tracker, &op->cid) || repo_space_must_wait(op) ||
+		 awaits_rescue(op, txn, &status) ||
 		 (op->proof == PROOF_NONE && ops_folder_is_busy(op, false)))
 		turn = TURN_WAITS;
 	if (turn != TURN_USED) {
@@ -408,7 +422,7 @@ void queue_start_next(struct tracker *tracker)
 		return; /* the next tick tries again */
 	if (tracker->monitor.known.up && !tracker_unpin_refusal(tracker))
 		start_unpins(tracker, txn);
-	if (tracker->monitor.known.up)
+	if (tracker->monitor.known.up && round_has_surveyed(tracker))
 		start_checks(tracker, txn);
 	start_first(tracker, txn, 0);
 	start_first(tracker, txn, RANK_LATE);

@@ -92,9 +92,7 @@ static void on_outcome_written(struct store_batch *batch, int status)
 		log_warn("could not save the result of a check of %s: %s",
 			 cid_text(&outcome->cid).s, strerror(-status));
 		tracker->rechecks.n_reported = 0;
-		result = RECHECK_ABORTED;
-		if (outcome->waiting)
-			err_sys(&outcome->waiting->failure, status, "could not save the result");
+		result = RECHECK_UNSAVED;
 	} else {
 		results_publish(tracker, (const void *)outcome->changed.data,
 				(unsigned)(outcome->changed.len / sizeof(uint64_t)));

@@ -17,6 +17,7 @@
 enum recheck_result {
 	RECHECK_WHOLE,
 	RECHECK_DAMAGED,
+	RECHECK_UNSAVED, /* The store has refused the result. */
 	RECHECK_ABORTED, /* The check was cancelled or has failed, and says nothing about the copy.
 			  */
 };

@@ -194,7 +194,6 @@ static void note_gc_end(struct tracker *tracker)
 	pthread_mutex_unlock(&tracker->lock);
 	publish_collecting(tracker);
 	space->was_wanted = false;
-	space->gc.n_ended++;
 	if (space->state.guarded)
 		await_size(tracker);
 }
@@ -247,6 +246,7 @@ static void on_gc_done(void *arg, int status, const struct err *e)
 	struct list ended;
 	int r = 0;
 
+	space->gc.n_ended += space->gc.call != NULL;
 	list_init(&ended);
 	list_move_all(&space->gc.watches, &ended);
 	pthread_mutex_lock(&tracker->lock);
@@ -299,6 +299,8 @@ static void on_rescued(struct rescue *rescue, int status, const struct err *e)
 
 	if (status == 0)
 		status = check_gc_is_safe(tracker, &why);
+	else if (status != -ECANCELED && !kubo_monitor_is_connection_error(status))
+		lost_pins_note_failure(tracker);
 	if (status == 0 && gc->kubo_changes != tracker->monitor.n_changes) {
 		start_rescue(tracker); /* Kubo may have restarted, and lost further pins. */
 		return;

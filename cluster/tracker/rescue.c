@@ -7,6 +7,7 @@
 
 #include "cluster/tracker/bloom.h"
 #include "cluster/tracker/tracker_internal.h"
+#include "ipfs/kubo_damage.h"
 
 #define LOG_AREA "tracker"
 #include "util/log.h"
@@ -53,8 +54,16 @@ static void stop(struct rescue *rescue, int status, const struct err *e)
 
 /* ---- one CID ---- */
 
-/* The owners of temporary pins check their content themselves. Their failure must not prevent the
- * collection that a full disk needs. */
+/* An upload may have failed to pin only because the disk is full. That must not prevent the
+ * collection which makes room. */
+static bool prevents_collection(const struct rescue_case *lost, int status, const struct err *e)
+{
+	if (status == 0 || status == -ENOENT)
+		return false;
+	return (lost->reasons & KEEP_AS_COPY) || !e ||
+	       status_fault(e->msg, strlen(e->msg)) != FAULT_DISK_FULL;
+}
+
 static void end_case(struct rescue_case *lost, int status, const struct err *e)
 {
 	struct rescue *rescue = lost->rescue;
@@ -62,7 +71,7 @@ static void end_case(struct rescue_case *lost, int status, const struct err *e)
 
 	if (kubo_monitor_is_connection_error(status)) {
 		stop(rescue, status, e);
-	} else if (status < 0 && status != -ENOENT && (lost->reasons & KEEP_AS_COPY)) {
+	} else if (prevents_collection(lost, status, e)) {
 		err_set(&why, status,
 			"Kubo has lost its pin of %.200s, which could not be restored: %s",
 			cid_text(&lost->cid).s, e ? e->msg : strerror(-status));
@@ -135,15 +144,16 @@ static int write_loss(struct store_txn *txn, struct store_batch *batch)
 	return r == 1 || r == -ENOENT ? 0 : r;
 }
 
+/* The blocks need their pin even if the store cannot write. The next scrub then checks them. */
 static void on_loss_written(struct store_batch *batch, int status)
 {
 	struct rescue_case *lost = container_of(batch, struct rescue_case, batch);
 
 	if (status == 0 && lost->changed != 0)
 		results_publish(lost->rescue->tracker, &lost->changed, 1);
-	if (!lost->has_root)
+	if (!lost->has_root || lost->rescue->is_stopped)
 		end_case(lost, 0, NULL);
-	else if (!end_if_failed(lost, status, NULL))
+	else
 		restore_pin(lost);
 }
 
@@ -166,7 +176,13 @@ static void on_root(void *arg, int status, const struct err *e)
 {
 	struct rescue_case *lost = arg;
 	struct rescue *rescue = lost->rescue;
+	struct err damage = { 0 };
 
+	/* A root that was set aside to be healed does not mean that the other blocks are gone. */
+	if (status == -ENOENT && lost->is_known && kubo_damage_find(&lost->cid, &damage) < 0) {
+		end_case(lost, -EIO, &damage);
+		return;
+	}
 	if (end_if_failed(lost, status == -ENOENT ? 0 : status, e))
 		return;
 	lost->has_root = status == 0;
@@ -262,14 +278,16 @@ static void read_facts(struct tracker *tracker, const struct store_txn *txn,
 	struct status_row status;
 	struct pin_row row;
 	struct note note;
+	bool has_pin, is_direct;
 
 	facts->reasons = keep_reasons(tracker, txn, cid);
 	checks_get(txn, cid, &record);
-	if ((facts->reasons & KEEP_FOR_PINSET) && pinset_find(txn, cid, &row) == 0 &&
-	    status_get(txn, row.serial, &status) == 0) {
+	has_pin = (facts->reasons & KEEP_FOR_PINSET) && pinset_find(txn, cid, &row) == 0 &&
+		  status_get(txn, row.serial, &status) == 0;
+	is_direct = has_pin && pin_state_is_direct(&row, &tracker->pin);
+	if (has_pin && !(is_direct && (facts->reasons & KEEP_FOR_HISTORY))) {
 		facts->former = former_pin_of(&status, &record);
-		facts->is_direct = !(facts->reasons & KEEP_FOR_HISTORY) &&
-				   pin_state_is_direct(&row, &tracker->pin);
+		facts->is_direct = is_direct;
 	} else if ((facts->reasons & KEEP_RECORD) ||
 		   (notes_find_last_version(txn, cid, &note) == 0 &&
 		    (note.verified || record.checked_ns != 0))) {
@@ -283,8 +301,11 @@ static void read_facts(struct tracker *tracker, const struct store_txn *txn,
 		facts->former = FORMER_PIN_CERTAIN;
 		facts->is_known = true;
 	}
-	if (record.is_gone)
-		facts->former = FORMER_PIN_NONE;
+	if (record.is_gone) /* For the pinset, an attempt fetches the copy like a new one. */
+		facts->former =
+		    facts->reasons & KEEP_FOR_HISTORY ? FORMER_PIN_POSSIBLE : FORMER_PIN_NONE;
+	if (facts->former == FORMER_PIN_CERTAIN && !facts->is_direct && kubo_pin_root_fetches(cid))
+		facts->former = FORMER_PIN_POSSIBLE;
 }
 
 static bool has_case(const struct rescue *rescue, const struct cid *cid)
@@ -306,16 +327,24 @@ static bool is_only_elsewhere(const struct rescue *rescue, const struct store_tx
 	       status.status == STATUS_REMOTE && !status_was_pinned(&status);
 }
 
-/* A pin of the other kind is no loss: the pin is changing its mode, or a round corrects it. */
+/* For the pinset, a pin of the other kind is no loss: the pin is changing its mode, or a round
+ * corrects it. The history needs whole trees. */
+static bool is_listed(const struct rescue *rescue, const struct cid *cid)
+{
+	if (bloom_has(rescue->listed, WANT_RECURSIVE, cid->bytes, cid->len))
+		return true;
+	return rescue->list != KEEP_LIST_LAST_VERSIONS && rescue->list != KEEP_LIST_RECORDS &&
+	       bloom_has(rescue->listed, WANT_DIRECT, cid->bytes, cid->len);
+}
+
 static int consider(struct rescue *rescue, const struct store_txn *txn, const struct cid *cid)
 {
 	const enum former_pin needed =
 	    rescue->occasion == RESCUE_IN_ROUND ? FORMER_PIN_CERTAIN : FORMER_PIN_POSSIBLE;
 	struct rescue_case facts;
 
-	if (!cid_defined(cid) || bloom_has(rescue->listed, WANT_RECURSIVE, cid->bytes, cid->len) ||
-	    is_only_elsewhere(rescue, txn) ||
-	    bloom_has(rescue->listed, WANT_DIRECT, cid->bytes, cid->len) || has_case(rescue, cid))
+	if (!cid_defined(cid) || is_listed(rescue, cid) || is_only_elsewhere(rescue, txn) ||
+	    has_case(rescue, cid))
 		return 0;
 	facts = (struct rescue_case){ .former = FORMER_PIN_NONE };
 	cid_copy(&facts.cid, cid);

@@ -4,13 +4,14 @@
  * nothing, so the blocks are protected long before the copies have been checked and count again.
  *
  * A kept CID that Kubo does not pin is one of these cases:
- *   - Kubo has had the copy, and still has its root block. So no collection has run since the loss,
- *     and the pin is restored as it was, even if the copy is damaged. The copy is first put in
- *     doubt (verified.h), so that it is checked before it counts or becomes a base.
+ *   - Kubo has had the copy, and still has its root block, which a collection would have deleted.
+ *     The pin is restored as it was, even if the copy is damaged. The copy is first put in doubt
+ *     (verified.h), so that it is checked before it counts or becomes a base.
  *   - Kubo has had the copy, and lacks its root, as in a new repository. The copy is marked as
- * gone. Later rescues leave it alone until a check has found it whole, since a part may be fetched.
+ *     gone until a check has found it whole, so that no fetched part of it gets a pin.
  *   - Kubo may never have had all of it, as with a temporary pin. Only the rescue before a
- *     collection considers such a CID, and pins it if all blocks are there.
+ *     collection considers such a CID, and pins it if all blocks are there. The same applies to
+ *     a version that was gone, and to a CID that Kubo cannot pin without reading its tree.
  *
  * Invariant: no attempt to pin or unpin a CID begins while a rescue works on it.
  *

@@ -17,8 +17,9 @@
 #define TURN_MS 100   /* The scrub works for this time before it rests. */
 #define REST_FACTOR 4 /* It rests this many times as long as it has worked. */
 #define SAVE_MS timer_ms("scrub_save", 60000)
-#define ROWS_AT_ONCE 1000       /* The pins that one search passes, so that other work can run. */
-#define ABORTS_MAX 3            /* After this many failed checks, a copy is left unchecked. */
+#define UNSAVED_MS 60000  /* A check whose result was not stored is repeated after this time. */
+#define ROWS_AT_ONCE 1000 /* The pins that one search passes, so that other work can run. */
+#define ABORTS_MAX 3      /* After this many failed checks, a copy is left unchecked. */
 #define BACKDATED_AT_ONCE 20000 /* The records that one batch passes. */
 #define DAY_S (24 * 60 * 60)
 #define INTERVAL_MAX_MS (INT64_MAX / 4 / NS_PER_MS) /* So sums of times stay in range. */
@@ -554,7 +555,9 @@ static void on_checked(struct recheck *recheck, enum recheck_result result)
 	struct scrub_record *state = &scrub->state;
 	const bool is_unchecked = gives_up(tracker, result);
 	/* A check from before a new start does not count for the new scrub. */
-	const bool counts = (result != RECHECK_ABORTED || is_unchecked) && !scrub->is_restarted;
+	const bool counts =
+	    (result == RECHECK_WHOLE || result == RECHECK_DAMAGED || is_unchecked) &&
+	    !scrub->is_restarted;
 
 	pthread_mutex_lock(&tracker->lock);
 	scrub->pin_bytes = 0;
@@ -577,6 +580,10 @@ static void on_checked(struct recheck *recheck, enum recheck_result result)
 	pthread_mutex_unlock(&tracker->lock);
 	scrub->is_substitute = false;
 	scrub->active_ms = clock_mono_ms();
+	if (result == RECHECK_UNSAVED && !tracker->closing) {
+		scrub->is_resting = true;
+		uv_timer_start(&scrub->timer, on_timer, UNSAVED_MS, 0);
+	}
 	if (!counts && !scrub->is_restarted)
 		return; /* The next tick tries again. */
 	scrub->is_restarted = false;

@@ -535,7 +535,7 @@ int tracker_gc(struct tracker *tracker, struct tracker_gc_watch *watch, struct e
 /* Returns the error with which tracker_gc would refuse a collection without a watch, or 0. */
 int tracker_check_gc(const struct tracker *tracker, struct err *e);
 
-/* Returns whether automatic collections wait for the owner, because Kubo has lost pins. Unpinning
+/* Returns whether automatic collections wait, because Kubo has lost pins. Unpinning
  * then frees no space. Any thread may call it. */
 bool tracker_collections_wait(const struct tracker *tracker);
 

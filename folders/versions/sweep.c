@@ -385,7 +385,7 @@ static void post_changes(struct sweep *sweep, struct pass *pass)
 	candidates_view_free(members);
 	for (size_t i = first; i < pass->n && n < CHANGES_AT_ONCE; i++)
 		if (pass->entries[i].action != RETENTION_NOTHING &&
-		    is_own_turn(sweep, &pass->entries[i], tier))
+		    is_own_turn(sweep, &pass->entries[i], position))
 			pass->entries[n++] = pass->entries[i];
 	changes = n > 0 ? calloc(1, sizeof(*changes) + n * sizeof(changes->entries[0])) : NULL;
 	if (!changes)

@@ -36,7 +36,7 @@ static struct machine *backed_up; /* whose backup is not restored yet, or NULL *
 static int64_t dump_time;         /* the time_passed of a dump that is not imported yet, or 0 */
 static struct buf made_twice;     /* the names that two users have given to new folders */
 static bool had_wrong_clock, may_collect_garbage, has_long_absences, has_bad_disks;
-static bool had_lost_pins;
+static bool had_lost_pins, has_clone;
 
 /* Returns a duration from @shortest to @longest. Each doubling is equally likely. */
 static int64_t choose_duration(int64_t shortest, int64_t longest)
@@ -442,6 +442,7 @@ static void back_up_or_restore(struct machine *machine)
 	settle();
 	if (n_members < MEMBERS_MAX && choose(3) == 0) {
 		revived = &machines[n_members++];
+		has_clone = true;
 		clone_backup(revived, backed_up);
 	} else if (has_other_holder(revived)) {
 		resumes = !memory_has_unconnected_actor(revived) && choose(2);
@@ -621,8 +622,12 @@ static void finish(void)
 		if (!is_member(machine))
 			continue;
 		files_dismiss(machine, "names_removed");
-		if (had_lost_pins)
+		if (has_clone)
+			files_dismiss(machine, "kubo_changed");
+		if (had_lost_pins) {
 			files_dismiss(machine, "kubo_lost_pins");
+			files_dismiss(machine, "collection_failed");
+		}
 	}
 	expect_no_problem_if_whole();
 	if (choose(3) == 0)

@@ -62,6 +62,32 @@ TEST_WITH(an_unreadable_note_keeps_its_cid_and_no_other, fix_setup, fix_teardown
 	fix_until_call(f, KUBO_FAKE_GC);
 }
 
+TEST_WITH(a_note_of_an_earlier_release_is_found_with_and_without_the_index, fix_setup, fix_teardown)
+{
+	struct fix *f = *state;
+	const struct note note = add_last_version(f, 1, "photos");
+	struct store_txn *txn = store_fix_write(&f->s);
+	struct store *store = txn->store;
+	uint8_t bytes[NOTE_KEY_BYTES] = "note/c";
+	MDB_val key = val_of(bytes, sizeof(bytes)), val;
+	struct note found;
+
+	assert_int_equal(0, table_next(txn, store->meta, strlen("note/c"), &key, &val));
+	key.mv_data = memcpy(bytes, key.mv_data, sizeof(bytes));
+	assert_int_equal(0, mdb_del(txn->txn, store->meta, &key, NULL));
+	assert_int_equal(0, store_commit(txn));
+	store->has_note_index = false;
+	for (int i = 0; i < 2; i++) {
+		assert_int_equal(0, store_read(store, &txn));
+		assert_int_equal(0, notes_find_last_version(txn, &note.cid, &found));
+		assert_int_equal(-ENOENT,
+				 notes_find_last_version(txn, &fix_pin(f, 2)->cid, &found));
+		store_read_end(txn);
+		notes_index(store);
+		assert_true(store->has_note_index);
+	}
+}
+
 TEST_WITH(the_reasons_are_read_again_right_before_an_unpin, fix_setup, fix_teardown)
 {
 	struct fix *f = *state;
@@ -108,6 +134,8 @@ TEST_WITH(no_collection_runs_while_a_lost_pin_cannot_be_restored, fix_setup, fix
 	assert_int_equal(STATUS_PIN_ERROR, fix_status(f, serial).status);
 	collect(f);
 	assert_int_equal(0, kubo_fake_calls(f->kubo, KUBO_FAKE_GC));
+	assert_true(tracker_collections_wait(f->t));
+	assert_int_equal(0, f->t->space.gc.n_ended);
 	assert_non_null(strstr(f->t->space.gc.failure.msg, "could not be restored: no space"));
 	kubo_fake_fail(f->kubo, KUBO_FAKE_PIN_ROOT, 0, NULL);
 	collect(f);
@@ -144,9 +172,23 @@ TEST_WITH(a_part_of_a_copy_that_was_gone_gets_no_pin, fix_setup, fix_teardown)
 	fix_set_kubo(f, 1, KUBO_UNPINNED);
 	fix_run(f);
 	lose_pin(f, 1);
+	kubo_fake_fail(f->kubo, KUBO_FAKE_FETCH, -ENOENT, "block was not found locally");
 	collect(f);
 	assert_int_equal(KUBO_UNPINNED, fix_kind(f, 1));
 	assert_int_equal(1, kubo_fake_calls(f->kubo, KUBO_FAKE_GC));
+}
+
+TEST_WITH(a_direct_pin_does_not_protect_a_last_version, fix_setup, fix_teardown)
+{
+	struct fix *f = *state;
+
+	add_last_version(f, 1, "photos");
+	lose_pin(f, 1);
+	fix_set_kubo(f, 1, KUBO_DIRECT);
+	fix_pin(f, 1)->max_depth = PIN_DEPTH_DIRECT;
+	fix_store(f);
+	fix_run(f);
+	assert_int_equal(KUBO_RECURSIVE, fix_kind(f, 1));
 }
 
 TEST_WITH(a_peer_that_stops_during_a_rescue_collects_nothing, fix_setup, fix_teardown)
