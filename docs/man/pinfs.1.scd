@@ -350,6 +350,16 @@ In others, run *ipfs repo verify --heal*, or set *heal_with_repo_verify*; both
 also delete the wrong blocks of other programs. While it knows of a wrong block,
 *pinfs* starts no garbage collection, which could delete intact blocks.
 
+A block is damaged too if Kubo has a lasting error for it alone, as for a
+changed file of *ipfs add --nocopy*. For such a file, and for Kubo before 0.39,
+_health/problems_ has the command that removes the block. A check that is
+refused or fails for another reason is only a problem of the scrub.
+
+*Lost pins.* Before each garbage collection that it starts, *pinfs* restores the
+pins that Kubo has lost, also those of its history. If it cannot, the collection
+fails. After a loss, automatic collections wait until you dismiss the problem
+_kubo_lost_pins_, because your own pins in that Kubo may be lost too.
+
 *Failed sync.* If Kubo's disk fails to write, no pin becomes _pinned_, *sync* in
 _files/_ fails with EIO, and the changes stay in the log. That lasts, also after
 a restart, until *pinfs* has read the new blocks back intact. If

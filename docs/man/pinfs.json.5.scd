@@ -273,6 +273,11 @@ This section describes the connection to Kubo. The prefix is
 	repository, also removes the wrong blocks of other programs, and happens at
 	most once a day.
 
+	For changed files of *ipfs add --nocopy*, and with Kubo before 0.39, it uses
+	*ipfs block rm* for the known blocks, which can happen more often. Such a
+	file itself is not touched. Bytes that Kubo does not deliver, as with
+	*Datastore.HashOnRead*, are not saved.
+
 *connect_swarms_delay* = "30s"; from 0 up
 	*pinfs* keeps Kubo connected to the Kubo of each other peer, with at most
 	this pause between attempts. With 0, it makes no such connections.
