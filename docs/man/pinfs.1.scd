@@ -250,6 +250,13 @@ see _docs/installing.md_. The start may take up to an hour, and is complete when
 the mount is ready. _/etc/default/pinfs-USER_ may set *PINFS_MOUNT* (by default
 the user's _~/pinfs_), *PINFS_OPTIONS* and the variables of ENVIRONMENT.
 
+Logins do not wait for the start. At shutdown, *pinfs* runs for up to 4 minutes
+while sessions and other units end, so that programs can save their files. That
+needs D-Bus. Kubo stops after *pinfs*. Any other stop waits for no program. The
+user units of *./run --install* do the same, within the time that the system
+gives *user@.service*. If you run Kubo in a unit of your own, add *After=* with
+its name to the unit of *pinfs*; *pinfs@USER* has that for *ipfs.service*.
+
 Settings that give the unit a mount namespace, such as PrivateTmp= and
 ProtectSystem=, would hide the mount. If a folder of the peer is on a disk of
 its own, run *systemctl edit pinfs@USER*, and add *RequiresMountsFor=/mnt/disk*
