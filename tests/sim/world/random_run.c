@@ -36,7 +36,7 @@ static struct machine *backed_up; /* whose backup is not restored yet, or NULL *
 static int64_t dump_time;         /* the time_passed of a dump that is not imported yet, or 0 */
 static struct buf made_twice;     /* the names that two users have given to new folders */
 static bool had_wrong_clock, may_collect_garbage, has_long_absences, has_bad_disks;
-static bool had_lost_pins, has_clone;
+static bool had_damage, had_lost_pins, has_clone;
 
 /* Returns a duration from @shortest to @longest. Each doubling is equally likely. */
 static int64_t choose_duration(int64_t shortest, int64_t longest)
@@ -312,6 +312,7 @@ static void damage_a_block(struct machine *machine)
 			machine = other;
 	if (!copies_choose_block(machine, &block))
 		return;
+	had_damage = true;
 	spoil_block(machine, &block, copies_block_text(&block).s,
 		    states[choose(ARRAY_LEN(states))]);
 	if (choose(3) == 0) {
@@ -624,10 +625,10 @@ static void finish(void)
 		files_dismiss(machine, "names_removed");
 		if (has_clone)
 			files_dismiss(machine, "kubo_changed");
-		if (had_lost_pins) {
+		if (had_lost_pins)
 			files_dismiss(machine, "kubo_lost_pins");
+		if (had_lost_pins || had_damage)
 			files_dismiss(machine, "collection_failed");
-		}
 	}
 	expect_no_problem_if_whole();
 	if (choose(3) == 0)
