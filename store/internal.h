@@ -186,6 +186,14 @@ struct store {
 	struct mbox_msg *costly_msg;
 	atomic_bool told_costly; /* @costly_msg was posted and has not been handled yet */
 
+	/* A copy of the group of checksums that a write transaction has used last (sums.c). Each
+	 * change of a pin reads its row several times. LMDB's write lock guards the struct. */
+	struct sums_memo {
+		const struct generation *gen; /* Each transaction begins with NULL. */
+		uint64_t number;
+		uint8_t bytes[384];
+	} sums_memo;
+
 	struct changed changed;
 	struct pinset_check check;
 	/* State of the background indexing of names. Only the writer thread uses it. */

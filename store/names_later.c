@@ -119,23 +119,38 @@ static int begin_round(const struct store_txn *txn, struct later_names *later)
 	return r < 0 ? r : sort_merge_open(&later->names, &later->left);
 }
 
+/* Returns 1 if the row @serial is a pin without a name number, 0 if not, or -errno. take_rows has
+ * checked the row, and a second check in the order of the names would slow an import down. */
+static int lacks_name(const struct store_txn *txn, uint64_t serial)
+{
+	struct pin_row_head head;
+	MDB_val val;
+	const int r = table_get(txn, TABLE_PINS, val_u64(&serial), &val);
+
+	if (r < 0)
+		return r == -ENOENT ? 0 : r;
+	if (val.mv_size < sizeof(head))
+		return -EBADMSG;
+	memcpy(&head, val.mv_data, sizeof(head));
+	return head.name == 0 && !(head.flags & PIN_ROW_UNREADABLE);
+}
+
 /* Indexes the name of one row, unless the row was deleted or its name has been indexed by another
  * change. Subtracts the dirtied pages from *left; a new name dirties @each. */
 static int index_name(struct store_txn *txn, struct later_names *later, double each, double *left)
 {
 	const struct sort_item before = later->before;
 	struct sort_item *item = &later->before;
-	struct pin_row row;
 	uint64_t number;
 	int r;
 
 	sort_merge_next(&later->left, item);
-	r = pinset_row(txn, item->value, &row);
+	r = lacks_name(txn, item->value);
 
 	store_note_progress(txn->store);
 	*left -= PAGES_BY_NUMBER;
-	if (r < 0 || row.name != 0)
-		return r == -ENOENT ? 0 : r;
+	if (r <= 0)
+		return r;
 	r = names_add_folder(txn, (const char *)item->key, item->len, item->value, &number);
 	if (r < 0)
 		return r;

@@ -332,6 +332,7 @@ static int row_at(struct pinset_iter *iter, uint64_t serial, struct pin_row *ret
 	if (serial == iter->row + 1)
 		r = cursor_move(iter->rows, &key, &val, MDB_NEXT);
 	if (r < 0 || get_u64(&key) != serial) {
+		sums_prefetch(&iter->sums, serial);
 		key = val_u64(&serial);
 		r = cursor_move(iter->rows, &key, &val, MDB_SET);
 	}
@@ -428,6 +429,15 @@ int pinset_key_drop(struct store_txn *txn, const struct sortkey *key)
 	return table_del(txn, TABLE_KEYS, val_of(key->bytes, key->len));
 }
 
+int pinset_key_prepare(struct store_txn *txn, const struct sortkey *key, struct key_row *ret)
+{
+	const int r = pinset_key(txn, key, ret);
+
+	if (r == -ENOENT)
+		pinset_key_new(txn, ret);
+	return r == -ENOENT ? 0 : r;
+}
+
 int pinset_key_make(struct store_txn *txn, const struct sortkey *key, struct key_row *ret)
 {
 	int r = pinset_key(txn, key, ret);
@@ -515,20 +525,19 @@ static int row_index(struct store_txn *txn, uint64_t serial, bool is_new, const 
 }
 
 /* If the row already has @value, updates only its priority and flags, and returns 1. Returns 0 if
- * the value differs, or -errno. */
+ * the value differs, or -errno. Sets *@ret_old to the row. */
 static int same_value(struct store_txn *txn, uint64_t serial, const uint8_t *value, size_t len,
-		      uint64_t priority, uint32_t flags)
+		      uint64_t priority, uint32_t flags, struct pin_row *ret_old)
 {
 	struct pin_row_head head;
-	struct pin_row row;
 	MDB_val val;
 	int r = table_get(txn, TABLE_PINS, val_u64(&serial), &val);
 
 	if (r == 0)
-		r = row_parse(txn, serial, &val, NULL, &row);
+		r = row_parse(txn, serial, &val, NULL, ret_old);
 	if (r != 0)
 		return r;
-	if (row.value_len != len || (len > 0 && memcmp(row.value, value, len) != 0))
+	if (ret_old->value_len != len || (len > 0 && memcmp(ret_old->value, value, len) != 0))
 		return 0;
 	memcpy(&head, val.mv_data, sizeof(head));
 	head.priority = priority;
@@ -589,18 +598,15 @@ static bool was_pinned(const struct store_txn *txn, uint64_t serial)
 }
 
 /* Queues the recursive pin to be unpinned in Kubo if the new value is a direct pin. */
-static int end_recursive(struct store_txn *txn, uint64_t serial, const struct cid *cid,
+static int end_recursive(struct store_txn *txn, const struct pin_row *old, const struct cid *cid,
 			 const uint8_t *value, size_t len)
 {
-	struct pin_row row;
-	int r = pinset_row(txn, serial, &row);
+	const int r = old->flags & PIN_ROW_UNREADABLE ? 0 : pin_row_becomes_direct(old, value, len);
 
-	if (r == 0)
-		r = pin_row_becomes_direct(&row, value, len);
-	if (r > 0)
-		r = unpin_add_pin(txn, cid->bytes, cid->len, clock_now_ns(),
-				  was_pinned(txn, serial));
-	return r == -ENOENT ? 0 : r;
+	if (r <= 0)
+		return r;
+	return unpin_add_pin(txn, cid->bytes, cid->len, clock_now_ns(),
+			     was_pinned(txn, old->serial));
 }
 
 int pinset_set(struct store_txn *txn, const struct sortkey *key, struct key_row *key_row,
@@ -612,9 +618,11 @@ int pinset_set(struct store_txn *txn, const struct sortkey *key, struct key_row 
 				     .flags = (uint16_t)flags,
 				     .cid_len = cid->len };
 	bool is_new = key_row->serial == 0;
-	struct pin_row old;
+	struct pin_row old = { 0 };
 	struct pin pin;
-	int r = key_row->serial ? same_value(txn, key_row->serial, value, len, priority, flags) : 0;
+	int r = key_row->serial
+		    ? same_value(txn, key_row->serial, value, len, priority, flags, &old)
+		    : 0;
 
 	if (r != 0)
 		return r < 0 ? r : 0;
@@ -630,7 +638,7 @@ int pinset_set(struct store_txn *txn, const struct sortkey *key, struct key_row 
 		key_row->serial = store_info_edit(txn)->next_serial++;
 		r = pinset_key_save(txn, key, key_row);
 	} else {
-		r = end_recursive(txn, key_row->serial, cid, value, len);
+		r = end_recursive(txn, &old, cid, value, len);
 		if (r == 0)
 			r = records_close(txn, cid->bytes, cid->len,
 					  head.flags & PIN_ROW_UNREADABLE ? NULL : &pin);

@@ -223,6 +223,9 @@ int pinset_key(const struct store_txn *txn, const struct sortkey *key, struct ke
  * or -errno. */
 int pinset_key_make(struct store_txn *txn, const struct sortkey *key, struct key_row *ret);
 
+/* Works like pinset_key_make, but leaves it to pinset_set to store a new entry. */
+int pinset_key_prepare(struct store_txn *txn, const struct sortkey *key, struct key_row *ret);
+
 /* Initializes *ret with a new key number. The entry is not stored until it is passed to
  * pinset_key_save or pinset_set. */
 void pinset_key_new(struct store_txn *txn, struct key_row *ret);

@@ -11,6 +11,8 @@
 
 _Static_assert(SUMS_KIND > DUE_RETRY, "searches for due times end before the checksums");
 
+_Static_assert(sizeof((struct sums_memo){ 0 }.bytes) == GROUP_BYTES, "the memo has one group");
+
 static const struct row_sum no_sums[SUMS_PER_GROUP];
 
 static inline uint64_t add_piece(uint64_t sum, const uint8_t piece[PIECE_BYTES])
@@ -58,16 +60,33 @@ static MDB_val group_key(uint8_t out[DUE_KEY], uint64_t serial)
 	return due_key(out, (enum due_kind)SUMS_KIND, 0, serial / SUMS_PER_GROUP);
 }
 
+static void remember(const struct store_txn *txn, uint64_t serial, const void *group)
+{
+	struct sums_memo *memo = &txn->store->sums_memo;
+
+	memo->gen = txn->gen;
+	memo->number = serial / SUMS_PER_GROUP;
+	memcpy(memo->bytes, group, GROUP_BYTES);
+}
+
 static int find_group(const struct store_txn *txn, uint64_t serial, struct sums_group *ret)
 {
+	const struct sums_memo *memo = &txn->store->sums_memo;
 	uint8_t key[DUE_KEY];
 	MDB_val val;
-	const int r = table_get(txn, TABLE_DUE, group_key(key, serial), &val);
+	int r;
 
+	if (txn->write && memo->gen == txn->gen && memo->number == serial / SUMS_PER_GROUP) {
+		*ret = (struct sums_group){ memo->number, memo->bytes };
+		return 0;
+	}
+	r = table_get(txn, TABLE_DUE, group_key(key, serial), &val);
 	if (r < 0 && r != -ENOENT)
 		return r;
 	ret->number = serial / SUMS_PER_GROUP;
 	ret->bytes = r == 0 && val.mv_size == GROUP_BYTES ? val.mv_data : (const void *)no_sums;
+	if (txn->write)
+		remember(txn, serial, ret->bytes);
 	return 0;
 }
 
@@ -99,6 +118,15 @@ int sums_get(const struct store_txn *txn, uint64_t serial, struct sums_cache *ca
 	return 0;
 }
 
+void sums_prefetch(const struct sums_cache *cache, uint64_t serial)
+{
+	const uint8_t *group =
+	    cache->table ? cache->table[serial / SUMS_PER_GROUP % TABLE_GROUPS].bytes : NULL;
+
+	if (group)
+		__builtin_prefetch(group + serial % SUMS_PER_GROUP * sizeof(struct row_sum));
+}
+
 void sums_cache_deinit(struct sums_cache *cache)
 {
 	free(cache->table);
@@ -110,6 +138,7 @@ int sums_put_group(struct store_txn *txn, uint64_t serial,
 {
 	uint8_t key[DUE_KEY];
 
+	remember(txn, serial, group); /* After a failure, the transaction is rolled back. */
 	if (memcmp(group, no_sums, GROUP_BYTES) == 0)
 		return table_del(txn, TABLE_DUE, group_key(key, serial));
 	return table_put(txn, TABLE_DUE, group_key(key, serial), val_of(group, GROUP_BYTES));

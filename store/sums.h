@@ -29,6 +29,9 @@ struct row_sum sums_of_row(const MDB_val *row);
 int sums_get(const struct store_txn *txn, uint64_t serial, struct sums_cache *cache,
 	     struct row_sum *ret);
 
+/* Lets the processor load the checksums of @serial while the caller searches for the row. */
+void sums_prefetch(const struct sums_cache *cache, uint64_t serial);
+
 /* Frees the contents of @cache. */
 void sums_cache_deinit(struct sums_cache *cache);
 

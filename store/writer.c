@@ -41,6 +41,7 @@ int store_write(struct store *store, struct store_txn **ret)
 	r = lmdb_errno(mdb_txn_begin(store->env, NULL, 0, &txn->txn));
 	if (r < 0)
 		goto out_free;
+	store->sums_memo.gen = NULL;
 	r = store_info_load(txn);
 	if (r < 0)
 		goto out_abort;
@@ -136,6 +137,7 @@ static int run_nested(struct store_txn *txn, struct store_batch *batch)
 
 	if (r < 0)
 		return r;
+	txn->store->sums_memo.gen = NULL;
 	r = batch->fn(&child, batch);
 	if (r < 0) {
 		mdb_txn_abort(child.txn);

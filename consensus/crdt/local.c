@@ -103,37 +103,46 @@ static int living_height(const struct store_txn *txn, uint64_t kid, uint64_t *re
 
 /* Finds the priority of the value that other peers have for the key. They do not know a pending
  * value. */
-static int height_of(const struct store_txn *txn, const struct sortkey *sortkey, uint64_t *ret)
+static int height_of(const struct store_txn *txn, const struct key_row *key, uint64_t *ret)
 {
-	struct key_row key;
 	struct pin_row row;
-	int r = pinset_key(txn, sortkey, &key);
+	int r;
 
 	*ret = 0;
-	if (r < 0 || key.serial == 0)
-		return r == -ENOENT ? 0 : r;
-	r = pinset_raw(txn, key.serial, &row);
-	if (r == 0 && row.flags & PIN_ROW_PENDING)
-		return living_height(txn, key.kid, ret);
+	if (key->serial == 0)
+		return 0;
+	r = pinset_raw(txn, key->serial, &row);
+	if (r < 0)
+		return r;
+	if (row.flags & PIN_ROW_PENDING)
+		return living_height(txn, key->kid, ret);
 	*ret = row.priority;
-	return r;
+	return 0;
 }
 
 /* The priority of a delta must be above that of the present value, or other peers would retain the
  * old value. Only two things prevent this: a block that is partly merged and so no head yet, and
- * heights that a malicious peer invented. Returns 1 when no higher priority exists. */
-static int raise_height(struct local_delta *local, const struct sortkey *sortkey)
+ * heights that a malicious peer invented. Sets *@ret to the entry of the key. */
+static int raise_height(struct local_delta *local, const struct cid *cid,
+			const struct sortkey *sortkey, struct key_row *ret)
 {
-	uint64_t height;
-	int r = height_of(local->txn, sortkey, &height);
+	uint64_t height, serial;
+	int r = pinset_key_prepare(local->txn, sortkey, ret);
 
+	if (r < 0)
+		return r;
+	r = height_of(local->txn, ret, &height);
 	if (r < 0 || height < local->height)
 		return r;
 	if (local->draft.n > 0)
 		r = local_cut(local);
-	if (r == 0 && height >= local->height)
+	if (r < 0)
+		return r;
+	if (height >= local->height)
 		local->height = next_height(height);
-	return r < 0 ? r : height == UINT64_MAX;
+	if (height == UINT64_MAX) /* No priority can beat the value, so tombstones remove it. */
+		r = local_del(local, cid, NULL, &serial);
+	return r < 0 ? r : pinset_key(local->txn, sortkey, ret);
 }
 
 int local_put(struct local_delta *local, const struct cid *cid, const void *value, size_t len,
@@ -141,7 +150,6 @@ int local_put(struct local_delta *local, const struct cid *cid, const void *valu
 {
 	struct sortkey key;
 	struct key_row row;
-	uint64_t serial;
 	size_t overhead = ENTRY_BYTES_MAX + DELTA_NONCE_BYTES_MAX + local->n_links * LINK_BYTES_MAX;
 	int r;
 
@@ -151,15 +159,10 @@ int local_put(struct local_delta *local, const struct cid *cid, const void *valu
 		if (r < 0)
 			return r;
 	}
-	r = raise_height(local, &key);
-	if (r == 1) /* No priority can beat the present value, so tombstones remove it first. */
-		r = local_del(local, cid, NULL, &serial);
+	r = raise_height(local, cid, &key, &row);
 	if (r < 0)
 		return r;
 	r = add_entry(local, cid, false, value, len);
-	if (r < 0)
-		return r;
-	r = pinset_key_make(local->txn, &key, &row);
 	if (r < 0)
 		return r;
 	r = elements_add(local->txn, row.kid, local->number);

@@ -111,8 +111,8 @@ restores_while_running() {
 	kubo_stop
 }
 
-# restores_from_peer CONSENSUS
-restores_from_peer() {
+# two_peers CONSENSUS
+two_peers() {
 	local address
 	peer_with "$1" 5
 	address=$(jq -r '.cluster.listen_multiaddress[0]' "$C/service.json")/p2p/$(jq -r .id "$C/identity.json")
@@ -120,6 +120,11 @@ restores_from_peer() {
 	pinfs_start "$other" "$other.cfg" --bootstrap "$address"
 	wait_for 30 pins_same "$exported" "$other"
 	wait_for 20 is_ready "$other"
+}
+
+# restores_from_peer CONSENSUS
+restores_from_peer() {
+	two_peers "$1"
 	for file in "$C"/store-copy/* "$C"/raft/engine/*; do
 		[ ! -f "$file" ] || flip all "$file" || true # Not every file has the pin.
 	done
@@ -128,6 +133,8 @@ restores_from_peer() {
 	wait_for 30 grep -q "pin $victim was restored from another peer" "$M.log"
 	wait_for 10 pins_same "$exported"
 	fails reports_damage
+	stage "A change by another peer that meets a damaged row waits for its repair"
+	flip cid
 	rm "$other/pins/$victim.json"
 	wait_for 20 pins_are 4
 }

@@ -98,7 +98,8 @@ int fsm_change(struct store_txn *txn, const struct entry_change *change, uint64_
 	int r;
 
 	sortkey_of_cid(change->cid.bytes, change->cid.len, &sortkey);
-	r = change->unpin ? pinset_key(txn, &sortkey, &key) : pinset_key_make(txn, &sortkey, &key);
+	r = change->unpin ? pinset_key(txn, &sortkey, &key)
+			  : pinset_key_prepare(txn, &sortkey, &key);
 	if (r < 0)
 		return r == -ENOENT ? pinset_confirm_absence(txn, &change->cid) : r;
 	*ret_serial = key.serial;

@@ -210,6 +210,7 @@ static size_t flip_and_repair(struct store_fix *fix, bool is_sealed, enum part p
 		assert_int_equal(0, sums_put(txn, victim.row.serial, (struct row_sum){ 0 }));
 	bytes = locate(txn, &victim, part);
 	flip(bytes, bit);
+	fix->store->sums_memo.gen = NULL;
 	if (is_sealed && !misleads_nobody(txn, &victim))
 		difference = "what readers see";
 	else
