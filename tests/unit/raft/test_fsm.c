@@ -1,6 +1,9 @@
 #include "tests/lib/unit.h"
 
 #include "consensus/consensus.h"
+#include "consensus/raft/entries/image.h"
+#include "store/pinset_repair.h"
+#include "store/sums.h"
 #include "tests/unit/raft/fsm_fixture.h"
 #include "util/container.h"
 
@@ -34,6 +37,34 @@ TEST_WITH(a_pin_counts_with_its_index, begin, store_fix_end)
 	assert_int_equal(1, a.term);
 	assert_int_equal(1, a.n_origins);
 	fsm_report_clear(&r);
+}
+
+TEST_WITH(a_damaged_pin_enters_no_snapshot_and_takes_changes_once_it_is_lost, begin, store_fix_end)
+{
+	struct store_fix *f = *state;
+	struct spool image = { .folder = f->folder };
+	struct buf entry, lines = BUF_INIT(0);
+	struct store_txn *txn;
+	struct fsm_report r;
+	struct row_sum sum;
+
+	one_change(&entry, 1, 1, NULL, "a");
+	apply_one(f, 10, &entry, &r);
+	txn = store_fix_write(f);
+	assert_int_equal(0, sums_get(txn, r.changes[0].serial, NULL, &sum));
+	sum.body = ~sum.body;
+	assert_int_equal(0, sums_put(txn, r.changes[0].serial, sum));
+	fsm_report_clear(&r);
+	assert_int_equal(-EUCLEAN, image_render(txn, &image));
+	assert_int_equal(1, pinset_repair(txn, &lines));
+	assert_int_equal(0, store_commit(txn));
+	assert_pin(f, 1, NULL);
+	one_change(&entry, 2, 1, "a", "b");
+	apply_one(f, 11, &entry, &r);
+	assert_pin(f, 1, "b");
+	fsm_report_clear(&r);
+	spool_deinit(&image);
+	buf_deinit(&lines);
 }
 
 TEST_WITH(an_entry_is_applied_once, begin, store_fix_end)
