@@ -100,7 +100,8 @@ static int claim_file(struct repo_dump *dump, const char *folder, struct path *r
 	return r;
 }
 
-/* Returns 0 if the disk keeps its floor after @bytes were written, -ENOSPC if not, or -errno. */
+/* Returns 0 if the disk stays above its floor after @bytes were written, -ENOSPC if not, or -errno.
+ */
 static int check_space(const char *folder, uint64_t bytes)
 {
 	struct room room = { 0 };
@@ -240,7 +241,7 @@ static void update_after(uv_work_t *work, int cancelled)
 
 void repo_dump_init(struct repo_dump *dump, struct store *store, const struct kubo_config *kubo)
 {
-	/* After a failure, the time 0 keeps any earlier dump. */
+	/* After a failure, the time 0 preserves any earlier dump. */
 	store_info_read(store, &dump->opened);
 	dump->store = store;
 	dump->kubo = kubo;

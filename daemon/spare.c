@@ -9,6 +9,7 @@
 #include "consensus/raft/storage/folder.h"
 #include "daemon/wear.h"
 #include "store/copy.h"
+#include "store/lost.h"
 #include "store/pinset_check.h"
 #include "store/restore.h"
 #include "store/verify.h"
@@ -218,6 +219,25 @@ static int set_aside(const struct spare *spare, struct err *e)
 	return 0;
 }
 
+/* Returns whether a pin was lost after the copy @file was written, which may thus have an earlier
+ * value of it. A store that cannot give a new copy leaves the present one in place. */
+static bool may_have_lost_pin(const struct spare *spare, const struct stat *file)
+{
+	const int64_t written_ms =
+	    clock_ns_of(file->st_ctim.tv_sec, file->st_ctim.tv_nsec) / NS_PER_MS;
+	struct lost_pin pin = { .serial = 0 };
+	struct store_txn *txn;
+	bool ret = false;
+
+	if (store_read(spare->store, &txn) < 0)
+		return false;
+	while (!ret && lost_next(txn, &pin) == 0)
+		ret = pin.lost_ms >= written_ms && pin.lost_ms <= clock_now_ns() / NS_PER_MS;
+	ret = ret && store_verify_snapshot(txn, NULL) == 0;
+	store_read_end(txn);
+	return ret;
+}
+
 /* Establishes the invariant before an update. A user can also put a copy there while pinfs runs. */
 static int protect_other_copy(const struct spare *spare, struct err *e)
 {
@@ -227,7 +247,8 @@ static int protect_other_copy(const struct spare *spare, struct err *e)
 		return path_error_is_absence(-errno)
 			   ? 0
 			   : err_sys(e, -errno, "%s/data.mdb", spare->folder);
-	if (is_known_file(spare, &file) && (spare->may_update || was_earlier_state(spare)))
+	if (is_known_file(spare, &file) && (spare->may_update || was_earlier_state(spare)) &&
+	    !may_have_lost_pin(spare, &file))
 		return 0;
 	return set_aside(spare, e);
 }

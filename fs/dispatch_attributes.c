@@ -52,7 +52,7 @@ void do_getattr(fuse_req_t req, fuse_ino_t ino, struct fuse_file_info *fi)
 	reply_attr(&call, r, &st, r < 0 || call.later ? 0.0 : attr_timeout(call.fs, ino, &st));
 }
 
-/* Setting both times to now is `touch`. Other times are accepted, but only a dump keeps them. */
+/* Setting both times to now is `touch`. Other times are accepted, but only a dump stores them. */
 static int set_times(struct call *call, const struct node_ops *ops, uint64_t ino,
 		     struct handle *handle, const struct stat *attr, int to_set)
 {

@@ -2,6 +2,7 @@
 #include <errno.h>
 
 #include "store/bulk_internal.h"
+#include "store/lost.h"
 #include "store/notes.h"
 #include "store/status.h"
 #include "types/pin_pb.h"
@@ -128,6 +129,8 @@ static int plan_step(void *arg, const struct bulk_step *step)
 
 	if (step->is_new)
 		return plan_row(planner, step);
+	if (lost_is_row(&step->old)) /* The dump may lack this pin only because it was lost. */
+		return 0;
 	r = step->is_old ? notes_keeps(planner->plan->txn, &step->old, &note) : 0;
 	if (r == 1) {
 		r = spool_append(&planner->plan->last_versions, note.data, note.len);

@@ -128,7 +128,7 @@ static int open_tables(struct store *store, struct err *e)
 			goto out_explain;
 	}
 	names_note(store, &txn.info);
-	/* Even a read transaction is committed, to keep the handles of the tables open. */
+	/* Even a read transaction is committed, to leave the handles of the tables open. */
 	r = write ? txn_commit(store, txn.txn) : lmdb_errno(mdb_txn_commit(txn.txn));
 	return r < 0 ? store_explain(store, r, "opening", e) : 0;
 

@@ -56,6 +56,13 @@ int lost_next(const struct store_txn *txn, struct lost_pin *pin)
 	return 0;
 }
 
+bool lost_is_row(const struct pin_row *row)
+{
+	struct lost_value value;
+
+	return parse(row->value, row->value_len, &value);
+}
+
 struct found {
 	struct sortkey key;
 	struct key_row entry;
@@ -78,6 +85,22 @@ bool lost_has(const struct store_txn *txn, const struct cid *cid)
 	return find(txn, cid, &found);
 }
 
+void lost_set_policy(struct store *store, enum lost_policy policy)
+{
+	store->check.lost_policy = (int)policy;
+}
+
+enum lost_policy lost_get_policy(const struct store_txn *txn)
+{
+	return (enum lost_policy)txn->store->check.lost_policy;
+}
+
+static bool allows(const struct lost_value *value, uint32_t sum)
+{
+	return (value->stored_sum | value->actual_sum) == 0 || sum == value->stored_sum ||
+	       sum == value->actual_sum;
+}
+
 int lost_restore(struct store_txn *txn, const struct cid *cid, const uint8_t *value, size_t len)
 {
 	struct buf body = BUF_INIT(0);
@@ -89,7 +112,7 @@ int lost_restore(struct store_txn *txn, const struct cid *cid, const uint8_t *va
 	r = buf_append(&body, cid->bytes, cid->len);
 	if (r == 0)
 		r = buf_append(&body, value, len);
-	if (r == 0 && found.value.has_sum && sums_hash(body.data, body.len) != found.value.body)
+	if (r == 0 && !allows(&found.value, sums_hash(body.data, body.len)))
 		r = -ESTALE;
 	buf_deinit(&body);
 	if (r < 0)

@@ -13,9 +13,10 @@
 
 struct lost_value {
 	char magic[8];
-	int64_t lost_ms;  /* The Unix time of the loss. */
-	uint32_t body;    /* The checksum of the CID and the right value, if @has_sum is 1. */
-	uint32_t has_sum; /* It is 0 if the row was not sealed. */
+	int64_t lost_ms; /* The Unix time of the loss. */
+	/* The stored checksum of the body, and that of the damaged row's body. The right value has
+	 * one of them. Both are 0 if the row was not sealed. */
+	uint32_t stored_sum, actual_sum;
 };
 
 struct lost_pin {
@@ -28,12 +29,28 @@ struct lost_pin {
  * Returns 0, or -ENOENT at the end, where the serial is 0 again. */
 int lost_next(const struct store_txn *txn, struct lost_pin *pin);
 
+/* Returns whether @row, which pinset_raw has read, is that of a lost pin. */
+bool lost_is_row(const struct pin_row *row);
+
 /* Returns whether the pin of @cid is lost. */
 bool lost_has(const struct store_txn *txn, const struct cid *cid);
 
 /* Gives the lost pin of @cid the @len bytes at @value, which another peer has sent. Returns 0,
  * -ENOENT if the pin is not lost, -ESTALE if it had another value, or another -errno. */
 int lost_restore(struct store_txn *txn, const struct cid *cid, const uint8_t *value, size_t len);
+
+/* Says how a raft peer must treat its lost pins, of which the other members have the values. */
+enum lost_policy {
+	LOST_ALONE,     /* There is no other member. */
+	LOST_AWAITED,   /* This peer proposes no change of such a pin, and takes no snapshot. */
+	LOST_DISMISSED, /* A user does without the pins, so snapshots may lack them. */
+};
+
+/* Sets the policy, which is LOST_ALONE at first. Any thread may call it. */
+void lost_set_policy(struct store *store, enum lost_policy policy);
+
+/* Returns the policy of the store of @txn. */
+enum lost_policy lost_get_policy(const struct store_txn *txn);
 
 struct stored_row;
 

@@ -163,10 +163,12 @@ static int rewrite(struct store_txn *txn, uint64_t serial, struct pin_row_head *
 static int mark_lost(struct repair *repair, const struct stored_row *row, enum row_verdict verdict,
 		     struct pin_row_head *head, const struct cid *cid)
 {
+	const bool is_sealed = verdict == ROW_WRONG_BODY;
 	const struct lost_value value = { .magic = LOST_MAGIC,
 					  .lost_ms = clock_now_ns() / NS_PER_MS,
-					  .body = row->sum.body,
-					  .has_sum = verdict == ROW_WRONG_BODY };
+					  .stored_sum = is_sealed ? row->sum.body : 0,
+					  .actual_sum =
+					      is_sealed ? sums_of_row(&row->bytes).body : 0 };
 	int r = due_del(repair->txn, DUE_EXPIRY, head->expire_at, row->serial);
 
 	repair->has_lost = true;

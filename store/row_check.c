@@ -173,6 +173,8 @@ int row_check_unsealed(const struct store_txn *txn, const struct stored_row *row
 {
 	int r = fits_cid(txn, row);
 
+	if (txn->store->read_only) /* No check will follow in such a store. */
+		depth = ROW_THOROUGHLY;
 	/* Right after an upgrade, no row has checksums, and decoding all would slow readers down.
 	 */
 	if (r == 1 &&
@@ -201,7 +203,8 @@ int row_check(const struct store_txn *txn, uint64_t serial, const MDB_val *bytes
 	ret->body = (const uint8_t *)bytes->mv_data + sizeof(ret->head);
 	ret->body_len = bytes->mv_size - sizeof(ret->head);
 	actual = sums_of_row(bytes);
-	if (ret->sum.size == 0 || actual.head != ret->sum.head)
+	if (ret->sum.size < sizeof(ret->head) || ret->sum.size > ROW_BYTES_MAX ||
+	    actual.head != ret->sum.head)
 		return row_check_unsealed(txn, ret, depth);
 	if (actual.size != ret->sum.size)
 		return actual.body == ret->sum.body ? ROW_PLAUSIBLE : -EBADMSG;

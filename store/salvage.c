@@ -19,7 +19,7 @@
 enum proof {
 	PROOF_SUM,   /* It has the checksum. */
 	PROOF_HEAD,  /* The head of the row describes it. */
-	PROOF_EQUAL, /* It equals the value in the row, so only the head is damaged. */
+	PROOF_EQUAL, /* It equals the value in the row, so the damage is elsewhere. */
 };
 
 /* The functions below return 1 if @body has the right value, 0 if not, or -errno. */
@@ -67,21 +67,40 @@ static int search_bytes(struct search *search, const uint8_t *data, size_t n)
 	return r;
 }
 
-static int search_history(struct search *search)
+static bool is_evidence(const struct search *search, const struct block_row *block)
+{
+	struct cid actual;
+
+	if (search->proof == PROOF_HEAD)
+		return block->height == search->row->head.priority;
+	if (search->proof == PROOF_SUM || !cid_defined(&block->cid))
+		return true;
+	cid_of_block(cid_codec(&block->cid), block->data, block->len, &actual);
+	return cid_equal(&actual, &block->cid);
+}
+
+static int search_blocks(struct search *search)
 {
 	struct block_row block;
-	const void *operation;
-	uint64_t number = 0;
-	size_t len;
 	int r = 0;
 
 	search->source = "the history";
+	for (uint64_t number = 0; r == 0 && living_next(search->txn, search->kid, &number) == 0;)
+		if (blocks_row(search->txn, number, &block) == 0 && block.stored &&
+		    is_evidence(search, &block))
+			r = search_bytes(search, block.data, block.len);
+	return r;
+}
+
+static int search_history(struct search *search)
+{
+	const void *operation;
+	uint64_t number = 0;
+	size_t len;
+	int r = search_blocks(search);
+
 	while (r == 0 && pending_next(search->txn, number, &number, &operation, &len) == 0)
 		r = search_bytes(search, operation, len);
-	for (number = 0; r == 0 && living_next(search->txn, search->kid, &number) == 0;)
-		if (blocks_row(search->txn, number, &block) == 0 && block.stored &&
-		    (search->proof != PROOF_HEAD || block.height == search->row->head.priority))
-			r = search_bytes(search, block.data, block.len);
 	return r;
 }
 
@@ -107,7 +126,8 @@ static int search_file(struct search *search, int fd, off_t size)
 	for (off_t at = 0; r == 0 && at < size; at += READ_BYTES) {
 		const ssize_t n = pread(fd, piece, room, at);
 
-		r = n < 0 ? -errno : search_bytes(search, piece, (size_t)n);
+		r = n < 0 ? skip_unreadable(search, -errno)
+			  : search_bytes(search, piece, (size_t)n);
 		store_note_progress(search->txn->store);
 	}
 	free(piece);
@@ -151,15 +171,20 @@ static int search_all(struct search *search, enum row_verdict verdict)
 	/* The checksum of a row that is not sealed can be that of an earlier value. */
 	static const enum proof of_unsealed[] = { PROOF_HEAD, PROOF_EQUAL, PROOF_SUM };
 	const struct stored_row *row = search->row;
+	const uint32_t differs = sums_hash(search->body, row->body_len) ^ row->sum.body;
 	int r;
 
 	search->source = "its intact parts";
-	/* If only one bit differs, it is the stored checksum that is damaged. */
+	/* If only one byte differs, it is the stored checksum that is damaged. */
 	if (row->sum.size != 0 &&
-	    __builtin_popcount(sums_hash(search->body, row->body_len) ^ row->sum.body) <= 1)
+	    (differs == 0 || differs >> (__builtin_ctz(differs) & ~7) <= 0xff))
 		return 1;
-	if (verdict == ROW_WRONG_BODY)
-		return search_sources(search, PROOF_SUM);
+	if (verdict == ROW_WRONG_BODY) {
+		r = search_sources(search, PROOF_SUM);
+		/* Only a block has a hash that can overrule the checksum. */
+		search->proof = PROOF_EQUAL;
+		return r != 0 ? r : search_blocks(search);
+	}
 	search->proof = PROOF_HEAD;
 	r = try_value(search, row->body + search->cid->len);
 	for (size_t i = 0; r == 0 && i < ARRAY_LEN(of_unsealed); i++)

@@ -6,6 +6,7 @@
 #include "cluster/members/members.h"
 #include "cluster/members/survey.h"
 #include "cluster/pins/change.h"
+#include "cluster/safety/dismissals.h"
 #include "store/lost.h"
 #include "store/pinset_check.h"
 #include "types/rpc_types.h"
@@ -118,6 +119,30 @@ static void ask(struct repairs *repairs)
 		repairs->is_busy = false;
 }
 
+static enum lost_policy choose_policy(struct cluster *cluster)
+{
+	enum lost_policy policy = LOST_AWAITED;
+	struct lost_pin pin = { .serial = 0 };
+	struct dismissals dismissals;
+	struct peerid members[2];
+	struct store_txn *txn;
+
+	if (cluster_peerset(cluster, members, ARRAY_LEN(members)) < 2)
+		return LOST_ALONE;
+	if (store_read(cluster->opt.store, &txn) < 0)
+		return LOST_AWAITED;
+	dismissals_read(cluster, &dismissals);
+	while (lost_next(txn, &pin) == 0) {
+		policy = dismissals_cover(&dismissals, PROBLEM_PINSET_DAMAGED, pin.lost_ms)
+			     ? LOST_DISMISSED
+			     : LOST_AWAITED;
+		if (policy == LOST_AWAITED)
+			break;
+	}
+	store_read_end(txn);
+	return policy;
+}
+
 void repairs_tick(struct cluster *cluster)
 {
 	const uint64_t n_repairs = pinset_check_repairs(cluster->opt.store);
@@ -125,6 +150,7 @@ void repairs_tick(struct cluster *cluster)
 	struct store_txn *txn;
 	int r;
 
+	lost_set_policy(cluster->opt.store, choose_policy(cluster));
 	if (repairs->n_known != n_repairs) {
 		repairs->n_known = n_repairs;
 		repairs->next_ms = 0;

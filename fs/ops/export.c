@@ -283,7 +283,7 @@ static int dump_present(struct call *call, enum fixed fixed, struct dump **ret)
 
 /* ---- the file ---- */
 
-/* A lookup keeps the view whose size it returns, so that this revision can be opened. */
+/* A lookup retains the view whose size it returns, so that this revision can be opened. */
 static int attr_export(struct call *call, uint64_t ino, struct stat *st)
 {
 	struct dump *dump = node_is_revision(ino) ? dump_find(call->fs->exports, ino) : NULL;

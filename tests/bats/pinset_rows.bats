@@ -111,25 +111,30 @@ restores_while_running() {
 	kubo_stop
 }
 
-# two_peers CONSENSUS
+# two_peers CONSENSUS [PROGRAM OF THE OTHER PEER]
 two_peers() {
 	local address
 	peer_with "$1" 5
 	address=$(jq -r '.cluster.listen_multiaddress[0]' "$C/service.json")/p2p/$(jq -r .id "$C/identity.json")
 	CLUSTER_SECRET=$(jq -r .cluster.secret "$C/service.json") pinfs_init "$other.cfg" --consensus "$1"
-	pinfs_start "$other" "$other.cfg" --bootstrap "$address"
+	PINFS=${2:-$PINFS} pinfs_start "$other" "$other.cfg" --bootstrap "$address"
 	wait_for 30 pins_same "$exported" "$other"
 	wait_for 20 is_ready "$other"
 }
 
-# restores_from_peer CONSENSUS
-restores_from_peer() {
-	two_peers "$1"
+lose_victim() {
+	wait_for 20 grep -q pin3 "$C/store-copy/data.mdb" # A later copy would be an intact source.
 	for file in "$C"/store-copy/* "$C"/raft/engine/*; do
 		[ ! -f "$file" ] || flip all "$file" || true # Not every file has the pin.
 	done
 	flip all
 	echo fast >"$M/ipfs/scrub"
+}
+
+# restores_from_peer CONSENSUS
+restores_from_peer() {
+	two_peers "$1"
+	lose_victim
 	wait_for 30 grep -q "pin $victim was restored from another peer" "$M.log"
 	wait_for 10 pins_same "$exported"
 	fails reports_damage
@@ -146,6 +151,28 @@ restores_from_peer() {
 @test "in raft mode, a pin that this peer has lost is restored from another peer" {
 	skip_without_raft
 	restores_from_peer raft
+}
+
+@test "--export restores a damaged name in a store of the last release" {
+	skip_without_release d61bf9fc
+	PINFS=$(release_program d61bf9fc) peer_with crdt 5
+	pinfs_stop "$M"
+	flip name
+	timeout 60 "$PINFS" --export "$C" | cmp "$exported" -
+}
+
+@test "in raft mode, a pin that no member can send is changed on another member, and store-copy is set aside" {
+	skip_without_raft
+	skip_without_release d61bf9fc
+	timers store_copy_pause=1s
+	two_peers raft "$(release_program d61bf9fc)"
+	lose_victim
+	wait_for 20 reports_damage
+	wait_for 30 test -e "$C/store-copy.old.0/data.mdb"
+	fails tee "$M/pins/$victim.json" <<<'{"name":"here"}'
+	grep -q "Change it on another member" "$M/why"
+	echo '{"name":"there"}' >"$other/pins/$victim.json"
+	wait_for 20 grep -q there "$M/state/export"
 }
 
 # survives_downgrade CONSENSUS COMMIT

@@ -75,16 +75,16 @@ const struct problem_type problem_types_of_peer[PROBLEM_NR] = {
 		    "restores the pins. Otherwise pin them again, for example from a dump in "
 		    "backups/",
 		    .when = "lost" },
-		  { ". ", "To do without them, end this report with: {command}",
-		    DISMISSES("pinset_damaged"), .when = "lost" },
 		  { ". ",
-		    "Let pinfs write to that file, and it repairs the pins. To get a repaired dump "
-		    "without that, stop the peer and run: {@pinfs} --export",
+		    "Let pinfs write to that file, and it repairs the pins. Until then, the option "
+		    "--export prints a repaired dump of the stopped peer",
 		    .when = "is_retried" },
 		  { ". ",
 		    "Check the disk. Then stop the peer, rename that file, and start the peer, "
 		    "which continues with store-copy",
-		    .when = "needs_copy" } },
+		    .when = "needs_copy" },
+		  { ". ", "To do without the lost pins, end this report with: {command}",
+		    DISMISSES("pinset_damaged"), .when = "lost" } },
 	},
 	[PROBLEM_PINSET_WENT_BACK] = {
 		"pinset_went_back", SEVERITY_ALARM,

@@ -263,11 +263,28 @@ static int try_operation(struct store_txn *txn, const struct consensus_op *op)
 	return r < 0 ? r : 0;
 }
 
+/* The other members would find a change of a lost pin stale, because its base is unknown here. */
+static int refuse_lost(const struct store_txn *txn, struct consensus_op *op)
+{
+	struct lost_pin lost = { .serial = 0 };
+
+	while (lost_get_policy(txn) != LOST_ALONE && lost_next(txn, &lost) == 0)
+		for (size_t i = 0; i < op->n_changes; i++)
+			if (cid_equal(&op->changes[i].cid, &lost.cid))
+				return err_set(&op->error, -EIO,
+					       "cannot change the pin %s, which this peer has lost "
+					       "to damage. Change it on another member",
+					       cid_text(&lost.cid).s);
+	return 1;
+}
+
 int fsm_dry_run(struct store_txn *txn, struct consensus_op *op, struct buf *entry)
 {
 	size_t start = entry->len;
 	int r = op->decide(txn, op);
 
+	if (r > 0)
+		r = refuse_lost(txn, op);
 	op->status = r < 0 ? r : 0;
 	if (r <= 0 || op->n_changes == 0)
 		return 0;

@@ -6,6 +6,7 @@
 
 #include "consensus/raft/entries/entry.h"
 #include "store/bulk.h"
+#include "store/lost.h"
 #include "store/pinset.h"
 
 #define IMAGE_MAGIC "pinfsi01"
@@ -124,6 +125,9 @@ static int put_pins(struct renderer *renderer, const struct store_txn *txn)
 			break;
 	}
 	pinset_iter_end(&iter);
+	/* A member that installed this snapshot would lose the pin too. */
+	if (lost_get_policy(txn) == LOST_AWAITED && lost_next(txn, &(struct lost_pin){ 0 }) == 0)
+		return -EUCLEAN;
 	if (r == -ENOENT)
 		return left == 0 ? 0 : -EBADMSG;
 	return r < 0 ? r : -EBADMSG;

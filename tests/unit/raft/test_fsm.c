@@ -2,6 +2,7 @@
 
 #include "consensus/consensus.h"
 #include "consensus/raft/entries/image.h"
+#include "store/lost.h"
 #include "store/pinset_repair.h"
 #include "store/sums.h"
 #include "tests/unit/raft/fsm_fixture.h"
@@ -57,6 +58,9 @@ TEST_WITH(a_damaged_pin_enters_no_snapshot_and_takes_changes_once_it_is_lost, be
 	fsm_report_clear(&r);
 	assert_int_equal(-EUCLEAN, image_render(txn, &image));
 	assert_int_equal(1, pinset_repair(txn, &lines));
+	assert_int_equal(0, image_render(txn, &image));
+	lost_set_policy(f->store, LOST_AWAITED);
+	assert_int_equal(-EUCLEAN, image_render(txn, &image));
 	assert_int_equal(0, store_commit(txn));
 	assert_pin(f, 1, NULL);
 	one_change(&entry, 2, 1, "a", "b");

@@ -270,6 +270,23 @@ STORE_TEST(a_row_that_an_earlier_release_has_changed_is_no_damage_and_is_sealed)
 	store_read_end(txn);
 }
 
+STORE_TEST(a_garbled_checksum_costs_no_pin)
+{
+	for (uint64_t height = 0; height < 2; height++) {
+		struct store_txn *txn = store_fix_write(*state);
+		struct victim victim;
+		struct row_sum sum;
+
+		fill(txn, height, &victim);
+		assert_int_equal(0, sums_get(txn, victim.row.serial, NULL, &sum));
+		sum.body ^= height ? 0x5a5a5a5a : 0xff00; /* More than a byte needs the history. */
+		assert_int_equal(0, sums_put(txn, victim.row.serial, sum));
+		assert_int_equal(1, repair(txn));
+		assert_null(find_difference(txn, &victim));
+		store_abort(txn);
+	}
+}
+
 static int count_row(void *arg, const struct pin_row *row)
 {
 	++*(unsigned *)arg;
@@ -317,15 +334,18 @@ STORE_TEST(without_a_source_one_pin_is_lost_until_a_peer_sends_its_value)
 	struct lost_pin lost = { .serial = 0 };
 	struct victim victim;
 	char text[DUMP_MAX];
+	struct pin_row row;
 
 	fill(txn, 0, &victim);
 	damage_name(txn, &victim);
 	assert_int_equal(1, repair(txn));
+	assert_int_equal(0, pinset_raw(txn, victim.row.serial, &row));
+	assert_true(lost_is_row(&row));
 	assert_int_equal(0, dump(txn, text));
 	assert_int_equal(PINS - 1, store_info(txn)->pins);
 	assert_int_equal(0, lost_next(txn, &lost));
 	assert_true(cid_equal(&lost.cid, &victim.cid));
-	encode(VICTIM, "qin3", &lost.cid, &wrong);
+	encode(VICTIM, "rin3", &lost.cid, &wrong);
 	encode(VICTIM, "pin3", &lost.cid, &right);
 	assert_int_equal(-ESTALE, lost_restore(txn, &lost.cid, wrong.data, wrong.len));
 	assert_int_equal(0, lost_restore(txn, &lost.cid, right.data, right.len));
