@@ -13,7 +13,7 @@ static const char *const trusted_ones[] = {
 	"IPFSConnector.RepoStat", "IPFSConnector.SwarmPeers",
 	"PinTracker.Check",       "PinTracker.Present",
 	"PinTracker.Recover",     "PinTracker.Status",
-	"PinTracker.StatusAll",
+	"PinTracker.StatusAll",   "Cluster.PinValue",
 };
 
 /* How a method is served; NULL: it is not. */
