@@ -1,5 +1,6 @@
 #include "util/err.h"
 
+#include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -85,5 +86,12 @@ int err_sys(struct err *e, int code, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(context, sizeof(context), fmt, ap);
 	va_end(ap);
+	/* The store and file systems report damage in this way, and its usual text explains
+	 * nothing. */
+	if (code == -EUCLEAN)
+		return err_set(e, code,
+			       "%s: stored data is damaged; try again, since pinfs repairs its "
+			       "pins by itself, and check the disk",
+			       context);
 	return err_set(e, code, "%s: %s", context, strerror(-code));
 }

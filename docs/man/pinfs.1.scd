@@ -98,10 +98,11 @@ files of that user.
 
 *--check*
 	Check all that a start with the same options needs, and print a line for
-	each part. *BAD* means that a start would fail, or that Kubo does not
-	answer. The exit status is then 1, or 78 for the configuration. *warn* means
-	that something is unsafe. The stores, the ports and the mount point are
-	checked only while the peer is stopped.
+	each part. *BAD* means that a start would fail, that the pinset is damaged,
+	or that Kubo does not answer. The exit status is then 1, or 78 for the
+	configuration. *warn* means that something is unsafe. The stores, the ports
+	and the mount point are checked only while the peer is stopped. On a running
+	peer, a scrub checks the pinset.
 
 *--export*
 	Print the pinset of a stopped peer, which may be an *ipfs-cluster-service*.
@@ -109,6 +110,9 @@ files of that user.
 	or store. Output with the exit status 1 is incomplete. Warnings name the
 	changes in _files/_ that only this peer has. Temporary files go to _$TMPDIR_
 	or _/var/tmp_.
+
+	Damaged pins are repaired in a temporary copy. If one is lost, a message
+	names it, the others are printed, and the exit status is 1.
 
 *--version*, *-V*
 	Print the version, followed by *without raft* in a build without libraft.

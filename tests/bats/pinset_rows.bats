@@ -111,6 +111,41 @@ restores_while_running() {
 	kubo_stop
 }
 
+saves_to() {
+	echo "$1" >"$M/archive/save"
+}
+
+@test "a damaged pin does not get into an archive" {
+	local archive=$BATS_TEST_TMPDIR/archive
+	skip_without_kubo
+	kubo_start
+	for i in 0 1 2 3 4 5; do
+		kubo_add "pin$i"
+	done
+	peer_with crdt 5
+	flip name
+	mkdir "$archive"
+	wait_for 30 saves_to "$archive"
+	grep -rqF "$(grep "$victim" "$exported")" "$archive/packs"
+	kubo_stop
+}
+
+# bats test_tags=root
+@test "a damaged pin on a full disk is repaired when there is room again" {
+	mkdir "$BATS_TEST_TMPDIR/disk"
+	mount -t tmpfs -o size=20m tmpfs "$BATS_TEST_TMPDIR/disk"
+	C=$BATS_TEST_TMPDIR/disk/cfg
+	peer_with crdt 5
+	pinfs_stop "$M"
+	flip name
+	fails cp /dev/zero "$BATS_TEST_TMPDIR/disk/junk"
+	pinfs_start "$M" "$C"
+	rm "$BATS_TEST_TMPDIR/disk/junk"
+	wait_for 60 pins_same "$exported"
+	pinfs_stop "$M"
+	umount "$BATS_TEST_TMPDIR/disk"
+}
+
 # two_peers CONSENSUS [PROGRAM OF THE OTHER PEER]
 two_peers() {
 	local address
@@ -171,6 +206,8 @@ restores_from_peer() {
 	wait_for 30 test -e "$C/store-copy.old.0/data.mdb"
 	fails tee "$M/pins/$victim.json" <<<'{"name":"here"}'
 	grep -q "Change it on another member" "$M/why"
+	echo pinset_damaged >"$M/health/dismiss"
+	fails reports_damage
 	echo '{"name":"there"}' >"$other/pins/$victim.json"
 	wait_for 20 grep -q there "$M/state/export"
 }
