@@ -29,6 +29,7 @@
 #include "daemon/go_raft.h"
 #include "daemon/go_store.h"
 #include "daemon/invite.h"
+#include "daemon/kubo_guard.h"
 #include "daemon/lockfile.h"
 #include "daemon/lost_peer.h"
 #include "daemon/mountpoint.h"
@@ -719,6 +720,7 @@ static int start(struct daemon *daemon, struct err *e)
 	r = lock_folder(daemon, e);
 	if (r < 0)
 		return r == -EBUSY ? EXIT_LOCKED : EXIT_RUNTIME;
+	kubo_guard_start(daemon->config->folder, &daemon->config->kubo.node_multiaddress);
 	first_start_check_kubo(daemon->opt, daemon->config);
 	r = build(daemon, e);
 	if (r < 0)

@@ -68,8 +68,10 @@ int first_start_init(const struct options *options, struct err *e)
 	int r = 0;
 
 	if (question && strcmp(question, "obstacle") == 0) {
+		const bool has_obstacle = kubo_tell_obstacle(io.folder);
+
 		free(by_default);
-		exit(kubo_tell_obstacle() ? EXIT_FAILURE : EXIT_SUCCESS);
+		exit(has_obstacle ? EXIT_FAILURE : EXIT_SUCCESS);
 	}
 	is_new = io.folder && !is_for_existing(options) &&
 		 (first_start_is_by_run() ? lacks_config(io.folder) : is_vacant(io.folder));

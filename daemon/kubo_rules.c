@@ -72,14 +72,20 @@ bool kubo_rules_must_wait(const struct kubo_memory *memory,
 	       !is_place_of(&memory->latest, repository);
 }
 
+bool kubo_rules_is_stranger(const struct kubo_known *home, uid_t owner, uid_t self)
+{
+	return kubo_rules_is_other_person(owner, self) && !(home->id[0] && home->owner == owner);
+}
+
+bool kubo_rules_wants_own(const struct kubo_situation *situation)
+{
+	return !situation->is_named && (situation->is_default || situation->repository.is_own);
+}
+
 bool kubo_rules_avoids_port(const struct kubo_situation *situation)
 {
-	const struct kubo_known *home = &situation->memory.home;
-
-	if (!kubo_rules_is_other_person(situation->owner, situation->self) || situation->is_named ||
-	    (home->id[0] && home->owner == situation->owner))
-		return false;
-	return situation->is_default || situation->repository.is_own;
+	return kubo_rules_wants_own(situation) &&
+	       kubo_rules_is_stranger(&situation->memory.home, situation->owner, situation->self);
 }
 
 enum kubo_choice kubo_rules_choose(const struct kubo_situation *situation)

@@ -56,6 +56,12 @@ enum kubo_choice {
 	KUBO_WAIT,           /* The peer waits for its remembered Kubo. */
 };
 
+/* Returns whether @owner is another person than @self, and than the owner of @home. */
+bool kubo_rules_is_stranger(const struct kubo_known *home, uid_t owner, uid_t self);
+
+/* Returns whether the peer refuses the Kubo of a stranger, at its start and later. */
+bool kubo_rules_wants_own(const struct kubo_situation *situation);
+
 /* Returns whether the peer must not use the configured port, because another person has it. */
 bool kubo_rules_avoids_port(const struct kubo_situation *situation);
 
@@ -78,7 +84,7 @@ struct kubo_program {
 	unsigned repository_version; /* The output of `ipfs version --repo`, or 0. */
 };
 
-/* Finds the obstacle. @was_used says that the last start has used the path of @repository. */
+/* Finds the obstacle. @was_used says that content is expected at the path of @repository. */
 enum kubo_obstacle kubo_rules_obstacle(const struct kubo_repository *repository, bool was_used,
 				       const struct kubo_program *program);
 

@@ -15,6 +15,10 @@
 #define ANSWER_MS 2000
 #define FIRST_ANSWER_MS 5000
 
+/* pinfs-kubo writes these files in its folder. The first has the path of the last repository. */
+#define USED_FILE "repository"
+#define LOG_FILE "kubo.log"
+
 static const char *variable(const char *name)
 {
 	const char *value = getenv(name);
@@ -134,9 +138,10 @@ static void print_choice(const struct config *config, const char *address, bool 
 	printf("\n%s ", words[choice]);
 	if (choice == KUBO_USE_CONFIGURED ||
 	    (choice == KUBO_WAIT && port.number == configured.number))
-		puts(address);
+		fputs(address, stdout);
 	else
-		printf("%s/tcp/%u\n", port.host, port.number);
+		printf("%s/tcp/%u", port.host, port.number);
+	puts(kubo_rules_wants_own(&situation) ? " own" : "");
 	puts(config->folder);
 	explain_owner(&situation, address);
 	if (choice == KUBO_WAIT)
@@ -172,6 +177,30 @@ static bool was_used(const char *file, const struct path *repository)
 	return is_named || path_error_is_failure(r);
 }
 
+static bool remembers_kubo(const char *folder)
+{
+	struct kubo_memory memory;
+
+	return folder && kubo_memory_load(folder, &memory) == 0 && memory.home.id[0];
+}
+
+/* Returns whether the peer in @folder expects content at @repository. The user ends that by
+ * removing the file *@ret. A missing USED_FILE counts as removed only beside the log of an earlier
+ * start, since the script's folder may be another one now, or on the missing disk. */
+static bool is_expected(const char *folder, const struct path *repository, struct path *ret)
+{
+	const char *script_folder = variable("PINFS_KUBO_FOLDER");
+
+	*ret = path_in(script_folder, USED_FILE);
+	if (was_used(ret->s, repository))
+		return true;
+	if (!remembers_kubo(folder) ||
+	    (path_lacks(script_folder, USED_FILE) && path_has(script_folder, LOG_FILE)))
+		return false;
+	*ret = path_in(folder, KUBO_MEMORY_FILE);
+	return true;
+}
+
 static void advise_upgrade(void)
 {
 	fprintf(stderr,
@@ -182,19 +211,21 @@ static void advise_upgrade(void)
 		program_kubo_command());
 }
 
-bool kubo_tell_obstacle(void)
+bool kubo_tell_obstacle(const char *folder)
 {
-	const char *ipfs = variable("PINFS_IPFS"), *used = variable("PINFS_USED");
+	const char *ipfs = variable("PINFS_IPFS");
 	char version[32] = "", format[8] = "", word[QUOTE_WORD_MAX];
 	struct kubo_program program = { .version = version };
 	struct kubo_repository repository;
 	enum kubo_obstacle obstacle;
+	struct path record;
 
 	if (sscanf(variable("PINFS_IPFS_VERSIONS"), "%*s version: %31s Repo version: %7s", version,
 		   format) == 2)
 		program.repository_version = (unsigned)strtoul(format, NULL, 10);
 	kubo_local_repository(NULL, &repository);
-	obstacle = kubo_rules_obstacle(&repository, was_used(used, &repository.path), &program);
+	obstacle = kubo_rules_obstacle(&repository, is_expected(folder, &repository.path, &record),
+				       &program);
 	switch (obstacle) {
 	case KUBO_NO_OBSTACLE:
 		return false;
@@ -204,7 +235,7 @@ bool kubo_tell_obstacle(void)
 			    "mount the disk.",
 			    repository.path.s);
 		quote_print(stderr, "To create a new repository, first run: rm %s",
-			    quote_shell(used, word, sizeof(word)));
+			    quote_shell(record.s, word, sizeof(word)));
 		break;
 	case KUBO_CANNOT_CREATE:
 		quote_print(stderr,

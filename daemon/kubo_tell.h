@@ -11,7 +11,8 @@
  * 1. "up" if Kubo answers, or "down"; "new" if a start would create the configuration (@is_new), or
  *    "kept"; the configured address; and @invitation_words, unless that is 0. The scripts of
  * earlier releases read only this line.
- * 2. "use", "start" or "wait", and the address at which the peer is to look for Kubo.
+ * 2. "use", "start" or "wait", the address at which the peer is to look for Kubo, and "own" if
+ *    the script is to set KUBO_GUARD_VARIABLE (kubo_guard.h).
  * 3. @folder.
  * Any further lines are for the user.
  */
@@ -19,5 +20,6 @@ void kubo_tell_choice(const char *folder, bool is_new, unsigned invitation_words
 
 /* Returns whether an obstacle prevents the start of Kubo, and explains it on standard error. The
  * script passes the facts in variables: PINFS_IPFS is the program, PINFS_IPFS_VERSIONS the output
- * of its `version --all`, and PINFS_USED the file with the path of the last start's repository. */
-bool kubo_tell_obstacle(void);
+ * of its `version --all`, and PINFS_KUBO_FOLDER the folder of the script's own files. @folder is
+ * that of the peer, or NULL. */
+bool kubo_tell_obstacle(const char *folder);

@@ -2,16 +2,19 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "cluster/context/options.h"
 #include "cluster/safety/complete.h"
 #include "cluster/tracker/tracker.h"
+#include "daemon/kubo_guard.h"
 #include "daemon/kubo_rules.h"
 #include "ipfs/kubo_disk.h"
 #include "types/status_fault.h"
@@ -67,12 +70,23 @@ struct kubo_watch {
 
 /* ---- the facts ---- */
 
+static bool is_locked_by_script(const char *file)
+{
+	const int fd = open(file, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	const bool is_locked = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) < 0 && errno == EWOULDBLOCK;
+
+	if (fd >= 0)
+		close(fd);
+	return is_locked;
+}
+
 static void read_start(const char *folder, struct start *ret)
 {
+	const struct path file = path_in(folder, KUBO_START_FILE);
 	struct buf text = BUF_INIT(0);
 
 	memset(ret, 0, sizeof(*ret));
-	if (path_read(path_in(folder, KUBO_START_FILE).s, START_FILE_MAX, &text, NULL) == 0 &&
+	if (is_locked_by_script(file.s) && path_read(file.s, START_FILE_MAX, &text, NULL) == 0 &&
 	    buf_terminate(&text) == 0) {
 		char *rest = (char *)text.data;
 		const char *token = strsep(&rest, "\n"), *repository = strsep(&rest, "\n");
@@ -305,11 +319,14 @@ static void report_down(const struct kubo_watch *watch, const struct tracker_kub
 			struct problems *problems)
 {
 	const struct view *view = &watch->view;
+	char user[KUBO_USER_NAME_MAX];
 
 	problems_add(problems, PROBLEM_KUBO_DOWN, fact_error("error", kubo->error),
 		     fact_time("time", kubo->since_ns),
 		     fact_flag("started_by_run", program_started_by_run()));
-	if (view->is_supervised && !view->kubo.id[0]) {
+	if (kubo_guard_refuses(user)) {
+		problems_add_fact(problems, fact_text("refused_user", user));
+	} else if (view->is_supervised && !view->kubo.id[0]) {
 		problems_add_fact(problems, fact_error("start_error", view->fault.error));
 	} else if (kubo_rules_must_wait(&watch->memory, &view->candidate)) {
 		problems_add_fact(problems, fact_text("awaited", watch->memory.home.id));

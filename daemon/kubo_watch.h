@@ -4,7 +4,8 @@
  *
  * pinfs-kubo may run as another service, so the two use files in the configuration folder:
  * - The script writes KUBO_START_FILE after each attempt to start Kubo. Its three lines are a
- * random token, the repository, and Kubo's error, which is empty after a success.
+ *   random token, the repository, and Kubo's error, which is empty after a success. The file counts
+ *   only while the script locks it with flock, because a crash leaves it behind.
  * - The peer writes "restart TOKEN" or "rebuild TOKEN" to KUBO_REQUEST_FILE. The script ignores any
  *   token but the last, so a request never affects a later start than the one that had the fault.
  *

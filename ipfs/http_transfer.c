@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "ipfs/http_guard.h"
 #include "util/container.h"
 
 #define STREAM_ERROR_HEADER "X-Stream-Error:"
@@ -212,6 +213,43 @@ static bool transfer_set_authorities(CURL *easy)
 	       (!folder || !*folder || curl_easy_setopt(easy, CURLOPT_CAPATH, folder) == CURLE_OK);
 }
 
+static bool passes_guard(struct http_req *req)
+{
+	const int r = http_guard_check(&req->err);
+
+	if (r < 0)
+		http_decide(req, r);
+	return r == 0;
+}
+
+#if LIBCURL_VERSION_NUM >= 0x075000
+static int on_connected(void *arg, char *ip, char *local_ip, int port, int local_port)
+{
+	struct http_req *req = arg;
+	long n_new = 1;
+
+	curl_easy_getinfo(req->easy, CURLINFO_NUM_CONNECTS, &n_new);
+	return n_new == 0 || passes_guard(req) ? CURL_PREREQFUNC_OK : CURL_PREREQFUNC_ABORT;
+}
+
+static bool transfer_set_guard(struct http_req *req)
+{
+	return curl_easy_setopt(req->easy, CURLOPT_PREREQFUNCTION, on_connected) == CURLE_OK &&
+	       curl_easy_setopt(req->easy, CURLOPT_PREREQDATA, req) == CURLE_OK;
+}
+#else /* An older curl can ask only just before it connects. */
+static int on_new_socket(void *arg, curl_socket_t fd, curlsocktype purpose)
+{
+	return passes_guard(arg) ? CURL_SOCKOPT_OK : CURL_SOCKOPT_ERROR;
+}
+
+static bool transfer_set_guard(struct http_req *req)
+{
+	return curl_easy_setopt(req->easy, CURLOPT_SOCKOPTFUNCTION, on_new_socket) == CURLE_OK &&
+	       curl_easy_setopt(req->easy, CURLOPT_SOCKOPTDATA, req) == CURLE_OK;
+}
+#endif
+
 bool http_transfer_set(struct http_req *req)
 {
 	CURL *easy = req->easy;
@@ -221,6 +259,7 @@ bool http_transfer_set(struct http_req *req)
 		return false;
 #endif
 	return transfer_set_protocols(easy) && transfer_set_authorities(easy) &&
+	       transfer_set_guard(req) &&
 	       curl_easy_setopt(easy, CURLOPT_URL, req->url) == CURLE_OK &&
 	       transfer_set_route(req) && transfer_set_body(req) && transfer_set_headers(req) &&
 	       curl_easy_setopt(easy, CURLOPT_USERAGENT, "pinfs/" PINFS_VERSION) == CURLE_OK &&

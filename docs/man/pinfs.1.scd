@@ -406,6 +406,10 @@ meta page cannot be written, *pinfs* exits with 1. See _docs/recovery.md_.
 	any folder, even without a terminal. With *--bootstrap*, that needs
 	*CLUSTER_SECRET*.
 
+*PINFS_OWN_KUBO*
+	*pinfs-kubo* sets this to make the peer refuse the Kubo of another person,
+	unless that person has its content already.
+
 *PINFS_RUN*
 	_./run_ sets this to its own path, which messages then name in place of the
 	installed commands.

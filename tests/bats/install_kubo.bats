@@ -224,6 +224,7 @@ kubo_ended() {
 @test "a repository that is missing because its disk is not mounted is not replaced by a new one" {
 	real_kubo
 	run_both
+	wait_for 30 test -e "$HOME/.ipfs-cluster/kubo-id"
 	stop_both
 	mv "$repository" "$repository.disk"
 	mkdir "$repository"
@@ -231,6 +232,19 @@ kubo_ended() {
 	stop_both
 	[ -z "$(ls "$repository")" ]
 	grep "^The Kubo repository $repository is missing" "$log"
+
+	stage "the peer remembers it, whatever the account has used last"
+	ln -s "$PINFS" "$programs/pinfs"
+	echo /elsewhere >"$HOME/.local/share/pinfs/repository"
+	for data in "$HOME/.local/share" "$HOME/other"; do
+		XDG_DATA_HOME=$data run timeout 30 "$project/packages/pinfs-kubo"
+		[ "$status" -eq 1 ]
+		[[ $output == *"$repository is missing"*"first run: rm "*/kubo-id* ]]
+	done
+	[ -z "$(ls "$repository")" ]
+
+	stage "the file of the first message is removed"
+	grep "first run: rm .*/pinfs/repository" "$log"
 	eval "$(sed -n 's/^To create a new repository, first run: //p' "$log")"
 	run_both
 	pins_content
@@ -467,4 +481,51 @@ other_kubo() {
 	grep "^The Kubo at /ip4/127.0.0.1/tcp/5001 belongs to the user other, and is not used" "$log"
 	grep "^No Kubo node found" "$log"
 	stop_both
+}
+
+# refuses_other: starts the Kubo of another user at port 5001, and checks that the running peer gives it nothing.
+refuses_other() {
+	local folder empty_folder=QmUNLLsPACCz1vLxQVkXqqLX5R1X345qqfHbsf67hvA3Nn # A new repository pins it.
+	touch "$HOME/pinfs/pins/bafkqaalb.json"
+	other_kubo
+	wait_for 60 grep "port 5001 now belongs to the user other.* Restart pinfs" "$HOME/pinfs/health/problems"
+	folder=$(mktemp -d "$HOME/pinfs/files/notesXXXXXX")
+	date +%N >"$folder/secret"
+	fails timeout 20 sync "$folder"
+	curl -sf -X POST http://127.0.0.1:5001/api/v0/pin/ls | jq -e --arg cid "$empty_folder" '.Keys | del(.[$cid]) | length == 0'
+	fails grep "^Kubo belongs" "$HOME/pinfs/health/problems"
+}
+
+# bats test_tags=root
+@test "the Kubo of another user that takes the port later gets no content" {
+	skip_without_kubo
+	printf '#!/bin/sh\n[ "$*" != "daemon --migrate" ] && exec "%s" "$@"\n' "$peers_bin/ipfs" >"$programs/ipfs"
+	chmod +x "$programs/ipfs"
+	run_both
+	grep "^Kubo did not start" "$log"
+	refuses_other
+	stop_both
+
+	stage "the advised restart finds the own Kubo"
+	ln -sf "$peers_bin/ipfs" "$programs/ipfs"
+	run_both
+	pins_content
+	wait_for 30 test -e "$HOME/.ipfs-cluster/kubo-id"
+	stop_both
+	stop_pid "$(cat "$log.other")"
+
+	stage "the peer waits for its Kubo"
+	IPFS_PATH=$HOME/elsewhere run_both
+	grep "pinfs waits for it" "$log"
+	refuses_other
+	stop_both
+	stop_pid "$(cat "$log.other")"
+
+	stage "pinfs-kubo has chosen the port, in place of the one that the user has named"
+	ipfs config Addresses.API /ip4/127.0.0.1/tcp/5001
+	CLUSTER_IPFSHTTP_NODEMULTIADDRESS=/ip4/127.0.0.1/tcp/5077 run_both
+	grep "^pinfs expects Kubo at /ip4/127.0.0.1/tcp/5001" "$log"
+	ipfs shutdown
+	wait_for 30 kubo_ended
+	refuses_other
 }

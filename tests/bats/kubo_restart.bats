@@ -171,6 +171,17 @@ run_peer() {
 	stores third
 }
 
+@test "a failed start is no longer said to be repeated when pinfs-kubo has died" {
+	touch "$HOME/broken"
+	pinfs --init
+	supervise
+	run_peer
+	wait_for 60 has_problem "Its start has failed, and is repeated"
+	kill -KILL "$supervisor"
+	wait_for 30 has_problem "to start or install it, run"
+	[ -e "$HOME/.ipfs-cluster/kubo-start" ]
+}
+
 # damage_pins: changes a byte in each table of Kubo's list of pins.
 damage_pins() {
 	local table

@@ -11,6 +11,10 @@ const struct problem_type problem_types_of_kubo[PROBLEM_NR] = {
 		    "this: {start_error}",
 		    .when = "start_error" },
 		  { ". ",
+		    "pinfs gives no content to the Kubo of {refused_user}. Restart pinfs, so that it "
+		    "looks for your Kubo at another port",
+		    .when = "refused_user" },
+		  { ". ",
 		    "Kubo is the IPFS node that stores the content: to start or install it, run "
 		    "{command}{unless started_by_run}, or start pinfs with ./run{end}",
 		    .command = "{@kubo}", .page = "To start or install it, run {command}",

@@ -109,6 +109,20 @@ TEST(the_kubo_of_another_person_is_used_if_it_was_chosen_or_has_the_content)
 	assert_false(kubo_rules_is_other_person(62000, SELF));
 }
 
+TEST(a_peer_that_would_avoid_a_taken_port_also_guards_a_free_one)
+{
+	struct kubo_situation situation = bare_machine();
+
+	assert_false(kubo_rules_wants_own(&situation));
+	situation.is_default = true;
+	assert_true(kubo_rules_wants_own(&situation));
+	situation.is_named = true;
+	assert_false(kubo_rules_wants_own(&situation));
+	assert_true(kubo_rules_is_stranger(&own, NEIGHBOUR, SELF));
+	assert_false(kubo_rules_is_stranger(&of_neighbour, NEIGHBOUR, SELF));
+	assert_false(kubo_rules_is_stranger(&own, SERVICE, SELF));
+}
+
 TEST(one_start_with_the_kubo_of_another_person_does_not_displace_the_own)
 {
 	struct kubo_situation situation = bare_machine();

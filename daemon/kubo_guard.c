@@ -1,0 +1,45 @@
+#include "daemon/kubo_guard.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "daemon/kubo_rules.h"
+#include "ipfs/http_guard.h"
+
+/* Both are constant after kubo_guard_start. The port is 0 if none is guarded. */
+static unsigned guarded_port;
+static struct kubo_known home;
+
+bool kubo_guard_refuses(char ret_user[KUBO_USER_NAME_MAX])
+{
+	const uid_t owner = kubo_local_listener(guarded_port);
+
+	if (!kubo_rules_is_stranger(&home, owner, geteuid()))
+		return false;
+	kubo_local_user_name(owner, ret_user);
+	return true;
+}
+
+static int check_listener(struct err *e)
+{
+	char user[KUBO_USER_NAME_MAX];
+
+	if (!kubo_guard_refuses(user))
+		return 0;
+	return err_set(e, -ECONNREFUSED, "Kubo's port %u now belongs to the user %s", guarded_port,
+		       user);
+}
+
+void kubo_guard_start(const char *folder, const struct multiaddr *address)
+{
+	const char *wanted = getenv(KUBO_GUARD_VARIABLE);
+	struct kubo_memory memory;
+
+	if (!wanted || !*wanted)
+		return;
+	if (kubo_memory_load(folder, &memory) == 0)
+		home = memory.home;
+	guarded_port = kubo_local_port(address).number;
+	http_guard_set(check_listener);
+}
